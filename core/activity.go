@@ -1,6 +1,6 @@
 package core
 
-// activity sums up what one job has in all rounds.
+// activity summarizes the running and waiting work of one job across all open rounds.
 type activity struct {
 	runsHere         bool // granted to this node
 	runsElsewhere    bool // on another node that is alive, or outside of this state
@@ -8,9 +8,9 @@ type activity struct {
 	retryWaits       bool
 	catchingUp       bool // see planner.isCatchingUp
 
-	// A pass updates these as it goes from the oldest round to the newest.
-	newerWaiting      int  // first attempts that it has not reached
-	olderIsQueued     bool // older work is ready, and lacks its slots or its assignment
+	// decideWaitingWork updates the following fields as it goes from the oldest round to the newest.
+	newerWaiting      int  // the number of waiting first attempts not visited yet
+	olderIsQueued     bool // older work is waiting only for its slots or its assignment
 	olderCatchUpWaits bool
 	queueFits         bool // the queue was counted, and is not too long
 }
@@ -19,7 +19,7 @@ type activity struct {
 // count, or a dead node would stop the job for a day.
 func (a *activity) isRunning() bool { return a.runsHere || a.runsElsewhere }
 
-// isBusy reports whether the result of an earlier round is still open.
+// isBusy reports whether the job is running or is waiting for a retry.
 func (a *activity) isBusy() bool { return a.isRunning() || a.retryWaits }
 
 // activityOf returns the activity of a job.
@@ -48,7 +48,8 @@ func (p *planner) activityOf(job string) *activity {
 	return a
 }
 
-// conflictsOutsideState reports whether the concurrency policy of a job objects to a run that this state does not show.
+// conflictsOutsideState reports whether the job has a run that this state does not track, and that blocks a
+// new start under the job's concurrency policy.
 func (p *planner) conflictsOutsideState(job string) bool {
 	j := p.chain.job(job)
 	switch {
@@ -57,17 +58,18 @@ func (p *planner) conflictsOutsideState(job string) bool {
 	case j.Concurrency == Forbid:
 		return p.in.Facts[job].isRunningOutside(p.chain.lane())
 	}
-	// With Replace, a start cancels such runs on its own node. A scheduled run that is left on another node from a
-	// partition does not count: it may run until it is replaced, and would then stop the job for ever.
+	// With Replace, starting the job cancels any untracked runs on the same node. A scheduled run that another
+	// node started during a partition is ignored: it may be designed to run until it is replaced, and would
+	// then block the job forever.
 	return p.chain.lane() == Shared && p.in.Facts[job].hasUnsharedManualRun()
 }
 
 func (p *planner) isAlive(h Holder) bool { return p.in.Presence[h] == Alive }
 
-// isRunning reports whether some work is granted to this node, or to another one that is alive.
+// isRunning reports whether w is granted to this node, or to another node that is alive.
 func (p *planner) isRunning(w *Work) bool {
 	return w.Phase == Granted && (w.Holder == p.in.Agent.Holder || p.isAlive(w.Holder))
 }
 
-// isGone reports whether another holder will never report the ends of its runs.
+// isGone reports whether h belongs to another node that will never report how its runs ended.
 func (p *planner) isGone(h Holder) bool { return h != p.in.Agent.Holder && p.in.Presence[h] == Gone }

@@ -7,13 +7,14 @@ import (
 
 // Assignments keep two chains from starting the same job for the same firing.
 //
-// A reload can move a job to another chain, and nodes reload at different times. So two states can have a round with the
-// same job and firing, and a compare-and-swap on one says nothing about the other. Therefore the state that is named
-// after a job assigns each of its firings to one chain, and the first chain to ask gets it. For most jobs that is the
-// state of their own chain, so it costs nothing. A step, or a further first job, needs one more write before its grant.
+// A reload can move a job to another chain, and nodes reload at different times. So two states can have a
+// round with the same job and firing, and a compare-and-swap on one says nothing about the other. To prevent a
+// duplicate start, the state named after the job assigns each of the job's firings to the first chain that
+// asks for it. For most jobs, that state belongs to the job's own chain, so no extra write is needed. A step,
+// or an additional first job of a chain, needs one extra write before it can be granted.
 //
-// An assignment stands unless the clocks are set back. A node that has stored one can rely on it, however old its jobs
-// or its view are.
+// An assignment is permanent unless the clocks are set back. A node that has stored an assignment can rely on
+// it, even if the node's job definitions or its view of the cluster are outdated.
 type Assignments []Assignment
 
 // Assignment names the only chain in which a job may start for the firings in a span.
@@ -25,15 +26,16 @@ type Assignment struct {
 // assignmentsKept bounds the length of Assignments.
 const assignmentsKept = 6
 
-// noChain gets the firings whose assignments are too old to keep, so that no chain can start them. It is no valid name
-// of a job. The value is stored.
+// noChain is a placeholder that replaces the chain in assignments that are too old to keep, so that no chain
+// can start those firings. It is not a valid job name. The value is part of the stored format.
 const noChain = "\x00slots"
 
-// assignmentKey returns the key of the state that has the assignments of a job in a chain.
+// assignmentKey returns the key of the state that stores the assignments of a job in a chain.
 func assignmentKey(chain, job string) string { return LaneOf(chain).Key(job) }
 
-// assign gives a firing to a chain, unless another one has it. It reports whether the chain has it now. A chain also
-// gets the firings between two of its own.
+// assign assigns a firing to a chain, unless the firing belongs to a different chain. It reports whether the
+// firing now belongs to the given chain. Neighbouring assignments to the same chain are merged, including the
+// firings between them.
 func (as *Assignments) assign(chain string, firing Time) bool {
 	list := *as
 	i, _ := slices.BinarySearchFunc(list, firing, func(a Assignment, at Time) int { return cmp.Compare(a.Last, at) })
@@ -63,8 +65,8 @@ func (as Assignments) newest() Time {
 	return as[len(as)-1].Last
 }
 
-// dropFuture takes back what was assigned while the clocks were ahead. A job that moves would otherwise be skipped
-// until that time.
+// dropFuture removes the assignments that were made while the clocks were ahead. Otherwise, a job that moves
+// to a different chain would be skipped until the real time had caught up.
 func (as *Assignments) dropFuture(now Time) {
 	if as.newest() <= now+ClockTolerance {
 		return
@@ -75,8 +77,8 @@ func (as *Assignments) dropFuture(now Time) {
 	}
 }
 
-// assignToOwnChain assigns a firing to the chain of this state. If no chain has asked before, that also gets all
-// earlier firings.
+// assignToOwnChain assigns a firing to the chain of this state. If there are no assignments yet, the chain
+// also gets all earlier firings.
 func (p *planner) assignToOwnChain(firing Time) bool {
 	if len(p.state.Assignments) == 0 {
 		p.state.Assignments = Assignments{{Span{1, firing}, p.chain.Key}}
@@ -84,8 +86,8 @@ func (p *planner) assignToOwnChain(firing Time) bool {
 	return p.state.Assignments.assign(p.chain.Key, firing)
 }
 
-// releaseUnusedPast gives up those earlier firings if they have certainly not started here. Another chain can then
-// backfill them.
+// releaseUnusedPast releases the earlier firings that assignToOwnChain claimed, if they are known never to
+// have started in this chain. Another chain can then backfill them.
 func (p *planner) releaseUnusedPast() {
 	if len(p.state.Assignments) == 0 || p.state.NeverStarted.first() != 1 {
 		return
@@ -114,7 +116,8 @@ const (
 	assignedElsewhere
 )
 
-// assignment returns whether this chain may start ready work. Retries and what a person has asked to repeat always may.
+// assignment returns whether the candidate's firing is assigned to this chain. Retries and repeats that a user
+// requested need no assignment.
 func (c *candidate) assignment() assignmentStatus {
 	w := c.work
 	switch {

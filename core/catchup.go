@@ -1,21 +1,24 @@
 package core
 
-// A job with "onMissed: run-once" or "run-all" catches up on firings that could not start in time. Their work has the
-// origin CatchUp. It runs one at a time and oldest first, and the concurrency policy neither skips nor replaces it.
+// A job with "onMissed: run-once" or "run-all" catches up on firings that could not start in time. Their work
+// has the origin CatchUp. Catch-up runs start one at a time, oldest first, and the concurrency policy neither
+// skips nor replaces them.
 
-// mustCatchUp reports whether a firing of such a job waits for its turn, instead of starting like any other firing.
+// mustCatchUp reports whether a firing must join the job's catch-up queue instead of starting normally.
 func (p *planner) mustCatchUp(j *Job, firing Time, olderWaits, newerWaits bool) bool {
 	pastDeadline := firing < p.in.Now-j.Deadline
 	dueWhileDown := p.chain.SingleNode && firing <= p.downUntil()
 	if pastDeadline || dueWhileDown || j.needsSlots() {
 		return true
 	}
-	// Of several firings that are all meant to run, one would otherwise skip or replace the other.
+	// If several firings must all run, they have to queue, or Forbid and Replace would skip or cancel some of
+	// them.
 	severalAreToRun := olderWaits || newerWaits && j.OnMissed == RunAll
 	return severalAreToRun && j.Concurrency != Allow
 }
 
-// markAsCatchUp lets a firing wait for its turn. If it was due while the agent was down, CatchUpDelay applies.
+// markAsCatchUp puts a firing in the job's catch-up queue. If it was due while the agent was down,
+// CatchUpDelay applies.
 func (p *planner) markAsCatchUp(w *Work, j *Job, firing Time) {
 	w.Origin = CatchUp
 	if firing <= p.downUntil() && j.CatchUpDelay > 0 {
@@ -23,7 +26,7 @@ func (p *planner) markAsCatchUp(w *Work, j *Job, firing Time) {
 	}
 }
 
-// catchUpIfDelayed turns a firing into catch-up work if it got its round in time, and then had to wait there.
+// catchUpIfDelayed turns a firing into catch-up work if its round opened on time but its start was delayed.
 func (c *candidate) catchUpIfDelayed() {
 	w := c.work
 	if c.job == nil || !c.job.catchesUp() || !c.decides(w.Job) {
@@ -39,7 +42,7 @@ func (c *candidate) catchUpIfDelayed() {
 	}
 }
 
-// isCatchingUp reports whether newer firings have to queue behind some work.
+// isCatchingUp reports whether w is unfinished catch-up work that newer firings must wait for.
 func (p *planner) isCatchingUp(w *Work) bool {
 	if w.Origin != CatchUp {
 		return false
@@ -47,7 +50,8 @@ func (p *planner) isCatchingUp(w *Work) bool {
 	return w.Phase == Waiting || w.Phase == Granted && p.isAlive(w.Holder)
 }
 
-// olderFiringIsInBacklog reports whether the round was opened ahead of a firing that the job may still run.
+// olderFiringIsInBacklog reports whether the backlog contains a firing that is older than this round and that
+// the job may still run.
 func (c *candidate) olderFiringIsInBacklog() bool {
 	if !c.job.keepsOldFirings() || !c.state.Backlog.hasOlderThan(c.round.Firing) {
 		return false

@@ -8,37 +8,42 @@ import (
 // Chain is a job with a schedule and all steps after it, as this node has loaded them. It must not change once it
 // is in use.
 type Chain struct {
-	// Key names the state of the chain. It consists of a Lane and the lowest name among the first jobs.
+	// Key names the state of the chain. It consists of a Lane and the alphabetically first name among the
+	// first jobs.
 	Key string
-	// Jobs has the first jobs, and then each step after the jobs that it follows. A removed chain has none.
+	// Jobs lists the first jobs and then the steps, in dependency order. It is empty for a removed chain.
 	Jobs []*Job
-	// Kept has the definitions with which work began before a reload. A key with Attempt 0 stands for all attempts.
+	// Kept holds the old job definitions of work that began before a reload. A key with Attempt 0 applies to
+	// all attempts.
 	Kept map[Run]*Job
 
 	Timetable Timetable
 	// Loaded is when this agent loaded the timetable.
 	Loaded Time
-	// Previous is the timetable that this agent had until then. It is zero after a restart.
+	// Previous is the timetable that this agent used before it loaded Timetable. It is zero after a restart.
 	Previous Timetable
-	// LoadedBeforeRestart is when an earlier agent of this node loaded the timetable, if that agent never had a
-	// majority to store it. Without this, the firings up to the restart would have no record.
+	// LoadedBeforeRestart is when the previous agent process loaded the timetable. It is set only if that
+	// process could not store the timetable because it had no majority. Without this, the firings up to the
+	// restart would have no record.
 	LoadedBeforeRestart Time
 
-	// SingleNode says that no other node can take the jobs over. They then behave as in cron: unless they catch up,
-	// nothing starts that was due before the agent started.
+	// SingleNode says that no other node can take the jobs over. The jobs then behave as in cron: firings that
+	// were due before the agent started do not run, unless onMissed asks for it.
 	SingleNode bool
-	// FollowsClockBack says that firings continue from the new time after the clock was set back, although they
-	// may have run. Cron does that for jobs without a fixed hour and minute.
+	// FollowsClockBack means that firings continue from the new time after the clock was set back, even if
+	// they have already run. Cron does that for jobs without a fixed hour and minute.
 	FollowsClockBack bool
-	// Splay is how long after their time the firings of a SingleNode chain become due. The deadlines of its jobs include it.
+	// Splay is a fixed delay that is added to each firing of a SingleNode chain. Job.Deadline includes this
+	// delay.
 	Splay Time
-	// MaxWaiting is how many firings of a job wait at most. It is positive.
+	// MaxWaiting is the maximum number of waiting firings per job. It is positive.
 	MaxWaiting int
 
-	index map[string]int // of Jobs, for a long chain in a Loop
+	index map[string]int // positions in Jobs by name; built only for long chains
 }
 
-// MaxWork bounds the rounds that wait for a step, times their jobs, so that a state fits into every store.
+// MaxWork limits the number of rounds waiting for a step multiplied by the number of jobs per round, so that a
+// state stays within the size limit of every store.
 const MaxWork = 10_000
 
 // name returns the job after which the state of the chain is named.
@@ -78,7 +83,7 @@ func (c *Chain) job(name string) *Job {
 	return nil
 }
 
-// work is like Round.Of. It needs no search if the round has the jobs of this chain.
+// work is like Round.Of. It avoids the search if the round lists its jobs in the same order as the chain.
 func (c *Chain) work(r *Round, job string) *Work {
 	if i := c.position(job); i >= 0 && i < len(r.Work) && r.Work[i].Job == job {
 		return &r.Work[i]
@@ -86,12 +91,12 @@ func (c *Chain) work(r *Round, job string) *Work {
 	return r.Of(job)
 }
 
-// run returns the identity of some work.
+// run returns the Run that identifies w.
 func (c *Chain) run(r *Round, w *Work) Run {
 	return Run{Chain: c.Key, Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt}
 }
 
-// jobOf returns the definition that applies to some work, or nil if its job has left the chain.
+// jobOf returns the definition that applies to w, or nil if its job has left the chain.
 func (c *Chain) jobOf(r *Round, w *Work) *Job {
 	if len(c.Kept) == 0 {
 		return c.job(w.Job)
@@ -120,7 +125,8 @@ func (c *Chain) enabledFirstJobs() []*Job {
 	return jobs
 }
 
-// firstJobsQueueDifferently reports whether the first jobs, which share one backlog, differ in how their firings wait.
+// firstJobsQueueDifferently reports whether the first jobs, which share one backlog, have different settings
+// for queueing firings.
 func (c *Chain) firstJobsQueueDifferently() bool {
 	jobs := c.enabledFirstJobs()
 	return slices.ContainsFunc(jobs, func(j *Job) bool { return !queueAlike(j, jobs[0]) })
@@ -133,8 +139,9 @@ func queueAlike(a, b *Job) bool {
 	return !a.queues() || a.Concurrency == b.Concurrency && a.MissedWithin == b.MissedWithin
 }
 
-// backlogPolicy returns the settings that apply to the backlog. Usually they are those of the only first job. With
-// several, they keep each firing that any of them may still run, and each job applies its own once the round is open.
+// backlogPolicy returns the settings that apply to the backlog. Usually the chain has one first job, and its
+// settings are used. With several first jobs, the combined settings keep every firing that any of the jobs may
+// still run. Each job then applies its own settings once the round is open.
 func (c *Chain) backlogPolicy() *Job {
 	jobs := c.enabledFirstJobs()
 	switch {

@@ -2,55 +2,62 @@ package core
 
 import "slices"
 
-// ClockRepair lets a chain go on after the clocks were set back. Nothing here matters while the clocks are right.
+// ClockRepair holds the data that a chain needs to keep running after the clocks were set back. Nothing here
+// matters while the clocks are right.
 //
-// Suppose all clocks jump from 2030 to 2040, run for an hour, and are corrected. Progress.Decided is then in 2040, and
-// the job would not run for ten years. So the state is rewound to the present. It remembers the hour in which firings may
-// have started (DecidedEarly), and those never become due again. It knows that nothing started in the ten years between,
-// because they are its longest period without a start (Gap).
+// Suppose all clocks jump from 2030 to 2040, run for an hour, and are corrected. Progress.Decided is then in
+// 2040, and the job would not run for ten years. So the state is rewound to the present. The state remembers
+// the hour in which firings may have started (DecidedEarly), and those firings never become due again. It also
+// tracks its longest period without a start (Gap), which proves that nothing started in the ten skipped years.
 //
-// The step back can also be the mistake, as when a machine boots in 1970. So the state remembers where it was (Rewinds),
-// and returns there when the clock does, without catching up on the years between.
+// The backward jump may itself be the error, for example when a machine boots with its clock in 1970. The
+// state therefore remembers its previous position (Rewinds). When the clock is corrected, the state returns to
+// that position without catching up on the years in between.
 type ClockRepair struct {
-	// Gap is the longest recent period in which no firing has started. It outlasts an edit or a removal of the chain.
+	// Gap is the longest recent period in which no firing has started. It is kept when the chain is edited or
+	// removed.
 	Gap Span
-	// GapIsIdle says that no firing was missed in the gap: the chain had none, or they were skipped.
+	// GapIsIdle is set if no firing was missed during Gap, because none was due or all were skipped on
+	// purpose.
 	GapIsIdle bool
-	// DecidedEarly has the periods in which firings may have started while the clocks were ahead.
+	// DecidedEarly lists the periods in which firings may have started while the clocks were ahead.
 	DecidedEarly Spans
 
-	// Rewinds has the positions that the state has gone back from, the highest first.
+	// Rewinds lists the position of the state before each rewind, the latest position first.
 	Rewinds []Position
-	// RewoundAt is when it last went back.
+	// RewoundAt is the time of the last rewind.
 	RewoundAt Time
-	// Trusted says that the clock has kept its new time for trustAfter.
+	// Trusted is set once the clock has run for trustAfter since the rewind without being corrected again.
 	Trusted bool
 	// HighestSince is the highest Progress.Since from before a rewind.
 	HighestSince Time
-	// BacklogUpTo is the newest firing that was in the backlog then. A correction of the clock does not drop those.
+	// BacklogUpTo is the newest firing that was in the backlog at the time of the rewind. Firings up to this
+	// time are not dropped when the clock is corrected.
 	BacklogUpTo Time
-	// RecordedAsMissed has firings that were recorded as missed and became undecided again. The history withdraws that
-	// record when one of them runs.
+	// RecordedAsMissed covers the firings that were recorded as missed and that a rewind made eligible to run
+	// again. The history withdraws that record when one of them runs.
 	RecordedAsMissed Span
 }
 
-// Position is where the Progress of a state was. Next is 0 once the timetable has changed.
+// Position is a saved copy of Progress.Decided and Progress.Next. Next is 0 once the timetable has changed.
 type Position struct{ Decided, Next Time }
 
 const (
 	// ClockTolerance is how far a stored instant may be in the future before the clock counts as set back. It is well
 	// above the difference between the clocks of two nodes.
 	ClockTolerance Time = 10_000
-	// trustAfter is for how long a clock that was set back must keep its time to count as right.
+	// trustAfter is how long a clock that was set back must run without another correction before it is
+	// considered correct.
 	trustAfter Time = 15 * 60_000
-	// rewindsKept bounds Rewinds, and the past periods in DecidedEarly.
+	// rewindsKept limits the length of Rewinds and the number of past periods in DecidedEarly.
 	rewindsKept = 16
 )
 
-// Furthest returns the instant after which no firing has been decided, not even early.
+// Furthest returns the latest time for which firings have been decided, including decisions made while the
+// clocks were ahead.
 func (s *State) Furthest() Time { return max(s.Progress.Decided, s.Clocks.DecidedEarly.last()) }
 
-// undecided returns some firings without those that were decided early.
+// undecided returns the given firings, minus the periods in DecidedEarly.
 func (r *ClockRepair) undecided(t Schedule, firings Span) Spans {
 	due := Spans{firings}
 	for _, early := range r.DecidedEarly {
@@ -59,7 +66,7 @@ func (r *ClockRepair) undecided(t Schedule, firings Span) Spans {
 	return due
 }
 
-// nextUndecided returns the first firing after an instant that was not decided early, or 0.
+// nextUndecided returns the first firing after the given time that was not decided early, or 0.
 func (r *ClockRepair) nextUndecided(t Schedule, after Time) Time {
 	next := t.Next(after)
 	for _, early := range r.DecidedEarly {
@@ -70,8 +77,8 @@ func (r *ClockRepair) nextUndecided(t Schedule, after Time) Time {
 	return next
 }
 
-// noteIfDecidedEarly keeps a new state from repeating firings that the history shows in the future. In a cluster,
-// dropDecidedElsewhere does that when they are due.
+// noteIfDecidedEarly prevents a new state from repeating future firings that, according to the history, have
+// already run. In a cluster, dropDecidedElsewhere removes such firings when they become due.
 func (p *planner) noteIfDecidedEarly(decided Span) {
 	if p.chain.SingleNode && !p.chain.FollowsClockBack && decided.First > p.in.Now+ClockTolerance {
 		p.state.Clocks.DecidedEarly.include(decided)
@@ -96,7 +103,8 @@ func (p *planner) rewindIfClockWasSetBack() {
 	}
 }
 
-// followClockBack continues from the present time, and so repeats firings. It waits out a small step instead.
+// followClockBack restarts the schedule from the current time, which repeats firings. If the clock moved back
+// only slightly, it does nothing and lets the clock catch up.
 func (s *State) followClockBack(t Schedule, now Time) {
 	const smallStep = 60_000
 	g := &s.Progress
@@ -112,23 +120,23 @@ func (s *State) followClockBack(t Schedule, now Time) {
 	s.Clocks.DecidedEarly = nil
 }
 
-// rewind takes back what was decided while the clocks were ahead, except for the firings that may have started.
+// rewind undoes the decisions made while the clocks were ahead, except for the firings that may have started.
 func (s *State) rewind(t Schedule, now Time) {
 	g, repair := &s.Progress, &s.Clocks
 	notYetDue := s.rememberPosition(t, now)
 	to := now
 	if !repair.GapIsIdle && repair.Gap.Has(now) {
-		to = repair.Gap.First - 1 // The true time of some missed firings has come meanwhile.
+		to = repair.Gap.First - 1 // Some of the firings recorded as missed are now really due.
 	}
 
 	mayHaveStarted := Spans{{to + 1, g.Decided}}
-	fenced := Span{1, s.Fence.UpTo} // These become due again, and then get their record.
+	fenced := Span{1, s.Fence.UpTo} // Fenced firings become due again and are recorded then.
 	for _, free := range slices.Concat(s.NeverStarted, notYetDue, Spans{repair.Gap, fenced}) {
 		mayHaveStarted.cut(instants{}, free.First, free.Last)
 	}
 	if len(repair.DecidedEarly) > rewindsKept {
 		repair.DecidedEarly.cut(instants{}, 0, to)
-		s.NeverStarted = nil // Under another timetable, it may reach over the periods that were just dropped.
+		s.NeverStarted = nil // With a different timetable, it could overlap the periods just dropped.
 	}
 	for _, period := range mayHaveStarted {
 		repair.addDecidedEarly(t, period)
@@ -145,7 +153,8 @@ func (s *State) rewind(t Schedule, now Time) {
 // addDecidedEarly implements "firings that ran ahead of time do not run again".
 func (r *ClockRepair) addDecidedEarly(t Schedule, period Span) {
 	if period.First > r.HighestSince {
-		// Only firings of t can have started, so another timetable may use the time around them.
+		// Only firings of t can have started. Narrow the period to them, so that it blocks as little of a
+		// future timetable as possible.
 		period = firingsBetween(t, period.First-1, period.Last)
 	}
 	if !period.isEmpty() {
@@ -153,8 +162,8 @@ func (r *ClockRepair) addDecidedEarly(t Schedule, period Span) {
 	}
 }
 
-// rememberPosition notes where the state is before it goes back. It removes the waiting firings that now lie in the
-// future, and returns them.
+// rememberPosition saves the position of the state before a rewind. It removes the waiting firings that now
+// lie in the future, and returns them.
 func (s *State) rememberPosition(t Schedule, now Time) (notYetDue Spans) {
 	g, repair := s.Progress, &s.Clocks
 	future := Span{max(now, g.Since) + 1, g.Decided} // The firings of an earlier timetable would not become due again.
@@ -175,7 +184,8 @@ func (s *State) rememberPosition(t Schedule, now Time) (notYetDue Spans) {
 	return notYetDue
 }
 
-// returnRoundsToBacklog closes the rounds in a period in which nothing has happened yet.
+// returnRoundsToBacklog closes the period's rounds that have not begun any work, and puts their firings back
+// into the backlog.
 func (s *State) returnRoundsToBacklog(t Schedule, period Span) {
 	hasBegun := func(w Work) bool { return w.Phase != Waiting || !w.isScheduledFirstAttempt() }
 	var open Rounds
@@ -189,12 +199,14 @@ func (s *State) returnRoundsToBacklog(t Schedule, period Span) {
 	s.Rounds = open
 }
 
-// undoRewind returns to an earlier position if the clock leaps over it, because then the step back was the mistake.
+// undoRewind restores the position from before a rewind if the clock jumps forward past that position. Such a
+// jump shows that setting the clock back was an error.
 //
 // Take a state that was rewound from 12:00 to 09:00, and a clock that now shows 12:30. There are three ways to get there:
 //
 //   - The clock has run normally, and the firings up to 12:00 were decided on the way. The position is just dropped.
-//   - The clock was corrected. Those firings are overdue, but were decided before the rewind, so returnTo passes over them.
+//   - The clock was corrected. The firings up to 12:00 look overdue, but were decided before the rewind, so
+//     returnTo skips them.
 //   - The clock was right for long enough to be trusted, and then the agent was down. Those firings were really missed.
 func (p *planner) undoRewind() {
 	s, repair, now := &p.state, &p.state.Clocks, p.in.Now
@@ -221,9 +233,10 @@ func (p *planner) undoRewind() {
 	}
 }
 
-// returnTo passes over the overdue firings up to a position. They keep what was first decided about them,
-// and get no second outcome. The exception is a record of missed firings that the history has withdrawn because one of them
-// ran after the rewind: it is written again for the rest. If the schedule was edited meanwhile, only Progress moves.
+// returnTo skips the overdue firings up to the given position. Their original outcomes remain valid, so they
+// are not recorded again. There is one exception: if a firing that was recorded as missed ran after the
+// rewind, the history has withdrawn the whole record. The remaining firings of that record are then recorded
+// again. If the schedule was edited meanwhile, only Progress moves.
 func (p *planner) returnTo(position Position) {
 	s, repair, t := &p.state, &p.state.Clocks, p.chain.Timetable
 	recordWasWithdrawn := repair.RecordedAsMissed.Has(s.Progress.Decided)

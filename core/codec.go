@@ -5,25 +5,29 @@ import (
 	"slices"
 )
 
-// This file defines the stored format of states. It is that of version 0.3.0, and TestFormatIsThatOfTheRelease pins it.
+// This file defines the stored format of states. The format is the same as in version 0.3.0, which
+// TestFormatIsThatOfTheRelease checks.
 //
-// The format cannot grow. A reader refuses another first byte and any trailing bytes, and it would drop an unknown flag
-// with its next write. Nodes of two successive versions run in one cluster, so a later format takes two releases:
+// The format cannot be extended. The decoder rejects a different first byte and any trailing bytes, and a node
+// would drop an unknown flag with its next write. Nodes of two successive versions run in one cluster, so a
+// later format takes two releases:
 //
-//  1. One release reads both formats. It writes each state in the format in which it has read it, and new ones in the old.
+//  1. One release reads both formats. It writes each existing state in the format in which it was read, and
+//     new states in the old format.
 //  2. The next release writes the new format, with the next number in its first byte. It still reads the old one.
 //
-// A new Cause needs no new format. The previous version keeps its number, but explains it with a wrong sentence.
+// A new Cause needs no new format. The previous version preserves the unknown number, but shows the wrong
+// explanation for it.
 //
 // A field that is no longer needed stays in the encoding, with a value that is harmless for the previous version.
 
 // format is the first byte of an encoded state.
 const format = 1
 
-// ErrFormat means that a stored value is damaged, or of a later version.
+// ErrFormat means that a stored value is damaged, or was written by a later version.
 var ErrFormat = errors.New("the stored state cannot be read")
 
-// Encode returns the value to store for the chain with a key. That of a state without content is empty.
+// Encode returns the bytes to store under the given key. An empty state is encoded as an empty slice.
 func (s State) Encode(key string) []byte {
 	if s.guardsNoFiring() && len(s.Rounds)+len(s.Outbox)+len(s.Receipts) == 0 {
 		return []byte{}
@@ -33,7 +37,7 @@ func (s State) Encode(key string) []byte {
 	return c.written()
 }
 
-// Decode reads a stored value. No value is the zero State. The error is ErrFormat.
+// Decode reads a stored value. Empty data decodes to the zero State. The only possible error is ErrFormat.
 func Decode(key string, data []byte) (State, error) {
 	var s State
 	if len(data) == 0 {
@@ -74,7 +78,7 @@ func newWriter(key string) coder {
 	return coder{key: key, job: Name(key), data: append(make([]byte, 0, enoughForMost), format)}
 }
 
-// written returns the value without spare room, because it is kept for long.
+// written returns the encoded bytes without spare capacity, because they stay in memory for a long time.
 func (c *coder) written() []byte { return slices.Clone(c.data) }
 
 func newReader(key string, data []byte) coder {
@@ -97,7 +101,8 @@ func (c *coder) state(s *State) {
 	c.optionalSections(s)
 }
 
-// optionalSections codes five sections that most states do not need. A value ends after the last one that has content.
+// optionalSections reads or writes five sections that most states do not need. Empty sections at the end are
+// omitted.
 func (c *coder) optionalSections(s *State) {
 	var usualAssignments Assignments
 	if s.Progress.Decided != 0 {
@@ -140,7 +145,7 @@ func (r *ClockRepair) hasRewindData() bool {
 	return instants != 0 || r.Trusted || len(r.DecidedEarly)+len(r.Rewinds) > 0
 }
 
-// rewindData codes the fifth section. Its flags also say whether assignments follow.
+// rewindData reads or writes the fifth section. Its flags also say whether assignments follow.
 func (c *coder) rewindData(r *ClockRepair, hasAssignments *bool) {
 	list(c, &r.DecidedEarly, c.span)
 	list(c, &r.Rewinds, func(at *Position) { c.times(&at.Decided, &at.Next) })
@@ -180,10 +185,10 @@ func (c *coder) work(w *Work) {
 	}
 }
 
-// packedWork has the parts of Work that are stored in another form.
+// packedWork holds the fields of Work whose stored form differs from their form in memory.
 type packedWork struct {
 	holder  Holder // 1 for settled work that was granted
-	instant Time   // EndedAt for work that has it, and otherwise NotBefore
+	instant Time   // EndedAt for a run that has ended, otherwise NotBefore
 	settled bool
 
 	catchUp, manual, repeated, backfilled bool

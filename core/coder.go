@@ -5,24 +5,24 @@ import (
 	"slices"
 )
 
-// coder reads or writes a value, so that one function describes both directions. Numbers are varints. Each instant is
-// relative to the one before, and a name is spelled out at most once. Kubernetes keeps the states of all jobs in one
-// object, and values of this kind compress well.
+// coder reads or writes a value, so that one function describes both directions. Numbers are varints. Each
+// timestamp is stored relative to the previous timestamp, and each name is stored in full at most once.
+// Kubernetes keeps the states of all jobs in one object, and values of this kind compress well.
 type coder struct {
 	data     []byte // what is left to read, or what was written
 	reading  bool
 	failed   bool
-	key, job string // of the state; they are never spelled out
+	key, job string // the state's key and job name, which are implied and not stored
 	lastTime Time
 
 	hasTimeOutOfRange bool // see State.IsPlausible
 
 	textsRead    []string
-	textsWritten map[string]uint64 // with their indexes
+	textsWritten map[string]uint64 // maps each text to its index
 	lastListLen  int               // a guess at the number of texts
 }
 
-// number codes an unsigned number.
+// number reads or writes an unsigned number.
 func number[T ~uint8 | ~uint32 | ~uint64 | ~int | ~int64](c *coder, v *T) {
 	if !c.reading {
 		c.data = binary.AppendUvarint(c.data, uint64(*v))
@@ -36,7 +36,7 @@ func number[T ~uint8 | ~uint32 | ~uint64 | ~int | ~int64](c *coder, v *T) {
 	*v, c.data = T(x), c.data[n:]
 }
 
-// list codes the length of a list, and then each item.
+// list reads or writes the length of a list, and then each item.
 func list[S ~[]T, T any](c *coder, l *S, code func(*T)) {
 	n := uint64(len(*l))
 	number(c, &n)
@@ -54,7 +54,8 @@ func list[S ~[]T, T any](c *coder, l *S, code func(*T)) {
 	}
 }
 
-// optional reports whether the value goes on. A writer says whether it needs to, and a reader sees it.
+// optional reports whether an optional section follows. When writing, it returns needed. When reading, it
+// checks whether any input is left.
 func (c *coder) optional(needed bool) bool {
 	if c.reading {
 		return len(c.data) > 0
@@ -62,14 +63,15 @@ func (c *coder) optional(needed bool) bool {
 	return needed
 }
 
-// signed codes a difference, with the sign in its lowest bit, and returns it.
+// signed reads or writes a difference, with the sign in its lowest bit, and returns it.
 func (c *coder) signed(d int64) int64 {
 	x := uint64(d<<1 ^ d>>63) //nolint:gosec // only the bits count
 	number(c, &x)
 	return int64(x>>1) ^ -int64(x&1)
 }
 
-// times codes instants as differences. The code 0 stands for no instant, so differences from 0 up are raised by one.
+// times reads or writes each timestamp as the difference from the previous one. The code 0 means that the time
+// is unset, so non-negative differences are incremented by one.
 func (c *coder) times(times ...*Time) {
 	for _, t := range times {
 		code := int64(*t - c.lastTime)
@@ -92,8 +94,9 @@ func (c *coder) times(times ...*Time) {
 	}
 }
 
-// token codes a fencing token. One that is derived from a firing is relative to the last instant. That of a lease
-// is far lower, and is written as it is, so that it has the same bytes in all states.
+// token reads or writes a fencing token. A token derived from a firing time is stored relative to the previous
+// timestamp. A lease token is far smaller and is stored unchanged, so that its bytes are the same in all
+// states.
 func (c *coder) token(t *uint64) {
 	base := uint64(c.lastTime) * 1000 //nolint:gosec // it may wrap, in both directions alike
 	derived := *t > base/2
@@ -105,7 +108,7 @@ func (c *coder) token(t *uint64) {
 	}
 }
 
-// flags codes booleans as the bits of one number, the first in the lowest.
+// flags reads or writes booleans as the bits of one number, starting with the lowest bit.
 func (c *coder) flags(flags ...*bool) {
 	var bits uint32
 	for i, f := range flags {
@@ -119,11 +122,11 @@ func (c *coder) flags(flags ...*bool) {
 	}
 }
 
-// name codes the name of a job.
+// name reads or writes the name of a job.
 func (c *coder) name(s *string) { c.text(s, c.job) }
 
-// text codes 0 for the usual text, twice the index plus one for a text that has occurred before, or twice the length
-// and then the bytes of a new one.
+// text reads or writes a string. A string equal to usual is encoded as 0, and a repeated string as 2*index+1.
+// A new string is encoded as 2*length, followed by its bytes.
 func (c *coder) text(s *string, usual string) {
 	if c.reading {
 		*s = c.readText(usual)

@@ -1,31 +1,37 @@
 package core
 
-// Fallback is one chain's use of the lane Alone on one node. It implements "PreferLeader jobs need no majority".
+// Fallback tracks when this node schedules a chain by itself, in the Alone lane. It implements "PreferLeader
+// jobs need no majority".
 //
-// While a node that should run such a chain can't use the shared store, it plans the chain in a second state, in memory.
-// That state begins where the node's copy of the shared one ends. When the store is back, the shared state finds all
-// firings since then undecided, and dropDecidedElsewhere leaves out those that were decided alone. This node knows them
-// from its Fallback. Other nodes know them from Record.AloneSince, and repeat them if those records have not arrived.
+// While the node that should run a PreferLeader chain cannot use the shared store, it plans the chain in a
+// second state, in memory. The second state continues from the node's last copy of the shared state. When the
+// store is available again, all firings of the outage look undecided in the shared state, so
+// dropDecidedElsewhere removes the firings that were handled in memory. This node finds those firings in its
+// Fallback. Other nodes learn of them from Record.AloneSince, and run them again if the records have not
+// arrived.
 //
-// The zero value is that of a chain that has never used the lane.
+// The zero value means that the chain has never used the Alone lane.
 type Fallback struct {
 	used, active bool
-	// The lane has decided the firings after from. Once it is no longer active, it has done so up to until.
+	// The Alone lane has decided the firings in the interval (from, until]. The upper bound is set when the
+	// fallback ends.
 	from, until Time
 	endedAt     Time
 }
 
-// Used reports whether the chain needs a state in the lane. Rounds go on there after the store is back.
+// Used reports whether the chain needs a state in the Alone lane. Rounds that began in that lane finish there,
+// even after the store has recovered.
 func (f Fallback) Used() bool { return f.used }
 
-// Active reports whether the chain gets its firings in the lane.
+// Active reports whether the chain's new firings go to the Alone lane.
 func (f Fallback) Active() bool { return f.active }
 
-// Open prepares the lane for a request. Unlike Begin, it is also for Leader jobs, because it moves no firing.
+// Open prepares the Alone lane for a manual request. Unlike Begin, it does not affect scheduled firings, so it
+// is also safe for Leader jobs.
 func (f *Fallback) Open() { f.used = true }
 
-// Begin moves the new firings of a shared chain to the lane, and those that are still within their deadline. The caller
-// then passes the result of Chain to the Loop, as after End.
+// Begin moves a shared chain's future firings to the Alone lane, together with past firings that are still
+// within their deadline. After Begin or End, the caller must pass the result of [Fallback.Chain] to the Loop.
 func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {
 	s := l.State(shared.Key)
 	decided := s.Progress.Decided
@@ -34,7 +40,8 @@ func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {
 		if w == nil || r.Firing == 0 || w.isRetry() {
 			continue
 		}
-		// The copy may show a grant to this node that was never stored. If it has started, its record prevents a repeat.
+		// The copy may show a grant to this node that was never stored. If the run has started, its record
+		// prevents a repeat.
 		if w.Phase == Waiting || w.isHeldBy(l.agent.Holder) {
 			decided = min(decided, r.Firing-1)
 		}
@@ -43,15 +50,15 @@ func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {
 	*f = Fallback{used: true, active: true, from: from}
 }
 
-// End returns the new firings of the chain with a name to the shared lane.
+// End moves the future firings of the named chain back to the shared lane.
 func (f *Fallback) End(l *Loop, name string, now Time) {
 	f.from = f.since(l, name)
 	f.until = max(f.from, l.State(Alone.Key(name)).Progress.Decided)
 	f.active, f.endedAt = false, now
 }
 
-// since returns the instant after which the lane has decided all firings. A new state there may have begun later than it
-// was asked to, after the newest run in the history.
+// since returns the time after which the Alone lane has decided all firings. This can be later than f.from,
+// because a new state begins after the newest run in the history.
 func (f Fallback) since(l *Loop, name string) Time {
 	if !f.active {
 		return f.from
@@ -59,8 +66,8 @@ func (f Fallback) since(l *Loop, name string) Time {
 	return max(f.from, l.State(Alone.Key(name)).Progress.Since)
 }
 
-// AloneSince returns the Record.AloneSince of a start in the lane. Only a scheduled first job stands for earlier
-// firings, and not for those that a wrong clock has passed over.
+// AloneSince returns the value of Record.AloneSince for a run that starts in the Alone lane. Only the record
+// of a scheduled first job covers earlier firings. It never covers firings that were skipped by a clock jump.
 func (f Fallback) AloneSince(l *Loop, s Start) Time {
 	if s.Firing == 0 {
 		return l.clock.Wall - 1
@@ -72,12 +79,13 @@ func (f Fallback) AloneSince(l *Loop, s Start) Time {
 	return min(max(f.since(l, Name(s.Chain)), l.agent.ClockJump.Last), s.Firing-1)
 }
 
-// decided returns the firings that the shared state has to leave out.
+// decided returns the firings that the Alone lane has handled and that the shared state must therefore ignore.
 func (f Fallback) decided() Span { return Span{f.from + 1, f.until} }
 
-// limitFence implements "PreferLeader firings are not dropped while an agent runs" for a store that comes back with a
-// fence, as when a cluster shrinks to its survivor. Without the store, this node would have run the firings after those
-// that it has decided alone. So the fence does not apply to them.
+// limitFence implements "PreferLeader firings are not dropped while an agent runs" for a store that comes back
+// with a fence, as when a cluster shrinks to its survivor. Had the store stayed unavailable, this node would
+// have gone on running firings in the Alone lane. The fence is therefore lowered so that it does not block
+// those firings.
 func (f Fallback) limitFence(fence Time) Time {
 	switch {
 	case f.active:
@@ -88,14 +96,15 @@ func (f Fallback) limitFence(fence Time) Time {
 	return fence
 }
 
-// ClockWasSetBack keeps the shared state from leaving out a time that now lies in the future.
+// ClockWasSetBack limits the fallback period to the past, so that the shared state does not ignore future
+// firings.
 func (f *Fallback) ClockWasSetBack(now Time) {
 	if f.until > now+ClockTolerance {
 		f.from, f.until = min(f.from, now), now
 	}
 }
 
-// Chain returns the counterpart of a shared chain in the lane.
+// Chain returns the counterpart of a shared chain in the Alone lane.
 func (f Fallback) Chain(shared *Chain) *Chain {
 	c := &Chain{Key: Alone.Key(shared.name()), Jobs: shared.Jobs, MaxWaiting: shared.MaxWaiting}
 	if f.active {
@@ -108,8 +117,9 @@ func (f Fallback) Chain(shared *Chain) *Chain {
 	return c
 }
 
-// startedInOtherLane reports whether the firing of a stored grant has started meanwhile. A Fallback begins when a write
-// takes too long, and that write may still succeed. So both lanes can grant the same firing.
+// startedInOtherLane reports whether the firing of a stored grant has already started in the other lane. A
+// Fallback begins when a write takes too long, and that write may still succeed. So both lanes can grant the
+// same firing.
 func (l *Loop) startedInOtherLane(t *trackedChain, s Start) bool {
 	lane, j := t.chain.lane(), t.chain.job(s.Job)
 	isFiring := s.Request == 0 && s.Attempt == 1 && j != nil && !j.isStep()

@@ -2,12 +2,14 @@ package core
 
 import "maps"
 
-// A PreferLeader retry needs no majority either. If one is due in the shared state while the Fallback is active, the lane
-// Alone borrows it: it gets a round with only that work. When the store is back, the lane drops what it has not started,
-// and the shared state continues after the newest attempt that the history shows. The steps after the job wait until then.
+// Like a PreferLeader firing, a PreferLeader retry runs without a majority. If a retry in the shared state
+// becomes due while the Fallback is active, the Alone lane borrows it by opening a round that contains only
+// the retry. When the store recovers, the Alone lane drops the borrowed retries that have not started. The
+// shared state then continues from the newest attempt in the history. Steps that depend on the job wait until
+// the store has recovered.
 
-// strandedRetries returns the retries that wait in a copy of a shared state, each as a round of its own. They include
-// those after failures of this node that it could not store.
+// strandedRetries returns the retries that wait in a copy of a shared state, each as a round of its own. The
+// result includes retries of local runs whose failure could not be stored.
 func strandedRetries(shared *Chain, s State, in Input) (stranded Rounds) {
 	p := newPlanner(shared, s, in)
 	p.reportOwnRuns()
@@ -48,7 +50,7 @@ func (c *candidate) isBorrowed() bool {
 	return c.in.OtherLanes.Borrowed[Mark{c.work.Job, c.round.Firing}]
 }
 
-// borrowedRetryIsReturned ends a borrowed retry in the lane Alone once the shared state can run it again.
+// borrowedRetryIsReturned ends a borrowed retry in the Alone lane once the shared state can run it again.
 func borrowedRetryIsReturned(c *candidate) verdict {
 	if c.chain.lane() == Alone && c.chain.Timetable.isNever() && c.isBorrowed() {
 		return cancelled(Resolved)
@@ -56,7 +58,8 @@ func borrowedRetryIsReturned(c *candidate) verdict {
 	return undecided
 }
 
-// waitsForBorrowedRetry lets a retry in the shared state wait while this node has borrowed it, or any node runs it.
+// waitsForBorrowedRetry holds back a retry in the shared state while this node's Alone lane has borrowed it,
+// or while any node is running it.
 func waitsForBorrowedRetry(c *candidate) bool {
 	if c.chain.lane() != Shared || !c.work.isRetry() {
 		return false
@@ -67,8 +70,8 @@ func waitsForBorrowedRetry(c *candidate) bool {
 	return c.isBorrowed() || runsOnLiveNode
 }
 
-// skipAttemptsMadeAlone moves a waiting retry of the shared state past the attempts that ran in the lane Alone. They get
-// no outcome here, because they have their records.
+// skipAttemptsMadeAlone moves a waiting retry of the shared state past the attempts that ran in the Alone
+// lane. Those attempts are already in the history, so they need no outcome.
 func (p *planner) skipAttemptsMadeAlone(r *Round, w *Work) {
 	record := newestAloneAttempt(p.in.Facts[w.Job].Ended, r, w)
 	if record == nil {
@@ -84,7 +87,8 @@ func (p *planner) skipAttemptsMadeAlone(r *Round, w *Work) {
 	}
 }
 
-// newestAloneAttempt returns the record of some work, or of a later attempt of it, in the lane Alone. It may be nil.
+// newestAloneAttempt returns the record of the newest attempt of w that ran in the Alone lane, or nil. It
+// ignores attempts before w.Attempt.
 func newestAloneAttempt(records []Record, round *Round, w *Work) (newest *Record) {
 	attempt := w.Attempt
 	for i, r := range records {
@@ -96,7 +100,7 @@ func newestAloneAttempt(records []Record, round *Round, w *Work) (newest *Record
 	return newest
 }
 
-// borrowed returns the retries that the lane Alone has borrowed from the chain with a name.
+// borrowed returns the retries that the Alone lane has borrowed from the named chain.
 func (l *Loop) borrowed(name string) map[Mark]bool {
 	if t := l.chains[Alone.Key(name)]; t != nil {
 		return t.borrowed
@@ -104,8 +108,8 @@ func (l *Loop) borrowed(name string) map[Mark]bool {
 	return nil
 }
 
-// updateBorrowed notes what a stored decision has borrowed. That is remembered while the Fallback is active, because the
-// copy of the shared state goes on showing those retries.
+// updateBorrowed remembers the retries that a stored decision has borrowed. The list is kept while the
+// Fallback is active, because the copy of the shared state still shows those retries as waiting.
 func (l *Loop) updateBorrowed(t *trackedChain) {
 	d := t.decision
 	for _, retry := range d.Borrowed {

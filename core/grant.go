@@ -2,7 +2,7 @@ package core
 
 import "cmp"
 
-// candidate is waiting work, with all that the rules need to know about it.
+// candidate is one item of waiting work, together with the context that the rules need.
 type candidate struct {
 	*planner
 	round    *Round
@@ -15,12 +15,13 @@ type candidate struct {
 // pass is the result of going through the waiting work once.
 type pass struct {
 	endedWork bool
-	// These ask for what the work lacks that is otherwise ready.
+	// Requests for the slots and assignments that otherwise ready work still needs.
 	tickets            []Ticket
 	assignmentRequests []Run
 }
 
-// decideWaitingWork goes through the waiting work, oldest first. It ends what will never start, and grants what is ready.
+// decideWaitingWork goes through the waiting work, oldest first. It ends the work that will never start, and
+// grants the work that is ready.
 func (p *planner) decideWaitingWork() pass {
 	var result pass
 	activities := make(map[string]*activity)
@@ -67,7 +68,8 @@ func (c *candidate) decide(result *pass) {
 		return
 	}
 
-	// The work is ready. Two things may still be missing, each of which takes a write to another state.
+	// The work is ready. It may still need an assignment and slots, each of which requires a write to a
+	// different state.
 	assignment := c.assignment()
 	if assignment == assignedElsewhere {
 		w.end(Skipped, Changed)
@@ -109,8 +111,8 @@ func (p *planner) grant(r *Round, w *Work, j *Job) {
 	}
 }
 
-// supersedeOlderRetries implements "a newer firing ends the retries of the one before". It reports whether one was
-// waiting. The rounds of a step wait for each other instead.
+// supersedeOlderRetries implements "a newer firing ends the retries of the one before". It reports whether it
+// cancelled a waiting retry. The rule does not apply to steps, where a newer round waits for the older round.
 func (c *candidate) supersedeOlderRetries() bool {
 	byPerson := c.work.Origin == Manual || c.work.Origin == Repeated
 	if byPerson || c.work.isRetry() || c.job.isStep() {
@@ -119,8 +121,8 @@ func (c *candidate) supersedeOlderRetries() bool {
 	return c.state.Rounds.endOtherRetries(c.round, c.work, Superseded)
 }
 
-// nextToken implements "the fencing token never falls from one run of a job to the next". That holds within one backend:
-// the tokens of a lease are far lower than those that are derived from the time.
+// nextToken implements "the fencing token never falls from one run of a job to the next". This holds only
+// within one backend, because lease tokens are far smaller than tokens derived from the time.
 func (p *planner) nextToken(r *Round, w *Work) uint64 {
 	if p.in.LeaseToken != 0 {
 		return max(p.state.Token, p.in.LeaseToken)
@@ -128,21 +130,22 @@ func (p *planner) nextToken(r *Round, w *Work) uint64 {
 	return max(p.state.Token+1, lowestTokenAt(min(r.earliestGrant(w), p.in.Now)))
 }
 
-// lowestTokenAt ties tokens to the time, so that they also rise after a state was lost. That state had only work from
-// before the fence, and all new work is after it.
+// lowestTokenAt derives a minimum token from the time, so that tokens keep increasing after a state is lost.
+// All work in the lost state is older than the fence, and all new work is newer.
 func lowestTokenAt(at Time) uint64 { return uint64(max(at, 0)) * 1000 }
 
 func (p *planner) lacksSlots(run Run, j *Job) bool {
 	return j.needsSlots() && !p.in.Slots.cover(run, j.Uses)
 }
 
-// ticket asks for the slots of some work.
+// ticket returns a request for the slots that w needs.
 func (p *planner) ticket(r *Round, w *Work, j *Job) Ticket {
 	position := cmp.Or(p.state.QueuePosition.Of(w.Job), r.Firing)
 	return Ticket{Run: p.chain.run(r, w), Holder: p.in.Agent.Holder, Uses: j.Uses, Due: max(position, w.Asked, w.NotBefore)}
 }
 
-// passOnQueuePosition keeps the position of a firing in the queue for a slot, if a newer firing has pushed it out.
+// passOnQueuePosition saves a firing's position in the queue for slots when a newer firing displaces it, so
+// that the newer firing inherits the position.
 func (c *candidate) passOnQueuePosition() {
 	w := c.work
 	pushedOut := !w.isRetry() && (w.Cause == Superseded || w.Cause == Overflow)

@@ -2,17 +2,19 @@ package core
 
 import "slices"
 
-// JobFacts is what a node knows about a job besides the states. The history is replicated without agreement, so it may
-// be late or incomplete. The package comment says why that is safe.
+// JobFacts is what a node knows about a job from sources other than the stored states, mainly the history. The
+// history is replicated without consensus, so it may be late or incomplete. The package comment says why that
+// is safe.
 type JobFacts struct {
-	// ShutOut has the holders that may no longer write the job's state, and whose runs are over. They count as Gone there.
+	// ShutOut lists the holders that have lost write access to the job's state and whose runs have ended. For
+	// this state, they are treated as Gone.
 	ShutOut []Holder
-	// Pauses has the periods in which the job was or is paused, in any order.
+	// Pauses lists the periods in which the job was or is paused, in any order.
 	Pauses []Span
-	// Ended has the recent runs of the job that have ended, oldest first. Running has the others. For a job that each
-	// node runs, they are only those of this node.
+	// Ended lists the job's recent finished runs, oldest first, and Running lists its runs in progress. For a
+	// job that runs on every node, both contain only this node's runs.
 	Ended, Running []Record
-	// RunsHere says that this agent has a process of the job, under whichever state.
+	// RunsHere is set if this agent is running the job, regardless of which state granted the run.
 	RunsHere bool
 }
 
@@ -26,14 +28,15 @@ type Record struct {
 	NoRetry        bool   // as in Entry
 	Inferred       bool   // another node has written the record from an outcome, so its times are estimates
 
-	// AloneSince is 0 unless it ran in the lane Alone. Its node has then decided all firings after this instant, up to
-	// Firing. So one record also stands for those that were skipped, and for records that the history has dropped.
+	// AloneSince is 0 unless the run started in the Alone lane. If it is set, the run's node has decided all
+	// firings in the interval (AloneSince, Firing]. One record therefore also covers skipped firings, and
+	// firings whose records the history has dropped.
 	AloneSince Time
 
-	// These are set only while it is running.
+	// The following fields are set only while the run is in progress.
 	Node    string
 	Contact Contact
-	// FormerState says that it began before a reload moved its job to another chain or lane.
+	// FormerState is set if the run began before a reload moved its job to another chain or lane.
 	FormerState bool
 }
 
@@ -42,12 +45,12 @@ type Contact uint8
 
 // The kinds of contact.
 const (
-	NoContact     Contact = iota // it may be dead, or it is this node
-	Heard                        // it is alive, and its records arrive while there is a majority
-	DirectContact                // they also arrive without one
+	NoContact     Contact = iota // the node may be dead, or is the local node
+	Heard                        // the node is alive, and its records arrive while there is a majority
+	DirectContact                // the node's records arrive even without a majority
 )
 
-// all yields the ended runs, and then the others.
+// all yields the ended runs, and then the runs in progress.
 func (f JobFacts) all(yield func(*Record) bool) {
 	for _, records := range [][]Record{f.Ended, f.Running} {
 		for i := range records {
@@ -58,7 +61,7 @@ func (f JobFacts) all(yield func(*Record) bool) {
 	}
 }
 
-// standsFor returns the firings whose decision a record proves.
+// standsFor returns the firings that this record proves to have been decided.
 func (r *Record) standsFor() Span {
 	if r.AloneSince == 0 || r.Firing == 0 {
 		return Span{r.Firing, r.Firing}
@@ -66,7 +69,8 @@ func (r *Record) standsFor() Span {
 	return Span{r.AloneSince + 1, r.Firing}
 }
 
-// isUnseenIn reports whether the run goes on on another node, and the state in a lane does not show that.
+// isUnseenIn reports whether the run is in progress on another node without being tracked by the state in the
+// given lane.
 func (r *Record) isUnseenIn(lane Lane) bool {
 	switch lane {
 	case Shared:
@@ -78,7 +82,8 @@ func (r *Record) isUnseenIn(lane Lane) bool {
 	}
 }
 
-// NodeWithUnseenRun returns another node with a run of the job that the state in a lane does not show, or "".
+// NodeWithUnseenRun returns the name of another node that is running the job, if the state in the given lane
+// does not track that run. Otherwise it returns "".
 func (f JobFacts) NodeWithUnseenRun(lane Lane) string {
 	for _, r := range f.Running {
 		if r.isUnseenIn(lane) {
@@ -88,7 +93,8 @@ func (f JobFacts) NodeWithUnseenRun(lane Lane) string {
 	return ""
 }
 
-// isRunningOutside reports whether the job has a run that the state in a lane need not show.
+// isRunningOutside reports whether the job has a run in progress that may be missing from the state in the
+// given lane.
 func (f JobFacts) isRunningOutside(lane Lane) bool {
 	return f.RunsHere || f.NodeWithUnseenRun(lane) != ""
 }
@@ -98,8 +104,8 @@ func (f JobFacts) hasUnsharedManualRun() bool {
 	return slices.ContainsFunc(f.Running, func(r Record) bool { return r.Manual && r.isUnseenIn(Shared) })
 }
 
-// firingsWithRuns returns the firings for which one of some jobs has run. It leaves out the runs that stand for a whole
-// period, which periodsDecidedInOtherLanes returns.
+// firingsWithRuns returns the firings for which any of the given jobs has run. It omits records that cover a
+// whole period; see periodsDecidedInOtherLanes.
 func (p *planner) firingsWithRuns(jobs ...string) (firings []Time) {
 	for _, job := range jobs {
 		for r := range p.in.Facts[job].all {
@@ -111,7 +117,7 @@ func (p *planner) firingsWithRuns(jobs ...string) (firings []Time) {
 	return firings
 }
 
-// hasRun reports whether the history shows a run for a firing, under whichever state.
+// hasRun reports whether the history shows a run for a firing, regardless of which state granted it.
 func (f JobFacts) hasRun(firing Time) bool {
 	for r := range f.all {
 		if r.Firing == firing {
@@ -121,8 +127,8 @@ func (f JobFacts) hasRun(firing Time) bool {
 	return false
 }
 
-// periodsDecidedInOtherLanes returns the periods in which all firings of some jobs were decided in another lane, by
-// this node or by others.
+// periodsDecidedInOtherLanes returns the periods in which all firings of the given jobs were decided in
+// another lane, by this node or by others.
 func (p *planner) periodsDecidedInOtherLanes(jobs ...string) []Span {
 	periods := slices.Clone(p.in.OtherLanes.Decided)
 	for _, job := range jobs {
@@ -135,7 +141,7 @@ func (p *planner) periodsDecidedInOtherLanes(jobs ...string) []Span {
 	return periods
 }
 
-// knownDecisions returns both of the above: all that is known to be decided for some jobs, without this state.
+// knownDecisions combines the results of firingsWithRuns and periodsDecidedInOtherLanes.
 func (p *planner) knownDecisions(jobs ...string) []Span {
 	known := p.periodsDecidedInOtherLanes(jobs...)
 	for _, firing := range p.firingsWithRuns(jobs...) {
@@ -144,7 +150,8 @@ func (p *planner) knownDecisions(jobs ...string) []Span {
 	return known
 }
 
-// newerFiringRanInOtherLane reports whether a job has had a firing after one, which this state can't know of.
+// newerFiringRanInOtherLane reports whether the history shows that a later firing of the job ran in a
+// different lane.
 func (p *planner) newerFiringRanInOtherLane(job string, firing Time) bool {
 	for r := range p.in.Facts[job].all {
 		ranAlone := p.chain.lane() == Shared && r.AloneSince != 0 && !r.Manual
@@ -155,7 +162,7 @@ func (p *planner) newerFiringRanInOtherLane(job string, firing Time) bool {
 	return false
 }
 
-// recordedEnd returns the record that the holder of some work has shared of its success or failure, or nil.
+// recordedEnd returns the history record that shows w as succeeded or failed, or nil if there is none.
 func (p *planner) recordedEnd(round *Round, w *Work) *Record {
 	if round.Firing == 0 || p.chain.lane() != Shared {
 		return nil
@@ -170,12 +177,14 @@ func (p *planner) recordedEnd(round *Round, w *Work) *Record {
 	return nil
 }
 
-// retryResolvedAt returns when a person last made the retry of a firing needless in another lane, or 0. A repeat of the
-// firing does that, and for a job without steps a successful manual run that stands for no firing.
+// retryResolvedAt returns when a manual run in another lane last made a firing's retry unnecessary, or 0.
+// Repeating the firing makes the retry unnecessary. For a job without steps, so does a successful manual run
+// that is not tied to a firing.
 func (p *planner) retryResolvedAt(job string, firing Time) (at Time) {
 	facts := p.in.Facts[job]
-	// A state without firings may be in a lane that its chain has left. If the chain merely has no schedule, its own state
-	// has seen the same requests, and comes to the same result.
+	// The timetable Never can mean that the chain has moved to a different lane, which now receives its
+	// requests. It can also mean that the chain has no schedule. That case is harmless, because this state has
+	// then seen the same requests and reaches the same result.
 	requestsMayGoElsewhere := p.chain.lane() == Alone || p.chain.Timetable.isNever()
 	for r := range facts.all {
 		if requestsMayGoElsewhere && r.Firing == firing {

@@ -5,62 +5,64 @@ type Input struct {
 	Now   Time
 	Agent Agent
 
-	// What this node knows of the cluster and of the history. None of it has to be current.
+	// The following fields describe the cluster and the history. They may be out of date.
 
-	// Roles has this node's role in each job of the chain and of its rounds.
+	// Roles holds this node's role for each job in the chain or in an open round.
 	Roles map[string]Role
-	// Presence has the presence of each holder in the state.
+	// Presence says whether each holder in the state is alive, silent or gone.
 	Presence map[Holder]Presence
-	// OutvotedUntil is the last instant at which nodes with other jobs decided for the cluster.
+	// OutvotedUntil is the last time at which nodes with different job definitions controlled the cluster.
 	OutvotedUntil Time
-	// LeaseToken is the fencing token of a lease. Without one, tokens are derived from the firings.
+	// LeaseToken is the fencing token of a lease. If it is 0, tokens are derived from the firing times.
 	LeaseToken uint64
-	// Facts has the pauses and records of each job that may start in this plan.
+	// Facts holds the pauses and records of each job that may start in this plan.
 	Facts map[string]JobFacts
-	// OtherLanes has what this node has seen of the chain in its other lanes.
+	// OtherLanes holds what this node holds seen of the chain in its other lanes.
 	OtherLanes OtherLanes
 
 	// What only this node knows.
 
-	// Journal has the runs of this node that the state may still show as granted.
+	// Journal holds the runs of this node that the state may still show as granted.
 	Journal map[Run]*Entry
-	// UnusedGrants has the grants that this agent has tried to store, and has not started.
+	// UnusedGrants holds the grants that this agent has tried to store but whose runs it has not started.
 	UnusedGrants map[Run]bool
-	// Slots has the slots of shared limits that this node has taken.
+	// Slots holds the slots of shared limits that this node has taken.
 	Slots Slots
-	// Delivered has the outcomes that have reached the history.
+	// Delivered holds the outcomes that have reached the history.
 	Delivered map[Outcome]bool
-	// Requests has what people have asked of this node, and has no answer yet.
+	// Requests lists the user requests that this node has received and not yet answered.
 	Requests []Request
 
-	// The exchange of assignments between the states of this node; see assign.go.
+	// The following fields pass assignments between the states that this node plans; see assign.go.
 
-	// AssignedFirings has the stored answers to this chain's assignment requests, by job and firing.
+	// AssignedFirings holds the stored answers to this chain's assignment requests, by job and firing.
 	AssignedFirings map[Mark]bool
-	// AssignmentRequests has the requests of other chains for firings of the job after which this state is named.
+	// AssignmentRequests lists the firings that other chains want to claim. They are firings of the job that
+	// this state is named after.
 	AssignmentRequests []Run
-	// JobIsInOtherChain says that this job still exists, so its assignments are needed although it has no chain here.
+	// JobIsInOtherChain is set if the job that this state is named after belongs to a different chain. The
+	// state must then be kept for its assignments.
 	JobIsInOtherChain bool
 }
 
 // Agent describes the agent that plans.
 type Agent struct {
 	Holder Holder
-	// Started is when the agent started. After an upgrade in place, it is when the previous one handed over, and
-	// Resumed is when this one went on.
+	// Started is when the agent started. After an in-place upgrade, Started is when the old process handed
+	// over, and Resumed is when the new process took over.
 	Started, Resumed Time
-	// Reloaded is when it last loaded its jobs.
+	// Reloaded is when the agent last loaded its jobs.
 	Reloaded Time
-	// ClockJump is the period that its clock was last set forward over.
+	// ClockJump is the period that was skipped when the clock last jumped forward.
 	ClockJump Span
 }
 
-// Role is this node's part in a job, according to the election.
+// Role is this node's responsibility for a job, according to the election.
 type Role uint8
 
 // The roles.
 const (
-	Bystander Role = iota // another node decides, or this node's jobs are not those of the majority
+	Bystander Role = iota // another node decides, or this node's jobs differ from the majority's
 	Owner                 // this node decides, and runs the job
 	Recorder              // no node can run the job, and this one records its firings
 )

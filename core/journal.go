@@ -2,20 +2,20 @@ package core
 
 import "slices"
 
-// Holder identifies the journal of a node. It is random, outlasts restarts, and is lost with the node's disk.
-// 0 stands for none.
+// Holder identifies the journal of a node. The ID is random, persists across restarts, and is lost with the
+// node's disk. 0 means no holder.
 type Holder uint64
 
-// Entry is a run in the journal of its node. The journal has it from just before its process starts until the state
-// shows its end. Its field names are stored.
+// Entry is a run in the journal of its node. The entry exists from just before the process starts until the
+// end of the run is stored in the state. The field names are part of the stored format.
 type Entry struct {
 	Run
 	Asked   Time     // as in Work
-	Token   uint64   // fencing token: it never falls from grant to grant of a chain
-	Uses    []string // the limits of which it has a slot
+	Token   uint64   // the fencing token, which never decreases within a chain
+	Uses    []string // the shared limits in which the run holds a slot
 	Result  Result   // 0 while its process may exist
 	EndedAt Time
-	// NoRetry says that it has failed in a way that makes a retry pointless.
+	// NoRetry is set if the run failed in a way that makes a retry pointless.
 	NoRetry bool `json:",omitempty"`
 }
 
@@ -36,21 +36,23 @@ func (p *planner) reportOwnRuns() {
 		case p.mayReturnGrant(r, w):
 			p.returnGrant(w)
 		default:
-			// An earlier agent of this node got the grant, and died. The journal is not synced before a start, so
-			// the process may have started. The work must not be granted again.
+			// An earlier agent process on this node received the grant and then died. The journal is not
+			// synced before a start, so the process may have started. The work must not be granted again.
 			w.lose(p.in.Now)
 		}
 	}
 }
 
-// mayReturnGrant reports whether work that is not in the journal can safely wait again. That is so if this very agent
-// wrote the grant, and learned of the write's success too late or not at all. It is also so behind a fence, where
-// nothing is granted again.
+// mayReturnGrant reports whether granted work that is missing from the journal can safely return to the
+// Waiting phase. This is safe if the current agent process wrote the grant but never used it, because the
+// write was confirmed too late or not at all. It is also safe if the fence covers the work, because fenced
+// work is never granted again.
 func (p *planner) mayReturnGrant(r *Round, w *Work) bool {
 	return p.in.UnusedGrants[p.chain.run(r, w)] || p.state.Fence.covers(r, w)
 }
 
-// returnGrant lets work wait again. A manual start ends if its request is gone, because only that has its parameters.
+// returnGrant moves granted work back to the Waiting phase. A manual start is cancelled if its request no
+// longer exists, because only the request contains the parameter values.
 func (p *planner) returnGrant(w *Work) {
 	w.returnGrant()
 	stillRequested := slices.ContainsFunc(p.in.Requests, func(q Request) bool { return q.ID == w.Request })

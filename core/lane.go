@@ -9,7 +9,7 @@ type Lane string
 const (
 	// Shared is the cluster's store, for Leader and PreferLeader jobs.
 	Shared Lane = ""
-	// Local is this node's own disk, for the jobs of a single agent and for those that each node runs.
+	// Local is this node's own disk, for the jobs of a single agent and for jobs that run on every node.
 	Local Lane = "\x01"
 	// Alone is this agent's memory, for PreferLeader jobs and manual starts without a majority. See Fallback.
 	Alone Lane = "\x02"

@@ -1,16 +1,16 @@
 package core
 
-// This file implements onlyIfLastSucceeded, which has two sources. The history has the runs of all lanes, but may be
-// late. State.LastFailure is always current, but has only the runs of its own state. A job is halted if either shows a
-// failure that no known success follows.
+// This file implements onlyIfLastSucceeded, which has two sources. The history has the runs of all lanes, but
+// may be late. State.LastFailure is always current, but has only the runs of its own state. A job is halted if
+// either source shows a failure and no later success is known.
 
 // isHaltedByFailure reports whether onlyIfLastSucceeded keeps a job from starting.
 func (p *planner) isHaltedByFailure(j *Job) bool {
 	return p.in.Facts[j.Name].HaltedByFailure(j, p.state.LastFailure.Of(j.Name), p.in.Now)
 }
 
-// HaltedByFailure reports whether onlyIfLastSucceeded keeps a job from starting. lastFailure is the job's instant in
-// State.LastFailure.
+// HaltedByFailure reports whether onlyIfLastSucceeded keeps a job from starting. lastFailure is the job's
+// entry in State.LastFailure.
 func (f JobFacts) HaltedByFailure(j *Job, lastFailure, now Time) bool {
 	if !j.OnlyIfLastSucceeded {
 		return false
@@ -28,9 +28,9 @@ func (f JobFacts) HaltedByFailure(j *Job, lastFailure, now Time) bool {
 	return !endIsReliable || last.Ended <= lastFailure
 }
 
-// lastTellingRun returns the newest ended run that says whether the job works, or nil.
+// lastTellingRun returns the newest finished run whose result counts for onlyIfLastSucceeded, or nil.
 func (f JobFacts) lastTellingRun(j *Job) (last *Record) {
-	var successStarted, successFiring Time // of the successes so far
+	var successStarted, successFiring Time // the latest values among the successful runs so far
 	for i := range f.Ended {
 		r := &f.Ended[i]
 		switch r.Result {
@@ -39,7 +39,8 @@ func (f JobFacts) lastTellingRun(j *Job) (last *Record) {
 			successFiring = max(successFiring, r.Firing)
 		case Cancelled:
 			replaced := r.Inferred && j.Concurrency == Replace
-			// The record of a halted step does count, because such records displace that of the failure.
+			// The record of a halted step does count, because such records eventually push the original
+			// failure out of the recent history.
 			neverRan := r.Started == 0 && !r.Inferred && (r.Manual || r.Attempt > 1)
 			if replaced || neverRan {
 				continue
@@ -60,14 +61,14 @@ func (f JobFacts) lastTellingRun(j *Job) (last *Record) {
 	return last
 }
 
-// updateLastFailure updates State.LastFailure after some work has ended.
+// updateLastFailure updates State.LastFailure after w has ended.
 func (p *planner) updateLastFailure(r *Round, w *Work) {
 	j := p.chain.job(w.Job)
 	if j == nil || !w.WasGranted || !w.Result.isOfProcess() {
 		return
 	}
 	if w.Result == Cancelled && j.Concurrency == Replace {
-		return // It may have been replaced without a mark: from another lane, or by version 0.4.
+		return // Another lane or version 0.4 may have replaced the run without setting its Cause.
 	}
 	at := w.EndedAt
 	if w.Result == Lost || p.isGone(w.Holder) {

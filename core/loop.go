@@ -16,35 +16,35 @@ type Loop struct {
 	ordered []*trackedChain // by key
 	slots   trackedSlots
 
-	// Ready reviews only the touched chains, until the first of the others is due.
+	// Ready reviews only the chains marked as touched, unless a timer has expired.
 	touched    []*trackedChain
 	touchedAll bool
 	wake       Time // the earliest trackedKey.wake
 	retryAt    Time // the earliest trackedKey.retryAt
 
 	inOtherChain       map[string]bool // by key; see Input.JobIsInOtherChain
-	assignmentRequests []Run           // that have yet to reach the states of their jobs
+	assignmentRequests []Run           // not yet forwarded to the states of their jobs
 	out                Effects
 }
 
 // Clock is a reading of a node's clocks.
 type Clock struct {
 	Wall   Time
-	Uptime Time // of the agent; it is never set, and includes the time in which the machine was suspended
+	Uptime Time // the agent's monotonic uptime, including time while the machine was suspended
 }
 
-// Effects are what a Loop asks for. They must be carried out in this order.
+// Effects are the actions that a Loop asks its caller to perform. They must be carried out in this order.
 type Effects struct {
 	Answers []Answer
-	Publish []Outcome // add to the history, unless it has them, and then call Loop.Delivered
+	Publish []Outcome // add to the history if missing, then call Loop.Delivered
 	Start   []Start   // add to the journal, then start the processes
 	Cancel  []Run
 	Forget  []Run    // remove from the journal; this needs no sync
 	Update  []string // update these keys in their stores; see Loop.Change
-	Sleep   Time     // call Ready again after this time at the latest; 0: only after another call
+	Sleep   Time     // the longest time until Ready must be called again; 0 means wait for an event
 }
 
-// trackedChain is a chain, this node's copy of its state, and what this node has to add to that.
+// trackedChain holds a chain, this node's copy of its state, and the local changes that are not stored yet.
 type trackedChain struct {
 	trackedKey
 	chain   *Chain // without jobs if it was removed
@@ -58,19 +58,21 @@ type trackedChain struct {
 	assignmentRequests []Run
 	assignedFirings    map[Mark]bool
 
-	// borrowed is OtherLanes.Borrowed, for a chain in the lane Alone.
+	// borrowed is OtherLanes.Borrowed, for a chain in the Alone lane.
 	borrowed map[Mark]bool
 
-	// published has the outcomes in the outbox that went to Effects.Publish. The value is true once they are delivered.
+	// published holds the outcomes in the outbox that were passed to Effects.Publish. The value is true once
+	// they are delivered.
 	published map[Outcome]bool
-	// withheld has the outcomes that are not published yet.
+	// withheld holds the outcomes that are not published yet.
 	withheld []withheldOutcome
 
-	// decision is that of the newest Change, until it is stored. outboxBefore is what that Change has read.
+	// decision is the result of the latest call of Change, kept until it is stored. outboxBefore is the outbox
+	// as that call read it.
 	decision     *Decision
 	outboxBefore Outbox
 
-	// These are from the newest plan, whether or not it led to a write.
+	// The following fields come from the newest plan, whether or not it led to a write.
 	nextFiring    Time // 0 unless this node owns the state
 	tickets       []Ticket
 	endsReported  []Run
@@ -78,8 +80,9 @@ type trackedChain struct {
 	decidedEarly  bool // the state has ClockRepair.DecidedEarly
 }
 
-// NewLoop returns the loop of an agent that has just started. journal has what the previous agents left in
-// it. The caller adopts the processes of its runs, and calls Ended with Lost for those that it can't find.
+// NewLoop returns the loop of an agent that has just started. The journal argument lists the entries that
+// earlier agent processes left behind. The caller adopts the processes of those runs, and calls Ended with
+// Lost for each process that it cannot find.
 func NewLoop(me Holder, cluster Cluster, journal []Entry, now Clock) *Loop {
 	l := &Loop{
 		agent: Agent{Holder: me, Started: now.Wall}, cluster: cluster, clock: now,
@@ -91,13 +94,15 @@ func NewLoop(me Holder, cluster Cluster, journal []Entry, now Clock) *Loop {
 	return l
 }
 
-// Continue says that the previous agent handed over at an instant, so that there was no downtime since.
+// Continue tells the Loop that the previous agent process handed over at the given time. The time since then
+// does not count as downtime.
 func (l *Loop) Continue(at Time) {
 	l.agent.Resumed = l.agent.Started
 	l.agent.Started = min(l.agent.Started, at)
 }
 
-// touch returns the chain with a key, and lets the next Ready review it. An unknown key counts as a removed chain.
+// touch returns the chain with the given key, and marks it for review by the next call of Ready. An unknown
+// key counts as a removed chain.
 func (l *Loop) touch(key string) *trackedChain {
 	t := l.chains[key]
 	if t == nil {
@@ -115,7 +120,7 @@ func (l *Loop) touch(key string) *trackedChain {
 
 func compareKeys(a, b *trackedChain) int { return cmp.Compare(a.key, b.key) }
 
-// Ready returns the effects of all calls since the last one, and of the time that has passed.
+// Ready returns the effects of the events and expired timers since Ready was last called.
 func (l *Loop) Ready(now Clock) Effects {
 	l.setClock(now)
 	for _, t := range l.chainsToReview() {
@@ -138,7 +143,8 @@ func (l *Loop) Ready(now Clock) Effects {
 	return out
 }
 
-// chainsToReview returns the touched chains. If a timer has expired it returns all, whose review sets the timers anew.
+// chainsToReview returns the touched chains. If a timer has expired, it returns all chains, and reviewing them
+// sets the timers again.
 func (l *Loop) chainsToReview() []*trackedChain {
 	if l.touchedAll || hasCome(l.wake, l.clock.Wall) || hasCome(l.retryAt, l.clock.Uptime) {
 		l.touchedAll = false
@@ -149,10 +155,11 @@ func (l *Loop) chainsToReview() []*trackedChain {
 	return l.touched
 }
 
-// hasCome reports whether an instant, which may be 0 for none, is not in the future.
+// hasCome reports whether the time at is set and has been reached.
 func hasCome(at, now Time) bool { return at != 0 && at <= now }
 
-// review begins an update of a key if something has changed or is due, and a write is needed for that.
+// review checks a key whose inputs have changed or whose timer has expired, and requests an update if a write
+// is needed.
 func (l *Loop) review(k *trackedKey, needsUpdate func() bool) {
 	if k.updating {
 		return
@@ -172,10 +179,10 @@ func (l *Loop) review(k *trackedKey, needsUpdate func() bool) {
 	}
 }
 
-// jumpLimit is how far the wall clock must move against the uptime to count as set.
+// jumpLimit is how far the wall clock must deviate from the uptime to count as a clock jump.
 const jumpLimit Time = 5000
 
-// setClock notes the time, and whether the wall clock was set.
+// setClock stores the current time and detects jumps of the wall clock.
 func (l *Loop) setClock(now Clock) {
 	expected := l.clock.Wall + now.Uptime - l.clock.Uptime
 	l.clock = now

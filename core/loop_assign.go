@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// forwardAssignmentRequests passes the requests of the chains to the states of their jobs, and begins to update those.
+// forwardAssignmentRequests passes each assignment request to the state named after its job, and starts an
+// update of that state.
 func (l *Loop) forwardAssignmentRequests() {
 	for _, request := range l.assignmentRequests {
 		_, answered := l.touch(request.Chain).assignedFirings[Mark{request.Job, request.Firing}]

@@ -5,13 +5,14 @@ import (
 	"slices"
 )
 
-// This file has the events that an agent passes to its Loop, apart from those of the stores.
+// This file contains the methods through which an agent reports events to its Loop. Store events are in
+// loop_store.go.
 
 // Configure replaces the chains and the sizes of the shared limits. A chain that is left out counts as removed.
 func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
 	configured := make(map[string]bool, len(chains))
 	l.inOtherChain = make(map[string]bool)
-	byKey := func(a, b *Chain) int { return cmp.Compare(a.Key, b.Key) } // In this order, insertions move nothing.
+	byKey := func(a, b *Chain) int { return cmp.Compare(a.Key, b.Key) } // Sorted input makes insertion cheap.
 	for _, c := range slices.SortedFunc(slices.Values(chains), byKey) {
 		l.Set(c)
 		configured[c.Key] = true
@@ -44,7 +45,7 @@ func (l *Loop) Set(c *Chain) {
 	t.changed = true
 }
 
-// removedChain returns the chain for a state whose jobs this node has lacked since an instant.
+// removedChain returns a placeholder chain for a state whose jobs are no longer in this node's configuration.
 func removedChain(key string, since Time, previous Timetable) *Chain {
 	return &Chain{Key: key, Timetable: Never, Loaded: since, Previous: previous, MaxWaiting: MaxWork}
 }
@@ -59,8 +60,8 @@ func (t *trackedChain) canBeForgotten(now Time) bool {
 	return pending == 0 && !t.updating && !t.mustWrite
 }
 
-// ClusterChanged says that the Cluster may answer differently now, or that the store answers again. Failed updates
-// are repeated at once.
+// ClusterChanged tells the Loop that the information from its Cluster may have changed, or that the store is
+// reachable again. Failed updates are repeated at once.
 func (l *Loop) ClusterChanged() {
 	for _, t := range l.ordered {
 		t.changed, t.retryAt = true, 0
@@ -69,14 +70,14 @@ func (l *Loop) ClusterChanged() {
 	l.touchedAll = true
 }
 
-// Touch says that the Cluster may answer differently about one chain.
+// Touch tells the Loop that the Cluster's information about one chain may have changed.
 func (l *Loop) Touch(key string) {
 	if l.chains[key] != nil {
 		l.touch(key).changed = true
 	}
 }
 
-// Adopt adds a run to the journal. One that no state has keeps its slots in this way.
+// Adopt adds a run to the journal. This also keeps the run's slots reserved, even if no state tracks the run.
 func (l *Loop) Adopt(e Entry) {
 	t := l.touch(e.Chain)
 	put(&t.journal, e.Run, &e)
@@ -93,7 +94,8 @@ func put[K comparable, V any](m *map[K]V, key K, value V) {
 	(*m)[key] = value
 }
 
-// endsEvery is how often the ends of runs are written if nothing waits for them. Many ends then share one write.
+// endsEvery is the interval at which the results of finished runs are written if nothing is waiting for them.
+// The delay batches many results into one write.
 const endsEvery Time = 500
 
 // PreventRetry implements onFailure.retry.exceptCodes. It is called before Ended.
@@ -103,7 +105,8 @@ func (l *Loop) PreventRetry(run Run) {
 	}
 }
 
-// Ended says that the process of a run has ended. The caller has added that to the journal and to the history.
+// Ended tells the Loop that the process of a run has ended. The caller must first write the result to the
+// journal and the history.
 func (l *Loop) Ended(run Run, result Result, at Time) {
 	t := l.touch(run.Chain)
 	e := t.journal[run]
@@ -115,7 +118,7 @@ func (l *Loop) Ended(run Run, result Result, at Time) {
 		l.releaseSlots(t, run)
 	}
 	if result != Succeeded {
-		l.Touch(Alone.Key(t.chain.name())) // It may have to borrow the retry.
+		l.Touch(Alone.Key(t.chain.name())) // The Alone lane may have to borrow the retry.
 	}
 	if t.mayWaitForEnd(e) {
 		t.changed = true
@@ -143,7 +146,8 @@ func (l *Loop) Submit(q Request) {
 	t.changed = true
 }
 
-// Withdraw takes back a request that has no answer yet. A job that it was to start on this node does not start.
+// Withdraw takes back a request that has no answer yet. If the request would have started a job on this node,
+// the job does not start.
 func (l *Loop) Withdraw(q Request) {
 	t := l.touch(q.Chain)
 	t.removeRequest(q.ID)
@@ -162,7 +166,7 @@ func (t *trackedChain) removeRequest(id uint64) {
 	t.requests = slices.DeleteFunc(t.requests, func(q Request) bool { return q.ID == id })
 }
 
-// answer passes on the answer to a request, unless that was withdrawn.
+// answer passes on the answer to a request, unless the request was withdrawn.
 func (l *Loop) answer(t *trackedChain, a Answer) {
 	if t.request(a.ID) == nil {
 		return
@@ -170,11 +174,12 @@ func (l *Loop) answer(t *trackedChain, a Answer) {
 	t.removeRequest(a.ID)
 	l.out.Answers = append(l.out.Answers, a)
 	if a.Reply != Accepted {
-		t.changed = true // It may have kept a round open.
+		t.changed = true // The request may have kept a round open.
 	}
 }
 
-// expireRequests gives up the requests whose writes have kept failing. One that waits for a slot stays.
+// expireRequests answers Unconfirmed to requests whose writes keep failing. Requests that are waiting for a
+// slot do not expire.
 func (l *Loop) expireRequests(t *trackedChain) {
 	keepsFailing := t.backoff != 0 && l.clock.Uptime-t.failingSince >= RequestLimit/2
 	if !keepsFailing || t.updating {

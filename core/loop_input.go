@@ -2,29 +2,32 @@ package core
 
 import "slices"
 
-// Cluster is where a Loop collects what its node knows besides the states. It does so before it calls Plan, which sees
-// only the resulting Input. None of the answers has to be current.
+// Cluster gives a Loop the node's information about the election, other nodes and the history. The Loop copies
+// this information into an Input before it calls Plan. The information may be out of date.
 type Cluster interface {
-	// Role is also asked about jobs and chains that were removed. One node should be the Recorder of those.
+	// Role returns this node's role for a job. It is also called for removed jobs and chains, for which one
+	// node should return Recorder.
 	Role(chain, job string) Role
 	// Presence returns the presence of a holder.
 	Presence(Holder) Presence
-	// Heard says that a state shows a new grant or slot of a holder. Its earlier silence must not count against that.
+	// Heard is called when a state shows that a holder has a new grant or slot. This is a sign of life, so the
+	// holder must no longer count as silent.
 	Heard(Holder)
 	// OutvotedUntil returns Input.OutvotedUntil for the shared lane.
 	OutvotedUntil() Time
-	// Facts returns the pauses and records of a job, for a plan in a lane. If they have a run that is unseen in that
-	// lane, the implementation must call Loop.Touch when the run ends.
+	// Facts returns the pauses and records of a job, for a plan in a lane. If the records include a run that
+	// the lane's state does not track, the implementation must call Loop.Touch when the run ends.
 	Facts(lane Lane, job string) JobFacts
-	// Fallback returns that of the chain with a name. It is zero for a chain that never needed one.
+	// Fallback returns the Fallback of the named chain. It is zero for a chain that never needed one.
 	Fallback(name string) Fallback
-	// RecordDelay returns how long a record usually needs at most to reach the other nodes.
+	// RecordDelay returns the usual upper bound on the time needed to replicate a record to the other nodes.
 	RecordDelay() Time
-	// Holders returns the nodes that may have taken slots before an instant and may still have them, including this one.
+	// Holders returns the nodes, including this node, that may still hold slots that they took before the
+	// given time.
 	Holders(before Time) []Holder
 }
 
-// input collects all that a plan of a state depends on.
+// input builds the Input for planning the state s.
 func (l *Loop) input(t *trackedChain, s *State) Input {
 	in := Input{
 		Now: l.clock.Wall, Agent: l.agent,
@@ -64,8 +67,8 @@ func (l *Loop) roles(c *Chain, s *State) map[string]Role {
 	return roles
 }
 
-// facts collects the facts of the jobs that a plan may start or end. Those of all jobs would make each step of a long
-// chain slow.
+// facts collects the facts of the jobs that a plan may start or end. Collecting the facts of all jobs would
+// make each step of a long chain slow.
 func (l *Loop) facts(t *trackedChain, s *State) (facts map[string]JobFacts) {
 	add := func(job string) {
 		if _, known := facts[job]; !known {
@@ -92,7 +95,8 @@ func (l *Loop) facts(t *trackedChain, s *State) (facts map[string]JobFacts) {
 	return facts
 }
 
-// mayGetFirings reports whether a plan may have more to do than to continue the open rounds.
+// mayGetFirings reports whether the next plan may have to handle new firings, in addition to continuing the
+// open rounds.
 func (s *State) mayGetFirings(c *Chain, now Time) bool {
 	if s.Progress.IsNew() {
 		return !c.Timetable.isNever()
@@ -103,13 +107,14 @@ func (s *State) mayGetFirings(c *Chain, now Time) bool {
 	return due || clockIsBehind || edited
 }
 
-// foreignGrant is a run of another node. It includes the holder, because a copy that was never stored may name another.
+// foreignGrant is a run that was granted to another node. It includes the holder, because an uncommitted copy
+// of the state may show the same run with a different holder.
 type foreignGrant struct {
 	Run
 	holder Holder
 }
 
-// hearNewHolders takes each new grant of another node as a sign of life.
+// hearNewHolders treats each new grant to another node as a sign of life.
 func (l *Loop) hearNewHolders(t *trackedChain, s *State) {
 	known := t.foreignGrants
 	t.foreignGrants = nil
@@ -127,11 +132,11 @@ func (l *Loop) hearNewHolders(t *trackedChain, s *State) {
 
 // OtherLanes is what this node has seen of a chain outside of the lane that is being planned.
 type OtherLanes struct {
-	// Decided has the periods whose firings were decided there.
+	// Decided lists the periods whose firings were decided in another lane.
 	Decided []Span
-	// StrandedRetries has the retries of the shared state that the lane Alone may borrow.
+	// StrandedRetries lists the retries of the shared state that the Alone lane may borrow.
 	StrandedRetries Rounds
-	// Borrowed has those that it has borrowed, by job and firing.
+	// Borrowed holds the retries that the Alone lane has already borrowed, by job and firing.
 	Borrowed map[Mark]bool
 }
 
@@ -143,7 +148,7 @@ func (l *Loop) otherLanes(t *trackedChain) (other OtherLanes) {
 		if period := l.cluster.Fallback(name).decided(); !period.isEmpty() {
 			other.Decided = []Span{period}
 		}
-	case Local: // The cluster may have run the job under another clusterPolicy.
+	case Local: // The cluster may have run the job under a different clusterPolicy.
 		if s := l.State(Shared.Key(name)); s.Progress.Decided != 0 {
 			other.Decided = append(s.Clocks.DecidedEarly, Span{1, s.Progress.Decided})
 		}

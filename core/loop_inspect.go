@@ -7,7 +7,8 @@ import (
 
 // The methods in this file show what a Loop knows. They decide nothing.
 
-// State returns the newest copy of the state of a chain. It is zero if that can't be read.
+// State returns the newest copy of the state of a chain. It returns the zero State if the copy cannot be
+// decoded.
 func (l *Loop) State(key string) (s State) {
 	if t := l.chains[key]; t != nil {
 		s, _ = l.Decode(key, t.value) // Change reports the error.
@@ -15,7 +16,7 @@ func (l *Loop) State(key string) (s State) {
 	return s
 }
 
-// Decode is like the function of that name. It is faster for a large value that the Loop has seen.
+// Decode is like the package-level function [Decode]. It is faster for a large value that the Loop has seen.
 func (l *Loop) Decode(key string, value []byte) (State, error) {
 	t := l.chains[key]
 	if t == nil || len(value) < largeValue {
@@ -31,10 +32,10 @@ func (l *Loop) WasDecidedEarly(key string, firing Time) bool {
 	return t != nil && t.decidedEarly && l.State(key).Clocks.DecidedEarly.Has(firing)
 }
 
-// Keys returns the keys of all chains that are configured, were so recently, or have a state.
+// Keys returns the keys of all chains that are configured, were recently removed, or have a state.
 func (l *Loop) Keys() []string { return slices.Sorted(maps.Keys(l.chains)) }
 
-// Rounds returns the rounds of State, which the caller must not change.
+// Rounds returns the open rounds of a chain. The caller must not modify them.
 func (l *Loop) Rounds(key string) Rounds {
 	t := l.chains[key]
 	if t == nil {
@@ -44,7 +45,7 @@ func (l *Loop) Rounds(key string) Rounds {
 	return s.Rounds
 }
 
-// Wants returns the tickets for the next work of a chain on this node.
+// Wants returns the slot requests of the work that this node will start next in a chain.
 func (l *Loop) Wants(key string) []Ticket {
 	if t := l.chains[key]; t != nil {
 		return t.tickets
@@ -52,12 +53,12 @@ func (l *Loop) Wants(key string) []Ticket {
 	return nil
 }
 
-// Tickets returns the newest copy of the state of the shared limits, with this node's changes. Of each node it
-// has only the work that is next.
+// Tickets returns the newest copy of the state of the shared limits, with this node's changes. The queue
+// includes only the first few waiting runs of each node.
 func (l *Loop) Tickets() Queue { return l.slots.next }
 
-// Reached returns the definition of a job that waits in the round of a firing, if all work before it has ended and
-// lets it run. Otherwise it returns nil.
+// Reached returns a job's definition if the job is waiting in the firing's round and its dependencies are
+// satisfied. Otherwise it returns nil.
 func (l *Loop) Reached(key string, firing Time, job string) *Job {
 	r := l.Rounds(key).At(firing)
 	w := r.Of(job)
@@ -71,7 +72,8 @@ func (l *Loop) Reached(key string, firing Time, job string) *Job {
 	return nil
 }
 
-// NextAttempt returns when the retry of a run of this node is due if it ends with a result. It is 0 if none follows.
+// NextAttempt returns when a local run would be retried if it ended with the given result at the given time.
+// It returns 0 if there would be no retry.
 func (l *Loop) NextAttempt(run Run, result Result, at Time) Time {
 	if result == Succeeded {
 		return 0

@@ -2,14 +2,15 @@ package core
 
 import "slices"
 
-// withheldOutcome is an outcome that another node may have recorded. The owner gives that record time to arrive, so
-// that people get one report. It publishes the outcome only if a later write shows that it is still in the outbox.
+// withheldOutcome is an outcome that another node may have recorded. The owner gives that record time to
+// arrive, so that users are notified only once. It publishes the outcome only if a later write shows that it
+// is still in the outbox.
 type withheldOutcome struct {
 	Outcome
 	until Time // an uptime; 0 until the wait begins
 }
 
-// withheldUntil returns until when an outcome is withheld, or 0.
+// withheldUntil returns the uptime at which an outcome may be published, or 0.
 func (t *trackedChain) withheldUntil(o Outcome) Time {
 	if i := slices.IndexFunc(t.withheld, func(w withheldOutcome) bool { return w.Outcome == o }); i >= 0 {
 		return t.withheld[i].until
@@ -17,7 +18,7 @@ func (t *trackedChain) withheldUntil(o Outcome) Time {
 	return 0
 }
 
-// publish passes on the new outcomes of a stored decision, if this node owns the state.
+// publish adds the new outcomes of a stored decision to Effects.Publish, if this node owns the state.
 func (l *Loop) publish(t *trackedChain) {
 	var published map[Outcome]bool
 	var withheld []withheldOutcome
@@ -44,8 +45,8 @@ func (l *Loop) publish(t *trackedChain) {
 	t.wakeForWithheld(l.clock)
 }
 
-// otherNodeMayHaveRecord reports whether an earlier owner may have reported an outcome, or other nodes may have the
-// record of the start of a lost run.
+// otherNodeMayHaveRecord reports whether another node may already have a record for the outcome. A previous
+// owner may have reported the outcome, or another node may have recorded the start of a lost run.
 func (l *Loop) otherNodeMayHaveRecord(t *trackedChain, o Outcome) bool {
 	inherited := o.isReportedByOwner() && slices.Contains(t.outboxBefore, o)
 	lostElsewhere := o.Cause == NoTrace && o.Holder != l.agent.Holder
@@ -60,8 +61,8 @@ func (t *trackedChain) wakeForWithheld(now Clock) {
 	}
 }
 
-// restartWithholding is for a node that no longer owns the state. The next owner may record what this one has withheld,
-// so the wait begins anew if the state comes back.
+// restartWithholding resets the waiting time of withheld outcomes when this node no longer owns the state. The
+// next owner may record these outcomes, so this node must wait again if it regains ownership.
 func (t *trackedChain) restartWithholding(outbox Outbox) {
 	t.withheld = slices.DeleteFunc(t.withheld, func(w withheldOutcome) bool { return !slices.Contains(outbox, w.Outcome) })
 	for i := range t.withheld {
@@ -69,8 +70,8 @@ func (t *trackedChain) restartWithholding(outbox Outbox) {
 	}
 }
 
-// hasOutcomeToPublish reports whether the owner needs a write to pass on an outcome in its copy. Only outcomes that
-// are known to be stored are published.
+// hasOutcomeToPublish reports whether the owner must write the state in order to publish an outcome from its
+// local copy. Only outcomes that are known to be stored are published.
 func (t *trackedChain) hasOutcomeToPublish(outbox Outbox, now Clock) bool {
 	return slices.ContainsFunc(outbox, func(o Outcome) bool {
 		if delivered, known := t.published[o]; known {
@@ -80,8 +81,9 @@ func (t *trackedChain) hasOutcomeToPublish(outbox Outbox, now Clock) bool {
 	})
 }
 
-// Delivered says that the records of outcomes would survive the loss of this node. The outcomes leave the state with
-// its next write, or at once if another node would report them again.
+// Delivered tells the Loop that the records of the outcomes are stored safely enough to survive the loss of
+// this node. The next write removes the outcomes from the state. That write happens immediately if a new owner
+// would otherwise send duplicate notifications.
 func (l *Loop) Delivered(outcomes []Outcome) {
 	for _, o := range outcomes {
 		t := l.touch(o.Chain)

@@ -21,7 +21,7 @@ func (l *Loop) needsUpdate(t *trackedChain) bool {
 	if t.mustWrite || len(d.Starts)+len(d.Answers)+len(t.endsReported) > 0 {
 		return true
 	}
-	// A copy that is not known to be stored may vanish, and with it the rounds that it shows.
+	// An unconfirmed copy may never have been committed, in which case its rounds do not exist in the store.
 	roundsMayVanish := !t.confirmed && len(before.Rounds) > 0
 	if d.OwnsState && (roundsMayVanish || t.hasOutcomeToPublish(before.Outbox, l.clock)) {
 		return true
@@ -29,11 +29,12 @@ func (l *Loop) needsUpdate(t *trackedChain) bool {
 	if t.isWorthWriting(before, d.State, l.clock.Wall) {
 		return true
 	}
-	// A cancel in a copy may never have been stored, and then nothing would replace the run.
+	// A cancellation in an unconfirmed copy may never have been committed. Acting on it could cancel a run
+	// without starting its replacement.
 	return len(d.Cancels) > 0 && !t.confirmed
 }
 
-// isWorthWriting reports whether a plan has done more to the copy of a state than to prune it.
+// isWorthWriting reports whether a plan changed the state in any way other than pruning it.
 func (t *trackedChain) isWorthWriting(before, after State, now Time) bool {
 	next := after.Encode(t.key)
 	if bytes.Equal(next, t.value) {
@@ -44,8 +45,9 @@ func (t *trackedChain) isWorthWriting(before, after State, now Time) bool {
 	return !bytes.Equal(next, pruned.Encode(t.key))
 }
 
-// isPlainlyDue reports whether a firing or an end has to be written, which needs no plan to find out. A shared chain with
-// steps is planned first all the same, so that the assignment of its next step is written at the same time.
+// isPlainlyDue reports, without planning, whether a due firing or a finished run requires a write. A shared
+// chain with steps is always planned first, so that the assignment of its next step can be written at the same
+// time.
 func (l *Loop) isPlainlyDue(t *trackedChain) bool {
 	if t.chain.lane() == Shared && (t.changed || len(t.chain.Jobs) > 1) {
 		return false
@@ -53,7 +55,7 @@ func (l *Loop) isPlainlyDue(t *trackedChain) bool {
 	return hasCome(t.nextFiring, l.clock.Wall) || t.hasUnreportedEnd()
 }
 
-// changeChain plans a chain from its stored value, and returns the next one.
+// changeChain plans a chain from its stored value, and returns the new value to store.
 func (l *Loop) changeChain(t *trackedChain, value []byte, fence Time, leaseToken uint64) ([]byte, error) {
 	s, err := t.decode(value)
 	if err != nil {
@@ -68,7 +70,8 @@ func (l *Loop) changeChain(t *trackedChain, value []byte, fence Time, leaseToken
 	d := l.plan(t, s, leaseToken)
 	t.decision, t.outboxBefore = &d, s.Outbox
 
-	// The write may succeed without this node learning of it. The next plan must recognise what it has added.
+	// The write may succeed without this node learning of it. Remember the grants and requests in this write,
+	// so that the next plan recognises them.
 	for _, start := range d.Starts {
 		put(&t.unusedGrants, start.Run, true)
 	}
@@ -119,7 +122,7 @@ func (t *trackedChain) endedRuns() (runs []Run) {
 
 func (t *trackedChain) hasUnreportedEnd() bool { return len(t.endedRuns()) > 0 }
 
-// act turns a stored decision into effects. It is the only place where a start leaves the core.
+// act turns a stored decision into effects. It is the only function that adds to Effects.Start.
 func (l *Loop) act(t *trackedChain) {
 	d := t.decision
 	l.publish(t)
@@ -130,7 +133,7 @@ func (l *Loop) act(t *trackedChain) {
 	for _, start := range d.Starts {
 		switch {
 		case !l.mayUseGrant(t, start):
-			// The next plan returns the grant, and decides again. A manual start gets its answer then.
+			// The next plan releases the unused grant, and decides again. A manual start gets its answer then.
 			put(&t.unusedGrants, start.Run, true)
 			t.changed = true
 			if start.Origin == Manual {
@@ -157,11 +160,11 @@ func (l *Loop) act(t *trackedChain) {
 	l.out.Cancel = append(l.out.Cancel, d.Cancels...)
 }
 
-// grantLimit is how long a write may take for its grants to be used. After that, other nodes may take this one for
-// silent, and Forbid would no longer see the run.
+// grantLimit is the longest time that a write may take before its grants are discarded. After a longer delay,
+// other nodes may consider this node silent, and Forbid would ignore the run.
 const grantLimit Time = 3000
 
-// mayUseGrant reports whether a grant is still good when its write has finished.
+// mayUseGrant reports whether a grant is still valid when its write has finished.
 func (l *Loop) mayUseGrant(t *trackedChain, s Start) bool {
 	switch {
 	case l.clock.Uptime-t.proposedAt > grantLimit:

@@ -7,16 +7,17 @@ import (
 	"slices"
 )
 
-// trackedSlots is this node's side of the shared limits. It takes the slots of a run first, and then the grant.
+// trackedSlots tracks this node's use of the shared limits. A run acquires its slots first, and is granted
+// afterwards.
 type trackedSlots struct {
 	trackedKey
 	sizes map[string]int
-	held  Slots          // stored as held, and not given back in any write since
+	held  Slots          // slots confirmed by the store that no later write has tried to release
 	seen  map[Run]Holder // the held tickets in the value that was planned last
 	next  Queue          // the result of that plan
 
-	running Slots               // the limits of this node's runs
-	waiting map[string][]Ticket // what its chains ask for, by limit, in their order
+	running Slots               // the limits that this node's running jobs use
+	waiting map[string][]Ticket // the tickets of this node's chains, by limit, in queue order
 }
 
 func newTrackedSlots() trackedSlots {
@@ -29,8 +30,8 @@ func (s *trackedSlots) keepWhileRunning(e Entry) {
 	s.changed = true
 }
 
-// releaseSlots gives back the slots of a run that has ended. The tickets of its chain may still have that run, so they
-// are dropped until the next plan.
+// releaseSlots gives back the slots of a run that has ended. The tickets of its chain may still include that
+// run, so they are dropped until the next plan.
 func (l *Loop) releaseSlots(t *trackedChain, run Run) {
 	delete(l.slots.running, run)
 	l.slots.replaceTickets(t.tickets, nil)
@@ -61,8 +62,8 @@ func (s *trackedSlots) replaceTickets(before, now []Ticket) {
 	s.changed = true
 }
 
-// ownTickets returns what this node needs slots for, in any order: its runs, its grants, and its next work. Of the work
-// that waits for a limit, only as much can be next as the limit has slots, so the state stays small.
+// ownTickets returns, in any order, the tickets for this node's running, granted and waiting work. To keep the
+// state small, it includes only as many waiting tickets per limit as the limit has slots.
 func (l *Loop) ownTickets() []Ticket {
 	s, wanted := &l.slots, make(map[Run]Ticket)
 	for limit, queue := range s.waiting {
@@ -78,7 +79,7 @@ func (l *Loop) ownTickets() []Ticket {
 		}
 	}
 	for _, t := range s.next {
-		if t.Holder == l.agent.Holder && l.isBeingGranted(t.Run) { // It keeps its slots if older work has arrived since.
+		if t.Holder == l.agent.Holder && l.isBeingGranted(t.Run) { // The run keeps its slots even if older work has arrived.
 			t.Held = false
 			wanted[t.Run] = t
 		}
@@ -94,7 +95,7 @@ func (l *Loop) isBeingGranted(run Run) bool {
 	return slices.ContainsFunc(l.Wants(run.Chain), func(t Ticket) bool { return t.Run == run && l.slots.held.cover(run, t.Uses) })
 }
 
-// planSlots plans the limits from a value, and returns the next one.
+// planSlots takes the encoded state of the shared limits and returns the new value to store.
 func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
 	q, err := decodeQueue(value)
 	if err != nil {
@@ -114,7 +115,7 @@ func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
 	return l.slots.next.encode(), nil
 }
 
-// hearNewSlotHolders takes each new slot of a node as a sign of life.
+// hearNewSlotHolders treats each newly acquired slot as a sign that its node is alive.
 func (l *Loop) hearNewSlotHolders(q Queue) {
 	known := l.slots.seen
 	l.slots.seen = nil
@@ -146,7 +147,7 @@ func (l *Loop) slotsNeedUpdate() bool {
 
 func (l *Loop) changeSlots(value []byte, fence Time) ([]byte, error) {
 	next, err := l.planSlots(value, fence)
-	// The write may succeed unnoticed, so what it gives back no longer counts as held.
+	// The write may succeed without confirmation, so the slots that it releases must no longer count as held.
 	kept := l.slots.next.slotsOf(l.agent.Holder)
 	maps.DeleteFunc(l.slots.held, func(run Run, uses []string) bool { return !kept.cover(run, uses) })
 	return next, err

@@ -6,10 +6,10 @@ import "bytes"
 // its store, calls Change, and writes the result unless the value was replaced meanwhile. It then calls Stored, or Failed
 // if the write failed or its result is unknown. It passes the values that other nodes wrote to Observe.
 
-// A failed write is repeated after a pause that grows between these.
+// A failed write is retried with a delay that grows from minBackoff to maxBackoff.
 const minBackoff, maxBackoff Time = 20, 1000
 
-// trackedKey is this node's side of one value in a store.
+// trackedKey holds this node's copy of one stored value and the progress of its update.
 type trackedKey struct {
 	key       string
 	value     []byte // the newest copy
@@ -21,10 +21,10 @@ type trackedKey struct {
 
 	updating   bool
 	proposal   []byte // the result of the newest Change
-	proposedAt Time   // the uptime then
+	proposedAt Time   // the uptime at that call of Change
 	observed   []byte // the newest copy that has arrived since
 
-	// These are 0 or outdated unless the last update has failed. The instants are uptimes.
+	// These fields are meaningful only if the last update failed. failingSince and retryAt are uptimes.
 	backoff, failingSince, retryAt Time
 }
 
@@ -35,8 +35,8 @@ func (l *Loop) tracked(key string) *trackedKey {
 	return &l.touch(key).trackedKey
 }
 
-// Observe passes on a copy of a value. Copies may be old, may never have been stored, and may come in any order as long
-// as the newest comes last. They only tell the Loop when a write is worth trying.
+// Observe gives the Loop a copy of a key's value. Copies may be old, may never have been stored, and may come
+// in any order as long as the newest comes last. They only tell the Loop when a write is worth trying.
 func (l *Loop) Observe(key string, value []byte) {
 	k := l.tracked(key)
 	if bytes.Equal(k.value, value) {
@@ -68,9 +68,9 @@ func (l *Loop) Rewrite(key string) {
 	k.mustWrite, k.changed = true, true
 }
 
-// Change returns the value that is to replace the stored one. It starts and records nothing: Stored does that.
-// fence is not 0 if the store may have lost writes up to that instant. The error is ErrFormat,
-// and the store must then write nothing.
+// Change returns the value that is to replace the stored one. The decision takes effect only when Stored is
+// called. A non-zero fence means that the store may have lost writes up to that time. The only possible error
+// is ErrFormat, in which case the caller must not write anything.
 func (l *Loop) Change(key string, value []byte, fence Time, leaseToken uint64, now Clock) (next []byte, err error) {
 	l.setClock(now)
 	k := l.tracked(key)
@@ -85,11 +85,12 @@ func (l *Loop) Change(key string, value []byte, fence Time, leaseToken uint64, n
 	return next, err
 }
 
-// Failed says that the update of a key has failed, or that its result is unknown. Nothing of its decision is carried out.
-// The next update reads what is really stored, and plans again.
+// Failed tells the Loop that the update of a key has failed, or that its result is unknown. The planned
+// decision is not carried out. The next update reads what is really stored, and plans again.
 func (l *Loop) Failed(key string, now Clock) { l.backOff(key, maxBackoff, now) }
 
-// Refused is like Failed, for a value that is damaged or too large. That seldom changes soon, so the pauses get longer.
+// Refused is like Failed, for a value that is damaged or too large. Such errors rarely clear quickly, so the
+// maximum retry delay is longer.
 func (l *Loop) Refused(key string, now Clock) { l.backOff(key, 10*maxBackoff, now) }
 
 func (l *Loop) backOff(key string, limit Time, now Clock) {
@@ -98,19 +99,20 @@ func (l *Loop) backOff(key string, limit Time, now Clock) {
 		k.failingSince = now.Uptime
 	}
 	k.backoff = min(max(2*k.backoff, minBackoff), limit)
-	// Competing nodes must pause for different times.
+	// Add jitter so that competing nodes do not retry at the same moment.
 	jitter := Time(uint64(l.agent.Holder) * uint64(now.Uptime+1) % uint64(k.backoff/2)) //nolint:gosec // any bits will do
 	k.retryAt = now.Uptime + k.backoff/2 + jitter
 	k.updating, k.confirmed = false, false
 	k.changed, k.mustWrite = true, true
 }
 
-// Stored says that the result of the newest Change of a key is stored. Only now does its decision take effect.
+// Stored tells the Loop that the value from the latest call of Change for the key has been written. Only now
+// does its decision take effect.
 func (l *Loop) Stored(key string, now Clock) {
 	l.setClock(now)
 	k := l.tracked(key)
 	if k.observed != nil && !bytes.Equal(k.observed, k.proposal) {
-		k.mustWrite = true // That copy may be newer, and the store does not send it again.
+		k.mustWrite = true // The observed copy may be newer, and the store does not send it again.
 	}
 	k.value, k.confirmed = k.proposal, true
 	k.observed = nil
@@ -124,11 +126,11 @@ func (l *Loop) Stored(key string, now Clock) {
 	}
 }
 
-// largeValue is the size in bytes from which the decoded form of a value is kept. Decoding would otherwise take most of
-// the time of each step of a long chain.
+// largeValue is the minimum size in bytes at which a value's decoded form is cached. Decoding would otherwise
+// take most of the time of each step of a long chain.
 const largeValue = 512
 
-// decodedState is a large value and its state.
+// decodedState caches the decoded form of a large value.
 type decodedState struct {
 	value []byte
 	state State

@@ -1,15 +1,17 @@
 package core
 
-// A majority that has lost its disks looks like a new cluster. Its new state claims that no earlier firing has started,
-// and has no outcome for the firings between the lost state and itself. Only the records of a node that returns later
-// can show that.
+// If a majority of nodes lose their disks, the cluster looks new. The new state wrongly claims that no earlier
+// firing has started, and nothing records the firings that were missed before it was created. The loss can be
+// detected only when a node that still has the old history returns.
 
-// mayFollowLostState reports whether the state has begun behind a fence, and still claims that nothing ran before.
+// mayFollowLostState reports whether the state was created with a fence, and still claims that nothing ran
+// before its creation.
 func (s *State) mayFollowLostState() bool {
 	return s.NeverStarted.first() == 1 && s.Fence.UpTo != 0 && s.Fence.Lifted == 0
 }
 
-// lastFiringOfLostState returns the newest scheduled firing whose run disproves that claim, or 0.
+// lastFiringOfLostState returns the newest scheduled firing that ran according to the history although the
+// state lists it as never started, or 0.
 func (p *planner) lastFiringOfLostState() (last Time) {
 	s := &p.state
 	if !s.mayFollowLostState() {
@@ -43,7 +45,7 @@ func (p *planner) recordGapAfterLostState() {
 	for _, job := range p.storedFirstJobs() {
 		due := Spans{gap}
 		for _, pause := range p.pauses(job) {
-			due.cut(t, pause.First, pause.Last) // These were not to run, so they must raise no alarm.
+			due.cut(t, pause.First, pause.Last) // Paused firings must not be reported as missed.
 		}
 		p.recordEachOf(job, due, mayHaveRun)
 	}

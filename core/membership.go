@@ -8,17 +8,21 @@ import (
 
 // Membership lists the jobs that the chain had when it was last planned, so that the next plan notices a reload.
 //
-// The rule for a job that moves is blunt. In its new chain, it runs only the firings after the deciding node has loaded
-// the change. What still waited in the old state is recorded as removed. Running processes finish and are recorded.
-// While nodes disagree about the move, Assignments keep the two states from starting one firing.
+// A simple rule applies when a job moves to a different chain. The new chain runs only the firings that are
+// due after the deciding node loaded the change. Firings that were still waiting in the old chain are recorded
+// as removed. Running processes finish and are recorded. While nodes disagree about the move, Assignments keep
+// the two states from both starting the same firing.
 type Membership struct {
-	// FirstJobs has the enabled first jobs, sorted. It is empty if the only one is the job in the key.
+	// FirstJobs lists the enabled first jobs, sorted. It is empty if the only first job is the job that the
+	// state is named after.
 	FirstJobs []string
-	// Joined has all jobs besides the one in the key, sorted. A job does not run here for the firings up to its instant.
-	// That is 0 for a job that had never run before it joined.
+	// Joined lists, sorted by name, when each job joined the chain. It omits the job that the state is named
+	// after. A job does not run in this chain for firings up to its joining time. The time is 0 for a job that
+	// had never run before it joined.
 	Joined Marks
-	// Left has the jobs that left or were disabled while the chain had a backlog. Their firings up to the instant are
-	// recorded as removed. That stands if they return while the other jobs are still working through that backlog.
+	// Left lists the jobs that left or were disabled while the chain had a backlog. Each job's firings up to
+	// the marked time have been recorded as removed. They stay removed even if the job returns while the other
+	// jobs are still working through the backlog.
 	Left Marks
 }
 
@@ -39,12 +43,12 @@ func (m *Membership) matches(c *Chain) bool {
 	return !slices.ContainsFunc(m.Joined, func(j Mark) bool { return j.Job == name || c.job(j.Job) == nil })
 }
 
-// wasRecordedOnLeaving reports whether a firing already has its outcome for a job.
+// wasRecordedOnLeaving reports whether the firing was already recorded as removed when the job left the chain.
 func (m *Membership) wasRecordedOnLeaving(job string, firing Time) bool {
 	return firing <= m.Left.Of(job)
 }
 
-// updateMembership brings the lists up to date, and records the firings that jobs leave behind.
+// updateMembership updates State.Membership, and records the pending firings of jobs that have left the chain.
 func (p *planner) updateMembership() {
 	formerFirstJobs := p.storedFirstJobs()
 	departed := p.updateJoined()
@@ -85,7 +89,7 @@ func (p *planner) updateJoined() (departed []string) {
 	return departed
 }
 
-// joiningTime returns the instant up to which a job that joins the chain now may have had its firings elsewhere.
+// joiningTime returns the time up to which a newly joined job may have run in a different chain.
 func (p *planner) joiningTime(job string) Time {
 	known := p.knownDecisions(job)
 	if len(known) == 0 || p.state.Progress.IsNew() { // A new state begins after those firings anyway.
@@ -123,8 +127,8 @@ func (p *planner) endFiringsOfNewSteps(formerFirstJobs []string) {
 	}
 }
 
-// recordFiringsLeftBehind records the firings up to the reload that have no round yet, for the jobs that will not be
-// part of those rounds. For work that has a round, jobWasRemoved does that.
+// recordFiringsLeftBehind records the pending firings of jobs that a reload took out of the chain. It handles
+// only firings that have no round yet; jobWasRemoved handles the rest.
 func (p *planner) recordFiringsLeftBehind(formerFirstJobs, departed []string) {
 	reloaded := min(max(p.in.Agent.Reloaded, p.in.OutvotedUntil), p.in.Now)
 	pending := slices.Concat(p.state.Backlog.Firings, p.state.overduePeriods(reloaded))
@@ -154,7 +158,8 @@ func (p *planner) recordFiringsLeftBehind(formerFirstJobs, departed []string) {
 	}
 }
 
-// forgetJobsThatLeft drops the marks in Membership.Left that the backlog has passed, or that a wrong clock has set.
+// forgetJobsThatLeft removes entries from Membership.Left that are older than the whole backlog, or that lie
+// in the future because a clock was wrong.
 func (p *planner) forgetJobsThatLeft() {
 	m := &p.state.Membership
 	m.Left = slices.DeleteFunc(m.Left, func(left Mark) bool {
@@ -162,9 +167,9 @@ func (p *planner) forgetJobsThatLeft() {
 	})
 }
 
-// ranInAnotherState reports whether the job may have had the firing before it came to this chain. Assignments exist
-// only within one store, so this covers other lanes and lost states. For a chain of one job, dropDecidedElsewhere
-// does that.
+// ranInAnotherState reports whether the job may have run this firing before it joined the chain. Assignments
+// work only within one store, so this check is needed for other lanes and for lost states. For a chain with a
+// single job, dropDecidedElsewhere performs the check.
 func (c *candidate) ranInAnotherState() bool {
 	w, firing := c.work, c.round.Firing
 	repeatsOnPurpose := c.chain.FollowsClockBack && firing > c.in.Agent.Reloaded
@@ -181,7 +186,7 @@ const Retention Time = 7 * 24 * 3_600_000
 func (p *planner) expireRemovedChain() {
 	s := &p.state
 	p.releaseUnusedPast()
-	s.NeverStarted = nil // Its jobs may get those firings in another state.
+	s.NeverStarted = nil // The jobs may run those firings in a different chain.
 
 	inUse := p.in.JobIsInOtherChain || len(s.Rounds) > 0 || len(s.Outbox) > 0
 	if inUse || s.guardsNoFiring() {

@@ -5,14 +5,15 @@ import (
 	"slices"
 )
 
-// A state does not remember each firing that has run. It remembers some periods in which none has, because two things
-// need such a proof: a backfill (State.NeverStarted), and the repair of clocks (ClockRepair.Gap). Forgetting a period is
-// always safe.
+// A state does not remember each firing that has run. Instead, it remembers some periods in which no firing
+// started. Backfills (State.NeverStarted) and recovery from wrong clocks (ClockRepair.Gap) both need this
+// evidence. Forgetting a period is always safe.
 
 // neverStartedKept bounds State.NeverStarted.
 const neverStartedKept = 16
 
-// worthKeepingUntil ranks periods: after its end, each is worth keeping for as long as it has lasted.
+// worthKeepingUntil returns the end of the period plus its length. Ranking by this value favours long and
+// recent periods.
 func (s Span) worthKeepingUntil() Time { return s.Last + (s.Last - s.First) }
 
 // noteNeverStarted remembers firings that were missed or skipped without a grant.
@@ -30,7 +31,7 @@ func (s *State) noteNeverStarted(t Schedule, firings Span, result Result) {
 // noteManualStart withdraws the proof that a firing has never started.
 func (s *State) noteManualStart(t Schedule, firing Time) {
 	s.NeverStarted.cut(t, firing, firing)
-	s.NeverStarted.cut(instants{}, firing, firing) // An edit may have taken it out of the timetable.
+	s.NeverStarted.cut(instants{}, firing, firing) // An edit may have removed the firing from the timetable.
 
 	gap := &s.Clocks.Gap
 	switch { // The longer part of the gap stays.
@@ -42,7 +43,8 @@ func (s *State) noteManualStart(t Schedule, firing Time) {
 	}
 }
 
-// offerGap makes a period whose firings were missed or skipped the gap, if it is more worth keeping.
+// offerGap stores a period of missed or skipped firings as ClockRepair.Gap, if worthKeepingUntil ranks it
+// above the current gap.
 func (s *State) offerGap(period Span, result Result) {
 	if period.isEmpty() || period.First <= s.Fence.UpTo {
 		return
@@ -53,20 +55,20 @@ func (s *State) offerGap(period Span, result Result) {
 	}
 }
 
-// offerIdleGapUpTo offers the time from the last decided firing to an instant, in which nothing was due.
+// offerIdleGapUpTo calls offerGap for the idle period between the last decided firing and the given time.
 func (s *State) offerIdleGapUpTo(last Time) {
 	s.offerGap(Span{max(s.Progress.Decided, s.Fence.UpTo) + 1, last}, Skipped)
 }
 
-// dropGapBehind forgets a gap in which a lost state may have started something. One that ends well after the fence shows
-// that the clocks were set back, and stays for the rewind.
+// dropGapBehind forgets a gap in which a lost state may have started something. A gap that ends well after the
+// fence shows that the clocks were set back, so it is kept for the rewind.
 func (r *ClockRepair) dropGapBehind(fence Time) {
 	if r.Gap.Last <= fence+ClockTolerance {
 		r.Gap = Span{}
 	}
 }
 
-// noteTimetableChange updates the repair of clocks before another timetable comes into force. That instant may come
+// noteTimetableChange updates State.Clocks before a new timetable takes effect. The since argument may come
 // from a clock that is ahead.
 func (p *planner) noteTimetableChange(since Time) {
 	old, repair := p.state.Progress, &p.state.Clocks
@@ -75,7 +77,7 @@ func (p *planner) noteTimetableChange(since Time) {
 	}
 	if old.Follows(Never) {
 		repair.GapIsIdle = true
-		// The jobs may have had firings of the gap in another state.
+		// The jobs may have run in a different chain during the gap.
 		for _, decided := range p.knownDecisions(p.chain.jobNames()...) {
 			if decided.First <= repair.Gap.Last {
 				repair.Gap.First = max(repair.Gap.First, min(decided.Last, repair.Gap.Last)+1)

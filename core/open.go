@@ -2,7 +2,8 @@ package core
 
 import "slices"
 
-// openNextRound gives one firing of the backlog its round, if it is that firing's turn. It reports whether it did.
+// openNextRound opens a round for the next eligible firing in the backlog. It reports whether it opened a
+// round.
 func (p *planner) openNextRound() bool {
 	ownsFirstJob := slices.ContainsFunc(p.chain.firstJobs(), func(j *Job) bool { return p.owns(j.Name) })
 	if p.state.Backlog.isEmpty() || !ownsFirstJob {
@@ -25,8 +26,8 @@ func (p *planner) nextFiringToOpen() (Time, Origin) {
 	queueIsFree := !roundWaits && !roundCatchesUp
 
 	if p.chain.firstJobsQueueDifferently() {
-		// The queue of one job must not hold up the new firings of the others. So those get rounds ahead of the
-		// backlog, while the state has room.
+		// The queue of one job must not hold up the new firings of the others. New firings therefore get their
+		// rounds ahead of the backlog, as long as the state is not too large.
 		if queueIsFree {
 			return oldest, Scheduled
 		}
@@ -55,8 +56,8 @@ func (p *planner) nextFiringToOpen() (Time, Origin) {
 	return 0, 0
 }
 
-// roundsBeforeBacklog looks at the first jobs in the rounds that are older than the backlog. It reports whether one
-// has yet to start, and whether one is being caught up.
+// roundsBeforeBacklog looks at the first jobs in the rounds that are older than the backlog. It reports
+// whether any of these jobs is waiting to start, and whether any is catching up.
 func (p *planner) roundsBeforeBacklog() (waits, catchesUp bool) {
 	for r, w := range p.state.Rounds.all() {
 		j := p.chain.job(w.Job)

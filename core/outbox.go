@@ -1,27 +1,27 @@
 package core
 
-// Outbox has the outcomes that may not have reached the history yet. They are stored in the same write as the
-// decisions that caused them. So if a node dies before it writes a record, the next owner writes it.
+// Outbox holds the outcomes that may not have reached the history yet. They are stored in the same write as
+// the decisions that caused them. So if a node dies before it writes a record, the next owner writes it.
 type Outbox []Outcome
 
-// Outcome says how an attempt ended, or why several firings of a job did not start. Each attempt has exactly one.
-// Only Lost and Unknown can be corrected later, by the record of the node that ran it.
+// Outcome says how an attempt ended, or why several firings of a job did not start. Each attempt has exactly
+// one. Only Lost and Unknown can be corrected later, by the record of the node that ran it.
 type Outcome struct {
 	Run
 	First  Time  // the oldest of the firings; Run.Firing is the newest
-	Count  int64 // how many they are; 0 if their timetable is not known
+	Count  int64 // the number of firings; 0 if their timetable is unknown
 	Asked  Time  // as in Work
-	Ended  Time  // of a retry that ran. First attempts are too many to spend the room on
+	Ended  Time  // the end time of a retry; omitted for first attempts to save space
 	Result Result
 	Cause  Cause
 	Holder Holder // 0 if it was never granted
 	Final  bool   // no retry follows
 }
 
-// Result is how an attempt ended, or that it never started. The numbers are stored.
+// Result is how an attempt ended, or that it never started. The numeric values are part of the stored format.
 type Result uint8
 
-// The results. A process ends with one of the first four.
+// The results. Only the first four can be the result of a process.
 const (
 	Succeeded Result = iota + 1
 	Failed
@@ -41,8 +41,8 @@ func (r Result) isOfProcess() bool {
 // provesNoStart reports whether an attempt with the result has certainly not started.
 func (r Result) provesNoStart() bool { return r == Missed || r == Skipped || r == Blocked }
 
-// Cause says why an attempt never started, why it was cancelled, or why its holder will not report its end. The numbers
-// are stored.
+// Cause says why an attempt never started, why it was cancelled, or why its holder will not report its end.
+// The numeric values are part of the stored format.
 type Cause uint8
 
 // The causes. The scheduler turns them into the codes and sentences that users see.
@@ -50,11 +50,11 @@ const (
 	Late            Cause = iota + 1 // no node could start it before its deadline
 	Down                             // it was due before the deciding agent started
 	NoNode                           // no node that may run the job was available
-	ClockJump                        // the clock was set forward over it
+	ClockJump                        // the clock jumped forward past the firing
 	Superseded                       // a newer firing takes its place; with run-once, users see "covered"
 	Overflow                         // more than Chain.MaxWaiting firings were waiting; users see "owed"
 	Changed                          // the job was changed, disabled, moved or removed; users see "removed"
-	Fenced                           // it lies behind the Fence
+	Fenced                           // a lost write may have started it; see Fence
 	Paused                           // the job was paused when it was due
 	Running                          // the job was still running
 	LastFailed                       // the job has onlyIfLastSucceeded, and its newest run did not succeed
@@ -69,7 +69,8 @@ const (
 // isDelivered reports whether the outcome has reached the history, and so may leave the outbox.
 func (o Outcome) isDelivered(delivered map[Outcome]bool) bool { return delivered[o] }
 
-// isReportedByOwner reports whether the owner notifies people of the outcome, because no node that ran it will.
+// isReportedByOwner reports whether the state's owner must send the notification for the outcome, because
+// there is no node that ran the job and will send it.
 func (o Outcome) isReportedByOwner() bool {
 	if o.Result == Cancelled && o.Holder == 0 {
 		return o.Cause != Resolved
@@ -99,7 +100,7 @@ func (p *planner) recordFirings(firings Span, count int64, v verdict) {
 	}
 }
 
-// recordFiringsOf does the same for one job.
+// recordFiringsOf is like recordFirings for a single job.
 func (p *planner) recordFiringsOf(job string, firings Span, count int64, v verdict) {
 	if firings.First <= p.state.Fence.UpTo {
 		v = mayHaveRun

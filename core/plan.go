@@ -2,25 +2,27 @@ package core
 
 import "slices"
 
-// Decision is the next state of a chain, and what follows once that is stored.
+// Decision holds the next state of a chain and the actions to take once that state is stored.
 type Decision struct {
 	State State
 
-	// Starts has the work that State grants to this node.
+	// Starts lists the work that State grants to this node.
 	Starts []Start
-	// Cancels has the runs of this node that a newer one replaces.
+	// Cancels lists the local runs to cancel because a newer run replaces them.
 	Cancels []Run
-	// Answers has the replies to Input.Requests. A request without one still waits.
+	// Answers lists the replies to Input.Requests. A request without a reply is still pending.
 	Answers []Answer
-	// Tickets asks for the slots of Starts, and of the work that lacks only its slots.
+	// Tickets requests slots for the runs in Starts, and for work that is waiting only for slots.
 	Tickets []Ticket
-	// AssignmentRequests asks the states of single jobs for their firings.
+	// AssignmentRequests lists the firings that this chain must claim before it can start them; see
+	// Assignments.
 	AssignmentRequests []Run
-	// AssignmentAnswers says for each of Input.AssignmentRequests whether its chain has the firing.
+	// AssignmentAnswers says for each of Input.AssignmentRequests whether the requesting chain was assigned
+	// the firing.
 	AssignmentAnswers []bool
-	// Borrowed has the retries that State has taken from OtherLanes.StrandedRetries, by job and firing.
+	// Borrowed lists the retries that State has taken from OtherLanes.StrandedRetries, by job and firing.
 	Borrowed []Mark
-	// OwnsState says that this node passes the outbox on to the history.
+	// OwnsState is set if this node is responsible for copying the outbox to the history.
 	OwnsState bool
 	// Wake is when to plan again if nothing else changes. 0 means never.
 	Wake Time
@@ -33,8 +35,9 @@ type Start struct {
 	NotAfter Time // as in Work
 }
 
-// Plan returns the next state of a chain. It changes none of its arguments, and equal arguments give equal decisions.
-// A node without a role in the chain adds only what no other node knows: the ends of its runs, and its requests.
+// Plan returns the next state of a chain. It changes none of its arguments, and equal arguments give equal
+// decisions. A node without a role in the chain adds only the results of its own runs and the requests that it
+// has received.
 func Plan(c *Chain, s State, in Input) Decision {
 	p := newPlanner(c, s, in)
 	ownsState := p.decides(c.name())
@@ -71,14 +74,14 @@ func Plan(c *Chain, s State, in Input) Decision {
 	return p.out
 }
 
-// planner holds one call of Plan.
+// planner holds the working data of one call of Plan.
 type planner struct {
 	chain *Chain
 	in    Input
 	state State // a copy, which becomes the next state
 	out   Decision
 
-	// manualStartWaits has the jobs with the policy Replace for which a manual start is waiting.
+	// manualStartWaits lists the jobs with the policy Replace for which a manual start is waiting.
 	manualStartWaits []string
 }
 
@@ -103,7 +106,7 @@ func (p *planner) advanceRounds() {
 	}
 }
 
-// tidyUp prepares what is left of the backlog for the next plan, which may be that of another node.
+// tidyUp prepares what is left of the backlog for the next plan, which may run on another node.
 func (p *planner) tidyUp() {
 	if !p.state.Backlog.isEmpty() {
 		p.wakeAfter(p.chain.backlogPolicy().latestStart(p.state.Backlog.oldest()))
@@ -118,14 +121,15 @@ func (p *planner) tidyUp() {
 // owns reports whether this node may grant the work of a job to itself.
 func (p *planner) owns(job string) bool { return p.in.Roles[job] == Owner }
 
-// decides reports whether this node says what becomes of the work of a job, as its owner or its recorder.
+// decides reports whether this node makes the decisions for a job, as its Owner or its Recorder.
 func (p *planner) decides(job string) bool { return p.in.Roles[job] != Bystander }
 
 func (p *planner) decidesAny(jobs []*Job) bool {
 	return slices.ContainsFunc(jobs, func(j *Job) bool { return p.decides(j.Name) })
 }
 
-// decidesOpenWork reports whether this node decides on a job in an open round. That job may have left the chain.
+// decidesOpenWork reports whether this node makes the decisions for any job in an open round. That job may
+// have left the chain.
 func (p *planner) decidesOpenWork() bool {
 	for _, w := range p.state.Rounds.all() {
 		if p.decides(w.Job) {
@@ -135,17 +139,18 @@ func (p *planner) decidesOpenWork() bool {
 	return false
 }
 
-// wakeAt asks for another plan at an instant, if that is in the future.
+// wakeAt schedules another plan at the given time, if that time is in the future.
 func (p *planner) wakeAt(at Time) {
 	if at > p.in.Now {
 		p.out.Wake = sooner(p.out.Wake, at)
 	}
 }
 
-// wakeAfter asks for another plan when an instant has passed. The instant may be 0.
+// wakeAfter schedules another plan just after the given time. It does nothing for 0.
 func (p *planner) wakeAfter(last Time) { p.wakeAt(last + 1) }
 
-// isPaused reports whether a job is paused at an instant. If so, it asks for another plan at the end of that pause.
+// isPaused reports whether a job is paused at the given time. If so, it asks for another plan at the end of
+// that pause.
 func (p *planner) isPaused(job string, at Time) bool {
 	for _, pause := range p.pauses(job) {
 		if pause.Has(at) {

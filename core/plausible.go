@@ -2,12 +2,13 @@ package core
 
 import "slices"
 
-// latestInstant is in the year 8940. Sums of such instants do not overflow, and each has a form in RFC 3339.
+// latestInstant is in the year 8940. Times up to this limit can be added without overflow and formatted as RFC
+// 3339.
 const latestInstant Time = 220e12
 
-// The limits of a plausible state. The time of a plan grows with the square of some lists.
+// The limits of a plausible state. Planning time is quadratic in the length of some lists.
 const (
-	maxPeriods = 1000 // in the lists of which a plan keeps a few entries
+	maxPeriods = 1000 // in total, for the lists that normally hold only a few periods
 	maxGranted = 1000
 	maxPerJob  = 2500 // firings in the backlog, rounds, and outcomes; well above the Chain.MaxWaiting of the agent
 	maxEntries = 2 * MaxWork
@@ -16,7 +17,8 @@ const (
 // MaxPlausibleSize is the size limit of a plausible state, in bytes.
 const MaxPlausibleSize = 1 << 20
 
-// DecodePlausible is Decode for a value of a node that is not trusted. It reports whether that is a plausible state.
+// DecodePlausible decodes a value that an untrusted node sent. It also reports whether the state passes
+// IsPlausible.
 func DecodePlausible(key string, value []byte) (State, bool) {
 	if len(value) > MaxPlausibleSize {
 		return State{}, false
@@ -25,13 +27,14 @@ func DecodePlausible(key string, value []byte) (State, bool) {
 	return s, err == nil && s.IsPlausible(key)
 }
 
-// IsPlausible reports whether each part of a state is in its range. A state from a node that is not trusted must pass
-// this before other nodes plan it. Its parts may still contradict each other, which harms only the jobs in it.
+// IsPlausible reports whether all sizes and values in the state are within their limits. A state from a node
+// that is not trusted must pass this check before other nodes plan it. Its parts may still contradict each
+// other, which harms only the jobs in it.
 func (s State) IsPlausible(key string) bool {
 	if !s.hasPlausibleSize() || !s.Rounds.isPlausible() || !s.Outbox.isPlausible(key) {
 		return false
 	}
-	c := newWriter(key) // It visits each instant.
+	c := newWriter(key) // Encoding checks the range of every timestamp.
 	c.state(&s)
 	return !c.hasTimeOutOfRange
 }

@@ -2,22 +2,28 @@ package core
 
 import "maps"
 
-// Presence is what this node knows of another holder. Silence counts only while this node hears a majority.
+// Presence says whether another holder appears to be alive. A holder's silence is counted only while this node
+// is in contact with a majority.
 type Presence uint8
 
 const (
-	// Alive means that the holder was heard within PresenceTracker.SilentAfter, which is 3 seconds in the agent.
+	// Alive means that the holder was heard from within PresenceTracker.SilentAfter, which is 3 seconds in the
+	// agent.
 	Alive Presence = iota
-	// Silent means that its runs may go on. They keep their slots and hold up their steps, but Forbid ignores them.
+	// Silent means that the holder is not responding, but its jobs may still be running. These runs keep their
+	// slots and block the steps that depend on them, but Forbid ignores them.
 	Silent
-	// Gone means that it was removed, has lost its disk, or has been silent for a day. Its runs are lost.
+	// Gone means that the holder's node was removed, has lost its disk, or has been silent for a day. Its runs
+	// are lost.
 	Gone
 )
 
-// PresenceTracker turns signs of life into presences. Connections provide those on gossip, and heartbeats on a store.
+// PresenceTracker derives each holder's Presence from signs of life. The gossip backend uses connections as
+// signs of life, and lease backends use heartbeats.
 type PresenceTracker struct {
-	SilentAfter, GoneAfter Time // of silence; positive
-	// Node returns the name of the node of a holder that was never heard, or "". It may be nil.
+	SilentAfter, GoneAfter Time // durations of silence; must be positive
+	// Node looks up the node name of a holder that was never heard from, and returns "" if the name is
+	// unknown. It may be nil.
 	Node func(Holder) string
 	// Removed reports whether a node is no longer a member. It may be nil.
 	Removed func(node string) bool
@@ -26,7 +32,7 @@ type PresenceTracker struct {
 	nodes   map[Holder]string
 }
 
-// Presence returns the presence of a holder. The silence of an unknown one counts from now on.
+// Presence returns the presence of a holder. For an unknown holder, it starts measuring the silence now.
 func (t *PresenceTracker) Presence(h Holder) Presence {
 	t.track(h)
 	switch silence := t.silence[h]; {
@@ -54,8 +60,8 @@ func (t *PresenceTracker) track(h Holder) {
 	}
 }
 
-// Tick counts the time since the last call, and reports whether a presence has changed. heard has the holders that this
-// node hears or that those hear, with the names of their nodes.
+// Tick advances the tracker by the elapsed time, and reports whether any holder's Presence has changed. The
+// heard argument maps each holder that this node or its peers can reach to its node name.
 func (t *PresenceTracker) Tick(elapsed Time, heard map[Holder]string, majority bool) (changed bool) {
 	answering := make(map[string]bool, len(heard))
 	for h, node := range heard {
@@ -75,8 +81,8 @@ func (t *PresenceTracker) Tick(elapsed Time, heard map[Holder]string, majority b
 			t.silence[h] = t.GoneAfter
 		case silenceCounts(majority):
 			t.silence[h] += elapsed
-			// A node that answers with another journal has lost its disk. The holder must be silent as well, because
-			// the other journal may be the older one.
+			// A node that answers with a different holder ID has lost its disk. Declare h gone only if h is
+			// also silent, because h may be the newer of the two IDs.
 			if answering[t.nodes[h]] && t.silence[h] >= t.SilentAfter {
 				t.silence[h] = t.GoneAfter
 			}
@@ -86,14 +92,16 @@ func (t *PresenceTracker) Tick(elapsed Time, heard map[Holder]string, majority b
 	return changed
 }
 
-// silenceCounts reports whether silence says something about the other node. Without a majority, the fault may be this one's.
+// silenceCounts reports whether silence is evidence that the other node has failed. Without a majority, this
+// node may be the one that is cut off.
 func silenceCounts(majority bool) bool { return majority }
 
 func (t *PresenceTracker) wasRemoved(node string) bool {
 	return node != "" && t.Removed != nil && t.Removed(node)
 }
 
-// Waits reports whether a holder is not heard and still Alive, so that Tick must be called often.
+// Waits reports whether any holder has stopped responding but still counts as Alive. If so, Tick must be
+// called frequently.
 func (t *PresenceTracker) Waits(heard map[Holder]string) bool {
 	for h, silence := range t.silence {
 		if heard[h] == "" && silence < t.SilentAfter {

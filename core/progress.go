@@ -1,13 +1,13 @@
 package core
 
-// Progress says how far the schedule of a chain is decided. A firing becomes due by moving Decided over it. That
-// happens once, because the state changes only by compare-and-swap.
+// Progress records how far a chain's schedule has been processed. A firing becomes due when Decided advances
+// to or past it. This happens only once per firing, because the state changes only by compare-and-swap.
 type Progress struct {
 	// Timetable is the Timetable.Sum of the firings in the state. It is 0 until a node has planned a schedule.
 	Timetable uint64
 	// Since is when that timetable came into force.
 	Since Time
-	// Each firing up to Decided is in the backlog, has a round, or has had its outcome.
+	// Each firing up to Decided is in the backlog, has a round, or is finished.
 	Decided Time
 	// Next is the firing after Decided, or 0. It is stored for nodes that do not know the timetable.
 	Next Time
@@ -16,10 +16,10 @@ type Progress struct {
 // IsNew reports whether no node has planned a schedule in the state.
 func (g Progress) IsNew() bool { return g.Timetable == 0 }
 
-// Follows reports whether the firings in the state are those of a timetable.
+// Follows reports whether the firings in the state were computed from t.
 func (g Progress) Follows(t Timetable) bool { return g.Timetable == t.Sum }
 
-// IsDueBy reports whether a firing up to an instant has yet to be decided.
+// IsDueBy reports whether there is an undecided firing at or before the given time.
 func (g Progress) IsDueBy(at Time) bool { return g.Next != 0 && g.Next <= at }
 
 // collectDueFirings moves the firings since the last plan into the backlog, and records those that will never start.
@@ -30,7 +30,7 @@ func (p *planner) collectDueFirings() {
 		return
 	}
 
-	// These do nothing unless the jobs were edited, a clock was set, or data was lost.
+	// The following calls do nothing unless the jobs were edited, a clock was set, or data was lost.
 	p.undoRewind()
 	p.updateMembership()
 	if !p.state.Progress.Follows(t) {
@@ -47,7 +47,7 @@ func (p *planner) collectDueFirings() {
 	p.trimBacklog(t)
 }
 
-// dueAt returns when a firing becomes due. It is 0 for none.
+// dueAt returns when a firing becomes due. It returns 0 if firing is 0.
 func (c *Chain) dueAt(firing Time) Time {
 	if firing == 0 {
 		return 0
@@ -55,17 +55,18 @@ func (c *Chain) dueAt(firing Time) Time {
 	return firing + c.Splay
 }
 
-// downUntil returns the instant up to which firings became due before this agent started.
+// downUntil returns the latest firing time that was already due when this agent started.
 func (p *planner) downUntil() Time { return p.in.Agent.Started - p.chain.Splay }
 
-// advance moves the firings up to an instant into the backlog.
+// advance moves the firings up to the given time into the backlog.
 func (s *State) advance(t Schedule, upTo Time) {
 	for _, firings := range s.decideUpTo(t, upTo) {
 		s.Backlog.Firings.add(t, s.Progress.Since, firings)
 	}
 }
 
-// decideUpTo moves Decided over the firings up to an instant, and returns them.
+// decideUpTo advances Progress.Decided to the last firing at or before upTo, and returns the firings that
+// became due.
 func (s *State) decideUpTo(t Schedule, upTo Time) Spans {
 	g := &s.Progress
 	if !g.IsDueBy(upTo) {
@@ -77,7 +78,8 @@ func (s *State) decideUpTo(t Schedule, upTo Time) Spans {
 	return s.Clocks.undecided(t, due)
 }
 
-// overduePeriods returns the periods up to an instant whose firings have yet to be decided. It needs no timetable.
+// overduePeriods returns the periods that contain undecided firings, up to the given time. It needs no
+// timetable.
 func (s *State) overduePeriods(upTo Time) Spans {
 	if !s.Progress.IsDueBy(upTo) {
 		return nil

@@ -1,8 +1,9 @@
 package core
 
-// This file implements the cancel of "concurrencyPolicy: Replace". The cancel is stored on the old run, as the cause of
-// work that is still granted. So the holder carries it out also after a crash or a change of the owner, and the outcome
-// tells a replaced run from one that a person has cancelled. Version 0.4 keeps that cause, and ignores it.
+// This file cancels runs for "concurrencyPolicy: Replace". A cancellation is stored by setting Work.Cause on
+// the old run while it is still in the Granted phase. The holder therefore cancels the run even after a crash
+// or a change of owner. The cause also distinguishes a replaced run from a run that a user cancelled. Version
+// 0.4 preserves the cause but ignores it.
 
 // isBeingReplaced reports whether the holder of the work has to cancel its run.
 func (w *Work) isBeingReplaced() bool { return w.Phase == Granted && w.Cause == Superseded }

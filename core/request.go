@@ -8,54 +8,61 @@ const RequestLimit Time = 15_000
 // receiptsKept is how long a state shows that a request was applied.
 const receiptsKept = 4 * RequestLimit
 
-// Action is what a person asks for.
+// Action is the operation that a Request asks for.
 type Action uint8
 
 // The actions.
 const (
-	// StartJob runs one job on the node that was asked, without retries and without the steps after it.
+	// StartJob runs one job on the node that received the request, without retries and without the steps after
+	// it.
 	StartJob Action = iota + 1
 	// Boot lets the owner run an @reboot job, with retries.
 	Boot
-	// Backfill runs a job on the node that was asked for a past firing, and then the steps after it. It takes the
-	// place of what these have yet to do for that firing.
+	// Backfill runs a past firing of a job on the node that received the request. The steps that depend on the
+	// job run afterwards. It replaces any work that these jobs still have pending for that firing.
 	Backfill
-	// StartRound is Backfill for a first job in a new round. The owners start the other first jobs, unless
-	// requests for those arrive within RequestLimit.
+	// StartRound is like Backfill, but starts a first job in a new round. The chain's other first jobs are
+	// started by their owners, unless they get requests of their own within RequestLimit.
 	StartRound
 	// Approve and Reject decide an approval that waits in the round of a firing. The first decision wins.
 	Approve
 	Reject
-	// CancelRetries ends the retries of a job that wait, in all rounds.
+	// CancelRetries cancels a job's pending retries in all rounds.
 	CancelRetries
 )
 
-// Request is an action on a chain. An upgrade in place passes it to the next version by its field names.
+// Request is an action on a chain. The field names must not change, because an in-place upgrade passes
+// requests to the next version as JSON.
 type Request struct {
 	ID         uint64 // random, not 0
 	Action     Action
 	Chain, Job string
-	// Firing is 0 for StartJob, Boot and CancelRetries. Otherwise the caller has checked that it is a firing in the
-	// past, or a free instant for a new round.
+	// Firing is 0 for StartJob, Boot and CancelRetries. Otherwise the caller has checked that it is a firing
+	// in the past, or an unused timestamp for a new round.
 	Firing Time
 	// At is when the request was received.
 	At Time
 
-	// Again allows a start although the firing may have run, or a decision although the approval no longer waits.
+	// Again allows starting a firing that may have run already, or deciding an approval that is no longer
+	// pending.
 	Again bool
-	// Replaces is then the Work.Asked of the decision that the person has seen. A newer one stands.
+	// Replaces is used with Again, and holds the Work.Asked of the decision that the user wants to override. A
+	// newer decision is not overridden.
 	Replaces Time
-	// With has jobs that a Backfill with Again leaves to their owners to repeat. A step after several of them runs
-	// once. If Job is among them, the request starts nothing itself, and so never waits for a slot.
+	// With lists additional jobs to repeat in a Backfill with Again. Their owners start them. A step that
+	// depends on several of these jobs runs only once. If With includes Job, the request starts nothing
+	// itself, and so never waits for a slot.
 	With []string
 	// NoRetry is set if the job has parameters, because only this request has their values.
 	NoRetry bool `json:"Once"`
-	// Ended has the results of the other jobs in the round of Firing, in case the state no longer has that round.
+	// Ended holds the results of the other jobs in the round of Firing, in case the state no longer has that
+	// round.
 	Ended map[string]Result
-	// PassedOver says for that case that the job has a record of its own that it did not start in that round.
+	// PassedOver is set if the history records that the job did not start in the round of Firing. It is used
+	// when the state no longer contains that round.
 	PassedOver bool `json:"Passed"`
 
-	firstProposed Time // when a write that may have been stored first applied it
+	firstProposed Time // when the request was first included in an attempted write
 }
 
 func (q Request) isDecision() bool { return q.Action == Approve || q.Action == Reject }
@@ -64,7 +71,7 @@ func (q Request) isDecision() bool { return q.Action == Approve || q.Action == R
 type Receipt struct {
 	ID    uint64
 	At    Time
-	Asked Time // of the work that it added or decided
+	Asked Time // the Work.Asked of the work that the request added or decided
 }
 
 // Reply says what became of a request.
@@ -74,12 +81,12 @@ type Reply uint8
 const (
 	stillWaiting Reply = iota // never sent
 	Accepted
-	NoSuchJob    // or it is disabled, or not of the kind that the action needs
-	StillRunning // its concurrency policy allows no further run, or the round still runs it
-	HasRun       // a Backfill without Again, of a firing that the state shows as granted
-	MayHaveRun   // the same, of a firing that is too old to tell
-	NotWaiting   // the round does not wait for this approval, or no retry waits
-	NotReached   // a Backfill without Again, of a step that follows work in progress or an approval that was not given
+	NoSuchJob    // the job is unknown, disabled, or of the wrong kind for the action
+	StillRunning // the concurrency policy forbids another run, or the job is still running in this round
+	HasRun       // the firing was already granted, so a Backfill needs Again
+	MayHaveRun   // the state cannot tell whether the firing ran, so a Backfill needs Again
+	NotWaiting   // the approval is not pending, or there is no pending retry
+	NotReached   // the step depends on unfinished work or a missing approval, so a Backfill needs Again
 	Unconfirmed  // the store did not answer within RequestLimit, or has lost writes; the request may have been applied
 )
 
@@ -87,7 +94,7 @@ const (
 type Answer struct {
 	ID    uint64
 	Reply Reply
-	Asked Time // of the work that it has added or decided
+	Asked Time // the Work.Asked of the work that the request added or decided
 }
 
 // handleRequest applies a request once, however often it is planned.
@@ -111,8 +118,8 @@ func (p *planner) handleRequest(q Request) {
 	}
 }
 
-// forgetUnusedStart removes all traces of a StartJob whose grant was not used. Only this node could have started it, so
-// nothing has happened, even if writes were lost.
+// forgetUnusedStart removes all traces of a StartJob whose grant was not used. Only this node could have
+// started the run, so nothing has happened, even if writes were lost.
 func (p *planner) forgetUnusedStart(q Request) {
 	unused := func(r Round) bool {
 		w := r.Of(q.Job)
@@ -124,14 +131,15 @@ func (p *planner) forgetUnusedStart(q Request) {
 	}
 }
 
-// wasApplied reports whether an earlier write has applied a request, and returns the Asked of its work.
+// wasApplied reports whether an earlier write has applied a request, and returns the Work.Asked of the
+// affected work.
 func (p *planner) wasApplied(q Request) (asked Time, applied bool) {
 	for _, receipt := range p.state.Receipts {
 		if receipt.ID == q.ID {
 			return receipt.Asked, true
 		}
 	}
-	for _, w := range p.state.Rounds.all() { // A step of the clock may have expired the receipt.
+	for _, w := range p.state.Rounds.all() { // A clock jump may have expired the receipt.
 		if w.Request == q.ID && w.Job == q.Job {
 			return w.Asked, true
 		}
@@ -139,7 +147,8 @@ func (p *planner) wasApplied(q Request) (asked Time, applied bool) {
 	return 0, false
 }
 
-// applyRequest changes the state as a request asks. If it is accepted, it also returns the work that it is about.
+// applyRequest changes the state as a request asks. If the request is accepted, it also returns the affected
+// work.
 func (p *planner) applyRequest(q Request) (*Work, Reply) {
 	if p.receiptMayBeLost(q) {
 		return nil, Unconfirmed
@@ -154,7 +163,7 @@ func (p *planner) applyRequest(q Request) (*Work, Reply) {
 	if q.isDecision() {
 		return p.decideApproval(q, j)
 	}
-	if q.Action == Backfill && q.Firing > p.in.Now { // A clock was ahead when it was received.
+	if q.Action == Backfill && q.Firing > p.in.Now { // A clock was ahead when the request was received.
 		return nil, NoSuchJob
 	}
 	if p.waitsForFence() {
@@ -166,8 +175,8 @@ func (p *planner) applyRequest(q Request) (*Work, Reply) {
 	return p.startManually(q, j)
 }
 
-// receiptMayBeLost reports whether other nodes may have acted on a request of which the state has no trace. It must
-// then not be applied again.
+// receiptMayBeLost reports whether other nodes may have acted on a request even though the state contains no
+// receipt for it. Such a request must not be applied again.
 func (p *planner) receiptMayBeLost(q Request) bool {
 	addsWorkForOthers := q.Action == StartRound || len(q.With) > 0
 	affectsOthers := addsWorkForOthers || q.isDecision() || q.Action == CancelRetries
@@ -184,7 +193,8 @@ func (p *planner) requestedJob(q Request) *Job {
 	return p.chain.job(q.Job)
 }
 
-// waitsForFence reports whether work that is added now would be behind the fence. If so, it asks for a plan after that.
+// waitsForFence reports whether the fence would block work that is added now. If so, it schedules another plan
+// for when the fence time has passed.
 func (p *planner) waitsForFence() bool {
 	p.wakeAfter(p.state.Fence.UpTo)
 	return p.in.Now <= p.state.Fence.UpTo
@@ -202,7 +212,8 @@ func (p *planner) cancelRetries(job string) (ended *Work, reply Reply) {
 	return ended, reply
 }
 
-// boot adds the work of an @reboot job. It takes the place of what is left from the boot of an earlier agent.
+// boot adds the work of an @reboot job. The new work replaces any @reboot work that an earlier agent process
+// left waiting.
 func (p *planner) boot(q Request) *Work {
 	for r, w := range p.state.Rounds.all() {
 		if r.Firing == 0 && w.IsWaitingFirstAttempt() {

@@ -1,6 +1,7 @@
 package core
 
-// decideApproval ends an approval as a person has decided. The first decision that is stored wins.
+// decideApproval applies a user's decision to approve or reject a step. The first decision that is stored
+// wins.
 func (p *planner) decideApproval(q Request, j *Job) (*Work, Reply) {
 	w, reply := p.approvalToDecide(q, j)
 	if reply != Accepted {

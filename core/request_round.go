@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-// addRequestedWork gives the jobs of a request and the steps after them new work in the round of its firing, and returns
-// that round. If one of them is still running there, it changes nothing and returns nil.
+// addRequestedWork adds work for the requested jobs and their dependent steps to the firing's round, and
+// returns the round. If any of these jobs is still running in that round, it changes nothing and returns nil.
 func (p *planner) addRequestedWork(q Request) *Round {
 	asked := p.in.Now
 	for _, w := range p.workToRepeat(q) {
 		if p.isRunning(w) {
 			return nil
 		}
-		asked = max(asked, w.Asked+1) // The records of repeats are ordered by this, and clocks differ.
+		asked = max(asked, w.Asked+1) // Asked orders the repeats, so it must increase even if clocks differ.
 	}
 
 	origins := p.chain.requestedJobs(q)
@@ -31,7 +31,7 @@ func (p *planner) addRequestedWork(q Request) *Round {
 	return r
 }
 
-// workToRepeat returns what the jobs of a request and the steps after them have in its round so far.
+// workToRepeat returns the existing work that a request would replace, including the work of dependent steps.
 func (p *planner) workToRepeat(q Request) (work []*Work) {
 	r := p.state.Rounds.At(q.Firing)
 	if r == nil {
@@ -46,7 +46,7 @@ func (p *planner) workToRepeat(q Request) (work []*Work) {
 	return work
 }
 
-// requestedJobs returns the jobs that get new work by a request, with the origin of that work.
+// requestedJobs returns the jobs for which a request adds work, with the origin of that work.
 func (c *Chain) requestedJobs(q Request) map[string]Origin {
 	usual := Requested
 	if q.Action == Backfill && !q.Again {
@@ -69,7 +69,8 @@ func (c *Chain) requestedJobs(q Request) map[string]Origin {
 	return origins
 }
 
-// replaceWork puts work into a round. What the job had there before gets its outcome first.
+// replaceWork puts work into a round. If the job already has work in the round, the outcome of that work is
+// recorded first.
 func (p *planner) replaceWork(r *Round, next Work) {
 	old := p.chain.work(r, next.Job)
 	if old == nil {
@@ -95,7 +96,8 @@ func (p *planner) replaceWork(r *Round, next Work) {
 func (p *planner) requestedRound(q Request) *Round {
 	t := p.chain.Timetable
 	if q.Again && p.state.Progress.Follows(t) && q.Firing <= p.in.Now {
-		// The owner may be behind. The firing must become due first, because the other jobs still have to run it.
+		// The owner may not have processed this firing yet. The firing must become due first, because the
+		// other jobs still have to run it.
 		p.undoRewind()
 		p.state.advance(t, q.Firing)
 	}
@@ -126,7 +128,7 @@ func (p *planner) requestedRound(q Request) *Round {
 	return p.state.Rounds.Insert(r)
 }
 
-// moveRequestedWorkLast keeps each step after the jobs that it follows, if the round began with other definitions.
+// moveRequestedWorkLast restores the dependency order of a round that began with different job definitions.
 func (c *Chain) moveRequestedWorkLast(r *Round, request uint64) {
 	if slices.IsSortedFunc(r.Work, func(a, b Work) int { return c.position(a.Job) - c.position(b.Job) }) {
 		return

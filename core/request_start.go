@@ -27,7 +27,8 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 	}
 	w := r.Of(j.Name)
 	if !leftToOwner {
-		// The work is granted in the same write, so that Forbid sees it. It is retried only for the sake of steps.
+		// The work is granted in the same write, so that Forbid sees it. A manual run is retried only in a
+		// chain with several jobs, where steps may depend on it.
 		w.Origin = Manual
 		w.NoRetry = q.NoRetry || q.Action == StartJob || len(p.chain.Jobs) == 1
 		p.grant(r, w, j)
@@ -35,7 +36,8 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 	return w, Accepted
 }
 
-// replaceForRequest cancels the runs that a manual start replaces, unless the start would be refused after their end.
+// replaceForRequest cancels the runs that a manual start replaces, unless the start would still be refused
+// once they had ended.
 func (p *planner) replaceForRequest(q Request, j *Job) Reply {
 	if j.Concurrency != Replace || !p.activityOf(j.Name).runsHere {
 		return Accepted
@@ -66,7 +68,8 @@ func (p *planner) renewGrant(q Request) Reply {
 	return Accepted
 }
 
-// admit applies the concurrency policy and the shared limits to a manual start. If that lacks its slots, it asks for them.
+// admit applies the concurrency policy and the shared limits to a manual start. It requests any slots that the
+// run still needs.
 func (p *planner) admit(q Request, j *Job) Reply {
 	a := p.activityOf(j.Name)
 	run := Run{Chain: p.chain.Key, Job: j.Name, Firing: q.Firing, Request: q.ID, Attempt: 1}
@@ -91,7 +94,7 @@ func (p *planner) checkFirstRun(q Request) Reply {
 		return MayHaveRun
 	case !p.roundHasReached(q):
 		return NotReached
-	case q.Action == StartRound: // Its instant is no firing, so no other chain can have it.
+	case q.Action == StartRound: // A manual round has no scheduled firing that another chain could claim.
 		return Accepted
 	}
 
@@ -138,7 +141,7 @@ func (p *planner) hasCertainlyNotRun(q Request) bool {
 		return true
 	}
 	callerHasChecked := q.Action == StartRound || q.PassedOver && q.Firing > s.Fence.UpTo
-	return callerHasChecked && !p.in.Facts[q.Job].hasRun(q.Firing) // It may have run since that check.
+	return callerHasChecked && !p.in.Facts[q.Job].hasRun(q.Firing) // The job may have run since the caller checked.
 }
 
 // roundHasReached implements "a backfill of a step passes no approval, and no job that has yet to end".
@@ -162,7 +165,7 @@ func (p *planner) roundHasReached(q Request) bool {
 	return true
 }
 
-// jobsBefore returns the jobs that a step follows, directly or through others.
+// jobsBefore returns the jobs that a step depends on, directly or indirectly.
 func (c *Chain) jobsBefore(step string) (jobs []*Job) {
 	needed := map[string]bool{step: true}
 	for _, j := range slices.Backward(c.Jobs) {

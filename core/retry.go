@@ -7,18 +7,18 @@ import (
 
 // Retry says how a failed run is repeated.
 type Retry struct {
-	Maximum                    int // -1: endless
+	Maximum                    int // -1 means unlimited
 	InitialDelay, MaximumDelay Time
 	Multiplier                 float64
-	Jitter                     float64 // 0 to 1: share of a delay that differs from run to run
+	Jitter                     float64 // the fraction of the delay that varies between runs, from 0 to 1
 }
 
 // allowsAnotherAfter implements maximumRetries.
 func (r Retry) allowsAnotherAfter(attempt int) bool { return r.Maximum < 0 || attempt <= r.Maximum }
 
-// delay returns the pause after a failed attempt. The jitter is a hash, so all nodes compute the same.
+// delay returns the pause after a failed attempt. The jitter is a hash, so all nodes compute the same delay.
 func (r Retry) delay(job string, firing Time, attempt int) Time {
-	floor := Time(1000) // Without it, a multiplier below one would end in a busy loop.
+	floor := Time(1000) // Without a minimum, a multiplier below one would end in a busy loop.
 	if r.InitialDelay > 0 {
 		floor = min(floor, r.InitialDelay)
 	}
@@ -31,8 +31,9 @@ func (r Retry) delay(job string, firing Time, attempt int) Time {
 	return Time(min(d, float64(r.MaximumDelay)) * (1 - r.Jitter*float64(h.Sum32())/(1<<32)))
 }
 
-// isRetried reports whether another attempt follows if some work ends with a result. A lost run may have done its
-// work, so it is repeated only in a round with other jobs, which would stop otherwise. j is nil for a removed job.
+// isRetried reports whether w is retried if it ends with the given result. A lost run may in fact have
+// completed, so it is retried only if its round contains other jobs, which would otherwise be blocked. For a
+// removed job, j is nil.
 func isRetried(r *Round, w *Work, j *Job, result Result) bool {
 	if j == nil || j.Disabled || w.NoRetry {
 		return false
@@ -41,8 +42,8 @@ func isRetried(r *Round, w *Work, j *Job, result Result) bool {
 	return failed && j.Retry.allowsAnotherAfter(w.Attempt)
 }
 
-// nextAttempt returns the retry that takes the place of work that has ended. It has no holder, so it is granted like
-// any other work: by the node that owns the job when the delay is over.
+// nextAttempt returns the retry that takes the place of work that has ended. The retry is not tied to a node:
+// whichever node owns the job when the delay ends starts it.
 func nextAttempt(r *Round, failed *Work, j *Job) Work {
 	delay := j.Retry.delay(failed.Job, r.Firing, failed.Attempt)
 	next := Work{
@@ -52,8 +53,8 @@ func nextAttempt(r *Round, failed *Work, j *Job) Work {
 	if !failed.isScheduled() {
 		next.Origin = Requested
 	}
-	// The retry of a step may outlast a fence that lies before its delay is over. That of a first job may not,
-	// because a newer firing could have ended it in the lost state.
+	// A step's retry can still run after data loss if its delay ends after the fence. A first job's retry
+	// cannot, because a newer firing could have cancelled it in the lost state.
 	if j.isStep() {
 		next.RetryDelays = failed.RetryDelays + delay
 		next.NotBefore = max(next.NotBefore, r.earliestGrant(&next))
@@ -61,8 +62,8 @@ func nextAttempt(r *Round, failed *Work, j *Job) Work {
 	return next
 }
 
-// endOtherRetries ends the retries that a job has in other rounds, because of some work in one round. A firing
-// supersedes only the retries of older ones. It reports whether a retry was waiting.
+// endOtherRetries cancels a job's retries in rounds other than the given round. With the cause Superseded, it
+// cancels only the retries of older firings. It reports whether a retry was waiting.
 func (rs Rounds) endOtherRetries(round *Round, by *Work, cause Cause) (ended bool) {
 	for r, w := range rs.all() {
 		isNewer := cause == Superseded && round.Firing != 0 && r.Firing > round.Firing

@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// Round is the work of all jobs of a chain for one firing, or of one start that stands for no firing.
+// Round holds the work of all jobs in a chain for one firing, or for one manual or @reboot start.
 type Round struct {
-	Firing Time   // 0 for such a start
+	Firing Time   // 0 if the start is not tied to a firing
 	Work   []Work // one for each job; a step comes after the jobs that it follows
 }
 
@@ -30,7 +30,7 @@ func (r *Round) IsOver() bool {
 	return !slices.ContainsFunc(r.Work, func(w Work) bool { return w.Phase != Settled })
 }
 
-// earliestGrant returns the instant before which no state can have granted some work.
+// earliestGrant returns the earliest time at which w could have been granted.
 func (r *Round) earliestGrant(w *Work) Time { return max(r.Firing, w.Asked) + w.RetryDelays }
 
 // Rounds are the open rounds of a chain, in the order of their firings.

@@ -1,8 +1,8 @@
 package core
 
-// backlogRules drop the firings from the backlog that will never start. All apply, in this order. They work on whole
-// spans, so the firings of a long outage cost one outcome for each cause. Each rule has a transcript with its name in
-// testdata/rules.
+// backlogRules remove firings that will never start from the backlog. All rules are applied, in this order.
+// They operate on whole spans, so a long outage produces only one outcome per cause. Each rule has a
+// transcript with its name in testdata/rules.
 var backlogRules = []struct {
 	name  string
 	apply func(trimmer)
@@ -19,7 +19,7 @@ var backlogRules = []struct {
 	{"backlog-overflow", dropOverflow},
 }
 
-// trimmer is what the backlogRules work with.
+// trimmer is the context that is passed to each of the backlogRules.
 type trimmer struct {
 	*planner
 	schedule Schedule // of the firings in the backlog
@@ -53,8 +53,9 @@ func (b trimmer) dropUpTo(last Time, v verdict) { b.drop(Span{0, last}, v) }
 // pastDeadline returns the newest instant whose startingDeadline has passed.
 func (b trimmer) pastDeadline() Time { return b.in.Now - b.policy.Deadline - 1 }
 
-// dropDecidedElsewhere implements "the cluster leaves out the firings that a node has run without a majority". It also
-// covers runs under a state that was lost. These firings get no outcome here, because they have their records.
+// dropDecidedElsewhere implements "the cluster leaves out the firings that a node has run without a majority".
+// It also covers runs under a state that was lost. These firings are already in the history, so they need no
+// outcome.
 func dropDecidedElsewhere(b trimmer) {
 	if b.chain.SingleNode {
 		return
@@ -64,7 +65,7 @@ func dropDecidedElsewhere(b trimmer) {
 		b.state.Backlog.Firings.cut(b.schedule, period.First, period.Last)
 	}
 	if len(jobs) > 1 {
-		return // The run of one says nothing about the others. See ranInAnotherState.
+		return // One first job may have run while the others have not. See ranInAnotherState.
 	}
 	for _, firing := range b.firingsWithRuns(jobs...) {
 		b.state.Backlog.Firings.cut(b.schedule, firing, firing)
@@ -83,8 +84,8 @@ func dropDisabled(b trimmer) {
 	}
 }
 
-// dropPaused implements "the firings in a pause are skipped, and not caught up". With several first jobs the others
-// may have to run, so wasPausedWhenDue decides for each.
+// dropPaused implements "the firings in a pause are skipped, and not caught up". If the chain has several
+// first jobs, only some may be paused, so wasPausedWhenDue checks each job separately.
 func dropPaused(b trimmer) {
 	if len(b.chain.firstJobs()) != 1 {
 		return
@@ -94,8 +95,8 @@ func dropPaused(b trimmer) {
 	}
 }
 
-// dropJumpedOver implements "firings that the clock was set forward over are not caught up". Those that were already
-// waiting before the clock went wrong stay.
+// dropJumpedOver implements "firings that the clock was set forward over are not caught up". Firings that were
+// already waiting before the clock went wrong are kept.
 func dropJumpedOver(b trimmer) {
 	jump := b.in.Agent.ClockJump
 	first := max(jump.First, b.state.Clocks.BacklogUpTo+1)
@@ -114,8 +115,8 @@ func dropDueWhileDown(b trimmer) {
 	}
 }
 
-// dropAllButNewestOnSingleNode implements "an agent that was frozen or suspended starts only the newest firing". The
-// firings of an upgrade in place all start.
+// dropAllButNewestOnSingleNode implements "an agent that was frozen or suspended starts only the newest
+// firing". Firings that became due during an in-place upgrade are all kept.
 func dropAllButNewestOnSingleNode(b trimmer) {
 	newest := b.state.Backlog.newest()
 	if b.chain.SingleNode && !b.policy.queues() && newest > b.pastDeadline() {
@@ -131,8 +132,9 @@ func dropTooLate(b trimmer) {
 	}
 }
 
-// dropAllButNewestForRunOnce implements "onMissed: run-once". Firings within their deadline are not missed yet, so
-// they stay unless they would queue for a slot. With run-all, no rule drops anything below the limits.
+// dropAllButNewestForRunOnce implements "onMissed: run-once". Firings within their deadline are not missed
+// yet, so they stay unless they would queue for a slot. With run-all, late firings are dropped only by the
+// limits on age and queue length.
 func dropAllButNewestForRunOnce(b trimmer) {
 	if b.policy.OnMissed != RunOnce {
 		return
@@ -148,7 +150,8 @@ func dropAllButNewestForRunOnce(b trimmer) {
 func dropOverflow(b trimmer) {
 	room := b.chain.MaxWaiting
 	if b.chain.firstJobsQueueDifferently() {
-		// Firings also wait in rounds then. If those did not count, they would push out the backlog one by one.
+		// In this case, firings also wait in open rounds. They must count toward the limit, or they would
+		// displace the firings in the backlog one by one.
 		for _, j := range b.chain.enabledFirstJobs() {
 			room = min(room, max(1, b.chain.MaxWaiting-b.chain.queueLength(b.state.Rounds, j)))
 		}

@@ -30,11 +30,12 @@ var endRules = []struct {
 type scope uint8
 
 const (
-	// ownFirings are the first attempts of the first jobs on which this node decides.
+	// ownFirings are the first attempts of the first jobs that this node is responsible for.
 	ownFirings scope = 1 << iota
-	// ownSteps are the first attempts of the steps on which this node decides.
+	// ownSteps are the first attempts of the steps that this node is responsible for.
 	ownSteps
-	// othersWork is the first attempts on which another node decides. Only that node knows its own pauses and records.
+	// othersWork covers the first attempts that another node is responsible for. Rules that depend on pauses
+	// and records are left to that node.
 	othersWork
 	// repeats are the first attempts with the origin Repeated. A person has asked for them, so few rules apply.
 	repeats
@@ -96,8 +97,8 @@ func mayHaveRunInLostState(c *candidate) verdict {
 	return undecided
 }
 
-// jobWasRemoved implements "the waiting work of a job that is removed, disabled or moved to another chain is dropped and
-// recorded". All later rules can rely on candidate.job.
+// jobWasRemoved implements "the waiting work of a job that is removed, disabled or moved to another chain is
+// dropped and recorded". All later rules can assume that candidate.job is not nil.
 func jobWasRemoved(c *candidate) verdict {
 	if c.job == nil || c.job.Disabled {
 		return c.dropped()
@@ -105,8 +106,8 @@ func jobWasRemoved(c *candidate) verdict {
 	return undecided
 }
 
-// ownerCannotRunJob implements "a job that its node can't run is recorded as disabled". A step waits until it is
-// reached, because it may have another owner by then.
+// ownerCannotRunJob implements "a job that its node can't run is recorded as disabled". A step is not dropped
+// until its dependencies have finished, because it may have a different owner by then.
 func ownerCannotRunJob(c *candidate) verdict {
 	if c.job.Unable && c.upstream.settled && c.owns(c.job.Name) {
 		return c.dropped()
@@ -114,7 +115,8 @@ func ownerCannotRunJob(c *candidate) verdict {
 	return undecided
 }
 
-// dropped is the verdict on work whose job can't run any more. The firing of a retry has run, so it is not missed.
+// dropped returns the verdict for work whose job can no longer run. A retry counts as cancelled instead of
+// missed, because its firing has already run once.
 func (c *candidate) dropped() verdict {
 	if c.work.isRetry() {
 		return cancelled(Changed)
@@ -168,8 +170,8 @@ func wasPausedWhenDue(c *candidate) verdict {
 	return undecided
 }
 
-// wasDueWhileDown does for one first job what dropDueWhileDown does for all, if the backlog has kept the firing for
-// another first job.
+// wasDueWhileDown applies the rule of dropDueWhileDown to a single first job. It is needed when the firing
+// stayed in the backlog for the sake of a different first job.
 func wasDueWhileDown(c *candidate) verdict {
 	if !c.chain.SingleNode || c.round.Firing > c.downUntil() {
 		return undecided
@@ -197,8 +199,8 @@ func (p *planner) tooLate(j *Job) verdict {
 	return missed(Late)
 }
 
-// tooManyAreWaiting implements "at most 1,000 rounds wait for a job; the oldest are recorded as missed". Long chains
-// allow fewer, so that the state fits into its store.
+// tooManyAreWaiting implements "at most 1,000 rounds wait for a job; the oldest are recorded as missed". Long
+// chains have a lower limit, so that the state fits into its store.
 func tooManyAreWaiting(c *candidate) verdict {
 	newer := c.activity.newerWaiting
 	if newer >= c.chain.MaxWaiting && c.queueOverflows() {
@@ -210,8 +212,9 @@ func tooManyAreWaiting(c *candidate) verdict {
 	return undecided
 }
 
-// queueOverflows reports whether the work is one of too many that wait for nothing but their own job. Their number does
-// not rise during a pass, so a queue that fits is not counted again.
+// queueOverflows reports whether the candidate is in a queue that is longer than Chain.MaxWaiting. Work that
+// is still waiting for its dependencies does not count. A queue cannot grow during a pass, so a queue within
+// the limit is counted only once.
 func (c *candidate) queueOverflows() bool {
 	if !c.upstream.settled || c.activity.queueFits {
 		return false
@@ -220,7 +223,8 @@ func (c *candidate) queueOverflows() bool {
 	return !c.activity.queueFits
 }
 
-// stepFailedLastTime implements onlyIfLastSucceeded for a step. It decides when it is the step's turn.
+// stepFailedLastTime implements onlyIfLastSucceeded for a step. The check is made only when the step is ready
+// to start.
 func stepFailedLastTime(c *candidate) verdict {
 	if c.upstream.settled && !c.activity.isBusy() && c.isHaltedByFailure(c.job) {
 		return missed(LastFailed)
@@ -261,8 +265,8 @@ func forbidOverlap(c *candidate) verdict {
 	return undecided
 }
 
-// replaceIsNotPossible implements the limits of "concurrencyPolicy: Replace". A node can't cancel the run of another
-// one, and a firing that has not started is itself replaced by a newer one.
+// replaceIsNotPossible implements the limits of "concurrencyPolicy: Replace". A node can't cancel a run on
+// another node, and a firing that has not started is itself replaced by a newer one.
 func replaceIsNotPossible(c *candidate) verdict {
 	if c.job.Concurrency != Replace || c.work.Origin == CatchUp {
 		return undecided

@@ -37,19 +37,20 @@ func waitsForUpstream(c *candidate) bool { return !c.upstream.settled }
 // waitsForApproval implements "a step with approval waits until a person decides".
 func waitsForApproval(c *candidate) bool { return c.job.Approval }
 
-// waitsForOwner implements "only the owner of a job grants its work". This chooses the node. It is not what prevents a
-// second start, because two nodes can both take themselves for the owner.
+// waitsForOwner implements "only the owner of a job grants its work". This rule only chooses the node.
+// Duplicate starts are prevented by the compare-and-swap, because two nodes can both believe that they are the
+// owner.
 func waitsForOwner(c *candidate) bool { return !c.owns(c.job.Name) }
 
-// waitsForDelay implements the delay before a retry, and that before catching up.
+// waitsForDelay implements the delay before a retry, and the delay before catching up.
 func waitsForDelay(c *candidate) bool {
 	c.shortenImpossibleDelay()
 	c.wakeAt(c.work.NotBefore)
 	return c.work.NotBefore > c.in.Now
 }
 
-// shortenImpossibleDelay begins a delay anew if it ends later than the job allows. Then the clocks were ahead, or the
-// job was edited.
+// shortenImpossibleDelay restarts a delay that would end later than the job's settings allow. This happens if
+// the clocks were ahead or the job was edited.
 func (c *candidate) shortenImpossibleDelay() {
 	w := c.work
 	longest := max(c.job.Retry.MaximumDelay, c.job.CatchUpDelay, RequestLimit)
@@ -76,8 +77,8 @@ func waitsForEndOfPause(c *candidate) bool {
 	return c.work.Origin != Repeated && c.isPaused(c.job.Name, c.in.Now)
 }
 
-// waitsForManualStart lets a manual start of a job with Replace go first. It would otherwise cancel each run of the
-// queue in turn.
+// waitsForManualStart lets a manual start of a job with Replace go first. Otherwise, the manual start would
+// cancel the queued runs one after another.
 func waitsForManualStart(c *candidate) bool {
 	return c.takesTurns() && slices.Contains(c.manualStartWaits, c.job.Name)
 }
@@ -96,7 +97,8 @@ func waitsForItsTurn(c *candidate) bool {
 	return c.job.isStep() && (a.runsOnSilentNode || c.in.Facts[c.job.Name].isRunningOutside(c.chain.lane()))
 }
 
-// takesTurns reports whether the work runs after that of the earlier rounds, whatever the concurrency policy says.
+// takesTurns reports whether the work must wait for the same job's earlier rounds, regardless of the
+// concurrency policy.
 func (c *candidate) takesTurns() bool {
 	return c.work.Origin == CatchUp || c.job.isStep() && c.work.Origin != Repeated
 }
@@ -110,7 +112,7 @@ func cancelsRunsAndWaits(c *candidate) bool {
 	c.work.Replacing = true
 	c.work.NotAfter = 0
 	for _, old := range c.replaceOwnRuns(c.work.Job) {
-		old.NoRetry = true // It ends as a failure if it has timed out meanwhile.
+		old.NoRetry = true // The old run could still time out and count as failed.
 	}
 	return true
 }

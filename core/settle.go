@@ -34,8 +34,9 @@ func (p *planner) endRunOfGoneHolder(r *Round, w *Work) {
 	}
 }
 
-// resolveRetries implements "a manual run that succeeds, or a cancellation, ends the pending retry". A backfill does the
-// work of one firing, so it ends only the retry in its own round; see replaceWork. The same holds in a chain with steps.
+// resolveRetries implements "a manual run that succeeds, or a cancellation, ends the pending retry". A
+// backfill does the work of one firing, so it ends only the retry in its own round; see replaceWork. In a
+// chain with steps, retries in other rounds are never affected.
 func (p *planner) resolveRetries(r *Round, ended *Work) {
 	isBackfill := ended.Origin == Manual && r.Firing != 0
 	if !ended.WasGranted || isBackfill || len(p.chain.Jobs) != 1 {
@@ -48,7 +49,8 @@ func (p *planner) resolveRetries(r *Round, ended *Work) {
 	}
 }
 
-// conclude gives ended work its outcome, and then settles it or replaces it by its retry.
+// conclude adds the outcome of finished work to the outbox. It then replaces the work with a retry, or marks
+// it as settled.
 func (p *planner) conclude(r *Round, w *Work) {
 	if !w.WasGranted && p.state.Fence.covers(r, w) {
 		w.end(Unknown, Fenced) // A lost state may have started it, or ended it in another way.
@@ -101,7 +103,8 @@ func (p *planner) neverBegan(r *Round) bool {
 	return firstJobWasDropped
 }
 
-// backfillWaitsFor reports whether a request needs the results in a round. Those that it carries may be outdated.
+// backfillWaitsFor reports whether a pending backfill needs the results in the firing's round. The copy of the
+// results in Request.Ended may be outdated.
 func (p *planner) backfillWaitsFor(firing Time) bool {
 	return slices.ContainsFunc(p.in.Requests, func(q Request) bool {
 		return q.Action == Backfill && q.Firing == firing && q.Ended != nil

@@ -12,29 +12,31 @@ const SlotsKey = "\x00slots"
 type Ticket struct {
 	Run
 	Holder Holder
-	Uses   []string // none: the state was lost, and the holder may have any slot until it writes its tickets again
+	Uses   []string // the names of the limits; if empty, see standsForLostTickets
 	Due    Time     // waiting tickets are served in this order
 	Held   bool     // it has its slots
 }
 
-// standsForLostTickets reports whether a ticket has no run, and takes the place of those that were lost with the state.
+// standsForLostTickets reports whether the ticket is a placeholder for tickets that were lost with the state.
+// Its holder may be using any slot until it writes its tickets again.
 func (t Ticket) standsForLostTickets() bool { return len(t.Uses) == 0 }
 
 // Queue is the state of all shared limits.
 type Queue []Ticket
 
-// Slots has the limits of which each run of a node has a slot.
+// Slots maps each run of a node to the limits in which the run holds a slot.
 type Slots map[Run][]string
 
-// cover reports whether a run has its slots. A reload may have changed which it needs.
+// cover reports whether a run has its slots. A reload may have changed the limits that the run uses.
 func (s Slots) cover(run Run, uses []string) bool { return slices.Equal(s[run], uses) }
 
-// PlanSlots makes this node's tickets the wanted ones, and gives them their slots when it is their turn. A
-// wanted ticket that is Held belongs to a process that exists, so it keeps its slots in any case. A limit that
-// is not in sizes has no bound. q is not changed.
+// PlanSlots replaces this node's tickets with wanted, and gives slots to the tickets whose turn has come. A
+// wanted ticket with Held set belongs to a running process, so it always keeps its slots. A limit that is not
+// in sizes has no bound. q is not changed.
 //
-// A node takes slots only for itself, or a dead node could get one. It writes only to join, to take slots and
-// to leave: waiters that polled by writing would outbid each other for ever.
+// A node acquires slots only for itself, so that a slot is never given to a dead node. It writes only to join
+// the queue, to acquire slots and to leave. If waiting nodes polled by writing, their writes could conflict
+// forever.
 func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, presence map[Holder]Presence) Queue {
 	var next Queue
 	for _, t := range q {
@@ -64,14 +66,14 @@ func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, presen
 	return next
 }
 
-// staysInQueue reports whether the ticket of another node still counts. A silent node keeps its slots, because its
-// processes may be running, but loses its place among those that wait.
+// staysInQueue reports whether the ticket of another node still counts. A silent node keeps its slots, because
+// its processes may be running, but loses its place in the waiting queue.
 func (t Ticket) staysInQueue(holder Presence) bool {
 	return holder == Alive || holder == Silent && t.Held
 }
 
-// slotsOf returns the slots that a holder can rely on. After a loss it has none until it has written its tickets again,
-// because a lost write may have given them to another node.
+// slotsOf returns the slots that a holder can rely on. After data loss, the holder has no slots until it has
+// written its tickets again, because a lost write may have given the slots to another node.
 func (q Queue) slotsOf(h Holder) Slots {
 	held := make(Slots)
 	for _, t := range q {
@@ -89,7 +91,7 @@ func (q Queue) slotsOf(h Holder) Slots {
 // usage counts the slots that are taken.
 type usage struct {
 	sizes, taken map[string]int
-	unknown      bool // a node may have any slot
+	unknown      bool // tickets were lost, so any slot may be in use
 }
 
 func (u *usage) add(t Ticket) {

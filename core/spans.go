@@ -8,7 +8,7 @@ import (
 // Span is the time from First to Last, both included. The zero value is empty.
 type Span struct{ First, Last Time }
 
-// Has reports whether an instant is in the span. The instant 0 is in none.
+// Has reports whether an instant is in the span. No span contains the time 0.
 func (s Span) Has(at Time) bool { return s.First <= at && at <= s.Last && at != 0 }
 
 func (s Span) isEmpty() bool { return !s.Has(s.First) }
@@ -16,14 +16,15 @@ func (s Span) isEmpty() bool { return !s.Has(s.First) }
 // isPeriod reports whether the span has more than one instant.
 func (s Span) isPeriod() bool { return s.First < s.Last }
 
-// firingsBetween returns the span from the first firing after one instant to the last one up to another.
+// firingsBetween returns the span from the first to the last firing in the interval (after, upTo].
 func firingsBetween(t Schedule, after, upTo Time) Span { return Span{t.Next(after), t.Prev(upTo)} }
 
-// count returns the firings of a span that begins and ends with one.
+// count returns the number of firings in the span. Both ends of the span must be firings.
 func (s Span) count(t Schedule) int64 { return 1 + t.Count(s.First, s.Last) }
 
-// Spans are in order and do not overlap. As a set of firings, each span has its two ends and all firings of
-// the timetable between them. A span of one instant therefore means the same under any timetable.
+// Spans are in order and do not overlap. When used as a set of firings, each span contains its two endpoints
+// and all firings of the timetable between them. A span of one instant therefore means the same under any
+// timetable.
 type Spans []Span
 
 // Has reports whether an instant is in one of the spans.
@@ -47,8 +48,8 @@ func (l Spans) last() Time {
 	return l[len(l)-1].Last
 }
 
-// dropDisordered removes the spans that are empty, or do not follow the one before. Only a forged state leads to those,
-// and the loops that take one firing after the other out of a set would never end.
+// dropDisordered removes spans that are empty or out of order. Such spans occur only in a forged state, and
+// would make loops over the firings run forever.
 func (l *Spans) dropDisordered() {
 	kept := (*l)[:0]
 	for _, s := range *l {
@@ -59,7 +60,8 @@ func (l *Spans) dropDisordered() {
 	*l = kept
 }
 
-// add inserts firings that are not in the set. It joins spans only after since, when t came into force.
+// add inserts firings that are not in the set. It merges adjacent spans only if they are later than since, the
+// time at which t took effect.
 func (l *Spans) add(t Schedule, since Time, s Span) {
 	i, _ := slices.BinarySearchFunc(*l, s.First, func(s Span, at Time) int { return cmp.Compare(s.First, at) })
 	if i > 0 && (*l)[i-1].Last > since && t.Next((*l)[i-1].Last) == s.First {
@@ -69,13 +71,14 @@ func (l *Spans) add(t Schedule, since Time, s Span) {
 	*l = slices.Insert(*l, i, s)
 }
 
-// include adds a period to a set of instants, which may have some of it.
+// include adds a period, which may overlap the existing spans.
 func (l *Spans) include(s Span) {
 	l.cut(instants{}, s.First, s.Last)
 	l.add(instants{}, 0, s)
 }
 
-// cut removes the firings from one instant to another, and returns them. It does not write to the old list.
+// cut removes the firings in the interval [from, to] and returns them. It does not modify the original backing
+// array.
 func (l *Spans) cut(t Schedule, from, to Time) (removed Spans) {
 	if to < l.first() || from > l.last() {
 		return nil
@@ -103,7 +106,7 @@ func (l *Spans) cut(t Schedule, from, to Time) (removed Spans) {
 	return removed
 }
 
-// oldestFrom returns the first firing that is not before an instant, or 0.
+// oldestFrom returns the first firing at or after the given time, or 0.
 func (l Spans) oldestFrom(t Schedule, from Time) Time {
 	l.cut(t, 0, from-1)
 	return l.first()
@@ -140,7 +143,8 @@ func (l Spans) singly(t Schedule) (single Spans) {
 	return single
 }
 
-// split divides firings of t where plain has others between them. plain has all firings of t.
+// split divides the span wherever the schedule plain has a firing that t excludes. The firings of t must be a
+// subset of the firings of plain.
 func (s Span) split(t, plain Schedule) Spans {
 	if s.First == s.Last || s.count(t) == s.count(plain) {
 		return Spans{s}
@@ -153,7 +157,7 @@ func (s Span) split(t, plain Schedule) Spans {
 	return parts
 }
 
-// excepted returns those firings of plain in a span that t lacks.
+// excepted returns the firings in the span that the schedule plain includes but t excludes.
 func (s Span) excepted(t, plain Schedule) Spans {
 	left := Spans{s}
 	if first := t.Next(s.First - 1); s.Has(first) {

@@ -2,9 +2,9 @@ package core
 
 import "slices"
 
-// State is what the nodes agree on about a chain. The zero value is that of a chain that was never planned.
+// State is what the nodes agree on about a chain. The zero value represents a chain that was never planned.
 type State struct {
-	// Each firing passes through these four, in this order.
+	// Each firing passes through these four fields, in this order.
 	Progress Progress
 	Backlog  Backlog
 	Rounds   Rounds
@@ -12,18 +12,20 @@ type State struct {
 
 	// Token is the fencing token of the newest grant. It has nothing to do with Fence.
 	Token uint64
-	// Receipts has the recent requests that were applied.
+	// Receipts lists the recent requests that were applied.
 	Receipts []Receipt
-	// NeverStarted has some periods in which no firing has started. A backfill takes its firing from here.
+	// NeverStarted lists periods whose firings have certainly not started. A backfill uses it as proof that
+	// its firing has not run.
 	NeverStarted Spans
-	// LastFailure has the jobs with OnlyIfLastSucceeded whose newest run did not succeed, because the next owner may
-	// lack that record. The instant is the end of the run or, if that is not known, when it could first start.
+	// LastFailure lists the jobs with OnlyIfLastSucceeded whose newest run did not succeed. It is stored here
+	// because the history record may not have reached the next owner. Each time is the end of the run or, if
+	// the end is unknown, its earliest possible start.
 	LastFailure Marks
-	// QueuePosition has the oldest firing of a job that a newer one has superseded while it waited for a slot. The
-	// newer one takes that position, or the job might never reach the head of the queue.
+	// QueuePosition holds, for each job, the oldest firing that was superseded while waiting for a slot. The
+	// newer firing inherits that position, because otherwise the job might never reach the head of the queue.
 	QueuePosition Marks
 
-	// These matter only after a reload, a loss of data, or a wrong clock.
+	// The following fields matter only after a reload, a loss of data, or a wrong clock.
 	Membership  Membership
 	Assignments Assignments
 	Fence       Fence
@@ -70,7 +72,7 @@ func (s *State) prune(delivered map[Outcome]bool, now Time) {
 	s.Receipts = slices.DeleteFunc(s.Receipts, func(r Receipt) bool { return r.At < now-receiptsKept })
 }
 
-// Mark is an instant that belongs to a job.
+// Mark associates a time with a job.
 type Mark struct {
 	Job string
 	At  Time
@@ -79,7 +81,7 @@ type Mark struct {
 // Marks has at most one Mark for each job.
 type Marks []Mark
 
-// Of returns the instant of a job, or 0.
+// Of returns the time stored for a job, or 0.
 func (l Marks) Of(job string) Time {
 	if i := slices.IndexFunc(l, func(m Mark) bool { return m.Job == job }); i >= 0 {
 		return l[i].At
@@ -96,7 +98,7 @@ func (l Marks) byJob() map[string]Time {
 	return instants
 }
 
-// set replaces the instant of a job, or with 0 removes it.
+// set stores the time for a job, or removes the job's mark if the time is 0.
 func (l *Marks) set(job string, at Time) {
 	*l = slices.DeleteFunc(*l, func(m Mark) bool { return m.Job == job })
 	if at != 0 {

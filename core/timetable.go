@@ -2,7 +2,7 @@ package core
 
 import "time"
 
-// Time is an instant in Unix milliseconds, or a duration in milliseconds. The instant 0 stands for none.
+// Time is an instant in Unix milliseconds, or a duration in milliseconds. An instant of 0 means "not set".
 type Time int64
 
 // TimeOf converts an instant. The zero time is 0.
@@ -21,7 +21,7 @@ func (t Time) UTC() time.Time {
 	return time.UnixMilli(int64(t)).UTC()
 }
 
-// sooner returns the lower of two times. The first may be 0 for none.
+// sooner returns the lower of two times. If a is 0 (not set), it returns b.
 func sooner(a, b Time) Time {
 	if a == 0 {
 		return b
@@ -31,21 +31,22 @@ func sooner(a, b Time) Time {
 
 // Schedule enumerates firings. Its methods are pure functions.
 type Schedule interface {
-	// Next returns the first firing after an instant, or 0.
+	// Next returns the first firing after the given time, or 0.
 	Next(after Time) Time
-	// Prev returns the last firing up to an instant, or 0.
+	// Prev returns the last firing at or before the given time, or 0.
 	Prev(upTo Time) Time
 	// Count returns the number of firings between two instants.
 	Count(after, upTo Time) int64
 }
 
-// Portable is a Schedule that can be stored as text. A node that has never had the schedule can then take over its
-// backlog, as in a rolling update.
+// Portable is a Schedule that can be stored as text. A node that has never loaded the schedule can then take
+// over its backlog, as in a rolling update.
 type Portable interface {
 	Schedule
-	// Plain returns the same schedule without its excepted dates.
+	// Plain returns the same schedule without the "except" setting, so that no dates are excluded.
 	Plain() Schedule
-	// Text describes Plain, with its zone. It is "" if that is too long to store.
+	// Text returns the Plain schedule and its time zone as text. It returns "" if the text is too long to
+	// store.
 	Text() string
 	// Parse is the inverse of Text, for any schedule. It returns nil if this node can't compute that schedule.
 	Parse(text string) Schedule
@@ -54,8 +55,8 @@ type Portable interface {
 // Timetable is the schedule of a chain, with a checksum by which the nodes recognise it.
 type Timetable struct {
 	Schedule
-	// The low 32 bits of Sum stand for the schedule and the zone, and are not 0. The others stand for the
-	// excepted dates.
+	// The low 32 bits of Sum are a non-zero checksum of the schedule and time zone. The high 32 bits are a
+	// checksum of the excluded dates.
 	Sum uint64
 }
 
@@ -63,10 +64,11 @@ type Timetable struct {
 // another lane.
 var Never = Timetable{never{}, 1}
 
-// isNever reports whether a state with this timetable gets no new firings, for any of those reasons.
+// isNever reports whether t is Never, which produces no firings.
 func (t Timetable) isNever() bool { return t.Sum == Never.Sum }
 
-// sameExceptForDates reports whether the timetable with another sum differs at most in its excepted dates.
+// sameExceptForDates reports whether t and the timetable with the given checksum are equal apart from their
+// excluded dates.
 func (t Timetable) sameExceptForDates(sum uint64) bool {
 	const scheduleBits = 1<<32 - 1
 	return t.Sum&scheduleBits == sum&scheduleBits
@@ -78,7 +80,7 @@ func (never) Next(Time) Time        { return 0 }
 func (never) Prev(Time) Time        { return 0 }
 func (never) Count(_, _ Time) int64 { return 0 }
 
-// instants is the schedule that has every instant. With it, Spans are plain periods of time.
+// instants is the schedule that fires every millisecond. With it, Spans are plain periods of time.
 type instants struct{}
 
 func (instants) Next(after Time) Time         { return after + 1 }

@@ -1,10 +1,10 @@
 package core
 
-// changeTimetable puts this node's timetable into a state that has another one, or none.
+// changeTimetable switches the state to this node's timetable.
 //
-// A new schedule counts from the latest of three times: when this node loaded it, when this node was last outvoted, and
-// up to when the state is decided. If the old schedule is known, it is finished up to then. Otherwise one record
-// covers that time, if a firing was due in it.
+// The new schedule takes effect at the latest of three times: when this node loaded it, when this node was
+// last outvoted, and Progress.Decided. If the old schedule is known, its firings up to that time are processed
+// normally. Otherwise, any firings that were due in the meantime share a single record.
 func (p *planner) changeTimetable() {
 	c, old := p.chain, p.state.Progress
 	since := p.scheduleCountsFrom()
@@ -34,14 +34,15 @@ func (p *planner) changeTimetable() {
 	}
 }
 
-// scheduleCountsFrom returns since when this node has had its timetable, and could decide for the cluster. Any earlier
-// instant would let a renamed job repeat what has run under its old name.
+// scheduleCountsFrom returns the time at which this node had both loaded its timetable and stopped being
+// outvoted. An earlier time would let a renamed job repeat firings that ran under its old name.
 func (p *planner) scheduleCountsFrom() Time {
 	return min(max(p.chain.Loaded, p.in.OutvotedUntil), p.in.Now)
 }
 
-// beginState returns from when a chain without a state has firings. Its jobs are new, have moved, or have lost their
-// state. Only the history can tell, so the state begins after the newest firing that it shows.
+// beginState initializes a new state and returns the time at which its schedule begins. Its jobs are new, have
+// moved, or have lost their state. Only the history can distinguish these cases, so the schedule begins after
+// the newest firing in the history.
 func (p *planner) beginState(since Time) Time {
 	c := p.chain
 	known := p.knownDecisions(c.jobNames()...)
@@ -59,7 +60,8 @@ func (p *planner) beginState(since Time) Time {
 		}
 	}
 
-	// Firings that are older than Retention do not start, because a state that had them may have expired since.
+	// Firings that are older than Retention do not start, because a state that ran them may have expired
+	// since.
 	expired := p.in.Now - Retention
 	if since >= expired {
 		return since
@@ -71,14 +73,16 @@ func (p *planner) beginState(since Time) Time {
 	return expired
 }
 
-// keepBacklog lets the backlog outlast its schedule. A span of one firing means the same under any timetable.
+// keepBacklog preserves the backlog across a schedule change by giving each firing its own span. A span of one
+// firing means the same under any timetable.
 func (p *planner) keepBacklog(old Schedule) {
 	p.trimBacklog(old)
 	p.state.Backlog.Firings = p.state.Backlog.Firings.singly(old)
 }
 
-// finishWithOtherDates finishes a schedule of which only the excepted dates are not known. The new dates apply, and the
-// firings that they except are recorded, because those may have been due.
+// finishWithOtherDates processes the remaining firings of an old schedule that differs from the new one only
+// in its excluded dates. The old exclusions are unknown, so the new exclusions apply. Excluded firings are
+// recorded as missed, because they may have been due under the old schedule.
 func (p *planner) finishWithOtherDates(upTo Time) {
 	schedule, portable := p.chain.Timetable.Schedule.(Portable)
 	if !portable {
@@ -98,8 +102,9 @@ func (p *planner) finishWithOtherDates(upTo Time) {
 	p.state.advance(schedule, upTo)
 }
 
-// finishUnknownSchedule keeps the backlog as far as it can be read, and records all other firings up to an instant. The
-// stored schedule can't say which of those were due, because it lacks the excepted dates.
+// finishUnknownSchedule handles an old schedule that this node does not know. It keeps the backlog firings
+// that it can identify, and records all other firings up to the given time as missed. The stored schedule text
+// omits the excluded dates, so it cannot show which of these firings were really due.
 func (p *planner) finishUnknownSchedule(upTo Time) {
 	if old := p.state.Backlog.storedSchedule(p.chain.Timetable); old != nil {
 		p.keepBacklog(old)
@@ -119,19 +124,20 @@ func (p *planner) finishUnknownSchedule(upTo Time) {
 	}
 }
 
-// recordTimeWithoutJob records the firings of a job that returns to the cluster, for the time in which the deciding node
-// lacked it. They are missed as far as this node had the job. Before that it may have been removed on purpose, so they
-// count as skipped.
+// recordTimeWithoutJob records the firings that passed while a job was absent from the deciding node's
+// configuration. Firings after this node loaded the job count as missed. Earlier firings count as skipped,
+// because the job may have been removed on purpose.
 func (p *planner) recordTimeWithoutJob(upTo Time) {
 	removed := p.state.Progress.Decided
 	loaded := sooner(p.chain.LoadedBeforeRestart, p.chain.Loaded)
 	loaded = max(removed, min(loaded, upTo))
-	p.recordUnplanned(max(removed, p.state.Fence.UpTo), loaded, skipped(Changed)) // Behind a fence, it would raise an alarm.
+	p.recordUnplanned(max(removed, p.state.Fence.UpTo), loaded, skipped(Changed)) // Fenced firings would raise an alarm.
 	p.recordUnplanned(loaded, upTo, missed(JobMissing))
 }
 
-// recordFiringsBeforeRestart records the firings of a schedule that an earlier agent loaded and could not store. From
-// the next firing of the old schedule on, the record of that one applies.
+// recordFiringsBeforeRestart records the firings of a schedule that an earlier agent loaded and could not
+// store. It stops at the old schedule's next firing, because the old schedule's record covers the time from
+// then on.
 func (p *planner) recordFiringsBeforeRestart(upTo Time) {
 	loaded, old := p.chain.LoadedBeforeRestart, p.state.Progress
 	if loaded <= max(old.Decided, p.in.OutvotedUntil) {
@@ -143,8 +149,9 @@ func (p *planner) recordFiringsBeforeRestart(upTo Time) {
 	p.recordUnplanned(loaded, upTo, missed(Down))
 }
 
-// recordUnplanned records the firings of the new timetable between two instants, except those that another state is
-// known to have decided. They do not start, because a job may have had them under another name.
+// recordUnplanned records the firings of the new timetable between two instants, except those that another
+// state is known to have decided. These firings do not start, because the job may have run them under a
+// different name.
 func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
 	t := p.chain.Timetable
 	all := firingsBetween(t, after, upTo)
@@ -166,7 +173,8 @@ func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
 		for _, pause := range p.pauses(job) {
 			p.recordEachOf(job, due.cut(t, pause.First, pause.Last), skipped(Paused))
 		}
-		// A chain that got a firing has usually recorded it, so that raises no alarm. But its write may have failed.
+		// A firing that is assigned to a different chain has usually been recorded there, but that write may
+		// have failed. Record it as skipped, which raises no alarm.
 		for _, a := range p.state.Assignments {
 			if job == p.chain.name() && a.Chain != p.chain.Key {
 				p.recordEachOf(job, due.cut(t, a.First, a.Last), skipped(Changed))

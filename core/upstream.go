@@ -5,18 +5,19 @@ import (
 	"slices"
 )
 
-// upstream sums up the work that a step follows in its round.
+// upstream summarizes the results of the jobs that a step depends on, within one round.
 type upstream struct {
-	// settled says that all of it has ended for good.
+	// settled is set if all of these jobs have finished, including their retries.
 	settled bool
-	// obstacle is then Blocked or Skipped if the step must not run, and 0 if it may.
+	// obstacle is Blocked or Skipped if the results prevent the step from running, and otherwise 0. It is
+	// valid only if settled is set.
 	obstacle Result
 }
 
-// allowsStart reports whether the round has reached the step.
+// allowsStart reports whether the step's dependencies are satisfied.
 func (u upstream) allowsStart() bool { return u.settled && u.obstacle == 0 }
 
-// require adds the result of a job that a step follows. A failure outweighs a skip.
+// require adds the result of a job that a step depends on. A failure outweighs a skip.
 func (u *upstream) require(step *Job, result Result) {
 	switch {
 	case result == Succeeded || step.AllDone:
@@ -27,7 +28,8 @@ func (u *upstream) require(step *Job, result Result) {
 	}
 }
 
-// upstreamOf returns what some work follows. First jobs, retries and repeats follow nothing. j is nil for a removed job.
+// upstreamOf returns the status of a step's dependencies. First jobs, retries and repeats have no
+// dependencies. For a removed job, j is nil.
 func (c *Chain) upstreamOf(r *Round, step *Work, j *Job) upstream {
 	u := upstream{settled: true}
 	if j == nil || step.isRetry() || step.Origin == Repeated {
@@ -52,9 +54,10 @@ func (c *Chain) upstreamOf(r *Round, step *Work, j *Job) upstream {
 	return u
 }
 
-// upstreamOfEditedStep implements "a step with a changed after needs those jobs and all that precede it in its round, so
-// it passes no approval or failure". It applies if this agent lacks the definition with which the round began. The step
-// never waits for later work, because that may be waiting for the step.
+// upstreamOfEditedStep handles a step whose "after" list changed while its round was open. The step depends on
+// the newly listed jobs and on all jobs that precede it in the round, so that it cannot bypass an approval or
+// a failure. It applies if this agent lacks the definition with which the round began. The step never waits
+// for later work, because the later work may be waiting for the step.
 func (c *Chain) upstreamOfEditedStep(r *Round, step *Work, j *Job) upstream {
 	u := upstream{settled: true}
 	for i := 0; &r.Work[i] != step; i++ {
@@ -81,12 +84,13 @@ func (c *Chain) isDisabled(job string) bool {
 	return j != nil && j.Disabled
 }
 
-// wasEdited reports whether the work was added when its job followed other jobs.
+// wasEdited reports whether the job's After list has changed since the work was added.
 func (w *Work) wasEdited(j *Job) bool { return w.AfterSum != 0 && w.AfterSum != AfterSum(j.After) }
 
-// AfterSum returns the checksum of a Job.After, in any order. It is 0 only for an empty list.
+// AfterSum returns a checksum of a Job.After list that does not depend on the order of the names. It is 0 only
+// for an empty list.
 func AfterSum(after []string) (sum uint32) {
-	const sums = 1<<21 - 1 // One takes three bytes in a state.
+	const sums = 1<<21 - 1 // A checksum takes three bytes in a state.
 	for _, name := range after {
 		h := fnv.New32a()
 		_, _ = h.Write([]byte(name)) // never fails
@@ -95,8 +99,9 @@ func AfterSum(after []string) (sum uint32) {
 	return sum
 }
 
-// queueLength counts the first attempts of a job that wait, but not for a job before it. If those counted, a full
-// queue before a step would push out each round that gets through.
+// queueLength counts a job's waiting first attempts whose dependencies have finished. If it also counted
+// attempts that wait for a dependency, a full queue at an earlier job would make this step drop every round
+// that reaches it.
 func (c *Chain) queueLength(rounds Rounds, j *Job) (n int) {
 	for i := range rounds {
 		w := c.work(&rounds[i], j.Name)
@@ -107,7 +112,7 @@ func (c *Chain) queueLength(rounds Rounds, j *Job) (n int) {
 	return n
 }
 
-// isOutOfReach reports whether a step needs the success of a process that has not even been granted. No single plan
+// isOutOfReach reports whether a step requires the success of a job that has not started yet. No single plan
 // can then start the step.
 func (c *Chain) isOutOfReach(r *Round, step *Work) bool {
 	if !step.IsWaitingFirstAttempt() || step.Origin == Repeated {

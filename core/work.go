@@ -20,30 +20,34 @@ type Work struct {
 
 	// The work may start from NotBefore to NotAfter. 0 means that there is no limit.
 	NotBefore, NotAfter Time
-	// RetryDelays is the sum of the pauses before the retries of a step, up to this one.
+	// RetryDelays is the sum of a step's retry delays, up to and including this attempt.
 	RetryDelays Time
 	// AfterSum is a checksum of Job.After from when the work was added. It reveals an edit of that list.
 	AfterSum uint32
-	// NoRetry says that no attempt follows this one, whatever the job allows. One cause is that a newer firing has started.
+	// NoRetry prevents further attempts, regardless of the job's retry settings. It is set, for example, when
+	// a newer firing has started.
 	NoRetry bool
-	// Replacing says that runs were cancelled for this work. It then waits for their end, also under another owner.
+	// Replacing is set if older runs were cancelled to make way for this work. The work waits for those runs
+	// to end, even if the job's owner changes.
 	Replacing bool
 	// BeforeJoining says that the firing is from before the job moved to this chain.
 	BeforeJoining bool
 
-	// Holder and Token belong to the grant. Settled work drops them to save room, and keeps only WasGranted.
+	// Holder and Token belong to the grant. They are cleared to save space when the work is settled, and only
+	// WasGranted remains.
 	Holder     Holder
 	Token      uint64
 	WasGranted bool
 
-	// These are set when the work ends. Only work with a holder has EndedAt. A run that is being replaced has its Cause
-	// earlier; see replace.go.
+	// These are set when the work ends. Only work with a holder has EndedAt. For a run that is being replaced,
+	// Cause is set before the run ends; see replace.go.
 	Result  Result
 	Cause   Cause
 	EndedAt Time
 }
 
-// Phase says how far some work has got. Work that never starts goes from Waiting to Ended.
+// Phase is the stage that a Work has reached in its life cycle. Work that never starts goes from Waiting to
+// Ended.
 type Phase uint8
 
 // The phases.
@@ -51,34 +55,36 @@ const (
 	Waiting Phase = iota // no node may start it yet
 	Granted              // its holder may start it, and probably has
 	Ended                // it has a result, which is not in the outbox yet
-	Settled              // its outcome went to the outbox; it stays for the steps after it
+	Settled              // its outcome is in the outbox or the history; kept for dependent steps
 )
 
-// Origin says why some work exists.
+// Origin says why a Work was created.
 type Origin uint8
 
 const (
 	// Scheduled work is for a firing that became due.
 	Scheduled Origin = iota
-	// CatchUp work is for a firing that waits for its turn under onMissed, after the runs of older ones.
+	// CatchUp work is for a late firing that onMissed has queued behind older firings.
 	CatchUp
-	// Manual work is the job that a person has started. The node that was asked runs it, whichever node owns it.
+	// Manual work is the job that a person has started. It runs on the node that received the request,
+	// regardless of which node owns the job.
 	Manual
-	// Repeated work is a further job that a person has named in Request.With. Its owner starts it, without regard
-	// to pauses and to the jobs before it.
+	// Repeated work is an additional job that a person has named in Request.With. Its owner starts it, without
+	// regard to pauses and to the jobs before it.
 	Repeated
-	// Backfilled work is a step after a backfill that must not repeat anything. It needs an assignment.
+	// Backfilled work is a step that follows a backfill without Request.Again, and so must not run a second
+	// time. It needs an assignment.
 	Backfilled
-	// Requested work is all else that follows from a request: steps, retries, and @reboot jobs.
+	// Requested work is any other work that results from a request: steps, retries, and @reboot jobs.
 	Requested
 )
 
-// isScheduled reports whether the schedule has added the work, and not a request.
+// isScheduled reports whether the work comes from the schedule rather than from a request.
 func (w *Work) isScheduled() bool { return w.Origin == Scheduled || w.Origin == CatchUp }
 
 func (w *Work) isRetry() bool { return w.Attempt > 1 }
 
-// isScheduledFirstAttempt reports whether the work is a firing as the schedule has added it.
+// isScheduledFirstAttempt reports whether the work is the first attempt of a scheduled firing.
 func (w *Work) isScheduledFirstAttempt() bool { return w.isScheduled() && !w.isRetry() }
 
 // IsWaitingFirstAttempt reports whether the job has yet to start in its round.
@@ -100,7 +106,8 @@ func (w *Work) GrantTo(h Holder, token uint64) {
 	w.Holder, w.Token, w.WasGranted = h, token, true
 }
 
-// returnGrant lets work wait again, because its holder has certainly not started it.
+// returnGrant moves the work back to the Waiting phase. The caller must be sure that the holder has not
+// started it.
 func (w *Work) returnGrant() {
 	w.Phase = Waiting
 	w.Holder, w.Token, w.WasGranted = 0, 0, false
@@ -129,7 +136,8 @@ func (w *Work) lose(now Time) {
 	w.Cause = NoTrace
 }
 
-// settle drops what ended work no longer needs, which is most of its room in the state.
+// settle marks the work as settled and clears the fields that are no longer needed, which saves most of its
+// stored size.
 func (w *Work) settle() {
 	w.Phase = Settled
 	w.Holder, w.Token = 0, 0

@@ -9,10 +9,10 @@ import (
 // ClockSkew is how far the clocks of two nodes may be apart.
 const ClockSkew = 2 * time.Second
 
-// Firing names what is claimed.
+// Firing identifies the run that a node claims.
 type Firing struct {
 	Job string
-	// At is the zero instant, which stands for the job's @reboot one-shot under the current job-set id.
+	// At is the zero time, which denotes the job's @reboot run under the current job-set ID.
 	At time.Time
 }
 
@@ -24,26 +24,28 @@ type Outcome int
 
 // The outcomes of a claim.
 const (
-	// Pending: no majority yet, and none excluded; ask again.
+	// Pending means that a majority is still possible but has not been reached. The caller should ask again.
 	Pending Outcome = iota
-	// Granted: the one-shot belongs to this process permanently.
+	// Granted means that the one-shot belongs to this process permanently.
 	Granted
-	// Denied: another process holds it, or a majority for this one can no longer be had.
+	// Denied means that another process holds the one-shot, or that this process can no longer win a majority.
 	Denied
 )
 
 // String returns the outcome in lower case.
 func (o Outcome) String() string { return [...]string{"pending", "granted", "denied"}[o] }
 
-// Verdict is the cluster's response to the claim of one one-shot.
+// Verdict is the cluster's response to a claim for an @reboot job.
 type Verdict struct {
 	Outcome Outcome
-	// Token is the fencing token of the grant, growing from holder to holder; 0 on gossip.
+	// Token is the fencing token of the grant, which increases with each new holder. It is 0 with the gossip
+	// backend.
 	Token uint64
-	// Holder names the node, or else the instance, that holds a denied one-shot; "" if none is known.
+	// Holder is the name of the node that holds a denied one-shot, or its instance ID if the name is unknown.
+	// It is empty if no holder is known.
 	Holder string
-	// Code is stable and says why a claim is pending or denied: a Refusal, CodeUnanswered, or a code of the
-	// backend; "" for a grant.
+	// Code is a stable identifier for why a claim is pending or denied: a Refusal, CodeUnanswered, or a
+	// backend-specific code. It is empty if the claim was granted.
 	Code string
 	// Reason is the human-readable explanation.
 	Reason string
@@ -76,23 +78,23 @@ var refusalTexts = map[Refusal]string{
 	RefusedAlreadyRan: "knows that it has run",
 }
 
-// Answer is one voter's response for one one-shot. The zero value is no grant.
+// Answer is one voter's response to a claim for an @reboot job. The zero value does not grant the claim.
 type Answer struct {
 	Granted bool    `json:"granted,omitempty"`
 	Refusal Refusal `json:"refusal,omitempty"`
-	Holder  string  `json:"holder,omitempty"` // the instance for which it is taken
+	Holder  string  `json:"holder,omitempty"` // the instance that already has the vote
 }
 
-// Tally counts the answers on one one-shot, at most one of each process.
+// Tally counts the votes on a claim for an @reboot job. Add at most one answer per process.
 type Tally struct {
-	Size int // N
+	Size int // the cluster size
 
 	granted, final int
 	own            bool
 	refusal        Answer // the newest, preferably a final one
 }
 
-// Add counts an answer. own says that it is the claimant's.
+// Add counts an answer. Set own if the answer is the claimant's own vote.
 func (t *Tally) Add(a Answer, own bool) {
 	t.own = t.own || own
 	switch {

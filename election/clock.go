@@ -9,10 +9,11 @@ import (
 type ClockOffset struct {
 	Node  string
 	Ahead time.Duration // negative if its clock is behind
-	Wrong bool          // that node has stepped aside
+	Wrong bool          // that node has given up its jobs
 }
 
-// WrongClock reports whether this node has stepped aside, because the other nodes agree on a different time. v may be nil.
+// WrongClock reports whether this node has given up its jobs because the other nodes agree on a different
+// time. v may be nil.
 func (v *View) WrongClock() bool { return v != nil && v.wrongClock }
 
 // ClockOffsets returns the live nodes whose clocks are too far from this node's. v may be nil.

@@ -11,7 +11,7 @@ func (v *View) IsConfined(node string) bool { return v.confined[node] }
 // HasConfined reports whether any node in the view is a confined worker.
 func (v *View) HasConfined() bool { return len(v.confined) > 0 }
 
-// TagsOf returns the tags of a node that answers.
+// TagsOf returns the tags of a reachable node.
 func (v *View) TagsOf(node string) []string { return v.tags[node] }
 
 func (s *State) confinedNames() names {
@@ -27,7 +27,8 @@ func (s *State) confinedNames() names {
 	return confined
 }
 
-// MatchesConfined is Matches for a confined worker. The worker may have chosen its name, so the name can only exclude it.
+// MatchesConfined is Matches for a confined worker. A confined worker may have chosen its own name, so a
+// selector can exclude it by name but can select it only by tag.
 func (s Selector) MatchesConfined(name string, tags []string) bool {
 	return s.Matches(name, tags) && s.Matches(noName, tags)
 }
@@ -37,11 +38,11 @@ func (s Selector) NamesConfined(name string, tags []string) bool {
 	return s.Matches(name, tags) && s.Names(noName, tags)
 }
 
-// noName is in no Selector, because terms are printable.
+// noName is a node name that never occurs in a Selector, whose terms must be printable.
 const noName = "\x00"
 
-// Admitting returns the view in which a confined worker can own a job only if admits holds for it. A nil view is
-// returned unchanged.
+// Admitting returns a view in which a confined worker can own a job only if admits returns true for that
+// worker. A nil view is returned unchanged.
 func (v *View) Admitting(admits func(name string, tags []string) bool) *View {
 	if v == nil || len(v.confined) == 0 {
 		return v
@@ -63,7 +64,8 @@ type Distant struct {
 // ConfinedHost returns Peer.Host for a confined worker, which has no address.
 func ConfinedHost(name string) string { return name + " (confined)" }
 
-// IndirectPeers returns a row for each distant worker, from what the voters among some peers report.
+// IndirectPeers returns a row for each distant worker, built from the reports of the given peers that are
+// voters.
 func IndirectPeers(workers []Distant, peers []Peer) []Peer {
 	if len(workers) == 0 {
 		return nil
@@ -115,7 +117,7 @@ func (p *Peer) addTestimony(voter *Peer, m Member) {
 
 	p.MutualAgreeing = append(p.MutualAgreeing, voter.NodeName)
 	if p.Status != StatusAgreed {
-		p.Status = voter.Status // It has the jobs of that voter.
+		p.Status = voter.Status // The worker has the same jobs as this voter.
 		p.JobSetID = voter.JobSetID
 	}
 }

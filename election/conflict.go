@@ -8,19 +8,19 @@ import (
 
 // Conflicts are the differences between nodes that pause Leader jobs. The lists are sorted.
 type Conflicts struct {
-	Names    []string // that two or more processes use
-	Sizes    []int    // the other sizes that agreed peers declare
-	Policies []string // the other distributions and elect-leader settings that they declare, theirs first
+	Names    []string // node names that two or more processes use
+	Sizes    []int    // differing cluster sizes declared by peers with the same jobs
+	Policies []string // differing distribution and electLeader settings, the peer's value first
 
-	size      int   // of this node
-	instances names // with which it is in conflict
+	size      int   // the cluster size according to this node
+	instances names // the instances that conflict with this node
 }
 
 // With reports whether the instance conflicts with this node: it shares its name with this node or another
 // instance, or declares a different size or policy.
 func (c *Conflicts) With(instanceID string) bool { return c.instances[instanceID] }
 
-// findConflicts returns the conflicts of a node that counts size nodes.
+// findConflicts returns this node's conflicts, given the cluster size that it has computed.
 func findConflicts(s *State, size int) Conflicts {
 	c := Conflicts{size: size, instances: make(names)}
 	seen := []Member{{NodeName: s.NodeName, InstanceID: s.InstanceID}}
@@ -57,9 +57,10 @@ func findConflicts(s *State, size int) Conflicts {
 	return c
 }
 
-// addNames adds the names that two processes in a members list use. Both answered
-// the node that made the list, so they run at the same time. Two lists are not compared:
-// after a restart, one may still have the old process. It returns one instance per name.
+// addNames records a conflict for each name that two processes in the same member list use. Both processes
+// answered the node that made the list, so they are running at the same time. Different lists are not
+// compared, because after a restart one list may still contain the old process. The result maps each name to
+// one instance ID.
 func (c *Conflicts) addNames(members []Member) (users map[string]string) {
 	users = make(map[string]string, len(members))
 	for _, m := range members {
@@ -77,12 +78,12 @@ func (c *Conflicts) addNames(members []Member) (users map[string]string) {
 	return users
 }
 
-// otherSize reports whether the peer declares a different size. Such nodes must not count for each other:
-// two majorities of different sizes can be disjoint.
+// otherSize reports whether the peer declares a different size. Such nodes must not count toward each other's
+// quorum, because majorities of different cluster sizes need not overlap.
 func (p *Peer) otherSize(size int) bool { return p.DeclaredSize != 0 && p.DeclaredSize != size }
 
-// otherPolicies lists the settings in which the peer differs, its value first. The format is part of
-// the API.
+// otherPolicies lists the settings in which the peer differs, with the peer's value first. The format is part
+// of the API.
 func (p *Peer) otherPolicies(s *State) []string {
 	var out []string
 	if p.DeclaredPolicy != "" && p.DeclaredPolicy != s.distribution() {
@@ -96,7 +97,7 @@ func (p *Peer) otherPolicies(s *State) []string {
 
 var formatBool = map[bool]string{true: "True", false: "False"}
 
-// String says in words what pauses Leader jobs; "" without a conflict.
+// String describes the conflicts that pause Leader jobs, or returns "" if there are none.
 func (c *Conflicts) String() string {
 	var parts []string
 	if len(c.Names) > 0 {
@@ -124,15 +125,15 @@ func joinFirst[T any](list []T) string {
 	return strings.Join(texts, ", ")
 }
 
-// twin is a lower instance of this node's own name, with the nodes among which it
-// chooses.
+// twin is another process with this node's name and a lower instance ID. Its electorate lists the nodes from
+// which it chooses owners.
 type twin struct {
 	instanceID string
 	electorate []string
 }
 
-// twins returns the instances that run PreferLeader jobs before this one: fresh
-// rows with this node's name and a lower instance id.
+// twins returns the responding peers that have this node's name and a lower instance ID. They take precedence
+// over this process for PreferLeader jobs.
 func (s *State) twins() (twins []twin) {
 	for i := range s.Peers {
 		p := &s.Peers[i]
@@ -145,7 +146,7 @@ func (s *State) twins() (twins []twin) {
 	return twins
 }
 
-// lowerTwin returns the twin that is the available owner of job according to its report, "" if none is.
+// lowerTwin returns the instance ID of a twin that considers itself the owner of a PreferLeader job, or "".
 func (v *View) lowerTwin(job string) string {
 	for _, t := range v.twins {
 		if v.choose(job, t.electorate) == v.state.NodeName {

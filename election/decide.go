@@ -8,22 +8,22 @@ type Policy string
 
 // The policies of a job.
 const (
-	// Leader runs on the quorum-gated leader (or owner, under spread) only, and
-	// only a firing that a majority granted. It may skip, it never doubles.
+	// Leader runs a job only on the leader (or on the job's owner, with Spread), and only after a majority has
+	// granted the firing. A firing may be missed, but never runs twice.
 	Leader Policy = "Leader"
-	// PreferLeader runs on the lowest reachable node (or owner). It may double
-	// across a partition, it never skips.
+	// PreferLeader runs a job on the reachable node with the lowest name (or on the job's owner), even without
+	// a majority. During a partition, a firing may run twice rather than be missed.
 	PreferLeader Policy = "PreferLeader"
 	// EveryNode runs on every node, always.
 	EveryNode Policy = "EveryNode"
 )
 
-// Distribution says whether one leader runs all gated jobs or each job has an owner.
+// Distribution says whether one leader runs all Leader and PreferLeader jobs or each job has an owner.
 type Distribution string
 
 // The distributions of a cluster.
 const (
-	// SingleLeader lets the lowest node name run every gated job.
+	// SingleLeader runs all Leader and PreferLeader jobs on the node whose name sorts first.
 	SingleLeader Distribution = "single-leader"
 	// Spread gives each job its own owner by rendezvous hashing.
 	Spread Distribution = "spread"
@@ -34,12 +34,13 @@ type Action int
 
 // The actions.
 const (
-	// Skip: not here, not now; the firing is over for this node unless it gains
-	// ownership within the starting deadline.
+	// Skip means that this node does not run the firing, unless it becomes the owner within the starting
+	// deadline.
 	Skip Action = iota
-	// Run it here. A scheduled Leader firing under election still needs its grant.
+	// Run means that this node should run the job. In a cluster, a scheduled Leader firing must still be
+	// granted through the store.
 	Run
-	// Defer: ask again later (a pending @reboot one-shot).
+	// Defer keeps an @reboot job pending, so that the caller asks again later.
 	Defer
 	// Abandon drops the one-shot permanently.
 	Abandon
@@ -48,26 +49,26 @@ const (
 // String returns the action in lower case.
 func (a Action) String() string { return [...]string{"skip", "run", "defer", "abandon"}[a] }
 
-// The codes of decisions: stable, for the API, metrics and tests.
+// The values of Decision.Code. They are stable, because the API, metrics and tests use them.
 const (
 	CodeElectionOff   = "election-off"   // no election: every node runs everything
 	CodeEveryNode     = "every-node"     // the policy runs on every node
-	CodeNoManager     = "no-manager"     // election configured, but no coordination
-	CodeStopping      = "stopping"       // this node hands over
+	CodeNoManager     = "no-manager"     // election is configured, but the backend is not running
+	CodeStopping      = "stopping"       // this node is handing its jobs over
 	CodeNoVote        = "no-vote"        // this node is not a voting member
-	CodeDrained       = "drained"        // this node is drained, and does not know that no other can run the job
+	CodeDrained       = "drained"        // this node is drained, and another node may be able to run the job
 	CodeConflict      = "conflict"       // a conflict pauses Leader jobs
 	CodeNoQuorum      = "no-quorum"      // no majority (gossip), no fresh read (lease)
 	CodeNoLeader      = "no-leader"      // quorate, but no node can lead or own
 	CodeNoNode        = "no-node"        // no available node matches the job's Selector
-	CodeExcluded      = "excluded"       // this node does not match it
+	CodeExcluded      = "excluded"       // this node does not match the job's Selector
 	CodeLeader        = "leader"         // this node leads
 	CodeOwner         = "owner"          // this node owns the job (spread, or a Selector)
 	CodeNotLeader     = "not-leader"     // another node leads
 	CodeNotOwner      = "not-owner"      // another node owns the job
-	CodeHold          = "hold"           // the view of a fresh manager still converges
-	CodeTwin          = "twin"           // a lower instance of this node's name runs it
-	CodeNoHolder      = "no-holder"      // lease: no holder to be seen, so never skip
+	CodeHold          = "hold"           // the backend has just started, and its view is still converging
+	CodeTwin          = "twin"           // another process with this node's name runs the job
+	CodeNoHolder      = "no-holder"      // no lease holder is known, so a PreferLeader job runs here
 	CodeAlreadyRan    = "already-ran"    // the one-shot ran in this cluster
 	CodeUnknownPolicy = "unknown-policy" // no such policy: fail closed
 )
@@ -81,12 +82,12 @@ type Decision struct {
 	Owner  string // the owning node if known, possibly this one
 }
 
-// Decide says whether this node runs a due firing of a job under policy. elect is
-// whether election is configured; v is nil while there is no coordination ("no
-// manager"). The action is Run or Skip.
+// Decide returns whether this node should run a due firing of a job with the given policy. The elect argument
+// says whether election is configured, and v is nil while the cluster backend is not running. The action is
+// Run or Skip.
 func Decide(policy Policy, elect bool, v *View, job string) Decision {
 	if v != nil && v.Distribution() != Spread {
-		job = "" // the leader runs all
+		job = "" // the leader runs all jobs
 	}
 	switch {
 	case !elect:
@@ -105,11 +106,10 @@ func Decide(policy Policy, elect bool, v *View, job string) Decision {
 	return Decision{Code: CodeUnknownPolicy, Reason: fmt.Sprintf("unknown cluster policy %q", policy)}
 }
 
-// DecideReboot asks for a pending @reboot one-shot; ran is whether the cluster knows it
-// to have run under the current job-set id. The action is Run, Defer (keep pending) or
-// Abandon (retire). A Leader one-shot still needs its claim, and it waits for a settled
-// view: it has one chance only, so nodes that for a moment all take themselves for the
-// leader must not split the votes for it.
+// DecideReboot is like Decide for a pending @reboot job. The ran argument says whether the job is known to
+// have run under the current job-set ID. The action is Run, Defer (keep pending) or Abandon (retire). A Leader
+// job must still win a vote before it runs. It waits until the view has settled, because votes are final and
+// could be split between nodes that briefly all believe that they are the leader.
 func DecideReboot(policy Policy, elect bool, v *View, job string, ran bool) Decision {
 	if ran && elect && policy != EveryNode {
 		return Decision{Action: Abandon, Code: CodeAlreadyRan, Reason: "it has run in this cluster already"}
@@ -142,7 +142,7 @@ func (v *View) decideLeader(job string) Decision {
 		return Decision{Code: CodeNoQuorum, Reason: fmt.Sprintf("no quorum: %d of %d nodes agree with each other, %d are needed",
 			v.Agreeing(), v.size, v.quorum)}
 	case v.Lease() != nil && !v.IsLeader() && owner == v.NodeName():
-		// Another process with this name holds it, or the local deadline has passed.
+		// Another process with this name holds the lease, or the local deadline has passed.
 		return Decision{Code: CodeNotLeader, Reason: "this process does not hold the lease", Owner: owner}
 	case owner == "" && v.selector != nil:
 		return v.selector.Unavailable()

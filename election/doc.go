@@ -1,16 +1,14 @@
-// Package election holds the pure logic of leadership, job ownership and @reboot votes. It has no clock, no
-// goroutine, no I/O and no hidden state; instants and randomness are arguments, and the voter's state is
-// a value that its owner keeps.
+// Package election holds the pure logic of leadership, job ownership and @reboot votes. Times and randomness
+// are passed as arguments, and the caller keeps all state. The package uses no clock, goroutine or I/O. Start
+// with [NewView] and [Decide].
 //
 // # From rows to a decision
 //
-// A node keeps one [Peer] row per configured peer. Every exchange with a peer, failed
-// ones included, is an [Observation], and [Observe] is the only way in which a row
-// changes. The rows and a few facts about the node itself are a [State]; [NewView]
-// computes everything that follows from it once, and the [View] never changes
-// afterwards. [Decide] and [DecideReboot] are the only places that say
-// whether this node runs a job, always with a stable code and a reason in words.
-// A lease backend fills in [Lease] instead of rows.
+// A node keeps one [Peer] row per configured peer. Every exchange with a peer, failed ones included, is an
+// [Observation], and [Observe] is the only way in which a row changes. The rows and a few facts about the node
+// itself form a [State]. [NewView] derives an immutable [View] from the State. [Decide] and [DecideReboot] use
+// the View to say whether this node runs a job, and return a stable code and a human-readable reason. A lease
+// backend fills in [Lease] instead of rows.
 //
 // Terms:
 //
@@ -19,23 +17,26 @@
 //	eligible      a mutual peer that can itself see a quorum, or a bridge candidate:
 //	              what this node vouches for
 //	bridge        a node out of reach that enough mutual peers agree with
-//	contender     a node out of reach that might take itself for the owner
-//	hold          the time in which a fresh manager's view still converges
+//	contender     an unreachable node that might consider itself the owner
+//	hold          the wait after startup, while the view is still converging
 //	twin          another process with this node's name
 //	ready         a node that has what a job needs to start, such as its account
 //	worker        a node without a vote; none of the terms above includes it
 //
-// Views differ for moments, so a view alone can't keep a firing from running twice. The store of package core does.
+// The views of two nodes can differ briefly, so the election alone cannot prevent a firing from running twice.
+// Package core prevents that with a compare-and-swap on the store.
 //
 // # One-shots
 //
-// On gossip, an @reboot job runs on the process for which a strict majority of N has voted, under the job-set id.
-// Only the records show whether it ran, so a grant is itself such a record ([OneShots]), to be sent to the peers
-// at once. A voter refuses a job that is recorded for any process but the claimant, and refuses everything until
-// it has merged the state of enough peers since its start. The records live in memory: when all processes that
-// knew are gone, it is a new boot.
+// A one-shot is the single run of an @reboot job in a cluster. With the gossip backend, it runs on the process
+// that wins a strict majority of votes for the current job-set ID. Each vote is recorded in [OneShots] and
+// sent to the peers immediately, because these records are the only evidence that the job ran. A voter refuses
+// a claim if it has recorded the job for a different process. After starting, it refuses all claims until it
+// has merged the records of enough peers. The records are kept in memory, so the cluster counts as rebooted
+// once every process that held them has exited.
 //
-// The claimant first asks with Probe set, and claims only when a majority would grant: a vote cast before the
-// cluster is ready would block the eventual leader. It keeps a [Tally], and casts its own vote last. And it
-// abandons a pending one-shot only if it ran elsewhere, not because of its own recorded votes.
+// The claimant first sends a trial ballot with Probe set, and asks for real votes only if a majority would
+// grant them. A vote cast before the cluster is ready would block the eventual leader. It keeps a [Tally], and
+// casts its own vote last. It abandons a pending one-shot only if the job ran elsewhere; records of votes for
+// the claimant itself do not count.
 package election

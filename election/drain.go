@@ -5,8 +5,9 @@ import "slices"
 // Drained reports whether an operator has taken a node out of service; see State.Drained.
 func (v *View) Drained(node string) bool { return slices.Contains(v.state.Drained, node) }
 
-// drainedNames returns the drained nodes that other nodes avoid too. The lists in a minority can differ, so there each
-// node speaks for itself: one that knows of its drain reports that it is stopping.
+// drainedNames returns the drained nodes to avoid when choosing an owner. Nodes without a quorum may have
+// different lists of drained nodes, so the list is not applied to such peers. Instead, a peer that knows that
+// it is drained reports that it is stopping.
 func (v *View) drainedNames() []string {
 	if len(v.state.Drained) == 0 || v.Quorate() {
 		return v.state.Drained
@@ -18,7 +19,7 @@ func (v *View) drainedNames() []string {
 	})
 }
 
-// Knows reports whether a node is this one, or one that it has had contact with.
+// Knows reports whether the name belongs to this node or to a node that it has been in contact with.
 func (v *View) Knows(node string) bool {
 	if l := v.state.Lease; l != nil && slices.ContainsFunc(l.Others, func(c Candidate) bool { return c.NodeName == node }) {
 		return true
@@ -26,7 +27,7 @@ func (v *View) Knows(node string) bool {
 	return node == v.state.NodeName || slices.ContainsFunc(v.state.Peers, func(p Peer) bool { return p.NodeName == node })
 }
 
-// NeedsNode reports whether a node can run a job with a Selector, and no other that is available and not drained can.
+// NeedsNode reports whether the given node can run the job and no other available, undrained node can.
 func (v *View) NeedsNode(node, job string, s Selector) bool {
 	unready := v.For(job, s).unready
 	nodes := []Candidate{{NodeName: v.state.NodeName, Tags: v.state.Tags}}

@@ -8,14 +8,14 @@ import (
 // The bounds of the @reboot records, so that no peer can fill the memory.
 const (
 	maxJobSets    = 8      // job-set ids whose records are kept
-	maxRanRecords = 10_000 // records under one job-set id that peers may add; as many more come from votes
+	maxRanRecords = 10_000 // records that peers may add per job-set ID; votes may add the same number again
 )
 
-// oneShot is the record of one @reboot job under one job-set id: it ran, or a node has voted for a
-// process that will run it.
+// oneShot records that an @reboot job has run under one job-set ID, or that a node has voted for a process to
+// run it.
 type oneShot struct {
-	holder  string // instance id; "" if it is not known or not one alone
-	granted bool   // by this voter's own vote, which nothing changes
+	holder  string // the instance ID; empty if it is unknown or there are several
+	granted bool   // this node cast the vote itself, so the record is final
 }
 
 // OneShots are the @reboot records of one process, by job-set id. Call SetJobSet on the zero value first. They are
@@ -27,7 +27,8 @@ type OneShots struct {
 
 func (o *OneShots) current() map[string]oneShot { return o.sets[o.ids[0]] }
 
-// SetJobSet makes id the current job-set id. Records of the last few ids are kept, for a reload that is reverted.
+// SetJobSet makes id the current job-set id. Records of the last few ids are kept, in case a reload is
+// reverted.
 func (o *OneShots) SetJobSet(id string) {
 	if o.sets == nil {
 		o.sets = make(map[string]map[string]oneShot)
@@ -45,15 +46,17 @@ func (o *OneShots) SetJobSet(id string) {
 // Ballot is a request for votes on one-shots.
 type Ballot struct {
 	JobSetID string   `json:"job_set_id"`
-	Size     int      `json:"size"`            // the claimant's N for claims
+	Size     int      `json:"size"`            // the claimant's View.ClaimSize
 	Probe    bool     `json:"probe,omitempty"` // it asks what the voter would answer; nothing is recorded
 	Jobs     []string `json:"jobs"`
-	// AppliedID is sent by a worker. A voter with the same one takes JobSetID for its own.
+	// AppliedID is sent by a worker. A voter with the same AppliedID treats the ballot's JobSetID as equal to
+	// its own.
 	AppliedID string `json:"applied_id,omitempty"`
 }
 
-// Vote answers the ballot of an instance, and records the grants. v is the voter's view, and exchanged the number of
-// peers whose records under the current job-set id it has merged since its start.
+// Vote answers an instance's ballot and records the votes that it grants. The argument v is the voter's view.
+// The argument exchanged is the number of peers whose records for the current job-set ID the voter has merged
+// since it started.
 func (o *OneShots) Vote(v *View, exchanged int, instanceID string, b Ballot) []Answer {
 	answers, set := make([]Answer, len(b.Jobs)), o.current()
 	for i, job := range b.Jobs {
@@ -81,9 +84,10 @@ func (o *OneShots) Vote(v *View, exchanged int, instanceID string, b Ballot) []A
 	return answers
 }
 
-// LearnRan merges a peer's @reboot records: the jobs and, where reported, their holders (may be nil).
-// It also records, without holders, the jobs that this node starts without a claim. Records of two holders refuse
-// both: one of them may have run. Records under another job-set id, and those beyond the size limit, are ignored.
+// LearnRan merges a peer's @reboot records: the jobs and, where reported, their holders (may be nil). It also
+// records, without holders, the jobs that this node starts without a claim. If a job is recorded for two
+// different holders, both are refused, because either may have run it. Records under another job-set id, and
+// those beyond the size limit, are ignored.
 func (o *OneShots) LearnRan(jobSetID string, jobs []string, holders map[string]string) {
 	set := o.current()
 	for _, job := range jobs {

@@ -5,13 +5,14 @@ import (
 	"slices"
 )
 
-// PeerIsQuorate reports whether a peer has a majority, according to its own report. Peers that follow one list of
-// members declare no size of their own.
+// PeerIsQuorate reports whether a peer has a majority, according to its own report. Peers that use the shared
+// member list do not declare a cluster size, so this node's size is used.
 func (v *View) PeerIsQuorate(p *Peer) bool {
 	return !p.Worker && len(p.MutualAgreeing)+1 >= Quorum(cmp.Or(p.DeclaredSize, v.Size()))
 }
 
-// Outvoted reports whether a node that may have other jobs decides for the cluster. v may be nil.
+// Outvoted reports whether the cluster is controlled by a node whose job definitions may differ from this
+// node's. v may be nil.
 func (v *View) Outvoted() bool {
 	if v == nil {
 		return false
@@ -25,9 +26,9 @@ func (v *View) Outvoted() bool {
 	})
 }
 
-// Predates reports whether the view still relies on the agreement about the jobs that this node had before a job set.
-// That lasts from a reload until a majority has agreed again, or each voter has been asked. A lease does not depend on
-// jobs. v may be nil.
+// Predates reports whether the view is still based on the jobs that this node had before it loaded the given
+// job set. After a reload, this is true until a majority has agreed on the new jobs or every voter has been
+// contacted. A lease does not depend on jobs. v may be nil.
 func (v *View) Predates(jobSetID string) bool {
 	if v == nil || v.Lease() != nil {
 		return false

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// choose returns the owner of job among sorted nodes, "" if there are none. Nodes that are not ready come last,
-// drained ones before them, and impaired ones before those. The job "" stands for the leadership, which goes to the
-// lowest name.
+// choose returns the owner of job among sorted nodes, "" if there are none. It prefers healthy nodes, then
+// impaired nodes, then drained nodes, and finally nodes that are not ready for the job. An empty job name
+// selects the leader, which is the node whose name sorts first.
 func (v *View) choose(job string, nodes []string) string {
 	nodes = v.readiest(nodes)
 	nodes = avoiding(nodes, v.drainedNames())
@@ -21,7 +21,7 @@ func (v *View) choose(job string, nodes []string) string {
 	return rendezvous(job, nodes)
 }
 
-// avoiding returns the nodes without some of them, unless none would be left.
+// avoiding returns nodes minus the names listed in some. If no node would remain, it returns nodes unchanged.
 func avoiding(nodes, some []string) []string {
 	if len(some) > 0 {
 		if others := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(some, node) }); len(others) > 0 {
@@ -31,7 +31,8 @@ func avoiding(nodes, some []string) []string {
 	return nodes
 }
 
-// impairedNames lists the nodes that are known to be impaired. A node's own report overrides those of others.
+// impairedNames lists the nodes that are known to be impaired. A node's own report overrides what other nodes
+// report about it.
 func (s *State) impairedNames() []string {
 	impaired := names{s.NodeName: s.Impaired}
 	for i := range s.Peers {
@@ -51,8 +52,8 @@ func (s *State) impairedNames() []string {
 	return impaired.sorted()
 }
 
-// rendezvous returns the node with the highest score for job, "" for no nodes. When a
-// node goes, only its own jobs move.
+// rendezvous returns the node with the highest score for job, "" for no nodes. When a node leaves, only its
+// own jobs move.
 func rendezvous(job string, nodes []string) string {
 	var (
 		winner string
@@ -76,12 +77,13 @@ func score(jobAndNode []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:8])
 }
 
-// Selector says on which nodes a job may run. Each term is the name or a tag of a node, or several of these joined
-// by "+". A "!" before a term excludes the nodes that have it. The empty Selector matches all nodes.
+// Selector says on which nodes a job may run. Each term is the name or a tag of a node, or several of these
+// joined by "+". A "!" before a term excludes the nodes that match the term. The empty Selector matches all
+// nodes.
 type Selector []string
 
-// Matches reports whether a node has none of the excluding terms, and one of the other terms if
-// there are any.
+// Matches reports whether the selector allows a node. The node must not match any "!" term. If there are
+// positive terms, it must match at least one.
 func (s Selector) Matches(name string, tags []string) bool {
 	restricted, listed := false, false
 	for _, term := range s {
@@ -95,13 +97,15 @@ func (s Selector) Matches(name string, tags []string) bool {
 	return listed || !restricted
 }
 
-// Names reports whether a node matches because of a term that it has. Only such jobs go to a worker.
+// Names is like Matches, but requires a positive term that selects the node. A worker runs only jobs that
+// select it explicitly in this way.
 func (s Selector) Names(name string, tags []string) bool {
 	includes := func(term string) bool { return !strings.HasPrefix(term, "!") }
 	return slices.ContainsFunc(s, includes) && s.Matches(name, tags)
 }
 
-// hasTerm reports whether a node has a term, or else each of its parts. Names and tags can contain "+" too.
+// hasTerm reports whether a node's name and tags match the whole term, or all of its "+"-separated parts.
+// Names and tags can contain "+" too.
 func hasTerm(name string, tags []string, term string) bool {
 	has := func(word string) bool { return word == name || slices.Contains(tags, word) }
 	if has(term) {
@@ -131,8 +135,8 @@ func (s Selector) Unavailable() Decision {
 	return Decision{Code: CodeNoNode, Reason: "no node that matches " + s.String() + " is available"}
 }
 
-// Among returns the view in which only the nodes that match s can lead or own a job, and the workers that it names.
-// All voters still count for the quorum. A nil view is returned unchanged.
+// Among returns a view in which only the voters that match s, and the workers that s selects explicitly, can
+// own a job. All voters still count for the quorum. A nil view is returned unchanged.
 //
 // On a lease backend, the view is unchanged if the leader matches or is unknown. Otherwise the first matching
 // candidate owns the job without the lease, so the result has no Lease.
@@ -143,7 +147,7 @@ func (v *View) Among(s Selector) *View {
 	if l := v.state.Lease; l != nil {
 		among := *v
 		among.selector, among.state.Lease, among.state.ElectLeader, among.state.Distribution = s, nil, true, SingleLeader
-		among.wrongClock = false // The electorate has this node only if it is needed.
+		among.wrongClock = false // candidatesFor has already taken wrong clocks into account.
 		unchanged := len(l.Candidates) == 0
 		for _, c := range l.candidatesFor(s) {
 			among.electorate, unchanged = append(among.electorate, c.NodeName), unchanged || c.Leads
@@ -163,7 +167,7 @@ func (v *View) Among(s Selector) *View {
 	among.electorate = matching(v.electorate, v.eligibleWorkers)
 	among.availableElectorate = matching(v.availableElectorate, v.availableWorkers)
 	if !v.Quorate() && len(v.workers) > 0 {
-		among.settled = v.state.converged() // No store keeps a worker that is not known yet from running the job too.
+		among.settled = v.state.converged() // Without a quorum, a worker not yet contacted could also run the job.
 	}
 	among.twins = nil
 	for _, t := range v.twins {
@@ -183,7 +187,7 @@ func (v *View) Selects(s Selector, node string, tags []string) bool {
 	return s.Matches(node, tags)
 }
 
-// tagsByNode collects the tags of the nodes. A node's own report overrides those of others.
+// tagsByNode collects the tags of the nodes. A node's own report overrides what other nodes report about it.
 func (s *State) tagsByNode() map[string][]string {
 	tags := make(map[string][]string)
 	for i := range s.Peers {

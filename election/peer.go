@@ -13,8 +13,8 @@ const (
 	StatusUnknown     Status = "unknown"     // not contacted yet
 	StatusSelf        Status = "self"        // the address of this process
 	StatusAgreed      Status = "agreed"      // same job-set id
-	StatusSyncing     Status = "syncing"     // differs, for fewer than driftAfter rounds
-	StatusDrifted     Status = "drifted"     // differs that long, or another fingerprint scheme
+	StatusSyncing     Status = "syncing"     // different jobs for fewer than DriftAfter rounds
+	StatusDrifted     Status = "drifted"     // different jobs for longer, or an incompatible job-set ID scheme
 	StatusUnreachable Status = "unreachable" // no contact
 	StatusUntrusted   Status = "untrusted"   // certificate or host name verification failed
 	StatusConflict    Status = "conflict"    // another process with this node's name
@@ -26,8 +26,8 @@ func Statuses() []Status {
 		StatusUnreachable, StatusUntrusted, StatusConflict}
 }
 
-// Fresh reports whether a row with this status is based on an answer of the peer in the newest exchange
-// (so that the peer's report may be used).
+// Fresh reports whether the status means that the peer answered in the latest exchange, so that its report can
+// be used.
 func (s Status) Fresh() bool {
 	switch s {
 	case StatusAgreed, StatusSyncing, StatusDrifted, StatusConflict, StatusSelf:
@@ -56,43 +56,45 @@ type Peer struct {
 	Host       string // as configured, host:port
 	Status     Status
 	NodeName   string   // "" until first contact
-	InstanceID string   // 32 hex digits; kept over failures
-	Holder     uint64   // kept over failures; see State.Holder
-	Tags       []string // kept over failures; nil if it has none
+	InstanceID string   // 32 hex digits; kept when an exchange fails
+	Holder     uint64   // kept when an exchange fails; see State.Holder
+	Tags       []string // kept when an exchange fails
 	JobSetID   string
 	Legacy
-	MismatchStreak int       // consecutive scheduled rounds with another job-set id
+	MismatchStreak int       // consecutive scheduled rounds with a different job-set id
 	LastSeen       time.Time // zero until first contact
 	LastError      string    // "" after a success
-	// Other: another process has answered at this host before. If this process answers there now,
-	// the name leads to the wrong node for a while, and the host still counts for claims.
+	// Other is set if a different process has ever answered at this address. If the address now leads to the
+	// local process, it is assumed to be resolving incorrectly for a while, and still counts toward ClaimSize.
 	Other bool
 	// Worker is the peer's State.Worker. It comes from this node's list of members, and never from the peer.
 	Worker bool
-	// Confined is the peer's State.Confined, from the same list.
+	// Confined is the peer's State.Confined, from this node's member list.
 	Confined bool
-	// Indirect says that the row is from the reports of voters, and that the peer cannot be asked; see IndirectPeers.
+	// Indirect is set if this node cannot contact the peer and built the row from the voters' reports; see
+	// IndirectPeers.
 	Indirect bool
 
-	// What the peer reported in the newest exchange. A failure drops it.
-	Members             []Member     // nil: the peer does not report members
-	MutualAgreeing      []string     // nil: not reported
-	QuorateVouched      []string     // nil: not reported
-	DeclaredSize        int          // 0: not reported
-	DeclaredPolicy      Distribution // "": not reported
-	DeclaredElectLeader *bool        // nil: not reported
+	// The following fields hold what the peer reported in the latest exchange. See fail for the fields that a
+	// failed exchange clears.
+	Members             []Member     // nil if the peer does not report members
+	MutualAgreeing      []string     // nil if not reported
+	QuorateVouched      []string     // nil if not reported
+	DeclaredSize        int          // 0 if not reported
+	DeclaredPolicy      Distribution // empty if not reported
+	DeclaredElectLeader *bool        // nil if not reported
 	Stopping            bool
 	Impaired            bool
 	NoSharedJobs        bool // see Member
 	Readiness           Readiness
 	Lacks               Lacks
 
-	// Skew compares the peer's clock with this node's; nil: not measured since the peer
-	// was reached, or this is another process than the one that was. A failure drops it.
+	// Skew is the offset of the peer's clock from this node's clock. It is nil until measured, and is reset
+	// when an exchange fails or the peer restarts.
 	Skew *Skew
 	// CertificateExpires is the expiry of the peer's latest certificate, for display; zero if unknown.
 	CertificateExpires time.Time
-	// CertificateRenewAt is from when that expiry is worth a warning.
+	// CertificateRenewAt is when warnings about the certificate's expiry should begin.
 	CertificateRenewAt time.Time
 }
 
@@ -101,10 +103,10 @@ const skewRecovered = ClockSkew * 3 / 4
 
 // Skew is the measured offset of a peer's clock. It does not affect the election.
 type Skew struct {
-	Ahead time.Duration // negative: behind
-	Error time.Duration // how far Ahead may be off, at most; not negative
-	// Excessive: the clocks are certainly further apart than ClockSkew, or were and have not come
-	// clearly closer since. The two nodes then ignore each other's writes.
+	Ahead time.Duration // negative if the peer's clock is behind
+	Error time.Duration // the maximum measurement error of Ahead; never negative
+	// Excessive is set when the offset certainly exceeds ClockSkew, and stays set until it falls to
+	// skewRecovered. The two nodes then ignore each other's writes.
 	Excessive bool
 }
 
@@ -127,8 +129,8 @@ type Self struct {
 	NodeName   string
 	InstanceID string
 	JobSetID   string // scheme:digest, as "v1:…"
-	// DriftAfter is the number of consecutive scheduled rounds with another job-set
-	// id after which a peer counts as drifted; values below 1 count as 1.
+	// DriftAfter is the number of consecutive scheduled rounds with a different job-set id after which a peer
+	// counts as drifted; values below 1 count as 1.
 	DriftAfter int
 }
 
@@ -153,8 +155,8 @@ type Report struct {
 
 // Failure says why an exchange failed.
 type Failure struct {
-	// Untrusted: the certificate or its host name did not verify, or the peer
-	// refused ours. Otherwise the peer was not reached.
+	// Untrusted is set if the certificate or its host name did not verify, or the peer refused ours. Otherwise
+	// the peer was not reached.
 	Untrusted bool
 	Text      string // human-readable
 }
@@ -162,15 +164,15 @@ type Failure struct {
 // Observation is the outcome of one exchange with a configured peer, or the end of its session.
 type Observation struct {
 	At time.Time // wall clock of the observer
-	// Scheduled: the exchange belongs to a scheduled round. Only those move the
-	// drift streak upwards; an extra exchange between two rounds does not, so a busy
-	// cluster does not call a rolling deployment drift.
+	// Scheduled is set if the exchange is part of a periodic round. Only such exchanges increase
+	// MismatchStreak, so that extra exchanges in a busy cluster do not make a rolling deployment look like
+	// drift.
 	Scheduled bool
-	Failure   *Failure // nil: the peer answered with Report
+	Failure   *Failure // nil if the peer answered, in which case Report is set
 	Report    Report
 }
 
-// Observe returns row after o. It is the only way in which a row's status changes.
+// Observe returns the row updated with the observation o. It is the only way in which a row's status changes.
 func Observe(row Peer, self Self, o Observation) Peer {
 	if o.Failure != nil {
 		return fail(row, *o.Failure)
@@ -204,7 +206,7 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		Confined:            row.Confined,
 	}
 	if next.InstanceID == "" {
-		// Keep a known instance ID if the peer stops reporting it; otherwise N would grow.
+		// Keep a known instance ID if the peer stops reporting it; otherwise the cluster size would grow.
 		next.InstanceID = row.InstanceID
 	}
 	if next.InstanceID == row.InstanceID {
@@ -216,7 +218,7 @@ func Observe(row Peer, self Self, o Observation) Peer {
 // NoSharedJobs returns Member.NoSharedJobs of the node that made the report.
 func (r *Report) NoSharedJobs() bool { return r.own().NoSharedJobs }
 
-// own returns the entry of the node that made the report among its members.
+// own returns the reporting node's own entry in Members.
 func (r *Report) own() Member {
 	for i := range r.Members {
 		if r.Members[i].InstanceID == r.InstanceID {
@@ -226,9 +228,9 @@ func (r *Report) own() Member {
 	return Member{}
 }
 
-// fail returns row updated for a failed exchange. State reported by the peer is cleared, with two
-// exceptions: its identity, so that N does not change when a node dies, and its stopping flag, until
-// a newer report contradicts it.
+// fail returns row updated for a failed exchange. State reported by the peer is cleared, with two exceptions:
+// its identity, so that the cluster size does not change when a node dies, and its stopping flag, until a
+// newer report contradicts it.
 func fail(row Peer, f Failure) Peer {
 	row.LastError = f.Text
 	if row.LastError == "" {

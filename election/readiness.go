@@ -9,17 +9,18 @@ import (
 	"strings"
 )
 
-// MaxLacks is the number of jobs that a Readiness lists. Each node passes on those of all others, within one message.
+// MaxLacks is the maximum number of jobs that a Readiness lists. It is small because each node forwards the
+// lists of all other nodes in a single message.
 const MaxLacks = 50
 
 // maxUnreadyShown is the number of nodes that the reason of a Decision names as not ready.
 const maxUnreadyShown = 5
 
-// Lacks says for each job that a node cannot start what is missing there, such as an account.
+// Lacks maps each job that a node cannot start to what is missing on the node, such as an account.
 type Lacks map[string]string
 
-// Readiness is the short form of a node's Lacks, from which the owners follow. The zero value is that of a node
-// before version 0.5.
+// Readiness is a compact form of a node's Lacks that is used to choose owners. It is zero for nodes older than
+// version 0.5.
 type Readiness struct {
 	Reported  bool
 	Unready   string // digests of the names of jobs, separated by spaces
@@ -38,7 +39,8 @@ func (s *State) SetLacks(all Lacks) {
 	s.Readiness = Readiness{Reported: true, Unready: strings.Join(digests, " "), Truncated: len(jobs) > MaxLacks}
 }
 
-// digestOf returns up to six characters for the name of a job. A collision only makes all nodes prefer another owner.
+// digestOf returns a hash of a job name, at most six characters long. A collision only makes all nodes prefer
+// another owner.
 func digestOf(job string) string {
 	const bits = 31
 	return strconv.FormatUint(score([]byte(job))>>(64-bits), 36)
@@ -53,8 +55,9 @@ func (r Readiness) lists(digest string) bool {
 	return false
 }
 
-// lackingNodes returns the Readiness of the nodes that cannot start some job. A node's own report overrides those of
-// others. There are none while any node reports no Readiness: it ignores that of the others, and all must agree.
+// lackingNodes returns the Readiness of the nodes that cannot start some job. A node's own report overrides
+// what other nodes report about it. The result is empty if any node is too old to report Readiness, because
+// that node ignores readiness and all nodes must choose the same owners.
 func (s *State) lackingNodes() map[string]Readiness {
 	if !s.Readiness.Reported {
 		return nil
@@ -80,8 +83,9 @@ func (s *State) lackingNodes() map[string]Readiness {
 	return nodes
 }
 
-// For returns the view from which the owner of a job follows. That is Among, in which the nodes that are not ready for
-// the job come last. A job without a Selector stays with its usual owner. A nil view is returned unchanged.
+// For returns the view to use for choosing a job's owner. It is like Among, but nodes that are not ready for
+// the job are chosen last. A job without a Selector stays with its usual owner. A nil view is returned
+// unchanged.
 func (v *View) For(job string, s Selector) *View {
 	among := v.Among(s)
 	if v == nil || len(s) == 0 || len(v.lacking) == 0 {
@@ -101,7 +105,8 @@ func (v *View) For(job string, s Selector) *View {
 	return &narrowed
 }
 
-// readiest returns those of some nodes that are most likely to start the job of a view from For.
+// readiest returns the subset of nodes that are most likely to be able to start the job. The view must come
+// from For.
 func (v *View) readiest(nodes []string) []string {
 	return avoiding(avoiding(nodes, v.unready), v.maybeUnready)
 }
@@ -111,7 +116,8 @@ type Lack struct {
 	Node, Reason string
 }
 
-// Unready lists the available nodes that match the job of a view from For, and cannot start it. v may be nil.
+// Unready lists the available nodes that match the job's selector but cannot start the job. The view must come
+// from For, or be nil.
 func (v *View) Unready() (list []Lack) {
 	if v == nil {
 		return nil
@@ -123,7 +129,7 @@ func (v *View) Unready() (list []Lack) {
 	return list
 }
 
-// lacksOf returns the Lacks of a node, or nil if only others reach it.
+// lacksOf returns the Lacks of a node, or nil if that node is not directly reachable.
 func (v *View) lacksOf(node string) Lacks {
 	if node == v.state.NodeName {
 		return v.state.Lacks
@@ -136,7 +142,7 @@ func (v *View) lacksOf(node string) Lacks {
 	return nil
 }
 
-// unreadyText returns what the reason of a Decision adds about the nodes that are not ready. It is usually "".
+// unreadyText describes the nodes that are not ready, as a suffix for Decision.Reason. It is usually "".
 func (v *View) unreadyText() string {
 	var clauses []string
 	for _, lack := range v.Unready() {

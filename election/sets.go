@@ -10,8 +10,8 @@ import (
 // member may misbehave.
 const maxReported = 4096
 
-// holdRounds is the number of scheduled rounds within which peers must have noticed a
-// fresh manager; its view is held until then.
+// holdRounds is the maximum number of scheduled rounds that a newly started node waits for its peers to notice
+// it.
 const holdRounds = 3
 
 // names is a set of node names or instance IDs.
@@ -56,7 +56,7 @@ func minus(a, b []string) (rest []string) {
 	return rest
 }
 
-// members returns the part of a peer's members list that counts.
+// members returns the peer's member list, truncated to maxReported entries.
 func (p *Peer) members() []Member { return p.Members[:min(len(p.Members), maxReported)] }
 
 // freshMembers returns the peer's members, or none if the peer did not answer in the latest exchange.
@@ -67,7 +67,7 @@ func (p *Peer) freshMembers() []Member {
 	return p.members()
 }
 
-// mentions reports whether the peer lists the instance, and whether as agreed.
+// mentions reports whether the peer lists the instance, and whether it marks the instance as agreed.
 func (p *Peer) mentions(instanceID string) (mentioned, agreed bool) {
 	for _, m := range p.members() {
 		if m.InstanceID == instanceID {
@@ -113,7 +113,7 @@ func (s *State) sizes() (size, claimSize int) {
 // Quorum returns the strict majority of n nodes.
 func Quorum(n int) int { return n/2 + 1 }
 
-// mutualPeers returns the mutual peers of a node that counts size nodes, one row per instance.
+// mutualPeers returns one row for each process for which isMutual is true.
 func (s *State) mutualPeers(size int) (rows []*Peer) {
 	seen := make(names)
 	for i := range s.Peers {
@@ -129,7 +129,8 @@ func (s *State) mutualPeers(size int) (rows []*Peer) {
 	return rows
 }
 
-// isMutual reports whether this node, which counts size nodes, and a peer agree with each other.
+// isMutual reports whether this node and a peer agree with each other on the jobs, the cluster size and the
+// election settings.
 func (s *State) isMutual(p *Peer, size int) bool {
 	hasOwnName := p.NodeName != "" && p.NodeName != s.NodeName
 	if p.Status != StatusAgreed || !hasOwnName {
@@ -139,7 +140,7 @@ func (s *State) isMutual(p *Peer, size int) bool {
 		return false
 	}
 	if p.Members == nil {
-		return true // The peer has sent no list that could contradict.
+		return true // The peer has sent no member list, so assume that it agrees.
 	}
 	_, agreed := p.mentions(s.InstanceID)
 	return agreed
@@ -202,7 +203,8 @@ func (s *State) stoppingInstances() names {
 	return stopping
 }
 
-// resumed reports whether another peer has since seen that a peer out of reach no longer hands over.
+// resumed reports whether an unreachable peer is no longer stopping, according to a more recent report from
+// another peer.
 func (s *State) resumed(lost *Peer) bool {
 	active := func(m Member) bool { return m.InstanceID == lost.InstanceID && !m.Stopping }
 	for i := range s.Peers {
@@ -230,11 +232,11 @@ func (v *View) computeSets(mutual []*Peer, stopping names) {
 	v.findElectorates(mutual)
 }
 
-// findBridges finds the nodes out of reach that a mutual peer agrees with. Those with enough witnesses for a quorum
-// are bridges.
+// findBridges finds the nodes that this node cannot reach but that a mutual peer agrees with. Such a node is a
+// bridge if enough peers agree with it to give it a quorum.
 func (v *View) findBridges(mutual []*Peer, inReach []string, stopping names) {
-	// Two instances of one name are one witness: their reports could come from one node before and after
-	// a restart.
+	// Two processes with the same name count as one witness, because they could be the same node before and
+	// after a restart.
 	witnesses := make(map[string]names)
 	for _, p := range mutual {
 		for _, name := range minus(normalize(p.MutualAgreeing), inReach) {
@@ -256,7 +258,7 @@ func (v *View) findBridges(mutual []*Peer, inReach []string, stopping names) {
 	}
 }
 
-// hasQuorumWith reports whether a node has a quorum if that many peers agree with it.
+// hasQuorumWith reports whether a node has a quorum if the given number of peers agree with it.
 func (v *View) hasQuorumWith(peers int) bool { return peers+1 >= v.quorum }
 
 // findEligible finds the nodes that this node vouches for: the mutual peers with a quorum, and the bridges.
@@ -275,7 +277,7 @@ func (v *View) findEligible(mutual []*Peer) {
 	slices.Sort(v.eligible)
 }
 
-// findUnconfirmed finds the nodes out of reach that a mutual peer vouches for, and this node does not.
+// findUnconfirmed finds the unreachable nodes that a mutual peer considers eligible but this node does not.
 func (v *View) findUnconfirmed(mutual []*Peer, inReach []string, stopping names) {
 	vouched := make(names)
 	for _, p := range mutual {
@@ -288,15 +290,16 @@ func (v *View) findUnconfirmed(mutual []*Peer, inReach []string, stopping names)
 	v.unconfirmed = minus(vouched.sorted(), v.eligible)
 }
 
-// findElectorates joins the other sets into the two from which owners are chosen.
+// findElectorates computes the possible owners of Leader jobs (electorate) and of PreferLeader jobs
+// (availableElectorate).
 func (v *View) findElectorates(mutual []*Peer) {
 	var self []string
 	if !v.state.Stopping && !v.state.Worker {
 		self = []string{v.state.NodeName}
 	}
 
-	// Two nodes with a majority each have a common peer, which vouches for both. So the one
-	// with the higher name always knows of the other and does not lead as well.
+	// If two nodes each have a majority, they share a peer, which reports both as eligible. The node with the
+	// higher name therefore learns of the other node and does not become a second leader.
 	v.electorate = sortedSet(slices.Concat(self, v.eligible, v.unconfirmed))
 
 	available := slices.Concat(self, v.availableContenders)
@@ -308,8 +311,8 @@ func (v *View) findElectorates(mutual []*Peer) {
 	v.availableElectorate = sortedSet(available)
 }
 
-// converged reports that no hold applies: every peer was contacted once, and the
-// peers have noticed this incarnation or had time enough to.
+// converged reports whether the wait after startup is over: every peer has been contacted once, and the peers
+// have noticed this process or have had enough time to do so.
 func (s *State) converged() bool {
 	for i := range s.Peers {
 		p := &s.Peers[i]
@@ -325,9 +328,9 @@ func (s *State) converged() bool {
 	return true
 }
 
-// converging reports that the electorate may still be about to change because the manager is fresh: a
-// hold applies, or a mutual peer has yet to report that it sees a quorum, which it will within the
-// rounds of a hold if it does at all.
+// converging reports whether the set of electable nodes may still change because this node has just started.
+// This is the case until the view has settled, and for up to holdRounds while a mutual peer has not reported a
+// quorum.
 func (v *View) converging() bool {
 	if v.state.Lease != nil {
 		return false

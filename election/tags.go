@@ -6,7 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// Limits of one tag and of all tags of a node joined by spaces, in bytes. Peers reject longer ones.
+// The maximum length in bytes of one tag, and of all of a node's tags joined by spaces. Peers reject longer
+// ones.
 const (
 	MaxTagLength  = 64
 	MaxTagsLength = 256

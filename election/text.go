@@ -16,7 +16,8 @@ func Misleads(r rune) bool {
 	return r == unicode.ReplacementChar || unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control)
 }
 
-// Printable reports whether s is valid UTF-8 of 1 to most characters, none of which [Misleads].
+// Printable reports whether s is non-empty, valid UTF-8, within the given number of characters, and free of
+// the characters that [Misleads] rejects.
 func Printable(s string, most int) bool {
 	return s != "" && utf8.RuneCountInString(s) <= most && !strings.ContainsFunc(s, Misleads)
 }

@@ -11,14 +11,14 @@ type State struct {
 	Backend        string // gossip, etcd, kubernetes, consul
 	NodeName       string
 	InstanceID     string // random per process start
-	Holder         uint64 // identifies the node's journal, a core.Holder; 0: none
+	Holder         uint64 // the core.Holder that identifies the node's journal, or 0
 	Tags           []string
 	JobSetID       string
 	ElectLeader    bool
 	Distribution   Distribution
-	Stopping       bool // this node hands over
-	Impaired       bool // its disk fails or hangs, so it gets only the jobs that no other node in service can run
-	ConfiguredSize int  // configured peers after clean-up + 1, without workers; 0 on lease backends
+	Stopping       bool // this node is handing its jobs over
+	Impaired       bool // the disk is failing or hanging, so other nodes are preferred as owners
+	ConfiguredSize int  // the number of configured voters; 0 on lease backends
 	Rounds         int  // scheduled rounds completed with the present peers
 	Peers          []Peer
 	Lease          *Lease // nil on gossip
@@ -27,12 +27,13 @@ type State struct {
 	Drained []string
 	// Barred says why this node runs no Leader or PreferLeader job at all, such as its removal. It is usually "".
 	Barred string
-	// Worker says that this node counts in no majority and never leads. It owns only jobs whose Selector names it.
+	// Worker is set if this node has no vote and never leads. It owns only jobs whose Selector names it.
 	Worker bool
-	// Confined says that this node is a worker which the others do not trust. It connects only to voters, and only its
-	// tags select jobs.
+	// Confined says that this node is a worker which the others do not trust. It connects only to voters, and
+	// jobs can select it only by tag, not by name.
 	Confined bool
-	// NoSharedJobs says that this node has only jobs of its own. Such a worker agrees with all nodes, and owns no job.
+	// NoSharedJobs is set if this node has only local jobs. A worker with this flag counts as agreeing with
+	// every job set, and never owns a cluster job.
 	NoSharedJobs bool
 	// Lacks and Readiness say which jobs this node cannot start; see SetLacks.
 	Lacks     Lacks
@@ -41,25 +42,27 @@ type State struct {
 
 // Lease is what a lease backend knows of its store at one instant.
 type Lease struct {
-	// Fresh: a read of the store succeeded within one lease duration.
+	// Fresh is set if a read of the store succeeded within one lease duration.
 	Fresh bool
-	// Full: the store rejects writes, so that no firing can be granted.
+	// Full is set if the store rejects writes, so that no firing can be granted.
 	Full bool
-	// Leading: this node holds the lease and its local deadline has not passed.
+	// Leading is set if this node holds the lease and its local deadline has not passed.
 	Leading bool
-	// Own: the observed record names this process, even if its local deadline has passed. No other
+	// Own is set if the lease in the store names this process, even if its local deadline has passed. No other
 	// process acts as the holder then.
 	Own    bool
 	Holder string // observed holder, "" if none
-	// HolderID names the hold, and is different for every process that acquires the lease; "" if it is not held.
+	// HolderID identifies the current acquisition of the lease, and differs for every process that acquires
+	// it. It is empty if nobody holds the lease.
 	HolderID string
 	Expiry   time.Time // local deadline while this node leads, else zero
-	// Detail holds the backend's own fields of the API's lease block.
+	// Detail holds the backend-specific fields of the lease object in API responses.
 	Detail map[string]any
 	// Candidates are the leader and the live nodes with its job-set ID, sorted by name. There are none while the
 	// leader is unknown.
 	Candidates []Candidate
-	// Others are the other nodes whose last heartbeat says that they run, sorted by name. They may have crashed since.
+	// Others are the other nodes whose last heartbeat says that they are running, sorted by name. They may
+	// have crashed since.
 	Others []Candidate
 	// Silent are the nodes whose regular heartbeats have ended without a clean stop, sorted by name.
 	Silent []Candidate
@@ -67,8 +70,8 @@ type Lease struct {
 	Differing []string
 	// Removed names the nodes that an operator has declared gone, and that have not returned. It is sorted.
 	Removed []string
-	// ClockOffsets has the live nodes whose clocks are too far from this node's, sorted by name. WrongClock is set if
-	// this node steps aside because of that.
+	// ClockOffsets has the live nodes whose clocks are too far from this node's, sorted by name. WrongClock is
+	// set if this node gives up its jobs because of these offsets.
 	ClockOffsets []ClockOffset
 	WrongClock   bool
 }
@@ -86,41 +89,40 @@ type Candidate struct {
 	WrongClock bool // see Lease.WrongClock
 }
 
-// View is an immutable snapshot with everything that follows from one State computed
-// once. Its methods are pure and safe for concurrent use; what they return must not be
-// changed.
+// View is an immutable snapshot of the election, computed once from a State. Its methods are pure and safe for
+// concurrent use; what they return must not be changed.
 //
-// Leader and JobOwner are the raw election; the conflict gate is part of Decide.
+// Leader and JobOwner return the election result without checking for conflicts. Decide adds that check.
 type View struct {
 	state State
 
 	tags     map[string][]string // by node name
 	impaired []string            // sorted; see State.Impaired
-	selector Selector            // to which Among has narrowed the electorates
+	selector Selector            // the selector passed to Among
 
 	lacking      map[string]Readiness // see lackingNodes
-	job          string               // for which For has found the next two
-	unready      []string             // sorted; they cannot start it
-	maybeUnready []string             // sorted; their Readiness is truncated
+	job          string               // the job passed to For
+	unready      []string             // sorted nodes that cannot start that job
+	maybeUnready []string             // sorted nodes whose Readiness is truncated
 
 	size, claimSize, quorum int
 
 	voters           []Peer
 	workers          names
 	confined         names
-	availableWorkers []string // sorted; they have this node's jobs, and do not hand over
-	eligibleWorkers  []string // those of them that have a quorum
+	availableWorkers []string // sorted workers that have this node's jobs and are not stopping
+	eligibleWorkers  []string // the available workers that have a quorum
 
-	mutual              []string // sorted; a name twice if two instances use it
+	mutual              []string // sorted; a name appears twice if two instances use it
 	bridges             []string
 	eligible            []string
 	unconfirmed         []string
 	availableContenders []string
-	electorate          []string // {me} ∪ eligible ∪ unconfirmed contenders without stopping nodes
-	availableElectorate []string // {me} ∪ mutual ∪ available contenders without stopping nodes
-	twins               []twin   // lower instances of this node's name
+	electorate          []string // this node, eligible and unconfirmed, minus stopping nodes
+	availableElectorate []string // this node, mutual and availableContenders, minus stopping nodes
+	twins               []twin   // processes with this node's name and a lower instance ID
 	settled             bool
-	wrongClock          bool // it hands over like a stopping node, because its clock is wrong
+	wrongClock          bool // this node gives up its jobs because its clock is wrong
 	unconfirmedMutual   bool // a mutual peer has not reported a quorum
 	conflicts           Conflicts
 }
@@ -152,8 +154,8 @@ func NewView(s State) *View {
 	return v
 }
 
-// skewedPeers counts the peers whose clocks are too far from this node's, in one direction. They ignore its
-// writes, so it must not lead if they are a majority.
+// skewedPeers counts the peers whose clocks are too far ahead and those too far behind, and returns the larger
+// count. Such peers ignore this node's writes, so this node must not lead if they form a majority.
 func (s *State) skewedPeers() int {
 	ahead, behind := 0, 0
 	for _, p := range s.Peers {
@@ -183,7 +185,8 @@ func (v *View) JobSetID() string { return v.state.JobSetID }
 // ElectLeader reports whether election is on; a lease backend always elects.
 func (v *View) ElectLeader() bool { return v.state.ElectLeader || v.state.Lease != nil }
 
-// Distribution returns how gated jobs are spread; a lease has a single leader.
+// Distribution returns how Leader and PreferLeader jobs are assigned to nodes. Lease backends always use
+// SingleLeader.
 func (v *View) Distribution() Distribution { return v.state.distribution() }
 
 func (s *State) distribution() Distribution {
@@ -193,7 +196,8 @@ func (s *State) distribution() Distribution {
 	return s.Distribution
 }
 
-// Stopping reports whether this node hands over: it is stopping or barred, or its clock is wrong.
+// Stopping reports whether this node is giving up its jobs because it is stopping or barred, or its clock is
+// wrong.
 func (v *View) Stopping() bool { return v.state.Stopping }
 
 // Peers returns the peer rows in configured order, with the workers; none on a lease backend.
@@ -202,13 +206,12 @@ func (v *View) Peers() []Peer { return v.state.Peers }
 // Lease returns the lease, nil on gossip.
 func (v *View) Lease() *Lease { return v.state.Lease }
 
-// Size returns N as the election uses and shows it: the configured size without self
-// rows and without rows that turned out to be one instance. 1 on a lease backend.
+// Size returns the cluster size used for elections. This is the configured size, minus peer addresses that
+// lead to this process or duplicate another peer. It is 1 on a lease backend.
 func (v *View) Size() int { return v.size }
 
-// ClaimSize returns N as claims use it: the configured size without self rows. A name
-// that resolves to another host for a while must not shrink a quorum, so rows of one
-// instance still count apart.
+// ClaimSize returns the cluster size used for claims. Unlike Size, it counts addresses that lead to the same
+// peer separately, because a temporary DNS error must not shrink the quorum.
 func (v *View) ClaimSize() int { return v.claimSize }
 
 // Quorum returns the strict majority of Size.
@@ -223,15 +226,15 @@ func (v *View) Quorate() bool {
 	return v.Agreeing() >= v.quorum
 }
 
-// MutualAgreeing lists the names of the voters that agree with this node and say so of
-// this node too; sorted, one entry per instance.
+// MutualAgreeing lists the voters that agree with this node and also report this node as agreeing. The names
+// are sorted, with one entry per instance.
 func (v *View) MutualAgreeing() []string { return v.mutual }
 
 // Leader returns the leader's name, "" if there is none.
 func (v *View) Leader() string { return v.JobOwner("") }
 
-// JobOwner returns the owner of job under spread, "" if there is none. For the job "", and on a lease
-// backend, that is the leader.
+// JobOwner returns the job's owner under the Spread distribution, or "" if there is none. It returns the
+// leader if job is empty or the backend uses a lease.
 func (v *View) JobOwner(job string) string {
 	switch l := v.state.Lease; {
 	case l == nil && v.Quorate():
@@ -244,8 +247,7 @@ func (v *View) JobOwner(job string) string {
 	return ""
 }
 
-// IsLeader reports whether this node leads. If another process uses the same node name,
-// neither does.
+// IsLeader reports whether this node leads. If another process uses the same node name, neither process leads.
 func (v *View) IsLeader() bool {
 	if l := v.state.Lease; l != nil {
 		return l.Leading && !v.state.Stopping
@@ -253,12 +255,12 @@ func (v *View) IsLeader() bool {
 	return v.isMe(v.Leader()) && !slices.Contains(v.conflicts.Names, v.state.NodeName)
 }
 
-// AvailableLeader returns the node that runs PreferLeader jobs as far as this node can
-// tell, quorum or not; "" only while this node stops and knows no other.
+// AvailableLeader returns the node that this node expects to run PreferLeader jobs, with or without a quorum.
+// It returns "" only if this node is stopping and knows no other node.
 func (v *View) AvailableLeader() string { return v.AvailableOwner("") }
 
-// AvailableOwner is AvailableLeader for one job under spread. On a lease backend, a node that sees a holder
-// defers to it, and any other node runs the job.
+// AvailableOwner is AvailableLeader for one job under spread. On a lease backend, it returns the lease holder
+// if one is known, and otherwise this node.
 func (v *View) AvailableOwner(job string) string {
 	switch {
 	case v.state.Lease == nil:
@@ -271,14 +273,15 @@ func (v *View) AvailableOwner(job string) string {
 	return v.state.NodeName
 }
 
-// IsAvailableLeader reports whether this node runs PreferLeader jobs: it is the
-// available leader, its view is settled, and no lower instance of its name does.
+// IsAvailableLeader reports whether this node runs PreferLeader jobs: it is the available leader, its view is
+// settled, and no other process with the same name takes precedence.
 func (v *View) IsAvailableLeader() bool {
 	return v.isMe(v.AvailableLeader()) && v.settled && v.lowerTwin("") == ""
 }
 
-// JobSetsAhead returns how many other job sets have precedence over this node's for the PreferLeader firings
-// that they share with it: those of reachable peers that have a quorum or a lower ID. It is 0 with a quorum.
+// JobSetsAhead counts the job sets that take precedence over this node's job set when both contain the same
+// PreferLeader firing. A reachable peer's job set takes precedence if the peer has a quorum or the set has a
+// lower ID. The result is 0 if this node has a quorum.
 func (v *View) JobSetsAhead() int {
 	if v.Quorate() {
 		return 0
@@ -294,7 +297,8 @@ func (v *View) JobSetsAhead() int {
 	return len(ahead)
 }
 
-// Settled reports whether the view has taken in all peers since they were configured. PreferLeader jobs wait for that.
+// Settled reports whether the first exchanges with all configured peers have finished. PreferLeader jobs wait
+// until the view has settled.
 func (v *View) Settled() bool { return v.settled }
 
 // Conflict reports whether any conflict pauses Leader jobs.
@@ -302,11 +306,11 @@ func (v *View) Conflict() bool {
 	return len(v.conflicts.Names)+len(v.conflicts.Sizes)+len(v.conflicts.Policies) > 0
 }
 
-// Conflicts returns them in detail.
+// Conflicts returns the details of the conflicts that pause Leader jobs.
 func (v *View) Conflicts() *Conflicts { return &v.conflicts }
 
 // isMe reports whether an elected name refers to this process. If this node is stopping or another process
-// holds the lease, it refers to another process with the same name.
+// holds the lease, the name refers to another process with the same name.
 func (v *View) isMe(elected string) bool {
 	return elected != "" && elected == v.state.NodeName && !v.state.Stopping && !v.heldElsewhere()
 }

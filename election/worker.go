@@ -14,7 +14,7 @@ func (v *View) Voters() []Peer { return v.voters }
 // IsWorker reports whether a node, which may be this one, is a worker.
 func (v *View) IsWorker(node string) bool { return v.workers[node] }
 
-// Agreeing counts the voters in mutual agreement with this node, and this node if it is one.
+// Agreeing counts the voters in mutual agreement with this node, including this node if it is a voter.
 func (v *View) Agreeing() int { return v.ownVotes() + len(v.mutual) }
 
 // VotersNeeded returns how many other voters this node needs for a quorum.
@@ -27,7 +27,7 @@ func (v *View) ownVotes() int {
 	return 1
 }
 
-// withoutWorkers returns the state from which the quorum and the leader follow, and the names of the workers.
+// withoutWorkers returns a copy of the state whose peers are all voters, and the names of the workers.
 func (s State) withoutWorkers() (State, names) {
 	workers := make(names)
 	if s.Worker {
@@ -44,20 +44,20 @@ func (s State) withoutWorkers() (State, names) {
 	return s, workers
 }
 
-// findWorkers sets the workers that can own a job. mutual has the mutual voters.
+// findWorkers computes which workers can own a job, given the voters in mutual agreement with this node.
 func (v *View) findWorkers(mutual []*Peer) {
 	if len(v.workers) == 0 {
 		return
 	}
 	s := &v.state
-	// votes has, for each worker that is available, the number of voters that agree with it.
+	// votes holds, for each worker that is available, the number of voters that agree with it.
 	votes := v.workersSeenBy(mutual)
 	for i := range s.Peers {
 		p := &s.Peers[i]
 		if !p.Worker || !p.Status.Fresh() {
 			continue
 		}
-		delete(votes, p.NodeName) // Its own report overrides those of others.
+		delete(votes, p.NodeName) // The worker's own report takes precedence.
 		_, agrees := p.mentions(s.InstanceID)
 		connected := agrees || len(p.MutualAgreeing) > 0
 		sameJobs := p.Status == StatusAgreed && !p.NoSharedJobs && len(p.otherPolicies(s)) == 0
@@ -77,7 +77,7 @@ func (v *View) findWorkers(mutual []*Peer) {
 	}
 }
 
-// workersSeenBy counts for each worker how many of some voters report that it can run their jobs.
+// workersSeenBy counts for each worker how many of the given voters report that it can run their jobs.
 func (v *View) workersSeenBy(voters []*Peer) map[string]int {
 	seen := make(map[string]int)
 	for _, p := range voters {
@@ -90,13 +90,15 @@ func (v *View) workersSeenBy(voters []*Peer) map[string]int {
 	return seen
 }
 
-// differsFromVoters reports whether this node is a worker that lacks a quorum, and reaches a voter with other jobs.
+// differsFromVoters reports whether this node is a worker that lacks a quorum, and reaches a voter with
+// different jobs.
 func (v *View) differsFromVoters() bool {
 	differs := func(p Peer) bool { return p.Status == StatusSyncing || p.Status == StatusDrifted }
 	return v.state.Worker && !v.Quorate() && slices.ContainsFunc(v.voters, differs)
 }
 
-// refuseAsWorker returns why this node does not run a Leader or PreferLeader job, if that is because it is a worker.
+// refuseAsWorker checks the restrictions that apply only to workers. If they prevent this node from running
+// the job, it returns the refusal and true.
 func (v *View) refuseAsWorker(owner string) (d Decision, refused bool) {
 	switch {
 	case !v.state.Worker:
