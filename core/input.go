@@ -17,7 +17,7 @@ type Input struct {
 	LeaseToken uint64
 	// Facts holds the pauses and records of each job that may start in this plan.
 	Facts map[string]JobFacts
-	// OtherLanes holds what this node holds seen of the chain in its other lanes.
+	// OtherLanes holds what this node has seen of the chain in its other lanes.
 	OtherLanes OtherLanes
 
 	// What only this node knows.

@@ -23,20 +23,20 @@ var (
 // OnReject says what the rejection of an approval means for its round.
 type OnReject string
 
-// The values of OnReject. The jobs after the approval run in neither case, unless their rule is AllDone.
+// The values of OnReject. With either value, dependent jobs do not run unless their TriggerRule is AllDone.
 const (
-	RejectFail OnReject = "fail" // it is recorded and reported as a failure
-	RejectSkip OnReject = "skip" // it is recorded as cancelled, and the round counts as finished
+	RejectFail OnReject = "fail" // the rejection is recorded and reported as a failure
+	RejectSkip OnReject = "skip" // the step is recorded as cancelled, and the round counts as finished
 )
 
-// Approval is a user's decision on a round of a job with Approval.
+// Approval is a user's decision to approve or reject an approval step in one round.
 type Approval struct {
 	Job     string
-	At      time.Time // the firing with which the round began; zero: the oldest that waits
+	At      time.Time // the round's firing time; zero selects the oldest waiting round
 	Granted bool
 	Again   bool   // replace a rejection, or decide a round that has stopped without asking
-	By      string // who; "" if not known
-	Reason  string // why; may be ""
+	By      string // the user who decided, if known
+	Reason  string // an optional explanation
 }
 
 // text describes the decision, its author and its reason.
@@ -56,14 +56,14 @@ func (a *Approval) text() string {
 
 // Awaited is a round that waits for a decision on an approval.
 type Awaited struct {
-	At    time.Time // the firing with which it began
-	Asked time.Time // when a user started or repeated it; zero: the schedule started it
-	Local bool      // only this node knows it
+	At    time.Time // the round's firing time
+	Asked time.Time // when a user started or repeated the round; zero for a scheduled round
+	Local bool      // the round exists only on this node
 }
 
-// Decide ends a round of a job that waits for an approval, and returns the instant of the round. Of several
-// decisions, on any nodes, the first one that is stored wins. The error is ErrUnknownJob, ErrDisabled,
-// ErrStopping, ErrNoApproval, ErrNotWaiting or ErrUnconfirmed.
+// Decide approves or rejects a waiting approval step, and returns the firing time of its round. If several
+// decisions are made, even on different nodes, the first to be stored wins. The error is ErrUnknownJob,
+// ErrDisabled, ErrStopping, ErrNoApproval, ErrNotWaiting or ErrUnconfirmed.
 func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -96,7 +96,8 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 	}
 }
 
-// oldestToDecide returns the oldest round that has reached an approval, or else the oldest that has it; zero: none.
+// oldestToDecide returns the oldest round in which the approval is ready, or else the oldest round in which it
+// is still waiting for other jobs. It returns the zero time if there is neither.
 func (cs Chains) oldestToDecide(open *openRounds, e *trackedJob) time.Time {
 	if reached := cs.inspector.awaiting(open, e); len(reached) > 0 {
 		return reached[0].At
@@ -104,7 +105,7 @@ func (cs Chains) oldestToDecide(open *openRounds, e *trackedJob) time.Time {
 	return timeOf(open.Rounds.OldestWaiting(e.name))
 }
 
-// requestFor returns the request for a decision, and the record that it leaves if it wins.
+// requestFor returns the request for a decision, and the record to write if the request is accepted.
 func (cs Chains) requestFor(a *Approval, open *openRounds) (core.Request, history.Run) {
 	run := open.runOf(a.Job, millis(a.At))
 	gate := cs.plan.jobFor(run)
@@ -123,7 +124,7 @@ func (cs Chains) requestFor(a *Approval, open *openRounds) (core.Request, histor
 		}
 	}
 	record := a.record(gate.OnReject, cs.now())
-	if w := open.Rounds.At(run.Firing).Of(a.Job); w != nil && w.Phase == core.Waiting { // It may have been a command that failed.
+	if w := open.Rounds.At(run.Firing).Of(a.Job); w != nil && w.Phase == core.Waiting { // Before a reload, the step may have been a command with failed attempts.
 		record.Attempt = w.Attempt
 	}
 	return q, record
@@ -145,7 +146,8 @@ func (a *Approval) record(onReject OnReject, now time.Time) history.Run {
 	return r
 }
 
-// explainRefusal waits for the record of the decision that has won, which is on its way. It unlocks mu meanwhile.
+// explainRefusal waits for the record of the winning decision to be replicated, and returns an error that
+// describes that decision. It releases mu temporarily.
 func (cs Chains) explainRefusal(ctx context.Context, e *trackedJob, at time.Time) error {
 	cs.awaitCopies(ctx, func() bool { return e.chain != nil && cs.decisionOn(e, at) == nil })
 	if e.chain == nil {
@@ -154,7 +156,8 @@ func (cs Chains) explainRefusal(ctx context.Context, e *trackedJob, at time.Time
 	return cs.notWaiting(e, at)
 }
 
-// awaitCopies waits while the history or the state is behind the other, up to deliverAfter. It unlocks mu meanwhile.
+// awaitCopies waits at most deliverAfter for the local history and state to agree, that is, for behind to
+// return false. It releases mu temporarily.
 func (cs Chains) awaitCopies(ctx context.Context, behind func() bool) {
 	ctx, cancel := context.WithTimeout(ctx, deliverAfter)
 	defer cancel()

@@ -9,12 +9,14 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// backendChangeLimit is how long a change of the backend may take, with its restarts. A job that has records but no
-// state after that was absent for some time.
+// backendChangeLimit is the longest time that a switch to a different backend is expected to take, including
+// restarts. If a job is loaded later than that and has records but no state, it is assumed to have been
+// removed for a while.
 const backendChangeLimit core.Time = 24 * 3_600_000
 
-// continueOnNewBackend fences the firings that were due while the cluster used another backend, or changed to this one.
-// A new state continues after the newest record, so that they get one too. It reports whether s has changed.
+// continueOnNewBackend fences the firings that were due before or during the switch to the current backend. A
+// new state starts just after the job's newest record, so that the fenced firings are recorded too. It reports
+// whether s has changed.
 func (p *jobTable) continueOnNewBackend(c *jobChain, role core.Role, s *core.State, fence *core.Time) (changed bool) {
 	since := millis(p.backend.Since)
 	if c.lane != sharedLane || since == 0 {
@@ -34,7 +36,8 @@ func (p *jobTable) continueOnNewBackend(c *jobChain, role core.Role, s *core.Sta
 	return changed
 }
 
-// knownRuns returns the known runs of a job that count for this node: the ended ones, oldest first, and then the others.
+// knownRuns returns the job's runs within its scope: first the finished runs, oldest first, and then the runs
+// in progress.
 func (p *jobTable) knownRuns(job *Job) []history.Run {
 	h, node := p.history, p.scope(job)
 	if node == "" {
@@ -43,7 +46,7 @@ func (p *jobTable) knownRuns(job *Job) []history.Run {
 	return append(h.Runs(job.Name), slices.DeleteFunc(h.Running(job.Name), func(r history.Run) bool { return r.Node != node })...)
 }
 
-// newestFiring returns the newest firing of a job up to an instant that has a record.
+// newestFiring returns the job's newest recorded firing at or before upTo.
 func (p *jobTable) newestFiring(job *Job, upTo core.Time) (at time.Time) {
 	for _, r := range p.knownRuns(job) {
 		if job.firesAt(r.Firing) && millis(r.Firing) <= upTo {
@@ -60,8 +63,8 @@ func (p *jobTable) newestFiring(job *Job, upTo core.Time) (at time.Time) {
 
 const leftText = "it was pending when this node left the cluster's backend, so whether another node ran it is not known"
 
-// leave records the firings of a chain that are pending when a reload leaves its store, unless another owner is
-// known to have them.
+// leave records a chain's pending firings as missed when a reload switches this node away from the chain's
+// store. It skips jobs that are known to have a different owner.
 func (s *recorder) leave(c *jobChain) {
 	if c.lane != sharedLane || c.inFallback() {
 		return

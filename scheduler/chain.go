@@ -12,12 +12,13 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// jobChain is a set of jobs that are connected by After, the tasks of a DAG, or else one job.
+// jobChain is a group of jobs that are connected by After or belong to the same DAG. An independent job forms
+// a chain by itself.
 type jobChain struct {
-	name    string        // the lowest among its first jobs
-	members []*trackedJob // the first jobs, and then each step after the jobs that it follows
+	name    string        // the alphabetically first name among the first jobs
+	members []*trackedJob // the first jobs and then the steps, in dependency order
 	firsts  []*trackedJob
-	lane    core.Lane // in which it gets new firings, except during a fallback
+	lane    core.Lane // the lane for new firings, except during a fallback
 
 	table, previous             core.Timetable // see core.Chain
 	loaded, loadedBeforeRestart core.Time
@@ -26,7 +27,7 @@ type jobChain struct {
 
 func (c *jobChain) key() string { return c.lane.Key(c.name) }
 
-// keys returns the keys of all states that may have rounds of the chain, its own first.
+// keys returns the chain's key in every lane, starting with its current lane.
 func (c *jobChain) keys() []string {
 	keys := []string{c.key()}
 	for _, l := range []core.Lane{sharedLane, localLane, fallbackLane} {
@@ -170,7 +171,7 @@ func (f firings) Count(after, upTo core.Time) int64 {
 	return f.Schedule.Count(time.UnixMilli(int64(after)), time.UnixMilli(int64(upTo)), f.Location)
 }
 
-// rules returns what the decisions on a job depend on.
+// rules converts the job to the settings that package core needs.
 func (j *Job) rules(l core.Lane) *core.Job {
 	ms := func(d time.Duration) core.Time { return core.Time((d + time.Millisecond - 1).Milliseconds()) }
 	out := &core.Job{

@@ -16,12 +16,12 @@ func ChainNames(jobs []*Job) map[string]string {
 	return names
 }
 
-// Delays returns by how much splay delays the scheduled rounds of each job on a node. It is nil without splay.
+// Delays returns the splay delay of each job on the given node. It returns nil if no job uses splay.
 func Delays(jobs []*Job, node string) map[string]time.Duration {
 	return splayByJob(jobs, func(c *jobChain) time.Duration { return c.delayOn(node) })
 }
 
-// Splays returns the upper bounds of Delays on all nodes.
+// Splays returns the upper bound of each job's splay delay on any node.
 func Splays(jobs []*Job) map[string]time.Duration {
 	return splayByJob(jobs, func(c *jobChain) (bound time.Duration) {
 		for _, e := range c.firsts {

@@ -13,17 +13,17 @@ import (
 // Step is one job in one round of its chain.
 type Step struct {
 	display.Step
-	Job *Job // as it applies to that round
-	// Awaiting has all rounds that wait for its approval, not only this one.
+	Job *Job // the definition that applies to this round
+	// Awaiting lists every round in which this job is waiting for approval.
 	Awaiting []Awaited
 }
 
 // Chain is one round of a chain.
 type Chain struct {
 	First  string      // the name of its first job, or of one of them
-	At     time.Time   // the instant of the round; zero: none is known
-	Rounds []time.Time // those that are known, within Job.RetainRounds, the newest first
-	Steps  []Step      // each after the jobs that it follows
+	At     time.Time   // the round's firing time; zero if no round is known
+	Rounds []time.Time // the known rounds, newest first, limited by Job.RetainRounds
+	Steps  []Step      // in dependency order
 }
 
 // Chains is the part of a Dispatcher that shows, starts and approves the rounds of chains.
@@ -37,9 +37,9 @@ type Chains struct {
 	upgrade   *upgrade
 }
 
-// Round returns a round of the chain of a job, or of a DAG; the newest round if at is zero. A job outside
-// of chains is a chain of its own. ok is false if the name is unknown. archived are records of that round, which
-// the history may have dropped.
+// Round returns one round of the named DAG or of the named job's chain, or the newest round if at is zero. An
+// independent job counts as a chain of one. The result ok is false if the name is unknown. The archived
+// argument supplies records of the round that the history may have dropped.
 func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c Chain, ok bool) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -72,7 +72,8 @@ func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c
 }
 
 // Unfinished returns the oldest round of a job's chain that is in progress or has stopped, and the job that
-// holds it up. Rounds before a finished one do not count. at is zero if there is no such round.
+// holds it up. Rounds older than the newest finished round are ignored. The returned time is zero if there is
+// no such round.
 func (cs Chains) Unfinished(job string) (at time.Time, cause string) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -83,13 +84,13 @@ func (cs Chains) Unfinished(job string) (at time.Time, cause string) {
 	return cs.inspector.show(e.chain).Unfinished()
 }
 
-// NextAttempt returns when the attempt after a run is due, zero if none follows.
+// NextAttempt returns when the run's retry is due, or the zero time if there is no retry.
 func (cs Chains) NextAttempt(r *history.Run) time.Time {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	e := cs.plan.configured(r.Job)
 	inRound := e != nil && e.chained() && !r.Firing.IsZero()
-	if inRound && r.Outcome == history.Lost && !r.Inferred { // Only the inferred record of a loss has RetryAt.
+	if inRound && r.Outcome == history.Lost && !r.Inferred { // For a lost run, RetryAt is set only in an inferred record.
 		if retry := e.job.Retry; retry.Maximum < 0 || r.Attempt <= retry.Maximum {
 			return r.FinishedAt.Add(retry.InitialDelay)
 		}

@@ -7,32 +7,32 @@ import (
 	"github.com/yacron2/yacron2/internal/wallclock"
 )
 
-// clock holds the last wall and monotonic readings, to detect steps.
+// clock holds the last wall and monotonic readings, to detect clock jumps.
 type clock struct {
-	source func() time.Time // of the wall clock
+	source func() time.Time // reads the wall clock
 
 	wall time.Time // without monotonic reading
 	mono time.Time
 
 	suspended time.Duration // how long the machine has slept since it booted
-	slept     time.Duration // how much of that lies between the newest two readings
-	asleep    time.Duration // the highest value of suspended, which is too low if it is interrupted
-	origin    time.Time     // began, by the wall clock when asleep was read
+	slept     time.Duration // the sleep time between the last two readings
+	asleep    time.Duration // the highest reading of the sleep time; an interrupted reading is too low
+	origin    time.Time     // the wall-clock equivalent of began when asleep was last read
 	began     time.Time     // monotonic
 
 	setBack bool // the wall clock was set back since the start
 }
 
-// stepLimit is how far the clocks may diverge between two readings before it counts as a step. Slewing
-// accounts for at most 0.5 ms a second.
+// stepLimit is how far the wall clock and the monotonic clock may diverge between two readings before the
+// difference counts as a jump. Slewing accounts for at most 0.5 ms a second.
 const stepLimit = time.Second
 
 func newClock(source func() time.Time) clock {
 	return clock{source: source, wall: wallClock(source()), mono: time.Now(), suspended: wallclock.Suspended(), began: time.Now()}
 }
 
-// read takes a new reading and returns by how much the wall clock was set since the previous one, or 0
-// if that is within stepLimit.
+// read takes a new reading and returns how far the wall clock has jumped since the previous reading, or 0 if
+// the jump is within stepLimit.
 func (c *clock) read(wall time.Time) time.Duration {
 	mono := time.Now()
 	step := wall.Sub(c.wall) - mono.Sub(c.mono)
@@ -54,7 +54,8 @@ func (c *clock) wasSet() bool {
 // reading returns the clocks as the loop needs them.
 func (c *clock) reading() core.Clock {
 	wall, awake := wallClock(c.source()), time.Since(c.began)
-	// A suspend moves the wall clock against the monotonic one. Asking the system costs more than planning a job.
+	// Asking the system for the time spent suspended costs more than planning a job. Ask only if the wall
+	// clock has moved relative to the monotonic clock, as it does during a suspend.
 	if origin := wall.Add(-awake); origin.Sub(c.origin).Abs() > time.Millisecond {
 		c.origin, c.asleep = origin, max(c.asleep, wallclock.Suspended())
 	}
@@ -92,7 +93,7 @@ type ClockWatch struct {
 	stop func()
 }
 
-// C receives after each such change; several in a row may become one.
+// C returns a channel that receives a value after each clock change. Consecutive changes may be coalesced.
 func (w *ClockWatch) C() <-chan struct{} { return w.set }
 
 // Close ends the watch and waits for its goroutine.

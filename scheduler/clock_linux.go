@@ -17,8 +17,8 @@ func WatchClock() (*ClockWatch, error) {
 	if err != nil {
 		return nil, fmt.Errorf("timerfd_create: %w", err)
 	}
-	// A timer that is far away: only that it is cancelled whenever the clock is set, and
-	// when the machine wakes, is of use. It stays armed after that.
+	// The timer is set far in the future and is not meant to expire. It exists because the kernel reports a
+	// cancellation whenever the clock is set or the machine wakes. The timer stays armed afterwards.
 	timer := unix.ItimerSpec{Value: unix.NsecToTimespec(time.Now().AddDate(10, 0, 0).UnixNano())}
 	if err := unix.TimerfdSettime(fd, unix.TFD_TIMER_ABSTIME|unix.TFD_TIMER_CANCEL_ON_SET, &timer, nil); err != nil {
 		return nil, errors.Join(fmt.Errorf("timerfd_settime: %w", err), unix.Close(fd))

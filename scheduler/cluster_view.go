@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// clusterView is what this node knows of the others: which are alive, silent or gone, and whether their store answers.
+// clusterView tracks which other nodes are alive, silent or gone, and whether the shared store is reachable.
 type clusterView struct {
 	*self
 	history *history.DB
@@ -24,10 +24,10 @@ type clusterView struct {
 	lost      time.Time // when it last stopped answering
 	regained  time.Time // when it answered again after that
 
-	heard    map[core.Holder]string // with this node
+	heard    map[core.Holder]string // the node names of the responding holders, including this node
 	presence core.PresenceTracker
 	counted  time.Time // when silence was last counted
-	waits    bool      // the result of PresenceTracker.Waits then, with a majority
+	waits    bool      // the last result of PresenceTracker.Waits; false without a majority
 }
 
 func newClusterView(agent *self, h *history.DB, loop *core.Loop) *clusterView {
@@ -41,9 +41,10 @@ func newClusterView(agent *self, h *history.DB, loop *core.Loop) *clusterView {
 }
 
 const (
-	// silentAfter is how long the runs of a node that is not heard count as running. It covers a restart of its agent.
+	// silentAfter is how long a node's runs still count as running after the node stops responding. It is long
+	// enough for an agent restart.
 	silentAfter = 3 * time.Second
-	// goneAfter is how long they keep their slots and hold up their chains.
+	// goneAfter is how long the runs of a silent node keep their slots and block their chains.
 	goneAfter = 24 * time.Hour
 )
 
@@ -62,7 +63,8 @@ func (r *clusterView) Presence(h core.Holder) core.Presence {
 // Heard implements core.Cluster.
 func (r *clusterView) Heard(h core.Holder) { r.presence.Heard(h) }
 
-// countSilence passes the time since its last call to the presence. What exceeds a sleep of the loop is this node's own silence.
+// countSilence advances the PresenceTracker by the time since the last call. The time is capped at the loop's
+// longest sleep, because a longer gap means that this node itself was stalled.
 func (r *clusterView) countSilence(heard map[core.Holder]string) {
 	clear(r.heard)
 	if r.heard == nil {
@@ -85,7 +87,7 @@ func (r *clusterView) countSilence(heard map[core.Holder]string) {
 // nodeOf returns the name of the node of a holder.
 func (r *clusterView) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.presence.Node(h)) }
 
-// hears reports whether a holder of a node is heard.
+// hears reports whether the named node currently shows signs of life.
 func (r *clusterView) hears(node string) bool {
 	return slices.Contains(slices.Collect(maps.Values(r.heard)), node)
 }
@@ -95,12 +97,13 @@ func (r *clusterView) connected(node string) bool {
 	return r.view != nil && slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() })
 }
 
-// Reaches reports whether the runs of a node are known to be watched by its agent.
+// Reaches reports whether the named node's agent is known to be alive, and therefore to be supervising its
+// runs.
 func (d *Dispatcher) Reaches(node string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	v := d.roles.view
-	holdsLease := v != nil && v.Lease() != nil && v.Lease().Holder == node // the store does not hear legacy nodes
+	holdsLease := v != nil && v.Lease() != nil && v.Lease().Holder == node // old versions write no heartbeats
 	return node == d.node() || d.roles.hears(node) || d.roles.connected(node) || holdsLease
 }
 
@@ -120,7 +123,8 @@ func Removed(view *election.View, node string) bool {
 	return !slices.ContainsFunc(view.Peers(), mayBeIt)
 }
 
-// Holders implements core.Cluster. Only gossip can lose the state of the limits while their runs go on.
+// Holders implements core.Cluster. Only with the gossip backend can the state of the shared limits be lost
+// while runs still hold slots.
 func (r *clusterView) Holders(before core.Time) (holders []core.Holder) {
 	if r.view == nil || r.view.Lease() != nil || r.now().Sub(timeOf(before)) > goneAfter {
 		return nil
@@ -132,7 +136,7 @@ func (r *clusterView) Holders(before core.Time) (holders []core.Holder) {
 		if r.view.IsConfined(node) {
 			continue
 		}
-		wiped = wiped || nodes[node] // it has had two data directories
+		wiped = wiped || nodes[node] // the node has had two data directories
 		nodes[node] = true
 		if !r.connected(node) {
 			holders = append(holders, h)
@@ -142,7 +146,7 @@ func (r *clusterView) Holders(before core.Time) (holders []core.Holder) {
 		return nil // the cluster is new
 	}
 	for h, node := range r.heard {
-		if !r.view.IsConfined(node) { // It has no slots, and could not say so.
+		if !r.view.IsConfined(node) { // A confined worker holds no slots and cannot write tickets.
 			holders = append(holders, h)
 		}
 	}
@@ -150,7 +154,8 @@ func (r *clusterView) Holders(before core.Time) (holders []core.Holder) {
 	return slices.Compact(holders)
 }
 
-// mayRunUnseen reports whether a node whose records do not arrive may run a chain, which may be nil, alone.
+// mayRunUnseen reports whether an unreachable node could be running the chain without a majority. The chain
+// may be nil.
 func (r *clusterView) mayRunUnseen(c *jobChain) bool {
 	if c == nil || c.lane != sharedLane || !c.needsNoMajority() {
 		return false
@@ -159,8 +164,8 @@ func (r *clusterView) mayRunUnseen(c *jobChain) bool {
 	return peersAreUnknown || r.runnerMissing(c)
 }
 
-// runnerMissing reports whether a voter does not answer, or a worker that a job of the chain may go to. The tags of a
-// worker that is not confined are unknown until it has answered once.
+// runnerMissing reports whether any voter, or any worker that could run a job of the chain, is not responding.
+// The tags of a worker that is not confined are unknown until it has answered once.
 func (r *clusterView) runnerMissing(c *jobChain) bool {
 	return slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool {
 		named := func(e *trackedJob) bool {
@@ -173,12 +178,12 @@ func (r *clusterView) runnerMissing(c *jobChain) bool {
 	})
 }
 
-// peerMissing reports whether a voter in the view, which must exist, does not answer.
+// peerMissing reports whether any voter is not responding. The view must not be nil.
 func (r *clusterView) peerMissing() bool {
 	return slices.ContainsFunc(r.view.Voters(), func(p election.Peer) bool { return !p.Status.Fresh() })
 }
 
-// abandons reports whether this agent is stopping, and no other will continue the work of a lane.
+// abandons reports whether this agent is stopping, and no other agent will continue the work of a lane.
 func (r *clusterView) abandons(l core.Lane) bool {
 	durable := r.durable || r.hasSuccessor
 	switch {

@@ -6,11 +6,11 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// Confinement has the facts of a chain that decide whether a confined worker gets its jobs. They share one state, so a
-// worker that may write it for one job could start or stop all of them.
+// Confinement holds the properties of a chain that determine whether a confined worker may run its jobs. The
+// jobs share one state, so a worker with write access for one job could start or stop all of them.
 type Confinement struct {
-	obstacle string      // why no confined worker gets the chain; "" if one may
-	places   []placement // the distinct ones of its jobs
+	obstacle string      // why no confined worker may run the chain, or ""
+	places   []placement // the distinct placements of the chain's jobs
 }
 
 // placement says where one job runs.
@@ -31,7 +31,7 @@ func (p placement) selectsConfined(name string, tags []string) bool {
 	return p.nodes.NamesConfined(name, tags)
 }
 
-// Confine sets Job.Confinement in the chains among the jobs of a configuration.
+// Confine sets Job.Confinement for each of the given jobs that is part of a chain with several jobs.
 func Confine(jobs []*Job) {
 	inChain := func(j *Job) bool { return j.step() || j.DAG != "" }
 	if !slices.ContainsFunc(jobs, inChain) {
@@ -60,7 +60,7 @@ func (c *Confinement) add(j *Job) {
 	}
 }
 
-// confinementObstacle says what keeps a job from all confined workers, or returns "".
+// confinementObstacle returns the reason why no confined worker may run the job, or "".
 func (j *Job) confinementObstacle() string {
 	switch {
 	case j.limited():
@@ -71,7 +71,7 @@ func (j *Job) confinementObstacle() string {
 	return ""
 }
 
-// RefusesConfined returns why a confined worker does not get the job, or "" if it does.
+// RefusesConfined returns why a confined worker may not run the job, or "" if it may.
 func (j *Job) RefusesConfined(name string, tags []string) string {
 	const refusal = "a confined worker does not get this job, because "
 	if j.Local {
@@ -102,7 +102,8 @@ func (j *Job) RefusesConfined(name string, tags []string) string {
 	return ""
 }
 
-// Matches reports whether the job's Nodes match a node, and the node is no confined worker that the job refuses.
+// Matches reports whether the job's Nodes selector matches a node. For a confined worker, it also applies the
+// checks of RefusesConfined.
 func (j *Job) Matches(name string, tags []string, confined bool) bool {
 	if confined {
 		return j.admitsConfined(name, tags)
@@ -114,10 +115,11 @@ func (j *Job) admitsConfined(name string, tags []string) bool {
 	return j.RefusesConfined(name, tags) == ""
 }
 
-// Admitted returns a view without the confined workers that do not get the job. A nil view is returned unchanged.
+// Admitted returns a view without the confined workers that may not run the job. A nil view is returned
+// unchanged.
 func (j *Job) Admitted(v *election.View) *election.View { return v.Admitting(j.admitsConfined) }
 
-// Electorate returns the view from which the owner of the job follows. A nil view is returned unchanged.
+// Electorate returns the view to use for choosing the job's owner. A nil view is returned unchanged.
 func (j *Job) Electorate(v *election.View) *election.View {
 	if len(j.Nodes) == 0 {
 		return v
@@ -125,5 +127,5 @@ func (j *Job) Electorate(v *election.View) *election.View {
 	return j.Admitted(v).For(j.Name, j.Nodes)
 }
 
-// AdmitsConfinement reports whether the job is of a kind that a confined worker can get.
+// AdmitsConfinement reports whether the job is of a kind that a confined worker may run.
 func (j *Job) AdmitsConfinement() bool { return j.confinementObstacle() == "" }

@@ -12,8 +12,8 @@ import (
 // decisionsKept bounds the rows kept per job.
 const decisionsKept = 16
 
-// decisionRing keeps a job's newest decisions. Consecutive equal ones share a row. A pending one stays until the
-// next decision on its firing.
+// decisionRing keeps a job's newest decisions. Consecutive identical decisions share a row. A pending decision
+// is replaced by the next decision on the same firing.
 type decisionRing struct{ rows []Decided }
 
 func (r *decisionRing) add(job *Job, v Decided) {
@@ -43,7 +43,8 @@ func repeats(v Decided, other *Decided) bool {
 	return sameReason && v.Outcome == other.Outcome && v.Trigger == other.Trigger
 }
 
-// follows reports whether a decision continues after a firing. Only retries and misses can leave a gap.
+// follows reports whether a decision directly follows the given firing. Only retries and misses can leave a
+// gap.
 func follows(v Decided, job *Job, firing time.Time) bool {
 	if v.Firing.Before(firing) {
 		return false
@@ -73,8 +74,8 @@ func (d *Dispatcher) Decisions(name string) []Decided {
 	return slices.Clone(e.decided.rows)
 }
 
-// Skips explains notes of SkipKind about a job, as far as they apply to this node. Unlike Decisions, these outlast a
-// restart, and include those of the job's owner.
+// Skips converts a job's SkipKind notes to decisions, keeping the notes that apply to this node. Unlike the
+// result of Decisions, the notes persist across restarts and include skips by the job's owner.
 func (d *Dispatcher) Skips(name string, notes []history.Note) []Decided {
 	d.mu.Lock()
 	node := d.plan.scope(d.plan.recorded(name).lastJob)
@@ -82,7 +83,8 @@ func (d *Dispatcher) Skips(name string, notes []history.Note) []Decided {
 	return SkipsOn(node, notes)
 }
 
-// SkipsOn explains the notes of SkipKind that a node has written, or with "" those about a shared job.
+// SkipsOn converts the SkipKind notes of the given node to decisions. An empty node name selects the notes
+// about a job that the cluster shares.
 func SkipsOn(node string, notes []history.Note) (skips []Decided) {
 	for _, s := range outcome.ReadSkips(node, notes) {
 		skips = append(skips, Decided{

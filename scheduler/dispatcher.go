@@ -24,29 +24,31 @@ import (
 type DispatcherConfig struct {
 	Node    string // this node's name, passed to the jobs; a Plan can change it
 	Runner  Runner
-	History *history.DB // also has the journal and the states of local jobs
+	History *history.DB // also stores the journal and the states of local jobs
 	Logger  hclog.Logger
 
 	// Now reads the wall clock; nil means time.Now.
 	Now func() time.Time
-	// ClockSet receives when the wall clock was set or the machine woke; see ClockWatch.
-	// nil: the wall clock is read every few seconds instead.
+	// ClockSet receives a value when the wall clock is set or the machine wakes; see ClockWatch. If it is nil,
+	// the wall clock is polled every few seconds.
 	ClockSet <-chan struct{}
 	// Environ is the environment that every job inherits, KEY=value; nil means the
 	// agent's own.
 	Environ []string
 	// Stdout and Stderr receive the jobs' output; nil means the agent's own.
 	Stdout, Stderr io.Writer
-	// Output stores the whole captured output of runs; nil: only their last lines are kept.
+	// Output stores the complete captured output of runs. If it is nil, only the last lines are kept.
 	Output *output.Store
 	// TempDir is the directory for very long lines of output; "" means the system's.
 	TempDir string
 	// Synced reports whether this node has the records and pauses of all reachable nodes. Legacy returns the
-	// newest progress of a version before 0.3 on any node. Neither may block, and both may be nil without a cluster.
+	// most recent scheduling progress that a version before 0.3 saved on any node. Neither may block, and both
+	// may be nil without a cluster.
 	Synced func() bool
 	Legacy func() *history.Legacy
-	// Shared returns the number of this node's newest record that so many peers have, or the lease store; see
-	// history.DB.Origin. It must not block. nil: they have all.
+	// Shared returns the sequence number of the newest local record that has been replicated to the given
+	// number of peers, or to the lease store; see history.DB.Origin. It must not block. If it is nil, all
+	// records count as replicated.
 	Shared func(peers int) uint64
 	// Late returns the names of the SLA limits that a job has exceeded. It must not call the Dispatcher.
 	// It is nil if SLAs are not monitored.
@@ -54,7 +56,7 @@ type DispatcherConfig struct {
 	// BeforeEnd is called without a lock when the process of a job has ended. The steps after the job wait until it
 	// returns. May be nil.
 	BeforeEnd func(job string)
-	// Durable: the history outlives this process.
+	// Durable is set if the history persists after this process exits.
 	Durable bool
 	// Events receives events, in order, from one goroutine, never while the Dispatcher holds a lock. If
 	// the receiver is too slow and the queue fills up, events are dropped with a warning. May be nil.
@@ -64,35 +66,36 @@ type DispatcherConfig struct {
 // Coordinator is the cluster's backend: gossip, or a lease in a store. The agent owns its life cycle. All
 // methods are safe for concurrent use.
 type Coordinator interface {
-	store.Store // of the shared lane
+	store.Store // the store of the shared lane
 
-	// Start connects and begins to take part. An error means that this node has
-	// no coordination (the "no manager" rules apply) until a later Start.
+	// Start connects to the cluster. After an error, the node has no backend until a later Start succeeds; see
+	// election.CodeNoManager.
 	Start(ctx context.Context) error
-	// Resign tells the cluster that this node is stopping: leadership moves at once, while this node
-	// keeps answering for its running jobs.
+	// Resign tells the cluster that this node is stopping: leadership moves at once, while this node remains
+	// responsible for its running jobs.
 	Resign(ctx context.Context) error
 	// Stop resigns, if that was not done yet, and ends every goroutine.
 	Stop(ctx context.Context) error
-	// View returns the newest snapshot, never nil after Start. After Stop it is the last
-	// one, in which this node is stopping.
+	// View returns the newest snapshot, never nil after Start. After Stop, it returns the final snapshot,
+	// which shows this node as stopping.
 	View() *election.View
 	// Updates is signalled (never blocking, coalesced) after the view or the result of Heard has changed.
 	Updates() <-chan struct{}
-	// Claim asks for @reboot one-shots, one verdict each in order. It returns when each is granted or denied,
-	// when no further answer is expected now, or when ctx ends (then the rest is Pending).
+	// Claim asks the cluster for permission to run @reboot jobs, and returns one verdict per job, in order. It
+	// returns when all claims are decided, when no more answers are expected, or when ctx ends. Undecided
+	// claims are Pending.
 	Claim(ctx context.Context, firings []election.Firing) []election.Verdict
 	// RebootRan reports whether the job's @reboot one-shot is known to have run
 	// under the current job-set id.
 	RebootRan(job string) bool
-	// MarkRebootRan records and tells the cluster that it runs now.
+	// MarkRebootRan records that the @reboot job is starting, and tells the cluster.
 	MarkRebootRan(ctx context.Context, job string) error
 }
 
 // Dispatcher runs the jobs of one agent.
 //
-// Exported methods lock mu. Unexported ones, also those of its parts, are called with mu held unless their
-// comment says otherwise. now, node, wakeLoop and events need no lock.
+// Exported methods lock mu. Unexported methods, including the methods of its parts, are called with mu held
+// unless their comment says otherwise. No lock is needed for now, node, wakeLoop and events.
 type Dispatcher struct {
 	Chains Chains
 
@@ -104,7 +107,7 @@ type Dispatcher struct {
 	clock   *clock
 	loop    *core.Loop
 
-	// Each part knows only some of those above it; see buildParts.
+	// Each part depends only on parts listed above it; see buildParts.
 	plan      *jobTable
 	roles     *roles
 	upgrade   *upgrade
@@ -121,7 +124,7 @@ type Dispatcher struct {
 // OriginOf is the inverse of HolderOf.
 func OriginOf(holder core.Holder) string { return fmt.Sprintf("%016x", uint64(holder)) }
 
-// HolderOf returns the identity of the journal in a history with an origin; see history.DB.Origin.
+// HolderOf converts the origin ID of a history to the ID of its journal; see history.DB.Origin.
 func HolderOf(origin string) core.Holder {
 	n, _ := strconv.ParseUint(origin, 16, 64) // it has 16 hex digits
 	return core.Holder(n)
@@ -164,12 +167,12 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	return d, nil
 }
 
-// SetCoordinator sets the active coordinator, or nil when there is none ("no manager"). The Dispatcher
-// is the only reader of its Updates channel and reports updates as an Event of kind ViewChanged.
+// SetCoordinator sets the active coordinator. Pass nil while no cluster backend is running. The Dispatcher is
+// the only reader of its Updates channel and reports updates as an Event of kind ViewChanged.
 func (d *Dispatcher) SetCoordinator(c Coordinator) {
 	d.mu.Lock()
 	d.stores.coordinator = c
-	d.stores.leaseToken = 0 // Another store has other tokens.
+	d.stores.leaseToken = 0 // Tokens from different stores are unrelated.
 	d.mu.Unlock()
 	if c != nil {
 		c.Watch(watcher{d.stores, d.runs, c})

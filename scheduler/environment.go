@@ -75,8 +75,8 @@ func mergeVariables(env []string) []string {
 	return merged
 }
 
-// environment returns the full environment of an instance, layered in this order: inherited variables,
-// those of the account, configured ones, and those set by the agent.
+// environment returns the full environment of an instance, layered in this order: inherited variables, account
+// variables, configured variables, and variables set by the agent.
 func (inst *instance) environment(host runHost) []string {
 	job, r := inst.job, &inst.record
 	inherited, account := host.environ, accountVariables(job.RunAs)
@@ -111,7 +111,7 @@ func (inst *instance) reportedEnvironment(host runHost) []string {
 	return inst.environment(host)
 }
 
-// accountVariables follow the user that a job runs as.
+// accountVariables returns HOME and the related variables of the user that a job runs as.
 func accountVariables(as *RunAs) []EnvVar {
 	if as == nil || as.Login == "" {
 		return nil

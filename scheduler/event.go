@@ -25,7 +25,7 @@ const (
 	FiringDecided EventKind = "firing-decided" // Decision is set
 	RebootRetired EventKind = "reboot-retired" // a pending one-shot will not run here; Decision is set
 	ViewChanged   EventKind = "view-changed"   // the coordinator has a new view
-	ClaimsAsked   EventKind = "claims-asked"   // Asked states or @reboot jobs go to the cluster's store
+	ClaimsAsked   EventKind = "claims-asked"   // a request went to the cluster; Asked counts its states or @reboot jobs
 	ClockStepped  EventKind = "clock-stepped"  // the wall clock was set
 )
 
@@ -33,7 +33,7 @@ const (
 type Event struct {
 	Kind EventKind
 	At   time.Time
-	Job  *Job // as it was run or decided about; nil for events of the whole agent
+	Job  *Job // the definition in effect at the time; nil for agent-wide events
 
 	RunID   string
 	Trigger Trigger
@@ -42,10 +42,10 @@ type Event struct {
 	By      string    // who asked for a manual start
 	PID     int
 
-	Run       *history.Run // finished or abandoned
-	Result    *run.Result  // finished: with the output, for reports
-	Environ   []string     // its whole environment, if it is reported and the job sets variables
-	Failed    *history.Run // abandoned: the newest attempt, nil if it is not known
+	Run       *history.Run // the run that finished or was abandoned
+	Result    *run.Result  // for RunFinished; includes the output, for reports
+	Environ   []string     // the run's environment, if the job has reports and sets variables
+	Failed    *history.Run // for RunAbandoned, the last attempt, if known
 	Chained   bool         // RunFinished: the run is part of a round of a chain
 	Permanent bool         // failed, and no retry follows
 	RetryAt   time.Time    // when the next attempt is due; zero: none
@@ -58,8 +58,8 @@ type Event struct {
 // eventLimit bounds the queue for a slow receiver. It fits several firings of 10,000 jobs each.
 const eventLimit = 65536
 
-// eventQueue passes events on in order, from one goroutine, so that no firing waits for a receiver.
-// It is no channel, because the buffer would take memory even while it is empty.
+// eventQueue passes events on in order, from one goroutine, so that no firing waits for a receiver. It uses a
+// slice, because a channel's buffer would take up memory even when empty.
 type eventQueue struct {
 	receive func(Event) // nil: events are dropped
 	wake    chan struct{}
@@ -89,7 +89,7 @@ func (q *eventQueue) add(e Event) {
 	notify.Send(q.wake)
 }
 
-// run works off the queue until stop.
+// run delivers queued events until stop is called.
 func (q *eventQueue) run(log hclog.Logger) {
 	defer close(q.done)
 	for range q.wake {
@@ -109,7 +109,7 @@ func (q *eventQueue) run(log hclog.Logger) {
 	}
 }
 
-// stop waits for what is queued, and ends run.
+// stop waits until the queued events are delivered and run has returned.
 func (q *eventQueue) stop() {
 	q.mu.Lock()
 	q.ended = true

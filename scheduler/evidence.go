@@ -11,9 +11,10 @@ import (
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// A state forgets a round when that is over. So a backfill or a late approval has to tell the core what has happened there.
-// This file finds that out, from each job's own records. In a cluster, an absent record proves nothing: it may be late, or
-// lost for this node. What is shown of a round has to guess in that case, so no request relies on it.
+// A state forgets a round once the round has finished, so a backfill or a late approval must tell the core
+// what happened in that round. This file reconstructs the results from each job's own records. In a cluster, a
+// missing record proves nothing, because it may be delayed or may never reach this node. Package display
+// guesses in that case, so requests must not rely on its results.
 
 // pastRound is the evidence about one round of a chain.
 type pastRound struct {
@@ -21,15 +22,15 @@ type pastRound struct {
 	chain   *jobChain
 	at      time.Time
 	scope   string      // see history.InScope
-	outbox  core.Outbox // of the chain's state; it may be ahead of the history
+	outbox  core.Outbox // may contain outcomes that are not in the history yet
 }
 
 func (p *jobTable) pastRound(c *jobChain, at time.Time) pastRound {
 	return pastRound{history: p.history, chain: c, at: at, scope: p.scope(c.firsts[0].job), outbox: p.loop.State(c.key()).Outbox}
 }
 
-// hasPassedOver implements "without -again, a job of a round that is over needs its own record that it did not start".
-// synced says that this node has the records of all nodes that it reaches.
+// hasPassedOver implements "without -again, a job of a round that is over needs its own record that it did not
+// start". Set synced if this node has the records of all reachable nodes.
 func (r pastRound) hasPassedOver(job *Job, synced bool) bool {
 	recordMayBeDropped := !r.history.RunsSince(job.Name).Before(r.at)
 	if recordMayBeDropped || r.mayHaveBeenReplaced(job) || !r.hasBegun() {
@@ -42,12 +43,14 @@ func (r pastRound) hasPassedOver(job *Job, synced bool) bool {
 	return r.hasLaterRecords(synced) && r.recordShowsNoStart(job)
 }
 
-// hasLaterRecords reports whether this node would know if another one had continued the round since.
+// hasLaterRecords reports whether the local history is complete enough to show any later work that other nodes
+// did in the round.
 func (r pastRound) hasLaterRecords(synced bool) bool {
 	return r.chain.lane != sharedLane || (synced && !r.history.Replica.HasGapAfter(r.at))
 }
 
-// hasBegun reports whether a job has run or waited in the round. The state itself remembers the firings without a round.
+// hasBegun reports whether a job has run or waited in the round. Firings that never got a round are tracked in
+// core.State.NeverStarted instead.
 func (r pastRound) hasBegun() bool {
 	return slices.ContainsFunc(r.chain.members, func(e *trackedJob) bool {
 		if m := r.miss(e.name); m != nil && e.job.step() && m.Firing.Equal(r.at) {
@@ -76,7 +79,8 @@ func (r pastRound) recordShowsNoStart(job *Job) bool {
 	})
 }
 
-// isFirstPass reports whether the work of a request, or with zero that of the schedule, has begun the round.
+// isFirstPass reports whether work requested at the given time was part of the round's original execution
+// rather than a repeat. The zero time denotes scheduled work.
 func (r pastRound) isFirstPass(asked time.Time) bool {
 	if asked.IsZero() {
 		return true
@@ -106,8 +110,9 @@ func (r pastRound) results() map[string]core.Result {
 	return ended
 }
 
-// newestResult returns how a job has ended in the newest pass that was not asked for before an instant, and when that
-// pass was asked for. The result is 0 if its record may have been dropped.
+// newestResult returns the job's latest result in the round, and the time at which that execution was
+// requested. It ignores executions requested before since. The result is 0 if its record may have been
+// dropped.
 func (r pastRound) newestResult(job *Job, since time.Time) (result core.Result, asked time.Time) {
 	for _, o := range slices.Backward(r.outbox) {
 		if o.Job == job.Name && o.Firing == millis(r.at) && o.Final && o.Asked >= millis(since) {
@@ -163,8 +168,8 @@ func (r pastRound) wasFenced(job string) bool {
 	return m != nil && m.Code == CodeFenced
 }
 
-// mayHaveWaitedAt reports whether the round has reached a fenced approval, and no record shows that it went on. Only a
-// person can find out whether it did so on the nodes that were lost.
+// mayHaveWaitedAt reports whether the round reached an approval that is now fenced, and no record shows that
+// the following steps ran. Only a person can find out whether the steps ran on the nodes that were lost.
 func (r pastRound) mayHaveWaitedAt(gate *Job, ended map[string]core.Result) bool {
 	isObstacle := func(before string) bool { return ended[before] != core.Succeeded && gate.TriggerRule != AllDone }
 	wentOn := func(e *trackedJob) bool {
@@ -173,12 +178,13 @@ func (r pastRound) mayHaveWaitedAt(gate *Job, ended map[string]core.Result) bool
 	return !slices.ContainsFunc(gate.After, isObstacle) && !slices.ContainsFunc(r.chain.members, wentOn)
 }
 
-// stoppedAt reports whether the jobs before an approval let it be decided, and those after it did not start. A reload may
-// have renamed the approval, or too many rounds were waiting.
+// stoppedAt reports whether the round stopped at an approval: its dependencies were satisfied, but the steps
+// after it did not start. This can happen if a reload renamed the approval or too many rounds were waiting.
 func (r pastRound) stoppedAt(gate *Job, ended map[string]core.Result) (stopped bool) {
 	missed := r.miss(gate.Name)
 	for _, before := range gate.After {
-		// The approval's own miss shows that the round had it. A job without records has joined later, or they were dropped.
+		// A record that the approval was missed proves that it was part of the round. A dependency without
+		// records either joined the chain later or has had its records dropped.
 		isNoObstacle := ended[before] == core.Succeeded || (missed != nil && !r.hasRecordOf(before))
 		if !isNoObstacle && gate.TriggerRule != AllDone {
 			return false

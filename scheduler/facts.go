@@ -65,7 +65,7 @@ func (r *roles) haltedByFailure(e *trackedJob, s *core.State) bool {
 func (r *roles) Pauses(job string) core.Spans {
 	periods := r.history.Pauses.Periods(job)
 	for _, s := range r.history.Pauses.Ended(job) {
-		if millis(s.Last) <= millis(r.now())+core.ClockTolerance { // or a clock was ahead
+		if millis(s.Last) <= millis(r.now())+core.ClockTolerance { // a later end was written while a clock was ahead
 			periods = append(periods, s)
 		}
 	}
@@ -88,12 +88,14 @@ func spansOf(periods []history.Span) (spans core.Spans) {
 	return spans
 }
 
-// runsUnseenOn returns another node with a run of a job that the state in a lane does not show, or "".
+// runsUnseenOn returns the name of another node that is running the job without being tracked by the lane's
+// state, or "".
 func (r *roles) runsUnseenOn(job string, l core.Lane) string {
 	return r.factsOf(r.plan.recorded(job)).NodeWithUnseenRun(l)
 }
 
-// OnRemoteRecords takes in the records of other nodes: work may wait for a run that no state has.
+// OnRemoteRecords plans the affected chains again when records arrive from other nodes. Work may be waiting
+// for a run that only the history shows.
 func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

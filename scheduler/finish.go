@@ -73,11 +73,12 @@ func (s *supervisor) ended(inst *instance, result core.Result, at time.Time) {
 	}
 }
 
-// outcome evaluates how an instance ended; nil if that leaves no record. mu is not held.
+// outcome builds the history record of a finished instance. It returns nil for a replaced run, which gets no
+// record. mu is not held.
 func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	cancelled := context.Cause(inst.ctx)
 	if errors.Is(cancelled, errReplaced) {
-		if cancelled = nil; !result.TimedOut { // or it had failed before
+		if cancelled = nil; !result.TimedOut { // a run that had already timed out is still recorded
 			return nil
 		}
 	}
@@ -94,7 +95,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		// clock is set meanwhile.
 		record.StartedAt = result.StartedAt.Round(0)
 		record.FinishedAt = record.StartedAt.Add(result.Duration())
-		record.Notes = slices.Concat(result.Notes, record.Notes) // an adopted run has those of its start
+		record.Notes = slices.Concat(result.Notes, record.Notes) // an adopted run already has notes from its start
 		record.UserCPU, record.SystemCPU, record.MaxRSS = result.UserCPU, result.SystemCPU, result.MaxRSS
 		record.Output, record.Lines = history.LastLines(inst.process.Log()), new(inst.process.Log().Lines())
 		if cause := causeOf(inst.job, result); cause != "" && cause != reason {
@@ -111,7 +112,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	case reason != "":
 		record.Outcome, record.FailReason = history.Failure, reason
 	case result.ExitCode == run.ExitUnknown:
-		// Only chains repeat it, because it may have succeeded.
+		// The run may have succeeded, so it is retried only in a chain.
 		record.Outcome, record.FailReason = history.Lost, "the exit code is not known, because the process outlived the agent that started it"
 	default:
 		record.Outcome, record.Holder = history.Success, 0

@@ -17,12 +17,13 @@ import (
 // suspendWait is how long Suspend lets scheduling continue while grants are being written.
 const suspendWait = time.Second
 
-// Handover is what a Dispatcher passes to that of the next agent, beside the history. Other versions read
-// its JSON form.
+// Handover is the data that a Dispatcher passes to its successor during an in-place upgrade, in addition to
+// the history. Other versions read its JSON form.
 type Handover struct {
 	// At is the instant at which scheduling stopped.
 	At time.Time `json:"at"`
-	// Booted means that the next agent starts no @reboot jobs but those in Reboots, which are pending.
+	// Booted is set if the @reboot jobs have already been handled. The next agent then starts only the pending
+	// jobs listed in Reboots.
 	Booted  bool     `json:"booted,omitempty"`
 	Reboots []string `json:"reboots,omitempty"`
 
@@ -32,8 +33,8 @@ type Handover struct {
 // HandedRun is a run that has not ended.
 type HandedRun struct {
 	Record     history.Run   `json:"record"`
-	Process    *run.Handover `json:"process,omitempty"` // nil: it is a manual start that waits for its grant
-	Request    *core.Request `json:"request,omitempty"` // of such a start
+	Process    *run.Handover `json:"process,omitempty"` // nil for a manual start that is waiting for its grant
+	Request    *core.Request `json:"request,omitempty"` // set only for a waiting manual start
 	Parameters []EnvVar      `json:"parameters,omitempty"`
 	Cancelled  string        `json:"cancelled,omitempty"` // the reason, if the run is being ended
 }
@@ -48,8 +49,8 @@ func (h *Handover) Processes() (all []*run.Handover) {
 	return all
 }
 
-// Suspend is Quiesce for an agent that has a successor: the states of local jobs stay in the history, even if that
-// is not durable. HandOver must follow.
+// Suspend is like Quiesce, but prepares for an in-place upgrade. The states of local jobs are kept for the
+// next agent, even if the history is not stored on disk. HandOver must follow.
 func (d *Dispatcher) Suspend(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, suspendWait)
 	defer cancel()
@@ -78,8 +79,8 @@ func (d *Dispatcher) HandOver() *Handover {
 	return d.runs.outgoing
 }
 
-// handedOver waits until an instance has ended or was passed to the next agent, and reports the latter.
-// mu is not held.
+// handedOver waits until an instance has ended or was passed to the next agent, and reports whether it was
+// passed on. mu is not held.
 func (s *supervisor) handedOver(inst *instance) bool {
 	process, ok := inst.process.(*run.Process)
 	if !ok {
@@ -103,9 +104,9 @@ func (s *supervisor) handedOver(inst *instance) bool {
 	return true
 }
 
-// Resume continues the runs of the previous agent: those that it has handed over in h, which may be nil, and
-// those in the history whose processes still exist. They become instances of their jobs as these are configured
-// now. Firings that were due since the handover start late. It is called once, after the first Apply and before Start.
+// Resume takes over the previous agent's runs. These are the runs in h, which may be nil, and the runs in the
+// history whose processes still exist. The runs use the current definitions of their jobs. Firings that were
+// due since the handover start late. Resume is called once, after the first Apply and before Start.
 func (d *Dispatcher) Resume(h *Handover) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -128,7 +129,8 @@ func (d *Dispatcher) Resume(h *Handover) {
 			unread = append(unread, inst)
 		}
 	}
-	// No agent has the pipes of these open. What they hold is lost if the process ends first.
+	// No agent is reading the output pipes of these runs. Wait until the pipes are open, because buffered
+	// output is lost if the process exits first.
 	d.mu.unlocked(func() {
 		for _, inst := range unread {
 			<-inst.begun
@@ -136,8 +138,8 @@ func (d *Dispatcher) Resume(h *Handover) {
 	})
 }
 
-// UnknownHooks stands for the receivers of an adopted run whose job was not configured. It has none, but the report of
-// the run is stored as pending.
+// UnknownHooks is a placeholder for the notification settings of an adopted run whose job is not configured.
+// It contains no receivers, but causes the run's report to be stored as pending.
 var UnknownHooks = new(report.Hooks)
 
 // adopt takes over a process of an earlier agent.
@@ -152,7 +154,7 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 	inst := s.add(e, e.lastJob, r.Record)
 	inst.parameters, inst.run, inst.bootSum = r.Parameters, s.left[r.Record.ID].Run, s.left[r.Record.ID].BootSum
 	delete(s.left, r.Record.ID)
-	if inst.run.Chain == "" { // no state has it, but it may have slots
+	if inst.run.Chain == "" { // no state tracks the run, but it may hold slots
 		inst.run = core.Run{Chain: fallbackLane.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
 		s.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})
 	}
@@ -190,7 +192,8 @@ func (s *supervisor) endUnadopted() {
 	s.left = nil
 }
 
-// resubmit asks again for the manual starts that were waiting under the previous agent, in their old order. h may be nil.
+// resubmit resubmits the manual starts that were waiting under the previous agent, in their old order. h may
+// be nil.
 func (s *manualStarts) resubmit(h *Handover) {
 	if h == nil {
 		return
@@ -215,7 +218,8 @@ func (s *manualStarts) resubmit(h *Handover) {
 	h.Runs = nil
 }
 
-// processIdentity returns what a later agent needs to adopt the process; nil if it cannot.
+// processIdentity returns the data that a later agent needs to adopt the process, or nil if the process cannot
+// be adopted.
 func processIdentity(p Process) *run.Identity {
 	process, ok := p.(*run.Process)
 	if !ok {

@@ -102,7 +102,7 @@ func (v *inspector) keptDefinitions(open *openRounds) map[core.Mark]*display.Def
 	return kept
 }
 
-// slotWait says for which slot a start of a job waits, on this node or another; "" if none does.
+// slotWait describes the slot that the job is waiting for on any node, or returns "".
 func (v *inspector) slotWait(e *trackedJob) string {
 	if e.chain == nil {
 		return ""
@@ -128,7 +128,8 @@ func (v *inspector) awaiting(open *openRounds, e *trackedJob) (list []Awaited) {
 	return list
 }
 
-// manualStartWaits reports whether a manual start of a job for a firing waits here, or for a slot on a node that is heard.
+// manualStartWaits reports whether a manual start of the firing is pending on this node, or is waiting for a
+// slot on another live node.
 func (v *inspector) manualStartWaits(open *openRounds, e *trackedJob, at time.Time) bool {
 	waitsHere := func(i *instance) bool { return i.request != nil && i.record.Firing.Equal(at) }
 	if slices.ContainsFunc(e.instances, waitsHere) {
@@ -143,7 +144,8 @@ func (v *inspector) manualStartWaits(open *openRounds, e *trackedJob, at time.Ti
 	})
 }
 
-// stillRunning says where a job is running whose concurrency policy prevents a start.
+// stillRunning returns the explanation for a start that the concurrency policy prevents, including where the
+// job is running.
 func (v *inspector) stillRunning(e *trackedJob) election.Decision {
 	node := cmp.Or(v.roles.runsUnseenOn(e.name, sharedLane), v.roles.runsUnseenOn(e.name, fallbackLane))
 	if e.chain != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/output"
 )
 
-// supervisor has the instances of all jobs.
+// supervisor starts and tracks the instances of all jobs.
 type supervisor struct {
 	*self
 	*tasks
@@ -25,25 +25,25 @@ type supervisor struct {
 	plan     *jobTable
 	outcomes *recorder
 
-	byRun    map[core.Run]*instance  // those in the journal
+	byRun    map[core.Run]*instance  // the instances in the journal
 	asked    map[uint64]*instance    // manual starts that wait for their grant, by request
-	unwanted map[string]cancellation // of the next grant, by job
+	unwanted map[string]cancellation // cancellations to apply to each job's next grant
 
 	left map[string]journaled // the runs in the journal that a previous agent started, by ID, until they are adopted
 
-	unsynced  []*instance     // wait for the journal; see sync
-	queue     []*instance     // wait for a launcher
-	launchers int             // started on demand
-	width     int             // at most so many
+	unsynced  []*instance     // instances waiting to be written to the journal; see sync
+	queue     []*instance     // instances waiting for a launcher
+	launchers int             // the number of launcher goroutines, which are started on demand
+	width     int             // the maximum number of launchers
 	patience  time.Duration   // how long a launcher waits for one start
-	pending   []*pendingStart // the slow ones
+	pending   []*pendingStart // starts that have taken longer than patience
 	logs      *finishedLogs
 
 	detach             chan struct{} // closed by HandOver
-	incoming, outgoing *Handover     // from the previous agent and for the next; nil: none
+	incoming, outgoing *Handover     // from the previous agent and for the next agent; may be nil
 }
 
-// cancellation is that of a firing which has not been granted yet.
+// cancellation is a request to cancel a firing that has not been granted yet.
 type cancellation struct {
 	firing core.Time
 	cause  error
@@ -52,13 +52,13 @@ type cancellation struct {
 // instance is one run of a job, from its request or grant until its end is recorded.
 type instance struct {
 	tracked     *trackedJob
-	job         *Job        // as it was started
+	job         *Job        // the definition at the time of the start
 	record      history.Run // the fields that the records of its start and its end have in common
-	bootSum     uint32      // see Job.bootSum; for an adopted process, that of its original job
+	bootSum     uint32      // see Job.bootSum; for an adopted process, the sum of its original job
 	parameters  []EnvVar
-	startedWith []string // the environment of an adopted process or of a Trial, for its secrets
+	startedWith []string // the environment of an adopted process or of a Trial, used to find secrets to mask
 
-	request *core.Request // of a manual start, until that is answered
+	request *core.Request // the request of a manual start, until it is answered
 	refusal error         // why the request was not accepted
 	awaited bool          // its caller waits for the answer, and has not been told the ID yet
 	run     core.Run      // zero unless it is in the journal
@@ -115,7 +115,7 @@ func (s *supervisor) remove(inst *instance) {
 	}
 	if e.chain != nil {
 		for _, key := range e.chain.keys() {
-			if key != inst.run.Chain { // work there may have waited for this run
+			if key != inst.run.Chain { // work in other lanes may be waiting for this run
 				s.loop.Touch(key)
 			}
 		}
@@ -133,7 +133,7 @@ func (s *supervisor) remove(inst *instance) {
 // stop cancels an instance.
 func (s *supervisor) stop(inst *instance, cause error) {
 	inst.cancel(cause)
-	s.rewrite(inst, 0, 0) // or after a crash, a process that cleans up and exits with 0 would count as a success
+	s.rewrite(inst, 0, 0) // persist the cancellation, so that exit code 0 is not a success after a crash
 	if q := inst.request; q != nil {
 		inst.record.Firing, inst.record.Backfill = time.Time{}, false // that firing can still run
 		s.loop.Withdraw(*q)
@@ -170,9 +170,9 @@ func (d *Dispatcher) CancelAll() {
 	d.runs.cancelAll()
 }
 
-// CancelJob cancels every instance of the job and its retries, and waits for their end. This includes
-// a job that is no longer configured. The history names via as what cancelled them. The error is
-// ErrUnknownJob, ErrNotRunning, or that of ctx.
+// CancelJob cancels every instance of the job and its retries, and waits for their end. This includes a job
+// that is no longer configured. The via argument is recorded as the source of the cancellation. The error is
+// ErrUnknownJob, ErrNotRunning, or the context's error.
 func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -195,16 +195,16 @@ func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	})
 }
 
-// CancelRetries drops and records the retries of a job that wait, whichever node owns them. The error is
-// ErrUnknownJob, ErrStopping, ErrNoRetry or ErrUnconfirmed.
+// CancelRetries cancels a job's pending retries and records the cancellation, regardless of which node owns
+// the job. The error is ErrUnknownJob, ErrStopping, ErrNoRetry or ErrUnconfirmed.
 func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.plan.startable(name); errors.Is(err, ErrUnknownJob) || errors.Is(err, ErrStopping) { // it need not be able to run here
+	if err := d.plan.startable(name); errors.Is(err, ErrUnknownJob) || errors.Is(err, ErrStopping) { // the job need not be able to run here
 		return err
 	}
 	c, err := d.plan.byName[name].chain, ErrNoRetry
-	for _, key := range slices.Backward(c.keys()) { // last the chain's own state, whose copy may be behind
+	for _, key := range slices.Backward(c.keys()) { // the chain's current lane comes last; its copy may be outdated
 		waits := func(r core.Round) bool { w := r.Of(name); return w != nil && w.IsWaitingRetry() }
 		if (key != c.key() || c.inFallback()) && !slices.ContainsFunc(d.loop.Rounds(key), waits) {
 			continue
@@ -219,7 +219,8 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 	return err
 }
 
-// cancelSuccessor cancels the firing that waits for the end of a replaced instance. That has no instance yet.
+// cancelSuccessor cancels the firing that waits for the end of a replaced instance. That firing has no
+// instance yet.
 func (s *supervisor) cancelSuccessor(replaced *instance, cause error) {
 	for _, r := range s.loop.State(replaced.run.Chain).Rounds {
 		if w := r.Of(replaced.tracked.name); w != nil && w.IsWaitingFirstAttempt() && w.Origin != core.CatchUp {
@@ -236,8 +237,8 @@ func (d *Dispatcher) IsRunning(name string) bool {
 	return e != nil && len(e.instances) > 0
 }
 
-// newRunID returns an id that no other run has, on any node: 12 hex digits of time, so
-// that ids sort by start, and 20 random ones.
+// newRunID returns a run ID that is unique across all nodes. It consists of 12 hex digits of time, so that IDs
+// sort by start time, and 20 random hex digits.
 func newRunID(now time.Time) string {
 	var b [runIDSize]byte
 	binary.BigEndian.PutUint64(b[:], uint64(now.UnixMilli())<<16)

@@ -13,7 +13,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// ConcurrencyPolicy says what a launch does while an instance of the job runs.
+// ConcurrencyPolicy says what happens when a job is due while it is still running.
 type ConcurrencyPolicy string
 
 // The concurrency policies of a job.
@@ -30,7 +30,7 @@ type OnMissed string
 // The values of OnMissed.
 const (
 	MissedSkip    OnMissed = "skip"     // they are recorded as missed
-	MissedRunOnce OnMissed = "run-once" // the newest runs, for all of them
+	MissedRunOnce OnMissed = "run-once" // only the newest missed firing runs
 	MissedRunAll  OnMissed = "run-all"  // all run, one after the other
 )
 
@@ -69,19 +69,19 @@ type FailsWhen struct {
 	ExceptCodes    []int // exit codes that are a success, whatever the output; sorted
 }
 
-// excepts reports whether the command itself has exited with one of ExceptCodes. The codes of a failed start
-// and of a lack of memory are not the command's choice.
+// excepts reports whether the command itself has exited with one of ExceptCodes. Exit codes caused by a failed
+// start or an out-of-memory kill do not count.
 func (f FailsWhen) excepts(result run.Result) bool {
 	return result.StartError == "" && !result.OutOfMemory && slices.Contains(f.ExceptCodes, result.ExitCode)
 }
 
 // Retry says whether and how a failed run is repeated.
 type Retry struct {
-	Maximum      int           // -1: endless; 0: never
+	Maximum      int           // -1 means unlimited, and 0 disables retries
 	InitialDelay time.Duration // before the first retry, at most MaximumDelay
 	MaximumDelay time.Duration
 	Multiplier   float64
-	Jitter       float64 // 0 to 1: share of a delay that is random
+	Jitter       float64 // the fraction of the delay that is random, from 0 to 1
 	ExceptCodes  []int   // exit codes after which a failure is not retried; sorted
 }
 
@@ -104,30 +104,31 @@ type Identity struct {
 	IsID bool // configured as a number
 }
 
-// RunAs is what a job's user and group resolve to on this machine. A nil id keeps the agent's own;
-// without a login name HOME and related variables stay the agent's too.
+// RunAs is what a job's user and group resolve to on this machine. If UID or GID is nil, the job inherits the
+// agent's ID. If Login is empty, it also inherits HOME and the related variables.
 type RunAs struct {
 	UID, GID *uint32
-	Groups   []uint32 // supplementary groups of Login; none without one
-	Login    string   // "" for a number that no account has
+	Groups   []uint32 // the supplementary groups of Login, if set
+	Login    string   // empty for a numeric ID without an account
 	Home     string
 	Shell    string // "" if the account names none
 }
 
-// Crontab holds the settings of a job from one of this machine's own crontabs. The job runs as under
-// cron: Job.Environment is its whole environment, standard error goes into standard output, and it
-// starts in the root directory if it has no other.
+// Crontab holds the settings of a job from one of this machine's own crontabs. The job runs as under cron:
+// Job.Environment is its whole environment, standard error goes into standard output, and the job starts in /
+// if its working directory is unavailable.
 type Crontab struct {
 	Root  string // the configured path: the crontab itself, or the directory that holds it
 	Input string // standard input: the text after the first % of the command
 
 	Session run.Session // limits and umask of the account
-	// Expired says why the job does not start from Expires on; "": it always does.
+	// Expired is the reason to give when the job is refused at or after Expires. It is empty if the account
+	// never expires.
 	Expired string
 	Expires time.Time
 }
 
-// Refusal returns why the job's account may not run it at a time, or "".
+// Refusal returns why the job's account may not run it at the given time, or "".
 func (c *Crontab) Refusal(now time.Time) string {
 	if now.Before(c.Expires) {
 		return ""
@@ -146,94 +147,96 @@ type Job struct {
 	// DisabledReason says why this machine cannot run a job that is configured as enabled,
 	// such as a missing account. Enabled is then false.
 	DisabledReason string
-	Version        int64  // of the applied files that define it; 0: it is the host's own
+	Version        int64  // the version of the applied files that define the job; 0 for the host's own files
 	Description    string // for people: at most 2,000 characters, which may be several lines
 
 	Schedule     *schedule.Schedule // parsed; never nil
-	ScheduleText string             // as configured; the map form as its five or six fields
+	ScheduleText string             // as configured; a schedule given as a map is converted to five or six fields
 	DayMatch     schedule.DayMatch  // already part of Schedule
 	UTC          bool               // as configured
 	Timezone     string             // IANA name, "UTC" for utc: true; "" for an unresolvable local zone
 	Location     *time.Location
 
-	// After names the jobs before this one in a chain, none for a job with a schedule of its own. Schedule
-	// is then that of the first job of the chain, and ScheduleText lists After.
+	// After names the jobs that this job depends on. It is empty for a job with its own schedule. If After is
+	// set, Schedule is the schedule of the chain's first job, and ScheduleText lists the dependencies.
 	After       []string
 	TriggerRule TriggerRule
 	Approval    bool     // it runs no Command, and ends when a user approves or rejects it
-	OnReject    OnReject // of an Approval
-	DAG         string   // name of the DAG of which the job is a task; "": none
+	OnReject    OnReject // used only if Approval is set
+	DAG         string   // the DAG that the job belongs to, if any
 	Sensor      bool     `json:",omitempty"` // the task polls by failing and being retried
-	// RetainRounds is how many finished rounds of the DAG are listed; 0: all that the history has.
+	// RetainRounds is the number of finished rounds of the DAG to list. 0 lists all rounds in the history.
 	RetainRounds int
 
 	ConcurrencyPolicy ConcurrencyPolicy
 	ClusterPolicy     election.Policy
-	Local             bool              // the host's own, by clusterPolicy Local or from its crontabs; ClusterPolicy is then EveryNode
+	Local             bool              // set for clusterPolicy Local and crontab jobs; ClusterPolicy is then EveryNode
 	Uses              []Limit           // a run takes one slot of each; sorted by name, at most 8
 	Nodes             election.Selector // where it may run
 	Excluded          bool              // this node does not match Nodes; RunAs is then not resolved
-	Confinement       *Confinement      `json:"-"` // of its chain; nil for a job that is in none
+	Confinement       *Confinement      `json:"-"` // shared by the jobs of a chain; nil for an independent job
 
 	CaptureStdout bool
 	CaptureStderr bool
 	SaveLimit     int      // lines retained per stream, ≥ 0
 	MaxLineLength int      // bytes without the newline, > 0
 	StreamPrefix  string   // {job_name} and {stream_name} are replaced
-	MaskSecrets   bool     // in captured output
+	MaskSecrets   bool     // hide secrets in captured output
 	SecretEnv     []string // variables of the agent that the configuration reads secrets from
 
 	// KeepStdout stores standard output although CaptureStdout is false. Neither FailsWhen nor the job's reports see it.
 	KeepStdout bool
 
-	Environment      []EnvVar // env_file below defaults' and the job's environment, then the defaults of Parameters; jobs may share it
+	Environment      []EnvVar // merged from env_file, defaults, the job and Parameters, in that order; may be shared
 	Parameters       []Parameter
 	User, Group      *Identity
 	WithheldEnv      []string // variables of the agent that the job does not inherit
 	RunAs            *RunAs   // nil: the agent's own user and group
 	WorkingDirectory string   // "" inherits the agent's
 	Nice             int      // as in run.Spec
-	MemoryLimit      int64    // of all processes of a run together, in bytes; 0: none
-	CPULimit         float64  // in cores, > 0; 0: none
+	MemoryLimit      int64    // in bytes, for all processes of a run together; 0 means no limit
+	CPULimit         float64  // in cores; 0 means no limit
 	Crontab          *Crontab // set for jobs of this machine's own crontabs
 
-	// Splay is the upper bound of the delay of scheduled first attempts; 0: none. See SplayOn.
+	// Splay is the upper bound of the per-node delay before a scheduled first attempt. 0 disables the delay.
+	// See SplayOn.
 	Splay time.Duration
 
 	StartingDeadline time.Duration // how late a firing may start; 0: never late
-	// OnMissed is the policy for firings that could not run when they were due. They may start up to
-	// MissedWithin after their instant (0: at any time), up to CatchupJitter after the agent starts.
+	// OnMissed is the policy for firings that could not run when they were due. A missed firing may start up
+	// to MissedWithin after its scheduled time, or at any time if MissedWithin is 0. After the agent starts,
+	// catching up is delayed by up to CatchupJitter.
 	OnMissed            OnMissed
 	MissedWithin        time.Duration
 	CatchupJitter       time.Duration
 	OnlyIfLastSucceeded bool // a firing is skipped unless the newest run succeeded
-	OwnDeadline         bool // StartingDeadline was set for this job, not for all
+	OwnDeadline         bool // StartingDeadline was set for this job, not as a default
 	FailsWhen           FailsWhen
-	ExecutionTimeout    time.Duration // 0: none
+	ExecutionTimeout    time.Duration // 0 means no limit
 	KillTimeout         time.Duration // from SIGTERM to SIGKILL
 	Retry               Retry
 
 	SLA SLA
 
-	// Where outcomes are reported; nil: nowhere.
+	// The following fields say where outcomes are reported. A nil field disables the report.
 	OnFailure          *report.Hooks // every failed run
-	OnPermanentFailure *report.Hooks // the last one of its retries
+	OnPermanentFailure *report.Hooks // a failed run that will not be retried
 	OnSuccess          *report.Hooks
 	OnMiss             *report.Hooks // a firing that was not run
-	OnLate             *report.Hooks // a limit of SLA that is passed, and the end of that
+	OnLate             *report.Hooks // an SLA limit was exceeded, or is met again
 	OnApproval         *report.Hooks // a round that waits for this Approval; nil for other jobs
 	Statsd             *report.Statsd
-	Healthchecks       *report.Healthchecks // start and end of each run; nil: nowhere
+	Healthchecks       *report.Healthchecks // pinged at the start and end of each run; may be nil
 }
 
 // SLA holds limits that trigger a report when exceeded. Zero disables a limit.
 type SLA struct {
-	MaxTimeSinceSuccess time.Duration // since the end of the newest run that succeeded, pauses left out
+	MaxTimeSinceSuccess time.Duration // since the last successful run ended, not counting pauses
 	LateAfter           time.Duration // from when a firing is due to its start
 	MaxRuntime          time.Duration // of a run; exceeding it does not stop the run
 	MaxChainRuntime     time.Duration `json:",omitempty"` // from the start of a round of the job's chain until all its jobs have succeeded
 
-	MaxConsecutiveFailures int `json:",omitempty"` // runs in a row, each after its retries
+	MaxConsecutiveFailures int `json:",omitempty"` // a run counts as failed only after its last retry
 }
 
 // PolicyLocal is the clusterPolicy of a job that belongs to one host.
@@ -292,10 +295,11 @@ func (j *Job) CatchesUp() bool { return j.OnMissed == MissedRunOnce || j.OnMisse
 // queues reports whether the job's firings can wait beyond their deadline.
 func (j *Job) queues() bool { return j.CatchesUp() || j.limited() }
 
-// deadline returns how late a firing may start. No process starts at the very instant.
+// deadline returns how late a firing may start. The minimum is one second, because no process can start
+// exactly on time.
 func (j *Job) deadline() time.Duration { return max(j.StartingDeadline, time.Second) }
 
-// firesAt reports whether a firing of the schedule is due at an instant.
+// firesAt reports whether a firing of the schedule is due at the given time.
 func (j *Job) firesAt(at time.Time) bool {
 	return j.Schedule.Next(at.Add(-time.Second), j.Location).Equal(at)
 }
@@ -319,7 +323,7 @@ func (j *Job) reported() bool {
 	return j.OnFailure != nil || j.OnPermanentFailure != nil || j.OnSuccess != nil
 }
 
-// SharedBy lists the names of the jobs that have the same firings as a schedule in a zone.
+// SharedBy lists the names of the jobs that have the same firings as the given schedule and time zone.
 func SharedBy(jobs []*Job, s *schedule.Schedule, zone string) []string {
 	var names []string
 	for _, j := range jobs {
@@ -330,14 +334,14 @@ func SharedBy(jobs []*Job, s *schedule.Schedule, zone string) []string {
 	return names
 }
 
-// Busiest returns which of some instants most of the enabled jobs fire at, and how many
-// do; the first of several, and the zero time if no job fires at any.
+// Busiest returns the instant, among those given, at which the most enabled jobs fire, and the number of these
+// jobs. Ties go to the first instant. It returns the zero time if no job fires at any of the instants.
 func Busiest(jobs []*Job, instants []time.Time) (at time.Time, firing int) {
 	type kind struct {
 		job   *Job
 		count int
 	}
-	kinds := map[schedule.Key]*kind{} // most of ten thousand jobs have the schedule of others
+	kinds := map[schedule.Key]*kind{} // group by schedule, because many jobs share one
 	for _, j := range jobs {
 		if !j.Enabled || j.step() {
 			continue

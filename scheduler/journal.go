@@ -13,27 +13,32 @@ import (
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// The journal has each run from its grant until its state shows its end. It is written before the process starts,
-// so the next agent finds every run that may have started: it adopts the process, or reports the end.
+// The journal lists each run from the time it is granted until its result is stored in the state. It is
+// written before the process starts, so the next agent finds every run that may have started: it adopts the
+// process, or reports the end.
 //
-// Only the local lane waits for a sync, which also covers its state. A power failure ends all processes, and
-// the loop takes a shared grant that is not in the journal for lost.
+// Only starts in the local lane wait for a disk sync, which also persists the lane's state. The shared lane
+// needs no sync: a power failure ends all processes, and the loop treats a grant that is missing from the
+// journal as a lost run.
 
-// journalWait is how long a start waits for the disk at most. Jobs run even if it hangs or is full. A starting
-// deadline does not shorten the wait: a firing that is recorded as missed is better than one that a crash repeats.
+// journalWait is how long a start waits for the disk at most. Jobs run even if the disk hangs or is full. A
+// starting deadline does not shorten the wait, because it is better to record a firing as missed than to run
+// it twice after a crash.
 const journalWait = 5 * time.Second
 
-// askedPrefix begins the names of the values with the records of manual starts that were accepted, and are not in the journal yet.
+// askedPrefix is the key prefix in history.DB.Values for manual starts that were accepted but are not in the
+// journal yet.
 const askedPrefix = "asked "
 
-// journaled is a value of the journal.
+// journaled is the stored form of a journal entry.
 type journaled struct {
 	core.Entry
 	history.JournalRun
 	BootSum uint32 `json:",omitempty"`
 }
 
-// ending returns the result for the state. A chain would retry a lost run, although it was being cancelled.
+// ending returns the result for the state. A lost run that was being cancelled counts as cancelled, so that
+// its chain does not retry it.
 func (j journaled) ending(result core.Result) core.Result {
 	if result == core.Lost && j.Cancelled != "" {
 		return core.Cancelled
@@ -45,8 +50,8 @@ func journalName(r core.Run) string {
 	return fmt.Sprintf("%s%d %d %d %s\x00%s", history.JournalPrefix, r.Firing, r.Request, r.Attempt, r.Job, r.Chain)
 }
 
-// journalValue returns the name and the value of a run in the journal. The fallback lane has none, because its
-// states end with the agent.
+// journalValue returns the name and the value of a run in the journal. Runs in the fallback lane are not
+// journaled, because that lane's states are lost when the agent exits.
 func (inst *instance) journalValue(result core.Result, at core.Time) (name string, value []byte) {
 	if core.LaneOf(inst.run.Chain) == fallbackLane {
 		return "", nil
@@ -56,7 +61,7 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 		Result: result, EndedAt: at, NoRetry: inst.noRetry,
 	}
 	run := history.JournalRun{ID: inst.record.ID, Cancelled: inst.cancelled()}
-	value, _ = json.Marshal(journaled{entry, run, inst.bootSum}) // it has only numbers and text
+	value, _ = json.Marshal(journaled{entry, run, inst.bootSum}) // cannot fail for numbers and text
 	return journalName(inst.run), value
 }
 
@@ -77,8 +82,8 @@ func (s *supervisor) forget(runs []core.Run) {
 	}
 }
 
-// promise stores a manual start whose caller stops waiting for the grant, so that it gets a record even after a crash.
-// It unlocks mu meanwhile.
+// promise persists a manual start when its caller stops waiting for the grant, so that the start is recorded
+// even if the agent crashes. It releases mu temporarily.
 func (s *supervisor) promise(inst *instance) {
 	inst.awaited = false
 	if inst.request != nil {
@@ -90,11 +95,11 @@ func (s *supervisor) promise(inst *instance) {
 }
 
 func (s *supervisor) keepAsked(inst *instance) {
-	value, _ := json.Marshal(inst.record) // it has only times, numbers and text
+	value, _ := json.Marshal(inst.record) // cannot fail for times, numbers and text
 	s.history.Values.Set(askedPrefix+inst.record.ID, value)
 }
 
-// dropAsked records a manual start of an earlier agent that never got its grant.
+// dropAsked records a manual start as cancelled if an earlier agent accepted it but it was never granted.
 func (s *supervisor) dropAsked(r history.Run, reason string) {
 	s.log.Warn("dropping a manual start that was waiting", "job", r.Job, "run", r.ID, "reason", reason)
 	r.Firing, r.Backfill = time.Time{}, false // that firing can still run
@@ -134,7 +139,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 			j.Result, j.EndedAt = j.ending(outcome.ResultOf(runs[i].Outcome)), millis(runs[i].FinishedAt)
 		case j.Cancelled == history.ReplacedText: // It leaves no record, and endUnadopted writes its note.
 			s.left[j.ID] = j
-		default: // the loop takes it for lost
+		default: // the loop will treat the run as lost
 			h.Values.Set(name, nil)
 			continue
 		}
@@ -152,7 +157,8 @@ func (s *supervisor) enqueue(inst *instance) {
 	}
 }
 
-// sync passes the queued instances to the launchers, after one write for each batch. It unlocks mu meanwhile.
+// sync writes the queued instances to the journal in batches, and passes each batch to the launchers. It
+// unlocks mu meanwhile.
 func (s *supervisor) sync() {
 	for len(s.unsynced) > 0 {
 		batch := slices.Clip(s.unsynced) // it stays queued, so that enqueue starts no second goroutine

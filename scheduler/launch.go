@@ -35,7 +35,7 @@ const removedText = "the job was changed, disabled or removed"
 // granted turns a grant into an instance.
 func (s *supervisor) granted(g core.Start) {
 	e, job, inst := s.plan.byName[g.Job], s.plan.jobFor(g.Run), s.asked[g.Request]
-	if e == nil || e.chain == nil || !e.job.Enabled || e.job.Excluded { // by a reload during the write
+	if e == nil || e.chain == nil || !e.job.Enabled || e.job.Excluded { // a reload changed the job during the write
 		s.loop.Ended(g.Run, core.Missed, millis(s.now()))
 		if g.Origin != core.Manual {
 			s.outcomes.miss(s.plan.recorded(g.Job), outcome.DecisionOn(g.Run).With(DecidedMissed, CodeRemoved, removedText))
@@ -45,7 +45,7 @@ func (s *supervisor) granted(g core.Start) {
 	v := s.reasonFor(e, g)
 	if g.Origin == core.Manual {
 		s.answered(inst)
-		// Replace goes by the order of the grants.
+		// Keep the instances in the order of their grants, which Replace relies on.
 		own := &inst.tracked.instances
 		*own = append(slices.DeleteFunc(*own, func(other *instance) bool { return other == inst }), inst)
 	} else {
@@ -78,7 +78,7 @@ func (s *supervisor) granted(g core.Start) {
 	s.enqueue(inst)
 }
 
-// reasonFor returns the decision that a grant stands for.
+// reasonFor returns the decision to record for a grant, which explains why the job runs.
 func (s *supervisor) reasonFor(e *trackedJob, g core.Start) Decided {
 	v, at := outcome.DecisionOn(g.Run).Because(DecidedRun, *e.owner), timeOf(g.Firing)
 	if core.LaneOf(g.Chain) == sharedLane {
@@ -109,7 +109,8 @@ func (s *supervisor) reasonFor(e *trackedJob, g core.Start) Decided {
 	return v
 }
 
-// launchQueued is a launcher: it starts what is queued, in order, until nothing is left. It unlocks mu meanwhile.
+// launchQueued is the body of a launcher goroutine. It starts the queued instances in order until the queue is
+// empty. It releases mu temporarily.
 func (s *supervisor) launchQueued() {
 	for len(s.queue) > 0 {
 		inst := s.queue[0]
@@ -117,7 +118,7 @@ func (s *supervisor) launchQueued() {
 		if s.refuse(inst) {
 			continue
 		}
-		var replaced []*instance // runs outside of the state
+		var replaced []*instance // older runs that this state does not track
 		for _, old := range inst.tracked.instances[:slices.Index(inst.tracked.instances, inst)] {
 			if inst.job.ConcurrencyPolicy == Replace && old.request == nil {
 				s.stop(old, errReplaced)
@@ -165,8 +166,9 @@ func (s *supervisor) refuse(inst *instance) bool {
 	return true
 }
 
-// start starts the instance's process, unless the instance was cancelled before. It reports whether the caller is still a
-// launcher. It unlocks mu meanwhile.
+// start starts the instance's process, unless the instance was cancelled before. It reports whether the
+// calling goroutine is still a launcher; markSlow replaces a launcher whose start is slow. It unlocks mu
+// meanwhile.
 func (s *supervisor) start(inst *instance, launcher bool) bool {
 	if inst.ctx.Err() != nil {
 		close(inst.begun)
@@ -202,7 +204,8 @@ func (s *supervisor) recordStart(inst *instance, process Process, at time.Time) 
 	s.events.add(e)
 }
 
-// attach sets the process of an instance, which is cancelled together with it. mu is not held.
+// attach sets the process of an instance, so that cancelling the instance also cancels the process. mu is not
+// held.
 func (s *supervisor) attach(inst *instance, process Process, started time.Time) {
 	context.AfterFunc(inst.ctx, process.Cancel)
 	s.mu.Lock()

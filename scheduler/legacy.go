@@ -16,15 +16,17 @@ import (
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// This file takes over the work of versions before 0.3, which had no states: backlogs, pending retries and open
-// rounds. It is the only place where the history causes a start.
+// This file imports backlogs, pending retries and open rounds from versions before 0.3, which did not store a
+// core.State. It is the only place where the history causes a start.
 
 const (
-	// legacyHolder holds the runs that such a version has started. Their records show their ends.
+	// legacyHolder is the holder ID for runs that a version before 0.3 started. The results of these runs are
+	// read from the history.
 	legacyHolder = core.Holder(math.MaxUint64)
-	// importWait is how long a new owner waits for the last records of the old one.
+	// importWait is how long a new owner waits for the last records of the previous owner.
 	importWait = 2 * time.Second
-	// importPatience is how long it waits for a silent node instead, if work would be given up without its records.
+	// importPatience is the longer wait that applies if a node is not responding and pending work would be
+	// dropped without its records.
 	importPatience = 10 * time.Second
 	// legacyKept is how long the progress of the old version is offered to the other nodes after states exist.
 	legacyKept = time.Minute
@@ -42,14 +44,15 @@ type upgrade struct {
 	clusterProgress func() *history.Legacy // DispatcherConfig.Legacy
 	synced          func() bool            // DispatcherConfig.Synced
 
-	usable   time.Time           // since when this node can use the states of its jobs; monotonic
-	leading  time.Time           // since when it leads, if it does
+	usable   time.Time           // when the states became usable, by the monotonic clock
+	leading  time.Time           // when this node became the leader; zero if it is not
 	watching map[string]bool     // the keys whose states have runs of the legacyHolder
 	oneShots []*jobChain         // the @reboot jobs with retries; no firing makes the loop read their states
 	slots    map[string]core.Run // by run ID: the runs on nodes of the old version whose slots this node keeps
 }
 
-// review ends the import, and the runs of the old version. It returns how long the loop may sleep.
+// review collects the results of runs that the old version started, and discards import data that is no longer
+// needed. It returns how long the loop may sleep.
 func (u *upgrade) review() time.Duration {
 	now := time.Now()
 	u.usable = trueSince(u.usable, !u.plan.elect || u.roles.reachable, now)
@@ -79,7 +82,8 @@ func (u *upgrade) review() time.Duration {
 	return forever
 }
 
-// trueSince updates the time since which a condition has held. That is zero while it does not.
+// trueSince updates the time since which a condition has held. It returns the zero time while the condition is
+// false.
 func trueSince(since time.Time, holds bool, now time.Time) time.Time {
 	if !holds {
 		return time.Time{}
@@ -87,7 +91,8 @@ func trueSince(since time.Time, holds bool, now time.Time) time.Time {
 	return cmp.Or(since, now)
 }
 
-// keepSlots makes the leader hold the slots of the runs on old nodes, which can't write the state of the limits.
+// keepSlots makes the leader reserve slots on behalf of nodes that run the old version, which cannot write the
+// state of the shared limits.
 func (u *upgrade) keepSlots() {
 	if len(u.slots) == 0 && (!u.roles.leads || u.clusterProgress() == nil) {
 		return
@@ -154,7 +159,8 @@ func (u *upgrade) endRuns(s *core.State) (ended, running bool) {
 	return ended, running
 }
 
-// newest returns the newest attempt of a job for a firing, or for its last boot if that is zero; nil: there is none.
+// newest returns the job's newest attempt for a firing, or nil. A zero firing time selects the last @reboot
+// run.
 func (u *upgrade) newest(job string, at time.Time) *history.Run {
 	e := u.plan.byName[job]
 	switch {
@@ -171,11 +177,11 @@ func (u *upgrade) newest(job string, at time.Time) *history.Run {
 	return nil
 }
 
-// unfinished reports whether a run goes on, or has a retry. r may be nil.
+// unfinished reports whether a run is in progress or has a pending retry. r may be nil.
 func unfinished(r *history.Run) bool { return r != nil && (r.Outcome == "" || !r.RetryAt.IsZero()) }
 
-// importInto adds to a state what the old version has left, and reports whether that has changed it. c is nil if the
-// state gets no firings.
+// importInto adds the old version's unfinished work to a state, and reports whether the state changed. The
+// chain c is nil if the state no longer receives firings.
 func (u *upgrade) importInto(key string, c *jobChain, s *core.State, fence core.Time) (changed bool, err error) {
 	changed = s.Fence.Lifted != 0 && u.watch(key, s)
 	if c == nil {
@@ -215,15 +221,16 @@ func (u *upgrade) isBehind(c *jobChain, s *core.State, fence core.Time, onLease 
 	case s.Progress.IsNew():
 		return highest, highest != 0 || c.lane != sharedLane
 	case onLease:
-		// An old node has had the lease again. A write of another node raises the fence of the state, but leaves
-		// its firings undecided.
+		// A node with the old version has held the lease in the meantime. Another node's write may already
+		// have raised the state's fence without deciding the fenced firings.
 		return fence, fence > s.Fence.Lifted && (fence > s.Fence.UpTo || s.Progress.IsDueBy(fence))
 	}
 	return highest, c.lane == sharedLane && u.wasOutvoted(s, highest)
 }
 
-// wasOutvoted reports whether a fence on gossip is that of another upgrade: a majority has run the old version since
-// the state last changed. Any other fence means that data was lost, and then nothing may be rebuilt from the records.
+// wasOutvoted reports whether a gossip fence was caused by a downgrade and a second upgrade, that is, whether
+// a majority has run the old version since the state last changed. Any other fence means that data was lost,
+// and then nothing may be rebuilt from the records.
 func (u *upgrade) wasOutvoted(s *core.State, fence core.Time) bool {
 	last := max(s.Fence.Lifted, s.Furthest())
 	if fence <= last || u.roles.view == nil {
@@ -234,7 +241,8 @@ func (u *upgrade) wasOutvoted(s *core.State, fence core.Time) bool {
 	return len(since) >= election.Quorum(u.roles.view.Size())
 }
 
-// heldRounds returns the rounds in which the old version must still run a step, unless a state has taken those over.
+// heldRounds returns the rounds in which the old version must still run a step, unless these rounds have been
+// imported into a state.
 func (u *upgrade) heldRounds(open *openRounds, job string) (rounds core.Spans) {
 	if open.chain.lane != sharedLane || !open.Progress.IsNew() {
 		return nil
@@ -249,7 +257,7 @@ func (u *upgrade) heldRounds(open *openRounds, job string) (rounds core.Spans) {
 	return rounds
 }
 
-// legacy returns how far the old version had got in the lane of a chain, nil if that is not known.
+// legacy returns the old version's saved progress for the chain's lane, or nil if it is unknown.
 func (u *upgrade) legacy(c *jobChain) *history.Legacy {
 	old := u.history.Values.Legacy()
 	if c.lane == sharedLane {
@@ -261,8 +269,9 @@ func (u *upgrade) legacy(c *jobChain) *history.Legacy {
 	return old
 }
 
-// take replaces what the schedule has added to a state by what the old version has left. It reports whether it had
-// the records of all nodes. Without them, any work that was ready may have started.
+// take replaces the scheduled work in a state with the old version's unfinished work. It reports whether the
+// records of all nodes were available. If they were not, any work that was ready must be assumed to have
+// started.
 func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence core.Time) (certain bool) {
 	first := c.firsts[0].job
 	certain = c.lane != sharedLane || u.synced() && !u.roles.peerMissing()
@@ -270,15 +279,15 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	if !certain {
 		s.Fence.UpTo = max(s.Fence.UpTo, fence)
 	} else if s.Progress.IsNew() || s.Fence.UpTo == fence {
-		s.Fence.UpTo = 0 // another node has set it, such as for a manual start
+		s.Fence.UpTo = 0 // another node set the fence, for example during a manual start
 	}
 	until, newest, owed := millis(old.Until), millis(u.plan.newestFiring(first, math.MaxInt64)), u.owed(c, old)
 	if c.lane == sharedLane && u.roles.view.Lease() != nil {
-		until = min(until, fence) // a follower of that version did not record what no leader had claimed
+		until = min(until, fence) // followers with the old version did not record unclaimed firings
 	}
 	known := slices.Contains(old.Jobs, first.ScheduleSum()) || old.Jobs == nil && (newest != 0 || owed[first.Name] != nil)
 	if !known && s.Progress.IsNew() {
-		until = max(until, c.loaded) // the job is new, or has another schedule
+		until = max(until, c.loaded) // the job is new, or has a different schedule
 	}
 	before := *s // from before a downgrade
 	decided := max(s.Progress.Decided, until, newest)
@@ -347,8 +356,8 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	return certain
 }
 
-// lastUnrecorded returns the firings of the old version's last minute that have neither a record nor a place in the
-// state. Its nodes were still trying to agree on them when they lost their majority or stopped.
+// lastUnrecorded returns the firings of the old version's last minute that have neither a record nor a place
+// in the state. The old nodes were still voting on these firings when they lost their majority or stopped.
 func (u *upgrade) lastUnrecorded(c *jobChain, s *core.State) (firings core.Spans) {
 	const minute = 60_000
 	h, job := u.history, c.firsts[0].job
@@ -373,8 +382,9 @@ func (u *upgrade) lastUnrecorded(c *jobChain, s *core.State) (firings core.Spans
 	return firings
 }
 
-// changeover returns the firings from the end of a state before a downgrade until the old version's first record or
-// backlog. That version does not record them. There are none if the records do not reach back that far.
+// changeover returns the firings that were lost during a downgrade, which the old version does not record.
+// They lie between the state's last decided firing and the old version's first record or backlog entry. The
+// result is empty if the history does not reach back that far.
 func (u *upgrade) changeover(c *jobChain, before, after *core.State) core.Spans {
 	job, from, to := c.firsts[0].job, before.Progress.Next, after.Progress.Decided
 	endBefore := func(first, last core.Time) {
@@ -397,8 +407,9 @@ func (u *upgrade) changeover(c *jobChain, before, after *core.State) core.Spans 
 	return core.Spans{{First: from, Last: c.table.Prev(to)}}
 }
 
-// resume updates a round from before a downgrade that the old version does not have open, given what the records
-// show of it. Work that was ready does not start, since that version may have run it, or newer rounds.
+// resume uses the history to update a round that was open before a downgrade and that the old version did not
+// keep open. Work that was ready is not started, because the old version may already have run that work or a
+// newer round.
 func (u *upgrade) resume(round, recorded core.Round, fence core.Time, certain bool) core.Round {
 	for i := range round.Work {
 		w := &round.Work[i]
@@ -502,7 +513,7 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 	return round
 }
 
-// mayHaveStarted reports whether some work was ready by an instant.
+// mayHaveStarted reports whether w was ready to start by the given time.
 func mayHaveStarted(job *Job, round *core.Round, w *core.Work, by core.Time) bool {
 	return w.Holder == 0 && w.NotBefore <= by && !job.Approval && !slices.ContainsFunc(job.After, func(name string) bool {
 		before := round.Of(name)

@@ -41,8 +41,8 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 }
 
 // Quiesce permanently stops new firings, retries and steps, and manual starts get ErrStopping. Running jobs
-// continue, and work that is granted already still starts. The rest is left to the other nodes or to the next
-// agent. If there is neither, it is recorded as missed.
+// continue, and work that is granted already still starts. Waiting work is left to the other nodes or to the
+// next agent. If no agent can take it over, it is recorded as missed.
 func (d *Dispatcher) Quiesce() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -59,7 +59,7 @@ func (d *Dispatcher) quiesce() {
 	d.plan.configure()
 }
 
-// Drain waits until nothing runs, starts or is being granted any more, or for ctx.
+// Drain waits until no job is running, starting or being granted, or until ctx ends.
 func (d *Dispatcher) Drain(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -68,8 +68,9 @@ func (d *Dispatcher) Drain(ctx context.Context) error {
 
 func (d *Dispatcher) drained() bool { return d.busy+d.stores.granting == 0 }
 
-// AwaitRuns takes in the newest view, and waits for the runs that this node has been granted until then, or for ctx.
-// After Suspend the error is ErrStopping, because the runs may go on under the next agent.
+// AwaitRuns applies the newest cluster view, and then waits until the runs granted to this node so far have
+// finished or ctx ends. After Suspend the error is ErrStopping, because the runs may go on under the next
+// agent.
 func (d *Dispatcher) AwaitRuns(ctx context.Context) error {
 	d.pass()
 	d.mu.Lock()
@@ -88,7 +89,7 @@ func (d *Dispatcher) AwaitRuns(ctx context.Context) error {
 	return err
 }
 
-// AwaitClaims waits until no grant is being written, or for ctx. It is called before the coordinator is
+// AwaitClaims waits until no grant is being written, or until ctx ends. It is called before the coordinator is
 // removed: work that is granted by then still starts here.
 func (d *Dispatcher) AwaitClaims(ctx context.Context) {
 	d.mu.Lock()
@@ -112,7 +113,7 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 	if d.ctx.Err() == nil {
 		last, cancel := context.WithTimeout(d.ctx, reportWait)
 		defer cancel()
-		d.loop.ClusterChanged() // ends are written at once
+		d.loop.ClusterChanged() // write the results of finished runs immediately
 		d.carryOut()
 		_ = d.mu.await(last, func() bool { return d.stores.updates == 0 && (!d.loop.Unreported() || !d.roles.reachable) })
 		d.reboots.giveUp()

@@ -6,7 +6,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// logBytes bounds the output that is kept of finished runs in all.
+// logBytes limits the total output of finished runs that is kept in memory.
 const logBytes = 64 << 20
 
 // finishedLogs keeps the output of each job's latest finished run. Above limit bytes, the oldest are
@@ -14,7 +14,7 @@ const logBytes = 64 << 20
 type finishedLogs struct {
 	limit int
 	total int
-	order list.List // of finishedLog, the one that ended longest ago first
+	order list.List // finishedLog values, oldest first
 	of    map[*trackedJob]*list.Element
 }
 
@@ -26,7 +26,7 @@ type finishedLog struct {
 	size    int
 }
 
-// get returns the job's log, or the zero value. mu of the Dispatcher is held for all methods.
+// get returns the job's log, or the zero value. All methods of finishedLogs require the Dispatcher's lock.
 func (f *finishedLogs) get(e *trackedJob) (l finishedLog) {
 	if at := f.of[e]; at != nil {
 		l = at.Value.(finishedLog)
@@ -34,7 +34,7 @@ func (f *finishedLogs) get(e *trackedJob) (l finishedLog) {
 	return l
 }
 
-// keep replaces the job's log by that of a run.
+// keep stores a run's log, replacing the job's previous log.
 func (f *finishedLogs) keep(e *trackedJob, id string, log *run.Log) {
 	f.drop(e)
 	if log == nil {
@@ -54,8 +54,8 @@ func (f *finishedLogs) drop(e *trackedJob) {
 	}
 }
 
-// Logs returns the output lines of the newest running instance of the job, else of the
-// last one that finished, and the id of that run; false if there is none.
+// Logs returns the output and the run ID of the job's newest running instance or, if none is running, of its
+// last finished run. The result ok is false if there is neither.
 func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

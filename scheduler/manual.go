@@ -31,7 +31,8 @@ var (
 	ErrNoFiring = errors.New("the job was not due at that time")
 	// ErrRan is returned by StartFiring for a firing that has run.
 	ErrRan = errors.New("this firing has already run")
-	// ErrMayHaveRun is returned in its place if no record of the firing is kept. It wraps ErrRan.
+	// ErrMayHaveRun is returned by StartFiring if the available records cannot show whether the firing has
+	// run. It wraps ErrRan.
 	ErrMayHaveRun = fmt.Errorf("%w, or it is too old to tell", ErrRan)
 )
 
@@ -53,8 +54,9 @@ func Origin(ctx context.Context) string {
 // NotStartedError gives the reason why a manual start failed.
 type NotStartedError struct {
 	Reason string
-	// Code is CodeRunning if concurrencyPolicy Forbid prevents it, CodeUnsettled if the request may have been
-	// stored without a confirmation, and election.CodeExcluded if this node may not run the job; else "".
+	// Code is CodeRunning if concurrencyPolicy Forbid prevents the start, and election.CodeExcluded if this
+	// node may not run the job. It is CodeUnsettled if the request was not confirmed but may have been stored.
+	// In all other cases it is empty.
 	Code string
 }
 
@@ -68,11 +70,11 @@ func (e *WaitingError) Error() string { return e.Reason }
 // manualSlotWait is how long a manual start waits for its slots before it returns a *WaitingError.
 const manualSlotWait = time.Second
 
-// StartJob starts the job now, regardless of schedule and election, and returns the ID of the run. It
-// then watches the process for at most watch, because a shell reports a missing program only by its exit
-// code. The error is ErrUnknownJob, ErrDisabled, ErrStopping, a *WaitingError or a *NotStartedError.
-// With concurrencyPolicy Replace the old instances end first; if ctx ends before that, StartJob returns
-// the ID with the error of ctx, and the start continues.
+// StartJob starts the job now, regardless of schedule and election, and returns the ID of the run. It then
+// watches the process for up to the duration watch, because a shell reports a missing program only by its exit
+// code. The error is ErrUnknownJob, ErrDisabled, ErrStopping, a *WaitingError or a *NotStartedError. With
+// concurrencyPolicy Replace the old instances end first; if ctx ends before that, StartJob returns the ID with
+// the error of ctx, and the start continues.
 func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Duration) (runID string, err error) {
 	d.mu.Lock()
 	d.reboots.take(ctx, name)
@@ -80,10 +82,11 @@ func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Durat
 	return d.manual.start(ctx, core.Request{Action: core.StartJob, Job: name}, watch)
 }
 
-// StartFiring starts a job for one of its firings in the past, unless that may have run; again starts it
-// regardless. Beside the errors of StartJob it returns ErrNoFiring and ErrRan. In a chain, the steps after the
-// job are repeated too. With again, the owners also repeat the jobs in with that are enabled commands of that chain,
-// if a runID or a *WaitingError is returned.
+// StartFiring runs a past firing of a job. It refuses a firing that may already have run, unless again is set.
+// In addition to the errors of StartJob, it can return ErrNoFiring and ErrRan. In a chain, the steps after the
+// job are repeated too. If again is set, the "with" argument can name more enabled jobs of the chain, other
+// than approvals, for their owners to repeat. They are repeated only if the call returns a run ID or a
+// *WaitingError.
 func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time, again bool, watch time.Duration, with ...string) (runID string, err error) {
 	if at.Unix() <= 0 || !at.Truncate(time.Second).Equal(at) {
 		return "", ErrNoFiring
@@ -126,8 +129,8 @@ func (s *manualStarts) start(ctx context.Context, q core.Request, watch time.Dur
 	return runID, inst.notStarted()
 }
 
-// awaitBegin waits until a manual start has its process or a refusal. After an error, the start goes on without its
-// caller. mu is not held.
+// awaitBegin waits until a manual start has created its process or has been refused. After an error, the start
+// goes on without its caller. mu is not held.
 func (s *manualStarts) awaitBegin(ctx context.Context, inst *instance) error {
 	for {
 		var impatient <-chan time.Time
@@ -177,7 +180,7 @@ func (inst *instance) notStarted() error {
 	switch code := result.ExitCode; {
 	case result.StartError != "":
 		return &NotStartedError{Reason: result.StartError}
-	case strings.ContainsAny(line, ";&|\n(`"): // its other commands may have done their work
+	case strings.ContainsAny(line, ";&|\n(`"): // other commands on the line may have run
 	case inst.job.Command.Argv == nil && (code == run.ExitNotExecutable || code == run.ExitNotFound):
 		reason := fmt.Sprintf("the shell could not run its command (exit code %d)", code)
 		if lines := history.LastLines(inst.process.Log()); len(lines) > 0 {
@@ -188,7 +191,7 @@ func (inst *instance) notStarted() error {
 	return nil
 }
 
-// roundSearch is how far in the past NewRound looks for a second that identifies no other round.
+// roundSearch is how far in the past NewRound looks for a timestamp that no other round uses.
 const roundSearch = 10 * time.Second
 
 // NewRound prepares a manual round of the chain that begins with a job, or of a DAG. It returns the instant

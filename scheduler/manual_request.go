@@ -13,7 +13,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// manualStarts takes the starts that people ask for to the core, and its answers back.
+// manualStarts validates manual starts, submits them to the core, and returns the answers to the callers.
 type manualStarts struct {
 	*self
 	mu        *monitor
@@ -69,7 +69,7 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request) (*instance, er
 	if q.NoRetry && len(q.With) > 0 {
 		return nil, &NotStartedError{Reason: "parameters cannot be set when several jobs are repeated"}
 	}
-	if len(q.With) > 0 && (e.job.limited() || e.job.ConcurrencyPolicy == Replace) { // the others must not wait unseen
+	if len(q.With) > 0 && (e.job.limited() || e.job.ConcurrencyPolicy == Replace) { // let the owner start this job, so that its wait does not block the others
 		q.With = append(slices.Clip(q.With), q.Job)
 	}
 	record := history.Run{ID: newRunID(s.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
@@ -91,8 +91,8 @@ func (s *manualStarts) hasCaughtUp() bool {
 	return time.Since(back) > s.roles.recordDelay() && s.synced()
 }
 
-// route chooses the lane of a manual start. Without a majority it is the fallback lane, unless the start depends on
-// what only the cluster knows.
+// route chooses the lane of a manual start. Without a majority it chooses the fallback lane, unless the start
+// depends on the shared state.
 func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 	c := e.chain
 	q.Chain = c.key()
@@ -140,8 +140,8 @@ func (s *manualStarts) submit(inst *instance, q core.Request) {
 // connectWait is how long an agent that has taken over manual starts may need to reach the shared store.
 const connectWait = 5 * time.Second
 
-// reroute moves the manual starts that wait for the shared store to the fallback lane if that does not answer. It
-// ends those that rely on the history.
+// reroute moves waiting manual starts to the fallback lane when the shared store stops responding. It refuses
+// starts whose firing another node might run in the meantime.
 func (s *manualStarts) reroute() {
 	for _, inst := range slices.Collect(maps.Values(s.runs.asked)) {
 		q, e := *inst.request, inst.tracked
@@ -164,7 +164,7 @@ func (s *manualStarts) reroute() {
 	}
 }
 
-// answer passes on the answer to a request, unless that has become a grant.
+// answer delivers the answer to a manual start that did not result in a grant.
 func (s *manualStarts) answer(a core.Answer) {
 	inst := s.runs.asked[a.ID]
 	if inst == nil {
@@ -189,7 +189,7 @@ func (s *manualStarts) answer(a core.Answer) {
 		inst.refusal = &NotStartedError{Reason: removedText}
 	}
 	s.log.Info("manual start refused", "job", inst.tracked.name, "run", inst.record.ID, "reason", inst.refusal)
-	if !inst.awaited { // only a record can tell the caller
+	if !inst.awaited { // the caller is no longer waiting, so record the refusal
 		s.runs.stop(inst, inst.refusal)
 		return
 	}

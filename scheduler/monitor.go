@@ -11,7 +11,8 @@ type monitor struct {
 	changed chan struct{} // closed by announce; nil while nothing waits
 }
 
-// await waits for a condition, which is checked after each call of announce, or for ctx. It unlocks m meanwhile.
+// await waits until done returns true or ctx ends. It checks done after each call of announce. It unlocks m
+// meanwhile.
 func (m *monitor) await(ctx context.Context, done func() bool) error {
 	for !done() {
 		if err := ctx.Err(); err != nil {
@@ -39,7 +40,7 @@ func (m *monitor) announce() {
 	}
 }
 
-// unlocked calls f without m. The state may be different afterwards.
+// unlocked releases m, calls f, and locks m again. The state may be different afterwards.
 func (m *monitor) unlocked(f func()) {
 	m.Unlock()
 	defer m.Lock()

@@ -8,14 +8,15 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// PrefersReadyNodes reports whether this node may get the job, and passes it to another one while it cannot start it.
+// PrefersReadyNodes reports whether this node's readiness affects who owns the job. If so, another node takes
+// the job while this node cannot start it.
 func (j *Job) PrefersReadyNodes() bool {
 	hasOwner := j.ClusterPolicy != election.EveryNode
 	return hasOwner && len(j.Nodes) > 0 && !j.Excluded && !j.SwitchedOff()
 }
 
-// FindLacks returns what this machine lacks to start some jobs. It reads files, and so does obstacle, which is
-// run.Obstacle outside simulations.
+// FindLacks returns, for each job that cannot start on this machine, what is missing. It accesses the file
+// system. The obstacle argument is run.Obstacle, except in simulations.
 func FindLacks(jobs []*Job, obstacle func(run.Spec) string) election.Lacks {
 	f := lackFinder{obstacle: obstacle, files: make(map[neededFile]error), programs: make(map[neededProgram]string)}
 	lacks := make(election.Lacks)
@@ -27,20 +28,21 @@ func FindLacks(jobs []*Job, obstacle func(run.Spec) string) election.Lacks {
 	return lacks
 }
 
-// lackFinder keeps its results, because thousands of jobs can need the same few files.
+// lackFinder caches its results, because thousands of jobs can need the same few files.
 type lackFinder struct {
 	obstacle func(run.Spec) string
 	files    map[neededFile]error
 	programs map[neededProgram]string
 }
 
-// neededFile is the file of a variable. The account of the job decides which links are followed.
+// neededFile is a file that supplies the value of an environment variable. The account of the job decides
+// which links are followed.
 type neededFile struct {
 	path string
 	as   *RunAs
 }
 
-// neededProgram has all that the search for a program depends on.
+// neededProgram holds the inputs of a search for a program, and is used as a cache key.
 type neededProgram struct {
 	name, dir, searchPath string
 }
@@ -59,7 +61,7 @@ func (f *lackFinder) lackOf(j *Job) string {
 		}
 	}
 	dir := j.WorkingDirectory
-	if j.Crontab != nil { // it starts without its account's home
+	if j.Crontab != nil { // a crontab job starts even if its home directory is missing
 		dir = ""
 	}
 	for _, name := range j.programs() {
@@ -90,11 +92,11 @@ func (f *lackFinder) checkProgram(p neededProgram) string {
 	return f.programs[p]
 }
 
-// shellSyntax has the characters with which a word can mean something else to a shell.
+// shellSyntax lists the characters that have a special meaning to a shell.
 const shellSyntax = "\"'`\\$*?[]{}()<>|&;"
 
-// programs returns the programs that a job certainly needs. Of a line for the shell, only an absolute path at its
-// start is certain: another word may be a function or a builtin.
+// programs returns the programs that a job certainly needs. In a shell command, only a leading absolute path
+// counts, because any other word may be a function or a builtin.
 func (j *Job) programs() []string {
 	programs := []string{argv(j)[0]}
 	words := strings.Fields(j.Command.Line)

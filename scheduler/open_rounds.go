@@ -12,7 +12,7 @@ import (
 type openRounds struct {
 	core.State
 	chain *jobChain
-	keys  map[core.Mark]string // of the work that is in those other states, by job and firing
+	keys  map[core.Mark]string // the state key of each work item from another lane, by job and firing
 }
 
 func (p *jobTable) openRounds(c *jobChain) *openRounds {
@@ -28,7 +28,7 @@ func (p *jobTable) openRounds(c *jobChain) *openRounds {
 	return open
 }
 
-// merge adds the work in a round of another state.
+// merge adds the work from a round in a different lane.
 func (r *openRounds) merge(key string, other core.Round) {
 	if r.keys == nil {
 		r.keys = make(map[core.Mark]string)
@@ -58,7 +58,8 @@ func continues(w *core.Work, lane core.Lane, known *core.Work) bool {
 	return isRepeat || isBorrowedRetry
 }
 
-// runOf identifies the work of a job in a round, with the key of the state that has it. It stands for all attempts.
+// runOf returns the core.Run for a job's work in a round, including the key of the state that contains the
+// work. Attempt is 0, which matches all attempts.
 func (r *openRounds) runOf(job string, firing core.Time) core.Run {
 	run := core.Run{Chain: cmp.Or(r.keys[core.Mark{Job: job, At: firing}], r.chain.key()), Job: job, Firing: firing}
 	if w := r.Rounds.At(firing).Of(job); w != nil {
@@ -73,7 +74,7 @@ func (p *jobTable) hasRun(e *trackedJob, at time.Time) bool {
 	return startsHere || p.history.Ran(e.name, at, p.scope(e.job))
 }
 
-// hasRound reports whether a chain is known to have a round at an instant.
+// hasRound reports whether a chain is known to have a round at the given time.
 func (p *jobTable) hasRound(c *jobChain, at time.Time) bool {
 	isOpen := p.openRounds(c).Rounds.At(millis(at)) != nil
 	hasRun := slices.ContainsFunc(c.members, func(e *trackedJob) bool { return p.hasRun(e, at) })

@@ -9,18 +9,18 @@ import (
 	"strings"
 )
 
-// Parameter is a variable of a job's environment that can be set when the job is started manually. Other runs have
-// the default.
+// Parameter is a variable of a job's environment that can be set when the job is started manually. Other runs
+// use the default.
 type Parameter struct {
 	Name        string
 	Default     string
 	Description string
-	Pattern     *regexp.Regexp // what WholeMatch makes of an expression; nil: any value
-	Values      []string       // the only ones that are allowed; none: any
-	Secrecy     Secrecy        // that of the variable which it replaces
+	Pattern     *regexp.Regexp // the result of WholeMatch; nil allows any value
+	Values      []string       // the allowed values; an empty list allows any value
+	Secrecy     Secrecy        // copied from the variable that the parameter overrides
 }
 
-// WholeMatch returns the pattern for an expression that a whole value must match.
+// WholeMatch compiles a regular expression, anchored so that it must match the whole value.
 func WholeMatch(expression string) (*regexp.Regexp, error) {
 	if _, err := regexp.Compile(expression); err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (p *Parameter) Secret() bool {
 	return len(p.Values) == 0 && p.Default != "" && len(p.Variable(p.Default).Secrets()) > 0
 }
 
-// Check returns an error unless the parameter can have a value.
+// Check returns an error if the value is not valid for the parameter.
 func (p *Parameter) Check(value string) error {
 	shown := strconv.Quote(value)
 	if len(p.Variable(value).Secrets()) > 0 {
@@ -71,14 +71,15 @@ func (e *ParameterError) Error() string { return e.Reason }
 // parametersKey is the context key of WithParameters.
 type parametersKey struct{}
 
-// WithParameters returns a context for StartJob, StartFiring and StartRound with values for parameters of the job.
-// They return a *ParameterError if the job cannot have them.
+// WithParameters returns a context for StartJob, StartFiring and StartRound with values for parameters of the
+// job. These methods return a *ParameterError if the values are not valid for the job.
 func WithParameters(ctx context.Context, values map[string]string) context.Context {
 	return context.WithValue(ctx, parametersKey{}, values)
 }
 
-// MaxParameterBytes bounds the names and values that one start sets, in all. It is half of what Linux allows
-// for one variable, and fits into a request to another node. Values that equal their default do not count.
+// MaxParameterBytes limits the total size of the parameter names and values in one start. It is half of what
+// Linux allows for one variable, and fits into a request to another node. Values that equal their default do
+// not count.
 const MaxParameterBytes = 64 << 10
 
 // CheckParameterSize returns a *ParameterError if the values exceed MaxParameterBytes.
@@ -127,8 +128,8 @@ func (j *Job) parameterValues(ctx context.Context) (set []EnvVar, err error) {
 	return set, nil
 }
 
-// parameterNotes returns the values that were set for a run, as its record shows them. Every node and reader gets the
-// record, so Job.MaskSecrets does not apply. mu is not held.
+// parameterNotes returns the values that were set for a run, as its record shows them. Secrets are masked
+// regardless of Job.MaskSecrets, because every node and every reader can see the record. mu is not held.
 func (inst *instance) parameterNotes() (notes []string) {
 	if len(inst.parameters) == 0 {
 		return nil

@@ -8,8 +8,9 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// buildParts gives each part what it needs. A part gets only those that were built before it, so none can call back.
-// There are two exceptions: the loop asks the roles, and the stores have the effects of a write carried out at once.
+// buildParts constructs the parts of the Dispatcher. Each part receives only parts that were built before it,
+// which prevents circular calls. There are two exceptions: the loop calls roles, and stores calls back into
+// the Dispatcher to carry out the effects of a write immediately.
 func (d *Dispatcher) buildParts() {
 	logs := &finishedLogs{limit: logBytes, of: make(map[*trackedJob]*list.Element)}
 	d.buildKnowledge(logs)
@@ -39,7 +40,7 @@ func (d *Dispatcher) buildKnowledge(logs *finishedLogs) {
 	d.inspector = &inspector{self: d.self, history: d.history, loop: d.loop, plan: d.plan, roles: d.roles, upgrade: d.upgrade}
 }
 
-// buildRecording builds the parts that write what has not run.
+// buildRecording builds the parts that record missed and skipped firings.
 func (d *Dispatcher) buildRecording() {
 	d.outcomes = &recorder{
 		self: d.self, history: d.history, events: d.events, loop: d.loop,
@@ -76,7 +77,7 @@ func (d *Dispatcher) buildStarting(logs *finishedLogs) {
 	}
 }
 
-// restore gives the loop what the previous agent has left.
+// restore loads the previous agent's journal and local states into the loop.
 func (d *Dispatcher) restore() {
 	states, journal := d.runs.load()
 	for _, granted := range journal {

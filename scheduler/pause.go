@@ -6,16 +6,16 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// pauseOf returns the pause that keeps a job from firing now, or nil. It does not end runs and does not prevent
-// manual starts.
+// pauseOf returns the pause that keeps a job from firing now, or nil. A pause does not end runs and does not
+// prevent manual starts.
 func (r *roles) pauseOf(name string) *history.Pause {
 	if p, ok := r.history.Pause(name); ok && p.Active(r.now()) {
-		return new(p) // not &p: that would be an object for each job, paused or not
+		return new(p) // &p would allocate for every job, paused or not
 	}
 	return nil
 }
 
-// pauseText describes that pause, or returns "".
+// pauseText describes the job's active pause, or returns "".
 func (r *roles) pauseText(name string) string {
 	if p := r.pauseOf(name); p != nil {
 		return PauseText(*p)
@@ -23,8 +23,8 @@ func (r *roles) pauseText(name string) string {
 	return ""
 }
 
-// NotStoredError says that a pause or its end is in effect, but was not stored: a restart
-// undoes it.
+// NotStoredError means that a job was paused or resumed, but the change could not be stored and will be lost
+// on restart.
 type NotStoredError struct{ Err error }
 
 func (e *NotStoredError) Error() string { return "not stored: " + e.Err.Error() }
@@ -32,9 +32,9 @@ func (e *NotStoredError) Error() string { return "not stored: " + e.Err.Error() 
 // Unwrap returns the error of the history.
 func (e *NotStoredError) Unwrap() error { return e.Err }
 
-// PauseJob keeps a job from firing on this node, in place of an earlier pause. It returns
-// when the pause is as durable as the history: ErrUnknownJob, a *NotStoredError if the pause
-// lasts only until this process ends, or the error for which there is no pause.
+// PauseJob pauses a job on this node, replacing any earlier pause, and waits until the pause is stored. A
+// *NotStoredError means that the pause is in effect only until this process exits. Any other error, such as
+// ErrUnknownJob, means that the pause was not applied.
 func (d *Dispatcher) PauseJob(pause history.Pause) error {
 	if _, ok := d.Job(pause.Job); !ok {
 		return ErrUnknownJob
@@ -52,10 +52,9 @@ func (d *Dispatcher) PauseJob(pause history.Pause) error {
 	return nil
 }
 
-// ResumeJob ends the pause of a job on this node: ErrUnknownJob, ErrNotPaused,
-// ErrPausedEverywhere if it stays paused because it is on all nodes, or a *NotStoredError if
-// the pause returns when this process is restarted. The pause of a job that is no longer
-// configured can be ended as well.
+// ResumeJob ends a job's pause on this node. It returns ErrUnknownJob or ErrNotPaused if there is nothing to
+// resume, and ErrPausedEverywhere if a cluster-wide pause still applies. A *NotStoredError means that the
+// pause will come back after a restart. The pause of a job that is no longer configured can be ended as well.
 func (d *Dispatcher) ResumeJob(name string) error {
 	pause, ok := d.history.Pause(name)
 	if _, known := d.Job(name); !known && !ok {
@@ -80,7 +79,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 	return nil
 }
 
-// ShowPauses lets the other nodes show whether this one has paused some jobs.
+// ShowPauses publishes whether the given jobs are paused on this node, so that other nodes can display it.
 func (d *Dispatcher) ShowPauses(jobs ...string) {
 	if err := d.history.ShowPauses(d.node(), jobs...); err != nil {
 		d.log.Warn("cannot show pauses to other nodes", "error", err)

@@ -14,17 +14,18 @@ import (
 type Plan struct {
 	Jobs  []*Job // in configuration order, names unique
 	Elect bool   // election is configured
-	// Backend names the cluster backend that has the states; "" without election.
+	// Backend names the cluster backend that stores the states; "" without election.
 	Backend string
 	// JobSet is the ID under which the cluster records which @reboot jobs have run; "" if there is
 	// no election.
 	JobSet string
-	Node   string // this node's name from now on; "" keeps it
-	// Incomplete: Jobs lacks some that could not be loaded. Their chains wait, instead of counting as removed.
+	Node   string // this node's new name; empty to keep the current name
+	// Incomplete is set if some jobs are missing from Jobs because they could not be loaded. Their chains
+	// wait, instead of counting as removed.
 	Incomplete bool
 }
 
-// jobTable has the jobs and chains of the Plan in effect.
+// jobTable holds the jobs and chains of the Plan in effect.
 type jobTable struct {
 	*self
 	history *history.DB
@@ -45,7 +46,8 @@ type jobTable struct {
 	jobs   []*trackedJob // in configuration order, and then the retired ones
 	byName map[string]*trackedJob
 	chains []*jobChain
-	// kept has, by key, the definitions with which the rounds began that were open at a reload; see core.Chain.Kept.
+	// kept holds the old job definitions of rounds that were open during a reload, by state key; see
+	// core.Chain.Kept.
 	kept map[string]map[core.Run]*Job
 }
 
@@ -109,7 +111,7 @@ func (p *jobTable) load(plan Plan) {
 	p.retire()
 }
 
-// succeed takes over from the chain that had the same state before a reload.
+// succeed copies the fallback and timetable information from the chain's predecessor before a reload.
 func (c *jobChain) succeed(old *jobChain) {
 	c.fallback = old.fallback
 	if old.table.Sum != c.table.Sum {
@@ -121,7 +123,7 @@ func (c *jobChain) succeed(old *jobChain) {
 	c.loadedBeforeRestart = old.loadedBeforeRestart
 }
 
-// named returns the chain that has the name in a key, or nil.
+// named returns the chain whose name appears in the state key, or nil.
 func (p *jobTable) named(key string) *jobChain {
 	if e := p.configured(core.Name(key)); e != nil && e.chain != nil && e.chain.name == e.name {
 		return e.chain
@@ -129,7 +131,7 @@ func (p *jobTable) named(key string) *jobChain {
 	return nil
 }
 
-// lacks reports whether a state has a job that may only be missing because the plan is incomplete.
+// lacks reports whether the plan is incomplete and the state refers to a job that is missing from it.
 func (p *jobTable) lacks(key string) bool {
 	if _, known := p.lacking[key]; p.incomplete && !known {
 		p.lacking[key] = p.configured(core.Name(key)) == nil ||
@@ -138,10 +140,11 @@ func (p *jobTable) lacks(key string) bool {
 	return p.lacking[key]
 }
 
-// shares reports whether one node of the cluster runs the firings of a job.
+// shares reports whether each firing of the job runs on a single elected node rather than on every node.
 func (p *jobTable) shares(job *Job) bool { return p.elect && job.ClusterPolicy != election.EveryNode }
 
-// scope returns the node on which a run of the job counts, "" for all.
+// scope returns the node whose records are relevant for the job: this node for a job that runs on every node,
+// and "" (all nodes) for a shared job.
 func (p *jobTable) scope(job *Job) string {
 	if p.shares(job) {
 		return ""
@@ -149,8 +152,8 @@ func (p *jobTable) scope(job *Job) string {
 	return p.node()
 }
 
-// replaceJobs gives the tracked jobs their new definitions. Open rounds keep the old ones, unless the job is disabled
-// or has other nodes.
+// replaceJobs gives the tracked jobs their new definitions. Open rounds keep the old definitions, unless the
+// job was disabled or its node selector changed.
 func (p *jobTable) replaceJobs(jobs []*Job) {
 	kept := make(map[string]map[core.Run]*Job)
 	for _, c := range p.chains {
@@ -206,7 +209,8 @@ func (p *jobTable) configured(name string) *trackedJob {
 	return nil
 }
 
-// recorded returns the job for which an outcome is recorded. It may have been removed.
+// recorded returns the named job for recording an outcome. It returns a placeholder if the job is no longer
+// tracked.
 func (p *jobTable) recorded(name string) *trackedJob {
 	if e := p.byName[name]; e != nil {
 		return e
@@ -225,7 +229,7 @@ func (p *jobTable) configure() {
 			}
 		}
 	}
-	for _, e := range slices.Backward(p.jobs) { // the retired ones first, because their sizes may be outdated
+	for _, e := range slices.Backward(p.jobs) { // retired jobs first, so that current limit sizes override theirs
 		for _, limit := range e.job.Uses {
 			sizes[limit.Name] = limit.Slots
 		}
@@ -243,7 +247,7 @@ func (p *jobTable) openFallback(c *jobChain) string {
 	return fallbackLane.Key(c.name)
 }
 
-// jobOrDAG returns the job with a name, else a task of the DAG with that name, else nil.
+// jobOrDAG returns the named job or, failing that, a task of the named DAG. It returns nil if neither exists.
 func (p *jobTable) jobOrDAG(name string) *trackedJob {
 	e := p.configured(name)
 	if i := slices.IndexFunc(p.jobs, func(e *trackedJob) bool { return e.job.DAG == name }); e == nil && name != "" && i >= 0 {
@@ -255,7 +259,7 @@ func (p *jobTable) jobOrDAG(name string) *trackedJob {
 	return e
 }
 
-// chainIn returns a chain as the loop needs it for one lane.
+// chainIn converts a chain to the core.Chain for the given lane.
 func (p *jobTable) chainIn(c *jobChain, l core.Lane) *core.Chain {
 	out := &core.Chain{Key: l.Key(c.name), Timetable: c.table, Loaded: c.loaded, Previous: c.previous, MaxWaiting: OwedLimit, SingleNode: l == localLane}
 	for _, e := range c.members {

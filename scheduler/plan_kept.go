@@ -10,10 +10,10 @@ import (
 	"github.com/yacron2/yacron2/core"
 )
 
-// This file keeps the definitions with which open rounds have begun, across reloads.
+// This file lets open rounds keep their original job definitions across a reload.
 
-// openWork returns the present definitions of a state's runs in progress, and of the work that is left in its
-// rounds with several jobs.
+// openWork returns the job definitions that a reload must preserve for a state. They cover runs in progress
+// and the unfinished work of rounds with several jobs.
 func (p *jobTable) openWork(key string) (open map[core.Run]*Job) {
 	for _, r := range p.loop.State(key).Rounds {
 		for _, w := range r.Work {
@@ -27,13 +27,13 @@ func (p *jobTable) openWork(key string) (open map[core.Run]*Job) {
 			if r.Firing == 0 || !inProgress {
 				continue
 			}
-			if w.Origin == core.CatchUp && w.IsWaitingFirstAttempt() { // like the backlog, it follows a reload
+			if w.Origin == core.CatchUp && w.IsWaitingFirstAttempt() { // like the backlog, it uses the new definition
 				continue
 			}
 			if c := p.byName[w.Job].chain; c == nil || c.name != core.Name(key) { // the job has left this chain
 				continue
 			}
-			if w.AfterSum != 0 && w.AfterSum != core.AfterSum(job.After) { // the round began with another definition
+			if w.AfterSum != 0 && w.AfterSum != core.AfterSum(job.After) { // the round began with a different definition
 				continue
 			}
 			if len(r.Work) > 1 {
@@ -48,8 +48,9 @@ func (p *jobTable) openWork(key string) (open map[core.Run]*Job) {
 	return open
 }
 
-// updated returns the definition for the rest of an open round after a reload: it has the new limits, and follows
-// a change between approval and command. Its place in the round stays, or it could overtake an approval.
+// updated returns the definition that an open round uses after a reload. The definition takes over changes to
+// the shared limits, and a change from an approval to a command or back. It keeps its old dependencies, so
+// that the job cannot bypass an approval.
 func (j *Job) updated(to *Job) *Job {
 	next := *j
 	if to.Approval != j.Approval {
@@ -78,8 +79,8 @@ func (p *jobTable) releaseMovedJobs(previous map[string]*jobChain, now time.Time
 	}
 }
 
-// retire lists the removed steps that open rounds still need with the chain that has these rounds, and forgets
-// the other removed jobs.
+// retire handles jobs that were removed from the configuration. Steps that an open round still needs stay in
+// their chain, marked as retired. All other removed jobs are forgotten.
 func (p *jobTable) retire() {
 	needed := make(map[string]bool)
 	for _, c := range p.chains {
@@ -127,7 +128,7 @@ func (p *jobTable) keepsDefinitionOf(e *trackedJob) bool {
 	return false
 }
 
-// sweep drops the definitions of a state's rounds that have ended, and the retired steps that no round needs.
+// sweep drops the old job definitions and retired steps that the state's open rounds no longer need.
 func (p *jobTable) sweep(key string) {
 	kept := p.kept[key]
 	if len(kept) == 0 {

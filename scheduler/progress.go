@@ -9,11 +9,11 @@ import (
 
 // Progress says which firings of a job must have a record by now, according to this node's copy of its state.
 type Progress struct {
-	Shared bool // the state is that of the cluster, and not of this node alone
-	// Since is the instant after which each firing of the present schedule has an outcome, or is pending. It is
-	// zero if the state has another schedule.
+	Shared bool // the state is in the cluster's store
+	// Since is the instant after which each firing of the present schedule has an outcome, or is pending. It
+	// is zero if the state still uses a different schedule.
 	Since time.Time
-	// FormerSince is the earlier value of Since, if that was lowered because the clock was set back.
+	// FormerSince is the earlier value of Since, if Since was lowered because the clock was set back.
 	FormerSince time.Time
 	Pending     []history.Span // firings that are not decided, or whose records may not be written yet
 	// Fenced is the instant up to which firings were decided in a state that was lost, or by an older version.
@@ -21,8 +21,8 @@ type Progress struct {
 	// HeldUntil is set if the clock shows a time whose firings have already been decided. No firing starts until then.
 	HeldUntil time.Time
 
-	// OldestReady is the oldest open round in which the job runs, or waits for anything but an earlier job. It is zero if
-	// there is none. Requested is set if a user asked for that work.
+	// OldestReady is the oldest open round in which the job is running or has no unfinished dependencies. It
+	// is zero if there is none. Requested is when a user asked for that work, or zero if it was scheduled.
 	OldestReady, Requested time.Time
 	// SharesSchedule says that the job is one of several first jobs of its chain. Since may then be too early.
 	SharesSchedule bool

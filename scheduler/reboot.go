@@ -15,10 +15,11 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// rebootPause is how long a pending one-shot that was asked for waits before it is asked for again.
+// rebootPause is the delay before an undecided claim for an @reboot job is repeated.
 const rebootPause = time.Second / 2
 
-// reboots decides which node runs the @reboot jobs. Their runs and retries are then work like any other.
+// reboots decides which node runs the @reboot jobs. The core then handles their runs and retries like those of
+// any other job.
 type reboots struct {
 	*self
 	*tasks
@@ -36,12 +37,11 @@ type reboots struct {
 	skipped            map[string]bool   // see SkipReboots
 }
 
-// pendingReboot is an @reboot one-shot that waits until it is clear which node runs it.
-// It is known by its name: a job that is absent for a moment stays pending, and a name
-// that is reused runs its current definition.
+// pendingReboot is an @reboot job that is waiting for the cluster to choose a node. It stores only the job's
+// name, so it stays pending if the job is briefly removed, and it runs with the latest definition.
 type pendingReboot struct {
 	name   string
-	asking bool // a claim or a record is under way
+	asking bool // a call of Claim or MarkRebootRan is in progress
 	notice string
 }
 
@@ -49,8 +49,8 @@ const unconfirmedBootText = "the agent stopped before the cluster's store had co
 
 var atBoot = Decided{Trigger: TriggerReboot}
 
-// SkipReboots sets, before Start, for which values of Crontab.Root the @reboot jobs have run since the
-// machine booted.
+// SkipReboots names the crontabs, by Crontab.Root, whose @reboot jobs have already run since the machine
+// booted. Call it before Start.
 func (d *Dispatcher) SkipReboots(ran map[string]bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -66,8 +66,8 @@ func (r *reboots) names() map[string]bool {
 	return names
 }
 
-// bootSum identifies an @reboot entry of a crontab without the part of its name that edits of other lines change.
-// It is 0 for other jobs.
+// bootSum returns a checksum of the file name and command of an @reboot crontab entry. Unlike the job's name,
+// the checksum does not change when other lines are edited. It is 0 for other jobs.
 func (j *Job) bootSum() uint32 {
 	file, _, entry := strings.Cut(j.Name, ":")
 	if !entry || j.ScheduleText != "@reboot" {
@@ -76,7 +76,8 @@ func (j *Job) bootSum() uint32 {
 	return crc32.ChecksumIEEE(fmt.Append(nil, file, j.Command))
 }
 
-// adopted assigns each instance of an earlier agent to a job: to the same crontab entry, or else by its name.
+// adopted matches the instances that an earlier agent started to @reboot jobs, by crontab entry if possible
+// and otherwise by name.
 func (r *reboots) adopted() map[*trackedJob]*instance {
 	left, found := slices.Collect(maps.Values(r.runs.byRun)), make(map[*trackedJob]*instance)
 	jobs := slices.DeleteFunc(slices.Clone(r.plan.jobs), func(e *trackedJob) bool { return !e.job.Enabled || !e.job.Schedule.Reboot() })
@@ -111,7 +112,7 @@ func (r *reboots) boot() {
 			r.pending[job.Name] = &pendingReboot{name: job.Name}
 			r.log.Info("@reboot job deferred until the cluster has an owner for it", "job", job.Name)
 		case adopted[e] != nil && (job.ConcurrencyPolicy != Replace || adopted[e].tracked != e):
-			// Such a job is often a service, and two of them would run beside each other forever.
+			// An @reboot job is often a service, so a second instance would run alongside the first forever.
 			r.outcomes.note(e, atBoot.With(DecidedRetired, CodeRunning, "the instance that an earlier agent started is still running"))
 		case pause != nil:
 			r.outcomes.note(e, atBoot.With(DecidedSkipped, CodePaused, PauseText(*pause)))
@@ -121,7 +122,7 @@ func (r *reboots) boot() {
 	}
 }
 
-// fire adds the work of a one-shot.
+// fire submits the request that starts an @reboot job.
 func (r *reboots) fire(e *trackedJob) {
 	key := e.chain.key()
 	switch {
@@ -135,11 +136,11 @@ func (r *reboots) fire(e *trackedJob) {
 	r.fired[q.ID] = e.name
 }
 
-// answer notes that a state has the work of a one-shot, or has refused it.
+// answer forgets an @reboot request once the core has accepted or refused it.
 func (r *reboots) answer(a core.Answer) { delete(r.fired, a.ID) }
 
 // markRan tells the cluster that a one-shot runs here, so that no other node runs it. A failure
-// does not prevent the run. It unlocks mu meanwhile.
+// does not prevent the run. It releases mu temporarily.
 func (r *reboots) markRan(ctx context.Context, name string) {
 	c := r.roles.store.coordinator
 	if c == nil {
@@ -154,7 +155,8 @@ func (r *reboots) markRan(ctx context.Context, name string) {
 	})
 }
 
-// review decides about the pending one-shots; ran says which of them the coordinator knows to have run.
+// review processes the pending @reboot jobs. The ran argument says which of them have already run, according
+// to the coordinator.
 func (r *reboots) review(ran map[string]bool) {
 	view := r.roles.view
 	if r.phase != phaseRunning {
@@ -212,7 +214,7 @@ func (r *reboots) decide(e *trackedJob, p *pendingReboot, ran bool) bool {
 		r.waits(e, p, atBoot.With(DecidedPending, CodePaused, PauseText(*pause)))
 	case e.held, r.roles.unconfirmed:
 	case job.ClusterPolicy == election.Leader:
-		return e.role == core.Owner // or the grant could not be used yet
+		return e.role == core.Owner // only the owner could use the grant
 	default:
 		p.asking = true
 		r.inBackground(func() { r.markAndFire(p) })
@@ -220,7 +222,7 @@ func (r *reboots) decide(e *trackedJob, p *pendingReboot, ran bool) bool {
 	return false
 }
 
-// inBackground is spawn for work that Drain waits for.
+// inBackground is like spawn, but makes Drain wait for f.
 func (r *reboots) inBackground(f func()) {
 	r.busy++
 	r.spawn(func() {
@@ -246,8 +248,8 @@ func (r *reboots) retire(e *trackedJob, v Decided) {
 	r.events.add(Event{Kind: RebootRetired, At: r.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
 }
 
-// claim asks the cluster for Leader one-shots. A grant is the record that they ran, so they run at most once.
-// It unlocks mu meanwhile.
+// claim asks the cluster for permission to run @reboot jobs with the Leader policy. Granting a claim also
+// records the job as having run, so it runs at most once. It releases mu temporarily.
 func (r *reboots) claim(asked []*pendingReboot) {
 	again := false
 	r.events.add(Event{Kind: ClaimsAsked, At: r.now(), Asked: len(asked)})
@@ -264,7 +266,7 @@ func (r *reboots) claim(asked []*pendingReboot) {
 		p := asked[i]
 		switch e := r.plan.configured(p.name); {
 		case r.pending[p.name] != p: // started manually, retired or stopped meanwhile; a grant is void
-		case e == nil: // a grant is repeated to the same instance when the job is back
+		case e == nil: // the job was removed; this process gets the same grant if it returns
 			again = true
 		case v.Outcome == election.Pending:
 			again = true
@@ -278,7 +280,7 @@ func (r *reboots) claim(asked []*pendingReboot) {
 	r.askAgain(again, asked...)
 }
 
-// markAndFire records a PreferLeader one-shot as run, then runs it. It unlocks mu meanwhile.
+// markAndFire records a PreferLeader one-shot as run, then runs it. It releases mu temporarily.
 func (r *reboots) markAndFire(p *pendingReboot) {
 	set := r.plan.jobSet
 	r.markRan(r.ctx, p.name)
@@ -290,7 +292,8 @@ func (r *reboots) markAndFire(p *pendingReboot) {
 	r.askAgain(pending && reloaded, p)
 }
 
-// askAgain allows pending one-shots to be claimed again. If pause is set, it first waits without mu.
+// askAgain allows pending one-shots to be claimed again. If pause is set, it first releases mu and waits for
+// rebootPause.
 func (r *reboots) askAgain(pause bool, asked ...*pendingReboot) {
 	if pause && r.phase == phaseRunning {
 		r.mu.unlocked(func() { <-time.After(rebootPause) })
@@ -301,8 +304,8 @@ func (r *reboots) askAgain(pause bool, asked ...*pendingReboot) {
 	r.wakeLoop()
 }
 
-// take makes a manual start of a pending one-shot its boot run, and records that in the cluster. It
-// unlocks mu meanwhile.
+// take counts a manual start of a pending @reboot job as the job's run for this boot, and tells the cluster.
+// It releases mu temporarily.
 func (r *reboots) take(ctx context.Context, name string) {
 	if r.plan.startable(name) != nil || r.pending[name] == nil {
 		return
@@ -316,7 +319,8 @@ func (r *reboots) take(ctx context.Context, name string) {
 	r.markRan(ctx, name)
 }
 
-// stop drops the pending one-shots. One that is granted now is written to its state, for the next owner.
+// stop drops the pending @reboot jobs, except those with a claim in progress. If such a claim succeeds, the
+// job is written to its state for the next owner to run.
 func (r *reboots) stop() {
 	for name, p := range r.pending {
 		if !p.asking {
@@ -325,7 +329,8 @@ func (r *reboots) stop() {
 	}
 }
 
-// giveUp records the one-shots that no state is known to have when the agent ends. The cluster takes them for run.
+// giveUp records @reboot jobs as lost if their requests are still unconfirmed when the agent exits. The record
+// is needed because the cluster already considers these jobs to have run.
 func (r *reboots) giveUp() {
 	for _, name := range r.fired {
 		lost := &history.Run{Attempt: 1, Trigger: string(TriggerReboot), Outcome: history.Lost, FailReason: unconfirmedBootText}

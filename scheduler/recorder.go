@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// recorder writes what package outcome decides to the history, and reports it once.
+// recorder writes the records that package outcome builds to the history, and emits each event once.
 type recorder struct {
 	*self
 	history   *history.DB
@@ -25,7 +25,7 @@ type recorder struct {
 	cutOff  bool        // this node has no majority or store, so its records may reach nobody
 }
 
-// note adds a decision to the recent ones of a job.
+// note adds a decision to the job's list of recent decisions.
 func (s *recorder) note(e *trackedJob, v Decided) {
 	v.At = s.now()
 	e.decided.add(e.lastJob, v)
@@ -66,12 +66,12 @@ func (s *recorder) publish(o core.Outcome) {
 	s.postpone(published{Outcome: o, since: time.Now(), record: newest})
 }
 
-// miss records and reports firings that did not run, and for which no state will have such an outcome.
+// miss records and reports missed firings that will not appear as missed in any state's outbox.
 func (s *recorder) miss(e *trackedJob, v Decided) {
 	s.write(e, outcome.Miss(s.describeJob(e), s.describeAgent(), v))
 }
 
-// replacedHere stores the note of a run of this node that a newer one has replaced.
+// replacedHere stores a note saying that a local run was replaced by a newer run.
 func (s *recorder) replacedHere(run core.Run, asked core.Time) {
 	e := s.plan.recorded(run.Job)
 	s.write(e, outcome.Replaced(s.describeJob(e), s.describeAgent(), run, asked))
@@ -80,7 +80,7 @@ func (s *recorder) replacedHere(run core.Run, asked core.Time) {
 // write adds a record to the history and to the job's decisions, and reports it.
 func (s *recorder) write(e *trackedJob, r outcome.Record) {
 	if r.Missed != nil && !s.writeMiss(e, r) {
-		return // The history knows better.
+		return // The history already has a record for these firings.
 	}
 	if r.Decision != nil {
 		s.note(e, *r.Decision)
@@ -99,7 +99,8 @@ func (s *recorder) write(e *trackedJob, r outcome.Record) {
 	}
 }
 
-// writeMiss stores and reports missed firings. It returns false if the history has their run or such a record.
+// writeMiss stores and reports missed firings. It returns false if the history already records the firings as
+// run or missed.
 func (s *recorder) writeMiss(e *trackedJob, r outcome.Record) bool {
 	m := r.Missed
 	m.Unreported = r.Report && e.lastJob.OnMiss != nil
@@ -121,7 +122,8 @@ func (s *recorder) endWithoutProcess(e *trackedJob, r *history.Run) {
 	s.reportRun(e, RunFinished, r, nil)
 }
 
-// reportRun stores and reports the record of a run that had no process here. failed is Event.Failed.
+// reportRun stores and reports the record of a run that had no process here. The failed argument becomes
+// Event.Failed.
 func (s *recorder) reportRun(e *trackedJob, kind EventKind, r, failed *history.Run) {
 	job := e.lastJob
 	r.Unreported = job.notifies(r) || (kind == RunAbandoned && job.OnPermanentFailure != nil)

@@ -7,16 +7,19 @@ import (
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// An outcome stays in a shared state until other nodes have its record. If this node is lost before that, the next
-// owner records it again. The owner also writes the record of a run if the node of that run does not.
+// An outcome stays in a shared state until its record has been replicated. If this node is lost before that,
+// the next owner records it again. The owner also writes the record of a run if the node of that run does not.
 
 const (
-	// deliverAfter is how long a record usually needs at most to reach all other nodes. An outcome stays at least that long.
+	// deliverAfter is the usual upper bound on the time needed to replicate a record. An outcome stays in the
+	// outbox for about that long, or longer if replication is slow.
 	deliverAfter = 2 * time.Second
-	// pageWait takes its place on a lease store, where a record waits for the next write of its node's page.
+	// pageWait replaces deliverAfter on a lease store, where each node writes its records periodically in
+	// batches called pages.
 	pageWait = 6 * time.Second
-	// unsharedLimit is how long an outcome stays while states can be written but records can't. Without a limit, the states
-	// would outgrow their store, and the history would stop the jobs.
+	// unsharedLimit is how long an outcome stays in the outbox while states can be written but records cannot
+	// be replicated. Without this limit, a replication failure would make the states outgrow their store,
+	// which would stop the jobs.
 	unsharedLimit = 2 * time.Minute
 )
 
@@ -25,17 +28,18 @@ type published struct {
 	core.Outcome
 	since, due time.Time
 	inferred   bool          // this node has written the record of its run
-	record     uint64        // the number of this node's newest record then, or when it was published
-	unshared   time.Duration // how long other nodes have lacked that, without the outages of this one
+	record     uint64        // the local sequence number that replication must reach
+	unshared   time.Duration // the time spent waiting for replication, excluding this node's outages
 }
 
-// postpone queues an outcome for deliver. All wait equally long, so the queue stays in order.
+// postpone queues an outcome for deliver. All outcomes wait equally long, so the queue stays in order.
 func (s *recorder) postpone(p published) {
 	p.due = time.Now().Add(s.roles.recordDelay())
 	s.pending = append(s.pending, p)
 }
 
-// deliver releases the outcomes whose time has come. That begins anew after this node was cut off.
+// deliver lets outcomes leave the outbox once their waiting time is over. The wait restarts when this node
+// reconnects after being cut off.
 func (s *recorder) deliver() {
 	view, wasCutOff := s.roles.view, s.cutOff
 	s.cutOff = view != nil && !view.Quorate() && !s.roles.reachable
@@ -46,7 +50,7 @@ func (s *recorder) deliver() {
 			s.postpone(p)
 		}
 	}
-	for !s.cutOff && len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
+	for !s.cutOff && len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // release slightly early to form batches
 		p := s.pending[0]
 		s.pending = s.pending[1:]
 		if s.complete(&p) && s.isShared(&p) {
@@ -64,7 +68,8 @@ func (s *recorder) isShared(p *published) bool {
 	return r.view == nil || s.sharedUpTo(r.view.VotersNeeded()) >= p.record || p.unshared > unsharedLimit
 }
 
-// complete writes the record of a run if that has not arrived in time. It reports false while the record is awaited, or is new.
+// complete writes a run's record if the node that ran the job has not delivered it in time. It returns false
+// while it is still waiting for the record, and also just after writing it.
 func (s *recorder) complete(p *published) bool {
 	e := s.plan.byName[p.Job]
 	if p.inferred || e == nil || !outcome.AwaitsRecord(p.Outcome, s.describeAgent()) {

@@ -9,7 +9,7 @@ import (
 
 // This file collects the values for package outcome.
 
-// longChain is the number of jobs from which it takes too long to find the one that has blocked a step.
+// longChain is the chain length at which searching for the job that blocked a step becomes too slow.
 const longChain = 100
 
 func (s *recorder) input(e *trackedJob, o core.Outcome) *outcome.Input {
@@ -49,7 +49,8 @@ func (s *recorder) describeJob(e *trackedJob) outcome.Job {
 	return described
 }
 
-// addDetailsOfCause fills in what only one cause needs, because some of that takes long.
+// addDetailsOfCause fills in only the details that the outcome's cause needs, because some are expensive to
+// compute.
 func (s *recorder) addDetailsOfCause(e *trackedJob, in *outcome.Input) {
 	switch job := e.lastJob; in.Cause {
 	case core.Paused:

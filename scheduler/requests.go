@@ -10,7 +10,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// requests passes what people ask for to the loop, and waits for the answers to those that start no process.
+// requests submits user requests to the loop. It also waits for the answers to requests that start no process,
+// such as approvals.
 type requests struct {
 	*self
 	mu       *monitor
@@ -23,12 +24,12 @@ type requests struct {
 
 // decision is a request that starts no process, and waits for its answer.
 type decision struct {
-	tracked *trackedJob // nil: it leaves no record
-	record  history.Run // that it leaves if it wins
+	tracked *trackedJob // nil if the request needs no record
+	record  history.Run // written if the request is accepted
 	reply   core.Reply  // 0 until it is answered
 }
 
-// submit completes a request and passes it to the loop.
+// submit sets a request's ID and time and passes it to the loop.
 func (r *requests) submit(q core.Request) core.Request {
 	q.ID = rand.Uint64() | 1 //nolint:gosec // it only has to be unique
 	q.At = cmp.Or(q.At, millis(r.now()))
@@ -37,7 +38,7 @@ func (r *requests) submit(q core.Request) core.Request {
 	return q
 }
 
-// await submits the request of a decision, and returns its reply. It unlocks mu meanwhile.
+// await submits the request of a decision, and returns its reply. It releases mu temporarily.
 func (r *requests) await(ctx context.Context, q core.Request, v *decision) core.Reply {
 	q = r.submit(q)
 	r.decisions[q.ID] = v
@@ -50,7 +51,7 @@ func (r *requests) await(ctx context.Context, q core.Request, v *decision) core.
 	return cmp.Or(v.reply, core.Unconfirmed)
 }
 
-// answer records a decision if it has won.
+// answer passes the reply to the waiting caller, and writes the decision's record if it was accepted.
 func (r *requests) answer(a core.Answer) {
 	v := r.decisions[a.ID]
 	if v == nil {

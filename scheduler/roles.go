@@ -8,7 +8,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// roles gives this node its part in each job. With its clusterView, it is the core.Cluster of a Dispatcher.
+// roles computes this node's core.Role for each job. Together with the embedded clusterView, it implements
+// core.Cluster.
 type roles struct {
 	*clusterView
 	plan *jobTable
@@ -16,21 +17,23 @@ type roles struct {
 	shutOut shutOut
 	leads   bool
 	stale   bool // the roles of the jobs must be computed again
-	// unconfirmed says that the view is from before a reload, so its majority may not have the jobs of this node.
+	// unconfirmed is set while the view predates the last reload, so that a majority may not share this node's
+	// new jobs.
 	unconfirmed bool
 
-	storeDue   time.Time // the end of storeWait; zero: the store answers, or there is no majority
-	connecting bool      // that is still ahead
+	storeDue   time.Time // when storeWait ends; zero if the store is reachable or there is no majority
+	connecting bool      // storeDue is in the future
 
-	// returned is when this node started, woke or regained a majority, until it has the records of the others.
+	// returned is when this node started, woke up or regained a majority. It is cleared when the wait for the
+	// other nodes' records ends.
 	returned time.Time
-	waitEnds time.Time // however often that happens
-	woken    time.Time // when it was last frozen or suspended; its view is outdated then
-	hurried  bool      // jobs with a short deadline no longer wait for those
+	waitEnds time.Time // the deadline of that wait, even if returned is set again
+	woken    time.Time // when this node last resumed from a freeze or suspend
+	hurried  bool      // jobs with a short deadline no longer wait for the records
 }
 
-// Decide says whether this node runs a firing of the job that is due now. It is election.Decide
-// among the nodes that the job may run on.
+// Decide says whether this node runs a firing of the job that is due now. It applies election.Decide to the
+// nodes that the job may run on.
 func (j *Job) Decide(elect bool, v *election.View) election.Decision {
 	return j.restrict(election.Decide(j.ClusterPolicy, elect, j.Electorate(v), j.Name), election.Skip)
 }
@@ -45,8 +48,8 @@ func (j *Job) ownedWith(other *Job, v *election.View) bool {
 	return anyNode && j.ClusterPolicy == other.ClusterPolicy && j.Excluded == other.Excluded
 }
 
-// restrict replaces the decision to run a job on a node that it excludes. The election makes such a
-// decision if every node runs the job, and while the view has the tags from before a reload.
+// restrict overrides a decision to run the job if the job's selector excludes this node. The election can
+// return such a decision for an EveryNode job, or while the view still contains the tags from before a reload.
 func (j *Job) restrict(d election.Decision, instead election.Action) election.Decision {
 	if j.Excluded && d.Action == election.Run {
 		d = j.Nodes.Excluded()
@@ -70,7 +73,7 @@ func (r *roles) Role(key, job string) core.Role {
 			return core.Recorder
 		}
 		return e.role
-	case r.leads && e != nil: // it finishes what is left, or records what it can't run
+	case r.leads && e != nil: // the leader runs the remaining work, or records that it cannot
 		return core.Owner
 	case r.leads:
 		return core.Recorder
@@ -78,8 +81,8 @@ func (r *roles) Role(key, job string) core.Role {
 	return core.Bystander
 }
 
-// ownerIsShutOut reports whether the owner of a job is a confined worker, and a state is not one of the job's chain.
-// The worker cannot end the work that the job has left there.
+// ownerIsShutOut reports whether the job's owner is a confined worker and the state lies outside the job's
+// current chain. The worker may not write that state, so it cannot clean up the job's remaining work there.
 func (r *roles) ownerIsShutOut(key string, e *trackedJob) bool {
 	if r.view == nil || !r.view.IsConfined(e.owner.Owner) {
 		return false
@@ -96,7 +99,7 @@ func (r *roles) Fallback(name string) core.Fallback {
 	return core.Fallback{}
 }
 
-// update takes in what the coordinator knows, and returns how long the loop may sleep.
+// update applies the latest information from the coordinator, and returns how long the loop may sleep.
 func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, synced bool) (sleep time.Duration) {
 	joined := view != nil && r.view == nil
 	regainedMajority := view != nil && r.view != nil && view.Quorate() && !r.view.Quorate()
@@ -104,7 +107,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 		r.awaitOthers()
 	}
 	if r.view.Outvoted() {
-		r.outvoted = millis(r.now()) // not earlier: a job that was renamed would repeat a firing
+		r.outvoted = millis(r.now()) // an earlier time would let a renamed job repeat a firing
 	}
 	if r.reachable && !reachable {
 		r.lost = time.Now()
@@ -126,7 +129,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	return min(sleep, r.findShutOut())
 }
 
-// assign computes the role in each job, and tells the loop what has changed.
+// assign computes this node's role for each job, and tells the loop what has changed.
 func (r *roles) assign() {
 	r.unconfirmed = r.plan.jobSet != "" && r.view.Predates(r.plan.jobSet)
 	informed := r.reachable && r.returned.IsZero() && !r.unconfirmed
@@ -150,8 +153,9 @@ func (r *roles) assign() {
 	}
 }
 
-// refreshApprovals rewrites the states in which an approval waits. Only a write reveals a fence, such as that of
-// "cluster recover", and until then the nodes would offer an approval that can no longer be given.
+// refreshApprovals rewrites the states in which an approval waits. A fence, such as the one that "cluster
+// recover" sets, is detected only during a write. Without this write, nodes would keep offering an approval
+// that can no longer be given.
 func (r *roles) refreshApprovals() {
 	for _, e := range r.plan.jobs {
 		isSharedApproval := e.job.Approval && e.chain != nil && e.chain.lane == sharedLane
@@ -161,7 +165,7 @@ func (r *roles) refreshApprovals() {
 	}
 }
 
-// electOwners sets trackedJob.owner. Most jobs have the same owner, so neighbours share one decision.
+// electOwners sets trackedJob.owner. Most jobs have the same owner, so consecutive jobs share one decision.
 func (r *roles) electOwners() {
 	owner := undecided
 	var previous *Job
@@ -177,7 +181,7 @@ func (r *roles) electOwners() {
 	}
 }
 
-// assignChain computes the roles in the jobs of a chain, and the lane of its new firings.
+// assignChain computes this node's role for each job of a chain, and chooses the lane for new firings.
 func (r *roles) assignChain(c *jobChain) {
 	needsFallback, needsPlan := false, false
 	for _, e := range c.members {
@@ -185,7 +189,7 @@ func (r *roles) assignChain(c *jobChain) {
 		held := r.holds(e.job)
 		changed := e.role != role || e.held != held
 		e.role, e.held = role, held
-		if changed || e.awaitsRecord { // the node of that run may have left
+		if changed || e.awaitsRecord { // the node with the awaited run may have left
 			needsPlan = true
 		}
 		if e.name == c.name {
@@ -204,8 +208,8 @@ func (r *roles) assignChain(c *jobChain) {
 	}
 }
 
-// sharedRole returns this node's role in the shared state of a job. cutOff means that it would run the job, but
-// can't use that state.
+// sharedRole returns this node's role in the shared state of a job. The result cutOff is true if this node
+// would run the job, but can't use that state.
 func (r *roles) sharedRole(e *trackedJob) (role core.Role, cutOff bool) {
 	v, job := r.view, e.job
 	aboutToOwn := e.owner.Code == election.CodeHold && e.owner.Owner == r.node()
@@ -224,11 +228,11 @@ func (r *roles) sharedRole(e *trackedJob) (role core.Role, cutOff bool) {
 	case v.Quorate() && e.owner.Code != election.CodeNoHolder:
 		return core.Owner, false
 	}
-	// This node does not speak for the cluster, so it must not change the schedule in the state.
+	// This node has neither a quorum nor the lease, so it must not change the schedule in the state.
 	if sum := r.loop.State(e.chain.key()).Progress.Timetable; sum != 0 && sum != e.chain.table.Sum {
 		return core.Bystander, true
 	}
-	if v.JobSetsAhead() > 0 { // those nodes have the job too
+	if v.JobSetsAhead() > 0 { // nodes that take precedence also have the job
 		return core.Bystander, false
 	}
 	return core.Owner, false

@@ -4,30 +4,32 @@ import (
 	"time"
 )
 
-// This file holds back the jobs of a node that has just returned, until it knows what happened without it.
+// This file delays a node's jobs after it starts or reconnects, until it has received the pauses and records
+// that it missed.
 
 const (
-	// pausesWait is how long a node that was away waits for the pauses of the others at most, or a second longer
-	// if its majority keeps returning.
+	// pausesWait is the longest time that a returning node waits to receive job pauses from other nodes. If
+	// the node regains its majority repeatedly, the wait can last one second longer.
 	pausesWait = 2 * time.Second
-	// shortPausesWait takes its place for jobs with a short deadline.
+	// shortPausesWait replaces pausesWait for jobs with a short deadline.
 	shortPausesWait = pausesWait / 4
-	// pausesPoll is how often the node checks meanwhile whether it has them.
+	// pausesPoll is how often a waiting node checks whether it has caught up.
 	pausesPoll = pausesWait / 100
-	// storeWait is how long PreferLeader jobs wait for the store while the election has a majority. On gossip, the
-	// store connects a moment after the election. It is within the shortest deadline.
+	// storeWait is how long PreferLeader jobs wait for the store while the election has a majority. On gossip,
+	// the store connects a moment after the election. The wait is shorter than the minimum starting deadline.
 	storeWait = time.Second / 2
 )
 
 // awaitOthers begins the wait for the pauses and records of the other nodes.
 func (r *roles) awaitOthers() {
 	if r.returned.IsZero() {
-		r.waitEnds = time.Now().Add(pausesWait * 3 / 2) // within the deadlines that are not short
+		r.waitEnds = time.Now().Add(pausesWait * 3 / 2) // jobs with a shorter deadline use shortPausesWait
 	}
 	r.returned, r.hurried, r.stale = time.Now(), false, true
 }
 
-// continueAwaitingOthers ends that wait if it can, and returns when to look again.
+// continueAwaitingOthers ends the wait that awaitOthers began, once this node has caught up or timed out. It
+// returns the time until the next check.
 func (r *roles) continueAwaitingOthers(synced bool) time.Duration {
 	if r.returned.IsZero() {
 		return forever
@@ -52,7 +54,8 @@ func (r *roles) holds(job *Job) bool {
 	return !r.returned.IsZero() && !cannotWait
 }
 
-// woke is called when the agent has not run for a while. The other nodes may have gone on without it.
+// woke is called when the agent resumes after being frozen or suspended. The other nodes may have gone on
+// without it.
 func (r *roles) woke() {
 	if r.view != nil {
 		r.woken = time.Now()
@@ -60,7 +63,7 @@ func (r *roles) woke() {
 	}
 }
 
-// awaitStore sets connecting, and returns how long that lasts.
+// awaitStore updates r.connecting, and returns how much of storeWait remains.
 func (r *roles) awaitStore() time.Duration {
 	if r.reachable || r.view == nil || !r.view.Quorate() {
 		r.storeDue = time.Time{}

@@ -15,15 +15,15 @@ import (
 
 // Runner starts processes.
 type Runner interface {
-	// Start starts what spec says. A command that cannot be started is a Process
-	// that has ended already, with the reason in its Result.
+	// Start starts the command that spec describes. If the command cannot be started, Start returns a finished
+	// Process with the reason in its Result.
 	Start(spec run.Spec) Process
 }
 
 // Process is one started command. Its methods are safe for concurrent use.
 type Process interface {
 	PID() int              // 0 unless the process exists
-	GivenPID() int         // also when it is gone; 0: it was not started
+	GivenPID() int         // like PID, but also valid after exit; 0 if the start failed
 	Done() <-chan struct{} // closed when Result is final
 	Result() run.Result    // valid after Done
 	Cancel()               // ends the process group, returning at once
@@ -38,10 +38,11 @@ type ProcessRunner struct{}
 // Start implements Runner.
 func (ProcessRunner) Start(spec run.Spec) Process { return run.Start(spec) }
 
-// mailedBytes bounds the output that is kept of a crontab job. Its mail has all of it, unlike other reports.
+// mailedBytes bounds the output that is kept of a crontab job. The limit is high because cron mail, unlike
+// other reports, contains the whole output.
 const mailedBytes = 32 << 20
 
-// runHost is what a run takes from the program that starts it: an agent, or a Trial.
+// runHost holds the settings that a run inherits from the agent or Trial that starts it.
 type runHost struct {
 	node           string
 	environ        []string // a result of inheritedEnvironment
@@ -50,7 +51,7 @@ type runHost struct {
 	log            hclog.Logger // may be nil
 }
 
-// runHost needs no lock.
+// runHost returns the settings that runs inherit from this agent. It does not require mu.
 func (s *supervisor) runHost() runHost {
 	return runHost{node: s.node(), environ: s.cfg.Environ, tempDir: s.cfg.TempDir, stdout: s.cfg.Stdout, stderr: s.cfg.Stderr, log: s.log}
 }

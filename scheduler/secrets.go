@@ -35,7 +35,8 @@ func (v EnvVar) Secrets() []string {
 	return sensitive.Parts(v.Key, v.Value)
 }
 
-// masked returns NAME=value without the secrets of a run. A secret that is too short to be found hides the whole value.
+// masked returns NAME=value with the given secrets masked. If the value contains a secret that is too short to
+// mask reliably, the whole value is hidden.
 func (v EnvVar) masked(secrets []string) string {
 	if slices.ContainsFunc(v.Secrets(), run.TooShortToMask) {
 		return v.Key + "=" + run.MaskText
@@ -43,7 +44,7 @@ func (v EnvVar) masked(secrets []string) string {
 	return v.Key + "=" + run.Mask(v.Value, secrets)
 }
 
-// classify returns a NAME=value of the agent or of a process as a variable, with what the configuration says about it.
+// classify parses a NAME=value pair and sets its Secrecy from the job's configuration.
 func (j *Job) classify(pair string) EnvVar {
 	name, value, _ := strings.Cut(pair, "=")
 	v := EnvVar{Key: name, Value: value}
@@ -57,8 +58,8 @@ func (j *Job) classify(pair string) EnvVar {
 	return v
 }
 
-// readFileVariables gives the variables with FromFile their values in spec, and has these masked even if a file
-// changes during the run. If a file cannot be read, spec refuses the start.
+// readFileVariables reads the variables that have FromFile into spec. The secrets that it read stay masked
+// even if a file changes during the run. If a file cannot be read, spec refuses the start.
 func (j *Job) readFileVariables(spec *run.Spec) {
 	var secrets []string
 	for _, v := range j.Environment {
@@ -81,8 +82,8 @@ func (j *Job) readFileVariables(spec *run.Spec) {
 	}
 }
 
-// ReadVariable returns the value in a file. A job of another account must not get one of root's files by
-// replacing its own with a link.
+// ReadVariable reads a variable's value from a file. For unprivileged jobs, links are restricted, so that the
+// job's user cannot read root's files by replacing the file with a link.
 func (j *Job) ReadVariable(path string) (string, error) {
 	open := safefile.OpenReadable
 	unprivileged := j.RunAs != nil && j.RunAs.UID != nil && *j.RunAs.UID != 0
@@ -118,8 +119,9 @@ func (inst *instance) secrets(inherited []string) (values []string) {
 	return values
 }
 
-// environOf returns the variables that an earlier agent gave to a process, except those that it set itself; none if
-// the system does not show them. A crash loses the parameters of a run, and the configuration may have changed.
+// environOf returns the environment of an adopted process without the variables in ownNames, or nothing if the
+// system does not expose it. It is needed to mask secrets, because a crash loses the run's parameters and the
+// configuration may have changed.
 func environOf(pid int) []string {
 	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
 	return withoutVariables(strings.FieldsFunc(string(text), func(r rune) bool { return r == 0 }), ownNames)

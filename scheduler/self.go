@@ -18,10 +18,10 @@ type self struct {
 	wallTime func() time.Time // DispatcherConfig.Now
 	wake     chan struct{}    // wakes the loop
 
-	started      time.Time // what was due before is downtime
+	started      time.Time // when the agent started
 	phase        phase
 	durable      bool // the history outlives this process
-	hasSuccessor bool // it hands over to another agent
+	hasSuccessor bool // the agent is handing over to a new process
 }
 
 func newSelf(cfg DispatcherConfig) *self {

@@ -7,11 +7,13 @@ import (
 	"github.com/yacron2/yacron2/core"
 )
 
-// A confined worker loses a state at once if the chain gains a job that it must not start. It then cannot write the end
-// of its run, and the state would show that run for ever. So the owner takes the end from the worker's record, as it
-// does for a node that is gone.
+// A confined worker immediately loses access to a chain's state if the chain gains a job that the worker may
+// not run. The worker then cannot store the result of a run in progress, and the state would show the run
+// forever. The owner therefore reads the result from the worker's history record, as it does for a node that
+// is gone.
 
-// shutOutCheck is the time between two searches for such runs. It is also the time that a record has to arrive.
+// shutOutCheck is the interval between searches for runs whose worker has lost access to the state. It also
+// gives the worker's record time to arrive.
 const shutOutCheck = 10 * time.Second
 
 // holding is a holder with grants in one state.
@@ -20,11 +22,11 @@ type holding struct {
 	holder core.Holder
 }
 
-// shutOut has the results of the newest search.
+// shutOut holds the results of the latest call of findShutOut.
 type shutOut struct {
 	checked   time.Time
 	suspected map[holding]bool
-	byJob     map[string][]core.Holder // those that the search before has suspected too; see core.JobFacts
+	byJob     map[string][]core.Holder // holders suspected in two consecutive searches; see core.JobFacts
 }
 
 // holdings returns the jobs that the shared states show as granted.
@@ -45,7 +47,7 @@ func (r *roles) holdings() map[holding][]string {
 	return all
 }
 
-// Holdings returns, by node, the keys of the shared states that show a run on it.
+// Holdings maps each node to the keys of the shared states that show a run on that node.
 func (d *Dispatcher) Holdings() map[string][]string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -57,7 +59,8 @@ func (d *Dispatcher) Holdings() map[string][]string {
 	return keys
 }
 
-// findShutOut repeats the search if that is due, and returns the time until the next one.
+// findShutOut periodically looks for finished runs whose worker has lost access to the state. It returns the
+// time until the next search.
 func (r *roles) findShutOut() time.Duration {
 	if r.view == nil || !r.view.HasConfined() {
 		r.shutOut = shutOut{}
@@ -84,8 +87,8 @@ func (r *roles) findShutOut() time.Duration {
 	return shutOutCheck
 }
 
-// hasEndedOutside reports whether a holder is a confined worker that answers, no longer gets the chain of a state, and
-// runs none of some jobs according to its records.
+// hasEndedOutside reports whether the holder is a connected, confined worker that has lost access to the state
+// and, according to its records, is no longer running any of the given jobs.
 func (r *roles) hasEndedOutside(h holding, jobs []string) bool {
 	node := r.nodeOf(h.holder)
 	if !r.view.IsConfined(node) || !r.connected(node) {

@@ -7,7 +7,8 @@ import (
 )
 
 // SplayOn returns how long a node delays the job's scheduled starts. The delay is a whole number of seconds
-// below Splay. It depends only on Splay and the two names, so every node can compute it for every other.
+// below Splay. It depends only on Splay, the job name and the node name, so any node can compute the delay of
+// any other node.
 func (j *Job) SplayOn(node string) time.Duration {
 	seconds := int64(j.Splay / time.Second)
 	if seconds <= 0 {

@@ -8,14 +8,15 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// A state that is damaged or too large stops only the jobs that need it. The store itself works, so this is no outage.
+// A state that is damaged or too large stops only the jobs that need it. The store itself works, so this does
+// not count as an outage.
 
 // concernsOneState reports whether the store has answered, and refused one key.
 func concernsOneState(err error) bool {
 	return errors.Is(err, core.ErrFormat) || errors.Is(err, store.ErrTooLarge) || errors.Is(err, store.ErrNotPermitted)
 }
 
-// noteStateError remembers why a state can't be used. nil says that it can.
+// noteStateError remembers why a state can't be used. A nil error clears the entry.
 func (s *stores) noteStateError(key string, err error) {
 	if err == nil {
 		delete(s.stateErrors, key)

@@ -16,16 +16,16 @@ type JobStatus struct {
 	Running   bool
 	Instances int       // running, or about to start
 	PIDs      []int     // of instances whose process exists, oldest first
-	NextAt    time.Time // coming firing, also while running; zero: none
+	NextAt    time.Time // the next firing, even while the job is running; zero if there is none
 	LastRun   *history.Run
 	Retry     *RetryStatus
-	Owed      *OwedStatus    // nil: nothing is owed
+	Owed      *OwedStatus    // the firings that must still run, or nil
 	Awaiting  []Awaited      // the rounds that wait for its approval
-	Waiting   string         // for which slot of a shared limit a start waits; "": none does
-	WaitsFor  []string       // the unreachable nodes whose runs hold it or its chain up
-	Pause     *history.Pause // in force now
-	Late      []string       // limits of the SLA that are passed
-	Blocked   bool           // by Job.OnlyIfLastSucceeded
+	Waiting   string         // describes the slot that the job is waiting for, if any
+	WaitsFor  []string       // the unreachable nodes whose runs block the job or its chain
+	Pause     *history.Pause // the active pause, or nil
+	Late      []string       // the SLA limits that are exceeded
+	Blocked   bool           // Job.OnlyIfLastSucceeded prevents the job from starting
 
 	// StateError says why the stored state of its chain cannot be read or written, which stops that chain.
 	StateError string
@@ -36,8 +36,8 @@ type JobStatus struct {
 	Host string
 
 	Chain      string // the name of its chain's first job, or its own
-	Retries    int    // that wait, whichever node owns them
-	OpenRounds int    // rounds with several jobs in which it has not started
+	Retries    int    // the number of pending retries, on any node
+	OpenRounds int    // the number of multi-job rounds in which the job has not started
 }
 
 // statusChunk is the number of jobs read per lock acquisition, so that readers do not delay a tick.
@@ -74,7 +74,7 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 	return s, true
 }
 
-// completeStatus adds what the history and the alarms know. mu is not held.
+// completeStatus adds LastRun and Late. mu is not held.
 func (d *Dispatcher) completeStatus(s *JobStatus) {
 	if last, ok := d.history.LastRun(s.Job.Name); ok {
 		s.LastRun = new(last) // &last would allocate for a job without runs too
@@ -87,7 +87,7 @@ func (d *Dispatcher) completeStatus(s *JobStatus) {
 // appendStatuses adds the statuses of jobs to a list, without LastRun and Late.
 func (d *Dispatcher) appendStatuses(list []JobStatus, jobs ...*trackedJob) []JobStatus {
 	var open *openRounds
-	var shown *display.Chain // Most chains have no work, and need none.
+	var shown *display.Chain // Built on demand, because most chains are idle.
 	for _, e := range jobs {
 		if e.job == nil || e.chain == nil { // It was removed meanwhile.
 			continue
@@ -118,7 +118,7 @@ func (s *JobStatus) addWaitingWork(shown *display.Chain) {
 	s.Retries, s.OpenRounds = shown.CountWaiting(name)
 }
 
-// status returns the parts of a job's status that need no explanation.
+// status returns the parts of a job's status that do not require package display.
 func (v *inspector) status(open *openRounds, e *trackedJob) JobStatus {
 	s := JobStatus{
 		Job: e.job, Chain: e.chain.name, Chained: e.chained(),
@@ -126,10 +126,10 @@ func (v *inspector) status(open *openRounds, e *trackedJob) JobStatus {
 		NextAt: e.next, Delay: e.chain.delayOn(v.node()),
 		Awaiting: v.awaiting(open, e), Pause: v.roles.pauseOf(e.name), Blocked: v.roles.haltedByFailure(e, &open.State),
 	}
-	if s.Delay > 0 && !s.NextAt.IsZero() { // The newest firing may be in its delay.
+	if s.Delay > 0 && !s.NextAt.IsZero() { // The latest firing may still be waiting for its splay delay.
 		s.NextAt = e.job.Schedule.Next(v.now().Add(-s.Delay), e.job.Location)
 	}
-	if !s.NextAt.IsZero() && open.Progress.Follows(e.chain.table) { // After the clock was set back, that may be later.
+	if !s.NextAt.IsZero() && open.Progress.Follows(e.chain.table) { // The state may be ahead if the clock was set back.
 		s.NextAt = timing.Later(s.NextAt, timeOf(open.Progress.Next))
 	}
 	return s

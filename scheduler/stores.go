@@ -11,8 +11,8 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// stallLimit is how long writes to the shared store may fail before PreferLeader jobs and manual starts do
-// without it.
+// stallLimit is how long writes to the shared store may fail before PreferLeader jobs and manual starts switch
+// to the fallback lane.
 const stallLimit = time.Second
 
 // The lanes select the store of a state: the cluster's, this node's disk, or memory while there is no majority.
@@ -39,8 +39,8 @@ type stores struct {
 	*storeStatus
 	disk, memory *store.Local
 
-	updates  int // of the shared store, under way
-	granting int // those that began while this node could grant work
+	updates  int // the number of updates of the shared store in progress
+	granting int // how many of these updates could grant work
 
 	stateErrors map[string]error // by key; see noteStateError
 	// leaseToken is the highest fencing token in the shared states. A node without the lease uses it for its grants.
@@ -54,20 +54,20 @@ var (
 	errNoAnswer = errors.New("no majority has answered")
 )
 
-// storeStatus is the shared store, and how its writes have fared.
+// storeStatus holds the shared store and the status of recent writes to it.
 type storeStatus struct {
-	coordinator Coordinator // nil: there is none
-	waiting     time.Time   // since when no write is known to have succeeded; zero: the last update has
-	stalled     bool        // for longer than stallLimit
-	failure     error       // of the last update that failed
-	failedKey   string      // its key
+	coordinator Coordinator // nil while no backend is running
+	waiting     time.Time   // when the wait for a successful write began; zero after a success
+	stalled     bool        // the wait has exceeded stallLimit
+	failure     error       // the error of the last failed update
+	failedKey   string      // the key of that update
 }
 
-// trouble says why the shared store is of no use.
+// trouble explains why the shared store cannot be used.
 func (s *storeStatus) trouble() string { return cmp.Or(s.failure, errNoAnswer).Error() }
 
-// FailingWrites returns an error if no write of a shared state has succeeded for at least some time, although the
-// backend reports a majority.
+// FailingWrites returns an error if no write of a shared state has succeeded for at least the given duration,
+// although the backend reports a majority.
 func (d *Dispatcher) FailingWrites(least time.Duration) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -94,7 +94,7 @@ func (s *stores) watchStall() time.Duration {
 	return left
 }
 
-// update begins to update keys, and reports whether some are done already.
+// update starts updating the keys, and reports whether any update completed synchronously.
 func (s *stores) update(keys []string) (done bool) {
 	var remote, stored, volatile []string
 	for _, key := range keys {
@@ -138,7 +138,7 @@ func (s *stores) updateShared(keys []string) {
 				if l.Lease().Leading && read.Token == 0 && s.phase == phaseRunning {
 					return nil, errNoLease
 				}
-				if s.clock.wasSet() { // The roles are from before, and this node may have to step aside.
+				if s.clock.wasSet() { // The roles predate the clock jump, and may no longer be valid.
 					return nil, errClockSet
 				}
 				calls++
@@ -165,7 +165,8 @@ func (s *stores) updateShared(keys []string) {
 // noteOutage notes whether the shared store works, after an update.
 func (s *stores) noteOutage(keys []string, errs []error) {
 	failed := slices.IndexFunc(errs, func(err error) bool { return !concernsOneState(err) })
-	// A refused key is no outage. It is also no proof that another key can be written again.
+	// A refused key does not mean that the store is down. Nor does it prove that a key that failed earlier can
+	// be written again.
 	onlyRefusals := failed < 0 && (s.failure == nil || slices.Contains(keys, s.failedKey))
 	switch {
 	case slices.Contains(errs, nil) || onlyRefusals:
@@ -187,7 +188,8 @@ func (s *stores) change(key string, read store.Read) ([]byte, error) {
 	return s.loop.Change(key, read.Value, read.Fence, read.Token, s.clock.reading())
 }
 
-// prepare returns what the loop is to see of a stored value. It differs only after a change of the backend or an upgrade.
+// prepare adjusts a stored value before the loop reads it. Adjustments are needed only after an upgrade or a
+// change of backend.
 func (s *stores) prepare(key string, read store.Read) (store.Read, error) {
 	if key == core.SlotsKey {
 		return read, nil

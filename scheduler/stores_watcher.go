@@ -15,7 +15,8 @@ type watcher struct {
 	of   Coordinator
 }
 
-// tell calls the loop, unless the store was replaced or the key is not one of its own.
+// tell runs call with mu held and wakes the loop. It does nothing if the store has been replaced or the key is
+// not in the shared lane.
 func (w watcher) tell(key string, call func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -60,7 +61,8 @@ func (w watcher) Busy() bool {
 // observed is called when another node has written a state.
 func (w watcher) observed(key string, s *core.State) {
 	delete(w.plan.lacking, key)
-	// The reload that gave its jobs another lane may have been before this agent started.
+	// The chain may have left the shared lane before this agent started, and its open rounds there must still
+	// finish.
 	if c := w.plan.named(key); c != nil && c.lane != sharedLane && len(s.Rounds) > 0 && !w.roles.abandons(sharedLane) {
 		w.loop.Set(w.plan.chainIn(c, sharedLane))
 	}
@@ -68,7 +70,7 @@ func (w watcher) observed(key string, s *core.State) {
 	if s.Fence.Lifted != 0 {
 		w.upgrade.watch(key, s)
 	}
-	// The role in a PreferLeader job depends on its state while this node does not speak for the cluster.
+	// Without a quorum or the lease, this node's role for a PreferLeader job depends on the stored state.
 	if e := w.plan.configured(key); e != nil && e.owner.Action == election.Run && e.role != core.Owner {
 		w.roles.stale = true
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// ticker follows the schedules of all jobs, so that "why" can explain the firings that this node does not start.
+// ticker follows the schedules of all jobs, so that the "why" command can explain the firings that this node
+// does not start.
 type ticker struct {
 	*self
 	loop     *core.Loop
@@ -20,7 +21,7 @@ type ticker struct {
 	next time.Time // the earliest trackedJob.next; zero: none
 }
 
-// restart makes each job wait for its first firing after an instant, unless an earlier one is due.
+// restart sets each job's next firing to its first firing after now.
 func (t *ticker) restart(now time.Time) {
 	t.next = time.Time{}
 	for _, e := range t.plan.jobs {
@@ -32,7 +33,8 @@ func (t *ticker) restart(now time.Time) {
 	}
 }
 
-// tick notes why this node does not start the firings that are due. The state says what becomes of them.
+// tick notes why this node does not start the firings that are due. The core decides separately whether these
+// firings run or are missed.
 func (t *ticker) tick(now time.Time) {
 	if t.next.IsZero() || now.Before(t.next) {
 		return
@@ -90,7 +92,8 @@ func (t *ticker) decidedAhead(c *jobChain, firing core.Time) bool {
 	return stateIsAhead || t.loop.WasDecidedEarly(c.key(), firing)
 }
 
-// noNodeFor reports whether this node has to record that no node runs a job that each matching node should.
+// noNodeFor reports whether no available node matches an EveryNode job and this node is responsible for
+// recording the missed firing.
 func (t *ticker) noNodeFor(job *Job) bool {
 	v := t.roles.view
 	if v == nil {

@@ -10,22 +10,23 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// trackedJob is the state of one job name. It remains after the job is removed while instances run.
+// trackedJob is the state of one job name. After the job is removed, it is kept until the last instance has
+// finished.
 type trackedJob struct {
 	name    string
 	job     *Job      // nil while no such job is configured
 	lastJob *Job      // the last known definition; never nil
 	chain   *jobChain // nil if job is nil
-	index   int       // in the configuration
+	index   int       // the job's position in the configuration
 	moved   time.Time // when a reload last moved the job to another chain
 	retired bool      // a removed step that open rounds still need
 
-	owner  *election.Decision // by the newest view, and shared with other jobs; never nil
+	owner  *election.Decision // the latest election result; may be shared with other jobs; never nil
 	role   core.Role          // in the shared lane
-	held   bool               // it waits for the pauses of the other nodes
-	next   time.Time          // its coming firing; zero: none
+	held   bool               // the job is waiting for this node to catch up; see roles_wait.go
+	next   time.Time          // the next firing; zero if there is none
 	passed core.Time          // the newest firing that was due while this node did not own it
-	queued core.Time          // until when an earlier definition let its firings wait for a slot, or to catch up; 0: none did
+	queued core.Time          // when a definition that allowed queueing was last replaced, or 0
 
 	awaitsRecord bool // a decision has depended on a run that only the history shows
 
@@ -35,7 +36,7 @@ type trackedJob struct {
 
 var undecided = new(election.Decision)
 
-// chained reports whether a job has rounds.
+// chained reports whether the job is part of a DAG or of a chain with several jobs.
 func (e *trackedJob) chained() bool {
 	return e.chain != nil && (len(e.chain.members) > 1 || e.job.DAG != "")
 }

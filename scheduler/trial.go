@@ -12,26 +12,28 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// Trial is one attempt of a job outside of an agent. It is started and judged like any run, and is not recorded.
+// Trial is one attempt of a job outside of an agent. It is started and evaluated like any run, but is not
+// recorded.
 type Trial struct {
 	Job        *Job
-	Firing     time.Time // zero: none
+	Firing     time.Time // optional
 	Parameters map[string]string
 
-	// These stand for the name, the environment and the working directory of an agent.
+	// The node name, environment and working directory that an agent would otherwise supply.
 	Node    string
 	Environ []string
 	Dir     string
 
-	// Sources are the variables that fromEnvVar has read from. Their secrets are masked, as those of an agent's are.
+	// Sources are the variables that fromEnvVar has read from. Secrets in these variables are masked, as they
+	// are in an agent's environment.
 	Sources []string
 
 	// Stdout and Stderr get all lines of the job without a prefix, from one goroutine each.
 	Stdout, Stderr io.Writer
 }
 
-// Run runs the job until it ends or ctx cancels it, and returns the RunFinished event of a last attempt. The error
-// is a *ParameterError.
+// Run runs the job until it ends or ctx cancels it, and returns a RunFinished event as if no retries were
+// left. The error is a *ParameterError.
 func (t Trial) Run(ctx context.Context) (Event, error) {
 	inst, err := t.instance(ctx)
 	if err != nil {

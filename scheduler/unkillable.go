@@ -10,10 +10,10 @@ import (
 // UnkillableRun is a run that should have ended, and whose processes the agent is not permitted to signal.
 type UnkillableRun struct {
 	Job string
-	PID int // also that of its process group
+	PID int // also the ID of the process group
 }
 
-// Unkillable returns these runs, sorted.
+// Unkillable returns the runs that the agent is not permitted to kill, sorted by job and PID.
 func (d *Dispatcher) Unkillable() (runs []UnkillableRun) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

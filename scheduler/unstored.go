@@ -8,10 +8,11 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Without a majority, a new schedule can't reach its state. This node then keeps the time at which it loaded the
-// schedule, so that the next agent can record the firings since; see core.Chain.LoadedBeforeRestart.
+// Without a majority, a new schedule cannot be written to the shared state. This node then saves the time at
+// which it loaded the schedule, so that the missed firings can still be recorded after a restart; see
+// core.Chain.LoadedBeforeRestart.
 
-// unstoredValue names a value of the history, which has an unstored for each such chain.
+// unstoredValue is the key in history.DB.Values for the schedules that are not in the shared state yet.
 const unstoredValue = "unstored schedules"
 
 type unstored struct {
@@ -19,7 +20,8 @@ type unstored struct {
 	Since core.Time
 }
 
-// keepUnstored updates that value. decided says that some node can write the states.
+// keepUnstored saves the schedules that are not in the shared state yet. It clears them if decided is set,
+// which means that some node can write the states.
 func (p *jobTable) keepUnstored(decided bool) {
 	if decided || !p.elect {
 		p.unstoredKept = false
@@ -37,12 +39,13 @@ func (p *jobTable) keepUnstored(decided bool) {
 			all[c.name] = unstored{c.table.Sum, max(cmp.Or(c.loadedBeforeRestart, c.loaded), p.cluster.outvoted)}
 		}
 	}
-	value, _ := json.Marshal(all) // it has only numbers and text
+	value, _ := json.Marshal(all) // cannot fail for numbers and text
 	p.history.Values.Set(unstoredValue, value)
 	p.unstoredKept = true
 }
 
-// restoreUnstored reads the value of the agent before. It leaves out times of another backend, or of a clock that was not set.
+// restoreUnstored loads the times that the previous agent saved with keepUnstored. It ignores times from
+// before a backend change, and times so old that the clock was probably not set.
 func (p *jobTable) restoreUnstored() {
 	var all map[string]unstored
 	_ = json.Unmarshal(p.history.Values.Get(unstoredValue), &all) // there is usually none

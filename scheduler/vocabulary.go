@@ -44,7 +44,7 @@ const (
 	DecidedRetired   = outcome.DecidedRetired
 )
 
-// The values of Decided.Code, beside those of package election.
+// The values of Decided.Code, in addition to the codes of package election.
 const (
 	CodeGranted          = outcome.CodeGranted
 	CodeDenied           = outcome.CodeDenied

@@ -27,9 +27,9 @@ type pendingStart struct {
 	abort    chan error    // see run.Spec
 	returned chan struct{} // closed when the call has returned
 
-	// mu guards these.
+	// mu guards the following fields.
 	launcher bool    // the caller counts as a launcher
-	process  Process // the result; nil until the caller has mu again
+	process  Process // the result; nil until the caller has locked mu again
 }
 
 // over reports whether a start no longer occupies a thread.
@@ -40,7 +40,7 @@ func (p *pendingStart) over() bool {
 	return p.process != nil
 }
 
-// hangs reports whether further starts of a job must fail.
+// hangs reports whether an earlier start of the job has been stuck for at least hungStart.
 func (s *supervisor) hangs(job string) bool {
 	s.pending = slices.DeleteFunc(s.pending, (*pendingStart).over)
 	return slices.ContainsFunc(s.pending, func(p *pendingStart) bool {
@@ -48,8 +48,8 @@ func (s *supervisor) hangs(job string) bool {
 	})
 }
 
-// startWatched starts the process of an instance and records that. It reports whether the caller is still a
-// launcher. It unlocks mu meanwhile.
+// startWatched starts the process of an instance and records the start. It reports whether the calling
+// goroutine is still a launcher; markSlow replaces a launcher whose start is slow. It releases mu temporarily.
 func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
 	p := &pendingStart{inst: inst, since: time.Now(), abort: make(chan error, 1), returned: make(chan struct{}), launcher: launcher}
 	blocked := s.hangs(inst.job.Name)
@@ -75,7 +75,8 @@ func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
 	return p.launcher
 }
 
-// markSlow lists a start for hangs, and replaces its launcher. mu is not held.
+// markSlow adds a slow start to s.pending, and starts a new launcher so that the queue keeps moving. mu is not
+// held.
 func (s *supervisor) markSlow(p *pendingStart) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
