@@ -51,11 +51,11 @@ type Agent struct {
 	// change serialises Start, Reload and Stop.
 	change   chanMutex
 	started  bool
-	stopped  bool      // no Start and no Reload any more
-	previous *handover // from New until Start; nil: none
+	stopped  bool      // Start and Reload are no longer allowed
+	previous *handover // the previous agent's state, if any; cleared by Start
 	down     cleanupStack
 	watch    *watch.Watcher
-	seen     watch.Stamps // the files of the newest load, each before it was read; replaced, never changed
+	seen     watch.Stamps // file stamps taken before the latest load read each file; never modified in place
 	leftover leftover     // for the configuration in effect
 
 	reloaded  chan struct{} // wakes the self-reports
@@ -104,7 +104,7 @@ func New(opts Options) (*Agent, error) {
 	return a, nil
 }
 
-// installFirst puts the first configuration into effect. Errors among diags are those of the applied jobs.
+// installFirst puts the first configuration into effect. Any errors in diags concern only the applied jobs.
 func (a *Agent) installFirst(cfg *config.Config, diags config.Diagnostics) {
 	node := a.node()
 	web, err := httpapi.NewSettings(cfg.Web, node)
@@ -129,8 +129,8 @@ func (a *Agent) installFirst(cfg *config.Config, diags config.Diagnostics) {
 	a.log.Info("yacron2", "version", version.Version, "node", node, "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID)
 }
 
-// Start starts the cluster first, so that it has a view when the first job is due, and then the
-// rest. The agent also runs if the cluster cannot start.
+// Start starts all components. The cluster backend starts first, so that election results are available when
+// the first job is due. The agent also runs if the cluster cannot start.
 func (a *Agent) Start(ctx context.Context) error {
 	a.change.Lock()
 	defer a.change.Unlock()
@@ -141,7 +141,7 @@ func (a *Agent) Start(ctx context.Context) error {
 		return errors.New("the agent is already running")
 	}
 	a.started = true
-	if err := a.takeOver(); err != nil { // first, since the runs count in the cluster too
+	if err := a.takeOver(); err != nil { // first, because the cluster must see the inherited runs
 		return err
 	}
 	a.recordLoad(ctx, TriggerStart, nil, nil)
@@ -150,7 +150,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	if err := a.catchUp(ctx); err != nil {
 		return err
 	}
-	a.schedules.Start() // after that, so that a new node does not note that it has no jobs
+	a.schedules.Start() // after catchUp, so that a new node does not record an empty job list
 	ran, stopRecording := boot.Ran(a.log, a.dataInUse, a.config.Load().Crontabs)
 	a.down.pushFunc(stopRecording)
 	a.dispatcher.SkipReboots(ran)
@@ -173,7 +173,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	return nil
 }
 
-// startSweeper begins to forget the hosts that have left the member list.
+// startSweeper starts the background removal of data about hosts that have left the member list.
 func (a *Agent) startSweeper() {
 	sweeper := &hostjobs.Sweeper{History: a.history, Members: func() map[string]string {
 		if a.config.Load().Confined {
@@ -189,7 +189,7 @@ func (a *Agent) startSweeper() {
 	a.down.push("former hosts", sweeper.Stop)
 }
 
-// startSelfReports begins to tell the other nodes what this one knows about itself.
+// startSelfReports starts publishing this node's own status to the other nodes.
 func (a *Agent) startSelfReports() {
 	reporter := &hostjobs.SelfReporter{
 		Node: a.node, Report: a.inspector.SelfReport, History: a.history, Logger: a.logger("history"),
@@ -201,7 +201,8 @@ func (a *Agent) startSelfReports() {
 	a.down.push("self-reports", reporter.Stop)
 }
 
-// catchUp puts the agreed version into effect during Start. It releases change meanwhile, for the reload.
+// catchUp loads the cluster's current version of the applied jobs during Start. It temporarily releases
+// a.change, which the reload needs.
 func (a *Agent) catchUp(ctx context.Context) error {
 	if a.opts.Handover == nil { // an upgrade in place has missed nothing, and has running jobs to attend to
 		a.change.Unlock()
@@ -231,7 +232,8 @@ const stopLimit = reportStopLimit + 5*time.Second
 var ErrStopHangs = errors.New("not everything has stopped within " + stopLimit.String() + ": does a disk or a mount hang?")
 
 func (a *Agent) shutdown(ctx context.Context) error {
-	// Wait for a reload, and prevent others. Do not hold the lock any longer: components that are stopped below may wait for it.
+	// Wait for a reload, and prevent others. Release the lock immediately, because components that are stopped
+	// below may be waiting for it.
 	settled := make(chan struct{})
 	go func() {
 		a.change.Lock()
@@ -241,7 +243,7 @@ func (a *Agent) shutdown(ctx context.Context) error {
 	}()
 	select {
 	case <-settled:
-	case <-time.After(time.Second): // a reload can hang on a file, and this node grants no more work
+	case <-time.After(time.Second): // a reload can hang on a file, which must not delay resigning
 	}
 	a.log.Info("stopping: no new firings")
 	if err := a.coordination.Resign(ctx); err != nil {
@@ -280,7 +282,8 @@ func (a *Agent) ready() error {
 	return nil
 }
 
-// CancelRunning cancels every running job and returns at once. The second signal calls it.
+// CancelRunning cancels every running job and returns at once. It is called when the agent receives a second
+// stop signal.
 func (a *Agent) CancelRunning() {
 	a.log.Warn("cancelling running jobs")
 	a.dispatcher.CancelAll()

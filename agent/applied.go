@@ -17,11 +17,12 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// errApplyNeedsDataDir rejects an apply section. Versions in memory would be lost when all nodes restart.
+// errApplyNeedsDataDir rejects an apply section without a data directory. Versions kept only in memory would
+// be lost when all nodes restart.
 var errApplyNeedsDataDir = errors.New("apply needs a data directory: set dataDir or -data-dir, and restart the agent")
 
-// storedFiles returns the applied files in a data directory. Other accounts than the agent's can check the host's
-// own files without them.
+// storedFiles returns the applied files in a data directory. It ignores permission errors, so that other users
+// can still validate the host's own files.
 func storedFiles(dataDir string) (*config.Bundle, error) {
 	files, err := apply.Stored(dataDir)
 	if errors.Is(err, fs.ErrPermission) {
@@ -30,9 +31,10 @@ func storedFiles(dataDir string) (*config.Bundle, error) {
 	return files, err
 }
 
-// loadAtStart is Load for a new agent. If only the applied files keep the configuration from loading, it returns
-// one beside the errors, with the last version that was in effect or else with none: the version that repairs them
-// can reach a running agent only. previous may be nil.
+// loadAtStart is like Load for an agent that is starting. If only the applied files have errors, it returns a
+// configuration together with the errors. That configuration uses the last applied version that worked, or no
+// applied jobs at all. The agent must start in this case, because only a running agent can receive a corrected
+// version. The previous argument may be nil.
 func loadAtStart(opts Options, previous *handover, seen watch.Stamps) (*config.Config, config.Diagnostics) {
 	read := apply.Stored
 	applied := false
@@ -80,7 +82,8 @@ func (a applyAdapter) dependencies() apply.Config {
 	}
 }
 
-// try also fails while reloads are refused for a reason other than errors in the files.
+// try loads the configuration with the given applied files, without activating it. It also fails if the last
+// reload was refused for a reason other than errors in the files.
 func (a applyAdapter) try(files *config.Bundle) (*config.Config, config.Diagnostics) {
 	if err := a.loaded.Load().Failure; err != nil && !errors.As(err, new(config.Diagnostics)) {
 		return nil, config.Diagnostics{{Severity: config.Error, Message: "its last reload has failed: " + err.Error()}}
@@ -98,7 +101,8 @@ func (a applyAdapter) clusterID() string {
 	return a.members.ID()
 }
 
-// cluster lists the peers of gossip, and the members on version 0.3 that this node has no session with.
+// cluster lists the nodes that take part in an apply: the gossip peers, and members on version 0.3 that have
+// no session with this node.
 func (a applyAdapter) cluster() (c apply.Cluster) {
 	if a.config.Load().Cluster == nil {
 		return c

@@ -19,17 +19,17 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history/replication"
 )
 
-// backend is the agent's interface to a coordination backend. Where a backend lacks what a method is about, that
-// does nothing and returns zero values.
+// backend is the agent's interface to a coordination backend. If the backend does not support a feature, the
+// corresponding method does nothing and returns zero values.
 type backend interface {
 	scheduler.Coordinator
 	backendHealth
 	backendMembers
 	backendRecords
 
-	// Adopt applies a job set, and a plan for which canAdopt holds, without a restart.
+	// Adopt applies a new job set and plan without restarting the backend. The plan must have passed canAdopt.
 	Adopt(next *backendPlan, set jobSet)
-	// PrepareHandover makes Stop omit what is not needed if another agent takes over at once.
+	// PrepareHandover makes Stop skip the steps that are unnecessary when a new agent takes over immediately.
 	PrepareHandover()
 	// CompareClocks is called after this node's clock was set.
 	CompareClocks()
@@ -47,7 +47,7 @@ type backendHealth interface {
 	CertificateExpiry() (own, authority pki.Expiry)
 }
 
-// backendMembers is a backend's part in changes of the members.
+// backendMembers holds the backend methods that support membership changes.
 type backendMembers interface {
 	// RosterState returns what the roster needs to know of the election.
 	RosterState() roster.Cluster
@@ -59,7 +59,8 @@ type backendMembers interface {
 
 // backendRecords is how a backend shares records between nodes.
 type backendRecords interface {
-	// Replication returns the way to the other nodes. One of the results is nil.
+	// Replication returns the transport for replicating history records. Gossip returns a Network and lease
+	// backends return a Board; the other result is nil.
 	Replication() (replication.Network, replication.Board)
 	// AwaitPage reports whether the Board accepts a matching page before ctx ends.
 	AwaitPage(ctx context.Context, matches func(page []byte) bool) bool
@@ -67,8 +68,9 @@ type backendRecords interface {
 	Fleet() []gossip.FleetNode
 }
 
-// canAdopt reports whether a backend can keep running when its section changes. The node name cannot change
-// at run time. Gossip can change its peers, and what is not part of a session.
+// canAdopt reports whether a backend can keep running when the cluster section changes. The node name cannot
+// change at run time. Any backend can adopt new tags. Gossip can also adopt new peers, a new interval and a
+// new driftAfter.
 func canAdopt(before, next *config.Cluster) bool {
 	fixed := func(c config.Cluster) config.Cluster {
 		c.NodeName, c.Tags = "", nil
@@ -108,11 +110,11 @@ func (s jobSet) forGossip() gossip.JobSet {
 // backendPlan describes a backend to run.
 type backendPlan struct {
 	cluster *config.Cluster
-	seat    roster.Seat    // if the section has advertise
+	seat    roster.Seat    // set if the members come from a roster
 	pinned  *gossip.Pinned // follows from seat
 	build   func(set jobSet) (backend, error)
-	// check tests, without side effects, that the new backend could replace one configured by before (nil if
-	// there was no cluster section).
+	// check tests, without side effects, whether the new backend could replace the current one. Its argument
+	// is the current cluster section, or nil.
 	check func(before *config.Cluster) error
 }
 

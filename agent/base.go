@@ -17,8 +17,8 @@ import (
 	"github.com/yacron2/yacron2/internal/wallclock"
 )
 
-// base has what most parts of the agent read: the options, the log, the identity of the node and its configuration.
-// It refers to no other part, and only Agent changes it.
+// base holds what most parts of the agent read: the options, the log, the identity of the node and its
+// configuration. It refers to no other part, and only Agent changes it.
 type base struct {
 	opts  Options
 	logs  *logging.Log
@@ -26,11 +26,11 @@ type base struct {
 	clock *wallclock.Clock
 
 	instanceID string // of this process
-	dataInUse  string // the data directory, which a reload cannot change; "": none
+	dataInUse  string // the data directory, if any; a reload cannot change it
 
 	name   atomic.Pointer[string]             // of this node
 	config atomic.Pointer[config.Config]      // in effect
-	loaded atomic.Pointer[inspect.LoadStatus] // of the newest attempt
+	loaded atomic.Pointer[inspect.LoadStatus] // the result of the latest load attempt
 }
 
 // newBase opens the log. It does not put cfg into effect.

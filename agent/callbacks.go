@@ -13,9 +13,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history/replication"
 )
 
-// Some parts need each other: the dispatcher asks the replicator whether the records are complete, and the replicator
-// passes new records to the dispatcher. This file has the functions through which a part reaches one that wire builds
-// after it. No part may call them while it is being built.
+// Some parts need each other: the dispatcher asks the replicator whether the records are complete, and the
+// replicator passes new records to the dispatcher. This file contains the callbacks that let a part use
+// another part that is built after it. No part may call them while it is being built.
 
 func (a *Agent) laterReplicator() *replication.Replicator { return a.replicator }
 func (a *Agent) laterAlarms() *alarm.Watcher              { return a.alarms }

@@ -40,7 +40,7 @@ func (s *cleanupStack) unwind(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// limited returns a step whose context ends after a time.
+// limited wraps a cleanup step with a timeout.
 func limited(limit time.Duration, step func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, limit)

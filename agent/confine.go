@@ -8,8 +8,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// guardedMembers returns the member list as package confine needs it. Only a voter hears confined workers, so other
-// nodes leave them out, and refuse them like strangers.
+// guardedMembers returns the member list as package confine needs it. Only voters accept connections from
+// confined workers. On other nodes, confined workers are omitted from the list and so are treated as
+// non-members.
 func guardedMembers(id *roster.Identity) (members []confine.Member) {
 	if !id.IsMember() {
 		return nil

@@ -22,12 +22,11 @@ const (
 // claimsLimit bounds how long in-flight claims delay the shutdown of coordination.
 const claimsLimit = 2 * time.Second
 
-// coordination keeps one backend running: it starts it, tries again while it cannot
-// start, and replaces it when the cluster section changes. While there is none, the
-// dispatcher has no coordinator, so that Leader jobs stay idle and the others run.
+// coordination keeps one backend running: it starts it, tries again while it cannot start, and replaces it
+// when the cluster section changes. While no backend is running, Leader jobs stay idle and all other jobs run.
 type coordination struct {
 	log     hclog.Logger
-	install func(backend)         // nil: none
+	install func(backend)         // called with nil when there is no backend
 	settle  func(context.Context) // waits until no claim is in progress
 
 	kick     chan struct{}
@@ -36,11 +35,11 @@ type coordination struct {
 	resigned atomic.Bool
 
 	change    chanMutex    // held while a backend is started or stopped; guards the next three fields
-	plan      *backendPlan // nil: no cluster section
+	plan      *backendPlan // nil if there is no cluster section
 	set       jobSet
 	installed bool // the dispatcher has a backend, which may have stopped
 
-	mu      sync.Mutex // never held over a call; current and failure are written with change held too
+	mu      sync.Mutex // guards current and failure; writers also hold change; never held during a call
 	current backend
 	failure error
 }
@@ -71,7 +70,7 @@ func (c *coordination) Start() {
 	})
 }
 
-// attempt starts the configured backend unless it runs, and reports whether that failed.
+// attempt starts the configured backend if it is not running, and reports whether the start failed.
 func (c *coordination) attempt(ctx context.Context) (failed bool) {
 	c.change.Lock()
 	defer c.change.Unlock()
@@ -100,7 +99,7 @@ func (c *coordination) attempt(ctx context.Context) (failed bool) {
 	}
 	c.installed = true
 	c.install(b)
-	if c.resigned.Load() { // during the start: peers must learn that this node is stopping
+	if c.resigned.Load() { // Resign was called during the start, so tell the peers now
 		if err := b.Resign(ctx); err != nil {
 			c.log.Warn("leadership was not handed over cleanly", "error", err)
 		}
@@ -108,14 +107,15 @@ func (c *coordination) attempt(ctx context.Context) (failed bool) {
 	return false
 }
 
-// setCurrent publishes the running backend, or why there is none. change is held.
+// setCurrent publishes the running backend, or the error that prevented its start. The caller must hold
+// c.change.
 func (c *coordination) setCurrent(b backend, failure error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.current, c.failure = b, failure
 }
 
-// uninstall leaves the dispatcher without a coordinator. change is held.
+// uninstall leaves the dispatcher without a coordinator. The caller must hold c.change.
 func (c *coordination) uninstall() {
 	if c.installed {
 		c.installed = false
@@ -139,7 +139,8 @@ func (c *coordination) Check(plan *backendPlan) error {
 	return plan.check(c.plan.cluster)
 }
 
-// Apply activates plan (nil: no cluster) and set. A running backend is kept if it can adopt the plan.
+// Apply activates a backend plan and a job set. A nil plan means that there is no cluster. A running backend
+// is kept if it can adopt the plan.
 func (c *coordination) Apply(ctx context.Context, plan *backendPlan, set jobSet) {
 	c.change.Lock()
 	defer c.change.Unlock()
@@ -208,7 +209,7 @@ func (c *coordination) View() *election.View {
 	return v
 }
 
-// State returns the newest view, or nil and why a configured backend does not run.
+// State returns the newest view. If the configured backend could not start, it returns nil and the error.
 func (c *coordination) State() (*election.View, error) {
 	c.mu.Lock()
 	b, failure := c.current, c.failure
@@ -226,7 +227,8 @@ func (c *coordination) running() backend {
 	return c.current
 }
 
-// Fleet returns the job summaries of all nodes, this one first; false unless a backend runs that shares them.
+// Fleet returns the job summaries of all nodes, starting with this node. It returns false if no backend is
+// running or the backend does not share summaries.
 func (c *coordination) Fleet() ([]gossip.FleetNode, bool) {
 	b := c.running()
 	if b == nil {
@@ -236,7 +238,7 @@ func (c *coordination) Fleet() ([]gossip.FleetNode, bool) {
 	return nodes, len(nodes) > 0
 }
 
-// AwaitPage is that of the running backend; false without one.
+// AwaitPage calls AwaitPage on the running backend, or returns false if there is no backend.
 func (c *coordination) AwaitPage(ctx context.Context, matches func(page []byte) bool) bool {
 	b := c.running()
 	return b != nil && b.AwaitPage(ctx, matches)

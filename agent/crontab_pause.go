@@ -12,7 +12,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// entryOf identifies a job of the machine's crontabs without its name, which depends on the other entries.
+// entryOf returns a stable identity for a crontab entry. It avoids the job's name, which can change when other
+// entries are edited.
 func entryOf(j *scheduler.Job) string {
 	file, _, _ := strings.Cut(j.Name, ":")
 	return fmt.Sprintf("%q %q", []string{j.Crontab.Root, file, j.ScheduleText, j.Command.Line, j.Crontab.Input}, j.Environment)
@@ -25,8 +26,8 @@ type pauseMover struct {
 	dispatcher *scheduler.Dispatcher
 }
 
-// move pauses the unchanged crontab entries that a reload renames, if they were paused. forget ends the pauses
-// of their old names, and must be called once the new ones are in effect.
+// move carries pauses over to crontab entries that a reload renames but does not otherwise change. The
+// returned function removes the pauses under the old names. Call it once the new names are in effect.
 func (m pauseMover) move(before, after []*scheduler.Job) (forget func()) {
 	pausedEntry := func(j *scheduler.Job) bool {
 		_, paused := m.history.Pause(j.Name)

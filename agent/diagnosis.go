@@ -22,7 +22,8 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// diskGrace allows for a snapshot or a failover of the storage.
+// diskGrace is how long disk writes may fail before an alarm is sent. It allows for a storage snapshot or
+// failover.
 const diskGrace = time.Minute
 
 // diagnosis collects the problems of this node and of its cluster, for alarms and the HTTP API.
@@ -58,7 +59,7 @@ func (d *diagnosis) findings() alarm.Findings {
 	return f
 }
 
-// Problems returns the findings about the whole cluster, as the beginning of the list of all problems.
+// Problems returns the cluster-wide problems. The caller adds the problems of jobs and nodes to the list.
 func (d *diagnosis) Problems() (list health.List) {
 	cluster := d.config.Load().Cluster
 	if cluster == nil {
@@ -80,7 +81,7 @@ func (d *diagnosis) Problems() (list health.List) {
 	return list
 }
 
-// OwnTroubles returns the findings and the Troubles that other nodes cannot see.
+// OwnTroubles returns this node's problems that other nodes cannot detect.
 func (d *diagnosis) OwnTroubles() (own []health.Problem) {
 	node := d.node()
 	repeatsFinding := false
@@ -110,8 +111,8 @@ func problemOf(t alarm.Trouble) health.Problem {
 	return p
 }
 
-// certificateTroubles reports the certificates that expire soon. The CA is one problem for all nodes, and includes
-// the node certificates that do not expire before it.
+// certificateTroubles reports the certificates that expire soon. An expiring CA is reported once for the whole
+// cluster. That report also covers node certificates that expire no earlier than the CA.
 func certificateTroubles(node string, all []api.Certificate, now time.Time) (troubles []alarm.Trouble) {
 	all = slices.DeleteFunc(all, func(c api.Certificate) bool { return !now.After(c.RenewAt.Time) })
 	if len(all) == 0 {
@@ -132,8 +133,8 @@ func certificateTroubles(node string, all []api.Certificate, now time.Time) (tro
 	return append(troubles, own)
 }
 
-// dataDirTrouble says that too few nodes have a data directory for the chains of the cluster; "" if that is
-// not known to be so.
+// dataDirTrouble returns a warning if the cluster runs chains but fewer than a majority of its nodes have a
+// data directory. Otherwise it returns "".
 func (d *diagnosis) dataDirTrouble() string {
 	cfg, view := d.config.Load(), d.coordination.View()
 	if view == nil || view.Lease() != nil || cfg.Confined || cfg.Cluster == nil || !cfg.Cluster.ElectLeader {
@@ -152,7 +153,7 @@ func (d *diagnosis) dataDirTrouble() string {
 
 // backendTroubles lists what keeps this node from working with the others.
 func (d *diagnosis) backendTroubles() (list []string) {
-	if d.coordination.View().WrongClock() { // That is why the others refuse its writes.
+	if d.coordination.View().WrongClock() { // The wrong clock explains the failed writes, and is reported separately.
 		return nil
 	}
 	if b := d.coordination.running(); b != nil {
@@ -203,8 +204,8 @@ func (d *diagnosis) certificates() []api.Certificate {
 // firstBeat is how long after the start of a run its node's first heartbeat may arrive.
 const firstBeat = 5 * time.Second
 
-// HeartbeatLost reports whether a run's heartbeat in the lease store has stopped. It is false if the run never sends
-// one, because no shared state has it.
+// HeartbeatLost reports whether a run's heartbeat in the lease store has stopped. It returns false for runs
+// outside the shared state, which do not cause heartbeats.
 func (d *diagnosis) HeartbeatLost(r history.Run) bool {
 	view := d.coordination.View()
 	if view == nil || view.Lease() == nil {

@@ -35,7 +35,7 @@ type gossipBackend struct {
 	handingOver atomic.Bool
 }
 
-// Watch keeps the settings in the same store.
+// Watch registers the watcher, and connects the cluster-wide settings to the same store.
 func (b *gossipBackend) Watch(w store.Watcher) {
 	b.Manager.Watch(b.settings.Share(b.Manager, func() bool { return b.View().IsLeader() }, w))
 }
@@ -62,8 +62,8 @@ func (b *gossipBackend) Troubles() []string {
 
 func (b *gossipBackend) PrepareHandover() { b.handingOver.Store(true) }
 
-// Stop broadcasts that this node leaves. Before a handover it does not wait for the next round to do so, because the
-// peers know from Resign.
+// Stop broadcasts that this node leaves. During a handover, it does not wait for the broadcast, because Resign
+// has already informed the peers.
 func (b *gossipBackend) Stop(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -157,7 +157,7 @@ func (b *backends) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set
 }
 
 // checkGossip checks that a manager for the section could start now. The port cannot be tested while the
-// manager of the previous section (nil if none) is bound to it.
+// current manager is bound to it. The before argument is the current cluster section, or nil.
 func (b *backends) checkGossip(before, cluster *config.Cluster, pinned *gossip.Pinned) error {
 	g := b.gossipConfig(cluster)
 	g.Pinned = pinned
@@ -187,7 +187,8 @@ func (b *gossipBackend) Reachable() []replication.Peer {
 	})
 }
 
-// Ask maps the error of peers that do not replicate their history to that of package replication.
+// Ask sends a request to a peer. It returns replication.ErrSilent if the peer does not support history
+// replication.
 func (b *gossipBackend) Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error) {
 	answer, err := b.Manager.Ask(ctx, process, body)
 	if errors.Is(err, gossip.ErrUnsupported) {
@@ -204,7 +205,7 @@ type summarizer struct {
 
 	mu    sync.Mutex
 	of    *config.Config
-	names []string // that are sent of its jobs
+	names []string // the jobs whose summaries are sent
 }
 
 func (z *summarizer) summaries() map[string]api.JobSummary {
@@ -235,7 +236,7 @@ func (z *summarizer) summaries() map[string]api.JobSummary {
 	return out
 }
 
-// jobNames returns nil only before a configuration is loaded.
+// jobNames returns the names of the configured jobs. The result is nil only if cfg is nil.
 func jobNames(cfg *config.Config) []string {
 	if cfg == nil {
 		return nil

@@ -27,11 +27,12 @@ const HandoverFormat = 1
 const (
 	// reportsWait is how long AwaitReports waits.
 	reportsWait = 3 * time.Second
-	// restartWait is how long Leave waits for jobs. It lets short ones end, whose exit codes would be lost.
+	// restartWait is how long Leave waits for jobs. The wait lets short jobs finish, because their exit codes
+	// would otherwise be lost.
 	restartWait = 300 * time.Millisecond
 	// stepLimit is how long each component may wait for peers, clients or receivers during a handover.
 	stepLimit = 250 * time.Millisecond
-	// handoverAge is how long the file of Leave is valid.
+	// handoverAge is how long the state file that Leave writes stays valid.
 	handoverAge = time.Minute
 )
 
@@ -44,8 +45,9 @@ type handover struct {
 	History   *history.Dump       `json:"history,omitempty"` // nil with a data directory
 }
 
-// CheckCluster reloads the configuration if it has changed, and returns why its cluster section was refused, or nil.
-// Check can't always tell, because this agent has the ports and the newest member list.
+// CheckCluster reloads the configuration if it has changed, and returns why its cluster section was refused,
+// or nil. [Check] cannot detect all such errors, because only the running agent holds the ports and the newest
+// member list.
 func (a *Agent) CheckCluster(ctx context.Context) error {
 	a.reloadIfChanged(ctx, true)
 	if err := a.loaded.Load().Failure; errors.Is(err, errCluster) || errors.Is(err, errOthersRun) {
@@ -69,7 +71,8 @@ func (a *Agent) AwaitReports() {
 }
 
 // HandOver stops a started agent without waiting for its jobs, and writes its state to w. The caller must then
-// execute a program that passes this state to New as Options.Handover. It inherits the pipes of the jobs.
+// execute a program that passes this state to New as Options.Handover. The new program inherits the pipes of
+// the jobs.
 func (a *Agent) HandOver(ctx context.Context, w io.Writer) error {
 	h, err := a.suspend(ctx, 0)
 	if err != nil {
@@ -82,7 +85,8 @@ func (a *Agent) HandOver(ctx context.Context, w io.Writer) error {
 }
 
 // Leave stops a started agent without waiting for long jobs, and stores its state for an agent that starts
-// within a minute. Without a data directory or a runtime directory of systemd, it is Stop.
+// within a minute. If there is neither a data directory nor a systemd runtime directory, Leave behaves like
+// Stop.
 func (a *Agent) Leave(ctx context.Context) error {
 	path := handoverPath(a.dataInUse)
 	if path == "" {
@@ -115,7 +119,7 @@ func handoverPath(dataDir string) string {
 	return filepath.Join(dataDir, "handover.json")
 }
 
-// suspend is Stop, but detaches the jobs that still run after wait.
+// suspend is like Stop, but detaches the jobs that are still running after the given wait.
 func (a *Agent) suspend(ctx context.Context, wait time.Duration) (h *handover, err error) {
 	err = scheduler.ErrStopping
 	a.stopping.Do(func() {
@@ -207,7 +211,7 @@ func (a *Agent) takeOver() error {
 	h := a.previous
 	a.previous = nil
 	if a.opts.Handover == nil {
-		// If it were read twice, firings would run twice.
+		// Remove the state file, because reading it twice would run firings twice.
 		if err := os.Remove(handoverPath(a.dataInUse)); err != nil && h != nil {
 			return fmt.Errorf("state of the previous agent: %w", err)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 )
 
-// LoadBeforeApply is Load for a host that is about to join a cluster with applied jobs.
+// LoadBeforeApply is like Load, for a host that is about to join a cluster with applied jobs.
 func LoadBeforeApply(opts Options) (*config.Config, config.Diagnostics) {
 	s := sources(opts)
 	s.GetsApply = true

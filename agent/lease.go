@@ -28,7 +28,7 @@ type leaseBackend struct {
 	settings *store.Settings
 }
 
-// Watch keeps the settings in the same store.
+// Watch registers the watcher, and connects the cluster-wide settings to the same store.
 func (b *leaseBackend) Watch(w store.Watcher) {
 	b.Manager.Watch(b.settings.Share(b.Manager, func() bool { return b.View().IsLeader() }, w))
 }
@@ -53,7 +53,7 @@ func (b *leaseBackend) RemoveNode(ctx context.Context, node string, _ bool) (beh
 
 func (b *leaseBackend) Replication() (replication.Network, replication.Board) { return nil, b.Manager }
 
-// CompareClocks does nothing, because the manager notices a step of the clock by itself.
+// CompareClocks does nothing, because the manager notices a clock jump by itself.
 func (*leaseBackend) CompareClocks() {}
 
 // A lease backend has no roster, no files and no connections between nodes.
@@ -133,7 +133,7 @@ func openStore(cluster *config.Cluster, id lease.Identity, log hclog.Logger) (le
 	return nil, lease.Timing{}, fmt.Errorf("this version has no %s backend", cluster.Backend)
 }
 
-// resolver reads a secret whenever it is needed; nil if there is none.
+// resolver returns a function that reads the secret on each call, or nil if the secret is not set.
 func resolver(s config.Secret) func() (string, error) {
 	if !s.IsSet() {
 		return nil

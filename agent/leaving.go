@@ -13,17 +13,19 @@ import (
 	"github.com/yacron2/yacron2/agent/watch"
 )
 
-// A deployment can remove the cluster.yaml that init or join has written. The member would then be a single agent,
-// and repeat the jobs of its cluster. This file prevents that:
+// A deployment can remove the cluster.yaml that "cluster init" or "cluster join" wrote. The member would then
+// be a single agent, and repeat the jobs of its cluster. This file prevents that:
 //
-//   - While a voter answers, a start or a reload without the section is refused.
-//   - If none answers at a start, the voters may only be slower to boot. The agent holds the cluster's jobs.
-//   - If none answers at a reload, the operator is returning to a single agent. It runs all jobs, until a voter answers.
+//   - If any voter responds, the agent refuses to start or reload without a cluster section.
+//   - If no voter responds at startup, the voters may simply be slower to boot. The agent starts, but does not
+//     run the cluster's jobs.
+//   - If no voter responds during a reload, the operator is assumed to be switching back to a single agent.
+//     The agent runs all jobs until a voter responds.
 
 var errOthersRun = errors.New("the cluster section is gone, so this node would repeat the jobs that the other members run")
 
-// checkLeaving refuses a configuration with which a member would run as a single agent beside its running cluster.
-// It returns what the voters have said. member is nil if the node has never joined a cluster.
+// checkLeaving refuses a configuration with which a member would run as a single agent while its cluster is
+// still running. It returns what the voters have said. member is nil if the node has never joined a cluster.
 func checkLeaving(ctx context.Context, opts Options, cfg *config.Config, member *roster.Identity) (roster.Standing, error) {
 	if cfg.Cluster != nil {
 		return roster.Standing{}, nil
@@ -36,15 +38,16 @@ func checkLeaving(ctx context.Context, opts Options, cfg *config.Config, member 
 		errOthersRun, strings.Join(standing.Running, ", "), member.Name)
 }
 
-// leftover is a member list with other nodes, in the data directory of an agent without a cluster section. The zero
-// value means that there is none.
+// leftover describes a member list that remains in the data directory after the cluster section was removed,
+// and that still lists other nodes. The zero value means that there is none.
 type leftover struct {
 	dataDir string
 	name    string // of this node in that list
 	holds   bool   // the agent does not run the cluster's jobs
 }
 
-// findLeftover returns the leftover that a new agent would find, with its identity. It asks no other node.
+// findLeftover looks for a leftover member list in the data directory, and also returns this node's stored
+// identity. It asks no other node.
 func findLeftover(cfg *config.Config, dataDir string) (leftover, *roster.Identity) {
 	if cfg.Cluster != nil || dataDir == "" {
 		return leftover{}, nil
@@ -56,7 +59,8 @@ func findLeftover(cfg *config.Config, dataDir string) (leftover, *roster.Identit
 	return leftover{dataDir: dataDir, name: id.Name, holds: true}, id
 }
 
-// leftoverAtStart is findLeftover after checkLeaving. The leftover is valid beside an error.
+// leftoverAtStart finds a leftover member list and checks it with the voters. The result is valid even if an
+// error is returned.
 func leftoverAtStart(opts Options, cfg *config.Config, dataDir string) (leftover, error) {
 	found, id := findLeftover(cfg, dataDir)
 	standing, err := checkLeaving(context.Background(), opts, cfg, id)
@@ -93,7 +97,8 @@ func (l leftover) review(ctx context.Context, opts Options) leftover {
 	return l.after(id, id.AskVoters(ctx, opts.rosterDialer()))
 }
 
-// after returns the leftover after the voters' answers. It stores a removal, because they may be gone by the next start.
+// after updates the leftover with the voters' answers. If this node was removed from the cluster, that fact is
+// saved, because the voters may be unreachable at the next start.
 func (l leftover) after(id *roster.Identity, standing roster.Standing) leftover {
 	if standing.Removed {
 		id.Removed = true
@@ -106,7 +111,7 @@ func (l leftover) after(id *roster.Identity, standing roster.Standing) leftover 
 	return l
 }
 
-// stopsJobsOf reports whether the leftover keeps a job of a configuration from running.
+// stopsJobsOf reports whether the leftover member list prevents any job in cfg from running.
 func (l leftover) stopsJobsOf(cfg *config.Config) bool { return l.holds && cfg.HasClusterJobs() }
 
 // restrict returns the configuration to put into effect. It adds the file to seen, so that its deletion causes a reload.
@@ -118,7 +123,8 @@ func (l leftover) restrict(cfg *config.Config, seen watch.Stamps) *config.Config
 	return cfg.WithClusterJobsHeld(l.path(), "the cluster section is gone, but "+l.path()+" lists other members")
 }
 
-// diagnostics names the file and the ways out. cfg is the configuration before restrict.
+// diagnostics describes the leftover member list and how to resolve it. Pass the configuration from before the
+// call of restrict.
 func (l leftover) diagnostics(cfg *config.Config) config.Diagnostics {
 	if !l.exists() {
 		return nil

@@ -8,8 +8,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history/replication"
 )
 
-// mayRunLegacy reports whether a node with a lease backend may run a version before 0.3, which writes no heartbeats.
-// That is so if such a version was seen just now, and the view does not list the node.
+// mayRunLegacy reports whether a node with a lease backend may run a version before 0.3, which writes no
+// heartbeats. This is assumed if an old version was active in the last few seconds and the view does not list
+// the node.
 func mayRunLegacy(node string, view *election.View, records *replication.Replicator) bool {
 	legacy := records.Legacy()
 	if legacy == nil {

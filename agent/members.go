@@ -19,8 +19,9 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// membership is this node's place in its cluster: the roster, if "cluster init" has made one, and its part of the
-// store. The roster supplies the node's peers and certificate, as a roster.Seat. Guarded by Agent.change.
+// membership holds this node's replica of the gossip store and, for a cluster created with "cluster init", the
+// member list (roster). The roster supplies the node's peers and certificate, as a roster.Seat. Guarded by
+// Agent.change.
 type membership struct {
 	*base
 	roster    *roster.Node
@@ -34,7 +35,7 @@ type membershipConfig struct {
 	storage storage
 	backend func() backend // returns the running backend, or nil
 
-	// These are Reseat, Answer and Signers of roster.Config.
+	// These callbacks become Reseat, Answer and Signers in roster.Config.
 	changed func(context.Context)
 	answer  func(from string, request json.RawMessage) (json.RawMessage, error)
 	signers func() (file []byte, cluster string, err error)
@@ -45,7 +46,7 @@ func advertised(cfg *config.Config) bool {
 	return cfg != nil && cfg.Cluster.HasRoster()
 }
 
-// openMembership reads the roster and opens the replica, as far as cfg needs them.
+// openMembership reads the roster and opens the replica, if cfg needs them.
 func openMembership(b *base, cfg *config.Config, c membershipConfig, down *cleanupStack) (*membership, error) {
 	m := &membership{base: b, settings: store.NewSettings(), schedules: c.storage.schedules}
 	// The replica may be opened later, and must be closed after the cluster has stopped.
@@ -99,7 +100,8 @@ func newRoster(b *base, c membershipConfig, settings *store.Settings) *roster.No
 	})
 }
 
-// outdated reports whether the roster has another seat than the one in effect. It needs no lock.
+// outdated reports whether the roster has changed this node's peers, certificate or role (its roster.Seat)
+// since they were last applied. It needs no lock.
 func (m *membership) outdated() bool { return !m.roster.Seat().Equal(*m.voting.seat.Load()) }
 
 // update puts the roster's current seat into effect, and opens the replica if this node has become a member.
@@ -113,7 +115,7 @@ func (m *membership) update(cfg *config.Config) error {
 	return err
 }
 
-// configure passes a configuration to the roster, and tells the notes on schedules whether this node has a vote.
+// configure passes a configuration to the roster, and tells trail.Schedules whether this node has a vote.
 func (m *membership) configure(cfg *config.Config, node string) {
 	if !advertised(cfg) {
 		m.roster.Configure(roster.Options{})
@@ -134,7 +136,8 @@ func (m *membership) configure(cfg *config.Config, node string) {
 	m.schedules.SetVote(hasVote)
 }
 
-// withSeat returns a cluster section with the peers of a seat, and the keys that gossip must accept.
+// withSeat returns a copy of the cluster section with the peers from the roster, and the keys that gossip must
+// accept.
 func (m *membership) withSeat(section config.Cluster, seat roster.Seat) (*config.Cluster, *gossip.Pinned) {
 	section.Gossip = new(*section.Gossip) // The configuration in effect must not change.
 	section.Gossip.Peers = slices.Sorted(maps.Keys(seat.Peers))
@@ -149,7 +152,8 @@ func (m *membership) withSeat(section config.Cluster, seat roster.Seat) (*config
 	}
 }
 
-// CompareJobs returns how the jobs of the member that has just admitted a node differ from those of cfg.
+// CompareJobs compares the jobs in cfg with the jobs of the member that has just admitted this node to the
+// cluster.
 func CompareJobs(ctx context.Context, admitted *roster.Admission, cfg *config.Config) (d api.Differences) {
 	found, err := peer.DifferencesAtJoin(ctx, admitted, cfg.Jobs)
 	if err != nil {

@@ -26,7 +26,7 @@ import (
 // reportStopLimit is how long shutdown waits for reports to be delivered.
 const reportStopLimit = 20 * time.Second
 
-// monitoring tells people and other systems what happens.
+// monitoring holds the components that send notifications, metrics and events.
 type monitoring struct {
 	reports notifier.Sender
 	losses  *notifier.LossReporter
@@ -126,7 +126,8 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 	})
 }
 
-// alarmRole returns what this node reports. A confined worker reports only on itself, even while it is in no cluster.
+// alarmRole returns what this node reports. A confined worker reports only on itself, even while it is not
+// connected to a cluster.
 func (c monitoringConfig) alarmRole(cfg *config.Config) alarm.Role {
 	role := alarm.RoleOf(cfg.Cluster != nil, c.coordination.View(), c.away)
 	role.Reports = role.Reports && !cfg.Confined

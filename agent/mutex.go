@@ -1,6 +1,7 @@
 package agent
 
-// chanMutex is a mutex that may be held while time passes. Waiting for a sync.Mutex halts the clock of a simulation.
+// chanMutex is a mutex that may be held while waiting for a timer. A goroutine blocked on a sync.Mutex would
+// stop the fake clock in simulations.
 type chanMutex chan struct{}
 
 func newChanMutex() chanMutex { return make(chanMutex, 1) }

@@ -18,8 +18,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// Options are the options of the command line. They override the configuration; zero values do
-// not.
+// Options are the options of the command line. Non-zero values override the configuration.
 type Options struct {
 	// ConfigDirs and ConfigFiles are read in this order and form one configuration.
 	ConfigDirs  []string
@@ -27,35 +26,36 @@ type Options struct {
 	// Dev runs a built-in single-node configuration instead of files.
 	Dev bool
 
-	DataDir   string // "": everything in memory, unless the configuration says otherwise
+	DataDir   string // if empty, the configured directory is used, or else memory
 	LogLevel  string // trace, debug, info, warn or error
 	LogFormat string // text or json
-	NodeName  string // "": the configured name, else the host name
+	NodeName  string // if empty, the configured name is used, or else the host name
 
-	// Stdout receives the output of jobs, Stderr the log and the jobs' errors; nil
-	// means those of this process.
+	// Stdout receives the output of jobs, and Stderr receives the log and the jobs' errors. They default to
+	// os.Stdout and os.Stderr.
 	Stdout, Stderr io.Writer
 
-	// ProcessMetrics adds the metrics that libraries such as memberlist count for the whole
-	// process. Only one agent of a process can have them.
+	// ProcessMetrics adds the metrics that libraries such as memberlist count for the whole process. Only one
+	// agent per process can enable it.
 	ProcessMetrics bool
 
-	// Handover has what Agent.HandOver wrote before this program was executed; nil otherwise.
+	// Handover supplies the state that Agent.HandOver wrote during an in-place upgrade. It is nil for a normal
+	// start.
 	Handover io.Reader
 
 	// Machine replaces the host in a simulation; nil otherwise.
 	Machine Machine
 
 	// For tests:
-	now        func() time.Time                // wall clock that peers see; nil: the real one
-	wrapAPI    func(http.Handler) http.Handler // nil: none
-	maxStreams int                             // event streams that may be open; 0: the default
+	now        func() time.Time                // the wall clock that peers see; nil means the real clock
+	wrapAPI    func(http.Handler) http.Handler // optional
+	maxStreams int                             // the limit on open event streams; 0 means the default
 }
 
 // dataDir returns the data directory, "" without one.
 func (o Options) dataDir(cfg *config.Config) string { return cmp.Or(o.DataDir, cfg.DataDir) }
 
-// rosterDialer returns how other members are reached; nil is the host's network.
+// rosterDialer returns the dialer for reaching other members, or nil to use the real network.
 func (o Options) rosterDialer() roster.Dialer {
 	if o.Machine == nil {
 		return nil
@@ -63,7 +63,7 @@ func (o Options) rosterDialer() roster.Dialer {
 	return o.Machine.Dial
 }
 
-// obstacle is run.Obstacle on the agent's host.
+// obstacle calls run.Obstacle, or its replacement in a simulation.
 func (o Options) obstacle(spec run.Spec) string {
 	if o.Machine == nil {
 		return run.Obstacle(spec)
@@ -71,22 +71,23 @@ func (o Options) obstacle(spec run.Spec) string {
 	return o.Machine.Obstacle(spec)
 }
 
-// Machine has the processes, accounts and network of an agent that runs in simulated time. Such an agent watches neither
-// its files nor the clock.
+// Machine provides the processes, accounts and network of an agent that runs in simulated time. Such an agent
+// watches neither its files nor the clock.
 type Machine interface {
 	scheduler.Runner
 	// Now reads the machine's wall clock.
 	Now() time.Time
 	// Obstacle replaces run.Obstacle.
 	Obstacle(run.Spec) string
-	// Host is that of config.Sources.
+	// Host supplies config.Sources.Host.
 	Host() config.Host
-	// Bind and Dial are those of gossip.Config. Reports and the roster use Dial too.
+	// Bind and Dial supply the fields with the same names in gossip.Config. Reports and the roster use Dial
+	// too.
 	Bind(address string) (net.Listener, error)
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
-	// AwaitDisk is that of gossip.ReplicaConfig.
+	// AwaitDisk supplies gossip.ReplicaConfig.AwaitDisk.
 	AwaitDisk()
-	// WrapWAL is that of history.FileConfig.
+	// WrapWAL supplies history.FileConfig.WrapWAL.
 	WrapWAL(history.WALFile) history.WALFile
 	// Connect replaces the store and the clock of a lease backend.
 	Connect(*lease.Config)
@@ -97,14 +98,14 @@ type Machine interface {
 // Load reads the configuration as New and Reload do, without applying it.
 func Load(opts Options) (*config.Config, config.Diagnostics) { return config.Load(sources(opts)) }
 
-// Explain is Load, and fills Config.Explanation: each value, and where it came from.
+// Explain is like Load, but also fills Config.Explanation with each value and where it came from.
 func Explain(opts Options) (*config.Config, config.Diagnostics) {
 	s := sources(opts)
 	s.Explain = true
 	return config.Load(s)
 }
 
-// LoadForJob is Load for running one job without an agent. See config.Sources.OnlyJob.
+// LoadForJob is like Load, for running one job without an agent. See config.Sources.OnlyJob.
 func LoadForJob(opts Options, job string) (*config.Config, config.Diagnostics) {
 	s := sources(opts)
 	s.OnlyJob = job

@@ -29,8 +29,9 @@ const (
 	TriggerApply  Trigger = "apply" // a new version was applied
 )
 
-// Reload reads the configuration again. On an error the old one stays in effect, except as in reloadHostSettings.
-// If the files have errors, it is config.Diagnostics. Running jobs keep their old definition.
+// Reload reads the configuration again. After an error, the old configuration stays in effect, although the
+// host's own settings are still loaded if only the applied jobs are invalid. For invalid files, the error is a
+// config.Diagnostics. Running jobs keep their old definition.
 func (a *Agent) Reload(ctx context.Context) error { return a.reloadFor(ctx, TriggerSignal) }
 
 // reloadFor is Reload with an explicit trigger.
@@ -53,7 +54,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		a.watch.Watch(a.config.Load()) // before the reload is visible, so that a change after it is noticed
 	}
 	if status.Failure != nil {
-		a.membership.commitVoting(a.config.Load()) // what was prepared for the rejected configuration
+		a.membership.commitVoting(a.config.Load()) // undo the preparations for the rejected configuration
 		status.Failures++
 		status.SettingsLoaded = a.config.Load() != old
 		repeated := trigger == TriggerCheck && before.Failure != nil && before.Failure.Error() == status.Failure.Error()
@@ -71,8 +72,8 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	return status.Failure
 }
 
-// recordLoad records an attempt to load the configuration as an action, if somebody has asked for it or jobs have
-// changed. old is the configuration before it, nil at the start.
+// recordLoad records a load attempt as an action if a user requested it or if jobs changed. The old argument
+// is the previous configuration, or nil at startup.
 func (a *Agent) recordLoad(ctx context.Context, trigger Trigger, old *config.Config, failure error) {
 	action := httpapi.Actor(ctx)
 	action.Action, action.Via = "reload", cmp.Or(action.Via, string(trigger))
@@ -97,9 +98,9 @@ func (a *Agent) fileMatters(path string) bool {
 	return a.loaded.Load().Failure != nil || a.watch.Match(path)
 }
 
-// reloadIfChanged reloads if a file has changed since it was read. The periodic check also retries a
-// failed reload, whose cause may be outside the files, enables jobs whose account exists again, and asks the voters
-// of a former cluster.
+// reloadIfChanged reloads if a file has changed since it was read. The periodic check also retries a failed
+// reload, whose cause may lie outside the files. It reloads, too, if a job's missing account has appeared or
+// the status of a former cluster has changed.
 func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	a.change.Lock()
 	seen := a.seen
@@ -119,7 +120,7 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	}
 }
 
-// errCluster begins the error of a cluster section with which the backend cannot start.
+// errCluster marks errors that mean that the backend cannot start with the new cluster section.
 var errCluster = errors.New("cluster")
 
 // reload reads the files, and puts them into effect.
@@ -150,9 +151,9 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	return diags, nil
 }
 
-// reloadHostSettings follows a load with errors. If those are due to the applied files, it puts the host's settings
-// into effect with the jobs that already run: a mistake in the applied jobs must not keep a revoked token or signer
-// valid. It returns what the operator must know about that.
+// reloadHostSettings is called after a load has failed. If only the applied files are invalid, it activates
+// the host's new settings together with the current jobs. This ensures that a mistake in the applied jobs
+// cannot keep a revoked token or signer valid. It returns diagnostics that tell the operator what happened.
 func (a *Agent) reloadHostSettings(ctx context.Context) config.Diagnostics {
 	old := a.config.Load()
 	if old.Apply == nil {
@@ -235,7 +236,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.reports.Reloaded()
 	a.schedules.Apply(followedJobs(cfg), jobs.Backend)
 	if cfg.Cluster != nil {
-		a.dispatcher.ShowPauses(jobNames(cfg)...) // they may be from an older version, renamed or lost
+		a.dispatcher.ShowPauses(jobNames(cfg)...) // the published pauses may be outdated or missing
 		a.hostJobs.Apply(cfg.Jobs)
 	}
 	a.coordination.Apply(ctx, plan, jobSetOf(cfg))

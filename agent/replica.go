@@ -14,17 +14,17 @@ import (
 // voting holds the replica, which is this process's part of the gossip store, and the votes on @reboot jobs.
 // Both outlive gossip managers, so that they survive a change of the cluster section.
 //
-// Without a gossip election, this process runs jobs without that store. The replica's file is then outdated, so it
-// is removed, and the next election starts with a fence. Guarded by Agent.change.
+// When gossip election is turned off, this process runs jobs without updating the replica. The replica's file
+// is then outdated, so it is removed, and the next election starts with a fence. Guarded by Agent.change.
 type voting struct {
 	voter   gossip.Voter
-	replica *gossip.Replica             // nil: none
-	seat    atomic.Pointer[roster.Seat] // in effect if the cluster section has advertise
+	replica *gossip.Replica             // nil if it is not open
+	seat    atomic.Pointer[roster.Seat] // the seat in effect, if the members come from a roster
 	dataDir string
 	idle    bool // the configuration in effect has no election by gossip
 }
 
-// needsReplica reports whether cfg has an election by gossip, and this node takes part in it, also as a worker.
+// needsReplica reports whether cfg uses gossip election and this node takes part, as a voter or a worker.
 func (v *voting) needsReplica(cfg *config.Config) bool {
 	if advertised(cfg) {
 		return len(v.seat.Load().Voters) > 0
@@ -39,7 +39,7 @@ func (v *voting) prepare(cfg *config.Config, replica gossip.ReplicaConfig) (err 
 		return nil
 	}
 
-	// A replica from a reload that failed is older than the jobs that ran since.
+	// A replica left over from a failed reload does not reflect the jobs that have run since.
 	if err := v.close(); err != nil {
 		return fmt.Errorf("states from an earlier election: %w", err)
 	}
@@ -77,7 +77,7 @@ func (v *voting) close() (err error) {
 
 // prepareVoting opens the replica of the node, if cfg needs one.
 func (m *membership) prepareVoting(cfg *config.Config, node string) error {
-	// The first seat is taken here. Later, only update changes the seat.
+	// The initial roster.Seat is stored here. Later, only update changes the seat.
 	startsUsingRoster := advertised(cfg) && !advertised(m.config.Load())
 	if startsUsingRoster {
 		m.configure(cfg, node)
@@ -100,8 +100,8 @@ func (m *membership) replicaConfig(cfg *config.Config, node string) gossip.Repli
 	return replica
 }
 
-// commitVoting follows each prepareVoting of a reload, with the configuration that is in effect afterwards.
-// It passes cfg to the roster, and removes the replica if cfg needs none.
+// commitVoting must be called after each prepareVoting, with the configuration that ends up in effect. It
+// passes cfg to the roster, and removes the replica if cfg needs none.
 func (m *membership) commitVoting(cfg *config.Config) {
 	m.configure(cfg, m.node())
 	if err := m.voting.commit(cfg, m.dataInUse); err != nil {

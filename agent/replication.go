@@ -23,7 +23,7 @@ type replicatorConfig struct {
 	losses     *notifier.LossReporter
 	alarms     *alarm.Watcher
 	view       func() *election.View
-	answer     func(from string, request json.RawMessage) (json.RawMessage, error) // of package peer
+	answer     func(from string, request json.RawMessage) (json.RawMessage, error) // handles the requests of package peer
 }
 
 func newReplicator(b *base, c replicatorConfig) *replication.Replicator {

@@ -20,7 +20,7 @@ type scheduling struct {
 // schedulingConfig holds the dependencies of scheduling.
 type schedulingConfig struct {
 	storage  storage
-	previous *handover // nil: none
+	previous *handover // may be nil
 	observe  func(scheduler.Event)
 
 	readiness *readiness.Monitor

@@ -21,8 +21,8 @@ import (
 // recordsLimit is how long shutdown waits for peers to receive the newest records.
 const recordsLimit = time.Second
 
-// wire builds the parts of the agent. Each is given the earlier parts that it needs, and reaches later ones only
-// through callbacks.go.
+// wire builds the parts of the agent. Each part receives the earlier parts that it needs. It can reach later
+// parts only through the functions in callbacks.go.
 func (a *Agent) wire(cfg *config.Config) error {
 	if cfg.Apply != nil && !a.durable() {
 		return errApplyNeedsDataDir
@@ -164,8 +164,8 @@ func (a *Agent) apiConfig() httpapi.Config {
 	}
 }
 
-// registerStops adds the parts that work in the background to the cleanup stack. They stop from the bottom up: first
-// those that make records, then those that send them to other nodes, and last the API.
+// registerStops adds the parts that work in the background to the cleanup stack. They stop in reverse order:
+// first the parts that create records, then the parts that replicate records, and finally the API.
 func (a *Agent) registerStops() {
 	a.down.push("http", a.web.Stop)
 	a.down.push("cluster", a.coordination.Stop)

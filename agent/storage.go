@@ -27,7 +27,7 @@ type storage struct {
 // archiveSource asks another node for older records.
 type archiveSource func(ctx context.Context, node string, q archive.Request) (archive.Reply, error)
 
-// openStorage opens the history, and what builds on it. previous may be nil.
+// openStorage opens the history, and the stores that depend on it. previous may be nil.
 func openStorage(b *base, previous *handover, ask archiveSource, down *cleanupStack) (storage, error) {
 	log := b.logger("history")
 	recent, err := openHistory(b, previous)
@@ -49,7 +49,8 @@ func openStorage(b *base, previous *handover, ask archiveSource, down *cleanupSt
 	}, nil
 }
 
-// openHistory opens the history in the data directory, or one in memory without it.
+// openHistory opens the history in the data directory, or creates an in-memory history if there is no data
+// directory.
 func openHistory(b *base, previous *handover) (*history.DB, error) {
 	if previous != nil && previous.History != nil {
 		return history.Restore(previous.History)

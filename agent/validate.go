@@ -15,8 +15,8 @@ import (
 	"github.com/yacron2/yacron2/internal/safefile"
 )
 
-// Validate is Load, and also warns of what a start on this machine would refuse. It changes nothing, and contacts no
-// other node.
+// Validate is like Load, but also warns about problems that would prevent the agent from starting on this
+// machine. It changes nothing, and contacts no other node.
 func Validate(opts Options) (*config.Config, config.Diagnostics) {
 	s := sources(opts)
 	s.CheckPaths = true
@@ -26,7 +26,7 @@ func Validate(opts Options) (*config.Config, config.Diagnostics) {
 	}
 	dataDir := opts.dataDir(cfg)
 	if c := cfg.Cluster; c != nil {
-		// Another node's states do not count: the agent may get its name from the command line.
+		// Ignore a mismatch of node names, because the agent may get its name from the command line.
 		if err := checkStates(cfg, dataDir, c.NodeName); errors.Is(err, states.ErrDamaged) {
 			diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Message: "the agent does not start: " + err.Error()})
 		}
@@ -35,9 +35,9 @@ func Validate(opts Options) (*config.Config, config.Diagnostics) {
 	return cfg, append(diags, left.diagnostics(cfg)...)
 }
 
-// Check returns why an agent with these options could not take over from a running one, or nil. opts.DataDir is the
-// directory that the running one uses: only a restart changes it. Each refusal of New needs its counterpart here,
-// because the running agent is gone when New is called.
+// Check returns an error if an agent with these options could not take over from the running agent. Set
+// opts.DataDir to the running agent's directory, which only a restart can change. Check must detect everything
+// that would make New fail, because the old agent has already stopped when New is called.
 func Check(opts Options) error {
 	cfg, diags := Load(opts)
 	if diags.HasErrors() {
@@ -71,7 +71,8 @@ func checkWeb(web *config.Web, node string) error {
 	return web.CheckSocketDirs()
 }
 
-// checkDataDir checks a data directory, which may be "", without the locks that the running agent has.
+// checkDataDir checks a data directory, which may be "", without taking the locks that the running agent
+// holds.
 func checkDataDir(cfg *config.Config, dir, node string) error {
 	if dir == "" && cfg.Apply != nil {
 		return errApplyNeedsDataDir

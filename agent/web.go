@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/agent/roster"
 )
 
-// newWebServer returns the server of the HTTP API, which listens nowhere yet.
+// newWebServer returns the server of the HTTP API, which is not listening yet.
 func newWebServer(opts Options, c httpapi.Config) *httpapi.Server {
 	handler := httpapi.NewHandler(c)
 	if opts.wrapAPI != nil {

@@ -11,16 +11,18 @@ import (
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
-// leaveWait is how long one request to leave waits for runs. The client repeats it.
+// leaveWait is how long a request to leave the cluster waits for running jobs. The client repeats the request
+// until the jobs have finished.
 const leaveWait = 2 * time.Second
 
-// storedRole returns the role of the node with a data directory.
+// storedRole reads this node's role from the data directory.
 func storedRole(dataDir string) config.Role {
-	id, _ := roster.Load(dataDir) // without an identity, it has none
+	id, _ := roster.Load(dataDir) // a node without an identity has no role
 	return config.Role(id.Role())
 }
 
-// roleIn returns config.Sources.Role for a running agent. A member need not read its disk, which may hang.
+// roleIn returns config.Sources.Role for a running agent. It uses the role in memory if possible, because the
+// disk may hang.
 func roleIn(members *roster.Node) func(dataDir string) config.Role {
 	return func(dataDir string) config.Role {
 		if role, known := members.Role(); known {
@@ -30,8 +32,9 @@ func roleIn(members *roster.Node) func(dataDir string) config.Role {
 	}
 }
 
-// followRoster puts a change of the roster into effect. A new role needs a reload, because a node does not look up
-// the accounts and files of the jobs that it never gets. The periodic check repeats a reload that has failed.
+// followRoster puts a change of the roster into effect. A new role needs a reload, because a node does not
+// look up the accounts and files of the jobs that its role does not let it run. The periodic check repeats a
+// reload that has failed.
 func (a *Agent) followRoster(ctx context.Context) {
 	if !a.membership.outdated() {
 		return
@@ -46,7 +49,8 @@ func (a *Agent) followRoster(ctx context.Context) {
 	}
 }
 
-// stopSharedJobs makes a worker that has left give up the shared jobs, although its files cannot be loaded.
+// stopSharedJobs disables the shared jobs on a worker that has left its cluster but cannot reload its
+// configuration files.
 func (a *Agent) stopSharedJobs(ctx context.Context) {
 	a.change.Lock()
 	defer a.change.Unlock()
@@ -58,8 +62,8 @@ func (a *Agent) stopSharedJobs(ctx context.Context) {
 	}
 }
 
-// leave takes this worker out of its cluster, if its runs of shared jobs end within leaveWait. It starts no new ones
-// in either case.
+// leave takes this worker out of its cluster, if its runs of shared jobs end within leaveWait. The worker
+// stops starting shared jobs even if the wait times out.
 func (a *Agent) leave(ctx context.Context) (result api.Departure, err error) {
 	if err := a.membership.roster.BeginLeave(); err != nil {
 		return result, err
@@ -93,7 +97,7 @@ func (a *Agent) runningSharedJobs(cfg *config.Config) (names []string) {
 	return names
 }
 
-// peerOf returns the peer with an instance ID in a view, which may be nil. The result is nil if there is none.
+// peerOf looks up a peer by instance ID. The view may be nil. The result is nil if there is none.
 func peerOf(view *election.View, instance string) *election.Peer {
 	if view == nil {
 		return nil

@@ -11,7 +11,8 @@ type Bundle struct {
 	// Statement is the signed text: a JSON object that names the cluster, the version and the hash of Content.
 	Statement string `json:"statement"`
 	Signature string `json:"signature"` // of Statement, as ssh-keygen -Y sign -n yacron2-apply writes it
-	// Content has the files as a tar archive with gzip. A request can omit it if a kept version has the same.
+	// Content holds the files as a gzip-compressed tar archive. A request can omit it if a stored version has
+	// the same content.
 	Content []byte `json:"content,omitempty"`
 	// ReplaceProject lets a request replace the jobs of another project. It is not signed, and needs version 0.5.
 	ReplaceProject bool `json:"replace_project,omitempty"`
@@ -21,8 +22,8 @@ type Bundle struct {
 type ApplyStatus struct {
 	Enabled bool   `json:"enabled"`
 	Cluster string `json:"cluster,omitempty"` // the ID that a Statement must name
-	Version int64  `json:"version,omitempty"` // the newest that was agreed on; absent before the first
-	Hash    string `json:"hash,omitempty"`    // of that version, which the next Statement must name
+	Version int64  `json:"version,omitempty"` // the newest agreed version; absent if none was applied yet
+	Hash    string `json:"hash,omitempty"`    // the hash of Version, which the next Statement must name
 	// Signers are the SHA-256 fingerprints of the keys that the answering node accepts.
 	Signers  []string         `json:"signers,omitempty"`
 	Versions []AppliedVersion `json:"versions,omitempty"` // at most 20, the newest first
@@ -43,9 +44,9 @@ type AppliedVersion struct {
 type JobChange struct {
 	Version int64    `json:"version"`
 	Time    Instant  `json:"time"`    // when it was signed
-	Changed []string `json:"changed"` // the keys of the job
+	Changed []string `json:"changed"` // the configuration keys that changed
 
-	// The rest is as in AppliedVersion, and absent for a token that is limited to some jobs.
+	// The remaining fields are as in AppliedVersion. They are absent if the token is limited to certain jobs.
 	Key    string `json:"key,omitempty"`
 	Signer string `json:"signer,omitempty"`
 	Note   string `json:"note,omitempty"`
@@ -53,14 +54,14 @@ type JobChange struct {
 
 // ApplyNode is the state of one node.
 type ApplyNode struct {
-	Node        string `json:"node"`    // its address while the name is unknown
-	Version     int64  `json:"version"` // in effect; 0: none, or not known
+	Node        string `json:"node"`    // the node's name, or its address if the name is unknown
+	Version     int64  `json:"version"` // the version in effect; 0 if there is none or it is unknown
 	Unreachable bool   `json:"unreachable,omitempty"`
-	Behind      bool   `json:"behind,omitempty"`   // it is not known to run the newest version
-	Error       string `json:"error,omitempty"`    // why it does not, or why it rejects a new one
-	Confined    bool   `json:"confined,omitempty"` // it is a confined worker, which cannot reject one
+	Behind      bool   `json:"behind,omitempty"`   // the node is not known to run the newest version
+	Error       string `json:"error,omitempty"`    // why the node is behind or rejects a new version
+	Confined    bool   `json:"confined,omitempty"` // the node is a confined worker, which cannot reject a version
 
-	// The rest is the result of its check of a new version.
+	// The remaining fields hold the result of the node's check of a new version.
 	JobSetID string    `json:"job_set_id,omitempty"`
 	Errors   []Problem `json:"errors,omitempty"`
 	Warnings []Problem `json:"warnings,omitempty"`
@@ -70,7 +71,7 @@ type ApplyNode struct {
 type ApplyResult struct {
 	Applied bool        `json:"applied"`          // if false, nothing has changed: a check has failed, or it was a dry run
 	Passed  bool        `json:"passed,omitempty"` // no node has rejected the version; absent before 0.5
-	Version int64       `json:"version"`          // of the request
+	Version int64       `json:"version"`          // the version in the request
 	Nodes   []ApplyNode `json:"nodes"`
 }
 

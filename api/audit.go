@@ -7,21 +7,22 @@ import (
 
 // Audit is the response to GET /audit: the firings that were due in a period, compared with the records.
 type Audit struct {
-	Node string     `json:"node"` // whose records were read
+	Node string     `json:"node"` // the node whose records were read
 	From Instant    `json:"from"`
 	To   Instant    `json:"to"`
-	Jobs []JobAudit `json:"jobs"` // by name; must not be nil when written
-	// NotJudged lists the periods that cannot be judged for any job.
+	Jobs []JobAudit `json:"jobs"` // sorted by name; must not be nil when encoded
+	// NotJudged lists the periods that cannot be audited for any job.
 	NotJudged []AuditPeriod `json:"not_judged,omitempty"`
 }
 
-// JobAudit accounts for the firings of one job. Due is the sum of Ran, Skipped, Missed, Unknown and Unaccounted.
-// A firing of a job that runs on every node counts once for each.
+// JobAudit accounts for the firings of one job. Due is the sum of Ran, Skipped, Missed, Unknown and
+// Unaccounted. A firing of a job that runs on every node counts once per node.
 type JobAudit struct {
 	Name string `json:"name"`
 	Due  int64  `json:"due"`
 	Ran  int64  `json:"ran"`
-	// Skipped counts the firings that were not to run, and Missed those that could not, by the code of the cause.
+	// Skipped counts the firings that were skipped on purpose, and Missed counts the firings that could not
+	// run. Both are keyed by reason code.
 	Skipped     map[string]int64 `json:"skipped,omitempty"`
 	Missed      map[string]int64 `json:"missed,omitempty"`
 	Unknown     int64            `json:"unknown"`     // recorded as lost or fenced: they may have run
@@ -38,27 +39,28 @@ const (
 	AuditTwice       = "ran-twice"
 )
 
-// AuditFinding is some firings in a row without a record, or one attempt with several runs.
+// AuditFinding reports consecutive firings that have no record, or an attempt that ran more than once.
 type AuditFinding struct {
 	Kind  string   `json:"kind"`
 	First Instant  `json:"first"`
 	Last  Instant  `json:"last"`
 	Count int64    `json:"count"`
-	Node  string   `json:"node,omitempty"` // of a job that each node runs by itself
+	Node  string   `json:"node,omitempty"` // set for a job that runs on every node
 	Runs  []string `json:"runs,omitempty"` // the IDs, for AuditTwice
 }
 
-// AuditPeriod is a period that an audit cannot judge.
+// AuditPeriod is a period for which an audit cannot reach a conclusion.
 type AuditPeriod struct {
 	From   Instant `json:"from"`
 	To     Instant `json:"to"`
-	Count  int64   `json:"count,omitempty"` // of its firings without a record; absent if that is not known
+	Count  int64   `json:"count,omitempty"` // the number of firings without a record, if known
 	Node   string  `json:"node,omitempty"`  // as in AuditFinding
 	Reason string  `json:"reason"`
 }
 
-// Audit compares the firings that were due from one time on, and before another, with the records. job is a name or a pattern
-// with *, or "" for all jobs. A zero to means now, and a zero from 30 days before that.
+// Audit compares the firings that were due in the interval [from, to) with the records. The job argument is a
+// name, a pattern with *, or "" for all jobs. The end of the interval defaults to now, and its start to 30
+// days before the end.
 func (c *Client) Audit(ctx context.Context, job string, from, to time.Time) (Audit, error) {
 	return get[Audit](ctx, c, withQuery("/audit", "job", job, "from", timeParam(from), "to", timeParam(to)))
 }

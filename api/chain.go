@@ -21,9 +21,9 @@ const (
 
 // Chain is the response to GET /jobs/{name}/chain: one round of the chain to which a job belongs.
 type Chain struct {
-	Name   string    `json:"name"`            // of its first job
-	DAG    string    `json:"dag,omitempty"`   // of which that job is a task
-	Firing Instant   `json:"firing,omitzero"` // with which the round began; absent before the first
+	Name   string    `json:"name"`            // the name of the chain's first job
+	DAG    string    `json:"dag,omitempty"`   // the DAG that the first job belongs to
+	Firing Instant   `json:"firing,omitzero"` // the round's firing time; absent if there is no round yet
 	Rounds []Instant `json:"rounds"`          // start times of the known rounds, newest first
 	Steps  []Step    `json:"steps"`           // in the order in which they run
 }
@@ -32,16 +32,16 @@ type Chain struct {
 type Step struct {
 	Name  string   `json:"name"`
 	After []string `json:"after,omitempty"` // the jobs before it
-	// State is one of the Step constants; absent if the round, or the part of this job in it, is not known.
+	// State is one of the Step constants. It is absent if the job's state in the round is unknown.
 	State  string `json:"state,omitempty"`
 	Reason string `json:"reason,omitempty"` // why it waits, failed or cannot run, in words
 	Run    *Run   `json:"run,omitempty"`    // its newest attempt, if that has ended
-	// Node and StartedAt are those of its newest attempt, also while that runs.
+	// Node and StartedAt describe the newest attempt, even if it is still running.
 	Node      string  `json:"node,omitempty"`
 	StartedAt Instant `json:"started_at,omitzero"`
 	// Approval is set if the job waits for a decision instead of running a command.
 	Approval bool `json:"approval,omitempty"`
-	// Awaiting is that of Job: it lists other rounds than this one too.
+	// Awaiting is the same as Job.Awaiting, so it also lists other rounds.
 	Awaiting []Instant `json:"awaiting,omitempty"`
 }
 
@@ -51,8 +51,9 @@ func (c *Client) Chain(ctx context.Context, job string, at time.Time) (Chain, er
 	return c.chain(ctx, job, at, "")
 }
 
-// ChainWithArchive is Chain, and also reads the archive if the recent records do not reach back to the round.
-// The archive can lack the newest attempt, so the result is no reason to repeat a job.
+// ChainWithArchive is like Chain, but also reads the archive if the round is older than the recent records.
+// The newest attempt may be missing from the archive, so do not use the result to decide whether to repeat a
+// job.
 func (c *Client) ChainWithArchive(ctx context.Context, job string, at time.Time) (Chain, error) {
 	return c.chain(ctx, job, at, "true")
 }
@@ -69,7 +70,7 @@ func (c *Client) StartChain(ctx context.Context, job string) (Start, error) {
 	return c.StartChainWith(ctx, job, nil)
 }
 
-// StartChainWith is StartChain with values for parameters of the first jobs.
+// StartChainWith is like StartChain, but sets parameter values for the first jobs.
 func (c *Client) StartChainWith(ctx context.Context, job string, parameters map[string]string) (Start, error) {
 	return c.start(ctx, jobPath(job, "chain/start"), parameters)
 }
@@ -85,7 +86,7 @@ type DecisionRequest struct {
 	Decision string  `json:"decision"`         // Approve or Reject
 	Reason   string  `json:"reason,omitempty"` // free text, at most 500 characters
 	By       string  `json:"by,omitempty"`     // who decides, at most 100 characters; default: the token's name
-	Firing   Instant `json:"firing,omitzero"`  // of the round; the oldest that waits by default
+	Firing   Instant `json:"firing,omitzero"`  // selects the round; the default is the oldest waiting round
 	Again    bool    `json:"again,omitempty"`  // replace a rejection, or a decision that was lost with its node
 }
 

@@ -112,7 +112,7 @@ func loadPool(file string) (*x509.CertPool, error) {
 	if err != nil {
 		return nil, fmt.Errorf("CA file: %w", err)
 	}
-	// PEM is ASCII. Without the other bytes, a file with a byte order mark or in UTF-16 is plain PEM too.
+	// PEM is ASCII. Removing all other bytes makes UTF-16 files and files with a byte order mark readable.
 	data = slices.DeleteFunc(data, func(c byte) bool { return c == 0 || c > unicode.MaxASCII })
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(data) {
@@ -158,14 +158,14 @@ func (c *Client) Runs(ctx context.Context, job string) (Runs, error) {
 	return get[Runs](ctx, c, c.scoped(jobPath(job, "runs")))
 }
 
-// Start runs one job now on the agent asked. There is no error if its concurrency policy
-// prevents the run; see StartRun.
+// Start runs one job now on the connected agent. There is no error if its concurrency policy prevents the run;
+// see StartRun.
 func (c *Client) Start(ctx context.Context, job string) error {
 	return c.act(ctx, jobPath(job, "start"), nil)
 }
 
-// Cancel ends the running instances of one job on the agent asked, and returns when
-// they have ended. After a minute it returns an error, and the cancellation goes on.
+// Cancel ends the running instances of one job on the connected agent, and returns when they have ended. After
+// a minute it returns an error, and the cancellation goes on.
 func (c *Client) Cancel(ctx context.Context, job string) error {
 	return c.act(ctx, jobPath(job, "cancel"), nil)
 }
@@ -190,24 +190,25 @@ const (
 // ErrNodeOnly means that the agent's version does not support cluster scope.
 var ErrNodeOnly = errors.New("the agent is too old to answer for all nodes of the cluster")
 
-// AllNodes returns a client whose Jobs, Job, Runs, Why, Logs and Events cover all nodes of the cluster
-// and not only that of the agent asked. Without a cluster there is no difference. They return
-// ErrNodeOnly if the agent is too old.
+// AllNodes returns a client whose Jobs, Job, Runs, Why, Logs and Events cover all nodes of the cluster instead
+// of only the connected agent. Without a cluster there is no difference. These methods return ErrNodeOnly if
+// the agent is too old.
 func (c *Client) AllNodes() *Client {
 	all := *c
 	all.allNodes = true
 	return &all
 }
 
-// OnNode returns a client whose requests about one job are for a node, unless they name another one. That selects
-// the node's own job of that name, if it has one. Agents before 0.4 ignore the node, except in a start or a cancellation.
+// OnNode returns a client that directs requests about a single job to the given node, unless the request names
+// a different node. If that node has a local job with the requested name, the local job is selected. Agents
+// before 0.4 ignore the node, except in a start or a cancellation.
 func (c *Client) OnNode(node string) *Client {
 	on := *c
 	on.node = node
 	return &on
 }
 
-// addNode adds the parameter of OnNode to the URL of a request for a path.
+// addNode adds the node selected with OnNode to the URL of a request about a job.
 func (c *Client) addNode(u *url.URL, path string) {
 	query := u.Query()
 	if c.node != "" && strings.HasPrefix(path, "/jobs/") && !query.Has("node") {

@@ -6,20 +6,20 @@ import (
 	"maps"
 )
 
-// Cluster is the response to GET /cluster: the cluster as the answering node sees it.
-// While Enabled is false only Enabled, Peers and Error are on the wire.
+// Cluster is the response to GET /cluster: the cluster as the answering node sees it. If Enabled is false, the
+// JSON contains only Enabled, Peers and Error.
 type Cluster struct {
 	Enabled  bool   `json:"enabled"`
 	Backend  string `json:"backend"` // gossip, etcd, kubernetes, consul
 	NodeName string `json:"node_name"`
 	JobSetID string `json:"job_set_id"`
-	// ClusterSize counts this node too; 1 on lease backends, like Quorum.
+	// ClusterSize includes this node. On lease backends, ClusterSize and Quorum are both 1.
 	ClusterSize  int    `json:"cluster_size"`
 	Quorum       int    `json:"quorum"`
 	ElectLeader  bool   `json:"elect_leader"`
 	Distribution string `json:"distribution"` // single-leader or spread
 
-	// Conflict is set if any of the three conflicts is.
+	// Conflict is set if there is a conflict of node names, cluster sizes or policies.
 	Conflict            bool     `json:"conflict"`
 	ConflictNames       []string `json:"conflict_names"` // used by two processes, sorted
 	SizeConflict        bool     `json:"size_conflict"`
@@ -28,15 +28,15 @@ type Cluster struct {
 	ConflictingPolicies []string `json:"conflicting_policies"`
 
 	Quorate bool `json:"quorate"`
-	// Leader is null without quorum, and always under spread.
+	// Leader is null if there is no quorum or if Distribution is spread.
 	Leader NullString `json:"leader"`
-	// IsLeader is always false under spread.
+	// IsLeader is always false if Distribution is spread.
 	IsLeader bool   `json:"is_leader"`
 	Peers    []Peer `json:"peers"` // in configured order; empty on lease backends
 	// Lease is absent on gossip.
 	Lease *Lease `json:"lease,omitempty"`
 
-	// The rest is absent where it does not apply.
+	// The remaining fields are absent if they do not apply.
 
 	// Error is why this node could not join its configured cluster.
 	Error      string   `json:"error,omitempty"`
@@ -48,16 +48,16 @@ type Cluster struct {
 	Agreeing int `json:"agreeing,omitempty"`
 	// Drained lists the nodes that are out of service, whatever the backend.
 	Drained []Drain `json:"drained,omitempty"`
-	// Certificates are those that this node uses, whatever the backend.
+	// Certificates lists the certificates that this node uses, on any backend.
 	Certificates []Certificate `json:"certificates,omitempty"`
 	// Troubles describes problems that keep this node from working, or soon will.
 	Troubles []string `json:"troubles,omitempty"`
 
-	// ClusterID and Roster are those of a cluster that was made by "yacron2 cluster init". Roster has all members,
-	// with this node. The counts above have only those with a vote.
+	// ClusterID and Roster are set for a cluster that was created with "yacron2 cluster init". Roster lists
+	// all members, including this node, whereas ClusterSize, Quorum and Agreeing count only voters.
 	ClusterID string         `json:"cluster_id,omitempty"`
 	Roster    []RosterMember `json:"roster,omitempty"`
-	// NoVote says why this node has no vote there, unless its role is RoleWorker.
+	// NoVote explains why this node has no vote. It is absent if the node's role is RoleWorker.
 	NoVote string `json:"no_vote,omitempty"`
 	// Worker is set if this node is a worker, or works like one until it gets its vote.
 	Worker bool `json:"worker,omitempty"`
@@ -69,7 +69,8 @@ type Cluster struct {
 type Certificate struct {
 	Use     string  `json:"use"` // cluster, cluster_ca or web
 	Expires Instant `json:"expires"`
-	// RenewAt is from when the expiry is a problem. Agents before 0.4 do not send it.
+	// RenewAt is when the approaching expiry starts to be reported as a problem. Agents before 0.4 do not send
+	// it.
 	RenewAt Instant `json:"renew_at,omitzero"`
 }
 
@@ -100,24 +101,28 @@ type Peer struct {
 	NodeName       NullString `json:"node_name"` // null until first contact
 	LastSeen       Instant    `json:"last_seen"`
 	LastError      NullString `json:"last_error"`
-	MismatchStreak int        `json:"mismatch_streak"` // rounds with another job-set id
+	MismatchStreak int        `json:"mismatch_streak"` // rounds with a different job-set id
 
-	// The rest is absent where it is not known.
+	// The remaining fields are absent if their values are unknown.
 	InstanceID string `json:"instance_id,omitempty"`
 	Stopping   bool   `json:"stopping,omitempty"`
 	// Impaired is set while the peer's disk fails or hangs. It then stores no states, and leads only if no other node can.
 	Impaired bool     `json:"impaired,omitempty"`
 	Tags     []string `json:"tags,omitempty"`
-	// Worker is as in Cluster. NoSharedJobs is set if such a peer has only jobs of its own. It counts as agreed then.
+	// Worker is as in Cluster. NoSharedJobs is set if the peer is a worker that has only local jobs. Such a
+	// worker counts as agreed.
 	Worker       bool `json:"worker,omitempty"`
 	NoSharedJobs bool `json:"no_shared_jobs,omitempty"`
 	// Confined is as in Cluster.
 	Confined bool `json:"confined,omitempty"`
-	// Indirect is set if the status is that which the voters report, because one of the two workers is confined.
+	// Indirect is set if the status comes from the voters' reports. Two workers do not connect directly if
+	// either is confined.
 	Indirect bool `json:"indirect,omitempty"`
-	// Away is set if the peer does not answer, and the voters will remove it if that lasts. That alone is no problem.
+	// Away is set if the peer is not responding and will be removed automatically if it stays away. Such an
+	// absence is not in itself reported as a problem.
 	Away bool `json:"away,omitempty"`
-	// DiffersFor is for about how many seconds the peer has had other jobs than this node.
+	// DiffersFor is the approximate number of seconds for which the peer's jobs have differed from this
+	// node's.
 	DiffersFor int `json:"differs_for,omitempty"`
 	// OlderVersion is set if the peer runs a version before 0.3. It counts as drifted until it is upgraded.
 	OlderVersion bool `json:"older_version,omitempty"`
@@ -129,7 +134,7 @@ type Peer struct {
 	CertificateRenewAt Instant `json:"certificate_renew_at,omitzero"`
 	// Members is the peer's view of the cluster, including itself.
 	Members []ToldMember `json:"members,omitempty"`
-	// ClusterSize, Distribution and ElectLeader are those of the peer's configuration.
+	// ClusterSize, Distribution and ElectLeader come from the peer's configuration.
 	ClusterSize  int    `json:"cluster_size,omitempty"`
 	Distribution string `json:"distribution,omitempty"`
 	ElectLeader  *bool  `json:"elect_leader,omitempty"`
@@ -145,7 +150,7 @@ type ToldMember struct {
 
 // Clock is a peer's clock offset, positive if the peer is ahead. Times are in seconds.
 type Clock struct {
-	Ahead  float64 `json:"ahead"`  // negative: behind
+	Ahead  float64 `json:"ahead"`  // negative if the peer's clock is behind
 	Within float64 `json:"within"` // maximum error of Ahead
 	// Excessive is set if the offset is larger than Leader jobs tolerate.
 	Excessive bool `json:"excessive"`
@@ -217,8 +222,8 @@ func (l *Lease) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// Differences is an entry of GET /cluster/differences: in which jobs a node differs from the answering
-// one.
+// Differences is an entry of GET /cluster/differences. It lists the jobs that differ between one node and the
+// answering node.
 type Differences struct {
 	Node    string       `json:"node"`
 	Missing []string     `json:"missing,omitempty"` // jobs that it does not have
@@ -230,7 +235,7 @@ type Differences struct {
 // ChangedJob is a job that is configured differently on another node.
 type ChangedJob struct {
 	Job  string   `json:"job"`
-	Keys []string `json:"keys"` // that differ
+	Keys []string `json:"keys"` // the configuration keys that differ
 }
 
 // Differences returns the differing jobs of each node whose job set is not the same as the agent's.

@@ -19,15 +19,15 @@ type ConfigStatus struct {
 	// Trigger is the cause of the latest attempt: start, signal, api, file, check or apply.
 	Trigger  string    `json:"trigger"`
 	By       string    `json:"by,omitempty"` // who requested it through the API
-	At       Instant   `json:"at"`           // of the newest attempt
+	At       Instant   `json:"at"`           // the time of the latest attempt
 	LoadedAt Instant   `json:"loaded_at"`    // when the active configuration was loaded
 	JobSetID string    `json:"job_set_id"`
 	Jobs     int       `json:"jobs"`
-	Reloads  int       `json:"reloads"`  // successful ones since the start
-	Failures int       `json:"failures"` // failed ones since the start
+	Reloads  int       `json:"reloads"`  // successful reloads since the start
+	Failures int       `json:"failures"` // failed reloads since the start
 	Errors   []Problem `json:"errors"`
 	Warnings []Problem `json:"warnings"`
-	// SettingsLoaded says that only the applied jobs have failed: the host's other settings took effect.
+	// SettingsLoaded is set if the applied jobs failed to load but the host's other settings took effect.
 	SettingsLoaded bool `json:"settings_loaded,omitempty"`
 	// FailedOn names the other nodes whose latest attempt has failed. It needs Client.AllNodes and gossip.
 	FailedOn []string `json:"failed_on,omitempty"`
@@ -36,7 +36,7 @@ type ConfigStatus struct {
 // Problem is one error or warning of the configuration.
 type Problem struct {
 	File    string `json:"file,omitempty"`
-	Line    int    `json:"line,omitempty"`   // from 1; absent: the file as a whole
+	Line    int    `json:"line,omitempty"`   // starts at 1; absent for a problem with the whole file
 	Column  int    `json:"column,omitempty"` // from 1, in characters
 	Job     string `json:"job,omitempty"`
 	Key     string `json:"key,omitempty"`
@@ -72,7 +72,7 @@ func (c *Client) Reload(ctx context.Context) (ConfigStatus, error) {
 // Health is the JSON response to GET /health and GET /ready.
 type Health struct {
 	OK     bool   `json:"ok"`
-	Reason string `json:"reason,omitempty"` // why not
+	Reason string `json:"reason,omitempty"` // why OK is false
 }
 
 // Ready returns the agent's readiness. An agent that is not ready does not cause an error.
@@ -85,19 +85,19 @@ type Definitions struct {
 	Node     string  `json:"node"`
 	Now      Instant `json:"now"`
 	Timezone string  `json:"timezone,omitempty"` // the IANA name of the node's own zone
-	// Salt is the key of DefinedValue.Sum. It is new in each response.
+	// Salt is the hash key for DefinedValue.Sum. It is new in each response.
 	Salt string `json:"salt"`
-	// Apply is set if the agent has an apply section. Jobs are then those of the applied version, and HostJobs
-	// names the others.
+	// Apply is set if the agent has an apply section. Jobs then contains the jobs of the applied version, and
+	// HostJobs names the jobs from the host's own files.
 	Apply    bool         `json:"apply,omitempty"`
 	HostJobs []string     `json:"host_jobs,omitempty"`
 	Project  string       `json:"project,omitempty"` // of the applied version
-	Jobs     []Definition `json:"jobs"`              // without those of the machine's crontabs
-	// Members are the nodes that could run a job; absent unless the agent knows the tags of all.
+	Jobs     []Definition `json:"jobs"`              // excludes the jobs from the machine's crontabs
+	// Members are the nodes that could run a job; absent unless the agent knows the tags of all nodes.
 	Members []TaggedNode `json:"members,omitempty"`
 }
 
-// TaggedNode has what decides whether a job's nodes match a node.
+// TaggedNode holds the properties of a node that a job's "nodes" selector is matched against.
 type TaggedNode struct {
 	Name     string   `json:"name"`
 	Tags     []string `json:"tags,omitempty"`
@@ -105,7 +105,7 @@ type TaggedNode struct {
 	Confined bool     `json:"confined,omitempty"`
 }
 
-// Definition is a job's keys, and the work that waits for it.
+// Definition holds a job's configuration values and its pending work.
 type Definition struct {
 	Name   string         `json:"name"`
 	Chain  string         `json:"chain"`          // the first job of its chain, which may be this one
@@ -114,23 +114,25 @@ type Definition struct {
 	Work
 }
 
-// Work counts what waits for a job.
+// Work counts a job's pending firings, retries and rounds.
 type Work struct {
 	Backlog int64 `json:"backlog,omitempty"` // firings that were due and are still to run
 	Retries int   `json:"retries,omitempty"`
 	Rounds  int   `json:"rounds,omitempty"` // open rounds of its chain in which it has yet to start
 }
 
-// DefinedValue is one key of a job.
+// DefinedValue is one configuration key of a job.
 type DefinedValue struct {
 	Key    string `json:"key"`
 	Text   string `json:"text"`
 	Secret bool   `json:"secret,omitempty"` // Text is masked with ***
-	// Sum is a keyed hash that is compared instead of Text. A secret has none below the scope operate.
+	// Sum is a keyed hash that is compared instead of Text. For a secret value, Sum is sent only if the token
+	// has at least the operate scope.
 	Sum string `json:"sum,omitempty"`
 }
 
-// Definitions returns the keys of the agent's jobs. Agents before version 0.3 respond with 404.
+// Definitions returns the configuration values of the agent's jobs. Agents before version 0.3 respond with
+// 404.
 func (c *Client) Definitions(ctx context.Context) (Definitions, error) {
 	return get[Definitions](ctx, c, "/config/jobs")
 }
@@ -138,14 +140,15 @@ func (c *Client) Definitions(ctx context.Context) (Definitions, error) {
 // JobDefinition is the response to GET /jobs/{name}/definition.
 type JobDefinition struct {
 	Name string `json:"name"`
-	// File and Line say where the job is written. A crontab entry has only the path from the crontabs section.
+	// File and Line say where the job is written. For a crontab entry, File is the path from the crontabs
+	// section, and Line is absent.
 	File    string         `json:"file,omitempty"`
 	Line    int            `json:"line,omitempty"`
-	Version int64          `json:"version,omitempty"` // of the applied files; absent for a job of the host
+	Version int64          `json:"version,omitempty"` // the applied version; absent for a job from the host's own files
 	Values  []DefinedValue `json:"values"`            // without built-in defaults and sums
 }
 
-// JobDefinition returns all keys of one job. Agents before version 0.5 respond with 404.
+// JobDefinition returns all configuration values of one job. Agents before version 0.5 respond with 404.
 func (c *Client) JobDefinition(ctx context.Context, job string) (JobDefinition, error) {
 	return get[JobDefinition](ctx, c, jobPath(job, "definition"))
 }

@@ -31,14 +31,14 @@ func EventKinds() []string {
 // Event is one thing that happened on the answering node. Its kind says which of the
 // pointers is set.
 type Event struct {
-	// ID lets a client resume after this event; see EventFilter. It is not part of the data.
+	// ID lets a client resume after this event; see EventFilter. It is not part of the JSON encoding.
 	ID string `json:"-"`
 
 	Kind string  `json:"kind"`
 	At   Instant `json:"at"`
 	Node string  `json:"node"`
 
-	// About a run or a firing.
+	// The following fields are set for events about a run or a firing.
 	Job       string  `json:"job,omitempty"`
 	RunID     string  `json:"run_id,omitempty"`
 	Trigger   string  `json:"trigger,omitempty"`
@@ -98,8 +98,8 @@ type Reload struct {
 
 // EventFilter says which events to follow.
 type EventFilter struct {
-	Job   string   // "": all events, including those without a job
-	Kinds []string // empty: all
+	Job   string   // empty selects all events, including those without a job
+	Kinds []string // empty selects all kinds
 	// After resumes after the event with this ID, replaying later events that the agent still retains. ""
 	// starts with new events.
 	After string
@@ -126,21 +126,22 @@ func LogLevels() []string { return []string{"trace", "debug", "info", "warn", "e
 
 // AgentLine is one line of an agent's own log.
 type AgentLine struct {
-	// ID lets a client resume after this line; see MonitorFilter. It is not part of the data.
+	// ID lets a client resume after this line; see MonitorFilter. It is not part of the JSON encoding.
 	ID string `json:"-"`
 
 	At        Instant           `json:"at"`
 	Level     string            `json:"level"`
-	Component string            `json:"component"` // of the agent; "" for none in particular
+	Component string            `json:"component"` // the part of the agent that logged the line, if any
 	Message   string            `json:"message"`
 	Fields    map[string]string `json:"fields,omitempty"`
-	// Lost is set on a placeholder for missing lines. It counts them across all levels; 0 if unknown.
+	// Lost is set on a placeholder for missing lines. It is the number of missing lines at all log levels, or
+	// 0 if the number is unknown.
 	Lost *int `json:"lost,omitempty"`
 }
 
 // MonitorFilter says which lines to follow.
 type MonitorFilter struct {
-	Level string // the lowest; "": info
+	Level string // the minimum level; the default is info
 	Last  int    // number of retained lines to replay first
 	// After resumes after the line with this ID, replaying later lines that the agent still retains. It
 	// overrides Last.

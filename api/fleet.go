@@ -1,7 +1,7 @@
 package api
 
-// Fleet is the response to GET /fleet: the jobs of all nodes, as last reported. While Enabled is false
-// only Enabled and Nodes are on the wire.
+// Fleet is the response to GET /fleet: the jobs of all nodes, as last reported. If Enabled is false, the JSON
+// contains only Enabled and Nodes.
 type Fleet struct {
 	Enabled      bool        `json:"enabled"`
 	Backend      string      `json:"backend"`

@@ -8,7 +8,7 @@ type Job struct {
 	Enabled bool   `json:"enabled"`
 	// Description is the configured text for people, which may have several lines; absent if there is none.
 	Description string `json:"description,omitempty"`
-	// Schedule is the configured text unchanged; the map form as its fields.
+	// Schedule is the schedule as configured. A schedule given as a map is converted to cron fields.
 	Schedule string `json:"schedule"`
 	// Command is the command line; an argument list is joined by single spaces.
 	Command       string `json:"command"`
@@ -25,39 +25,39 @@ type Job struct {
 	// DAG is the name of the DAG of which the job is a task; absent for other jobs.
 	DAG     string `json:"dag,omitempty"`
 	Running bool   `json:"running"`
-	// PIDs lists the processes that exist; it may be empty while Running is true. It
-	// must not be nil when written.
+	// PIDs lists the processes that exist; it may be empty while Running is true. It must not be nil when
+	// encoded.
 	PIDs []int `json:"pids"`
 	// ScheduledIn is the time to the next firing in seconds; null if disabled,
 	// running, @reboot or never.
 	ScheduledIn *float64 `json:"scheduled_in"`
 	// LastRun is the newest finished run, null before the first.
 	LastRun *Run `json:"last_run"`
-	// History holds the last 20 finished runs at most, oldest first. It must not be
-	// nil when written.
+	// History holds the last 20 finished runs at most, oldest first. It must not be nil when encoded.
 	History []HistoryEntry `json:"history"`
-	// Host names the node of a cluster to which a Local job or a crontab entry belongs. With cluster scope, a list has
-	// those of all nodes, so only Name and Host together identify a job.
+	// Host names the node of a cluster to which a Local job or a crontab entry belongs. With cluster scope,
+	// the job list includes the local jobs of all nodes, so only Name and Host together identify a job.
 	Host string `json:"host,omitempty"`
 	// Remote is set if Host is not the answering node. Command is then empty, and Parameters are absent.
 	Remote bool `json:"remote,omitempty"`
 	// Crontab is set if the job is an entry of the crontabs of Host.
 	Crontab bool `json:"crontab,omitempty"`
-	// Delay is by how many seconds splay delays the scheduled starts on DelayNode or Host, or else on the answering node.
-	// ScheduledIn includes it.
+	// Delay is the splay delay of scheduled starts, in seconds. It applies to DelayNode or Host if one is set,
+	// and otherwise to the answering node. ScheduledIn includes it.
 	Delay float64 `json:"delay,omitempty"`
 	// DelayNode is set if the request asked about a different node (see [Client.OnNode]), and Delay applies to that node.
 	DelayNode string `json:"delay_node,omitempty"`
 	// ClusterPolicy is absent unless leader election is configured.
 	ClusterPolicy string `json:"clusterPolicy,omitempty"`
-	// ClusterOwner is absent (nil) unless a running backend chooses a node for this job, because
-	// jobs are spread or it has Nodes; null (empty) without an owner.
+	// ClusterOwner is the node that owns the job, or null (empty) if the job currently has no owner. It is
+	// present only if the backend is running and chooses an owner per job, because the distribution is spread
+	// or Nodes is set.
 	ClusterOwner *NullString `json:"clusterOwner,omitempty"`
-	// Nodes has the names and tags of the nodes on which the job may run, with "!" before those
-	// that it excludes; absent: all nodes.
+	// Nodes lists the names and tags of the nodes on which the job may run. A leading "!" excludes nodes. The
+	// field is absent if the job has no such restriction.
 	Nodes []string `json:"nodes,omitempty"`
-	// Uses names the shared limits of which each run takes a slot. Waiting says for which slot a
-	// start waits, and who has it; absent if none waits.
+	// Uses names the shared limits of which each run takes a slot. Waiting describes the slot that the job is
+	// waiting for and what is holding that slot. It is absent if the job is not waiting.
 	Uses    []string `json:"uses,omitempty"`
 	Waiting string   `json:"waiting,omitempty"`
 	// WaitsFor names the unreachable nodes whose runs hold the job up.
@@ -71,11 +71,11 @@ type Job struct {
 	Overdue []string `json:"overdue,omitempty"`
 	// RunningOn lists the active runs on all nodes, oldest first; absent if empty or without cluster scope.
 	RunningOn []RunningRun `json:"running_on,omitempty"`
-	// Owed has the firings that could not run when they were due and are still to run; absent if there
+	// Owed describes the firings that could not run when they were due and are still to run; absent if there
 	// is none.
 	Owed *Owed `json:"owed,omitempty"`
-	// Retry is the oldest attempt that waits after a failure; absent if there is none. For a job that runs on each
-	// node, it is that of the answering node.
+	// Retry is the oldest pending retry, if any. For a job that runs on every node, it covers only the
+	// answering node.
 	Retry *PendingRetry `json:"retry,omitempty"`
 	// Awaiting lists the rounds that wait for a decision on this approval job, oldest first.
 	Awaiting []Instant `json:"awaiting,omitempty"`
@@ -87,17 +87,18 @@ type Job struct {
 
 	// Missed is the newest missed firing, unless the job has run since.
 	Missed *Missed `json:"missed,omitempty"`
-	// RanOn names the nodes of the last 50 runs, of a job that runs on each node.
+	// RanOn names the nodes of the last 50 runs. It is set only for a job that runs on every node.
 	RanOn []string `json:"ran_on,omitempty"`
 	// HostAway is set if the job belongs to a host that does not answer.
 	HostAway bool `json:"host_away,omitempty"`
-	// FailingOn names the nodes on which the newest run failed, of a job that runs on each node.
+	// FailingOn names the nodes on which the newest run failed. It is set only for a job that runs on every
+	// node.
 	FailingOn []string `json:"failing_on,omitempty"`
 	// LastError is the last line that the newest run printed, if it failed.
 	LastError string `json:"last_error,omitempty"`
-	// PausedOn has the pauses of single nodes of a cluster, sorted by node.
+	// PausedOn lists the pauses that apply to individual nodes, sorted by node.
 	PausedOn []Pause `json:"paused_on,omitempty"`
-	// Health is the judgement of all of the above. Agents before 0.4 do not send it.
+	// Health is the agent's overall assessment of the job. Agents before 0.4 do not send it.
 	Health *JobHealth `json:"health,omitempty"`
 }
 
@@ -106,8 +107,8 @@ type Parameter struct {
 	Name        string   `json:"name"`
 	Default     string   `json:"default"`
 	Description string   `json:"description,omitempty"`
-	Pattern     string   `json:"pattern,omitempty"` // a regular expression for the whole value; absent: any
-	Values      []string `json:"values,omitempty"`  // the only ones that are allowed; absent: any
+	Pattern     string   `json:"pattern,omitempty"` // a regular expression that the whole value must match, if set
+	Values      []string `json:"values,omitempty"`  // the allowed values; absent if any value is allowed
 }
 
 // Owed are firings that could not run when they were due, and that are still to run.
@@ -124,7 +125,8 @@ type PendingRetry struct {
 	Attempt int     `json:"attempt"`         // from 2
 	Firing  Instant `json:"firing,omitzero"` // absent for an @reboot job
 	At      Instant `json:"at"`              // when it is or was due
-	// Waits describes why it has not started although it is due; "" before that, or if it is about to start.
+	// Waits explains why a retry that is due has not started. It is empty if the retry is not due yet or is
+	// about to start.
 	Waits string `json:"waits,omitempty"`
 }
 
@@ -151,10 +153,10 @@ type Run struct {
 	ExitCode   *int       `json:"exit_code"`
 	StartedAt  Instant    `json:"started_at"` // null for an abandoned retry
 	FinishedAt Instant    `json:"finished_at"`
-	Duration   *float64   `json:"duration"`    // seconds; null if StartedAt is, and if the end is not known
+	Duration   *float64   `json:"duration"`    // in seconds; null if the start or the end is unknown
 	FailReason NullString `json:"fail_reason"` // null on success
 
-	// The rest is absent where it is not known.
+	// The remaining fields are absent if their values are unknown.
 	Cause   string   `json:"cause,omitempty"` // FailReason in words, such as "timed out after 10 m"
 	ID      string   `json:"run_id,omitempty"`
 	Firing  Instant  `json:"firing,omitzero"`   // scheduled instant
@@ -164,11 +166,11 @@ type Run struct {
 	By      string   `json:"by,omitempty"` // who asked for a manual start
 	Notes   []string `json:"notes,omitempty"`
 	RetryAt Instant  `json:"retry_at,omitzero"` // when the next attempt is due after this failure
-	Version int64    `json:"version,omitempty"` // of the applied files that defined its job
+	Version int64    `json:"version,omitempty"` // the applied version that defined the job
 	// Resource usage of the process and the children that it waited for.
 	CPUSeconds  *float64 `json:"cpu_seconds,omitempty"`
-	MaxRSSBytes int64    `json:"max_rss_bytes,omitempty"` // of the largest of them; known if it is above the agent's own
-	OutputLines uint64   `json:"output_lines,omitempty"`  // how many were captured; 0 also if that is not known
+	MaxRSSBytes int64    `json:"max_rss_bytes,omitempty"` // for the largest process; known only if it exceeds the agent's own usage
+	OutputLines uint64   `json:"output_lines,omitempty"`  // the number of captured lines; 0 if unknown
 	OutOfMemory bool     `json:"out_of_memory,omitempty"` // it failed, and exceeded its memoryLimit
 }
 
@@ -181,7 +183,7 @@ type Missed struct {
 	// First and Count are set if the record stands for several firings, of which Firing is the newest.
 	First Instant `json:"first,omitzero"`
 	Count int64   `json:"count,omitempty"`
-	// Node is the one that recorded it; absent unless all nodes are asked about.
+	// Node is the node that wrote the record. It is present only with cluster scope.
 	Node string `json:"node,omitempty"`
 }
 
@@ -212,14 +214,14 @@ type Stats struct {
 	Lost      int `json:"lost,omitempty"`
 	// Missed counts firings that were due while no agent was running, since the first of the runs.
 	Missed int64 `json:"missed,omitempty"`
-	// SuccessRate is success / (success + failure + lost + missed), null if there was none of them.
+	// SuccessRate is success / (success + failure + lost + missed), or null if that sum is zero.
 	SuccessRate *float64 `json:"success_rate"`
-	// These range over the runs with a duration, cancelled ones included, and are
-	// null if there is none.
+	// The following durations cover all runs with a known duration, including cancelled runs. They are null if
+	// there are no such runs.
 	AvgDuration *float64 `json:"avg_duration"`
 	MinDuration *float64 `json:"min_duration"`
 	MaxDuration *float64 `json:"max_duration"`
-	// LastDuration is that of the newest run, possibly null.
+	// LastDuration is the duration of the newest run, possibly null.
 	LastDuration *float64 `json:"last_duration"`
 }
 
@@ -262,7 +264,7 @@ func StatsOf(runs []Run) Stats {
 // Down is the code of missed firings that were due while no agent was running.
 const Down = "down"
 
-// Sum sums up the runs, and what was missed while no agent was running.
+// Sum returns statistics for the runs and for the firings that were missed while no agent was running.
 func (r *Runs) Sum() Stats {
 	s := StatsOf(r.Runs)
 	for _, m := range r.Missed {
@@ -299,8 +301,8 @@ type RunningRun struct {
 	Unreachable bool `json:"unreachable,omitempty"`
 }
 
-// signalNames are those of signals that end processes, with the numbers that they have on
-// Linux (and, apart from SIGBUS, SIGUSR1 and SIGUSR2, elsewhere).
+// signalNames maps Linux signal numbers to names, for signals that terminate a process. The numbers are the
+// same on other systems, except for SIGBUS, SIGUSR1 and SIGUSR2.
 var signalNames = map[int]string{
 	1: "SIGHUP", 2: "SIGINT", 3: "SIGQUIT", 4: "SIGILL", 5: "SIGTRAP", 6: "SIGABRT", 7: "SIGBUS", 8: "SIGFPE",
 	9: "SIGKILL", 10: "SIGUSR1", 11: "SIGSEGV", 12: "SIGUSR2", 13: "SIGPIPE", 14: "SIGALRM", 15: "SIGTERM",

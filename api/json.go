@@ -146,7 +146,7 @@ func (s NullString) MarshalJSON() ([]byte, error) {
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (s *NullString) UnmarshalJSON(data []byte) error {
-	// null leaves a string as it is, so it must start empty.
+	// Decoding null leaves a string unchanged, so decode into an empty string.
 	var text string
 	if err := json.Unmarshal(data, &text); err != nil {
 		return err

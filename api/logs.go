@@ -38,7 +38,8 @@ type LogLine struct {
 	At Instant `json:"at,omitzero"`
 	// Partial is set by WholeLogs if a long line continues in the next LogLine.
 	Partial bool `json:"partial,omitempty"`
-	// Shortened is set if a part of a long line is left out. WholeLogs has all of it that was stored.
+	// Shortened is set if a part of a long line is left out. WholeLogs returns as much of the line as was
+	// stored.
 	Shortened bool `json:"shortened,omitempty"`
 }
 
@@ -66,24 +67,24 @@ func (c *Client) LogsAfter(ctx context.Context, job, id string, take func(LogLin
 	return c.logs(ctx, c.scoped(jobPath(job, "logs")), id, take)
 }
 
-// LogsSoFar is Logs, but returns after the lines that are kept.
+// LogsSoFar is like Logs, but returns after the retained lines instead of following the run.
 func (c *Client) LogsSoFar(ctx context.Context, job string, take func(LogLine) error) (LogEnd, error) {
 	return c.logs(ctx, c.scoped(jobPath(job, "logs", "follow", "false")), "", take)
 }
 
-// RunLogs is Logs for one run on any node. node may be "" if the run is in the history. The stream ends with
-// LogEndRunning if that node stops answering.
+// RunLogs is like Logs for a specific run on any node. The node may be "" if the run is in the history. The
+// stream ends with LogEndRunning if that node stops answering.
 func (c *Client) RunLogs(ctx context.Context, job, run, node string, take func(LogLine) error) (LogEnd, error) {
 	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "node", node), "", take)
 }
 
-// WholeLogs streams all that is kept of the output of a run on any node, from its first line. With follow it returns
-// when the run ends, otherwise after the output so far. Agents before 0.3 answer as for RunLogs.
+// WholeLogs streams the complete stored output of a run on any node, from its first line. With follow it
+// returns when the run ends, otherwise after the output so far. Agents before 0.3 answer as for RunLogs.
 func (c *Client) WholeLogs(ctx context.Context, job, run string, follow bool, take func(LogLine) error) (LogEnd, error) {
 	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "all", "true", "follow", strconv.FormatBool(follow)), "", take)
 }
 
-// WholeLogsAfter is WholeLogs without follow, and leaves out the first lines.
+// WholeLogsAfter is like WholeLogs without follow, but skips the given number of lines.
 func (c *Client) WholeLogsAfter(ctx context.Context, job, run string, lines int, take func(LogLine) error) (LogEnd, error) {
 	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "all", "true", "follow", "false"), run+"-"+strconv.Itoa(lines), take)
 }
@@ -114,8 +115,8 @@ type message struct {
 	data     []byte
 }
 
-// events reads a stream of server-sent events, from the one after an id on, until take
-// returns an error; io.EOF from take is the regular end.
+// events reads a stream of server-sent events, starting after the given ID, until take returns an error. The
+// callback returns io.EOF to stop normally.
 func (c *Client) events(ctx context.Context, path, after string, take func(message) error) error {
 	resp, err := c.open(ctx, http.MethodGet, path, map[string]string{"Accept": "text/event-stream", "Last-Event-ID": after}, nil)
 	if err != nil {
@@ -163,7 +164,7 @@ func (c *Client) events(ctx context.Context, path, after string, take func(messa
 type RunOutput struct {
 	RunID string    `json:"run_id"`
 	Node  string    `json:"node"`
-	Lines []LogLine `json:"lines"` // empty if it printed nothing, or if that is not kept any more
+	Lines []LogLine `json:"lines"` // empty if the run printed nothing or its output has expired
 }
 
 // MarshalJSON implements json.Marshaler. Lists are never null.
@@ -178,7 +179,7 @@ func (c *Client) Output(ctx context.Context, job, run string) (RunOutput, error)
 	return get[RunOutput](ctx, c, jobPath(job, "runs/"+url.PathEscape(run)+"/output"))
 }
 
-// FoundLine is an entry of GET /output: the first line of a run that has the text.
+// FoundLine is an entry of GET /output: the first line of a run that contains the search text.
 type FoundLine struct {
 	Job   string `json:"job"`
 	RunID string `json:"run_id"`

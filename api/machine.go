@@ -2,18 +2,20 @@ package api
 
 import "context"
 
-// Node is the response to GET /node: what an agent needs from its machine, with or without a cluster.
+// Node is the response to GET /node: the status of the agent's certificates, disk, log and notifications, with
+// or without a cluster.
 type Node struct {
 	Name         string        `json:"name"`
 	Certificates []Certificate `json:"certificates,omitempty"` // in use
 	Disk         *Disk         `json:"disk,omitempty"`         // absent without a dataDir
 	// LogBlocked says that the agent's log, or the output that it forwards for jobs, cannot be written at present.
 	LogBlocked bool `json:"log_blocked,omitempty"`
-	// Undelivered has the newest lost report of each receiver that has taken none since, for a day or until a restart.
+	// Undelivered lists the newest undelivered report of each receiver. An entry is removed after a successful
+	// delivery, after a day, or when the agent restarts.
 	Undelivered []Undelivered `json:"undelivered,omitempty"`
 }
 
-// Undelivered is a report that an agent has given up.
+// Undelivered is a report that an agent has stopped trying to deliver.
 type Undelivered struct {
 	At       Instant `json:"at"`
 	Job      string  `json:"job,omitempty"` // absent for a report about the cluster
@@ -24,10 +26,10 @@ type Undelivered struct {
 
 // Disk is the state of the data directory, as it was a few seconds ago. Sizes are in bytes.
 type Disk struct {
-	Used  int64  `json:"used_bytes"`      // by records and output
-	Limit int64  `json:"limit_bytes"`     // of Used
+	Used  int64  `json:"used_bytes"`      // the space used by records and output
+	Limit int64  `json:"limit_bytes"`     // the limit for Used
 	Free  int64  `json:"free_bytes"`      // on the file system
-	Full  bool   `json:"nearly_full"`     // so no more output is stored
+	Full  bool   `json:"nearly_full"`     // the disk is so full that output is no longer stored
 	Error string `json:"error,omitempty"` // why records cannot be written
 	// OutputError says why the output of a recent run could not be stored.
 	OutputError string `json:"output_error,omitempty"`

@@ -10,47 +10,52 @@ type RosterMember struct {
 	// Role is RoleVoter or RoleWorker, as an operator has chosen. A voter may still wait for its vote. Agents before
 	// 0.4 do not send it.
 	Role string `json:"role,omitempty"`
-	// Version is that of the member's program. It is absent if the member has not answered since the agent started.
+	// Version is the member's yacron2 version. It is absent if the member has not answered since the agent
+	// started.
 	Version string `json:"version,omitempty"`
 	// JobSetID is absent if the member did not answer when it was last asked. Workers do not ask each other.
 	JobSetID string `json:"job_set_id,omitempty"`
-	// Note follows the name in a sentence, and says why the member has no vote, or that it is behind.
+	// Note says why the member has no vote, or that it is behind. It is worded to follow the member's name in
+	// a sentence.
 	Note string `json:"note,omitempty"`
 
 	// Confined says that the member is a worker which the others do not trust. Its Address is empty.
 	Confined bool `json:"confined,omitempty"`
-	// Tags are those of the member list. A member that is not confined may have more in its configuration.
+	// Tags are the tags stored in the member list. A member that is not confined may have more in its
+	// configuration.
 	Tags []string `json:"tags,omitempty"`
-	// RemoveAfter is the absence, in seconds, after which the voters remove this worker.
+	// RemoveAfter is how many seconds this worker may be absent before the voters remove it.
 	RemoveAfter float64 `json:"remove_after,omitempty"`
 }
 
-// ActionExpire is the Action with which the voters have removed a worker for its absence.
+// ActionExpire is the Action that is recorded when the voters remove a worker that has been absent for too
+// long.
 const ActionExpire = "expire"
 
 // The roles of a member.
 const (
 	RoleVoter  = "voter"
-	RoleWorker = "worker" // has no vote, and runs only the Leader and PreferLeader jobs whose nodes name it
+	RoleWorker = "worker" // has no vote, and runs only the Leader and PreferLeader jobs that select it explicitly
 )
 
 // InviteRequest is the body of POST /cluster/invite.
 type InviteRequest struct {
 	Name string  `json:"name"`
-	TTL  float64 `json:"ttl,omitempty"` // seconds, from 1 to 30 days; 0 is an hour
+	TTL  float64 `json:"ttl,omitempty"` // in seconds, from 1 second to 30 days; 0 means one hour
 	// Replace removes the member of that name first, and revokes its key.
 	Replace bool `json:"replace,omitempty"`
 	// Worker gives the node the role RoleWorker.
 	Worker bool `json:"worker,omitempty"`
 
-	// These are as in RosterMember. Confined implies Worker. A replacement inherits those that are absent.
+	// The following fields are as in RosterMember. Confined implies Worker. With Replace, omitted fields are
+	// inherited from the replaced member.
 	Confined    bool     `json:"confined,omitempty"`
 	Tags        []string `json:"tags,omitempty"`
 	RemoveAfter float64  `json:"remove_after,omitempty"`
 
 	// Reusable makes Name a pattern with * and ?, and admits up to Max members at a time. It needs Confined.
 	Reusable bool `json:"reusable,omitempty"`
-	Max      int  `json:"max,omitempty"` // 0 is 50
+	Max      int  `json:"max,omitempty"` // the default is 50
 }
 
 // Invitation allows one node to join once, unless it is reusable.
@@ -59,7 +64,7 @@ type Invitation struct {
 	Expires Instant `json:"expires"`
 	// Token is for "yacron2 cluster join". Only Client.Invite returns it: the cluster stores a hash.
 	Token string `json:"token,omitempty"`
-	// Behind names the members that still accept a replaced key, because they did not answer.
+	// Behind names the members that still accept the replaced member's key, because they did not answer.
 	Behind []string `json:"behind,omitempty"`
 
 	// These are as in InviteRequest.
@@ -79,7 +84,7 @@ type RevokeRequest struct {
 // RemoveRequest is the body of POST /cluster/remove.
 type RemoveRequest struct {
 	Name string `json:"name"`
-	// Force allows removing one of three voters, which leaves one.
+	// Force allows removing one of three voters, which leaves a single node with a vote.
 	Force bool `json:"force,omitempty"`
 }
 
@@ -87,7 +92,7 @@ type RemoveRequest struct {
 type Removal struct {
 	// Behind names the members that still accept the removed key, because they did not answer.
 	Behind []string `json:"behind,omitempty"`
-	// Invitations has the patterns of the reusable invitations with which a node of that name can join again.
+	// Invitations lists the name patterns of reusable invitations that would let the removed node join again.
 	Invitations []string `json:"invitations,omitempty"`
 }
 
@@ -106,7 +111,7 @@ type Departure struct {
 // DemoteRequest is the body of POST /cluster/demote.
 type DemoteRequest struct {
 	Name string `json:"name"`
-	// Force allows demoting one of three voters, which leaves one.
+	// Force allows demoting one of three voters, which leaves a single node with a vote.
 	Force bool `json:"force,omitempty"`
 }
 
@@ -117,7 +122,7 @@ type PromoteRequest struct {
 
 // RecoverRequest is the body of POST /cluster/recover.
 type RecoverRequest struct {
-	// Keep confirms Recovery.Survivors. Without it, nothing is changed.
+	// Keep confirms the recovery by repeating the names in Recovery.Survivors. Without it, nothing is changed.
 	Keep []string `json:"keep,omitempty"`
 }
 
@@ -127,8 +132,8 @@ type Recovery struct {
 	Lost      []string `json:"lost,omitempty"` // the others
 }
 
-// Invite creates an invitation. Like the other changes of members it needs the scope admin. Status 409 means that
-// the change was refused, and 503 that its result is unknown.
+// Invite creates an invitation. Like all membership changes, it requires the admin scope. Status 409 means
+// that the change was refused, and 503 that its result is unknown.
 func (c *Client) Invite(ctx context.Context, r InviteRequest) (Invitation, error) {
 	return post[Invitation](ctx, c, "/cluster/invite", r)
 }
@@ -149,12 +154,12 @@ func (c *Client) Remove(ctx context.Context, r RemoveRequest) (Removal, error) {
 	return post[Removal](ctx, c, "/cluster/remove", r)
 }
 
-// Demote makes a member a worker. The Note of the result says if that is not complete yet.
+// Demote makes a member a worker. If the demotion is not complete yet, the result's Note says so.
 func (c *Client) Demote(ctx context.Context, r DemoteRequest) (RosterMember, error) {
 	return post[RosterMember](ctx, c, "/cluster/demote", r)
 }
 
-// Promote makes a worker a voter. The Note of the result says if it still waits for its vote.
+// Promote makes a worker a voter. If the member is still waiting for its vote, the result's Note says so.
 func (c *Client) Promote(ctx context.Context, r PromoteRequest) (RosterMember, error) {
 	return post[RosterMember](ctx, c, "/cluster/promote", r)
 }
@@ -164,14 +169,14 @@ func (c *Client) Tag(ctx context.Context, r TagRequest) (RosterMember, error) {
 	return post[RosterMember](ctx, c, "/cluster/tag", r)
 }
 
-// Leave makes the connected worker start no more shared jobs, and removes it from the cluster if none runs. It waits
-// only a few seconds for that: repeat it until Departure.Left is set.
+// Leave stops the connected worker from starting shared jobs, and removes it from the cluster once its shared
+// jobs have finished. The call waits only a few seconds, so repeat it until Departure.Left is set.
 func (c *Client) Leave(ctx context.Context) (Departure, error) {
 	return post[Departure](ctx, c, "/cluster/leave", struct{}{})
 }
 
-// Recover removes all members that do not answer, although they are a majority. If they still run, jobs can run
-// twice. Call it without RecoverRequest.Keep first.
+// Recover removes all unreachable members from a cluster that has lost its majority. If those members are in
+// fact still running, jobs can run twice. Call it without RecoverRequest.Keep first.
 func (c *Client) Recover(ctx context.Context, r RecoverRequest) (Recovery, error) {
 	return post[Recovery](ctx, c, "/cluster/recover", r)
 }

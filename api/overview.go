@@ -6,7 +6,7 @@ import "context"
 type Overview struct {
 	Jobs    int `json:"jobs"`
 	Running int `json:"running"`
-	// Notable has the jobs with a condition, such as a failure or a pause. Their History is empty.
+	// Notable lists the jobs with a condition, such as a failure or a pause. Their History is empty.
 	Notable []Job `json:"notable,omitempty"`
 	// Chained names the notable jobs that are part of a chain.
 	Chained []string `json:"chained,omitempty"`

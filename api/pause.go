@@ -5,7 +5,7 @@ import "context"
 // Pause keeps a job from firing on one node or on all nodes. Manual starts are not affected.
 type Pause struct {
 	Since Instant    `json:"since"`
-	Until Instant    `json:"until"` // null: until resumed
+	Until Instant    `json:"until"` // null if the pause lasts until the job is resumed
 	Note  NullString `json:"note"`
 	By    NullString `json:"by"`
 	// Warning is set in the answer to a new pause that is in effect but was not stored.
@@ -14,7 +14,7 @@ type Pause struct {
 	Everywhere bool `json:"everywhere,omitempty"`
 	// Match is set if the pause holds for all jobs whose names match this pattern.
 	Match string `json:"match,omitempty"`
-	// Node has the pause. It is set only in Job.PausedOn.
+	// Node is the node on which the job is paused. It is set only in Job.PausedOn.
 	Node string `json:"node,omitempty"`
 }
 
@@ -40,18 +40,17 @@ type PauseRequest struct {
 	By      string   `json:"by,omitempty"`   // who pauses, at most 100 characters; default: the token's name
 }
 
-// Pause keeps a job from firing on the agent asked, in place of an earlier pause.
+// Pause pauses a job on the connected agent, replacing any earlier pause.
 func (c *Client) Pause(ctx context.Context, job string, request PauseRequest) (Pause, error) {
 	return post[Pause](ctx, c, jobPath(job, "pause"), request)
 }
 
-// Resume ends the pause of a job on the agent asked.
+// Resume ends the pause of a job on the connected agent.
 func (c *Client) Resume(ctx context.Context, job string) error {
 	return c.act(ctx, jobPath(job, "resume"), nil)
 }
 
-// PauseAll keeps a job from firing on all nodes of the cluster, in place of an earlier pause
-// of all nodes.
+// PauseAll pauses a job on all nodes of the cluster, replacing any earlier cluster-wide pause.
 func (c *Client) PauseAll(ctx context.Context, job string, request PauseRequest) (ClusterPause, error) {
 	return c.postAll(ctx, job, "pause", request)
 }
@@ -61,8 +60,8 @@ func (c *Client) ResumeAll(ctx context.Context, job string) (ClusterPause, error
 	return c.postAll(ctx, job, "resume", nil)
 }
 
-// PauseMatching keeps all jobs from firing whose names match a pattern, on all nodes of the cluster.
-// Each * in the pattern stands for any text, so that "*" covers all jobs.
+// PauseMatching pauses all jobs whose names match a pattern, on all nodes of the cluster. Each * in the
+// pattern stands for any text, so that "*" covers all jobs.
 func (c *Client) PauseMatching(ctx context.Context, pattern string, request PauseRequest) (ClusterPause, error) {
 	return post[ClusterPause](ctx, c, withQuery("/pause", "match", pattern), request)
 }

@@ -16,16 +16,16 @@ type OpenProblem struct {
 	Kind string `json:"kind"`
 	// Code names the cause for programs. Later versions may add codes.
 	Code string `json:"code"`
-	Job  string `json:"job,omitempty"` // absent for a trouble
+	Job  string `json:"job,omitempty"` // absent for KindTrouble
 	// Jobs are held up by the problem: the steps after Job, or the jobs of a missing host.
 	Jobs  []string `json:"jobs,omitempty"`
-	Node  string   `json:"node,omitempty"` // where the problem is; absent if that is no single node
+	Node  string   `json:"node,omitempty"` // the affected node, if the problem concerns a single node
 	Since Instant  `json:"since,omitzero"` // absent if no record shows it
 	Cause string   `json:"cause"`          // in words
 	// RunID names the run that caused the problem, and LastLines is the end of its error output.
 	RunID     string   `json:"run_id,omitempty"`
 	LastLines []string `json:"last_lines,omitempty"`
-	// Repair says what to do. It is absent if Cause says that too.
+	// Repair says what to do. It is absent if Cause already includes the remedy.
 	Repair string `json:"repair,omitempty"`
 
 	SelfReported bool `json:"self_reported,omitempty"` // Node says this about itself
@@ -34,7 +34,8 @@ type OpenProblem struct {
 	Drained      bool `json:"drained,omitempty"`       // the firing was missed while its node was drained
 }
 
-// Problems returns what is wrong on any node, or only the problems of some kinds. Agents before 0.5 answer with 404.
+// Problems returns the open problems on all nodes, optionally filtered by kind. Agents before 0.5 answer with
+// 404.
 func (c *Client) Problems(ctx context.Context, kinds ...string) ([]OpenProblem, error) {
 	return get[[]OpenProblem](ctx, c, withQuery("/problems", "kind", strings.Join(kinds, ",")))
 }

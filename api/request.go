@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// jobPath returns the path of one job, or of one of its resources, with a query. Proxies
-// shorten paths with the segments . and .., so these names go into the query.
+// jobPath returns the path of one job, or of one of its resources, with a query. Proxies remove the path
+// segments "." and "..", so these job names are sent in the query instead.
 func jobPath(job, resource string, params ...string) string {
 	if job == "." || job == ".." {
 		job, params = "-", append(params, "name", job)
@@ -63,7 +63,8 @@ func post[T any](ctx context.Context, c *Client, path string, content any) (T, e
 	return call[T](ctx, c, http.MethodPost, path, content)
 }
 
-// act sends a POST request whose response is empty. A later agent may send JSON, but other text is from another server.
+// act sends a POST request whose response is empty. A newer agent may respond with JSON. Any other body means
+// that the server is not an agent.
 func (c *Client) act(ctx context.Context, path string, content any) error {
 	body, err := c.do(ctx, http.MethodPost, path, "", content)
 	if len(body) > 0 {

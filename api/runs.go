@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The values of RunRecord.Status beside the outcomes of runs.
+// The values of RunRecord.Status in addition to the outcomes of runs.
 const (
 	RecordMissed  = "missed"
 	RecordRunning = "running" // only from Client.RunRecord
@@ -20,15 +20,15 @@ const (
 type RunRecord struct {
 	Job    string `json:"job"`
 	Status string `json:"status"` // the outcome of Run, RecordMissed or RecordRunning
-	// Time is the start of a run, or its end if it had no start. For a missed firing it is the scheduled time, as it is
-	// for a run that started over a minute before that by its clock.
+	// Time is the start of a run, or its end if it had no start. The scheduled time is used for a missed
+	// firing, and for a run whose recorded start is more than a minute before its scheduled time.
 	Time    Instant     `json:"time"`
 	Run     *Run        `json:"run,omitempty"`
 	Missed  *Missed     `json:"missed,omitempty"`
 	Running *RunningRun `json:"running,omitempty"`
 }
 
-// RunQuery selects records. A field with its zero value selects all.
+// RunQuery selects records. Fields with their zero value do not filter the result.
 type RunQuery struct {
 	Job      string // a pattern, in which * stands for any text
 	Node     string
@@ -36,7 +36,7 @@ type RunQuery struct {
 	Trigger  []string  // see Run.Trigger; missed firings have none
 	From, To time.Time // From <= RunRecord.Time < To
 
-	Limit  int    // records in a page, 1 to 1,000; 0: 100
+	Limit  int    // the page size, from 1 to 1,000; the default is 100
 	Cursor string // RunPage.NextCursor of the page before
 }
 
@@ -61,7 +61,7 @@ func (p RunPage) MarshalJSON() ([]byte, error) {
 
 // Gap is a period for which a node may lack records.
 type Gap struct {
-	Node string  `json:"node,omitempty"` // whose records they are; absent: any node's
+	Node string  `json:"node,omitempty"` // the node whose records may be missing; absent if it could be any node
 	From Instant `json:"from"`
 	To   Instant `json:"to"`
 }
@@ -73,15 +73,15 @@ type RunSummary struct {
 	Buckets []RunBucket `json:"buckets"` // equally long, oldest first
 }
 
-// RunBucket sums up the records from one time until the next bucket.
+// RunBucket sums up the records from From until the start of the next bucket.
 type RunBucket struct {
 	From      Instant `json:"from"`
 	Success   int64   `json:"success"`
 	Failure   int64   `json:"failure"`
 	Cancelled int64   `json:"cancelled"`
 	Lost      int64   `json:"lost"`
-	Missed    int64   `json:"missed"` // firings, of which one record can have several
-	// These are in seconds, and null if no run has a duration.
+	Missed    int64   `json:"missed"` // counts firings; one record can cover several
+	// The durations are in seconds, and null if no run has a duration.
 	MinDuration *float64 `json:"min_duration"`
 	AvgDuration *float64 `json:"avg_duration"`
 	MaxDuration *float64 `json:"max_duration"`
@@ -92,7 +92,7 @@ func (c *Client) QueryRuns(ctx context.Context, q RunQuery) (RunPage, error) {
 	return get[RunPage](ctx, c, q.path("/runs", "limit", countParam(q.Limit), "cursor", q.Cursor))
 }
 
-// path returns a route with the filters of the query, and with more names and values of parameters.
+// path appends the query's filters and additional name-value pairs to a route.
 func (q RunQuery) path(route string, more ...string) string {
 	filters := []string{
 		"job", q.Job, "node", q.Node,
@@ -102,7 +102,7 @@ func (q RunQuery) path(route string, more ...string) string {
 	return withQuery(route, append(filters, more...)...)
 }
 
-// RunRecord returns one run of any node by its ID, also if the job was removed.
+// RunRecord returns one run of any node by its ID, even if the job was removed.
 func (c *Client) RunRecord(ctx context.Context, job, id string) (RunRecord, error) {
 	return get[RunRecord](ctx, c, jobPath(job, "runs/"+url.PathEscape(id)))
 }
@@ -112,11 +112,12 @@ type Restored struct {
 	Records int `json:"records"` // in the snapshot
 	Added   int `json:"added"`
 
-	// These count the records that were left out. The agent had the rest already.
-	TooOld      int `json:"too_old"`               // for history.maxAge
-	NoRoom      int `json:"no_room,omitempty"`     // within history.maxSize
+	// The following fields count the records that were rejected, by reason. Records that were neither added
+	// nor rejected were already present.
+	TooOld      int `json:"too_old"`               // older than history.maxAge
+	NoRoom      int `json:"no_room,omitempty"`     // would exceed history.maxSize
 	Conflicting int `json:"conflicting,omitempty"` // the agent has another record of the same event
-	Future      int `json:"future,omitempty"`      // by the agent's clock
+	Future      int `json:"future,omitempty"`      // dated in the future, by the agent's clock
 
 	// Shortened counts the added records whose texts were too long.
 	Shortened int `json:"shortened,omitempty"`
@@ -139,7 +140,7 @@ func (c *Client) Snapshot(ctx context.Context) (io.ReadCloser, error) {
 const snapshotType = "application/gzip"
 
 // Restore adds the records of a snapshot to the agent's history. It waits for as long as ctx allows, because a
-// large snapshot takes minutes. After the status 400, nothing has changed.
+// large snapshot takes minutes. Status 400 means that nothing was changed.
 func (c *Client) Restore(ctx context.Context, snapshot io.Reader) (Restored, error) {
 	patient, transport := *c, c.http.Transport.(*http.Transport).Clone()
 	transport.ResponseHeaderTimeout = 0

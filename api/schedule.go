@@ -39,21 +39,21 @@ func (n Next) MarshalJSON() ([]byte, error) {
 	return encode(wire(n))
 }
 
-// Next returns the next n firings of a job after an instant; the zero instant is now.
+// Next returns the next n firings of a job after the given time, or after now if the time is zero.
 func (c *Client) Next(ctx context.Context, job string, n int, after time.Time) (Next, error) {
 	return get[Next](ctx, c, jobPath(job, "next", "n", strconv.Itoa(n), "from", timeParam(after)))
 }
 
 // SchedulePreview is the response to GET /schedule/next: when a given schedule would fire.
 type SchedulePreview struct {
-	Schedule string `json:"schedule"` // with single spaces; the map form as its fields
+	Schedule string `json:"schedule"` // normalized to cron fields separated by single spaces
 	// Canonical is the same for all spellings of one schedule; it is not meant to be parsed.
 	Canonical string     `json:"canonical"`
 	Timezone  NullString `json:"timezone"` // null if the agent's local zone has no known name
 	Firings   []Firing   `json:"firings"`
 	Warnings  []Problem  `json:"warnings"`   // key, message and hint
-	Jobs      []string   `json:"jobs"`       // that have the same schedule in the same zone; the first 100
-	JobsTotal int        `json:"jobs_total"` // how many there are
+	Jobs      []string   `json:"jobs"`       // the first 100 jobs with the same schedule and time zone
+	JobsTotal int        `json:"jobs_total"` // the total number of such jobs
 }
 
 // MarshalJSON implements json.Marshaler. Lists are never null.
@@ -70,8 +70,9 @@ type ScheduleError struct {
 	Problems []Problem `json:"problems,omitempty"`
 }
 
-// SchedulePreview returns when a schedule would fire. The query takes a job's keys (schedule, or
-// minute to year; timezone, utc, dayMatch), the number of firings n, and the start time from.
+// SchedulePreview returns when a schedule would fire. The query accepts a job's configuration keys: schedule
+// (or the fields minute to year), timezone, utc and dayMatch. The parameter "n" is the number of firings, and
+// "from" is the start time.
 func (c *Client) SchedulePreview(ctx context.Context, query url.Values) (SchedulePreview, error) {
 	return get[SchedulePreview](ctx, c, "/schedule/next?"+query.Encode())
 }

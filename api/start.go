@@ -23,13 +23,13 @@ const (
 // Start is the response to POST /jobs/{name}/start.
 type Start struct {
 	State string `json:"state"` // started, waiting or failed
-	// RunID is that of the run in the history; "" if concurrencyPolicy prevented it, and
-	// from an older agent.
+	// RunID identifies the run in the history. It is empty if concurrencyPolicy prevented the run, or if the
+	// agent is too old to send it.
 	RunID  string `json:"run_id,omitempty"`
 	Reason string `json:"reason,omitempty"` // in words; "" if it started
 	// Code classifies some failures; absent for others, and before version 0.3.
 	Code string `json:"code,omitempty"`
-	// Node is where it runs; absent from an agent of version 0.1.
+	// Node is where the job runs; absent from an agent of version 0.1.
 	Node string `json:"node,omitempty"`
 	// Firing is the instant of the firing or round; absent for a plain start.
 	Firing Instant `json:"firing,omitzero"`
@@ -47,11 +47,11 @@ type StartRequest struct {
 	Parameters map[string]string `json:"parameters,omitempty"`
 }
 
-// OwnerNode stands for the node that runs a job when it is due.
+// OwnerNode can be passed as a node name to select the node that would run the job on schedule.
 const OwnerNode = "owner"
 
-// StartWith is StartRun with values for parameters of the job, on another node unless node is "". An agent of
-// version 0.1 ignores both.
+// StartWith is like StartRun, but sets parameter values and starts the job on the given node. An empty node
+// means the connected agent. Version 0.1 agents ignore the node and the parameters.
 func (c *Client) StartWith(ctx context.Context, job, node string, parameters map[string]string) (Start, error) {
 	return post[Start](ctx, c, jobPath(job, "start", "node", node), StartRequest{parameters})
 }
@@ -62,13 +62,13 @@ func (c *Client) CancelOn(ctx context.Context, job, node string) (Start, error) 
 	return post[Start](ctx, c, jobPath(job, "cancel", "node", node), nil)
 }
 
-// StartFiring runs a past firing on the agent. One that has already run is repeated only if again is
-// set. A version 0.1 agent responds as if the job did not exist.
+// StartFiring runs a past firing on the agent. A firing that has already run is repeated only if again is set.
+// A version 0.1 agent responds as if the job did not exist.
 func (c *Client) StartFiring(ctx context.Context, job string, at time.Time, again bool) (Start, error) {
 	return c.StartFiringWith(ctx, job, at, again, nil)
 }
 
-// StartFiringWith is StartFiring with values for parameters of the job.
+// StartFiringWith is like StartFiring, but sets parameter values.
 func (c *Client) StartFiringWith(ctx context.Context, job string, at time.Time, again bool, parameters map[string]string) (Start, error) {
 	var params []string
 	if again {
@@ -77,8 +77,9 @@ func (c *Client) StartFiringWith(ctx context.Context, job string, at time.Time, 
 	return c.start(ctx, firingPath(job, at, params), parameters)
 }
 
-// RepeatJobs repeats jobs of one chain in a round, and the steps after them once. The result is that of job. Unless
-// it has Together, the others are not repeated: versions before 0.3 ignore them.
+// RepeatJobs runs several jobs of a round again, and then runs each dependent step once. The result describes
+// the first job. The other jobs are repeated only if Start.Together is set, because agents before 0.3 ignore
+// them.
 func (c *Client) RepeatJobs(ctx context.Context, at time.Time, job string, others ...string) (Start, error) {
 	params := []string{"again", "true"}
 	for _, name := range others {
@@ -116,9 +117,9 @@ type ReportAnswer struct {
 	Hook      string `json:"hook"`      // as in the configuration, such as onFailure
 	Reporter  string `json:"reporter"`  // as in the configuration, such as mail
 	Delivered bool   `json:"delivered"` // the receiver has accepted it
-	Answer    string `json:"answer"`    // of the receiver, or why the report did not arrive
+	Answer    string `json:"answer"`    // the receiver's response, or why the report did not arrive
 
-	// Node has sent the test. It is absent without a cluster.
+	// Node is the node that sent the test. It is absent without a cluster.
 	Node string `json:"node,omitempty"`
 	// Untested says in words which nodes would send the real report, but could not be asked.
 	Untested string `json:"untested,omitempty"`
@@ -130,8 +131,8 @@ func (c *Client) TestReports(ctx context.Context, job string) ([]ReportAnswer, e
 	return post[[]ReportAnswer](ctx, c, jobPath(job, "test-reports"), nil)
 }
 
-// TestOnProblem is TestReports for the receivers of onProblem. With the node "", the test comes from the node that
-// sends the real reports. Agents older than 0.5 respond with 404.
+// TestOnProblem is TestReports for the receivers of onProblem. If node is empty, the test comes from the node
+// that sends the real reports. Agents older than 0.5 respond with 404.
 func (c *Client) TestOnProblem(ctx context.Context, node string) ([]ReportAnswer, error) {
 	return post[[]ReportAnswer](ctx, c, withQuery("/test-reports", "node", node), nil)
 }

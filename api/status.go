@@ -15,23 +15,22 @@ const (
 	StatusScheduled = "scheduled"
 )
 
-// rebootText stands for a time in the schedule of a one-shot.
+// rebootText is shown instead of the next firing time for an @reboot job.
 const rebootText = "@reboot"
 
 // JobStatus is one entry of GET /status.
 type JobStatus struct {
 	Job    string
 	Status string // running, disabled or scheduled
-	// PIDs lists the started processes; on the wire while running only.
+	// PIDs lists the started processes. It is encoded only while the job is running.
 	PIDs []int
-	// Reboot marks a one-shot, which has no next firing; the wire's scheduled_in is
-	// then the text @reboot.
+	// Reboot marks an @reboot job, which has no next firing. The JSON field scheduled_in is then the string
+	// "@reboot".
 	Reboot bool
-	// ScheduledIn is the time to the next firing in seconds, nil if there is none;
-	// on the wire while scheduled only.
+	// ScheduledIn is the time to the next firing in seconds, or nil if there is none. It is encoded only if
+	// Status is scheduled.
 	ScheduledIn *float64
-	// Paused is set while a pause keeps the job from firing; its next firing may be
-	// within it or after it.
+	// Paused is set while the job is paused. The next firing may fall during or after the pause.
 	Paused *Pause
 }
 
@@ -79,7 +78,7 @@ func In(seconds float64) string {
 	return fmt.Sprintf("in %d %s", int64(value), unit)
 }
 
-// jobStatusWire is JobStatus as its JSON keys, each present in some states only.
+// jobStatusWire is the JSON form of JobStatus. Which keys are present depends on the job's state.
 type jobStatusWire struct {
 	Job         string          `json:"job"`
 	Status      string          `json:"status"`

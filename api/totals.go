@@ -30,7 +30,7 @@ type RunTotal struct {
 	Cancelled int64  `json:"cancelled"`
 	Lost      int64  `json:"lost"`
 	Missed    int64  `json:"missed"` // firings
-	// These are in seconds, and null if no run has a duration.
+	// The durations are in seconds, and null if no run has a duration.
 	MedianDuration *float64 `json:"median_duration"`
 	MaxDuration    *float64 `json:"max_duration"`
 	// LastRun is the newest of the runs; absent if there is none.
@@ -46,9 +46,10 @@ func (c *Client) RunTotals(ctx context.Context, q RunQuery, by string) (RunTotal
 type RunTimeline struct {
 	From Instant `json:"from"`
 	To   Instant `json:"to"`
-	// Lanes begins with the jobs that did not always succeed, followed by those with the longest run.
+	// Lanes has one entry per job. Jobs that did not always succeed come first, followed by the jobs with the
+	// longest runs.
 	Lanes []RunLane `json:"lanes"`
-	// These include the lanes beyond the limit.
+	// These totals include the jobs that were left out of Lanes because of the limit.
 	Jobs    int   `json:"jobs"`
 	Runs    int64 `json:"runs"`
 	Failure int64 `json:"failure"`
@@ -61,7 +62,8 @@ type RunLane struct {
 	Spans []RunSpan `json:"spans"` // oldest first
 }
 
-// RunSpan is a run or a missed firing, or several of one status that are too close to be drawn apart.
+// RunSpan is a run or a missed firing. Entries with the same status are merged if they are too close together
+// to draw separately.
 type RunSpan struct {
 	Status string  `json:"status"` // as in RunRecord
 	From   Instant `json:"from"`
@@ -69,7 +71,8 @@ type RunSpan struct {
 	Count  int64   `json:"count"`
 }
 
-// RunTimeline returns when the jobs of a query ran, by default in the last 24 hours. Its Limit is the number of jobs.
+// RunTimeline returns when the jobs of a query ran, by default in the last 24 hours. The query's Limit is the
+// maximum number of jobs.
 func (c *Client) RunTimeline(ctx context.Context, q RunQuery) (RunTimeline, error) {
 	return get[RunTimeline](ctx, c, q.path("/runs/timeline", "limit", countParam(q.Limit)))
 }

@@ -5,21 +5,22 @@ import (
 	"time"
 )
 
-// Why is the response to GET /jobs/{name}/why: this node's decisions on the job's recent firings,
-// and on one that would be due now. With cluster scope, it also has the runs and missed firings of
-// all nodes.
+// Why is the response to GET /jobs/{name}/why: this node's decisions on the job's recent firings, and what it
+// would decide if the job were due now. With cluster scope, it also has the runs and missed firings of all
+// nodes.
 type Why struct {
 	Name string `json:"name"`
 	Node string `json:"node"`
-	// Host, Delay and DelayNode are those of Job.
+	// Host, Delay and DelayNode are as in Job.
 	Host      string  `json:"host,omitempty"`
 	Delay     float64 `json:"delay,omitempty"`
 	DelayNode string  `json:"delay_node,omitempty"`
-	// Now is the verdict on a firing due now; absent if the request names an instant.
+	// Now says what would happen if the job were due now. It is absent if the request asks about a specific
+	// time.
 	Now *WhyNow `json:"now,omitempty"`
-	// Health is that of Job; absent if the request names an instant.
+	// Health is as in Job. It is absent if the request asks about a specific time.
 	Health *JobHealth `json:"health,omitempty"`
-	// Owed and Retry are those of Job.
+	// Owed and Retry are as in Job.
 	Owed  *Owed         `json:"owed,omitempty"`
 	Retry *PendingRetry `json:"retry,omitempty"`
 	// Decisions are the verdicts that the answering node remembers, oldest first.
@@ -36,7 +37,7 @@ type Why struct {
 	FailsSince *JobChange `json:"fails_since,omitempty"`
 }
 
-// WhyNow is the verdict on a firing that was due now.
+// WhyNow says what would happen if the job were due now.
 type WhyNow struct {
 	Action string     `json:"action"` // run or skip
 	Code   string     `json:"code"`
@@ -55,7 +56,7 @@ type Decision struct {
 	Code    string     `json:"code"`
 	Reason  string     `json:"reason"`
 	Owner   NullString `json:"owner"`
-	Node    string     `json:"node,omitempty"` // that decided; absent unless all nodes are asked about
+	Node    string     `json:"node,omitempty"` // the node that decided; present only with cluster scope
 }
 
 // MarshalJSON implements json.Marshaler. Lists are never null.
@@ -65,7 +66,7 @@ func (w Why) MarshalJSON() ([]byte, error) {
 	return encode(wire(w))
 }
 
-// Why returns the decisions on a job's firing at an instant, or on all known firings if at is zero.
+// Why returns the decisions on a job's firing at the given time, or on all known firings if at is zero.
 func (c *Client) Why(ctx context.Context, job string, at time.Time) (Why, error) {
 	return get[Why](ctx, c, c.scoped(jobPath(job, "why", "at", timeParam(at))))
 }
