@@ -1,4 +1,6 @@
-// Package store is the contract between the scheduler and the places that keep the states of package core.
+// Package store defines the interface between the scheduler and the backends that persist the states of
+// package core. Start with [Store]. A [Watcher] receives changes, and [Settings] keeps other cluster-wide
+// values in the same store.
 //
 // A store maps keys to small values that change only by compare-and-swap. There are five: [Local], the
 // registers of package gossip, and etcd, Consul and Kubernetes in package lease. Package storetest checks

@@ -1,4 +1,5 @@
-// Package ui embeds and serves the dashboard.
+// Package ui embeds and serves the dashboard. Start with [Serve]. The dashboard's source is the JavaScript
+// modules in this directory.
 //
 // The files contain no data or secrets, so they need no token. The page fetches its data from the
 // API of the agent that served it.

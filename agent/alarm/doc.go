@@ -1,22 +1,23 @@
 // Package alarm detects overdue jobs, waiting approvals and cluster problems, and reports each once. It also
-// sends the heartbeat.
+// sends the heartbeat. Start with [Watcher], which runs the checks that [Settings] selects. A node's [Role]
+// determines which problems it reports.
 //
-// All nodes share the runs and Alarms in the history, so any node can report. The node that runs
-// PreferLeader jobs does so, because one exists as long as any node is up, even without a majority. It
-// updates the Alarm before and after sending. If it dies in between, its successor resends the messages
-// with the same IDs. A message is therefore duplicated only if its sender died, or if the reporting node
-// cannot reach the nodes that know it was sent.
+// All nodes share the runs and Alarms in the history, so any node can report. The node that runs PreferLeader
+// jobs sends the reports, because such a node exists as long as any node is up, even without a majority. It
+// updates the Alarm before and after sending. If it dies in between, its successor resends the messages with
+// the same IDs. A message is therefore duplicated only if its sender died, or if the reporting node cannot
+// reach the nodes that know it was sent.
 //
 // A node without a majority waits longer, because the others may already have reported the problem.
 //
 // Nodes with different jobs or settings share their records too, but each group of them has its own
 // reporting node. These rules keep the groups from contradicting each other:
 //
-//   - A group that sees another one with a majority leaves the reports to it. Without a majority, the
-//     groups report in the order of their names.
+//   - A group that sees another group with a majority leaves the reports to that group. Without a majority,
+//     the groups report in the order of their names.
 //   - The end of a problem is reported by the group that reported its start, unless that process is gone.
-//   - A process reverses a record of the same disagreeing process only once while its own finding stays
-//     the same. This bounds the messages if the other one is out of sight.
+//   - If two processes disagree, each overrides the other's record only once, unless its own finding changes.
+//     This limits the number of messages when they cannot see each other.
 //
 // onProblem uses the same records for the problems that package health lists. Only some nodes may have that setting,
 // so they choose their own sender; see [Watcher.ProblemSender]. Its messages stay in the records until the

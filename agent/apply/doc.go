@@ -1,4 +1,5 @@
-// Package apply switches all nodes to a signed version of the jobs.
+// Package apply implements "yacron2 apply", which switches all nodes to a signed version of the jobs. Each
+// agent has one [Node], and the nodes exchange [Request] and [Reply] messages. Start with commit.go.
 //
 // # Path of a version
 //
@@ -12,11 +13,12 @@
 //
 // A dry run ends after the check, and stores nothing; see dry_run.go.
 //
-// The commit is the only step that decides anything. Before it, a majority has the version on disk. So after a
-// crash at any point, either no node switches, or each does as soon as it reaches the others.
+// The commit is the only step that decides anything. A majority has stored the version on disk before the
+// commit. So after a crash at any point, either no node switches, or each does as soon as it reaches the
+// others.
 //
 // # Trust
 //
 // Other nodes and the agreed value only say which version to look for. A node loads a version only if a key in
-// its own file of signers has signed it for this cluster, and if it is higher than the one that the node has.
+// its own file of signers has signed it for this cluster, and if it is newer than the node's current version.
 package apply

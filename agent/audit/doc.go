@@ -1,12 +1,13 @@
 // Package audit recomputes the firings that were due, and compares them with the records. It has no clock and
-// no I/O.
+// no I/O. Start with [Timeline] and [Evidence], the two inputs of an audit. Package trail collects them.
 //
-// Each node notes which [Set] of schedules it has loaded: at its start, at each change, once an hour, and at its
-// stop. The other nodes note its removal, after which nothing is due on it.
+// Each node notes which [Set] of schedules it has loaded: at its start, at each change, once an hour, and at
+// its stop. When a node is removed, the other nodes record the removal, and no later firings are expected from
+// it.
 //
-// A [Timeline] of these notes gives the schedule of a job at any time. A due firing has a record of a run,
-// a miss or a skip. Without one it is unaccounted, unless it falls into one of these cases, and is then listed
-// as not judged:
+// A [Timeline] of these notes gives the schedule of a job at any time. Each due firing should have a record of
+// a run, a miss or a skip. A firing without a record counts as unaccounted, except in the following cases,
+// which are listed as not judged:
 //
 //   - The caller knows of a [Gap] at its time, such as records that have yet to arrive.
 //   - It lies between a change and the nearest record. Notes do not say when exactly a cluster switched to a new

@@ -1,5 +1,5 @@
 // Package boot records which crontabs have run their @reboot jobs since the machine booted. As with cron,
-// these jobs run once per boot, not after an agent restart or an edit.
+// these jobs run once per boot, not after an agent restart or an edit. The entry point is [Ran].
 package boot
 
 import (

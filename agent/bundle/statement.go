@@ -1,4 +1,5 @@
-// Package bundle is the format of signed versions of the jobs.
+// Package bundle defines the format of the signed job files that "yacron2 apply" distributes. [Pack] builds
+// the archive, [Sign] signs it, and [Parse] verifies a signature and returns a [Signed] statement.
 //
 // A signer signs a small [Statement] with an SSH key, in OpenSSH's signature format. The statement names the
 // archive with the files by its hash. So a node checks the signature before it fetches the archive, and the hash

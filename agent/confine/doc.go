@@ -1,8 +1,10 @@
-// Package confine decides what a voter takes from a confined worker. Root on such a worker may run any program with
-// its key, and must still harm only the jobs that the worker may run.
+// Package confine restricts the input that a voter accepts from a confined worker, which is a node that the
+// cluster does not trust. Even an attacker with root access and the worker's key must be able to affect only
+// the jobs that the worker may run.
 //
-// Packages gossip and roster know the sender of each input by its key, and pass the input to the [Guard] before they
-// use it. The Guard looks up each part in one table. A part without a row has no effect.
+// Packages gossip and roster know the sender of each input by its key, and pass the input to the [Guard]
+// before they use it. The Guard looks up each field of a message in a table of permissions, and ignores fields
+// that are not listed.
 //
 //	table.go    the table: start here
 //	filter.go   how a message passes it

@@ -1,5 +1,6 @@
-// Package describe converts configuration to the types of package api. The HTTP server and the commands that work on
-// files both use it, so that their answers can be compared.
+// Package describe converts configuration to the types of package api. The HTTP server and the commands that
+// work on files both use it, so that their answers can be compared. Start with [Definition], which converts a
+// job, and [Problems], which converts diagnostics.
 package describe
 
 import (

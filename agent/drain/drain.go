@@ -1,4 +1,5 @@
-// Package drain takes nodes out of service for maintenance.
+// Package drain takes nodes out of service for maintenance. Start with [List], which holds an [Entry] for each
+// drained node.
 //
 // The list of drained nodes is a [store.Setting], so any node can change it, on every backend. The election prefers
 // the other nodes. A drained node marks its own entry as done when it has handed over and its runs have ended.

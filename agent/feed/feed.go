@@ -1,4 +1,6 @@
-// Package feed keeps the newest messages of an event stream for any number of readers.
+// Package feed keeps the newest messages of an event stream for any number of readers. A [Feed] is a ring
+// buffer of [Message] values, and each [Reader] tracks its own position in the buffer. The HTTP API uses feeds
+// to stream events and the agent's log.
 package feed
 
 import (

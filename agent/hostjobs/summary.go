@@ -1,8 +1,8 @@
-// Package hostjobs shows the jobs that belong to one host, its Local jobs and crontab entries, to the other nodes.
+// Package hostjobs makes a host's own jobs (its Local jobs and crontab entries) visible to the other nodes.
 //
-// The host's [Publisher] writes a note for each job into the history, which all backends share. Other nodes read the
-// notes with [Find], so they need no connection to the host, and it may be down. A note has no command and no
-// variable. No decision to start a job depends on it.
+// The host's [Publisher] writes a note for each job into the history, which all backends share. Other nodes
+// read the notes with [Find], so they need no connection to the host, and it may be down. The notes contain no
+// commands or environment variables, and never affect whether a job starts.
 //
 // In the same way, a [SelfReporter] shows the problems that only the host can see.
 package hostjobs

@@ -1,4 +1,3 @@
-// Package httpapi serves the HTTP API and the dashboard of an agent.
 package httpapi
 
 import (

@@ -1,4 +1,5 @@
-// Package logging writes the agent's own log, and keeps its newest lines for the API.
+// Package logging writes the agent's own log, and keeps its newest lines for the API. Start with [Log]. A
+// [Target] is an opened destination, to which a reload can switch the log.
 package logging
 
 import (

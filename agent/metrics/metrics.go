@@ -1,4 +1,6 @@
-// Package metrics counts what happens on an agent, and writes it for Prometheus.
+// Package metrics collects an agent's metrics. Start with [Metrics], which combines its own counters with
+// current values from [Sources] and formats them for Prometheus. [Statsd] sends metrics to the server in the
+// telemetry section.
 package metrics
 
 import (

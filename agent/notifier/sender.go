@@ -1,4 +1,6 @@
-// Package notifier turns the events of the dispatcher, and alarms, into reports for the configured receivers.
+// Package notifier decides which notifications to send for scheduler events and alarms. Package report
+// delivers them. Start with [Sender]. [LossReporter] reports runs that were lost with another node, and
+// [Tester] sends test notifications.
 package notifier
 
 import (

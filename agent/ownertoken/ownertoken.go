@@ -1,5 +1,6 @@
-// Package ownertoken reads the token with which root and the agent's account use a closed API on a unix socket.
-// The account alone is not enough, because a proxy may run as root.
+// Package ownertoken reads the owner token, which lets root and the agent's own account use a protected API on
+// a Unix socket. Checking the caller's account is not enough, because a proxy may run as root. [File] returns
+// the token's path, and [Read] returns the token.
 package ownertoken
 
 import (

@@ -1,6 +1,7 @@
-// Package pam reads what cron's PAM configuration gives to the jobs of an account: resource limits, the
-// umask, and the date from which it may not run any. The binary is static and cannot load PAM modules,
-// so this package interprets the files of pam_limits, pam_umask and pam_unix, and names the other modules.
+// Package pam reads the settings that cron's PAM configuration applies to an account's jobs: resource limits,
+// the umask, and the account's expiry date. The static binary cannot load PAM modules, so this package
+// interprets the files of pam_limits, pam_umask and pam_unix itself. It reports other modules with a [Note].
+// Start with [Cron], which reads the configuration as a [Service].
 package pam
 
 import (

@@ -1,5 +1,5 @@
-// Package peer is the protocol in which one agent asks another: to start or cancel a job, for the output of a run,
-// for its jobs, and so on. The election and the shared states have their own protocols in package gossip.
+// Package peer implements requests between agents, for example to start or cancel a job, to read the output of
+// a run, or to compare jobs. The election and the shared states have their own protocols in package gossip.
 //
 // A [Client] sends a request, and the [Server] of the other node replies. Both are JSON, see message.go. They travel
 // over gossip, or through the roster if one of the two nodes has no vote. Nodes with a lease backend do not connect

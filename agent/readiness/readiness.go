@@ -1,4 +1,6 @@
-// Package readiness keeps track of the jobs that this node cannot start, for the election and for status.
+// Package readiness finds the jobs that this node cannot start, for example because a program or an account is
+// missing. [Monitor] checks repeatedly, so that the election can prefer another node. [Preflight] checks jobs
+// when they are loaded, so that "yacron2 status" can show the problem before a run fails.
 package readiness
 
 import (

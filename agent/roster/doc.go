@@ -17,8 +17,9 @@
 //
 // # Addresses
 //
-// A member is known by its key, and sets its own address. It may take that of another member which no longer answers
-// there. If another process answers with its own key, it is a duplicate: it has no seat, and so drops its states.
+// A member is known by its key, and sets its own address. It may take over the address of a member that no
+// longer answers there. A process that finds another process using the same key is a duplicate: it gets no
+// Seat, and discards its stored states.
 //
 // # Votes
 //
@@ -33,9 +34,10 @@
 //
 // # Workers
 //
-// A worker is a member that the leader does not give a vote. Promotion only removes that mark, and demotion takes the
-// steps of b above. So roles reach the store in no other way than joins and removals do, and its majorities always meet.
-// Voters accept no roster from a worker, only its address. Workers accept its recovery only if they have lost the voters too.
+// A worker is a member that the leader does not give a vote. Promotion only removes that mark, and demotion
+// takes the steps of b above. A role change therefore affects the store in the same way as a join or a
+// removal, and successive majorities always overlap. Voters accept a new address from a worker, but never a
+// roster. Other workers accept a worker's recovery only if they have also lost contact with the voters.
 //
 // # Confined workers
 //

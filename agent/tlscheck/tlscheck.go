@@ -1,4 +1,5 @@
-// Package tlscheck finds the problems of TLS files before they are used.
+// Package tlscheck validates certificate, key and CA files when the configuration is loaded, before a
+// connection depends on them. Start with [Check]. [Expiry] reads the expiry dates.
 package tlscheck
 
 import (

@@ -1,4 +1,6 @@
-// Package watch detects changes to the files of a configuration.
+// Package watch detects changes to the files of a configuration. [Start] returns a [Watcher], which triggers a
+// check after file system events and at regular intervals. [Stamps] holds file fingerprints that show whether
+// anything has really changed.
 package watch
 
 import (

@@ -1,5 +1,7 @@
 // Package register is the store of package core for a cluster without a database: one CASPaxos register for
-// each key, with no log, leader or snapshots. It has no clock, lock, goroutine or I/O.
+// each key, with no log, leader or snapshots. It has no clock, lock, goroutine or I/O. Start with [Node],
+// which is one agent's proposer and acceptor. Its caller passes in each [Message] and carries out the
+// resulting [Effects].
 //
 // A write takes two round trips, prepare and accept. A node that wrote last keeps its ballot, so its next write
 // takes one, like a [Node.Read]. All requests of one [Node.Ready] share one message and one sync.

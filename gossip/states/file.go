@@ -1,4 +1,5 @@
-// Package states keeps a node's part of the gossip store on disk.
+// Package states keeps a node's part of the gossip store on disk. Start with [Open], which locks the [File]
+// and reads its [Content].
 //
 // The file is a log. Each write appends one record and syncs once. When the log has grown, or a write has failed,
 // a new file with a single record replaces it. Numbers are big endian:
@@ -8,9 +9,10 @@
 //
 // The JSON has the node's name and the names of its peers. It is left out if it has not changed.
 //
-// A crash can tear only the record that was being written, and no reply was sent for that. So each write stores
-// the length before it in the header, and Close stores the whole length. Up to that length, a missing or changed
-// byte is damage. A node must not answer with a part of what it knew, so a damaged file is refused.
+// A crash can tear only the record that was being written, and no reply was sent for that. Each write
+// therefore stores the previous file length in the header, and Close stores the final length. A missing or
+// changed byte within that length means that the file is damaged. A damaged file is rejected, because a node
+// must not vote with incomplete data.
 package states
 
 import (

@@ -1,5 +1,6 @@
-// Package boltfile creates bbolt files atomically, and opens them so that a corrupt or locked
-// file is an error instead of a crash or an endless wait.
+// Package boltfile creates bbolt files atomically, and opens them so that a corrupt or locked file is an error
+// instead of a crash or an endless wait. Start with [Open] and [File]. [Guard] protects later accesses in the
+// same way.
 package boltfile
 
 import (

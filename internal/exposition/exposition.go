@@ -1,4 +1,5 @@
-// Package exposition writes metrics in the Prometheus text format and in OpenMetrics.
+// Package exposition writes metrics in the Prometheus text format and in OpenMetrics. [Negotiate] chooses the
+// [Format], and a [Page] collects the samples of one scrape.
 //
 // It exists because package expfmt of the Prometheus library can't write the released series. Its text
 // format has le="1" and quantile="1" instead of le="1.0" and quantile="1.0", and a different label is a

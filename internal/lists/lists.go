@@ -1,4 +1,4 @@
-// Package lists has functions on slices that the standard library lacks.
+// Package lists provides two slice functions that the standard library lacks: [Map] and [Parallel].
 package lists
 
 import "sync"

@@ -1,5 +1,6 @@
-// Package pki creates and checks the certificates of a private cluster: one CA and one ECDSA P-256
-// certificate per node, for mutual TLS. It never reads the clock; all times are arguments.
+// Package pki creates and checks the certificates of a private cluster: one CA and one ECDSA P-256 certificate
+// per node, for mutual TLS. It never reads the clock; all times are arguments. Start with [NewCA] and [CA] for
+// creating certificates, and with [Check] and [Verify] for validating them.
 package pki
 
 import (

@@ -1,4 +1,5 @@
-// Package retry repeats attempts that may fail for a moment, such as a write to the cluster's store.
+// Package retry repeats attempts that may fail for a moment, such as a write to the cluster's store. [Until]
+// retries a function that returns a boolean, and [Call] retries a function that returns an error.
 package retry
 
 import (

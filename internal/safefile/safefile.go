@@ -1,5 +1,6 @@
 // Package safefile keeps root from following symbolic links that other accounts have made. Such a link could
-// lead to any file. For other accounts than root, the file permissions are the only check.
+// lead to any file. If the process is not root, only the usual file permissions apply. Start with [Check];
+// [Open], [OpenFile] and [MkdirAll] add that check to the functions of package os.
 package safefile
 
 import (

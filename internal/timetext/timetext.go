@@ -1,4 +1,5 @@
-// Package timetext reads and writes durations and times as users type them.
+// Package timetext reads and writes durations and times as users type them. Start with [ParseDuration],
+// [FormatDuration] and [ParseTime].
 package timetext
 
 import (

@@ -1,4 +1,5 @@
-// Package timing compares instants, and waits in a way that a context can end.
+// Package timing provides small helpers for time: [Earlier] and [Later] compare two times, and [Sleep] is a
+// sleep that a context can cancel.
 package timing
 
 import (

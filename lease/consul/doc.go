@@ -1,4 +1,5 @@
-// Package consul stores the lease of a cluster in Consul's key/value store.
+// Package consul stores the lease of a cluster in Consul's key/value store. Start with [New] and [Store],
+// which implements [lease.Store].
 //
 // The leader record is one key, locked by the holder's session. The session has a TTL and no health
 // checks. Its behavior is "release", so the key outlives it and the key's indexes keep growing. The

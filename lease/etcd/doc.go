@@ -1,4 +1,5 @@
-// Package etcd stores the lease of a cluster in etcd 3.4 or newer.
+// Package etcd stores the lease of a cluster in etcd 3.4 or newer. Start with [New] and [Store], which
+// implements [lease.Store].
 //
 // The leader record is one key, the election name. Its value is the holder's node name, and it is
 // attached to the holder's etcd lease. It is created only if it does not exist, so its create

@@ -1,6 +1,6 @@
-// Package kubernetes stores the leader record in one coordination.k8s.io/v1 Lease. A Role needs the
-// verbs get, update and create. The verb watch is optional: with it, other nodes notice immediately
-// that a leader has stopped, instead of at their next read.
+// Package kubernetes stores the leader record in one coordination.k8s.io/v1 Lease. A Role needs the verbs get,
+// update and create. The verb watch is optional: with it, other nodes notice immediately that a leader has
+// stopped, instead of at their next read. Start with [New] and [Store], which implements [lease.Store].
 //
 // # The object
 //

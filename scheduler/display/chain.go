@@ -1,7 +1,9 @@
-// Package display works out what is shown about jobs and rounds: the state of each step, and what waiting work waits for.
+// Package display computes the status that users see for jobs and rounds: the [State] of each [Step], and the
+// reason why work is waiting.
 //
-// It gets a copy of what the scheduler knows, as a [Chain], and can only read the history. So it can start nothing. Where
-// records are absent it has to guess, and therefore no decision may rely on its results.
+// Start with [Chain], a snapshot of the scheduler's data. The package only reads that snapshot and the
+// history, so it cannot start a job. Where records are absent it has to guess, and therefore no decision may
+// rely on its results.
 package display
 
 import (

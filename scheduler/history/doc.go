@@ -1,4 +1,5 @@
-// Package history stores runs, and missed firings with their reasons.
+// Package history stores runs, and missed firings with their reasons. Start with [DB], and with the record
+// types [Run] and [Missed].
 //
 // Records are keyed by job name, so a job that is removed and added again keeps its history. Retention
 // is limited per job and in total, so that neither frequent jobs nor many short-lived names exhaust

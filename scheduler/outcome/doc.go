@@ -1,10 +1,13 @@
-// Package outcome says what to record for an outcome of package core. Its decisions are functions of values.
+// Package outcome converts the outcomes of package core to the history records that users see. Its rules are
+// pure functions.
 //
-// A run's own node records its end. The owner of a state writes only what no such node will, in two stages:
+// The node that runs a job records the result itself. The owner of the job's state writes all other records,
+// in two stages:
 //
 //  1. When an outcome is stored, the owner calls [Publish]. That records misses, skips, abandoned retries and losses.
-//  2. When records have had time to arrive, it calls [Complete]. If the record of a run is still absent, that infers one
-//     from the outcome. The record of the run's node replaces it later; see history.Record.Replaces.
+//  2. When records have had time to arrive, it calls [Complete]. If the record of a run is still absent,
+//     Complete infers a record from the outcome. The record of the run's node replaces it later; see
+//     history.Record.Replaces.
 //
 // Both are tables of rules, in rules_publish.go and rules_complete.go. Each rule has a transcript with its name in testdata.
 // The caller collects the [Input], with the help of [LookUp], and adds the resulting [Record] to the history.

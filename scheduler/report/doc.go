@@ -1,5 +1,6 @@
-// Package report sends job results by mail, to Sentry, to a shell command or to a webhook, and sends
-// metrics for each run to statsd.
+// Package report sends job results by mail, to Sentry, to chat and alerting services, to a shell command or to
+// a webhook, and sends metrics for each run to statsd. Start with [Reporter], which delivers a [Report] to the
+// receivers configured in [Hooks].
 //
 // Reporting never blocks a job: Report and the statsd methods queue their work and return. Each
 // destination has its own queue (a lane) with a few workers, so a server that hangs delays only its own

@@ -1,4 +1,5 @@
-// Package run executes one command: its process group, output, time limits and exit.
+// Package run executes one command: its process group, output, time limits and exit. Begin with [Start], which
+// takes a [Spec] and returns a [Process]. A finished Process has a [Result].
 //
 // # A run
 //
@@ -28,10 +29,10 @@
 //
 // # Output
 //
-// Captured bytes lose their secrets, and are then split at newlines only. Each
-// line is decoded as UTF-8 (invalid bytes become U+FFFD), retained as Stream says, kept in the live Log, recorded, and
-// re-emitted with its prefix. Memory is bounded for any amount of output: a line of more than
-// 1 MiB waits for its end in a temporary file, and only its two ends are retained and logged.
+// Secrets are masked in the captured bytes, which are then split at newlines only. Each line is decoded as
+// UTF-8 (invalid bytes become U+FFFD), retained as Stream says, kept in the live Log, recorded, and re-emitted
+// with its prefix. Memory is bounded for any amount of output: a line of more than 1 MiB waits for its end in
+// a temporary file, and only its two ends are retained and logged.
 //
 // # Processes that outlive the agent
 //

@@ -1,6 +1,7 @@
-// Package schedule parses schedules and finds their firings in any time zone. It reads no
-// clock. The parser of robfig/cron expands the classic fields. This package adds what that library
-// lacks: L, W and #, years, errors with a position, and one firing for each wall time when the clocks change.
+// Package schedule parses schedules and finds their firings in any time zone. It reads no clock. The parser of
+// robfig/cron expands the classic fields. This package adds what that library lacks: L, W and #, years, errors
+// with a position, and one firing for each wall time when the clocks change. Start with [Parse] and
+// [Schedule.Next].
 package schedule
 
 import (

@@ -1,4 +1,5 @@
-// Package storetest is the conformance suite of [store.Store].
+// Package storetest is the conformance suite of [store.Store]. Each implementation calls [Run] from its own
+// tests.
 package storetest
 
 import (

@@ -1,4 +1,5 @@
-// Package openapi checks responses of the HTTP API against its description, for tests.
+// Package openapi checks responses of the HTTP API against its description, for tests. Start with [Load],
+// which returns a [Description].
 package openapi
 
 import (

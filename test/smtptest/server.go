@@ -1,4 +1,5 @@
-// Package smtptest provides an SMTP server for tests.
+// Package smtptest provides an SMTP server for tests. A [Server] records each message that it accepts as a
+// [Mail].
 package smtptest
 
 import (

@@ -1,4 +1,5 @@
-// Package testutil has helpers that tests of several packages share.
+// Package testutil has helpers that tests of several packages share. [Await] waits for a condition, [Long]
+// marks a test that -short skips, and [Missing] handles a requirement that the machine does not meet.
 package testutil
 
 import (

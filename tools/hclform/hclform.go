@@ -1,4 +1,5 @@
-// Package hclform writes a YAML configuration as HCL, so that the manual needs each example only once.
+// Package hclform writes a YAML configuration as HCL, so that the manual needs each example only once. Start
+// with [FromYAML].
 package hclform
 
 import (

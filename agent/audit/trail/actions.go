@@ -1,5 +1,6 @@
-// Package trail keeps what an agent needs to account for the past: the actions of operators, and the schedules
-// that were in force. Both are notes in the history, which stores and shares them.
+// Package trail records the audit trail of an agent. [Actions] records what operators did, and [Schedules]
+// records which schedules were in effect. Both write notes to the history, which stores and replicates them.
+// Start with [Auditor], which collects the evidence for package audit.
 package trail
 
 import (

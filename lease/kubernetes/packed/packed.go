@@ -1,5 +1,5 @@
-// Package packed turns the states of all jobs into the text of one annotation, and decides which writes
-// have room in it.
+// Package packed encodes the states of all jobs as the text of one Kubernetes annotation, and decides which
+// writes fit within the size limit. Start with [Table], the decoded content of the annotation.
 package packed
 
 import (

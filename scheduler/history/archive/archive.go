@@ -1,11 +1,12 @@
-// Package archive keeps the records of all nodes for months, in archive.db beside the history.
+// Package archive keeps the records of all nodes for months, in archive.db beside the history. Start with
+// [Open] and [Archive]. A [Query] selects records, and [Limits] controls how many are kept.
 //
-// Package history holds the recent records in memory. The archive
-// receives each of its records, writes them in batches, and holds none in memory. At each start it adds what the
-// history has and it lacks. That repairs a crash.
+// Package history holds the recent records in memory. The archive receives each of its records, writes them in
+// batches, and holds none in memory. At startup, the archive copies any records that it is missing from the
+// history, which repairs the effects of a crash.
 //
-// Nothing is decided by the archive, and nothing flows back from it. So neither a restored snapshot nor a failure
-// of this file can start or delay a job.
+// Scheduling never depends on the archive, and archived records are never copied back to the history. So
+// neither a restored snapshot nor a failure of this file can start or delay a job.
 //
 // Adding records is commutative and idempotent. Each archive numbers its records as they arrive, from any source.
 // A node reads these lists of its peers, and requests the records that it lacks and has not pruned.

@@ -1,5 +1,5 @@
 // Package stall bounds the wait for a disk or a pipe that has stopped responding. A system call cannot be
-// cancelled, so it is left to another goroutine.
+// cancelled, so it is left to another goroutine. A [Gate] guards the calls to one device.
 package stall
 
 import (

@@ -1,5 +1,6 @@
-// Package judge compares the evidence of a run under faults with the promises of the manual. It has no
-// clock and no I/O, and knows the product only through package api. Package chaos collects the evidence.
+// Package judge compares the evidence of a run under faults with the promises of the manual. It has no clock
+// and no I/O, and knows the product only through package api. Package chaos collects the evidence. Start with
+// [Judge], which returns a [Finding] for each promise that the [Evidence] shows to be broken.
 //
 // A rule makes an exception only where the manual does.
 package judge
