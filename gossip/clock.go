@@ -17,9 +17,8 @@ const (
 	clockMinChange = 100 * time.Millisecond
 )
 
-// clockAnswerLen is the size of the answer to one byte on a stream of kind 't': when
-// the question arrived and when the answer left by the peer's wall clock, both in
-// nanoseconds of Unix time (64 bits).
+// clockAnswerLen is the size of a reply on a clock stream. The reply holds the times at which the peer
+// received the request and sent the reply, as 64-bit Unix nanoseconds.
 const clockAnswerLen = 16
 
 func appendClockAnswer(b []byte, received, answered time.Time) []byte {
@@ -34,7 +33,7 @@ type roundTrip struct {
 	received, answered time.Time     // by the peer's wall clock
 }
 
-// parseClockAnswer completes a round trip by the peer's answer.
+// parseClockAnswer builds a roundTrip from the peer's answer.
 func parseClockAnswer(b *[clockAnswerLen]byte, sent time.Time, took time.Duration) roundTrip {
 	return roundTrip{
 		sent: sent, took: took,
@@ -56,8 +55,8 @@ func (r *roundTrip) skew() (ahead, maxError time.Duration, ok bool) {
 	return there/2 + back/2, (r.took-held)/2 + 2, true
 }
 
-// CompareClocks measures the clocks of all peers again. The agent calls it when this node's clock was set, so that the
-// node steps aside before it mistakes its refused writes for a lost majority.
+// CompareClocks measures the clocks of all peers again. The agent calls it when this node's clock was set, so
+// that the node gives up its jobs before it mistakes its refused writes for a lost majority.
 func (m *Manager) CompareClocks() {
 	for _, l := range m.links() {
 		notify.Send(l.compare)
@@ -77,8 +76,8 @@ func (l *link) compareClock(s *session) {
 	})
 }
 
-// measureClock asks the peer for the time, a few times in a row until the answer is
-// exact enough, and returns the most exact one, nil if there was none.
+// measureClock asks the peer for the time up to clockTries times, and stops early if a measurement is precise
+// enough. It returns the most precise measurement, or nil if all failed.
 func (l *link) measureClock(s *session) (best *election.Skew) {
 	stream, err := s.begin(kindClock)
 	if err != nil {

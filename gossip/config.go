@@ -83,12 +83,12 @@ type Config struct {
 	// Holder identifies this node's journal to the others; see Manager.Heard.
 	Holder core.Holder
 
-	Logger hclog.Logger // nil: silent
-	// Metrics takes what is counted and measured, under yacron2.gossip. Counters:
-	// session.dialled, session.opened, session.accepted, exchange.done, exchange.failed,
-	// exchange.spared, packet.dropped. Samples in milliseconds: round, and claim for each Update. Gauges:
-	// sessions, with the label direction (outgoing, inbound).
-	Metrics metrics.MetricSink // nil: none
+	Logger hclog.Logger // nil disables logging
+	// Metrics receives the following metrics, with the prefix yacron2.gossip. Counters: session.dialled,
+	// session.opened, session.accepted, exchange.done, exchange.failed, exchange.spared, packet.dropped.
+	// Samples in milliseconds: round, and claim for each Update. Gauges: sessions, with the label direction
+	// (outgoing, inbound).
+	Metrics metrics.MetricSink // may be nil
 
 	// Now reads the wall clock, for the comparison with the peers' clocks and for a Replica that New creates. The
 	// default is time.Now.
@@ -108,7 +108,7 @@ type Config struct {
 	configureMemberlist func(*memberlist.Config)
 }
 
-// timeouts holds how long a peer may take; see pongTimeout and the like.
+// timeouts holds the time limits for a peer's responses. The defaults are pongTimeout and similar constants.
 type timeouts struct{ pong, request, sync, bind time.Duration }
 
 func (c *Config) setDefaults() {
@@ -147,7 +147,7 @@ func (c *Config) credentials() *credentials {
 	return creds
 }
 
-// Validate reports everything that is wrong with c, one error each, joined.
+// Validate checks c and returns all problems as one joined error.
 func (c *Config) Validate() error {
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }

@@ -67,7 +67,7 @@ func (c *credentials) refresh() (changed bool, err error) {
 	return c.get() != used, err
 }
 
-// load is refresh, but also returns an error that was returned before.
+// load is like refresh, but returns the error even if it was already reported.
 func (c *credentials) load() error {
 	if c.pinned.Load() != nil {
 		return nil

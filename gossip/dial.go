@@ -127,8 +127,8 @@ func (l *link) admit(instance string, leaf *x509.Certificate, resolved bool) err
 		}
 		return errSelf
 	}
-	// Another node may now have a fallback address. Accept the same instance as before, or a certificate that
-	// matches no other peer.
+	// A fallback address may now belong to a different node. Accept the same instance as before, or a
+	// certificate that matches no other peer.
 	if !resolved && l.instance() != instance {
 		for _, other := range l.m.links() {
 			if other != l && other.certified(leaf) {

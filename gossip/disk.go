@@ -24,12 +24,12 @@ var errDiskHangs = errors.New("the disk has not completed a write in " + (diskCh
 // the node does not answer requests.
 type disk struct {
 	r       *Replica
-	file    *states.File // nil: none
+	file    *states.File // nil without a data directory
 	done    chan error   // the result of the write that is under way
 	failure atomicError  // the only field that other goroutines use
 	log     limiter
 
-	writing, next *diskBatch // nil: none
+	writing, next *diskBatch // the current and the next batch; either may be nil
 	incomplete    bool       // changes were dropped during a failure, so the next write must be a full snapshot
 	age           core.Time  // Disk.Age in the file
 	checks        int        // how often the current write has been found unfinished
@@ -62,7 +62,7 @@ func (d *disk) take(e register.Effects, beats bool) (sleep core.Time) {
 			d.fail(errDiskHangs)
 		}
 	}
-	// The age is stored when the margin is over, and then each time it has doubled.
+	// The disk's age is first stored when it exceeds margin, and then each time it has doubled.
 	due := e.Sync != nil || beats && (r.renamed || d.failed() || r.age() >= max(margin, 2*d.age))
 	if due && d.file != nil && d.next == nil {
 		d.next = new(diskBatch)

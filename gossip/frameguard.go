@@ -54,7 +54,7 @@ func newFrameGuard(c net.Conn, broken func(error)) *frameGuard {
 	return &frameGuard{Conn: c, broken: broken, pings: rate.NewLimiter(rate.Every(pingEvery), pingBurst)}
 }
 
-// Read is called by one goroutine, the receiving one of yamux.
+// Read is called only by yamux's receiving goroutine.
 func (g *frameGuard) Read(b []byte) (int, error) {
 	n, err := g.Conn.Read(b)
 	if flood := g.scan(b[:n]); flood != nil {
@@ -69,8 +69,8 @@ func (g *frameGuard) Read(b []byte) (int, error) {
 // frameBuffers are shared, because most sessions are idle most of the time.
 var frameBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// Write is called by one goroutine, the sending one of yamux: for a header, and then
-// for its body if there is one.
+// Write is called only by yamux's sending goroutine, first with a frame's header and then with its body, if
+// any.
 func (g *frameGuard) Write(b []byte) (int, error) {
 	if g.out == nil {
 		g.out = frameBuffers.Get().(*bytes.Buffer)

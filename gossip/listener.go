@@ -223,7 +223,7 @@ func (g *gate) enter(conn net.Conn) (leave func()) {
 	}
 }
 
-// closeAll closes every connection inside and admits no more.
+// closeAll closes every connection in the gate and admits no more.
 func (g *gate) closeAll() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -22,8 +22,8 @@ const (
 	maxRanJobs  = 512  // @reboot jobs reported as run
 )
 
-// wireState is the advertised state, sent through memberlist and served at /peer. Version counts changes
-// to the fields above it; the others are for display.
+// wireState is the advertised state, sent through memberlist and served at /peer. Version is incremented when
+// a field above it changes. The fields below it are only for display.
 type wireState struct {
 	NodeName       string       `json:"node_name"`
 	InstanceID     string       `json:"instance_id"`
@@ -156,8 +156,8 @@ func decodeState(data []byte) (state, error) {
 	return w.decode(data)
 }
 
-// receivedState is a state or its changes, not yet validated. The raw fields override those whose zero
-// value would not mean "not reported".
+// receivedState is a state or its changes, not yet validated. The raw fields shadow the embedded fields for
+// which an absent value must be distinguished from the zero value.
 type receivedState struct {
 	wireChanges
 	ElectLeader json.RawMessage `json:"elect_leader"`
@@ -273,7 +273,7 @@ func sanitize(s string) string {
 	return b.String()
 }
 
-// text returns s if it has 1 to most printable characters, else "".
+// text returns s if it is non-empty, printable and within the length limit. Otherwise it returns "".
 func text(s string, most int) string {
 	if !election.Printable(s, most) {
 		return ""

@@ -70,7 +70,7 @@ func (p *Pinned) clientConfig(host string) *tls.Config {
 	}
 }
 
-// verify checks that a certificate is that of the peer at host, or of any member if host is "".
+// verify checks that a certificate belongs to the peer at host, or to any member if host is "".
 func (p *Pinned) verify(leaf *x509.Certificate, host string) error {
 	switch name := p.Roster.NameOf(leaf); {
 	case name == "":

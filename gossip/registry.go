@@ -79,8 +79,8 @@ func (r *registry) authentic(s *session) bool {
 	return slices.ContainsFunc(r.linksTo(s.instance), func(l *link) bool { return s.outgoing || l.certified(s.chain[0]) })
 }
 
-// add registers a session. If that exceeds a limit on inbound sessions, it closes the oldest one under
-// that limit.
+// add registers a session. If that exceeds a limit on inbound sessions, it closes the oldest session that
+// counts toward that limit.
 func (r *registry) add(s *session) {
 	r.mu.Lock()
 	r.sessions = append(r.sessions, s)

@@ -38,10 +38,11 @@ const maxEvents = 256 // the capacity of a Replica's event queue
 // ReplicaConfig holds the settings of a Replica.
 type ReplicaConfig struct {
 	NodeName string
-	DataDir  string           // "": it is kept in memory only
-	Logger   hclog.Logger     // nil: silent
+	DataDir  string           // if empty, the states are kept only in memory
+	Logger   hclog.Logger     // nil disables logging
 	Now      func() time.Time // the wall clock; nil is time.Now
-	// First is set for the only node of a new cluster. It has forgotten nothing, so it starts without a fence.
+	// First is set for the only node of a new cluster. Such a node cannot have lost any data, so it starts
+	// without a fence.
 	First bool
 	// AwaitDisk is called before each write, so that a simulation can delay it. It may be nil.
 	AwaitDisk func()
@@ -130,8 +131,8 @@ func (r *Replica) Close() error {
 	return r.disk.close()
 }
 
-// readClock reads the clocks. Where the uptime stands still during a suspend, that looks like a step of the wall
-// clock, which the register allows for.
+// readClock reads the clocks. On systems where the uptime stops during a suspend, resuming looks like a
+// wall-clock jump, which the register tolerates.
 func (r *Replica) readClock() {
 	r.now = core.Clock{Wall: core.Time(r.cfg.Now().UnixMilli()), Uptime: millis(time.Since(r.started))}
 }

@@ -96,7 +96,7 @@ func (r *rounds) round(ctx context.Context) {
 			return
 		}
 	}
-	// After the links, so that new certificates have their new sessions first.
+	// Check inbound sessions last, so that sessions with renewed certificates are opened first.
 	m.registry.reverifyInbound()
 	m.table.update(func(s *ownState) { s.Rounds++ })
 	m.sample(began, "round")

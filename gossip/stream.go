@@ -59,7 +59,7 @@ func (o *outlet) send(m register.Message) bool {
 	return true
 }
 
-// sendStates writes the messages for the other end of an outgoing session, until that ends.
+// sendStates sends the store's messages over an outgoing session until the session ends.
 func (m *Manager) sendStates(s *session) {
 	stream, err := s.open(kindStates)
 	if err != nil {

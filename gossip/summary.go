@@ -39,7 +39,7 @@ type FleetNode struct {
 	Status   election.Status
 	AsOf     time.Time                 // when Jobs was received; zero if never
 	Jobs     map[string]api.JobSummary // nil: not reported
-	// Truncated: the node has more jobs than it reported.
+	// Truncated is set if the node has more jobs than it reported.
 	Truncated bool
 }
 

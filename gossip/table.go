@@ -14,8 +14,8 @@ import (
 	"github.com/yacron2/yacron2/internal/pki"
 )
 
-// table holds one row per configured peer and publishes the view that follows. It is
-// the only place where rows change; views are immutable.
+// table holds one row per configured peer and publishes the view computed from the rows. It is the only place
+// where rows change; views are immutable.
 type table struct {
 	// ran returns the records of @reboot one-shots; it must not block.
 	ran func() *oneShots
@@ -73,7 +73,7 @@ func newTable(c *Config, ran func() *oneShots) *table {
 	}
 }
 
-// setRows replaces the rows together with a change of the node's own part.
+// setRows replaces the rows and applies a change to this node's own state, atomically.
 func (t *table) setRows(rows []*row, change func(*ownState)) {
 	t.update(func(s *ownState) {
 		t.rows = rows
@@ -133,7 +133,7 @@ func (t *table) compute() {
 // report returns the advertised state of the last computed view. t.mu is held.
 func (t *table) report() *wireState { return &t.reports[t.version%uint64(len(t.reports))] }
 
-// update changes the node's own part.
+// update changes this node's own state.
 func (t *table) update(change func(*ownState)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

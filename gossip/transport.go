@@ -131,7 +131,7 @@ func (t *transport) deliverStream(stream *memberStream) {
 // msgpack is the encoding of memberlist's messages.
 var msgpack = new(codec.MsgpackHandle)
 
-// sequenced is the part of a ping or ack that matches the two.
+// sequenced holds the sequence number that matches an ack to its ping.
 type sequenced struct{ SeqNo uint32 }
 
 // recentPings is more than the pings that memberlist normally waits for at a time: its own probe, and those

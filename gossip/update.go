@@ -120,7 +120,7 @@ func (m *Manager) call(ctx context.Context, c *call) []error {
 
 // updates is the register.Client of a Replica.
 type updates struct {
-	watcher  store.Watcher // nil: none
+	watcher  store.Watcher // may be nil
 	parked   []*call       // not begun yet
 	calls    map[string]*keyUpdate
 	again    []string // keys of calls that begin with the next step
