@@ -15,7 +15,7 @@ import (
 
 // Some parts need each other: the dispatcher asks the replicator whether the records are complete, and the
 // replicator passes new records to the dispatcher. This file contains the callbacks that let a part use
-// another part that is built after it. No part may call them while it is being built.
+// another part that is built after it. These callbacks must not be called until all parts have been built.
 
 func (a *Agent) laterReplicator() *replication.Replicator { return a.replicator }
 func (a *Agent) laterAlarms() *alarm.Watcher              { return a.alarms }

@@ -22,8 +22,8 @@ const (
 // claimsLimit bounds how long in-flight claims delay the shutdown of coordination.
 const claimsLimit = 2 * time.Second
 
-// coordination keeps one backend running: it starts it, tries again while it cannot start, and replaces it
-// when the cluster section changes. While no backend is running, Leader jobs stay idle and all other jobs run.
+// coordination keeps one cluster backend running. It retries failed starts, and replaces the backend when the
+// cluster section changes. While no backend is running, Leader jobs stay idle and all other jobs run.
 type coordination struct {
 	log     hclog.Logger
 	install func(backend)         // called with nil when there is no backend
@@ -164,8 +164,8 @@ func (c *coordination) Apply(ctx context.Context, plan *backendPlan, set jobSet)
 		old.Adopt(plan, set)
 		return
 	default:
-		// The old backend stays installed with its final view (the handover) until there is a new one. Without a
-		// coordinator, PreferLeader jobs could run both here and elsewhere.
+		// The dispatcher keeps the old backend, whose final view shows this node as stopping, until the new
+		// backend has started. Without a coordinator, PreferLeader jobs could run both here and elsewhere.
 		c.setCurrent(nil, nil)
 		c.log.Info("cluster section changed: restarting coordination")
 	}

@@ -106,8 +106,8 @@ func electedByGossip(cfg *config.Config) []*scheduler.Job {
 	return cfg.Jobs
 }
 
-// gossipConfig converts the cluster section to a manager's config, without state that outlives the
-// manager.
+// gossipConfig converts the cluster section to a gossip.Config. The caller adds long-lived state, such as the
+// replica.
 func (b *backends) gossipConfig(cluster *config.Cluster) gossip.Config {
 	g := cluster.Gossip
 	cfg := gossip.Config{

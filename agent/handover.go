@@ -20,7 +20,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// HandoverFormat identifies the JSON form of what an agent passes to the next one. Adding a field that
+// HandoverFormat is the version of the JSON state that an agent passes to its successor. Adding a field that
 // may be ignored does not change it.
 const HandoverFormat = 1
 

@@ -15,8 +15,8 @@ func LoadBeforeApply(opts Options) (*config.Config, config.Diagnostics) {
 	return config.Load(s)
 }
 
-// CheckApplyCluster returns why a node would refuse the versions that are signed for a cluster ID, or nil. That ID
-// is "" if the cluster has no apply section.
+// CheckApplyCluster returns an error if this node would reject job versions that are signed for the given
+// cluster ID. That ID is "" if the cluster has no apply section.
 func CheckApplyCluster(cfg *config.Config, dataDir, cluster string) error {
 	if cfg.Apply == nil || cluster == "" {
 		return nil

@@ -104,8 +104,8 @@ func newRoster(b *base, c membershipConfig, settings *store.Settings) *roster.No
 // since they were last applied. It needs no lock.
 func (m *membership) outdated() bool { return !m.roster.Seat().Equal(*m.voting.seat.Load()) }
 
-// update puts the roster's current seat into effect, and opens the replica if this node has become a member.
-// After an error the old seat stays in effect.
+// update applies this node's current peers and role from the roster, and opens the replica if this node has
+// become a member. After an error the old seat stays in effect.
 func (m *membership) update(cfg *config.Config) error {
 	before := m.voting.seat.Swap(new(m.roster.Seat()))
 	err := m.prepareVoting(cfg, m.node())

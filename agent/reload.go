@@ -90,8 +90,8 @@ func (a *Agent) recordLoad(ctx context.Context, trigger Trigger, old *config.Con
 	}
 }
 
-// fileMatters reports whether an event for a path can affect the configuration. After a failed reload
-// any event can, because the rejected configuration may have read other files.
+// fileMatters reports whether an event for a path can affect the configuration. After a failed reload, every
+// event counts, because the rejected configuration may have read different files.
 func (a *Agent) fileMatters(path string) bool {
 	a.change.Lock()
 	defer a.change.Unlock()
@@ -246,7 +246,8 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 }
 
-// applyMembership passes a change of the roster on to gossip. It reads no files, which may have errors by now.
+// applyMembership passes a change of the roster on to gossip. It does not reload the configuration files,
+// because they may have become invalid.
 func (a *Agent) applyMembership(ctx context.Context) {
 	a.change.Lock()
 	defer a.change.Unlock()

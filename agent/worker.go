@@ -71,7 +71,7 @@ func (a *Agent) leave(ctx context.Context) (result api.Departure, err error) {
 	waiting, cancel := context.WithTimeout(ctx, leaveWait)
 	defer cancel()
 	idle := retry.Until(waiting, func() bool {
-		a.change.Lock() // A reload publishes its configuration before the scheduler has it.
+		a.change.Lock() // Wait for a reload in progress to reach the scheduler.
 		cfg := a.config.Load()
 		a.change.Unlock()
 		a.dispatcher.AwaitClaims(waiting)

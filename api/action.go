@@ -19,7 +19,7 @@ type Action struct {
 	// Unix socket. It is absent if the caller is anonymous. Auth names the method: token, proxy or socket.
 	Who  string `json:"who,omitempty"`
 	Auth string `json:"auth,omitempty"`
-	// Address is the client's IP address, or its account if it has used a token on a unix socket.
+	// Address is the client's IP address, or the client's account name if it used a token on a Unix socket.
 	Address string `json:"address,omitempty"`
 	// Via is the kind of client. For a reload without a client, it is the trigger: signal, file, check or
 	// start. Claimed is the name that the client gave for itself. Neither field is verified.

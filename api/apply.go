@@ -87,7 +87,7 @@ func (c *Client) Apply(ctx context.Context, b Bundle) (ApplyResult, error) {
 	return call[ApplyResult](ctx, c, http.MethodPost, "/apply", b, http.StatusUnprocessableEntity)
 }
 
-// Bundle returns a kept version with its files. It needs the scope admin.
+// Bundle returns a stored version with its files. It needs the scope admin.
 func (c *Client) Bundle(ctx context.Context, version int64) (Bundle, error) {
 	return get[Bundle](ctx, c, "/apply/versions/"+strconv.FormatInt(version, 10))
 }

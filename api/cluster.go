@@ -59,7 +59,7 @@ type Cluster struct {
 	Roster    []RosterMember `json:"roster,omitempty"`
 	// NoVote explains why this node has no vote. It is absent if the node's role is RoleWorker.
 	NoVote string `json:"no_vote,omitempty"`
-	// Worker is set if this node is a worker, or works like one until it gets its vote.
+	// Worker is set if this node is a worker, or a new voter that has not received its vote yet.
 	Worker bool `json:"worker,omitempty"`
 	// Confined is set if this node is a confined worker. It knows only some members, and only the jobs that it may run.
 	Confined bool `json:"confined,omitempty"`

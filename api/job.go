@@ -194,7 +194,7 @@ type Runs struct {
 	Stats Stats  `json:"stats"`
 	// Missed is absent if nothing was missed.
 	Missed []Missed `json:"missed,omitempty"`
-	// RecordsFrom is as in Why; absent without cluster scope, or if there is any record.
+	// RecordsFrom is as in Why. It is present only with cluster scope, and only if the job has no records.
 	RecordsFrom Instant `json:"records_from,omitzero"`
 }
 

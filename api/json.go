@@ -10,9 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// Marshal returns v as JSON in plain ASCII: other characters are written as \uXXXX,
-// as surrogate pairs beyond the basic plane, so that no reader can take the text for
-// another encoding.
+// Marshal encodes v as JSON that contains only ASCII, so that no reader can mistake the encoding. Other
+// characters are escaped as \uXXXX, using surrogate pairs where necessary.
 func Marshal(v any) ([]byte, error) {
 	data, err := encode(v)
 	if err != nil {
@@ -90,8 +89,8 @@ func (i Instant) MarshalJSON() ([]byte, error) { return quoteOrNull(i.String()),
 // UnmarshalJSON implements json.Unmarshaler. It takes any RFC 3339 text, and null.
 func (i *Instant) UnmarshalJSON(data []byte) error { return parseInstant(data, &i.Time) }
 
-// Expiry is an instant in the form that lease blocks use: always six decimals, and Z
-// for the offset. The zero time is null.
+// Expiry is a time in the format used by Lease, which always has six decimals and the suffix Z. The zero time
+// is null.
 type Expiry struct{ time.Time }
 
 // String returns the wire form without quotes, "" for the zero time.

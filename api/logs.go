@@ -78,8 +78,9 @@ func (c *Client) RunLogs(ctx context.Context, job, run, node string, take func(L
 	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "node", node), "", take)
 }
 
-// WholeLogs streams the complete stored output of a run on any node, from its first line. With follow it
-// returns when the run ends, otherwise after the output so far. Agents before 0.3 answer as for RunLogs.
+// WholeLogs streams the complete stored output of a run on any node, from its first line. If follow is set, it
+// returns when the run ends. Otherwise it returns after the output that exists so far. Agents before 0.3
+// answer as for RunLogs.
 func (c *Client) WholeLogs(ctx context.Context, job, run string, follow bool, take func(LogLine) error) (LogEnd, error) {
 	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "all", "true", "follow", strconv.FormatBool(follow)), "", take)
 }

@@ -21,8 +21,8 @@ type RosterMember struct {
 
 	// Confined says that the member is a worker which the others do not trust. Its Address is empty.
 	Confined bool `json:"confined,omitempty"`
-	// Tags are the tags stored in the member list. A member that is not confined may have more in its
-	// configuration.
+	// Tags are the tags stored in the member list. A member that is not confined may have additional tags in
+	// its configuration.
 	Tags []string `json:"tags,omitempty"`
 	// RemoveAfter is how many seconds this worker may be absent before the voters remove it.
 	RemoveAfter float64 `json:"remove_after,omitempty"`

@@ -108,8 +108,9 @@ func (c *Client) do(ctx context.Context, method, path, accept string, content an
 	return body, nil
 }
 
-// open sends a request with the non-empty headers, and with content as JSON unless it is nil or an upload. An
-// unsuccessful response is an *Error unless its status is expected, and a connection failure an *UnreachableError.
+// open sends a request, omitting empty headers. The content, if any, is encoded as JSON unless it is an
+// upload. An unsuccessful response is an *Error unless its status is expected, and a connection failure an
+// *UnreachableError.
 func (c *Client) open(ctx context.Context, method, path string, headers map[string]string, content any, expected ...int) (resp *http.Response, err error) {
 	var body []byte
 	var sent io.Reader

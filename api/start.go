@@ -131,8 +131,8 @@ func (c *Client) TestReports(ctx context.Context, job string) ([]ReportAnswer, e
 	return post[[]ReportAnswer](ctx, c, jobPath(job, "test-reports"), nil)
 }
 
-// TestOnProblem is TestReports for the receivers of onProblem. If node is empty, the test comes from the node
-// that sends the real reports. Agents older than 0.5 respond with 404.
+// TestOnProblem is like TestReports, but for the receivers of onProblem. If node is empty, the test comes from
+// the node that sends the real reports. Agents older than 0.5 respond with 404.
 func (c *Client) TestOnProblem(ctx context.Context, node string) ([]ReportAnswer, error) {
 	return post[[]ReportAnswer](ctx, c, withQuery("/test-reports", "node", node), nil)
 }

@@ -37,7 +37,8 @@ type RunTotal struct {
 	LastRun *Run `json:"last_run,omitempty"`
 }
 
-// RunTotals sums up all records of a query, whose Limit and Cursor are ignored. by is TotalsByJob or TotalsByNode.
+// RunTotals sums up all records that match a query, ignoring its Limit and Cursor. The grouping must be
+// TotalsByJob or TotalsByNode.
 func (c *Client) RunTotals(ctx context.Context, q RunQuery, by string) (RunTotals, error) {
 	return get[RunTotals](ctx, c, q.path("/runs/totals", "by", by))
 }

@@ -33,7 +33,8 @@ type Why struct {
 	Runs []Run `json:"runs"`
 	// RecordsFrom is set if there are no Runs, and the node may lack records from before that instant.
 	RecordsFrom Instant `json:"records_from,omitzero"`
-	// FailsSince is the applied version that has changed the job after its last success, and before its first failure.
+	// FailsSince is the applied version that changed the job between its last success and the failure that
+	// followed.
 	FailsSince *JobChange `json:"fails_since,omitempty"`
 }
 

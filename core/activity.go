@@ -15,8 +15,8 @@ type activity struct {
 	queueFits         bool // the queue was counted, and is not too long
 }
 
-// isRunning reports whether the job counts as running for its concurrency policy. A run on a silent node does not
-// count, or a dead node would stop the job for a day.
+// isRunning reports whether the job counts as running for its concurrency policy. A run on an unresponsive
+// node does not count, because a dead node would otherwise block the job for a day.
 func (a *activity) isRunning() bool { return a.runsHere || a.runsElsewhere }
 
 // isBusy reports whether the job is running or is waiting for a retry.

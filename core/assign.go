@@ -7,8 +7,8 @@ import (
 
 // Assignments keep two chains from starting the same job for the same firing.
 //
-// A reload can move a job to another chain, and nodes reload at different times. So two states can have a
-// round with the same job and firing, and a compare-and-swap on one says nothing about the other. To prevent a
+// A reload can move a job to another chain, and nodes reload at different times. Two states can therefore
+// contain the same firing of the same job, and a compare-and-swap protects only one state. To prevent a
 // duplicate start, the state named after the job assigns each of the job's firings to the first chain that
 // asks for it. For most jobs, that state belongs to the job's own chain, so no extra write is needed. A step,
 // or an additional first job of a chain, needs one extra write before it can be granted.

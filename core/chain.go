@@ -23,8 +23,8 @@ type Chain struct {
 	// Previous is the timetable that this agent used before it loaded Timetable. It is zero after a restart.
 	Previous Timetable
 	// LoadedBeforeRestart is when the previous agent process loaded the timetable. It is set only if that
-	// process could not store the timetable because it had no majority. Without this, the firings up to the
-	// restart would have no record.
+	// process could not store the timetable because it had no majority. Without this field, the firings up to
+	// the restart would have no record.
 	LoadedBeforeRestart Time
 
 	// SingleNode says that no other node can take the jobs over. The jobs then behave as in cron: firings that

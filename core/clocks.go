@@ -35,7 +35,7 @@ type ClockRepair struct {
 	// time are not dropped when the clock is corrected.
 	BacklogUpTo Time
 	// RecordedAsMissed covers the firings that were recorded as missed and that a rewind made eligible to run
-	// again. The history withdraws that record when one of them runs.
+	// again. The history withdraws that record when one of these firings runs.
 	RecordedAsMissed Span
 }
 
@@ -261,7 +261,7 @@ func (p *planner) returnTo(position Position) {
 		}
 	}
 	if p.chain.FollowsClockBack {
-		return // Such a chain has not kept track of which firings have run.
+		return // A chain that follows the clock back has not kept track of which firings have run.
 	}
 	for _, firings := range passed {
 		s.noteNeverStarted(t, firings, Skipped)

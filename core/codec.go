@@ -19,7 +19,8 @@ import (
 // A new Cause needs no new format. The previous version preserves the unknown number, but shows the wrong
 // explanation for it.
 //
-// A field that is no longer needed stays in the encoding, with a value that is harmless for the previous version.
+// A field that is no longer needed stays in the encoding, with a value that is safe for the previous version
+// to read.
 
 // format is the first byte of an encoded state.
 const format = 1

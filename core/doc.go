@@ -20,7 +20,8 @@
 //     reads the value and passes it to [Loop.Change], which collects the Input and calls Plan (loop_store.go,
 //     loop_plan.go).
 //  2. Plan advances [Progress].Decided to 03:15, which puts the firing into the [Backlog] (progress.go). No
-//     rule in rules_backlog.go drops it, so it gets a [Round] with [Work] for each job of the chain (open.go).
+//     rule in rules_backlog.go drops the firing, so Plan opens a [Round] with [Work] for each job of the chain
+//     (open.go).
 //  3. No rule in rules_end.go ends that work, and none in rules_wait.go holds it back. Plan grants the work to
 //     node A (grant.go).
 //  4. The store writes the new state, unless another node has written first. In that case node A calls
@@ -49,10 +50,11 @@
 //
 // # What the history tells the core
 //
-// The history is replicated without consensus, so a node's [JobFacts] may be late or incomplete. The promise
-// that no Leader firing runs twice rests on the states alone, as long as a job stays in its store. The one
-// exception is a backfill of a job whose round has finished, which relies on the record that the job did not
-// start in that round; see [Request].PassedOver. The core reads the following from the history:
+// The history is replicated without consensus, so a node's [JobFacts] may be late or incomplete. The guarantee
+// that no Leader firing runs twice depends only on the states, as long as the job does not move to a different
+// store. The one exception is a backfill of a job whose round has finished, which relies on the record that
+// the job did not start in that round; see [Request].PassedOver. The core reads the following from the
+// history:
 //
 //   - Pauses. If a pause is replicated late, a firing that should have been skipped runs.
 //   - Firings that were decided in another lane, or in a state that was lost. If their records arrive late, a
@@ -64,15 +66,15 @@
 //   - The end of a run whose holder is gone. Without this record, the run counts as lost.
 //   - The newest result, for onlyIfLastSucceeded. The state tracks the failures of its own runs, so a late
 //     record matters only for runs that a different state granted.
-//   - Runs under a state that all reachable nodes have lost. Until their records arrive, the missed firings
-//     that follow these runs are not recorded.
+//   - Runs that were granted by a state that all reachable nodes have since lost. Until their records arrive,
+//     the missed firings that follow these runs are not recorded.
 //   - A manual run in another lane. If its record arrives late, a retry runs that was no longer needed.
 //
 // # Glossary
 //
 //   - Firing: an instant at which a job is due.
 //   - Chain: a job with a schedule and all steps after it. A job without steps is a chain of one.
-//   - First job: a job of a chain that has the schedule. Step: a job with "after".
+//   - First job: a job that starts its chain on a schedule. Step: a job with "after".
 //   - Timetable: a schedule with its checksum.
 //   - Splay: a fixed delay between the time of a firing and when it becomes due.
 //   - State: what the nodes agree on about a chain. Copy: a state as one node last saw it.
@@ -85,7 +87,7 @@
 //   - Owner: the node that should run a job, according to the election. See [Role].
 //   - Outvoted: a node is outvoted while the cluster is controlled by nodes whose job definitions may differ
 //     from its own.
-//   - Grant: the permission in a state for one holder to start some work.
+//   - Grant: an entry in a state that permits one node to start one attempt of a job.
 //   - Journal: a node's own list of the grants that it has used. Holder: the identity of a journal.
 //   - Presence: whether a holder is alive, silent or gone.
 //   - Outcome: an entry in a state that says how an attempt ended or why firings did not start. Record: the

@@ -8,14 +8,14 @@ import "maps"
 // shared state then continues from the newest attempt in the history. Steps that depend on the job wait until
 // the store has recovered.
 
-// strandedRetries returns the retries that wait in a copy of a shared state, each as a round of its own. The
-// result includes retries of local runs whose failure could not be stored.
+// strandedRetries returns the pending retries in the local copy of a shared state, each in a separate round.
+// The result includes retries of local runs whose failure could not be stored.
 func strandedRetries(shared *Chain, s State, in Input) (stranded Rounds) {
 	p := newPlanner(shared, s, in)
 	p.reportOwnRuns()
 	p.settle()
 	for r, w := range p.state.Rounds.all() {
-		if !w.IsWaitingRetry() || r.Firing == 0 { // Without a firing, no record could identify its attempts.
+		if !w.IsWaitingRetry() || r.Firing == 0 { // Records identify attempts by their firing time.
 			continue
 		}
 		c := &candidate{planner: p, round: r, work: w, job: shared.jobOf(r, w)}

@@ -9,7 +9,7 @@ package core
 // few nodes still hold a state to overlap with every possible majority. A lease store sets a fence if its
 // states were deleted. The scheduler sets a fence after the backend has changed.
 type Fence struct {
-	// UpTo is the last instant at which a lost write can have been made.
+	// UpTo is the latest time at which a lost write could have happened.
 	UpTo Time
 	// Lifted is the newest fence that can be ignored, because the scheduler rebuilt the state from a complete
 	// history during an upgrade.
@@ -19,7 +19,7 @@ type Fence struct {
 // covers reports whether w may have been granted in a write that was lost.
 func (f Fence) covers(r *Round, w *Work) bool { return r.earliestGrant(w) <= f.UpTo }
 
-// Newest returns the newest fence of a store that the state has taken into account.
+// Newest returns the latest fence time that the state has already processed.
 func (f Fence) Newest() Time { return max(f.UpTo, f.Lifted) }
 
 // fenced returns a copy of the state that allows for lost writes up to the given time. It discards the

@@ -1,6 +1,7 @@
 package core
 
-// Input is all that Plan knows besides the chain and its state. It is plain data, so a decision can be replayed.
+// Input holds everything that Plan needs other than the chain and its state. It is plain data, so a decision
+// can be replayed.
 type Input struct {
 	Now   Time
 	Agent Agent

@@ -21,7 +21,7 @@ type Job struct {
 	Uses                []string // shared limits
 }
 
-// Concurrency says what a firing does while its job is running.
+// Concurrency says what happens when a job is due while it is still running.
 type Concurrency uint8
 
 // The concurrency policies.
@@ -48,7 +48,7 @@ func (j *Job) catchesUp() bool  { return j.OnMissed != Skip && !j.isStep() }
 // queues reports whether a firing may wait beyond its deadline, either in the catch-up queue or for a slot.
 func (j *Job) queues() bool { return j.catchesUp() || j.needsSlots() }
 
-// keepsOldFirings reports whether a firing may wait and still run when a newer one is due.
+// keepsOldFirings reports whether a waiting firing can still run after a newer firing has become due.
 func (j *Job) keepsOldFirings() bool { return !j.isStep() && j.queues() && j.OnMissed != RunOnce }
 
 // longestWait returns how long after its scheduled time a firing may start. 0 means that there is no limit.

@@ -19,8 +19,8 @@ type Entry struct {
 	NoRetry bool `json:",omitempty"`
 }
 
-// reportOwnRuns compares the work that the state grants to this node with its journal. Each node does this for itself,
-// whichever node owns the job.
+// reportOwnRuns copies the results of this node's runs from its journal into the state. Each node does this
+// for itself, whichever node owns the job.
 func (p *planner) reportOwnRuns() {
 	for r, w := range p.state.Rounds.all() {
 		if !w.isHeldBy(p.in.Agent.Holder) {

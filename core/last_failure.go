@@ -1,8 +1,8 @@
 package core
 
-// This file implements onlyIfLastSucceeded, which has two sources. The history has the runs of all lanes, but
-// may be late. State.LastFailure is always current, but has only the runs of its own state. A job is halted if
-// either source shows a failure and no later success is known.
+// This file implements onlyIfLastSucceeded, which reads past results from two sources. The history contains
+// the runs of all lanes, but may be out of date. State.LastFailure is always current, but covers only the runs
+// of its own state. A job is halted if either source shows a failure and no later success is known.
 
 // isHaltedByFailure reports whether onlyIfLastSucceeded keeps a job from starting.
 func (p *planner) isHaltedByFailure(j *Job) bool {

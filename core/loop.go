@@ -62,7 +62,7 @@ type trackedChain struct {
 	borrowed map[Mark]bool
 
 	// published holds the outcomes in the outbox that were passed to Effects.Publish. The value is true once
-	// they are delivered.
+	// the outcome is delivered.
 	published map[Outcome]bool
 	// withheld holds the outcomes that are not published yet.
 	withheld []withheldOutcome

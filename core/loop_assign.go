@@ -35,7 +35,7 @@ func (l *Loop) returnAssignmentAnswers(t *trackedChain) {
 		asker.changed = true
 	}
 	t.assignmentRequests = slices.Delete(t.assignmentRequests, 0, len(d.AssignmentAnswers))
-	if len(t.requests) == 0 { // A backfill needs its answer before it has a round.
+	if len(t.requests) == 0 { // A backfill needs its assignment before its round exists.
 		maps.DeleteFunc(t.assignedFirings, func(m Mark, _ bool) bool { return d.State.Rounds.At(m.At) == nil })
 	}
 }

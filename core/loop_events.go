@@ -54,7 +54,7 @@ func removedChain(key string, since Time, previous Timetable) *Chain {
 func (t *trackedChain) canBeForgotten(now Time) bool {
 	removedRecently := t.chain.Previous.Sum != 0 && now <= t.chain.Loaded+Retention
 	if removedRecently && !t.confirmed {
-		return false // It may have a state that this node could not read for lack of a majority.
+		return false // The chain may have a state that this node could not read without a majority.
 	}
 	pending := len(t.value) + len(t.journal) + len(t.requests) + len(t.tickets) + len(t.assignmentRequests)
 	return pending == 0 && !t.updating && !t.mustWrite

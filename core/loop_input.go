@@ -18,7 +18,7 @@ type Cluster interface {
 	// Facts returns the pauses and records of a job, for a plan in a lane. If the records include a run that
 	// the lane's state does not track, the implementation must call Loop.Touch when the run ends.
 	Facts(lane Lane, job string) JobFacts
-	// Fallback returns the Fallback of the named chain. It is zero for a chain that never needed one.
+	// Fallback returns the Fallback of the named chain. It is zero for a chain that never needed to fall back.
 	Fallback(name string) Fallback
 	// RecordDelay returns the usual upper bound on the time needed to replicate a record to the other nodes.
 	RecordDelay() Time

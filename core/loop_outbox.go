@@ -3,8 +3,8 @@ package core
 import "slices"
 
 // withheldOutcome is an outcome that another node may have recorded. The owner gives that record time to
-// arrive, so that users are notified only once. It publishes the outcome only if a later write shows that it
-// is still in the outbox.
+// arrive, so that users are notified only once. The owner publishes the outcome only if a later write shows
+// that the outcome is still in the outbox.
 type withheldOutcome struct {
 	Outcome
 	until Time // an uptime; 0 until the wait begins

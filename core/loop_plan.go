@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// A chain is usually planned twice for each write. needsUpdate plans from this node's copy, to see whether a write is
-// needed. changeChain plans from the stored value, and act carries that decision out once it is stored.
+// A chain is usually planned twice per write. First, needsUpdate plans from the local copy to see whether a
+// write is needed. Then changeChain plans from the stored value. Once the result is stored, act carries out
+// the decision.
 
 // needsUpdate reports whether the state of a chain has to be written.
 func (l *Loop) needsUpdate(t *trackedChain) bool {
@@ -86,7 +87,7 @@ func (l *Loop) changeChain(t *trackedChain, value []byte, fence Time, leaseToken
 	return next, nil
 }
 
-// plan calls Plan, and keeps those parts of the decision that need not wait for a write.
+// plan calls Plan, and applies the parts of the decision that do not depend on a successful write.
 func (l *Loop) plan(t *trackedChain, s State, leaseToken uint64) Decision {
 	l.hearNewHolders(t, &s)
 	in := l.input(t, &s)

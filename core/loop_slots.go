@@ -90,7 +90,7 @@ func (l *Loop) ownTickets() []Ticket {
 	return slices.Collect(maps.Values(wanted))
 }
 
-// isBeingGranted reports whether a run has the slots that its chain asks for.
+// isBeingGranted reports whether a run already holds all the slots that its chain has requested for it.
 func (l *Loop) isBeingGranted(run Run) bool {
 	return slices.ContainsFunc(l.Wants(run.Chain), func(t Ticket) bool { return t.Run == run && l.slots.held.cover(run, t.Uses) })
 }
@@ -130,7 +130,8 @@ func (l *Loop) hearNewSlotHolders(q Queue) {
 	}
 }
 
-// ticketsOfLostState blocks all limits until each node that may have had a slot has written its tickets again.
+// ticketsOfLostState returns placeholder tickets for use after data loss. They block all limits until every
+// node that may hold a slot has written its tickets again.
 func (l *Loop) ticketsOfLostState(fence Time) (q Queue) {
 	for _, h := range l.cluster.Holders(fence) {
 		q = append(q, Ticket{Holder: h, Held: true})

@@ -35,8 +35,8 @@ func (l *Loop) tracked(key string) *trackedKey {
 	return &l.touch(key).trackedKey
 }
 
-// Observe gives the Loop a copy of a key's value. Copies may be old, may never have been stored, and may come
-// in any order as long as the newest comes last. They only tell the Loop when a write is worth trying.
+// Observe gives the Loop a copy of a key's value. A copy may be outdated or uncommitted. Copies may arrive in
+// any order, as long as the newest arrives last. They only tell the Loop when a write is worth trying.
 func (l *Loop) Observe(key string, value []byte) {
 	k := l.tracked(key)
 	if bytes.Equal(k.value, value) {
@@ -126,8 +126,8 @@ func (l *Loop) Stored(key string, now Clock) {
 	}
 }
 
-// largeValue is the minimum size in bytes at which a value's decoded form is cached. Decoding would otherwise
-// take most of the time of each step of a long chain.
+// largeValue is the minimum size in bytes at which a value's decoded form is cached. Without the cache,
+// decoding would dominate the cost of running a long chain.
 const largeValue = 512
 
 // decodedState caches the decoded form of a large value.

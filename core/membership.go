@@ -34,7 +34,7 @@ func (p *planner) storedFirstJobs() []string {
 	return p.state.Membership.FirstJobs
 }
 
-// matches reports whether no job has joined or left a chain.
+// matches reports whether the chain still consists of the same jobs.
 func (m *Membership) matches(c *Chain) bool {
 	if len(m.Joined) != max(len(c.Jobs)-1, 0) {
 		return false
@@ -114,8 +114,8 @@ func (p *planner) updateFirstJobs() {
 	p.state.Membership.FirstJobs = names
 }
 
-// endFiringsOfNewSteps records the waiting firings of first jobs that have become steps. As steps, they would get no
-// outcome if their round never began.
+// endFiringsOfNewSteps records the waiting firings of first jobs that have become steps. Otherwise these
+// firings could go unrecorded, because steps get no outcome in a round that never begins.
 func (p *planner) endFiringsOfNewSteps(formerFirstJobs []string) {
 	for r, w := range p.state.Rounds.all() {
 		if w.Phase != Waiting || !w.isScheduledFirstAttempt() {
@@ -138,7 +138,7 @@ func (p *planner) recordFiringsLeftBehind(formerFirstJobs, departed []string) {
 	isFirstJob := func(job string) bool { return slices.Contains(p.storedFirstJobs(), job) }
 	jobs := formerFirstJobs
 	if !p.chain.isRemoved() && slices.ContainsFunc(formerFirstJobs, isFirstJob) {
-		// The rounds will begin, so the steps that have left need an outcome too.
+		// The remaining jobs will still run these firings, so the removed steps need an outcome too.
 		jobs = slices.Concat(formerFirstJobs, departed)
 		slices.Sort(jobs)
 		jobs = slices.Compact(jobs)
@@ -200,7 +200,7 @@ func (p *planner) expireRemovedChain() {
 	p.state = State{}
 }
 
-// guardsNoFiring reports whether the state has nothing that keeps a past firing from starting.
+// guardsNoFiring reports whether the state contains no data that prevents a past firing from running again.
 func (s *State) guardsNoFiring() bool {
 	return s.Progress.IsNew() && s.Fence.UpTo == 0 && len(s.Assignments) == 0
 }

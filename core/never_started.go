@@ -28,7 +28,7 @@ func (s *State) noteNeverStarted(t Schedule, firings Span, result Result) {
 	s.NeverStarted = slices.DeleteFunc(s.NeverStarted, func(x Span) bool { return x == least })
 }
 
-// noteManualStart withdraws the proof that a firing has never started.
+// noteManualStart removes a manually started firing from the periods in which nothing has started.
 func (s *State) noteManualStart(t Schedule, firing Time) {
 	s.NeverStarted.cut(t, firing, firing)
 	s.NeverStarted.cut(instants{}, firing, firing) // An edit may have removed the firing from the timetable.
@@ -60,8 +60,8 @@ func (s *State) offerIdleGapUpTo(last Time) {
 	s.offerGap(Span{max(s.Progress.Decided, s.Fence.UpTo) + 1, last}, Skipped)
 }
 
-// dropGapBehind forgets a gap in which a lost state may have started something. A gap that ends well after the
-// fence shows that the clocks were set back, so it is kept for the rewind.
+// dropGapBehind clears Gap if a write that was lost before the fence may have started a firing in it. A gap
+// that ends well after the fence shows that the clocks were set back, so it is kept for the rewind.
 func (r *ClockRepair) dropGapBehind(fence Time) {
 	if r.Gap.Last <= fence+ClockTolerance {
 		r.Gap = Span{}

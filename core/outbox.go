@@ -5,7 +5,8 @@ package core
 type Outbox []Outcome
 
 // Outcome says how an attempt ended, or why several firings of a job did not start. Each attempt has exactly
-// one. Only Lost and Unknown can be corrected later, by the record of the node that ran it.
+// one. An outcome is final, except that the record from the node that ran the job can later correct Lost and
+// Unknown.
 type Outcome struct {
 	Run
 	First  Time  // the oldest of the firings; Run.Firing is the newest
@@ -18,7 +19,8 @@ type Outcome struct {
 	Final  bool   // no retry follows
 }
 
-// Result is how an attempt ended, or that it never started. The numeric values are part of the stored format.
+// Result says how an attempt ended, including the cases in which it never started. The numeric values are part
+// of the stored format.
 type Result uint8
 
 // The results. Only the first four can be the result of a process.

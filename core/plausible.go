@@ -28,8 +28,8 @@ func DecodePlausible(key string, value []byte) (State, bool) {
 }
 
 // IsPlausible reports whether all sizes and values in the state are within their limits. A state from a node
-// that is not trusted must pass this check before other nodes plan it. Its parts may still contradict each
-// other, which harms only the jobs in it.
+// that is not trusted must pass this check before other nodes plan it. A plausible state can still be
+// inconsistent, but that affects only the state's own jobs.
 func (s State) IsPlausible(key string) bool {
 	if !s.hasPlausibleSize() || !s.Rounds.isPlausible() || !s.Outbox.isPlausible(key) {
 		return false

@@ -67,7 +67,8 @@ type Request struct {
 
 func (q Request) isDecision() bool { return q.Action == Approve || q.Action == Reject }
 
-// Receipt shows that a request was applied, in case the node that wrote it does not learn the result.
+// Receipt proves that a request was applied. It prevents a node whose write was not confirmed from applying
+// the request twice.
 type Receipt struct {
 	ID    uint64
 	At    Time

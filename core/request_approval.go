@@ -19,7 +19,8 @@ func (p *planner) decideApproval(q Request, j *Job) (*Work, Reply) {
 	return w, Accepted
 }
 
-// approvalToDecide returns the work that a decision is about. With Again, it reopens an approval that was not given.
+// approvalToDecide returns the work that a decision is about. With Request.Again, it reopens an approval that
+// was rejected or never decided.
 func (p *planner) approvalToDecide(q Request, j *Job) (*Work, Reply) {
 	r := p.state.Rounds.At(q.Firing)
 	if r == nil && q.Firing > max(p.in.Now, p.state.Progress.Decided) {

@@ -27,8 +27,8 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 	}
 	w := r.Of(j.Name)
 	if !leftToOwner {
-		// The work is granted in the same write, so that Forbid sees it. A manual run is retried only in a
-		// chain with several jobs, where steps may depend on it.
+		// Grant the work in the same write, so that the Forbid policy sees the job as running. A manual run is
+		// retried only in a chain with several jobs, where steps may depend on it.
 		w.Origin = Manual
 		w.NoRetry = q.NoRetry || q.Action == StartJob || len(p.chain.Jobs) == 1
 		p.grant(r, w, j)
@@ -131,7 +131,7 @@ func (p *planner) hasCertainlyNotRun(q Request) bool {
 	}
 	r := s.Rounds.At(q.Firing)
 	if w := r.Of(q.Job); w != nil {
-		// Work that another request has added may be the repeat of a run.
+		// If another request added this work, the firing may already have run once.
 		isOriginal := w.isScheduled() || q.Action == StartRound && w.Phase == Waiting
 		unstarted := w.Phase == Waiting || w.Result.provesNoStart()
 		return isOriginal && unstarted && !s.Fence.covers(r, w)

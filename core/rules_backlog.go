@@ -1,8 +1,8 @@
 package core
 
 // backlogRules remove firings that will never start from the backlog. All rules are applied, in this order.
-// They operate on whole spans, so a long outage produces only one outcome per cause. Each rule has a
-// transcript with its name in testdata/rules.
+// They operate on whole spans, so a long outage produces only one outcome per cause. Each rule has a test
+// transcript of the same name in testdata/rules.
 var backlogRules = []struct {
 	name  string
 	apply func(trimmer)

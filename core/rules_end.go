@@ -1,7 +1,7 @@
 package core
 
-// endRules say why waiting work will never start. The first one that applies decides. Each rule has a transcript with
-// its name in testdata/rules.
+// endRules say why waiting work will never start. The first one that applies decides. Each rule has a test
+// transcript of the same name in testdata/rules.
 var endRules = []struct {
 	name  string
 	scope scope

@@ -2,8 +2,8 @@ package core
 
 import "slices"
 
-// waitRules say why work that may still start is not granted now. The first one that applies decides. Each rule has a
-// transcript with its name in testdata/rules.
+// waitRules say why work that may still start is not granted now. The first one that applies decides. Each
+// rule has a test transcript of the same name in testdata/rules.
 var waitRules = []struct {
 	name  string
 	check func(*candidate) bool
@@ -117,7 +117,8 @@ func cancelsRunsAndWaits(c *candidate) bool {
 	return true
 }
 
-// waitsForRunningJob implements Forbid and Replace for work that they do not skip, such as a retry.
+// waitsForRunningJob delays work that Forbid and Replace do not skip, such as a retry, until the job is no
+// longer running.
 func waitsForRunningJob(c *candidate) bool {
 	return c.job.Concurrency != Allow && c.activity.isRunning()
 }

@@ -35,8 +35,8 @@ func (p *planner) endRunOfGoneHolder(r *Round, w *Work) {
 }
 
 // resolveRetries implements "a manual run that succeeds, or a cancellation, ends the pending retry". A
-// backfill does the work of one firing, so it ends only the retry in its own round; see replaceWork. In a
-// chain with steps, retries in other rounds are never affected.
+// backfill covers only one firing, so it ends only the retry in its own round; see replaceWork. In a chain
+// with steps, retries in other rounds are never affected.
 func (p *planner) resolveRetries(r *Round, ended *Work) {
 	isBackfill := ended.Origin == Manual && r.Firing != 0
 	if !ended.WasGranted || isBackfill || len(p.chain.Jobs) != 1 {
@@ -53,7 +53,7 @@ func (p *planner) resolveRetries(r *Round, ended *Work) {
 // it as settled.
 func (p *planner) conclude(r *Round, w *Work) {
 	if !w.WasGranted && p.state.Fence.covers(r, w) {
-		w.end(Unknown, Fenced) // A lost state may have started it, or ended it in another way.
+		w.end(Unknown, Fenced) // A lost write may have started or ended this work.
 	}
 	p.updateLastFailure(r, w)
 	j := p.chain.jobOf(r, w)

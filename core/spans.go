@@ -23,8 +23,8 @@ func firingsBetween(t Schedule, after, upTo Time) Span { return Span{t.Next(afte
 func (s Span) count(t Schedule) int64 { return 1 + t.Count(s.First, s.Last) }
 
 // Spans are in order and do not overlap. When used as a set of firings, each span contains its two endpoints
-// and all firings of the timetable between them. A span of one instant therefore means the same under any
-// timetable.
+// and all firings of the timetable between them. A span with First equal to Last therefore denotes the same
+// firing under any timetable.
 type Spans []Span
 
 // Has reports whether an instant is in one of the spans.
@@ -112,7 +112,7 @@ func (l Spans) oldestFrom(t Schedule, from Time) Time {
 	return l.first()
 }
 
-// oldestOfNewest returns the oldest of the newest n firings, or 0 if there are no more than n.
+// oldestOfNewest returns the nth newest firing, or 0 if the set contains at most n firings.
 func (l Spans) oldestOfNewest(t Schedule, n int) Time {
 	total := int64(0)
 	for _, s := range l {

@@ -60,8 +60,8 @@ type Timetable struct {
 	Sum uint64
 }
 
-// Never is the timetable of a chain that is disabled or removed, runs only on request, or gets its firings in
-// another lane.
+// Never is a timetable without firings. It is used for a chain that is disabled, removed, started only on
+// request, or scheduled in a different lane.
 var Never = Timetable{never{}, 1}
 
 // isNever reports whether t is Never, which produces no firings.
@@ -80,7 +80,8 @@ func (never) Next(Time) Time        { return 0 }
 func (never) Prev(Time) Time        { return 0 }
 func (never) Count(_, _ Time) int64 { return 0 }
 
-// instants is the schedule that fires every millisecond. With it, Spans are plain periods of time.
+// instants is the schedule that fires every millisecond. With this schedule, the methods of Spans operate on
+// continuous periods of time.
 type instants struct{}
 
 func (instants) Next(after Time) Time         { return after + 1 }

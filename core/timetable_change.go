@@ -40,9 +40,9 @@ func (p *planner) scheduleCountsFrom() Time {
 	return min(max(p.chain.Loaded, p.in.OutvotedUntil), p.in.Now)
 }
 
-// beginState initializes a new state and returns the time at which its schedule begins. Its jobs are new, have
-// moved, or have lost their state. Only the history can distinguish these cases, so the schedule begins after
-// the newest firing in the history.
+// beginState initializes a new state and returns the time at which its schedule begins. A state is new if its
+// jobs are new, have moved from a different chain, or have lost their previous state. Only the history can
+// distinguish these cases, so the schedule begins after the newest firing in the history.
 func (p *planner) beginState(since Time) Time {
 	c := p.chain
 	known := p.knownDecisions(c.jobNames()...)
@@ -73,8 +73,8 @@ func (p *planner) beginState(since Time) Time {
 	return expired
 }
 
-// keepBacklog preserves the backlog across a schedule change by giving each firing its own span. A span of one
-// firing means the same under any timetable.
+// keepBacklog preserves the backlog across a schedule change by giving each firing its own span. A span with a
+// single firing can be read without knowing the timetable.
 func (p *planner) keepBacklog(old Schedule) {
 	p.trimBacklog(old)
 	p.state.Backlog.Firings = p.state.Backlog.Firings.singly(old)
@@ -149,9 +149,9 @@ func (p *planner) recordFiringsBeforeRestart(upTo Time) {
 	p.recordUnplanned(loaded, upTo, missed(Down))
 }
 
-// recordUnplanned records the firings of the new timetable between two instants, except those that another
-// state is known to have decided. These firings do not start, because the job may have run them under a
-// different name.
+// recordUnplanned records the new timetable's firings in the interval (after, upTo]. It omits firings that a
+// different state is known to have handled. These firings do not start, because the job may have run them
+// under a different name.
 func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
 	t := p.chain.Timetable
 	all := firingsBetween(t, after, upTo)

@@ -96,8 +96,8 @@ func (w *Work) IsWaitingRetry() bool { return w.Phase == Waiting && w.isRetry() 
 // isHeldBy reports whether the work was granted to a holder, and has not ended.
 func (w *Work) isHeldBy(h Holder) bool { return w.Phase == Granted && w.Holder == h }
 
-// wasOvertaken reports whether a newer firing has started while this one had a grant that was never used. That is
-// the only way for waiting work to get NoRetry.
+// wasOvertaken reports whether a newer firing started while w held a grant that it never used. This is the
+// only case in which waiting work has NoRetry set.
 func (w *Work) wasOvertaken() bool { return w.Phase == Waiting && w.NoRetry }
 
 // GrantTo gives waiting work to a holder.

@@ -54,7 +54,8 @@ func (v *View) Admitting(admits func(name string, tags []string) bool) *View {
 	return &narrowed
 }
 
-// Distant is a worker with which this node has no connection, because one of the two is confined.
+// Distant is a worker that this node does not connect to directly, because either that worker or this node is
+// confined.
 type Distant struct {
 	Name     string   `json:"name"`
 	Tags     []string `json:"tags,omitempty"`

@@ -33,7 +33,7 @@ func findConflicts(s *State, size int) Conflicts {
 	}
 	users := c.addNames(seen)
 	for _, p := range fresh {
-		// Most lists name the same processes as this node's own and need no second look.
+		// Most peers list the same processes as this node, so their lists need no further check.
 		if slices.ContainsFunc(p.members(), func(m Member) bool { return users[m.NodeName] != m.InstanceID }) {
 			c.addNames(p.members())
 		}

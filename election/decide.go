@@ -29,7 +29,7 @@ const (
 	Spread Distribution = "spread"
 )
 
-// Action is what a node does with one firing or one-shot.
+// Action is what a node does with a firing or an @reboot job.
 type Action int
 
 // The actions.

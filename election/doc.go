@@ -10,18 +10,19 @@
 // the View to say whether this node runs a job, and return a stable code and a human-readable reason. A lease
 // backend fills in [Lease] instead of rows.
 //
-// Terms:
+// # Terms
 //
-//	N, quorum     the cluster size, and its strict majority N/2 + 1
-//	mutual        a peer that agrees with this node and says the same of this node
-//	eligible      a mutual peer that can itself see a quorum, or a bridge candidate:
-//	              what this node vouches for
-//	bridge        a node out of reach that enough mutual peers agree with
-//	contender     an unreachable node that might consider itself the owner
-//	hold          the wait after startup, while the view is still converging
-//	twin          another process with this node's name
-//	ready         a node that has what a job needs to start, such as its account
-//	worker        a node without a vote; none of the terms above includes it
+//   - N is the cluster size, and the quorum is its strict majority, N/2 + 1.
+//   - A mutual peer agrees with this node, and reports that this node agrees with it.
+//   - A bridge is a node that this node cannot reach, but that enough mutual peers agree with to form a quorum.
+//   - An eligible node is a bridge, or a mutual peer that has a quorum. This node vouches for the eligible
+//     nodes by listing them in its report.
+//   - A contender is an unreachable node that might consider itself the owner of a job.
+//   - The hold is the wait after startup, while the view is still converging.
+//   - A twin is another process with this node's name.
+//   - A node is ready for a job if it has everything that the job needs, such as the job's account.
+//   - A worker is a node without a vote. It does not count toward N or the quorum, and is never a mutual
+//     peer, a bridge or a contender.
 //
 // The views of two nodes can differ briefly, so the election alone cannot prevent a firing from running twice.
 // Package core prevents that with a compare-and-swap on the store.

@@ -84,10 +84,10 @@ func (o *OneShots) Vote(v *View, exchanged int, instanceID string, b Ballot) []A
 	return answers
 }
 
-// LearnRan merges a peer's @reboot records: the jobs and, where reported, their holders (may be nil). It also
-// records, without holders, the jobs that this node starts without a claim. If a job is recorded for two
-// different holders, both are refused, because either may have run it. Records under another job-set id, and
-// those beyond the size limit, are ignored.
+// LearnRan merges a peer's records of the @reboot jobs that have run. The holders map, which may be nil, says
+// which process holds each job. It also records, without holders, the jobs that this node starts without a
+// claim. If a job is recorded for two different holders, both are refused, because either may have run it.
+// Records under another job-set id, and those beyond the size limit, are ignored.
 func (o *OneShots) LearnRan(jobSetID string, jobs []string, holders map[string]string) {
 	set := o.current()
 	for _, job := range jobs {
@@ -104,8 +104,8 @@ func (o *OneShots) LearnRan(jobSetID string, jobs []string, holders map[string]s
 // RanJobs lists the one-shots that have run or were granted under the current job-set id, sorted.
 func (o *OneShots) RanJobs() []string { return slices.Sorted(maps.Keys(o.current())) }
 
-// RanHolders returns the known holders of RanJobs. Sending both lets a claimant keep collecting votes
-// after some have been recorded.
+// RanHolders returns the known holders of RanJobs. Peers need the holders so that they can still vote for a
+// claimant whose earlier votes they have recorded.
 func (o *OneShots) RanHolders() map[string]string {
 	holders := make(map[string]string)
 	for job, record := range o.current() {

@@ -113,7 +113,7 @@ type Skew struct {
 // TooFar reports whether the newest measurement proves an offset above ClockSkew. s may be nil.
 func (s *Skew) TooFar() bool { return s != nil && s.Ahead.Abs()-s.Error > ClockSkew }
 
-// Compare combines a new measurement with the previous one, before, which may be nil.
+// Compare combines a new clock measurement with the previous measurement, which may be nil.
 func Compare(before *Skew, ahead, maxError time.Duration) *Skew {
 	s := &Skew{Ahead: ahead, Error: max(maxError, 0)}
 	if before != nil && before.Excessive {

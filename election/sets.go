@@ -38,8 +38,8 @@ func normalize(list []string) []string {
 	return list // the usual case needs no copy
 }
 
-// minus returns the names of a that are not in b. Both are sorted, and a has no name twice. Each view
-// does this for the lists of all peers, so it uses no map.
+// minus returns the names of a that are not in b. Both lists must be sorted, and the first must not contain
+// duplicates. It avoids a map for speed, because every new view calls it for every peer.
 func minus(a, b []string) (rest []string) {
 	for len(a) > 0 {
 		switch {
@@ -261,7 +261,8 @@ func (v *View) findBridges(mutual []*Peer, inReach []string, stopping names) {
 // hasQuorumWith reports whether a node has a quorum if the given number of peers agree with it.
 func (v *View) hasQuorumWith(peers int) bool { return peers+1 >= v.quorum }
 
-// findEligible finds the nodes that this node vouches for: the mutual peers with a quorum, and the bridges.
+// findEligible finds the peers that this node considers electable: mutual peers that have a quorum, and
+// bridges.
 func (v *View) findEligible(mutual []*Peer) {
 	for _, p := range mutual {
 		if p.Stopping {
@@ -339,9 +340,9 @@ func (v *View) converging() bool {
 	return !v.settled || awaitsQuorumReport
 }
 
-// Report returns the state that this node sends to its peers. Members has this node first, then every
-// named peer that answered in the latest exchange. ranReboot lists the @reboot jobs known to have run
-// under the view's job-set id; the caller adds RebootHolders.
+// Report returns the state that this node sends to its peers. Members lists this node first, and then every
+// named peer that answered in the latest exchange. The ranReboot argument lists the @reboot jobs known to have
+// run under the view's job-set ID. The caller adds RebootHolders.
 func (v *View) Report(ranReboot []string) Report {
 	s := &v.state
 	elect := s.ElectLeader

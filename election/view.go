@@ -23,11 +23,14 @@ type State struct {
 	Peers          []Peer
 	Lease          *Lease // nil on gossip
 
-	// Drained names the nodes that get only the jobs that no other node can run. They keep their votes.
+	// Drained names the nodes that are out of service. Such a node runs a job only if no other node can. They
+	// keep their votes.
 	Drained []string
-	// Barred says why this node runs no Leader or PreferLeader job at all, such as its removal. It is usually "".
+	// Barred is the reason why this node may not run any Leader or PreferLeader job, for example because it
+	// was removed from the cluster. It is usually "".
 	Barred string
-	// Worker is set if this node has no vote and never leads. It owns only jobs whose Selector names it.
+	// Worker is set if this node has no vote and never leads. A worker owns only the jobs that select it
+	// explicitly.
 	Worker bool
 	// Confined says that this node is a worker which the others do not trust. It connects only to voters, and
 	// jobs can select it only by tag, not by name.
@@ -58,8 +61,8 @@ type Lease struct {
 	Expiry   time.Time // local deadline while this node leads, else zero
 	// Detail holds the backend-specific fields of the lease object in API responses.
 	Detail map[string]any
-	// Candidates are the leader and the live nodes with its job-set ID, sorted by name. There are none while the
-	// leader is unknown.
+	// Candidates are the leader and the live nodes with the leader's job-set ID, sorted by name. There are
+	// none while the leader is unknown.
 	Candidates []Candidate
 	// Others are the other nodes whose last heartbeat says that they are running, sorted by name. They may
 	// have crashed since.
@@ -70,8 +73,8 @@ type Lease struct {
 	Differing []string
 	// Removed names the nodes that an operator has declared gone, and that have not returned. It is sorted.
 	Removed []string
-	// ClockOffsets has the live nodes whose clocks are too far from this node's, sorted by name. WrongClock is
-	// set if this node gives up its jobs because of these offsets.
+	// ClockOffsets lists the live nodes whose clocks are too far from this node's, sorted by name. WrongClock
+	// is set if this node gives up its jobs because of these offsets.
 	ClockOffsets []ClockOffset
 	WrongClock   bool
 }
@@ -259,8 +262,8 @@ func (v *View) IsLeader() bool {
 // It returns "" only if this node is stopping and knows no other node.
 func (v *View) AvailableLeader() string { return v.AvailableOwner("") }
 
-// AvailableOwner is AvailableLeader for one job under spread. On a lease backend, it returns the lease holder
-// if one is known, and otherwise this node.
+// AvailableOwner is like AvailableLeader, but for a single job under the Spread distribution. On a lease
+// backend, it returns the lease holder if one is known, and otherwise this node.
 func (v *View) AvailableOwner(job string) string {
 	switch {
 	case v.state.Lease == nil:

@@ -166,7 +166,8 @@ func (cs Chains) awaitCopies(ctx context.Context, behind func() bool) {
 	}
 }
 
-// stateLacksApproval reports whether the history shows that a round waits for a decision, but the state does not yet.
+// stateLacksApproval reports whether an approval is pending according to the history, but not yet according to
+// the local copy of the state.
 func (cs Chains) stateLacksApproval(a *Approval) bool {
 	e := cs.plan.configured(a.Job)
 	if e == nil || e.chain == nil {

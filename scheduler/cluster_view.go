@@ -107,7 +107,7 @@ func (d *Dispatcher) Reaches(node string) bool {
 	return node == d.node() || d.roles.hears(node) || d.roles.connected(node) || holdsLease
 }
 
-// Removed reports whether a node is certainly no longer among the peers of a view, which may be nil.
+// Removed reports whether the view proves that a node has been removed from the cluster. The view may be nil.
 func Removed(view *election.View, node string) bool {
 	switch {
 	case view == nil:

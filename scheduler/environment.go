@@ -23,8 +23,8 @@ var ownNames = []string{
 var serviceNames = []string{"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PIDFDID",
 	"YACRON2_RESTART_SIGNAL"}
 
-// inheritedEnvironment returns what every job inherits. It adds HOSTNAME, and HOME, LOGNAME and SHELL, which
-// systemd does not set for a service without a user.
+// inheritedEnvironment returns what every job inherits. It adds HOSTNAME if that is missing. It also adds
+// HOME, LOGNAME and SHELL, which systemd does not set for a service without a user.
 func inheritedEnvironment(environ []string) []string {
 	env := slices.DeleteFunc(slices.Clone(environ), func(pair string) bool { return strings.Index(pair, "=") <= 0 })
 	env = mergeVariables(withoutVariables(env, slices.Concat(ownNames, serviceNames)))

@@ -150,8 +150,8 @@ func (s *supervisor) cancelWaiting() {
 	}
 }
 
-// cancelAll cancels every instance. After quiesce it also prevents further starts, because nothing would
-// cancel them.
+// cancelAll cancels every instance. During shutdown, it also prevents further starts, because nothing would
+// cancel those runs.
 func (s *supervisor) cancelAll() {
 	if s.phase == phaseQuiesced {
 		s.phase = phaseStopped

@@ -271,7 +271,7 @@ func (j *Job) ScheduleSum() uint64 {
 	return h.Sum64()
 }
 
-// TimesSum is ScheduleSum, but for a step it includes the schedule of its chain.
+// TimesSum is like ScheduleSum, but for a step it also includes the chain's schedule.
 func (j *Job) TimesSum() uint64 {
 	first := *j
 	first.After = nil

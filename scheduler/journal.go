@@ -13,9 +13,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// The journal lists each run from the time it is granted until its result is stored in the state. It is
-// written before the process starts, so the next agent finds every run that may have started: it adopts the
-// process, or reports the end.
+// The journal lists each run from the time it is granted until its result is stored in the state. The entry is
+// written before the process starts, so the next agent finds every run that may have started. That agent
+// either adopts the process or reports how the run ended.
 //
 // Only starts in the local lane wait for a disk sync, which also persists the lane's state. The shared lane
 // needs no sync: a power failure ends all processes, and the loop treats a grant that is missing from the
@@ -137,7 +137,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		case j.Result != 0:
 		case i >= 0:
 			j.Result, j.EndedAt = j.ending(outcome.ResultOf(runs[i].Outcome)), millis(runs[i].FinishedAt)
-		case j.Cancelled == history.ReplacedText: // It leaves no record, and endUnadopted writes its note.
+		case j.Cancelled == history.ReplacedText: // A replaced run has no record; endUnadopted writes a note instead.
 			s.left[j.ID] = j
 		default: // the loop will treat the run as lost
 			h.Values.Set(name, nil)

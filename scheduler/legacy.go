@@ -28,7 +28,8 @@ const (
 	// importPatience is the longer wait that applies if a node is not responding and pending work would be
 	// dropped without its records.
 	importPatience = 10 * time.Second
-	// legacyKept is how long the progress of the old version is offered to the other nodes after states exist.
+	// legacyKept is how long this node keeps sharing the old version's progress after the states have become
+	// usable.
 	legacyKept = time.Minute
 )
 
@@ -214,7 +215,8 @@ func (u *upgrade) importInto(key string, c *jobChain, s *core.State, fence core.
 	return true, nil
 }
 
-// isBehind reports whether the old version may have decided firings that a state lacks, and returns up to when.
+// isBehind reports whether the old version may have handled firings that the state does not know about. It
+// also returns the end of that period.
 func (u *upgrade) isBehind(c *jobChain, s *core.State, fence core.Time, onLease bool) (upTo core.Time, behind bool) {
 	highest := max(fence, s.Fence.UpTo)
 	switch {
@@ -356,8 +358,9 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	return certain
 }
 
-// lastUnrecorded returns the firings of the old version's last minute that have neither a record nor a place
-// in the state. The old nodes were still voting on these firings when they lost their majority or stopped.
+// lastUnrecorded returns the firings from the last minute before the upgrade that appear in neither the
+// history nor the state. The old nodes were still voting on these firings when they lost their majority or
+// stopped.
 func (u *upgrade) lastUnrecorded(c *jobChain, s *core.State) (firings core.Spans) {
 	const minute = 60_000
 	h, job := u.history, c.firsts[0].job

@@ -19,7 +19,7 @@ const (
 	phaseStopped  // nothing starts any more; the last goroutines end, or have ended
 )
 
-// reportWait is how long a stopping agent tries to write the ends of its runs to the shared store.
+// reportWait is how long a stopping agent tries to write the results of its runs to the shared store.
 const reportWait = time.Second
 
 // Start begins scheduling. Cancelling ctx stops new firings like Quiesce; running jobs continue until
@@ -41,7 +41,7 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 }
 
 // Quiesce permanently stops new firings, retries and steps, and manual starts get ErrStopping. Running jobs
-// continue, and work that is granted already still starts. Waiting work is left to the other nodes or to the
+// continue, and work that was already granted still starts. Waiting work is left to the other nodes or to the
 // next agent. If no agent can take it over, it is recorded as missed.
 func (d *Dispatcher) Quiesce() {
 	d.mu.Lock()

@@ -73,8 +73,8 @@ const manualSlotWait = time.Second
 // StartJob starts the job now, regardless of schedule and election, and returns the ID of the run. It then
 // watches the process for up to the duration watch, because a shell reports a missing program only by its exit
 // code. The error is ErrUnknownJob, ErrDisabled, ErrStopping, a *WaitingError or a *NotStartedError. With
-// concurrencyPolicy Replace the old instances end first; if ctx ends before that, StartJob returns the ID with
-// the error of ctx, and the start continues.
+// concurrencyPolicy Replace, the old instances must end first. If ctx ends during that wait, StartJob returns
+// the run ID and the context's error, and the job still starts.
 func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Duration) (runID string, err error) {
 	d.mu.Lock()
 	d.reboots.take(ctx, name)

@@ -5,7 +5,8 @@ import (
 	"sync"
 )
 
-// monitor is a mutex whose holder can wait for a condition. Its own methods are called while it is held.
+// monitor is a mutex whose holder can wait for a condition. The mutex must be held when calling await,
+// announce or unlocked.
 type monitor struct {
 	sync.Mutex
 	changed chan struct{} // closed by announce; nil while nothing waits

@@ -51,7 +51,7 @@ func (r *openRounds) merge(key string, other core.Round) {
 	}
 }
 
-// continues reports whether work in a lane takes the place of other work of the same job and firing.
+// continues reports whether w, from the given lane, supersedes the known work for the same job and firing.
 func continues(w *core.Work, lane core.Lane, known *core.Work) bool {
 	isRepeat := known.Phase == core.Settled && w.Phase != core.Settled
 	isBorrowedRetry := known.IsWaitingRetry() && lane == fallbackLane

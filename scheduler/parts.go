@@ -49,7 +49,7 @@ func (d *Dispatcher) buildRecording() {
 	d.ticker = &ticker{self: d.self, loop: d.loop, clock: d.clock, plan: d.plan, roles: d.roles, outcomes: d.outcomes}
 }
 
-// buildStarting builds the parts that ask for runs, and the one that starts them.
+// buildStarting builds the parts that request runs, and the supervisor that starts the processes.
 func (d *Dispatcher) buildStarting(logs *finishedLogs) {
 	d.requests = &requests{
 		self: d.self, mu: &d.mu, history: d.history, loop: d.loop, outcomes: d.outcomes,

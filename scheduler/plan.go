@@ -74,7 +74,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 
 func (p *jobTable) leavesBackend(next Plan) bool { return p.applied && p.backend.Name != next.Backend }
 
-// load replaces the jobs and the chains. configure passes them to the loop.
+// load replaces the jobs and the chains. The caller must then call configure to pass them to the loop.
 func (p *jobTable) load(plan Plan) {
 	now := p.now()
 	keepsStates := !p.leavesBackend(plan)

@@ -10,13 +10,14 @@ import (
 // Progress says which firings of a job must have a record by now, according to this node's copy of its state.
 type Progress struct {
 	Shared bool // the state is in the cluster's store
-	// Since is the instant after which each firing of the present schedule has an outcome, or is pending. It
-	// is zero if the state still uses a different schedule.
+	// Since is when the current schedule took effect. Every later firing either has an outcome or is pending.
+	// It is zero if the state still uses a different schedule.
 	Since time.Time
 	// FormerSince is the earlier value of Since, if Since was lowered because the clock was set back.
 	FormerSince time.Time
 	Pending     []history.Span // firings that are not decided, or whose records may not be written yet
-	// Fenced is the instant up to which firings were decided in a state that was lost, or by an older version.
+	// Fenced is the end of the period whose firings were handled by an older version or by a state that has
+	// been lost.
 	Fenced time.Time
 	// HeldUntil is set if the clock shows a time whose firings have already been decided. No firing starts until then.
 	HeldUntil time.Time

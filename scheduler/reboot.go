@@ -57,7 +57,7 @@ func (d *Dispatcher) SkipReboots(ran map[string]bool) {
 	d.reboots.skipped = ran
 }
 
-// names returns the pending one-shots as the keys of a map.
+// names returns the pending @reboot jobs as the keys of a map.
 func (r *reboots) names() map[string]bool {
 	names := make(map[string]bool, len(r.pending))
 	for name := range r.pending {
@@ -139,8 +139,8 @@ func (r *reboots) fire(e *trackedJob) {
 // answer forgets an @reboot request once the core has accepted or refused it.
 func (r *reboots) answer(a core.Answer) { delete(r.fired, a.ID) }
 
-// markRan tells the cluster that a one-shot runs here, so that no other node runs it. A failure
-// does not prevent the run. It releases mu temporarily.
+// markRan tells the cluster that an @reboot job runs here, so that no other node runs it. A failure does not
+// prevent the run. It releases mu temporarily.
 func (r *reboots) markRan(ctx context.Context, name string) {
 	c := r.roles.store.coordinator
 	if c == nil {
@@ -193,7 +193,7 @@ func (r *reboots) review(ran map[string]bool) {
 	}
 }
 
-// decide handles one pending one-shot, and reports whether it has to be claimed.
+// decide handles one pending @reboot job, and reports whether it has to be claimed.
 func (r *reboots) decide(e *trackedJob, p *pendingReboot, ran bool) bool {
 	job := e.job
 	v := job.restrict(election.DecideReboot(job.ClusterPolicy, r.plan.elect, job.Electorate(r.roles.view), job.Name, ran), election.Defer)
@@ -232,7 +232,7 @@ func (r *reboots) inBackground(f func()) {
 	})
 }
 
-// waits notes why a one-shot stays pending, once per reason.
+// waits notes why an @reboot job stays pending, once per reason.
 func (r *reboots) waits(e *trackedJob, p *pendingReboot, v Decided) {
 	if p.notice != v.Reason {
 		p.notice = v.Reason
@@ -240,7 +240,7 @@ func (r *reboots) waits(e *trackedJob, p *pendingReboot, v Decided) {
 	}
 }
 
-// retire drops a one-shot that will not run here.
+// retire drops an @reboot job that will not run here.
 func (r *reboots) retire(e *trackedJob, v Decided) {
 	delete(r.pending, e.name)
 	r.log.Info("@reboot job retired", "job", e.name, "reason", v.Reason)
@@ -280,7 +280,8 @@ func (r *reboots) claim(asked []*pendingReboot) {
 	r.askAgain(again, asked...)
 }
 
-// markAndFire records a PreferLeader one-shot as run, then runs it. It releases mu temporarily.
+// markAndFire records an @reboot job with the PreferLeader policy as having run, and then starts it. It
+// releases mu temporarily.
 func (r *reboots) markAndFire(p *pendingReboot) {
 	set := r.plan.jobSet
 	r.markRan(r.ctx, p.name)
@@ -292,8 +293,8 @@ func (r *reboots) markAndFire(p *pendingReboot) {
 	r.askAgain(pending && reloaded, p)
 }
 
-// askAgain allows pending one-shots to be claimed again. If pause is set, it first releases mu and waits for
-// rebootPause.
+// askAgain allows pending @reboot jobs to be claimed again. If pause is set, it first releases mu and waits
+// for rebootPause.
 func (r *reboots) askAgain(pause bool, asked ...*pendingReboot) {
 	if pause && r.phase == phaseRunning {
 		r.mu.unlocked(func() { <-time.After(rebootPause) })

@@ -7,8 +7,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// An outcome stays in a shared state until its record has been replicated. If this node is lost before that,
-// the next owner records it again. The owner also writes the record of a run if the node of that run does not.
+// An outcome stays in a shared state until its record has been replicated. If this node fails before then, the
+// next owner writes the record again. The owner also writes a run's record if the node that ran the job fails
+// to do so.
 
 const (
 	// deliverAfter is the usual upper bound on the time needed to replicate a record. An outcome stays in the
@@ -61,7 +62,8 @@ func (s *recorder) deliver() {
 	}
 }
 
-// isShared reports whether a majority of the nodes, or the lease store, has the record that this node wrote for an outcome.
+// isShared reports whether this node's record of an outcome has been replicated to a majority of the nodes or
+// to the lease store.
 func (s *recorder) isShared(p *published) bool {
 	r := s.roles
 	p.unshared += r.recordDelay()

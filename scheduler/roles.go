@@ -38,7 +38,8 @@ func (j *Job) Decide(elect bool, v *election.View) election.Decision {
 	return j.restrict(election.Decide(j.ClusterPolicy, elect, j.Electorate(v), j.Name), election.Skip)
 }
 
-// ownedWith reports whether Decide is certainly the same for another job, which may be nil.
+// ownedWith reports whether Decide is certain to return the same result for both jobs. The other job may be
+// nil.
 func (j *Job) ownedWith(other *Job, v *election.View) bool {
 	spread := v != nil && v.Distribution() == election.Spread
 	if other == nil || spread {

@@ -16,7 +16,7 @@ import (
 // gives the worker's record time to arrive.
 const shutOutCheck = 10 * time.Second
 
-// holding is a holder with grants in one state.
+// holding identifies a node that has runs in progress in a particular state.
 type holding struct {
 	key    string
 	holder core.Holder

@@ -32,7 +32,7 @@ type JobStatus struct {
 
 	// Delay is how long after NextAt the job starts, because of the splay of its chain.
 	Delay time.Duration
-	// Host is set if this describes a Local job of another node, and names that node.
+	// Host names the node that the job belongs to, if it is a Local job of another node.
 	Host string
 
 	Chain      string // the name of its chain's first job, or its own

@@ -43,7 +43,8 @@ type stores struct {
 	granting int // how many of these updates could grant work
 
 	stateErrors map[string]error // by key; see noteStateError
-	// leaseToken is the highest fencing token in the shared states. A node without the lease uses it for its grants.
+	// leaseToken is the highest fencing token in the shared states. A node that does not hold the lease uses
+	// this token for the runs that it starts.
 	leaseToken uint64
 }
 

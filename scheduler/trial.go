@@ -28,7 +28,7 @@ type Trial struct {
 	// are in an agent's environment.
 	Sources []string
 
-	// Stdout and Stderr get all lines of the job without a prefix, from one goroutine each.
+	// Stdout and Stderr receive the job's output without a line prefix. Each is written by a single goroutine.
 	Stdout, Stderr io.Writer
 }
 
