@@ -173,7 +173,7 @@ PODMAN = $(shell command -v podman)
 .PHONY: test-full
 test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in CONTRIBUTING.md
 	$(MAKE) -j 1 CHAOS_TIME=2m SOAK=2m FUZZTIME=1s ENGINE=podman \
-		test ui test-wine test-long race race-long netns systemd test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
+		test ui test-wine modelcheck test-long race race-long netns systemd test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
 	$(if $(PODMAN),,@echo 'there is no podman: the image is not tested here')
 
 .PHONY: test-long
