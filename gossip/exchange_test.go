@@ -127,7 +127,7 @@ func TestDeltasOfOddPeers(t *testing.T) {
 		"empty":                  {userMessage(t, `{}`), false},
 		"changes are missing":    {userMessage(t, `{"unchanged":false,"job_summaries":{"x":{}}}`), false},
 		"not JSON":               {userMessage(t, `unchanged`), false},
-		"more than announced":    {append(userMessage(t, `{"unchanged":true}`), ' '), false},
+		"more than announced":    {append(userMessage(t, `{"unchanged":true}`), 'x'), true},
 		"less than announced":    {userMessage(t, `{"unchanged":true}`)[:20], false},
 		"a push":                 {push(t, nil, []byte(`{"node_name":"c"}`), nil), false},
 		"unchanged":              {userMessage(t, `{"unchanged":true,"more":1}`), true},

@@ -113,16 +113,19 @@ func (s *memberStream) openMessage() (io.Reader, error) {
 	return io.MultiReader(bytes.NewReader(kind), s.muxStream), nil
 }
 
-// openPayload returns a reader of a message that ends with a payload for the delegate. The sender closes its side of
-// the stream after the payload, so the tag can simply follow the last byte. The exception is the push that begins a
-// push/pull, whose sender waits for the answer. Its state stays untagged, so the delegate ignores it.
+// openPayload returns a reader of a message that ends with a payload for the delegate, followed by the tag.
+//
+// The header of a push does not give its total length, but a peer closes the stream after it has answered a push/pull,
+// so the tag follows the last byte. The push that begins a push/pull stays untagged, so the delegate ignores its state.
 func (s *memberStream) openPayload(kind byte) (io.Reader, error) {
 	header, err := readStreamHeader(s.muxStream)
 	if err != nil {
 		return nil, err
 	}
-	tag := s.tag
-	if kind == msgPushPull && !s.opener {
+	body, tag := io.Reader(s.muxStream), s.tag
+	if kind == msgUser {
+		body = io.LimitReader(body, int64(header.UserMsgLen))
+	} else if !s.opener {
 		tag = ""
 	}
 	header.UserStateLen += len(tag)
@@ -132,7 +135,7 @@ func (s *memberStream) openPayload(kind byte) (io.Reader, error) {
 	if err := codec.NewEncoder(start, msgpack).Encode(header); err != nil {
 		return nil, err
 	}
-	return io.MultiReader(start, s.muxStream, strings.NewReader(tag)), nil
+	return io.MultiReader(start, body, strings.NewReader(tag)), nil
 }
 
 // streamHeader combines memberlist's headers of a push and of a user message. memberlist ignores the fields that do
