@@ -4,12 +4,14 @@
 import { chainAddress, jobAddress, segments } from './addresses.js';
 import * as api from './api.js';
 import { h, isolated } from './dom.js';
+import { Filters } from './filters.js';
 import { listed, utc, when } from './format.js';
 import { PagedList } from './paged-list.js';
 import { store } from './store.js';
 
 class ActionList extends HTMLElement {
-  #list = new PagedList(['Time', 'Who', 'Action', 'Through', 'Details'], async (query) => {
+  #filters = new Filters();
+  #list = new PagedList(this.#filters, ['Time', 'Who', 'Action', 'Via', 'Details'], async (query) => {
     const page = await api.actions(query);
     this.#list.outdated = true; // not every action has an event
     return {
@@ -21,23 +23,24 @@ class ActionList extends HTMLElement {
 
   connectedCallback() {
     this.append(
-      h('h1', {}, 'Actions'),
-      h('p', { class: 'lead' }, 'Who did what, on all nodes.'),
-      this.#list.filters,
+      h('h1', {}, 'Action log'),
+      h('p', { class: 'lead' }, 'Who started, stopped, paused or changed something, on any node.'),
+      this.#filters.element,
       this.#list.table,
     );
-    document.addEventListener(
-      'route',
-      () =>
-        segments()[0] === 'actions' &&
-        this.#list.show('#actions', [
-          ['job', 'Job or pattern', 'search'],
-          ['who', 'Who', 'search'],
-          ['action', 'Action', 'search'],
-          ['from', 'From', 'datetime-local'],
-          ['to', 'To', 'datetime-local'],
-        ]),
-    );
+    document.addEventListener('route', () => {
+      if (segments()[0] !== 'actions') {
+        return;
+      }
+      this.#filters.show('#actions', [
+        ['job', 'Job or pattern', 'search'],
+        ['who', 'Who', 'search'],
+        ['action', 'Action', 'search'],
+        ['from', 'From', 'datetime-local'],
+        ['to', 'To', 'datetime-local'],
+      ]);
+      this.#list.show();
+    });
   }
 }
 

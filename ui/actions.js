@@ -62,12 +62,12 @@ export async function confirmStart(job, node) {
           'p',
           {},
           isolated(job.name, 'name'),
-          ` already runs on ${activeRuns(job)
+          ` is already running on ${activeRuns(job)
             .map((one) => one.node)
-            .join(', ')}, and allows one copy at a time (concurrencyPolicy: ${job.concurrencyPolicy}).`,
+            .join(', ')}, and allows only one run at a time (concurrencyPolicy: ${job.concurrencyPolicy}).`,
         ),
       ],
-      job.concurrencyPolicy === 'Forbid' ? '' : 'Start a second copy',
+      job.concurrencyPolicy === 'Forbid' ? '' : 'Start a second run',
     );
   }
   const round = await stoppedRound(job);
@@ -159,7 +159,7 @@ export const decide = (name, approval) =>
 const named = ({ job, match }) => job ?? (match === '*' ? 'All jobs' : `Jobs that match ${match}`);
 
 /** @param {string[]} nodes that have not received the change yet */
-const pending = (nodes) => (nodes.length > 0 ? `; not yet on ${nodes.join(', ')}` : '');
+const pending = (nodes) => (nodes.length > 0 ? `; the change has not yet reached ${nodes.join(', ')}` : '');
 
 /**
  * Pauses jobs on all nodes, or the job of one host there.
@@ -196,8 +196,8 @@ export async function reload() {
     const status = await api.reload();
     if (status.state === 'failed') {
       const inEffect = status.settings_loaded
-        ? "the old jobs stay in effect, with the host's present settings"
-        : 'the old one stays in effect';
+        ? "the host's new settings were loaded, but the previous jobs stay in effect"
+        : 'the previous configuration stays in effect';
       toast(`The configuration has ${count(status.errors.length, 'error')}: ${inEffect}`, 'bad');
       return '';
     }

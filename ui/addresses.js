@@ -30,7 +30,7 @@ export const startAddress = (name) => `#start/${encodeURIComponent(name)}`;
 export const runAddress = (name, run) => jobAddress(name, run && `run/${encodeURIComponent(run)}`);
 
 /**
- * @param {string} part all or summary
+ * @param {string} part all, timeline or summary
  * @param {Record<string, string>} [filters]
  */
 export function runsAddress(part, filters = {}) {

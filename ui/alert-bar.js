@@ -6,10 +6,10 @@ import { button, find, h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
 import { reloadView } from './links.js';
 import { standbys } from './members.js';
-import { unhealthyPeers } from './node-problems.js';
+import { isMissing } from './node-problems.js';
 import { ignoreClickAfterMove } from './steady.js';
 import { store } from './store.js';
-import { ignored, pausedWords, pauses } from './verdict.js';
+import { ignored, needsAttention, pausedWords, pauses } from './verdict.js';
 
 /**
  * @typedef {object} Alert
@@ -30,7 +30,9 @@ export function conflictWords(cluster) {
     words.push(`duplicate nodeName (${cluster.conflict_names.join(', ')})`);
   }
   if (cluster.size_conflict) {
-    words.push(`cluster size mismatch (${cluster.conflicting_sizes?.join(', ')} there, ${cluster.cluster_size} here)`);
+    words.push(
+      `cluster size mismatch (${cluster.conflicting_sizes?.join(', ')} on other nodes, ${cluster.cluster_size} here)`,
+    );
   }
   if (cluster.policy_conflict) {
     words.push(`coordination policy mismatch (${cluster.conflicting_policies?.join('; ')})`);
@@ -57,7 +59,7 @@ function clusterAlerts(cluster) {
             id: 'cluster-error-banner',
             kind: 'alarm',
             title: 'CLUSTER ALERT — this node could not join',
-            text: `${cluster.error}. Leader jobs stay idle here; PreferLeader and EveryNode jobs run.`,
+            text: `${cluster.error}. Leader jobs do not run on this node. PreferLeader and EveryNode jobs still do.`,
           },
         ]
       : [];
@@ -69,7 +71,7 @@ function clusterAlerts(cluster) {
       id: 'confined-banner',
       kind: 'note',
       title: 'Confined worker',
-      text: 'This page shows only this host. Ask a voter for the rest.',
+      text: 'This page shows only this host. Open the dashboard of a voter to see the whole cluster.',
     });
   }
   if (cluster.elect_leader && cluster.conflict) {
@@ -77,7 +79,7 @@ function clusterAlerts(cluster) {
       id: 'conflict-banner',
       kind: 'alarm',
       title: 'CLUSTER ALERT — conflict',
-      text: `${conflictWords(cluster).join('; ')} — Leader jobs paused on this node until this is resolved.`,
+      text: `${conflictWords(cluster).join('; ')}. Leader jobs are paused on this node until the conflict is resolved.`,
       acts: look,
     });
   } else if (cluster.no_vote) {
@@ -89,14 +91,14 @@ function clusterAlerts(cluster) {
             id: 'quorum-banner',
             kind: 'alarm',
             title: 'CLUSTER ALERT — no quorum',
-            text: `${cluster.agreeing ?? 1} of ${cluster.cluster_size} nodes agree with this one, ${cluster.quorum} are needed. Leader jobs do not run here.`,
+            text: `Leader jobs have stopped on this node. They need ${cluster.quorum} of the ${cluster.cluster_size} voters to agree, but only ${format.count(cluster.agreeing ?? 1, 'does', 'do')}.`,
             acts: look,
           }
         : {
             id: 'store-banner',
             kind: 'alarm',
             title: 'CLUSTER ALERT — lease store unreachable',
-            text: `This node cannot read ${cluster.backend}: Leader jobs do not run here.`,
+            text: `This node cannot read ${cluster.backend}, so it does not run Leader jobs.`,
             acts: look,
           },
     );
@@ -112,7 +114,7 @@ function connectionAlerts() {
         id: 'locked-banner',
         kind: 'warning',
         title: 'Signed out',
-        text: 'Your sign-in is no longer accepted.',
+        text: 'Your session has ended. Sign in again to continue.',
         acts: [['Sign in', reloadView]],
       },
     ];
@@ -133,7 +135,7 @@ function connectionAlerts() {
       {
         id: 'paused-banner',
         kind: 'warning',
-        title: 'Paused',
+        title: 'Updates paused',
         text: 'Updates are turned off in the settings.',
         acts: [['Refresh', () => store.refresh()]],
       },
@@ -144,8 +146,8 @@ function connectionAlerts() {
       {
         id: 'stale-banner',
         kind: 'alarm',
-        title: 'NO SIGNAL',
-        text: `${store.linkError || 'the agent does not answer'}. Trying again.`,
+        title: 'NO CONNECTION',
+        text: `${store.linkError || 'the agent is not responding'}. Trying again.`,
       },
     ];
   }
@@ -155,7 +157,7 @@ function connectionAlerts() {
         id: 'stale-banner',
         kind: 'alarm',
         title: 'STALE DATA',
-        text: `No answer since ${format.time(store.goodAt)}${store.linkError ? ` (${store.linkError})` : ''}. The page shows the last known state.`,
+        text: `The agent has not responded since ${format.time(store.goodAt)}${store.linkError ? ` (${store.linkError})` : ''}. The page shows the last known state.`,
         acts: [['Try now', () => store.refresh()]],
       },
     ];
@@ -181,31 +183,37 @@ function agentAlerts() {
       id: 'stopping-banner',
       kind: 'bad',
       title: 'AGENT STOPPING',
-      text: `${cluster?.stopping ? 'This node starts no new runs and waits for its running jobs' : notReady}.`,
+      text: `${cluster?.stopping ? 'This node is waiting for its running jobs to finish, and will not start new runs' : notReady}.`,
     });
   }
   if (config?.state === 'failed') {
     const inEffect = config.settings_loaded
-      ? "The old jobs stay in effect, with the host's present settings."
-      : `The one loaded at ${format.when(config.loaded_at, store.now())} stays in effect.`;
+      ? "The host's new settings were loaded, but the previous jobs stay in effect."
+      : `The configuration loaded at ${format.when(config.loaded_at, store.now())} stays in effect.`;
     list.push({
       id: 'reload-banner',
       kind: 'bad',
       title: 'RELOAD FAILED',
-      text: `The configuration of ${format.when(config.at, store.now())} has ${format.count(config.errors.length, 'error')}. ${inEffect}`,
+      text: `The configuration read at ${format.when(config.at, store.now())} has ${format.count(config.errors.length, 'error')}. ${inEffect}`,
       problems: config.errors,
       acts: store.may('reload') ? [['Reload', () => void actions.reload()]] : [],
     });
   }
   if (ignored().length > 0) {
-    list.push({ id: 'ignored-banner', kind: 'bad', title: 'NOT IN EFFECT', text: '', problems: ignored() });
+    list.push({
+      id: 'ignored-banner',
+      kind: 'bad',
+      title: 'NOT IN EFFECT',
+      text: 'The agent ignores these parts of its configuration.',
+      problems: ignored(),
+    });
   }
   if (store.machine?.undelivered) {
     list.push({
       id: 'undelivered-banner',
       kind: 'bad',
-      title: 'REPORTS LOST',
-      text: 'After a fix, run yacron2 report test.',
+      title: 'NOTIFICATIONS NOT DELIVERED',
+      text: 'Fix the receiver, and then check it with "yacron2 report test".',
       problems: store.machine.undelivered.map(({ at, job = '', hook, reporter, error }) => ({
         job,
         message: `${hook} by ${reporter} at ${format.when(at, store.now())}: ${error}`,
@@ -216,24 +224,22 @@ function agentAlerts() {
 }
 
 /**
- * Nodes that do not answer. Failing jobs are named while there is a pause, which must not look like the most
+ * Nodes that do not answer. Jobs with problems are counted while there is a pause, which must not look like the most
  * important news.
  * @returns {Alert[]}
  */
 function problemAlerts() {
-  const nodes = unhealthyPeers(store.cluster)
-    .filter((peer) => peer.status === 'unreachable')
-    .map((peer) => peer.node_name ?? peer.host);
+  const nodes = store.problems.filter(isMissing).map(({ node = '' }) => node);
   const jobs =
     pauses().length > 0
       ? store
           .list()
-          .filter((entry) => entry.failing)
+          .filter(needsAttention)
           .map((entry) => entry.job.name)
       : [];
   const [title, text = ''] = [
-    nodes.length > 0 && `${format.listed(nodes)} ${nodes.length > 1 ? 'do' : 'does'} not answer.`,
-    jobs.length > 0 && `${format.count(jobs.length, 'job is', 'jobs are')} failing.`,
+    nodes.length > 0 && `${format.listed(nodes)} ${nodes.length > 1 ? 'are' : 'is'} not responding.`,
+    jobs.length > 0 && `${format.count(jobs.length, 'job needs', 'jobs need')} attention.`,
   ].filter((words) => words !== false);
   return title
     ? [

@@ -104,12 +104,12 @@ async function request(path, init, expected) {
     });
   } catch (error) {
     if (init.signal?.aborted && init.signal.reason?.name === 'TimeoutError') {
-      throw new APIError(0, `no answer within ${requestTimeout / 1000} s`);
+      throw new APIError(0, `no response within ${requestTimeout / 1000} s`);
     }
     if (init.signal?.aborted) {
       throw error;
     }
-    throw new APIError(0, 'the agent does not answer');
+    throw new APIError(0, 'the agent is not responding');
   }
   // The agent itself never redirects.
   if (response.type === 'opaqueredirect') {

@@ -21,6 +21,7 @@ import { JobPage, partNamed } from './job-page.js';
 import { startKeys } from './keys.js';
 import { openLinkedView, reloadView } from './links.js';
 import { startNotices } from './notices.js';
+import { currentAddress } from './old-addresses.js';
 import { pref, setPref } from './prefs.js';
 import { store } from './store.js';
 import { startTheme, themes } from './theme.js';
@@ -36,7 +37,7 @@ const views = {
   chain: 'chain-page',
   runs: 'runs-page',
   nodes: 'cluster-panel',
-  timeline: 'run-timeline',
+  upcoming: 'upcoming-page',
   pause: 'maintenance-page',
   actions: 'action-list',
 };
@@ -61,6 +62,10 @@ function go(hash) {
 
 /** Shows the view that the URL fragment selects. */
 function route() {
+  const address = currentAddress(location.hash, store.now());
+  if (address !== location.hash) {
+    history.replaceState(null, '', address);
+  }
   const [what = '', name = '', part = '', run = ''] = segments();
   const over = what === 'tv' ? openWallboard : what === 'sandbox' ? openSandbox : null;
   if (over) {
@@ -80,7 +85,7 @@ function route() {
     }
     return;
   }
-  show(Object.hasOwn(views, what) && what !== 'job' ? what : what === 'cluster' ? 'nodes' : 'jobs');
+  show(Object.hasOwn(views, what) && what !== 'job' ? what : 'jobs');
   // Shortcuts use pushState, which fires no hashchange.
   document.dispatchEvent(new Event('route'));
 }
@@ -93,7 +98,7 @@ function createView(tag) {
     replace(
       element,
       h('h1', {}, 'This view could not be loaded'),
-      h('p', { class: 'lead' }, 'The agent may be down, or have been upgraded. ', button('Reload', reloadView)),
+      h('p', { class: 'lead' }, 'The agent may be down, or it may have been upgraded. ', button('Reload', reloadView)),
     );
   if (!customElements.get(tag)) {
     import('./on-demand.js').then(loaded, failed);
@@ -182,14 +187,14 @@ startKeys({
     setPref('theme', themes[(at + 1) % themes.length][0]);
   },
   a: () => list.acknowledge(),
-  i: () => go('#timeline'),
+  i: () => go('#runs/timeline'),
   s: () => go('#sandbox'),
   w: () => go('#tv'),
   '?': () => openHelp(),
   1: () => go('#jobs'),
   2: () => go('#nodes'),
   3: () => go('#pause'),
-  4: () => go('#timeline'),
+  4: () => go('#runs/timeline'),
   5: () => go('#chains'),
   6: () => go('#actions'),
   7: () => go('#runs'),

@@ -60,30 +60,30 @@ class ChainList extends HTMLElement {
       .map((names) => {
         const entries = names.flatMap((name) => store.entries.get(name) ?? []);
         const entry =
-          entries.find(needsAttention) ?? entries.find(({ job }) => job.running) ?? entries[entries.length - 1];
+          entries.find(needsAttention) ??
+          entries.find(({ job }) => job.awaiting) ??
+          entries.find(({ job }) => job.running) ??
+          entries[entries.length - 1];
         const stop = needsAttention(entry) ? undefined : this.#stop(entries);
         return {
           name: names[0],
           label: entries[0].job.dag ?? names[0],
           size: names.length,
-          problem: needsAttention(entry) || stop !== undefined,
-          look: stop ? /** @type {const} */ ('failed') : entry.health,
+          problem: needsAttention(entry),
+          unfinished: stop !== undefined || entry.health === 'approval',
+          look: stop ? /** @type {const} */ ('cancelled') : entry.health,
           text: stop ? `Stopped at ${stop}.` : `${entry.job.name}: ${sentence(entry.job, store.now())}`,
         };
       })
-      .sort((a, b) => Number(b.problem) - Number(a.problem));
-    const problems = rows.filter((row) => row.problem).length;
+      .sort((a, b) => Number(b.problem) - Number(a.problem) || Number(b.unfinished) - Number(a.unfinished));
+
     redraw(this, rows, () => [
+      h('h1', {}, headline(rows)),
       h(
-        'h1',
-        {},
-        rows.length === 0
-          ? 'No chains are configured'
-          : problems === 0
-            ? 'All chains are fine'
-            : `${count(problems, 'chain needs', 'chains need')} a look`,
+        'p',
+        { class: 'lead' },
+        'A chain is a group of jobs that run in order, linked by the "after" key. One pass through a chain is a round.',
       ),
-      h('p', { class: 'lead' }, 'A job with the key "after" runs when the jobs before it have ended.'),
       h(
         'ul',
         {},
@@ -108,6 +108,19 @@ class ChainList extends HTMLElement {
         ),
     ]);
   }
+}
+
+/** @param {{problem: boolean, unfinished: boolean}[]} rows */
+function headline(rows) {
+  const problems = rows.filter((row) => row.problem).length;
+  const unfinished = rows.filter((row) => row.unfinished).length;
+  if (problems > 0) {
+    return `${count(problems, 'chain needs', 'chains need')} attention`;
+  }
+  if (unfinished > 0) {
+    return `${count(unfinished, 'chain has', 'chains have')} an unfinished round`;
+  }
+  return rows.length === 0 ? 'No chains are configured' : 'All chains are healthy';
 }
 
 customElements.define('chain-list', ChainList);

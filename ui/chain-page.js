@@ -7,7 +7,7 @@ import { plain } from './ansi.js';
 import * as api from './api.js';
 import { needsApproval, roundWords, stages, stepLook, stepState, stopped } from './chains.js';
 import { open } from './dialog.js';
-import { actionButton, button, h, isolated, redraw, tableHead } from './dom.js';
+import { actionButton, button, h, isolated, labelledTable, redraw } from './dom.js';
 import { duration, errorText, listed, when } from './format.js';
 import { unusual, usual } from './health.js';
 import { explanation } from './job-words.js';
@@ -222,22 +222,17 @@ function roundTable(rounds, now) {
   return h(
     'div',
     { class: 'scrolled' },
-    h(
-      'table',
-      { class: 'list', 'data-testid': 'rounds' },
-      tableHead(['Round', ...rounds[0].steps.map((step) => isolated(step.name))]),
-      h(
-        'tbody',
-        {},
-        ...rounds.map(({ name, firing = '', steps }) =>
-          h(
-            'tr',
-            {},
-            h('td', { class: 'tight' }, h('a', { href: chainAddress(name, firing) }, when(firing, now, true))),
-            ...steps.map(cell),
-          ),
+    labelledTable(
+      ['Round', ...rounds[0].steps.map((step) => step.name)],
+      rounds.map(({ name, firing = '', steps }) =>
+        h(
+          'tr',
+          {},
+          h('td', { class: 'tight' }, h('a', { href: chainAddress(name, firing) }, when(firing, now, true))),
+          ...steps.map(cell),
         ),
       ),
+      { 'data-testid': 'rounds' },
     ),
   );
 }

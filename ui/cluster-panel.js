@@ -1,14 +1,14 @@
-// The cluster as this node sees it: a summary, a graph, and a table of the peers or the lease.
+// The cluster as this node sees it: a summary, a graph, and a table of the nodes or the lease.
 
 /** @import {Cluster, OpenProblem, Peer} from './types.js' */
 import * as actions from './actions.js';
 import { conflictWords } from './alert-bar.js';
-import { button, h, isolated, redraw, replace, setText, tableHead } from './dom.js';
+import { button, h, isolated, labelledTable, redraw, replace, setText } from './dom.js';
 import * as format from './format.js';
 import { leaseGraph, membersGraph } from './members-graph.js';
 import { remaining, role, roleOf, standbys, statuses } from './members.js';
 import './node-differences.js';
-import { hasBanner, heldUp, unhealthyPeers } from './node-problems.js';
+import { hasBanner, heldUp, stopsCluster, unhealthyPeers } from './node-problems.js';
 import { store } from './store.js';
 import { agreement } from './verdict.js';
 
@@ -45,12 +45,14 @@ class ClusterPanel extends HTMLElement {
         class: 'plain small mono',
       }),
       'Job set',
-      button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), {
+      button(format.shortID(id), () => void actions.copy(id, 'the job-set ID'), {
         class: 'plain small mono',
         title: id,
       }),
     ]);
-    const problems = store.problems.filter((problem) => !hasBanner(problem, cluster)).map(problemRemark);
+    const problems = store.problems
+      .filter((problem) => stopsCluster(problem) || !hasBanner(problem, cluster))
+      .map(problemRemark);
     redraw(
       this.#problems,
       problems.map((remark) => remark.textContent),
@@ -70,7 +72,11 @@ class ClusterPanel extends HTMLElement {
           ? null
           : cluster.error
             ? h('p', { class: 'is-failed', text: cluster.error })
-            : h('p', { class: 'dim' }, 'No cluster is configured.'),
+            : h(
+                'p',
+                { class: 'dim' },
+                isolated(`No cluster is configured, so ${store.node || 'this node'} runs all of its jobs itself.`),
+              ),
       );
       return;
     }
@@ -218,14 +224,14 @@ function notes(cluster) {
   }
   if (cluster.elect_leader && !cluster.lease && !cluster.conflict && !cluster.quorate && !cluster.no_vote) {
     list.push([
-      `${cluster.quorum} nodes must agree with each other. Until then, Leader jobs wait, PreferLeader jobs run on the first available node.`,
+      `${cluster.quorum} nodes must agree with each other. Until then, Leader jobs wait, and PreferLeader jobs run on the first available node.`,
       'bad',
     ]);
   }
   const apart = cluster.peers.filter((peer) => peer.clock?.excessive);
   if (apart.length > 0) {
     list.push([
-      `The clock of ${apart.map((peer) => peer.node_name ?? peer.host).join(', ')} is too far from that of this node: Leader jobs need clocks within two seconds.`,
+      `The clock of ${apart.map((peer) => peer.node_name ?? peer.host).join(', ')} differs too much from this node's clock. Leader jobs need the clocks to be within two seconds of each other.`,
       'bad',
     ]);
   }
@@ -246,16 +252,17 @@ function peerTable(cluster, owned) {
   const skews = cluster.peers.some((peer) => peer.clock);
   const certs = cluster.peers.some((peer) => peer.certificate_expires);
   const heads = [
-    'Peer',
     'Node',
+    'Address',
     owned ? 'Owns' : '',
     'Status',
     'Job set',
-    'Seen',
+    'Last seen',
     skews ? 'Clock' : '',
     certs ? 'Certificate' : '',
   ].filter(Boolean);
-  const voters = cluster.peers.filter((peer) => roleOf(cluster, peer.node_name) === 'voter');
+  const peers = cluster.peers.filter((peer) => peer.status !== 'self');
+  const voters = peers.filter((peer) => roleOf(cluster, peer.node_name) === 'voter');
   // A node without a vote and the others are not peers of each other.
   const others = (cluster.roster ?? []).filter(
     ({ name, vote }) =>
@@ -265,29 +272,50 @@ function peerTable(cluster, owned) {
   );
   return h(
     'div',
-    { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Peers' },
-    h(
-      'table',
-      { class: 'list', 'data-testid': 'peer-table' },
-      tableHead(heads),
-      h(
-        'tbody',
-        {},
-        ...[...new Set([...unhealthyPeers(cluster), ...voters, ...cluster.peers])].map((peer) =>
+    { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Nodes' },
+    labelledTable(
+      heads,
+      [
+        ...[...new Set([...unhealthyPeers(cluster), thisNode(cluster), ...voters, ...peers])].map((peer) =>
           peerRow(peer, cluster, owned, skews, certs),
         ),
         ...others.map(({ name, address, vote, note }) =>
           h(
             'tr',
             {},
+            h('td', {}, isolated(name), ...tags({ node_name: name })),
             h('td', { class: 'tight' }, isolated(address, 'mono')),
-            h('td', { class: 'tight' }, isolated(name), ...tags({ node_name: name })),
-            h('td', { colspan: heads.length - 2 }, isolated(note ?? (vote ? 'has a vote' : ''))),
+            owned && h('td'),
+            h('td', { colspan: heads.length - heads.indexOf('Status') }, isolated(note ?? (vote ? 'has a vote' : ''))),
           ),
         ),
-      ),
+      ],
+      { 'data-testid': 'peer-table' },
     ),
   );
+}
+
+/**
+ * The node that serves the page, in the form of a peer.
+ * @param {Cluster} cluster
+ * @returns {Peer}
+ */
+function thisNode(cluster) {
+  const member = cluster.roster?.find(({ name }) => name === cluster.node_name);
+  const certificate = cluster.certificates?.find(({ use }) => use === 'cluster');
+  return {
+    host: member?.address ?? cluster.peers.find(({ status }) => status === 'self')?.host ?? '',
+    status: 'self',
+    node_name: cluster.node_name ?? null,
+    job_set_id: cluster.job_set_id ?? null,
+    tags: cluster.tags,
+    stopping: cluster.stopping && !cluster.no_vote,
+    certificate_expires: certificate?.expires,
+    certificate_renew_at: certificate?.renew_at,
+    last_seen: null,
+    last_error: null,
+    mismatch_streak: 0,
+  };
 }
 
 /**
@@ -299,31 +327,32 @@ function peerTable(cluster, owned) {
  */
 function peerRow(peer, cluster, owned, skews, certs) {
   const { kind, glyph, words } = statuses[peer.status];
+  const self = peer.status === 'self';
   const id = peer.job_set_id ?? '';
   const differs = id !== '' && id !== cluster.job_set_id && peer.status !== 'agreed';
   return h(
     'tr',
     { 'data-host': peer.host, 'data-status': peer.status },
-    h('td', { class: 'tight' }, isolated(peer.host, 'mono')),
     h(
       'td',
-      { class: 'tight' },
+      {},
       peer.node_name === null ? '–' : jobsLink(peer.node_name),
       ...tags(peer),
       peer.node_name !== null && peer.node_name === cluster.leader && !cluster.conflict
         ? h('span', { class: 'chip' }, 'leader')
         : null,
       peer.stopping ? h('span', { class: 'chip is-warning' }, 'stopping') : null,
-      peer.impaired ? h('span', { class: 'chip is-warning' }, 'disk fails') : null,
+      peer.impaired ? h('span', { class: 'chip is-warning' }, 'disk failing') : null,
     ),
+    h('td', { class: 'tight' }, isolated(peer.host, 'mono')),
     owned ? h('td', { class: 'tight' }, String(owned.get(peer.node_name ?? '') ?? '–')) : null,
     h(
       'td',
       { class: `${peer.away ? 'dim' : kind} roomy`, title: words },
       h('span', { 'aria-hidden': 'true' }, `${glyph} `),
-      peer.away ? 'away' : peer.status,
+      peer.away ? 'away' : self ? 'this node' : peer.status,
       peer.mismatch_streak > 0
-        ? h('span', { class: 'dim' }, ` for ${format.count(peer.mismatch_streak, 'round')}`)
+        ? h('span', { class: 'dim' }, ` for ${format.count(peer.mismatch_streak, 'check')}`)
         : null,
       peer.last_error ? h('div', { class: 'dim small-text' }, isolated(peer.last_error)) : null,
     ),
@@ -332,13 +361,13 @@ function peerRow(peer, cluster, owned, skews, certs) {
       { class: 'tight' },
       id === ''
         ? '–'
-        : button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), {
+        : button(format.shortID(id), () => void actions.copy(id, 'the job-set ID'), {
             class: `plain small mono${differs ? ' is-warning' : ''}`,
             title: `${id}${differs ? '\ndiffers from this node' : ''}`,
           }),
     ),
-    h('td', { class: 'tight dim', 'data-seen': peer.host }),
-    skews ? h('td', { class: 'tight', 'data-skew': peer.host, title: 'Clock offset from this node' }) : null,
+    h('td', { class: 'tight dim', 'data-seen': !self && peer.host }, 'now'),
+    skews ? h('td', { class: 'tight', 'data-skew': peer.host, title: 'Clock offset from this node' }, '–') : null,
     certs
       ? h(
           'td',
@@ -350,13 +379,13 @@ function peerRow(peer, cluster, owned, skews, certs) {
 }
 
 /**
- * Formats a clock offset. One within the measurement error is shown as "same".
+ * Formats a clock offset. One within the measurement error is shown as "in sync".
  * @param {{ahead: number, within: number}} clock
  */
 function aheadText({ ahead, within }) {
   const apart = Math.abs(ahead);
   if (apart <= Math.max(within, 0.01)) {
-    return 'same';
+    return 'in sync';
   }
   return `${format.duration(apart)} ${ahead > 0 ? 'ahead' : 'behind'}`;
 }
@@ -396,6 +425,8 @@ function leaseTable(cluster) {
   return h(
     'dl',
     { class: 'pairs' },
+    h('dt', {}, 'this node'),
+    h('dd', {}, isolated(cluster.node_name ?? '')),
     ...lease.flatMap(([key, value]) => [
       h('dt', {}, isolated(key)),
       key === 'expiry' ? h('dd', { 'data-expiry': true }) : h('dd', {}, isolated(String(value))),

@@ -1,9 +1,8 @@
 // Recent events, the newest first: changes of the cluster, and who did what manually.
 
-/** @import {AgentEvent} from './types.js' */
+/** @import {AgentEvent, Role} from './types.js' */
 import { h, isolated, replace, tableHead } from './dom.js';
 import * as format from './format.js';
-import { roleIntervals } from './history-lanes.js';
 import { statuses } from './members.js';
 import { store } from './store.js';
 
@@ -30,14 +29,14 @@ function words({ kind, node, role, member, reload, job, trigger, by, run, pause 
     ];
   }
   if (kind === 'role' && role) {
-    const [interval] = roleIntervals([{ kind, at: '', node, role }]);
-    return [interval?.kind ?? '', node, interval?.words ?? ''];
+    const [look, text] = roleWords(role);
+    return [look, node, text];
   }
   if (kind === 'member' && member && member.status !== 'unknown') {
     return [
       statuses[member.status]?.kind ?? '',
       member.node_name ?? member.host,
-      `${member.stopping ? 'stopping, ' : ''}${member.status}${member.last_error ? `: ${member.last_error}` : ''}`,
+      `${member.stopping ? 'was asked to stop, and ' : ''}${statuses[member.status]?.words ?? member.status}${member.last_error ? `: ${member.last_error}` : ''}`,
     ];
   }
   if (kind === 'reload' && reload) {
@@ -46,6 +45,27 @@ function words({ kind, node, role, member, reload, job, trigger, by, run, pause 
       : ['', node, `configuration loaded${who(reload.by)} (${reload.trigger}): ${format.count(reload.jobs, 'job')}`];
   }
   return null;
+}
+
+/**
+ * Describes the role of a node as CSS class and text.
+ * @param {Role} role
+ * @returns {[string, string]}
+ */
+function roleWords(role) {
+  if (!role.enabled) {
+    return ['is-failed', role.error ?? 'is not in the cluster'];
+  }
+  if (role.conflict || !role.quorate) {
+    return ['is-failed', role.conflict ? 'has a conflict with another node' : 'has no quorum'];
+  }
+  if (role.stopping) {
+    return ['is-warning', 'is stopping'];
+  }
+  if (role.is_leader) {
+    return ['is-running', 'is the leader'];
+  }
+  return ['is-pending', role.leader ? `follows the leader ${role.leader}` : 'has a quorum'];
 }
 
 class ClusterStory extends HTMLElement {
@@ -74,7 +94,7 @@ class ClusterStory extends HTMLElement {
         : h(
             'table',
             { class: 'list' },
-            tableHead(['When', 'Node', 'What']),
+            tableHead(['Time', 'Node', 'Event']),
             h(
               'tbody',
               {},
@@ -85,12 +105,8 @@ class ClusterStory extends HTMLElement {
                   h(
                     'tr',
                     {},
-                    h(
-                      'td',
-                      { class: 'tight dim', title: format.utc(event.at) },
-                      format.when(event.at, store.now(), true),
-                    ),
-                    h('td', { class: 'tight' }, isolated(who)),
+                    h('td', { class: 'dim', title: format.utc(event.at) }, format.when(event.at, store.now(), true)),
+                    h('td', {}, isolated(who)),
                     h('td', { class: look }, isolated(what)),
                   ),
                 ),

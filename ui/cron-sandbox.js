@@ -200,7 +200,7 @@ class Sandbox {
     if (schedule === '') {
       this.#show(
         '',
-        'Minute, hour, day of month, month and day of week, or a macro such as @daily. Six fields end with the year; seven start with seconds.',
+        'Enter the minute, hour, day of month, month and day of week, or a macro such as @daily. A sixth field is the year. With seven fields, the first is the second.',
       );
       return;
     }
@@ -385,7 +385,7 @@ const field = (props) =>
   h('input', {
     type: 'text',
     class: 'mono',
-    autocomplete: 'off',
+    autocomplete: ' disabled',
     autocapitalize: 'off',
     spellcheck: 'false',
     ...props,

@@ -3,7 +3,7 @@
 /** @import {Entry} from './store.js' */
 import { h, redraw } from './dom.js';
 import { time } from './format.js';
-import { lookOf, pauseOf } from './health.js';
+import { pauseOf } from './health.js';
 import { mark } from './marks.js';
 import { needsAttention } from './verdict.js';
 
@@ -29,10 +29,7 @@ export function drawDayLine(line, entries, now) {
             failing || health === 'lost'
               ? job.last_run?.finished_at
               : (job.missed?.firing ?? job.running_on?.[0]?.started_at ?? job.owed?.first);
-          return [
-            Math.max(0, percent(since ? Date.parse(since) : now)),
-            { name: job.name, look: lookOf({ health, failing }) },
-          ];
+          return [Math.max(0, percent(since ? Date.parse(since) : now)), { name: job.name, look: health }];
         }),
     ),
   ];

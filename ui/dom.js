@@ -128,6 +128,25 @@ export function button(label, act, props) {
 export const tableHead = (labels) =>
   h('thead', {}, h('tr', {}, ...labels.map((label) => h('th', { scope: 'col' }, label))));
 
+/**
+ * A table whose cells carry the headings of their columns. On a phone, each row wraps into several lines, and
+ * these labels replace the head.
+ * @param {string[]} heads
+ * @param {HTMLTableRowElement[]} rows
+ * @param {Props} [props]
+ */
+export function labelledTable(heads, rows, props) {
+  for (const row of rows) {
+    [...row.cells].forEach((cell, i) => setAttribute(cell, 'data-label', cell.textContent ? heads[i] : null));
+  }
+  return h(
+    'table',
+    { class: 'list wraps', ...props },
+    tableHead(heads.map((head) => isolated(head))),
+    h('tbody', {}, ...rows),
+  );
+}
+
 /** Saves data as a file. @param {Blob} blob @param {string} name */
 export function download(blob, name) {
   const link = h('a', { href: URL.createObjectURL(blob), download: name });

@@ -1,7 +1,7 @@
 // The table of the coming firings of a schedule.
 
 /** @import {Firing} from './types.js' */
-import { h, setText, tableHead } from './dom.js';
+import { h, labelledTable, setText } from './dom.js';
 import * as format from './format.js';
 
 // The browser's time zone.
@@ -27,28 +27,22 @@ export function firingList(list, zone, now) {
   const noted = list.some(({ note }) => note);
   const head = [
     zone === 'local' ? "Agent's time" : zone,
-    'In',
+    'Due',
     ...(foreign ? [`Your time (${here})`] : []),
     ...(noted ? ['Note'] : []),
   ];
-  return h(
-    'table',
-    { class: 'list' },
-    tableHead(head),
-    h(
-      'tbody',
-      {},
-      ...list.map(({ at, local, note }) =>
-        h(
-          'tr',
-          {},
-          h('td', { class: 'tight', title: format.utc(at) }, wall(local)),
-          h('td', { class: 'tight', 'data-at': at }, format.countdown(Date.parse(at) - now)),
-          foreign
-            ? h('td', { class: 'tight' }, here === 'UTC' ? format.utc(at).slice(0, 19) : format.when(at, now, true))
-            : null,
-          noted ? h('td', { text: note ?? '' }) : null,
-        ),
+  return labelledTable(
+    head,
+    list.map(({ at, local, note }) =>
+      h(
+        'tr',
+        {},
+        h('td', { class: 'tight', title: format.utc(at) }, wall(local)),
+        h('td', { class: 'tight', 'data-at': at }, format.countdown(Date.parse(at) - now)),
+        foreign
+          ? h('td', { class: 'tight' }, here === 'UTC' ? format.utc(at).slice(0, 19) : format.when(at, now, true))
+          : null,
+        noted ? h('td', { text: note ?? '' }) : null,
       ),
     ),
   );

@@ -30,7 +30,7 @@ async function copiedLines(name, id, signal) {
   } catch (error) {
     const { run } = await api.record(name, id);
     if (run?.node && isRemoved(store.cluster, run.node)) {
-      throw new api.APIError(404, `it was on ${run.node}, which has left the cluster`);
+      throw new api.APIError(404, `it was stored on ${run.node}, which has left the cluster`);
     }
     throw error;
   }

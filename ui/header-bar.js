@@ -4,6 +4,7 @@ import { token } from './api.js';
 import { button, h, isolated, setAttribute, setText } from './dom.js';
 import { age, coarse, count, time, utc } from './format.js';
 import { openHelp } from './help-sheet.js';
+import { menu } from './menu.js';
 import { openPalette } from './palette.js';
 import { openSettings } from './settings-dialog.js';
 import { askToken } from './token-dialog.js';
@@ -16,8 +17,7 @@ const views = [
   ['runs', 'Runs'],
   ['chains', 'Chains'],
   ['nodes', 'Nodes'],
-  ['timeline', 'Timeline'],
-  ['actions', 'Actions'],
+
   ['pause', 'Pause'],
 ];
 
@@ -25,9 +25,9 @@ const views = [
 const lights = {
   starting: 'connecting',
   live: 'live',
-  polling: 'live, by polling',
+  polling: 'polling',
   paused: 'paused',
-  lost: 'no signal',
+  lost: 'no connection',
   locked: 'token needed',
 };
 
@@ -50,27 +50,24 @@ class HeaderBar extends HTMLElement {
   #clock = h('time', { class: 'clock mono dim', title: "The agent's clock" });
   #userName = isolated('');
   #user = h('span', { class: 'user dim', hidden: true }, 'Signed in as ', this.#userName);
-  #token = button('Token', () => askToken(), { hidden: true });
+  #scope = h('span', { class: 'dim', hidden: true });
+  #token = button('API token', () => askToken(), { hidden: true });
 
   connectedCallback() {
     this.append(
       h('a', { class: 'brand', href: '#jobs' }, this.#node, h('span', { class: 'product' }, 'yacron2')),
-      h('nav', { class: 'views', 'aria-label': 'Views' }, ...this.#views),
-      h('div', { class: 'state' }, this.#user, this.#light, this.#clock),
-      h(
-        'div',
-        { class: 'tools' },
-        button('Commands', () => openPalette(), { title: 'Command palette  Ctrl-K' }),
-        button(
-          'Try a schedule',
-          () => {
-            location.hash = 'sandbox';
-          },
-          { class: 'extra', title: 'Try a schedule  s', 'data-testid': 'sandbox-button' },
-        ),
+      h('nav', { class: 'views', 'aria-label': 'Pages' }, ...this.#views),
+      h('div', { class: 'state' }, this.#user, this.#scope, this.#light, this.#clock),
+      ...menu(
+        h('a', { href: '#upcoming', 'data-testid': 'view-upcoming' }, 'Upcoming firings'),
+        h('a', { href: '#actions', 'data-testid': 'view-actions' }, 'Action log'),
+        h('a', { href: '#tv' }, 'Wallboard'),
+        h('a', { href: '#sandbox', 'data-testid': 'sandbox-button' }, 'Try a schedule'),
+        h('hr'),
+        button('Command palette', openPalette, { title: 'Ctrl-K' }),
+        button('Keyboard shortcuts', openHelp),
+        button('Settings', openSettings, { 'data-testid': 'settings-button' }),
         this.#token,
-        button('Settings', () => openSettings(), { 'data-testid': 'settings-button' }),
-        button('Keys', () => openHelp(), { class: 'extra', title: 'Keys  ?' }),
       ),
     );
     for (const topic of /** @type {const} */ (['link', 'cluster', 'access', 'events'])) {
@@ -97,7 +94,8 @@ class HeaderBar extends HTMLElement {
     this.#token.hidden = store.user !== '' || store.signedOut || !tokenMatters;
     this.#user.hidden = store.user === '' || store.link === 'locked';
     setText(this.#userName, store.user);
-    setText(this.#token, limited ? `Token: ${store.access?.scope}` : 'Token');
+    this.#scope.hidden = !limited || this.#token.hidden;
+    setText(this.#scope, `Token: ${store.access?.scope}`);
     const link = store.stale && !store.signedOut ? 'lost' : store.link;
     this.#light.className = `light ${lightKinds[link] ?? 'dim'}`;
     setText(this.#light, store.signedOut ? 'signed out' : lights[link]);
@@ -107,8 +105,8 @@ class HeaderBar extends HTMLElement {
   #tick() {
     const now = store.now();
     setText(this.#clock, `${time(now)} ${zone}`);
-    this.#clock.title = `The agent's clock, in the zone of this browser\n${utc(now)}`;
-    const since = store.goodAt ? `newest answer ${age(Date.now() - store.goodAt)}` : 'no answer yet';
+    this.#clock.title = `The agent's clock, in this browser's time zone\n${utc(now)}`;
+    const since = store.goodAt ? `last response ${age(Date.now() - store.goodAt)}` : 'no response yet';
     const skew =
       Math.abs(store.skew) > 2
         ? `\nthis browser's clock is ${coarse(Math.abs(store.skew))} ${store.skew > 0 ? 'behind' : 'ahead'}`
@@ -124,7 +122,7 @@ class HeaderBar extends HTMLElement {
       cluster?.enabled && cluster.elect_leader && !cluster.no_vote && (cluster.conflict || !cluster.quorate);
     const worst =
       store.link === 'lost'
-        ? 'no signal · '
+        ? 'no connection · '
         : halted
           ? `${cluster.conflict ? 'conflict' : 'no quorum'} · `
           : bad > 0

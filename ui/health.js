@@ -1,8 +1,8 @@
-// Chooses the look of a job by the agent's judgement and by its current run.
+// Chooses the icon of a job. Only the agent decides whether a job has a problem.
 
 /** @import {Condition, HistoryEntry, Job, JobHealth} from './types.js' */
 
-/** @typedef {'failed'|'missed'|'late'|'lost'|'approval'|'running'|'paused'|'cancelled'|'over'|'pending'|'ok'|'disabled'} Health */
+/** @typedef {'failed'|'missed'|'overdue'|'lost'|'approval'|'running'|'waiting'|'paused'|'cancelled'|'over'|'pending'|'ok'|'disabled'} Health */
 
 /**
  * Display names, the most severe first.
@@ -11,16 +11,17 @@
 export const healths = {
   failed: 'Failing',
   missed: 'Missed',
-  late: 'Late',
+  overdue: 'Overdue',
   lost: 'Lost',
   approval: 'Needs approval',
   running: 'Running',
+  waiting: 'Waiting',
   paused: 'Paused',
   cancelled: 'Cancelled',
   over: 'No open problem',
   pending: 'Not run yet',
   ok: 'Succeeded',
-  disabled: 'Off',
+  disabled: 'Disabled',
 };
 
 /** @type {Record<string, Health>} */
@@ -86,7 +87,7 @@ export function runningFor(job, now) {
 export const condition = ({ health }, kind) => health?.conditions?.find((found) => found.kind === kind);
 
 /** The looks of the conditions that are problems. @type {Record<string, Health>} */
-export const problemLooks = { stopped: 'failed', failing: 'failed', missed: 'missed', overdue: 'late' };
+export const problemLooks = { stopped: 'failed', failing: 'failed', missed: 'missed', overdue: 'overdue' };
 
 /** What is wrong with a job, the worst first. @param {Job} job */
 export const problemsOf = ({ health }) => (health?.conditions ?? []).filter(({ kind }) => kind in problemLooks);
@@ -131,34 +132,17 @@ export function failing(job) {
 export const droppedRetry = ({ last_run: last }) =>
   last?.outcome === 'cancelled' && (last.attempt ?? 1) > 1 && !last.started_at;
 
-/** The icon of a job. A failure stays visible during the next run. @param {{health: Health, failing: boolean}} entry */
-export const lookOf = (entry) => (entry.failing ? 'failed' : entry.health);
-
 /**
- * A failure takes precedence over a pause, so that pausing does not hide it.
+ * A problem takes precedence over a pause or a new run, so that neither hides it.
  * @param {Job} job
- * @param {number} now
  * @returns {Health}
  */
-export function healthOf(job, now) {
+export function healthOf(job) {
   // A job that this machine cannot run is not enabled here, but it has a problem or runs elsewhere.
   if (!job.enabled && problemsOf(job).length === 0 && !job.health?.runs_on) {
     return 'disabled';
   }
-  if (condition(job, 'stopped')) {
-    return 'failed';
-  }
-  if (job.waits_for && !failing(job)) {
-    return 'late';
-  }
-  if (job.running && !condition(job, 'missed')) {
-    return condition(job, 'overdue') ||
-      (job.waiting && activeRuns(job).length === 0) ||
-      (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1
-      ? 'late'
-      : 'running';
-  }
-  if (failing(job)) {
+  if (condition(job, 'stopped') || failing(job)) {
     return 'failed';
   }
   if (condition(job, 'missed')) {
@@ -167,17 +151,20 @@ export function healthOf(job, now) {
   if (condition(job, 'failing')) {
     return 'lost';
   }
+  if (condition(job, 'overdue')) {
+    return 'overdue';
+  }
+  if (job.running && !job.waits_for) {
+    return job.waiting && activeRuns(job).length === 0 ? 'waiting' : 'running';
+  }
   if (pauseOf(job)) {
     return 'paused';
-  }
-  if (condition(job, 'overdue')) {
-    return 'late';
   }
   if (job.awaiting) {
     return 'approval';
   }
-  if ((job.owed && !job.after) || job.waiting) {
-    return 'late';
+  if ((job.owed && !job.after) || job.waiting || job.waits_for) {
+    return 'waiting';
   }
   return settledLook(job.last_run?.outcome ?? '');
 }

@@ -9,26 +9,26 @@ const groups = [
     'Everywhere',
     [
       ['Ctrl-K  Ctrl-P', 'command palette'],
-      ['/', 'filter'],
+      ['/', 'search the jobs'],
       ['g', 'refresh'],
-      ['i', 'timeline of runs'],
+
       ['w', 'wallboard'],
       ['s', 'try a schedule'],
       ['t', 'next theme'],
-      ['a', 'acknowledge failing jobs'],
+      ['a', 'acknowledge problems'],
       ['?', 'this help'],
-      ['Esc', 'close what is open'],
+      ['Esc', 'close or go back'],
     ],
   ],
   [
-    'Views',
+    'Pages',
     [
       ['1', 'jobs'],
       ['2', 'nodes'],
       ['3', 'pause for maintenance'],
-      ['4', 'timeline'],
+      ['4  i', 'timeline of runs'],
       ['5', 'chains'],
-      ['6', 'actions'],
+      ['6', 'action log'],
       ['7', 'runs'],
     ],
   ],
@@ -58,7 +58,7 @@ export function openHelp() {
   if (document.querySelector('[data-testid="help-sheet"]')) {
     return;
   }
-  open('Keys', 'help-sheet', [
+  open('Keyboard shortcuts', 'help-sheet', [
     h(
       'div',
       { class: 'key-groups' },

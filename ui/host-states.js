@@ -65,7 +65,7 @@ function worstFirst(a, b) {
  */
 function problemLook({ kind }) {
   if (kind === 'trouble') {
-    return ['failed', 'No answer'];
+    return ['failed', 'Not responding'];
   }
   return kind === 'stopped' ? ['failed', 'Stopped'] : [problemLooks[kind]];
 }

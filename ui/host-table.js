@@ -17,7 +17,7 @@ const days = 30;
 // More rows would push the output off the screen.
 const fewHosts = 5;
 
-const heads = ['Host', 'State', 'Newest run', 'Took', 'Median', `Failed in ${days} days`, 'Cause'];
+const heads = ['Host', 'State', 'Last run', 'Duration', 'Median', `Failed in ${days} days`, 'Cause'];
 
 /** @param {string} name */
 async function ask(name) {

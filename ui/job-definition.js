@@ -28,7 +28,9 @@ async function ask(name) {
 /** @param {Definition|null} definition */
 function draw(definition) {
   if (!definition) {
-    return [h('p', { class: 'dim' }, 'Only the host of this job shows its definition.')];
+    return [
+      h('p', { class: 'dim' }, 'This job belongs to a different host, and its definition is only visible there.'),
+    ];
   }
   const { file, line, version, values } = definition;
   const place = line ? `${file}:${line}` : file;
@@ -38,7 +40,12 @@ function draw(definition) {
     h('dd', { class: text.includes('\n') && 'script' }, isolated(text)),
   ]);
   return [
-    h('p', { class: 'dim' }, file && isolated(`From ${origin}. `), 'Other keys have their built-in values.'),
+    h(
+      'p',
+      { class: 'dim' },
+      file && isolated(`From ${origin}. `),
+      'Keys that are not listed have their default values.',
+    ),
     h('dl', { class: 'pairs definition mono' }, ...pairs),
   ];
 }

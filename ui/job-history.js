@@ -3,6 +3,7 @@
 import { jobAddress } from './addresses.js';
 import * as api from './api.js';
 import { button, h, redraw, setAttribute } from './dom.js';
+import { Filters } from './filters.js';
 import { errorText } from './format.js';
 import { PagedList } from './paged-list.js';
 import { period } from './periods.js';
@@ -24,9 +25,10 @@ class JobHistory extends HTMLElement {
 
   #job = '';
   #asked = 0;
-  #list = new PagedList(recordHeads, (query) => this.#page(query));
+  #filters = new Filters();
+  #list = new PagedList(this.#filters, recordHeads, (query) => this.#page(query));
   #spans = Object.entries(spans).map(([span, [label]]) =>
-    button(label, () => this.#list.set({ span }), { class: 'show', value: span }),
+    button(label, () => this.#filters.set({ span }), { class: 'show', value: span }),
   );
   #plot = h('div', { class: 'plot', 'data-testid': 'plot' });
 
@@ -34,7 +36,7 @@ class JobHistory extends HTMLElement {
     this.append(
       h('div', { class: 'shows', role: 'group', 'aria-label': 'Period of the plot' }, ...this.#spans),
       this.#plot,
-      this.#list.filters,
+      this.#filters.element,
       this.#list.table,
     );
   }
@@ -45,7 +47,8 @@ class JobHistory extends HTMLElement {
       this.#job = job;
       redraw(this.#plot, null, () => []);
     }
-    this.#list.show(jobAddress(job, 'history'), recordFilters());
+    this.#filters.show(jobAddress(job, 'history'), recordFilters());
+    this.#list.show();
   }
 
   /** @param {URLSearchParams} query */
@@ -76,7 +79,7 @@ class JobHistory extends HTMLElement {
       redraw(this.#plot, answer, () =>
         typeof answer === 'string'
           ? [h('p', { class: 'is-warning' }, `Could not load the plot: ${answer}.`)]
-          : runPlot(answer.buckets, width, now, (from, end) => this.#list.set(period(from, end))),
+          : runPlot(answer.buckets, width, now, (from, end) => this.#filters.set(period(from, end))),
       );
     }
   }

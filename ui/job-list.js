@@ -4,11 +4,12 @@
 /** @import {Health} from './health.js' */
 /** @import {Item} from './job-rows.js' */
 /** @import {Entry} from './store.js' */
+/** @import {Condition} from './types.js' */
 import { drawDayLine } from './day-line.js';
 import { button, h, redraw, replace, setAttribute, setText } from './dom.js';
 import { count } from './format.js';
 import { FoundLines } from './found-lines.js';
-import { anyPause, condition, healths, lookOf, missingHost, problemsOf } from './health.js';
+import { anyPause, condition, healths, missingHost, problemsOf } from './health.js';
 import { byHost, orders, sorted } from './job-order.js';
 import { FoldRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
 import { labelled } from './marks.js';
@@ -22,14 +23,17 @@ import { agreement, headline, needsAttention, nodesToCheck } from './verdict.js'
 
 /** @typedef {{text: string, show: string, node: string, sort: string}} Query */
 /** @typedef {JobRow|NodeRow|TitleRow|FoldRow} Row */
-/** @typedef {'problems'|'stranded'|'acknowledged'|'other'|'crontabs'|'disabled'} Group */
+/** @typedef {'problems'|'stranded'|'acknowledged'|'approval'|'other'|'crontabs'|'disabled'} Group */
 
-/** @type {Record<string, [string, (entry: Entry) => boolean]>} */
+/** @param {Entry} entry @param {Condition['kind']} kind */
+const hasCondition = ({ job }, kind) => condition(job, kind) !== undefined;
+
+/** The filters, by their names in the URL. @type {Record<string, [string, (entry: Entry) => boolean]>} */
 const shows = {
   all: ['All', () => true],
-  failed: ['Failing', (entry) => lookOf(entry) === 'failed'],
-  missed: ['Missed', (entry) => entry.job.missed !== undefined],
-  late: ['Late', (entry) => entry.health === 'late' || condition(entry.job, 'overdue') !== undefined],
+  failed: ['Failing', (entry) => hasCondition(entry, 'failing') || hasCondition(entry, 'stopped')],
+  missed: ['Missed', (entry) => hasCondition(entry, 'missed')],
+  late: ['Overdue', (entry) => hasCondition(entry, 'overdue')],
   running: ['Running', (entry) => entry.job.running],
   paused: ['Paused', (entry) => anyPause(entry.job) !== undefined],
 };
@@ -37,8 +41,9 @@ const shows = {
 /** The groups in their order, with their headings. @type {[Group, string][]} */
 const groups = [
   ['problems', ''],
-  ['stranded', 'Jobs of hosts that do not answer'],
+  ['stranded', 'Jobs on hosts that are not responding'],
   ['acknowledged', 'Acknowledged'],
+  ['approval', 'Waiting for approval'],
   ['other', 'Other jobs'],
   ['crontabs', 'Crontab entries without problems'],
   ['disabled', 'Disabled'],
@@ -139,6 +144,7 @@ export class JobList extends HTMLElement {
         this.#legend,
         h('span', {}, 'Ran on'),
         h('span', {}, 'Last runs'),
+        h('span', {}, 'Schedule'),
         h('span', {}, 'Next run'),
       ),
       this.#rowsAt,
@@ -302,8 +308,8 @@ export class JobList extends HTMLElement {
       }
       return folds && missingHost(entry.job) ? 'stranded' : 'problems';
     }
-    if (entry.health === 'disabled') {
-      return 'disabled';
+    if (entry.health === 'disabled' || entry.health === 'approval') {
+      return entry.health;
     }
     return folds && entry.job.crontab && !entry.paused ? 'crontabs' : 'other';
   }
@@ -339,7 +345,7 @@ export class JobList extends HTMLElement {
       }
       const troubled = group === 'problems' || group === 'acknowledged';
       if (troubled && !this.query.sort) {
-        entries.sort((a, b) => severities.indexOf(lookOf(a)) - severities.indexOf(lookOf(b)));
+        entries.sort((a, b) => severities.indexOf(a.health) - severities.indexOf(b.health));
       }
       const height = troubled || group === 'stranded' ? tall : low;
       const folded = group === 'crontabs' || group === 'stranded';
@@ -356,7 +362,7 @@ export class JobList extends HTMLElement {
     const { text, show, node } = this.query;
     const nodes = show === 'all' && !text ? nodesToCheck().filter(({ name }) => !node || name === node) : [];
     /** @type {Omit<Item, 'top'>[]} */
-    const items = nodes.slice(0, listedNodes).map((one) => ({ key: `\nnode ${one.key}`, height: tall, node: one }));
+    const items = nodes.slice(0, listedNodes).map((one) => ({ key: `\nnode ${one.name}`, height: tall, node: one }));
     if (nodes.length > listedNodes) {
       items.push({
         key: '\nmore nodes',
@@ -431,20 +437,21 @@ export class JobList extends HTMLElement {
     const seen = list.filter((entry) => this.#group(entry) === 'acknowledged').length;
     setText(this.#head, headline(list.filter(needsAttention).length - seen, seen));
     drawDayLine(this.#day, list, store.now());
-    const [fine = 0, pending = 0] = ['ok', 'pending'].map(
-      (health) => list.filter((entry) => entry.health === health).length,
-    );
+    const inState = (/** @type {Health[]} */ ...states) => list.filter(({ health }) => states.includes(health)).length;
+    const healthy = inState('ok', 'running', 'waiting', 'cancelled', 'over');
+    const [approval, pending] = [inState('approval'), inState('pending')];
     setText(
       this.#lead,
       [
-        fine > 0 && `${count(fine, 'job is', 'jobs are')} fine.`,
+        healthy > 0 && `${count(healthy, 'job is', 'jobs are')} healthy.`,
+        approval > 0 && `${count(approval, 'job is', 'jobs are')} waiting for approval.`,
         pending > 0 && `${count(pending, 'job has', 'jobs have')} not run yet.`,
         agreement().replace(/.$/, '$&.'),
       ]
         .filter(Boolean)
         .join(' '),
     );
-    const used = new Set(list.map(lookOf));
+    const used = new Set(list.map((entry) => entry.health));
     const looks = /** @type {Health[]} */ (Object.keys(healths)).filter((look) => used.has(look));
     redraw(this.#legend, looks, () => looks.map((look) => labelled(look)));
     Object.entries(shows).forEach(([show, [label, fits]], i) => {

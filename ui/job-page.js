@@ -9,17 +9,17 @@ import * as api from './api.js';
 import { plain } from './ansi.js';
 import { actionButton, button, h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
 import * as format from './format.js';
-import { featuredRun, healthOfOutcome, lookOf, unusual, usual } from './health.js';
+import { featuredRun, healthOfOutcome, unusual, usual } from './health.js';
 import { HostTable } from './host-table.js';
 import { nameOn } from './hosts.js';
 import { conditionLines } from './job-conditions.js';
-import { cause, detail, explanation, outcome, sentence, starter } from './job-words.js';
+import { cause, detail, explanation, outcome, scheduleText, sentence, starter } from './job-words.js';
 import { linkTo } from './links.js';
 import { mark } from './marks.js';
 import { MonthPlot } from './month-plot.js';
 import { askRetry, chained, stoppedRound } from './repair.js';
-import { describe } from './schedule-words.js';
 import { store } from './store.js';
+import { splitURLs } from './urls.js';
 
 /** @typedef {'output'|'history'|'schedule'|'definition'|'why'} Part */
 /** @type {[Part, string][]} */
@@ -35,9 +35,6 @@ const parts = [
 export const partNamed = (name) => parts.find(([id]) => id === name)?.[0] ?? 'output';
 
 /** A finished or active run. @typedef {Partial<Run> & {run_id?: string, node?: string, started_at: string|null}} Any */
-
-/** The time zone of a job's schedule. @param {Entry} entry */
-export const zoneOf = ({ job }) => job.timezone ?? (job.utc ? 'UTC' : 'local');
 
 export class JobPage extends HTMLElement {
   job = '';
@@ -67,7 +64,7 @@ export class JobPage extends HTMLElement {
   #repair = h(
     'p',
     { class: 'dim repair operates', hidden: true },
-    'The chain has stopped here. "Run now" starts only this job: the chain will not continue.',
+    'The chain has stopped here. "Run now" starts only this job, without continuing the chain.',
   );
   #commands = h('div', { class: 'dim repair', 'data-testid': 'repair-commands' });
   // Buttons keep their position in every state, so that none moves under the pointer.
@@ -96,6 +93,7 @@ export class JobPage extends HTMLElement {
     definition: document.createElement('job-definition'),
     why: document.createElement('job-why'),
   };
+  #about = h('dl', { class: 'pairs about', 'data-testid': 'about' });
   #facts = h('dl', { class: 'pairs' });
   #list = h('div', { class: 'runs', 'data-testid': 'run-list' });
   #split = h(
@@ -131,6 +129,7 @@ export class JobPage extends HTMLElement {
       ),
       this.#repair,
       this.#commands,
+      this.#about,
       this.#attempts,
       this.#split,
     );
@@ -274,7 +273,7 @@ export class JobPage extends HTMLElement {
     setText(/** @type {Element} */ (this.#where.firstElementChild), this.job);
     const now = store.now();
     const run = this.#shown(entry?.job);
-    const notStored = this.run !== '' && this.#named === null && 'This run is not stored. It may have been pruned.';
+    const notStored = this.run !== '' && this.#named === null && 'This run is not stored. Its record may have expired.';
     if (!entry) {
       const ended = run?.outcome ? outcome(/** @type {Run} */ (run), now, null) : notStored;
       setText(
@@ -286,7 +285,7 @@ export class JobPage extends HTMLElement {
     }
     const { job } = entry;
     const older = this.run !== '' && run?.outcome !== undefined;
-    const look = older ? healthOfOutcome(run.outcome ?? '') : lookOf(entry);
+    const look = older ? healthOfOutcome(run.outcome ?? '') : entry.health;
     if (this.#sign.dataset['look'] !== look) {
       this.#sign.dataset['look'] = look;
       replace(this.#sign, mark(look));
@@ -313,6 +312,7 @@ export class JobPage extends HTMLElement {
     this.#stop.disabled = !job.running && !job.retry;
     setText(this.#pause, entry.paused ? 'Resume' : 'Pause');
     this.#pause.disabled = !job.enabled && !entry.paused;
+    redraw(this.#about, [job.description, job.command, job.remote, job.host], () => about(job));
     const facts = [...runFacts(run, usual(job.history)), ...jobFacts(entry)];
     redraw(this.#facts, facts, () => pairs(facts));
     this.#hosts.draw(job, run?.node);
@@ -357,8 +357,25 @@ async function findRun(job, id, known) {
 /** Where a job runs, if that is not only here. @param {Entry} entry */
 function elsewhere({ job, nodes }) {
   return job.running && !job.waits_for && store.nodes.length > 1 && nodes.length > 0
-    ? ` It runs on ${format.listed(nodes)}.`
+    ? ` It is running on ${format.listed(nodes)}.`
     : '';
+}
+
+/** The description and the command of a job. Only web addresses in the description become links. @param {Job} job */
+function about({ description, command, remote, host }) {
+  const rows = [];
+  if (description) {
+    const pieces = splitURLs(description.trim()).map(({ text, isURL }) =>
+      isURL ? h('a', { href: text, target: '_blank', rel: 'noreferrer', dir: 'ltr' }, text) : text,
+    );
+    rows.push(h('dt', {}, 'Description'), h('dd', {}, h('bdi', {}, ...pieces)));
+  }
+  if (remote) {
+    rows.push(h('dt', {}, 'Command'), h('dd', { class: 'dim' }, isolated(`Only visible on ${host}.`)));
+  } else if (command) {
+    rows.push(h('dt', {}, 'Command'), h('dd', {}, h('code', { class: 'command', tabindex: '0' }, command.trim())));
+  }
+  return rows;
 }
 
 /** @typedef {[name: string, value: string, title: string]} Fact */
@@ -385,11 +402,11 @@ function runFacts(run, typical) {
     if (run.outcome) {
       const times = unusual(run.duration, typical);
       list.push([
-        'Took',
+        'Duration',
         `${format.duration(run.duration)}${times === null ? '' : `, ${times.toFixed(1)} times as long as usual`}`,
         '',
       ]);
-      list.push(['Ended', cause(run) || run.outcome, '']);
+      list.push(['Result', cause(run) || run.outcome, '']);
     }
     if (run.attempt && run.attempt > 1) {
       list.push(['Attempt', String(run.attempt), '']);
@@ -412,36 +429,23 @@ function runFacts(run, typical) {
 /** @param {Entry} entry */
 function jobFacts(entry) {
   const { job } = entry;
-  const zone = zoneOf(entry);
+
   /** @type {Fact[]} */
-  const list = [];
-  if (job.description) {
-    list.push(['Description', job.description, '']);
-  }
-  list.push([
-    'Schedule',
-    job.after
-      ? job.schedule
-      : job.schedule === 'manual'
-        ? 'Only on request.'
-        : describe(job.schedule, zone) || `${job.schedule}, ${zone}`,
-    job.schedule,
-  ]);
+  const list = [['Schedule', scheduleText(job), job.schedule]];
   if (entry.nextAt !== null && job.enabled) {
     list.push(['Next run', format.when(entry.nextAt, store.now()), format.utc(entry.nextAt)]);
   }
-  const command = job.remote ? 'Only its host shows it.' : job.command;
-  list.push(['Command', command.length > longest ? `${command.slice(0, longest)} …` : command, command]);
+
   const splay = job.delay ? `${format.duration(job.delay)} after each firing on ${job.host ?? 'this node'}` : '';
   const owed =
     job.owed &&
-    [`${format.count(job.owed.count, 'run')} since ${format.when(job.owed.first, store.now())}`, job.owed.waits]
+    [`${format.count(job.owed.count, 'firing')} since ${format.when(job.owed.first, store.now())}`, job.owed.waits]
       .filter(Boolean)
       .join('; ');
   for (const [name, value] of Object.entries({
     Host: job.host,
     Splay: splay,
-    Owed: owed,
+    Waiting: owed,
     Nodes: job.nodes?.join(', '),
     Limits: job.uses?.join(', '),
   })) {
@@ -459,8 +463,6 @@ function jobFacts(entry) {
   return list;
 }
 
-// Longer commands are truncated; the button copies the whole command.
-const longest = 120;
 const shownBars = 50;
 
 /**

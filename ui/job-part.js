@@ -16,7 +16,7 @@ export class JobPart extends HTMLElement {
 
   /**
    * @param {(job: string) => Promise<T>} ask
-   * @param {(answer: T) => Child[]} draw
+   * @param {(answer: T, job: string) => Child[]} draw
    */
   constructor(ask, draw) {
     super();
@@ -40,9 +40,9 @@ export class JobPart extends HTMLElement {
     /** @type {Child[]} */
     let content;
     try {
-      content = this.#draw(await this.#ask(this.#job));
+      content = this.#draw(await this.#ask(this.#job), this.#job);
     } catch (error) {
-      content = [h('p', { class: 'is-warning' }, `Could not load this: ${errorText(error)}`)];
+      content = [h('p', { class: 'is-warning' }, `Could not load this tab: ${errorText(error)}`)];
     }
     if (asked === this.#asked) {
       // Equal text stays in place, so that a selection survives.

@@ -6,9 +6,9 @@ import { jobAddress } from './addresses.js';
 import { plain } from './ansi.js';
 import { h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
 import { coarse, count, listed, when } from './format.js';
-import { lookOf, pauseOf, runningFor, runsNowhere, unusual, usual } from './health.js';
+import { pauseOf, runsNowhere } from './health.js';
 import { split } from './hosts.js';
-import { detail, sentence } from './job-words.js';
+import { detail, scheduleText, sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { store } from './store.js';
 import { drawTrend, trend } from './trend.js';
@@ -51,7 +51,7 @@ function next({ job, nextAt }, now) {
       job.schedule === '@reboot'
         ? 'at boot'
         : job.after
-          ? job.schedule
+          ? 'with its chain'
           : job.schedule === 'manual'
             ? 'on request'
             : 'never',
@@ -99,7 +99,7 @@ export class JobRow {
   #detail = h('code', {}, isolated(''));
   #nodes = new NodeMark();
   #trend = trend();
-  #ratio = h('strong', { class: 'ratio' });
+  #schedule = h('span', { class: 'schedule' });
   #at = h('strong', {});
   #left = h('span', {});
 
@@ -112,7 +112,8 @@ export class JobRow {
       h('a', { class: 'name', href: jobAddress(name), title: name }, isolated(name)),
       h('p', { class: 'what' }, this.#text, this.#detail),
       this.#nodes.element,
-      h('span', { class: 'took' }, this.#trend, this.#ratio),
+      h('span', { class: 'took' }, this.#trend),
+      this.#schedule,
       h('span', { class: 'next' }, this.#at, ' ', this.#left),
     );
   }
@@ -124,7 +125,7 @@ export class JobRow {
     }
     [this.entry, this.#cluster] = [entry, store.cluster];
     const { job } = entry;
-    const look = lookOf(entry);
+    const look = entry.health;
     if (this.#health !== look) {
       this.#health = look;
       replace(this.#sign, mark(look));
@@ -138,6 +139,8 @@ export class JobRow {
       : entry.nodes;
     this.#nodes.draw(ranOn, store.everywhere(job) && ranOn.length === store.nodes.length);
     drawTrend(this.#trend, job.history);
+    setText(this.#schedule, job.schedule);
+    this.#schedule.title = scheduleText(job);
     this.tick(store.now());
   }
 
@@ -148,8 +151,7 @@ export class JobRow {
       const text = sentence(job, now);
       setText(this.#text, text);
       this.#text.title = text;
-      const times = unusual(runningFor(job, now) ?? job.last_run?.duration, usual(job.history));
-      setText(this.#ratio, times === null ? '' : `${times.toFixed(1)} × usual`);
+
       const [at, left] = next(this.entry, now);
       setText(this.#at, at);
       setText(this.#left, left);
@@ -166,7 +168,7 @@ export class NodeRow {
     if (node) {
       redraw(this.element, node, () => [
         h('span', { class: 'sign' }, mark('failed')),
-        h('a', { class: 'name', href: '#nodes' }, isolated(node.name)),
+        h('a', { class: 'name', href: '#nodes' }, isolated(node.name || 'Cluster')),
         h('p', { class: 'what' }, isolated(node.text, 'text'), node.detail && h('code', {}, isolated(node.detail))),
       ]);
     }

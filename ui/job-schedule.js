@@ -5,8 +5,8 @@ import * as api from './api.js';
 import { h, isolated } from './dom.js';
 import { firingList } from './firing-list.js';
 import * as format from './format.js';
-import { zoneOf } from './job-page.js';
 import { JobPart } from './job-part.js';
+import { zoneOf } from './job-words.js';
 import { remarks } from './schedule-remarks.js';
 import { address } from './schedule-try.js';
 import { describe } from './schedule-words.js';
@@ -17,8 +17,8 @@ const shown = 6;
 /** Descriptions of the concurrency policies. @type {Record<string, string>} */
 const policies = {
   Allow: 'another run starts in parallel (Allow)',
-  Forbid: 'nothing starts (Forbid)',
-  Replace: 'it is stopped, and another starts (Replace)',
+  Forbid: 'the firing is skipped (Forbid)',
+  Replace: 'the old run is stopped, and a new run starts (Replace)',
 };
 
 /** @param {Next} next */
@@ -28,7 +28,7 @@ function draw(next) {
     return [];
   }
   const { job } = entry;
-  const zone = zoneOf(entry);
+  const zone = zoneOf(job);
   const either = next.dayMatch === 'or';
   const list = [
     ...remarks(job.schedule, zone, either),
@@ -38,9 +38,9 @@ function draw(next) {
     ),
   ].filter(Boolean);
   const when = job.after
-    ? [h('p', {}, 'It runs each time these jobs have ended: ', isolated(job.after.join(', ')), '.')]
+    ? [h('p', {}, 'The job runs each time these jobs have ended: ', isolated(job.after.join(', ')), '.')]
     : job.schedule === 'manual'
-      ? [h('p', {}, 'It runs only on request.')]
+      ? [h('p', {}, 'The job runs only on request.')]
       : [
           h('p', {}, isolated(job.schedule, 'mono'), h('span', { class: 'dim' }, `  ${zone}`)),
           h('p', { text: describe(job.schedule, zone, either) }),
@@ -52,7 +52,7 @@ function draw(next) {
                 'p',
                 { class: 'dim' },
                 job.schedule === '@reboot'
-                  ? 'It runs once, when the agent starts.'
+                  ? 'The job runs once, when the agent starts.'
                   : 'None: this schedule never fires again.',
               ),
           h(
@@ -77,16 +77,15 @@ function draw(next) {
       ...pair('Enabled', job.enabled ? 'yes' : 'no'),
       ...pair('Time zone', zone),
       ...pair(
-        'Captured',
+        'Captured output',
         [job.captureStdout || job.keepStdout ? 'stdout' : '', job.captureStderr ? 'stderr' : '']
           .filter(Boolean)
           .join(' and ') || 'nothing',
       ),
       ...(next.concurrencyPolicy
-        ? pair('While it still runs', policies[next.concurrencyPolicy] ?? next.concurrencyPolicy)
+        ? pair('If still running', policies[next.concurrencyPolicy] ?? next.concurrencyPolicy)
         : []),
       ...(job.clusterPolicy ? pair('Cluster policy', job.clusterPolicy) : []),
-      ...pair('Command', job.command),
     ),
   ];
 }
@@ -104,7 +103,7 @@ function overlaps({ firings: list, concurrencyPolicy: policy }, durations) {
   const longest = Math.max(0, ...durations);
   const shortest = Math.min(...gaps);
   return gaps.length > 0 && longest > shortest
-    ? `A run took ${format.duration(longest)}, and firings come ${format.span(shortest)} apart: ${policy === undefined ? 'runs may overlap' : `while it still runs, ${policies[policy] ?? policy}`}.`
+    ? `A run took ${format.duration(longest)}, but the firings are only ${format.span(shortest)} apart: ${policy === undefined ? 'runs may overlap' : `if the job is still running, ${policies[policy] ?? policy}`}.`
     : '';
 }
 

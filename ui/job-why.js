@@ -1,28 +1,22 @@
-// The "Why" tab: the decision that a firing would get now, and those of recent firings.
+// The Why tab: what the cluster would do if the job were due now, and what happened to its recent firings.
 
-/** @import {Decision, Missed, Why} from './types.js' */
+/** @import {FiringResult} from './firing-results.js' */
+/** @import {Why} from './types.js' */
+import { runAddress } from './addresses.js';
 import * as api from './api.js';
-import { h, isolated, tableHead } from './dom.js';
+import { h, isolated, labelledTable } from './dom.js';
+import { firingResults, leftToOthers } from './firing-results.js';
 import * as format from './format.js';
-import { JobPart } from './job-part.js';
 import { condition, runsNowhere } from './health.js';
+import { JobPart } from './job-part.js';
+import { labelled } from './marks.js';
 import { store } from './store.js';
-
-/** @type {Record<string, string>} */
-const kinds = {
-  run: 'is-ok',
-  missed: 'is-failed',
-  abandoned: 'is-failed',
-  denied: 'is-warning',
-  pending: 'is-warning',
-  deferred: 'is-warning',
-};
 
 /** @param {string|null} [at] */
 const when = (at) => (at ? format.when(at, store.now(), true) : '–');
 
 /** The verdicts of this node that say nothing about the others. */
-const onlyHere = ['not-leader', 'not-owner', 'excluded', 'paused'];
+const onlyHere = [...leftToOthers, 'paused', 'disabled'];
 
 /** What the cluster would do with a firing that was due now. @param {Why} why */
 function verdict(why) {
@@ -35,7 +29,7 @@ function verdict(why) {
     return h(
       'p',
       { class: 'verdict would-skip' },
-      h('strong', {}, 'A firing now would not run'),
+      h('strong', {}, 'If the job were due now, it would not run'),
       ': ',
       isolated(`${obstacle.kind}, ${obstacle.detail}.`),
     );
@@ -48,7 +42,7 @@ function verdict(why) {
     h(
       'strong',
       {},
-      `A firing now would ${action === 'run' ? 'run' : 'not run'} on `,
+      `If the job were due now, it would ${action === 'run' ? 'run' : 'not run'} on `,
       isolated(elsewhere ? format.listed(elsewhere) : node),
     ),
     ': ',
@@ -57,14 +51,16 @@ function verdict(why) {
   );
 }
 
-/** @param {Why} why */
-function draw(why) {
-  const { node, owed, decisions, missed } = why;
-  const waiting = condition(why, 'approval') ? 'To approve' : 'Yet to run';
+/** @param {Why} why @param {string} name of the job */
+function draw(why, name) {
+  const { owed } = why;
+  const job = store.entries.get(name)?.job;
+  const results = firingResults(why, job !== undefined && store.everywhere(job));
+  const waiting = condition(why, 'approval') ? 'Waiting for approval' : 'Waiting to run';
   return [
     verdict(why),
     ...(why.health?.withheld ?? []).map(({ nodes, reason }) =>
-      h('p', { class: 'remark' }, isolated(`Not on ${format.listed(nodes)}: ${reason}.`)),
+      h('p', { class: 'remark' }, isolated(`The job does not run on ${format.listed(nodes)}: ${reason}.`)),
     ),
     owed
       ? h(
@@ -75,94 +71,31 @@ function draw(why) {
         )
       : null,
     h('h2', {}, 'Recent firings'),
-    decisions.length === 0
-      ? h('p', { class: 'dim' }, 'No firing was due on this node since the agent started.')
-      : h(
-          'table',
-          { class: 'list', 'data-testid': 'why-table' },
-          tableHead(['Firing', 'Outcome', 'Why']),
-          h('tbody', {}, ...[...decisions].reverse().map((d) => row(d, node))),
+    results.length === 0
+      ? h('p', { class: 'dim' }, 'There is no record of a recent firing.')
+      : labelledTable(
+          ['Firing', 'Result', 'Node', 'Reason'],
+          results.map((result) => row(name, result)),
+          { 'data-testid': 'why-table' },
         ),
-    missed.length > 0 ? missedTable(missed) : null,
   ];
 }
 
-/** @param {Decision} d @param {string} node the one that answers */
-function row(d, node) {
+/** @param {string} job @param {FiringResult} firing */
+function row(job, { at, first, count = 1, look, result, node = '', reason, code, run }) {
   return h(
     'tr',
     {},
     h(
       'td',
-      { class: 'tight', title: format.utc(d.firing) },
-      when(d.firing ?? d.at),
-      d.count > 1 ? h('div', { class: 'faint loose' }, `and ${d.count - 1} before, since ${when(d.first)}`) : null,
+      { class: 'tight', title: format.utc(at) },
+      run ? h('a', { href: runAddress(job, run) }, when(at)) : when(at),
+      count > 1 &&
+        h('div', { class: 'faint loose' }, `and ${format.count(count - 1, 'earlier firing')} since ${when(first)}`),
     ),
-    h('td', { class: `tight ${kinds[d.outcome] ?? 'dim'}`, text: d.outcome }),
-    h(
-      'td',
-      {},
-      isolated(d.reason),
-      h(
-        'div',
-        { class: 'faint' },
-        h('span', { class: 'mono', text: d.code }),
-        d.trigger === 'schedule' ? null : ` · ${d.trigger}`,
-        d.owner ? ' · owner ' : null,
-        d.owner ? isolated(d.owner) : null,
-        d.node && d.node !== node ? h('span', {}, ' · decided by ', isolated(d.node)) : null,
-      ),
-    ),
-  );
-}
-
-/** @param {Missed[]} missed oldest first */
-function missedTable(missed) {
-  return h(
-    'section',
-    {},
-    h('h2', {}, 'Missed'),
-    h(
-      'table',
-      { class: 'list' },
-      tableHead(['Firing', 'Why it did not run']),
-      h(
-        'tbody',
-        {},
-        ...[...missed]
-          .reverse()
-          .map((m) =>
-            h(
-              'tr',
-              {},
-              h(
-                'td',
-                { class: 'tight', title: format.utc(m.firing) },
-                when(m.firing),
-                m.count
-                  ? h(
-                      'div',
-                      { class: 'faint loose' },
-                      `and ${(m.count - 1).toLocaleString('en')} before, since ${when(m.first)}`,
-                    )
-                  : null,
-              ),
-              h(
-                'td',
-                {},
-                isolated(m.reason),
-                h(
-                  'div',
-                  { class: 'faint' },
-                  h('span', { class: 'mono', text: m.code }),
-                  m.node ? ' · ' : null,
-                  m.node ? isolated(m.node) : null,
-                ),
-              ),
-            ),
-          ),
-      ),
-    ),
+    h('td', {}, labelled(look, result)),
+    h('td', { class: 'tight' }, isolated(node)),
+    h('td', {}, isolated(reason), code && h('span', { class: 'faint' }, ` (${code})`)),
   );
 }
 

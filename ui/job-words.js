@@ -15,12 +15,10 @@ import {
   unusual,
   usual,
 } from './health.js';
+import { describe } from './schedule-words.js';
 
 /** @param {string|null|undefined} text */
 const trimPeriod = (text) => (text ?? '').replace(/\.$/, '');
-
-/** @param {number} times */
-const ratio = (times) => (times < 10 ? times.toFixed(1) : String(Math.round(times)));
 
 /** @param {Job} job */
 const onSeveralHosts = (job) => (job.ran_on?.length ?? 0) > 1;
@@ -60,21 +58,21 @@ const blocked = 'Skipped until a manual run succeeds.';
 function follows(job, last, now) {
   const [run] = activeRuns(job);
   if (run) {
-    return `${run.trigger === 'retry' ? 'Tries again now' : 'Runs again'} on ${run.node}.`;
+    return `${run.trigger === 'retry' ? 'Retrying now' : 'Running again'} on ${run.node}.`;
   }
   const due = job.retry?.at ?? last.retry_at; // only the record shows another node's retry of an EveryNode job
   if (!due) {
     return job.blocked ? blocked : '';
   }
   if (job.retry?.waits && !pauseOf(job)) {
-    return `Tries again later: ${job.retry.waits}.`;
+    return `Retrying later: ${job.retry.waits}.`;
   }
   const wait = Date.parse(due) - now;
   return pauseOf(job)
-    ? 'Tries again after the pause.'
+    ? 'Retrying after the pause.'
     : wait < 1000
-      ? 'Tries again now.'
-      : `Tries again in ${coarse(wait / 1000)}${last.retry_at && last.node ? ` on ${last.node}` : ''}.`;
+      ? 'Retrying now.'
+      : `Retrying in ${coarse(wait / 1000)}${last.retry_at && last.node ? ` on ${last.node}` : ''}.`;
 }
 
 /** The checks of a job's sla, in words. @type {Record<string, string>} */
@@ -102,7 +100,7 @@ function problemWithoutRecord(job) {
     case 'missed':
       return job.missed ? undefined : worst;
     case 'overdue':
-      return job.overdue || job.waits_for ? undefined : worst;
+      return worst.code !== 'no-success' && (job.overdue || job.waits_for) ? undefined : worst;
     default:
       return worst;
   }
@@ -166,6 +164,19 @@ export function sentence(job, now) {
 export const pausedOn = (job) =>
   job.paused_on && !job.paused?.everywhere ? ` on ${listed(job.paused_on.map((pause) => pause.node ?? ''))}` : '';
 
+/** Points out a slow run, which is not a problem until the agent says so. @param {Job} job @param {number} now */
+function runningSentence(job, now) {
+  const took = runningFor(job, now);
+  if (took === null) {
+    return 'Starting.';
+  }
+  const typical = usual(job.history);
+  const slow = (unusual(took, typical) ?? 0) > 1;
+  return slow
+    ? `Running for ${span(took)}, usually ${duration(typical)}.`
+    : `Running since ${when(now - 1000 * took, now)}.`;
+}
+
 /** @param {Job} job @param {number} now */
 function state(job, now) {
   const last = job.last_run;
@@ -179,31 +190,29 @@ function state(job, now) {
       .filter(Boolean)
       .join(' ');
   }
-  const took = runningFor(job, now);
-  switch (healthOf(job, now)) {
+
+  switch (healthOf(job)) {
     case 'failed':
       return blocked; // this node has no record of the failure
     case 'missed':
       return missedSentence(job, now);
-    case 'late':
+    case 'overdue':
+    case 'waiting':
       if (job.waits_for && !job.waiting) {
-        return `Its chain waits for ${job.waits_for.join(', ')}, which does not answer.`;
+        return `Its chain is waiting for ${job.waits_for.join(', ')}, which is not responding.`;
       }
       if (job.overdue) {
         return job.overdue.map((limit) => limits[limit] ?? limit).join(' ') + (job.awaiting ? ' Needs approval.' : '');
       }
-      if (job.waiting && took === null) {
-        return 'Waiting for a slot of a shared limit.';
-      }
-      return took === null
-        ? `${count(job.owed?.count ?? 1, 'run')} owed since ${when(job.owed?.first ?? now, now)}.`
-        : `Running for ${span(took)}, ${ratio(unusual(took, usual(job.history)) ?? 1)} times as long as usual.`;
+      return job.waiting
+        ? `Waiting for a slot: ${job.waiting}.`
+        : `${count(job.owed?.count ?? 1, 'firing')} waiting to run since ${when(job.owed?.first ?? now, now)}.`;
     case 'approval':
       return `Needs approval for the round of ${when(job.awaiting?.[0] ?? now, now)}.`;
     case 'over':
       return `No open problem. Its last run, on ${last?.node}, did not succeed.`;
     case 'running':
-      return took === null ? 'Starting.' : `Running since ${when(now - 1000 * took, now)}.`;
+      return runningSentence(job, now);
     case 'paused': {
       const pause = pauseOf(job);
       return `Paused${pausedOn(job)}${pause?.until ? ` until ${when(pause.until, now)}` : ''}${pause?.note ? `: ${trimPeriod(pause.note)}` : ''}.`;
@@ -260,7 +269,7 @@ export function detail(job) {
       ? explanation(last, job)
       : (job.last_error ?? condition(job, 'failing')?.detail ?? ''); // it failed on another node
   }
-  return job.waiting ?? job.missed?.reason ?? (pauseOf(job) || job.awaiting ? '' : (job.owed?.waits ?? ''));
+  return job.missed?.reason ?? (pauseOf(job) || job.awaiting ? '' : (job.owed?.waits ?? ''));
 }
 
 /** @type {Record<string, string>} */
@@ -268,10 +277,24 @@ export const triggers = {
   schedule: 'the schedule',
   late: 'the schedule, late',
   retry: 'a retry',
-  reboot: 'the start of the agent',
+  reboot: 'agent startup',
   manual: 'a manual start',
   after: 'its chain',
 };
 
 /** Who or what started a run. @param {{trigger?: string, by?: string}} run */
 export const starter = ({ trigger, by }) => by || (triggers[trigger ?? ''] ?? trigger ?? '–');
+
+/** The time zone of a job's schedule. @param {Job} job */
+export const zoneOf = (job) => job.timezone ?? (job.utc ? 'UTC' : 'local');
+
+/** The schedule of a job in words, where that is possible. @param {Job} job */
+export function scheduleText(job) {
+  if (job.after) {
+    return job.schedule;
+  }
+  if (job.schedule === 'manual') {
+    return 'Only on request.';
+  }
+  return describe(job.schedule, zoneOf(job)) || `${job.schedule}, ${zoneOf(job)}`;
+}

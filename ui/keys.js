@@ -1,4 +1,4 @@
-// Keyboard shortcuts. Single keys are ignored in input fields and while a dialog is open.
+// Keyboard shortcuts. Single keys are ignored in input fields and while a dialog or the menu is open.
 
 import { openPalette } from './palette.js';
 
@@ -15,7 +15,7 @@ export function startKeys(keys) {
       event.metaKey ||
       event.altKey ||
       event.defaultPrevented ||
-      document.querySelector('dialog[open]')
+      document.querySelector('dialog[open], #menu:popover-open')
     ) {
       return;
     }

@@ -29,7 +29,7 @@ class MaintenancePage extends HTMLElement {
   #list = h('ul', { class: 'paused', 'data-testid': 'pauses' });
   #which = h('input', {
     name: 'which',
-    value: '*',
+
     required: true,
     maxlength: 256,
     autocomplete: 'off',
@@ -71,10 +71,10 @@ class MaintenancePage extends HTMLElement {
         {},
         'Jobs',
         this.#which,
-        h('span', { class: 'dim' }, 'A name, or a pattern such as backup-*. * alone means all jobs.'),
+        h('span', { class: 'dim' }, 'Enter a name, a pattern such as backup-*, or * for all jobs.'),
       ),
       this.#names,
-      h('label', {}, 'For', this.#ends),
+      h('label', {}, 'Duration', this.#ends),
       this.#until,
       h('label', {}, 'Reason', this.#note, h('span', { class: 'dim' }, 'Shown at the top of every page.')),
       h('div', { class: 'acts' }, this.#send),
@@ -94,7 +94,7 @@ class MaintenancePage extends HTMLElement {
       h(
         'p',
         { class: 'lead' },
-        'A pause applies wherever the job runs, and ends automatically. Skipped runs are not caught up.',
+        'A pause applies wherever the job runs, and ends automatically. Firings that it skips are not run later.',
       ),
       this.#list,
       h('p', { class: 'remark cannot-operate' }, 'Pausing and resuming need a token with the scope "operate".'),
@@ -110,7 +110,7 @@ class MaintenancePage extends HTMLElement {
   #read() {
     const [view, job] = segments();
     if (view === 'pause') {
-      this.#which.value = job || '*';
+      this.#which.value = job ?? '';
       this.#draw();
     }
   }
@@ -144,7 +144,10 @@ class MaintenancePage extends HTMLElement {
       .filter((entry) => entry.nextAt !== null && entry.nextAt < end && entry.job.enabled)
       .sort((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0));
     const running = chosen.filter((entry) => entry.job.running).length;
-    setText(this.#send, `Pause ${job ?? count(chosen.length, 'job')} until ${when(end + 500, now)}`); // seconds is rounded
+    setText(
+      this.#send,
+      match === '' ? 'Pause' : `Pause ${job ?? count(chosen.length, 'job')} until ${when(end + 500, now)}`,
+    ); // seconds is rounded
     this.#send.disabled = chosen.length === 0 || seconds <= 0;
     this.#until.hidden = this.#ends.value !== 'until';
     const held = pauses();
@@ -192,6 +195,14 @@ class MaintenancePage extends HTMLElement {
         ),
       ),
     );
+    if (match === '') {
+      replace(
+        this.#preview,
+        h('h2', {}, 'What this does'),
+        h('p', {}, 'Enter a job or a pattern to see which firings the pause would skip.'),
+      );
+      return;
+    }
     const length = seconds % hour === 0 ? `${seconds / hour}h` : `${Math.round(seconds / 60)}m`;
     const what =
       match === '*'
@@ -208,8 +219,8 @@ class MaintenancePage extends HTMLElement {
         chosen.length === 0
           ? 'No job matches.'
           : due.length === 0
-            ? 'Nothing is due in this time.'
-            : `${count(due.length, 'job')} would have run in this time.`,
+            ? 'Nothing is due during the pause.'
+            : `${count(due.length, 'job')} would have run during the pause.`,
       ),
       due.length > 0
         ? h(

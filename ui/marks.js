@@ -12,7 +12,11 @@ const shapes = {
     ['path', { class: 'cut', d: 'M5.3 5.3l5.4 5.4M10.7 5.3l-5.4 5.4' }],
   ],
   missed: [['circle', { class: 'ring gaps', cx: 8, cy: 8, r: 6 }]],
-  late: [['path', { d: 'M3 2h10L8 8l5 6H3l5-6z' }]],
+  waiting: [
+    ['circle', { class: 'ring', cx: 8, cy: 8, r: 6 }],
+    ['path', { class: 'ring', d: 'M8 4.5V8.5h3' }],
+  ],
+  overdue: [['path', { d: 'M3 2h10L8 8l5 6H3l5-6z' }]],
   lost: [['path', { class: 'ring', d: 'M4.5 5.5a3.5 3.5 0 1 1 3.5 4v1.2M8 13v1.6' }]],
   approval: [
     ['circle', { cx: 8, cy: 4.5, r: 3 }],

@@ -49,7 +49,7 @@ export function membersGraph(cluster) {
       class: 'graph',
       viewBox: `0 0 ${width} ${height}`,
       role: 'img',
-      'aria-label': 'Which nodes agree with each other. The table beside says the same.',
+      'aria-label': 'Which nodes agree with each other. The table of nodes contains the same information.',
     },
     svg(
       'defs',

@@ -25,12 +25,12 @@ import { listed, when } from './format.js';
 /** How a status looks and what it means. @type {Record<PeerStatus, {kind: string, glyph: string, words: string}>} */
 export const statuses = {
   self: { kind: 'is-running', glyph: '◉', words: 'serves this page' },
-  agreed: { kind: 'is-ok', glyph: '●', words: 'runs the same jobs' },
+  agreed: { kind: 'is-ok', glyph: '●', words: 'is connected and has the same jobs' },
   syncing: { kind: 'is-warning', glyph: '◐', words: 'has different jobs' },
   drifted: { kind: 'is-failed', glyph: '◧', words: 'has had different jobs for several checks' },
   untrusted: { kind: 'is-failed', glyph: '✗', words: 'fails the certificate check' },
   conflict: { kind: 'is-failed', glyph: '⚠', words: 'has the same name as another node' },
-  unreachable: { kind: 'is-failed', glyph: '○', words: 'does not answer' },
+  unreachable: { kind: 'is-failed', glyph: '○', words: 'is not responding' },
   unknown: { kind: 'is-disabled', glyph: '◌', words: 'has not been contacted yet' },
 };
 
@@ -133,7 +133,7 @@ export function standbys(cluster, now) {
     ...(cluster?.drained ?? []).map(({ node, since, by, done, running }) => ({
       name: node,
       label: done ? 'drained' : 'draining',
-      words: `${node} is ${done ? 'drained' : 'draining'} since ${when(since, now)}${by ? ` (${by})` : ''}${running ? `, and waits for ${listed(running)}` : ''}.`,
+      words: `${node} has been ${done ? 'drained' : 'draining'} since ${when(since, now)}${by ? ` (${by})` : ''}${running ? `, and is waiting for ${listed(running)}` : ''}.`,
     })),
     ...(cluster?.roster ?? [])
       .filter((member) => !member.vote && member.role !== 'worker')

@@ -31,7 +31,7 @@ export function openMitigation(names) {
     const status = h(
       'span',
       { class: 'dim' },
-      twice ? 'runs on another node' : job && chained(job) ? 'its chain will not continue' : '',
+      twice ? 'already running on another node' : job && chained(job) ? 'its chain will not continue' : '',
     );
     return {
       name,
@@ -125,7 +125,11 @@ export function openMitigation(names) {
   };
 
   const dialog = open('Start or stop jobs', 'mitigation-dialog', [
-    h('p', { class: 'dim' }, `Jobs start ${stagger} ms apart on this node, or on their owner if they cannot run here.`),
+    h(
+      'p',
+      { class: 'dim' },
+      `Jobs start ${stagger} ms apart on this node, unless a job can only run on a different node.`,
+    ),
     h('ul', { class: 'results', 'data-testid': 'mitigation-results' }, ...rows.map((row) => row.item)),
     tally,
     h(

@@ -17,10 +17,10 @@ const words = { timezone: 'time zone', enabled: 'value of enabled' };
  */
 export function sentences({ node, missing = [], extra = [], changed = [], error }) {
   return [
-    ...(error ? [`${node} has other jobs. ${error}.`] : []),
+    ...(error ? [`${node} has different jobs. ${error}.`] : []),
     ...changed.map(
       ({ job, keys }) =>
-        `${job} has another ${keys
+        `${job} has a different ${keys
           .map((key) => words[key] ?? key)
           .join(', ')
           .replace(/, ([^,]*)$/, ' and $1')} on ${node}.`,
@@ -66,7 +66,7 @@ class NodeDifferences extends HTMLElement {
         ...(list.length === 0
           ? []
           : [
-              h('h2', {}, 'What differs'),
+              h('h2', {}, 'Differences between the nodes'),
               h('ul', {}, ...list.slice(0, limit).map((text) => h('li', {}, isolated(text)))),
               list.length > limit
                 ? h('p', { class: 'dim' }, `and ${count(list.length - limit, 'more difference')}`)

@@ -1,11 +1,10 @@
-// What is wrong with each node, from the state of the peers and from the agent's list of problems.
-// Everything is pure.
+// Describes the problems that the agent reports for the nodes and the cluster. Everything is pure.
 
 /** @import {Cluster, OpenProblem, Peer} from './types.js' */
 import { listed } from './format.js';
 import { standbys, statuses } from './members.js';
 
-/** @typedef {{key: string, name: string, text: string, detail: string}} TroubledNode */
+/** @typedef {{name: string, text: string, detail: string}} TroubledNode */
 
 // On the node that serves the page, these problems have banners.
 const bannerCodes = ['reload-failed', 'not-in-effect', 'undelivered'];
@@ -21,6 +20,9 @@ export function unhealthyPeers(cluster) {
     .sort((a, b) => Number(b.status === 'unreachable') - Number(a.status === 'unreachable'));
 }
 
+/** Whether a problem keeps all Leader jobs from running. @param {{code: string}} problem */
+export const stopsCluster = ({ code }) => code === 'no-quorum' || code === 'conflict';
+
 /**
  * @param {OpenProblem} problem
  * @param {Cluster|null} cluster
@@ -29,34 +31,40 @@ export function hasBanner({ code, node }, cluster) {
   if (code === 'member') {
     return standbys(cluster, 0).some(({ name, label }) => name === node && label === 'no vote');
   }
+  if (stopsCluster({ code })) {
+    return cluster?.conflict || !cluster?.quorate;
+  }
   const here = !cluster?.enabled || node === cluster.node_name;
   return here && bannerCodes.includes(code);
 }
 
 /** @param {string[]} [jobs] */
-export const heldUp = (jobs) => (jobs ? ` It holds up ${listed(jobs)}.` : '');
+export const heldUp = (jobs) => (jobs ? ` This blocks ${listed(jobs)}.` : '');
 
 /**
- * One entry for each node with a problem that has no banner.
+ * One entry for each node with a problem that has no banner, with unreachable nodes first. The entry for the
+ * cluster as a whole has the name ''.
  * @param {Cluster|null} cluster
  * @param {OpenProblem[]} problems
  * @returns {TroubledNode[]}
  */
 export function troubledNodes(cluster, problems) {
-  const nodes = unhealthyPeers(cluster).map((peer) => {
-    const name = peer.node_name ?? peer.host;
-    const jobs = problems.find(({ node, code }) => node === name && code === 'member-missing')?.jobs;
-    const text = `The node ${statuses[peer.status].words}.${heldUp(jobs)}`;
-    return { key: peer.host, name, text, detail: peer.last_error ?? '' };
-  });
-  for (const problem of problems) {
-    const { node: name, code, cause, jobs } = problem;
-    if (!name || hasBanner(problem, cluster) || nodes.some((node) => node.name === name)) {
+  /** @type {Map<string, TroubledNode>} */
+  const nodes = new Map();
+  const missing = problems.filter(isMissing);
+  for (const problem of [...missing, ...problems]) {
+    const { node: name = '', cause, jobs } = problem;
+    if (nodes.has(name) || hasBanner(problem, cluster)) {
       continue;
     }
-    const missing = code === 'member-missing';
-    const text = `The node ${missing ? statuses.unreachable.words : 'has a problem'}.${heldUp(jobs)}`;
-    nodes.push({ key: name, name, text, detail: missing ? '' : cause });
+    const peer = unhealthyPeers(cluster).find(({ node_name: known, host }) => (known ?? host) === name);
+    const [state, detail] = isMissing(problem)
+      ? [statuses[peer?.status ?? 'unreachable'].words, peer?.last_error ?? '']
+      : ['has a problem', cause];
+    nodes.set(name, { name, text: `The ${name ? 'node' : 'cluster'} ${state}.${heldUp(jobs)}`, detail });
   }
-  return nodes;
+  return [...nodes.values()];
 }
+
+/** Whether a problem is that a node does not respond. @param {OpenProblem} problem */
+export const isMissing = ({ code }) => code === 'member-missing';

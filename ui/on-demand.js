@@ -6,5 +6,5 @@ import './app.js';
 import './action-list.js';
 import './chain-list.js';
 import './chain-page.js';
-import './run-timeline.js';
 import './runs-page.js';
+import './upcoming-page.js';

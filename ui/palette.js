@@ -23,13 +23,10 @@ const views = [
   ['runs/summary', '', 'slowest jobs'],
   ['chains', '5', 'chains'],
   ['nodes', '2', 'nodes'],
-  ['actions', '6', 'actions'],
+  ['actions', '6', 'action log'],
   ['pause', '3', 'maintenance: pause jobs'],
-  ['timeline/runs', '4', 'timeline'],
-  ['timeline/runs/night', '', 'last night'],
-  ['timeline/outcomes', '', 'outcomes of days (heat map)'],
-  ['timeline/next', '', 'next firings (radar)'],
-  ['timeline/week', '', 'calendar of the week'],
+  ['runs/timeline', '4', 'timeline of runs'],
+  ['upcoming', '', 'upcoming firings and calendar'],
   ['tv', 'w', 'wallboard'],
 ];
 
@@ -85,7 +82,7 @@ function commands() {
   return [
     { label: 'Refresh', hint: 'g', act: () => store.refresh() },
     ...(store.may('reload')
-      ? [{ label: 'Reload the configuration of the agent', hint: '', act: () => void actions.reload() }]
+      ? [{ label: "Reload the agent's configuration", hint: '', act: () => void actions.reload() }]
       : []),
     {
       label: pref('density') === 'compact' ? 'Comfortable rows' : 'Compact rows',
@@ -96,16 +93,16 @@ function commands() {
     ...views.map(([view, hint, name]) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),
     { label: 'Try a schedule', hint: 's', act: () => go('#sandbox') },
     { label: 'Settings', hint: '', act: openSettings },
-    { label: 'Keys', hint: '?', act: openHelp },
+    { label: 'Keyboard shortcuts', hint: '?', act: openHelp },
     ...[
-      { what: 'fail', names: named((entry) => entry.failing) },
-      { what: 'run', names: named((entry) => entry.job.running) },
+      { what: 'failing', names: named((entry) => entry.failing) },
+      { what: 'running', names: named((entry) => entry.job.running) },
     ]
       .filter(({ names }) => names.length > 0)
       .flatMap(({ what, names }) => [
-        { label: `Tail the jobs that ${what}`, hint: `${names.length}`, act: () => openTail(names) },
+        { label: `Tail the ${what} jobs`, hint: `${names.length}`, act: () => openTail(names) },
         {
-          label: `Start or cancel the jobs that ${what} …`,
+          label: `Start or stop the ${what} jobs …`,
           hint: `${names.length}`,
           operates: true,
           act: () => openMitigation(names),
@@ -116,13 +113,13 @@ function commands() {
 
 /** @returns {Command[]} */
 function jobCommands() {
-  return store.list().flatMap(({ job, health, failing }) => {
+  return store.list().flatMap(({ job, health }) => {
     const { name } = job;
     const go = (/** @type {string} */ part) => () => {
       location.hash = jobAddress(name, part);
     };
     /** @type {Command[]} */
-    const list = [{ label: 'Open', hint: healths[failing ? 'failed' : health], job: name, act: go('') }];
+    const list = [{ label: 'Open', hint: healths[health], job: name, act: go('') }];
     if (job.enabled) {
       list.push({ label: 'Run', hint: '', job: name, operates: true, act: () => void actions.run(name) });
     }

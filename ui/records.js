@@ -1,7 +1,7 @@
 // What the lists of stored runs share: filters, columns, and the note on missing records.
 
 /** @import {Child} from './dom.js' */
-/** @import {Filter} from './paged-list.js' */
+/** @import {Filter} from './filters.js' */
 /** @import {RunPage, RunRecord} from './types.js' */
 import { runAddress } from './addresses.js';
 import { h, isolated } from './dom.js';
@@ -28,7 +28,7 @@ export function recordsOf(name) {
   return { name, ...(host && { node: host }) };
 }
 
-export const recordHeads = ['Time', 'Result', 'Took', 'Node', 'Started by', 'Cause'];
+export const recordHeads = ['Time', 'Result', 'Duration', 'Node', 'Started by', 'Cause'];
 
 /**
  * @param {RunRecord} record
@@ -67,7 +67,7 @@ export function coverageNote({ complete_since: since, gaps = [], catching_up: ca
   }
   if (gaps.length > 0) {
     const periods = gaps.map((gap) => {
-      const whose = gap.node ? `of ${gap.node} ` : '';
+      const whose = gap.node ? `for ${gap.node} ` : '';
       return `${whose}from ${at(gap.from)} to ${at(gap.to)}`;
     });
     notes.push(`Records may be missing ${listed(periods)}.`);

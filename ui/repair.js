@@ -39,7 +39,7 @@ export function askRetry({ firing = '', steps }, name) {
         ),
       ),
       steps.some((step) => step.name === name && step.state === 'unknown') &&
-        h('p', { class: 'remark' }, 'Its node does not respond. The step may still be running there.'),
+        h('p', { class: 'remark' }, 'The node of this step is not responding, so the step may still be running there.'),
     ],
     'Retry',
     () => {

@@ -64,7 +64,7 @@ export function runPlot(buckets, width, now, choose) {
   // The middle of a column is on its day, also after a change of the clock.
   const label = (/** @type {number} */ at) => (width < day ? when(at, now) : dayOfMonth(new Date(at + width / 2)));
   return totals.length === 0
-    ? [h('p', { class: 'dim' }, 'No run in this time.')]
+    ? [h('p', { class: 'dim' }, 'No runs in this period.')]
     : [
         h(
           'p',

@@ -1,5 +1,5 @@
-// The stored runs of all jobs, one by one or summed up by job. The list comes first, because its cost
-// does not depend on the number of records.
+// The Runs page: the stored runs of all nodes as a list, a timeline or a summary, with one set of filters.
+// The list comes first, because its cost does not depend on the number of records.
 
 /** @import {Page} from './paged-list.js' */
 /** @import {Period} from './periods.js' */
@@ -7,52 +7,58 @@
 import { runsAddress, segments } from './addresses.js';
 import * as api from './api.js';
 import { button, h, isolated, setAttribute } from './dom.js';
+import { Filters } from './filters.js';
 import { count, duration } from './format.js';
 import { PagedList } from './paged-list.js';
 import { lastNight } from './periods.js';
 import { coverageNote, pageNote, recordCells, recordFilters, recordHeads } from './records.js';
+import { Timeline } from './run-timeline.js';
 import { store } from './store.js';
 
 /** @type {[string, () => Period][]} */
 const periods = [
   ['Any time', () => ({ from: '', to: '' })],
+  ['1 h', () => ({ from: '1h', to: '' })],
   ['Last night', () => lastNight(store.now())],
   ['24 h', () => ({ from: '24h', to: '' })],
   ['7 days', () => ({ from: '7d', to: '' })],
   ['30 days', () => ({ from: '30d', to: '' })],
 ];
 
-const totalHeads = ['Job', 'Runs', 'Failed', 'Lost', 'Missed', 'Median', 'Longest', 'Compared'];
+const totalHeads = ['Job', 'Runs', 'Failed', 'Lost', 'Missed', 'Median', 'Longest', 'Duration'];
 
 class RunsPage extends HTMLElement {
-  #parts = {
-    all: part('All runs', new PagedList(['Job', ...recordHeads], pageOfRuns)),
-    summary: part('Summary by job', new PagedList(totalHeads, pageOfTotals, ['Previous', 'Next'])),
-  };
-  #list = this.#parts.all.list;
-  #periods = periods.map(([label, period]) => button(label, () => this.#list.set(period()), { class: 'show' }));
+  #filters = new Filters();
+  #runs = new PagedList(this.#filters, ['Job', ...recordHeads], pageOfRuns);
+  #timeline = new Timeline();
+  #totals = new PagedList(this.#filters, totalHeads, pageOfTotals, ['Previous', 'Next']);
+  #tabs = [
+    tab('all', 'List', this.#runs.table),
+    tab('timeline', 'Timeline', this.#timeline.element),
+    tab('summary', 'Summary by job', this.#totals.table),
+  ];
+  #periods = periods.map(([label, period]) => button(label, () => this.#filters.set(period()), { class: 'show' }));
   /** The nodes that the filter offers. */
   #nodes = '';
 
   connectedCallback() {
-    const { all, summary } = this.#parts;
-    all.section.className = 'all-runs';
-    summary.section.className = 'run-totals';
+    this.#runs.table.classList.add('all-runs');
+    this.#totals.table.classList.add('run-totals');
     this.append(
       h('h1', {}, 'Runs'),
       h('p', { class: 'lead' }, 'What ran on all nodes, and how long it took.'),
       h(
         'div',
         { class: 'toolbar' },
-        h('nav', { class: 'parts', 'aria-label': 'Form of the runs' }, all.link, summary.link),
+        h('nav', { class: 'parts', 'aria-label': 'View' }, ...this.#tabs.map(({ link }) => link)),
         h('div', { class: 'shows', role: 'group', 'aria-label': 'Period' }, ...this.#periods),
       ),
-      all.section,
-      summary.section,
+      this.#filters.element,
+      ...this.#tabs.map(({ section }) => section),
     );
     document.addEventListener('route', () => this.#show());
     store.on('events', () => {
-      all.list.outdated = true;
+      this.#runs.outdated = true;
     });
     store.on('tick', () => {
       if (this.#nodes !== store.nodes.join()) {
@@ -67,17 +73,25 @@ class RunsPage extends HTMLElement {
     if (view !== 'runs') {
       return;
     }
-    const current = wanted === 'summary' ? 'summary' : 'all';
+    const current = this.#tabs.find(({ id }) => id === wanted)?.id ?? 'all';
     this.#nodes = store.nodes.join();
-    this.#list = this.#parts[current].list;
-    this.#list.show(runsAddress(current), [['job', 'Job or pattern', 'search'], ...recordFilters()]);
+    this.#filters.show(runsAddress(current), [['job', 'Job or pattern', 'search'], ...recordFilters()]);
 
-    const filters = filtersOf(this.#list.query);
-    for (const [id, { link, section }] of Object.entries(this.#parts)) {
+    const filters = filtersOf(this.#filters.query);
+    for (const { id, link, section } of this.#tabs) {
       link.href = runsAddress(id, filters);
       setAttribute(link, 'aria-current', id === current ? 'true' : undefined);
       section.hidden = id !== current;
     }
+    if (current === 'timeline') {
+      if (!filters['from'] && !filters['to']) {
+        filters['from'] = '24h'; // a time axis needs a period
+      }
+      this.#timeline.show(filters);
+    } else {
+      (current === 'all' ? this.#runs : this.#totals).show();
+    }
+    this.#periods[0].hidden = current === 'timeline';
     periods.forEach(([, period], i) => {
       const chosen = Object.entries(period()).every(([name, value]) => value === (filters[name] ?? ''));
       setAttribute(this.#periods[i], 'aria-pressed', chosen);
@@ -86,11 +100,12 @@ class RunsPage extends HTMLElement {
 }
 
 /**
+ * @param {string} id the segment of the address
  * @param {string} label
- * @param {PagedList} list
+ * @param {HTMLElement} section
  */
-function part(label, list) {
-  return { list, link: h('a', {}, label), section: h('div', {}, list.filters, list.table) };
+function tab(id, label, section) {
+  return { id, section, link: h('a', { 'data-testid': `runs-${id}` }, label) };
 }
 
 /** A query without the parameters that select a page. @param {URLSearchParams} query */

@@ -52,11 +52,11 @@ export function remarks(schedule, zone, either) {
   const hour = number(f.hour);
   if (zone !== 'UTC' && hour !== null && hour <= 3) {
     list.push(
-      'When clocks change, a firing in the skipped hour runs right after it, and one in the repeated hour runs once.',
+      'When clocks change, a firing in the skipped hour runs right after it, and a firing in the repeated hour runs once.',
     );
   }
   if (number(f.minute) === 0 && number(f.second) === 0 && (hour === 0 || any(f.hour))) {
-    list.push('Many jobs start at the full hour: another minute spreads the load.');
+    list.push('Many jobs start on the hour. Choose a different minute to spread the load.');
   }
   return list;
 }

@@ -81,7 +81,7 @@ export function openSettings() {
       'interval-select',
     ),
     choice(
-      'All clear on the wallboard',
+      'Show "All clear" on the wallboard',
       'calm',
       [
         [5, 'after 5 s'],

@@ -51,7 +51,7 @@ function targets(job) {
           ? { value: 'all', label: 'All available nodes', note: '' }
           : {
               value: 'owner',
-              label: 'Its owner',
+              label: 'The node that owns the job',
               note: `currently ${(job.clusterOwner === undefined ? store.cluster?.leader : job.clusterOwner) ?? 'none'}`,
             },
         ...nodes,
@@ -195,7 +195,7 @@ class StartPage extends HTMLElement {
     ]);
     setText(
       this.#send,
-      `Start on ${this.#node === 'owner' ? 'its owner' : this.#node === 'all' ? 'all nodes' : this.#node || 'this node'}`,
+      `Start on ${this.#node === 'owner' ? 'the owning node' : this.#node === 'all' ? 'all nodes' : this.#node || 'this node'}`,
     );
   }
 

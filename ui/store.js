@@ -74,6 +74,8 @@ class Store {
   machine = null;
   /** What is wrong with the nodes and the cluster. @type {OpenProblem[]} */
   problems = [];
+  /** Whether the last request for the problems succeeded; undefined until the first one has ended. @type {boolean|undefined} */
+  problemsKnown;
   /** @type {AgentEvent[]} oldest first */
   events = [];
   /** Why the agent is not ready, '' if it is. */
@@ -315,12 +317,11 @@ class Store {
   #tick() {
     if (this.link === 'live' || this.link === 'polling' || this.link === 'starting') {
       if (this.stale) {
-        this.#setLink('lost', this.linkError || 'no answer');
+        this.#setLink('lost', this.linkError || 'no response');
       }
     }
     if (!document.hidden) {
       this.#overdue();
-      this.#updateHealth();
       this.#emit('tick');
     }
   }
@@ -341,21 +342,6 @@ class Store {
       this.#overdueAt = Date.now();
       names.forEach((name) => this.#dirty.add(name));
       this.#flush();
-    }
-  }
-
-  /** Recomputes the health of running jobs, which can become late without an event. */
-  #updateHealth() {
-    const now = this.now();
-    const changed = new Set();
-    for (const entry of this.entries.values()) {
-      if (entry.job.running && entry.health !== healthOf(entry.job, now)) {
-        this.entries.set(entry.job.name, { ...entry, health: healthOf(entry.job, now) });
-        changed.add(entry.job.name);
-      }
-    }
-    if (changed.size > 0) {
-      this.#emit('jobs', changed);
     }
   }
 
@@ -410,7 +396,11 @@ class Store {
         void this.#fetchJobs(); // the jobs of a host change with it, without an event
       }
     };
-    await this.#tryRequest(() => this.#latest.problems.run(() => api.openProblems('trouble'), take));
+    const error = await this.#tryRequest(() => this.#latest.problems.run(() => api.openProblems('trouble'), take));
+    if (this.problemsKnown !== !error) {
+      this.problemsKnown = !error;
+      this.#emit('link');
+    }
   }
 
   /** Streams events and reconnects with backoff, until #unfollow. */
@@ -495,6 +485,7 @@ class Store {
     }
     if (cluster) {
       void this.#ask('cluster');
+      void this.#askProblems();
     }
     if (config) {
       void this.#ask('config');
@@ -638,7 +629,7 @@ class Store {
     }
     this.entries.set(job.name, {
       job,
-      health: healthOf(job, this.now()),
+      health: healthOf(job),
       failing: failing(job),
       paused: anyPause(job) !== undefined,
       nodes: [

@@ -22,7 +22,7 @@ export function askToken() {
     'data-testid': 'token-input',
   });
   shown = open(
-    'A token is needed',
+    'API token',
     'token-dialog',
     [
       h(

@@ -1,27 +1,25 @@
-// Summarises the state of all jobs and nodes.
+// Summarises the agent's verdict on all jobs and nodes. The dashboard does not detect problems itself, so
+// that it agrees with "yacron2 status" and with the notifications.
 
 /** @import {Entry} from './store.js' */
 /** @import {Pause} from './types.js' */
 import { count, time, when } from './format.js';
-import { anyPause } from './health.js';
+import { anyPause, problemsOf } from './health.js';
 import { pausedOn } from './job-words.js';
 import { roleOf } from './members.js';
-import { hasBanner, troubledNodes } from './node-problems.js';
+import { stopsCluster, troubledNodes } from './node-problems.js';
 import { store } from './store.js';
 
-/** Whether a job needs attention. @param {Entry} entry */
-export const needsAttention = ({ health, failing }) =>
-  failing || ['failed', 'missed', 'late', 'lost', 'approval'].includes(health);
+/** Whether the agent reports a problem with a job. @param {Entry} entry */
+export const needsAttention = ({ job }) => problemsOf(job).length > 0;
 
 /** The nodes that need attention. */
 export const nodesToCheck = () => troubledNodes(store.cluster, store.problems);
 
-const clusterInTrouble = () => store.problems.some((problem) => !hasBanner(problem, store.cluster));
-
 /** Why the data is out of date, or ''. */
 export function staleness() {
   if (!store.loaded) {
-    return 'NO SIGNAL';
+    return 'NO CONNECTION';
   }
   const since = `since ${time(store.goodAt)}`;
   if (store.signedOut) {
@@ -31,7 +29,7 @@ export function staleness() {
     return `PAUSED — no updates ${since}`;
   }
   if (store.stale || store.link === 'lost' || store.link === 'locked') {
-    return `STALE DATA — no answer ${since}`;
+    return `STALE DATA — no response ${since}`;
   }
   return store.trouble.cluster && Date.now() - store.clusterAt > store.staleAfter()
     ? `STALE DATA — no cluster state since ${time(store.clusterAt)}`
@@ -46,26 +44,19 @@ export function agreement() {
     cluster?.enabled && !cluster.lease && !cluster.no_vote
       ? `${cluster.agreeing ?? 1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} ${counted} agree`
       : '';
-  return [agree, cluster?.leader && !cluster.conflict ? `${cluster.leader} leads` : ''].filter(Boolean).join(', ');
-}
-
-/** Whether the cluster can assign jobs to nodes. */
-export function canAssignJobs() {
-  const { cluster } = store;
-  return !cluster?.enabled ? !cluster?.error : !cluster.elect_leader || (cluster.quorate === true && !cluster.conflict);
+  return [agree, cluster?.leader && !cluster.conflict ? `${cluster.leader} is the leader` : '']
+    .filter(Boolean)
+    .join(', ');
 }
 
 /** The crontabs and settings that are not in effect. */
 export const ignored = () => store.config?.warnings.filter((warning) => warning.ignored) ?? [];
 
-const agentInTrouble = () =>
-  store.config?.state === 'failed' || ignored().length > 0 || store.machine?.undelivered !== undefined;
-
 /** Whether nothing needs attention. */
 export function allHealthy() {
-  const jobsWell = !pauses().some((pause) => pause.match === '*') && !store.list().some(needsAttention);
-  const clusterWell = canAssignJobs() && !store.trouble.cluster && !clusterInTrouble() && nodesToCheck().length === 0;
-  return jobsWell && clusterWell && !agentInTrouble() && !store.notReady;
+  const known = store.problemsKnown && !store.trouble.cluster && !store.notReady;
+  const allPaused = pauses().some((pause) => pause.match === '*');
+  return known && !allPaused && store.problems.length === 0 && !store.list().some(needsAttention);
 }
 
 /**
@@ -108,30 +99,27 @@ export const pausedWords = ({ match, job, where = '', jobs }) =>
  */
 export function headline(jobs, seen) {
   if (!store.loaded) {
-    return store.link === 'lost' ? 'The agent does not answer' : 'Loading …';
+    return store.link === 'lost' ? 'The agent is not responding' : 'Loading …';
   }
   if (staleness()) {
     return 'This data is out of date';
   }
-  const nodes = nodesToCheck().length;
+  const nodes = nodesToCheck().filter(({ name }) => name).length;
   if (jobs + nodes > 0) {
-    return `${[nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} a look`;
+    return `${[nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} attention`;
   }
-  if (store.cluster?.no_vote) {
-    return 'This node has no vote';
+  if (!store.problemsKnown) {
+    return store.problemsKnown === undefined ? 'Loading …' : 'The list of problems could not be loaded';
   }
-  if (!canAssignJobs()) {
-    return 'The cluster cannot decide who runs the jobs';
+  if (store.problems.some(stopsCluster)) {
+    return 'The cluster cannot run Leader jobs';
   }
-  if (agentInTrouble()) {
-    return 'This agent needs a look';
-  }
-  if (clusterInTrouble()) {
-    return 'The cluster needs a look: see Nodes';
+  if (store.problems.length > 0) {
+    return store.cluster?.enabled ? 'The cluster needs attention' : 'This agent needs attention';
   }
   const all = pauses().find((pause) => pause.match === '*');
   if (all) {
     return `Everything is paused${all.pause.until ? ` until ${when(all.pause.until, store.now())}` : ''}`;
   }
-  return seen > 0 ? 'Nothing new needs a look' : store.entries.size === 0 ? 'No jobs are configured' : 'All is well';
+  return seen > 0 ? 'No new problems' : store.entries.size === 0 ? 'No jobs are configured' : 'All is well';
 }

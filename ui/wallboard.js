@@ -4,7 +4,7 @@
 /** @import {Entry} from './store.js' */
 import { h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
-import { healths, lookOf, pauseOf } from './health.js';
+import { healths, pauseOf } from './health.js';
 import { sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { pref } from './prefs.js';
@@ -37,14 +37,15 @@ function fit(n, width, height) {
 }
 
 /** The sort key of a tile. @param {Entry} entry */
-function weight({ failing, health }) {
+function weight({ health }) {
   const first = {
     failed: 0,
     missed: 1,
-    late: 2,
+    overdue: 2,
     lost: 3,
     approval: 3,
     running: 4,
+    waiting: 4,
     cancelled: 5,
     over: 6,
     pending: 6,
@@ -52,7 +53,7 @@ function weight({ failing, health }) {
     paused: 7,
     disabled: 8,
   };
-  return failing ? 0 : first[health];
+  return first[health];
 }
 
 /** Closes the wallboard if it is open. */
@@ -99,7 +100,7 @@ export function openWallboard(closed) {
     const list = store.list();
     setText(
       counts,
-      `${store.node || 'yacron2'} · ${format.count(list.length, 'job')} · ${list.filter((entry) => entry.job.running).length} running · ${list.filter((entry) => entry.failing).length} failing · ${list.filter((entry) => pauseOf(entry.job)).length} paused`,
+      `${store.node || 'yacron2'} · ${format.count(list.length, 'job')} · ${list.filter((entry) => entry.job.running).length} running · ${list.filter(needsAttention).length} with problems · ${list.filter((entry) => pauseOf(entry.job)).length} paused`,
     );
     if (wellSince && Date.now() - wellSince >= 1000 * pref('calm')) {
       const next = list.reduce(
@@ -164,9 +165,9 @@ export function openWallboard(closed) {
 /** @param {Entry} entry @param {number} now */
 function tile(entry, now) {
   const { job, health, nextAt } = entry;
-  const look = lookOf(entry);
+
   const words =
-    needsAttention(entry) || health === 'paused'
+    needsAttention(entry) || health === 'paused' || health === 'approval'
       ? sentence(job, now)
       : job.running
         ? 'running'
@@ -175,8 +176,8 @@ function tile(entry, now) {
           : format.countdown(nextAt - now);
   return h(
     'div',
-    { class: `wall-tile is-${look}`, 'data-job': job.name },
-    h('span', { class: 'sign' }, mark(look, true)),
+    { class: `wall-tile is-${health}`, 'data-job': job.name },
+    h('span', { class: 'sign' }, mark(health, true)),
     isolated(job.name, 'name'),
     h('span', { class: 'words', text: words }),
   );

@@ -1,6 +1,7 @@
 // The firings of the next seven days, one column per day in the browser's time zone.
 
 /** @import {Calendar} from './types.js' */
+import { jobAddress } from './addresses.js';
 import * as api from './api.js';
 import { h, isolated, replace } from './dom.js';
 import { count, errorText, time, utc } from './format.js';
@@ -12,22 +13,15 @@ const renewed = 5 * 60_000;
 
 class WeekCalendar extends HTMLElement {
   #asked = 0;
-  #off = () => {
-    /* nothing yet */
-  };
 
   connectedCallback() {
     this.dataset['testid'] = 'week';
-    this.#off = store.on('tick', () => {
-      if (Date.now() - this.#asked > renewed && !this.matches(':active')) {
+    store.on('tick', () => {
+      if (Date.now() - this.#asked > renewed && this.checkVisibility() && !this.matches(':active')) {
         void this.#load();
       }
     });
     void this.#load();
-  }
-
-  disconnectedCallback() {
-    this.#off();
   }
 
   async #load() {
@@ -35,7 +29,7 @@ class WeekCalendar extends HTMLElement {
     try {
       replace(this, ...draw(await api.calendar(), store.now()));
     } catch (error) {
-      replace(this, h('p', { class: 'is-warning' }, `Could not load this: ${errorText(error)}`));
+      replace(this, h('p', { class: 'is-warning' }, `Could not load the calendar: ${errorText(error)}`));
     }
   }
 }
@@ -58,7 +52,7 @@ function draw({ firings, frequent, truncated }, now) {
         return h(
           'section',
           {},
-          h('h2', {}, day.toLocaleDateString(undefined, { weekday: 'short', day: 'numeric', month: 'short' })),
+          h('h3', {}, day.toLocaleDateString(undefined, { weekday: 'short', day: 'numeric', month: 'short' })),
           h(
             'ul',
             {},
@@ -69,14 +63,14 @@ function draw({ firings, frequent, truncated }, now) {
                   'li',
                   {},
                   h('time', { title: utc(at) }, time(at).slice(0, 5)),
-                  h('button', { type: 'button', class: 'plain', 'data-open': job }, isolated(job)),
+                  h('a', { href: jobAddress(job), title: job }, isolated(job)),
                 ),
               ),
           ),
           due.length > limit
             ? h('p', { class: 'dim' }, `and ${count(due.length - limit, 'more firing')}`)
             : due.length === 0
-              ? h('p', { class: 'dim' }, 'nothing')
+              ? h('p', { class: 'dim' }, 'No firings')
               : null,
         );
       }),
@@ -87,7 +81,7 @@ function draw({ firings, frequent, truncated }, now) {
       ? h(
           'p',
           { class: 'dim' },
-          `${count(frequent.length, 'job')} that ${frequent.length === 1 ? 'fires' : 'fire'} more than 24 times a day: `,
+          'The calendar omits jobs that fire more than 24 times a day: ',
           isolated(frequent.slice(0, 20).join(', ')),
           frequent.length > 20 ? ' …' : null,
         )

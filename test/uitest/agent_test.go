@@ -48,7 +48,7 @@ func TestBackground(t *testing.T) {
 	browser.Eval[bool](p, ticks) // let earlier requests finish
 	browser.Eval[bool](p, "yacron2TestSkip(60000)")
 	browser.Eval[bool](p, ticks)
-	if got := browser.Eval[string](p, "document.title"); strings.Contains(got, "no signal") {
+	if got := browser.Eval[string](p, "document.title"); strings.Contains(got, "no connection") {
 		t.Errorf("after a minute in the background the title is %q", got)
 	}
 	command(t, n, "job", "run", "job")

@@ -45,7 +45,8 @@ func TestChain(t *testing.T) {
 	p.SeeText(row("probe"), "Done") // a new cluster grants no firings in its first seconds
 	p.SeeText(row("copy-dump"), "has not run yet", "after dump-shop")
 	p.Press("5")
-	p.SeeText("chain-list", "All chains are fine", "6 steps")
+	p.SeeText("chain-list", "All chains are healthy", "6 steps")
+	examineEverywhere(t, p, "chains")
 	p.Click("chain-list a")
 	p.SeeText(page, "dump-shop has not run yet")
 	p.ClickButton(page, "Run the chain")

@@ -3,6 +3,7 @@ package uitest
 import (
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/yacron2/yacron2/test/browser"
@@ -22,6 +23,7 @@ func TestLeaderKilled(t *testing.T) {
 	for _, n := range c.Nodes {
 		p.See(member(n.NodeName))
 	}
+	seeInOrder(p, browser.TestID("peer-table")+" td:first-child a", "yacron-b", "yacron-a", "yacron-c")
 	p.Gone(banner("quorum"))
 
 	a.Kill()
@@ -34,6 +36,9 @@ func TestLeaderKilled(t *testing.T) {
 	third.Kill()
 	p.See(banner("quorum"))
 	p.SeeText(banner("quorum"), "quorum")
+	p.Press("1")
+	p.SeeText(headline, "attention")
+	p.Press("2")
 
 	a.Start()
 	p.Gone(banner("quorum"))
@@ -156,7 +161,7 @@ func TestOneList(t *testing.T) {
 	command(t, b, "job", "run", "busy")
 	p.SeeText(row("there"), "Failed at", "sorry", "yacron-b")
 	p.SeeText(row("busy"), "Running since", "yacron-b")
-	p.SeeText(headline, "1 job needs a look")
+	p.SeeText(headline, "1 job needs attention")
 	p.Await("the worst is the first", "one("+browser.Quote(anyRow)+").dataset.job === 'there'")
 	p.Type(filterBox, "left on device")
 	p.SeeText("found-lines", "there", "no space left on device", "yacron-b")
@@ -172,7 +177,7 @@ func TestOneList(t *testing.T) {
 	p.SeeText(logView, "at work")
 	p.Click(button(jobPage, "run-button"))
 	double := browser.TestID("double-dialog")
-	p.SeeText(double, "runs on yacron-b", "concurrencyPolicy: Forbid")
+	p.SeeText(double, "running on yacron-b", "concurrencyPolicy: Forbid")
 	p.ClickButton(double, "Close")
 	p.Gone(double)
 	if j, err := a.Job("busy"); err != nil || j.Running || j.LastRun != nil {
@@ -206,10 +211,10 @@ func TestDifferences(t *testing.T) {
 	p := open(t, c.Nodes[0], browser.Options{})
 	c.Nodes[1].WriteJobs(testcluster.Job{Name: "backup", Schedule: never, Command: "false", Policy: "Leader"})
 	c.Nodes[1].Reload()
-	p.SeeText(browser.TestID("node-row"), "yacron-b", "different jobs")
-	p.SeeText(headline, "1 node needs a look")
+	p.SeeText(browser.TestID("node-row"), "yacron-b", "differ")
+	p.SeeText(headline, "The cluster needs attention")
 	p.Click(browser.TestID("node-row"))
-	p.SeeText(browser.TestID("differences"), "backup has another command on yacron-b.")
+	p.SeeText(browser.TestID("differences"), "backup has a different command on yacron-b.")
 }
 
 // An unreachable store stops Leader jobs, and the page shows the reason.
@@ -238,6 +243,21 @@ func TestWhyOnFollower(t *testing.T) {
 	g := newGate(t)
 	c := three(t, testcluster.Job{Name: "slow", Command: g.wait(), Policy: "Leader", More: "concurrencyPolicy: Forbid"})
 	p := openAt(t, c.Nodes[1], "/#job/slow/why", browser.Options{})
-	p.SeeText(browser.TestID("why-table"), "decided by yacron-a")
+	p.SeeText(browser.TestID("why-table"), "Skipped", "Running", "yacron-a")
 	g.open(t)
+}
+
+// The Why tab shows the result of a firing, not that this node left the firing to the leader.
+func TestWhyShowsTheResultOnAnotherNode(t *testing.T) {
+	t.Parallel()
+	c := three(t, testcluster.Job{Name: "backup", Schedule: "*/3 * * * * * *", Command: "echo no space >&2; exit 3", Policy: "Leader"})
+	p := openAt(t, c.Nodes[1], "/#job/backup/why", browser.Options{})
+	table := browser.TestID("why-table")
+	p.SeeText(table, "Failed", "yacron-a", "exited with code 3")
+	if text := p.Text(table); strings.Contains(text, "not-leader") {
+		t.Errorf("the table lists this node's decision: %s", text)
+	}
+	examineEverywhere(t, p, "why-follower")
+	p.Click(table + " tr:has(.is-failed) a")
+	p.SeeText(logView, "no space")
 }

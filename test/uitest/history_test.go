@@ -58,7 +58,7 @@ func TestHistory(t *testing.T) {
 		p.Await(fmt.Sprintf("%d rows from %s", want, first), fmt.Sprintf("all('job-history tbody tr').length === %d && one('job-history tbody a').hash.endsWith('/%s')", want, first))
 	}
 	p.Click(browser.TestID("tab-history"))
-	p.SeeText(plot, "No run in this time")
+	p.SeeText(plot, "No runs in this period")
 	rows(50, "old-0")
 	p.SeeText(tab+" tbody", "Missed", "the agent was not running")
 	p.ClickButton(tab, "90 days")

@@ -103,6 +103,24 @@ func TestHealthyCrontabEntriesAreFolded(t *testing.T) {
 	p.SeeText(logView, "no-such-folder")
 }
 
+// Each view of the Runs page includes all runs of another host's own job, not only the newest.
+func TestRunsOfAnotherHost(t *testing.T) {
+	t.Parallel()
+	c := three(t, testcluster.Job{Name: "backup", Schedule: never, Command: "true"})
+	entry := giveCrontab(t, c.Nodes[1], "echo synced")[0]
+	for range 3 {
+		command(t, c.Nodes[1], "job", "run", "-wait", entry)
+	}
+	p := openAt(t, c.Nodes[0], "/#runs/all/node=yacron-b", browser.Options{})
+	seeCount(p, ".all-runs tbody tr", 3)
+	p.Click(browser.TestID("runs-summary"))
+	p.SeeText(".run-totals", "3 runs of 1 job")
+	p.Click(browser.TestID("runs-timeline"))
+	p.SeeText(timeline, "3 runs", entry)
+	command(t, c.Nodes[1], "job", "run", "-wait", entry)
+	p.SeeText(timeline, "4 runs")
+}
+
 // A voter shows what goes wrong on a worker, until that is removed.
 func TestProblemsOfAWorker(t *testing.T) {
 	t.Parallel()
@@ -139,20 +157,20 @@ func TestProblemsOfAWorker(t *testing.T) {
 
 	worker.Kill()
 	p.Press("1")
-	p.SeeText(nodeRow, "does not answer", "holds up export, trim")
+	p.SeeText(nodeRow, "is not responding", "blocks export, trim")
 	p.SeeText(browser.TestID("fold-row"), "web1", "1 job will not run: trim")
 	p.SeeText(export, "A run was interrupted on web1")
 	examineEverywhere(t, p, "missing-host")
 	p.Click(export)
 	p.SeeText(jobPage, "yacron2 cluster remove web1", "Started")
 	examineEverywhere(t, p, "interrupted")
-	p.Press("4")
-	p.See(".member-lane .is-failed")
+	p.Press("2")
+	p.SeeText("cluster-story", "is not responding")
 
 	command(t, voter, "cluster", "remove", "web1")
-	seeInOrder(p, ".member-lane .who", "voter")
+	seeInOrder(p, browser.TestID("peer-table")+" td:first-child a", "voter")
 	p.Press("1")
-	p.SeeText(headline, "1 job needs a look")
+	p.SeeText(headline, "1 job needs attention")
 	p.Visit(site + "/#job/trim/run/" + trim.LastRun.ID)
 	p.SeeText(logView, "web1, which has left the cluster")
 }

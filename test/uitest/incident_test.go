@@ -29,7 +29,7 @@ func TestIncident(t *testing.T) {
 		press(p, name, "run-button")
 		testcluster.Eventually(t, name, lastOutcome(n, name, "failure"))
 	}
-	p.SeeText(headline, "2 jobs need a look")
+	p.SeeText(headline, "2 jobs need attention")
 
 	p.Click(tail)
 	lines := browser.TestID("tail-lines")
@@ -64,12 +64,12 @@ func TestAcknowledge(t *testing.T) {
 	p := open(t, n, browser.Options{})
 	press(p, "first", "run-button")
 	p.SeeText(row("first"), "Failed at", "exited with code 1")
-	p.SeeText(headline, "1 job needs a look")
+	p.SeeText(headline, "1 job needs attention")
 	p.Press("a")
-	p.SeeText(headline, "Nothing new needs a look")
+	p.SeeText(headline, "No new problems")
 	p.SeeText(row("first"), "failed")
 	press(p, "second", "run-button")
-	p.SeeText(headline, "1 job needs a look")
+	p.SeeText(headline, "1 job needs attention")
 	p.Await("what is new is the first", "one("+browser.Quote(anyRow)+").dataset.job === 'second'")
 }
 

@@ -73,11 +73,12 @@ func TestRunAndCancel(t *testing.T) {
 	}
 }
 
-// The search finds a job by its description, which its page and job show present as text.
+// The search finds a job by its description, which its page and job show present as text. Only its web
+// addresses become links.
 func TestDescription(t *testing.T) {
 	t.Parallel()
 	n := alone(t,
-		testcluster.Job{Name: "dump", Schedule: never, Command: "true", More: `description: "Ask <b>Storage</b>.\nSee the runbook."`},
+		testcluster.Job{Name: "dump", Schedule: never, Command: "true", More: `description: "Ask <b>Storage</b>.\nSee the runbook.\n(https://wiki.example/dump?a=1&b=2), not ftp://old.example"`},
 		testcluster.Job{Name: "other", Schedule: never, Command: "true"})
 	p := open(t, n, browser.Options{})
 	p.See(row("other"))
@@ -85,6 +86,10 @@ func TestDescription(t *testing.T) {
 	p.Gone(row("other"))
 	p.Click(row("dump"))
 	p.SeeText(jobPage, "Ask <b>Storage</b>.", "See the runbook.")
+	link := browser.TestID("about") + " a"
+	seeInOrder(p, link, "https://wiki.example/dump?a=1&b=2")
+	p.See(link + `[href="https://wiki.example/dump?a=1&b=2"][rel=noreferrer]`)
+	examineEverywhere(t, p, "description")
 
 	shown, _, _ := n.Command("job", "show", "dump")
 	if !strings.Contains(shown, "Description  Ask <b>Storage</b>.\n             See the runbook.\n") {
@@ -231,6 +236,7 @@ func TestPauseAndResume(t *testing.T) {
 
 	there := open(t, other, browser.Options{})
 	p.Press("3")
+	p.Await("nothing is selected", "one('[data-testid=pause-which]')?.value === '' && one('[data-testid=pause-submit]').disabled")
 	p.Type(browser.TestID("pause-which"), "backup-*")
 	p.Choose(browser.TestID("pause-length"), "4")
 	p.SeeText(form, "2 jobs would have run", "yacron2 job pause -for=168h -match='backup-*'", "Pause 2 jobs until")
@@ -256,7 +262,7 @@ func TestPauseAndResume(t *testing.T) {
 	there.SeeText(headline, "Everything is paused until 12:3")
 }
 
-// A run that passes a limit of its job is late, like one that takes much longer than usual.
+// A run that passes a limit of its job is overdue.
 func TestOverdue(t *testing.T) {
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "long", Schedule: never, Command: "exec sleep 600", More: "sla:\n  maxRuntimeSeconds: 1"})
@@ -271,7 +277,7 @@ func TestOverdue(t *testing.T) {
 	})
 	p.Reload()
 	p.SeeText(row("long"), "Overdue: running longer than its limit")
-	p.SeeText(headline, "1 job needs a look")
+	p.SeeText(headline, "1 job needs attention")
 	command(t, n, "job", "cancel", "long")
 }
 
@@ -345,7 +351,7 @@ func TestOpenByAddress(t *testing.T) {
 	p.Click(browser.TestID("run-list") + " a")
 	p.SeeText(logView, "dots", "End of the output of this run.")
 	p.Click(browser.TestID("tab-why"))
-	p.SeeText(jobPage, "a firing now would run")
+	p.SeeText(jobPage, "due now, it would run")
 }
 
 // A job may have the name of a heading's key, or one that looks like an option.
@@ -369,6 +375,7 @@ func TestSortedList(t *testing.T) {
 		testcluster.Job{Name: "zip", Schedule: "@reboot", Command: "false"})
 	p := open(t, n, browser.Options{})
 	seeInOrder(p, names, "zip", "web10", "web2", "db")
+	seeInOrder(p, ".row .schedule", "@reboot", "0 0 1 3 * 2099", "0 0 1 1 * 2099", "0 0 1 2 * 2099")
 	p.Choose(".sort", "name")
 	seeInOrder(p, names, "zip", "db", "web2", "web10")
 	p.Choose(".sort", "next")
@@ -385,7 +392,8 @@ func TestFreshApprovalIsNotLate(t *testing.T) {
 	p := open(t, n, browser.Options{})
 	p.SeeText(row("review"), "Needs approval for the round of")
 	p.See(row("review") + " .is-approval")
-	p.SeeText(browser.TestID("show-late"), "Late 0")
+	p.SeeText(browser.TestID("show-late"), "Overdue 0")
+	p.SeeText("job-list", "All is well", "1 job is waiting for approval")
 	examine(t, p, "approval", "light")
 }
 

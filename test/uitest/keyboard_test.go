@@ -105,3 +105,20 @@ func TestKeyboard(t *testing.T) {
 		t.Errorf("the tab key reaches %v", seen)
 	}
 }
+
+// The header links to five pages. Its menu works with the keyboard, and Escape closes only the menu.
+func TestMenu(t *testing.T) {
+	t.Parallel()
+	p := openAt(t, alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"}), "/#nodes", browser.Options{})
+	seeInOrder(p, "header-bar nav a", "Jobs", "Runs", "Chains", "Nodes", "Pause")
+	p.ClickButton("header-bar", "Menu")
+	p.See("#menu")
+	p.Press(kb.Escape)
+	p.Gone("#menu")
+	p.See(panel)
+	p.Press(kb.Enter)
+	p.See("#menu")
+	p.Press(kb.Tab + kb.Tab + kb.Enter)
+	p.SeeText("action-list", "Action log")
+	p.Gone("#menu")
+}

@@ -54,6 +54,12 @@ func press(p *browser.Page, job, id string) {
 	p.Gone(jobPage)
 }
 
+// fromMenu opens the menu in the header and chooses an item.
+func fromMenu(p *browser.Page, id string) {
+	p.Click(browser.TestID("menu-button"))
+	p.Click(browser.TestID(id))
+}
+
 // never is a schedule that does not fire during tests, even on the last day of a year.
 const never = "0 0 1 1 * 2099"
 

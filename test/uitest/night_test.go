@@ -38,8 +38,8 @@ func TestBadNight(t *testing.T) {
 	c.Nodes[2].Kill()
 
 	p := open(t, a, browser.Options{})
-	p.SeeText(headline, "1 node and 2 jobs need a look")
-	p.SeeText("alert-bar > :first-child", "yacron-c does not answer", "2 jobs are failing")
+	p.SeeText(headline, "1 node and 2 jobs need attention")
+	p.SeeText("alert-bar > :first-child", "yacron-c is not responding", "2 jobs need attention")
 	p.SeeText("alert-bar > :last-child", "10 jobs are paused")
 	p.SeeText(".rows > :first-child", "yacron-c")
 	p.SeeText(row(longName), "timed out after 1 s")
@@ -74,7 +74,7 @@ func TestBadNight(t *testing.T) {
 	command(t, a, "job", "pause", "-all", "-for", "1h")
 	p.Press("1")
 	p.SeeText(banner("maintenance"), "All ")
-	p.SeeText(headline, "1 node and", "need a look")
+	p.SeeText(headline, "1 node and", "need attention")
 }
 
 // Each token is offered only the actions that its scope allows.

@@ -21,7 +21,7 @@ func TestPhone(t *testing.T) {
 	p := open(t, n, browser.Options{Size: browser.Size{Width: 360, Height: 740}, Touch: true})
 	fits := func(what string) {
 		t.Helper()
-		p.Await(what+" fits", "document.documentElement.scrollWidth <= innerWidth")
+		p.Await(what+" fits", fitsTheScreen)
 	}
 	fits("the table")
 	p.SeeText(row("talk"), "has not run yet", "2099") // and its next firing
@@ -41,7 +41,7 @@ func TestPhone(t *testing.T) {
 	p.Gone(jobPage)
 	p.SeeText(row("talk"), "done")
 	fits("all of it")
-	for _, v := range []string{"nodes", "timeline"} {
+	for _, v := range []string{"nodes", "runs"} {
 		p.Click(browser.TestID("view-" + v))
 		p.SeeText("main", c.Nodes[1].NodeName)
 		fits(v)
@@ -49,12 +49,9 @@ func TestPhone(t *testing.T) {
 	}
 	p.Click(browser.TestID("view-pause"))
 	fits("maintenance")
-	p.Click(browser.TestID("view-timeline"))
-	for _, part := range []string{"outcomes", "next"} {
-		p.Click(browser.TestID("part-" + part))
-		p.SeeText(timeline, "talk")
-		fits(part)
-	}
+	fromMenu(p, "view-upcoming")
+	p.SeeText("upcoming-page", "talk")
+	fits("the upcoming firings")
 }
 
 func TestFirstProblemIsOnTheFirstScreenOfAPhone(t *testing.T) {

@@ -23,7 +23,7 @@ func TestRetriesMissedAndOwed(t *testing.T) {
 	testcluster.Eventually(t, "the new cluster grants firings", lastOutcome(c.Nodes[0], "billing", "success"))
 	command(t, c.Nodes[0], "chain", "run", "idle")
 	p := open(t, c.Nodes[0], browser.Options{})
-	p.SeeText(row("backup"), "Failed 2 times since", "Tries again in", "min on yacron-", "disk full")
+	p.SeeText(row("backup"), "Failed 2 times since", "Retrying in", "min on yacron-", "disk full")
 	p.SeeText(row("train"), "Missed")
 	p.Click(row("backup"))
 	p.Click(".attempts a")
@@ -38,7 +38,7 @@ func TestRetriesMissedAndOwed(t *testing.T) {
 	c.Nodes[2].Kill()
 	p.SeeText(jobPage, "would not run on yacron-a")
 	p.Press("1")
-	p.SeeText(row("billing"), "owed since")
+	p.SeeText(row("billing"), "waiting to run since")
 	examine(t, p, "owed", "light")
 	p.Click(browser.TestID("show-missed"))
 	p.Gone(row("idle"))
@@ -97,12 +97,12 @@ func TestProblemsWithoutAFailedRun(t *testing.T) {
 		p.SeeText(jobPage, want)
 	}
 	p.Visit(n.API() + "/#jobs")
-	p.SeeText(headline, "3 jobs need a look") // as in status: the cancellation of dump has stopped its round
+	p.SeeText(headline, "3 jobs need attention") // as in status: the cancellation of dump has stopped its round
 	p.Visit(n.API() + "/#chains")
-	p.SeeText("chain-list", "1 chain needs a look", "dump: Cancelled")
+	p.SeeText("chain-list", "1 chain needs attention", "dump: Cancelled")
 	g.open(t)
 	command(t, n, "job", "run", "dump") // That repairs the job, but not its round.
-	p.SeeText("chain-list", "1 chain needs a look", "Stopped at dump")
+	p.SeeText("chain-list", "1 chain has an unfinished round", "Stopped at dump")
 
 	crontab := filepath.Join(t.TempDir(), "crontab")
 	testutil.Must(t, os.WriteFile(crontab, []byte("61 * * * * root true\n"), 0o600))

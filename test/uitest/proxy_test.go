@@ -219,3 +219,16 @@ func TestClusterRequestFails(t *testing.T) {
 	p.Gone(banner("cluster-stale"))
 	p.Await("the panel is good", "!one("+browser.Quote(panel)+").matches('.old')")
 }
+
+// Without the agent's list of problems, the headline does not claim that all is well.
+func TestProblemsRequestFails(t *testing.T) {
+	t.Parallel()
+	x := behind(t, alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"}))
+	x.refuse("/problems")
+	p := browser.Open(t, browser.Options{})
+	p.Expect(`502`)
+	p.Visit(x.URL + "/")
+	p.SeeText(headline, "could not be loaded")
+	x.refuse("")
+	p.SeeText(headline, "All is well")
+}

@@ -52,7 +52,7 @@ func TestRunsPage(t *testing.T) {
 	examineEverywhere(t, p, "runs-summary")
 
 	p.ClickButton(page, "Last night")
-	p.Type(".run-totals [name=job]", "backup-*\r")
+	p.Type(page+" [name=job]", "backup-*\r")
 	p.SeeText(page, "2 runs of 2 jobs")
 	p.Reload()
 	p.SeeText(page+" [aria-pressed=true]", "Last night")
@@ -66,8 +66,8 @@ func TestRunsPage(t *testing.T) {
 	// The address can name a node that is gone, and new runs appear.
 	p.Visit(n.API() + "/#runs/all/node=web7")
 	seeCount(p, runs, nights)
-	p.Await("the filter names the node", "one('.all-runs [name=node]').value === 'web7'")
-	p.ClickButton(".all-runs", "Clear")
+	p.Await("the filter names the node", "one('runs-page [name=node]').value === 'web7'")
+	p.ClickButton(page, "Clear")
 	seeCount(p, runs, 50)
 	command(t, n, "job", "run", "invoices")
 	p.SeeText(runs+":first-child", "invoices")
@@ -76,15 +76,24 @@ func TestRunsPage(t *testing.T) {
 func TestTimelineOfLastNight(t *testing.T) {
 	t.Parallel()
 	p := openAt(t, afterAMonth(t), "/#timeline", browser.Options{})
-	p.ClickButton(timeline, "Last night")
+	p.ClickButton("runs-page", "Last night")
 	p.Reload()
-	p.SeeText(timeline+" h1", "Last night: 53 runs, 2 failed")
+	p.SeeText(timeline, "53 runs, 2 failed")
 	seeCount(p, ".lane .bar.is-failed", 2)
 	examineEverywhere(t, p, "last-night")
-	p.ClickButton(timeline, "Failing only")
-	seeInOrder(p, ".lane button", "backup-database", "import-orders")
-	p.ClickButton(".lanes", "import-orders")
+	p.Choose("runs-page [name=status]", "failure")
+	seeInOrder(p, ".lane a", "backup-database", "import-orders")
+	p.Click(".lane[data-job=import-orders] a") // the list keeps the period and the filter
+	seeCount(p, ".all-runs tbody tr", 1)
+	p.Choose("runs-page [name=status]", "")
 	seeCount(p, ".all-runs tbody tr", 17)
+
+	p.ClickButton("runs-page", "Clear")
+	seeCount(p, ".all-runs tbody tr", 50)
+	p.Click(browser.TestID("runs-timeline"))
+	p.ClickButton("runs-page", "30 days")
+	p.SeeText(timeline, "1,484 runs")
+	examineEverywhere(t, p, "runs-timeline")
 }
 
 func TestMonthOfAJob(t *testing.T) {

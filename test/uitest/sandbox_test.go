@@ -40,7 +40,7 @@ func TestSandbox(t *testing.T) {
 		testcluster.Job{Name: "either", Schedule: "0 0 13 * 5", Command: "true", More: "dayMatch: or"})
 	p := open(t, n, browser.Options{})
 	p.Expect(halfTyped)
-	p.Click(browser.TestID("sandbox-button"))
+	fromMenu(p, "sandbox-button")
 	p.See(sandbox)
 	p.Await("the focus is in the field", "focused().matches("+browser.Quote(sandboxText)+")")
 	p.SeeText(sandboxVerdict, "minute, hour")
@@ -55,7 +55,7 @@ func TestSandbox(t *testing.T) {
 	p.Type(sandboxZone, "Europe/Berlin")
 	p.SeeText(sandboxVerdict, "At 02:30, Europe/Berlin.")
 	p.SeeText(sandboxResult, "Europe/Berlin", "when the clock changes on", "does not exist", "occurs twice")
-	p.SeeText(sandboxJobs, "nightly", "other", "off")
+	p.SeeText(sandboxJobs, "nightly", "other", "disabled")
 	p.Await("it can be passed on", "location.hash === '#sandbox/30%202%20*%20*%20*/Europe%2FBerlin'")
 
 	p.Type(sandboxText, "30 25 * * *")

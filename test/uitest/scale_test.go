@@ -77,7 +77,7 @@ func TestHundredNodes(t *testing.T) {
 	n.WriteConfig()
 	n.Start()
 	p := open(t, n, browser.Options{})
-	p.SeeText(headline, "97 nodes and 50 jobs need a look")
+	p.SeeText(headline, "97 nodes and 50 jobs need attention")
 	p.SeeText(".rows", "and 94 more nodes")
 	p.SeeText(row("broken-00"), "no disk")
 	isBounded(t, p, "the list")

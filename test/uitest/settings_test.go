@@ -55,7 +55,7 @@ func TestSettings(t *testing.T) {
 		if browser.Eval[bool](p, "!!("+s.effect+")") {
 			t.Errorf("%s: it is so without being chosen", s.name)
 		}
-		p.Click(browser.TestID("settings-button"))
+		fromMenu(p, "settings-button")
 		s.change(p)
 		p.Press("\x1b")
 		p.Gone("dialog[open]")
@@ -84,7 +84,7 @@ func TestSettings(t *testing.T) {
 	if len(slices.Compact(slices.Clone(asked))) != len(asked) {
 		t.Errorf("one load has repeated requests: %q", asked)
 	}
-	p.Click(browser.TestID("settings-button"))
+	fromMenu(p, "settings-button")
 	p.Choose(browser.TestID("interval-select"), "1")
 	p.Press("\x1b")
 	p.Gone(banner("paused"))
@@ -110,7 +110,7 @@ func TestNotices(t *testing.T) {
 	p.Visit(n.API() + "/")
 	press(p, "broken", "run-button")
 	p.SeeText(row("broken"), "failed")
-	p.Click(browser.TestID("settings-button"))
+	fromMenu(p, "settings-button")
 	p.Click(browser.TestID("notify-check"))
 	p.Press("\x1b")
 	// Earlier failures cause no notification, also if the past events arrive in several chunks.
@@ -132,7 +132,7 @@ func TestNotices(t *testing.T) {
 	// Where the browser does not allow it, the page says so.
 	other := open(t, n, browser.Options{})
 	other.Permit("notifications", false)
-	other.Click(browser.TestID("settings-button"))
+	fromMenu(other, "settings-button")
 	other.Click(browser.TestID("notify-check"))
 	other.SeeText(toast, "does not allow")
 }

@@ -20,10 +20,10 @@ func TestDrained(t *testing.T) {
 	command(t, b, "job", "run", "backup")
 	command(t, b, "node", "drain", "-detach")
 	p := open(t, b, browser.Options{})
-	p.SeeText(banner("standby"), "yacron-b is draining", "waits for backup")
+	p.SeeText(banner("standby"), "yacron-b has been draining", "is waiting for backup")
 	p.Gone(banner("stopping"))
 	g.open(t)
-	p.SeeText(banner("standby"), "yacron-b is drained")
+	p.SeeText(banner("standby"), "yacron-b has been drained")
 	p.SeeText(headline, "All is well")
 
 	p.Visit(c.Nodes[0].API() + "/#nodes")
@@ -77,7 +77,7 @@ func TestConfinedWorker(t *testing.T) {
 	atVoter, atWeb := behind(t, voter), behind(t, web)
 	p := browser.Open(t, browser.Options{})
 	p.Visit(atWeb.URL + "/#nodes")
-	p.SeeText(banner("confined"), "Ask a voter")
+	p.SeeText(banner("confined"), "dashboard of a voter")
 	p.SeeText(browser.TestID("peer-table"), "voter", "agreed")
 	p.Gone(".alert.alarm, .alert.bad")
 

@@ -70,6 +70,7 @@ func TestSharedLimit(t *testing.T) {
 	p.SeeText(row("export"), "Running since")
 	press(p, "report", "run-button")
 	p.SeeText(row("report"), "Waiting for a slot", "limit db", "export")
+	p.SeeText(headline, "All is well") // the agent reports no problem
 	g.open(t)
 	p.SeeText(row("report"), "Done")
 }

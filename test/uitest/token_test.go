@@ -43,7 +43,8 @@ func TestToken(t *testing.T) {
 	}
 
 	// The token can be removed.
-	p.ClickButton("header-bar", "Token: read")
+	p.ClickButton("header-bar", "Menu")
+	p.ClickButton("header-bar", "API token")
 	p.ClickButton(tokenBox, "Forget the token")
 	p.SeeText(tokenBox, "requires a token")
 	p.Press("\x1b")
@@ -64,7 +65,7 @@ func TestToken(t *testing.T) {
 
 	// The run and the events name the token.
 	other.Click(row("guarded"))
-	other.SeeText(jobPage+" dl", "work")
+	other.SeeText(jobPage+" aside dl", "work")
 	command(t, n, "job", "pause", "-token", "to-work", "-for", "1h", "guarded")
 	command(t, n, "reload", "-token", "to-work")
 	other.Press("2")

@@ -80,13 +80,13 @@ var views = []struct {
 	name string
 	open func(p *browser.Page)
 }{
-	{"jobs", func(p *browser.Page) { p.SeeText(headline, "jobs need a look") }},
+	{"jobs", func(p *browser.Page) { p.SeeText(headline, "jobs need attention") }},
 	{"run", func(p *browser.Page) { p.Click(row("import-orders")); p.SeeText(logView, "waiting for the last batch") }},
 	{"failed", func(p *browser.Page) { p.Click(row("sync-stock")); p.SeeText(logView, "connection refused") }},
 	{"schedule", func(p *browser.Page) {
 		p.Click(row("invoices"))
 		p.Click(browser.TestID("tab-schedule"))
-		p.SeeText(jobPage, "next", "while it still runs", "allow")
+		p.SeeText(jobPage, "next", "if still running", "allow")
 	}},
 	{"why", func(p *browser.Page) {
 		p.Click(row("heartbeat"))
@@ -94,25 +94,12 @@ var views = []struct {
 		p.SeeText(jobPage, "this node leads")
 	}},
 	{"nodes", func(p *browser.Page) { p.Click(browser.TestID("view-nodes")); p.SeeText(panel, "leader") }},
-	{"timeline", func(p *browser.Page) {
-		p.Click(browser.TestID("view-timeline"))
-		p.SeeText(timeline, "heartbeat", "mirror-packages")
-	}},
-	{"outcomes", func(p *browser.Page) {
-		p.Press("4")
-		p.Click(browser.TestID("part-outcomes"))
-		p.SeeText(browser.TestID("heat-map"), "heartbeat", "mirror-packages")
-	}},
-	{"next", func(p *browser.Page) {
-		p.Press("4")
-		p.Click(browser.TestID("part-next"))
-		p.SeeText(browser.TestID("fire-radar"), "heartbeat", "mirror-packages")
-	}},
-	{"week", func(p *browser.Page) {
-		p.Press("4")
-		p.Click(browser.TestID("part-week"))
+	{"timeline", func(p *browser.Page) { p.Press("4"); p.SeeText(timeline, "heartbeat", "mirror-packages") }},
+	{"upcoming", func(p *browser.Page) {
+		fromMenu(p, "view-upcoming")
 		p.SeeText(browser.TestID("week"), "backup-files", "heartbeat")
 	}},
+	{"menu", func(p *browser.Page) { p.Click(browser.TestID("menu-button")); p.See("#menu") }},
 	{"tail", func(p *browser.Page) {
 		p.Click(browser.TestID("tail-button"))
 		p.SeeText(browser.TestID("tail-lines"), "warehouse: connection refused", "connect to mirror")
@@ -138,18 +125,24 @@ var views = []struct {
 		p.Type(sandboxText, "*/15 6-20 * * fri-mon")
 		p.SeeText(sandboxResult, "day of week")
 	}},
-	{"settings", func(p *browser.Page) { p.Click(browser.TestID("settings-button")); p.See("dialog[open]") }},
+	{"settings", func(p *browser.Page) { fromMenu(p, "settings-button"); p.See("dialog[open]") }},
 	{"maintenance", func(p *browser.Page) {
 		p.Click(browser.TestID("view-pause"))
+		p.Type(browser.TestID("pause-which"), "*")
 		p.SeeText(browser.TestID("maintenance"), "report-sales", "warm-cache", "yacron2 job pause -for=2h -all")
 	}},
 }
 
-// examine checks that a view is accessible. If YACRON2_SCREENSHOTS names a
-// folder, as in make screenshots, it also writes a picture there.
+// examine checks that a view is accessible, and takes its picture.
 func examine(t *testing.T, p *browser.Page, name, theme string) {
 	t.Helper()
 	p.Accessible(name + ", " + theme)
+	picture(t, p, name, theme)
+}
+
+// picture writes a screenshot if YACRON2_SCREENSHOTS names a folder, as in make screenshots.
+func picture(t *testing.T, p *browser.Page, name, theme string) {
+	t.Helper()
 	dir := os.Getenv("YACRON2_SCREENSHOTS")
 	if dir == "" {
 		return
@@ -161,12 +154,16 @@ func examine(t *testing.T, p *browser.Page, name, theme string) {
 	p.Picture(filepath.Join(dir, name+"-"+theme+".png"))
 }
 
+// fitsTheScreen is true if neither the page nor a table needs to be scrolled sideways.
+const fitsTheScreen = `document.documentElement.scrollWidth <= innerWidth &&
+	all('table').filter(visible).every((e) => e.getBoundingClientRect().right <= e.parentElement.getBoundingClientRect().right + 1)`
+
 // examineEverywhere examines the current view, and again at the size of a phone in the dark theme.
 func examineEverywhere(t *testing.T, p *browser.Page, name string) {
 	t.Helper()
 	examine(t, p, name, "light")
 	p.Resize(browser.Phone)
-	p.Await(name+" fits a phone", "document.documentElement.scrollWidth <= innerWidth")
+	p.Await(name+" fits a phone", fitsTheScreen)
 	browser.Eval[string](p, "document.documentElement.dataset.theme = 'dark'")
 	examine(t, p, "phone-"+name, "dark")
 	browser.Eval[string](p, "document.documentElement.dataset.theme = 'system'")
@@ -201,9 +198,15 @@ func visitViews(t *testing.T, n *testcluster.Node, theme string) {
 		browser.Eval[bool](p, "Promise.all(all('dialog[open]').map((d) => new Promise((done) => { d.addEventListener('close', done); d.close(); }))).then(() => true)")
 		p.Click(browser.TestID("view-jobs"))
 		p.See(row("invoices"))
-		p.SeeText("job-list", "yacron-a leads")
+		p.SeeText("job-list", "yacron-a is the leader")
 		v.open(p)
 		examine(t, p, v.name, theme)
+		if theme == "light" {
+			p.Resize(browser.Phone)
+			p.Await(v.name+" fits a phone", fitsTheScreen)
+			picture(t, p, "narrow-"+v.name, theme)
+			p.Resize(browser.Desktop)
+		}
 	}
 	p.Close()
 	small := open(t, n, browser.Options{Dark: theme == "dark", Size: browser.Phone, Touch: true})
@@ -255,7 +258,7 @@ func TestThemes(t *testing.T) {
 	g.open(t) // a job that waits for it may be due
 	n := alone(t, shop(g)...)
 	p := open(t, n, browser.Options{})
-	p.Click(browser.TestID("settings-button"))
+	fromMenu(p, "settings-button")
 	p.See(browser.TestID("theme-select"))
 	themes := browser.Eval[[]string](p, "[...one('[data-testid=theme-select]').options].map((o) => o.value)")
 	if len(themes) < 4 {
@@ -272,7 +275,7 @@ func TestThemes(t *testing.T) {
 		}
 		backgrounds[theme] = browser.Eval[string](p, "getComputedStyle(document.body).backgroundColor")
 		p.Accessible("the table in " + theme)
-		p.Click(browser.TestID("settings-button"))
+		fromMenu(p, "settings-button")
 	}
 	if backgrounds["light"] == backgrounds["dark"] || backgrounds["system"] != backgrounds["light"] {
 		t.Errorf("the backgrounds are %v", backgrounds)

@@ -23,8 +23,8 @@ test('differences are described in words', () => {
       ],
     }),
     [
-      'backup has another command on db2.',
-      'report has another schedule, time zone and user on db2.',
+      'backup has a different command on db2.',
+      'report has a different schedule, time zone and user on db2.',
       'a is missing on db2.',
       'b is only on db2.',
     ],

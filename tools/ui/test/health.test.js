@@ -6,10 +6,9 @@ import { load } from './load.js';
 
 process.env.TZ = 'UTC';
 const { withSameError, failing, healthOf, unusual, usual } = await load('health.js');
-const { jobLanes, memberIntervals, roleIntervals } = await load('history-lanes.js');
 
 const at = (second) => new Date(Date.UTC(2026, 0, 1, 6, 0, second)).toISOString();
-const ms = (second) => Date.parse(at(second));
+
 const run = (outcome, second, more) => ({
   outcome,
   exit_code: outcome === 'failure' ? 3 : 0,
@@ -32,18 +31,18 @@ test('health', () => {
     [job('a', run('failure', 5)), 'failed'],
     [job('a', run('cancelled', 5)), 'cancelled'],
     [job('a', run('lost', 5)), 'lost'],
-    [job('a', run('failure', 5), { running: true }), 'running'],
+    [job('a', run('failure', 5), { running: true }), 'failed'],
     [job('a', run('failure', 5), { enabled: false }), 'disabled'],
     [job('a', run('success', 5), { paused: pause }), 'paused'],
     [job('a', run('failure', 5), { paused: pause }), 'failed'],
     [job('a', run('success', 5), { failing_on: ['b'] }), 'failed'],
     [job('a', run('success', 5), { missed: {} }), 'missed'],
-    [job('a', run('success', 5), { owed: {} }), 'late'],
+    [job('a', run('success', 5), { owed: {} }), 'waiting'],
     [job('a', run('success', 5), { owed: {}, paused: pause }), 'paused'],
     [job('a', null, { running: true, history, running_on: on(30) }), 'running'],
-    [job('a', null, { running: true, history, running_on: on(10) }), 'late'],
+    [job('a', null, { running: true, history, running_on: on(10) }), 'running'],
   ]) {
-    assert.equal(healthOf(j, ms(59)), want, JSON.stringify(j));
+    assert.equal(healthOf(j), want, JSON.stringify(j));
   }
   assert.ok(failing(job('a', run('failure', 5), { running: true })));
   assert.ok(!failing(job('a', run('failure', 5), { enabled: false })));
@@ -67,81 +66,4 @@ test('jobs are alike if they ended with the same line', () => {
     ['a', 'c'],
   );
   assert.deepEqual(withSameError([failed('a', undefined), failed('b', undefined), failed('c', 'no route')]), []);
-});
-
-test('roles and members become intervals', () => {
-  const role = (second, more) => ({
-    kind: 'role',
-    at: at(second),
-    node: 'a',
-    role: { enabled: true, leader: 'b', is_leader: false, quorate: true, conflict: false, ...more },
-  });
-  const list = roleIntervals([
-    role(0, {}),
-    role(1, {}),
-    role(2, { quorate: false, leader: null }),
-    role(3, { is_leader: true }),
-  ]);
-  assert.deepEqual(
-    list.map((s) => [s.words, s.from, s.to]),
-    [
-      ['leader: b', ms(0), ms(2)],
-      ['no quorum', ms(2), ms(3)],
-      ['leader', ms(3), null],
-    ],
-  );
-  const member = (second, status) => ({
-    kind: 'member',
-    at: at(second),
-    node: 'a',
-    member: { host: 'b:1', node_name: second > 1 ? 'b' : null, status, last_error: null },
-  });
-  const lanes = memberIntervals([member(1, 'unknown'), member(2, 'agreed')]);
-  assert.deepEqual([...lanes.keys()], ['b:1']);
-  assert.equal(lanes.get('b:1').name, 'b');
-});
-
-test('a run is drawn once, even if several nodes report it', () => {
-  const last = run('success', 30);
-  const entry = (j, nextAt = null) => ({ job: j, nextAt });
-  const events = [
-    { kind: 'run-finished', at: at(20), node: 'n', job: 'a', run: run('failure', 20) },
-    { kind: 'run-finished', at: at(30), node: 'n', job: 'a', run: last },
-    {
-      kind: 'missed',
-      at: at(25),
-      node: 'n',
-      job: 'b',
-      missed: { firing: at(25), at: at(26), code: 'late', reason: 'too late' },
-    },
-    { kind: 'run-finished', at: at(30), node: 'n', job: 'gone', run: last },
-  ];
-  const lanes = jobLanes(
-    [
-      entry(job('a', last), ms(40)),
-      entry(job('b', null)),
-      entry(job('c', null)),
-      entry(job('d', null, { running: true, running_on: [{ started_at: at(28) }] })),
-    ],
-    events,
-    ms(10),
-    ms(45),
-  );
-  assert.deepEqual(
-    lanes.map((lane) => lane.name),
-    ['d', 'a', 'b'],
-  );
-  assert.deepEqual(
-    lanes[1].intervals.map((s) => s.kind),
-    ['is-failed', 'is-ok'],
-  );
-  assert.deepEqual(
-    lanes[1].marks.map((m) => m.kind),
-    ['next'],
-  );
-  assert.deepEqual(lanes[0].intervals, [{ from: ms(28), to: null, kind: 'is-running', words: 'running' }]);
-  assert.deepEqual(
-    lanes[2].marks.map((m) => m.words),
-    ['missed: too late'],
-  );
 });

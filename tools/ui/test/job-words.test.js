@@ -33,18 +33,18 @@ const job = (last, more) =>
 const failures = (n) => Array.from({ length: n }, () => ({ outcome: 'failure', duration: 1 }));
 
 const cases = {
-  'Failed 4 times since 02:15. Tries again in 4 min on db2.': job(
+  'Failed 4 times since 02:15. Retrying in 4 min on db2.': job(
     run('failure', '04:45', { attempt: 4, firing: at('00:15'), retry_at: at('06:45') }),
   ),
-  'Failed 4 times since 02:15. Tries again later: no quorum.': job(
+  'Failed 4 times since 02:15. Retrying later: no quorum.': job(
     run('failure', '04:45', { attempt: 4, firing: at('00:15') }),
     { retry: { at: at('05:45'), waits: 'no quorum' } },
   ),
-  'Failed 4 times since 02:15. Tries again after the pause.': job(
+  'Failed 4 times since 02:15. Retrying after the pause.': job(
     run('failure', '04:45', { attempt: 4, firing: at('00:15'), retry_at: at('06:45') }),
     { paused: { until: at('08:00') } },
   ),
-  'Failed 2 times since 02:15. Tries again now on db1.': job(
+  'Failed 2 times since 02:15. Retrying now on db1.': job(
     run('failure', '04:45', { attempt: 2, firing: at('00:15') }),
     { running: true, running_on: [{ run_id: 'x', node: 'db1', started_at: at('06:40'), trigger: 'retry' }] },
   ),
@@ -61,14 +61,14 @@ const cases = {
   'Missed 1,200 times since 05:15.': job(null, {
     missed: { first: at('03:15'), firing: at('04:15'), count: 1200, reason: 'down' },
   }),
-  '3 runs owed since 05:15.': job(null, {
+  '3 firings waiting to run since 05:15.': job(null, {
     owed: { count: 3, first: at('03:15'), last: at('04:15'), waits: 'no majority' },
   }),
   'Running since 08:40.': job(null, {
     running: true,
     running_on: [{ run_id: 'x', node: 'db1', started_at: at('06:40'), trigger: 'schedule' }],
   }),
-  'Running for 1 min, 3.0 times as long as usual.': job(null, {
+  'Running for 1 min, usually 20 s.': job(null, {
     running: true,
     history: [1, 2, 3].map(() => ({ outcome: 'success', duration: 20 })),
     running_on: [{ run_id: 'x', node: 'db1', started_at: at('06:40'), trigger: 'schedule' }],

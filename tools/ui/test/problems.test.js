@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { load } from './load.js';
 
 const { featuredRun, healthOf, missingHost } = await load('health.js');
-const { jobLanes } = await load('history-lanes.js');
+const { needsAttention } = await load('verdict.js');
 const { hostStates } = await load('host-states.js');
 const { detail, sentence } = await load('job-words.js');
 const { troubledNodes } = await load('node-problems.js');
@@ -25,32 +25,33 @@ const cases = [
   ['Will not run.', 'failed', { kind: 'stopped', code: 'no-node' }],
   ['Will not run on web2.', 'failed', { kind: 'stopped', code: 'not-ready', node: 'web2' }, ['web1']],
   ['A run was interrupted on web2.', 'failed', { kind: 'failing', code: 'interrupted', node: 'web2', run_id: 'x' }],
-  ['A firing has no record.', 'late', { kind: 'overdue', code: 'unaccounted' }],
-  ['Overdue on web2.', 'late', { kind: 'overdue', code: 'of-a-later-version', node: 'web2' }],
+  ['A firing has no record.', 'overdue', { kind: 'overdue', code: 'unaccounted' }],
+  ['Overdue.', 'overdue', { kind: 'overdue', code: 'no-success' }],
+  ['Overdue on web2.', 'overdue', { kind: 'overdue', code: 'of-a-later-version', node: 'web2' }],
 ];
 for (const [words, look, condition, runsOn] of cases) {
   test(words, () => {
     const health = { conditions: [{ ...condition, detail: 'the cause' }], runs_on: runsOn };
     for (const subject of [job(health), job(health, { last_run: null }), job(health, { enabled: false })]) {
       assert.equal(sentence(subject, now), words);
-      assert.equal(healthOf(subject, now), look);
+      assert.equal(healthOf(subject), look);
       assert.equal(detail(subject), 'the cause');
     }
   });
 }
 
 test('a job that only this machine cannot run is well', () => {
-  assert.equal(healthOf(job({ runs_on: ['web1'] }, { enabled: false }), now), 'ok');
+  assert.equal(healthOf(job({ runs_on: ['web1'] }, { enabled: false })), 'ok');
 });
 
 test('a failure without a condition is not red', () => {
-  assert.equal(healthOf(job({}, { last_run: run('gone', 'failure') }), now), 'over');
+  assert.equal(healthOf(job({}, { last_run: run('gone', 'failure') })), 'over');
 });
 
-test('an approval is late only beyond a limit', () => {
+test('an approval is overdue only beyond a limit', () => {
   const waits = { awaiting: [at], after: ['b'], owed: {} };
-  assert.equal(healthOf(job({}, waits), now), 'approval');
-  assert.equal(healthOf(job({ conditions: [{ kind: 'overdue' }] }, waits), now), 'late');
+  assert.equal(healthOf(job({}, waits)), 'approval');
+  assert.equal(healthOf(job({ conditions: [{ kind: 'overdue' }] }, waits)), 'overdue');
 });
 
 test('only a run on the failing host takes the place of the failure', () => {
@@ -87,23 +88,13 @@ test('hosts with problems come first, and removed ones last', () => {
     states.map(({ host, label }) => `${host} ${label}`),
     [
       'web4 Failing',
-      'web5 No answer',
+      'web5 Not responding',
       'web3 Missed',
       'new No recent run',
       'web2 Succeeded',
       'web10 Succeeded',
       'gone Removed',
     ],
-  );
-});
-
-test("the run of a removed host is not drawn as that of this host's entry", () => {
-  const entries = [{ job: job({}, { host: 'web1' }), nextAt: null }];
-  const events = [{ job: 'a', node: 'gone', run: run('gone', 'failure') }];
-  const [lane] = jobLanes(entries, events, now - 1, now + 1);
-  assert.deepEqual(
-    lane.intervals.map(({ kind }) => kind),
-    ['is-ok'],
   );
 });
 
@@ -116,6 +107,22 @@ test('a lease has no peers, but its nodes have problems', () => {
   ]);
   assert.deepEqual(
     nodes.map(({ name, text }) => `${name}: ${text}`),
-    ['web1: The node has a problem.', 'web2: The node does not answer. It holds up a.'],
+    ['web2: The node is not responding. This blocks a.', 'web1: The node has a problem.'],
   );
+});
+
+test('a slow or waiting job needs attention only if the agent says so', () => {
+  const history = [1, 2, 3].map(() => ({ outcome: 'success', duration: 1 }));
+  const hanging = { running: true, history, running_on: [{ started_at: '2026-10-01T00:00:00Z' }] };
+  const overdue = { conditions: [{ kind: 'overdue', code: 'no-success', detail: 'the cause' }] };
+  for (const state of [hanging, { waiting: 'limit db' }, { owed: {} }, { awaiting: [at] }, { waits_for: ['b'] }]) {
+    assert.equal(needsAttention({ job: job({}, state) }), false);
+    assert.equal(needsAttention({ job: job(overdue, state) }), true);
+    assert.equal(healthOf(job(overdue, state)), 'overdue');
+    assert.equal(detail(job(overdue, state)), 'the cause');
+  }
+});
+
+test('the status of a peer is not a problem by itself', () => {
+  assert.deepEqual(troubledNodes({ enabled: true, peers: [{ node_name: 'b', status: 'syncing' }] }, []), []);
 });

@@ -59,7 +59,7 @@ const surprises = {
   '0 0 29 2 *': /leap years/,
   '5 4 31 * *': /skipped/,
   '5 4 1 * mon': /dayMatch/,
-  '0 * * * *': /full hour/,
+  '0 * * * *': /on the hour/,
 };
 for (const [schedule, want] of Object.entries(surprises)) {
   test(`${schedule} surprises`, () => assert.match(remarks(schedule, 'UTC').join('\n'), want));
