@@ -90,7 +90,7 @@ export class JobList extends HTMLElement {
   #day = h('div', { class: 'day-line', 'aria-hidden': 'true' });
   #filter = h('input', {
     type: 'search',
-    placeholder: 'Find jobs or output  /',
+    placeholder: 'Search  /',
     'aria-label': 'Find by name, command or output',
     autocomplete: 'off',
     spellcheck: 'false',

@@ -45,6 +45,9 @@ function next({ job, nextAt }, now) {
   if (runsNowhere(job)) {
     return ['', 'stopped'];
   }
+  if (job.host_away) {
+    return ['', 'host is away'];
+  }
   if (nextAt === null) {
     return [
       '',

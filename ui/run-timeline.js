@@ -54,7 +54,7 @@ export class Timeline {
       }
       const [from, to] = [Date.parse(answer.from), Date.parse(answer.to)];
       return [
-        h('div', { class: 'pager dim' }, h('p', {}, summary(answer)), legend(answer.lanes)),
+        h('div', { class: 'pager dim' }, h('p', {}, summary(answer, !this.#filters['to'])), legend(answer.lanes)),
         answer.jobs > 0 && axis(from, to, maxTicks),
         ...answer.lanes.map((lane) => laneRow(lane, from, to, this.#filters)),
       ];
@@ -62,13 +62,14 @@ export class Timeline {
   }
 }
 
-/** @param {RunTimeline} answer */
-function summary(answer) {
+/** @param {RunTimeline} answer @param {boolean} untilNow */
+function summary(answer, untilNow) {
   const { runs, failure, jobs, from, to } = answer;
   const now = store.now();
   const omitted =
     jobs > maxLanes ? `Only ${maxLanes} of ${count(jobs, 'job')} are shown. Use the filters to see the others.` : '';
-  return `From ${when(from, now)} to ${when(to, now)}: ${count(runs, 'run')}, ${failure || 'none'} failed. ${omitted} ${coverageNote(answer, from)}`;
+  const period = untilNow ? `Since ${when(from, now)}` : `From ${when(from, now)} to ${when(to, now)}`;
+  return `${period}: ${count(runs, 'run')}, ${failure || 'none'} failed. ${omitted} ${coverageNote(answer, from)}`;
 }
 
 /** The results that occur in some spans, the most severe first. @param {RunSpan[]} spans */

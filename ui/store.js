@@ -622,7 +622,9 @@ class Store {
       return;
     }
     let nextAt =
-      job.scheduled_in === null || job.blocked || runsNowhere(job) ? null : this.now() + 1000 * job.scheduled_in;
+      job.scheduled_in === null || job.blocked || job.host_away || runsNowhere(job)
+        ? null
+        : this.now() + 1000 * job.scheduled_in;
     // Ignore small differences, so that countdowns do not jump.
     if (nextAt !== null && before?.nextAt && Math.abs(before.nextAt - nextAt) < 1500) {
       nextAt = before.nextAt;

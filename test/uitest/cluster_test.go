@@ -257,6 +257,7 @@ func TestWhyShowsTheResultOnAnotherNode(t *testing.T) {
 	if text := p.Text(table); strings.Contains(text, "not-leader") {
 		t.Errorf("the table lists this node's decision: %s", text)
 	}
+	p.SeeText(jobPage+" .lead", "Failed")
 	examineEverywhere(t, p, "why-follower")
 	p.Click(table + " tr:has(.is-failed) a")
 	p.SeeText(logView, "no space")

@@ -2,11 +2,13 @@ package uitest
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/yacron2/yacron2/test/browser"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // lastOutcome returns the condition that a job's newest run has the given outcome.
@@ -279,6 +281,28 @@ func TestOverdue(t *testing.T) {
 	p.SeeText(row("long"), "Overdue: running longer than its limit")
 	p.SeeText(headline, "1 job needs attention")
 	command(t, n, "job", "cancel", "long")
+}
+
+// A job that hangs after earlier successes is counted once the agent reports it.
+func TestHangingJobIsOverdue(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	g.open(t)
+	n := alone(t, testcluster.Job{Name: "sync", Command: g.wait(), More: "concurrencyPolicy: Forbid"})
+	n.WriteFile("health.yaml", "health: {minGrace: 5s}")
+	command(t, n, "reload")
+	testcluster.Eventually(t, "a success", lastOutcome(n, "sync", "success"))
+	testutil.Must(t, os.Remove(string(g)))
+	testcluster.Eventually(t, "the verdict", func() error {
+		problems, _ := n.Client.Problems(t.Context(), "overdue")
+		return testcluster.Expect("problems", len(problems), 1)
+	})
+	p := open(t, n, browser.Options{})
+	p.SeeText(row("sync"), "Overdue")
+	p.SeeText("job-list", "1 job needs attention", "Overdue 1")
+	examineEverywhere(t, p, "overdue")
+	g.open(t)
+	p.SeeText(headline, "All is well")
 }
 
 // The filter matches names and commands, and is part of the URL.

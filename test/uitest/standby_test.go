@@ -72,6 +72,7 @@ func TestConfinedWorker(t *testing.T) {
 	testcluster.Form(voter)
 	token := voter.Invite(web, "-confined", "-remove-after", "1h")
 	web.MustCommand("cluster", "join", "-config-dir", web.ConfigDir(), "-name", web.NodeName, token)
+	web.WriteJobs(testcluster.Job{Name: "trim", Schedule: never, Policy: "Local", Command: "true"})
 	web.Start()
 	awaitReady(t, web)
 	atVoter, atWeb := behind(t, voter), behind(t, web)
@@ -83,7 +84,13 @@ func TestConfinedWorker(t *testing.T) {
 
 	p.Visit(atVoter.URL + "/#nodes")
 	p.SeeText(browser.TestID("peer-table"), "web (confined)", "agreed")
+	p.Press("1")
+	trim := anyRow + "[data-job^=trim]"
+	p.See(trim)
+	p.Press("2")
 	web.Kill()
 	p.SeeText(browser.TestID("peer-table"), "away")
+	p.Press("1g")
+	p.SeeText(trim, "host is away")
 	p.Gone(".alert.alarm, .alert.bad")
 }
