@@ -16,6 +16,7 @@ import { labelled } from './marks.js';
 import { roleOf } from './members.js';
 import { openMitigation } from './mitigation.js';
 import { openTail } from './multi-tail.js';
+import { stopsCluster } from './node-problems.js';
 import { RowMoves } from './places.js';
 import { ignoreClickAfterMove, reactionTime } from './steady.js';
 import { store } from './store.js';
@@ -443,7 +444,7 @@ export class JobList extends HTMLElement {
     setText(
       this.#lead,
       [
-        healthy > 0 && `${count(healthy, 'job is', 'jobs are')} healthy.`,
+        healthy > 0 && !store.problems.some(stopsCluster) && `${count(healthy, 'job is', 'jobs are')} healthy.`,
         approval > 0 && `${count(approval, 'job is', 'jobs are')} waiting for approval.`,
         pending > 0 && `${count(pending, 'job has', 'jobs have')} not run yet.`,
         agreement().replace(/.$/, '$&.'),

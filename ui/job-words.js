@@ -154,7 +154,8 @@ function missedSentence(job, now) {
 export function sentence(job, now) {
   const problem = problemWithoutRecord(job);
   if (problem) {
-    return `${problemSentence(job, problem)} ${missedSentence(job, now)}`.trimEnd();
+    const hangs = problem.kind === 'overdue' && activeRuns(job).length > 0;
+    return `${problemSentence(job, problem)} ${hangs ? runningSentence(job, now) : missedSentence(job, now)}`.trimEnd();
   }
   const runsOn = job.health?.runs_on ? `, still runs on ${listed(job.health.runs_on)}` : '';
   return `${state(job, now)}${condition(job, 'node-pause') ? ` Paused${pausedOn(job)}${runsOn}.` : ''}`;

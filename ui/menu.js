@@ -9,11 +9,13 @@ import { h } from './dom.js';
 export function menu(...items) {
   const opener = h('button', { type: 'button', popovertarget: 'menu', 'data-testid': 'menu-button' }, 'Menu');
   const list = h('div', { id: 'menu', popover: 'auto' }, ...items);
-  list.addEventListener('beforetoggle', () => {
+  const place = () => {
     const { bottom, right } = opener.getBoundingClientRect();
     list.style.top = `${bottom + scrollY}px`;
     list.style.right = `${document.documentElement.clientWidth - right}px`;
-  });
+  };
+  list.addEventListener('beforetoggle', place);
+  addEventListener('resize', place);
   // The list closes before an item acts, so that a dialog returns the focus to the button.
   list.addEventListener('click', () => list.hidePopover(), { capture: true });
   return [opener, list];

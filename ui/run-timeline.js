@@ -96,7 +96,7 @@ function axis(from, to, maxTicks) {
   const step = tickSteps.find((length) => length >= shortest) ?? Math.ceil(shortest / day) * day;
   const midnight = new Date(from).setHours(0, 0, 0, 0);
   const ticks = [];
-  for (let at = midnight + Math.ceil((from - midnight) / step) * step; at < to; at += step) {
+  for (let at = midnight + Math.ceil((from - midnight) / step) * step; at < to - step / 4; at += step) {
     // Noon is on the right day even after a clock change.
     const label = step < day ? time(at).slice(0, 5) : dayOfMonth(new Date(at + day / 2));
     ticks.push(svg('text', { x: `${100 * share(at, from, to)}%`, y: 14, 'text-anchor': 'middle' }, label));

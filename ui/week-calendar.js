@@ -44,6 +44,16 @@ function draw({ firings, frequent, truncated }, now) {
   const of = (/** @type {Date} */ day) =>
     firings.filter(({ at }) => new Date(at).toDateString() === day.toDateString());
   return [
+    frequent.length > 0
+      ? h(
+          'p',
+          { class: 'dim' },
+          'The calendar omits jobs that fire more than 24 times a day: ',
+          isolated(frequent.slice(0, 20).join(', ')),
+          frequent.length > 20 ? ' …' : null,
+        )
+      : null,
+
     h(
       'div',
       { class: 'week' },
@@ -70,22 +80,13 @@ function draw({ firings, frequent, truncated }, now) {
           due.length > limit
             ? h('p', { class: 'dim' }, `and ${count(due.length - limit, 'more firing')}`)
             : due.length === 0
-              ? h('p', { class: 'dim' }, 'No firings')
+              ? h('p', { class: 'dim' }, frequent.length > 0 ? 'No other firings' : 'No firings')
               : null,
         );
       }),
     ),
     h('p', {}, 'Calendar apps can subscribe to ', h('a', { href: 'calendar.ics' }, 'calendar.ics'), '.'),
     truncated ? h('p', { class: 'dim' }, 'There are more firings than can be shown.') : null,
-    frequent.length > 0
-      ? h(
-          'p',
-          { class: 'dim' },
-          'The calendar omits jobs that fire more than 24 times a day: ',
-          isolated(frequent.slice(0, 20).join(', ')),
-          frequent.length > 20 ? ' …' : null,
-        )
-      : null,
   ];
 }
 

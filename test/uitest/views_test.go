@@ -20,18 +20,21 @@ func shop(g gate) []testcluster.Job {
 			More: "captureStdout: true\nfailsWhen:\n  producesStdout: false\n  producesStderr: false\n  nonzeroReturn: true",
 		}
 	}
-	return []testcluster.Job{
-		job("backup-database", "15 2 * * *", "Leader", "echo 'dumped 48 tables'"),
-		job("backup-files", "45 2 * * *", "Leader", "echo 'rsync: 12 files, 3.4 MB'; sleep 0.2"),
-		job("certificates", "0 */12 * * *", "PreferLeader", "echo 'all 7 certificates are good for 30 days'"),
-		job("invoices", "*/15 6-20 * * mon-fri", "Leader", "echo 'sent 14 invoices'"),
-		job("import-orders", "*/5 * * * *", "Leader", `
+	importer := job("import-orders", "*/5 * * * *", "Leader", `sh -c "$IMPORTER" import-orders --shop eu --batch 500`)
+	importer.More += "\ndescription: Copies new orders to the warehouse. See https://wiki.example.com/runbooks/orders."
+	importer.More += fmt.Sprintf("\nenvironment: [{key: IMPORTER, value: %q}]", `
 			printf '\033[1mreading orders\033[0m\n'
 			for i in 1 2 3 4 5 6; do printf 'order 10%s \033[32mok\033[0m\n' $i; done
 			sleep 0.2; echo 'order 107 has no address, left out' >&2; sleep 0.2
 			printf '\033[33mwaiting for the last batch\033[0m\n'
 			`+g.wait()+`
-			echo 'done: 6 of 7'`),
+			echo 'done: 6 of 7'`)
+	return []testcluster.Job{
+		job("backup-database", "15 2 * * *", "Leader", "echo 'dumped 48 tables'"),
+		job("backup-files", "45 2 * * *", "Leader", "echo 'rsync: 12 files, 3.4 MB'; sleep 0.2"),
+		job("certificates", "0 */12 * * *", "PreferLeader", "echo 'all 7 certificates are good for 30 days'"),
+		job("invoices", "*/15 6-20 * * mon-fri", "Leader", "echo 'sent 14 invoices'"),
+		importer,
 		job("mirror-packages", "30 4 * * *", "Leader", "echo 'connect to mirror: connection refused' >&2; exit 7"),
 		job("sync-stock", "*/10 * * * *", "Leader", "echo 'warehouse: connection refused' >&2; exit 7"),
 		job("rotate-logs", "@daily", "EveryNode", "echo 'rotated 9 files'"),
