@@ -9,7 +9,6 @@ import './job-schedule.js';
 import './job-why.js';
 import './log-view.js';
 import './maintenance-page.js';
-import './start-page.js';
 import * as actions from './actions.js';
 import { jobAddress, segments } from './addresses.js';
 import { openSandbox } from './cron-sandbox.js';

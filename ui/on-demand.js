@@ -7,4 +7,5 @@ import './action-list.js';
 import './chain-list.js';
 import './chain-page.js';
 import './runs-page.js';
+import './start-page.js';
 import './upcoming-page.js';
