@@ -51,7 +51,7 @@ function targets(job) {
           ? { value: 'all', label: 'All available nodes', note: '' }
           : {
               value: 'owner',
-              label: 'The node that owns the job',
+              label: 'The owning node',
               note: `currently ${(job.clusterOwner === undefined ? store.cluster?.leader : job.clusterOwner) ?? 'none'}`,
             },
         ...nodes,
