@@ -385,7 +385,7 @@ const field = (props) =>
   h('input', {
     type: 'text',
     class: 'mono',
-    autocomplete: ' disabled',
+    autocomplete: 'off',
     autocapitalize: 'off',
     spellcheck: 'false',
     ...props,
@@ -424,7 +424,7 @@ function matchingJobs({ jobs, jobs_total: total }) {
         'button',
         { type: 'button', class: 'chip-button', 'data-open': name },
         isolated(name),
-        store.entries.get(name)?.job.enabled === false ? h('span', { class: 'dim' }, ' off') : null,
+        store.entries.get(name)?.job.enabled === false ? h('span', { class: 'dim' }, ' disabled') : null,
       ),
     ),
     total > some.length ? h('span', { class: 'dim' }, `and ${count(total - some.length, 'more job')}`) : null,
