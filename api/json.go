@@ -77,6 +77,11 @@ func (i Instant) String() string {
 		return ""
 	}
 	t := i.UTC()
+	if t.Year() > 9999 { // RFC 3339 has four digits for the year, and a client would reject the whole response.
+		t = time.Date(9999, time.December, 31, 23, 59, 59, 0, time.UTC)
+	} else if t.Year() < 0 {
+		t = time.Date(0, time.January, 1, 0, 0, 0, 0, time.UTC)
+	}
 	if t.Nanosecond() < int(time.Microsecond) {
 		return t.Format(secondsLayout)
 	}

@@ -107,7 +107,13 @@ func causesText(causes map[string]int64) string {
 
 // notJudgedRows returns a row for each period and reason, which many jobs may share.
 func notJudgedRows(a *api.Audit) [][]string {
-	rows := each(a.NotJudged, func(p api.AuditPeriod) []string { return []string{spanText(p.From, p.To), "all", p.Reason} })
+	rows := each(a.NotJudged, func(p api.AuditPeriod) []string {
+		jobs := "all"
+		if p.Node != "" {
+			jobs = "some on " + p.Node
+		}
+		return []string{spanText(p.From, p.To), jobs, p.Reason}
+	})
 	var order [][2]string
 	jobs := make(map[[2]string][]string)
 	for _, j := range a.Jobs {

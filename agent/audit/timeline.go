@@ -35,6 +35,7 @@ type Timeline struct {
 	tables  map[Definition]firings
 	cluster *scope
 	nodes   []*scope
+	omitted map[string]time.Time // see Omitted
 }
 
 // scope is the nodes that share the firings of a job: all, or a single one.
@@ -88,7 +89,15 @@ func (s *segment) add(set string) {
 func NewTimeline(loads []Load, sets map[string]Set, now time.Time) *Timeline {
 	t := &Timeline{sets: make(map[string]map[string]Definition), tables: make(map[Definition]firings), cluster: &scope{}}
 	t.sets[noJobs] = make(map[string]Definition)
+	t.omitted = make(map[string]time.Time)
+	ofConfined := make(map[string]bool)
+	for _, l := range loads {
+		ofConfined[l.Set] = l.Confined
+	}
 	for id, set := range sets {
+		if ofConfined[id] {
+			continue
+		}
 		t.sets[id] = make(map[string]Definition)
 		for _, g := range set {
 			for _, job := range g.Jobs {
@@ -98,7 +107,7 @@ func NewTimeline(loads []Load, sets map[string]Set, now time.Time) *Timeline {
 	}
 	loads = slices.SortedStableFunc(slices.Values(loads), func(a, b Load) int { return a.At.Compare(b.At) })
 	t.readCluster(loads, now)
-	t.readNodes(loads, now)
+	t.readNodes(loads, sets, now)
 	return t
 }
 
@@ -115,13 +124,15 @@ func (t *Timeline) readCluster(loads []Load, now time.Time) {
 }
 
 // readNodes adds the scope of each node. Confined workers come last, so that their findings displace no others.
-func (t *Timeline) readNodes(loads []Load, now time.Time) {
+func (t *Timeline) readNodes(loads []Load, sets map[string]Set, now time.Time) {
 	byNode := loadsByNode(loads)
 	var confined []*scope
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		s := &scope{node: node, names: make(map[string]bool), confined: slices.ContainsFunc(byNode[node], isConfined)}
 		s.segments = segments(s.read(byNode[node], now))
 		if s.confined {
+			t.limitSegments(s)
+			t.addConfinedSets(s, sets)
 			confined = append(confined, s)
 		} else {
 			t.nodes = append(t.nodes, s)

@@ -35,6 +35,10 @@ const (
 	// These count from the start of this agent, because the lists of all hosts share their limits.
 	maxSubjects = 2000 // jobs of its own
 	maxAlarms   = 150
+	maxTroubles = 100 // keys of problems in its self-reports, besides the fixed ones
+	maxCodes    = 100 // see sender.code
+
+	maxCodeLength = 64
 
 	maxRunning = 1000
 
@@ -49,10 +53,15 @@ const (
 
 // budget has the quotas that outlast a member.
 type budget struct {
+	worker string // the member that uses it, or used it last
+
 	bytes         *rate.Limiter // of records
 	stateBytes    *rate.Limiter
 	outcomes      *rate.Limiter
 	foreignGrants *rate.Limiter
+
+	details, actions, schedules *rate.Limiter // see storage.go
+	subjects, alarms, troubles  *nameQuota
 }
 
 func newBudget() budget {
@@ -61,7 +70,30 @@ func newBudget() budget {
 		stateBytes:    rate.NewLimiter(stateRate, stateBurst),
 		outcomes:      rate.NewLimiter(outcomeRate, outcomeBurst),
 		foreignGrants: rate.NewLimiter(rate.Every(foreignGrantEvery), foreignGrantBurst),
+		details:       perDay(detailsPerDay, detailsBurst),
+		actions:       perDay(notesPerDay, notesBurst),
+		schedules:     perDay(notesPerDay, notesBurst),
+		subjects:      newNameQuota(maxSubjects),
+		alarms:        newNameQuota(maxAlarms),
+		troubles:      newNameQuota(maxTroubles),
 	}
+}
+
+// takeBudget returns the budget for a new member: its own from an earlier membership, or else that of any former member.
+func (g *Guard) takeBudget(worker string) budget {
+	if len(g.spare) == 0 {
+		g.spare = append(g.spare, newBudget())
+	}
+	i := max(0, slices.IndexFunc(g.spare, func(b budget) bool { return b.worker == worker }))
+	b := g.spare[i]
+	g.spare = slices.Delete(g.spare, i, i+1)
+	if b.worker != worker {
+		b.worker = worker
+		b.subjects.handOver()
+		b.alarms.handOver()
+		b.troubles.handOver()
+	}
+	return b
 }
 
 // account is what a worker has used. It lasts as long as the member.
@@ -70,12 +102,11 @@ type account struct {
 	origins  *rate.Limiter
 	settings *rate.Limiter
 	warnings rate.Sometimes
+	codes    *nameQuota
 
 	mu        sync.Mutex // guards what follows
 	origin    string     // of its history; "" before the first claim
-	subjects  map[string]bool
-	alarms    map[string]bool
-	doubted   time.Time // since when its records name jobs that it does not get; zero: they do not
+	doubted   time.Time  // since when its records name jobs that it does not get; zero: they do not
 	trouble   string
 	troubleAt time.Time
 }
@@ -84,10 +115,9 @@ func newAccount(b budget) *account {
 	return &account{
 		budget:   b,
 		origins:  rate.NewLimiter(rate.Every(originEvery), originBurst),
-		alarms:   make(map[string]bool),
 		settings: rate.NewLimiter(settingsRate, settingsBurst),
 		warnings: rate.Sometimes{Interval: warnEvery},
-		subjects: make(map[string]bool),
+		codes:    newNameQuota(maxCodes),
 	}
 }
 
@@ -128,21 +158,21 @@ func (s *sender) charge(size int) error {
 	return nil
 }
 
-// count adds a name to one of the account's sets, and reports whether that has room for it.
-func (a *account) count(set map[string]bool, name string, limit int) bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if len(set) < limit {
-		set[name] = true
+// code limits the values of a field by which records or problems are grouped, such as the trigger of a run. There is no
+// fixed list, because a worker with a newer version may have further codes.
+func (s *sender) code(code string) string {
+	if code == "" || election.Printable(code, maxCodeLength) && s.codes.admits(code) {
+		return code
 	}
-	return set[name]
+	return "unknown"
 }
 
 // hasRoomFor counts a job of the worker's own.
 func (s *sender) hasRoomFor(job string) bool {
-	room := s.count(s.subjects, job, maxSubjects)
+	room := s.subjects.admits(job)
 	if !room {
-		_ = s.exceeded("has more than %d jobs of its own, so records of further ones are refused", maxSubjects)
+		_ = s.exceeded("has more than %d jobs of its own, or %d together with the workers that it has recently replaced, so records of further ones are refused",
+			maxSubjects, sharedQuotas*maxSubjects)
 	}
 	return room
 }

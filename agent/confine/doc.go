@@ -11,8 +11,12 @@
 //	rights.go   the jobs of each worker
 //	store.go    the checks of the states of jobs
 //	records.go  the checks of records
+//	notes.go    the checks of each kind of note
+//	bounds.go   the rule for every field of a record
 //	report.go   the checks of the worker's part in the election
 //	account.go  its quotas, and the history that belongs to it
+//	names.go    the quotas for names
+//	storage.go  the quotas for stored bytes
 //
 // What a worker reads follows from the requests that it may make, and from its gossip.Scope.
 package confine

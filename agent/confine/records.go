@@ -8,9 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/audit"
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
@@ -53,31 +54,47 @@ func (s *sender) ownChanges(b *history.Batch) error {
 			s.warn("left out a record of a confined worker", "job", fmt.Sprintf("%.128q", e.Job()))
 		}
 	}
-	b.Entries = s.withinRunningLimit(kept)
-	return s.chargeFor(b.Entries)
+	var err error
+	b.Entries, err = s.withinQuotas(s.withinRunningLimit(kept))
+	return err
 }
 
 // ownArchivedRecords is ownChanges for older records.
 func (s *sender) ownArchivedRecords(records *[]history.Record) error {
-	var kept []history.Record
+	var kept []history.Entry
 	for _, r := range *records {
 		if r.Restored || !r.Valid() || r.Node() != s.name { // It has copies of other nodes' records too.
 			continue
 		}
 		if e, ok := s.ownEntry(history.Entry{Run: r.Run, Missed: r.Missed, Note: r.Note}); ok {
-			kept = append(kept, history.Record{Run: e.Run, Missed: e.Missed, Note: e.Note})
+			kept = append(kept, e)
 		}
 	}
-	*records = kept
-	return s.chargeFor(kept)
+	kept, err := s.withinQuotas(kept)
+	*records = lists.Map(kept, recordIn)
+	return err
 }
 
-func (s *sender) chargeFor(records any) error {
-	data, err := json.Marshal(records)
+func recordIn(e history.Entry) history.Record {
+	return history.Record{Run: e.Run, Missed: e.Missed, Note: e.Note}
+}
+
+// withinQuotas returns the entries to store, or an error if the worker must send them again later.
+func (s *sender) withinQuotas(entries []history.Entry) ([]history.Entry, error) {
+	data, err := json.Marshal(entries)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return s.charge(len(data))
+	if err := s.charge(len(data)); err != nil {
+		return nil, err
+	}
+	return s.withinStorage(entries), nil
+}
+
+// clock returns this node's time, and whether it is reliable enough to correct the dates of records.
+func (s *sender) clock() (now time.Time, reliable bool) {
+	now, view := time.Now().UTC(), s.cfg.View()
+	return now, !wallclock.NeverSet(now) && (view == nil || !view.WrongClock())
 }
 
 // awaitsReload applies reloadWait.
@@ -122,6 +139,9 @@ func (s *sender) ownEntry(e history.Entry) (own history.Entry, ok bool) {
 	own.Number = e.Number
 	if job := e.Job(); job != "" && !election.Printable(job, history.MaxName) {
 		return own, false // Checks of the cluster have such names.
+	}
+	if now, reliable := s.clock(); reliable {
+		recordIn(e).Redate(now.Add(history.MaxLead), now)
 	}
 	switch {
 	case e.Run != nil && e.Dropped:
@@ -171,6 +191,9 @@ func (s *sender) ownRun(run *history.Run) bool {
 	run.Process = nil
 	run.Uses = nil
 	run.Unreported = false
+	bound(run)
+	run.Trigger = s.code(run.Trigger)
+	run.Outcome = history.Outcome(s.code(string(run.Outcome)))
 	if run.Node != s.name {
 		return s.inferredRun(run)
 	}
@@ -204,6 +227,8 @@ func (s *sender) inferredRun(run *history.Run) bool {
 
 func (s *sender) ownMiss(m *history.Missed) bool {
 	m.Unreported = false
+	bound(m)
+	m.Code = s.code(m.Code)
 	if m.ForWholeCluster() && (m.HostJob || !s.hasState(m.Job)) {
 		return false
 	}
@@ -213,52 +238,12 @@ func (s *sender) ownMiss(m *history.Missed) bool {
 // ownAlarm allows the checks of the worker's jobs on its host, and those for all hosts of the jobs whose states it has.
 func (s *sender) ownAlarm(a *history.Alarm) bool {
 	a.Subject = history.AlarmSubject{}
+	bound(a)
 	if now := time.Now(); a.At.After(now.Add(election.ClockSkew)) {
 		a.At = now // It would never expire.
 	}
 	ofOwnHost := a.Node == s.name && a.Job != "" && !s.isForeign(a.Job)
 	ofAllHosts := a.Node == "" && s.hasState(a.Job)
 	wellFormed := election.Printable(a.Check, history.MaxName) && leavesRoom(a.Revision, core.Time(time.Now().UnixMilli()))
-	return (ofOwnHost || ofAllHosts) && wellFormed && s.count(s.alarms, a.Job+"\x00"+a.Check+"\x00"+a.Node, maxAlarms)
-}
-
-func (s *sender) ownNote(n *history.Note) bool {
-	allows := noteKinds[n.Kind]
-	if allows == nil || n.Node != s.name || !allows(s, n) {
-		return false
-	}
-	n.Standing = false // The archive would keep it for ever.
-	if n.Kind != history.TombstoneKind {
-		n.ID += "@" + s.name // Other nodes' notes can have predictable IDs.
-	}
-	return true
-}
-
-func (s *sender) aboutOwnFirings(n *history.Note) bool { return s.mayRecord(n.Job, n.HostJob) }
-
-func (s *sender) aboutOwnRun(n *history.Note) bool {
-	return s.mayUseID(n.Job, n.ID) && s.mayRecord(n.Job, n.HostJob)
-}
-
-func (s *sender) aboutOwnJob(n *history.Note) bool { return s.mayRecord(n.Job, true) }
-
-func (s *sender) aboutOwnPause(n *history.Note) bool {
-	return !s.isForeign(n.Job) && s.hasRoomFor(n.Job)
-}
-
-// aboutItself marks a note as that of one host. It then has a list of its own, and its readers trust it no further.
-func (*sender) aboutItself(n *history.Note) bool {
-	n.HostJob = true
-	return n.Job == ""
-}
-
-// aboutOwnLoad keeps the worker's schedules from counting for the cluster or for another host.
-func (s *sender) aboutOwnLoad(n *history.Note) bool {
-	var load audit.Load
-	if json.Unmarshal(n.Data, &load) != nil || load.Origin != s.claimedOrigin() {
-		return false
-	}
-	load.NoVote = true
-	n.Data, _ = json.Marshal(load) // it has only text
-	return s.aboutItself(n)
+	return (ofOwnHost || ofAllHosts) && wellFormed && s.alarms.admits(a.Job+"\x00"+a.Check+"\x00"+a.Node)
 }

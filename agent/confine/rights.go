@@ -63,7 +63,7 @@ func (g *Guard) review(before map[string]*sender, now time.Time) map[string]*sen
 		}
 		s := &sender{cfg: &g.cfg, name: m.Name, tags: m.Tags, rights: common}
 		s.holds = holdings[m.Name]
-		s.inherit(g.previous(before[m.Name]), now)
+		s.inherit(g.previous(m.Name, before[m.Name]), now)
 		s.addSelecting(jobs, now.Add(rightsLinger))
 		s.addHeld(chains, now.Add(rightsLinger))
 		s.dropExtended(chains)
@@ -77,15 +77,11 @@ func (g *Guard) review(before map[string]*sender, now time.Time) map[string]*sen
 }
 
 // previous returns a worker as of the last review, or a blank one in place of nil.
-func (g *Guard) previous(known *sender) *sender {
+func (g *Guard) previous(name string, known *sender) *sender {
 	if known != nil {
 		return known
 	}
-	if len(g.spare) == 0 {
-		g.spare = append(g.spare, newBudget())
-	}
-	blank := &sender{account: newAccount(g.spare[0])}
-	g.spare = g.spare[1:]
+	blank := &sender{account: newAccount(g.takeBudget(name))}
 	blank.records = make(map[string]time.Time)
 	blank.states = make(map[string]time.Time)
 	return blank

@@ -1,7 +1,9 @@
 package confine
 
 import (
+	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -241,16 +243,16 @@ var (
 	}
 )
 
-// noteKinds has the check for each kind of note. nil leaves the note out.
-var noteKinds = map[string]func(*sender, *history.Note) bool{
-	history.SkipKind:      (*sender).aboutOwnFirings,
-	history.TombstoneKind: (*sender).aboutOwnRun,
-	history.HostJobKind:   (*sender).aboutOwnJob,
-	history.NodePauseKind: (*sender).aboutOwnPause,
-	"self-report":         (*sender).aboutItself,
-	"schedules":           (*sender).aboutItself,
-	"action":              (*sender).aboutItself,
-	"load":                (*sender).aboutOwnLoad,
-	"member":              nil,
-	"loss":                nil,
+// noteKinds has the rule for each kind of note. nil leaves the note out.
+var noteKinds = map[string]*noteRule{
+	history.SkipKind:       allowNoteIf((*sender).aboutOwnFirings),
+	history.TombstoneKind:  allowNoteIf((*sender).aboutOwnRun),
+	history.HostJobKind:    allowNoteIf((*sender).aboutOwnJob),
+	history.NodePauseKind:  allowNoteIf((*sender).aboutOwnPause),
+	history.SelfReportKind: allowNoteIf((*sender).aboutOwnProblems),
+	"schedules":            allowNoteIf(aboutItself[trail.SetPart]),
+	"action":               allowNoteIf(aboutItself[api.Action]),
+	"load":                 allowNoteIf((*sender).aboutOwnLoad),
+	"member":               nil,
+	"loss":                 nil,
 }

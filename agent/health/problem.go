@@ -1,6 +1,8 @@
 package health
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -113,6 +115,16 @@ func (v Verdict) Problems() JobProblems {
 	}
 }
 
+// boundedPart replaces a long part of a key with its hash. Another node may have chosen the part, and the key of a
+// problem becomes a key in history.db.
+func boundedPart(part string) string {
+	const longest = 512
+	if len(part) > longest {
+		return fmt.Sprintf("%x", sha256.Sum256([]byte(part)))
+	}
+	return part
+}
+
 // AddJob adds the problems of a job.
 func (l *List) AddJob(job JobProblems) {
 	l.Add(job.Open...)
@@ -198,9 +210,9 @@ func (s subject) keyOf(f *finding) string {
 	key := Key(f.Kind, s.Name, s.scope(f.Node))
 	switch {
 	case f.loss != "":
-		return Key(key, f.loss)
+		return Key(key, boundedPart(f.loss))
 	case f.Kind == api.ConditionOverdue:
-		return Key(key, f.Code)
+		return Key(key, boundedPart(f.Code))
 	}
 	return key
 }

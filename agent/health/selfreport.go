@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
 )
 
 // SelfReport is what only a node itself can know, and tells the others. Its JSON form is stored.
@@ -53,6 +54,9 @@ func (r *JobReport) IsZero() bool {
 // confinedGrace is the least Problem.Grace of a confined worker's trouble. It bounds the rate of messages.
 const confinedGrace = time.Minute
 
+// maxCode is the length of the longest code of a confined worker's trouble.
+const maxCode = 64
+
 // Confine returns what counts of the report of a confined worker: findings about that node, and no tags. Readers
 // must look up only the jobs that it gets.
 func (r *SelfReport) Confine(node string) SelfReport {
@@ -82,13 +86,41 @@ func ownTrouble(told *Problem, node string) (p Problem, ok bool) {
 	parts := strings.Split(told.Key, keySeparator)
 	hasOwnKey := len(parts) >= len(own) && slices.Equal(parts[:len(own)], own)
 	onlyOthersFindIt := told.Code == api.CodeMemberMissing || told.Code == api.CodeMemberRemoved
-	if !hasOwnKey || onlyOthersFindIt {
+	if !hasOwnKey || onlyOthersFindIt || !election.Printable(told.Code, maxCode) {
 		return p, false
 	}
-	p = Trouble(told.Code, node, told.Cause, parts[len(own):]...)
-	p.Repair = told.Repair
+	subjects := parts[len(own):]
+	if len(subjects) > 0 {
+		subjects = []string{boundedPart(Key(subjects...))}
+	}
+	p = Trouble(told.Code, node, told.Cause, subjects...)
+	p.Repair = Repair(told.Code, node)
 	p.Grace = max(told.Grace, confinedGrace)
 	return p, true
+}
+
+// Repair returns the advice for a trouble that a node finds about itself, or "" if the cause says enough.
+func Repair(code, node string) string {
+	switch code {
+	case CodeReload:
+		return "Once the cause is fixed, on " + node + ": yacron2 reload"
+	case CodeSignal:
+		return "Give the agent the capability CAP_KILL. To see how to end the run, on " + node + ": yacron2 status"
+	case codeDisk, codeCertificate:
+		return "For the details, on " + node + ": yacron2 status"
+	}
+	return ""
+}
+
+// HasFixedKey reports whether the problem is one of the troubles that a node can have only once.
+func (p *Problem) HasFixedKey() bool {
+	codes := []string{CodeReload, CodeApply, CodeCluster, CodeClock, codeDisk, codeCertificate, codeDiskFull, codeOutput, codeLog, codeMore}
+	return slices.Contains(codes, p.Code) && p.Key == Key(api.KindTrouble, p.Code, p.Node)
+}
+
+// MoreTroubles returns the problem that stands for those which a limit has removed from a node's report.
+func MoreTroubles(node string) Problem {
+	return Trouble(codeMore, node, "There are more problems than the node can pass on. Run `yacron2 status` there.")
 }
 
 // Outline identifies the findings without their texts and times. It is "" if there are none.
@@ -137,7 +169,7 @@ func (r *SelfReport) Within(room int, node string) SelfReport {
 		}
 	}
 	if omitted {
-		short.Troubles = append(short.Troubles, Trouble(codeMore, node, "There are more problems than the node can pass on. Run `yacron2 status` there."))
+		short.Troubles = append(short.Troubles, MoreTroubles(node))
 	}
 	return short
 }

@@ -2,6 +2,7 @@ package health
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
@@ -30,5 +31,14 @@ func TestReportOfAConfinedWorkerIsOnlyAboutItself(t *testing.T) {
 	}
 	if got := told.Confine("web"); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestConfinedWorkerChoosesNeitherRepairNorLongKey(t *testing.T) {
+	p := Trouble(CodeReload, "web", "failed", strings.Repeat("x", 40_000))
+	p.Repair = "On a voter, run something"
+	got := (&SelfReport{Troubles: []Problem{p}}).Confine("web").Troubles[0]
+	if got.Repair != "Once the cause is fixed, on web: yacron2 reload" || len(got.Key) > 100 {
+		t.Errorf("the repair is %q, and the key has %d bytes", got.Repair, len(got.Key))
 	}
 }

@@ -17,7 +17,8 @@ const (
 	CodeClock   = "clock"   // also for a job that a wrong clock has stopped
 	CodeSignal  = "cannot-signal"
 
-	codeDisk        = "disk" // as in onTrouble
+	codeDisk        = "disk"        // as in onTrouble
+	codeCertificate = "certificate" // as in onTrouble
 	codeDiskFull    = "disk-full"
 	codeOutput      = "output-dropped"
 	codeLog         = "log-blocked"

@@ -28,8 +28,8 @@ const UnknownSchedule = "unknown"
 // maxDescription is in bytes. A lease store does not share large notes.
 const maxDescription = 300
 
-// summary is what other nodes learn about a job. Its JSON form is stored.
-type summary struct {
+// Summary is what other nodes learn about a job. Its JSON form is stored.
+type Summary struct {
 	Text     string         `json:"text"`     // the schedule as configured
 	Schedule schedule.Saved `json:"schedule"` // without the excepted dates, which are too large
 	// Resumes is the next firing, if excepted dates come before it.
@@ -56,10 +56,10 @@ type summary struct {
 	Awaiting []scheduler.Awaited `json:"awaiting,omitempty"` // only the oldest
 }
 
-func summaryOf(status scheduler.JobStatus, now time.Time) summary {
+func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 	j := status.Job
 	plain := j.Schedule.Plain()
-	s := summary{
+	s := Summary{
 		Text: j.ScheduleText, Schedule: plain.Save(), Zone: j.Timezone, Delay: status.Delay,
 		Description: j.Description, After: j.After, Concurrency: j.ConcurrencyPolicy, Disabled: !j.Enabled,
 		Chained: status.Chained, Approval: j.Approval, Crontab: j.Crontab != nil,
@@ -79,7 +79,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) summary {
 
 // Find describes the job of a host, as far as the history knows it. It reports whether the host has the job.
 func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, bool) {
-	s := summary{Text: UnknownSchedule, CaptureStdout: true, CaptureStderr: true}
+	s := Summary{Text: UnknownSchedule, CaptureStdout: true, CaptureStderr: true}
 	note, _, noted := host.Current(noteKind, name)
 	if noted && json.Unmarshal(note.Data, &s) != nil {
 		return scheduler.JobStatus{}, false
@@ -101,7 +101,7 @@ func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, b
 }
 
 // job returns a job that can be shown, but not run. It has no firings if this node cannot compute them.
-func (s summary) job(name string) *scheduler.Job {
+func (s Summary) job(name string) *scheduler.Job {
 	j := &scheduler.Job{
 		Name: name, Local: true, ClusterPolicy: election.EveryNode, Enabled: !s.Disabled, Description: s.Description,
 		ScheduleText: s.Text, Timezone: s.Zone, UTC: s.Zone == "UTC", After: s.After, Approval: s.Approval,

@@ -14,6 +14,9 @@ import (
 // KeptAfterRemoval is how long the jobs and alarms of a removed host are known at least, for the messages about it.
 const KeptAfterRemoval = time.Hour
 
+// ForgottenAfter is how long they are known at most.
+const ForgottenAfter = renewAfter + 2*KeptAfterRemoval
+
 // Sweeper makes the history forget removed hosts. Where hosts come and go, they would use up its limits.
 type Sweeper struct {
 	History *history.DB

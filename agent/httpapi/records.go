@@ -28,6 +28,7 @@ func cursorError(err error) error {
 
 // archiveRoutes query, save and restore the records of all jobs.
 type archiveRoutes struct {
+	local   localNode
 	archive *archive.Archive
 	auditor *trail.Auditor
 	actions actionLog
@@ -101,6 +102,9 @@ func (h *archiveRoutes) runSummary(w response, r *http.Request) error {
 	width := q.To.Sub(q.From) / time.Duration(n)
 	if width <= 0 {
 		return badRequest("from must be before to")
+	}
+	if q.Job != "" {
+		q.Shared = h.sharedJobs()
 	}
 	sums, err := h.archive.Summary(q, width, n)
 	if err != nil {

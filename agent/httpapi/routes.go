@@ -17,7 +17,7 @@ func routes(c Config) router {
 	control := &controlRoutes{local: local, catalog: known, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
 	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
 	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
-	records := &archiveRoutes{archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger, scans: newThrottle()}
+	records := &archiveRoutes{local: local, archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger, scans: newThrottle()}
 	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
 	members := &memberRoutes{local: local, depart: c.Leave, actions: actions, ready: c.Ready, reload: c.Reload}
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}

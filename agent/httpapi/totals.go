@@ -19,6 +19,19 @@ var groupings = map[string]func(history.Record) string{
 	api.TotalsByNode: history.Record.Node,
 }
 
+// sharedJobs returns the value of archive.Query.Shared for a result that is shown under the name of a job.
+func (h *archiveRoutes) sharedJobs() func(job string) bool {
+	cfg := h.local.Config()
+	if cfg.Cluster == nil {
+		return nil
+	}
+	shared := make(map[string]bool, len(cfg.Jobs))
+	for _, job := range cfg.Jobs {
+		shared[job.Name] = !job.Local
+	}
+	return func(job string) bool { return shared[job] }
+}
+
 // runTotals serves the number of results and the durations of each job or node.
 func (h *archiveRoutes) runTotals(w response, r *http.Request) error {
 	p := paramsOf(r)
@@ -33,6 +46,9 @@ func (h *archiveRoutes) runTotals(w response, r *http.Request) error {
 		return err
 	}
 	return h.scans.send(w, r, contentTypeJSON, func() ([]byte, error) {
+		if q.Job != "" || p.Get("by") != api.TotalsByNode {
+			q.Shared = h.sharedJobs()
+		}
 		totals, err := h.archive.Totals(q, groupOf)
 		if err != nil {
 			return nil, err
@@ -69,6 +85,7 @@ func apiTotal(t archive.Total) api.RunTotal {
 func (h *archiveRoutes) runTimeline(w response, r *http.Request) error {
 	p := paramsOf(r)
 	q := withPeriod(p.runs(tokenOf(r)))
+	q.Shared = h.sharedJobs()
 	limit := p.count("limit", defaultPage, maxPage)
 	p.require(q.From.Before(q.To), "from must be before to")
 	if p.err != nil {

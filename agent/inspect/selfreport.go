@@ -130,7 +130,7 @@ func (in *Inspector) ownTroubles() []health.Problem {
 	if loaded.Failure != nil {
 		cause := "The last reload failed, and " + health.AfterFailedReload(loaded.SettingsLoaded) + ": " + health.ConfigText(loaded.Errors()[0])
 		p := health.Trouble(health.CodeReload, node.Name, cause)
-		p.Repair = "Once the cause is fixed, on " + node.Name + ": yacron2 reload"
+		p.Repair = health.Repair(p.Code, node.Name)
 		list.Add(p)
 	}
 	for _, r := range in.cfg.Dispatcher.Unkillable() {

@@ -52,11 +52,19 @@ func (c *Client) Sample(ctx context.Context, node string, job *scheduler.Job, ho
 		case out.Sample.Refusal != "":
 			return nil, errors.New(out.Sample.Refusal)
 		case !out.Sample.Pending:
-			return out.Sample.Answers, nil
+			return answersOf(node, out.Sample.Answers), nil
 		}
 		q.Poll = true
 	}
 	return nil, errors.New("it did not finish the test")
+}
+
+// answersOf attributes answers to the node that was asked, because a confined worker could name any other.
+func answersOf(node string, answers []api.ReportAnswer) []api.ReportAnswer {
+	for i := range answers {
+		answers[i].Node, answers[i].Untested = node, ""
+	}
+	return answers
 }
 
 // sample carries out a sampleRequest. A receiver can be a command, so the rule for remote starts applies.

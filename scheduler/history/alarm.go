@@ -81,6 +81,9 @@ type storedAlarm struct {
 	own     *Alarm // the open problem of this node that open ones of others have replaced; nil: none
 }
 
+// endedPerNode is how many ended problems of each node trim keeps.
+const endedPerNode = 100
+
 // Alarms holds the newest state of each check.
 type Alarms struct {
 	*changes
@@ -151,6 +154,28 @@ func (s *Alarms) expire(old func(*Alarm) bool) {
 			s.writer.delete(clusterKey(kindAlarm, key))
 		}
 	}
+}
+
+// trim forgets the older problems of each node whose end has been reported, once half of the limit is used. Otherwise
+// the past problems of one node could leave no room for new ones of the others; mu is held.
+func (s *Alarms) trim() {
+	if len(s.byKey) <= s.limit/2 {
+		return
+	}
+	ended := make(map[string][]*Alarm)
+	for _, k := range s.byKey {
+		if k.Subject.Kind != "" && k.Over && k.Told {
+			ended[k.Subject.Node] = append(ended[k.Subject.Node], &k.Alarm)
+		}
+	}
+	excess := make(map[*Alarm]bool)
+	for _, list := range ended {
+		slices.SortFunc(list, func(a, b *Alarm) int { return cmp.Or(b.At.Compare(a.At), strings.Compare(a.Job, b.Job)) })
+		for _, a := range list[min(len(list), endedPerNode):] {
+			excess[a] = true
+		}
+	}
+	s.expire(func(a *Alarm) bool { return excess[a] })
 }
 
 // Get returns the state of a check. Without a record, only the arguments are set.

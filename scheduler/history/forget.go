@@ -8,8 +8,11 @@ import (
 
 // ForgetHosts drops what is kept apart for each host, if gone holds for the host and it is older than an instant: its
 // alarms, and the recent records of its own jobs. The archive keeps those records. gone must not call the DB.
+// Records that are dated far in the future count as old.
 func (h *DB) ForgetHosts(before time.Time, gone func(node string) bool) {
-	obsolete := func(node string, at time.Time) bool { return node != "" && at.Before(before) && gone(node) }
+	obsolete := func(node string, at time.Time) bool {
+		return node != "" && (at.Before(before) || at.After(before.Add(MaxLead))) && gone(node)
+	}
 	_ = h.change(func() {
 		h.records.others.runs.expire(func(r *Run) bool { return r.HostJob && obsolete(r.Node, r.FinishedAt) })
 		h.records.others.missed.expire(func(m *Missed) bool { return m.HostJob && obsolete(m.Node, m.At) })

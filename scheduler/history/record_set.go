@@ -216,9 +216,11 @@ func (b *recordSet) activeRuns(origin string) (runs []*record[Run]) {
 
 func (b *recordSet) loadRun(name string, data []byte) error {
 	k := new(record[Run])
-	switch err := k.decode(name, data); {
-	case err != nil:
+	if err := k.decode(name, data); err != nil {
 		return err
+	}
+	b.repairDates(k.origin, runKey(k), Record{Run: &k.value})
+	switch {
 	case k.origin == "":
 		b.number = max(b.number, k.number)
 	case k.value.Outcome == "":
@@ -235,6 +237,7 @@ func (b *recordSet) loadMissed(name string, data []byte) error {
 	if err := k.decode(name, data); err != nil {
 		return err
 	}
+	b.repairDates(k.origin, missedKey(k), Record{Missed: &k.value})
 	if k.origin == "" {
 		b.number = max(b.number, k.number)
 	}

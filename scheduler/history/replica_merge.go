@@ -61,6 +61,7 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 
 // mergeEntry merges one entry of another store, and reports whether it was new; mu is held.
 func (r *Replica) mergeEntry(origin string, e Entry) bool {
+	Record{Run: e.Run, Missed: e.Missed}.Redate(LatestTime, r.now()) // A voter with version 0.5 passes on any date.
 	switch {
 	case e.Missed != nil:
 		return r.records.mergeMissed(&record[Missed]{origin: origin, number: e.Number, value: *e.Missed})

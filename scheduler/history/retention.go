@@ -62,4 +62,5 @@ func (h *DB) sweep() {
 		index.expireOlder(func(n *Note) bool { return old(n.At) })
 	}
 	h.Alarms.expire(func(a *Alarm) bool { return old(a.At) })
+	h.Alarms.trim()
 }

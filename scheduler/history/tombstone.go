@@ -13,8 +13,8 @@ import (
 // TombstoneKind is the Note.Kind of that trace.
 const TombstoneKind = "dropped-run"
 
-// tombstone is the data of such a note.
-type tombstone struct {
+// Tombstone is the data of such a note.
+type Tombstone struct {
 	Firing  time.Time `json:"firing,omitzero"`
 	Repeat  time.Time `json:"repeat,omitzero"`
 	Attempt int       `json:"attempt"`
@@ -22,7 +22,7 @@ type tombstone struct {
 
 // addTombstone notes that a run of this node has ended without a record; mu is held.
 func (h *DB) addTombstone(run *Run) {
-	data, _ := json.Marshal(tombstone{run.Firing, run.Repeat, run.Attempt}) // it has only times and a number
+	data, _ := json.Marshal(Tombstone{run.Firing, run.Repeat, run.Attempt}) // it has only times and a number
 	k := &record[Note]{number: h.nextNumber(), value: Note{
 		ID: run.ID, Kind: TombstoneKind, Job: run.Job, Node: run.Node, HostJob: run.HostJob, At: cmp.Or(run.StartedAt, h.now()), Data: data,
 	}}
@@ -38,7 +38,7 @@ func (n *Note) disproves(other Record) bool {
 	if n.Kind != TombstoneKind || (!isLoss && other.Missed == nil) {
 		return false
 	}
-	var t tombstone
+	var t Tombstone
 	if json.Unmarshal(n.Data, &t) != nil {
 		return false
 	}

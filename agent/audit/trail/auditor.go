@@ -3,6 +3,7 @@ package trail
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -168,7 +169,7 @@ func (in *inquiry) gapsOf(job, node string) (list []audit.Gap) {
 	return list
 }
 
-// notJudged returns the periods that cannot be judged for any job.
+// notJudged returns the periods that cannot be judged for any job, or for the jobs of a confined worker.
 func (in *inquiry) notJudged() (list []api.AuditPeriod) {
 	from := in.period.From
 	add := func(p audit.Period, reason string) {
@@ -184,6 +185,13 @@ func (in *inquiry) notJudged() (list []api.AuditPeriod) {
 	}
 	for _, p := range in.timeline.Unknown() {
 		add(p, "the schedules of that time are lost")
+	}
+	omitted := in.timeline.Omitted()
+	for _, node := range slices.Sorted(maps.Keys(omitted)) {
+		if to := timing.Earlier(omitted[node], in.period.To); in.period.From.Before(to) {
+			reason := "the confined worker " + node + " has too many jobs, restarts or changes of schedules to judge all of its own firings"
+			list = append(list, api.AuditPeriod{From: api.At(in.period.From), To: api.At(to), Node: node, Reason: reason})
+		}
 	}
 	return list
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Voters check the kind and the node of a confined worker's notes, but not their data. This file limits the effect of
-// that data to the worker itself.
+// Voters check the form of a confined worker's notes, but cannot know whether they are true. This file limits their effect
+// to the worker itself.
 
 // maxConfinedSets is how many bytes of JSON an audit unpacks for all sets of one confined worker.
 const maxConfinedSets = 512 << 10

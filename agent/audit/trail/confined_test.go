@@ -47,7 +47,7 @@ func (s NoteStore) noteStart(t *testing.T, node string, at time.Time, set, backe
 	z := gzip.NewWriter(&packed)
 	testutil.Must(t, json.NewEncoder(z).Encode(audit.Set{{Definition: hourly, Jobs: jobs}}))
 	testutil.Must(t, z.Close())
-	s.noteOf(node, setKind, at, setPart{Set: set, Data: packed.Bytes()})
+	s.noteOf(node, setKind, at, SetPart{Set: set, Data: packed.Bytes()})
 	s.noteOf(node, loadKind, at, audit.Load{Origin: "origin", Set: set, Event: audit.Started})
 }
 

@@ -21,11 +21,11 @@ import (
 // The kinds of the notes on schedules.
 const (
 	loadKind = "load"      // has an audit.Load
-	setKind  = "schedules" // has a setPart
+	setKind  = "schedules" // has a SetPart
 )
 
-// setPart is a part of an audit.Set in compressed JSON. Nodes with the same set write the same notes.
-type setPart struct {
+// SetPart is a part of an audit.Set in compressed JSON. Nodes with the same set write the same notes.
+type SetPart struct {
 	Set   string `json:"set"`
 	Index int    `json:"index"`
 	Data  []byte `json:"data"`
@@ -118,7 +118,7 @@ func (s *Schedules) write(event string, now time.Time) {
 	if day := now.Truncate(24 * time.Hour); !day.Equal(s.day) {
 		s.day = day
 		for i, part := range slices.Collect(slices.Chunk(s.packed, partSize)) {
-			s.note(history.Note{ID: fmt.Sprintf("%012x%s%d", day.UnixMilli(), s.id, i), Kind: setKind, At: now}, setPart{s.id, i, part})
+			s.note(history.Note{ID: fmt.Sprintf("%012x%s%d", day.UnixMilli(), s.id, i), Kind: setKind, At: now}, SetPart{s.id, i, part})
 		}
 	}
 	s.note(history.Note{Kind: loadKind, At: now, Standing: true}, s.load(event, now))
@@ -151,7 +151,7 @@ func (s *Schedules) timeline() (_ *audit.Timeline, now time.Time, err error) {
 		if err != nil {
 			return nil, now, err
 		}
-		var p setPart
+		var p SetPart
 		if json.Unmarshal(r.Note.Data, &p) != nil {
 			continue
 		}

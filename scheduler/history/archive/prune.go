@@ -45,17 +45,20 @@ type pruning struct {
 	numbers  []uint64                 // the result
 }
 
+// retained returns the positions of the runs and missed firings that the history has.
+func (k *keeper) retained() map[position]bool {
+	set := make(map[position]bool)
+	for _, r := range k.cfg.Recent.Records() {
+		if r.Note == nil {
+			set[positionOf(r)] = true
+		}
+	}
+	return set
+}
+
 // prune removes the records that choose selects, after note has stored the marks for them.
 func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
-	p := pruning{groups: make(map[group]selection), retained: sync.OnceValue(func() map[position]bool {
-		set := make(map[position]bool)
-		for _, r := range k.cfg.Recent.Records() {
-			if r.Note == nil {
-				set[positionOf(r)] = true
-			}
-		}
-		return set
-	})}
+	p := pruning{groups: make(map[group]selection), retained: sync.OnceValue(k.retained)}
 	err := k.read(func(t *txn) error {
 		for key, id := range t.from(bucketSeries, []byte(ofJob), nil) {
 			s := parseSeries(key)
@@ -120,6 +123,9 @@ func (p *pruning) removable(g group) iter.Seq[time.Time] {
 // pruneOld removes the records that are too old.
 func (k *keeper) pruneOld() error {
 	if err := k.forgetFuture(); err != nil {
+		return err
+	}
+	if err := k.repairMisdated(); err != nil {
 		return err
 	}
 	limit := k.ageLimit()

@@ -26,6 +26,16 @@ type Query struct {
 	Kind    string    // "" selects runs and missed firings, otherwise the notes of this kind
 	From    time.Time // the earliest history.Record.Time
 	To      time.Time // exclusive
+
+	// Shared reports whether a name is that of a shared job. Unless Node is set, Totals, Timeline and Summary do not
+	// count the jobs of single hosts under such a name.
+	Shared func(job string) bool
+}
+
+// counts applies Shared to a run or a missed firing.
+func (q *Query) counts(r history.Record) bool {
+	hostJob := r.Run != nil && r.Run.HostJob || r.Missed != nil && r.Missed.HostJob
+	return !hostJob || q.Node != "" || q.Shared == nil || !q.Shared(r.Job())
 }
 
 // SelectsJob reports whether the query is about a job.
@@ -201,11 +211,8 @@ func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 			s.Min, s.Max, s.Total = min(s.Min, took), max(s.Max, took), s.Total+took
 		}
 	}
-	if !a.hasFile() {
-		for _, r := range a.recent(&q, q.end()) {
-			add(r.Time(), r.Status(), amountOf(r))
-		}
-		return sums, nil
+	if !a.hasFile() || q.Shared != nil {
+		return sums, a.eachSample(q, func(s sample) { add(s.at, s.head.Status(), s.amount) })
 	}
 	return sums, a.read(func(t *txn) error {
 		for h := range t.scan(&q, q.end()) {

@@ -34,39 +34,48 @@ func (s sample) duration() (time.Duration, bool) {
 func (a *Archive) eachSample(q Query, visit func(sample)) error {
 	if !a.hasFile() {
 		for _, r := range a.recent(&q, q.end()) {
-			visit(sample{head: r, at: r.Time(), amount: amountOf(r)})
+			if q.counts(r) {
+				visit(sample{head: r, at: r.Time(), amount: amountOf(r)})
+			}
 		}
 		return nil
 	}
 	return a.read(func(t *txn) error {
-		heads := make(map[seriesID]history.Record)
-		for h := range t.scan(&q, q.end()) {
-			head, known := heads[h.series()]
-			if !known {
-				loaded, ok := t.load(h.number())
-				if !ok {
-					break // the transaction has the error
-				}
-				head = loaded.Record
-				heads[h.series()] = head
-			}
-			visit(sample{head: head, at: h.position.time(), amount: h.amount()})
-		}
+		t.eachSample(&q, visit)
 		return nil
 	})
 }
 
-// LongestSuccess returns the duration of the longest successful run of a job since an instant. node is "" for all nodes.
+func (t *txn) eachSample(q *Query, visit func(sample)) {
+	heads := make(map[seriesID]*history.Record) // nil: the series does not count
+	for h := range t.scan(q, q.end()) {
+		head, known := heads[h.series()]
+		if !known {
+			loaded, ok := t.load(h.number())
+			if !ok {
+				return // the transaction has the error
+			}
+			if q.counts(loaded.Record) {
+				head = &loaded.Record
+			}
+			heads[h.series()] = head
+		}
+		if head != nil {
+			visit(sample{head: *head, at: h.position.time(), amount: h.amount()})
+		}
+	}
+}
+
+// LongestSuccess returns the duration of the longest successful run of a job since an instant. node is "" for a shared job.
 // It reads only the file, and returns 0 if that fails.
 func (a *Archive) LongestSuccess(job, node string, from time.Time) (longest time.Duration) {
 	if !a.hasFile() || a.stalled() {
 		return 0
 	}
 	q := Query{Job: job, Allow: func(name string) bool { return name == job }, Node: node, Status: []string{string(history.Success)}, From: from}
+	q.Shared = q.Allow
 	_ = a.file.view(func(t *txn) error {
-		for h := range t.scan(&q, q.end()) {
-			longest = max(longest, time.Duration(h.amount())*time.Microsecond)
-		}
+		t.eachSample(&q, func(s sample) { longest = max(longest, time.Duration(s.amount)*time.Microsecond) })
 		return nil
 	})
 	return longest

@@ -97,3 +97,16 @@ func TestTimelineJoinsCloseRunsOfOneStatus(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestHostJobIsNotCountedUnderASharedJob(t *testing.T) {
+	a := open(t, Config{})
+	fill(t, a, lasted("backup", "node-a", 1, 1, history.Success),
+		with(lasted("backup", "web", 2, 50, history.Success), func(r *history.Run) { r.HostJob = true }))
+	for node, want := range map[string]time.Duration{"": time.Minute, "web": 50 * time.Minute} {
+		q := Query{Node: node, From: epoch, Shared: func(string) bool { return true }}
+		total, sum := must(a.Totals(q, history.Record.Job))[0], must(a.Summary(q, time.Hour, 1))[0]
+		if longest := a.LongestSuccess("backup", node, epoch); total.Median != want || sum.Total != want || longest != want {
+			t.Errorf("node %q: got %+v, %+v and %v", node, total, sum, longest)
+		}
+	}
+}

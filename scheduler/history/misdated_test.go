@@ -1,0 +1,45 @@
+package history
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+func TestStoredRunFromTheYear10000IsRepairedOnce(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "history.db")
+	h := openPath(t, path)
+	late := time.Date(9999, 12, 31, 23, 30, 0, 0, time.FixedZone("", -3600))
+	run := Run{ID: "1", Job: "j", Node: "web", Outcome: Failure, FinishedAt: late}
+	must(t, h.change(func() { h.records.keepRun(&record[Run]{origin: "0000000000000011", number: 1, value: run}, nil) }))
+	must(t, h.Close())
+
+	var ends [2]time.Time
+	for i := range ends {
+		h = openPath(t, path)
+		ends[i] = h.ClusterRuns("j", 1)[0].FinishedAt
+		must(t, h.Close())
+	}
+	if ends[0].After(time.Now()) || !ends[1].Equal(ends[0]) {
+		t.Errorf("after each restart, the run has ended at %v", ends)
+	}
+}
+
+func TestEndedProblemsOfOneNodeLeaveRoomForOthers(t *testing.T) {
+	h := NewMemory()
+	h.Alarms.limit = 4 * endedPerNode
+	set := func(key, node string, over bool) {
+		h.Alarms.Set(Alarm{Job: key, Problem: "1", Over: over, Told: true, Subject: AlarmSubject{Kind: "trouble", Node: node}})
+	}
+	set("open", "web", false)
+	set("other", "db", true)
+	for n := range h.Alarms.limit {
+		set(fmt.Sprint(n), "web", true)
+	}
+	h.swept = time.Time{}
+	must(t, h.change(h.sweep))
+	if n := len(h.Alarms.byKey); n != endedPerNode+2 || h.Alarms.Of("open") == nil || h.Alarms.Of("other") == nil {
+		t.Errorf("%d alarms are left, or the wrong ones", n)
+	}
+}
