@@ -229,7 +229,7 @@ func (a *Agent) Stop(ctx context.Context) error {
 const stopLimit = reportStopLimit + 5*time.Second
 
 // ErrStopHangs means that Stop has given up. The process must exit, which is as safe as a crash.
-var ErrStopHangs = errors.New("not everything has stopped within " + stopLimit.String() + ": does a disk or a mount hang?")
+var ErrStopHangs = errors.New("the shutdown did not finish within " + stopLimit.String() + ": check for a disk or a mount that does not respond")
 
 func (a *Agent) shutdown(ctx context.Context) error {
 	// Wait for a reload, and prevent others. Release the lock immediately, because components that are stopped

@@ -139,7 +139,7 @@ func (a *Agent) suspend(ctx context.Context, wait time.Duration) (h *handover, e
 			failed = errors.Join(failed, limited(stepLimit, step)(ctx))
 		}
 		if failed != nil { // the jobs must be handed over regardless
-			a.log.Warn("not everything has stopped cleanly", "error", failed)
+			a.log.Warn("some components did not stop cleanly", "error", failed)
 		}
 		h.Written = time.Now()
 		h.History, err = a.history.Dump()

@@ -268,7 +268,7 @@ func (x *contractRun) answers() {
 		{"POST", "/jobs/last/decision", asJSON, `{"decision": "approve"}`, 409, mediaJSON, `{"error":"'last': the job is not an approval step`},
 		{"POST", "/jobs/none/retries/cancel", asJSON, "", 404, mediaJSON, `{"error":"Not Found"}`},
 		{"POST", "/jobs/many/retries/cancel", asJSON, "", 409, mediaJSON, `{"error":"no retry of job 'many' is pending`},
-		{"POST", "/jobs/last/firings/2026-01-01T00:00:00Z/start?again=true&with=many", asJSON, "", 400, mediaJSON, `{"error":"with needs`},
+		{"POST", "/jobs/last/firings/2026-01-01T00:00:00Z/start?again=true&with=many", asJSON, "", 400, mediaJSON, `{"error":"the parameter 'with' requires`},
 		{"POST", "/jobs/none/decision", asJSON, `{"decision": "approve"}`, 404, mediaJSON, `{"error":"Not Found"}`},
 		{"POST", "/jobs/etl._start/firings/2026-01-01T00:00:00Z/start", asJSON, "", 200, mediaJSON, `{"state":"started"`},
 		{"POST", "/dags/etl/trigger", nil, "", 200, mediaJSON, `{"state":"started"`},

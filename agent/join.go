@@ -25,6 +25,6 @@ func CheckApplyCluster(cfg *config.Config, dataDir, cluster string) error {
 	if own == "" || own == cluster {
 		return nil
 	}
-	return fmt.Errorf("this node takes its applied jobs from another cluster (%s, not %s): "+
+	return fmt.Errorf("this node has applied jobs from a different cluster (%s, not %s): "+
 		"stop its agent, remove the apply section and %s, and join with the same token", own, cluster, apply.Dir(dataDir))
 }

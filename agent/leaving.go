@@ -22,7 +22,7 @@ import (
 //   - If no voter responds during a reload, the operator is assumed to be switching back to a single agent.
 //     The agent runs all jobs until a voter responds.
 
-var errOthersRun = errors.New("the cluster section is gone, so this node would repeat the jobs that the other members run")
+var errOthersRun = errors.New("the cluster section is missing from the configuration, so this node would repeat the jobs that the other members run")
 
 // checkLeaving refuses a configuration with which a member would run as a single agent while its cluster is
 // still running. It returns what the voters have said. member is nil if the node has never joined a cluster.
@@ -34,7 +34,7 @@ func checkLeaving(ctx context.Context, opts Options, cfg *config.Config, member 
 	if len(standing.Running) == 0 {
 		return standing, nil
 	}
-	return standing, fmt.Errorf("%w (%s): restore cluster.yaml, or first stop them or use yacron2 cluster remove %s",
+	return standing, fmt.Errorf("%w (%s): restore cluster.yaml, or stop the other members first, or run yacron2 cluster remove %s",
 		errOthersRun, strings.Join(standing.Running, ", "), member.Name)
 }
 
@@ -134,7 +134,7 @@ func (l leftover) diagnostics(cfg *config.Config) config.Diagnostics {
 		File:     l.path(),
 		Key:      "cluster",
 		Message: "this file lists other members, but there is no cluster section: " +
-			"an agent that starts with it runs no Leader or PreferLeader job, and none with uses",
+			"the agent will not run Leader jobs, PreferLeader jobs, or jobs that use a limit",
 		Hint: "restore cluster.yaml; or, to run all jobs here, delete this file or run `yacron2 cluster remove " + l.name + "` on a voter",
 	}
 	if l.stopsJobsOf(cfg) {

@@ -80,7 +80,7 @@ func (a *Agent) recordLoad(ctx context.Context, trigger Trigger, old *config.Con
 	if failure != nil {
 		action.Detail = "failed: the previous configuration stays in effect"
 		if a.config.Load() != old { // see reloadHostSettings
-			action.Detail = "failed: the previous jobs stay in effect, with the host's present settings"
+			action.Detail = "failed: the previous jobs stay in effect, but the host's own settings were reloaded"
 		}
 	}
 	jobsChanged := failure == nil && a.actions.Compare(&action, old, a.config.Load())
@@ -170,7 +170,7 @@ func (a *Agent) reloadHostSettings(ctx context.Context) config.Diagnostics {
 		return config.Diagnostics{{Severity: config.Error, Message: err.Error()}}
 	}
 	return config.Diagnostics{{Severity: config.Warning, Key: "apply",
-		Message: "the host's own settings were loaded, but all jobs stay as they were until the applied ones load"}}
+		Message: "the host's own settings were loaded, but all jobs stay as they were until the applied jobs can be loaded"}}
 }
 
 // activate replaces the configuration in effect. It performs every step that can fail before it applies any change.
@@ -210,7 +210,7 @@ func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
 		a.log.Info("the node name has changed", "before", *before, "node", node)
 	}
 	if old.Cluster != nil && cfg.Cluster == nil {
-		a.log.Warn("the cluster section was removed: this agent runs all jobs, also those that other nodes run")
+		a.log.Warn("the cluster section was removed: this agent runs all jobs, including jobs that other nodes also run")
 	}
 	forget := pauseMover{a.log, a.history, a.dispatcher}.move(old.Jobs, cfg.Jobs)
 	a.install(ctx, cfg, plan, web)
@@ -256,7 +256,7 @@ func (a *Agent) applyMembership(ctx context.Context) {
 		return
 	}
 	if err := a.membership.update(cfg); err != nil {
-		a.log.Error("cannot follow the member list; trying again", "error", err)
+		a.log.Error("cannot apply a change of the member list; trying again", "error", err)
 		return
 	}
 	a.coordination.Apply(ctx, a.backends.plan(cfg), jobSetOf(cfg))

@@ -188,7 +188,7 @@ const (
 )
 
 // ErrNodeOnly means that the agent's version does not support cluster scope.
-var ErrNodeOnly = errors.New("the agent is too old to answer for all nodes of the cluster")
+var ErrNodeOnly = errors.New("the agent is too old to return data for all nodes of the cluster")
 
 // AllNodes returns a client whose Jobs, Job, Runs, Why, Logs and Events cover all nodes of the cluster instead
 // of only the connected agent. Without a cluster there is no difference. These methods return ErrNodeOnly if

@@ -11,17 +11,17 @@ import (
 func actionsCommand(c *command) action {
 	c.describe("List who started, paused or changed what", "[options]", `
 Lists what was done to the jobs and the cluster through any node, newest first.
-WHO is the name of the token, or the account on a unix socket. A name that the
-client has merely sent appears in DETAIL. Reloads name the jobs that were added,
-changed and removed.`)
+WHO is the name of the token, or the account on a unix socket. An unverified name
+that the client supplied appears in DETAIL. For a reload, the list shows which
+jobs were added, changed and removed.`)
 	var q api.ActionQuery
 	c.flags.StringVar(&q.Job, "job", "", "List only the actions on jobs that match this `PATTERN`, such as backup-*.")
 	c.flags.StringVar(&q.Node, "node", "", "List only what was done through this `NODE`.")
 	c.flags.StringVar(&q.Action, "action", "", "List only this `ACTION`, such as start, cancel, pause, resume, approve or reload.")
 	c.flags.StringVar(&q.Who, "who", "", "List only the actions of the token or account with this `NAME`.")
 	most := c.flags.Int("n", 0, "Stop after `COUNT` actions.")
-	c.flags.period(&q.From, &q.To, c.Now, "List only from this `TIME` on: a duration ago such as 2h, a date or RFC 3339.",
-		"List only before this `TIME`.")
+	c.flags.period(&q.From, &q.To, c.Now, "List only actions since this `TIME`: a duration such as 2h (ago), a date, or an RFC 3339 timestamp.",
+		"List only actions before this `TIME`.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		c.noteEmptyPeriod(q.From, q.To)

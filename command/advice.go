@@ -20,7 +20,7 @@ func advice(c *api.Cluster, stuck ...string) []string {
 	}
 	list := each(c.Troubles, func(text string) string { return "On this node: " + text + "." })
 	if c.NoVote != "" && c.Worker && c.Quorate && !c.Stopping {
-		list = append(list, "Leader and PreferLeader jobs run here only if their nodes name this one: "+c.NoVote+".")
+		list = append(list, "Leader and PreferLeader jobs run here only if their nodes setting selects this node: "+c.NoVote+".")
 	} else if c.NoVote != "" {
 		list = append(list, "No Leader or PreferLeader job runs here: "+c.NoVote+".")
 	}
@@ -39,7 +39,7 @@ func advice(c *api.Cluster, stuck ...string) []string {
 	}
 	switch {
 	case c.Lease != nil && !c.Quorate:
-		list = append(list, "The store is not responding or is full: check the store, the network and this agent's log. Until then, Leader jobs do not run here.")
+		list = append(list, "The store is not responding or is full: check the store, the network and this agent's log. Until the store recovers, Leader jobs do not run here.")
 	case c.NoVote != "":
 	case c.Worker && !c.Quorate:
 		list = append(list, "Leader jobs do not run on this worker until it agrees with "+count(c.Quorum, "voter")+".")
@@ -100,7 +100,7 @@ func adviceOnJobs(c *api.Cluster, stuck ...string) string {
 	case len(slices.Compact(ids)) > 1, c.Quorate && c.ClusterID != "", slices.ContainsFunc(c.Peers, func(p api.Peer) bool { return p.Status == api.PeerAgreed }):
 		return strings.Join(names, ", ") + " have" + rollout
 	}
-	return fmt.Sprintf("This node's jobs (%s) differ from those of its %d reachable peers (%s)%s: update its configuration, or theirs. %s",
+	return fmt.Sprintf("This node's jobs (%s) differ from those of its %d reachable peers (%s)%s: update the configuration on this node or on the peers. %s",
 		shortID(c.JobSetID), len(names), shortID(ids[0]), textIf(c.ElectLeader, ", so its new and changed Leader jobs will not run"), compare)
 }
 
@@ -111,9 +111,9 @@ const rolloutTime = 10 * time.Minute
 func driftText(c *api.Cluster, lasted time.Duration) string {
 	switch {
 	case c.ElectLeader && !c.Quorate:
-		return "Only nodes with the same jobs count, so this node has no quorum."
+		return "Only nodes with the same jobs count toward a majority, so this node has no quorum."
 	case lasted >= rolloutTime:
-		return "This has lasted for over ten minutes: give all nodes the same jobs."
+		return "The difference has lasted for over ten minutes: give all nodes the same jobs."
 	}
 	return "This is normal during a rollout."
 }
@@ -155,7 +155,7 @@ func adviceOnError(text string) string {
 	case has("lookup ", "no such host"):
 		return "The name does not resolve: check DNS, /etc/hosts and cluster.peers."
 	case has("does not look like a TLS handshake"):
-		return "Another service is listening on that port: cluster.peers must have the port of cluster.listen, not that of the API."
+		return "Another service is listening on that port: cluster.peers must use the peer's cluster.listen port, not its API port."
 	case has("timed out", "timeout", "no route to host", "unreachable"):
 		return "Check the machine, the network and any firewall."
 	case has("closed the session", "closed the connection", "connection reset", "broken pipe"):

@@ -26,8 +26,8 @@ Runs the agent in the foreground and logs to standard error. Job output goes to
 standard output and standard error.
 
   SIGINT, SIGTERM  start no more jobs, hand over leadership, wait for running jobs
-  a second one     cancel running jobs
-  a third one      exit immediately and leave jobs running
+  a second signal  cancel running jobs
+  a third signal   exit immediately and leave jobs running
   SIGHUP           reload the configuration
   SIGUSR2          upgrade in place, keeping running jobs (Linux)
 
@@ -40,7 +40,7 @@ Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
 	c.flags.StringVar(&o.LogLevel, "log-level", "", "Lowest `LEVEL` to log, overriding logLevel: "+strings.Join(api.LogLevels(), ", ")+".")
 	c.flags.StringVar(&o.LogFormat, "log-format", "", "`FORMAT` of the log, overriding logFormat: text or json.")
 	c.flags.StringVar(&o.NodeName, "node-name", "", "`NAME` of this node. Overrides cluster.nodeName. The default is the host name.")
-	check := c.flags.Int("check-handover", 0, "Only check that this binary can take over from an agent with that handover `FORMAT`. SIGUSR2 uses it.")
+	check := c.flags.Int("check-handover", 0, "Only check that this binary can take over from a running agent that uses this handover `FORMAT`. Used internally for upgrades with SIGUSR2.")
 	return func(ctx context.Context) error {
 		switch {
 		case *check != 0 && *check != agent.HandoverFormat:

@@ -134,7 +134,7 @@ func (p *agentProcess) prepareUpgrade(ctx context.Context) (*os.File, error) {
 	out, err := check.CombinedOutput()
 	switch text := strings.TrimSpace(string(out)); {
 	case check.ProcessState.ExitCode() == exitMisuse:
-		return nil, errors.New("that version cannot take over from this one: restart the agent instead")
+		return nil, errors.New("the new version cannot take over from the running version: restart the agent instead")
 	case err != nil && text != "":
 		return nil, errors.New(text)
 	case err != nil:

@@ -34,9 +34,10 @@ type applying struct {
 
 func applyCommand(c *command) action {
 	c.describe("Change the jobs of all nodes", "[options] DIR", `
-Shows the plan for the jobs in DIR, asks, signs the files with an SSH key, and
-sends them to the connected agent. Each node checks the signature and the jobs.
-Then all nodes switch together, or none does. The nodes need an apply section.
+Shows the plan for the jobs in DIR and asks for confirmation. Then signs the
+files with an SSH key and sends them to the connected agent. Each node checks
+the signature and the jobs. Either all nodes switch to the new jobs, or none
+does. The configuration of each node needs an apply section.
 
   yacron2 apply -dry-run DIR       let the nodes check the jobs, change nothing
   yacron2 apply -history           list the last 20 versions
@@ -46,15 +47,15 @@ Then all nodes switch together, or none does. The nodes need an apply section.
 Exit codes: 0 applied, nothing to change or the dry run passed, 1 not applied,
 2 invalid usage.`)
 	a := &applying{command: c, keys: keyring{Env: &c.Env}}
-	c.flags.StringVar(&a.keys.file, "key", "", "Sign with the private SSH key in `FILE`. If that is a public key, ssh-agent signs. "+
+	c.flags.StringVar(&a.keys.file, "key", "", "Sign with the private SSH key in `FILE`. If FILE is a public key, the matching key in ssh-agent is used. "+
 		"By default, the first key in ssh-agent that the node accepts is used.")
 	c.flags.StringVar(&a.note, "m", "", "`NOTE` for the history, at most 500 characters.")
 	c.flags.StringVar(&a.pinned, "cluster", "", "Sign only for the cluster with this `ID`, which -history shows.")
 	c.flags.BoolVar(&a.approved, "auto-approve", false, "Do not ask.")
-	c.flags.BoolVar(&a.dryRun, "dry-run", false, "Only let the nodes load the jobs on trial. What this signs can never be applied.")
-	c.flags.BoolVar(&a.replaceProject, "replace-project", false, "Replace the applied jobs although they belong to another project.")
+	c.flags.BoolVar(&a.dryRun, "dry-run", false, "Check that the nodes can load the jobs, without changing anything. The signature of a dry run cannot be used to apply the jobs.")
+	c.flags.BoolVar(&a.replaceProject, "replace-project", false, "Replace the applied jobs even if they belong to a different project.")
 	c.flags.BoolVar(&a.history, "history", false, "List the versions and the state of the nodes.")
-	c.flags.Func("rollback", "Sign the files of an earlier `VERSION` as a new one. It must have been signed with your key, or one in -signers.", func(text string) (err error) {
+	c.flags.Func("rollback", "Apply the files of an earlier `VERSION` again, as a new version. The earlier version must have been signed with your key or a key in -signers.", func(text string) (err error) {
 		if a.rollback, err = strconv.ParseInt(text, 10, 64); err != nil || a.rollback < 1 {
 			return errors.New("must be the number of a version")
 		}
@@ -137,14 +138,14 @@ func (a *applying) apply(ctx context.Context) error {
 	warnOutdated(a.Env, a.status.Version, a.status.Nodes)
 	if !a.dryRun && a.isCurrent(p.content) {
 		return a.show(applied{api.ApplyResult{Version: a.status.Version, Nodes: a.status.Nodes}, p.plan}, nil, func() {
-			a.printf("No changes: version %d has these files.\n", a.status.Version)
+			a.printf("No changes: version %d already has these files.\n", a.status.Version)
 		})
 	}
 	next := bundle.Statement{Cluster: a.status.Cluster, Version: a.status.Version + 1, Previous: a.status.Hash, Content: p.content, Note: a.note, DryRun: a.dryRun}
 	switch {
 	case a.format == formatJSON || p.plan == nil:
 	case len(p.plan.Jobs) == 0:
-		a.printf("No job changes, as far as it was compared.%s\n", textIf(!a.dryRun, " The files are signed as a new version."))
+		a.printf("No job changes were found in the settings that could be compared.%s\n", textIf(!a.dryRun, " The files are signed as a new version."))
 	default:
 		printPlan(a.Env, *p.plan)
 	}
@@ -163,9 +164,9 @@ func (a *applying) apply(ctx context.Context) error {
 	result, err := a.client.Apply(ctx, signed)
 	switch _, lost := errors.AsType[*api.UnreachableError](err); {
 	case api.StatusOf(err) == http.StatusConflict:
-		return a.explain(err).withHint("plan again, with the files of the other change")
+		return a.explain(err).withHint("merge the other change into your files, then plan again")
 	case lost:
-		return failf("%v", err).withHint("all nodes will have version %d, or none: yacron2 apply -history on another node shows which", next.Version)
+		return failf("%v", err).withHint("either all nodes will switch to version %d or none will: to find out, run yacron2 apply -history on another node", next.Version)
 	}
 	return cmp.Or(a.show(applied{result, p.plan}, err, func() { printApplied(a.Env, result) }), failedIf(!result.Applied))
 }
@@ -216,7 +217,7 @@ func (a *applying) confirm(question string) bool {
 	answer, answered := a.ask("\n%s Type yes: ", plain(question))
 	if !answered {
 		a.notef("")
-		a.hintf("there is no input: pass -auto-approve to apply without asking")
+		a.hintf("there is no input to read a confirmation from: pass -auto-approve to apply without asking")
 	}
 	return answer == "yes"
 }

@@ -24,7 +24,7 @@ func printDryRun(e Env, r api.ApplyResult) {
 	var loaded []string
 	for _, n := range r.Nodes {
 		if n.Unreachable {
-			e.warnf("%s has not checked the jobs: it is unreachable, or takes no applied jobs", n.Node)
+			e.warnf("%s has not checked the jobs: it is unreachable, or is not configured for apply", n.Node)
 		}
 		if n.JobSetID != "" {
 			loaded = append(loaded, n.Node)

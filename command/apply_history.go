@@ -49,17 +49,17 @@ func (a *applying) earlier(ctx context.Context, own ssh.PublicKey) (content stri
 	}
 	if _, ok := s.Among(trusted); !ok {
 		return "", nil, failf("version %d was signed with the key %s, which is not yours", a.rollback, s.Fingerprint()).
-			withHint("if you trust that key, pass -signers with your own copy of it")
+			withHint("if you trust that key, pass -signers with a file that contains the public key")
 	}
 	if s.Version != a.rollback || s.Cluster != a.status.Cluster {
-		return "", nil, failf("what the agent lists as version %d was signed as version %d of the cluster %q", a.rollback, s.Version, s.Cluster)
+		return "", nil, failf("the files that the agent lists as version %d were signed as version %d of the cluster %q", a.rollback, s.Version, s.Cluster)
 	}
 	a.note = cmp.Or(a.note, fmt.Sprintf("rollback to version %d", s.Version))
 	a.notef("Version %d was signed at %s with %s%s", s.Version, instantText(api.At(s.Time)), s.Fingerprint(), prefixed(": ", s.Note))
 	b, err := a.client.Bundle(ctx, a.rollback)
 	switch {
 	case api.StatusOf(err) == http.StatusForbidden:
-		a.warnf("there is no plan: reading the files of a version needs the scope admin")
+		a.warnf("cannot show a plan: reading the files of a version needs a token with the admin scope")
 		return s.Content, nil, nil
 	case err == nil:
 		files, err = s.Unpack(b.Content)
@@ -73,7 +73,7 @@ func (a *applying) export(ctx context.Context) error {
 		return failf("no version was applied yet")
 	}
 	if entries, err := os.ReadDir(a.exportTo); len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return failf("%s is not an empty directory", a.exportTo).withHint("export to a new one, so that no other files are mixed in")
+		return failf("%s is not an empty directory", a.exportTo).withHint("export to a new directory, so that no other files are mixed in")
 	}
 	b, err := a.client.Bundle(ctx, a.status.Version)
 	if err != nil {

@@ -35,7 +35,7 @@ func (k *keyring) close() {
 // fingerprints.
 func (k *keyring) signer(accepted []string) (ssh.Signer, error) {
 	if len(accepted) == 0 {
-		return nil, failf("the agent accepts no key").withHint("its file of apply.signers is empty or cannot be read")
+		return nil, failf("the agent has no signing keys configured").withHint("the agent's apply.signers file is empty or cannot be read")
 	}
 	if k.file == "" {
 		signer, err := k.fromAgent(accepted...)
@@ -50,7 +50,7 @@ func (k *keyring) signer(accepted []string) (ssh.Signer, error) {
 		return nil, failf("-key %s: %v", k.file, err)
 	case !slices.Contains(accepted, ssh.FingerprintSHA256(signer.PublicKey())):
 		return nil, failf("the agent does not accept the key %s", ssh.FingerprintSHA256(signer.PublicKey())).
-			withHint("add the public key to the file of apply.signers on each node")
+			withHint("add the public key to the apply.signers file on each node")
 	}
 	return signer, nil
 }
@@ -89,7 +89,7 @@ func (k *keyring) fromFile() (ssh.Signer, error) {
 		}
 		return ssh.ParsePrivateKeyWithPassphrase(text, passphrase)
 	case locked != nil:
-		return nil, errors.New("it has a passphrase, and there is no terminal to ask for it: use ssh-add")
+		return nil, errors.New("the key has a passphrase, and there is no terminal to ask for it: use ssh-add")
 	case public != nil:
 		return nil, fmt.Errorf("this key must be in ssh-agent, but %w", err)
 	}
@@ -109,14 +109,14 @@ func (k *keyring) fromAgent(fingerprints ...string) (ssh.Signer, error) {
 	k.agent = conn
 	signers, err := sshagent.NewClient(conn).Signers()
 	if err != nil {
-		return nil, fmt.Errorf("ssh-agent does not list its keys: %w", err)
+		return nil, fmt.Errorf("cannot list the keys in ssh-agent: %w", err)
 	}
 	for _, signer := range signers {
 		if slices.Contains(fingerprints, ssh.FingerprintSHA256(signer.PublicKey())) {
 			return signer, nil
 		}
 	}
-	return nil, fmt.Errorf("none of the %s in ssh-agent fits", count(len(signers), "key"))
+	return nil, fmt.Errorf("none of the %s in ssh-agent is an accepted signing key", count(len(signers), "key"))
 }
 
 // loadSigners reads the public keys in the file that an option names.

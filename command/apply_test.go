@@ -65,7 +65,7 @@ func TestApply(t *testing.T) {
 
 	runApply(env, "", "-auto-approve", "-rollback=1").expect(t, exitFailed, nil, []string{"which is not yours"})
 	runApply(env, "", "-auto-approve", "-rollback=9").expect(t, exitFailed, nil, []string{"does not keep version 9"})
-	runApply(env, "", "-auto-approve", "-rollback=1", "-signers", signers).expect(t, exitOK, []string{"Applied version 3"}, []string{"there is no plan"})
+	runApply(env, "", "-auto-approve", "-rollback=1", "-signers", signers).expect(t, exitOK, []string{"Applied version 3"}, []string{"cannot show a plan"})
 	runApply(env, "", "-auto-approve", "-rollback=2", "-token=admin", "-key", bob+".pub").expect(t, exitOK, []string{"+ two", "Applied version 4"}, []string{"Version 2 was signed"})
 
 	dir := filepath.Join(t.TempDir(), "new")
@@ -81,7 +81,7 @@ func TestApply(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(t, env, "reload").expect(t, exitOK, []string{"3 jobs"}, []string{""})
-	runApply(env, "", "-auto-approve", two).expect(t, exitFailed, nil, []string{"none of the 2 keys in ssh-agent fits"})
+	runApply(env, "", "-auto-approve", two).expect(t, exitFailed, nil, []string{"none of the 2 keys in ssh-agent is an accepted signing key"})
 	key, err := os.ReadFile(ann)
 	if err := errors.Join(err, os.WriteFile(ann, append([]byte("\ufeff"), bytes.ReplaceAll(key, []byte("\n"), []byte("\r\n"))...), 0o600)); err != nil { // as Notepad saves it
 		t.Fatal(err)
@@ -113,7 +113,7 @@ func TestApplyFails(t *testing.T) {
 		{[]string{one}, exitFailed, "SSH_AUTH_SOCK is not set"},
 		{[]string{"-key", signers + "x", one}, exitFailed, "-key"},
 		{[]string{"-key", filepath.Join(one, "jobs.yaml"), one}, exitFailed, "not an SSH key"},
-		{[]string{"-key", locked, one}, exitFailed, "it has a passphrase"},
+		{[]string{"-key", locked, one}, exitFailed, "the key has a passphrase"},
 		{[]string{"-key", ann + ".pub", one}, exitFailed, "must be in ssh-agent"},
 		{[]string{"-key", testutil.SSHKey(t, "other"), one}, exitFailed, "does not accept the key"},
 		{[]string{"-key", ann, t.TempDir()}, exitFailed, "has no files"},
@@ -131,7 +131,7 @@ func TestApplyFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		run(t, env, "reload").expect(t, exitOK, []string{"1 job"}, []string{"every account on this machine can change this file"})
-		runApply(env, "yes\n", "-key", ann, one).expect(t, exitFailed, []string{"+ one"}, []string{"no key is accepted"})
+		runApply(env, "yes\n", "-key", ann, one).expect(t, exitFailed, []string{"+ one"}, []string{"no signing keys are configured"})
 	}
 	var status api.ApplyStatus
 	if err := json.Unmarshal([]byte(runApply(env, "", "-history", "-format=json").out), &status); err != nil || !status.Enabled || status.Version != 0 {
@@ -147,7 +147,7 @@ func TestRollbackDoesNotTrustTheAgent(t *testing.T) {
 		runApply(env, "", "-auto-approve", "-key", ann, jobsDir(t, jobs)).expect(t, exitOK, []string{"Applied"}, nil)
 	}
 	for want, edit := range map[string]func(*api.ApplyStatus){
-		"was signed as version 2":    func(s *api.ApplyStatus) { s.Versions[1].Bundle = s.Versions[0].Bundle },
+		"were signed as version 2":   func(s *api.ApplyStatus) { s.Versions[1].Bundle = s.Versions[0].Bundle },
 		"signed as version 1 of the": func(s *api.ApplyStatus) { s.Cluster = "other" },
 		"signature is not valid":     func(s *api.ApplyStatus) { s.Versions[1].Statement += " " },
 		"do not match the signed":    func(*api.ApplyStatus) {},
@@ -194,7 +194,7 @@ func TestApplyKeepsToItsProject(t *testing.T) {
 	apply(jobsDir(t, "project: ops\n"+oneJob)).expect(t, exitOK, []string{"Applied version 2"}, nil)
 	apply(jobsDir(t, "project: ops\n"+twoJobs)).expect(t, exitOK, []string{"Applied version 3"}, nil)
 
-	apply(shop).expect(t, exitFailed, nil, []string{`it is "ops", and these files name "shop"`})
+	apply(shop).expect(t, exitFailed, nil, []string{`the current project is "ops", and these files name "shop"`})
 	apply(unnamed).expect(t, exitFailed, nil, []string{"these files name none"})
 	run(t, env, "plan", shop).expect(t, exitOK, []string{"- two"}, []string{"warning: the applied jobs belong to another project"})
 	// This token cannot read the files of version 1, so the agent must refuse them.

@@ -17,10 +17,10 @@ func auditCommand(c *command) action {
 	c.describe("Check that every due firing has exactly one record", "[options]", `
 Recomputes the firings that were due from the schedules that were in force, and
 compares them with the records of all nodes. After its verdict, it lists the
-jobs of which not every firing simply ran:
+jobs that have firings in any column other than RAN:
 
   RAN          it was started, whatever the result
-  SKIPPED      it was not to run, as in a pause, or a newer run replaced it
+  SKIPPED      it was skipped on purpose, or replaced by a newer run
   MISSED       it could not run, and that is recorded with the cause
   UNKNOWN      it is recorded as lost or fenced, and may have run
   UNACCOUNTED  there is no record
@@ -28,13 +28,13 @@ jobs of which not every firing simply ran:
 
 It also lists the periods that it cannot judge, with the reason.
 
-Exit codes: 0 nothing is unaccounted or ran twice, 1 something is or the request
-failed, 2 invalid usage.`)
+Exit codes: 0 no findings, 1 a firing is unaccounted for or ran twice, or the
+request failed, 2 invalid usage.`)
 	job := c.flags.String("job", "", "Audit only the jobs that match this `PATTERN`, such as backup-*.")
 	var from, to time.Time
-	c.flags.period(&from, &to, c.Now, "Audit from this `TIME` on: a duration ago such as 7d, a date or RFC 3339. The default is 30 days before -to.",
+	c.flags.period(&from, &to, c.Now, "Audit from this `TIME` on: a duration such as 7d (ago), a date, or an RFC 3339 timestamp. The default is 30 days before -to.",
 		"Audit the firings before this `TIME`; now by default.")
-	all := c.flags.Bool("all", false, "List all jobs, also those of which every firing ran once.")
+	all := c.flags.Bool("all", false, "List all jobs, including jobs whose firings all ran exactly once.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		c.noteEmptyPeriod(from, to)
@@ -51,7 +51,7 @@ failed, 2 invalid usage.`)
 
 func printAudit(e Env, a *api.Audit, all bool) {
 	e.printf("%s\n", verdictText(a))
-	e.printf("Firings from %s to %s, by the records on %s.\n", instantText(a.From), instantText(a.To), plain(a.Node))
+	e.printf("Firings from %s to %s, according to the records on %s.\n", instantText(a.From), instantText(a.To), plain(a.Node))
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
 	var rows, findings [][]string
 	for _, j := range a.Jobs {
@@ -67,7 +67,7 @@ func printAudit(e Env, a *api.Audit, all bool) {
 	e.printSection([]string{"NOT JUDGED", "JOB", "REASON"}, notJudgedRows(a))
 	e.printSection([]string{"FINDING", "JOB", "FIRINGS", "RUNS"}, findings)
 	if omitted := len(a.Jobs) - len(rows); omitted > 0 {
-		e.printf("\n-all also lists the numbers of %s.\n", count(omitted, "more job"))
+		e.printf("\n-all also lists the counts for %s.\n", count(omitted, "more job"))
 	}
 }
 

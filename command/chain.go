@@ -71,8 +71,8 @@ func chainShowCommand(c *command) action {
 	c.describe("Show a round of a chain", "[options] JOB", `
 Shows the latest round of the chain that contains JOB: the state and node of
 each job, and what pending jobs are waiting for. It also lists all rounds that
-wait for an approval.`)
-	at := c.flags.instant("at", "Show the round that began at this `TIME`, in RFC 3339 form or as the tables show it.")
+wait for an approval. A round is one pass through all jobs of a chain.`)
+	at := c.flags.instant("at", "Show the round that began at this `TIME`, in RFC 3339 format or as printed by other commands.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		chain, err := c.client.ChainWithArchive(ctx, c.job, *at)

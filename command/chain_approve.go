@@ -12,11 +12,12 @@ import (
 func chainApproveCommand(c *command) action {
 	c.describe("Approve or reject a waiting round", "[options] JOB", `
 Approves a round that is waiting for the approval job JOB, so that the following
-jobs run. If several rounds wait, a terminal asks which one; a script gets the
-oldest. yacron2 chain show lists them.`)
-	at := c.flags.instant("at", "Decide on the round that began at this `TIME`.")
+jobs run. If several rounds are waiting, the command asks you to choose one, or
+takes the oldest if it is not run on a terminal. yacron2 chain show lists the
+waiting rounds.`)
+	at := c.flags.instant("at", "Approve or reject the round that began at this `TIME`.")
 	reject := c.flags.Bool("reject", false, "Reject the round instead, so that the following jobs do not run.")
-	again := c.flags.Bool("again", false, "Replace a rejection, or a decision that was lost with its node. Use it with -at.")
+	again := c.flags.Bool("again", false, "Override an earlier rejection, or repeat a decision that was lost when its node failed. Use this option with -at.")
 	reason := c.flags.String("reason", "", "`TEXT` to record as the reason.")
 	return func(ctx context.Context) (err error) {
 		request, done := api.DecisionRequest{Decision: api.Approve, Reason: *reason, Firing: api.At(*at), Again: *again}, "Approved"
@@ -52,7 +53,7 @@ func (c *command) chooseRound(decision string, waiting []api.Instant) (api.Insta
 	answer, _ := c.ask("Which one do you %s? [1-%d] ", decision, len(waiting))
 	n, err := strconv.Atoi(answer)
 	if err != nil || n < 1 || n > len(waiting) {
-		return api.Instant{}, failf("no round was chosen, so nothing was decided").
+		return api.Instant{}, failf("no round was chosen, so nothing was approved or rejected").
 			withHint("answer with a number, or name the round: -at %s", waiting[0].UTC().Format(time.RFC3339))
 	}
 	return waiting[n-1], nil

@@ -14,7 +14,7 @@ func chainRetryCommand(c *command) action {
 	c.describe("Repeat part of a round of a chain", "[options] JOB", `
 Repeats the jobs that are failed, lost, missed or unknown in the newest round of a
 chain, and all jobs after them. An unknown job may still be running on its node,
-so the command warns of it, and a terminal asks first.
+so the command prints a warning and, on a terminal, asks for confirmation.
 
 Exit codes: 0 started or nothing to do, 1 a job did not start or the round is not
 known, 2 invalid usage.`)
@@ -60,7 +60,7 @@ func (c *command) confirmSecondCopy(chain *api.Chain, firsts []api.Step) error {
 	for _, s := range chain.Steps {
 		repeated[s.Name] = repeated[s.Name] || slices.ContainsFunc(s.After, func(name string) bool { return repeated[name] })
 		if repeated[s.Name] && s.State == api.StepUnknown {
-			c.warnf("%s may still be running%s: its node does not answer, and a repeat starts a second copy", s.Name, prefixed(" on ", s.Node))
+			c.warnf("%s may still be running%s: its node does not answer, and repeating the job could start a second copy", s.Name, prefixed(" on ", s.Node))
 			risky = true
 		}
 		continuesAfter := func(first api.Step) bool {
@@ -87,7 +87,7 @@ func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string) 
 		c.job = name // for the messages
 		start, err := c.client.RepeatJobs(ctx, at, name, names[i+1:]...)
 		if code = max(code, c.report(c.printRound(start, err))); start.Together {
-			c.printf("Repeated with it, unless disabled: %s.\n", plain(strings.Join(names[i+1:], ", ")))
+			c.printf("Also repeated, unless disabled: %s.\n", plain(strings.Join(names[i+1:], ", ")))
 			break
 		}
 		if err != nil && api.StatusOf(err) != http.StatusConflict || start.Code == api.StartUnconfirmed {
@@ -101,7 +101,7 @@ func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string) 
 func (c *command) explainNoRetry(chain *api.Chain) error {
 	if name, ok := stepIn(chain, ""); ok {
 		return failf("the agent has no recent record of %s in the round of %s", name, instantText(chain.Firing)).
-			withHint("yacron2 runs lists older runs, and -from JOB repeats a job without such a record")
+			withHint("use yacron2 runs to list older runs, or -from JOB to repeat a job that has no recent record")
 	}
 	c.printf("No job of the round of %s has failed. -at selects another round.\n", instantText(chain.Firing))
 	if name, ok := stepIn(chain, api.StepRetrying); ok {

@@ -51,7 +51,7 @@ func TestNextShowsWhatIsOwed(t *testing.T) {
 	}
 	agent := serve(t, map[string]any{"/jobs": []api.Job{{Name: "a", Owed: &api.Owed{Count: 2, First: api.At(noon), Last: api.At(noon), Waits: "no majority"}}}})
 	run(t, nil, "next", file, "-address", agent).expect(t, exitOK, []string{"OWED", "no majority", "after a"}, nil)
-	run(t, nil, "next", file, "-address", nobody).expect(t, exitOK, []string{"2026-03-02"}, []string{"cannot list owed firings"})
+	run(t, nil, "next", file, "-address", nobody).expect(t, exitOK, []string{"2026-03-02"}, []string{"cannot list the firings that are waiting to run"})
 }
 
 func TestChainRetryWithoutAFailedJob(t *testing.T) {

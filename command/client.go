@@ -116,7 +116,7 @@ func (c *command) fetchJobs(ctx context.Context) ([]api.Job, error) {
 
 // clusterFlag adds the option to cover all nodes. Without it, tables do and JSON does not.
 func (c *command) clusterFlag() {
-	c.flags.toggle("cluster", "Cover all nodes of the cluster. This is the default except for JSON; -cluster=false covers only the connected node.",
+	c.flags.toggle("cluster", "Include all nodes of the cluster. This is the default except for JSON output; use -cluster=false for the connected node only.",
 		func(on bool) { c.cluster = &on })
 }
 

@@ -12,8 +12,8 @@ import (
 // adminHelp ends the help of the commands that change members.
 const adminHelp = `
 
-Needs a token of the scope admin, or root or the agent's account on the agent's
-Unix socket.`
+Needs a token with the admin scope. On the agent's Unix socket, root and the
+agent's account can run this command without a token.`
 
 // changeError explains the error of a change of members. It may be nil.
 func changeError(err error) error {
@@ -23,7 +23,7 @@ func changeError(err error) error {
 		return err
 	case response.StatusCode == http.StatusForbidden:
 		return failf("changing members needs the scope admin").
-			withHint("use a token of that scope, or run this as root or as the agent's account, without a token, on a unix:// address of web.listen")
+			withHint("use a token with the admin scope; or connect to a unix:// address in web.listen as root or as the agent's account, without a token")
 	case response.StatusCode == http.StatusConflict, response.StatusCode == http.StatusServiceUnavailable:
 		return failf("%s", response.Message())
 	}
@@ -33,21 +33,22 @@ func changeError(err error) error {
 // warnBehind names the members that still accept a key.
 func warnBehind(e Env, behind []string, name string) {
 	if len(behind) > 0 {
-		e.warnf("not reached, and still accepting the old key of %s until they hear from another member: %s", name, strings.Join(behind, ", "))
+		e.warnf("these nodes were not reached, and will accept the old key of %s until another member updates them: %s", name, strings.Join(behind, ", "))
 	}
 }
 
 func clusterRemoveCommand(c *command) action {
 	c.describe("Remove a node from the cluster", "[options] NAME", `
-Removes a running or dead node, and revokes its key. If it still runs, it starts
-no more Leader or PreferLeader jobs, and a worker only its own. Its running jobs
-continue, but the cluster records them as lost, so use "yacron2 node drain" first.
+Removes a running or dead node, and revokes its key. A removed node no longer
+starts Leader or PreferLeader jobs, and a removed worker starts only its own
+host's jobs. Running jobs continue, but the cluster records them as lost, so use
+"yacron2 node drain" first.
 
-The change is refused if no majority of the remaining nodes is reachable.
+The change is refused unless a majority of the remaining nodes is reachable.
 
-With a lease backend, it gives up the runs of a dead node, which frees their
-slots and chains. A node that still runs takes part again.`+adminHelp)
-	force := c.flags.Bool("force", false, "Remove one of three nodes. One of the other two then gives up its vote until a third joins.")
+With a lease backend, the command abandons the runs of a dead node, which frees
+their slots and unblocks their chains. A node that is still running rejoins.`+adminHelp)
+	force := c.flags.Bool("force", false, "Allow the removal of one of three voters. The cluster then has a single voter until a third node joins.")
 	return func(ctx context.Context) error {
 		if len(c.args) == 0 {
 			return usagef("the name of a node is required")
@@ -57,7 +58,7 @@ slots and chains. A node that still runs takes part again.`+adminHelp)
 			c.printf("%s is removed.\n", plain(c.args[0]))
 			warnBehind(c.Env, removal.Behind, c.args[0])
 			for _, pattern := range removal.Invitations {
-				c.warnf("it can join again with a reusable token; to prevent that: yacron2 cluster invite -revoke %s", shellJoin(pattern))
+				c.warnf("the node can join again with a reusable token; to prevent that: yacron2 cluster invite -revoke %s", shellJoin(pattern))
 			}
 		})
 	}
@@ -65,10 +66,12 @@ slots and chains. A node that still runs takes part again.`+adminHelp)
 
 func clusterLeaveCommand(c *command) action {
 	c.describe("Take this worker out of its cluster", "[options]", `
-The connected worker starts no more shared jobs. The command waits until their
-runs have ended, and then has the voters remove it. Its own jobs continue.
+The connected worker stops starting the cluster's jobs. The command waits for
+the runs of those jobs to end, and then asks the voters to remove the worker.
+The host's own jobs continue to run.
 
-If the command is interrupted, run it again, or restart the agent to stay.`+adminHelp)
+If the command is interrupted, run it again to finish leaving, or restart the
+agent to remain a member.`+adminHelp)
 	return func(ctx context.Context) error {
 		for shown := ""; ; {
 			departure, err := c.client.Leave(ctx) // The agent waits before it answers.
@@ -89,12 +92,12 @@ If the command is interrupted, run it again, or restart the agent to stay.`+admi
 
 func clusterRecoverCommand(c *command) action {
 	c.describe("Continue after a majority of the nodes is lost for good", "[options]", `
-Removes all members that the connected agent cannot reach, although they are the
+Removes all members that the connected agent cannot reach, even if they are the
 majority, and continues with the others. Start all surviving agents first, and
 run this on one of them. It shows both lists and asks before it changes anything.
 Confined workers stay members. All invitations are revoked.
 
-The lost nodes must stay down. If they still run, both sides start Leader jobs.
+The lost nodes must stay down. If they still run, both groups start Leader jobs.
 Earlier firings without a record count as "may have run", and are not started.`+adminHelp)
 	yes := c.flags.Bool("yes", false, "Do not ask.")
 	return func(ctx context.Context) error {
@@ -104,7 +107,7 @@ Earlier firings without a record count as "may have run", and are not started.`+
 		}
 		c.notef("Continuing with: %s", strings.Join(plan.Survivors, ", "))
 		c.notef("Removing:        %s", strings.Join(plan.Lost, ", "))
-		c.notef("If the removed nodes still run behind a network fault, Leader jobs will run twice.")
+		c.notef("If the removed nodes are only cut off by a network fault and are still running, Leader jobs will run twice.")
 		c.notef("Earlier firings without a record will count as \"may have run\", and will not be started.")
 		if !*yes {
 			if answer, _ := c.ask("Are these nodes down for good? Type yes to continue:\n"); answer != "yes" {

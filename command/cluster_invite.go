@@ -13,7 +13,7 @@ import (
 )
 
 func clusterInviteCommand(c *command) action {
-	c.describe("Print a token with which a node can join", "[options] NAME", `
+	c.describe("Print a token that lets a node join the cluster", "[options] NAME", `
 Prints a token for "yacron2 cluster join", and nothing else, on standard output.
 It works once, and only for a node of that name. Keep it secret until then. A new
 token for a name replaces the earlier one.
@@ -54,15 +54,15 @@ func (c *command) inviteFlags() func() api.InviteRequest {
 	ttl := time.Hour
 	c.flags.lifetime(&ttl, roster.MaxTTL, "ttl", "`DURATION` after which the token expires, such as 10m or 2d. The default is 1h.")
 	c.flags.BoolVar(&q.Replace, "replace", false, "Replace the member NAME, after its machine or dataDir was lost or its key was stolen. Its old key is refused from now on.")
-	c.flags.BoolVar(&q.Worker, "worker", false, "Add the node without a vote. Of the Leader and PreferLeader jobs, it gets only those whose nodes name it.")
-	c.flags.BoolVar(&q.Confined, "confined", false, "Add a worker that can affect only the jobs that select it. It needs no open port, and only its -tags select jobs.")
+	c.flags.BoolVar(&q.Worker, "worker", false, "Add the node as a worker, which does not vote. A worker runs a Leader or PreferLeader job only if the job's nodes setting selects it.")
+	c.flags.BoolVar(&q.Confined, "confined", false, "Add a confined worker: a less trusted node that can affect only the jobs assigned to it. It needs no open port. Jobs can select it only by the tags given in -tags.")
 	c.flags.commas("tags", "`TAGS` of the node in the member list, separated by commas.", func(tag string) error {
 		q.Tags = append(q.Tags, tag)
 		return nil
 	})
-	c.flags.BoolVar(&q.Reusable, "reusable", false, "Admit all nodes whose names fit NAME, in which * stands for any characters and ? for one. Needs -confined.")
+	c.flags.BoolVar(&q.Reusable, "reusable", false, "Create a token for any node whose name matches the pattern NAME (* matches any text, ? one character). Needs -confined.")
 	c.flags.IntVar(&q.Max, "max", 0, "`NUMBER` of members that a reusable token admits at a time. The default is "+strconv.Itoa(roster.DefaultMax)+".")
-	c.flags.lifetime(&removeAfter, roster.MaxRemoveAfter, "remove-after", "Remove the worker when it has been away for this `DURATION`.")
+	c.flags.lifetime(&removeAfter, roster.MaxRemoveAfter, "remove-after", "Remove the worker automatically after it has been unreachable for this `DURATION`.")
 	return func() api.InviteRequest {
 		q.TTL = ttl.Seconds()
 		q.RemoveAfter = removeAfter.Seconds()

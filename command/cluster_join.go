@@ -16,19 +16,20 @@ import (
 
 func clusterJoinCommand(c *command) action {
 	c.describe("Join a cluster with a token", "[options] TOKEN", `
-Joins the cluster on which "yacron2 cluster invite" has printed the token. With -
-instead of the token, it is read from standard input, so other accounts cannot
-see it.
+Joins a cluster with a token from "yacron2 cluster invite". Pass - instead of
+the token to read it from standard input, so other accounts cannot see it.
 
-It changes nothing unless the members can connect back, and clocks and versions
-fit. Then it creates a key in dataDir, and writes a cluster section into the
-configuration directory. If it is interrupted, run it again.
+The command first checks that the members can connect to this node, that the
+clocks agree and that the versions are compatible. Only then does it create a
+key in dataDir and write a cluster section into the configuration directory. If
+the command is interrupted, run it again.
 
 The node gets its vote once its agent runs with the jobs of the cluster. The
 second node of a cluster also waits for a third. A worker gets no vote. A confined
-worker needs no address, and nobody connects back.
+worker needs no address, because other nodes never connect to it.
 
-On a member, it asks the voters, and joins again if they have removed the node.`)
+If this node has joined before, the command asks the voters whether it is still
+a member, and joins again if it was removed.`)
 	s := c.nodeSetupFlags()
 	return func(ctx context.Context) error {
 		token, err := c.readToken()
@@ -36,7 +37,7 @@ On a member, it asks the voters, and joins again if they have removed the node.`
 			return err
 		}
 		if token.Confined && (s.advertise != "" || s.listen != "") {
-			return usagef("the token is for a confined worker, which takes no -advertise or -listen")
+			return usagef("the token is for a confined worker, which does not accept connections: omit -advertise and -listen")
 		}
 		s.confined = token.Confined
 		s.applies = token.Signers != ""
@@ -102,7 +103,7 @@ func (s *nodeSetup) checkMembership(ctx context.Context, c *command, token *rost
 	case recognition == roster.OtherCluster && unconfirmed && !id.IsOnlyVoter():
 		return false, s.lostCluster()
 	case configured && unconfirmed && token.FindVoters(ctx, id):
-		c.printf("This node is still a member, and now knows the present voters: %s.\n", plain(id.Roster.String()))
+		c.printf("This node is still a member, and has updated its list of voters: %s.\n", plain(id.Roster.String()))
 		return true, s.save(id)
 	case configured && s.ifNeeded:
 		if recognition == roster.OtherCluster {
@@ -165,16 +166,16 @@ func (s *nodeSetup) generatedFile() string {
 func (s *nodeSetup) checkToken(token *roster.Token) error {
 	switch hasSection := s.cfg.Cluster != nil; {
 	case !token.Fits(s.name) && token.Reusable:
-		return failf("the token is for host names that fit %s, but this node is named %s", token.Name, s.name).
+		return failf("the token is for host names that match %s, but this node is named %s", token.Name, s.name).
 			withHint("if this is the right machine, use -name")
 	case !token.Fits(s.name):
-		return failf("the token is for the node %s, but this one is named %s", token.Name, s.name).
+		return failf("the token is for the node %s, but this node is named %s", token.Name, s.name).
 			withHint("if this is the right machine, use -name %s", shellJoin(token.Name))
 	case hasSection && token.Confined && !s.cfg.Confined:
-		return failf("the token is for a confined worker, but the cluster section has advertise").
+		return failf("the token is for a confined worker, but the cluster section sets advertise").
 			withHint("replace advertise and listen with confined: true, and join again")
 	case hasSection && !token.Confined && s.cfg.Confined:
-		return failf("the cluster section is that of a confined worker, but the token is not").
+		return failf("the cluster section sets confined: true, but the token is not for a confined worker").
 			withHint("invite this node with -confined, or replace confined with advertise: HOST:PORT")
 	}
 	return agent.CheckApplyCluster(s.cfg, s.dataDir, token.Cluster)
@@ -186,21 +187,21 @@ func (s *nodeSetup) printRole(ctx context.Context, c *command, admitted *roster.
 	workerAgrees := !differs || s.applies || !s.cfg.HasSharedJobs()
 	switch {
 	case admitted.IsConfined() && workerAgrees:
-		c.printf("This node is a confined worker. Of the Leader and PreferLeader jobs, it gets only those whose nodes have one of its tags.\n")
+		c.printf("This node is a confined worker. It runs a Leader or PreferLeader job only if the job's nodes setting lists one of the worker's tags.\n")
 	case admitted.IsConfined():
-		c.printf("This confined worker runs no Leader or PreferLeader job until it has the jobs of the cluster. A voter shows the differences.\n")
+		c.printf("This confined worker will not run Leader or PreferLeader jobs until it has the jobs of the cluster. To see the differences, run yacron2 members on a voter.\n")
 	case admitted.IsWorker() && workerAgrees:
-		c.printf("This node is a worker. Of the Leader and PreferLeader jobs, it gets only those whose nodes name it.\n")
+		c.printf("This node is a worker. It runs a Leader or PreferLeader job only if the job's nodes setting selects it.\n")
 	case admitted.IsWorker():
-		c.printf("This worker runs no Leader or PreferLeader job until it has the jobs of the cluster.\n")
+		c.printf("This worker will not run Leader or PreferLeader jobs until it has the jobs of the cluster.\n")
 		printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
 	case differs && s.applies:
-		c.printf("The agent fetches the applied jobs, and gets its vote once it has all jobs of the cluster.\n")
+		c.printf("The agent fetches the applied jobs, and becomes a voter once it has all jobs of the cluster.\n")
 	case differs:
-		c.printf("This node gets no vote, and runs no Leader or PreferLeader job, until it has the jobs of the cluster.\n")
+		c.printf("This node will not vote or run Leader or PreferLeader jobs until it has the jobs of the cluster.\n")
 		printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
 	case len(admitted.Roster.Members) == 2:
-		c.printf("This node waits without a vote until a third has joined. Meanwhile it works like a worker.\n")
+		c.printf("This node waits without a vote until a third node has joined. Until then, it acts as a worker.\n")
 	}
 }
 

@@ -10,13 +10,13 @@ import (
 
 func clusterDemoteCommand(c *command) action {
 	c.describe("Make a voter a worker", "[options] NAME", `
-Takes the vote from a running or dead node. It stays a member, and its running
-jobs continue. Of the Leader and PreferLeader jobs, it then gets only those whose
-nodes name it or one of its tags.
+Turns a running or dead voter into a worker, which does not vote. The node stays
+a member, and its running jobs continue. A worker runs a Leader or PreferLeader
+job only if the job's nodes setting lists the worker's name or one of its tags.
 
 The change is refused if no majority of the remaining voters is reachable, or if
 a member runs version 0.3.`+adminHelp)
-	force := c.flags.Bool("force", false, "Demote one of three voters. One of the other two then gives up its vote until there is a third.")
+	force := c.flags.Bool("force", false, "Allow the demotion of one of three voters. The cluster then has a single voter until three nodes can vote again.")
 	return func(ctx context.Context) error {
 		if len(c.args) == 0 {
 			return usagef("the name of a node is required")
@@ -27,9 +27,9 @@ a member runs version 0.3.`+adminHelp)
 
 func clusterPromoteCommand(c *command) action {
 	c.describe("Make a worker a voter", "[options] NAME", `
-Gives a vote to a running worker, once it has all jobs of the cluster with their
-accounts and files. A second voter also waits for a third. A confined worker
-cannot be promoted.`+adminHelp)
+Turns a running worker into a voter, as soon as it has all jobs of the cluster
+and the accounts and files that they need. If the cluster has only one voter, the
+promotion waits until three nodes can vote. A confined worker cannot be promoted.`+adminHelp)
 	return func(ctx context.Context) error {
 		if len(c.args) == 0 {
 			return usagef("the name of a node is required")
@@ -41,8 +41,8 @@ cannot be promoted.`+adminHelp)
 func clusterTagCommand(c *command) action {
 	c.describe("Set the tags of a member", "[options] NAME TAGS", `
 Replaces the tags that a node has in the member list. TAGS are separated by
-commas, and "" removes all. They count besides cluster.tags in the node's own
-configuration. A confined worker has no others.`+adminHelp)
+commas, and "" removes all tags. These tags are added to cluster.tags from the
+node's own configuration. A confined worker has only the tags in the member list.`+adminHelp)
 	return func(ctx context.Context) error {
 		if len(c.args) != 2 {
 			return usagef("the name of a node and its tags are required").withHint("for example: yacron2 cluster tag web7 web,eu")

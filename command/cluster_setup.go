@@ -49,8 +49,8 @@ type nodeSetup struct {
 
 func (c *command) nodeSetupFlags() *nodeSetup {
 	s := new(nodeSetup)
-	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with the agent's configuration. The new file goes into the last one. Otherwise: "+strings.Join(c.ConfigDirs, ", or else ")+".")
-	c.flags.StringVar(&s.DataDir, "data-dir", "", "`DIR` for the key and the member list, if the configuration has no dataDir or the agent overrides it.")
+	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with the agent's configuration. If repeated, the new file is written to the last directory. Default: "+strings.Join(c.ConfigDirs, ", or else ")+".")
+	c.flags.StringVar(&s.DataDir, "data-dir", "", "`DIR` in which to store the node's key and the member list. Needed if the configuration has no dataDir, or if the agent runs with -data-dir.")
 	c.flags.StringVar(&s.name, "name", "", "`NAME` of this node. The default is the host name.")
 	c.flags.StringVar(&s.advertise, "advertise", "", "`HOST:PORT` at which the other nodes reach this one. The default is an address of this machine, with port "+defaultClusterPort+".")
 	c.flags.StringVar(&s.listen, "listen", "", "`HOST:PORT` to listen on. The default is all addresses, with the port of -advertise.")
@@ -88,7 +88,7 @@ func (s *nodeSetup) prepare(c *command) (err error) {
 		if s.advertise = guessAddress(); s.advertise == "" {
 			return failf("this machine has no address that other nodes could reach").withHint("use -advertise HOST:PORT")
 		}
-		c.notef("Guessed that other nodes reach this one at %s. If they do not, use -advertise.", s.advertise)
+		c.notef("Guessed that other nodes reach this one at %s. If that address is wrong, use -advertise.", s.advertise)
 	}
 	check, diags := config.Load(config.Sources{Inline: []config.Inline{{Name: "options.yaml", Text: s.text("")}}})
 	if diags.HasErrors() {
@@ -106,7 +106,7 @@ func (s *nodeSetup) follow(section *config.Cluster) error {
 	}
 	for _, o := range [][3]string{{"name", s.name, section.NodeName}, {"advertise", s.advertise, g.Advertise}, {"listen", s.listen, g.Listen}} {
 		if o[1] != "" && o[2] != "" && o[1] != o[2] { // A confined worker has no addresses.
-			return failf("the configuration already has a cluster section, with %s instead of -%s=%s", o[2], o[0], o[1]).withHint("leave out the option, or edit the section")
+			return failf("the configuration already has a cluster section, with %s instead of -%s=%s", o[2], o[0], o[1]).withHint("omit the option, or edit the cluster section")
 		}
 	}
 	s.name, s.advertise, s.port = section.NodeName, g.Advertise, g.Listen
@@ -130,13 +130,13 @@ func guessAddress() (guess string) {
 
 // text returns the configuration file.
 func (s *nodeSetup) text(distribution string) string {
-	text := "# This node's part in the cluster. Its key and the member list are in dataDir.\n" +
+	text := "# This node's cluster settings. Its key and the member list are in dataDir.\n" +
 		"# `yacron2 members` shows the members, and `yacron2 cluster` changes them.\n"
 	text += fmt.Sprintf("cluster:\n  nodeName: %q\n", s.name)
 	if s.confined {
-		text += "  # This worker only dials the voters, and has its tags from them.\n  confined: true\n"
+		text += "  # This worker only connects out to the voters, which also assign its tags.\n  confined: true\n"
 	} else {
-		text += fmt.Sprintf("  # Where the other nodes reach this one. After an edit, the agent tells them.\n  advertise: %q\n", s.advertise)
+		text += fmt.Sprintf("  # The address at which other nodes reach this node. The agent announces any change.\n  advertise: %q\n", s.advertise)
 	}
 	if s.listen != "" {
 		text += fmt.Sprintf("  listen: %q\n", s.listen)
@@ -214,14 +214,14 @@ func (s *nodeSetup) finish(c *command, distribution string) error {
 		}
 		c.printf("Wrote %s.\n", path)
 	}
-	c.printf("Start the agent. If it runs with the dataDir %s, it needs no restart.\n", s.dataDir)
+	c.printf("Start the agent. If it is already running with the dataDir %s, it needs no restart.\n", s.dataDir)
 	if s.confined {
 		return nil
 	}
 	web := cmp.Or(s.cfg.Web, &config.Web{})
 	if !slices.ContainsFunc(web.Listen, func(l config.Listener) bool { return l.Scheme == "unix" }) &&
 		!slices.ContainsFunc(web.Tokens, func(t config.Token) bool { return t.Scope == config.ScopeAdmin }) {
-		c.warnf("to invite and remove nodes here, add unix://%s to web.listen, or a token of the scope admin to web.tokens", packageSocket)
+		c.warnf("to invite and remove nodes here, add unix://%s to web.listen, or a token with the admin scope to web.tokens", packageSocket)
 	}
 	return nil
 }
@@ -237,7 +237,7 @@ func (s *nodeSetup) writeDataDir(c *command) error {
 		return err
 	}
 	path := s.file("data-dir", ".yaml")
-	text := fmt.Sprintf("# Keep this setting: the directory has this node's key and the member list.\ndataDir: %q\n", dir)
+	text := fmt.Sprintf("# Keep this setting: the directory contains this node's key and the member list.\ndataDir: %q\n", dir)
 	if err := pki.WriteFile(path, []byte(text), 0o644); err != nil {
 		return err
 	}
@@ -269,7 +269,7 @@ func (s *nodeSetup) readSigners(files []string) error {
 func (s *nodeSetup) writeApply(c *command) error {
 	if own := s.cfg.Apply; own != nil || !s.applies {
 		if s.applies && !bytes.Equal(own.Text, s.signers) {
-			c.warnf("this node keeps its own apply.signers, which differs from that of the cluster: %s", own.Signers)
+			c.warnf("this node keeps its own apply.signers file, which differs from the cluster's: %s", own.Signers)
 		}
 		return nil
 	}
@@ -291,7 +291,7 @@ func (s *nodeSetup) writeApply(c *command) error {
 // alreadyMember is the error for a data directory that has a cluster.
 func (s *nodeSetup) alreadyMember() error {
 	return failf("this node is already a member of a cluster, with %s", s.identity.Roster).
-		withHint("to leave it, run yacron2 cluster remove %s on a member; if there is none, stop the agent and delete %s",
+		withHint("to leave that cluster, run yacron2 cluster remove %s on a member; if no other member remains, stop the agent and delete %s",
 			shellJoin(s.identity.Name), filepath.Join(s.dataDir, roster.FileName))
 }
 
@@ -302,7 +302,7 @@ configuration directory. A running agent loads it, and keeps its jobs and its
 history. Then add nodes with "yacron2 cluster invite".`)
 	s := c.nodeSetupFlags()
 	var signers []string
-	c.flags.list(&signers, "signer", "`FILE` with an SSH public key that may define the jobs with \"yacron2 apply\", also on the nodes that join. May be repeated.")
+	c.flags.list(&signers, "signer", "`FILE` with an SSH public key that is allowed to sign jobs for \"yacron2 apply\". Nodes that join later accept the key too. May be repeated.")
 	return func(context.Context) error {
 		if err := s.prepare(c); err != nil {
 			return err
@@ -335,7 +335,7 @@ history. Then add nodes with "yacron2 cluster invite".`)
 		if err := s.finish(c, ""); err != nil {
 			return err
 		}
-		c.printf("Then run yacron2 cluster invite NAME here for each further node. Three nodes survive the loss of one.\n")
+		c.printf("Then run yacron2 cluster invite NAME here for each additional node. A cluster of three nodes tolerates the loss of one node.\n")
 		return nil
 	}
 }

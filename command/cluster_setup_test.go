@@ -47,7 +47,7 @@ func TestClusterInit(t *testing.T) {
 		t.Error("failed commands have made the data directory")
 	}
 
-	initWith("-data-dir", data).expect(t, exitOK, []string{"cluster-2.yaml", "cluster invite NAME"}, []string{"scope admin"})
+	initWith("-data-dir", data).expect(t, exitOK, []string{"cluster-2.yaml", "cluster invite NAME"}, []string{"admin scope"})
 	cfg, diags := agent.Load(agent.Options{ConfigDirs: []string{dir}})
 	if len(diags) > 0 || cfg.DataDir != data || cfg.Cluster.NodeName != `a "1"` || !cfg.Cluster.ElectLeader || cfg.Cluster.Gossip.Advertise != "a.example.org:9443" {
 		t.Errorf("the configuration is %+v, %v", cfg, diags)
@@ -88,7 +88,7 @@ func TestClusterJoinRefusesTheApplySectionOfAnotherCluster(t *testing.T) {
 	dir := t.TempDir()
 	testutil.Must(t, os.WriteFile(filepath.Join(dir, "apply.yaml"), []byte("apply: {signers: signers, cluster: old}"), 0o600))
 	run(t, nil, "cluster", "join", "-config-dir", dir, "-data-dir", t.TempDir(), "-name", "b", "-advertise", "127.0.0.1:1", token).
-		expect(t, exitFailed, nil, []string{"another cluster (old, not new)", "remove the apply section"})
+		expect(t, exitFailed, nil, []string{"a different cluster (old, not new)", "remove the apply section"})
 }
 
 func TestClusterChanges(t *testing.T) {
@@ -135,8 +135,8 @@ func TestClusterJoinChecksAConfinedToken(t *testing.T) {
 		testutil.Must(t, os.WriteFile(filepath.Join(dir, "a.yaml"), []byte(text), 0o600))
 		return run(t, nil, append([]string{"cluster", "join", "-config-dir", dir, "-data-dir", t.TempDir(), token}, options...)...)
 	}
-	join("jobs: []", "-advertise", "127.0.0.1:1").expect(t, exitMisuse, nil, []string{"takes no -advertise"})
-	join("jobs: []", "-name", "db").expect(t, exitFailed, nil, []string{"fit web*"})
+	join("jobs: []", "-advertise", "127.0.0.1:1").expect(t, exitMisuse, nil, []string{"omit -advertise"})
+	join("jobs: []", "-name", "db").expect(t, exitFailed, nil, []string{"match web*"})
 	join("cluster: {nodeName: web7, advertise: '127.0.0.1:1'}").expect(t, exitFailed, nil, []string{"confined: true"})
 }
 

@@ -39,9 +39,9 @@ func leaderText(c *api.Cluster) string {
 	case !c.ElectLeader:
 		return "none, leader election is off: every node runs every job"
 	case c.Distribution == api.Spread:
-		return "none, jobs are spread over the nodes: each has its own owner"
+		return "none, jobs are spread over the nodes: each job has its own owner"
 	case c.Leader == "" && c.NoVote != "":
-		return "not known to a node without a vote"
+		return "unknown, because this node does not vote"
 	case c.Leader == "":
 		return "none"
 	case c.IsLeader:
@@ -58,7 +58,7 @@ func conflicts(c *api.Cluster) []string {
 	}
 	if c.SizeConflict {
 		sizes := strings.Join(each(c.ConflictingSizes, strconv.Itoa), ", ")
-		list = append(list, fmt.Sprintf("peers count %s nodes, this node %d", sizes, c.ClusterSize))
+		list = append(list, fmt.Sprintf("peers count %s nodes, this node counts %d", sizes, c.ClusterSize))
 	}
 	if c.PolicyConflict {
 		list = append(list, "peers have different settings: "+strings.Join(c.ConflictingPolicies, ", "))

@@ -92,13 +92,13 @@ func (c *command) explain(err error) *failure {
 	case unreachable != nil && errors.Is(unreachable.Err, fs.ErrPermission):
 		return failf("%s: permission denied", unreachable.Address).withHint("only the agent's account and group may open its socket: try sudo")
 	case unreachable != nil:
-		return failf("%v", unreachable).withHint("is it running? set -address or %s if it is elsewhere; an agent without web.listen has no API", envAddress)
+		return failf("%v", unreachable).withHint("is it running? set -address or %s if the agent listens elsewhere; the agent serves an API only if web.listen is set", envAddress)
 	case errors.Is(err, api.ErrNotAgent):
 		return failf("%v", err).withHint("set -address or %s to a yacron2 agent", envAddress)
 	case response == nil:
 		return failf("%v", err)
 	case response.StatusCode == http.StatusUnauthorized && c.token == "":
-		return failf("the agent requires a token").withHint("set %s or -token; root needs none on a unix socket in web.listen", envToken)
+		return failf("the agent requires a token").withHint("set %s or -token; root does not need a token on a unix socket in web.listen", envToken)
 	case response.StatusCode == http.StatusUnauthorized:
 		return failf("the agent does not accept this token").withHint("check %s or -token", envToken)
 	case response.StatusCode == http.StatusNotFound && c.job != "":

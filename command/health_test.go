@@ -56,7 +56,7 @@ func TestEveryPauseOfAStepSaysThatItsRoundsWait(t *testing.T) {
 	t.Parallel()
 	env := runningAgent(t, `jobs: [{name: dump, command: exit 0, schedule: manual}, {name: upload, command: exit 0, after: dump}]`)
 	for _, args := range []string{"upload", "upload -cluster", "-match=up*", "-all"} {
-		run(t, env, strings.Fields("job pause "+args)...).expect(t, exitOK, []string{"rounds wait"}, nil)
+		run(t, env, strings.Fields("job pause "+args)...).expect(t, exitOK, []string{"the chain", " wait", "after the pause"}, nil)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 // listedHosts is how many names of hosts or jobs a message has.
 const listedHosts = 10
 
-const confinedHint = "this confined worker shows only its own host: ask a voter for the rest"
+const confinedHint = "this confined worker shows only its own host: ask a voter to see the other hosts"
 
 // namesakes returns the jobs that have the name in the arguments: first that of the connected node, if any, and then
 // those of other hosts. Without a node in the options, a shared job hides these. Errors are left to the next request.
@@ -56,7 +56,7 @@ func (c *command) chooseNode(ctx context.Context, node string) (string, error) {
 	case len(hosts) == 1:
 		node = textIf(jobs[0].Remote, hosts[0])
 	case jobs[0].Crontab && !jobs[0].Remote: // scripts for 0.3 rely on this default
-		c.hintf("this is the entry on %s; -node selects one of %s", jobs[0].Host, namesText(hosts, listedHosts))
+		c.hintf("using the crontab entry on %s; use -node to select one of %s", jobs[0].Host, namesText(hosts, listedHosts))
 	default:
 		return "", usagef("several hosts have their own job %q: %s", c.job, namesText(hosts, listedHosts)).withHint("choose one with -node")
 	}
@@ -84,7 +84,7 @@ func (c *command) chooseNodeStrictly(ctx context.Context, node string) (string, 
 
 // withHostFlag adds -node to a command that shows one job.
 func (c *command) withHostFlag(run action) action {
-	node := c.flags.String("node", "", "Select the Local job or crontab entry of this `NODE`, if several hosts have the name.")
+	node := c.flags.String("node", "", "Select the Local job or crontab entry of this `NODE`, if several hosts have a job with the same name.")
 	return func(ctx context.Context) error {
 		if _, err := c.chooseNodeStrictly(ctx, *node); err != nil {
 			return err
@@ -155,6 +155,6 @@ func lackedJobsAdvice(differences []api.Differences) string {
 		}
 	}
 	jobs := each(order, func(text string) string { return text + strings.Join(nodes[text], ", ") + ")" })
-	return textIf(len(jobs) > 0, "The nodes differ only by jobs that some of them lack: "+namesText(jobs, listedHosts)+
+	return textIf(len(jobs) > 0, "The nodes differ only because these jobs are missing on some of them: "+namesText(jobs, listedHosts)+
 		". Copy these jobs to the other nodes, or give them clusterPolicy: Local if they belong to one host. Then reload.")
 }

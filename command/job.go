@@ -140,11 +140,12 @@ func printJob(e Env, job *api.Job) {
 func jobCancelCommand(c *command) action {
 	c.describe("Cancel a running job", "[options] JOB", `
 Terminates all runs of a job on the connected node, or on -node, and waits for
-them to end. They get SIGTERM, then SIGKILL after killTimeout. That also drops
-pending retries. The command waits at most a minute; the cancellation goes on.
+them to end. They get SIGTERM, then SIGKILL after killTimeout. Pending retries
+are dropped too. The command waits for at most a minute; after that, the
+cancellation continues in the background.
 
 Exit codes: 0 cancelled, 1 nothing to cancel or the request failed, 2 invalid usage.`)
-	node := c.flags.String("node", "", "Cancel the runs on this `NODE`, or on all.")
+	node := c.flags.String("node", "", "Cancel the runs on this `NODE`. Use -node=all for all nodes.")
 	retries := c.flags.Bool("retries", false, "Only drop the retries that are pending. The job need not be running.")
 	return func(ctx context.Context) error {
 		if *retries && *node != "" {

@@ -39,7 +39,7 @@ the output cannot be asked, 2 invalid usage.`)
 	return func(ctx context.Context) (err error) {
 		switch hasRun := c.flags.given("run"); {
 		case hasRun && c.failed:
-			return usagef("-run and -failed exclude each other")
+			return usagef("-run and -failed are mutually exclusive")
 		case hasRun && c.run == "":
 			return usagef("-run needs the ID of a run")
 		case !hasRun: // an ID identifies the run on any host
@@ -68,7 +68,7 @@ the output cannot be asked, 2 invalid usage.`)
 // newestFailure returns the ID of the newest run of the job that failed.
 func (c *jobLogs) newestFailure(ctx context.Context) (string, error) {
 	if c.cluster != nil && !*c.cluster {
-		return "", usagef("-failed covers all nodes: leave out -cluster=false")
+		return "", usagef("-failed covers all nodes: omit -cluster=false")
 	}
 	job, _ := c.client.Job(ctx, c.job) // it may have been removed
 	failures, err := recordsOf(ctx, c.client, api.RunQuery{Job: c.job, Node: cmp.Or(c.node, job.Host), Status: []string{api.OutcomeFailure}}, 1)
@@ -151,7 +151,7 @@ func (c *jobLogs) followRunning(ctx context.Context) (followed bool, err error) 
 func (c *command) noteUncaptured(ctx context.Context) {
 	if job, err := c.client.Job(ctx, c.job); err == nil && !job.CaptureStdout && !job.KeepStdout {
 		c.hintf("the standard output of %s is not captured: look for it in the output of the agent, such as journalctl -t yacron2, or set captureStdout: true to see it here", c.job)
-		c.hintf("history: {keepStdout: true} keeps it for all jobs that do not set captureStdout")
+		c.hintf("set history: {keepStdout: true} to keep the standard output of all jobs that do not set captureStdout")
 	}
 }
 

@@ -63,7 +63,7 @@ func TestJobLogs(t *testing.T) {
 	run(t, env, "job", "logs", "odd").expect(t, exitFailed, nil, []string{"the response is not from a yacron2 agent"})
 	run(t, env, "job", "logs", "nw").expect(t, exitFailed, nil, []string{`no job "nw", did you mean "new"?`})
 	run(t, env, "job", "logs", "new", "-failed").expect(t, exitFailed, nil, []string{"too old for -failed"})
-	run(t, env, "job", "logs", "new", "-failed", "-run=1").expect(t, exitMisuse, nil, []string{"exclude each other"})
+	run(t, env, "job", "logs", "new", "-failed", "-run=1").expect(t, exitMisuse, nil, []string{"are mutually exclusive"})
 	run(t, env, "job", "logs", "new", "-run=").expect(t, exitMisuse, nil, []string{"needs the ID"})
 	run(t, env, "job", "logs").expect(t, exitMisuse, nil, []string{"a job name is required"})
 }

@@ -156,10 +156,10 @@ func (c *command) explainPause(ctx context.Context, node string) {
 	case job.Health != nil && len(job.Health.RunsOn) > 0:
 		c.printf("It still runs on %s.\n", plain(strings.Join(job.Health.RunsOn, ", ")))
 		if len(job.After) > 0 {
-			c.printf("It is a step of a chain: its rounds wait where it is paused.\n")
+			c.printf("The job is a step of a chain: the chain waits at this step on the nodes where the job is paused.\n")
 		}
 	case len(job.After) > 0:
-		c.printf("It is a step of a chain: its rounds wait, and run after the pause.\n")
+		c.printf("The job is a step of a chain: the chain waits at this step, and continues after the pause.\n")
 	}
 }
 
@@ -173,7 +173,7 @@ func (c *command) explainPausedSteps(ctx context.Context, pattern string) {
 		}
 	}
 	if len(steps) > 0 {
-		c.printf("That includes steps of chains (%s): their rounds wait, and run after the pause.\n", plain(namesText(steps, 3)))
+		c.printf("The pause includes steps of chains (%s): the chains wait at these steps, and continue after the pause.\n", plain(namesText(steps, 3)))
 	}
 }
 
@@ -270,7 +270,7 @@ func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, w
 		c.printf("Resumed %s %s.\n", selected, where)
 		return nil
 	}
-	c.printf("Resumed %s, except %s that other pauses cover:\n", selected, count(paused, "job"))
+	c.printf("Resumed %s, except %s still affected by other pauses:\n", selected, count(paused, "job"))
 	c.printSection([]string{"PAUSED", "UNTIL", "BY", "TO RESUME"}, rows)
 	return nil
 }

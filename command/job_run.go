@@ -45,12 +45,12 @@ Exit codes:
 
 With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing.`)
 	j := &jobRun{command: c}
-	j.at = c.flags.instant("at", "Run the firing at this `TIME` in the past, in RFC 3339 form or as the tables show it.")
+	j.at = c.flags.instant("at", "Run the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands.")
 	j.from = c.flags.bound("from", "Run all firings from this `TIME` or date on, one after the other.")
 	j.to = c.flags.bound("to", "The `TIME` or date of the last firing to run. Now by default.")
 	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
 	j.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
-	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`: a name, owner (where it is scheduled to run), all (every matching node), or a tag (those of them that have it).")
+	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`. Give a node name, 'owner' for the node that is scheduled to run the job, 'all' for all eligible nodes, or a tag for the eligible nodes with that tag.")
 	c.flags.BoolVar(&j.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
 	return j.execute
 }
@@ -97,7 +97,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 		if c.node == api.OwnerNode {
 			return refusal
 		}
-		return refusal.withHint("%s starts it where it is scheduled to run", shellJoin("yacron2", "job", "run", c.job, "-node", api.OwnerNode))
+		return refusal.withHint("%s starts the job on the node where it is scheduled to run", shellJoin("yacron2", "job", "run", c.job, "-node", api.OwnerNode))
 	case start.State == api.StartFailed:
 		return failf("%s did not start: %s", c.job, start.Reason).withHint("%s lists the attempt", shellJoin("yacron2", "why", c.job))
 	case c.wait:

@@ -177,7 +177,7 @@ func (c *jobRun) taggedNodes(ctx context.Context) ([]string, error) {
 		return nil, nil
 	}
 	if len(unseen) > 0 {
-		c.warnf("the tags of %s are not known, for lack of a connection", namesText(unseen, listedHosts))
+		c.warnf("the tags of %s are not known, because there is no connection", namesText(unseen, listedHosts))
 	}
 	if len(tagged) == 0 {
 		return nil, failf("no known node has the name or the tag %q", c.node).withHint("yacron2 members lists the nodes and their tags")
@@ -231,7 +231,7 @@ func (c *jobRun) narrowTo(tagged, nodes []string) ([]string, error) {
 	}
 	both := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !slices.Contains(tagged, node) })
 	if len(both) == 0 {
-		return nil, failf("%s runs on no node with the tag %q", c.job, c.node).withHint("it runs on %s", namesText(nodes, listedHosts))
+		return nil, failf("%s is not configured to run on any node with the tag %q", c.job, c.node).withHint("it runs on %s", namesText(nodes, listedHosts))
 	}
 	return both, nil
 }

@@ -25,12 +25,12 @@ func TestJobRunTakesATag(t *testing.T) {
 		w.Write(body)
 	}))
 	defer server.Close()
-	const unseen = "warning: the tags of away:9443 are not known, for lack of a connection\n"
+	const unseen = "warning: the tags of away:9443 are not known, because there is no connection\n"
 	for node, want := range map[string]result{
 		"web":    {exitOK, "Started j on w1.\nStarted j on w2.\n", unseen},
 		"web+eu": {exitOK, "Started j on w2.\n", unseen},
 		"db":     {exitOK, "Started j on db.\n", ""},
-		"old":    {exitFailed, "", `runs on no node with the tag "old"`},
+		"old":    {exitFailed, "", `is not configured to run on any node with the tag "old"`},
 		"wbe":    {exitFailed, "", `no known node has the name or the tag "wbe"`},
 	} {
 		t.Run(node, func(t *testing.T) {

@@ -153,7 +153,7 @@ func (o *runOutput) print(line api.LogLine) error {
 		return nil
 	}
 	if n > o.printed+1 {
-		o.warnf("%s%s dropped: the job prints faster than this command can read, and its node has not stored them", o.prefix, count(n-o.printed-1, "line"))
+		o.warnf("%s%s dropped: the job prints faster than this command can read, and its node has not stored the lines", o.prefix, count(n-o.printed-1, "line"))
 	}
 	line.Line = textIf(!o.open, o.prefix) + line.Line
 	o.printed, o.open = n, line.Partial

@@ -44,10 +44,10 @@ regardless of enabled, nodes, after, uses and concurrencyPolicy.
 
 Exit codes: 0 the job succeeded, 1 it did not, 2 invalid usage, 130 interrupted.`)
 	t := &jobTry{command: c, source: c.sourceFlags()}
-	t.at = c.flags.instant("at", "The `TIME` in YACRON2_FIRING. Now by default, if the job has a schedule.")
+	t.at = c.flags.instant("at", "Scheduled `TIME` to pass to the job in YACRON2_FIRING. The default is now, if the job has a schedule.")
 	t.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
 	c.flags.BoolVar(&t.printEnv, "env", false, "Only print the job's environment, with *** for secrets.")
-	c.flags.BoolVar(&t.inherit, "inherit", false, "Start from the environment and directory of this process, as in the agent's container.")
+	c.flags.BoolVar(&t.inherit, "inherit", false, "Let the job inherit the environment and working directory of this command. Useful inside the agent's container.")
 	return t.execute
 }
 
@@ -155,9 +155,9 @@ func retriesText(job *scheduler.Job, record *history.Run) string {
 	case record.Outcome != history.Failure, finalExit, job.Retry.Maximum == 0:
 		return ""
 	case job.Retry.Maximum < 0:
-		return "without a limit; only onFailure is sent meanwhile"
+		return "without a limit; only onFailure is sent between attempts"
 	}
-	return "up to " + count(job.Retry.Maximum, "time") + "; only onFailure is sent meanwhile"
+	return "up to " + count(job.Retry.Maximum, "time") + "; only onFailure is sent between attempts"
 }
 
 func previewText(p report.Preview) string {

@@ -35,7 +35,7 @@ func TestLeader(t *testing.T) {
 		{"follower", follower, exitOK, exitNo, []string{"Leader     yacron-a\n"}},
 		{"no quorum", headless, exitNo, exitNo, []string{"Leader     none\n", "Quorum     no, 1 of 3 nodes in agreement, 2 needed\n"}},
 		{"conflict", conflicting, exitNo, exitNo, []string{"Conflicts  two processes use the node name yacron-c: Leader jobs do not run\n"}},
-		{"troubled", troubled(), exitNo, exitNo, []string{"peers count 3, 5 nodes, this node 4; peers have different settings: electLeader False != True"}},
+		{"troubled", troubled(), exitNo, exitNo, []string{"peers count 3, 5 nodes, this node counts 4; peers have different settings: electLeader False != True"}},
 		{"election off", quiet, exitNo, exitNo, []string{"none, leader election is off"}},
 		{"spread", spread(), exitOK, exitNo, []string{"none, jobs are spread over the nodes"}},
 		{"spread without quorum", split, exitNo, exitNo, []string{"none, jobs are spread over the nodes", "Quorum     no, "}},

@@ -26,10 +26,10 @@ they differ, any problems, and how to fix them.
   untrusted    one side rejected the other's certificate
   conflict     has the same name as the connected agent
   no vote      has joined, and waits for the cluster's jobs or for a third node
-  voter        has a vote and version 0.3, while the connected agent has no vote
+  voter        is a voter on version 0.3 (shown only by agents without a vote)
 
-In a cluster that was made by "cluster init", ROLE is voter or worker. Workers do
-not count for the quorum.
+In a cluster that was made by "cluster init", ROLE is voter, worker or confined
+(a confined worker). Only voters count toward the quorum.
 
 CLOCK shows how far a node's clock is ahead. Leader jobs need clocks within 2
 seconds of each other. A quorum needs agreement in both directions, so read the
@@ -213,7 +213,7 @@ func printHeadline(e Env, cluster *api.Cluster) {
 	}
 	for _, p := range cluster.Peers {
 		if p.Clock != nil && p.Clock.Excessive {
-			rows = append(rows, [2]string{"CLOCKS", fmt.Sprintf("%s differs by %s: claims need clocks within 2 s of each other", p.Host, clockText(p.Clock))})
+			rows = append(rows, [2]string{"CLOCKS", fmt.Sprintf("%s differs by %s: Leader jobs need clocks within 2 s of each other", p.Host, clockText(p.Clock))})
 		}
 	}
 	pairs(e.Stdout, rows)

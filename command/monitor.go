@@ -26,7 +26,7 @@ and reports any gap. If the agent uses tokens, it needs the scope operate.
 
 Exit codes: 1 could not connect or reconnect, 2 invalid usage.`)
 	var filter api.MonitorFilter
-	c.flags.StringVar(&filter.Level, "log-level", "info", "Lowest `LEVEL` to show: "+strings.Join(api.LogLevels(), ", ")+". It may be lower than the agent's own.")
+	c.flags.StringVar(&filter.Level, "log-level", "info", "Lowest `LEVEL` to show: "+strings.Join(api.LogLevels(), ", ")+". It may be lower than the agent's own log level.")
 	c.flags.IntVar(&filter.Last, "last", 0, "Start with the last `N` buffered lines (1024 at most).")
 	retry := new(30 * time.Second)
 	c.flags.duration(retry, "retry", "`DURATION` to keep trying to reconnect, 30s by default. 0s exits immediately.")

@@ -21,8 +21,8 @@ Lists when jobs will run, in UTC and in each job's time zone, and notes the
 effects of daylight saving time. PATH is a file or a directory. Disabled jobs
 are listed only with -job.
 
-With -address or YACRON2_HTTP_ADDR, the table starts with the firings that jobs
-still owe according to that agent.
+With -address or YACRON2_HTTP_ADDR, the table starts with the past firings that
+are still waiting to run according to that agent.
 
 To try a schedule without a configuration:
 
@@ -31,7 +31,7 @@ To try a schedule without a configuration:
 Add a PATH to also see jobs with the same schedule or start times.`)
 	source := c.sourceFlags()
 	n := c.flags.Int("n", 10, "List `COUNT` firings, 10 by default.")
-	name := c.flags.String("job", "", "List only this `JOB`. With -schedule: the name from which H is derived.")
+	name := c.flags.String("job", "", "List only this `JOB`. With -schedule: the job name used to compute hashed (H) fields.")
 	from := c.flags.bound("from", "List firings after this `TIME` in RFC 3339 form, or from this date on in each job's zone. Now by default.")
 	var given []config.Given // a schedule to try; empty: none
 	keyFlag := func(option, key, usage string) {
@@ -42,7 +42,7 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 	}
 	keyFlag("schedule", "schedule", "Try this `SCHEDULE` instead, which need not be in any file.")
 	keyFlag("timezone", "timezone", "With -schedule: the IANA time `ZONE`. UTC by default.")
-	keyFlag("utc", "utc", "With -schedule: `no` for the zone of this machine, where there is no -timezone.")
+	keyFlag("utc", "utc", "With -schedule: pass `no` to use this machine's time zone instead of UTC. Ignored if -timezone is set.")
 	keyFlag("day-match", "dayMatch", "With -schedule: `RULE` for combining the two day fields, \"and\" (default) or \"or\".")
 	c.formatFlag()
 	c.clientFlags()
@@ -161,7 +161,7 @@ func (c *command) printOwed(ctx context.Context, job string) {
 	}
 	jobs, err := c.fetchJobs(ctx)
 	if err != nil {
-		c.warnf("cannot list owed firings: %v", err)
+		c.warnf("cannot list the firings that are waiting to run: %v", err)
 	}
 	var rows [][]string
 	for _, j := range jobs {

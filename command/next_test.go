@@ -167,5 +167,5 @@ func TestNextMergesManyJobs(t *testing.T) {
 
 func TestNextTriesH(t *testing.T) {
 	run(t, nil, "next", "-schedule=H 3 * * *", "-job=backup", "-n=1").expect(t, exitOK, []string{"2026-03-02 03:27:00Z"}, nil)
-	run(t, nil, "next", "-schedule=H 3 * * *").expect(t, exitFailed, nil, []string{"H depends on the name of the job"})
+	run(t, nil, "next", "-schedule=H 3 * * *").expect(t, exitFailed, nil, []string{"H is computed from the name of the job"})
 }

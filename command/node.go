@@ -62,7 +62,7 @@ func awaitDrain(ctx context.Context, e Env, client *api.Client, node string, lim
 			warnOfManualRuns(ctx, e, client, node)
 			return nil
 		case slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == node && p.Status == api.PeerUnreachable }):
-			return failf("%s is unreachable, so it is not known whether its runs have ended", plain(node)).withHint("it is drained when it returns")
+			return failf("%s is unreachable, so it is not known whether its runs have ended", plain(node)).withHint("the node will be drained when it returns")
 		case len(drain.Running) > 0:
 			waits = "it still runs " + plain(strings.Join(drain.Running, ", "))
 		case cluster.Lease != nil && string(cluster.Leader) == node && time.Since(began) > takeoverWait:
@@ -74,7 +74,7 @@ func awaitDrain(ctx context.Context, e Env, client *api.Client, node string, lim
 		}
 		select {
 		case <-deadline:
-			return failf("%s is not done after %s: %s", plain(node), limit, waits).withHint("it stays drained; repeat the command to wait longer")
+			return failf("%s is not done after %s: %s", plain(node), limit, waits).withHint("the node stays drained; repeat the command to wait longer")
 		case <-time.After(drainPoll):
 		}
 	}
@@ -105,7 +105,7 @@ Exit codes: 0 the node is in service, 1 the request failed, 2 invalid usage.`)
 }
 
 func drainError(err error) error {
-	return ifNotFound(err, failf("the agent knows no such node, or is too old to drain nodes").withHint("yacron2 members lists the nodes"))
+	return ifNotFound(err, failf("the agent does not know that node, or is too old to drain nodes").withHint("yacron2 members lists the nodes"))
 }
 
 // drainOf returns nil unless a node is drained.

@@ -33,7 +33,7 @@ func (c *command) checkParameters(ctx context.Context, set map[string]string, in
 		return failf("%s has no parameters", c.job)
 	}
 	if len(chain.Steps) > 1 {
-		c.warnf("-set applies to %s only, without retries: later steps get their defaults", strings.Join(started, ", "))
+		c.warnf("-set applies to %s only, and not to its retries; later steps use their default parameters", strings.Join(started, ", "))
 	}
 	return nil
 }

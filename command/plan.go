@@ -159,16 +159,16 @@ func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []con
 	}
 	if i := slices.IndexFunc(jobs, func(d config.Definition) bool { return own[d.Job.Name] }); i >= 0 {
 		return plan{}, failf("node %s has a job %q in its own configuration", current.Node, jobs[i].Job.Name).
-			withHint("a job belongs either to the host or to the applied files: remove one of them")
+			withHint("define the job either in the host's configuration or in the applied files, not in both")
 	}
 	explainPlacement(c.Env, current.Members, jobs)
 	p := compareJobs(current, jobs)
 	if p.Uncompared > 0 {
-		c.warnf("%s of variables and secrets could not be compared: that needs the scope operate", count(p.Uncompared, "value"))
+		c.warnf("%s of variables and secrets could not be compared: comparing them needs the scope operate", count(p.Uncompared, "value"))
 	}
 	others, _ := c.client.Differences(ctx) // only for the warning
 	for _, d := range others {
-		c.warnf("this plan is for node %s, and node %s has other jobs: yacron2 members names them", current.Node, d.Node)
+		c.warnf("this plan is for node %s, and node %s has different jobs: yacron2 members lists the differences", current.Node, d.Node)
 	}
 	return p, nil
 }
@@ -254,7 +254,7 @@ func dropped(work api.Work, next *scheduler.Job, keys []keyChange) api.Work {
 
 func printPlan(e Env, p plan) {
 	if len(p.Jobs) == 0 {
-		e.printf("No changes: node %s has these jobs.\n", plain(p.Node))
+		e.printf("No changes: node %s already has these jobs.\n", plain(p.Node))
 		return
 	}
 	signs := map[string]string{actionAdd: "+", actionChange: "~", actionRemove: "-"}

@@ -42,9 +42,9 @@ func printMoves(e Env, moves []jobMove) {
 		e.printf("> %s moves from the chain %s to %s\n", plain(m.Name), plain(m.From), plain(m.To))
 		printDropped(e, m.Dropped)
 	}
-	e.printf("\nThe waiting work of a job that moves is recorded as removed, which closes its open rounds.\n")
-	e.printf("Let them end first, or continue each afterwards with yacron2 chain retry JOB -at TIME,\n")
-	e.printf("or at an approval with yacron2 chain approve JOB -again -at TIME.\n\n")
+	e.printf("\nWhen a job moves to a different chain, its waiting runs are recorded as removed, and their rounds end.\n")
+	e.printf("Let those rounds finish first, or continue each round afterwards with yacron2 chain retry JOB -at TIME,\n")
+	e.printf("or, for an approval step, with yacron2 chain approve JOB -again -at TIME.\n\n")
 }
 
 // printDropped says what work a job loses, if any.

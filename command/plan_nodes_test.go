@@ -18,7 +18,7 @@ func TestPlanExplainsWhatConfinedWorkersGet(t *testing.T) {
 		first + "nodes: [web]}":                                        "",
 		first + "nodes: [db]}":                                         "",
 		first + "clusterPolicy: EveryNode}":                            "",
-		first + "nodes: [web, db]}":                                    "(web7): root there can also repeat or stop it on a",
+		first + "nodes: [web, db]}":                                    "(web7): anyone with root access to those workers can also repeat or stop the job on a",
 		first + "nodes: [web7]}":                                       "not its name",
 		first + "nodes: [web], uses: [pool]}":                          "uses a shared limit",
 		first + "nodes: [web]}, {name: k, after: [j], command: x}":     "k in its chain does not select that worker",

@@ -14,9 +14,9 @@ import (
 func reloadCommand(c *command) action {
 	c.describe("Reload the configuration", "[options]", `
 Reloads the agent's configuration and waits for the result. If there are errors,
-they are printed and nothing changes. Errors in applied jobs keep the jobs
-unchanged, but let the host's settings load. Current runs keep their old
-definition.
+they are printed and nothing changes. If only the applied jobs have errors, the
+host's settings are reloaded and all jobs stay unchanged. Current runs keep
+their old definition.
 
 Exit codes: 0 reloaded, 1 invalid configuration or the request failed, 2 invalid
 usage.`)

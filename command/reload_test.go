@@ -61,5 +61,5 @@ error: reload failed, the old configuration stays in effect: 3 errors
 
 	bad.SettingsLoaded = true
 	run(t, serveReload(t, http.StatusUnprocessableEntity, bad), "reload").
-		expect(t, exitFailed, nil, []string{"the old jobs stay in effect, with the host's present settings"})
+		expect(t, exitFailed, nil, []string{"the old jobs stay in effect, but the host's own settings were reloaded"})
 }

@@ -14,7 +14,7 @@ the job's hooks, and prints the responses. The job does not run. PagerDuty opens
 a real alert, which is resolved at once.
 
 In a cluster, the nodes that would send the real report send the test. The
-command names those that cannot be asked, as with a lease backend.
+command lists any of these nodes that it cannot reach, as with a lease backend.
 
 Exit codes: 0 all delivered, 1 a delivery or the request failed or there are no
 receivers, 2 invalid usage.`)
@@ -29,7 +29,7 @@ receivers, 2 invalid usage.`)
 		case len(answers) > 0:
 			return failedIf(slices.ContainsFunc(answers, func(a api.ReportAnswer) bool { return !a.Delivered }))
 		case c.job == "":
-			return failf("onProblem is not set").withHint("add it to the agent's configuration and run `yacron2 reload`, or name a job to test its hooks")
+			return failf("onProblem is not set").withHint("add onProblem to the agent's configuration and run `yacron2 reload`, or name a job to test its hooks")
 		}
 		return failf("%s has no report receivers of its own", c.job).
 			withHint("the setting onProblem reports on all jobs and crontab entries; to test it: yacron2 report test")

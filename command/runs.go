@@ -33,10 +33,10 @@ RFC 3339. Without an offset it is in UTC. For example:
 	var q api.RunQuery
 	c.flags.StringVar(&q.Job, "job", "", "Only jobs that match `PATTERN`, in which * stands for any text.")
 	c.flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
-	c.flags.list(&q.Status, "status", "Only this comma-separated `LIST` of success, failure, cancelled, lost and missed.")
-	c.flags.list(&q.Trigger, "trigger", "Only runs with this comma-separated `LIST` of schedule, late, retry, reboot, manual and after.")
-	c.flags.period(&q.From, &q.To, c.Now, "Only from this `TIME` on.",
-		"Only before this `TIME`. A date excludes that day.")
+	c.flags.list(&q.Status, "status", "Only records whose status is in this comma-separated `LIST`: success, failure, cancelled, lost or missed.")
+	c.flags.list(&q.Trigger, "trigger", "Only runs whose trigger is in this comma-separated `LIST`: schedule, late, retry, reboot, manual or after.")
+	c.flags.period(&q.From, &q.To, c.Now, "Only records from this `TIME` on.",
+		"Only records before this `TIME`. If you give a date, that day is not included.")
 	summary := c.flags.Bool("summary", false, "Print one row per job: its runs, failures, and median and longest duration. The longest median comes first.")
 	n := c.flags.Int("n", 0, "Stop after `COUNT` rows. By default all are listed.")
 	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table, json or csv.")
@@ -92,7 +92,7 @@ func noteCoverage(e Env, page api.RunPage, from, to time.Time) {
 		}
 	}
 	if page.CatchingUp {
-		e.warnf("this node is still copying older records from the others")
+		e.warnf("this node is still copying older records from the other nodes")
 	}
 }
 

@@ -71,7 +71,7 @@ func TestScopeOfQuestions(t *testing.T) {
 // An agent that is too old answers for its own node, and must not be asked to do something on
 // all nodes: it would do so on its own.
 func TestOldAgents(t *testing.T) {
-	const tooOld = "the agent is too old to answer for all nodes of the cluster"
+	const tooOld = "the agent is too old to return data for all nodes of the cluster"
 	env, asked := requests(t, "", `{"name": "a"}`)
 	run(t, env, "job", "history", "a").expect(t, exitOK, []string{"a: no runs yet\n"}, []string{"hint: " + tooOld + ": showing only its own node\n"})
 	for _, command := range []string{"job list", "job show a", "job history a", "job logs a", "why a", "job pause a", "job resume a"} {

@@ -16,16 +16,17 @@ import (
 
 func snapshotSaveCommand(c *command) action {
 	c.describe("Back up the history of a running agent", "[options] FILE", `
-Writes the agent's records of runs, missed firings and actions to FILE, or with
-- to standard output. Output of runs, pauses and the states of the jobs are not
-included. FILE is replaced only by a complete snapshot. Needs the scope operate.`)
+Writes the agent's records of runs, missed firings and actions to FILE, or to
+standard output if FILE is -. The snapshot does not include job output, pauses
+or job states. An existing FILE is replaced only when the snapshot is complete.
+Needs the scope operate.`)
 	return func(ctx context.Context) error {
 		if len(c.args) != 1 || c.args[0] == "" {
 			return usagef("one file name is required")
 		}
 		path := c.args[0]
 		if path == "-" && c.Terminal(c.Stdout) {
-			return usagef("a snapshot is not text: name a file, or redirect the output")
+			return usagef("a snapshot is binary data: name a file, or redirect the output")
 		}
 		snapshot, err := c.client.Snapshot(ctx)
 		if err != nil {
@@ -52,8 +53,10 @@ included. FILE is replaced only by a complete snapshot. Needs the scope operate.
 
 func snapshotRestoreCommand(c *command) action {
 	c.describe("Merge a backup into the history of a running agent", "[options] FILE", `
-Adds the records in FILE, or with - in standard input, to those that yacron2
-runs lists. Gossip passes them on to all nodes; with a lease backend, restore on
+Adds the records in FILE to the history that yacron2 runs lists. If FILE is -,
+the records are read from standard input.
+
+With gossip, the records spread to all nodes; with a lease backend, restore on
 each node. Nothing is started, paused or removed, and a damaged file changes
 nothing. Needs the scope operate, and an agent with a dataDir.`)
 	return func(ctx context.Context) error {
@@ -88,16 +91,16 @@ nothing. Needs the scope operate, and an agent with a dataDir.`)
 // warnOfUnrestored says what a restore did not keep.
 func warnOfUnrestored(c *command, n api.Restored) {
 	if n.TooOld > 0 {
-		c.warnf("left out %s older than history.maxAge", count(n.TooOld, "record"))
+		c.warnf("skipped %s older than history.maxAge", count(n.TooOld, "record"))
 	}
 	if n.NoRoom > 0 {
-		c.warnf("left out the oldest %s for lack of room: raise history.maxSize, and restore again", count(n.NoRoom, "record"))
+		c.warnf("skipped the oldest %s because the history is full: raise history.maxSize, and restore again", count(n.NoRoom, "record"))
 	}
 	if n.Conflicting > 0 {
-		c.warnf("left out %s that the agent has in another version", count(n.Conflicting, "record"))
+		c.warnf("skipped %s for which the agent already has different contents", count(n.Conflicting, "record"))
 	}
 	if n.Future > 0 {
-		c.warnf("left out %s dated in the future: check the agent's clock", count(n.Future, "record"))
+		c.warnf("skipped %s dated in the future: check the agent's clock", count(n.Future, "record"))
 	}
 	if n.Shortened > 0 {
 		c.warnf("shortened the texts of %s", count(n.Shortened, "record"))

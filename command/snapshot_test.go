@@ -42,14 +42,14 @@ func TestSnapshotRestoreSaysWhatItLeftOut(t *testing.T) {
 	}))
 	defer server.Close()
 	run(t, map[string]string{envAddress: server.URL}, "snapshot", "restore", os.DevNull).expect(t, exitOK, []string{"Added 6 of 20"},
-		[]string{"2 records older", "3 records for lack of room", "4 records that the agent has", "5 records dated", "texts of 1 record"})
+		[]string{"2 records older", "3 records because the history is full", "4 records for which the agent already has", "5 records dated", "texts of 1 record"})
 }
 
 func TestSnapshotErrors(t *testing.T) {
 	env := map[string]string{envAddress: serve(t, nil), "TERM": "xterm"}
 	path := filepath.Join(t.TempDir(), "none")
 	run(t, env, "snapshot", "save").expect(t, exitMisuse, nil, []string{"one file name"})
-	run(t, env, "snapshot", "save", "-").expect(t, exitMisuse, nil, []string{"not text"})
+	run(t, env, "snapshot", "save", "-").expect(t, exitMisuse, nil, []string{"binary data"})
 	run(t, env, "snapshot", "save", path).expect(t, exitFailed, nil, []string{"too old"})
 	run(t, env, "snapshot", "restore", path).expect(t, exitFailed, nil, []string{path})
 }

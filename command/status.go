@@ -178,9 +178,9 @@ func expiryText(cert api.Certificate, now time.Time) string {
 	owners := map[string]string{"cluster": "this node", "cluster_ca": "the CA", "web": "the API"}
 	name := cmp.Or(owners[cert.Use], cert.Use)
 	if !cert.Expires.After(now) {
-		return "that of " + name + " has expired"
+		return "the certificate of " + name + " has expired"
 	}
-	return "that of " + name + " expires in " + leftText(cert.Expires.Sub(now))
+	return "the certificate of " + name + " expires in " + leftText(cert.Expires.Sub(now))
 }
 
 // noteList is the jobs with one kind of condition.
@@ -314,13 +314,13 @@ func (s *overall) jobRows() (rows [][]string) {
 
 func firstExpiryText(certs []api.Certificate, now time.Time) string {
 	first := slices.MinFunc(certs, func(a, b api.Certificate) int { return a.Expires.Compare(b.Expires.Time) })
-	return expiryText(first, now) + textIf(len(certs) > 1, ", and none earlier")
+	return expiryText(first, now) + textIf(len(certs) > 1, " (the first to expire)")
 }
 
 func diskUsageText(node *api.Node) string {
 	d := node.Disk
 	if d == nil {
-		return "no dataDir: the history ends with the agent"
+		return "no dataDir: the history is lost when the agent stops"
 	}
 	return fmt.Sprintf("%s free; the history uses %s of %s", bytesText(d.Free), bytesText(d.Used), bytesText(d.Limit))
 }

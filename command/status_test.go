@@ -65,7 +65,7 @@ func TestStatus(t *testing.T) {
 		{"/cluster", cluster(func(c *api.Cluster) { c.Leader = "" }), exitTrouble, "There is no leader"},
 		{"/cluster", cluster(func(c *api.Cluster) { c.Peers[0].Status = api.PeerUnknown }), exitTrouble, "(unknown)"},
 		{"/cluster", cluster(func(c *api.Cluster) { c.Peers[0].CertificateExpires = inDays(3) }), exitTrouble, "expires in 3 days"},
-		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(-1)}}}, exitTrouble, "that of the API has expired"},
+		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(-1)}}}, exitTrouble, "the certificate of the API has expired"},
 		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(15)}}}, exitOK, "expires in 15 days"},
 		{"/node", api.Node{Disk: &api.Disk{Free: 1 << 20, Full: true}}, exitTrouble, "nearly full"},
 		{"/node", api.Node{Disk: &api.Disk{Error: "read-only file system"}}, exitTrouble, "read-only file system"},

@@ -111,7 +111,7 @@ func clusterTroubles(c *api.Cluster, stuck []string) []string {
 	case c.ElectLeader && c.Distribution != api.Spread && c.Leader == "":
 		return []string{"There is no leader, so Leader jobs do not run. An election takes some seconds."}
 	case slices.ContainsFunc(health.JudgedPeers(c), func(p api.Peer) bool { return p.Status != api.PeerAgreed && p.Status != api.PeerSelf }):
-		return []string{"This node does not agree with all others. Run `yacron2 members` for details."}
+		return []string{"This node does not agree with all other nodes. Run `yacron2 members` for details."}
 	}
 	return nil
 }

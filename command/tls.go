@@ -112,9 +112,9 @@ The certificate is valid for both client and server authentication.
 -dns or -ip must match the host that the other nodes list in cluster.peers.`)
 	var cert pki.CertOptions
 	caFile := c.flags.String("ca", "ca.pem", "`FILE` with the CA certificate. By default ca.pem in -dir, or else in the current directory.")
-	caKeyFile := c.flags.String("key", "ca-key.pem", "`FILE` with the CA's private key. By default ca-key.pem in the same way.")
-	c.flags.StringVar(&cert.CommonName, "name", "", "`NODE` that gets the certificate: its nodeName, and the name of the files. Required.")
-	c.flags.commas("dns", "`HOST` by which other nodes reach this one, as listed in their peers. May be repeated. If there is neither -dns nor -ip, the node's name.", func(name string) error {
+	caKeyFile := c.flags.String("key", "ca-key.pem", "`FILE` with the CA's private key. By default ca-key.pem in -dir, or else in the current directory.")
+	c.flags.StringVar(&cert.CommonName, "name", "", "Name of the `NODE` that gets the certificate, as in cluster.nodeName. Also used for the file names. Required.")
+	c.flags.commas("dns", "`HOST` name of this node, as the other nodes list it in cluster.peers. May be repeated. Without -dns and -ip, the node's name is used.", func(name string) error {
 		switch {
 		case net.ParseIP(name) != nil:
 			return fmt.Errorf("%s is an IP address: use -ip=%s", name, name)
@@ -124,7 +124,7 @@ The certificate is valid for both client and server authentication.
 		cert.DNSNames = append(cert.DNSNames, name)
 		return nil
 	})
-	c.flags.commas("ip", "`ADDRESS` by which other nodes reach this one, where their peers name an address. May be repeated.", func(text string) error {
+	c.flags.commas("ip", "IP `ADDRESS` of this node, if the other nodes list it by address in cluster.peers. May be repeated.", func(text string) error {
 		ip := net.ParseIP(text)
 		if ip == nil {
 			return errors.New("must be an IPv4 or IPv6 address without a port")
@@ -132,7 +132,7 @@ The certificate is valid for both client and server authentication.
 		cert.IPs = append(cert.IPs, ip)
 		return nil
 	})
-	useName := c.flags.String("for", "node", "`USE` for which to print the configuration: node (default) for a cluster, or https for the API.")
+	useName := c.flags.String("for", "node", "Intended `USE` of the certificate, which selects the sample configuration to print: node (default) for a cluster, or https for the API.")
 	options := newCertFlags(c.flags, 365)
 	return func(context.Context) (err error) {
 		use, known := certUses[*useName]

@@ -45,7 +45,7 @@ authentication. Use -for=https to check a certificate for the API instead.
 Exit codes: 0 no problems, 1 a problem or an unreadable file, 2 invalid usage.`)
 	var checks certChecks
 	c.flags.IntVar(&checks.days, "days", 0, "Also fail if a certificate expires within this many `DAYS`, 0 by default.")
-	useName := c.flags.String("for", "node", "`USE` to check for: node (default) for a cluster, or https for the API.")
+	useName := c.flags.String("for", "node", "Intended `USE` of the certificate: node (default) for a cluster, or https for the API.")
 	c.flags.list(&checks.hosts, "host", "`HOST` or address that the certificate must be valid for, as listed in cluster.peers. May be repeated.")
 	c.formatFlag()
 	return func(context.Context) error {

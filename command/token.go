@@ -31,7 +31,7 @@ func tokenCreateCommand(c *command) action {
 Prints a new random token, and the lines that add it to the configuration. The
 token works once an agent has loaded these lines.`)
 	scopes := config.Scopes()
-	name := c.flags.String("name", "", "`NAME` of the token in logs and records; its scope by default.")
+	name := c.flags.String("name", "", "`NAME` of the token in logs and records. The default is the name of its scope.")
 	scope := c.flags.String("scope", string(config.ScopeRead), "`SCOPE` of the token: "+strings.Join(scopes, ", ")+". The default is read.")
 	file := c.flags.String("file", "", "Write the token to this new `FILE`, so that the configuration does not contain it.")
 	var jobs []string
@@ -64,7 +64,7 @@ token works once an agent has loaded these lines.`)
 		}
 		return c.show(t, nil, func() {
 			c.printf("Token: %s\n\nAdd it to the web section on each node%s, and run yacron2 reload:\n\n%s\n", t.Token, textIf(t.File != "", ", with the file"), t.YAML)
-			c.printf("Once there is a token, every client needs one. Commands read it from %s.\n", envToken)
+			c.printf("Once any token is configured, every client must send a token. Commands read the token from %s.\n", envToken)
 		})
 	}
 }
@@ -77,7 +77,7 @@ func isName(text string) bool {
 func writeToken(name, token string) (string, error) {
 	f, err := safefile.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return "", failf("%s already exists", name).withHint("choose another -file, or remove it to replace its token")
+		return "", failf("%s already exists", name).withHint("choose a different -file, or delete the existing file to replace its token")
 	}
 	if err != nil {
 		return "", err

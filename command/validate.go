@@ -27,12 +27,12 @@ file, line and a fix. PATH is a file or a directory.
 
 Accounts, time zones and files are looked up on this machine. Missing accounts,
 certificates and most secrets cause warnings. A missing env_file is an error.
-A path that exists, and that a start of the agent or of a job would refuse,
-causes a warning. Peers are not contacted.
+An existing path that would prevent the agent or a job from starting causes a
+warning. Peers are not contacted.
 
 Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
 	source := c.sourceFlags()
-	bundle := c.flags.Bool("bundle", false, "Check one directory as apply does, without the accounts, files and settings of the nodes.")
+	bundle := c.flags.Bool("bundle", false, "Check one directory as yacron2 apply would, but skip checks that depend on a node's accounts, files or settings.")
 	idOnly := c.flags.Bool("job-set-id", false, "Print only the job-set ID, for scripts that compare nodes.")
 	strict := c.flags.Bool("strict", false, "Treat warnings as errors. Notes, such as for a missing log directory, do not count.")
 	listen := c.flags.Bool("check-listen", false, "Also test the addresses and tokens of the web section. Fails if a running agent already uses an address.")

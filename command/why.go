@@ -19,12 +19,12 @@ Says what became of a job's latest firing, and what would happen if the job were
 due now. It then lists the latest runs and missed firings of all nodes, and the
 firings that were skipped.
 
-Only the job's owner knows why a firing is pending, so also run this there.
+Only the job's owner knows why a firing is pending, so run this on that node too.
 -format=json covers other nodes only with -cluster. For an old firing, -at finds
 the records from the 24 hours after it.
 
 Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`)
-	at := c.flags.instant("at", "Explain only the firing at this `TIME`, in RFC 3339 form or as the tables show it.")
+	at := c.flags.instant("at", "Explain only the firing at this `TIME`, in RFC 3339 format or as printed by other commands.")
 	verbose := c.flags.Bool("verbose", false, "List all known runs and missed firings, and each decision of the connected node.")
 	c.clusterFlag()
 	c.formatFlag()
@@ -122,10 +122,10 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 		answer = lacksRecordsText(why.RecordsFrom)
 	}
 	if !at.IsZero() {
-		label, answer = "Firing", instantText(api.At(at))+": this node has no record of it: the job was not due, or the record has expired"
+		label, answer = "Firing", instantText(api.At(at))+": this node has no record of that firing: the job was not due, or the record has expired"
 	}
 	if start := at.Add(time.Duration(why.Delay) * time.Second); !at.After(e.Now()) && start.After(e.Now()) {
-		answer = instantText(api.At(at)) + ": splay delays a firing of that time until " + instantText(api.At(start))
+		answer = instantText(api.At(at)) + ": splay delays this firing until " + instantText(api.At(start))
 	}
 	if len(facts) > 0 {
 		f := facts[len(facts)-1]
@@ -161,7 +161,7 @@ func changeRows(c *api.JobChange) [][2]string {
 	if c == nil {
 		return nil
 	}
-	what := fmt.Sprintf("it has failed ever since version %d changed its %s", c.Version, namesText(c.Changed, listedHosts))
+	what := fmt.Sprintf("the job has failed ever since version %d changed its %s", c.Version, namesText(c.Changed, listedHosts))
 	who := cmp.Or(c.Signer, prefixed("the key ", c.Key), "a signer")
 	return [][2]string{{"Changed", what}, {"", who + " applied that at " + instantText(c.Time) + prefixed(": ", c.Note)}}
 }

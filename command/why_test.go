@@ -87,7 +87,7 @@ func TestWhy(t *testing.T) {
 
 	for _, instant := range []string{"2026-03-01T11:00:00Z", "2026-03-01T12:00:00+01:00", "2026-03-01 11:00:00Z"} {
 		r = run(t, env, "why", "backup", "-at", instant)
-		r.expect(t, exitOK, []string{"Firing  2026-03-01 11:00:00Z: this node has no record of it"}, nil)
+		r.expect(t, exitOK, []string{"Firing  2026-03-01 11:00:00Z: this node has no record of that firing"}, nil)
 		if asked != "/jobs/backup/why?at=2026-03-01T11%3A00%3A00Z&scope=cluster" {
 			t.Errorf("asked for %s", asked)
 		}

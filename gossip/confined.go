@@ -111,7 +111,7 @@ func (l *listener) serveConfined(ctx context.Context, conn *tls.Conn) error {
 	name := l.m.clientName(conn)
 	link := l.m.registry.linkAt(election.ConfinedHost(name))
 	if link == nil {
-		return errors.New("this node is no voter of that confined worker")
+		return errors.New("this node does not have that confined worker in its list of peers")
 	}
 	instance, err := l.greet(conn)
 	if err != nil {

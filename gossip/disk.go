@@ -158,7 +158,7 @@ func (d *disk) written(err error) {
 // fail marks the disk as failed, and drops the pending changes and messages.
 func (d *disk) fail(err error) {
 	if more, ok := d.log.allow(time.Now(), diskLogEvery); ok {
-		d.r.log.Error("cannot store the states of the jobs: this node does not count for a majority until storage recovers", "error", err, "more", more)
+		d.r.log.Error("cannot store the states of the jobs: this node does not count toward a majority until storage recovers", "error", err, "more", more)
 	}
 	known := d.failed()
 	d.writing.held, d.next, d.incomplete = nil, new(diskBatch), true

@@ -24,7 +24,7 @@ func (l *link) exchange() error {
 	}
 	if r := &l.known.report; l.m.cfg.Pinned != nil {
 		if r.NodeName != l.name {
-			return &trustError{"it has the key of " + l.name + ", but another name"}
+			return &trustError{"it has the key of " + l.name + ", but a different name"}
 		}
 		r.Size = 0 // All nodes share one member list, so a different size is only temporary.
 	}

@@ -105,7 +105,7 @@ func (s *memberStream) openMessage() (io.Reader, error) {
 		}
 	case msgAck, msgError:
 		if !s.opener {
-			return nil, errors.New("the peer opened a stream with an answer")
+			return nil, errors.New("the peer began a stream with a response instead of a request")
 		}
 	default:
 		return nil, fmt.Errorf("the peer sent a message of type %d on a stream", kind[0])
@@ -155,7 +155,7 @@ func readStreamHeader(r io.Reader) (h streamHeader, err error) {
 	}
 	switch {
 	case h.Nodes < 0 || h.Nodes > maxPushNodes:
-		return h, fmt.Errorf("a push of %d members: at most %d are allowed", h.Nodes, maxPushNodes)
+		return h, fmt.Errorf("the peer sent a list of %d members: at most %d are allowed", h.Nodes, maxPushNodes)
 	case h.UserStateLen < 0 || h.UserStateLen > maxStateBytes+trailerLen:
 		return h, fmt.Errorf("a state of %d bytes: at most %d are allowed", h.UserStateLen, maxStateBytes)
 	case h.UserMsgLen < 0 || h.UserMsgLen > maxStateBytes:

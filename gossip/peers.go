@@ -89,6 +89,6 @@ func (m *Manager) size() int {
 
 func (m *Manager) warnOfEvenSize() {
 	if n := m.size(); m.cfg.ElectLeader && n > 2 && n%2 == 0 {
-		m.log.Warn("an even number of nodes tolerates no more failures than one node less", "size", n)
+		m.log.Warn("the cluster has an even number of nodes, which tolerates no more failures than a cluster with one node fewer", "size", n)
 	}
 }

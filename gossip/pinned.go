@@ -90,7 +90,7 @@ func (m *Manager) barred() string {
 	case m.isWorker(m.cfg.NodeName), slices.Contains(m.StoreMembers().Nodes, m.cfg.NodeName):
 		return p.Roster.Barred()
 	default:
-		return cmp.Or(p.Roster.Barred(), "this node is getting its vote")
+		return cmp.Or(p.Roster.Barred(), "this node is becoming a voter")
 	}
 }
 

@@ -51,7 +51,7 @@ func (c *testCluster) pinned(agreed ...string) (nodes []*testNode) {
 func TestPinnedKeyIsForOneName(t *testing.T) {
 	for want, spoil := range map[string]func(b, c *testNode){
 		"it has the key of c, not that of b": func(b, c *testNode) { b.config.Pinned.Certificate = c.config.Pinned.Certificate },
-		"but another name":                   func(b, _ *testNode) { b.config.NodeName = "z" },
+		"but a different name":               func(b, _ *testNode) { b.config.NodeName = "z" },
 		"not in this node's member list": func(b, _ *testNode) {
 			b.config.Pinned.Certificate = newTestCluster(t).pinned()[1].config.Pinned.Certificate
 		},

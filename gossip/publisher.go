@@ -86,7 +86,7 @@ func (p *publisher) deltaJSON(digestJSON []byte) (_ []byte, err error) {
 
 	now, then := p.table.reportSince(known.Version)
 	if then == nil {
-		return nil, errors.New("the version that the peer has is no longer retained")
+		return nil, errors.New("this node no longer keeps the version of its state that the peer last received")
 	}
 	d.Unchanged = now.Version == then.Version
 	if !d.Unchanged {

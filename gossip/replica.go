@@ -328,8 +328,8 @@ func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 	return *m.views.holders.Load(), m.replica != nil && m.replica.reachable.Load()
 }
 
-var errStoreOutage = errors.New("most nodes agree, but most of those that store the states of the jobs do not answer, so Leader jobs do not run: " +
-	"check disks and clocks, and after a change of the members, start the earlier ones or see yacron2 cluster recover")
+var errStoreOutage = errors.New("the cluster has a quorum, but most of the nodes that store the states of the jobs do not answer, so Leader jobs do not run: " +
+	"check disks and clocks; if the membership has changed, start the former members or see yacron2 cluster recover")
 
 // StoreOutage returns an error if the election has a majority, but the store has had none for at least d.
 func (m *Manager) StoreOutage(d time.Duration) error {

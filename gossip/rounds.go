@@ -107,7 +107,7 @@ func (r *rounds) round(ctx context.Context) {
 func (m *Manager) Troubles() []string {
 	var list []string
 	if err := m.DiskFailure(); err != nil {
-		list = append(list, fmt.Sprintf("cannot store the states of the jobs, so this node does not count for a majority: %v", err))
+		list = append(list, fmt.Sprintf("cannot store the states of the jobs, so this node does not count toward a majority: %v", err))
 	}
 	if err := m.StoreOutage(store.OutageGrace); err != nil {
 		list = append(list, err.Error())

@@ -182,7 +182,7 @@ func (b *Buckets) continuesCopy(next *bucketSnapshot) bool {
 // snapshot alone. mu is held.
 func (b *Buckets) discardCopy(next *bucketSnapshot) {
 	b.lost = core.Time(time.Now().UnixMilli())
-	b.records.Log.Warn("the store has lost data or was restored from a backup: firings up to now may have run, and do not start")
+	b.records.Log.Warn("the store has lost data or was restored from a backup: earlier firings will not be started, because they may already have run")
 	for key := range b.table.places {
 		b.changed[key] = true
 	}

@@ -99,7 +99,7 @@ func (m *Manager) compareClocks(l *election.Lease, heard map[core.Holder]string,
 	if wrong && !c.wrong {
 		m.log.Warn("this node's clock differs from those of the other nodes, so it leaves the cluster's jobs to them")
 	} else if c.wrong && !wrong {
-		m.log.Info("this node no longer steps aside because of its clock")
+		m.log.Info("this node's clock no longer keeps it from running the cluster's jobs")
 	}
 	onProbation := now-c.setAt < clockProbation && unanswered >= 2 && !slices.ContainsFunc(confirmed, agrees)
 	c.wrong = wrong

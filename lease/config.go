@@ -88,7 +88,7 @@ func (t Timing) Validate() error {
 		errs = append(errs, fmt.Errorf("lease duration: must be at least %s, not %s", t.Floor, t.Duration))
 	}
 	if t.Renew >= t.Duration-ClockMargin {
-		errs = append(errs, fmt.Errorf("lease renewal period %s: leadership would end before each renewal, after %s", t.Renew, t.Duration-ClockMargin))
+		errs = append(errs, fmt.Errorf("lease renewal period %s is too long: leadership would expire after %s, before the next renewal", t.Renew, t.Duration-ClockMargin))
 	}
 	return errors.Join(errs...)
 }

@@ -11,7 +11,7 @@ import (
 // The refusals of Remove.
 var (
 	ErrUnknownNode = errors.New("the store has no node of that name")
-	ErrNodeAnswers = errors.New("that node is still heard: stop it, and wait until its heartbeat has expired")
+	ErrNodeAnswers = errors.New("that node is still sending heartbeats: stop it, and wait until its heartbeat has expired")
 )
 
 // Remove declares a silent node gone, so that its runs count as lost and free their slots and chains. That ends with

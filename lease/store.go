@@ -17,7 +17,7 @@ var (
 	// ErrHeld: another process was faster to acquire the record.
 	ErrHeld = errors.New("another node holds the lease")
 	// ErrLockDelay: the record is free, but the store does not allow acquiring it yet.
-	ErrLockDelay = errors.New("the lease is in its lock delay")
+	ErrLockDelay = errors.New("the lease cannot be acquired until its lock delay has passed")
 	// ErrLost: this process definitely no longer holds the record.
 	ErrLost = errors.New("lease lost")
 	// ErrFull: the store rejects writes for lack of space.

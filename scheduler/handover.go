@@ -63,7 +63,7 @@ func (d *Dispatcher) Suspend(ctx context.Context) {
 	for _, inst := range d.runs.asked {
 		h.Runs = append(h.Runs, HandedRun{Record: inst.record, Request: inst.request, Parameters: inst.parameters})
 		d.loop.Withdraw(*inst.request)
-		d.runs.dismiss(inst, &WaitingError{"the agent is being upgraded, and starts it afterwards"})
+		d.runs.dismiss(inst, &WaitingError{"the agent is being upgraded, and will start the job after the upgrade"})
 	}
 	d.runs.outgoing = h
 	d.hasSuccessor = true

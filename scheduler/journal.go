@@ -185,6 +185,6 @@ func (s *supervisor) note(batch []*instance) {
 	ctx, cancel := context.WithTimeout(context.Background(), journalWait)
 	defer cancel()
 	if err := s.history.AddStarting(ctx, runs, sync); err != nil {
-		s.log.Warn("starting jobs that are not on disk yet: a crash now could repeat them", "jobs", len(runs), "error", err)
+		s.log.Warn("starting jobs before their starts are recorded on disk: a crash now could repeat them", "jobs", len(runs), "error", err)
 	}
 }

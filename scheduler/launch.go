@@ -82,7 +82,7 @@ func (s *supervisor) granted(g core.Start) {
 func (s *supervisor) reasonFor(e *trackedJob, g core.Start) Decided {
 	v, at := outcome.DecisionOn(g.Run).Because(DecidedRun, *e.owner), timeOf(g.Firing)
 	if core.LaneOf(g.Chain) == sharedLane {
-		v = v.With(DecidedRun, CodeGranted, "the cluster granted this firing to this node")
+		v = v.With(DecidedRun, CodeGranted, "the cluster assigned this firing to this node")
 	}
 	missedIt := g.Firing+e.chain.splayOn(s.node()) <= millis(s.started) || g.Firing <= e.passed
 	switch {

@@ -82,7 +82,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 // ShowPauses publishes whether the given jobs are paused on this node, so that other nodes can display it.
 func (d *Dispatcher) ShowPauses(jobs ...string) {
 	if err := d.history.ShowPauses(d.node(), jobs...); err != nil {
-		d.log.Warn("cannot show pauses to other nodes", "error", err)
+		d.log.Warn("cannot publish pauses to the other nodes", "error", err)
 	}
 }
 

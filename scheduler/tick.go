@@ -66,7 +66,7 @@ func (t *ticker) pass(e *trackedJob, v Decided) {
 		}
 		return
 	case runsHere && v.Count == 1 && t.decidedAhead(c, millis(v.Firing)):
-		why = election.Decision{Code: CodeAlreadyClaimed, Reason: "the clock was set back, and this firing was decided before"}
+		why = election.Decision{Code: CodeAlreadyClaimed, Reason: "the clock was set back, and this firing has already been handled"}
 		if last := e.decided.newest(); last == nil || last.Code != why.Code {
 			t.log.Warn("skipping firings that were decided before the clock was set back", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
 		}
@@ -77,7 +77,7 @@ func (t *ticker) pass(e *trackedJob, v Decided) {
 	case why.Action == election.Run && (!t.roles.reachable || t.roles.store.stalled):
 		why = election.Decision{Code: CodeUnsettled, Reason: t.roles.store.trouble()}
 	case why.Action == election.Run:
-		why = election.Decision{Code: election.CodeNotOwner, Reason: "nodes with another job set run it"}
+		why = election.Decision{Code: election.CodeNotOwner, Reason: "nodes with a different job set run this job"}
 	}
 	e.passed = millis(v.Firing)
 	t.outcomes.note(e, v.Because(DecidedSkipped, why))

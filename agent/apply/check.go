@@ -55,9 +55,9 @@ func (n *Node) admit(b api.Bundle) (version, error) {
 func inTime(s *bundle.Signed) error {
 	switch now := time.Now().UTC(); {
 	case now.After(s.Deadline):
-		return fmt.Errorf("%w: its signature expired at %s, and it is %s here", ErrInvalid, s.Deadline.Format(time.RFC3339), now.Format(time.RFC3339))
+		return fmt.Errorf("%w: its signature expired at %s, and this node's clock shows %s", ErrInvalid, s.Deadline.Format(time.RFC3339), now.Format(time.RFC3339))
 	case s.Time.Sub(now) > clockTolerance:
-		return fmt.Errorf("%w: it was signed at %s, and it is only %s here: check the clocks", ErrInvalid, s.Time.Format(time.RFC3339), now.Format(time.RFC3339))
+		return fmt.Errorf("%w: it was signed at %s, and this node's clock shows only %s: check the clocks", ErrInvalid, s.Time.Format(time.RFC3339), now.Format(time.RFC3339))
 	}
 	return nil
 }

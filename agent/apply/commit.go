@@ -158,7 +158,7 @@ func (n *Node) checkAll(ctx context.Context, s *bundle.Signed) []api.ApplyNode {
 		nodes[i] = r.ofNode(peers[i].Name)
 		bothLoaded := r.JobSetID != "" && own.JobSetID != ""
 		if bothLoaded && r.JobSetID != own.JobSetID {
-			nodes[i].Error = "it would have another job set than node " + peers[0].Name + differing(own.Sums, r.Sums) +
+			nodes[i].Error = "it would have a different job set than node " + peers[0].Name + differing(own.Sums, r.Sums) +
 				": compare the hosts' own jobs, the names in env_file, and the local time zones"
 		}
 	}
@@ -220,7 +220,7 @@ func (n *Node) commit(s *bundle.Signed) error {
 	later, _ := n.versions.get(h.Hash) // may follow an attempt whose result was lost
 	switch {
 	case err != nil:
-		return fmt.Errorf("%w whether version %d was applied; all nodes will have it, or none: %w", ErrUnconfirmed, s.Version, err)
+		return fmt.Errorf("%w whether version %d was applied; either all nodes will switch to it or none will: %w", ErrUnconfirmed, s.Version, err)
 	case h.Hash == s.Hash, later.Signed != nil && later.Previous == s.Hash:
 		return nil
 	case h.precedes(s):

@@ -44,7 +44,7 @@ func (c Cluster) trusted() []Peer {
 func (r checkResult) ofConfined(name string, s *bundle.Signed) api.ApplyNode {
 	node := r.ofWorker(name, s)
 	if node.Error != "" {
-		finding := api.Problem{Message: "this confined worker cannot load the version, which does not stop the other nodes"}
+		finding := api.Problem{Message: "this confined worker cannot load the version; the other nodes can still apply it"}
 		node = api.ApplyNode{Node: name, Warnings: append([]api.Problem{finding}, node.Errors...)}
 	}
 	node.Confined = true

@@ -32,7 +32,7 @@ func (n *Node) CatchUp(ctx context.Context) {
 	defer stop()
 	defer context.AfterFunc(n.ctx, stop)()
 	if _, err := n.awaitHead(ctx, connectWait, majorityWait); err != nil {
-		n.cfg.Logger.Warn("cannot ask a majority for the current version: running the last verified one", "version", n.cfg.Current().Version, "error", err)
+		n.cfg.Logger.Warn("cannot get the current version of the applied jobs from a majority of the nodes: running the last verified version", "version", n.cfg.Current().Version, "error", err)
 		return
 	}
 	fetching, cancel := context.WithTimeout(ctx, fetchWait)
@@ -153,7 +153,7 @@ func (n *Node) advance(v version) error {
 	return nil
 }
 
-var errNotFetched = errors.New("no reachable node has sent it")
+var errNotFetched = errors.New("no reachable node has sent the files of that version")
 
 // find returns the statement of a version from the versionStore or from another node, and the nodes to ask for its archive.
 func (n *Node) find(ctx context.Context, hash string) (s *bundle.Signed, from []string, err error) {

@@ -178,11 +178,11 @@ func (n *Node) trust(s *bundle.Signed) (version, error) {
 	case err != nil:
 		return version{}, err
 	case section.Unusable != "":
-		return version{}, fmt.Errorf("%w: no key is accepted: %s", ErrUntrusted, section.Unusable)
+		return version{}, fmt.Errorf("%w: no signing keys are configured: %s", ErrUntrusted, section.Unusable)
 	case !known:
 		return version{}, fmt.Errorf("%w: the key %s is not in %s", ErrUntrusted, s.Fingerprint(), section.Signers)
 	case s.Cluster != id:
-		return version{}, fmt.Errorf("%w: it is signed for the cluster %q, and this node is in %q: if that is the same cluster, set apply.cluster on all nodes",
+		return version{}, fmt.Errorf("%w: the version is signed for the cluster %q, and this node is in %q: if both names mean the same cluster, set the same apply.cluster on all nodes",
 			ErrUntrusted, s.Cluster, id)
 	default:
 		return version{s, signer.Name}, nil
@@ -191,13 +191,13 @@ func (n *Node) trust(s *bundle.Signed) (version, error) {
 
 // follows checks that a trusted version may come after the current one.
 func (n *Node) follows(s *bundle.Signed) error {
-	const fix = "if this node has a version that the cluster has lost, stop it and remove "
+	const fix = "if the cluster has lost the version that this node runs, stop this agent and remove "
 	switch current, _, _ := n.versions.newest(); {
 	case current.Signed == nil || current.Hash == s.Hash || current.Cluster != s.Cluster:
 	case s.Version <= current.Version:
-		return fmt.Errorf("this node has version %d, and never goes back; %s%s", current.Version, fix, n.versions.dir)
+		return fmt.Errorf("this node has version %d, and never goes back to an earlier version; %s%s", current.Version, fix, n.versions.dir)
 	case s.Version == current.Version+1 && s.Previous != current.Hash:
-		return fmt.Errorf("version %d follows another version %d than this node has; %s%s", s.Version, current.Version, fix, n.versions.dir)
+		return fmt.Errorf("version %d is based on a version %d that differs from this node's copy; %s%s", s.Version, current.Version, fix, n.versions.dir)
 	}
 	return nil
 }

@@ -115,7 +115,7 @@ func TestNodeVerifiesWhatPeersOffer(t *testing.T) {
 	}{
 		{n.next(newKey(), now, nil), "is not in", 0},
 		{n.next(n.key, now, func(s *bundle.Statement) { s.Cluster = "staging" }), `signed for the cluster "staging"`, 0},
-		{n.next(n.key, now, func(s *bundle.Statement) { s.Previous = bundle.Hash(nil) }), "follows another version 2", 0},
+		{n.next(n.key, now, func(s *bundle.Statement) { s.Previous = bundle.Hash(nil) }), "is based on a version 2 that differs", 0},
 		{first, "never goes back", 0},
 		{loser, "never goes back", 0},
 		{swapped, "do not match the signed hash", 1},

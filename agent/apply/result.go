@@ -23,9 +23,9 @@ func (r checkResult) ofNode(name string) api.ApplyNode {
 	}
 	switch {
 	case r.askErr != nil:
-		node.Error = "it cannot be asked: " + r.askErr.Error()
+		node.Error = "the node could not be queried: " + r.askErr.Error()
 	case r.Pending:
-		node.Error = "its check has not ended within " + checkLimit.String()
+		node.Error = "its check did not finish within " + checkLimit.String()
 	}
 	return node
 }
@@ -41,7 +41,7 @@ func (r checkResult) ofWorker(name string, s *bundle.Signed) api.ApplyNode {
 	if r.Error == "" || causedByVersion {
 		return r.ofNode(name)
 	}
-	trouble := api.Problem{Message: "this worker has a problem of its own, which does not stop the other nodes: " + r.Error}
+	trouble := api.Problem{Message: "this worker has a problem of its own, which does not stop the other nodes from applying the version: " + r.Error}
 	warnings := append([]api.Problem{trouble}, withoutHostSource(r.Errors, s)...)
 	return api.ApplyNode{Node: name, Warnings: warnings}
 }

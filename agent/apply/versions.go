@@ -86,7 +86,7 @@ func openVersionStore(dataDir string) *versionStore {
 	}
 	s.current = s.byHash[strings.TrimSpace(string(hash))]
 	if err == nil && s.current.Signed == nil {
-		err = errors.New("its statement is missing or damaged")
+		err = errors.New("its signed statement is missing or damaged")
 	}
 	if err == nil {
 		s.files, err = s.unpack(s.current.Signed)

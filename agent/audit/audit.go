@@ -34,13 +34,13 @@ type Evidence struct {
 // The reasons for which firings are not judged, besides those of Evidence.Gaps.
 const (
 	reasonPending  = api.AuditPending
-	reasonFenced   = "the job's state was lost or upgraded after them"
+	reasonFenced   = "the job's state was lost or upgraded after these firings"
 	reasonChange   = "an agent started or changed its jobs around that time"
-	reasonOutvoted = "no majority of the nodes had this job, so it may not have run"
-	reasonWaiting  = "they may have waited for their turn, or still do"
-	reasonAlone    = "a node decided them without a majority"
+	reasonOutvoted = "the job was not configured on a majority of the nodes, so it may not have run"
+	reasonWaiting  = "these firings may have been queued, or may still be queued"
+	reasonAlone    = "a node handled these firings while it had no quorum"
 	reasonFresh    = "the node ran an older version"
-	reasonZone     = "this node cannot compute their schedule"
+	reasonZone     = "this node cannot compute the schedule of these firings"
 )
 
 // slack, in seconds, covers the way of a record to another node and the difference between two clocks.

@@ -88,7 +88,7 @@ func (r record) ran(log hclog.Logger, roots []string) (done map[string]bool, sto
 		}
 	}
 	if err := r.write(lines); err != nil {
-		log.Warn("@reboot jobs of crontabs run again when the agent restarts: cannot record that they have run; trying again", "error", err)
+		log.Warn("cannot record that the @reboot jobs of crontabs have run, so a restart of the agent would repeat them; trying again", "error", err)
 		return done, r.retry(lines)
 	}
 	return done, func() {}

@@ -91,7 +91,7 @@ func unpack(archive []byte) (map[string][]byte, error) {
 		case h.Size > room || len(files) == config.MaxBundleFiles:
 			return nil, config.ErrBundleSize
 		case h.Typeflag != tar.TypeReg || files[h.Name] != nil:
-			return nil, fmt.Errorf("%.100q is not a regular file, or is there twice", h.Name)
+			return nil, fmt.Errorf("%.100q is not a regular file, or appears twice in the archive", h.Name)
 		}
 		if err := checkName(h.Name); err != nil {
 			return nil, err

@@ -115,11 +115,11 @@ func ParseForCheck(b api.Bundle) (*Signed, error) {
 	case err != nil:
 		return nil, fmt.Errorf("the statement is not valid: %w", err)
 	case strings.TrimSpace(b.Statement[d.InputOffset():]) != "":
-		return nil, errors.New("the statement has text after its end")
+		return nil, errors.New("the signed statement is followed by unexpected text")
 	case s.Cluster == "" || s.Version < 1 || s.Version > maxVersion || !isHash(s.Content) || s.Version > 1 && !isHash(s.Previous):
-		return nil, errors.New("the statement lacks a valid cluster, version, content or previous")
+		return nil, errors.New("the signed statement has a missing or invalid field: cluster, version, content or previous")
 	case s.Deadline.IsZero() || s.Deadline.Sub(s.Time) > Validity:
-		return nil, fmt.Errorf("the deadline of the statement must be at most %v after its time", Validity)
+		return nil, fmt.Errorf("the deadline of the signed statement must be at most %v after the time of signing", Validity)
 	case utf8.RuneCountInString(s.Note) > MaxNote:
 		return nil, fmt.Errorf("the note is longer than the limit of %d characters", MaxNote)
 	}

@@ -60,7 +60,7 @@ func (l *loader) apply(e *entry) *Apply {
 	case c != nil && c.Backend != backendGossip:
 		l.fail(e.pos, "apply", "apply works with a single agent or with gossip, not with the backend "+c.Backend, elsewhere)
 	case c != nil && !c.ElectLeader:
-		l.fail(e.pos, "apply", "apply needs nodes that agree on a version", "set cluster."+spell(e.value, "electLeader")+" to true")
+		l.fail(e.pos, "apply", "apply needs leader election, so that the nodes can agree on a version", "set cluster."+spell(e.value, "electLeader")+" to true")
 	case !l.jobs.hasDataDir():
 		l.warn(e.pos, "apply", "apply needs a dataDir: without it, the agent does not start", "set dataDir at the top level, or pass -data-dir")
 	}
@@ -73,7 +73,7 @@ func (l *loader) apply(e *entry) *Apply {
 	l.disk.watch(a.Signers)
 	text, err := readfile.Regular(a.Signers, MaxSignersSize)
 	if err != nil {
-		l.warn(n.pos, "apply.signers", "cannot read "+quote(n.text)+", so no key is accepted: "+reason(err), "the path is relative to this file's directory")
+		l.warn(n.pos, "apply.signers", "cannot read "+quote(n.text)+", so no signing key is accepted: "+reason(err), "the path is relative to this file's directory")
 		a.Unusable = a.Signers + ": " + reason(err)
 		return a
 	}

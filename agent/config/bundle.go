@@ -21,7 +21,7 @@ const (
 )
 
 // ErrBundleSize means that a Bundle exceeds a limit.
-var ErrBundleSize = fmt.Errorf("the files are more than the limit of %d MiB or %d files", MaxBundleSize>>20, MaxBundleFiles)
+var ErrBundleSize = fmt.Errorf("the files exceed the limit of %d MiB or %d files", MaxBundleSize>>20, MaxBundleFiles)
 
 // bundleKeys are the top-level keys that a Bundle may have. All others belong to the host.
 var bundleKeys = []string{"jobs", "dags", "defaults", "limits", "include", "project"}
@@ -95,7 +95,7 @@ func (b *Bundle) add(name string) ([]byte, error) {
 	info, err := b.disk.Stat(name) // opening a pipe would block
 	switch {
 	case err != nil && strings.Contains(err.Error(), "path escapes"): // package os does not export that error
-		return nil, errors.New("it is a link that is absolute or leaves the directory")
+		return nil, errors.New("it is a symbolic link whose target is an absolute path or is outside the directory")
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular():
@@ -149,8 +149,8 @@ func (r *fileReader) openBundled(b *Bundle, name string, include *node) *file {
 	}
 	f := r.read(src)
 	if src.secretAt.line > 0 {
-		r.warn(src.secretAt, "", "this file contains a secret, which every node would store with the version",
-			"put it into a file on the nodes and use "+src.spell("fromFile")+" or "+src.spell("fromEnvVar"))
+		r.warn(src.secretAt, "", "this file contains a secret, and applying the file would store the secret on every node",
+			"put the secret into a file on the nodes and use "+src.spell("fromFile")+" or "+src.spell("fromEnvVar"))
 	}
 	return f
 }
@@ -177,7 +177,7 @@ func (r *fileReader) belongsToHost(f *file, e entry) bool {
 	}
 	r.add(e.pos, Diagnostic{Severity: Error, Key: e.key,
 		Message: f.src.spell(e.key) + " belongs to the host, and cannot be applied",
-		Hint:    "move it to the configuration of each node; these files may have " + andList(bundleKeys)})
+		Hint:    "move it to the configuration of each node; applied files may contain only " + andList(bundleKeys)})
 	return true
 }
 

@@ -82,7 +82,7 @@ func TestBundleRejects(t *testing.T) {
 	}
 	job := fmt.Sprintf(bundledJob, "")
 	_, diags := loadApplied(t, job, false, map[string]string{"a.yaml": job})
-	wantProblem(t, diags.Errors(), "either to the host or to the applied files")
+	wantProblem(t, diags.Errors(), "either in the host's configuration or in the applied files")
 }
 
 func TestPackFollowsLinksWithinTheDirectoryOnly(t *testing.T) {
@@ -98,7 +98,7 @@ func TestPackFollowsLinksWithinTheDirectoryOnly(t *testing.T) {
 			t.Fatal(err)
 		}
 		if b, _, diags := Pack(dir, Sources{}); target != "sub/inside" {
-			wantProblem(t, diags.Errors(), "leaves the directory")
+			wantProblem(t, diags.Errors(), "is outside the directory")
 		} else if b == nil || string(b.Files["a.yaml"]) != "jobs: []" {
 			t.Errorf("%+v, %v", b, diags)
 		}

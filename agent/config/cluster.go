@@ -33,7 +33,7 @@ func readCluster(d *decoder, s *node) *Cluster {
 	r.nodeName()
 	r.tags()
 	if c.Backend != backendGossip && c.Distribution == election.Spread {
-		r.fail(s.get("distribution").pos, "cluster.distribution", "distribution spread needs the gossip backend: a lease has one holder",
+		r.fail(s.get("distribution").pos, "cluster.distribution", "distribution spread needs the gossip backend: with a lease backend, only the node that holds the lease runs Leader jobs",
 			"use single-leader, or remove the key")
 	}
 	for _, block := range []string{backendEtcd, backendKubernetes, backendConsul} {
@@ -59,7 +59,7 @@ func readCluster(d *decoder, s *node) *Cluster {
 		r.warn(n.pos, "cluster.electLeader", spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects a leader", "remove the key")
 	}
 	c.ElectLeader = true
-	when, tlsHint := "on the "+c.Backend+" backend", "the connection to the store is not encrypted by this block; use "+c.Backend+".tls"
+	when, tlsHint := "on the "+c.Backend+" backend", "this block does not apply to the connection to the store; use "+c.Backend+".tls"
 	if c.Backend == backendKubernetes {
 		tlsHint = "remove the key: certificates come from the service account or the kubeconfig"
 	}
@@ -129,7 +129,7 @@ func (r *clusterReader) withRoster(cause string) {
 	c, g, s := r.c, r.c.Gossip, r.section
 	for _, key := range []string{"tls", "peers"} {
 		if n := s.get(key); n != nil {
-			r.fail(n.pos, "cluster."+key, spell(n, key)+" cannot be combined with "+cause+": the dataDir has the members and their keys", "remove one of the two")
+			r.fail(n.pos, "cluster."+key, spell(n, key)+" cannot be combined with "+cause+": the member list and the keys are stored in dataDir", "remove one of the two")
 		}
 	}
 	if n := s.get("electLeader"); n != nil && !c.ElectLeader {
@@ -144,7 +144,7 @@ func (r *clusterReader) confined() {
 	r.withRoster("confined")
 	for _, key := range []string{"advertise", "listen"} {
 		if n := r.section.get(key); n != nil {
-			r.fail(n.pos, "cluster."+key, key+" cannot be combined with confined: such a worker only dials out", "remove the key")
+			r.fail(n.pos, "cluster."+key, key+" cannot be combined with confined: a confined worker makes only outgoing connections", "remove the key")
 		}
 	}
 	r.noEffect(r.section, "cluster.", "on a confined worker", "run yacron2 cluster tag on a voter", "tags")
@@ -157,7 +157,7 @@ func (r *clusterReader) advertised() {
 	g, s := r.c.Gossip, r.section
 	host, port, err := splitHostPort(g.Advertise)
 	if err == nil && isWildcard(host) {
-		err = errors.New("other nodes cannot connect to a wildcard")
+		err = errors.New("other nodes cannot connect to a wildcard address")
 	}
 	if err != nil {
 		r.fail(s.get("advertise").pos, "cluster.advertise", "advertise "+quote(g.Advertise)+": "+err.Error(), "e.g. node-a.example.com:9443")

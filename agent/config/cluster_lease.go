@@ -25,11 +25,11 @@ func (r *clusterReader) kubernetes(b *node) {
 	k.Identity, k.ClientLibrary = cmp.Or(k.Identity, r.c.NodeName), cmp.Or(k.ClientLibrary, "auto")
 	if n := b.get("leaseName"); n != nil && (len(n.text) > 253 || !leaseName().MatchString(n.text)) {
 		r.fail(n.pos, "cluster.kubernetes.leaseName", spell(n, "leaseName")+" "+quote(n.text)+" is not a valid name for a Lease",
-			"lower-case letters, digits, - and . inside, at most 253 characters; a . only between letters or digits")
+			"use at most 253 lower-case letters, digits, dashes and dots; each part between dots must begin and end with a letter or digit")
 	}
 	if n := b.get("leaseNamespace"); k.LeaseNamespace != "" && (len(n.text) > 63 || !leaseNamespace().MatchString(n.text)) {
 		r.fail(n.pos, "cluster.kubernetes.leaseNamespace", spell(n, "leaseNamespace")+" "+quote(n.text)+" is not a valid name for a namespace",
-			"lower-case letters, digits and - inside, at most 63 characters")
+			"use at most 63 lower-case letters, digits and dashes, and begin and end with a letter or digit")
 	}
 	if u, err := url.Parse(k.APIServer); k.APIServer != "" && (err != nil || !strings.HasPrefix(k.APIServer, "https://") || u.Host == "") {
 		n := b.get("apiServer")
@@ -38,13 +38,13 @@ func (r *clusterReader) kubernetes(b *node) {
 	r.leaseTimes(k, b)
 	if _, err := r.disk.stat(k.Kubeconfig); k.Kubeconfig != "" && err != nil {
 		r.note(b.get("kubeconfig").pos, "cluster.kubernetes.kubeconfig", "the file "+quote(k.Kubeconfig)+" cannot be read now: "+reason(err),
-			"the agent's machine needs it; a relative path begins at the agent's working directory")
+			"the file must exist on the agent's machine; a relative path is resolved from the agent's working directory")
 	}
 	r.disk.warnIfWritable(k.Kubeconfig)
 	if n := b.get("clientLibrary"); n != nil {
-		effect := " has no effect: there is one client"
+		effect := " has no effect: yacron2 has only one Kubernetes client"
 		if n.text == "http" {
-			effect = " http only makes a kubeconfig with a credential plugin an error: there is one client"
+			effect = " http does not select a different client; its only effect is to reject a kubeconfig that uses a credential plugin"
 		}
 		r.warn(n.pos, "cluster.kubernetes.clientLibrary", spell(n, "clientLibrary")+effect, "remove the key")
 	}
@@ -80,7 +80,7 @@ func (r *clusterReader) etcd(b *node) {
 	if endpoints == nil {
 		e.Endpoints = []string{"http://127.0.0.1:2379"}
 	} else if endpoints.kind == list && len(endpoints.items) == 0 {
-		r.fail(endpoints.pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key for http://127.0.0.1:2379")
+		r.fail(endpoints.pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key to use http://127.0.0.1:2379")
 	}
 	for i, item := range endpoints.elements() {
 		scheme, err := storeURL(item.text)
@@ -109,7 +109,7 @@ func storeURL(address string) (scheme string, err error) {
 	u, err := url.Parse(address)
 	switch {
 	case urlUserInfo().MatchString(address) || err == nil && u.User != nil:
-		return "", errors.New("the URL must not contain credentials: set them with their own keys")
+		return "", errors.New("the URL must not contain credentials: set them in separate configuration keys")
 	case err != nil:
 		return "", errors.New("invalid URL")
 	case u.Scheme != "http" && u.Scheme != "https":

@@ -116,14 +116,14 @@ func (r *clusterReader) peers() {
 	case c.ElectLeader && size == 2:
 		r.fail(peers.pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect a leader: neither node is a majority alone", "add a third node, or set "+elect+": false")
 	case size > 2 && size%2 == 0:
-		r.warn(peers.pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than one of "+strconv.Itoa(size-1), "use an odd number of nodes")
+		r.warn(peers.pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than a cluster of "+strconv.Itoa(size-1), "use an odd number of nodes")
 	}
 	if len(alike) > 0 && size-len(alike) <= 2 {
-		r.warn(peers.pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without it"+nodes(size-len(alike)), "list the other nodes only")
+		r.warn(peers.pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without the duplicate,"+nodes(size-len(alike)), "list the other nodes only")
 	}
 	if size > 1 && s.get("electLeader") == nil && r.errors == 0 {
 		r.note(peers.pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",
-			"set "+elect+": true, with at least three nodes, to run each job on one of them; or false to confirm this")
+			"set "+elect+": true, with at least three nodes, to run each job on one of them; or set it to false explicitly to silence this warning")
 	}
 	if c.Distribution == election.Spread && !c.ElectLeader {
 		r.warn(s.get("distribution").pos, "cluster.distribution", "distribution spread has no effect without "+elect, "set "+elect+": true")

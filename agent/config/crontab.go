@@ -119,7 +119,7 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 		text := strings.TrimLeft(line, " \t")
 		at := pos{src, number, int32(len(line)-len(text)) + 1}
 		if !utf8.ValidString(text) {
-			r.warn(at, "", "this line is not UTF-8: commands get its bytes unchanged, but they are shown as \ufffd", "save the file as UTF-8, unless a command needs these bytes")
+			r.warn(at, "", "this line is not UTF-8: the command receives the original bytes, but yacron2 displays the invalid ones as \ufffd", "save the file as UTF-8, unless a command needs these bytes")
 		}
 		if m := matchAssignment(text); m != nil {
 			value := text[m[4]:m[5]]
@@ -161,7 +161,7 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 			continue
 		}
 		if kind != configCrontab && strings.TrimSpace(command) == "" {
-			r.noCommand(e.commandAt, "write it before the %")
+			r.noCommand(e.commandAt, "write the command before the %")
 			continue
 		}
 		e.node, e.input = r.job(e, command), inputText(input)
@@ -227,7 +227,7 @@ func (r *crontabReader) entry(text string, at pos) {
 		return
 	}
 	if rest == "" {
-		r.noCommand(at, "write it after the schedule")
+		r.noCommand(at, "write the command after the schedule")
 		return
 	}
 	r.entries = append(r.entries, crontabEntry{

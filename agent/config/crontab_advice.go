@@ -23,7 +23,7 @@ func (r *crontabReader) adviseVariable(name, value string, at pos) {
 		r.warn(at, "", "CRON_TZ is only passed to the commands: as in Debian's cron, schedules use the local time zone",
 			"to use another time zone, write the job in a YAML or HCL file with the key timezone")
 	case name == "RANDOM_DELAY" && value != "0" && value != "":
-		r.warn(at, "", "RANDOM_DELAY has no effect: each job starts at its time", "give the entries different minutes")
+		r.warn(at, "", "RANDOM_DELAY has no effect: each job starts at its scheduled time", "give the entries different minutes")
 	case (strings.HasSuffix(name, "PATH") || name == "HOME" || name == "SHELL") && reference().MatchString(value):
 		hint := "write the full path"
 		if name == "PATH" {
@@ -52,8 +52,8 @@ func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
 // noteDays notes that the two day fields are combined with OR, as in cron.
 func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 	if and, err := r.schedules.parse(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
-		r.note(e.at, "schedule", "both day fields are restricted: this runs when either matches, as in cron; yacron2 1.2 required both",
-			"to require both, write the job in a YAML or HCL file")
+		r.note(e.at, "schedule", "both day fields are restricted: the job runs when either field matches, as in cron; yacron2 1.2 required both to match",
+			"to require both day fields to match, write the job in a YAML or HCL file")
 	}
 }
 
@@ -115,6 +115,6 @@ func (r *crontabReader) adviseCommand(e *crontabEntry) {
 	}
 	if body := strings.TrimRight(e.command, `\`); (len(e.command)-len(body))%2 != 0 {
 		r.warn(e.commandAt.moved(utf8.RuneCountInString(e.command)-1), "command", "the command ends with this backslash: as in cron, the next line does not continue it",
-			"write the command on one line, or the job in a YAML or HCL file")
+			"write the command on one line, or define the job in a YAML or HCL file")
 	}
 }

@@ -186,7 +186,7 @@ func (v *cronValues) addRange(f *cronField, from, to, step string) bool {
 	case low > high:
 		v.differs("a range does not wrap around", "write "+listValues(1<<(f.high+1)-1<<low)+","+listValues(1<<(high+1)-1<<f.low))
 	case step != "" && low+n > f.high:
-		v.differs("a step does not continue past the end of its field", "write the values that you mean")
+		v.differs("the step goes past the end of the field's range, so only the first value matches", "list the intended values, separated by commas")
 	case to != "" && high == 0:
 		v.different = true // package schedule reads sun-sun as the whole week
 	}

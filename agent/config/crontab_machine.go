@@ -72,7 +72,7 @@ func (m *machineCrontabs) path(n *node, key string, kind crontabKind) {
 	case kind == systemCrontab:
 		m.readFile(root, root, kind)
 	default:
-		m.warn(inFile(root), "", "this is not a directory with one crontab for each account", "list files with a user column below system")
+		m.warn(inFile(root), "", "this is not a directory with one crontab for each account", "list crontabs that have a user column under crontabs.system")
 	}
 }
 

@@ -114,7 +114,7 @@ func (r *crontabReader) cutSchedule(text string, at pos) (schedule, rest string,
 	case r.kind != configCrontab:
 		r.fail(at, strconv.Itoa(5+more)+" time fields: cron has five", "for seconds or a year, write the job in a YAML or HCL file")
 	default:
-		r.fail(at, strconv.Itoa(5+more)+" time fields: a crontab has five, or seven with the second first and the year last",
+		r.fail(at, strconv.Itoa(5+more)+" time fields: a crontab has five, or seven that begin with the seconds and end with the year",
 			"for every 30 seconds write */30 * * * * * *, then the command")
 	}
 	return "", "", false

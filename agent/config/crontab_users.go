@@ -60,7 +60,7 @@ func (r *crontabReader) detectUsers() {
 	case found[aUser] == 0: // some entries certainly have no user column, so assume that none has
 		for _, e := range r.entries {
 			if word, _ := cutWord(e.command); e.first == maybeUser {
-				r.note(e.commandAt, "command", quote(word)+" is not a program on this machine, but is run as one because other entries in this file have no user column",
+				r.note(e.commandAt, "command", quote(word)+" is not a program on this machine, but is run as the command, because other entries in this file have no user column",
 					"to run the job as another account, write it in a YAML or HCL file with the key user")
 			}
 		}

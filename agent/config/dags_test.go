@@ -44,7 +44,7 @@ func TestErrorsOfDAGsNameTheirOwnKeys(t *testing.T) {
 		`[{name: d, tasks: [x]}]`:                                           "must be a mapping",
 		`[{name: d, tasks: [{id: a, command: x, retries: many}]}]`:          "retries must be",
 		`[{name: d, tasks: [{id: a, command: x, pokeTimeoutSeconds: 1y}]}]`: "pokeTimeoutSeconds must be",
-		`[{name: d, tasks: &t [{id: a, command: x}]}, {name: e, tasks: *t}]` + "\njobs: [{name: j, command: x, after: [d.a, e.a]}]": "separate rounds",
+		`[{name: d, tasks: &t [{id: a, command: x}]}, {name: e, tasks: *t}]` + "\njobs: [{name: j, command: x, after: [d.a, e.a]}]": "run independently",
 	} {
 		_, problems := loadFiles(t, testHost{}, yamlFile("dags: "+dags))
 		if errs := problems.Errors(); len(errs) == 0 || !strings.Contains(errs[0].Message, want) {

@@ -244,7 +244,7 @@ func (c *collector) must(n *node, key, be string) {
 func (c *collector) exceeded(src *source, message string) {
 	if !c.full {
 		c.full = true
-		c.fail(inFile(src.name), "", message, "run several agents, each with a part of the jobs")
+		c.fail(inFile(src.name), "", message, "run several agents, each with a subset of the jobs")
 	}
 }
 

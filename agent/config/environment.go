@@ -120,7 +120,7 @@ func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 		return nil
 	}
 	if b.bundled() && !filepath.IsAbs(path) && path[0] != '/' {
-		b.fail(n.pos, "env_file", "env_file "+quote(path)+" is not applied with the jobs: each node reads its own", "write its absolute path on the nodes")
+		b.fail(n.pos, "env_file", "env_file "+quote(path)+" is not applied with the jobs: each node reads its own copy of the file", "write its absolute path on the nodes")
 		return nil
 	}
 	unused := b.job.Excluded && (b.bundled() || b.onlyJob != "")
@@ -164,11 +164,11 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 			"write NAME=value, without export and without spaces in the name")
 	}
 	if f.invisible != "" {
-		b.warn(n.pos, "env_file", "env_file "+n.text+": "+f.invisible, "remove it: it is part of the name or the value")
+		b.warn(n.pos, "env_file", "env_file "+n.text+": "+f.invisible, "remove the character: it would become part of the variable's name or value")
 	}
 	if len(f.quoted) > 0 {
 		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.quoted)+": the quotes are part of the value",
-			"remove them: a value extends to the end of the line, including spaces")
+			"remove the quotes: a value extends to the end of the line, including spaces")
 	}
 	b.noteForeignSyntax(n, f)
 	return f, nil

@@ -58,7 +58,7 @@ func (b *jobBuilder) except() {
 	switch own := b.own.get("except") != nil; {
 	case value.dates == nil:
 	case own && len(b.job.After) > 0:
-		b.warn(n.pos, "except", "except has no effect on a job with after", "set it for the first job of the chain")
+		b.warn(n.pos, "except", "except has no effect on a job with after, because that job has no schedule of its own", "set except for the first job of the chain")
 	case s == nil:
 	case own && s.Reboot():
 		b.warn(n.pos, "except", "except has no effect on a job that runs @reboot", "remove it")

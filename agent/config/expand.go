@@ -46,7 +46,7 @@ func (r *fileReader) expandedText(n *node, f *field) string {
 		case !set:
 			r.warn(n.pos, f.name, "the variable "+quote(name)+" is not set, so it is not expanded", "set it in the agent's environment")
 		case r.expansion+len(value) > maxExpansion:
-			r.fail(n.pos, f.name, "variables add more than 1 MiB to the configuration", "use fewer or shorter ones")
+			r.fail(n.pos, f.name, "variables add more than 1 MiB to the configuration", "use fewer or shorter variables")
 		default:
 			r.expansion += len(value)
 			return value

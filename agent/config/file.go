@@ -73,7 +73,7 @@ func (r *fileReader) directory(dir string, b *Bundle) []*file {
 		case isConfigName(name):
 			if info, err := r.disk.stat(absolute(path)); err == nil && info.IsDir() {
 				r.fail(inFile(path), "", "this is a directory with the name of a configuration file",
-					"directories are not read recursively: rename it, or pass it on the command line")
+					"directories are not read recursively: rename this directory, or pass it on the command line")
 				continue
 			}
 			if b != nil {
@@ -328,7 +328,7 @@ func noteKeptDefaults(out *collector, paths, layers []*node) {
 			}
 		})
 		if len(kept) > 0 {
-			out.note(paths[i].pos, "include", "jobs in this file inherit "+andList(kept)+" from here; yacron2 1.2 reset it when it read the next include", "")
+			out.note(paths[i].pos, "include", "jobs in this file inherit "+andList(kept)+" from this include; yacron2 1.2 reset these defaults when it read the next include", "")
 		}
 	}
 }

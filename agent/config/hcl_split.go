@@ -90,7 +90,7 @@ func (s *hclSplitter) token() {
 		s.word(start)
 	}
 	if s.tokens++; s.tokens > maxHCLTokens {
-		s.exceeded(start, "split it, and check that its brackets and quotes are closed", "this block or attribute is longer than the limit of %d tokens", maxHCLTokens)
+		s.exceeded(start, "split the block or attribute, and check that its brackets and quotes are closed", "this block or attribute is longer than the limit of %d tokens", maxHCLTokens)
 	}
 }
 
@@ -115,7 +115,7 @@ func (s *hclSplitter) word(start int) {
 
 // text advances to the end of a quoted string, or of a heredoc that ends with the marker.
 func (s *hclSplitter) text(start int, marker []byte) {
-	const hint = "check that it is closed, or move the text to a file"
+	const hint = "check that the string is closed, or move the text to a file"
 	text, lineStart := s.src.text, true
 	for parts := 0; s.at < len(text) && s.problem == nil; {
 		rest := text[s.at:]
@@ -143,7 +143,7 @@ func (s *hclSplitter) text(start int, marker []byte) {
 		}
 		lineStart = rest[0] == '\n'
 		if parts > maxHCLStringParts {
-			s.exceeded(start, hint, "this string has more than the limit of %d lines, $ and %% signs", maxHCLStringParts)
+			s.exceeded(start, hint, "this string has more than the limit of %d line breaks, dollar signs and percent signs in total", maxHCLStringParts)
 		} else if s.at-start > maxHCLString {
 			s.exceeded(start, hint, "this string is longer than the limit of %d MiB", maxHCLString>>20)
 		}

@@ -26,7 +26,7 @@ func (h *History) readSizes(out *collector, s *node) {
 func noteAgeWithoutUnit(out *collector, n *node) {
 	if _, isNumber := parseInt(textOr(n, "")); isNumber {
 		message := spell(n, "maxAge") + " has no unit, so records and output are kept for " + n.text + " seconds"
-		out.note(n.pos, "history.maxAge", message, "write "+n.text+"d for days, or "+n.text+"s")
+		out.note(n.pos, "history.maxAge", message, "write "+n.text+"d for days, or "+n.text+"s for seconds")
 	}
 }
 

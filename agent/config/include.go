@@ -49,7 +49,7 @@ func (r *fileReader) includeMatches(pattern *node) (files []*file) {
 	}
 	matches, err := r.expand(pattern)
 	if err != nil {
-		r.fail(pattern.pos, "include", quote(pattern.text)+": "+err.Error(), "a pattern has one * for each level, as in teams/*/*.yaml")
+		r.fail(pattern.pos, "include", quote(pattern.text)+": "+err.Error(), "use one * for each directory level, as in teams/*/*.yaml")
 		return nil
 	}
 	if len(matches) == 0 {

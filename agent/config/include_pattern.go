@@ -47,7 +47,7 @@ func (r *fileReader) expand(pattern *node) ([]string, error) {
 				}
 			}
 			if len(matches) > maxMatches {
-				return nil, fmt.Errorf("it matches more paths than the limit of %d", maxMatches)
+				return nil, fmt.Errorf("the pattern matches more paths than the limit of %d", maxMatches)
 			}
 		}
 		paths = matches

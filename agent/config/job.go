@@ -106,7 +106,7 @@ func (b *jobBuilder) key(key string, n *node) {
 		b.description(n)
 	case "approval":
 		if j.Approval != (b.own.get("command") == nil) || j.Approval && b.own.get("after") == nil {
-			b.fail(n.pos, key, "an approval job needs after and no command; any other job needs a command", "write approval: true and after, or a command")
+			b.fail(n.pos, key, "an approval job must set after and must not have a command; every other job needs a command", "set both approval: true and after, or set a command")
 		}
 	case "onReject":
 		if !j.Approval {
@@ -152,7 +152,7 @@ func (b *jobBuilder) key(key string, n *node) {
 		if hooks := b.hooks(key, n); j.Approval {
 			j.OnApproval = hooks
 		} else {
-			b.noEffect(b.own, "", "on a job without approval", "set it for the job with approval: true", key)
+			b.noEffect(b.own, "", "on a job without approval", "move this key to the job that has approval: true", key)
 		}
 	case "sla":
 		if strings.EqualFold(strings.TrimSpace(b.all.str("schedule")), "@reboot") {
@@ -211,7 +211,7 @@ func (b *jobBuilder) replacedLists() {
 		path := func(n *node) *node { return n.get(hook).get("report").get("shell").get("command") }
 		own, inherited := path(b.own), path(b.defaults)
 		if own.is(list) && inherited.is(list) {
-			b.note(own.pos, hook+".report.shell.command", "this list replaces the one in defaults; yacron2 1.2 appended it", "")
+			b.note(own.pos, hook+".report.shell.command", "this list replaces the one in defaults; yacron2 1.2 appended it to the default list", "")
 		}
 	}
 }

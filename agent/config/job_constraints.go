@@ -44,7 +44,7 @@ func (b *jobBuilder) nodes() {
 	name := cmp.Or(b.nodeName, host)
 	b.job.Excluded = !b.job.Nodes.Matches(name, nil)
 	if b.job.Excluded && b.errors == 0 {
-		b.warn(n.pos, "nodes", "this node ("+name+") does not match, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
+		b.warn(n.pos, "nodes", "this node ("+name+") does not match the job's nodes setting, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
 	}
 }
 
@@ -96,7 +96,7 @@ func (all sharedLimits) add(out *collector, section *node) {
 		slots, _ := intOf(e.value)
 		if e.value.kind == scalar && !e.value.bad && (slots < 1 || slots > maxSlots) {
 			out.fail(e.value.pos, key, "the limit "+e.key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+quote(e.value.text),
-				"write how many jobs may use it at a time")
+				"write how many jobs may use this limit at the same time")
 		}
 		all[e.key] = sharedLimit{slots, e.pos}
 	}
@@ -120,7 +120,7 @@ func (b *jobBuilder) uses() {
 		case !known && b.lacksVersion:
 			b.awaitVersion(b.rawJob, item.pos, "uses", "it uses the unknown limit "+quote(item.text))
 		case !known:
-			b.fail(item.pos, "uses", "unknown limit "+quote(item.text), suggest(b.collector, item.text, b.limits, "add it to limits at the top level, with its number of slots"))
+			b.fail(item.pos, "uses", "unknown limit "+quote(item.text), suggest(b.collector, item.text, b.limits, "define the limit under the top-level key limits, with its number of slots"))
 		case slices.Contains(b.job.Uses, use):
 			b.fail(item.pos, "uses", quote(item.text)+" is listed twice", "remove one of them")
 		default:

@@ -58,7 +58,7 @@ func (jr *jobReader) read(raw []rawJob) {
 				hint = "crontab jobs are named after their file and line: rename one of the files"
 			}
 			if r.own.src.bundle != first.own.src.bundle {
-				hint = "a job belongs either to the host or to the applied files: remove one of them"
+				hint = "define the job either in the host's configuration or in the applied files, not in both"
 			}
 			jr.add(r.own.get("name").pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
 				Message: "duplicate job name, first defined at " + fileLine(first.own.get("name").pos), Hint: hint})
@@ -87,7 +87,7 @@ func warnSimultaneous(out *collector, raw []rawJob) {
 	}
 	for _, jobs := range groups {
 		if n := len(jobs); n >= 10 && 4*n > total {
-			out.warn(jobs[0].get("schedule").pos, "jobs", fmt.Sprintf("%d of %d jobs start at the same instant as this one", n, total), "spread them over several minutes")
+			out.warn(jobs[0].get("schedule").pos, "jobs", fmt.Sprintf("%d of %d jobs start at the same instant as this job", n, total), "spread them over several minutes")
 		}
 	}
 }
@@ -103,7 +103,7 @@ func (jr *jobReader) warnNoDataDir(raw []rawJob) {
 		case jr.hasDataDir() || jr.disk.portable:
 			return
 		case len(j.After) > 0:
-			jr.warn(r.own.get("after").pos, "after", "chains need a dataDir: without it, rounds in progress are lost when the agent restarts", hint)
+			jr.warn(r.own.get("after").pos, "after", "chains need a dataDir: without it, a chain that is in progress is lost when the agent restarts", hint)
 			return
 		case j.OnMissed == scheduler.MissedRunOnce || j.OnMissed == scheduler.MissedRunAll:
 			at := cmp.Or(r.own.get("onMissed"), r.defaults.get("onMissed")).pos
@@ -121,7 +121,7 @@ func (l *loader) leaderJobs() {
 	case c.Kubernetes != nil:
 		l.leaseRoom()
 	case c.Gossip != nil && c.ElectLeader && found && !l.jobs.hasDataDir():
-		l.note(l.clusterAt, "dataDir", "without dataDir a node loses the states of the jobs on restart: if most nodes restart within a few seconds, Leader jobs that are due then do not run",
+		l.note(l.clusterAt, "dataDir", "without dataDir a node loses the states of the jobs on restart: if a majority of the nodes restart within a few seconds, Leader jobs that are due during the restart do not run",
 			"set dataDir on each node, or restart one node at a time, some seconds apart")
 	}
 }
@@ -139,10 +139,10 @@ func (l *loader) leaseRoom() {
 		}
 	}
 	if size := packed.Estimate(names, before, len(schedules)); size > packed.Limit {
-		message := fmt.Sprintf("%d Leader and PreferLeader jobs need about %d KiB, and a Kubernetes Lease holds %d KiB: jobs without room do not run",
+		message := fmt.Sprintf("%d Leader and PreferLeader jobs need about %d KiB, and a Kubernetes Lease holds %d KiB: the jobs that do not fit will not run",
 			len(names), (size+1023)>>10, packed.Limit>>10)
 		l.warn(l.clusterAt, "cluster.backend", message,
-			"shorten their names, divide them among clusters with different leaseNames, or use another backend")
+			"shorten the job names, divide the jobs among clusters with different leaseNames, or use another backend")
 	}
 }
 
@@ -188,7 +188,7 @@ func (c *chains) link(r *rawJob) bool {
 		if done, visited := c.done[dependency]; visited && !done {
 			cycle := append(slices.Clone(c.path[slices.Index(c.path, name):]), name)
 			slices.Reverse(cycle)
-			return refuse("dependency cycle: "+strings.Join(cycle, " -> "), "remove one of these from after")
+			return refuse("dependency cycle: "+strings.Join(cycle, " -> "), "break the cycle by removing one of these jobs from an after list")
 		}
 		if !c.link(dependency) {
 			return false // reported there
@@ -200,7 +200,7 @@ func (c *chains) link(r *rawJob) bool {
 		before := dependency.job
 		switch {
 		case job.Enabled && !before.Enabled && before.DisabledReason == "":
-			return refuse(quote(name)+" is disabled, so this job would never run", "disable this one too, or remove "+quote(name)+" from after")
+			return refuse(quote(name)+" is disabled, so this job would never run", "disable this job too, or remove "+quote(name)+" from after")
 		case before.Schedule.Reboot():
 			return refuse(quote(name)+" runs @reboot and cannot start a chain", "give it a time-based schedule, or schedule: manual")
 		case before.Local != job.Local:
@@ -208,7 +208,7 @@ func (c *chains) link(r *rawJob) bool {
 		case (before.ClusterPolicy == election.EveryNode) != (job.ClusterPolicy == election.EveryNode):
 			return refuse("this job and "+quote(name)+" must either both run on every node or both on a single node", "give them the same clusterPolicy")
 		case dag != "" && before.DAG != "" && dag != before.DAG:
-			return refuse("the job depends on tasks of the DAGs "+quote(dag)+" and "+quote(before.DAG)+", which have separate rounds", "list jobs from one chain only")
+			return refuse("the job depends on tasks of the DAGs "+quote(dag)+" and "+quote(before.DAG)+", which run independently of each other", "list jobs from one chain only")
 		case job.Schedule != nil && (job.Schedule.Canonical() != before.Schedule.Canonical() || job.Timezone != before.Timezone):
 			return refuse(quote(job.After[0])+" and "+quote(name)+" belong to different chains: their schedules differ", "list jobs from one chain only")
 		}
@@ -219,7 +219,7 @@ func (c *chains) link(r *rawJob) bool {
 	// Its rounds are queued and run in order, like missed firings.
 	job.OnMissed, job.MissedWithin, job.CatchupJitter = scheduler.MissedRunAll, 0, 0
 	c.inJob = job.Name
-	c.noEffect(r.own, "", "on a job with after", "set it for the first job of the chain",
+	c.noEffect(r.own, "", "on a job with after", "set this key on the first job of the chain",
 		"onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "dayMatch", "timezone", "utc")
 	return true
 }

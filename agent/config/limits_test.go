@@ -78,7 +78,7 @@ func TestSyntaxLimits(t *testing.T) {
 		{"a.hcl", "", "word\n", "1:1: error"},
 		{"a.hcl", "x = ", "1", "1000 characters"},
 		{"a.hcl", `x = "`, "$a", "1:5: error: this string has more than the limit of 10000"},
-		{"a.hcl", "x = <<A\n", "a\n", "10000 lines"},
+		{"a.hcl", "x = <<A\n", "a\n", "10000 line breaks"},
 		{"a.hcl", `x = "`, "a", "1 MiB"},
 		{"a.yaml", "\n", "[", "2:101: error: the file is nested deeper than the limit of 100 levels"},
 		{"a.yaml", "", "{a: ", "100 levels"},

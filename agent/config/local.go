@@ -14,7 +14,7 @@ func (b *jobBuilder) local() {
 	b.job.ClusterPolicy = election.EveryNode
 	if b.bundled() {
 		b.fail(b.all.get("clusterPolicy").pos, "clusterPolicy", "a Local job belongs to one host, and cannot be applied to the cluster",
-			"move it to that host's own configuration, or use EveryNode with nodes")
+			"move the job to that host's own configuration, or use clusterPolicy: EveryNode and select the host with the nodes key")
 	}
 	for _, key := range []string{"nodes", "uses"} {
 		n := b.all.get(key)
@@ -23,7 +23,7 @@ func (b *jobBuilder) local() {
 		}
 		hint := "remove it, or choose another clusterPolicy"
 		if b.own.get(key) == nil {
-			hint = "set it to [] for this job, or choose another clusterPolicy"
+			hint = "set this key to [] for this job, or choose another clusterPolicy"
 		}
 		b.fail(n.pos, key, "a Local job cannot have "+key+": it runs on its own host, without the cluster", hint)
 	}

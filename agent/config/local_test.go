@@ -37,7 +37,7 @@ func TestInvalidLocalJobsAndSplay(t *testing.T) {
 		"name: a, clusterPolicy: Local, schedule: '@daily'":                   "duplicate job name",
 		"name: b, schedule: '@daily', splay: 1m":                              "EveryNode or Local",
 		"name: b, clusterPolicy: EveryNode, after: [a], splay: 1m":            "with after cannot have splay",
-		"name: b, clusterPolicy: Local, schedule: '@reboot', splay: 1m":       "has none",
+		"name: b, clusterPolicy: Local, schedule: '@reboot', splay: 1m":       "has no scheduled starts",
 		"name: b, clusterPolicy: Local, schedule: '*/25 * * * *', splay: 11m": "which is 10m",
 	} {
 		_, diags := loadFiles(t, testHost{}, yamlFile(first+"- {command: x, "+keys+"}\n"))

@@ -32,7 +32,7 @@ func checkMemory(out *collector, src *source) {
 	}
 	need := int64(jobs) * memoryPerJob
 	if free := freeMemory(os.DirFS("/"), debug.SetMemoryLimit(-1)); need > free {
-		out.exceeded(src, "its jobs need at least "+strconv.FormatInt(need>>20, 10)+" MiB of memory, and the limits of this process leave "+strconv.FormatInt(max(free, 0)>>20, 10)+" MiB")
+		out.exceeded(src, "its jobs need at least "+strconv.FormatInt(need>>20, 10)+" MiB of memory, and the memory limits of this process leave only "+strconv.FormatInt(max(free, 0)>>20, 10)+" MiB")
 	}
 }
 

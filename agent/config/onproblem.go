@@ -32,7 +32,7 @@ func readOnProblem(d *decoder, section *node) *OnProblem {
 		return p
 	}
 	if d.errors == 0 { // or the receiver may only be malformed
-		d.warn(section.pos, "onProblem", spell(section, "onProblem")+" has no receiver, so nothing is sent", "add one to its report, such as slack or mail")
+		d.warn(section.pos, "onProblem", spell(section, "onProblem")+" has no receiver, so nothing is sent", "add a receiver, such as slack or mail, under its report key")
 	}
 	return nil
 }
@@ -51,9 +51,9 @@ func noteCrontabDefaults(c *collector, defaults *node, hasOnProblem bool) {
 	if len(unused) == 0 {
 		return
 	}
-	hint := "they apply only to the jobs of this file and of those that include it"
+	hint := "defaults apply only to the jobs in this file and in files that include this file"
 	if !hasOnProblem {
-		hint = "to hear of the problems of all jobs and entries, set " + spell(defaults, "onProblem") + " at the top level"
+		hint = "to be notified of problems with any job or crontab entry, set " + spell(defaults, "onProblem") + " at the top level"
 	}
 	keys := lists.Map(unused, func(e entry) string { return spell(defaults, e.key) })
 	c.note(unused[0].pos, "defaults", "these defaults do not apply to crontab entries: "+andList(keys), hint)
@@ -63,7 +63,7 @@ func noteCrontabDefaults(c *collector, defaults *node, hasOnProblem bool) {
 func (l *loader) warnOfClusterReports(all *node) {
 	for _, key := range []string{"onProblem", "heartbeat"} {
 		if e := all.find(key); e != nil && l.cfg.Confined {
-			l.warn(e.pos, key, "a confined worker does not send "+spell(e.value, key), "set it on the voters, which also cover this host")
+			l.warn(e.pos, key, "a confined worker does not send "+spell(e.value, key), "set this key on the voters, which also cover this host")
 		}
 	}
 }

@@ -21,7 +21,7 @@ func (l *loader) checkDataDir(top *node) {
 		key = "confined"
 	}
 	if n := top.get("cluster").get(key); n != nil && !l.jobs.hasDataDir() {
-		l.warn(n.pos, "cluster."+key, key+" needs the dataDir with this node's key: without it, the node is no member",
+		l.warn(n.pos, "cluster."+key, key+" needs the dataDir that contains this node's key: without the key, the node cannot be a cluster member",
 			"set dataDir at the top level, or pass -data-dir")
 	}
 	if l.cfg.DataDir == "" || l.sources.DataDir != "" {
@@ -57,7 +57,7 @@ const (
 // checkSocket warns if the API cannot listen on a path.
 func (d *decoder) checkSocket(n *node, key, path string) {
 	if len(path) > maxSocketPath || len(filepath.Dir(path)) > maxSocketDir {
-		hint := fmt.Sprintf("use at most %d bytes, of which %d for the directory", maxSocketPath, maxSocketDir)
+		hint := fmt.Sprintf("use a path of at most %d bytes, with a directory part of at most %d bytes", maxSocketPath, maxSocketDir)
 		d.warn(n.pos, key, "this path is too long for a socket", hint)
 	}
 	if info, err := d.disk.stat(path); err == nil && info.Mode().Type() != fs.ModeSocket {

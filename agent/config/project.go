@@ -16,7 +16,7 @@ func (r *fileReader) setProject(n *node) {
 		r.must(n, "project", "at most 128 letters, digits, _, ., : or -")
 	case n.src.bundle == nil:
 	case r.project != nil && r.project.text != n.text:
-		r.fail(n.pos, "project", "another project is named at "+fileLine(r.project.pos), "a directory has one project: keep one of the two")
+		r.fail(n.pos, "project", "another project is named at "+fileLine(r.project.pos), "all files in a directory must name the same project: remove one of the two settings")
 	default:
 		r.project = n
 	}
@@ -45,5 +45,5 @@ func CheckProject(current string, next *Bundle) error {
 	if named != "" {
 		shown = quote(named)
 	}
-	return fmt.Errorf("%w: it is %s, and these files name %s; apply -replace-project replaces all its jobs", ErrProject, quote(current), shown)
+	return fmt.Errorf("%w: the current project is %s, and these files name %s; to replace all jobs of the current project, use apply -replace-project", ErrProject, quote(current), shown)
 }

@@ -42,7 +42,7 @@ func readProxy(d *decoder, n *node) *Proxy {
 		case !httpguts.ValidHeaderFieldName(header.text):
 			d.fail(header.pos, "web.proxy."+key, quote(header.text)+" is not the name of a header", "write a name such as Remote-User or Remote-Groups")
 		case strings.EqualFold(header.text, "Authorization"):
-			d.fail(header.pos, "web.proxy."+key, "the header Authorization has the secret of the proxy", "choose another header")
+			d.fail(header.pos, "web.proxy."+key, "the header Authorization is reserved for the proxy's secret", "choose another header")
 		}
 	}
 	groups := n.get("groups")
@@ -63,7 +63,7 @@ func (p *Proxy) readGroup(d *decoder, n *node, key string) {
 	switch {
 	case !name.is(scalar):
 	case name.text == "" || name.text != strings.TrimSpace(name.text):
-		d.fail(name.pos, key+".name", quote(name.text)+" is not the name of a group", "write it as the proxy sends it, without spaces around it")
+		d.fail(name.pos, key+".name", quote(name.text)+" is not the name of a group", "write the group name as the proxy sends it, without spaces around it")
 	case strings.Contains(name.text, p.GroupsSeparator):
 		d.fail(name.pos, key+".name", "the group "+quote(name.text)+" contains the separator "+quote(p.GroupsSeparator),
 			"write one entry for each group, or set another "+spell(n, "groupsSeparator"))

@@ -98,7 +98,7 @@ func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
 	if loc == nil || !s.NeverFires(b.host.now, loc) || s.NeverFires(time.Time{}, time.UTC) && len(s.Warnings()) > 0 {
 		return // it fires again, or the schedule's own warning says that no date matches
 	}
-	message := "this time does not exist in " + b.job.Timezone + ": it never fires"
+	message := "this time does not exist in " + b.job.Timezone + ": the schedule never fires"
 	if last := s.Prev(b.host.now, loc); !last.IsZero() {
 		message = "no future firings: the last one was at " + last.In(loc).Format("2006-01-02 15:04:05")
 	}
@@ -108,10 +108,10 @@ func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
 // scheduleNotes adds notes about schedules that yacron2 1.2 understood differently.
 func (b *jobBuilder) scheduleNotes(n *node, fields []string) {
 	if n.kind == scalar && len(fields) == 7 && fields[0] != "0" {
-		b.note(n.pos, "schedule", "the seconds field is applied; yacron2 until 1.2.2 checked once a minute, at second 0", "")
+		b.note(n.pos, "schedule", "the seconds field takes effect; yacron2 up to 1.2.2 checked schedules only once a minute, at second 0", "")
 	}
 	if y := n.get("year"); y != nil {
-		b.note(y.pos, "schedule.year", "the year is applied; yacron2 1.2 ignored it in this form", "")
+		b.note(y.pos, "schedule.year", "the year field takes effect; yacron2 1.2 ignored the year in schedules of this form", "")
 	}
 }
 
@@ -131,7 +131,7 @@ func (b *jobBuilder) scheduleLine(n *node) (string, bool) {
 			ok = false
 		case strings.TrimSpace(v.text) == "":
 			unit, _, _ := strings.Cut(key, "Of") // dayOfMonth and dayOfWeek are days
-			b.fail(v.pos, "schedule."+key, spell(n, key)+" is blank", "remove the key for every "+unit+", or write \"*\"")
+			b.fail(v.pos, "schedule."+key, spell(n, key)+" is blank", "remove the key to match every "+unit+", or write \"*\"")
 			ok = false
 		case len(strings.Fields(v.text)) > 1:
 			b.fail(v.pos, "schedule."+key, spell(n, key)+" must be a single field, not "+quote(v.text),
@@ -169,9 +169,9 @@ func (b *jobBuilder) scheduleError(n *node, text string, se *schedule.Error) {
 	}
 	switch hashed := se.Value == "H" || strings.HasPrefix(se.Value, "H("); {
 	case hashed && b.job.Name == "":
-		hint = "H depends on the name of the job: yacron2 next takes it as -job"
+		hint = "H is computed from the name of the job: pass the name to yacron2 next with -job"
 	case hashed:
-		hint = "write H, or a range or a step within the field, such as H(0-29) or H/15; for H, days of the month end at 28 and days of the week at 6"
+		hint = "write H alone, or with a range or a step, such as H(0-29) or H/15; with H, the highest day of the month is 28 and the highest day of the week is 6"
 	}
 	if strings.Contains(text, ";") {
 		hint = `write several schedules as a list: ["0 6 * * *", "0 12 * * sat"]`

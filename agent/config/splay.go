@@ -22,12 +22,12 @@ func (b *jobBuilder) splay() {
 	}
 	switch {
 	case b.own.get("after") != nil:
-		refuse("a job with after cannot have splay", "set it for the first job of the chain")
+		refuse("a job with after cannot have splay", "set splay for the first job of the chain")
 	case j.ClusterPolicy != election.EveryNode:
-		refuse("splay needs the clusterPolicy EveryNode or Local", "set one of them, or remove splay")
+		refuse("splay needs the clusterPolicy EveryNode or Local", "set one of these policies, or remove splay")
 	case j.Schedule == nil: // that was reported
 	case !j.Schedule.Timed():
-		refuse("splay delays scheduled starts, and "+quote(j.ScheduleText)+" has none", "remove splay")
+		refuse("splay delays scheduled starts, and "+quote(j.ScheduleText)+" has no scheduled starts", "remove splay")
 	case j.Splay > b.shortestInterval(j.Schedule): // Each delay is below Splay.
 		interval := timetext.FormatDuration(b.shortestInterval(j.Schedule))
 		b.fail(b.all.get("splay").pos, "splay", "splay must not be longer than the shortest interval of the schedule, which is "+interval,

@@ -107,7 +107,7 @@ func checkText(src *source) Diagnostics {
 		switch {
 		case c == '\n', c == ',', c == ':', c == '[', c == '{', c == ' ' && i > 0 && text[i-1] == '-':
 			if values++; values > maxValues {
-				return problems(src.position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets", maxValues), "split it")
+				return problems(src.position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", maxValues), "split it")
 			}
 		case c < ' ' && c != '\r' && c != '\t', c == 0x7f:
 			return problems(src.position(i), fmt.Sprintf("control character %#x", c), "remove it")

@@ -83,7 +83,7 @@ func (b *jobBuilder) checkLocalZone(named *time.Location) {
 	if err != nil || agreeForAYear(named, copied, b.host.now) {
 		return
 	}
-	b.note(inFile(localtimeFile), "", "all schedules in this machine's time zone use "+named.String()+", but this file contains another zone",
+	b.note(inFile(localtimeFile), "", "all schedules in this machine's time zone use "+named.String()+", but this file contains a different zone",
 		"write the name of that zone into /etc/timezone, or make "+localtimeFile+" a link to its file in /usr/share/zoneinfo; then reload")
 }
 

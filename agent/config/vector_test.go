@@ -41,7 +41,7 @@ func TestVectorFiles(t *testing.T) {
 		"CONF-06.crontab": {`warning 4:14 there is no user "root"`, `warning 5:14 "root"`,
 			"note 6:1 crontab schedules use UTC", `warning 6:14 "www-data"`},
 		"CONF-07.crontab": {},
-		"CRON-03.crontab": {"note 2:1 both day fields are restricted: this runs when either matches", "note 2:1 CRON_TZ=Europe/Berlin above"},
+		"CRON-03.crontab": {"note 2:1 both day fields are restricted: the job runs when either field matches", "note 2:1 CRON_TZ=Europe/Berlin above"},
 		// Reloads.
 		"CONF-09-1-good.yaml":   {},
 		"CONF-09-2-broken.yaml": {`error 2:71 minute "61"`},

@@ -39,10 +39,10 @@ func readWeb(d *decoder, n *node, root bool) *Web {
 	if a := n.get("anonymousScopes"); a != nil && len(a.items) > 0 {
 		w.Anonymous = true
 		if slices.ContainsFunc(w.Tokens, func(t Token) bool { return len(t.Jobs) > 0 }) {
-			d.warn(a.pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
+			d.warn(a.pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all jobs", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
 		if w.Proxy != nil && slices.ContainsFunc(w.Proxy.Groups, func(g ProxyGroup) bool { return len(g.Jobs) > 0 }) {
-			d.warn(a.pos, "web.anonymousScopes", "a group is limited to some jobs, but requests without a token can read all", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
+			d.warn(a.pos, "web.anonymousScopes", "a group is limited to some jobs, but requests without a token can read all jobs", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
 		if !w.Closed() {
 			d.warn(a.pos, "web.anonymousScopes", spell(a, "anonymousScopes")+" has no effect: without a token, everything is allowed", "set "+spell(a, "authToken")+" or tokens")
@@ -158,7 +158,7 @@ func (w *Web) readTokens(d *decoder, n *node) {
 	}
 	tokens := n.get("tokens")
 	if tokens.is(list) && len(tokens.items) == 0 {
-		d.fail(tokens.pos, "web.tokens", "tokens is an empty list", "remove the key for an open API")
+		d.fail(tokens.pos, "web.tokens", "tokens is an empty list", "remove the key to allow access without a token")
 	}
 	names := map[string]bool{}
 	for i, item := range tokens.elements() {
@@ -195,11 +195,11 @@ const maxTokenJobs = 1000
 // tokenJobs reads the job name patterns of a token.
 func tokenJobs(out *collector, n *node, key string) (patterns []string) {
 	if n.is(list) && (len(n.items) == 0 || len(n.items) > maxTokenJobs) {
-		out.fail(n.pos, key, "jobs has "+strconv.Itoa(len(n.items))+" patterns", "write 1 to "+strconv.Itoa(maxTokenJobs)+", or remove the key for all jobs")
+		out.fail(n.pos, key, "jobs has "+strconv.Itoa(len(n.items))+" patterns", "list 1 to "+strconv.Itoa(maxTokenJobs)+" patterns, or remove the key to allow all jobs")
 	}
 	for i, item := range n.elements() {
 		if item.kind == scalar && (item.text == "" || strings.ContainsFunc(item.text, unicode.IsControl)) {
-			out.fail(item.pos, key+"["+strconv.Itoa(i)+"]", quote(item.text)+" is not a job name pattern", "write a name such as backup, or backup-* for all that begin like that")
+			out.fail(item.pos, key+"["+strconv.Itoa(i)+"]", quote(item.text)+" is not a job name pattern", "write a name such as backup, or backup-* for all jobs whose names begin with backup-")
 		}
 		patterns = append(patterns, item.text)
 	}

@@ -87,7 +87,7 @@ func explainYAML(src *source, err error) Diagnostic {
 		}
 		return syntaxError(at, "a value that begins with * is an alias in YAML", "put it in quotes, e.g. \"* * * * *\"")
 	case strings.HasPrefix(le.Message, "unknown anchor"):
-		return syntaxError(at, le.Message, "define it above with &, or put the value in quotes")
+		return syntaxError(at, le.Message, "define the anchor earlier in the file with &, or put the value in quotes")
 	case strings.HasPrefix(rest, "@"), strings.HasPrefix(rest, "%"), strings.HasPrefix(rest, "`"):
 		return syntaxError(at, "a value cannot begin with "+rest[:1]+" in YAML", "put it in quotes")
 	}
@@ -177,7 +177,7 @@ func (c *yamlConverter) value(n *yaml.Node, depth int) *node {
 	case n.Kind == yaml.ScalarNode && !strings.HasPrefix(n.Tag, "!!") && n.Value == "":
 		out = c.fail(out.pos, "a value that begins with ! is a tag in YAML", `put it in quotes, e.g. "!gpu"`)
 	default:
-		c.fail(out.pos, "the tag "+quote(n.Tag)+" is not supported", "remove it: each key has a fixed type")
+		c.fail(out.pos, "the tag "+quote(n.Tag)+" is not supported", "remove the YAML tag: each key has a fixed type")
 	}
 	switch {
 	case depth >= maxDepth:

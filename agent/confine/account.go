@@ -153,7 +153,7 @@ func (g *Guard) Troubles() (list []string) {
 // charge takes some bytes from the quota for records.
 func (s *sender) charge(size int) error {
 	if !s.bytes.AllowN(time.Now(), size) {
-		return s.exceeded("sends more than %d KiB of records a second, so they arrive late: give it fewer runs, or remove it", recordRate>>10)
+		return s.exceeded("sends more than %d KiB of records a second, so its records arrive late: run fewer jobs on the worker, or remove it from the cluster", recordRate>>10)
 	}
 	return nil
 }
@@ -171,13 +171,13 @@ func (s *sender) code(code string) string {
 func (s *sender) hasRoomFor(job string) bool {
 	room := s.subjects.admits(job)
 	if !room {
-		_ = s.exceeded("has more than %d jobs of its own, or %d together with the workers that it has recently replaced, so records of further ones are refused",
+		_ = s.exceeded("has more than %d jobs of its own, or %d together with the workers that it has recently replaced, so records of additional jobs are refused",
 			maxSubjects, sharedQuotas*maxSubjects)
 	}
 	return room
 }
 
-var errUninformed = errors.New("this node does not have the records of a majority yet")
+var errUninformed = errors.New("this node has not copied the run history from a majority of the nodes yet")
 
 // claimOrigin checks that a history, and the journal with its name, belongs to no other node. The first to show it has it.
 func (s *sender) claimOrigin(origin string) error {
@@ -200,7 +200,7 @@ func (s *sender) claimOrigin(origin string) error {
 		return errUninformed
 	}
 	if !s.origins.Allow() {
-		return s.exceeded("has lost its history too often, and is refused for up to an hour: give it a dataDir that lasts")
+		return s.exceeded("has lost its history too often, and is refused for up to an hour: give it a persistent dataDir")
 	}
 
 	s.mu.Lock()

@@ -21,7 +21,7 @@ import (
 // about to load them.
 const reloadWait = 15 * time.Second
 
-var errOtherJobs = errors.New("this node has other jobs: send the records again")
+var errOtherJobs = errors.New("this node has different jobs: send the records again")
 
 // excerptOfOwnJobs makes a query ask for exactly the jobs whose states the worker has.
 func (s *sender) excerptOfOwnJobs(q *replication.ExcerptQuery) error {
@@ -51,7 +51,7 @@ func (s *sender) ownChanges(b *history.Batch) error {
 		if own, ok := s.ownEntry(e); ok {
 			kept = append(kept, own)
 		} else if e.Run != nil || e.Missed != nil {
-			s.warn("left out a record of a confined worker", "job", fmt.Sprintf("%.128q", e.Job()))
+			s.warn("ignored a record from a confined worker", "job", fmt.Sprintf("%.128q", e.Job()))
 		}
 	}
 	var err error

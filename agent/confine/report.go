@@ -41,7 +41,7 @@ func (g *Guard) Report(worker string, r election.Report) (election.Report, error
 func (s *sender) ownMember(r election.Report) (election.Member, error) {
 	i := slices.IndexFunc(r.Members, func(m election.Member) bool { return m.InstanceID == r.InstanceID })
 	if i < 0 {
-		return election.Member{}, errors.New("its state does not describe it")
+		return election.Member{}, errors.New("the worker is missing from its own member list")
 	}
 	claimed := r.Members[i]
 	if err := s.claimOrigin(scheduler.OriginOf(core.Holder(claimed.Holder))); err != nil {

@@ -26,7 +26,7 @@ func (g *Guard) StoreMessage(worker string, m register.Message, acceptor *regist
 	}
 	allowed := WithinScope(s.scope, m, acceptor, now)
 	if refused := len(m.Requests) - len(allowed.Requests); refused > 0 {
-		s.warn("refused requests of a confined worker for states", "count", refused)
+		s.warn("refused a confined worker's requests for job states", "count", refused)
 	}
 	allowed.Requests = slices.DeleteFunc(allowed.Requests, func(r register.Request) bool {
 		return s.chargeRequest(r, acceptor.Known(r.Key).Value) != nil
@@ -42,12 +42,12 @@ func (s *sender) chargeRequest(r register.Request, stored []byte) error {
 		next, _ := core.Decode(r.Key, r.Value)  // allowsValue has checked it
 		before, _ := core.Decode(r.Key, stored) // A damaged state is like an empty one.
 		if !s.foreignGrants.AllowN(now, s.countNewGrants(next, before)) {
-			return s.exceeded("writes too many runs of other nodes that this node does not know, so some writes fail: remove it if that goes on")
+			return s.exceeded("reports too many unknown runs on other nodes, so some of its writes fail: if this continues, remove the worker from the cluster")
 		}
 		allowed = s.outcomes.AllowN(now, countAdded(next.Outbox, before.Outbox))
 	}
 	if !allowed {
-		return s.exceeded("writes the states of its jobs too fast, so some writes fail: give it fewer runs, or remove it")
+		return s.exceeded("writes the states of its jobs too fast, so some writes fail: run fewer jobs on the worker, or remove it from the cluster")
 	}
 	return nil
 }

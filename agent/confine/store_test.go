@@ -93,7 +93,7 @@ func TestWorkerCannotKeepADeadNodeAlive(t *testing.T) {
 			write = register.Request{Key: "sitemap", Value: core.State{Rounds: core.Rounds{{Firing: 1000, Work: []core.Work{work}}}}.Encode("sitemap")}
 			err = web1.chargeRequest(write, nil)
 		}
-		if err == nil || !strings.Contains(err.Error(), "runs of other nodes") {
+		if err == nil || !strings.Contains(err.Error(), "unknown runs on other nodes") {
 			t.Errorf("a grant that the voter lacks: %v", err)
 		}
 		testutil.Must(t, web1.chargeRequest(write, write.Value))
@@ -119,7 +119,7 @@ func TestWorkerCannotReopenTheRunOfADeadNode(t *testing.T) {
 		if err == nil {
 			t.Error("a run can be in progress again and again")
 		}
-		if troubles := v.Troubles(); len(troubles) != 1 || !strings.Contains(troubles[0], "runs of other nodes") {
+		if troubles := v.Troubles(); len(troubles) != 1 || !strings.Contains(troubles[0], "unknown runs on other nodes") {
 			t.Errorf("status shows %q", troubles)
 		}
 	})

@@ -26,7 +26,7 @@ import (
 const MaxNodes = 256
 
 // ErrTooMany is returned by Drain if MaxNodes are drained.
-var ErrTooMany = fmt.Errorf("%d nodes are drained already: undrain those that no longer exist", MaxNodes)
+var ErrTooMany = fmt.Errorf("%d nodes are drained already: undrain the nodes that no longer exist", MaxNodes)
 
 // Entry is one drained node.
 type Entry struct {

@@ -22,7 +22,7 @@ func ClockTrouble(view *election.View) *Problem {
 	}
 	cause := "The clock of " + view.NodeName() + " is " + list(differences[:min(len(differences), 3)])
 	if view.WrongClock() {
-		cause += ", so the node leaves the cluster's jobs to the others"
+		cause += ", so the node leaves the cluster's jobs to the other nodes"
 	}
 	return new(Trouble(CodeClock, view.NodeName(), cause+". Synchronize the clocks with NTP."))
 }

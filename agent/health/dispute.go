@@ -54,7 +54,7 @@ func (d *Dispute) About(job string) string {
 	case d.Lacked[job]:
 		return "it will not run: the majority (" + list(d.Winners) + ") does not have this job"
 	case d.Changed[job]:
-		return "this version will not run: the majority (" + list(d.Winners) + ") has another one"
+		return "this version of the job will not run: the majority (" + list(d.Winners) + ") has a different version"
 	}
 	return ""
 }

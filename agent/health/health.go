@@ -171,7 +171,7 @@ func (s subject) stranded() []finding {
 	}
 	detail := cmp.Or(s.Waiting, "its chain waits for a run on "+list(s.WaitsFor)+" (unreachable)")
 	if len(s.Overdue) > 0 {
-		detail = "beyond its " + list(s.Overdue) + "; " + detail
+		detail = "exceeded its " + list(s.Overdue) + "; " + detail
 	}
 	advice, command := s.Membership.ifGone(s.WaitsFor[0])
 	return []finding{{covered: len(s.Interrupted) > 0, Condition: api.Condition{
@@ -211,7 +211,7 @@ func (s subject) beyond(limits []string, node string) finding {
 		f.Advice = "If the run hangs"
 		f.Command = s.cancelOn(node)
 	case len(s.After) > 0 || slices.Contains(limits, "maxChainRuntime"):
-		f.Advice = "To see what holds the round up"
+		f.Advice = "To see what the round is waiting for"
 		f.Command = commandLine("chain show", s.Name)
 	default:
 		f.Advice = afterFix
@@ -227,7 +227,7 @@ func (s subject) awaitingApproval() *api.Condition {
 	oldest := s.Awaiting[0]
 	detail := "the round of " + instantText(oldest)
 	if len(s.Awaiting) > 1 {
-		detail = fmt.Sprintf("%d rounds, the oldest of %s", len(s.Awaiting), instantText(oldest))
+		detail = fmt.Sprintf("%d rounds, the oldest from %s", len(s.Awaiting), instantText(oldest))
 	}
 	return &api.Condition{Kind: api.ConditionApproval, Detail: detail, Advice: "To continue the round", Command: s.inRound("chain approve", oldest)}
 }

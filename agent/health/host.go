@@ -57,7 +57,7 @@ func (s subject) withoutHost() []finding {
 		c.Advice = "Change the job, or select another node. To see the tags"
 	case s.Unmatched:
 		c.Detail = "no node matches " + nodes.String()
-		c.Advice = "Correct nodes, or add the tag to cluster.tags of a node. To see the tags"
+		c.Advice = "Correct the job's nodes setting, or add the tag to cluster.tags of a node. To see the tags"
 	case AllDown(s.Places):
 		return s.hostsDown(c)
 	case len(s.SteppedAside) > 0 && len(s.SteppedAside) == len(s.Places):
@@ -115,11 +115,11 @@ func MissingHost(h *Host, jobs []string, m Membership) Problem {
 
 // RemovedHost returns the message that the voters have removed an absent worker, and with it its own jobs.
 func RemovedHost(name string, at api.Instant, jobs []string) Problem {
-	p := Trouble(api.CodeMemberRemoved, name, "node "+name+" was removed because it stayed away, and no other node runs its own jobs")
+	p := Trouble(api.CodeMemberRemoved, name, "node "+name+" was removed because it was unreachable for too long, and no other node runs that host's own jobs")
 	p.Jobs = jobs
 	p.Since = at
 	p.Grace = 0
 	p.Past = true
-	p.Repair = "If these jobs are still needed, join the host again, or move them to another one."
+	p.Repair = "If these jobs are still needed, add the host to the cluster again, or move the jobs to a different host."
 	return p
 }

@@ -36,7 +36,7 @@ func (m Membership) ifGone(node string) (advice, command string) {
 	case m.Static:
 		return "Remove nodes that are gone for good from cluster.peers, then on each remaining node", reload
 	case m.Confined && len(m.Present) == 0:
-		return "To see why this worker reaches no voter", members
+		return "To see why this worker cannot reach any voter", members
 	case m.MajorityLost():
 		return "Only if the missing voters (" + list(m.Missing) + ") are gone for good, and not just cut off" + where, "yacron2 cluster recover"
 	case slices.Contains(m.Missing, node) && len(m.Present)+len(m.Missing) == 3:

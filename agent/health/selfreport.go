@@ -120,7 +120,7 @@ func (p *Problem) HasFixedKey() bool {
 
 // MoreTroubles returns the problem that stands for those which a limit has removed from a node's report.
 func MoreTroubles(node string) Problem {
-	return Trouble(codeMore, node, "There are more problems than the node can pass on. Run `yacron2 status` there.")
+	return Trouble(codeMore, node, "The node has more problems than it can send to other nodes. Run `yacron2 status` on that node to see them all.")
 }
 
 // Outline identifies the findings without their texts and times. It is "" if there are none.

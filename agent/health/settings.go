@@ -33,18 +33,18 @@ func SettingsDifferences(c *api.Cluster, p *api.Peer) []string {
 	}
 	var differs []string
 	if p.ClusterSize != 0 && p.ClusterSize != c.ClusterSize {
-		differs = append(differs, fmt.Sprintf("counts %s, and this node %d: every node must list all others, and only them, in cluster.peers",
+		differs = append(differs, fmt.Sprintf("counts %s, but this node counts %d: on every node, cluster.peers must list exactly the other nodes",
 			nodesText(p.ClusterSize), c.ClusterSize))
 	}
 	if p.Distribution != "" && p.Distribution != c.Distribution {
-		differs = append(differs, fmt.Sprintf("has distribution: %s, and this node %s: it must be the same on all nodes", p.Distribution, c.Distribution))
+		differs = append(differs, fmt.Sprintf("has distribution: %s, but this node has %s: the setting must be the same on all nodes", p.Distribution, c.Distribution))
 	}
 	if p.ElectLeader != nil && *p.ElectLeader != c.ElectLeader {
-		differs = append(differs, fmt.Sprintf("has electLeader: %v, and this node %v: it must be the same on all nodes", *p.ElectLeader, c.ElectLeader))
+		differs = append(differs, fmt.Sprintf("has electLeader: %v, but this node has %v: the setting must be the same on all nodes", *p.ElectLeader, c.ElectLeader))
 	}
-	effect := ". No Leader job runs until then."
+	effect := ". No Leader job runs until this is fixed."
 	if p.Worker || c.Worker {
-		effect = ". No Leader job runs on the worker until then."
+		effect = ". No Leader job runs on the worker until this is fixed."
 	}
 	return lists.Map(differs, func(text string) string { return PeerName(p) + " " + text + effect })
 }

@@ -67,7 +67,7 @@ func NodeTroubles(node *api.Node, warnings []api.Problem) (troubles []Problem) {
 // AfterFailedReload says what is in effect after a failed reload. See api.ConfigStatus.SettingsLoaded.
 func AfterFailedReload(settingsLoaded bool) string {
 	if settingsLoaded {
-		return "the old jobs stay in effect, with the host's present settings"
+		return "the old jobs stay in effect, but the host's own settings were reloaded"
 	}
 	return "the old configuration stays in effect"
 }
@@ -135,11 +135,11 @@ func peerTrouble(c *api.Cluster, p *api.Peer) (code, cause string) {
 	switch {
 	case p.Status != api.PeerAgreed:
 	case tellsMembers && !countsThisNode:
-		return codeOneWay, name + " has the same jobs, but does not count this node. Run `yacron2 members` there to see why."
+		return codeOneWay, name + " has the same jobs, but does not count this node toward its quorum. Run `yacron2 members` there to see why."
 	case p.Impaired:
-		return codeDisk, "The disk of " + name + " fails or hangs, so it does not count for a majority, and leads only if no other node can. Run `yacron2 status` there."
+		return codeDisk, "The disk of " + name + " fails or hangs, so the node does not count toward a majority, and becomes the leader only if no other node can. Run `yacron2 status` there."
 	case p.Clock != nil && p.Clock.Excessive:
-		return CodeClock, fmt.Sprintf("The clock of %s differs from this node's by %+.3fs: claims are rejected at 2 s or more. Synchronize both clocks with NTP.", name, p.Clock.Ahead)
+		return CodeClock, fmt.Sprintf("The clock of %s differs from this node's by %+.3fs: Leader jobs need clocks that differ by less than 2 s. Synchronize both clocks with NTP.", name, p.Clock.Ahead)
 	}
 	return "", ""
 }

@@ -91,6 +91,6 @@ func (p *Publisher) write(job string, data []byte) {
 	}
 	err := p.History.SetNote(history.Note{Kind: noteKind, Job: job, Node: p.Node(), HostJob: true, Data: data})
 	if err != nil {
-		p.Logger.Warn("cannot show a job to other nodes", "job", job, "error", err)
+		p.Logger.Warn("cannot publish a local job to the other nodes", "job", job, "error", err)
 	}
 }

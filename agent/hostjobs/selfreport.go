@@ -92,7 +92,7 @@ func (r *SelfReporter) publish() {
 		return
 	}
 	if err := r.History.SetNote(history.Note{Kind: history.SelfReportKind, Node: r.Node(), Data: data}); err != nil {
-		r.Logger.Warn("cannot show this node's problems to other nodes", "error", err)
+		r.Logger.Warn("cannot publish this node's problems to the other nodes", "error", err)
 	}
 }
 

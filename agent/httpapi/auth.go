@@ -33,7 +33,7 @@ const (
 const mayOnlyRead = "this token may only read"
 
 // needsAdmin is the reason for which a request is refused by a route of scope admin.
-const needsAdmin = "this needs a token of the scope admin, or root or the agent's account on a unix socket without a token"
+const needsAdmin = "this request needs a token with the admin scope; on a unix socket, root and the agent's account can also send it without a token"
 
 var errCrossOrigin = bareError(http.StatusForbidden, "cross-origin request rejected")
 

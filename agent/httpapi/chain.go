@@ -143,7 +143,7 @@ func (h *controlRoutes) decide(w response, r *http.Request, name string, at time
 	case request.Decision != api.Approve && request.Decision != api.Reject:
 		return badRequest("decision must be approve or reject")
 	case utf8.RuneCountInString(request.Reason) > maxPauseNote, utf8.RuneCountInString(request.By) > maxPauseBy:
-		return badRequest("reason is limited to 500 characters, and by to 100")
+		return badRequest("the reason field is limited to 500 characters, and the by field to 100")
 	case request.Firing == nil:
 	case request.Firing.IsZero():
 		return badRequest("firing" + notZeroTime)

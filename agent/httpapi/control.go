@@ -139,7 +139,7 @@ func (h *controlRoutes) startFiring(w response, r *http.Request) error {
 		chain, _ := h.dispatcher.Chains.Round(jobName(r), at)
 		for _, name := range with {
 			if !again || !slices.ContainsFunc(chain.Steps, func(s scheduler.Step) bool { return s.Job.Name == name && !s.Job.Approval }) {
-				return badRequest("with needs again=true, and jobs of the same chain that are no approvals")
+				return badRequest("the parameter 'with' requires again=true, and may list only jobs of the same chain that are not approval steps")
 			}
 		}
 		if !h.ownersAcceptStarts(r.Context(), append(with, jobName(r))) {
@@ -207,7 +207,7 @@ func (h *controlRoutes) divideParameters(starts []peer.RunRequest) error {
 		}
 	}
 	if len(unknown) > 0 {
-		return badRequest("no first job of the chain has the parameter " + slices.Sorted(maps.Keys(unknown))[0])
+		return badRequest("none of the jobs that start the chain has the parameter " + slices.Sorted(maps.Keys(unknown))[0])
 	}
 	return nil
 }

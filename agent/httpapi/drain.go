@@ -31,7 +31,7 @@ func (h *clusterRoutes) drain(w response, r *http.Request) error {
 		if len(jobs) > 5 {
 			jobs = append(jobs[:5], fmt.Sprintf("and %d more", len(jobs)-5))
 		}
-		return conflict(fmt.Sprintf("%s is the last node that can run %s: with -force it is drained, and goes on starting these jobs while it is up",
+		return conflict(fmt.Sprintf("%s is the last node that can run %s: use -force to drain it anyway; it then keeps starting these jobs while it is up",
 			node, strings.Join(jobs, ", ")))
 	}
 	return h.changeDrains(w, r, trail.ActionDrain, node, func(ctx context.Context) error { return h.drains.Drain(ctx, node, tokenOf(r).name) })
@@ -51,7 +51,7 @@ func (h *clusterRoutes) drainTarget(r *http.Request, undo bool) (*election.View,
 	view := h.local.View()
 	switch {
 	case !h.local.Elects():
-		return nil, "", conflict("without leader election no other node takes over: use yacron2 job pause -all")
+		return nil, "", conflict("a node cannot be drained without leader election, because no other node would take over: use yacron2 job pause -all")
 	case view == nil:
 		return nil, "", unavailable("this agent's cluster is not running")
 	}
@@ -59,7 +59,7 @@ func (h *clusterRoutes) drainTarget(r *http.Request, undo bool) (*election.View,
 	thisNodeIsOutside := view.State().Barred != "" && h.local.Members.Status().NoVote != ""
 	targetIsOutside := !view.Knows(node) && slices.Contains(h.local.Members.Outsiders(), node)
 	if thisNodeIsOutside || targetIsOutside && !undo {
-		return nil, "", conflict("a node without a vote runs only EveryNode jobs, and can neither be drained nor drain others")
+		return nil, "", conflict("a node without a vote cannot be drained or drain other nodes: it runs only EveryNode jobs")
 	}
 	if !view.Knows(node) && !(undo && view.Drained(node)) {
 		return nil, "", bareError(http.StatusNotFound, "no node "+quoteName(node)+" is known: see yacron2 members")

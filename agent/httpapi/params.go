@@ -37,7 +37,7 @@ func (p *params) require(ok bool, text string) {
 }
 
 // notZeroTime follows the name of a time that would be taken for a missing value.
-const notZeroTime = " must be after 0001-01-01T00:00:00Z: leave it out for the default"
+const notZeroTime = " must be after 0001-01-01T00:00:00Z: omit it to use the default"
 
 // time returns a time in RFC 3339 form.
 func (p *params) time(name string, fallback time.Time) time.Time {
@@ -107,7 +107,7 @@ func (p *params) pattern() string {
 func (p *params) records(t *token) archive.Query {
 	name, now := p.Get("name"), time.Now().UTC()
 	q := archive.Query{Job: p.Get("job") + name, Node: p.Get("node")}
-	p.require(name == "" || name == q.Job, "job and name exclude each other")
+	p.require(name == "" || name == q.Job, "the parameters job and name are mutually exclusive")
 	p.require(utf8.RuneCountInString(q.Job) <= maxPattern, "the job name or pattern is too long: 256 characters at most")
 	if name != "" || t.jobs != "" {
 		q.Allow = func(job string) bool { return (name == "" || job == name) && t.sees(job) }

@@ -143,7 +143,7 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 	// Replicate the pause even if the client disconnects.
 	unreached, err := h.peers.Pause(context.WithoutCancel(r.Context()), p, over, tokenOf(r).filter())
 	if errors.Is(err, history.ErrTooManyPauses) {
-		return conflict(err.Error() + ": resume some, or pause many with one pattern and a short note: yacron2 job pause -match")
+		return conflict(err.Error() + ": resume some jobs, or replace many pauses with a single pattern and a short note: yacron2 job pause -match")
 	}
 	if err != nil {
 		return jobError(p.Job, err)
@@ -210,7 +210,7 @@ func pauseRequest(body io.Reader) (api.PauseRequest, error) {
 	case utf8.RuneCountInString(request.Note) > maxPauseNote:
 		return request, badRequest("the note is too long: 500 characters at most")
 	case utf8.RuneCountInString(request.By) > maxPauseBy:
-		return request, badRequest("by is too long: 100 characters at most")
+		return request, badRequest("the field by is too long: 100 characters at most")
 	}
 	return request, nil
 }

@@ -48,7 +48,7 @@ func (h *controlRoutes) checkFirstJobs(ctx context.Context, firsts []*scheduler.
 		asked[owner] = true
 		if refuses, _ := h.refusesStarts(ctx, owner); refuses { // The start itself reports a node that does not answer.
 			return &scheduler.NotStartedError{Reason: fmt.Sprintf(
-				"node %s runs %s, and does not accept starts from other nodes (web.remoteStart): start the round there", owner, job.Name)}
+				"node %s runs %s, and does not accept starts from other nodes (web.remoteStart): start the chain on that node", owner, job.Name)}
 		}
 	}
 	return nil

@@ -220,7 +220,7 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs inspect.Runs) *api.WhyN
 		job.Running = job.Running || len(runs.RunningOn(j.Name)) > 0
 	}
 	if d.Code == election.CodeNoNode {
-		d.Reason += "; a node whose jobs differ from the leader's does not count"
+		d.Reason += "; a node whose jobs differ from the leader's is not eligible to run the job"
 	}
 	if (d.Action == election.Run || leftToOwner) && job.Blocked {
 		return skip(scheduler.CodeLastFailed, scheduler.LastFailedText)

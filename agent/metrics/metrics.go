@@ -86,11 +86,11 @@ func New(now time.Time, from Sources) (m *Metrics, err error) {
 		delay: add.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "yacron2_firing_delay_seconds", Help: "Time from the scheduled instant of a firing to the start of its run.", Buckets: delayBuckets,
 		}, []string{"trigger"}),
-		claims:  counters("yacron2_claims_total", "Claims made by this node, by verdict; late means that none arrived in time.", "verdict", "granted", "denied", "late"),
+		claims:  counters("yacron2_claims_total", "Requests by this node for permission to start a firing, by result; late means that no answer arrived in time.", "verdict", "granted", "denied", "late"),
 		decided: counters("yacron2_firings_total", "Firings due on this node, by outcome.", "outcome", decidedOutcomes...),
 		reloads: counters("yacron2_config_reloads_total", "Configuration reloads, by result.", "result", "success", "failure"),
 
-		asked:        add.NewCounter(prometheus.CounterOpts{Name: "yacron2_claims_asked_total", Help: "Claim attempts made by this node, including retries."}),
+		asked:        add.NewCounter(prometheus.CounterOpts{Name: "yacron2_claims_asked_total", Help: "Attempts by this node to get permission to start a firing, including retries."}),
 		scrapeErrors: add.NewCounter(prometheus.CounterOpts{Name: "yacron2_scrape_errors_total", Help: "Scrapes that failed to gather some metrics."}),
 		valid:        add.NewGauge(prometheus.GaugeOpts{Name: "yacron2_config_last_reload_successful", Help: "Whether the last configuration load succeeded."}),
 		validAt: add.NewGauge(prometheus.GaugeOpts{

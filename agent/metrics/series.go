@@ -105,7 +105,7 @@ func (m *Metrics) addCluster(p exposition.Page) {
 		"backend", v.State().Backend, "distribution", string(v.Distribution()), "node_name", v.NodeName())
 	p.Gauge("yacron2_cluster_size", "Configured nodes, this one included.", float64(v.Size()))
 	p.Gauge("yacron2_cluster_quorum", "Number of nodes required for a quorum.", float64(v.Quorum()))
-	p.Gauge("yacron2_cluster_quorate", "Whether a majority is in mutual agreement.", boolValue(v.Quorate()))
+	p.Gauge("yacron2_cluster_quorate", "Whether a majority of the nodes agree with each other.", boolValue(v.Quorate()))
 	single := v.Distribution() != election.Spread // else every job has an owner of its own
 	p.Gauge("yacron2_cluster_is_leader", "Whether this node is the leader.", boolValue(single && v.IsLeader()))
 	if leader := v.Leader(); single && leader != "" {

@@ -50,7 +50,7 @@ func (r Sender) flush(added ...pending) {
 		case time.Since(p.at) < backlogAge || cfg.Incomplete:
 			b.waiting = append(b.waiting, p)
 			if n >= earlier {
-				b.Logger.Warn("a report is not sent unless its job is configured again", "job", p.job, "record", p.key)
+				b.Logger.Warn("an undelivered report will be sent only if its job is configured again", "job", p.job, "record", p.key)
 			}
 		default:
 			r.drop(p)

@@ -181,7 +181,7 @@ func (r Sender) about(hook report.Hook, j *scheduler.Job) *report.Report {
 func (r Sender) aboutApproval(j *scheduler.Job, round time.Time) *report.Report {
 	out, at := r.about(report.OnApproval, j), round.UTC().Format(time.RFC3339)
 	out.Firing, out.URL = round, r.link("chain", j.Name, at)
-	out.Cause = fmt.Sprintf("The round of %s waits. To continue it: yacron2 chain approve -at %s %s", at, at, shellWord(j.Name))
+	out.Cause = fmt.Sprintf("The round of %s is waiting for approval. To approve it: yacron2 chain approve -at %s %s", at, at, shellWord(j.Name))
 	return out
 }
 

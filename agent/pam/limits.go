@@ -42,7 +42,7 @@ func (s *Service) limits(m module) func(Account, *run.Session) {
 		files = append([]string{"/etc/security/limits.conf"}, s.machine.Glob("/etc/security/limits.d/*.conf")...)
 	}
 	if slices.Contains(m.args, "set_all") {
-		s.note(m.place, "the agent does not apply set_all of pam_limits: limits that are not configured are those of the agent")
+		s.note(m.place, "the agent does not apply set_all of pam_limits: jobs inherit the agent's value for any limit that is not configured")
 	}
 	var rules []rule
 	for _, file := range files {

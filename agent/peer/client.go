@@ -17,7 +17,7 @@ import (
 )
 
 // ErrAskVoter is the error of a request that a confined worker may not make.
-var ErrAskVoter = errors.New("this node is a confined worker, and knows only its own host: ask a voter")
+var ErrAskVoter = errors.New("this node is a confined worker, and has data only about its own host: ask a voter")
 
 // Client sends requests to other nodes. It answers those for output from this node too, so that callers need not
 // know where a job ran.
@@ -50,7 +50,7 @@ func (c *Client) checkConfinement(node string, q request) error {
 	case view.Confined() && q.Apply == nil && q.Drained.IsZero():
 		return ErrAskVoter
 	case view.Worker() && view.IsConfined(node):
-		return fmt.Errorf("node %s is a confined worker, which only voters reach: ask a voter", node)
+		return fmt.Errorf("node %s is a confined worker, which only voters can reach: ask a voter", node)
 	}
 	return nil
 }

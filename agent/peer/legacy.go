@@ -11,16 +11,16 @@ import (
 // legacyApplyReply stands in for the reply of a node before version 0.3, which has no apply.
 func legacyApplyReply(node string, q apply.Request) (apply.Reply, error) {
 	if q.Update {
-		return apply.Reply{}, fmt.Errorf("node %s runs a version that cannot apply", node)
+		return apply.Reply{}, fmt.Errorf("node %s runs a version that does not support yacron2 apply", node)
 	}
-	return apply.Reply{Error: "it runs a version of yacron2 that cannot apply"}, nil
+	return apply.Reply{Error: "it runs a version of yacron2 that does not support apply"}, nil
 }
 
 // legacyOutputPage stands in for the reply of a node before version 0.3. That keeps only the last lines of a run, and
 // the history has those once the run has ended.
 func legacyOutputPage(run history.Run) (OutputPage, error) {
 	if run.Outcome == "" {
-		return OutputPage{}, fmt.Errorf("node %s runs a version that keeps only the last lines", run.Node)
+		return OutputPage{}, fmt.Errorf("node %s runs a version that keeps only the last lines of a run's output", run.Node)
 	}
 	return OutputPage{Ended: true}, nil
 }

@@ -134,7 +134,7 @@ func StartResult(id string, err error) (api.Start, error) {
 	case failed:
 		answer.State, answer.Reason, answer.Code = api.StartFailed, notStarted.Reason, notStarted.Code
 	case errors.Is(err, context.DeadlineExceeded):
-		answer.State, answer.Reason = api.StartWaiting, "it starts when the instances that it replaces have ended"
+		answer.State, answer.Reason = api.StartWaiting, "the job starts as soon as the runs that it replaces have ended"
 	case err != nil:
 		return answer, err
 	}

@@ -36,7 +36,7 @@ type sampleResult struct {
 // Sample makes another node send a test report to the receivers of a job's hook, or of onProblem if job is nil.
 func (c *Client) Sample(ctx context.Context, node string, job *scheduler.Job, hook report.Hook) ([]api.ReportAnswer, error) {
 	if view := c.Cluster.View(); view != nil && view.Lease() != nil {
-		return nil, errors.New("the nodes of a lease backend cannot ask each other")
+		return nil, errors.New("nodes that use a lease backend cannot send requests to each other")
 	}
 	q := sampleRequest{Hook: hook, ID: rand.Text()}
 	if job != nil {

@@ -67,7 +67,7 @@ func (n *Node) absent() map[Key]time.Duration {
 	return n.absences.observe(absent, s.Roster.hasMajority(present), time.Now())
 }
 
-var errVotersSilent = errors.New("too few nodes with a vote answer")
+var errVotersSilent = errors.New("too few voters are responding")
 
 // absentFromAll asks the other voters, and returns the shortest absence of each worker that all of them miss. It does
 // without a minority of voters that are down.
@@ -136,7 +136,7 @@ func (n *Node) removeAbsent(ctx context.Context) {
 		return nil
 	})
 	if err != nil {
-		n.log.Warn("cannot remove the workers that are away", "error", err)
+		n.log.Warn("cannot remove workers that have been unreachable for too long", "error", err)
 		return
 	}
 	for _, m := range removed {

@@ -167,8 +167,8 @@ func (n *Node) answers(ctx context.Context, m Member) bool {
 func (s *state) duplicateText() string {
 	text := fmt.Sprintf("this node is a duplicate of %s at %s, which has the same key", s.Name, s.twin)
 	if s.copied {
-		return text + ": stop this agent, empty its dataDir, and run `yacron2 cluster join` with a token for another name" +
-			"; if the other agent is gone for good, only restart this one"
+		return text + ": stop this agent, empty its dataDir, and run `yacron2 cluster join` with a token for a different name" +
+			"; if the other agent is gone for good, just restart this agent"
 	}
 	return text + ": stop one of the two agents"
 }

@@ -106,7 +106,7 @@ func (n *Node) addApplicant(r *Roster, key Key, request *message) error {
 		return err
 	}
 	if r.byKey(key).Confined && n.checkNoVersion04(r) != nil { // That error names a member.
-		return Refusal("a member runs a version without confined workers: upgrade it first")
+		return Refusal("a member runs a version that does not support confined workers: upgrade that member first")
 	}
 	return r.checkApplicantVersion(request, n.cfg.Now())
 }

@@ -176,10 +176,10 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 	votersAnswer := s.Roster.hasMajority(survivors)
 	switch store := n.cfg.Cluster().Store; {
 	case votersAnswer && (store.Version == 0 || store.Majority(answers)):
-		return nil, nil, Refusal("a majority of the nodes with a vote is reachable, so there is nothing to recover: take out lost nodes with yacron2 cluster remove")
+		return nil, nil, Refusal("a majority of the voters is reachable, so there is nothing to recover: remove lost nodes with yacron2 cluster remove")
 	case !votersAnswer && witness != nil:
-		return nil, nil, refuse("%s still reaches a majority of the nodes with a vote: repair this node's connection to them, "+
-			"or try again if they were lost a moment ago", witness.Name)
+		return nil, nil, refuse("%s still reaches a majority of the voters: repair this node's connection to them, "+
+			"or try again if the voters have only just gone down", witness.Name)
 	case s.IsWorker() && heir != nil:
 		return nil, nil, refuse("this node is a worker: run the command on %s", heir.Name)
 	case len(keep) == 0:

@@ -47,7 +47,7 @@ func (n *Node) serveConfined(ctx context.Context, conn io.Reader, from Member, a
 	case err != nil:
 		return errNoVoter
 	case request.Body != nil:
-		return Refusal("a confined worker cannot ask that")
+		return Refusal("a confined worker is not allowed to make this request")
 	case request.Join != nil:
 		return n.admit(ctx, from.Key, request, answer)
 	case request.Leave:
@@ -79,7 +79,7 @@ func (n *Node) readConfined(conn io.Reader, from Member) (*message, error) {
 		return nil, postponement("too many requests")
 	}
 	if n.cfg.Admit == nil {
-		return nil, Refusal("this node serves no confined workers")
+		return nil, Refusal("this node does not accept confined workers")
 	}
 	raw, err := n.cfg.Admit(from.Name, raw)
 	if err != nil {

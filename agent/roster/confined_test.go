@@ -47,7 +47,7 @@ func TestConfinedWorkerChangesNothing(t *testing.T) {
 		}
 
 		_, err := f.send(w, &message{Body: json.RawMessage("{}")})
-		wantError(t, err, "cannot ask")
+		wantError(t, err, "not allowed to make this request")
 		_, err = f.send(w, &message{JobSet: strings.Repeat("x", maxGuestMessage)})
 		wantError(t, err, "EOF")
 		for range confinedAtOnce {
@@ -198,7 +198,7 @@ func TestInvalidTerms(t *testing.T) {
 			"from 1 to 255":   {Reusable: true, Confined: true, Max: -1},
 			"a host name":     {Reusable: true, Confined: true},
 			"listed twice":    {Tags: []string{"a", "a"}},
-			"no ! at":         {Tags: []string{"!a"}},
+			"must not begin with !":         {Tags: []string{"!a"}},
 		} {
 			_, err := f.tryInvite("w[", terms)
 			wantError(t, err, want)
@@ -223,6 +223,6 @@ func TestNewOptionsNeedVersion05(t *testing.T) {
 		}
 		wantError(t, f.a.Tag(t.Context(), "b", []string{"web"}), "c runs version 0.4.0")
 		_, err := f.tryJoin("v", token)
-		wantError(t, err, "upgrade it first")
+		wantError(t, err, "upgrade that member first")
 	})
 }

@@ -84,14 +84,14 @@ func parseIdentity(data []byte) (*Identity, error) {
 	var id Identity
 	switch {
 	case json.Unmarshal(data, &id) != nil: // its error could quote the key
-		return nil, errors.New("it is not the JSON that yacron2 writes")
+		return nil, errors.New("the file is not in the JSON format that yacron2 writes")
 	case len(id.Seed) != ed25519.SeedSize:
 		return nil, errors.New("it has no private key")
 	case id.Roster == nil:
 		return &id, nil
 	}
 	if m := id.Roster.byKey(id.key()); !id.Removed && (m == nil || m.Name != id.Name) {
-		return nil, errors.New("its key is not in its member list")
+		return nil, errors.New("the node's own key is missing from the stored member list")
 	}
 	return &id, id.Roster.validate()
 }

@@ -146,7 +146,7 @@ func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token stri
 func (n *Node) newToken(name string) (*Token, error) {
 	file, cluster, err := n.cfg.Signers()
 	if err != nil {
-		return nil, refuse("cannot pass on apply.signers: %v", err)
+		return nil, refuse("cannot include apply.signers in the invitation: %v", err)
 	}
 	t := &Token{Name: name, Secret: rand.Text(), Cluster: cluster}
 	if cluster != "" {
@@ -177,7 +177,7 @@ func (n *Node) vacate(r *Roster, i *Invitation, reached map[string]string) error
 	// An earlier invitation may have removed the member, and has its role.
 	earlier := slices.IndexFunc(r.Invitations, func(other Invitation) bool { return other.Name == i.Name })
 	if earlier < 0 {
-		return refuse("the cluster has no member %q: invite it without -replace, and with -worker or -confined if it was one", i.Name)
+		return refuse("the cluster has no member %q: invite the node without -replace, and add -worker or -confined if it should have that role", i.Name)
 	}
 	i.inherit(r.Invitations[earlier])
 	return nil
@@ -190,7 +190,7 @@ func (n *Node) Invitations() ([]Invitation, error) {
 		return nil, err
 	}
 	if s.Confined {
-		return nil, Refusal("a confined worker does not get the invitations: ask a voter")
+		return nil, Refusal("a confined worker has no access to the invitations: ask a voter")
 	}
 	return s.Roster.open(n.cfg.Now()), nil
 }
@@ -229,7 +229,7 @@ func (r *Roster) invite(i Invitation, now time.Time) error {
 		return refuse("%s is already a member: to replace its machine or its key, use -replace", i.Name)
 	}
 	if i.RemoveAfter > 0 && !i.Worker {
-		return Refusal("-remove-after needs -worker or -confined: only an operator removes a voter")
+		return Refusal("-remove-after needs -worker or -confined: voters are never removed automatically")
 	}
 	earlier, _ := r.revoke(i.Name, now)
 	if len(r.Invitations) >= maxInvitations {

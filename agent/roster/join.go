@@ -120,7 +120,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 		return nil, err
 	}
 	if a.Token.Signers != "" && signers.Load() == nil {
-		return nil, refuse("no member has the file of apply.signers that the invitation names: if it was edited since, invite this node again")
+		return nil, refuse("no member has the apply.signers file that the invitation refers to: if the file was edited after the invitation was created, invite this node again")
 	}
 	// The key comes first: once the token is used up, only the key lets this node repeat the request.
 	if err := a.Save(id); err != nil {

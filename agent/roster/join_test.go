@@ -136,15 +136,15 @@ func TestJoinIsRefused(t *testing.T) {
 			address := a.Token.Contacts[0].Address
 			a.Token = newFounder(f.t).invite("b")
 			a.Token.Contacts[0].Address = address
-		}, "another key", true},
-		"wrong fingerprint": {func(_ *founder, a *Applicant) { a.Token.Contacts[0].Key = newIdentity("").key() }, "another key", true},
+		}, "a different key", true},
+		"wrong fingerprint": {func(_ *founder, a *Applicant) { a.Token.Contacts[0].Key = newIdentity("").key() }, "a different key", true},
 		"clock":             {func(_ *founder, a *Applicant) { a.Now = func() time.Time { return time.Now().Add(-time.Minute) } }, "clocks", false},
 		"no way back": {func(f *founder, a *Applicant) {
 			other := listen(f.t)
 			f.t.Cleanup(answerProbes(other, newIdentity("").certificate()))
 			a.Address = other.Addr().String()
 		}, "cannot connect back", false},
-		"a member's address": {func(_ *founder, a *Applicant) { a.Address = a.Token.Contacts[0].Address }, "another key", false},
+		"a member's address": {func(_ *founder, a *Applicant) { a.Address = a.Token.Contacts[0].Address }, "a different key", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFounder(t)

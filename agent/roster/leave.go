@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-const departingText = "this node is leaving its cluster, and starts no shared job: " +
-	"complete that with `yacron2 cluster leave`, or restart the agent to stay"
+const departingText = "this node is leaving its cluster, and no longer starts the cluster's jobs: " +
+	"finish with `yacron2 cluster leave`, or restart the agent to remain a member"
 
 // BeginLeave makes this worker give up the shared jobs, until Leave fails or the agent restarts. It does nothing on a
 // worker that is out already. The error is a Refusal.
@@ -68,7 +68,7 @@ func (n *Node) Leave(ctx context.Context) error {
 func (n *Node) askToLeave(ctx context.Context, s *state, voter *Member) error {
 	answer, err := n.cfg.Dial.call(ctx, s.cert, voter.contact(), &message{Leave: true, ListedIn: s.listedIn()}, n.cfg.Now)
 	if err == nil && !answer.Removed {
-		return refuse("%s runs version %s, which lets no worker leave: use yacron2 cluster remove %s there", voter.Name, answer.Program, s.Name)
+		return refuse("%s runs version %s, which does not support cluster leave: use yacron2 cluster remove %s on that node", voter.Name, answer.Program, s.Name)
 	}
 	return err
 }

@@ -19,9 +19,9 @@ func (n *Node) checkWorkersKnown(r *Roster) error {
 		switch {
 		case m.Key == s.self:
 		case p.legacy:
-			return refuse("%s runs version %s, which would give workers a vote: upgrade it first", m.Name, p.version)
+			return refuse("%s runs version %s, which does not support workers: upgrade it first", m.Name, p.version)
 		case !known && !r.hasWorkers():
-			return refuse("%s does not answer, and may run a version that would give workers a vote: start or remove it first", m.Name)
+			return refuse("%s does not answer, and may run a version that does not support workers: start or remove it first", m.Name)
 		}
 	}
 	return nil

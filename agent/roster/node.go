@@ -183,23 +183,23 @@ func (n *Node) configure(o Options) {
 // load reads the data directory.
 func (n *Node) load(o Options) state {
 	if n.cfg.DataDir == "" {
-		return state{Options: o, problem: "the agent was started without a dataDir, which has the key of this node: set it and restart the agent"}
+		return state{Options: o, problem: "the agent was started without a dataDir, so it cannot read this node's key: set dataDir and restart the agent"}
 	}
 	id, err := Load(n.cfg.DataDir)
 	rejoin := fmt.Sprintf(": run `yacron2 cluster invite -replace %s` on a member, then `yacron2 cluster join` here", o.Node)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return state{Options: o, problem: "the dataDir has no key of this node" + rejoin}
+		return state{Options: o, problem: "the dataDir does not contain a key for this node" + rejoin}
 	case err != nil:
 		return state{Options: o, problem: err.Error() + rejoin}
 	case id.Roster == nil:
 		return state{Options: o, problem: "`yacron2 cluster join` has not finished: run it again"}
 	case id.Name != o.Node:
-		return state{Options: o, problem: fmt.Sprintf("the key in the dataDir is that of %s, but this node is named %s: change the name back", id.Name, o.Node)}
+		return state{Options: o, problem: fmt.Sprintf("the key in the dataDir belongs to %s, but this node is named %s: change the name back", id.Name, o.Node)}
 	case id.IsConfined() && !o.Confined:
 		return state{Options: o, problem: "this node has joined as a confined worker: replace cluster.advertise with confined: true"}
 	case id.IsMember() && !id.IsConfined() && o.Confined:
-		return state{Options: o, problem: "cluster.confined is set, but this node has not joined with a token of `yacron2 cluster invite -confined`"}
+		return state{Options: o, problem: "cluster.confined is set, but this node did not join with a token from `yacron2 cluster invite -confined`"}
 	}
 	if s := n.state.Load(); s.Identity != nil && s.self == id.key() {
 		return state{Options: o, Identity: s.Identity, self: s.self, cert: s.cert, unsaved: s.unsaved} // the file may not have its removal

@@ -64,7 +64,7 @@ func (t Terms) checkReusable(pattern string) error {
 }
 
 func nameInUse(name string) error {
-	return refuse("the name %s is in use: a reusable token replaces only a disconnected member that it has admitted", name)
+	return refuse("the name %s is in use: a reusable token can replace a member only if that member is disconnected and joined with the same token", name)
 }
 
 // makeRoom checks that a reusable invitation can admit a name, and removes the member that it has admitted under that
@@ -87,7 +87,7 @@ func (r *Roster) makeRoom(name string, invitation Invitation, now time.Time) err
 		}
 	}
 	if admitted >= invitation.Max {
-		return refuse("the token has reached its limit of members, which is %d: remove one, or make a token with a higher -max", invitation.Max)
+		return refuse("the token has reached its limit of members, which is %d: remove a member, or create a token with a higher -max", invitation.Max)
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (n *Node) checkDisconnected(ctx context.Context, m Member) error {
 	case !isAway:
 		return nameInUse(m.Name)
 	case away < replaceAfter:
-		return postponement("another node of that name was there a moment ago")
+		return postponement("another node with that name was connected a moment ago")
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func (r *Roster) promote(name string, jobSets map[string]string) error {
 	case m == nil:
 		return refuse("the cluster has no member %q", name)
 	case m.Confined:
-		return refuse("%s is a confined worker, and never gets a vote: to trust it, remove it and invite it without -confined", name)
+		return refuse("%s is a confined worker, and never gets a vote: to make it a voter, remove it and invite it again without -confined", name)
 	case m.Worker && jobSets[name] == "":
 		return refuse("%s is unreachable: start its agent first", name)
 	}

@@ -66,7 +66,7 @@ func (m Member) validate() error {
 	case !m.Confined:
 		return errors.Join(err, checkAddress(m.Address))
 	case !m.isWorker() || m.Address != "":
-		return errors.New("a confined member has a vote or an address")
+		return errors.New("a confined worker must not have a vote or an address")
 	}
 	return err
 }
@@ -111,7 +111,7 @@ func checkAddress(address string) error {
 // validate checks a roster from a file or another node.
 func (r *Roster) validate() error {
 	if !election.Printable(r.ID, maxName) || len(r.Members) > maxMembers || len(r.voters()) == 0 {
-		return errors.New("the member list has no ID, no voter or too many members")
+		return errors.New("the member list is invalid: it lacks an ID, lacks a voter, or has too many members")
 	}
 	names, keys := make(map[string]bool), make(map[Key]bool)
 	for _, m := range r.Members {
@@ -245,12 +245,12 @@ func (r *Roster) checkWithout(name string, force bool, store register.Members, j
 	case len(rest.Nodes) == 0:
 		return refuse("%s is the only node with a vote", name)
 	case !slices.ContainsFunc(rest.Nodes, agree):
-		return refuse("without %s, no majority of the nodes with a vote would be reachable and have the same jobs: see yacron2 members", name)
+		return refuse("without %s, the cluster would have no majority, because too few voters are reachable and have the same jobs: see yacron2 members", name)
 	case len(rest.Nodes) == 2 && !force:
-		return refuse("without %s only one node keeps its vote, and the cluster survives no failure: add a node first, or use -force", name)
+		return refuse("without %s, only one voter would remain, and the cluster could not tolerate any failure: add a node first, or use -force", name)
 	case !store.Majority(func(n string) bool { return n != name && jobSets[n] != "" }):
 		if slices.Equal(slices.Sorted(slices.Values(store.Nodes)), r.voters()) {
-			return refuse("without %s, too few nodes are reachable to agree on the change: first start or remove those that are down", name)
+			return refuse("without %s, too few nodes are reachable to agree on the change: first start or remove the nodes that are down", name)
 		}
 		return errBusy
 	}

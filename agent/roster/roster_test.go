@@ -86,7 +86,7 @@ func TestRemove(t *testing.T) {
 		{"abc", "abc", "ac", "c", true, "no majority"},
 		{"abc", "abc", "aBc", "c", true, "no majority"}, // B has other jobs
 		{"abcd", "abcd", "abc", "d", false, ""},
-		{"abcd", "abcd", "abd", "d", false, "those that are down"}, // the store needs d
+		{"abcd", "abcd", "abd", "d", false, "the nodes that are down"}, // the store needs d
 		{"abd", "abcd", "abd", "d", true, "has not finished"},
 		{"abcde", "abcde", "abce", "e", false, ""},
 		{"abcde", "abcde", "abe", "e", false, "no majority"},

@@ -76,7 +76,7 @@ func (s *state) seat() Seat {
 			seat.Peers[m.Address] = m.Name
 			seat.keys = append(seat.keys, m.Key)
 		case m.Vote:
-			seat.Barred = "this node has no vote, and " + m.Name + " runs a version without workers"
+			seat.Barred = "this node has no vote, and " + m.Name + " runs a version that does not support workers"
 		}
 	}
 	return seat
@@ -100,7 +100,7 @@ func (s *state) transition() string {
 	case own.Leaving:
 		return "this node is giving up its vote"
 	case !s.checked && own.Address != s.Address:
-		return "this node has a new address, and checks that it no longer runs at the old one"
+		return "this node has a new address, and is checking that no copy of it is still running at the old address"
 	}
 	return ""
 }

@@ -33,7 +33,7 @@ func (n *Node) TLSConfig(hello *tls.ClientHelloInfo) *tls.Config {
 		key := keyOf(leaf)
 		known := s.Roster.byKey(key) != nil || slices.Contains(s.Roster.Removed, key) || s.Roster.namedBy(leaf)
 		if !known && len(s.Roster.open(n.cfg.Now())) == 0 {
-			return errors.New("its key is unknown, and no invitation is open")
+			return errors.New("the connecting node's key is unknown, and no invitation is open")
 		}
 		return nil
 	})

@@ -92,13 +92,13 @@ func (s *state) note(m Member, r result, jobSet string) string {
 	case m.Leaving && m.Worker:
 		return "is giving up its vote, to become a worker"
 	case m.Leaving:
-		return "is giving up its vote, because two voters survive no more failures than one"
+		return "is giving up its vote, because a cluster with two voters is no more fault-tolerant than a cluster with one"
 	case !m.located():
-		return "has no known address, because another member has taken it: start it with a new one, or remove it"
+		return "has no known address, because another member now uses its old address: start the node with a new address, or remove it"
 	case r.err != nil && s.outside(&m): // gossip reports on the others
 		return "is unreachable: " + r.err.Error()
 	case s.programs[m.Key].before05 && s.Roster.hasConfined():
-		return "is refused, because its version does not know confined workers: upgrade it"
+		return "is refused, because its version does not support confined workers: upgrade it"
 	case r.roster != nil && r.roster.compare(s.Roster) < 0:
 		return "is behind: it has an older member list"
 	case m.Vote, m.Worker, r.err != nil:
@@ -106,9 +106,9 @@ func (s *state) note(m Member, r result, jobSet string) string {
 	case r.roster == nil:
 		return "has not answered yet"
 	case jobSet == "":
-		return "reaches no node with a vote"
+		return "cannot reach any voter"
 	case r.asWorker:
-		return "gets no vote until it has loaded the jobs as a voter: run yacron2 reload there to see what it lacks"
+		return "gets no vote until it can load all jobs that a voter needs: run yacron2 reload on that node to see the errors"
 	case r.jobSet != jobSet:
 		return "gets no vote until it has the jobs of the cluster"
 	case r.ahead.Abs() > election.ClockSkew:

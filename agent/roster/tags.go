@@ -14,7 +14,7 @@ func checkTags(tags []string) error {
 	}
 	for i, tag := range tags {
 		if !election.ValidTag(tag) {
-			return refuse("the tag %q must have 1 to %d printable characters, no space, and no ! at its start", tag, election.MaxTagLength)
+			return refuse("the tag %q must have 1 to %d printable characters, must not contain spaces, and must not begin with !", tag, election.MaxTagLength)
 		}
 		if slices.Contains(tags[:i], tag) {
 			return refuse("the tag %s is listed twice", tag)

@@ -52,7 +52,7 @@ func ParseToken(text string) (*Token, error) {
 	text = strings.Join(strings.Fields(string(readfile.UTF8([]byte(text)))), "")
 	encoded, ok := strings.CutPrefix(strings.Trim(text, "\"'`“”‘’"), tokenPrefix)
 	if !ok {
-		return nil, errors.New("this is not a token of yacron2 cluster invite: it must begin with yacron2-join")
+		return nil, errors.New("this is not a token from yacron2 cluster invite: it must begin with yacron2-join")
 	}
 	var t Token
 	data, err := base64.RawURLEncoding.DecodeString(encoded[:min(len(encoded), MaxToken)])

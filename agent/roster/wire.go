@@ -114,7 +114,7 @@ func readMessage(conn io.Reader, limit int64) (*message, error) {
 	case err != nil:
 		return nil, err
 	case m.Protocol != protocolVersion:
-		return nil, refuse("versions %s and %.20q of yacron2 do not fit: install the same on both nodes", version.Version, m.Program)
+		return nil, refuse("yacron2 versions %s and %.20q are incompatible: install the same version on both nodes", version.Version, m.Program)
 	case m.Roster != nil:
 		return &m, m.Roster.validate()
 	}
@@ -136,7 +136,9 @@ const errTooManyJoins = postponement("too many requests to join")
 // wrongKeyError means that another node than the expected one has answered at an address.
 type wrongKeyError struct{ found Key }
 
-func (wrongKeyError) Error() string { return "the node at that address has another key than expected" }
+func (wrongKeyError) Error() string {
+	return "the node at that address has a different key than expected"
+}
 
 // Dialer opens connections, like net.Dialer.DialContext. That is also what nil does.
 type Dialer func(ctx context.Context, network, address string) (net.Conn, error)

@@ -162,7 +162,7 @@ func Parse(data []byte) (c Content, err error) {
 	}
 	synced := binary.BigEndian.Uint64(data[len(magic):])
 	if !bytes.Equal(data[:headerLen], header(synced)) {
-		return c, fmt.Errorf("%w: its header is corrupt or of another version", ErrDamaged)
+		return c, fmt.Errorf("%w: its header is corrupt or was written by a different version", ErrDamaged)
 	}
 	places, at := make(map[string]int), headerLen
 	for {

@@ -45,7 +45,7 @@ func Check(cert *x509.Certificate, use Use, now time.Time) []string {
 	}
 	if cert.IsCA {
 		if !maySign(cert) {
-			bad("it is a CA without the key usage to sign certificates")
+			bad("it is a CA certificate, but its key usage does not allow it to sign certificates")
 		}
 		return problems
 	}

@@ -53,7 +53,7 @@ func TestCheck(t *testing.T) {
 		{"an authority", ca.Certificate, NodeUse, epoch, nil},
 		{"an old authority", ca.Certificate, NodeUse, epoch.AddDate(20, 0, 0), []string{"it expired on"}},
 		{"an authority that may not sign", signed(t, nil, x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCRLSign}), NodeUse, epoch,
-			[]string{"it is a CA without the key usage to sign certificates"}},
+			[]string{"it is a CA certificate, but its key usage does not allow it to sign certificates"}},
 	} {
 		expectProblems(t, test.name, Check(test.cert, test.use, test.now), test.want)
 	}

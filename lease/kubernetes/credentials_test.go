@@ -349,7 +349,7 @@ contexts: [{name: c, context: {cluster: c, user: u}}]
 		}, "is not https"},
 		"plugin with http": {func(c *Config) {
 			c.Kubeconfig, c.ClientLibrary = config("j", https, execs+"Never}"), "http"
-		}, "which clientLibrary: http excludes"},
+		}, "which clientLibrary: http does not allow"},
 		"plugin that asks":    {func(c *Config) { c.Kubeconfig = config("k", https, execs+"Always}") }, "requires interactive input"},
 		"plugin of old":       {func(c *Config) { c.Kubeconfig = config("l", https, "auth-provider: {name: gcp}") }, "gcp"},
 		"address of a proxy":  {func(c *Config) { c.Kubeconfig = config("m", "server: 'ftp://u:S3CRET@h'", "token: t") }, "must begin with https://"},

@@ -19,13 +19,13 @@ func (c *Chain) SlotWait(job string) string {
 	case len(j.Uses) == 0:
 		return ""
 	case j.WantsSlotFor != nil && (c.Node.CutOff || c.Node.Stalled):
-		return "waiting for a slot: no majority of the nodes has stored the request"
+		return "waiting for a slot: the request has not been stored by a majority of the nodes yet"
 	case !c.isQueuedForSlot(j):
 		return ""
 	}
 	for _, t := range c.Node.Tickets {
 		if standsForLostSlots := len(t.Uses) == 0; standsForLostSlots {
-			return "waiting for a slot: nodes have lost their data, and only " + c.nodeOf(t) + " knows which slots it has"
+			return "waiting for a slot: nodes have lost their data, and only " + c.nodeOf(t) + " knows which slots it is using"
 		}
 	}
 	for _, limit := range j.Uses {

@@ -11,11 +11,11 @@ import (
 
 // The reasons that other packages show too.
 const (
-	LegacyText       = "the nodes with a version before 0.3 have this round: ask one of them, or finish the upgrade"
+	LegacyText       = "the nodes with a version before 0.3 are handling this round: ask one of them, or finish the upgrade"
 	LacksRecordsText = "this node lacks records of this round: ask another node"
 )
 
-const recordsDroppedText = "its recent records do not reach back to this round"
+const recordsDroppedText = "this round is older than the job's recent records"
 
 // stepRules returns the rules that set the state of a step, from the strongest evidence to none. The first one that returns true
 // decides. They are no variable, because some of them look at other steps.

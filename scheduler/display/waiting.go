@@ -206,7 +206,7 @@ func (c *Chain) obstacleInCluster(j *Job) string {
 	case !isElected:
 		return j.Owner.Reason
 	case !j.MayGrant || c.Node.Stalled:
-		return "no majority is available to grant it"
+		return "the start must be confirmed by a majority of the nodes, and no majority is available"
 	}
 	return ""
 }

@@ -56,7 +56,7 @@ func shortenNotes(notes []string, limit int) []string {
 	}
 	short := slices.Clone(notes[:min(len(notes), max(1, limit/minNote))])
 	if last := len(short) - 1; len(short) < len(notes) {
-		short[last] = fmt.Sprintf("%d more notes are on the run's node", len(notes)-last)
+		short[last] = fmt.Sprintf("%d more notes are stored on the node that ran the job", len(notes)-last)
 	}
 	for i := range short {
 		short[i] = shorten(short[i], limit/len(short))

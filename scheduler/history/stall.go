@@ -72,6 +72,6 @@ func (w *writer) giveUp(r *request) {
 	}
 	w.memory.mu.Unlock()
 	if first {
-		w.cfg.Logger.Error("the disk hangs or is very slow: jobs start without it, and a crash could repeat them", "file", w.cfg.Path)
+		w.cfg.Logger.Error("the disk hangs or is very slow: jobs start before their starts are recorded, and a crash could repeat them", "file", w.cfg.Path)
 	}
 }

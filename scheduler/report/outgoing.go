@@ -29,7 +29,7 @@ var (
 	errTooLate  = errors.New("not retried because the report is too old")
 	errQueued   = errors.New("not sent because it waited an hour for earlier reports")
 
-	errRateLimited = errors.New("the server has asked for a pause with status 429")
+	errRateLimited = errors.New("the server is rate limiting requests (status 429)")
 )
 
 // outgoing is one report on its way to one destination.

@@ -28,7 +28,7 @@ var (
 	errNoSTARTTLS  = errors.New("the server does not offer STARTTLS")
 	errReplies     = fmt.Errorf("the server sent more than %d KiB", maxReplies>>10)
 	errUnconfirmed = errors.New("the server may have accepted the message, but did not confirm it")
-	errPlainLogin  = errors.New("the connection is not encrypted, so the password was not sent; set tls or starttls, or leave out username")
+	errPlainLogin  = errors.New("the connection is not encrypted, so the password was not sent; set tls or starttls, or remove username")
 	errNoLogin     = errors.New("the server offers no supported authentication mechanism (SCRAM-SHA-256, SCRAM-SHA-1, CRAM-MD5, PLAIN, LOGIN)")
 )
 

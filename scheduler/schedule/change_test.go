@@ -16,7 +16,7 @@ func TestChanges(t *testing.T) {
 		want       []string // local time and note
 	}{
 		{"Europe/Berlin", "30 2 * * *", []string{
-			"2026-03-29 03:00 CEST|02:30 does not exist, as the clock goes from 02:00 to 03:00: runs right after that",
+			"2026-03-29 03:00 CEST|02:30 does not exist, as the clock goes from 02:00 to 03:00: runs right after the clock change",
 			"2026-10-25 02:30 CEST|02:30 occurs twice, as the clock goes back from 03:00 to 02:00: runs only now, the first time",
 		}},
 		{"Europe/Berlin", "*/15 2 * * *", []string{

@@ -24,7 +24,7 @@ func (s *DateSet) AddFile(text string) (warnings []*DateError, err error) {
 	text = strings.ReplaceAll(text, "\ufeff", "") // concatenated files have several
 	switch {
 	case strings.TrimSpace(text) == "": // typical of a failed download
-		err = &DateError{1, "the file is empty", "if it should have no dates, write a comment: # none"}
+		err = &DateError{1, "the file is empty", "if the file is meant to have no dates, write a comment: # none"}
 	case calendarStart().MatchString(text):
 		warnings, err = s.addCalendar(text)
 	default:

@@ -89,7 +89,7 @@ func (r *listReader) entries(rows []row) (entries []entry, _ *DateError) {
 		case entries == nil && onlyYears(text):
 			headings[text], lastHeading = true, row.line
 		case slices.ContainsFunc(row.cells, serialDate().MatchString):
-			return nil, &DateError{row.line, "this line has no date, but a number such as spreadsheets use for one", "format the column as a date such as 2030-12-25, and export it again"}
+			return nil, &DateError{row.line, "this line has no date, only a number that looks like a spreadsheet's serial date", "format the column as a date such as 2030-12-25, and export it again"}
 		default:
 			return nil, &DateError{row.line, "this line has no date", noDateHint}
 		}
@@ -124,7 +124,7 @@ func (r *listReader) withoutTitle(rows []row) []row {
 			if m := mentions(cell, 0); len(m) > 0 && strings.HasPrefix(cell, m[0].text) {
 				return rows
 			} else if len(m) > 0 {
-				dated = append(dated, &DateError{row.line, "the date in this line is skipped as part of the title", "begin the line with #, or move it below the header"})
+				dated = append(dated, &DateError{row.line, "the date in this line is skipped, because the line is treated as the table's title", "begin the line with #, or move it below the header"})
 			}
 			if cell != "" {
 				filled++
@@ -185,7 +185,7 @@ func (r *listReader) dates(row row) (found []mention) {
 // add adds the days of one row.
 func (r *listReader) add(e entry) *DateError {
 	several := &DateError{e.line, "this line has more than one date",
-		"write one on each line, a range such as 2030-08-01..2030-08-14, or name two columns Start and End"}
+		"write one date on each line, use a range such as 2030-08-01..2030-08-14, or name two columns Start and End"}
 	var first, last time.Time
 	for _, m := range e.dates {
 		if strings.Contains(m.text, "..") || m.text[0] == '*' {
@@ -212,7 +212,7 @@ func (r *listReader) add(e entry) *DateError {
 	}
 	if last.IsZero() {
 		if end := slices.Index(r.roles, endColumn); end >= 0 && end < len(e.cells) && e.dates[0].column != end && !noEnd().MatchString(e.cells[end]) {
-			r.warnings = append(r.warnings, &DateError{e.line, "the end in this line is not a date, so only the first day is left out", dateHint})
+			r.warnings = append(r.warnings, &DateError{e.line, "the end of the range in this line is not a date, so only the first day is excluded", dateHint})
 		}
 		last = first
 	}
@@ -227,7 +227,7 @@ func (r *listReader) add(e entry) *DateError {
 	case last.Before(first):
 		return &DateError{e.line, "this row ends before it begins", "write the earlier date first"}
 	case r.successive == 365: // another column says which of them are holidays
-		return &DateError{e.line, "the table lists every day of a year, including working days", "keep only the rows of the days to leave out"}
+		return &DateError{e.line, "the table lists every day of a year, including working days", "keep only the rows for the days on which the job should not run"}
 	case first.Year() > lastYear && !r.tooLate:
 		r.tooLate = true
 		r.warnings = append(r.warnings, &DateError{e.line, "dates after 2099 are skipped", "correct the year, or remove them"})

@@ -54,7 +54,7 @@ var badLists = []badDateFile{
 	{"25 Dec\n2030-12-26", "1: no date"},
 	{"1. Mai 2030\n2030-12-26", "1: no date"},
 	{"2030-12-26\nEaster", "2: no date"},
-	{"Date,Name\n2030-12-26,a\n47842,b", "3: spreadsheets"},
+	{"Date,Name\n2030-12-26,a\n47842,b", "3: spreadsheet's serial date"},
 	{"2030-08-01 - 2030-08-14", "1: more than one"},
 	{"Date,Observed\n2027-12-25,2027-12-27", "2: more than one"},
 	{"Date,Name\n20300501,moved from 2030-05-02", "2: more than one"},

@@ -95,7 +95,7 @@ func (p *parser) weekdayItem(f *field, w word, text string) error {
 	if day, ok := strings.CutSuffix(text, "l"); ok {
 		hint := ""
 		if d, ok := f.single(day); ok {
-			hint = fmt.Sprintf("write %q for the last one of the month", "L"+strconv.Itoa(d))
+			hint = fmt.Sprintf("write %q for the last such weekday of the month", "L"+strconv.Itoa(d))
 		}
 		return p.fail(f, w, "not a day", hint)
 	}
@@ -116,7 +116,7 @@ func (p *parser) nthWeekday(f *field, w word, day, week string) error {
 	n, ok := digit(week, 5)
 	if !ok || n == 0 {
 		return p.fail(f, w, fmt.Sprintf("invalid week %q", week),
-			fmt.Sprintf("write a week from 1 to 5, or %q for the last one of the month", "L"+strconv.Itoa(d%7)))
+			fmt.Sprintf("write a week from 1 to 5, or %q for the last such weekday of the month", "L"+strconv.Itoa(d%7)))
 	}
 	p.calendar.nth[n] |= 1 << (d % 7)
 	return nil

@@ -140,9 +140,9 @@ func TestUpcomingNotes(t *testing.T) {
 		want             []string // local time and a part of the note
 	}{
 		{"Europe/Berlin", "30 2 * * *", "2026-03-28T00:00:00Z", []string{
-			"28 02:30 CET|", "29 03:00 CEST|02:30 does not exist, as the clock goes from 02:00 to 03:00: runs right after that", "30 02:30 CEST|"}},
+			"28 02:30 CET|", "29 03:00 CEST|02:30 does not exist, as the clock goes from 02:00 to 03:00: runs right after the clock change", "30 02:30 CEST|"}},
 		{"Europe/Berlin", "0,15,30 2 * * *", "2026-03-28T12:00:00Z", []string{
-			"29 03:00 CEST|3 times starting at 02:00 do not exist, as the clock goes from 02:00 to 03:00: runs once, right after that", "30 02:00 CEST|"}},
+			"29 03:00 CEST|3 times starting at 02:00 do not exist, as the clock goes from 02:00 to 03:00: runs once, right after the clock change", "30 02:00 CEST|"}},
 		{"Europe/Berlin", "30 4 * * *", "2026-03-28T12:00:00Z", []string{"29 04:30 CEST|"}},
 		{"Europe/Berlin", "30 2,4 * * *", "2026-03-28T12:00:00Z", []string{"29 03:00 CEST|02:30 does not exist", "29 04:30 CEST|"}},
 		{"Europe/Berlin", "30 * * * *", "2026-03-29T00:00:00Z", []string{
@@ -158,7 +158,7 @@ func TestUpcomingNotes(t *testing.T) {
 		{"Pacific/Apia", "0 12 * * *", "2011-12-29T12:00:00Z", []string{
 			"29 12:00 -10|", "31 00:00 +14|2011-12-30 12:00 does not exist, as the clock goes from 2011-12-30 00:00 to 2011-12-31 00:00", "31 12:00 +14|"}},
 		{"Africa/Monrovia", "10 0 * * *", "1972-01-06T12:00:00Z", []string{
-			"07 00:44 GMT|00:10 does not exist, as the clock goes from 00:00 to 00:44:30: runs right after that", "08 00:10 GMT|"}},
+			"07 00:44 GMT|00:10 does not exist, as the clock goes from 00:00 to 00:44:30: runs right after the clock change", "08 00:10 GMT|"}},
 		{"UTC", "30 2 * * *", "2026-03-28T00:00:00Z", []string{"28 02:30 UTC|"}},
 		{"Europe/Berlin", "@every 1h", "2026-10-24T23:30:00Z", []string{"25 02:00 CEST|", "25 02:00 CET|"}},
 		{"Europe/Berlin", "@reboot", "2026-10-24T23:30:00Z", nil},

@@ -201,7 +201,7 @@ func (r *icalReader) current() (events []event) {
 			continue
 		}
 		if id.param("RANGE") != "" {
-			r.warn(id.fail("changes only this occurrence: RANGE is not supported", "end the series here, and begin another"))
+			r.warn(id.fail("changes only this occurrence: RANGE is not supported", "end the recurring event here, and create a new one"))
 		}
 		key := occurrence{uid, day}
 		earlier, known := r.replaced[key]

@@ -101,7 +101,7 @@ func (r *icalReader) ruleDays(p property, first int64, zone *time.Location) (day
 	r.budget.years += (at.Year() - start.Year() + 1) * ruleWeight(p.value, rule)
 	if rule.Freq == rrule.YEARLY && len(rule.Bymonth)+len(rule.Byyearday)+len(rule.Byweekno) == 0 && count != 1 &&
 		(len(rule.Bymonthday) > 0 || !matchesStart) {
-		r.warn(p.fail("is not limited to the month of DTSTART, although some programs read it so", "add BYMONTH"))
+		r.warn(p.fail("is not limited to the month of DTSTART, although some programs interpret it that way", "add BYMONTH"))
 	}
 	return days, nil
 }

@@ -125,7 +125,7 @@ func (z *icalZones) span(start, end property, zone *time.Location, allDay bool) 
 	day := dayOf(from)
 	switch {
 	case to < from:
-		return daySpan{}, end.fail("is before DTSTART", "write the day after the last one of the event")
+		return daySpan{}, end.fail("is before DTSTART", "set the end to the day after the event's last day")
 	case sure == ambiguous && allDay:
 		return daySpan{}, start.fail("is on a day that depends on the time zone", "write a date such as 20301225")
 	case allDay:

@@ -114,7 +114,7 @@ func (o dayOrders) date(m mention, line int) (time.Time, *DateError) {
 	case !ok:
 		return fail("is not a date", dateHint)
 	case !m.alone && !isoDate().MatchString(m.text): // 24.-26.12.2030
-		return fail("is next to other numbers, which may belong to it", "put the date in a column of its own, or "+dateHint)
+		return fail("is next to other numbers, which may be part of the date", "put the date in a column of its own, or "+dateHint)
 	case yearLast:
 		switch seen := o[m.separator()]; {
 		case seen[0] && seen[1]:

@@ -197,7 +197,7 @@ func (p *parser) fields(words []word, dayMatch DayMatch) error {
 
 func (p *parser) wrongCount(words []word) error {
 	whole := word{text: p.text}
-	hint := "the fields are minute, hour, day of month, month, day of week; a sixth is the year, and with seven the first is the second"
+	hint := "the fields are minute, hour, day of month, month, day of week; an optional sixth field is the year, and a schedule with seven fields begins with the seconds"
 	reason := fmt.Sprintf("%d fields instead of 5, 6 or 7", len(words))
 	if len(words) == 1 {
 		reason = "one field instead of 5, 6 or 7"

@@ -96,7 +96,7 @@ func TestScheduleErrors(t *testing.T) {
 		{"0 L * * *", "hour", "L", "day fields"},
 		// The number of fields.
 		{"* * * *", "", "* * * *", "minute, hour"},
-		{"* * * * * * * *", "", "* * * * * * * *", "sixth is the year"},
+		{"* * * * * * * *", "", "* * * * * * * *", "sixth field is the year"},
 		{"", "", "", "five fields"},
 		{" \t ", "", " \t ", "five fields"},
 		{"'0", "", "'0", "remove the quotes"},

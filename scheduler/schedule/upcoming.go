@@ -65,9 +65,9 @@ func (s *spec) note(t int64, loc *time.Location) string {
 	case s.fixed && t != seg.start:
 		return ""
 	case s.fixed && left == 1:
-		return fmt.Sprintf("%s does not exist, %s: runs right after that", what, change)
+		return fmt.Sprintf("%s does not exist, %s: runs right after the clock change", what, change)
 	case s.fixed:
-		return fmt.Sprintf("%d times starting at %s do not exist, %s: runs once, right after that", left, what, change)
+		return fmt.Sprintf("%d times starting at %s do not exist, %s: runs once, right after the clock change", left, what, change)
 	}
 	if at, _ := s.next(seg.start, loc); at < t {
 		return "" // only the first firing after the change has the note

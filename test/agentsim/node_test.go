@@ -137,7 +137,7 @@ func (m *machine) Write(line []byte) (int, error) {
 			m.locked(func() { m.loaded = time.Now() })
 		}
 		expected := (m.resizes || m.joins) && bytes.Contains(text, []byte("conflict")) || m.joins && bytes.Contains(text, []byte("cluster join")) ||
-			bytes.Contains(text, []byte("no reachable node has sent it")) || m.disk.Load() > 0 && bytes.Contains(text, []byte(" write in 3s"))
+			bytes.Contains(text, []byte("no reachable node has sent the files of that version")) || m.disk.Load() > 0 && bytes.Contains(text, []byte(" write in 3s"))
 		// Unlike a server, call does not end its requests when the agent stops.
 		if bytes.HasPrefix(text, []byte("[ERROR]")) && !m.stopping.Load() && !expected && !m.scripted {
 			m.broken("error in the log", m.name, string(text))

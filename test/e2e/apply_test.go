@@ -142,7 +142,7 @@ func TestApplyIsCheckedOnEachNode(t *testing.T) {
 	rejected("is not in")
 	b.WriteFile("signers", testutil.PublicKeys(t, c.key))
 	b.WriteFile("own.yaml", "jobs: [{name: forgotten, command: x, schedule: '0 0 1 1 * 2099'}]")
-	rejected("another job set than node yacron-a (in forgotten)")
+	rejected("a different job set than node yacron-a (in forgotten)")
 	b.WriteFile("own.yaml", "")
 	if _, stderr, code := b.Command("reload"); code != 0 {
 		t.Fatal(stderr)
@@ -201,7 +201,7 @@ func TestApplyReachesNodesThatWereAway(t *testing.T) {
 		testcluster.Eventually(t, "a run", c.Journal.RanOn(everyJob, away.NodeName, time.Now()))
 		// A machine that is too busy to connect in time keeps the old version, and says so.
 		before, _, _ := strings.Cut(away.Log()[offset:], "switching to a new version")
-		if strings.Contains(before, "job started") && !strings.Contains(before, "cannot ask a majority") {
+		if strings.Contains(before, "job started") && !strings.Contains(before, "cannot get the current version of the applied jobs from a majority") {
 			t.Errorf("it started a job before it had the current version:\n%s", before)
 		}
 	}

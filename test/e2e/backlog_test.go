@@ -66,7 +66,7 @@ func TestPausedStepWaits(t *testing.T) {
 	t.Parallel()
 	c := newTicking(t, oneNode, testcluster.Job{Name: "step", After: "tick"})
 	startTicking(t, c)
-	mustPrint(t, c.Nodes[0], "rounds wait", "job", "pause", "step")
+	mustPrint(t, c.Nodes[0], "the chain waits at this step", "job", "pause", "step")
 	first := testcluster.NextSecond()
 	last := awaitRun(t, c, "tick", first.Add(2*time.Second)).Firing
 	if ran := c.Entries().Of("step").Between(first, time.Now()); len(ran) > 0 {

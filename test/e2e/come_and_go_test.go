@@ -152,6 +152,6 @@ func TestVersion040AndConfinedWorkers(t *testing.T) {
 	joinIfNeeded(t, web, token, "Joined")
 	b.UseBinary(testcluster.BinaryOf040(t))
 	b.Start()
-	awaitAnswer(t, a, "/cluster", "does not know confined workers")
+	awaitAnswer(t, a, "/cluster", "does not support confined workers")
 	testutil.Must(t, a.SeesPeer(b, "unreachable", "untrusted")())
 }

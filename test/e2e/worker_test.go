@@ -110,7 +110,7 @@ func TestWorkerAgreesByAppliedVersion(t *testing.T) {
 		return err
 	})
 	a.MustCommand("cluster", "promote", "w")
-	testcluster.Eventually(t, "a voter needs the file", says(a, "members", "until it has loaded the jobs as a voter"))
+	testcluster.Eventually(t, "a voter needs the file", says(a, "members", "until it can load all jobs that a voter needs"))
 }
 
 // Version 0.3 stays connected without a vote, and is never in a cluster with workers.

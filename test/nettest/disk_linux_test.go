@@ -24,7 +24,7 @@ func TestLeaderWithAHungDisk(t *testing.T) {
 	testcluster.Eventually(t, "a run on the next node", c.Journal.RanOn(leaderJob, next.NodeName, from))
 	for _, n := range c.Nodes {
 		testcluster.Eventually(t, "the status of "+n.NodeName, func() error {
-			if out, _, code := n.Command("status"); code != 3 || !strings.Contains(out, "does not count for a majority") {
+			if out, _, code := n.Command("status"); code != 3 || !strings.Contains(out, "does not count toward a majority") {
 				return fmt.Errorf("exit code %d:\n%s", code, out)
 			}
 			return nil

@@ -114,7 +114,7 @@ func TestRemoveFreesTheWorkOfADeadNode(t *testing.T) {
 			n.Start()
 			f.AwaitLeader(a)
 		}
-		says("still heard", "cluster", "remove", a.NodeName)
+		says("still sending heartbeats", "cluster", "remove", a.NodeName)
 		says("no node of that name", "cluster", "remove", "typo")
 		testcluster.Eventually(t, "the step", func() error { return testcluster.Expect("starts", len(f.Entries().Of("step")), 1) })
 		says(`"running": true`, "job", "show", "-format=json", "-cluster", "step")

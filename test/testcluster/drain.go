@@ -41,7 +41,7 @@ func CheckDrain(t *testing.T, c *Cluster, leader *Node) {
 	Eventually(t, "the long job runs", c.Journal.RanOn("long", name, time.Time{}))
 	Eventually(t, "the drain waits for it", says(others[0], 1, "it still runs long", "node", "drain", "-deadline=1s", name))
 	must(says(others[0], 0, "not done yet: it runs long", "members"))
-	must(says(others[0], 1, "no such node", "node", "drain", "nobody"))
+	must(says(others[0], 1, "does not know that node", "node", "drain", "nobody"))
 	must(func() error { return os.Remove(hold) })
 	must(says(others[0], 0, "Drained "+name, "node", "drain", name))
 	drained := time.Now()

@@ -107,7 +107,7 @@ func (in *inquiry) prepare() {
 	if view != nil {
 		for _, p := range view.Peers() {
 			if !p.Status.Fresh() {
-				addGap(cmp.Or(p.NodeName, others), p.LastSeen.Add(-recordWait), in.now, cmp.Or(p.NodeName, p.Host)+" cannot be reached, and may have their records")
+				addGap(cmp.Or(p.NodeName, others), p.LastSeen.Add(-recordWait), in.now, cmp.Or(p.NodeName, p.Host)+" cannot be reached, and may have the records of these firings")
 			}
 		}
 	}

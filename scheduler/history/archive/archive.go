@@ -119,7 +119,7 @@ func (a *Archive) open() error {
 	path := filepath.Join(a.cfg.Dir, "archive.db")
 	f, err := openFile(path, a.created, a.cfg.Now, a.load)
 	if errors.Is(err, boltfile.ErrDamaged) && os.Rename(path, path+".damaged") == nil {
-		a.cfg.Logger.Error("the archive is damaged and begins anew", "error", err, "moved_to", path+".damaged")
+		a.cfg.Logger.Error("the archive is damaged: starting a new archive", "error", err, "moved_to", path+".damaged")
 		f, err = openFile(path, a.created, a.cfg.Now, a.load)
 	}
 	if err != nil {

@@ -90,12 +90,12 @@ func readSnapshot(r io.Reader, use func([]history.Record) error) (*trailer, erro
 	}
 	zip, err := gzip.NewReader(r)
 	if err != nil {
-		return invalid("it does not begin like one")
+		return invalid("the file does not begin with a snapshot header")
 	}
 	lines := bufio.NewScanner(zip)
 	lines.Buffer(nil, maxLine)
 	if !lines.Scan() || lines.Text() != snapshotHeader {
-		return invalid("it does not begin like one, or is from a newer version")
+		return invalid("the file does not begin with a snapshot header, or is from a newer version")
 	}
 	var records []history.Record
 	for n, size := 0, 0; lines.Scan() && lines.Err() == nil; n++ {
