@@ -88,11 +88,8 @@ func TestRelease020Fails(t *testing.T) {
 
 // check makes one run, and keeps its evidence if it fails.
 func check(t *testing.T, s setup, seed uint64, duration time.Duration) {
-	binary := testcluster.Binary(t)
-	if s.upgrade {
-		binary = testcluster.PreviousBinary(t)
-	}
-	r := newRun(t, s, binary)
+	s = s.withProblems(duration)
+	r := newRun(t, s, s.binary(t))
 	var e *judge.Evidence
 	var findings []judge.Finding
 	defer func() {
@@ -119,7 +116,8 @@ func report(t *testing.T, e *judge.Evidence, findings []judge.Finding) {
 	for _, f := range e.Faults {
 		faults[f.Kind]++
 	}
-	t.Logf("%d runs, %d requests, %d reports, faults %v", len(e.Runs), len(e.Requests), len(e.Reports), faults)
+	t.Logf("%d runs, %d requests, %d reports, %d messages of onProblem, faults %v", len(e.Runs), len(e.Requests), len(e.Reports), len(e.Messages), faults)
+	logGaps(t, e)
 	for _, f := range findings {
 		if broken[f.Rule]++; broken[f.Rule] <= shown {
 			t.Error(f)

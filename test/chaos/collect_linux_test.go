@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -23,17 +22,24 @@ const hookVariable = "CHAOS_WEBHOOK"
 
 // hook returns the configuration of a hook that sends a judge.Report.
 func hook() object {
+	return webhookWith(object{"fromEnvVar": hookVariable}, "report_id hook name firing run_id fail_reason lost trouble recovered")
+}
+
+// webhookWith returns the configuration of a hook that sends some template variables as a JSON object.
+func webhookWith(url object, variables string) object {
 	var fields []string
-	for _, name := range strings.Fields("report_id hook name firing run_id fail_reason lost trouble recovered") {
+	for name := range strings.FieldsSeq(variables) {
 		fields = append(fields, fmt.Sprintf(`"%s": {{ %[1]s|default(none)|tojson }}`, name))
 	}
-	return object{"report": object{"webhook": object{
-		"url": object{"fromEnvVar": hookVariable}, "body": "{" + strings.Join(fields, ", ") + "}"}}}
+	return object{"report": object{"webhook": object{"url": url, "body": "{" + strings.Join(fields, ", ") + "}"}}}
 }
 
 // serveWebhook starts the webhook where a node can always reach it, and returns its URL.
 func (r *run) serveWebhook(n *testcluster.Node) string {
-	server := httptest.NewUnstartedServer(r)
+	mux := http.NewServeMux()
+	mux.HandleFunc("/{node}", r.receiveReport)
+	mux.HandleFunc("/{node}"+problemsPath, r.receiveProblems)
+	server := httptest.NewUnstartedServer(mux)
 	if r.setup.packets {
 		r.must(server.Listener.Close())
 		server.Listener = r.net.Listen(n.NodeName)
@@ -43,14 +49,14 @@ func (r *run) serveWebhook(n *testcluster.Node) string {
 	return server.URL + "/" + n.NodeName
 }
 
-// ServeHTTP is the webhook. It mends the broken job when that is reported as late.
-func (r *run) ServeHTTP(_ http.ResponseWriter, request *http.Request) {
+// receiveReport is the receiver of the hooks. It mends the broken job when that is reported as late.
+func (r *run) receiveReport(_ http.ResponseWriter, request *http.Request) {
 	var m judge.Report
 	if err := json.NewDecoder(request.Body).Decode(&m); err != nil {
 		return // the sender was killed; a malformed report counts as missing
 	}
 	r.note(func(e *judge.Evidence) {
-		m.At, m.Sender = now(), path.Base(request.URL.Path)
+		m.At, m.Sender = now(), request.PathValue("node")
 		e.Reports = append(e.Reports, m)
 	})
 	if m.Hook == "onLate" && m.Job == brokenJob {
@@ -231,7 +237,11 @@ func timeline(e *judge.Evidence) string {
 	const layout = "15:04:05.000"
 	var lines []string
 	for _, f := range e.Faults {
-		lines = append(lines, fmt.Sprintf("%s to %s %s %v\n", f.From.Format(layout), f.To.Format(layout), f.Kind, f.Nodes))
+		detail := f.Job
+		if f.Shift != 0 {
+			detail = f.Shift.String()
+		}
+		lines = append(lines, fmt.Sprintf("%s to %s %s %v %s\n", f.From.Format(layout), f.To.Format(layout), f.Kind, f.Nodes, detail))
 	}
 	for _, q := range e.Requests {
 		if q.Action == judge.Pause || q.Action == judge.Resume {

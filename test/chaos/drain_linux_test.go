@@ -8,7 +8,7 @@ import (
 
 // drains returns one step that drains nodes, one after the other, until the faults end.
 func (p planner) drains(duration time.Duration) []step {
-	if p.setup.single() {
+	if p.setup.single() || p.setup.clock && p.setup.Store != "" { // See followsOneClock.
 		return nil
 	}
 	at := p.between(1, 10)

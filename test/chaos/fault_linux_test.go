@@ -42,6 +42,17 @@ func (r *run) perform(s step) {
 		r.during(s, func() func() { r.store.Pause(); return r.store.Resume })
 	case judge.DiskHang, judge.DiskFull:
 		r.breakDisk(s)
+	case judge.WrongClock:
+		r.breakClock(s)
+	case judge.Stuck:
+		r.stick(s)
+	case judge.NoSecret:
+		r.removeSecret(s)
+	case judge.WebhookError:
+		r.during(s, func() func() {
+			r.webhookStatus.Store(int64(s.status))
+			return func() { r.webhookStatus.Store(0) }
+		})
 	case judge.Reload:
 		if !r.setup.apply {
 			r.reload(s)
@@ -68,7 +79,7 @@ func (r *run) during(s step, inject func() (undo func())) {
 		undoing := now()
 		undo()
 		r.note(func(e *judge.Evidence) {
-			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, From: from, Undoing: undoing, To: now()})
+			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, Shift: s.shift, From: from, Undoing: undoing, To: now()})
 		})
 	})
 }
@@ -104,13 +115,14 @@ func (r *run) reload(s step) {
 
 // halt ends or freezes an agent, and returns the function that brings it back.
 func (r *run) halt(n *testcluster.Node, kind judge.Kind) (undo func()) {
-	setHalted := func(halted bool) { r.note(func(*judge.Evidence) { r.halted[n.NodeName] = halted }) }
-	setHalted(true)
+	r.setHalted(n, true)
+	unmark := func() {}
 	switch kind {
 	case judge.Freeze:
 		n.Pause()
-		return func() { n.Resume(); setHalted(false) }
+		return func() { n.Resume(); r.setHalted(n, false) }
 	case judge.Stop:
+		unmark = r.mark(stoppingFile + n.NodeName)
 		n.Terminate()
 	case judge.Crash:
 		r.crash(n)
@@ -130,9 +142,14 @@ func (r *run) halt(n *testcluster.Node, kind judge.Kind) (undo func()) {
 		if kind == judge.PowerOff && r.setup.Store != "" {
 			r.declareGone(n)
 		}
+		unmark()
 		r.start(n)
-		setHalted(false)
+		r.setHalted(n, false)
 	}
+}
+
+func (r *run) setHalted(n *testcluster.Node, halted bool) {
+	r.note(func(*judge.Evidence) { r.halted[n.NodeName] = halted })
 }
 
 // declareGone removes a node of a lease backend, just before it returns. That is refused while it is still heard.

@@ -105,6 +105,12 @@ func workload(s setup) []job {
 	if s.edit {
 		jobs = append(jobs, job{Job: spec{Name: movingJob, Joins: firstStep, Period: 5 * second, OnMissed: judge.RunAll, Lasts: second / 5}})
 	}
+	if s.MinGrace > 0 {
+		jobs = append(jobs, stuckJobs()...)
+	}
+	if s.clock {
+		jobs = slices.DeleteFunc(jobs, s.followsOneClock)
+	}
 	for i := 0; s.burst && i < burstJobs; i++ {
 		jobs = append(jobs, job{Job: spec{Name: fmt.Sprint("burst-", i), Period: burstPeriod, Forbid: i%2 == 0}, fails: fmt.Sprint("s == ", i)})
 	}
@@ -167,6 +173,9 @@ func (j job) keys(hook object) object {
 	if j.Retries > 0 {
 		delay := judge.RetryDelay.Seconds()
 		retry := object{"maximumRetries": j.Retries, "initialDelay": delay, "maximumDelay": delay, "backoffMultiplier": 1}
+		if j.Retries == judge.Forever {
+			retry["maximumRetries"] = -1
+		}
 		if j.FinalCode != 0 {
 			retry["exceptCodes"] = []int{j.FinalCode}
 		}

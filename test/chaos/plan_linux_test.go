@@ -37,6 +37,11 @@ type step struct {
 
 	edit string // that a reload makes or undoes
 
+	status int // of a WebhookError
+
+	shift time.Duration // of a WrongClock
+	boots bool          // the agent is restarted with that clock
+
 	request, job string
 }
 
@@ -53,7 +58,8 @@ func plan(s setup, seed uint64, duration time.Duration) []step {
 		return p.soakFaults(duration)
 	}
 	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration), p.edits(duration),
-		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.disks(duration), p.upgrades(duration), p.roleChanges(duration))
+		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.disks(duration), p.upgrades(duration), p.roleChanges(duration),
+		p.problemFaults(duration))
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	return steps
 }
@@ -74,6 +80,12 @@ func (p planner) faults(duration time.Duration) []step {
 	var steps, deck []step
 	longOutage := !p.setup.single() && duration >= 3*judge.QuorumAlarm && p.IntN(3) == 0
 	for at := p.between(1, 3); at < duration; at += p.between(1, 10) {
+		if p.setup.clock && len(steps)%3 == 0 {
+			s := p.wrongClock(steps)
+			steps = append(steps, s)
+			at = s.at + s.length + p.setup.Failover
+			continue
+		}
 		if len(deck) == 0 {
 			deck = p.deck()
 		}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -48,13 +49,15 @@ type run struct {
 	// mendDisk ends the newest fault of a disk, unless that is over.
 	mendDisk func()
 	pids     sync.Map // of the newest agents, by node
+	// webhookStatus is the error with which the receiver of onProblem answers; 0 for none.
+	webhookStatus atomic.Int64
 
 	ctx        context.Context // of the background goroutines
 	background sync.WaitGroup
 
 	mu       sync.Mutex // guards what follows
 	evidence judge.Evidence
-	halted   map[string]bool // nodes that are down or frozen
+	halted   map[string]bool // nodes that are down or frozen, or have a wrong clock
 	// listedProblems has the nodes that have answered collectProblems.
 	listedProblems map[string]bool
 }
@@ -131,6 +134,9 @@ func (r *run) configure(n *testcluster.Node) {
 	}
 	n.OnTrouble = toJSON(hook())
 	webhook := r.serveWebhook(n)
+	if r.setup.MinGrace > 0 {
+		r.configureProblems(n, webhook)
+	}
 	dir := r.workingDir(n)
 	n.Prepare = func(cmd *exec.Cmd) {
 		cmd.Dir = dir
@@ -180,6 +186,9 @@ func (r *run) awaitHealthy(since time.Time) {
 
 // play executes a plan, ends all faults, and returns the findings once nothing is outstanding.
 func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
+	if r.setup.MinGrace > 0 {
+		r.awaitFirstSuccesses()
+	}
 	beat, _ := r.setup.beat()
 	start := now().Truncate(beat).Add(beat)
 	for _, s := range steps {
@@ -275,7 +284,7 @@ func (r *run) note(change func(*judge.Evidence)) {
 	change(&r.evidence)
 }
 
-// up returns those of the named nodes that are neither down nor frozen.
+// up returns those of the named nodes that are not halted.
 func (r *run) up(names []string) []*testcluster.Node {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 // setup is a kind of cluster.
@@ -18,6 +19,7 @@ type setup struct {
 	edit         bool // further reloads change the chain
 	slow         bool // links are also delayed
 	disk         bool // disks also hang or are full; it needs root
+	clock        bool // the wall clock of one node at a time is wrong
 	burst        bool // many jobs are due at once
 	upgrade      bool // its nodes begin on the previous version
 	oldKeys      bool // its jobs have only the keys of version 0.2
@@ -62,6 +64,8 @@ func parseSetup(name string) (setup, error) {
 			s.slow = true
 		case option == "disk" && !s.single():
 			s.disk = true
+		case option == "clock" && !s.single():
+			s.clock = true
 		case option == "burst":
 			s.burst = true
 		case option == "upgrade":
@@ -84,6 +88,9 @@ func parseSetup(name string) (setup, error) {
 	if s.hasWorkers() && (s.wipe || s.apply || s.packets || s.Volatile) {
 		return s, fmt.Errorf("setup %q: +workers and +confined do not fit +wipe, +join, +apply, +packets or +volatile", name)
 	}
+	if s.clock && (s.upgrade || s.Joins || s.disk) {
+		return s, fmt.Errorf("setup %q: +clock needs the other nodes to be healthy, so it excludes +upgrade, +join, +workers, +confined and +disk", name)
+	}
 	if s.apply && s.wipe {
 		return s, fmt.Errorf("setup %q: the rules expect a wiped node to keep its jobs, which it does not with +apply", name)
 	}
@@ -103,6 +110,17 @@ func (s setup) single() bool { return len(s.Nodes) == 1 }
 func (s setup) gossip() bool { return !s.single() && s.Store == "" }
 
 func (s setup) hasWorkers() bool { return s.Workers != nil || s.Confined != nil }
+
+// binary returns the path of the agent with which the nodes begin.
+func (s setup) binary(t *testing.T) string {
+	switch {
+	case s.upgrade:
+		return testcluster.PreviousBinary(t)
+	case s.clock:
+		return shiftedBinary(t)
+	}
+	return testcluster.Binary(t)
+}
 
 // beat returns the interval of the instants at which many jobs are due, and for how many seconds they are being started.
 func (s setup) beat() (every time.Duration, starting float64) {

@@ -21,6 +21,8 @@ type Evidence struct {
 	Roles    []RoleChange // oldest first
 	Requests []Request
 	Reports  []Report // in the order of arrival
+	// Messages are those of onProblem that the webhook has accepted, in the order of arrival.
+	Messages []Message
 	// Problems lists agents that exited by themselves, did not stop, or did not answer at the end.
 	Problems []string
 
@@ -51,6 +53,8 @@ type Setup struct {
 	Confined []string
 	// Volatile: the nodes have no dataDir.
 	Volatile bool
+	// MinGrace is health.minGrace. It is 0 if the nodes do not have onProblem.
+	MinGrace time.Duration
 	// Rules names the rules that apply; nil for all.
 	Rules []string
 	// Failover bounds the time that the cluster needs to adapt when a fault begins or ends.
@@ -79,7 +83,7 @@ type Job struct {
 	OnMissed string
 	Forbid   bool
 	Replace  bool     // some of its runs last for Hang
-	Retries  int      // each after RetryDelay
+	Retries  int      // each after RetryDelay; may be Forever
 	Uses     string   // a limit
 	Nodes    []string // that match its key nodes, without confined workers that it refuses; nil for all
 	Unready  string   // the one of them that lacks its program; "" for none
@@ -105,6 +109,9 @@ type Job struct {
 func (j Job) countsFor(eventNode, node string) bool {
 	return j.Policy != EveryNode || eventNode == node
 }
+
+// Forever is the value of Job.Retries for maximumRetries: -1.
+const Forever = 1 << 30
 
 // RetryDelay is the delay before each retry.
 const RetryDelay = time.Second
@@ -143,6 +150,15 @@ const (
 	DiskFull  Kind = "disk-full"  // the dataDir has no free space
 	Reload    Kind = "reload"     // an unrelated job is added or removed, chains are edited, or a role changes, node by node
 	Stall     Kind = "stall"      // not injected: the machine was too busy to run the checker on time
+
+	WrongClock Kind = "wrong-clock" // the wall clock of the agent is shifted; that of its jobs is not
+)
+
+// These faults do not affect the cluster, so they excuse nothing that happens to other jobs.
+const (
+	Stuck        Kind = "stuck"         // the runs of one job hang, or fail if it retries Forever
+	WebhookError Kind = "webhook-error" // the receiver of onProblem answers with errors, or not at all
+	NoSecret     Kind = "no-secret"     // the file with the URL of that receiver is missing
 )
 
 // Fault is a fault of some nodes. To is when it was undone, for example by starting the agent.
@@ -150,6 +166,8 @@ type Fault struct {
 	Kind     Kind
 	Nodes    []string
 	From, To time.Time
+	Job      string        `json:",omitempty"` // that is Stuck
+	Shift    time.Duration `json:",omitempty"` // of a WrongClock
 	// Undoing is when the checker began to undo it. An agent that returns has started between then and To.
 	Undoing time.Time `json:",omitzero"`
 }
@@ -191,6 +209,21 @@ type Report struct {
 	Recovered bool      `json:"recovered,omitempty"`
 }
 
+// Message says that some problems have begun or ended. The JSON names are those of the template variables.
+type Message struct {
+	At        time.Time `json:"at"`
+	Sender    string    `json:"sender"`
+	ID        string    `json:"report_id"`
+	Recovered bool      `json:"recovered"`
+	Problems  []Problem `json:"problems"`
+}
+
+// Problem is an entry of a Message.
+type Problem struct {
+	Key, Code, Job, Node, Cause string
+	Jobs                        []string // that it holds up
+}
+
 // Records is the history of one job, for the whole cluster.
 type Records struct {
 	Runs   []api.Run
@@ -213,6 +246,14 @@ func (e *Evidence) nodesOf(j Job) []string {
 		return j.Nodes
 	}
 	return e.Setup.Nodes
+}
+
+// placesOf returns the nodes that each have their own firings of a job, or only anyNode if the cluster shares them.
+func (e *Evidence) placesOf(j Job) []string {
+	if j.Policy == EveryNode {
+		return e.nodesOf(j)
+	}
+	return []string{anyNode}
 }
 
 // inChain reports whether a job is a step or has steps.

@@ -17,11 +17,11 @@ var (
 	// halts keep the agent from acting.
 	halts = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Freeze, Stall}
 	// partitions keep a running agent from hearing the others. A frozen agent looks the same to them.
-	partitions = []Kind{Cut, StoreDown, Freeze, Stall}
+	partitions = []Kind{Cut, StoreDown, Freeze, Stall, WrongClock}
 	// silences keep a node from telling the others what it does.
-	silences = []Kind{Kill, Crash, PowerOff, Wipe, Cut, StoreDown, Freeze, Stall, DiskHang}
-	// outages are all faults but reloads.
-	outages = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Cut, StoreDown, Freeze, Stall, DiskHang, DiskFull}
+	silences = []Kind{Kill, Crash, PowerOff, Wipe, Cut, StoreDown, Freeze, Stall, DiskHang, WrongClock}
+	// outages are all faults of the cluster but reloads.
+	outages = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Cut, StoreDown, Freeze, Stall, DiskHang, DiskFull, WrongClock}
 	// allKinds are the outages and reloads.
 	allKinds = append([]Kind{Reload}, outages...)
 )
@@ -67,8 +67,9 @@ func (e *Evidence) quorate(from, to time.Time) bool {
 // minority may be in effect.
 func (e *Evidence) steady(from, to time.Time) bool {
 	since := from.Add(-e.Setup.Failover)
+	beginsOrEnds := func(f Fault) bool { return within(f.From, since, to) || within(f.To, since, to) }
 	return e.quorate(from, to) && !e.hit(anyNode, since, to, Reload) &&
-		!slices.ContainsFunc(e.Faults, func(f Fault) bool { return within(f.From, since, to) || within(f.To, since, to) })
+		!slices.ContainsFunc(e.faults(anyNode, since, to, outages...), beginsOrEnds)
 }
 
 // wipedAfter reports whether a node lost its dataDir after t.
@@ -99,6 +100,11 @@ func (e *Evidence) aliveUntil(r Run) time.Time {
 		return r.End
 	}
 	end := r.Start.Add(e.job(r.Job).Lasts)
+	for _, f := range e.faults(anyNode, r.Start, r.Start, Stuck) {
+		if f.Job == r.Job && e.job(r.Job).Retries != Forever {
+			end = f.Undoing
+		}
+	}
 	for _, f := range e.faults(r.Node, r.Start, end, PowerOff, Wipe) {
 		if f.From.Before(end) {
 			end = f.From

@@ -13,15 +13,11 @@ import (
 // are not among the records that nodes show. For an EveryNode job it is called for each node, and otherwise with anyNode.
 func (e *Evidence) absent(found func(j Job, firing time.Time, node string)) {
 	for _, j := range e.Jobs {
-		nodes := []string{anyNode}
-		if j.Policy == EveryNode {
-			nodes = e.nodesOf(j)
-		}
 		for _, firing := range e.firings(j) {
 			if j.Joins != "" && !e.recorded(e.job(j.Joins), firing, anyNode, api.OutcomeSuccess) {
 				continue
 			}
-			for _, node := range nodes {
+			for _, node := range e.placesOf(j) {
 				if len(e.attempts(j, firing, node)) == 0 && !e.mayBeSkipped(j, firing) {
 					found(j, firing, node)
 				}

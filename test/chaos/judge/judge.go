@@ -59,6 +59,7 @@ var rules = []rule{
 	{"drained-start", false, drainedStart},
 	{"unready-start", false, unreadyStart},
 	{"wrong-start", false, wrongStart},
+	{"early-start", false, earlyStart},
 	{"ran-in-pause", false, ranInPause},
 	{"forbid-overlap", false, forbidOverlap},
 	{"replace-overlap", false, replaceOverlap},
@@ -89,6 +90,8 @@ var rules = []rule{
 	{"repeated-alarm", false, repeatedAlarm},
 	{"missing-alarm", true, missingAlarm},
 	{"problem-stays", true, problemStays},
+	{"unreported-gap", false, unreportedGap},
+	{"no-recovery", true, noRecovery},
 }
 
 // Judge returns all broken promises.

@@ -198,6 +198,15 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"wrong-start", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 80, 0) }},
 		{"wrong-start", func(w *world) { w.erase("replace").fault(Kill, 60, 80, "a").run("replace", "a", 60, 1, 80, 0) }},
 		{"wrong-start", func(w *world) { w.erase("replace").hang("a", 60.3, Terminated).run("replace", "a", 60, 1, 80, 0) }},
+		{"wrong-start", func(w *world) { w.fault(WrongClock, 50, 70, "b").run("tick", "a", 120, 1, 65, 0) }},
+		{"early-start", func(w *world) {
+			w.fault(WrongClock, 50, 70, "a").run("tick", "a", 180, 1, 65, 0)
+			w.Jobs[0].Policy = Leader
+		}},
+		{"unreported-gap", func(w *world) { w.stuck() }},
+		{"no-recovery", func(w *world) { w.message("", 30, false) }},
+		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(WrongClock, 10, 90, "a") }},
+		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(NoSecret, 59, 70, "a") }},
 		{"ran-in-pause", func(w *world) { w.pause("tick") }},
 		{"ran-in-pause", func(w *world) { w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 90, 0) }},
 		{"forbid-overlap", func(w *world) { w.run("forbid", "a", 0, 1, 60.5, 0) }},

@@ -78,7 +78,7 @@ func wrongStart(e *Evidence) []Finding {
 				}
 			case e.manual(r):
 				fs.run(r, "is a manual start, but has YACRON2_FIRING")
-			case r.Start.Before(r.Firing) || !r.Firing.Truncate(j.Period).Equal(r.Firing):
+			case r.Start.Before(r.Firing) && !e.hadWrongClock(r) || !r.Firing.Truncate(j.Period).Equal(r.Firing):
 				fs.run(r, "was not due")
 			case j.Splay > 0 && r.Firing.After(e.From) && r.Start.Before(r.Firing.Add(e.Delays[r.Node])):
 				fs.run(r, "did not wait for its delay of %v", e.Delays[r.Node])

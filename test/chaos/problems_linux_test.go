@@ -1,0 +1,180 @@
+package chaos
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/chaos/judge"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// This file has the jobs, faults and receiver with which onProblem is checked.
+
+const (
+	minGrace = 10 * time.Second
+	// stuckTime allows for the next firing, its grace period and the message.
+	stuckTime = 3*minGrace + judge.ReportLimit
+
+	hangingJob   = "hanging"
+	retryingStep = "retrying"
+
+	stuckFile    = "stuck-"    // followed by the name of a job
+	stoppingFile = "stopping-" // followed by the name of a node, whose agent waits for its jobs
+	secretFile   = "secret-"   // followed by the name of a node; it contains the URL of the receiver
+
+	problemsPath = "/problems"
+	// noAnswer is the status of a receiver that lets its requests time out.
+	noAnswer = -1
+)
+
+// withProblems turns onProblem on, if a run is long enough for a job to be stuck. The previous version has no minGrace.
+func (s setup) withProblems(duration time.Duration) setup {
+	if duration >= longestRun && !s.upgrade && s.Rules == nil {
+		s.MinGrace = minGrace
+	}
+	return s
+}
+
+// stuckJobs returns the jobs that can get stuck. Other faults often make the hanging job fail or miss a firing, which is
+// reported as such. The step always has a retry ahead, so it is reported only for being overdue.
+func stuckJobs() []job {
+	const isStuck = "[ -e " + stuckFile + "$YACRON2_JOB_NAME ]"
+	return []job{
+		{
+			Job:    judge.Job{Name: hangingJob, Period: 4 * time.Second, Forbid: true},
+			script: "while " + isStuck + "; do [ ! -e " + stoppingFile + "$" + nodeVariable + " ] || { code=1; break; }; sleep 1; done",
+		},
+		{Job: judge.Job{Name: "feed", Period: 6 * time.Second, OnMissed: judge.RunAll}},
+		{Job: judge.Job{Name: retryingStep, After: []string{"feed"}, Retries: judge.Forever}, script: "! " + isStuck + " || code=1"},
+	}
+}
+
+// problemFaults returns stuck jobs and faults of the delivery, independent of the other faults so that they overlap.
+func (p planner) problemFaults(duration time.Duration) []step {
+	if p.setup.MinGrace == 0 {
+		return nil
+	}
+	steps := []step{
+		{at: p.between(0, 15), length: stuckTime, fault: judge.Stuck, job: hangingJob},
+		{at: p.between(0, 15), length: stuckTime, fault: judge.Stuck, job: retryingStep},
+		{at: p.between(10, 50), length: p.between(30, 130), fault: judge.NoSecret},
+	}
+	statuses := []int{http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusTooManyRequests, noAnswer}
+	for at := p.between(20, 50); at < duration; at += p.between(30, 70) {
+		length := min(p.between(5, 25), duration-at)
+		steps = append(steps, step{at: at, length: length, fault: judge.WebhookError, status: statuses[p.IntN(len(statuses))]})
+		at += length
+	}
+	return steps
+}
+
+// configureProblems gives a node onProblem, with a URL below that of its webhook.
+func (r *run) configureProblems(n *testcluster.Node, webhook string) {
+	settings := object{"health": object{"minGrace": r.setup.MinGrace.String()}}
+	if !n.Confined {
+		secret := r.file(secretFile + n.NodeName)
+		r.must(os.WriteFile(secret, []byte(webhook+problemsPath), 0o600))
+		settings["onProblem"] = webhookWith(object{"fromFile": secret}, "report_id recovered problems")
+	}
+	n.WriteFile("problems.yaml", toJSON(settings))
+}
+
+// receiveProblems is the receiver of onProblem.
+func (r *run) receiveProblems(w http.ResponseWriter, request *http.Request) {
+	body, err := io.ReadAll(request.Body)
+	if err != nil {
+		return // the sender was killed
+	}
+	var m judge.Message
+	if err := json.Unmarshal(body, &m); err != nil {
+		r.problem("a message of onProblem is malformed: %v: %s", err, body)
+	}
+	switch status := int(r.webhookStatus.Load()); status {
+	case 0:
+		r.note(func(e *judge.Evidence) {
+			m.At, m.Sender = now(), request.PathValue("node")
+			e.Messages = append(e.Messages, m)
+		})
+	case noAnswer:
+		<-request.Context().Done()
+	default:
+		w.WriteHeader(status)
+	}
+}
+
+// removeSecret takes the URL away from the node that has sent the newest message, or else from the first node.
+func (r *run) removeSecret(s step) {
+	s.nodes = r.setup.Nodes[:1]
+	r.note(func(e *judge.Evidence) {
+		if len(e.Messages) > 0 {
+			s.nodes = []string{e.Messages[len(e.Messages)-1].Sender}
+		}
+	})
+	secret := r.file(secretFile + s.nodes[0])
+	r.during(s, func() func() {
+		r.must(os.Rename(secret, secret+".away"))
+		return func() { r.must(os.Rename(secret+".away", secret)) }
+	})
+}
+
+// awaitFirstSuccesses waits until the jobs that will get stuck have succeeded. Until then, their grace period is a day.
+func (r *run) awaitFirstSuccesses() {
+	for _, j := range stuckJobs() {
+		testcluster.Eventually(r.t, "a success of "+j.Name, func() error {
+			isSuccess := func(m judge.Report) bool { return m.Job == j.Name && m.Hook == "onSuccess" }
+			return testcluster.Expect("reported", slices.ContainsFunc(r.snapshot().Reports, isSuccess), true)
+		})
+	}
+}
+
+// stick keeps a job from succeeding until its gap is long enough to be judged, and has been reported. Without a message,
+// the job stays stuck for as long again, because the other faults extend the time that a message may take.
+func (r *run) stick(s step) {
+	from, unmark := now(), r.mark(stuckFile+s.job)
+	var look func()
+	look = func() {
+		if now().Before(from.Add(2*s.length)) && !r.hasReportedGap(s.job) {
+			r.schedule(now().Add(5*time.Second), look)
+			return
+		}
+		undoing := now()
+		unmark()
+		r.note(func(e *judge.Evidence) {
+			e.Faults = append(e.Faults, judge.Fault{Kind: judge.Stuck, Job: s.job, From: from, Undoing: undoing, To: now()})
+		})
+	}
+	r.schedule(from.Add(s.length), look)
+}
+
+func (r *run) hasReportedGap(job string) bool {
+	e := r.snapshot()
+	e.To = now()
+	return slices.ContainsFunc(e.LongGaps(), func(g judge.Gap) bool {
+		_, reported := e.ReportOf(g)
+		return g.Job == job && reported
+	})
+}
+
+// mark creates a file that the jobs look for, and returns the function that removes it.
+func (r *run) mark(name string) (remove func()) {
+	r.must(os.WriteFile(r.file(name), nil, 0o600))
+	return func() { r.must(os.Remove(r.file(name))) }
+}
+
+// logGaps says how each long gap was reported. A run with onProblem fails if its rule had nothing to judge.
+func logGaps(t *testing.T, e *judge.Evidence) {
+	gaps := e.LongGaps()
+	if e.Setup.MinGrace > 0 && len(gaps) == 0 {
+		t.Error("no job was overdue for long enough to need a message")
+	}
+	for _, g := range gaps {
+		if p, reported := e.ReportOf(g); reported {
+			t.Logf("job %s was overdue for %v, and was reported with the code %s", g.Job, g.To.Sub(g.From).Round(time.Second), p.Code)
+		}
+	}
+}
