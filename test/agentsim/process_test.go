@@ -57,6 +57,9 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	if m.mixed && p.job != "broken" && time.Since(m.began) > relief {
 		lasts, fails = 0, 0
 	}
+	if m.behave != nil {
+		lasts, fails = m.behave(p.attempt)
+	}
 	ctx, cancel := context.WithCancel(m.alive)
 	p.cancel = cancel
 	if reason := m.Obstacle(spec); reason != "" {

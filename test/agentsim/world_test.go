@@ -70,6 +70,9 @@ type world struct {
 	changing   time.Time // when the roster was last seen incomplete
 	nameless   bool      // a journal was lost before the store had the name of its node, so its runs count for a day
 
+	// behave replaces what the command of a process says. It may be nil.
+	behave func(attempt) (milliseconds, failsOneIn uint32)
+
 	mu        sync.Mutex // guards what follows
 	log       strings.Builder
 	processes []*process
