@@ -17,7 +17,6 @@ import (
 )
 
 const (
-	day   = 24 * time.Hour
 	week  = 7 * day
 	month = 30 * day
 )

@@ -173,8 +173,8 @@ func (j job) keys(hook object) object {
 	if j.Retries > 0 {
 		delay := judge.RetryDelay.Seconds()
 		retry := object{"maximumRetries": j.Retries, "initialDelay": delay, "maximumDelay": delay, "backoffMultiplier": 1}
-		if j.Retries == judge.Forever {
-			retry["maximumRetries"] = -1
+		if j.Retries == judge.Forever { // Its runs are rare, so that a crash seldom gives it another problem.
+			retry["maximumRetries"], retry["initialDelay"], retry["maximumDelay"] = -1, 15, 15
 		}
 		if j.FinalCode != 0 {
 			retry["exceptCodes"] = []int{j.FinalCode}

@@ -83,7 +83,7 @@ type Job struct {
 	OnMissed string
 	Forbid   bool
 	Replace  bool     // some of its runs last for Hang
-	Retries  int      // each after RetryDelay; may be Forever
+	Retries  int      // each after at least RetryDelay; may be Forever
 	Uses     string   // a limit
 	Nodes    []string // that match its key nodes, without confined workers that it refuses; nil for all
 	Unready  string   // the one of them that lacks its program; "" for none

@@ -55,7 +55,11 @@ func (e *Evidence) healthy(nodes []string, from, to time.Time) []string {
 
 // quorate reports whether enough nodes for Leader jobs were healthy during a period.
 func (e *Evidence) quorate(from, to time.Time) bool {
-	n := len(e.healthy(e.voters(from, to), from, to))
+	return e.isQuorum(len(e.healthy(e.voters(from, to), from, to)), from, to)
+}
+
+// isQuorum reports whether a number of voters was enough for Leader jobs during a period.
+func (e *Evidence) isQuorum(n int, from, to time.Time) bool {
 	if e.Setup.Store != "" {
 		return n > 0
 	}

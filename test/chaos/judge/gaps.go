@@ -119,21 +119,22 @@ func unreportedGap(e *Evidence) []Finding {
 func (e *Evidence) reportDeadline(at time.Time) time.Time {
 	for left := ReportLimit; left > 0; at = at.Add(time.Second) {
 		hasSecret := func(node string) bool { return !e.hit(node, at, at, NoSecret) }
-		hasSender := slices.ContainsFunc(e.healthy(e.voters(at, at), at, at), hasSecret)
-		if hasSender && e.quorate(at, at) && !e.hit(anyNode, at, at, WebhookError) {
+		working := filter(e.voters(at, at), func(node string) bool { return !e.hit(node, at, at, outages...) })
+		if slices.ContainsFunc(working, hasSecret) && e.isQuorum(len(working), at, at) && !e.hit(anyNode, at, at, WebhookError) {
 			left -= time.Second
 		}
 	}
 	return at
 }
 
-// ReportOf returns a problem that has told the receiver of a gap in time. That may be an older problem that is still open.
+// ReportOf returns a problem that has told the receiver of a gap in time. That may be an older problem, but not one that
+// has ended during ReportLimit. The problem of a job before a step does not explain a round in which the step was ready.
 func (e *Evidence) ReportOf(g Gap) (Problem, bool) {
 	deadline := e.reportDeadline(g.From)
 	for _, in := range e.incidents() {
-		namesJob := in.Job == g.Job || slices.Contains(in.Jobs, g.Job)
+		namesJob := in.Job == g.Job || in.Job == "" && slices.Contains(in.Jobs, g.Job)
 		namesHost := g.Node == anyNode || in.Node == g.Node || len(e.Setup.Nodes) == 1
-		inTime := !in.began.After(deadline) && (in.ended.IsZero() || in.ended.After(g.From))
+		inTime := !in.began.After(deadline) && (in.ended.IsZero() || in.ended.After(g.From.Add(ReportLimit)))
 		if namesJob && namesHost && inTime {
 			return in.Problem, true
 		}

@@ -40,7 +40,7 @@ func TestGapsAndRecoveries(t *testing.T) {
 		"unreported-gap": {
 			"a late message":               func(w *world) { w.message("first", 301, false) },
 			"a message about another job":  func(w *world) { w.message("tick", 200, false) },
-			"a problem that had ended":     func(w *world) { w.message("first", 10, false).message("first", 90, true) },
+			"a problem that ends too soon": func(w *world) { w.message("first", 10, false).message("first", 250, true) },
 			"a gap that has ended":         func(w *world) { w.repaired() },
 			"one node lacks its secret":    func(w *world) { w.fault(NoSecret, 1, 400, "a") },
 			"one node is down":             func(w *world) { w.fault(Kill, 1, 400, "a") },
