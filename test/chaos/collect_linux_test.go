@@ -147,7 +147,7 @@ func (r *run) collectDisplaced(n *testcluster.Node) {
 	defer cancel()
 	for _, p := range seen.Runs {
 		shown, watched := seen.Shown[p.Job]
-		if !watched || p.Node != n.NodeName || p.Start.Before(seen.From) || p.Start.After(seen.Healed) || slices.ContainsFunc(shown.Runs, func(s api.Run) bool { return s.ID == p.ID }) {
+		if !watched || p.Node != n.NodeName || p.Start.Before(seen.From) || p.Start.After(seen.To) || slices.ContainsFunc(shown.Runs, func(s api.Run) bool { return s.ID == p.ID }) {
 			continue
 		}
 		if record, err := n.Client.RunRecord(ctx, p.Job, p.ID); err == nil && record.Run != nil {
