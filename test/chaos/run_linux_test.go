@@ -28,6 +28,9 @@ const (
 	// settleLimit is how long records and reports may take after that, or after the last firing that was
 	// queued until then. A node without a majority waits two minutes before it records a miss.
 	settleLimit = 150 * time.Second
+	// settlePasses is how often the nodes are asked at least before a finding stands. On a busy machine, one pass can
+	// take all of settleLimit, and one answer cannot tell a problem that stays from one that comes and goes.
+	settlePasses = 5
 )
 
 // run is one cluster under test. Only the test's goroutine injects faults.
@@ -215,7 +218,7 @@ func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 
 // settle judges the evidence repeatedly, until there is no finding or the time is up.
 func (r *run) settle() (*judge.Evidence, []judge.Finding) {
-	for {
+	for pass := 1; ; pass++ {
 		for _, n := range r.cluster.Nodes {
 			r.expectRunning(n)
 			r.collect(n, true)
@@ -232,7 +235,7 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 		if slices.ContainsFunc(findings, func(f judge.Finding) bool { return !f.Eventual }) {
 			deadline = e.To.Add(settleLimit / 10) // the run has failed; this only removes findings about the last firings
 		}
-		if len(findings) == 0 || now().After(deadline) {
+		if len(findings) == 0 || pass >= settlePasses && now().After(deadline) {
 			return e, findings
 		}
 		<-time.After(4 * time.Second)
