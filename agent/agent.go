@@ -228,7 +228,7 @@ func (a *Agent) Stop(ctx context.Context) error {
 // stopLimit is how long the components may take to stop after the last job has ended.
 const stopLimit = reportStopLimit + 5*time.Second
 
-// ErrStopHangs means that Stop has given up. The process must exit, which is as safe as a crash.
+// ErrStopHangs means that Stop timed out. The process must exit; the next agent recovers as it would after a crash.
 var ErrStopHangs = errors.New("the shutdown did not finish within " + stopLimit.String() + ": check for a disk or a mount that does not respond")
 
 func (a *Agent) shutdown(ctx context.Context) error {

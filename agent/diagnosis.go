@@ -201,7 +201,7 @@ func (d *diagnosis) certificates() []api.Certificate {
 	return list
 }
 
-// firstBeat is how long after the start of a run its node's first heartbeat may arrive.
+// firstBeat is the time allowed between the start of a run and the first heartbeat of the run's node.
 const firstBeat = 5 * time.Second
 
 // HeartbeatLost reports whether a run's heartbeat in the lease store has stopped. It returns false for runs

@@ -114,7 +114,8 @@ func (l leftover) after(id *roster.Identity, standing roster.Standing) leftover 
 // stopsJobsOf reports whether the leftover member list prevents any job in cfg from running.
 func (l leftover) stopsJobsOf(cfg *config.Config) bool { return l.holds && cfg.HasClusterJobs() }
 
-// restrict returns the configuration to put into effect. It adds the file to seen, so that its deletion causes a reload.
+// restrict returns the configuration to put into effect. It adds the file of the member list to seen, so that
+// deleting the file causes a reload.
 func (l leftover) restrict(cfg *config.Config, seen watch.Stamps) *config.Config {
 	if !l.stopsJobsOf(cfg) {
 		return cfg

@@ -21,8 +21,8 @@ import (
 // recordsLimit is how long shutdown waits for peers to receive the newest records.
 const recordsLimit = time.Second
 
-// wire builds the parts of the agent. Each part receives the earlier parts that it needs. It can reach later
-// parts only through the functions in callbacks.go.
+// wire builds the parts of the agent in dependency order, and passes each part its dependencies. If a part needs a
+// part that is built later, it must use the functions in callbacks.go.
 func (a *Agent) wire(cfg *config.Config) error {
 	if cfg.Apply != nil && !a.durable() {
 		return errApplyNeedsDataDir

@@ -62,8 +62,8 @@ func (a *Agent) stopSharedJobs(ctx context.Context) {
 	}
 }
 
-// leave takes this worker out of its cluster, if its runs of shared jobs end within leaveWait. The worker
-// stops starting shared jobs even if the wait times out.
+// leave removes this worker from its cluster, provided that the shared jobs running on it finish within leaveWait.
+// The worker stops starting shared jobs even if the wait times out.
 func (a *Agent) leave(ctx context.Context) (result api.Departure, err error) {
 	if err := a.membership.roster.BeginLeave(); err != nil {
 		return result, err

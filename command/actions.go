@@ -43,7 +43,7 @@ jobs were added, changed and removed.`)
 	}
 }
 
-// namedJobs is how many of the jobs of a reload a table names in each list.
+// namedJobs is the maximum number of job names shown in each list of jobs that a reload has affected.
 const namedJobs = 20
 
 func actionRow(a api.Action) []string {

@@ -104,10 +104,10 @@ func adviceOnJobs(c *api.Cluster, stuck ...string) string {
 		shortID(c.JobSetID), len(names), shortID(ids[0]), textIf(c.ElectLeader, ", so its new and changed Leader jobs will not run"), compare)
 }
 
-// rolloutTime is for how long different jobs pass as a rollout.
+// rolloutTime is how long nodes may have different jobs before the difference no longer counts as a normal rollout.
 const rolloutTime = 10 * time.Minute
 
-// driftText says how serious it is that peers have had other jobs for some time.
+// driftText explains how serious it is that the peers' jobs differ, given how long the difference has lasted.
 func driftText(c *api.Cluster, lasted time.Duration) string {
 	switch {
 	case c.ElectLeader && !c.Quorate:

@@ -81,7 +81,8 @@ type agentProcess struct {
 	warn    func(format string, args ...any)
 }
 
-// settleTime is how soon after a start the first states of all jobs are usually written, which leaves garbage too.
+// settleTime is the delay after startup before unused memory is released. By then, the initial states of all
+// jobs have usually been written, which also produces garbage.
 const settleTime = 10 * time.Second
 
 // releaseMemory returns unused memory to the system. The buffers in a sync.Pool survive one collection, so it runs two.
@@ -92,7 +93,7 @@ func releaseMemory() {
 
 // runAgent runs an agent until a signal stops it, and reports its state to systemd.
 func runAgent(ctx context.Context, e Env, options agent.Options) error {
-	// Before the start, so that a signal during it is not lost.
+	// Subscribe to signals before starting the agent, so that a signal that arrives during startup is not lost.
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	if upgradeSignal != nil {
@@ -170,9 +171,9 @@ var errAbandoned = errors.New("received a third signal: exiting without waiting 
 // supervisors send them both to the process and to its group.
 const sameSignal = 200 * time.Millisecond
 
-// supervise passes signals on to a started agent until it has stopped. It calls
-// stopping when the first of them asks for that. If that is the signal restart, which may be nil, the agent
-// leaves its jobs to the next one.
+// supervise forwards signals to a started agent until the agent has stopped. It calls the stopping callback when
+// shutdown begins. If the shutdown was requested with the restart signal, the agent leaves its jobs running for the
+// next agent. restart may be nil.
 func supervise(a lifecycle, signals <-chan os.Signal, restart os.Signal, stopping func()) error {
 	ctx := context.Background()
 	// Reload in another goroutine, so that a signal to stop does not wait for it. Several

@@ -100,7 +100,8 @@ func (p *agentProcess) Upgrade(ctx context.Context) error {
 	if _, failure := unix.FcntlInt(state.Fd(), unix.F_SETFD, 0); err != nil || failure != nil {
 		return fmt.Errorf("upgrade: %w", errors.Join(err, failure))
 	}
-	// These would end the next agent before it has handlers. It reads the configuration anyway.
+	// These signals would kill the next agent before it has installed its handlers. Ignoring SIGHUP is safe, because
+	// the next agent reads the configuration anyway.
 	signal.Ignore(syscall.SIGHUP, syscall.SIGUSR2)
 	signal.Stop(p.signals)
 	var pending []string

@@ -203,7 +203,7 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 	return p, err
 }
 
-// isCurrent reports whether the current version has some content, and no node needs it signed again.
+// isCurrent reports whether the current version already has the given content and does not need to be signed again.
 func (a *applying) isCurrent(content string) bool {
 	if len(a.status.Versions) == 0 || slices.ContainsFunc(a.status.Nodes, func(n api.ApplyNode) bool { return n.Error != "" && !n.Confined }) {
 		return false

@@ -71,7 +71,7 @@ func printAudit(e Env, a *api.Audit, all bool) {
 	}
 }
 
-// verdictText sums up an audit. It does not pass over the firings that were not judged.
+// verdictText summarizes an audit, including the number of firings that could not be judged.
 func verdictText(a *api.Audit) string {
 	var due, unaccounted, twice, unjudged int64
 	for _, j := range a.Jobs {

@@ -50,8 +50,9 @@ known, 2 invalid usage.`)
 	}
 }
 
-// confirmSecondCopy warns of the jobs that may still run, among the first jobs to repeat and those after them. On a
-// terminal, it returns an error unless the user agrees.
+// confirmSecondCopy warns if a job that is about to be repeated may still be running. It checks the jobs in firsts
+// and the steps that depend on them. After such a warning on a terminal, it returns an error unless the user
+// confirms.
 func (c *command) confirmSecondCopy(chain *api.Chain, firsts []api.Step) error {
 	repeated, risky := make(map[string]bool), false
 	for _, s := range firsts {

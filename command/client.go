@@ -114,7 +114,8 @@ func (c *command) fetchJobs(ctx context.Context) ([]api.Job, error) {
 	return c.client.Jobs(ctx)
 }
 
-// clusterFlag adds the option to cover all nodes. Without it, tables do and JSON does not.
+// clusterFlag adds the -cluster option, which includes all nodes. By default, tables include all nodes and JSON
+// output includes only the connected node.
 func (c *command) clusterFlag() {
 	c.flags.toggle("cluster", "Include all nodes of the cluster. This is the default except for JSON output; use -cluster=false for the connected node only.",
 		func(on bool) { c.cluster = &on })

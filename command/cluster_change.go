@@ -15,7 +15,7 @@ const adminHelp = `
 Needs a token with the admin scope. On the agent's Unix socket, root and the
 agent's account can run this command without a token.`
 
-// changeError explains the error of a change of members. It may be nil.
+// changeError explains why a membership change failed. It returns nil if err is nil.
 func changeError(err error) error {
 	response, ok := errors.AsType[*api.Error](err)
 	switch {
@@ -30,7 +30,7 @@ func changeError(err error) error {
 	return ifNotFound(err, tooOld("to change members"))
 }
 
-// warnBehind names the members that still accept a key.
+// warnBehind warns about the members that were not reached, and so still accept the old key of the named node.
 func warnBehind(e Env, behind []string, name string) {
 	if len(behind) > 0 {
 		e.warnf("these nodes were not reached, and will accept the old key of %s until another member updates them: %s", name, strings.Join(behind, ", "))

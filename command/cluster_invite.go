@@ -47,7 +47,7 @@ expires or is revoked.`+adminHelp)
 	}
 }
 
-// inviteFlags adds the options of a new invitation. The result reads them.
+// inviteFlags adds the options of a new invitation. The returned function builds the request from the parsed options.
 func (c *command) inviteFlags() func() api.InviteRequest {
 	var q api.InviteRequest
 	var removeAfter time.Duration
@@ -70,7 +70,7 @@ func (c *command) inviteFlags() func() api.InviteRequest {
 	}
 }
 
-// firstTerm returns an option of a request that describes the new member; "" if there is none.
+// firstTerm returns the name of the first option set in q that describes the new member, or "" if none is set.
 func firstTerm(q api.InviteRequest) string {
 	return cmp.Or(
 		textIf(q.Worker, "-worker"),
@@ -119,7 +119,7 @@ func (c *command) listInvitations(ctx context.Context) error {
 	})
 }
 
-// invitationOptions returns the options that make such an invitation.
+// invitationOptions returns the command-line options that would create an invitation like i.
 func invitationOptions(i api.Invitation) string {
 	removeAfter := time.Duration(i.RemoveAfter * float64(time.Second))
 	options := cmp.Or(textIf(i.Confined, "-confined"), textIf(i.Worker, "-worker"))

@@ -173,7 +173,7 @@ func (s *nodeSetup) bind() (net.Listener, error) {
 		return nil, nil
 	}
 	port, err := net.Listen(bind.TCP(s.port))
-	// An agent that has just been removed is about to close it.
+	// An agent that has just been removed from its cluster may still hold the port, so retry for a short time.
 	for began := time.Now(); err != nil && s.identity != nil && s.cfg.Cluster != nil && time.Since(began) < portWait; {
 		<-time.After(portWait / 100)
 		port, err = net.Listen(bind.TCP(s.port))

@@ -69,7 +69,7 @@ func conflicts(c *api.Cluster) []string {
 	return list
 }
 
-// clusterOff explains an answer without a cluster and returns false if it has one.
+// clusterOff reports whether the agent is running without a cluster. If so, it also prints an explanation.
 func clusterOff(e Env, cluster *api.Cluster) bool {
 	switch {
 	case cluster.Enabled:

@@ -10,7 +10,8 @@ import (
 // columnWidths are the widths of the columns of a table, in characters.
 type columnWidths []int
 
-// maxExcess is by how many characters a cell may be longer than nine in ten of its column, and still widen it.
+// maxExcess is the number of characters by which a cell may exceed the 90th percentile of the cell lengths in its
+// column. Longer cells do not widen the column.
 const maxExcess = 30
 
 // fit widens the columns for some rows, of which the first may be a header. It ignores unusually long cells.

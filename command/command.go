@@ -98,7 +98,8 @@ func wrap(text, indent string) string {
 
 // Run parses the arguments and executes the command.
 func (c *command) Run(args []string) int {
-	// Before parsing, which may stop at an earlier option or at a misspelling of this one.
+	// Look for -detailed-exitcode before parsing, because parsing may fail at an earlier option or at a misspelling
+	// of this option.
 	c.misuseFails = c.flags.Lookup(detailedExitcode) != nil &&
 		slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") && strings.Contains(arg, "-detailed") })
 	if err := c.parse(args); err != nil {

@@ -78,7 +78,8 @@ func (c *command) AutocompleteFlags() complete.Flags {
 	return flags
 }
 
-// predictValue completes the value of an option by what its help calls it.
+// predictValue chooses the completions for an option's value, based on the option's name and on the placeholder in
+// its help text, such as FILE.
 func predictValue(f *flag.Flag) complete.Predictor {
 	switch value, _ := flag.UnquoteUsage(f); {
 	case value == "":

@@ -51,7 +51,7 @@ It covers keys, types and ranges. yacron2 validate checks everything.`)
 	return func(context.Context) error { return c.json(config.JSONSchema(), "  ") }
 }
 
-// printValues lists values. They come last in their lines, since some are long.
+// printValues prints a table of configuration values. The value is the last column, because some values are long.
 func printValues(e Env, list []config.Value) {
 	table(e.Stdout, []string{"KEY", "FROM", "VALUE"}, each(list, func(v config.Value) []string {
 		return []string{v.Key, v.Origin.String(), valueText(v.Text)}

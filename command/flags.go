@@ -113,7 +113,7 @@ func (f flagSet) period(from, to *time.Time, now func() time.Time, fromUsage, to
 	})
 }
 
-// bound adds an option that takes what instant does, but for which a date is a whole day.
+// bound adds an option that accepts the same formats as instant, but treats a date as a whole day.
 func (f flagSet) bound(name, usage string) *bound {
 	b := new(bound)
 	f.Func(name, usage, func(value string) (err error) {
@@ -132,7 +132,7 @@ func (f flagSet) duration(d *time.Duration, name, usage string) {
 	})
 }
 
-// lifetime is duration for values from a second to longest.
+// lifetime is like duration, but accepts only values between one second and longest.
 func (f flagSet) lifetime(d *time.Duration, longest time.Duration, name, usage string) {
 	f.Func(name, usage, func(value string) (err error) {
 		if *d, err = parseDuration(value); err != nil || *d < time.Second || *d > longest {
@@ -142,7 +142,7 @@ func (f flagSet) lifetime(d *time.Duration, longest time.Duration, name, usage s
 	})
 }
 
-// parseDuration reads a duration as the configuration has it. It also takes a sign, and a bare 0.
+// parseDuration parses a duration in the syntax of the configuration. It also accepts a sign, and 0 without a unit.
 func parseDuration(value string) (time.Duration, error) {
 	if d, err := time.ParseDuration(value); err == nil {
 		return d, nil

@@ -110,7 +110,7 @@ func summaryState(j *api.JobSummary) string {
 	return "not due"
 }
 
-// lastText says how a run ended on another node, whose instants are not checked.
+// lastText says how and when a run ended on another node. It omits the time if that node sent an invalid timestamp.
 func lastText(last *api.LastSummary, now time.Time) string {
 	text := exitText(string(last.Outcome), last.ExitCode)
 	if at, err := time.Parse(time.RFC3339Nano, string(last.FinishedAt)); err == nil {

@@ -36,7 +36,7 @@ func healthOf(j *api.Job, chained bool) *api.JobHealth {
 	return health.Judge(j, facts).Health()
 }
 
-// listedSteps is how many of the steps that a condition holds up are named.
+// listedSteps is the maximum number of blocked steps that are listed by name for a condition.
 const listedSteps = 3
 
 func conditionText(c api.Condition, now time.Time) string {
@@ -45,8 +45,8 @@ func conditionText(c api.Condition, now time.Time) string {
 
 func repairText(c api.Condition) string { return c.Advice + ": " + c.Command }
 
-// conditionRows returns each condition of a job, with its repair below it, and the workers that do not get it.
-// h may be nil.
+// conditionRows returns a row for each condition of a job, each followed by the suggested repair. It then adds a row
+// for each worker from which the job is withheld. h may be nil.
 func conditionRows(h *api.JobHealth, now time.Time) (rows [][2]string) {
 	if h == nil {
 		return nil

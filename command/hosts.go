@@ -10,13 +10,14 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// listedHosts is how many names of hosts or jobs a message has.
+// listedHosts is the maximum number of host or job names that a message lists.
 const listedHosts = 10
 
 const confinedHint = "this confined worker shows only its own host: ask a voter to see the other hosts"
 
-// namesakes returns the jobs that have the name in the arguments: first that of the connected node, if any, and then
-// those of other hosts. Without a node in the options, a shared job hides these. Errors are left to the next request.
+// namesakes returns all jobs with the name given on the command line: first the connected node's job, if any, and
+// then the jobs of other hosts. If node is "" and a shared job has the name, only the shared job is returned. Errors
+// are ignored, because the caller's next request reports them.
 func (c *command) namesakes(ctx context.Context, node string) []api.Job {
 	own, err := c.client.Job(ctx, c.job)
 	if err != nil && api.StatusOf(err) != http.StatusNotFound {
@@ -66,7 +67,8 @@ func (c *command) chooseNode(ctx context.Context, node string) (string, error) {
 	return node, nil
 }
 
-// chooseNodeStrictly is chooseNode for the requests in which an agent before 0.4 would ignore the node.
+// chooseNodeStrictly is like chooseNode, but fails if a node is selected and the agent is older than version 0.4. It
+// is used for requests in which such an agent would ignore the node.
 func (c *command) chooseNodeStrictly(ctx context.Context, node string) (string, error) {
 	if node == allNodes || node == api.OwnerNode {
 		return "", usagef("-node=%s: must be the name of a node", node)
@@ -132,7 +134,8 @@ func delayText(seconds float64, node string) string {
 	return textIf(seconds > 0, "starts "+secondsText(&seconds)+" after each firing on "+cmp.Or(node, "this node"))
 }
 
-// lackedJobsAdvice names the jobs that only some nodes have, if the nodes differ in nothing else; otherwise "".
+// lackedJobsAdvice returns advice that lists the jobs that are missing on some nodes. It returns "" if no job is
+// missing, or if the nodes also have different definitions of the same job.
 func lackedJobsAdvice(differences []api.Differences) string {
 	const only, not = " (only on ", " (not on "
 	nodes := make(map[string][]string) // by the text before them

@@ -199,7 +199,7 @@ func (c *command) runningNodes(ctx context.Context) ([]string, error) {
 	return slices.Compact(nodes), err
 }
 
-// runningAnywhere is runningNodes, and covers all hosts that have their own job of that name.
+// runningAnywhere is like runningNodes, but also checks all hosts that have their own job with the same name.
 func (c *command) runningAnywhere(ctx context.Context) ([]string, error) {
 	jobs := c.namesakes(ctx, "")
 	if len(hostsOf(jobs)) == 0 {

@@ -100,14 +100,14 @@ func printRuns(e Env, runs []api.Run) {
 	}))
 }
 
-// recordsOf returns the newest n records that a query finds of the one job that it names.
+// recordsOf returns the newest n records that match q and whose job name is exactly q.Job.
 func recordsOf(ctx context.Context, client *api.Client, q api.RunQuery, n int) (records []api.RunRecord, err error) {
 	for more := true; more && len(records) < n; more = q.Cursor != "" {
 		page, err := client.QueryRuns(ctx, q)
 		if err != nil {
 			return nil, err
 		}
-		// A name with * is also a pattern.
+		// The agent treats a name that contains * as a pattern, so remove the records of other matching jobs.
 		records = append(records, slices.DeleteFunc(page.Runs, func(r api.RunRecord) bool { return r.Job != q.Job })...)
 		q.Cursor = page.NextCursor
 	}

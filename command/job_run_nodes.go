@@ -14,7 +14,8 @@ import (
 // allNodes is the value of -node for every node.
 const allNodes = "all"
 
-// checkMember refuses a command for all nodes on one that is confined, was removed, or has not joined its cluster.
+// checkMember returns an error if the connected node cannot run a command on all nodes, because it is confined, was
+// removed, or has not joined its cluster.
 func checkMember(cluster *api.Cluster) error {
 	if cluster.Confined {
 		return failf(confinedHint)
@@ -91,7 +92,8 @@ func (c *jobRun) allowedNodes(ctx context.Context, tagged []string) ([]string, e
 	return nodes, nil
 }
 
-// withoutAway removes the workers that have probably gone for good. If all have, they stay, so that the start fails.
+// withoutAway removes the workers that have probably left permanently. If no node would remain, it returns the list
+// unchanged, so that the start fails.
 func withoutAway(cluster *api.Cluster, nodes []string) []string {
 	present := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool {
 		return slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == node && p.Away })
@@ -224,7 +226,7 @@ func tagsByNode(cluster *api.Cluster) (tags map[string][]string, unseen []string
 	return tags, unseen
 }
 
-// narrowTo returns those of the job's nodes that are tagged, or all of them if -node is no tag.
+// narrowTo returns the job's nodes that are also in tagged. If -node does not name a tag, it returns nodes unchanged.
 func (c *jobRun) narrowTo(tagged, nodes []string) ([]string, error) {
 	if len(tagged) == 0 {
 		return nodes, nil

@@ -114,7 +114,8 @@ func (o *runOutput) number(line api.LogLine) int {
 	return n
 }
 
-// take prints a line of the live stream. What that has skipped or shortened comes from the stored output.
+// take prints a line of the live stream. Lines that the stream has skipped or shortened are fetched from the stored
+// output.
 func (o *runOutput) take(ctx context.Context, line api.LogLine) error {
 	n := o.number(line)
 	lastStored := n - 1
@@ -143,7 +144,7 @@ func (o *runOutput) print(line api.LogLine) error {
 	o.output.Lock()
 	defer o.output.Unlock()
 	n := o.number(line)
-	// Only a piece that the next one continues has an ID within a line, unless something is missing there.
+	// An ID with a dot points into the middle of a line. If no further piece follows, part of the line is missing.
 	incomplete := line.Shortened || !line.Partial && strings.Contains(line.ID, ".")
 	if incomplete && n > o.warned {
 		o.warned = n

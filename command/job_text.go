@@ -71,8 +71,9 @@ func owedText(o *api.Owed) string {
 	return count(int(o.Count), "firing") + ", " + spanText(o.First, o.Last) + waitsText(o.Waits)
 }
 
-// pendingRetry returns the retry that the agent shows, or else the one that a run announces; both may be nil. The agent
-// shows only the oldest, and not another node's of an EveryNode job.
+// pendingRetry returns the retry that the agent reports, or else the retry that the newest run announces. The
+// fallback is needed because the agent reports only the oldest retry, and omits other nodes' retries of an EveryNode
+// job. Both shown and newest may be nil.
 func pendingRetry(shown *api.PendingRetry, newest *api.Run, now time.Time) *api.PendingRetry {
 	if shown == nil && newest != nil && newest.RetryAt.After(now) {
 		return &api.PendingRetry{Attempt: newest.Attempt + 1, Firing: newest.Firing, At: newest.RetryAt}
@@ -92,7 +93,7 @@ func waitsText(reason string) string {
 	return prefixed("; waiting: ", strings.TrimPrefix(reason, "waiting "))
 }
 
-// runningText says on which nodes a job runs, and by which processes if that is one node.
+// runningText lists the nodes on which a job is running. It adds the process IDs unless there are several nodes.
 func runningText(j *api.Job) string {
 	var nodes []string
 	for _, r := range j.RunningOn {
@@ -167,7 +168,7 @@ func exitText(outcome string, code *int) string {
 	return outcome + " (" + codeText(*code) + ")"
 }
 
-// triggerText names a trigger, and the attempt from the second on.
+// triggerText returns the name of a trigger, followed by the attempt number if that number is greater than 1.
 func triggerText(trigger string, attempt int) string {
 	return trigger + textIf(attempt > 1, " "+strconv.Itoa(attempt))
 }

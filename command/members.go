@@ -191,7 +191,7 @@ func printDifferences(e Env, nodes []api.Differences) {
 	e.printSection([]string{"NODE", "JOB", "DIFFERENCE"}, rows)
 }
 
-// clockText says by how much a clock is ahead, as exactly as that is known.
+// clockText formats the offset of a clock, with its margin of error if the margin is at least a millisecond.
 func clockText(c *api.Clock) string {
 	if c == nil {
 		return ""

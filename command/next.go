@@ -153,8 +153,9 @@ func earliest(list []firing, n int) []firing {
 	return list[:min(len(list), n)]
 }
 
-// printOwed lists what a job, or all for "", still owes if an agent is named: the files can't show that.
-// An agent that does not answer is no error, since the coming firings are known without it.
+// printOwed lists the waiting firings of a job, or of all jobs if job is "". Only an agent knows these firings, so
+// nothing is printed unless an agent's address was given. An unreachable agent causes only a warning, because the
+// upcoming firings can be computed from the files.
 func (c *command) printOwed(ctx context.Context, job string) {
 	if c.address == "" {
 		return

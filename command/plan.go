@@ -173,7 +173,7 @@ func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []con
 	return p, nil
 }
 
-// compareJobs returns what it takes to turn the current jobs into others.
+// compareJobs returns the changes that turn the current jobs into the given jobs.
 func compareJobs(current *api.Definitions, jobs []config.Definition) plan {
 	p := plan{Node: current.Node, Jobs: []jobChange{}}
 	gone := make(map[string]api.Definition, len(current.Jobs))
@@ -212,7 +212,7 @@ func compareJobs(current *api.Definitions, jobs []config.Definition) plan {
 	return p
 }
 
-// compareKeys returns the keys whose values differ, those that are no longer set last.
+// compareKeys returns the keys whose values differ. Keys that are no longer set come last.
 func (p *plan) compareKeys(before, after []api.DefinedValue) (changes []keyChange) {
 	unset := make(map[string]*api.DefinedValue, len(before))
 	for i := range before {

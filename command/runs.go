@@ -78,7 +78,7 @@ func (e *Env) noteEmptyPeriod(from, to time.Time) {
 	}
 }
 
-// noteCoverage says where the list that ends with a page may be incomplete.
+// noteCoverage warns about periods for which the printed records may be incomplete. page is the last page printed.
 func noteCoverage(e Env, page api.RunPage, from, to time.Time) {
 	older := func(r api.RunRecord) bool { return r.Time.Before(page.CompleteSince.Time) }
 	if page.NextCursor != "" && len(page.Runs) > 0 {

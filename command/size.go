@@ -55,7 +55,8 @@ type clusterSize struct {
 	Note      string  `json:"note,omitempty"`
 }
 
-// sizeOf computes a row. Each node is up with that probability, independently.
+// sizeOf computes the row for one cluster size. It assumes that each node is available with probability up,
+// independently of the other nodes.
 func sizeOf(nodes int, up, firings float64) clusterSize {
 	s := clusterSize{Nodes: nodes, Quorum: election.Quorum(nodes)}
 	s.Tolerates = nodes - s.Quorum

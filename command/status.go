@@ -16,7 +16,8 @@ import (
 // exitTrouble is the exit code of status if the cluster or the agent is in trouble.
 const exitTrouble = 3
 
-// statusTimeout is when an agent that does not answer counts as trouble. Monitors do not wait much longer.
+// statusTimeout is how long status waits for the agent before it reports trouble. Monitoring systems do not wait much
+// longer.
 const statusTimeout = 20 * time.Second
 
 func statusCommand(c *command) action {
@@ -44,7 +45,8 @@ in trouble or can't be asked, 2 invalid usage.`)
 	}
 }
 
-// statusUnavailable reports an agent that cannot be asked as trouble, also to a monitor that reads the JSON.
+// statusUnavailable reports a failed query of the agent as trouble. With -format=json, it also prints the failure as
+// JSON for monitoring systems.
 func (c *command) statusUnavailable(err error) error {
 	f := c.explain(err)
 	f.code = exitTrouble

@@ -85,8 +85,8 @@ func stuckNodes(problems []api.OpenProblem) (nodes []string) {
 	return nodes
 }
 
-// hostTroubleText describes a problem; "" if it follows from the other answers of the connected node, which older
-// agents give too.
+// hostTroubleText describes a problem. It returns "" for problems that status derives from the connected node's other
+// responses, which older agents also provide.
 func hostTroubleText(p api.OpenProblem, connected string) string {
 	switch {
 	case p.Code == api.CodeMemberMissing && len(p.Jobs) > 0:
@@ -99,7 +99,7 @@ func hostTroubleText(p api.OpenProblem, connected string) string {
 	return ""
 }
 
-// clusterTroubles is advice, and covers the troubles for which that has none.
+// clusterTroubles returns the result of advice, or a general description for problems that advice does not cover.
 func clusterTroubles(c *api.Cluster, stuck []string) []string {
 	switch list := advice(c, stuck...); {
 	case c.Error != "":

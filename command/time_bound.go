@@ -35,7 +35,8 @@ func (b bound) last(zone *time.Location) time.Time {
 	return bound{b.AddDate(0, 0, 1), true}.first(zone).Add(-time.Nanosecond)
 }
 
-// exclusive returns the instant after which firings count: an instant itself is left out, a day is not.
+// exclusive converts the bound to an exclusive start of a range. If the bound is an instant, the range excludes that
+// instant. If the bound is a day, the range includes the whole day.
 func (b bound) exclusive(zone *time.Location) time.Time {
 	if !b.day {
 		return b.Time

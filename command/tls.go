@@ -25,7 +25,7 @@ type certFlags struct {
 	force bool
 }
 
-// newCertFlags adds the options, with that many days by default.
+// newCertFlags adds the options of certFlags. days is the default validity period.
 func newCertFlags(flags flagSet, days int) *certFlags {
 	f := &certFlags{}
 	flags.IntVar(&f.days, "days", days, fmt.Sprintf("Validity in `DAYS` from now, %d by default.", days))
@@ -52,7 +52,7 @@ func (c *certFlags) paths(base string) (certFile, keyFile string) {
 	return filepath.Join(c.dir, base+".pem"), filepath.Join(c.dir, base+"-key.pem")
 }
 
-// write puts pair into the files of paths, and returns these.
+// write saves the certificate and its key under the names that paths returns, and returns both file names.
 func (c *certFlags) write(pair *pki.Pair, base string) (certFile, keyFile string, err error) {
 	if err := safefile.MkdirAll(c.dir, 0o755); err != nil { // certificates are for all to read, keys are files for their owner alone
 		return "", "", err

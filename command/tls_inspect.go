@@ -71,7 +71,7 @@ type inspected struct {
 	Kind string `json:"kind"` // certificate, authority, key, or none for a file that cannot be read
 	Key  string `json:"key,omitempty"`
 
-	// The rest is absent for keys.
+	// The remaining fields are omitted for private keys.
 	Name        string         `json:"name,omitempty"`
 	Issuer      string         `json:"issuer,omitempty"`
 	Hosts       []string       `json:"hosts,omitempty"`
@@ -218,7 +218,7 @@ var usableTexts = map[string]string{
 	"client":        "clients only",
 }
 
-// leftText writes how long a certificate is still valid, in days if that is enough.
+// leftText formats the remaining validity of a certificate, in days unless little time is left.
 func leftText(d time.Duration) string {
 	if days := int(d / (24 * time.Hour)); days > 1 {
 		return count(days, "day")

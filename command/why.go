@@ -115,7 +115,7 @@ func factsOf(why *api.Why, now time.Time) (facts []fact) {
 // clusterCodes are the causes of skipped firings that yacron2 members explains.
 var clusterCodes = []string{"no-quorum", "no-leader", "no-node", "no-manager", "conflict"}
 
-// printAnswer says what became of the firing at an instant, or of the latest one if that is zero.
+// printAnswer explains what happened to the firing at the given time, or to the latest firing if the time is zero.
 func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	label, answer := "Latest", "the job has not run or been due yet"
 	if !why.RecordsFrom.IsZero() {
@@ -156,7 +156,8 @@ func lacksRecordsText(from api.Instant) string {
 	return "no run is known, but this node lacks the records from before " + instantText(from)
 }
 
-// changeRows says since which applied version a job fails; nothing for nil.
+// changeRows returns rows that name the applied version since which a job has been failing. It returns no rows if the
+// change is nil.
 func changeRows(c *api.JobChange) [][2]string {
 	if c == nil {
 		return nil

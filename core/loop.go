@@ -155,7 +155,7 @@ func (l *Loop) chainsToReview() []*trackedChain {
 	return l.touched
 }
 
-// hasCome reports whether the time at is set and has been reached.
+// hasCome reports whether the given time is non-zero and has been reached.
 func hasCome(at, now Time) bool { return at != 0 && at <= now }
 
 // review checks a key whose inputs have changed or whose timer has expired, and requests an update if a write

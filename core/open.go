@@ -56,8 +56,9 @@ func (p *planner) nextFiringToOpen() (Time, Origin) {
 	return 0, 0
 }
 
-// roundsBeforeBacklog looks at the first jobs in the rounds that are older than the backlog. It reports
-// whether any of these jobs is waiting to start, and whether any is catching up.
+// roundsBeforeBacklog checks the scheduled work of the chain's first jobs (the jobs that are not steps), in the open
+// rounds that precede every firing in the backlog. It reports whether any of this work is waiting for its first
+// attempt, and whether any is catching up.
 func (p *planner) roundsBeforeBacklog() (waits, catchesUp bool) {
 	for r, w := range p.state.Rounds.all() {
 		j := p.chain.job(w.Job)

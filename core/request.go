@@ -98,7 +98,7 @@ type Answer struct {
 	Asked Time // the Work.Asked of the work that the request added or decided
 }
 
-// handleRequest applies a request once, however often it is planned.
+// handleRequest applies a request at most once, even if the request is passed to several plans.
 func (p *planner) handleRequest(q Request) {
 	if q.Action == StartJob {
 		p.forgetUnusedStart(q)

@@ -1,7 +1,7 @@
 package core
 
-// endRules say why waiting work will never start. The first one that applies decides. Each rule has a test
-// transcript of the same name in testdata/rules.
+// endRules are the reasons why waiting work will never start. The first matching rule takes precedence. Each rule has
+// a test transcript of the same name in testdata/rules.
 var endRules = []struct {
 	name  string
 	scope scope

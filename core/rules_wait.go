@@ -2,8 +2,8 @@ package core
 
 import "slices"
 
-// waitRules say why work that may still start is not granted now. The first one that applies decides. Each
-// rule has a test transcript of the same name in testdata/rules.
+// waitRules are the reasons why work that may still start is not granted now. The first matching rule takes
+// precedence. Each rule has a test transcript of the same name in testdata/rules.
 var waitRules = []struct {
 	name  string
 	check func(*candidate) bool

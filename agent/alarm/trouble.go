@@ -38,8 +38,8 @@ type Trouble struct {
 	Reason string
 	// Grace is how long the problem must last before it is reported.
 	Grace time.Duration
-	// Included: the problem of Node is part of the one with the same Check for the whole cluster. It is
-	// reported only if the reporting node does not see that one.
+	// Included is set if this problem of Node is part of a cluster-wide problem with the same Check. The node's
+	// problem does not raise a new alarm while the cluster-wide alarm is open.
 	Included bool
 }
 

@@ -10,6 +10,7 @@
 // which are listed as not judged:
 //
 //   - The caller knows of a [Gap] at its time, such as records that have yet to arrive.
-//   - It lies between a change and the nearest record. Notes do not say when exactly a cluster switched to a new
-//     schedule, or took up work after a start. The job's state says so for the present schedule: see [scheduler.Progress].
+//   - The firing lies between a change and the nearest record. The nodes' notes do not give the exact time at which
+//     the cluster switched to a new schedule, or resumed scheduling after a start. That time is known only for the
+//     current schedule, from the job's state; see [scheduler.Progress].
 package audit

@@ -18,5 +18,5 @@
 //	names.go    the quotas for names
 //	storage.go  the quotas for stored bytes
 //
-// What a worker reads follows from the requests that it may make, and from its gossip.Scope.
+// The data that a worker can read is limited by the requests that it may make, and by its gossip.Scope.
 package confine

@@ -21,7 +21,8 @@ type Evidence struct {
 	Held     bool // by a pause or by onlyIfLastSucceeded
 }
 
-// Unaccounted returns the firing unless something accounts for it, and otherwise the zero time.
+// Unaccounted returns the time of the due firing if there is no evidence of what happened to it. It returns the zero
+// time if the firing is recorded, decided, running, waiting or held.
 func (e Evidence) Unaccounted() time.Time {
 	if e.Recorded || e.Decided || e.Running || e.Waits || e.Held {
 		return time.Time{}

@@ -24,7 +24,7 @@ func (in *Inspector) OfThisNode() []scheduler.JobStatus {
 	return slices.DeleteFunc(in.cfg.Dispatcher.Jobs(), in.local.Hides)
 }
 
-// OfOtherHosts returns the own jobs of the other members, sorted by node and name.
+// OfOtherHosts returns the host-specific jobs of the other cluster members, sorted by node and name.
 func (in *Inspector) OfOtherHosts() (jobs []scheduler.JobStatus) {
 	if in.local.Config().Cluster == nil {
 		return nil

@@ -107,8 +107,9 @@ func cut(text string, room *int) string {
 	return strings.Clone(text[:keep]) + mark
 }
 
-// Follow returns a reader of the lines at level and above; see feed.Feed.Reader for after, last and
-// known. Call release when done.
+// Follow returns a reader of the log lines at the given level and above. The reader starts after the line whose ID is
+// in the after argument. If after is "", it starts with the most recent buffered lines, and last limits their number.
+// known is false if lines may have been missed. The caller must call release when done.
 func (l *Log) Follow(level hclog.Level, after string, last int) (r *feed.Reader, known bool, release func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

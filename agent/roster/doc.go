@@ -6,8 +6,9 @@
 //
 // # Trust
 //
-// There is no CA. A certificate only carries a key: each process signs its own, and nobody checks its names or
-// dates. TLS 1.3 proves that the other end has the key, and the roster says whose it is. Removal is revocation.
+// There is no CA. A certificate only carries a key: each process signs its own certificate, and the names and dates
+// in it are not checked. TLS 1.3 proves that the peer holds the key, and the roster says which member the key belongs
+// to. Removing a member revokes its key.
 //
 // # Protocol
 //
@@ -41,7 +42,8 @@
 //
 // # Confined workers
 //
-// A confined worker has no address. It asks the voters for an extract of the roster when gossip hints at a change, and
-// they take nothing from it but its version, its job-set ID and its own removal. Such workers come and go, so their keys
-// are not listed as removed: a voter whose roster is newer than the extract and lacks the key answers "removed".
+// A confined worker has no address. It asks the voters for an extract of the roster when gossip indicates a change.
+// The voters accept only three things from the worker: its version, its job-set ID and its own removal. Confined
+// workers join and leave often, so their keys are not listed as removed. Instead, a voter answers "removed" if its
+// roster is newer than the worker's extract and does not contain the worker's key.
 package roster

@@ -86,7 +86,8 @@ func (n *Node) Status() (out Status) {
 	return out
 }
 
-// note describes a member. jobSet is that of the voters; "" if none answers.
+// note explains the status of a member, or returns "" if there is nothing to explain. jobSet is the job-set ID of the
+// voters, or "" if no voter responds.
 func (s *state) note(m Member, r result, jobSet string) string {
 	switch {
 	case m.Leaving && m.Worker:

@@ -1,6 +1,6 @@
-// Package readfile reads the files that a configuration names. Any of them may be a pipe without a writer, an
-// endless device, or lie on a network mount that does not respond: every call returns within Timeout and reads
-// a limited number of bytes. Start with [Regular], or with [Credential] for secrets and certificates.
+// Package readfile reads the files that a configuration refers to. Such a file may be a pipe without a writer or a
+// device that never ends, or it may be on an unresponsive network mount. Every call therefore returns within Timeout
+// and reads a limited number of bytes. Start with [Regular], or with [Credential] for secrets and certificates.
 package readfile
 
 import (

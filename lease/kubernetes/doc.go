@@ -27,8 +27,8 @@
 //
 // # Lost states
 //
-// The holder raises the floor to the current time with each write of the states, and a new Lease starts
-// with its floor there. If the states are missing, damaged or older than the floor, reads are fenced up to it.
+// The holder raises the floor to the current time whenever it writes the states, and the floor of a new Lease is its
+// creation time. If the states are missing, damaged or older than the floor, reads are fenced up to the floor.
 //
 // No write decides firings more than a minute ahead of the API server's clock, so that a node with a wrong clock
 // cannot take future firings from the others.

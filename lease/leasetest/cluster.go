@@ -96,7 +96,7 @@ func Start(t *testing.T, s *Setup, n int, adjust func(i int, cfg *lease.Config))
 	return c
 }
 
-// startIdle is Start for nodes that grant nothing.
+// startIdle is like Start, but the nodes only take part in the election and do not try to grant firings.
 func startIdle(t *testing.T, s *Setup, n int, adjust func(i int, cfg *lease.Config)) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, setup: s, ledger: ledger{t: t, given: map[election.Firing]string{}, tokens: map[uint64]string{}}}

@@ -10,7 +10,7 @@
 // survives a restart and detects interrupted runs. If a write fails, it logs the error,
 // continues in memory and retries. If a write hangs, nothing waits for it for more than a few seconds.
 //
-// These are the recent records. Package archive keeps all of them for longer; see [DB.Feed].
+// A DB holds only the recent records. Package archive keeps all records for longer; see [DB.Feed].
 //
 // In a cluster, each DB numbers its own changes. [Replica.Batch] exports them, and [Replica.Merge] imports
 // those of other nodes. [Record.Replaces] chooses between several records of one event.

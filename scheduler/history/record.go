@@ -115,7 +115,8 @@ type Sink interface {
 	SetGap(Gap)
 }
 
-// Feed passes all later records to sink, and the gaps that a crash may have kept it from storing.
+// Feed registers sink to receive all future records. It also passes the known gaps to sink again, because a crash may
+// have prevented sink from storing them.
 func (h *DB) Feed(sink Sink) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -11,9 +11,9 @@
 //
 // The name of a file ends in .ok.gz if its runs have succeeded, so that pruning need not open it.
 //
-// A run creates nothing until it prints, and holds no descriptor. Its lines reach the file within
-// flushDelay, without a sync: they survive a crash of the agent, but not always a power failure. A run that
-// ends sooner only appends to the file of its day, because a file of its own would occupy 4 KiB.
+// A run does not create a file until it prints, and does not keep a file descriptor open. Its lines are written
+// within flushDelay, without a sync: they survive a crash of the agent, but not always a power failure. A run that
+// ends within flushDelay is appended to the file for that day, because a separate file would occupy 4 KiB.
 //
 // # Blocks
 //

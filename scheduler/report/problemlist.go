@@ -106,7 +106,8 @@ func listText(reports []*Report, limit int) string {
 	return text
 }
 
-// namesWithin names as many of the first problems as fit into limit bytes, and counts the rest.
+// namesWithin lists the names of the problems, grouped by host. If the list would exceed limit bytes, it omits
+// problems from the end and says how many were omitted.
 func namesWithin(reports []*Report, limit int) string {
 	if all := namesByHost(reports); len(all) <= limit {
 		return all

@@ -20,9 +20,9 @@
 //
 // # What a run costs
 //
-// Each run has one goroutine that waits for the process, and one for each captured stream.
-// They wait in the network poller, so that they block no thread. Start may be called from a few goroutines at once: a fork waits
-// until its child has called exec, and on a busy machine those waits pass together.
+// Each run has one goroutine that waits for the process, and one for each captured stream. These goroutines wait in
+// the network poller, so they do not block threads. Start may be called from a few goroutines at once. This helps on
+// a busy machine, because each fork waits until its child has called exec, and the waits can then overlap.
 //
 // Nothing is left when Done is closed, except a goroutine that is stuck in a Write to Spec.Stdout or
 // Spec.Stderr, or on a dead mount. It stays until that call returns.
@@ -40,9 +40,9 @@
 // both ends of its pipe. The job continues, and waits once the pipe is full (64 KiB). A later
 // agent that knows its Identity takes it over with Adopt.
 //
-// An agent that has a successor calls Detach, and the successor Resume. That also keeps the output so far
-// and the state of a cancellation. If the successor is the same process after an exec, it inherits the
-// pipes and remains the parent, so no output or exit code is lost.
+// To hand a run over, the old agent calls Detach and its successor calls Resume. A handover also preserves the output
+// so far and the state of a cancellation. If the successor is the same process after an exec, it inherits the pipes
+// and remains the parent, so no output or exit code is lost.
 //
 // # Waiting for children
 //

@@ -68,8 +68,9 @@ const RecordedPiece = 32 << 10
 
 // Recorder stores the whole output of a run.
 type Recorder interface {
-	// Record takes the line that follows a number of others or, if partial is set, a piece of it that is not
-	// the last. The calls are in order and do not overlap. The run's output waits for them.
+	// Record stores a line of output. Lines are numbered from 0. If partial is set, line is only a piece of a long
+	// line, and more pieces follow. Calls are made in order and never concurrently. Processing of the run's output
+	// blocks until each call returns.
 	Record(number uint64, line Line, partial bool)
 	// Last returns some of the last lines that it has, and the number of all. An adopted run continues after them.
 	Last() (lines []Line, count uint64)

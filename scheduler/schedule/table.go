@@ -81,7 +81,7 @@ func quotedCell(text string, sep byte) (cell, rest string) {
 	return cell, rest
 }
 
-// role is what the heading of a column says about its dates.
+// role is the meaning of the dates in a column, as inferred from the column's heading.
 type role uint8
 
 const (

@@ -4,5 +4,5 @@
 // gives the same trace. The machines, the network, the election and the lease store are models. Each scenario
 // combines all features on one of three stores: a single agent's own, a shared one such as etcd, and gossip.
 //
-// The checks know what really ran. They compare that with the outcomes that were published.
+// The checks compare the runs that really happened with the outcomes that were published.
 package simulation

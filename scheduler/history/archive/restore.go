@@ -121,7 +121,8 @@ func (r *restorer) add(entries []spooled) error {
 	return nil
 }
 
-// addWithin stores records until they may have taken the free bytes, and returns the rest.
+// addWithin stores records as long as their estimated total size fits into free bytes. It returns the entries that it
+// has not processed yet.
 func (r *restorer) addWithin(t *txn, free int64, entries []spooled, running []history.Run) (rest []spooled) {
 	oldest, newest := r.archive.keeper.ageLimit(), r.archive.cfg.Now().Add(maxAhead)
 	var taken int64
