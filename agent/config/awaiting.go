@@ -10,7 +10,7 @@ func (jr *jobReader) awaitVersion(r *rawJob, at pos, key, unknown string) {
 	jr.add(at, Diagnostic{
 		Severity: Warning, Job: r.job.Name, Key: key, Ignored: r.job.Enabled,
 		Message: reason + ": the job is disabled",
-		Hint:    "correct the name, unless the applied files define it",
+		Hint:    "check the spelling of the name; if the name is defined in the applied files, this warning goes away once they are loaded",
 	})
 	if r.job.Enabled {
 		r.job.Enabled = false
@@ -21,7 +21,7 @@ func (jr *jobReader) awaitVersion(r *rawJob, at pos, key, unknown string) {
 
 // detach disables a step whose chain lacks the job named missing, and makes it a job of its own without firings.
 func (c *chains) detach(r *rawJob, missing string) {
-	c.awaitVersion(r, r.own.get("after").pos, "after", "its chain has the unknown job "+quote(missing))
+	c.awaitVersion(r, r.own.get("after").pos, "after", "its chain refers to the unknown job "+quote(missing))
 	c.detached[r] = missing
 	r.job.After = nil
 	r.job.ScheduleText = "manual"

@@ -125,7 +125,7 @@ func (c *Config) fromKubeconfig(read *files) (*credentials, error) {
 	}
 	plugin := config.ExecProvider != nil || config.AuthProvider != nil
 	if plugin && c.ClientLibrary == libraryHTTP {
-		return nil, fmt.Errorf("kubeconfig %s: its credentials come from a plugin, which clientLibrary: http does not allow", c.Kubeconfig)
+		return nil, fmt.Errorf("kubeconfig %s uses a credential plugin, which clientLibrary: http does not allow; set clientLibrary to auto or library", c.Kubeconfig)
 	}
 	if p := config.ExecProvider; p != nil {
 		if p.InteractiveMode == clientcmdapi.AlwaysExecInteractiveMode {
