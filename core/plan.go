@@ -81,12 +81,14 @@ type planner struct {
 	state State // a copy, which becomes the next state
 	out   Decision
 
+	// decidedBefore is Progress.Decided of the state that the plan began with.
+	decidedBefore Time
 	// manualStartWaits lists the jobs with the policy Replace for which a manual start is waiting.
 	manualStartWaits []string
 }
 
 func newPlanner(c *Chain, s State, in Input) *planner {
-	return &planner{chain: c, in: in, state: s.clone()}
+	return &planner{chain: c, in: in, state: s.clone(), decidedBefore: s.Progress.Decided}
 }
 
 // advanceRounds settles ended work, decides on waiting work and opens rounds, until nothing changes any more.

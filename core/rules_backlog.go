@@ -100,6 +100,9 @@ func dropPaused(b trimmer) {
 func dropJumpedOver(b trimmer) {
 	jump := b.in.Agent.ClockJump
 	first := max(jump.First, b.state.Clocks.BacklogUpTo+1)
+	if !b.chain.SingleNode { // The jump may have corrected this node's clock, while other nodes had the right time.
+		first = max(first, b.decidedBefore+1)
+	}
 	b.drop(Span{first, min(jump.Last, b.pastDeadline())}, missed(ClockJump))
 }
 

@@ -62,14 +62,15 @@ func (w *world) command(name string, args []string) {
 
 // faults are the commands that take a list of nodes.
 var faults = map[string]func(*node){
-	"crash":        (*node).crash,
-	"wipe":         (*node).wipe,
-	"boot":         (*node).boot,
-	"freeze":       func(n *node) { n.frozen = true },
-	"thaw":         func(n *node) { n.frozen = false },
-	"cut":          func(n *node) { n.setCutOff(true) },
-	"reconnect":    func(n *node) { n.setCutOff(false) },
-	"delay-writes": func(n *node) { n.delaysWrites = true },
+	"crash":                (*node).crash,
+	"wipe":                 (*node).wipe,
+	"boot":                 (*node).boot,
+	"freeze":               func(n *node) { n.frozen = true },
+	"thaw":                 func(n *node) { n.frozen = false },
+	"cut":                  func(n *node) { n.setCutOff(true) },
+	"reconnect":            func(n *node) { n.setCutOff(false) },
+	"delay-writes":         func(n *node) { n.delaysWrites = true },
+	"clock-back-and-forth": func(n *node) { n.loop.setClock(Clock{Uptime: n.loop.clock.Uptime}) }, // until the next reading
 	"finish-writes": func(n *node) {
 		n.delaysWrites = false
 		n.finishWrites(true)
