@@ -191,6 +191,7 @@ func (s *sender) ownRun(run *history.Run) bool {
 	run.Process = nil
 	run.Uses = nil
 	run.Unreported = false
+	run.Order = 0 // The voter computes the order itself.
 	bound(run)
 	run.Trigger = s.code(run.Trigger)
 	run.Outcome = history.Outcome(s.code(string(run.Outcome)))
