@@ -12,7 +12,8 @@ import (
 // beatIfDelivered sends the heartbeat unless an open problem has not reached any receiver. In that case it checks
 // again soon, so that a message which is merely on its way does not cost a whole period.
 func (w *Watcher) beatIfDelivered(now time.Time) {
-	if !w.hasUnreportedProblem() {
+	// A command that has timed out is not repeated, so the records show its message as finished.
+	if !w.hasUnreportedProblem() && !w.cfg.NoReceiverWorks() {
 		w.cfg.Beat()
 		return
 	}

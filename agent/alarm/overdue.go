@@ -19,6 +19,7 @@ type state struct {
 	loaded  time.Time     // when a reload added the job; zero: it was there from the start
 	success time.Time     // when the newest run that succeeded ended; zero: none is known
 	active  time.Time     // the newest firing that ran, or the start or the end of a run
+	firing  time.Time     // of the newest run
 	started time.Time     // of the last run that was seen active under Replace, which may leave no record
 	failed  bool          // the newest run did not succeed
 	failure string        // the ID of the newest failed or lost run since the last success; "": none
@@ -145,13 +146,22 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 	if !r.Open() { // the record may be from before the job was removed
 		from = s.clock.Latest(now, from, s.loaded, s.away)
 	}
-	due, dueAt := s.clock.NextDue(from, func(after time.Time) time.Time { return s.job.Schedule.Next(after, s.job.Location) })
+	due, dueAt := s.clock.NextDue(from, s.nextFiring)
 	waited := now.Sub(dueAt.Add(s.delay))
 	if due.IsZero() || waited < limit {
 		return r, nil
 	}
 	return r, &problem{id: instant(due), observed: waited,
 		reason: fmt.Sprintf("the firing of %s has not started; lateAfterSeconds allows %s", instant(due), limit)}
+}
+
+// nextFiring returns the firing after an instant. It passes over a firing that ran before the clock was set back.
+func (s *state) nextFiring(after time.Time) time.Time {
+	next := s.job.Schedule.Next(after, s.job.Location)
+	if !next.IsZero() && next.Equal(s.firing) {
+		return s.job.Schedule.Next(next, s.job.Location)
+	}
+	return next
 }
 
 // overlong checks for a run that has exceeded limit.

@@ -87,6 +87,11 @@ func TestTimeSinceSuccess(t *testing.T) {
 	expect(t, "after a pause", began, 130)
 }
 
+func TestFiringThatRanBeforeTheClockWasSetBackIsNotLate(t *testing.T) {
+	began, _, _ := evaluate(t, "lateAfter", state{firing: at(10)}, history.Alarm{}, 1, 60, nil)
+	expect(t, "began", began, 25)
+}
+
 func TestLate(t *testing.T) {
 	// The job ran at minute 0. It is due at 10, and late at 15, until a run starts.
 	began, ended, _ := evaluate(t, "lateAfter", state{active: at(0)}, history.Alarm{Since: at(-60), Schedule: newJob(t, scheduler.SLA{}).ScheduleSum()}, 1, 60, func(minute int, s *state) {

@@ -49,6 +49,8 @@ type Config struct {
 	Awaiting func(job string) []scheduler.Awaited
 	// Beat pings the heartbeat URL without blocking.
 	Beat func()
+	// NoReceiverWorks reports whether the latest message to each receiver of onProblem has failed.
+	NoReceiverWorks func() bool
 
 	// Problems lists what status shows. It may call the Watcher.
 	Problems func(context.Context) health.List
@@ -313,6 +315,7 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 			if node != "" && r.Node != node && r.Inferred { // the others are from former names of this node
 				continue
 			}
+			j.firing = r.Firing
 			j.failed = r.Outcome != history.Success
 			if !j.failed {
 				j.success = j.clock.Latest(now, j.success, j.clampedTime(r.FinishedAt, now))

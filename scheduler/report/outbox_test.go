@@ -57,6 +57,11 @@ func TestOpenProblemIsRetriedUntilItIsAccepted(t *testing.T) {
 				if x.accepted.Load() || len(b.Undelivered()) != 1 || b.Failed() != 1 || requests.Load() > 200 {
 					t.Errorf("%d requests, %d failed, undelivered %v", requests.Load(), b.Failed(), b.Undelivered())
 				}
+				twoReceivers := problemHook()
+				twoReceivers.Healthchecks = &Healthchecks{URL: twoReceivers.Webhook.URL}
+				if !b.AllUndelivered(problemHook()) || b.AllUndelivered(twoReceivers) || b.AllUndelivered(nil) {
+					t.Error("AllUndelivered must hold only if the failing webhook is the only receiver")
+				}
 				b.lanes.wait()
 				if !x.accepted.Load() || len(b.Undelivered()) > 0 || b.Pending() > 0 {
 					t.Errorf("%d pending, undelivered %v", b.Pending(), b.Undelivered())
