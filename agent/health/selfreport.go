@@ -160,12 +160,22 @@ func (r *SelfReport) Within(room int, node string) SelfReport {
 			omitted = true
 		}
 	}
+	var optional []string
 	for _, name := range slices.Sorted(maps.Keys(r.Jobs)) {
 		job := r.Jobs[name]
-		if fits(name, job) {
+		onlySource := job.StateError != "" || !job.Unaccounted.IsZero() || len(job.Overdue) > 0 || job.IsOverdue || !job.HeldUntil.IsZero()
+		switch {
+		case !onlySource:
+			optional = append(optional, name)
+		case fits(name, job):
 			short.Jobs[name] = job
-		} else if job.StateError != "" || !job.Unaccounted.IsZero() || len(job.Overdue) > 0 || job.IsOverdue || !job.HeldUntil.IsZero() {
+		default:
 			omitted = true
+		}
+	}
+	for _, name := range optional {
+		if fits(name, r.Jobs[name]) {
+			short.Jobs[name] = r.Jobs[name]
 		}
 	}
 	if omitted {

@@ -20,26 +20,48 @@ func (q *search) breaks() []history.Span {
 		if !slices.ContainsFunc(q.nodes, func(node string) bool { return !q.view.Drained(node) }) {
 			breaks = append(breaks, history.Span{Last: q.now})
 		}
-		if len(q.nodes) == 1 {
-			breaks = append(breaks, q.drains().Periods(q.nodes[0])...)
-		}
+		breaks = append(breaks, q.drainsOfLastNode()...)
 	}
 	slices.SortFunc(breaks, func(a, b history.Span) int { return a.First.Compare(b.First) })
 	return breaks
 }
 
-// lastFiringIn returns the end of the newest break in which the job had a firing, or zero. The history keeps only the
-// last few pauses, so a firing that was skipped for a pause counts too.
-func (q *search) lastFiringIn(breaks []history.Span) time.Time {
-	last := q.lastSkip(scheduler.CodePaused)
+// drainsOfLastNode returns the past drains of the job's nodes at whose end no other node could run the job.
+func (q *search) drainsOfLastNode() (drains []history.Span) {
+	for _, node := range q.nodes {
+		for _, drain := range q.drains().Periods(node) {
+			wasAvailable := func(other string) bool {
+				return !q.view.Drained(other) && !q.drains().Covers(other, drain.Last.Add(-time.Millisecond))
+			}
+			if !slices.ContainsFunc(q.nodes, wasAvailable) {
+				drains = append(drains, drain)
+			}
+		}
+	}
+	return drains
+}
+
+// skipBreaks moves since to the end of the newest break in which the job had a firing. It ignores a break that began when
+// the job was already overdue, or during a run that has still not ended.
+func (q *search) skipBreaks(since time.Time, breaks []history.Span) time.Time {
+	// The history keeps only the last few pauses. A skipped firing is the evidence of an older one.
+	skipped := q.lastSkip(scheduler.CodePaused)
+	due := skipped.Add(q.status.Delay)
+	if !slices.ContainsFunc(breaks, func(b history.Span) bool { return !due.Before(b.First) && !due.After(b.Last) }) {
+		since = q.latest(since, skipped)
+	}
 	for _, b := range breaks {
 		end := timing.Earlier(b.Last, q.now)
 		firing := q.job.Schedule.Prev(end.Add(-q.status.Delay), q.job.Location)
-		if !firing.IsZero() && !firing.Add(q.status.Delay).Before(b.First) {
-			last = timing.Later(last, end)
+		if firing.IsZero() || firing.Add(q.status.Delay).Before(b.First) {
+			continue
+		}
+		outlastsBreak := func(run history.Run) bool { return run.StartedAt.After(since) && run.StartedAt.Before(b.First) }
+		if !slices.ContainsFunc(q.running, outlastsBreak) && !q.wasOverdue(since, breaks, b.First) {
+			since = q.latest(since, end)
 		}
 	}
-	return last
+	return since
 }
 
 // timeOutside returns how much of the time between two instants is not in any of the sorted periods.

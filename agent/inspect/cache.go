@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"sync"
@@ -25,7 +26,7 @@ const (
 
 // cache keeps the problems of each job until something happens to the job, or one of its deadlines passes.
 type cache struct {
-	outdated atomic.Bool // all jobs must be judged again
+	viewChanges atomic.Uint64
 
 	mu      sync.Mutex // guards the fields below
 	setting setting
@@ -36,6 +37,7 @@ type cache struct {
 
 // setting has the facts that the verdicts of all jobs depend on.
 type setting struct {
+	viewChanges        uint64
 	clockSet, loaded   time.Time
 	hosts              []health.Host
 	dispute            *health.Dispute
@@ -50,7 +52,7 @@ type cachedJob struct {
 }
 
 // ViewChanged tells the Inspector that the view of the cluster has changed.
-func (in *Inspector) ViewChanged() { in.cache.outdated.Store(true) }
+func (in *Inspector) ViewChanged() { in.cache.viewChanges.Add(1) }
 
 // cachedJobProblems returns the problems of the jobs of all hosts. The result must not be changed.
 func (s *survey) cachedJobProblems() *health.List {
@@ -59,7 +61,7 @@ func (s *survey) cachedJobProblems() *health.List {
 	defer c.mu.Unlock()
 	changed := s.cfg.History.TakeChangedJobs()
 	setting := s.setting()
-	expired := c.outdated.Swap(false) || time.Since(c.filled) >= cacheLife
+	expired := time.Since(c.filled) >= cacheLife
 	if expired || changed[history.AllJobs] || setting.settling || !reflect.DeepEqual(setting, c.setting) {
 		c.setting, c.filled = setting, time.Now()
 		c.jobs = s.judgeAll()
@@ -90,12 +92,26 @@ func (s *survey) setting() setting {
 	for i := range hosts {
 		hosts[i].LastSeen = time.Time{}
 		hosts[i].Report.Troubles = nil
+		hosts[i].Report.Jobs = s.withoutWaits(hosts[i].Report.Jobs)
 	}
 	loaded := s.cfg.Loaded().At
 	return setting{
 		clockSet: s.clock.LastSet(), loaded: loaded, hosts: hosts, dispute: s.dispute, cutOff: s.cutOff,
-		starting: s.justStarted(), settling: s.now.Sub(s.clock.Adjust(loaded)) < loadSettles,
+		viewChanges: s.viewChanges, starting: s.justStarted(), settling: s.now.Sub(s.clock.Adjust(loaded)) < loadSettles,
 	}
+}
+
+// withoutWaits returns a copy of a host's job reports in which each growing wait is reduced to whether it is too long.
+func (s *survey) withoutWaits(jobs map[string]health.JobReport) map[string]health.JobReport {
+	jobs = maps.Clone(jobs)
+	for name, job := range jobs {
+		if job.Outstanding != nil {
+			job.IsOverdue = job.Outstanding.IsOverdue(s.local.Config().Health.MinGrace)
+			job.Outstanding = &health.Outstanding{Firing: job.Outstanding.Firing, Cause: job.Outstanding.Cause}
+			jobs[name] = job
+		}
+	}
+	return jobs
 }
 
 func (s *survey) statusOf(job hostJob) (scheduler.JobStatus, bool) {

@@ -72,7 +72,7 @@ func (q *search) find() *health.Outstanding {
 	}
 
 	breaks := q.breaks()
-	since = q.latest(since, q.lastFiringIn(breaks))
+	since = q.skipBreaks(since, breaks)
 	o := q.measure(since, breaks, q.now)
 	if o == nil {
 		return nil
@@ -80,7 +80,7 @@ func (q *search) find() *health.Outstanding {
 	// Cancelling a run excuses its firing, unless the job was already overdue.
 	for _, run := range q.ended {
 		isExcuse := run.CancelledByUser() && run.FinishedAt.After(since)
-		if isExcuse && !q.measure(since, breaks, q.clock.Adjust(run.FinishedAt)).IsOverdue(q.local.Config().Health.MinGrace) {
+		if isExcuse && !q.wasOverdue(since, breaks, run.FinishedAt) {
 			since = q.latest(since, run.FinishedAt)
 		}
 	}
@@ -90,10 +90,18 @@ func (q *search) find() *health.Outstanding {
 	return o
 }
 
+// wasOverdue reports whether the first firing after since was overdue at a past instant.
+func (q *search) wasOverdue(since time.Time, breaks []history.Span, at time.Time) bool {
+	return q.measure(since, breaks, q.clock.Adjust(at)).IsOverdue(q.local.Config().Health.MinGrace)
+}
+
 // lastResult returns the instant up to which the job's firings have a result. A permanent failure counts too, because it
 // is either reported as a failure or tolerated by the job's sla. So does each poll of a sensor.
 func (q *search) lastResult() (last time.Time) {
 	for _, run := range slices.Backward(q.ended) {
+		if q.view != nil && run.Node != q.runs.Node {
+			q.clock.NoteForeign(run.FinishedAt)
+		}
 		failedForGood := run.Outcome == history.Failure && run.RetryAt.IsZero() || run.IsDroppedRetry()
 		polled := q.job.Sensor && run.Outcome == history.Failure
 		switch {

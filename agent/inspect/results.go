@@ -91,10 +91,16 @@ func (r results) hasServed(run *history.Run) bool {
 	return run.Outcome == history.Cancelled && took >= r.local.Config().Health.MinGrace && r.isService()
 }
 
+func isRegular(run *history.Run) bool { return !run.IsBackfill() }
+
 // addRuns finds the runs without success that are the latest result, or were so a moment ago.
 func (r results) addRuns() {
+	seen := 0
 	for i, run := range slices.Backward(r.recent) {
-		if i < len(r.recent)-ShownRuns { // The success after an older run may have been dropped.
+		if isRegular(run) {
+			seen++
+		}
+		if seen > ShownRuns { // The success after an older run may have been dropped.
 			break
 		}
 		if run.Outcome == history.Success || !r.counts(run.Node) {
@@ -185,7 +191,7 @@ func (r results) addReportedMisses() {
 
 // precedesRecent reports whether the history may have dropped a success after a missed firing.
 func (r results) precedesRecent(m *history.Missed) bool {
-	return len(r.recent) >= ShownRuns && r.shown()[0].StartedAt.After(m.Firing)
+	return len(r.recent) >= ShownRuns && r.shown()[0].StartedAt.After(m.Firing) && slices.ContainsFunc(r.shown(), isRegular)
 }
 
 // runsAfter reports whether a run has started since a missed firing, and whether one has succeeded.

@@ -27,6 +27,7 @@ type survey struct {
 	dispute *health.Dispute
 	cutOff  string
 
+	viewChanges  uint64 // read before view, so that the cache misses no change
 	clockOffsets []election.ClockOffset
 	// graceRuns is set when a job is judged that has a due firing without a result.
 	graceRuns bool
@@ -40,7 +41,8 @@ type survey struct {
 // survey asks no other node.
 func (in *Inspector) survey() *survey {
 	s := &survey{
-		Inspector: in, now: in.clock.Now(), view: in.local.View(), elect: in.local.Elects(), cutOff: in.local.CutOff(),
+		viewChanges: in.cache.viewChanges.Load(),
+		Inspector:   in, now: in.clock.Now(), view: in.local.View(), elect: in.local.Elects(), cutOff: in.local.CutOff(),
 		runs:   in.Runs(true),
 		drains: sync.OnceValue(in.cfg.Actions.Drains),
 	}

@@ -134,6 +134,18 @@ func (c *Clock) Adjust(t time.Time) time.Time {
 	return t.Add(shift)
 }
 
+// NoteForeign tells the Clock that a past timestamp comes from another machine. Setting this clock back may have brought
+// the two clocks into agreement, so Adjust will not move the timestamp back for a step that has already happened.
+func (c *Clock) NoteForeign(t time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.read()
+	present := c.eras[len(c.eras)-1]
+	if len(c.eras) > 1 && t.Before(present.first) && len(c.pinned) < maxPinned && c.offsetOf(t, now) > present.offset {
+		c.pinned[t.UnixNano()] = present.offset
+	}
+}
+
 // offsetOf returns the offset of the era that a timestamp comes from. mu is held.
 func (c *Clock) offsetOf(t, now time.Time) time.Duration {
 	if offset, ok := c.pinned[t.UnixNano()]; ok {

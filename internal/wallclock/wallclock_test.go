@@ -57,6 +57,18 @@ func TestCorrectionKeepsTheTimestampsOfAnEarlierProcess(t *testing.T) {
 	}
 }
 
+func TestCorrectionKeepsTheTimestampsOfOtherMachines(t *testing.T) {
+	withClock(t, 3*time.Hour, func(c *Clock, set func(time.Duration)) {
+		<-time.After(day)
+		event := time.Now().Add(-10 * time.Minute)
+		set(0)
+		c.NoteForeign(event)
+		if got := c.Adjust(event); !got.Equal(event) {
+			t.Errorf("got %s, want %s", got, event)
+		}
+	})
+}
+
 func TestNextDue(t *testing.T) {
 	hourly := func(after time.Time) time.Time { return after.Truncate(time.Hour).Add(time.Hour) }
 	for beforeStep, want := range map[time.Duration]time.Duration{10 * time.Minute: -50 * time.Minute, 70 * time.Minute: 10 * time.Minute} {

@@ -32,8 +32,9 @@ type jobIndex[T any] struct {
 	compare func(a, b *record[T]) int
 	// evicted is called for each record that is removed.
 	evicted func(*record[T])
-	// essential is nil, or selects the records of which each job keeps the newest, however many others follow.
-	essential func(*T) bool
+	// supersedes is nil, or reports whether a later record makes an earlier one dispensable. A record that is not
+	// superseded is essential, and is kept however many others follow.
+	supersedes func(later, earlier *T) bool
 
 	count   int
 	changes uint64
@@ -84,17 +85,21 @@ func (s *jobIndex[T]) add(job string, item *record[T]) {
 	}
 }
 
+// maxEssential is how many essential records of a job are exempt from eviction.
+const maxEssential = 3
+
 // oldestDispensable returns the position of the record that a job loses next. Older records may be missing.
-func (s *jobIndex[T]) oldestDispensable(r *jobRecords[T]) int {
-	if len(r.items) > 2 && s.isNewestEssential(r, 0) {
-		return 1
+func (s *jobIndex[T]) oldestDispensable(r *jobRecords[T]) (i int) {
+	for i < min(maxEssential, len(r.items)-2) && s.isEssential(r, i) {
+		i++
 	}
-	return 0
+	return i
 }
 
-func (s *jobIndex[T]) isNewestEssential(r *jobRecords[T], i int) bool {
-	essential := func(k *record[T]) bool { return s.essential != nil && s.essential(&k.value) }
-	return essential(r.items[i]) && !slices.ContainsFunc(r.items[i+1:], essential)
+func (s *jobIndex[T]) isEssential(r *jobRecords[T], i int) bool {
+	return s.supersedes != nil && !slices.ContainsFunc(r.items[i+1:], func(later *record[T]) bool {
+		return s.supersedes(&later.value, &r.items[i].value)
+	})
 }
 
 // assured returns how many records of each job are safe from the limits, with the present number of jobs.
@@ -153,11 +158,11 @@ func (s *jobIndex[T]) expire(old func(*T) bool) {
 	}
 }
 
-// expireOlder is like expire, but each job keeps its newest record and its newest essential record.
+// expireOlder is like expire, but each job keeps its newest record and its essential records.
 func (s *jobIndex[T]) expireOlder(old func(*T) bool) {
 	for _, r := range s.byJob {
 		for i := 0; i < len(r.items)-1 && old(&r.items[i].value); {
-			if s.isNewestEssential(r, i) {
+			if s.isEssential(r, i) {
 				i++
 			} else {
 				s.evict(r, i)

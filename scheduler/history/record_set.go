@@ -27,7 +27,7 @@ func newRecordSet(c *changes, n notes, limits Limits) *recordSet {
 	b := &recordSet{changes: c, notes: n, outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)}}
 	for _, r := range b.both() {
 		r.runs = newJobIndex(limits.RunsPerJob, limits.Runs, b.evictRun)
-		r.runs.essential = func(run *Run) bool { return run.Outcome == Success }
+		r.runs.supersedes = supersedesRun
 		r.missed = newJobIndex(limits.MissedPerJob, limits.Missed, func(k *record[Missed]) { c.evict(missedKey(k), Record{Missed: &k.value}) })
 		r.started = startedRuns{byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run])}
 	}
@@ -39,6 +39,15 @@ func newRecordSet(c *changes, n notes, limits Limits) *recordSet {
 		return 0
 	}
 	return b
+}
+
+// supersedesRun reports whether a job's health no longer depends on an earlier run. Only a success supersedes a success,
+// and a backfill of an older firing supersedes nothing.
+func supersedesRun(later, earlier *Run) bool {
+	if later.IsBackfill() && later.Firing.Before(cmp.Or(earlier.Firing, earlier.StartedAt)) {
+		return false
+	}
+	return later.Outcome == Success || earlier.Outcome != Success
 }
 
 func (b *recordSet) both() [2]*recordIndexes { return [2]*recordIndexes{&b.own, &b.others} }

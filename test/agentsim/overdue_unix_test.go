@@ -242,3 +242,51 @@ func TestSuccessOfLastYearStillCounts(t *testing.T) {
 		})
 	}
 }
+
+func TestLongBackfillDoesNotChangeTheVerdict(t *testing.T) {
+	for command, want := range map[string][]string{"0": nil, failsSoon: {"failure a j"}} {
+		job := object{"schedule": "5 * * * *", "command": "0"}
+		life(t, t.TempDir(), 0, edited(job, object{"command": command}), func(f *fleet, n *node) {
+			f.expectOpen(30*time.Minute, want...)
+			f.setOnlyJob(job)
+			first := time.Date(1999, 12, 28, 0, 5, 0, 0, time.UTC)
+			for hours := range time.Duration(55) {
+				n.mustPost("/jobs/j/firings/"+first.Add(hours*time.Hour).Format(time.RFC3339)+"/start?again=true", nil)
+				sleep(time.Second)
+			}
+			f.expectOpen(2*time.Minute, want...)
+		})
+	}
+}
+
+func TestPausesDoNotHideAHangingRun(t *testing.T) {
+	job := object{"schedule": "*/5 * * * *", "command": "0", "concurrencyPolicy": "Forbid"}
+	life(t, t.TempDir(), 0, job, func(f *fleet, n *node) {
+		sleep(9 * time.Minute)
+		f.setOnlyJob(edited(job, object{"command": hangs}))
+		for range 3 {
+			sleep(10 * time.Minute)
+			n.mustPost("/jobs/j/pause", nil)
+			sleep(5 * time.Minute)
+			n.mustPost("/jobs/j/resume", nil)
+		}
+		f.expectOpen(2*time.Minute, "no-success a j")
+	})
+}
+
+func TestDrainOfAllNodesOfAJobIsAnIntendedGap(t *testing.T) {
+	inPlaces(t, "lease", func(f *fleet) {
+		f.setFile("health.yaml", object{"health": object{"minGrace": "1m"}})
+		f.setOnlyJob(object{"schedule": "*/5 * * * *", "command": "0"})
+		sleep(6 * time.Minute)
+		for _, n := range f.hosts {
+			n.mustPost("/drain?force=true&node="+n.name, nil)
+		}
+		sleep(16 * time.Minute)
+		f.victim.mustPost("/undrain?node="+f.victim.name, nil)
+		sleep(2 * time.Minute)
+		if sent := f.sentProblems(); len(sent) > 0 {
+			f.t.Errorf("onProblem has %q, want nothing", summaries(sent))
+		}
+	})
+}
