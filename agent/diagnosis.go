@@ -121,7 +121,7 @@ func certificateTroubles(node string, all []api.Certificate, now time.Time) (tro
 	ca := slices.IndexFunc(all, func(c api.Certificate) bool { return c.Use == "cluster_ca" })
 	if ca >= 0 {
 		troubles = append(troubles, alarm.Trouble{Check: alarm.Certificate,
-			Reason: "the certificate of the cluster's CA expires soon, which will invalidate all node certificates: it expires at " + all[ca].Expires.String()})
+			Reason: "the certificate of the cluster's CA expires soon, and with it those of all nodes: at " + all[ca].Expires.String()})
 	}
 	own := alarm.Trouble{Check: alarm.Certificate, Node: node, Included: ca >= 0}
 	var ending []string
@@ -148,7 +148,7 @@ func (d *diagnosis) dataDirTrouble() string {
 	if view.Size()-volatile >= view.Quorum() || !slices.ContainsFunc(cfg.Jobs, shared) {
 		return ""
 	}
-	return fmt.Sprintf("%d of %d nodes have no dataDir, so restarts can interrupt chains of jobs: set dataDir on at least %d nodes", volatile, view.Size(), view.Quorum())
+	return fmt.Sprintf("%d of %d nodes have no dataDir, so restarts can stop chains: set dataDir on at least %d nodes", volatile, view.Size(), view.Quorum())
 }
 
 // backendTroubles lists what keeps this node from working with the others.

@@ -70,12 +70,12 @@ const (
 
 var refusalTexts = map[Refusal]string{
 	RefusedUnbound:    "does not recognise this process as a configured peer",
-	RefusedConflict:   "has a different cluster size, or conflicts with this node in some other way",
+	RefusedConflict:   "has another cluster size, or another conflict with this node",
 	RefusedJobSet:     "has a different job set",
 	RefusedTooMany:    "knows too many @reboot jobs",
 	RefusedNotSynced:  "has not synced with a quorum since starting",
 	RefusedTaken:      "has voted for another process",
-	RefusedAlreadyRan: "reports that the job has already run",
+	RefusedAlreadyRan: "knows that it has run",
 }
 
 // Answer is one voter's response to a claim for an @reboot job. The zero value does not grant the claim.

@@ -112,7 +112,7 @@ func Decide(policy Policy, elect bool, v *View, job string) Decision {
 // could be split between nodes that briefly all believe that they are the leader.
 func DecideReboot(policy Policy, elect bool, v *View, job string, ran bool) Decision {
 	if ran && elect && policy != EveryNode {
-		return Decision{Action: Abandon, Code: CodeAlreadyRan, Reason: "the job has run in this cluster already"}
+		return Decision{Action: Abandon, Code: CodeAlreadyRan, Reason: "it has run in this cluster already"}
 	}
 	d := Decide(policy, elect, v, job)
 	switch {
@@ -161,7 +161,7 @@ func (v *View) decidePreferLeader(job string) Decision {
 	case refused:
 		return refusal
 	case v.Drained(v.NodeName()) && v.isMe(owner) && (!v.Quorate() || l != nil && !l.Leading):
-		return Decision{Code: CodeDrained, Reason: "this node is drained, and another node may be available to run the job"}
+		return Decision{Code: CodeDrained, Reason: "this node is drained, and another one may be running"}
 	case v.heldElsewhere() && owner == v.NodeName():
 		return Decision{Code: CodeTwin, Reason: "another process with this node's name holds the lease", Owner: owner}
 	case l != nil && v.isMe(owner) && !l.Leading && !l.Fresh:
@@ -176,7 +176,7 @@ func (v *View) decidePreferLeader(job string) Decision {
 		return v.selector.Unavailable()
 	case v.isMe(owner) && twin != "":
 		return Decision{Code: CodeTwin, Owner: owner,
-			Reason: fmt.Sprintf("another process has the name %s and a lower instance id (%s): that process runs the job", owner, twin)}
+			Reason: fmt.Sprintf("another process has the name %s and a lower instance id (%s): it runs the job", owner, twin)}
 	}
 	return v.decideByOwner(owner)
 }
@@ -199,7 +199,7 @@ func (v *View) decideByOwner(owner string) Decision {
 	} else if v.Drained(v.NodeName()) {
 		d.Reason = "this node is drained; " + d.Reason
 	} else if v.state.Impaired && d.Action != Run {
-		d.Reason = "the disk of this node is failing; " + d.Reason
+		d.Reason = "the disk of this node fails; " + d.Reason
 	}
 	d.Reason += v.unreadyText()
 	return d
@@ -211,7 +211,7 @@ func (v *View) stopping(owner string) Decision {
 	}
 	d := Decision{Code: CodeStopping, Reason: "this node is stopping", Owner: owner}
 	if v.wrongClock {
-		d.Reason = "this node is handing over its jobs, because its clock differs from the other nodes' clocks"
+		d.Reason = "this node hands over, because its clock differs from those of the others"
 	}
 	if owner != "" {
 		d.Reason += "; " + owner + " takes over"

@@ -123,7 +123,7 @@ func (v *View) Unready() (list []Lack) {
 		return nil
 	}
 	for _, node := range v.unready {
-		reason := cmp.Or(v.lacksOf(node)[v.job], "see that node's log for the reason")
+		reason := cmp.Or(v.lacksOf(node)[v.job], "its log says what it lacks")
 		list = append(list, Lack{Node: node, Reason: reason})
 	}
 	return list

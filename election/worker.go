@@ -106,7 +106,7 @@ func (v *View) refuseAsWorker(owner string) (d Decision, refused bool) {
 	case !v.Selects(v.selector, v.state.NodeName, v.state.Tags):
 		d = Decision{Code: CodeNoVote, Owner: owner, Reason: workerReason}
 		if owner != "" {
-			d.Reason += "; " + owner + " runs this job" + v.unreadyText()
+			d.Reason += "; " + owner + " runs this one" + v.unreadyText()
 		}
 		return d, true
 	case v.differsFromVoters():
@@ -115,4 +115,4 @@ func (v *View) refuseAsWorker(owner string) (d Decision, refused bool) {
 	return d, false
 }
 
-const workerReason = "this node has no vote, and runs only the jobs whose nodes setting selects it"
+const workerReason = "this node has no vote, and runs only the jobs whose nodes name it"

@@ -61,7 +61,7 @@ func (p *jobTable) newestFiring(job *Job, upTo core.Time) (at time.Time) {
 	return at
 }
 
-const leftText = "the firing was pending when this node left the cluster's backend, so it is not known whether another node ran it"
+const leftText = "it was pending when this node left the cluster's backend, so whether another node ran it is not known"
 
 // leave records a chain's pending firings as missed when a reload switches this node away from the chain's
 // store. It skips jobs that are known to have a different owner.

@@ -75,7 +75,7 @@ func TestMissedFiringsTellWhy(t *testing.T) {
 		wait(9 * time.Minute)
 		h.offset.Add(int64(2 * time.Minute))
 		wait(clockCheck)
-		if missed := h.history.Missed("j", 9); len(missed) != 1 || missed[0].Reason != "the clock was set forward past the scheduled time" {
+		if missed := h.history.Missed("j", 9); len(missed) != 1 || missed[0].Reason != "the clock was set forward over it" {
 			t.Errorf("missed %+v", missed)
 		}
 		if n := h.kinds(FiringMissed, "j"); n != 1 {

@@ -24,7 +24,7 @@ const clusterJob = "\ncluster"
 
 // ends holds the recovery message of each check.
 var ends = map[string]string{
-	NoQuorum:      "a majority of the nodes agrees again, or a node holds the lease; Leader jobs can run",
+	NoQuorum:      "a majority of the nodes agrees again, or one holds the lease; Leader jobs can run",
 	Conflict:      "the conflict is over; Leader jobs can run",
 	MemberMissing: "node %s is back, or is no longer a member",
 	JobsDiffer:    "all nodes have the same jobs again",

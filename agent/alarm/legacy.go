@@ -31,5 +31,5 @@ func allowForLegacyPeers(t *Trouble, view *election.View) {
 // legacyNodesTrouble describes an upgrade from a version before 0.3 that has not reached some nodes.
 func legacyNodesTrouble(node string, older []string) Trouble {
 	return Trouble{Check: JobsDiffer, Grace: upgradeGrace,
-		Reason: "nodes that still run a version before 0.3 and do not count toward the quorum of node " + node + ": " + strings.Join(older, ", ")}
+		Reason: "nodes that still run a version before 0.3 and do not count for node " + node + ": " + strings.Join(older, ", ")}
 }

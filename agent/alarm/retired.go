@@ -30,7 +30,7 @@ func (w *Watcher) retire(earlier map[string]*watched) {
 		for _, c := range old.checks {
 			if key := (retiredKey{name, c.name, old.shared}); !w.has(key) {
 				w.retired[key] = &watched{state: state{clock: old.clock, job: old.job}, shared: old.shared, elect: old.elect, late: make(map[string]bool),
-					checks: []*check{{c.name, c.limit, noProblem, "this alert is closed, because the job, its limit or the nodes that run it have changed, so the condition is no longer monitored"}}}
+					checks: []*check{{c.name, c.limit, noProblem, "the job, its limit or the nodes that run it have changed, so this is no longer monitored"}}}
 			}
 		}
 	}

@@ -129,7 +129,7 @@ func OtherJobs(view *election.View) string {
 		return ""
 	}
 	return "the jobs of " + strings.Join(view.Lease().Differing, ", ") + " differ from those of the lease holder " + view.Leader() +
-		", and only the holder's Leader jobs run: give all nodes the same job files"
+		", and only its Leader jobs run: give all nodes the same files"
 }
 
 // leaderJobsRun reports whether Leader jobs can run on this node or on another one that it knows of.
@@ -160,7 +160,7 @@ func obstacle(node string, view *election.View) *Trouble {
 		}
 	case !view.Quorate():
 		return &Trouble{Check: NoQuorum, Reason: fmt.Sprintf(
-			"there is no majority: %d of %d nodes agree with node %s, %d are needed; Leader jobs do not run in this part of the cluster",
+			"there is no majority: %d of %d nodes agree with node %s, %d are needed; Leader jobs do not run on the nodes that it reaches",
 			view.Agreeing(), view.Size(), node, view.Quorum())}
 	}
 	return nil

@@ -405,10 +405,10 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	case !j.held.IsZero():
 		reason = "the job is paused or disabled, so it is not monitored"
 	case j.edited:
-		reason = "the job's limits or schedule were changed, and the job is now within its limits"
+		reason = "its limits or its schedule were changed, and it is within them now"
 	}
 	if alone {
-		reason += "; this node cannot reach a majority, so runs on unreachable nodes are unknown"
+		reason += "; this node sees no majority, so runs on unreachable nodes are unknown"
 	}
 	return w.send(j.job, after, late, reason)
 }

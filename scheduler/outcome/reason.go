@@ -16,17 +16,14 @@ import (
 const (
 	RunningText    = "the job is still running and concurrencyPolicy is Forbid"
 	LastFailedText = "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"
-	FencedText     = "not started, because it is not known whether this firing has already run (the job's stored state was lost or did not exist yet)"
+	FencedText     = "it was due before the cluster had a state for this job, or that was lost, so whether another node ran it is not known"
 	MovedText      = "it was pending when the job was moved to another chain, which may have run it"
 	PausedText     = "the job was paused when it was due"
 	BlockedText    = "a job before it did not succeed"
 	OutOfReachText = "; a node that is out of reach may have run it"
 )
 
-// fencedRunText is the fail_reason of a fenced run. It differs from FencedText because programs may match its wording.
-const fencedRunText = "it was due before the cluster had a state for this job, or that was lost, so whether another node ran it is not known"
-
-const jumpedText = "the clock was set forward past the scheduled time"
+const jumpedText = "the clock was set forward over it"
 
 // OwedLimit is how many firings of a job wait at most. Older ones are recorded as missed.
 const OwedLimit = 1000
@@ -73,7 +70,7 @@ func (in *Input) whyMissed(cause core.Cause) election.Decision {
 	case core.NoNode:
 		return in.Job.Nodes.Unavailable()
 	case core.JobMissing:
-		return explained(CodeRemoved, "this job was missing, disabled or in a different chain on the node that held the lease")
+		return explained(CodeRemoved, "the holder of the lease had other jobs, in which this one was missing, disabled or in another chain")
 	case core.Overflow:
 		return explained(CodeOwed, fmt.Sprintf("more than %d firings to catch up on: only the newest are run", OwedLimit))
 	case core.ClockJump:
@@ -100,7 +97,7 @@ func (in *Input) whyChanged() election.Decision {
 	case in.jobHasMoved() && job.Enabled && !job.Retired:
 		return explained(CodeRemoved, MovedText)
 	case job.isConfigured() && job.Enabled && in.Count == 0:
-		return explained(CodeRemoved, "the job's schedule or chain was changed before an agent could run this firing")
+		return explained(CodeRemoved, "its schedule or its chain was changed before an agent could run it")
 	}
 	return explained(CodeRemoved, "it was pending when the job was changed, disabled or removed")
 }
@@ -113,13 +110,13 @@ func (in *Input) whyLate(cause core.Cause) election.Decision {
 	queueWasRemoved := in.Firing <= job.QueuedUntil && !job.Queues
 	switch {
 	case queueWasRemoved && (superseded || cause == core.Late):
-		return explained(CodeRemoved, "the firing was waiting when a reload removed the job's uses or onMissed setting")
+		return explained(CodeRemoved, "it was waiting when a reload removed the job's uses or onMissed")
 	case superseded && job.RunsOnce:
 		return explained(CodeCovered, "the run of a newer firing replaces it (onMissed: run-once)")
 	case superseded:
 		return explained(CodeSuperseded, fmt.Sprintf("noticed %s late, when a newer firing was also due", late.Round(time.Millisecond)))
 	case job.Queues && job.MissedWithin > 0: // Otherwise its round began before a reload.
-		return explained(CodeLate, fmt.Sprintf("no agent could run the firing when it was due, and it is now older than startingDeadlineSeconds (%s)", job.MissedWithin))
+		return explained(CodeLate, fmt.Sprintf("no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", job.MissedWithin))
 	}
 	if why, known := job.obstacleWhenDue(in.Firing.UTC()); known {
 		return why

@@ -43,7 +43,7 @@ var skipTexts = map[string]string{
 	CodeRunningElsewhere: "the job was still running on another node",
 	CodeUpstream:         "a job before it did not succeed, or was skipped",
 	CodeReplaced:         "a newer firing replaced it",
-	CodeRemoved:          "when the firing was due, this job or an earlier job in its chain had been removed, disabled or moved to a different chain",
+	CodeRemoved:          "when it was due, it or a job before it was removed, disabled or in another chain",
 }
 
 // ReadSkips decodes the notes of SkipKind in a scope; see history.InScope.
