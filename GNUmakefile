@@ -58,7 +58,7 @@ BENCHCOUNT  ?= 1
 TABLE       ?= markdown
 # Benchmarks that mostly wait: for leases, or while they count bytes or idle time. make figures runs them side by side.
 WAITING     := KilledLeader/etcd KilledLeader/consul KilledLeader/kubernetes StoppedLeader/kubernetes \
-	RestartedStore LoadOnStore Growth/together Growth/spread Versions/idle DiskWrites
+	RestartedStore LoadOnStore Growth/together Growth/spread Versions/idle DiskWrites BytesPerRun QuietAgent QuietCluster
 # How many random histories each property of the election is checked with.
 SIM_CHECKS  ?= 20000
 # How many seeds each scenario of the core is run with, and each setup of whole agents.
@@ -199,7 +199,7 @@ figures: ## Like bench, but faster: the benchmarks that mostly wait run side by 
 		$(MAKE) -s -j --output-sync $(WAITING:%=waiting/%); } | $(GO) run ./tools/benchtable -$(TABLE)
 
 $(WAITING:%=waiting/%): waiting/%:
-	@$(GOBENCH) -bench '$*' $(if $(filter Versions/% DiskWrites,$*),./test/e2e,./test/storetest)
+	@$(GOBENCH) -bench '$*' $(if $(filter Versions/% DiskWrites BytesPerRun Quiet%,$*),./test/e2e,./test/storetest)
 
 .PHONY: scale
 scale: ## Measure what a node costs in clusters of SCALE nodes, all in one process
