@@ -192,13 +192,13 @@ func TestRemoveAfter(t *testing.T) {
 func TestInvalidTerms(t *testing.T) {
 	onFarm(t, func(t *testing.T, f *farm) {
 		for want, terms := range map[string]Terms{
-			"needs -confined": {Reusable: true, Worker: true},
-			"needs -reusable": {Max: 1},
-			"needs -worker":   {RemoveAfter: time.Hour},
-			"from 1 to 255":   {Reusable: true, Confined: true, Max: -1},
-			"a host name":     {Reusable: true, Confined: true},
-			"listed twice":    {Tags: []string{"a", "a"}},
-			"must not begin with !":         {Tags: []string{"!a"}},
+			"needs -confined":       {Reusable: true, Worker: true},
+			"needs -reusable":       {Max: 1},
+			"needs -worker":         {RemoveAfter: time.Hour},
+			"from 1 to 255":         {Reusable: true, Confined: true, Max: -1},
+			"a host name":           {Reusable: true, Confined: true},
+			"listed twice":          {Tags: []string{"a", "a"}},
+			"must not begin with !": {Tags: []string{"!a"}},
 		} {
 			_, err := f.tryInvite("w[", terms)
 			wantError(t, err, want)

@@ -19,6 +19,7 @@ func newReceiver(t *testing.T) receiver {
 	d := newDisk(t)
 	r := receiver{d.open(1 << 20), t, d, NewMemory()}
 	t.Cleanup(func() { must(t, r.Close()) })
+	synctest.Wait()
 	return r
 }
 
@@ -54,9 +55,10 @@ func TestCopiesSurviveACrashWithoutASync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReceiver(t)
 		before := r.disk.database()
-		for n := range 3 {
-			r.receive(n)
-		}
+		r.receive(0)
+		secondRun := len(r.disk.written)
+		r.receive(1)
+		r.receive(2)
 		if !bytes.Equal(r.disk.database(), before) {
 			t.Error("the database was written")
 		}
@@ -64,8 +66,7 @@ func TestCopiesSurviveACrashWithoutASync(t *testing.T) {
 		r.wantAfterCrash(log, 3)
 		r.wantAfterCrash(r.disk.synced, 0)
 
-		thirdLine := bytes.SplitAfter(log, []byte("\n\n"))[2]
-		clear(thirdLine[:10])
+		clear(log[secondRun+1:][:10])
 		r.wantAfterCrash(log, 1)
 	})
 }
