@@ -10,7 +10,7 @@ import (
 // unsupported ones.
 
 // migrationHints maps unsupported keys, as parent.key, to a migration hint. "jobs" also covers defaults.
-var migrationHints = map[string]string{ //nolint:gosec // names of keys, not secrets
+var migrationHints = map[string]string{
 	"jobs.concurrencyScope":      "remove this key: with an elected leader, concurrencyPolicy covers the previous leader's runs too",
 	"jobs.priority":              "write either nice, such as nice: 10, or one of idle, below-normal, normal, above-normal and high",
 	"jobs.monitorResources":      "remove this key: the history records the CPU time and memory of each run",

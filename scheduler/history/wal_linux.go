@@ -9,5 +9,5 @@ import (
 type dataFile struct{ *os.File }
 
 func (f dataFile) Sync() error {
-	return os.NewSyscallError("fdatasync", syscall.Fdatasync(int(f.Fd()))) //nolint:gosec // a file descriptor fits an int
+	return os.NewSyscallError("fdatasync", syscall.Fdatasync(int(f.Fd())))
 }
