@@ -50,9 +50,10 @@ func (s *ProblemSettings) sends(p *health.Problem) bool {
 // problemWatch is what a Watcher remembers between two lists. Each node with the setting keeps it, so that a new
 // sender does not begin the delays again.
 type problemWatch struct {
-	sightings map[string]sighting // by key
-	gathering time.Time           // since when a message is due; zero: none is
-	sent      time.Time           // of the last list
+	sightings map[string]sighting  // by key
+	suspended map[string]time.Time // see suspendedSightings
+	gathering time.Time            // since when a message is due; zero: none is
+	sent      time.Time            // of the last list
 	transfers map[messageID]*transfer
 	inherited progress // from the previous process
 }
@@ -106,7 +107,9 @@ func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (not
 // recordChanges stores the changes as one list of messages, unless they should wait for further changes. mu is held.
 func (w *Watcher) recordChanges(changes []problemChange, now time.Time) {
 	if len(changes) == 0 {
-		w.problems.gathering = time.Time{}
+		if len(w.problems.suspended) == 0 {
+			w.problems.gathering = time.Time{}
+		}
 		return
 	}
 	gather, group := gatherTime, w.settings.Problems.Group
@@ -152,12 +155,13 @@ func (w *Watcher) updateSightings(list health.List, now time.Time) {
 		}
 	}
 	for _, p := range list.Problems {
-		since := now
+		since := cmp.Or(w.problems.suspended[p.Key], now)
 		if waited, ok := w.problems.inherited.Waited[p.Key]; ok {
 			since = w.began.Add(-waited)
 		}
 		sightings[p.Key] = sighting{problem: &p, since: since}
 	}
+	w.problems.suspended = w.suspendedSightings(list, sightings)
 	w.problems.inherited.Waited = nil
 	for key, s := range sightings {
 		if old, ok := w.problems.sightings[key]; ok && (old.problem == nil) == (s.problem == nil) {
@@ -166,6 +170,31 @@ func (w *Watcher) updateSightings(list health.List, now time.Time) {
 		}
 	}
 	w.problems.sightings = sightings
+}
+
+// suspendedSightings returns when each unreported overdue job was first seen, if the list neither confirms nor ends it.
+// Otherwise every brief outage of a node would restart the delay, and an unstable cluster would never send the message.
+// mu is held.
+func (w *Watcher) suspendedSightings(list health.List, current map[string]sighting) map[string]time.Time {
+	suspended := make(map[string]time.Time)
+	add := func(key string, since time.Time) {
+		isUndecided := current[key].problem == nil && !list.IsOver(key)
+		if isUndecided && strings.HasSuffix(key, api.CodeNoSuccess) && !w.problemRecord(key).Open() {
+			suspended[key] = since
+		}
+	}
+	for key, waited := range w.problems.inherited.Waited {
+		add(key, w.began.Add(-waited))
+	}
+	for key, since := range w.problems.suspended {
+		add(key, since)
+	}
+	for key, s := range w.problems.sightings {
+		if s.problem != nil {
+			add(key, s.since)
+		}
+	}
+	return suspended
 }
 
 func (w *Watcher) problemRecord(key string) history.Alarm {

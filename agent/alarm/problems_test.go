@@ -134,6 +134,19 @@ func TestProblemStaysOpenUntilItIsCertainlyOver(t *testing.T) {
 	w.expect(time.Minute, "a -x")
 }
 
+func TestBriefOutagesDoNotRestartTheDelayOfAnOverdueJob(t *testing.T) {
+	w := newProblemWorld(t, "abc", ProblemSettings{})
+	for _, want := range [][]string{nil, nil, {"a +x"}} {
+		w.list = health.List{}
+		p := w.fail("x")
+		p.Key = health.Key(api.ConditionOverdue, "x", "", api.CodeNoSuccess)
+		p.Grace = 10 * time.Second
+		w.expect(listInterval, want...)
+		w.list = health.List{Partial: true}
+		w.expect(listInterval)
+	}
+}
+
 func TestRemindersHaveTheirOwnIDs(t *testing.T) {
 	w := newProblemWorld(t, "abc", ProblemSettings{RemindAfter: 10 * time.Minute})
 	w.fail("x")
