@@ -57,10 +57,13 @@ export function startTokens() {
     document.body.classList.toggle('may-operate', store.may('operate'));
     document.body.classList.toggle('may-approve', store.may('approve'));
   });
+  // A request that fails late must not reopen a dialog that the user has closed.
+  let wasLocked = false;
   store.on('link', () => {
-    if (store.link === 'locked') {
+    if (store.link === 'locked' && !wasLocked) {
       askToken();
     }
+    wasLocked = store.link === 'locked';
   });
   document.addEventListener('locked', () => askToken());
 }
