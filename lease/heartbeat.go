@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -44,6 +43,7 @@ func (h *heartbeat) run(ctx context.Context) {
 	pause := min(m.cfg.Timing.Duration/3, maxBeatPause)
 	tick := time.NewTicker(min(pause/4, time.Second))
 	defer tick.Stop()
+	var retryAt time.Duration
 	for {
 		select {
 		case <-ctx.Done():
@@ -62,11 +62,13 @@ func (h *heartbeat) run(ctx context.Context) {
 		needed := m.unwritten || owesTime || own.Removed || !stored && now-h.sentAt < beatAge/2 || !reflect.DeepEqual(h.current(), h.sent)
 		due, placed, fresh := now-h.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
 		differs := slices.Contains(m.view.Lease().Differing, m.cfg.Identity.NodeName) // the leader reports that
+		backsOff := now < retryAt && !m.leads(now)                                    // The leader starts no job until one of its writes succeeds.
 		m.mu.Unlock()
-		mustSend := fresh && (needed || due && (placed || differs || w != nil && w.Busy()))
+		mustSend := fresh && !backsOff && (needed || due && (placed || differs || w != nil && w.Busy()))
 		if mustSend && !h.send(ctx, false) {
 			// On a slow store, nodes that retry at once keep making each other's writes conflict.
-			_ = timing.Sleep(ctx, jitter(min(retryFactor*(m.clock()-now), m.cfg.Timing.Duration))) // The loop checks ctx.
+			failed := m.clock()
+			retryAt = failed + jitter(min(retryFactor*(failed-now), m.cfg.Timing.Duration))
 		}
 	}
 }
