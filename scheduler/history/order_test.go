@@ -3,6 +3,7 @@ package history
 import (
 	"path/filepath"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -70,19 +71,19 @@ func TestNewestRunAfterWrongClocks(t *testing.T) {
 		"slow, then right":     {{0, 0, Success}, {1, -time.Hour, Success}, {0, 0, Failure}},
 	} {
 		for _, later := range []time.Duration{5 * time.Minute, 3 * time.Hour} {
-			now := epoch
-			o := opener{limits: DefaultLimits(), now: func() time.Time { return now }}
+			var elapsed atomic.Int64 // The goroutine that writes the log reads the clock too.
+			o := opener{limits: DefaultLimits(), now: func() time.Time { return epoch.Add(time.Duration(elapsed.Load())) }}
 			openers, nodes := []opener{o, o}, make([]*DB, 2)
 			for i := range nodes {
 				openers[i].path = filepath.Join(t.TempDir(), "history.db")
 				nodes[i] = openers[i].open(t)
 			}
 			for i, s := range steps {
-				now = epoch.Add(time.Duration(i)*10*time.Second + s.clock)
+				elapsed.Store(int64(time.Duration(i)*10*time.Second + s.clock))
 				catchUp(t, nodes[s.node], nodes[1-s.node])
-				must(t, nodes[s.node].AddRun(Run{ID: strconv.Itoa(i), Job: "j", Outcome: s.outcome, FinishedAt: now}))
+				must(t, nodes[s.node].AddRun(Run{ID: strconv.Itoa(i), Job: "j", Outcome: s.outcome, FinishedAt: o.now()}))
 			}
-			now = epoch.Add(later)
+			elapsed.Store(int64(later))
 			check := func(where string, h *DB) {
 				if got := ids(h.ClusterRuns("j", 50)); got[len(got)-1] != strconv.Itoa(len(steps)-1) {
 					t.Errorf("%s, %v later, %s: the order is %v", name, later, where, got)
