@@ -20,25 +20,41 @@ func (q *search) breaks() []history.Span {
 		if !slices.ContainsFunc(q.nodes, func(node string) bool { return !q.view.Drained(node) }) {
 			breaks = append(breaks, history.Span{Last: q.now})
 		}
-		breaks = append(breaks, q.drainsOfLastNode()...)
+		breaks = append(breaks, q.drainsOfAllNodes()...)
 	}
 	slices.SortFunc(breaks, func(a, b history.Span) int { return a.First.Compare(b.First) })
 	return breaks
 }
 
-// drainsOfLastNode returns the past drains of the job's nodes at whose end no other node could run the job.
-func (q *search) drainsOfLastNode() (drains []history.Span) {
-	for _, node := range q.nodes {
-		for _, drain := range q.drains().Periods(node) {
-			wasAvailable := func(other string) bool {
-				return !q.view.Drained(other) && !q.drains().Covers(other, drain.Last.Add(-time.Millisecond))
-			}
-			if !slices.ContainsFunc(q.nodes, wasAvailable) {
-				drains = append(drains, drain)
+// drainsOfAllNodes returns the periods in which all nodes of the job were drained.
+func (q *search) drainsOfAllNodes() []history.Span {
+	common := q.drainsOf(q.nodes[0])
+	for _, node := range q.nodes[1:] {
+		common = intersect(common, q.drainsOf(node))
+	}
+	return common
+}
+
+// drainsOf returns the drains of a node. If the current drain is too old to be on record, it has no beginning.
+func (q *search) drainsOf(node string) []history.Span {
+	drains := q.drains().Periods(node)
+	if q.view.Drained(node) {
+		drains = append(drains, history.Span{First: q.drains().Since(node), Last: q.now})
+	}
+	return drains
+}
+
+// intersect returns the periods that are in both lists.
+func intersect(these, those []history.Span) (common []history.Span) {
+	for _, a := range these {
+		for _, b := range those {
+			overlap := history.Span{First: timing.Later(a.First, b.First), Last: timing.Earlier(a.Last, b.Last)}
+			if overlap.First.Before(overlap.Last) {
+				common = append(common, overlap)
 			}
 		}
 	}
-	return drains
+	return common
 }
 
 // skipBreaks moves since to the end of the newest break in which the job had a firing. It ignores a break that began when

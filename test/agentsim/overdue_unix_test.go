@@ -5,9 +5,11 @@ package agentsim
 import (
 	"maps"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -287,6 +289,26 @@ func TestDrainOfAllNodesOfAJobIsAnIntendedGap(t *testing.T) {
 		sleep(2 * time.Minute)
 		if sent := f.sentProblems(); len(sent) > 0 {
 			f.t.Errorf("onProblem has %q, want nothing", summaries(sent))
+		}
+	})
+}
+
+// The nodes of the job are drained one after the other, so one of them can always run it.
+func TestRollingDrainDoesNotExtendTheGracePeriod(t *testing.T) {
+	inPlaces(t, "lease", func(f *fleet) {
+		f.setFile("health.yaml", object{"health": object{"minGrace": "5m"}})
+		job := object{"schedule": everyMinute, "command": "0", "nodes": []string{sharedTag}, "concurrencyPolicy": "Replace"}
+		f.setOnlyJob(job)
+		sleep(time.Minute)
+		f.setOnlyJob(edited(job, object{"command": hangs}))
+		f.spare.mustPost("/drain?node="+f.spare.name, nil)
+		sleep(4 * time.Minute)
+		f.spare.mustPost("/undrain?node="+f.spare.name, nil)
+		sleep(10 * time.Second)
+		f.victim.mustPost("/drain?node="+f.victim.name, nil)
+		sleep(150 * time.Second)
+		if sent := summaries(f.sentProblems()); len(sent) != 1 || !strings.Contains(sent[0], api.CodeNoSuccess) {
+			f.t.Errorf("onProblem has %q, want the overdue job", sent)
 		}
 	})
 }

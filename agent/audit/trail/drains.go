@@ -30,8 +30,18 @@ func (s Actions) Drains() Drains {
 }
 
 // Periods returns the drains of a node that have ended. The cluster's view shows whether the node is drained now.
-func (d Drains) Periods(node string) (periods []history.Span) {
-	var since time.Time
+func (d Drains) Periods(node string) []history.Span {
+	periods, _ := d.replay(node)
+	return periods
+}
+
+// Since returns when the drain of a node began that has not ended. It returns zero if no such drain is on record.
+func (d Drains) Since(node string) time.Time {
+	_, since := d.replay(node)
+	return since
+}
+
+func (d Drains) replay(node string) (periods []history.Span, since time.Time) {
 	for _, a := range d[node] {
 		if a.Action == ActionDrain {
 			since = cmp.Or(since, a.At.Time)
@@ -40,7 +50,7 @@ func (d Drains) Periods(node string) (periods []history.Span) {
 			since = time.Time{}
 		}
 	}
-	return periods
+	return periods, since
 }
 
 // Covers reports whether an instant is in one of the Periods of a node.
