@@ -44,6 +44,26 @@ func TestReceiverThatHasAcceptedGetsNoDuplicate(t *testing.T) {
 	w.expect(9*time.Minute, "a *x", "b *x") // the broken receiver does not prevent reminders
 }
 
+// The records show the message of a command that timed out as finished, although nobody may have received it.
+func TestHeartbeatIsWithheldWhileNoReceiverWorks(t *testing.T) {
+	w := newProblemWorld(t, "a", ProblemSettings{})
+	a := w.nodes[0]
+	receiverWorks := false
+	a.watcher.cfg.NoReceiverWorks = func() bool { return !receiverWorks }
+	a.watcher.Apply(Settings{Problems: &w.onProblem, Beats: true, BeatsNeedDelivery: true})
+	w.fail("x")
+	w.beats = nil
+	w.expect(5*time.Minute, "a +x")
+	if len(w.beats) > 0 {
+		t.Errorf("got heartbeats at %v, want none", w.beats)
+	}
+	receiverWorks = true
+	w.expect(time.Minute)
+	if len(w.beats) == 0 {
+		t.Error("the heartbeat has not resumed")
+	}
+}
+
 func TestRecoveryReplacesARefusedProblem(t *testing.T) {
 	w := newProblemWorld(t, "a", ProblemSettings{})
 	w.nodes[0].slow = true

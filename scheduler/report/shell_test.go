@@ -73,10 +73,14 @@ func TestShellFailures(t *testing.T) {
 func TestProblemCommandThatTimedOutIsNotRepeated(t *testing.T) {
 	b := newBench(t, Config{})
 	b.limits.shell = time.Millisecond
-	x := b.postProblem(&Hooks{Shell: &Shell{Line: "exec sleep 600"}}, "x", false)
+	hooks := &Hooks{Shell: &Shell{Line: "exec sleep 600"}}
+	x := b.postProblem(hooks, "x", false)
 	b.lanes.wait()
 	b.wantFailure(t, "timed out")
 	if !x.accepted.Load() {
 		t.Error("another node would repeat the command")
+	}
+	if !b.AllUndelivered(hooks) {
+		t.Error("the command counts as a working receiver, so the heartbeat would continue")
 	}
 }
