@@ -65,10 +65,14 @@ func withoutVariables(env, names []string) []string {
 func mergeVariables(env []string) []string {
 	merged, index := env[:0], make(map[string]int, len(env))
 	for _, pair := range env {
-		if i, ok := index[variableName(pair)]; ok {
+		name := variableName(pair)
+		if runtime.GOOS == "windows" { // PATH and Path are the same variable there.
+			name = strings.ToUpper(name)
+		}
+		if i, ok := index[name]; ok {
 			merged[i] = pair
 		} else {
-			index[variableName(pair)] = len(merged)
+			index[name] = len(merged)
 			merged = append(merged, pair)
 		}
 	}

@@ -1,10 +1,8 @@
 package scheduler
 
 import (
-	"cmp"
 	"io"
 	"os"
-	"runtime"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -101,15 +99,10 @@ func (inst *instance) spec(host runHost, now time.Time) run.Spec {
 
 // argv is what a job executes.
 func argv(job *Job) []string {
-	switch {
-	case job.Command.Argv != nil:
+	if job.Command.Argv != nil {
 		return job.Command.Argv
-	case job.Shell != "":
-		return []string{job.Shell, "-c", job.Command.Line}
-	case runtime.GOOS == "windows":
-		return []string{cmp.Or(os.Getenv("ComSpec"), "cmd.exe"), "/c", job.Command.Line}
 	}
-	return []string{"/bin/sh", "-c", job.Command.Line}
+	return run.ShellArgv(job.Shell, job.Command.Line)
 }
 
 // credential is the user that a run switches to; nil if it keeps the agent's.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,15 +22,10 @@ func (s *Shell) prepare(o *outgoing) (sender, error) {
 }
 
 func (s *Shell) argv() []string {
-	switch {
-	case s.Argv != nil:
+	if s.Argv != nil {
 		return s.Argv
-	case s.Shell != "":
-		return []string{s.Shell, "-c", s.Line}
-	case runtime.GOOS == "windows":
-		return []string{"cmd.exe", "/C", s.Line}
 	}
-	return []string{"/bin/sh", "-c", s.Line}
+	return run.ShellArgv(s.Shell, s.Line)
 }
 
 // commandSender returns a sender that runs a command with a time limit.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -25,8 +24,7 @@ func (s *Spec) attributes() *syscall.SysProcAttr {
 
 // isCmdScript reports whether argv has the form "cmd.exe /c SCRIPT".
 func isCmdScript(argv []string) bool {
-	program := strings.TrimSuffix(strings.ToLower(filepath.Base(argv[0])), ".exe")
-	return program == "cmd" && len(argv) == 3 && strings.EqualFold(argv[1], "/c")
+	return isCmd(argv[0]) && len(argv) == 3 && strings.EqualFold(argv[1], "/c")
 }
 
 func closeInherited() {}

@@ -31,6 +31,11 @@ jobs:
   - name: list
     schedule: manual
     command: ['PROGRAM', print, 'say "hello"', 'a&b']
+  - name: own-shell
+    schedule: manual
+    shell: SHELL
+    environment: [{key: SEARCH_PATH, value: 'DIRECTORY'}]
+    command: '"my program.exe" print found'
   - name: hanging
     schedule: manual
     command: '"PROGRAM" hang ADDRESS && echo finished'
@@ -45,13 +50,19 @@ func TestSmoke(t *testing.T) {
 	testutil.Must(t, err)
 	defer listener.Close()
 	report := filepath.Join(cluster.Dir, "my report.txt")
-	values := strings.NewReplacer("PROGRAM", installProgram(t, cluster.Dir), "REPORT", report, "ADDRESS", listener.Addr().String())
+	shell, searchPath := "/bin/sh", "PATH"
+	if runtime.GOOS == "windows" {
+		shell, searchPath = "cmd.exe", "path" // It must replace the inherited variable, which is spelled differently.
+	}
+	values := strings.NewReplacer("PROGRAM", installProgram(t, cluster.Dir), "REPORT", report, "ADDRESS", listener.Addr().String(),
+		"SHELL", shell, "SEARCH_PATH", searchPath, "DIRECTORY", cluster.Dir)
 	node.WriteFile("jobs.yaml", values.Replace(jobs))
 	node.Start()
 	awaitOutput(t, node, "success", "job", "history", "scheduled")
 	awaitOutput(t, node, "scheduled", "job", "pause", "scheduled") // so that no run outlives the agent
 
 	awaitOutput(t, node, `["say \"hello\"" "a&b"]`, "job", "run", "-wait", "list")
+	awaitOutput(t, node, `["found"]`, "job", "run", "-wait", "own-shell")
 	awaitOutput(t, node, `["hello world" "a&b"]`, "job", "run", "-wait", "quoted")
 	testcluster.Eventually(t, "the shell report", func() error {
 		text, err := os.ReadFile(report)
