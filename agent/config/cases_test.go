@@ -173,7 +173,7 @@ jobs:
 	j := cfg.Jobs[0]
 	want := &report.Hooks{
 		Mail: &report.Mail{From: "job@x", To: "ops@x", SMTPHost: "m", SMTPPort: 587, StartTLS: true, Username: "u", Password: Secret{FromEnvVar: "PW"}, HTML: true, Subject: text("s"), Body: text("")},
-		Sentry: &report.Sentry{DSN: Secret{FromEnvVar: "DSN"}, Body: text("b"), Fingerprint: []string{"a"}, Level: "warning", Environment: "prod",
+		Sentry: &report.Sentry{DSN: Secret{FromEnvVar: "DSN"}, Body: text("b"), Fingerprint: []string{"a"}, Level: "warning", OwnLevel: true, Environment: "prod",
 			Extra: []report.Extra{{Key: "n", Value: int64(5)}, {Key: "s", Value: "yes"}, {Key: "t", Value: true}, {Key: "z", Value: "007"}}, MaxStringLength: 9},
 		Shell: &report.Shell{Argv: []string{"a", "b"}},
 		Webhook: &report.Webhook{URL: Secret{FromEnvVar: "URL"}, Method: "PUT", ContentType: "text/plain", Headers: []report.Header{{Name: "X-A", Value: "a"}, {Name: "X-B", Value: "c"}},

@@ -118,6 +118,7 @@ func (d *decoder) mail(parent *node, key string) *report.Mail {
 var sentryLevels = []string{"fatal", "error", "warning", "info", "debug"}
 
 func (d *decoder) sentry(key string, n *node, s *report.Sentry) {
+	s.OwnLevel = n.get("level").is(scalar)
 	if !slices.Contains(sentryLevels, s.Level) {
 		d.warn(n.get("level").pos, key+".level", "unknown Sentry level "+quote(s.Level), "the levels are "+orList(sentryLevels))
 	}

@@ -51,6 +51,7 @@ type Sentry struct {
 	Body            *string  // template; nil is the default one
 	Fingerprint     []string // templates; nil is the default: product, host, job
 	Level           string   // fatal, error, warning, info or debug
+	OwnLevel        bool     // Level was configured, so it also applies to the recoveries of OnProblem
 	Environment     string
 	Extra           []Extra // on top of what is always sent, in order of their keys
 	MaxStringLength int     // characters, > 0

@@ -86,7 +86,8 @@ func sentTo(t *testing.T, reports ...*Report) map[string]string {
 	for kind, hooks := range map[string]*Hooks{
 		"slack": {Slack: &Chat{url}}, "teams": {Teams: &Chat{url}}, "discord": {Discord: &Chat{url}}, "ntfy": {Ntfy: &Ntfy{URL: url}},
 		"webhook": {Webhook: hookTo(url.Value)}, "sentry": {Sentry: &Sentry{DSN: url, Level: "error"}},
-		"pagerduty": {PagerDuty: &PagerDuty{IntegrationKey: url, URL: url.Value}},
+		"sentry with a level": {Sentry: &Sentry{DSN: url, Level: "error", OwnLevel: true}},
+		"pagerduty":           {PagerDuty: &PagerDuty{IntegrationKey: url, URL: url.Value}},
 	} {
 		if len(reports) > 1 && hooks.deliveries("")[0].group == "" {
 			continue
@@ -131,6 +132,7 @@ func TestReceiversShowTheHostWithTheProblem(t *testing.T) {
 		{open["sentry"], `"server_name":"web1"`},
 		{open["sentry"], `"fingerprint":["yacron2","problem failing {{ x"],"level":"error"`},
 		{over["sentry"], `"fingerprint":["yacron2","problem failing {{ x","recovered"],"level":"info"`},
+		{over["sentry with a level"], `"level":"error"`},
 	} {
 		if !strings.Contains(c.body, c.want) {
 			t.Errorf("%s is missing in %s", c.want, c.body)

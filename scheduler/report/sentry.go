@@ -66,7 +66,7 @@ func (s *Sentry) event(report *Report, version string) (object, error) {
 	if report.Problem != nil && s.Fingerprint == nil {
 		fingerprint = problemFingerprint(report)
 	}
-	if report.Problem != nil && report.recovered() && level == "error" { // the default
+	if report.Problem != nil && report.recovered() && !s.OwnLevel {
 		level = "info"
 	}
 	extra := object{
