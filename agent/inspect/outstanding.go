@@ -134,10 +134,11 @@ func (q *search) watchedSince() time.Time {
 	return since
 }
 
-// isService reports whether a job looks like a process that cron keeps alive: it never overlaps, and never succeeds.
+// isService reports whether a job looks like a process that cron keeps alive. Such a job either starts with the agent,
+// or never overlaps and never succeeds.
 func isService(job *scheduler.Job, ended []*history.Run) bool {
-	runsOnce := job.ConcurrencyPolicy == scheduler.Forbid || job.ConcurrencyPolicy == scheduler.Replace || job.Schedule.Reboot()
-	return runsOnce && !slices.ContainsFunc(ended, succeeded)
+	neverOverlaps := job.ConcurrencyPolicy == scheduler.Forbid || job.ConcurrencyPolicy == scheduler.Replace
+	return job.Schedule.Reboot() || neverOverlaps && !slices.ContainsFunc(ended, succeeded)
 }
 
 func succeeded(run *history.Run) bool { return run.Outcome == history.Success }
@@ -174,7 +175,29 @@ func (q *search) firstDue(since time.Time) (firing, due time.Time) {
 	if firing.IsZero() {
 		return firing, due
 	}
-	return firing, timing.Later(due.Add(q.status.Delay), q.catchUpStart(since))
+	due = q.endOfSlotWait(due.Add(q.status.Delay))
+	return firing, timing.Later(due, q.catchUpStart(since))
+}
+
+// endOfSlotWait returns when a firing started, or when startingDeadlineSeconds stops it from waiting for a slot of a
+// shared limit, whichever is earlier. If the user has not allowed such a wait, it returns due.
+func (q *search) endOfSlotWait(due time.Time) time.Time {
+	if len(q.job.Uses) == 0 || q.job.MissedWithin == 0 {
+		return due
+	}
+	end := due.Add(q.job.MissedWithin)
+	noteStart := func(run *history.Run) {
+		if started := q.clock.Adjust(run.StartedAt); !started.Before(due) {
+			end = timing.Earlier(end, started)
+		}
+	}
+	for _, run := range q.ended {
+		noteStart(run)
+	}
+	for _, run := range q.running {
+		noteStart(&run)
+	}
+	return end
 }
 
 func (q *search) next(after time.Time) time.Time { return q.job.Schedule.Next(after, q.job.Location) }

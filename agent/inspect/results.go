@@ -91,6 +91,29 @@ func (r results) hasServed(run *history.Run) bool {
 	return run.Outcome == history.Cancelled && took >= r.local.Config().Health.MinGrace && r.isService()
 }
 
+// isUpAgain reports whether a job has stayed up for health.minGrace since a run of it was killed. That counts only for a
+// job without any success, because the job may be a service that will never have one.
+func (r results) isUpAgain(killed *history.Run, later []*history.Run) bool {
+	if slices.ContainsFunc(r.recent, succeeded) {
+		return false
+	}
+	minGrace := r.local.Config().Health.MinGrace
+	isUp := func(run api.RunningRun) bool {
+		isRestart := run.StartedAt.After(killed.FinishedAt) && r.runsForHost(killed.Node, &run)
+		return isRestart && r.now.Sub(r.clock.Adjust(run.StartedAt.Time)) >= minGrace
+	}
+	wasUp := func(run *history.Run) bool {
+		took, _ := run.Duration()
+		return took >= minGrace && r.replaces(killed.Node, run)
+	}
+	return slices.ContainsFunc(r.job.RunningOn, isUp) || slices.ContainsFunc(later, wasUp)
+}
+
+// runsForHost reports whether the result of a run in progress will take the place of a result on a node.
+func (r results) runsForHost(node string, run *api.RunningRun) bool {
+	return !r.facts.PerHost || r.facts.Alone || run.Node == node
+}
+
 func isRegular(run *history.Run) bool { return !run.IsBackfill() }
 
 // addRuns finds the runs without success that are the latest result, or were so a moment ago.
@@ -111,7 +134,7 @@ func (r results) addRuns() {
 		switch {
 		case next < 0:
 			r.facts.Latest = append(r.facts.Latest, APIRun(*run))
-			if r.wasKilled(run) {
+			if r.wasKilled(run) && !r.isUpAgain(run, later) {
 				r.facts.Killed = append(r.facts.Killed, run.ID)
 			}
 			if r.followsPermanentFailure(run, r.recent[:i]) {
@@ -203,8 +226,7 @@ func (r results) runsAfter(m *history.Missed) (rerun, repaired bool) {
 		}
 	}
 	for _, run := range r.job.RunningOn {
-		sameHost := !r.facts.PerHost || r.facts.Alone || run.Node == m.Node
-		rerun = rerun || sameHost && run.StartedAt.After(m.Firing)
+		rerun = rerun || r.runsForHost(m.Node, &run) && run.StartedAt.After(m.Firing)
 	}
 	return rerun, repaired
 }

@@ -215,6 +215,64 @@ func TestRunKilledAtShutdownIsAProblemUnlessItIsAService(t *testing.T) {
 	}
 }
 
+func TestRebootJobIsAServiceEvenIfItOnceSucceeded(t *testing.T) {
+	job := object{"schedule": "@reboot", "command": "0"}
+	life(t, t.TempDir(), 0, job, func(f *fleet, n *node) {
+		sleep(time.Minute)
+		f.setFile("stop.yaml", object{"shutdownTimeout": 30})
+		f.setOnlyJob(edited(job, object{"command": hangs}))
+		for range 2 {
+			n.shutDown()
+			n.start()
+			f.expectOpen(2 * time.Minute)
+		}
+	})
+}
+
+func TestKilledJobRecoversByStayingUpOnlyIfItHasNeverSucceeded(t *testing.T) {
+	for name, c := range map[string]struct {
+		first string
+		want  []string
+	}{
+		"never succeeded": {hangs, nil},
+		"once succeeded":  {"0", []string{"cancelled a j"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			job := object{"schedule": "manual", "command": c.first}
+			life(t, t.TempDir(), 0, job, func(f *fleet, n *node) {
+				f.setFile("stop.yaml", object{"shutdownTimeout": 30})
+				n.mustPost("/jobs/j/start", nil)
+				sleep(time.Minute)
+				f.setOnlyJob(edited(job, object{"command": hangs}))
+				n.mustPost("/jobs/j/start", nil)
+				sleep(time.Minute)
+				n.shutDown()
+				n.start()
+				sleep(time.Minute)
+				n.mustPost("/jobs/j/start", nil)
+				f.expectOpen(14*time.Minute, "cancelled a j")
+				f.expectOpen(3*time.Minute, c.want...)
+				n.mustPost("/jobs/j/cancel", nil)
+				f.expectOpen(2*time.Minute, c.want...)
+			})
+		})
+	}
+}
+
+func TestGracePeriodBeginsAfterAnAllowedWaitForASlot(t *testing.T) {
+	holder := object{"name": "holder", "schedule": "manual", "command": "3600000", "uses": []string{"db"}}
+	job := object{"name": "j", "schedule": "*/10 * * * *", "command": "0", "uses": []string{"db"}, "concurrencyPolicy": "Forbid", "startingDeadlineSeconds": 7200}
+	life(t, t.TempDir(), time.Second, object{"schedule": notDue, "command": "0"}, func(f *fleet, n *node) {
+		f.setFile("jobs.yaml", object{"limits": object{"db": 1}, "jobs": []object{holder, job}})
+		sleep(15 * time.Minute)
+		n.mustPost("/jobs/holder/start", nil)
+		f.setFile("jobs.yaml", object{"limits": object{"db": 1}, "jobs": []object{holder, edited(job, object{"command": hangs})}})
+		f.expectOpen(74 * time.Minute) // The job has waited for 55 minutes, and has been running for 14.
+		f.expectNoMessage()
+		f.expectOpen(3*time.Minute, "no-success a j")
+	})
+}
+
 func TestOnlyASuccessOfTheNewestFiringEndsAFailure(t *testing.T) {
 	job := object{"schedule": "5 * * * *", "command": "10000"}
 	life(t, t.TempDir(), 0, job, func(f *fleet, n *node) {
