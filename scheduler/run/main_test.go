@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // waitLimit is the timeout for expected events.
@@ -15,5 +17,6 @@ func TestMain(m *testing.M) {
 	if code, isHelper := SessionHelper(os.Args[1:]); isHelper {
 		os.Exit(code)
 	}
+	testutil.Parallel(8) // several tests wait for seconds
 	goleak.VerifyTestMain(m)
 }
