@@ -114,12 +114,18 @@ GOTEST = RAPID_SEED=$(RAPID_SEED) $(GO) test -vet=off -toolexec nice -timeout $(
 RACETEST = CGO_ENABLED=1 $(GOTEST) -race -skip '$(UNRACED_TESTS)'
 
 # Fewer garbage collections save a fifth of the CPU time. Only long tests measure the memory of agents.
-.PHONY: test
-test: build ## Run the short tests of every package; needs nothing but Go and make
-	YACRON2_E2E_BINARY=$(or $(YACRON2_E2E_BINARY),$(abspath $(BIN))) GOGC=400 $(GOTEST) -short -p $(PARALLEL) $(PKGS)
+SHORTTEST = YACRON2_E2E_BINARY=$(or $(YACRON2_E2E_BINARY),$(abspath $(BIN))) GOGC=400 $(GOTEST) -short -p $(PARALLEL)
 
-# The following targets are the other tests of .ci/run. Long tests run few packages at a time, because a node that gets
+.PHONY: test
+test: build ## Run the short tests of every package, except the costly ones; needs nothing but Go and make
+	YACRON2_TEST_SKIP_COSTLY=1 $(SHORTTEST) $(PKGS)
+
+# The following targets are the tests of .ci/run. Long tests run few packages at a time, because a node that gets
 # no CPU time for seconds really fails over.
+
+.PHONY: test-short
+test-short: build ## Run all short tests, including those that call testutil.Costly
+	$(SHORTTEST) $(PKGS)
 
 .PHONY: test-sim
 test-sim: ## Run the simulation and the property tests of the core with fixed seeds
@@ -129,7 +135,7 @@ test-sim: ## Run the simulation and the property tests of the core with fixed se
 test-gossip: ## Run the long tests of gossip and the agent, with clusters in one process
 	$(GOTEST) -p 1 ./gossip ./agent ./agent/confine
 
-# Each mistake once, spread over the places. make test has those of a single agent, and make test-long has all.
+# Each mistake once, spread over the places. make test-short has those of a single agent, and make test-long has all.
 MISTAKES = voter-(program|env-file|dead|replaced)|worker-(tag|account|secret|crontab|cut-off|behind)|confined-(tag|dead)|lease-(ahead|directory|job-file|frozen)
 
 .PHONY: test-problems
@@ -173,7 +179,7 @@ PODMAN = $(shell command -v podman)
 .PHONY: test-full
 test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in CONTRIBUTING.md
 	$(MAKE) -j 1 CHAOS_TIME=2m SOAK=2m FUZZTIME=1s ENGINE=podman \
-		test ui test-wine modelcheck test-long race race-long netns systemd test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
+		test-short ui test-wine modelcheck test-long race race-long netns systemd test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
 	$(if $(PODMAN),,@echo 'there is no podman: the image is not tested here')
 
 .PHONY: test-long

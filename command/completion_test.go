@@ -83,6 +83,7 @@ func TestCompletionWithSpaceInPath(t *testing.T) {
 
 // A .zshrc need not load the completion system before.
 func TestCompletionLoadsInZsh(t *testing.T) {
+	testutil.Costly(t)
 	zsh := testutil.Program(t, "zsh", "zsh")
 	script := run(t, nil, "completion", "zsh").out + `print -r -- "$_comps[yacron2]"`
 	command := exec.CommandContext(t.Context(), zsh, "-f", "-c", script)

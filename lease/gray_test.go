@@ -133,6 +133,7 @@ func TestHolderThatCannotWriteHandsOver(t *testing.T) {
 
 // If no node can write, the cause is reported, and handovers become rare.
 func TestNoNodeCanWrite(t *testing.T) {
+	testutil.Costly(t)
 	for name, fault := range writeFaults {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, world *memory) {

@@ -3,10 +3,13 @@ package scheduler
 import (
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The job moves when its firing is older than core.Retention.
 func TestLateBackfillRepeatsNoMovedStep(t *testing.T) {
+	testutil.Costly(t)
 	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
 		const monthly = "0 1 1 * *"
 		a, b := testJob(t, "a", monthly, leader), testJob(t, "b", monthly, leader)
@@ -99,6 +102,7 @@ func TestSecondFirstJobOnASlowStore(t *testing.T) {
 
 // Chain b waits for a slot for longer than core.Retention after j has joined it.
 func TestOldBacklogRepeatsNoMovedJob(t *testing.T) {
+	testutil.Costly(t)
 	bubble(t, func(t *testing.T, h *harness) {
 		hog, b := testJob(t, "hog", "1 0 1 1 *", uses("db", 1)), testJob(t, "b", everyHour, uses("db", 1))
 		h.lasts("hog", 11*24*time.Hour)

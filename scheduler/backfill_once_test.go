@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Retries displace the run of the first backfill, while the step and the pause or the miss keep their records.
 func TestNoSecondBackfillAfterItsRecordWasDropped(t *testing.T) {
+	testutil.Costly(t)
 	for _, how := range []string{"pause", "down"} {
 		t.Run(how, func(t *testing.T) {
 			jobs := []*Job{testJob(t, "dump", everyHour, retries(3, time.Minute, time.Minute)), testJob(t, "step", everyHour, after("dump"))}

@@ -38,6 +38,7 @@ const (
 var calendarJobs = []string{"j0", "j1", "j2", "j3", "j4", "j5", "j6", "j7"}
 
 func TestCalendar(t *testing.T) {
+	testutil.Costly(t)
 	seeds := testutil.Seeds(12)
 	if testing.Short() {
 		seeds = testutil.Seeds(1)

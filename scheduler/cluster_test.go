@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // reported counts the events of a kind on all nodes.
@@ -427,6 +428,7 @@ func TestForbidCountsOwnRunThatOthersTookForLost(t *testing.T) {
 }
 
 func TestStepOnANodeThatIsGone(t *testing.T) {
+	testutil.Costly(t)
 	for name, test := range map[string]struct {
 		retries       int
 		then          func(*cluster)

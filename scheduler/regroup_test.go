@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The state of a chain is named after its lowest first job. These reloads give jobs another state.
@@ -165,6 +166,7 @@ func TestMovedStepRunsOncePerFiring(t *testing.T) {
 
 // The history keeps 50 runs of a job, and the backlog has 80 firings.
 func TestJobMovedIntoALongBacklogRepeatsNoFiring(t *testing.T) {
+	testutil.Costly(t)
 	for name, change := range map[string]struct{ before, after []string }{
 		"step": {[]string{"a"}, []string{"b"}}, "first job becomes a step": {nil, []string{"b"}}, "first job": {},
 	} {

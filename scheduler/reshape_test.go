@@ -31,8 +31,11 @@ type reshaping struct {
 
 // However reloads and restarts regroup the jobs, no attempt runs twice, and each firing of a first job has a record.
 func TestRandomRegrouping(t *testing.T) {
-	for _, seed := range testutil.Seeds(20) {
+	for i, seed := range testutil.Seeds(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			if i >= 4 { // four consecutive seeds cover each combination of store and unit
+				testutil.Costly(t)
+			}
 			synctest.Test(t, func(t *testing.T) {
 				r := &reshaping{rand: rand.New(rand.NewPCG(seed, 0)), order: []string{"a", "b", "c", "d"}, jobs: map[string]*Job{}, due: map[string][]time.Time{}}
 				if seed%2 == 1 {

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // A file of several parts gives the same jobs and the same positions as a short one.
 func TestHCLInParts(t *testing.T) {
+	testutil.Costly(t)
 	const n = 2000
 	jobs := numbered(n, "job \"j#\" {\n  schedule = \"@daily\"\n  command = <<-EOT\n  echo \"{ $${A} #\n  EOT\n}\n")
 	if len(jobs) < 2*hclPartSize {

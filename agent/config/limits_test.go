@@ -9,11 +9,14 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Inputs that would exhaust an unbounded parser cause an error and use bounded memory. The largest
 // valid file needs about 500 MB in the worst case.
 func TestLimits(t *testing.T) {
+	testutil.Costly(t)
 	const most = 1 << 30
 	dir := t.TempDir()
 	for _, tt := range []struct {
@@ -58,6 +61,7 @@ func TestLimits(t *testing.T) {
 // Deep nesting and long runs of tokens are rejected with their line and limit, before a parser
 // allocates memory for all of them.
 func TestSyntaxLimits(t *testing.T) {
+	testutil.Costly(t)
 	const size, most = 2_000_000, 200 << 20
 	for _, tt := range []struct{ file, begin, repeated, want string }{
 		{"a.hcl", "\nx = ", "[", "2:105: error: the file is nested deeper than the limit of 100 levels"},
@@ -133,6 +137,7 @@ func TestManyProblems(t *testing.T) {
 
 // A configuration beyond the limits is rejected before its jobs are checked.
 func TestManyJobs(t *testing.T) {
+	testutil.Costly(t)
 	if cfg, ds := loadFiles(t, testHost{}, goldenFile{"a.crontab", strings.Repeat("@hourly x\n", MaxJobs+1)}); cfg != nil || len(ds) != 1 || ds[0].Line != 0 {
 		t.Errorf("one crontab: %v", ds)
 	}

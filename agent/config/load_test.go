@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/schedule"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // loadFiles writes files into a new folder and loads the first one.
@@ -197,6 +198,7 @@ cluster:
 
 // Jobs that may not fit into a Kubernetes Lease, with their compressed names, cause a warning.
 func TestLeaseRoom(t *testing.T) {
+	testutil.Costly(t)
 	jobs := func(n, digits int, policy string) string {
 		var b strings.Builder
 		b.WriteString("cluster: {backend: kubernetes}\njobs:\n")

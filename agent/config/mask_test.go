@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const hunter = "hunter2"
@@ -110,6 +112,7 @@ func TestSecretsInWrongPlaces(t *testing.T) {
 
 // No single typo in a file reveals its secrets.
 func TestSecretsWithTypos(t *testing.T) {
+	testutil.Costly(t)
 	for name, text := range map[string]string{
 		"a.yaml": `jobs:
   - name: a

@@ -67,6 +67,7 @@ func TestRenewedTokenKeepsItsMembers(t *testing.T) {
 }
 
 func TestHostsThatCameAndWentLeaveNothing(t *testing.T) {
+	testutil.Costly(t)
 	hosts := 1000
 	if testing.Short() {
 		hosts = reusableJoinsAtOnce + 20

@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // disk intercepts the write-ahead log of a history, and knows which part of it would survive a power failure.
@@ -119,6 +121,7 @@ func wantGrants(t *testing.T, h *DB, durable int) {
 }
 
 func TestPowerFailsAtEachWrite(t *testing.T) {
+	testutil.Costly(t)
 	synctest.Test(t, func(t *testing.T) {
 		d, durable := newDisk(t), 0
 		var checks []func()
@@ -146,6 +149,7 @@ func TestPowerFailsAtEachWrite(t *testing.T) {
 }
 
 func TestEachWriteAndSyncOfTheLogFails(t *testing.T) {
+	testutil.Costly(t)
 	for failAt, operations := 1, 1; failAt <= operations; failAt++ {
 		synctest.Test(t, func(t *testing.T) {
 			d := newDisk(t)

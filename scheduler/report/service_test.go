@@ -11,6 +11,8 @@ import (
 	"time"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // rules answer a request as a service documents it: the status, and the text of the answer.
@@ -191,6 +193,7 @@ func allServices(t *testing.T) (*Hooks, map[string]*sink) {
 
 // Messages are valid for every service, with any job name and output.
 func TestServicesTakeAnyOutput(t *testing.T) {
+	testutil.Costly(t)
 	hooks, sinks := allServices(t)
 	b := newBench(t, Config{})
 	pieces := []string{"a", "word ", "\n", "\r", "\t", `"`, `\`, "\x00", "\x1b", "\xff", "€", "😀", "\u2028", "<!here>", "`", "```", "&", "@everyone https://example.com "}

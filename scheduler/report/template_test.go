@@ -4,6 +4,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func sampleVariables() map[string]any {
@@ -79,6 +81,7 @@ func TestBrokenTemplates(t *testing.T) {
 }
 
 func TestTemplatesThatFailWhenUsed(t *testing.T) {
+	testutil.Costly(t)
 	for _, text := range []string{
 		"{% include '/etc/passwd' %}",
 		"{% include name %}",

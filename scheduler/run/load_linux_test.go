@@ -28,6 +28,7 @@ func openDescriptors(t *testing.T) int {
 
 // Many runs of every kind leak nothing, although most have children that outlive their parent.
 func TestRunsLeakNothing(t *testing.T) {
+	testutil.Costly(t)
 	total := 10_000
 	if testing.Short() {
 		total = 1_000
@@ -82,6 +83,7 @@ func memory() int64 {
 
 // TestFlood writes 1 GB in short lines, with a viewer that does not keep up.
 func TestFlood(t *testing.T) {
+	testutil.Costly(t)
 	const line = "the quick brown fox jumps over the lazy dog 0123"
 	size := 1 << 30
 	if testing.Short() {

@@ -65,6 +65,7 @@ func TestChanges(t *testing.T) {
 
 // Changes agrees with a scan of all firings of a year.
 func TestChangesAreThoseOfAllFirings(t *testing.T) {
+	testutil.Costly(t)
 	zones := []string{"Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Antarctica/Troll", "Africa/Casablanca", "Asia/Beirut", "UTC"}
 	rapid.Check(t, func(t *rapid.T) {
 		zone := rapid.SampledFrom(zones).Draw(t, "zone")

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // icalendar returns a file with these events, whose lines are separated by |. The first event
@@ -125,6 +127,7 @@ func TestCalendars(t *testing.T) {
 }
 
 func TestCalendarLimits(t *testing.T) {
+	testutil.Costly(t)
 	many := func(n int, event string) string { return icalendar(slices.Repeat([]string{event}, n)...) }
 	const daily, never = "DTSTART:19700101|RRULE:FREQ=DAILY", "DTSTART:19700101|RRULE:FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30"
 	checkBadFiles(t, []badDateFile{

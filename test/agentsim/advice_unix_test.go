@@ -148,6 +148,7 @@ func loseMajority(f *fleet) func() {
 
 // TestSuggestedCommandsWork reads each kind of problem on a node that does not have it, and follows the advice.
 func TestSuggestedCommandsWork(t *testing.T) {
+	testutil.Costly(t)
 	term := newTerminal(t)
 	all := append([]place{{setup: setup{name: "static", size: 4}}}, places...)
 	for _, c := range adviceCases {

@@ -94,6 +94,7 @@ func TestCorrectedReceiverGetsTheOpenProblem(t *testing.T) {
 }
 
 func TestAgentThatKeepsCrashingReports(t *testing.T) {
+	testutil.Costly(t)
 	crashEvery := func(f *fleet, life time.Duration, times int) {
 		for range times {
 			sleep(life)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // onBothBackends plays a story on three nodes that have some jobs, with gossip and with a lease.
@@ -38,6 +39,7 @@ func (n *node) expectProblems(want ...string) {
 }
 
 func TestMissingHostIsOneProblem(t *testing.T) {
+	testutil.Costly(t)
 	jobs := func(w *world) edition {
 		return edition{
 			"each":   {"schedule": "0 0 1 6 *", "clusterPolicy": "EveryNode"},

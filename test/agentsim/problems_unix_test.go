@@ -21,6 +21,7 @@ const (
 // TestNoJobStopsSilently crosses mistakes with places and kinds of job. Each job succeeds, or else every connected voter
 // names it and onProblem is sent. After the repair, both end.
 func TestNoJobStopsSilently(t *testing.T) {
+	testutil.Costly(t)
 	for _, p := range places {
 		for _, m := range mistakes {
 			if m.clusterOnly && p.size == 1 {

@@ -209,6 +209,7 @@ func wrapper(t *testing.T, script string) string {
 
 // What is pending continues: a time limit, a cancellation, a wait for a slot, a retry, a report and a pause.
 func TestUpgradeInPlaceKeepsWhatIsPending(t *testing.T) {
+	testutil.Costly(t)
 	withAndWithoutDataDir(t, func(t *testing.T, o testcluster.Options) {
 		s := newStage(t)
 		var accept atomic.Bool

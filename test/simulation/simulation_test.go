@@ -19,6 +19,9 @@ func TestScenarios(t *testing.T) {
 			continue
 		}
 		t.Run(s.name, func(t *testing.T) {
+			if i%12 != 0 { // make test runs a smaller sample
+				testutil.Costly(t)
+			}
 			t.Parallel()
 			faults, starts, digest := 0, 0, uint64(0)
 			for _, seed := range seeds {
@@ -35,6 +38,7 @@ func TestScenarios(t *testing.T) {
 }
 
 func TestEqualSeedsGiveEqualTraces(t *testing.T) {
+	testutil.Costly(t)
 	for i, s := range scenarios {
 		if testing.Short() && i%13 != 2 {
 			continue

@@ -1,6 +1,9 @@
 package testutil
 
-import "testing"
+import (
+	"os"
+	"testing"
+)
 
 // Long skips a test with -short, for the given reason. "make test-long" runs it. A test is long if it takes
 // many seconds, or if its result depends on the speed of the machine. If it fails on an overloaded machine, it says so.
@@ -16,4 +19,13 @@ func Long(tb testing.TB, reason string) {
 func LongCluster(tb testing.TB) {
 	tb.Helper()
 	Long(tb, "the nodes of a real cluster fail over if the machine is slow")
+}
+
+// Costly marks a short test that needs about a second of CPU time or more. "make test" skips it. Unlike a long test,
+// it still runs with -short, so the gate runs it in "make test-short" and "make race".
+func Costly(tb testing.TB) {
+	tb.Helper()
+	if os.Getenv("YACRON2_TEST_SKIP_COSTLY") == "1" {
+		tb.Skip("it needs much CPU time; make test-short runs it")
+	}
 }

@@ -156,6 +156,7 @@ func checkArchive(t *testing.T, content []byte) {
 
 // Every linked module has an approved license.
 func TestLicenses(t *testing.T) {
+	testutil.Costly(t)
 	t.Chdir(sourceTree)
 	systems, err := targets()
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -359,6 +360,7 @@ func TestFailedWriteIsRepeatedAndShownAsGap(t *testing.T) {
 }
 
 func TestShrinkKeepsConcurrentChanges(t *testing.T) {
+	testutil.Costly(t)
 	a, want := open(t, Config{}), runs("a", 0, 6000, history.Lost)
 	fill(t, a, want...)
 	done := make(chan error)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // pull lets a copy the records of another archive, and returns how many were sent.
@@ -32,6 +33,7 @@ func pull(t *testing.T, a, from *Archive) (sent int) {
 }
 
 func TestNewNodeCatchesUp(t *testing.T) {
+	testutil.Costly(t)
 	old, fresh := openOld(t), open(t, Config{})
 	want := append(runs("a", 0, 3000, history.Success), missed("b", 1))
 	fill(t, old, append(want, note("action", "", 1, false))...)
@@ -58,6 +60,7 @@ func TestNewNodeCatchesUp(t *testing.T) {
 }
 
 func TestPrunedRecordsAreNotFetched(t *testing.T) {
+	testutil.Costly(t)
 	large, small, away := openOld(t), openOld(t), openOld(t)
 	pull(t, large, small)
 	records := runs("noisy", 0, 5000, history.Success)

@@ -45,6 +45,7 @@ func TestPruneByAge(t *testing.T) {
 }
 
 func TestPruneBySizeInOrder(t *testing.T) {
+	testutil.Costly(t)
 	a := openOld(t)
 	fill(t, a, slices.Concat(runs("noisy", 0, 9000, history.Success), runs("rare", 0, 200, history.Success),
 		runs("failing", 0, 4000, history.Failure), runs("rarely-failing", 0, 100, history.Failure))...)

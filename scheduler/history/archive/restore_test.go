@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // restore adds a snapshot of records to an archive.
@@ -75,6 +76,7 @@ func TestRestoreStopsBeforeItCausesPruning(t *testing.T) {
 }
 
 func TestRestoreWithoutRoomKeepsTheNewest(t *testing.T) {
+	testutil.Costly(t)
 	records := runs("a", 0, 6000, history.Success)
 	for name, snapshot := range map[string][]history.Record{
 		"in the order of time":      records,

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func (n *node) addResumed(count int) {
@@ -177,6 +178,7 @@ func TestActiveRunsBeyondAShortPageFollow(t *testing.T) {
 
 // No single record keeps earlier or later ones from other nodes, whichever version has stored it.
 func TestNoRecordBlocksOthers(t *testing.T) {
+	testutil.Costly(t)
 	huge, now := strings.Repeat("<\x00ü", 300_000), time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC) // as in synctest
 	run := func(change func(*history.Run)) func(*node) {
 		return func(n *node) {
