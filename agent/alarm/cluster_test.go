@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // A problem and its end are each reported once per cluster, in time.
@@ -33,6 +35,7 @@ func TestOneMessagePerProblem(t *testing.T) {
 // Nodes crash while reporting, are partitioned, and return. Every problem is reported, once unless its
 // sender had a fault, and finally all nodes agree that it is resolved.
 func TestMessagesWhileNodesFail(t *testing.T) {
+	testutil.Costly(t)
 	seeds := 100
 	if testing.Short() {
 		seeds = 6

@@ -9,10 +9,12 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Whichever node differs, and in whatever way, one message names the problem and one reports its end.
 func TestOneNodeDiffers(t *testing.T) {
+	testutil.Costly(t)
 	for name, test := range map[string]struct {
 		change      func(m *member)
 		check, text string

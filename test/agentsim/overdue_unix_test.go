@@ -55,6 +55,7 @@ func (f *fleet) setFile(name string, content object) {
 }
 
 func TestJobWithoutSuccessIsOverdue(t *testing.T) {
+	testutil.Costly(t)
 	for name, c := range map[string]struct {
 		keys  object
 		grace time.Duration
@@ -129,6 +130,7 @@ func TestStepsAndWaitingJobsBecomeOverdue(t *testing.T) {
 }
 
 func TestIntendedGapsAreNotOverdue(t *testing.T) {
+	testutil.Costly(t)
 	job := object{"schedule": "*/10 * * * *", "command": "120000", "concurrencyPolicy": "Forbid"}
 	change := func(keys object) func(*fleet, *node) {
 		return func(f *fleet, _ *node) {
@@ -199,6 +201,7 @@ func TestPollingSensorIsNotOverdue(t *testing.T) {
 }
 
 func TestRunKilledAtShutdownIsAProblemUnlessItIsAService(t *testing.T) {
+	testutil.Costly(t)
 	for policy, want := range map[string][]string{"Allow": {"cancelled a j"}, "Forbid": nil, "Replace": nil} {
 		t.Run(policy, func(t *testing.T) {
 			life(t, t.TempDir(), 0, object{"schedule": daily, "command": hangs, "concurrencyPolicy": policy}, func(f *fleet, n *node) {
