@@ -10,6 +10,7 @@ import (
 )
 
 func TestAuditExpectsNothingOnARemovedWorker(t *testing.T) {
+	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Names: []string{"a", "gone"}, Joined: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{{Name: "tidy", Policy: "EveryNode", Command: j.Write()}}
 	}})

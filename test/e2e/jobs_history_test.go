@@ -17,8 +17,10 @@ import (
 )
 
 // After a kill, runs in progress are lost. Recorded outcomes, resource usage and output survive.
+//
+// This test must run before the parallel tests, which make the test process large. An agent inherits the peak memory of
+// its parent, and shows only those peaks of its jobs that are higher.
 func TestHistoryOfAKilledAgent(t *testing.T) {
-	t.Parallel()
 	pid := filepath.Join(t.TempDir(), "pid")
 	a := newAlone(t, testcluster.Options{Durable: true},
 		testcluster.Job{Name: "talks", Schedule: manualOnly, Command: "echo one; echo two >&2; dd if=/dev/zero of=/dev/null bs=300000000 count=1 2>/dev/null", More: captured + "captureStderr: true\nfailsWhen: {producesStdout: false, producesStderr: false}\n"},

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -378,6 +379,21 @@ func TestStoredWorkOfACluster(t *testing.T) {
 	}
 }
 
+// prepareDowngradeAfterCrash checks that the previous version refuses the data of a crashed agent, because it cannot read
+// the newest grants. It then starts and stops this version, as the upgrade guide says.
+func prepareDowngradeAfterCrash(t *testing.T, a *alone) {
+	t.Helper()
+	useVersion(testcluster.PreviousBinary(t), a.Node)
+	a.Start()
+	a.Await()
+	if a.ExitCode() == 0 || !strings.Contains(a.Log(), "start yacron2 0.6 or later and stop it cleanly") {
+		t.Errorf("the previous version has exited with %d, and must refuse the data with advice", a.ExitCode())
+	}
+	useVersion("", a.Node)
+	a.restart()
+	a.Stop()
+}
+
 // Version 0.1.0 stores runs, missed firings and local pauses.
 func TestStoredDataOf010(t *testing.T) {
 	testutil.Long(t, "builds the released version")
@@ -418,6 +434,9 @@ func TestStoredDataOf010(t *testing.T) {
 
 			for _, binary := range []string{"", testcluster.PreviousBinary(t), ""} {
 				end(a.Node)
+				if signal == "SIGKILL" && binary != "" {
+					prepareDowngradeAfterCrash(t, a)
+				}
 				useVersion(binary, a.Node)
 				a.restart()
 				remove(t, hold)
