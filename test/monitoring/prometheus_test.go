@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -111,7 +112,7 @@ func (p *prometheus) query(expr string) (int, error) {
 }
 
 // firing returns the firing alerts with their instances or jobs, and the oldest evaluation time of the
-// rule groups.
+// rule groups. If an alert has the label kind, its name is NAME/KIND.
 func (p *prometheus) firing() (alerts map[string][]string, evaluated time.Time, err error) {
 	var answer struct {
 		Groups []struct {
@@ -139,10 +140,11 @@ func (p *prometheus) firing() (alerts map[string][]string, evaluated time.Time, 
 			}
 			for _, a := range r.Alerts {
 				if a.State == "firing" {
-					alerts[r.Name] = append(alerts[r.Name], a.Labels["instance"]+a.Labels["job_name"])
+					name := path.Join(r.Name, a.Labels["kind"])
+					alerts[name] = append(alerts[name], a.Labels["instance"]+a.Labels["job_name"])
+					slices.Sort(alerts[name])
 				}
 			}
-			slices.Sort(alerts[r.Name])
 		}
 	}
 	return alerts, evaluated, nil
@@ -222,12 +224,12 @@ func TestPrometheus(t *testing.T) {
 	p := startPrometheus(t, c.Nodes)
 	// These always fire, because one job fails.
 	always := func(more map[string][]string) map[string][]string {
-		all := map[string][]string{"Yacron2JobFailed": {"bad"}, "Yacron2JobFailing": {"bad"}}
+		all := map[string][]string{"Yacron2JobFailed": {"bad"}, "Yacron2JobFailing": {"bad"}, "Yacron2Problem/failing": {"bad"}}
 		maps.Copy(all, more)
 		return all
 	}
 	// These can fire because other tests load the machine.
-	either := []string{"Yacron2FiringsLate", "Yacron2FiringsMissed"}
+	either := []string{"Yacron2FiringsLate", "Yacron2FiringsMissed", "Yacron2Problem/missed"}
 
 	p.settle("a healthy cluster", always(nil), either...)
 
@@ -235,6 +237,7 @@ func TestPrometheus(t *testing.T) {
 	d.Kill()
 	p.settle("no majority", always(map[string][]string{
 		"Yacron2NoQuorum": instance(a), "Yacron2AgentDown": instance(b, d), "Yacron2NoLeader": {""}, "Yacron2PeerAway": instance(a),
+		"Yacron2Problem/trouble": {""},
 	}), either...)
 	missFirings(t, a)
 	testcluster.Eventually(t, "a missed firing", func() error {
