@@ -64,6 +64,7 @@ func TestConfinedWorkerComesAndGoes(t *testing.T) {
 	a, web := c.Nodes[0], c.Nodes[1]
 	token := inviteWebHosts(a, "-remove-after", "15s")
 	web.Start()
+	web.AwaitAPI() // An agent refuses to start if it reads the files of a join that is only half done.
 	joinIfNeeded(t, web, token, "is a confined worker")
 	joinIfNeeded(t, web, token, "Nothing was changed")
 	awaitRunOn(t, c, "named", web)
