@@ -96,3 +96,14 @@ func TestLargeSelfReportSaysThatItIsCut(t *testing.T) {
 		t.Errorf("%d bytes: %s", len(data), data)
 	}
 }
+
+func TestLargeSelfReportKeepsAStepThatCannotStart(t *testing.T) {
+	whole := SelfReport{Jobs: map[string]JobReport{"step": {Lacks: "no such account", IsStep: true}}}
+	for i := range 100 {
+		whole.Jobs[fmt.Sprint("job-", i)] = JobReport{Lacks: "no such account"}
+	}
+	short := whole.Within(2000, "a")
+	if short.Jobs["step"].Lacks == "" || len(short.Jobs) == len(whole.Jobs) {
+		t.Errorf("got %v, want the step and some of the other jobs", short.Jobs)
+	}
+}

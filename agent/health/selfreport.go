@@ -28,7 +28,8 @@ type SelfReport struct {
 
 // JobReport is what a node knows about its own copy of a job.
 type JobReport struct {
-	Lacks string `json:"lacks,omitempty"` // why the machine cannot start the job
+	Lacks  string `json:"lacks,omitempty"` // why the machine cannot start the job
+	IsStep bool   `json:"-"`               // the job follows other jobs in a chain
 
 	// The rest is set only if each host decides its own firings.
 	StateError  string       `json:"state_error,omitempty"`
@@ -140,6 +141,14 @@ func (r *SelfReport) Outline() string {
 	return outline.String()
 }
 
+// isOnlySource reports whether other nodes cannot learn of the job's problem from its records. A step that its host has
+// disabled leaves the same records as a step that was removed.
+func (r *JobReport) isOnlySource() bool {
+	isStopped := r.StateError != "" || !r.HeldUntil.IsZero() || r.IsStep && r.Lacks != ""
+	isOverdue := r.IsOverdue || len(r.Overdue) > 0 || !r.Unaccounted.IsZero()
+	return isStopped || isOverdue
+}
+
 // Within returns the part of a node's report that fits into about room bytes. A further trouble stands for the rest,
 // unless the records show that too.
 func (r *SelfReport) Within(room int, node string) SelfReport {
@@ -163,9 +172,8 @@ func (r *SelfReport) Within(room int, node string) SelfReport {
 	var optional []string
 	for _, name := range slices.Sorted(maps.Keys(r.Jobs)) {
 		job := r.Jobs[name]
-		onlySource := job.StateError != "" || !job.Unaccounted.IsZero() || len(job.Overdue) > 0 || job.IsOverdue || !job.HeldUntil.IsZero()
 		switch {
-		case !onlySource:
+		case !job.isOnlySource():
 			optional = append(optional, name)
 		case fits(name, job):
 			short.Jobs[name] = job

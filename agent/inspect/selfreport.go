@@ -33,6 +33,7 @@ func (in *Inspector) SelfReport() health.SelfReport {
 			}
 		}
 		if !own.IsZero() {
+			own.IsStep = len(job.After) > 0
 			report.Jobs[job.Name] = own
 		}
 	}
