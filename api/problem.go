@@ -32,6 +32,7 @@ type OpenProblem struct {
 	RetryAhead   bool `json:"retry_ahead,omitempty"`   // another attempt follows, and no failure since the last success was permanent
 	Tolerated    bool `json:"tolerated,omitempty"`     // the failures are within sla.maxConsecutiveFailures
 	Drained      bool `json:"drained,omitempty"`       // the firing was missed while its node was drained
+	Silenced     bool `json:"silenced,omitempty"`      // a Silence covers the problem
 }
 
 // Problems returns the open problems on all nodes, optionally filtered by kind. Agents before 0.5 answer with

@@ -27,7 +27,7 @@ type Problem struct {
 }
 
 // Quiet reports whether the problem is worth no message at present. If one was sent before, the problem stays open.
-func (p *Problem) Quiet() bool { return p.RetryAhead || p.Tolerated || p.Drained }
+func (p *Problem) Quiet() bool { return p.RetryAhead || p.Tolerated || p.Drained || p.Silenced }
 
 // IsEvent reports whether the problem is something that has happened once, and so needs no reminder or recovery.
 func (p *Problem) IsEvent() bool { return p.Code == api.CodeMemberRemoved }

@@ -1990,6 +1990,7 @@ components:
         retry_ahead: {type: boolean, description: Another attempt follows the failure.}
         tolerated: {type: boolean, description: The failures are within `sla.maxConsecutiveFailures`.}
         drained: {type: boolean, description: The firing was missed while its node was drained.}
+        silenced: {type: boolean, description: A silence covers the problem.}
     ClusterPause:
       type: object
       required: [unreached]
