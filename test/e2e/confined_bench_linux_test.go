@@ -60,7 +60,7 @@ func measureConfinedWorkers(b *testing.B, count int) {
 // voters, and that of a confined worker in a second cluster.
 func BenchmarkQuietCluster(b *testing.B) {
 	var roles []*version
-	for name, binary := range map[string]string{"0.5.0": testcluster.PreviousBinary(b), "current": testcluster.Binary(b)} {
+	for name, binary := range map[string]string{testcluster.PreviousVersion: testcluster.PreviousBinary(b), "current": testcluster.Binary(b)} {
 		o := testcluster.Options{Binary: binary, Jobs: func(testcluster.Journal) []testcluster.Job { return idleJobs(10) }}
 		voters, _ := startConfinedWorkers(b, 0, o)
 		_, workers := startConfinedWorkers(b, 1, o)

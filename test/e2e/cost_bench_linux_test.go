@@ -20,7 +20,7 @@ import (
 
 // These benchmarks count the CPU time and the bytes of agents, which depend little on the machine's other work.
 
-// recentVersions returns a cluster of each of 0.3.0, 0.4.0, 0.5.0 and this version. They are not started.
+// recentVersions returns a cluster of each release since 0.3.0, and of this version. They are not started.
 func recentVersions(b *testing.B, o testcluster.Options) (versions []*version) {
 	add := func(name, binary string) {
 		o.Binary = binary
@@ -28,7 +28,8 @@ func recentVersions(b *testing.B, o testcluster.Options) (versions []*version) {
 	}
 	add("0.3.0", testcluster.BinaryOf030(b))
 	add("0.4.0", testcluster.BinaryOf040(b))
-	add("0.5.0", testcluster.PreviousBinary(b))
+	add("0.5.0", testcluster.BinaryOf050(b))
+	add(testcluster.PreviousVersion, testcluster.PreviousBinary(b))
 	add("current", testcluster.Binary(b))
 	return versions
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/yacron2/yacron2/test/testcluster"
 )
 
-// previousAndCurrent calls start with the binary of 0.5.0 and with this version. start returns the node to measure.
+// previousAndCurrent calls start with the binaries of the previous version and of this one. start returns the node to measure.
 func previousAndCurrent(b *testing.B, role string, start func(binary string) *testcluster.Node) (versions []*version) {
-	for name, binary := range map[string]string{"0.5.0": testcluster.PreviousBinary(b), "current": testcluster.Binary(b)} {
+	for name, binary := range map[string]string{testcluster.PreviousVersion: testcluster.PreviousBinary(b), "current": testcluster.Binary(b)} {
 		measured := &testcluster.Cluster{Nodes: []*testcluster.Node{start(binary)}}
 		versions = append(versions, &version{measured, role + "-" + name, make(map[string][]float64)})
 	}

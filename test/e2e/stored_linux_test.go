@@ -326,7 +326,7 @@ func TestStoredWorkOfASingleAgent(t *testing.T) {
 			h.mustContinue()
 
 			previous := testcluster.PreviousBinary(t)
-			for _, binary := range []string{previous, "", previous, testcluster.BinaryOf040(t), testcluster.BinaryOf030(t), ""} {
+			for _, binary := range []string{previous, "", previous, testcluster.BinaryOf050(t), testcluster.BinaryOf040(t), testcluster.BinaryOf030(t), ""} {
 				write(t, h.broken, "", 0o600)
 				waiting, failing := h.round("prepare"), h.round("dump")
 				h.awaitAttempt("check", failing, 1)
@@ -379,15 +379,15 @@ func TestStoredWorkOfACluster(t *testing.T) {
 	}
 }
 
-// prepareDowngradeAfterCrash checks that the previous version refuses the data of a crashed agent, because it cannot read
+// prepareDowngradeAfterCrash checks that version 0.5.0 refuses the data of a crashed agent, because it cannot read
 // the newest grants. It then starts and stops this version, as the upgrade guide says.
 func prepareDowngradeAfterCrash(t *testing.T, a *alone) {
 	t.Helper()
-	useVersion(testcluster.PreviousBinary(t), a.Node)
+	useVersion(testcluster.BinaryOf050(t), a.Node)
 	a.Start()
 	a.Await()
 	if a.ExitCode() == 0 || !strings.Contains(a.Log(), "start yacron2 0.6 or later and stop it cleanly") {
-		t.Errorf("the previous version has exited with %d, and must refuse the data with advice", a.ExitCode())
+		t.Errorf("version 0.5.0 has exited with %d, and must refuse the data with advice", a.ExitCode())
 	}
 	useVersion("", a.Node)
 	a.restart()

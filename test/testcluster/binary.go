@@ -29,7 +29,8 @@ var (
 	version020 = &program{pkg: "github.com/yacron2/yacron2", commit: "e72164a1", static: true}
 	version030 = &program{pkg: "github.com/yacron2/yacron2", commit: "61eac013", static: true}
 	version040 = &program{pkg: "github.com/yacron2/yacron2", commit: "4948c7d9", static: true}
-	previous   = &program{pkg: "github.com/yacron2/yacron2", commit: "8c36d9a4", static: true}
+	version050 = &program{pkg: "github.com/yacron2/yacron2", commit: "8c36d9a4", static: true}
+	previous   = &program{pkg: "github.com/yacron2/yacron2", commit: "998aeafa", static: true}
 	static     = &program{pkg: "github.com/yacron2/yacron2", static: true}
 )
 
@@ -70,7 +71,13 @@ func BinaryOf030(tb testing.TB) string { return version030.get(tb) }
 // BinaryOf040 is ReleasedBinary for version 0.4.0.
 func BinaryOf040(tb testing.TB) string { return version040.get(tb) }
 
-// PreviousBinary returns the path of version 0.5.0, the only one to which a downgrade is supported. It is built from
+// BinaryOf050 is ReleasedBinary for version 0.5.0.
+func BinaryOf050(tb testing.TB) string { return version050.get(tb) }
+
+// PreviousVersion is the newest release, which is the only one to which a downgrade is supported.
+const PreviousVersion = "0.6.0"
+
+// PreviousBinary returns the path of the agent of PreviousVersion. It is built from
 // the repository's history unless YACRON2_PREVIOUS_BINARY names it.
 func PreviousBinary(tb testing.TB) string {
 	if given := os.Getenv("YACRON2_PREVIOUS_BINARY"); given != "" {
@@ -84,7 +91,7 @@ func StaticBinary(tb testing.TB) string { return static.get(tb) }
 
 // removeBinaries deletes all programs that were built.
 func removeBinaries() error {
-	for _, p := range []*program{agent, demo, released, version020, version030, version040, previous, static} {
+	for _, p := range []*program{agent, demo, released, version020, version030, version040, version050, previous, static} {
 		if p.dir == "" {
 			continue
 		}
