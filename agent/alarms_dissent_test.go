@@ -131,7 +131,7 @@ func TestCertificateTroubles(t *testing.T) {
 		}
 		got := ""
 		for _, trouble := range certificateTroubles("a", []api.Certificate{in("cluster", test.cluster), in("cluster_ca", test.ca), in("web", test.web)}, now) {
-			got += fmt.Sprintf("%q %v;", trouble.Node, trouble.Included)
+			got += fmt.Sprintf("%q %v;", trouble.Node, trouble.Inhibited)
 		}
 		if got != test.want {
 			t.Errorf("%+v: got %s", test, got)

@@ -89,7 +89,7 @@ jobs:
 	testutil.Await(t, "all nodes know that the message has arrived, and show the problem", func() bool {
 		for _, a := range agents {
 			job, err := a.client.AllNodes().Job(t.Context(), "stuck")
-			if err != nil || !slices.Equal(job.Overdue, []string{"maxRuntime"}) || !a.history.Alarms.Get("stuck", "maxRuntime", "").Told ||
+			if err != nil || !slices.Equal(job.Overdue, []string{"maxRuntime"}) || !a.history.Alarms.Get("stuck", "maxRuntime", "").Notified ||
 				a.scrape()[`yacron2_job_late{check="maxRuntime",job_name="stuck"}`] != "1" {
 				return false
 			}
@@ -103,7 +103,7 @@ jobs:
 		t.Fatal(err)
 	}
 	testutil.Await(t, "somebody is told that it is over", func() bool { return len(messages()) > 1 })
-	testutil.Await(t, "that is known, too", func() bool { return other.history.Alarms.Get("stuck", "maxRuntime", "").Over })
+	testutil.Await(t, "that is known, too", func() bool { return other.history.Alarms.Get("stuck", "maxRuntime", "").Resolved })
 	all := messages()
 	if len(all) != 2 || strings.HasPrefix(all[1], leader.node()) || !strings.HasSuffix(all[1], " stuck maxRuntime 1 True the run has ended") {
 		t.Errorf("messages %q", all)

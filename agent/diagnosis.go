@@ -38,8 +38,8 @@ type diagnosis struct {
 	web          func() *httpapi.Server // is built later
 }
 
-// findings returns the current cluster problems, as seen by this node.
-func (d *diagnosis) findings() alarm.Findings {
+// clusterHealth returns the current cluster problems, as seen by this node.
+func (d *diagnosis) clusterHealth() alarm.ClusterHealth {
 	var disk error
 	view, err := d.coordination.State()
 	if b := d.coordination.running(); b != nil {
@@ -47,14 +47,14 @@ func (d *diagnosis) findings() alarm.Findings {
 		disk = b.DiskFailure()
 	}
 	err = cmp.Or(err, d.dispatcher.FailingWrites(time.Second))
-	f := alarm.FindingsOf(d.node(), view, err, d.away)
-	f.Troubles = append(f.Troubles, certificateTroubles(d.node(), d.certificates(), d.clock.Now())...)
+	f := alarm.ClusterHealthOf(d.node(), view, err, d.away)
+	f.Problems = append(f.Problems, certificateTroubles(d.node(), d.certificates(), d.clock.Now())...)
 	if err := cmp.Or(disk, d.archive.Usage().Err); err != nil {
-		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.Disk, Node: d.node(), Grace: diskGrace,
+		f.Problems = append(f.Problems, alarm.ClusterProblem{Check: alarm.Disk, Node: d.node(), Grace: diskGrace,
 			Reason: "node " + d.node() + " cannot write to its dataDir: " + err.Error()})
 	}
 	if reason := d.dataDirTrouble(); reason != "" {
-		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
+		f.Problems = append(f.Problems, alarm.ClusterProblem{Check: alarm.NoDataDir, Reason: reason})
 	}
 	return f
 }
@@ -65,14 +65,14 @@ func (d *diagnosis) Problems() (list health.List) {
 	if cluster == nil {
 		return list
 	}
-	found := d.findings()
-	for _, t := range found.Troubles {
+	found := d.clusterHealth()
+	for _, t := range found.Problems {
 		needsElection := t.Check == alarm.NoQuorum || t.Check == alarm.Conflict
 		if t.Node == "" && (cluster.ElectLeader || !needsElection) {
 			list.Add(problemOf(t))
 		}
 	}
-	for _, check := range found.Undecided {
+	for _, check := range found.Unknown {
 		list.Hold(api.KindTrouble, check)
 	}
 	view := d.coordination.View()
@@ -85,9 +85,9 @@ func (d *diagnosis) Problems() (list health.List) {
 func (d *diagnosis) OwnTroubles() (own []health.Problem) {
 	node := d.node()
 	repeatsFinding := false
-	for _, t := range d.findings().Troubles {
+	for _, t := range d.clusterHealth().Problems {
 		ofMachine := t.Check == alarm.Disk || t.Check == alarm.Certificate
-		if ofMachine && t.Node == node && !t.Included {
+		if ofMachine && t.Node == node && !t.Inhibited {
 			own = append(own, problemOf(t))
 		}
 		repeatsFinding = repeatsFinding || ofMachine
@@ -104,7 +104,7 @@ func (d *diagnosis) OwnTroubles() (own []health.Problem) {
 	return own
 }
 
-func problemOf(t alarm.Trouble) health.Problem {
+func problemOf(t alarm.ClusterProblem) health.Problem {
 	p := health.Trouble(t.Check, t.Node, t.Reason)
 	p.Grace = t.Grace
 	p.Repair = "For the details: yacron2 status"
@@ -113,21 +113,21 @@ func problemOf(t alarm.Trouble) health.Problem {
 
 // certificateTroubles reports the certificates that expire soon. An expiring CA is reported once for the whole
 // cluster. That report also covers node certificates that expire no earlier than the CA.
-func certificateTroubles(node string, all []api.Certificate, now time.Time) (troubles []alarm.Trouble) {
+func certificateTroubles(node string, all []api.Certificate, now time.Time) (troubles []alarm.ClusterProblem) {
 	all = slices.DeleteFunc(all, func(c api.Certificate) bool { return !now.After(c.RenewAt.Time) })
 	if len(all) == 0 {
 		return nil
 	}
 	ca := slices.IndexFunc(all, func(c api.Certificate) bool { return c.Use == "cluster_ca" })
 	if ca >= 0 {
-		troubles = append(troubles, alarm.Trouble{Check: alarm.Certificate,
+		troubles = append(troubles, alarm.ClusterProblem{Check: alarm.Certificate,
 			Reason: "the certificate of the cluster's CA expires soon, and with it those of all nodes: at " + all[ca].Expires.String()})
 	}
-	own := alarm.Trouble{Check: alarm.Certificate, Node: node, Included: ca >= 0}
+	own := alarm.ClusterProblem{Check: alarm.Certificate, Node: node, Inhibited: ca >= 0}
 	var ending []string
 	for _, c := range all {
 		ending = append(ending, c.Use+" at "+c.Expires.String())
-		own.Included = own.Included && c.Use != "web" && !c.Expires.Before(all[ca].Expires.Time)
+		own.Inhibited = own.Inhibited && c.Use != "web" && !c.Expires.Before(all[ca].Expires.Time)
 	}
 	own.Reason = "certificates of node " + node + " expire soon: " + strings.Join(ending, ", ")
 	return append(troubles, own)

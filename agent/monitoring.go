@@ -105,16 +105,16 @@ func newSender(b *base, s storage, dispatcher *scheduler.Dispatcher) notifier.Se
 
 func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watcher {
 	return alarm.New(alarm.Config{
-		Clock:      b.clock,
-		Process:    b.instanceID,
-		Node:       b.node,
-		Store:      c.storage.history,
-		Findings:   func() alarm.Findings { return c.diagnosis().findings() },
-		Report:     reports.Alarm,
-		Beat:       reports.Heartbeat,
-		Role:       func() alarm.Role { return c.alarmRole(b.config.Load()) },
-		Unfinished: c.dispatcher.Chains.Unfinished,
-		Reaches:    c.dispatcher.Reaches,
+		Clock:         b.clock,
+		Process:       b.instanceID,
+		Node:          b.node,
+		Store:         c.storage.history,
+		ClusterHealth: func() alarm.ClusterHealth { return c.diagnosis().clusterHealth() },
+		Report:        reports.Alarm,
+		Beat:          reports.Heartbeat,
+		Role:          func() alarm.Role { return c.alarmRole(b.config.Load()) },
+		Unfinished:    c.dispatcher.Chains.Unfinished,
+		Reaches:       c.dispatcher.Reaches,
 		Awaiting: func(job string) []scheduler.Awaited {
 			status, _ := c.dispatcher.Job(job) // a reload may have removed it
 			return status.Awaiting

@@ -31,7 +31,7 @@ func (w *Watcher) evaluateApprovals(now time.Time, reports bool) (notify []func(
 			}
 		}
 		// Without a majority, nobody can approve here, and the state and the records may be out of date.
-		if reports && w.role.Majority && !w.role.Outvoted {
+		if reports && w.role.Majority && !w.role.Drifted {
 			notify = append(notify, w.announce(job, "", shared, now)...)
 		}
 		if now.Sub(w.began) >= startGrace {
@@ -71,7 +71,7 @@ func (w *Watcher) announce(job *scheduler.Job, node string, rounds []scheduler.A
 		after, send := w.transition(before, &problem{id: id}, now)
 		if send {
 			notify = append(notify, w.send(job, after, report.Alarm{Check: report.Approval, Node: node, Round: round.At}, "")...)
-		} else if after.Told && now.Sub(after.At) >= approvalRefresh {
+		} else if after.Notified && now.Sub(after.At) >= approvalRefresh {
 			w.cfg.Store.Alarms.Set(after)
 		}
 	}

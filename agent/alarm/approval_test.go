@@ -36,7 +36,7 @@ func TestWaitingRoundsAreReportedOnce(t *testing.T) {
 		for _, id := range ids {
 			count, message := 0, sentMessage{Alarm: report.Alarm{Problem: id}}
 			for _, m := range w.sent {
-				if m.Problem == id && m.Check == report.Approval && !m.Over {
+				if m.Problem == id && m.Check == report.Approval && !m.Resolved {
 					count++
 				}
 			}

@@ -33,51 +33,51 @@ var ends = map[string]string{
 	Certificate:   "the certificates of node %s no longer expire soon",
 }
 
-type troubleKey struct{ check, node string }
+type conditionKey struct{ check, node string }
 
-// finding says since when this node has seen a problem, or has been sure that it is gone.
-type finding struct {
-	trouble *Trouble // nil: it is gone
+// condition records since when this node has observed a cluster problem, or its resolution.
+type condition struct {
+	problem *ClusterProblem // nil if the problem is resolved
 	since   time.Time
 }
 
 // evaluateCluster returns the functions that report new and resolved cluster problems. mu is held.
-func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (notify []func()) {
-	records := make(map[troubleKey]history.Alarm)
+func (w *Watcher) evaluateCluster(now time.Time, f ClusterHealth, reports bool) (notify []func()) {
+	records := make(map[conditionKey]history.Alarm)
 	for _, a := range slices.Concat(w.cfg.Store.Alarms.Of(legacyClusterJob), w.cfg.Store.Alarms.Of(clusterJob)) {
-		if ends[a.Check] != "" && (a.Open() || !a.Told) {
-			records[troubleKey{a.Check, a.Node}] = a
+		if ends[a.Check] != "" && (a.Open() || !a.Notified) {
+			records[conditionKey{a.Check, a.Node}] = a
 		}
 	}
-	if records[troubleKey{check: Conflict}].Open() && !w.role.Leads {
-		f.Undecided = append(f.Undecided, NoQuorum) // a node with other jobs does not see the conflict
+	if records[conditionKey{check: Conflict}].Open() && !w.role.Leads {
+		f.Unknown = append(f.Unknown, NoQuorum) // a node with other jobs does not see the conflict
 	}
-	findings := make(map[troubleKey]finding)
+	conditions := make(map[conditionKey]condition)
 	for key := range records {
-		if !slices.Contains(f.Undecided, key.check) {
-			findings[key] = finding{nil, now}
+		if !slices.Contains(f.Unknown, key.check) {
+			conditions[key] = condition{nil, now}
 		}
 	}
-	for _, t := range f.Troubles {
-		key := troubleKey{t.Check, t.Node}
-		if t.Included {
-			t.Grace = includedGrace
-			if records[troubleKey{check: t.Check}].Open() && !records[key].Open() {
+	for _, t := range f.Problems {
+		key := conditionKey{t.Check, t.Node}
+		if t.Inhibited {
+			t.Grace = inhibitedGrace
+			if records[conditionKey{check: t.Check}].Open() && !records[key].Open() {
 				continue
 			}
 		}
-		findings[key] = finding{&t, now}
+		conditions[key] = condition{&t, now}
 	}
-	for key, found := range findings {
-		if old, ok := w.findings[key]; ok && (old.trouble == nil) == (found.trouble == nil) {
+	for key, found := range conditions {
+		if old, ok := w.conditions[key]; ok && (old.problem == nil) == (found.problem == nil) {
 			found.since = old.since
-			findings[key] = found
+			conditions[key] = found
 		}
 		before, ok := records[key]
 		if !ok {
 			before = w.cfg.Store.Alarms.Get(clusterJob, key.check, key.node)
 		}
-		w.observe(before, found.trouble != nil)
+		w.observe(before, found.problem != nil)
 		if !w.due(before, found, reports, now) {
 			continue
 		}
@@ -88,9 +88,9 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 			reason = "the certificate of the CA no longer expires soon on node " + w.cfg.Node()
 		}
 		var current *problem
-		if found.trouble != nil {
+		if found.problem != nil {
 			// The ID is equal on nodes with the same record.
-			current, reason = &problem{id: fmt.Sprint("revision ", before.Revision+1)}, found.trouble.Reason
+			current, reason = &problem{id: fmt.Sprint("revision ", before.Revision+1)}, found.problem.Reason
 			if !before.Open() && before.Job == legacyClusterJob {
 				before = w.cfg.Store.Alarms.Get(clusterJob, key.check, key.node)
 			}
@@ -99,27 +99,27 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 			notify = append(notify, w.send(nil, after, report.Alarm{Check: key.check, Node: key.node}, reason)...)
 		}
 	}
-	for key := range w.findings {
-		if _, ok := findings[key]; !ok {
+	for key := range w.conditions {
+		if _, ok := conditions[key]; !ok {
 			w.observe(history.Alarm{Job: clusterJob, Check: key.check, Node: key.node}, false)
 		}
 	}
-	w.findings = findings
+	w.conditions = conditions
 	return notify
 }
 
-// due reports whether it is this node's turn to act on a finding. mu is held.
-func (w *Watcher) due(r history.Alarm, f finding, reports bool, now time.Time) bool {
+// due reports whether it is this node's turn to act on a condition. mu is held.
+func (w *Watcher) due(r history.Alarm, f condition, reports bool, now time.Time) bool {
 	lasted, rank := now.Sub(f.since), w.role.wait()
 	switch {
 	case r.Check == Certificate && r.Node != "", r.Check == Disk: // only that node knows
-		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace && (f.trouble == nil || lasted >= f.trouble.Grace)
-	case f.trouble == nil && reports && !w.role.Outvoted:
+		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace && (f.problem == nil || lasted >= f.problem.Grace)
+	case f.problem == nil && reports && !w.role.Drifted:
 		return lasted >= recoveryDelay+rank
-	case f.trouble == nil:
+	case f.problem == nil:
 		return r.By == w.cfg.Process && lasted >= lateRecoveryDelay
 	case r.Check == NoQuorum && now.Sub(w.began) < quorumGrace:
 		return false
 	}
-	return reports && (!w.role.Outvoted || legacyMajorityIgnores(r.Check)) && lasted >= f.trouble.Grace+rank
+	return reports && (!w.role.Drifted || legacyMajorityIgnores(r.Check)) && lasted >= f.problem.Grace+rank
 }

@@ -15,18 +15,18 @@ func TestOneMessagePerProblem(t *testing.T) {
 		w := newWorld(t, uint64(nodes), nodes)
 		w.pass(period+time.Minute, never, calm)
 		if len(w.sent) != 0 {
-			t.Fatalf("%d nodes: told of %+v although all is well", nodes, w.sent)
+			t.Fatalf("%d nodes: notified of %+v although all is well", nodes, w.sent)
 		}
 		w.pass(3*period, func() bool { return true }, calm)
 		due := epoch.Add(2 * period)
-		if len(w.sent) != 1 || w.sent[0].Over || w.sent[0].Problem != instant(due) {
+		if len(w.sent) != 1 || w.sent[0].Resolved || w.sent[0].Problem != instant(due) {
 			t.Fatalf("%d nodes: of three firings that did not start came %+v", nodes, w.sent)
 		}
 		if took := w.sent[0].at.Sub(due.Add(lateAfter)); took < 0 || took > 10*time.Second {
-			t.Errorf("%d nodes: told after %s", nodes, took)
+			t.Errorf("%d nodes: notified after %s", nodes, took)
 		}
 		w.pass(2*period, never, calm)
-		if len(w.sent) != 2 || !w.sent[1].Over || w.sent[1].Problem != instant(due) {
+		if len(w.sent) != 2 || !w.sent[1].Resolved || w.sent[1].Problem != instant(due) {
 			t.Fatalf("%d nodes: after its end %+v", nodes, w.sent)
 		}
 	}
@@ -82,11 +82,11 @@ func TestMessagesWhileNodesFail(t *testing.T) {
 		for at, missing := range w.missing {
 			// Only the first of several in a row is reported.
 			if missing && !w.missing[at.Add(-period)] && !cut && !reported[instant(at)] {
-				t.Errorf("seed %d: nobody told that the firing of %s did not start", seed, instant(at))
+				t.Errorf("seed %d: nobody notified that the firing of %s did not start", seed, instant(at))
 			}
 		}
 		for _, m := range w.nodes {
-			if a := m.store.Alarms.Get("backup", "lateAfter", ""); a.Problem != "" && (!a.Over || !a.Told) {
+			if a := m.store.Alarms.Get("backup", "lateAfter", ""); a.Problem != "" && (!a.Resolved || !a.Notified) {
 				t.Errorf("seed %d: in the end node %s knows %+v", seed, m.name(), a)
 			}
 		}
@@ -104,15 +104,15 @@ func TestMessageWithoutMajority(t *testing.T) {
 		m.kill()
 	}
 	w.pass(2*period, never, calm) // the job cannot run
-	if len(w.sent) != 1 || w.sent[0].node != "d" || w.sent[0].Over {
-		t.Fatalf("told of %+v", w.sent)
+	if len(w.sent) != 1 || w.sent[0].node != "d" || w.sent[0].Resolved {
+		t.Fatalf("notified of %+v", w.sent)
 	}
 	for _, m := range w.nodes[:3] {
 		m.start()
 	}
 	w.pass(2*period, never, calm)
-	if len(w.sent) != 2 || !w.sent[1].Over {
-		t.Errorf("told of %+v", w.sent)
+	if len(w.sent) != 2 || !w.sent[1].Resolved {
+		t.Errorf("notified of %+v", w.sent)
 	}
 }
 
@@ -134,7 +134,7 @@ func TestOutdatedProblemGetsARecovery(t *testing.T) {
 		w.pass(time.Minute, never, calm)
 		var got []string
 		for _, m := range w.sent {
-			got = append(got, fmt.Sprint(m.node, " ", m.Over))
+			got = append(got, fmt.Sprint(m.node, " ", m.Resolved))
 		}
 		if want := "b false, b true, a false, a true"; strings.Join(got, ", ") != want {
 			t.Errorf("restarts %t: sent %q, want %s", restarts, got, want)

@@ -33,7 +33,7 @@ type Notice struct {
 // messageID identifies a message on all nodes.
 type messageID struct {
 	key, problem string
-	over         bool
+	resolved     bool
 }
 
 // transferState says what this process does about an undelivered message.
@@ -58,19 +58,19 @@ type transfer struct {
 
 // unsentMessages returns the messages of a record that some receiver still needs, oldest first.
 func unsentMessages(r history.Alarm) []message {
-	if r.Told || r.Problem == "" {
+	if r.Notified || r.Problem == "" {
 		return nil
 	}
 	messages := decodeMessages(r.Unsent)
 	if len(messages) == 0 { // the history has reopened the record after a partition
-		return []message{{Problem: r.Problem, Over: r.Over}}
+		return []message{{Problem: r.Problem, Resolved: r.Resolved}}
 	}
 	return messages
 }
 
 // storeUnsent replaces the undelivered messages of a record. mu is held.
 func (w *Watcher) storeUnsent(r history.Alarm, messages []message) {
-	r.Told = len(messages) == 0
+	r.Notified = len(messages) == 0
 	r.Unsent = ""
 	for _, m := range messages {
 		r.Unsent += m.line()
@@ -79,8 +79,8 @@ func (w *Watcher) storeUnsent(r history.Alarm, messages []message) {
 	w.cfg.Store.Alarms.Set(r)
 }
 
-// isReported reports whether at least one receiver has accepted the newest message of a record.
-func isReported(r history.Alarm) bool {
+// isNotified reports whether at least one receiver has accepted the newest message of a record.
+func isNotified(r history.Alarm) bool {
 	return !slices.ContainsFunc(unsentMessages(r), func(m message) bool { return m.isNewestOf(r) && len(m.Accepted) == 0 })
 }
 
@@ -90,12 +90,12 @@ func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice)
 	current := make(map[messageID]*transfer)
 	for _, r := range w.cfg.Store.Alarms.Select(isUnfinishedProblem) {
 		about := recordedProblem(r)
-		if seen := w.problems.sightings[about.Key].problem; seen != nil && r.Open() {
+		if seen := w.problems.alerts[about.Key].problem; seen != nil && r.Open() {
 			about = *seen
 		}
 		due := false // once a message is due, so are the later ones
 		for _, m := range unsentMessages(r) {
-			id := messageID{about.Key, m.Problem, m.Over}
+			id := messageID{about.Key, m.Problem, m.Resolved}
 			t := w.problems.transfers[id]
 			if t == nil {
 				t = &transfer{watcher: w, id: id, since: now}
@@ -107,7 +107,7 @@ func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice)
 				t.state = trying
 				t.tried = make(map[string]bool)
 				notices = append(notices, Notice{
-					Alarm:   report.Alarm{Check: about.Key, Problem: m.Problem, Over: m.Over},
+					Alarm:   report.Alarm{Check: about.Key, Problem: m.Problem, Resolved: m.Resolved},
 					Problem: about, Reminder: m.Reminder, Ending: m.Ending, List: m.List, Tracker: t, Done: t.done,
 				})
 			case t.state == finished && position == 0:
@@ -159,7 +159,7 @@ func (w *Watcher) restartTransfers() {
 func (t *transfer) find() (history.Alarm, []message, int) {
 	r := t.watcher.problemRecord(t.id.key)
 	messages := unsentMessages(r)
-	return r, messages, slices.IndexFunc(messages, func(m message) bool { return m.Problem == t.id.problem && m.Over == t.id.over })
+	return r, messages, slices.IndexFunc(messages, func(m message) bool { return m.Problem == t.id.problem && m.Resolved == t.id.resolved })
 }
 
 func (t *transfer) isUnsentTo(receiver string) bool {
@@ -183,7 +183,7 @@ func (t *transfer) Needs(receiver string) bool {
 // Superseded implements report.Tracker.
 func (t *transfer) Superseded() bool {
 	r := t.watcher.problemRecord(t.id.key)
-	return r.Problem != t.id.problem || r.Over != t.id.over
+	return r.Problem != t.id.problem || r.Resolved != t.id.resolved
 }
 
 // Accepted implements report.Tracker. The receiver no longer needs earlier messages either, because they would
@@ -202,7 +202,7 @@ func (t *transfer) Accepted(receiver string) {
 		if !slices.Contains(m.Accepted, receiver) {
 			messages[i].Accepted = append(m.Accepted, receiver)
 		}
-		if earlier := w.problems.transfers[messageID{t.id.key, m.Problem, m.Over}]; earlier != nil {
+		if earlier := w.problems.transfers[messageID{t.id.key, m.Problem, m.Resolved}]; earlier != nil {
 			delete(earlier.tried, receiver)
 		}
 	}

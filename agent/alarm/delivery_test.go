@@ -33,12 +33,12 @@ func TestReceiverThatHasAcceptedGetsNoDuplicate(t *testing.T) {
 	a.slow, w.nodes[1].slow = true, true
 	w.fail("x")
 	w.expect(30*time.Second, "a +x")
-	if !a.watcher.hasUnreportedProblem() {
+	if !a.watcher.hasUnnotifiedProblem() {
 		t.Error("the problem counts as reported before any receiver has accepted it")
 	}
 	w.notices[0].Tracker.Accepted("mail")
 	w.expect(2*time.Minute, "b +x")
-	if tracker := w.notices[0].Tracker; tracker.Needs("mail") || !tracker.Needs("chat") || a.watcher.hasUnreportedProblem() {
+	if tracker := w.notices[0].Tracker; tracker.Needs("mail") || !tracker.Needs("chat") || a.watcher.hasUnnotifiedProblem() {
 		t.Errorf("the record is %+v", a.store.Alarms.Select(isUnfinishedProblem))
 	}
 	w.expect(9*time.Minute, "a *x", "b *x") // the broken receiver does not prevent reminders
@@ -100,13 +100,13 @@ func TestRecoveryAfterARelapseIsHeldBack(t *testing.T) {
 	flap([]string{"b +x"}, []string{"b -x"})
 }
 
-func TestRecordFromTheFutureDelaysNoMessage(t *testing.T) {
+func TestRecordFromTheFutureDoesNotDelayMessages(t *testing.T) {
 	w := newProblemWorld(t, "a", ProblemSettings{RemindAfter: 10 * time.Minute, HoldBack: time.Hour})
 	w.define("x")
 	a, key := w.nodes[0], w.fail("x").Key
 	rewriteInTheFuture := func(over bool) {
 		r, now := a.watcher.problemRecord(key), w.now
-		r.Over = over
+		r.Resolved = over
 		w.now = now.AddDate(0, 1, 0)
 		a.store.Alarms.Set(r)
 		w.now = now

@@ -16,7 +16,7 @@
 //   - A group that sees another group with a majority leaves the reports to that group. Without a majority,
 //     the groups report in the order of their names.
 //   - The end of a problem is reported by the group that reported its start, unless that process is gone.
-//   - If two processes disagree, each overrides the other's record only once, unless its own finding changes.
+//   - If two processes disagree, each overrides the other's record only once, unless the condition that it observes changes.
 //     This limits the number of messages when they cannot see each other.
 //
 // onProblem uses the same records for the problems that package health lists. Only some nodes may have that setting,

@@ -42,7 +42,7 @@ func TestThirdFailedRunInARowIsReportedOnce(t *testing.T) {
 			}
 			testutil.Must(t, w.nodes[1].succeed(w.now))
 			w.idle(time.Minute)
-			if len(w.sent) != 2*streak+2 || !w.sent[2*streak+1].Over {
+			if len(w.sent) != 2*streak+2 || !w.sent[2*streak+1].Resolved {
 				t.Fatalf("after the recovery: %+v", w.sent)
 			}
 		}

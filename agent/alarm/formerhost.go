@@ -94,7 +94,7 @@ func (w *Watcher) evaluateFormerHosts(now time.Time, reports bool) (notify []fun
 	before := w.stoppedSince
 	w.stoppedSince = make(map[string]time.Time)
 	unfinished := func(r *history.Alarm) bool {
-		return r.Problem != "" && (!r.Over || !r.Told) && w.everyNode[r.Job] != nil && isNodeCheck(r)
+		return r.Problem != "" && (!r.Resolved || !r.Notified) && w.everyNode[r.Job] != nil && isNodeCheck(r)
 	}
 	for _, r := range w.cfg.Store.Alarms.Select(unfinished) {
 		reason := ""
@@ -103,7 +103,7 @@ func (w *Watcher) evaluateFormerHosts(now time.Time, reports bool) (notify []fun
 			reason = "node " + r.Node + " is no longer a member"
 		case w.role.stopped(r.Node):
 			w.stoppedSince[r.Node] = cmp.Or(before[r.Node], now)
-			replaced := r.Over || w.lastSuccess(r.Job).After(r.At)
+			replaced := r.Resolved || w.lastSuccess(r.Job).After(r.At)
 			if replaced && now.Sub(w.stoppedSince[r.Node]) >= lateRecoveryDelay {
 				reason = "node " + r.Node + " has stopped, and a run has succeeded on another node"
 			}

@@ -13,7 +13,7 @@ import (
 // again soon, so that a message which is merely on its way does not cost a whole period.
 func (w *Watcher) beatIfDelivered(now time.Time) {
 	// A command that has timed out is not repeated, so the records show its message as finished.
-	if !w.hasUnreportedProblem() && !w.cfg.NoReceiverWorks() {
+	if !w.hasUnnotifiedProblem() && !w.cfg.NoReceiverWorks() {
 		w.cfg.Beat()
 		return
 	}
@@ -22,13 +22,13 @@ func (w *Watcher) beatIfDelivered(now time.Time) {
 	w.beat = now.Add(listInterval - beatEvery)
 }
 
-func (w *Watcher) hasUnreportedProblem() bool {
+func (w *Watcher) hasUnnotifiedProblem() bool {
 	if w.ProblemSender() != "" {
-		return slices.ContainsFunc(w.cfg.Store.Alarms.Select(isUnfinishedProblem), func(r history.Alarm) bool { return r.Open() && !isReported(r) })
+		return slices.ContainsFunc(w.cfg.Store.Alarms.Select(isUnfinishedProblem), func(r history.Alarm) bool { return r.Open() && !isNotified(r) })
 	}
 	// Without a sender, the records are not kept up to date.
 	return slices.ContainsFunc(w.cfg.Problems(context.Background()).Problems, func(p health.Problem) bool {
 		r := w.problemRecord(p.Key)
-		return !p.Quiet() && (!r.Open() || !isReported(r))
+		return !p.Quiet() && (!r.Open() || !isNotified(r))
 	})
 }

@@ -40,7 +40,7 @@ func (w *world) expectOnHosts(d time.Duration, outcome history.Outcome, want ...
 			}
 		}
 	}
-	got := lists.Map(w.sent, func(m sentMessage) string { return fmt.Sprintf("%s: node=%s over=%t", m.node, m.Node, m.Over) })
+	got := lists.Map(w.sent, func(m sentMessage) string { return fmt.Sprintf("%s: node=%s over=%t", m.node, m.Node, m.Resolved) })
 	if !slices.Equal(got, want) {
 		w.t.Fatalf("sent %q, want %q", got, want)
 	}
@@ -88,7 +88,7 @@ func TestAnotherNodeReportsForAHostThatIsDown(t *testing.T) {
 	}
 }
 
-func TestAlarmOutlastsNewHostNames(t *testing.T) {
+func TestAlarmPersistsAcrossNewHostNames(t *testing.T) {
 	for check, sla := range map[string]scheduler.SLA{successCheck: {MaxTimeSinceSuccess: 2 * period}, failuresCheck: {MaxConsecutiveFailures: 1}} {
 		t.Run(check, func(t *testing.T) {
 			w := newHostWorld(t, 1, sla)
@@ -114,7 +114,7 @@ func TestAlarmOutlastsNewHostNames(t *testing.T) {
 	}
 }
 
-func TestLimitOutlastsARollout(t *testing.T) {
+func TestLimitPersistsAcrossARollout(t *testing.T) {
 	w := newHostWorld(t, 1, scheduler.SLA{MaxTimeSinceSuccess: 2 * period})
 	m := w.nodes[0]
 	m.lease = &election.Lease{Fresh: true, Leading: true, Own: true}

@@ -16,20 +16,20 @@ const legacyClusterJob = ""
 const upgradeGrace = time.Hour
 
 // legacyMajorityIgnores reports whether nodes of version 0.2 send no alarm for a check. They may be the majority, so
-// an outvoted node sends it.
+// a drifted node sends it.
 func legacyMajorityIgnores(check string) bool { return check == Conflict }
 
 // allowForLegacyPeers delays the alarm for a missing quorum during an upgrade from a version before 0.3. Neither
 // version has a majority while the node that decides it restarts.
-func allowForLegacyPeers(t *Trouble, view *election.View) {
+func allowForLegacyPeers(t *ClusterProblem, view *election.View) {
 	upgrading := slices.ContainsFunc(view.Peers(), func(p election.Peer) bool { return p.Older })
 	if upgrading && t.Check == NoQuorum {
 		t.Grace = holderGrace
 	}
 }
 
-// legacyNodesTrouble describes an upgrade from a version before 0.3 that has not reached some nodes.
-func legacyNodesTrouble(node string, older []string) Trouble {
-	return Trouble{Check: JobsDiffer, Grace: upgradeGrace,
+// legacyNodesProblem describes an upgrade from a version before 0.3 that has not reached some nodes.
+func legacyNodesProblem(node string, older []string) ClusterProblem {
+	return ClusterProblem{Check: JobsDiffer, Grace: upgradeGrace,
 		Reason: "nodes that still run a version before 0.3 and do not count for node " + node + ": " + strings.Join(older, ", ")}
 }

@@ -13,7 +13,7 @@ import (
 // message is a line of history.Alarm.Unsent.
 type message struct {
 	Problem     string        `json:"p"`
-	Over        bool          `json:"o,omitempty"`
+	Resolved    bool          `json:"o,omitempty"`
 	Reason      string        `json:"r,omitempty"`
 	Observed    time.Duration `json:"d,omitempty"`
 	LastSuccess time.Time     `json:"s,omitzero"`
@@ -32,7 +32,9 @@ func (m message) line() string {
 }
 
 // isNewestOf reports whether the message describes the present state of a record.
-func (m message) isNewestOf(r history.Alarm) bool { return m.Problem == r.Problem && m.Over == r.Over }
+func (m message) isNewestOf(r history.Alarm) bool {
+	return m.Problem == r.Problem && m.Resolved == r.Resolved
+}
 
 func decodeMessages(lines string) (messages []message) {
 	for line := range strings.Lines(lines) {

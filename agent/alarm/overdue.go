@@ -97,12 +97,12 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 		r.Since = start
 	}
 	if !s.held.IsZero() {
-		r.Held = cmp.Or(r.Held, s.held)
+		r.SuspendedAt = cmp.Or(r.SuspendedAt, s.held)
 		return r, nil
 	}
-	if !r.Held.IsZero() {
-		start = s.heldUntil(r, now).Add(-max(0, s.clock.Adjust(r.Held).Sub(s.clock.Adjust(start))))
-		r.Since, r.Held = start, time.Time{}
+	if !r.SuspendedAt.IsZero() {
+		start = s.heldUntil(r, now).Add(-max(0, s.clock.Adjust(r.SuspendedAt).Sub(s.clock.Adjust(start))))
+		r.Since, r.SuspendedAt = start, time.Time{}
 	}
 	took := now.Sub(s.clock.Adjust(start))
 	if s.success.IsZero() {
@@ -117,7 +117,7 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 
 // heldUntil returns the end of the time in which a check was suspended.
 func (s *state) heldUntil(r history.Alarm, now time.Time) time.Time {
-	if s.resumed.After(r.Held) && s.resumed.Before(now) {
+	if s.resumed.After(r.SuspendedAt) && s.resumed.Before(now) {
 		return s.resumed
 	}
 	return now
@@ -127,14 +127,14 @@ func (s *state) heldUntil(r history.Alarm, now time.Time) time.Time {
 // that answered, during a pause or before the job had its schedule.
 func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
 	if r.Since.IsZero() || wallclock.Misdated(s.clock.Adjust(r.Since), now) || r.Schedule != s.sum {
-		r.Since, r.Schedule, r.Held = now, s.sum, time.Time{}
+		r.Since, r.Schedule, r.SuspendedAt = now, s.sum, time.Time{}
 	}
 	if !s.held.IsZero() {
-		r.Held = cmp.Or(r.Held, s.held)
+		r.SuspendedAt = cmp.Or(r.SuspendedAt, s.held)
 		return r, nil
 	}
-	if !r.Held.IsZero() {
-		r.Since, r.Held = s.heldUntil(r, now), time.Time{}
+	if !r.SuspendedAt.IsZero() {
+		r.Since, r.SuspendedAt = s.heldUntil(r, now), time.Time{}
 	}
 	if s.running != nil && s.job.ConcurrencyPolicy == scheduler.Replace {
 		s.started = s.running.StartedAt

@@ -142,7 +142,7 @@ func TestOverlongRun(t *testing.T) {
 }
 
 // The transitions of a record, and which process reports them.
-func TestTurn(t *testing.T) {
+func TestTransition(t *testing.T) {
 	wrong := &problem{id: "x"}
 	for _, test := range []struct {
 		name   string
@@ -155,18 +155,18 @@ func TestTurn(t *testing.T) {
 		{"a new problem", history.Alarm{}, wrong, true, false},
 		{"another node reports it", history.Alarm{Problem: "x", By: "other"}, wrong, false, false},
 		{"its sender has died", history.Alarm{Problem: "x", By: "dead"}, wrong, true, false},
-		{"it lasts", history.Alarm{Problem: "x", By: "dead", Told: true}, wrong, false, false},
-		{"it is over", history.Alarm{Problem: "x", By: "other", Told: true}, nil, true, true},
-		{"it is over before it was told", history.Alarm{Problem: "x", By: "other"}, nil, false, false},
-		{"its sender sees things differently", history.Alarm{Problem: "x", By: "differing", Told: true}, nil, false, false},
-		{"its end was told", history.Alarm{Problem: "x", By: "other", Told: true, Over: true}, nil, false, true},
-		{"who told its end has died", history.Alarm{Problem: "x", By: "dead", Over: true}, nil, true, true},
-		{"the next problem", history.Alarm{Problem: "w", By: "other", Told: true, Over: true}, wrong, true, false},
+		{"it lasts", history.Alarm{Problem: "x", By: "dead", Notified: true}, wrong, false, false},
+		{"it is over", history.Alarm{Problem: "x", By: "other", Notified: true}, nil, true, true},
+		{"it is over before it was notified", history.Alarm{Problem: "x", By: "other"}, nil, false, false},
+		{"its sender sees things differently", history.Alarm{Problem: "x", By: "differing", Notified: true}, nil, false, false},
+		{"its end was notified", history.Alarm{Problem: "x", By: "other", Notified: true, Resolved: true}, nil, false, true},
+		{"who notified its end has died", history.Alarm{Problem: "x", By: "dead", Resolved: true}, nil, true, true},
+		{"the next problem", history.Alarm{Problem: "w", By: "other", Notified: true, Resolved: true}, wrong, true, false},
 	} {
 		w := New(Config{Process: "me"})
 		w.role.Peers = map[string]bool{"other": true, "differing": false}
 		after, notify := w.transition(test.before, test.wrong, epoch)
-		if notify != test.notify || after.Over != test.over || notify && (after.By != "me" || after.Told) {
+		if notify != test.notify || after.Resolved != test.over || notify && (after.By != "me" || after.Notified) {
 			t.Errorf("%s: tells %v, record %+v", test.name, notify, after)
 		}
 	}
@@ -211,7 +211,7 @@ func TestProblemIsStoredBeforeItIsReported(t *testing.T) {
 	}
 }
 
-func TestRunOnADeadNodeHidesNoLateFiring(t *testing.T) {
+func TestRunOnADeadNodeDoesNotHideALateFiring(t *testing.T) {
 	w := newWorld(t, 1, 3)
 	w.job = newJob(t, scheduler.SLA{LateAfter: time.Minute})
 	w.applyAll(true, w.job)

@@ -50,26 +50,26 @@ func (s *ProblemSettings) sends(p *health.Problem) bool {
 // problemWatch is what a Watcher remembers between two lists. Each node with the setting keeps it, so that a new
 // sender does not begin the delays again.
 type problemWatch struct {
-	sightings map[string]sighting  // by key
-	suspended map[string]time.Time // see suspendedSightings
+	alerts    map[string]alert     // by key
+	suspended map[string]time.Time // see suspendedAlerts
 	gathering time.Time            // since when a message is due; zero: none is
 	sent      time.Time            // of the last list
 	transfers map[messageID]*transfer
 	inherited progress // from the previous process
 }
 
-// sighting says since when this node has seen a problem, or has been sure that it is over.
-type sighting struct {
-	problem *health.Problem // nil: it is over
-	since   time.Time
-	ending  health.Ending // why it is over
+// alert is a problem as this node observes it. An alert is pending until it has lasted long enough for a notification.
+type alert struct {
+	problem *health.Problem // nil if the problem is resolved
+	since   time.Time       // when this node first saw the problem, or its resolution
+	ending  health.Ending   // why the problem is resolved
 	// postponed is set if only ProblemSettings.Group delays its first message. That is sent even if it ends meanwhile.
 	postponed bool
 }
 
-// problemChange is a sighting with the record that does not reflect it yet.
+// problemChange is an alert with the record that does not reflect it yet.
 type problemChange struct {
-	sighting
+	alert
 	record history.Alarm
 }
 
@@ -97,7 +97,7 @@ func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (not
 	if now.Sub(w.began) < startGrace && (list.Partial || !w.role.Majority) { // another node may be the sender
 		return nil, false
 	}
-	w.updateSightings(list, now)
+	w.updateAlerts(list, now)
 	w.recordChanges(w.dueChanges(position == 0, now), now)
 	w.saveProgress(now)
 	overtaken = w.wasOvertaken(now)
@@ -136,22 +136,22 @@ func (w *Watcher) postpone(changes []problemChange, now time.Time) {
 		isNew := c.problem != nil && !c.record.Open()
 		if isNew && now.Sub(c.since) > c.problem.Grace+gatherTime {
 			c.postponed = true
-			w.problems.sightings[c.problem.Key] = c.sighting
+			w.problems.alerts[c.problem.Key] = c.alert
 		}
 	}
 }
 
-// updateSightings notes the problems of a list, and the recorded ones that are over. mu is held.
-func (w *Watcher) updateSightings(list health.List, now time.Time) {
-	sightings := make(map[string]sighting)
+// updateAlerts notes the problems of a list, and the recorded ones that are over. mu is held.
+func (w *Watcher) updateAlerts(list health.List, now time.Time) {
+	alerts := make(map[string]alert)
 	for _, r := range w.cfg.Store.Alarms.Select(isUnfinishedProblem) {
 		if p := recordedProblem(r); list.IsOver(p.Key) && now.Sub(w.began) >= startGrace {
-			sightings[p.Key] = sighting{since: now, ending: list.EndingOf(&p)}
+			alerts[p.Key] = alert{since: now, ending: list.EndingOf(&p)}
 		}
 	}
-	for key, old := range w.problems.sightings {
+	for key, old := range w.problems.alerts {
 		if old.postponed { // for one more list; postpone renews the mark
-			sightings[key] = sighting{problem: old.problem}
+			alerts[key] = alert{problem: old.problem}
 		}
 	}
 	for _, p := range list.Problems {
@@ -159,27 +159,27 @@ func (w *Watcher) updateSightings(list health.List, now time.Time) {
 		if waited, ok := w.problems.inherited.Waited[p.Key]; ok {
 			since = w.began.Add(-waited)
 		}
-		sightings[p.Key] = sighting{problem: &p, since: since}
+		alerts[p.Key] = alert{problem: &p, since: since}
 	}
-	w.problems.suspended = w.suspendedSightings(list, sightings)
+	w.problems.suspended = w.suspendedAlerts(list, alerts)
 	w.problems.inherited.Waited = nil
-	for key, s := range sightings {
-		if old, ok := w.problems.sightings[key]; ok && (old.problem == nil) == (s.problem == nil) {
+	for key, s := range alerts {
+		if old, ok := w.problems.alerts[key]; ok && (old.problem == nil) == (s.problem == nil) {
 			s.since = old.since
-			sightings[key] = s
+			alerts[key] = s
 		}
 	}
-	w.problems.sightings = sightings
+	w.problems.alerts = alerts
 }
 
-// suspendedSightings returns when each unreported overdue job was first seen, if the list neither confirms nor ends it.
+// suspendedAlerts returns when each unreported overdue job was first seen, if the list neither confirms nor ends it.
 // Otherwise every brief outage of a node would restart the delay, and an unstable cluster would never send the message.
 // mu is held.
-func (w *Watcher) suspendedSightings(list health.List, current map[string]sighting) map[string]time.Time {
+func (w *Watcher) suspendedAlerts(list health.List, current map[string]alert) map[string]time.Time {
 	suspended := make(map[string]time.Time)
 	add := func(key string, since time.Time) {
-		isUndecided := current[key].problem == nil && !list.IsOver(key)
-		if isUndecided && strings.HasSuffix(key, api.CodeNoSuccess) && !w.problemRecord(key).Open() {
+		isUnknown := current[key].problem == nil && !list.IsOver(key)
+		if isUnknown && strings.HasSuffix(key, api.CodeNoSuccess) && !w.problemRecord(key).Open() {
 			suspended[key] = since
 		}
 	}
@@ -189,7 +189,7 @@ func (w *Watcher) suspendedSightings(list health.List, current map[string]sighti
 	for key, since := range w.problems.suspended {
 		add(key, since)
 	}
-	for key, s := range w.problems.sightings {
+	for key, s := range w.problems.alerts {
 		if s.problem != nil {
 			add(key, s.since)
 		}
@@ -203,17 +203,17 @@ func (w *Watcher) problemRecord(key string) history.Alarm {
 
 // isUnfinishedProblem reports whether a record is that of a problem whose end has not been delivered.
 func isUnfinishedProblem(r *history.Alarm) bool {
-	return strings.HasPrefix(r.Job, problemPrefix) && (r.Open() || !r.Told)
+	return strings.HasPrefix(r.Job, problemPrefix) && (r.Open() || !r.Notified)
 }
 
-// dueChanges returns the sightings for which this node has to send a message, sorted by key. mu is held.
+// dueChanges returns the alerts for which this node has to send a message, sorted by key. mu is held.
 func (w *Watcher) dueChanges(isSender bool, now time.Time) (changes []problemChange) {
-	for _, key := range slices.Sorted(maps.Keys(w.problems.sightings)) {
-		c := problemChange{w.problems.sightings[key], w.problemRecord(key)}
+	for _, key := range slices.Sorted(maps.Keys(w.problems.alerts)) {
+		c := problemChange{w.problems.alerts[key], w.problemRecord(key)}
 		w.observe(c.record, c.problem != nil)
 		var due bool
 		if c.problem == nil {
-			due = w.endIsDue(c, isSender, now)
+			due = w.resolutionIsDue(c, isSender, now)
 		} else {
 			due = isSender && w.problemIsDue(c, now)
 		}
@@ -251,17 +251,17 @@ func (w *Watcher) problemIsDue(c problemChange, now time.Time) bool {
 		waited = now.Sub(c.since)
 	}
 	remindAfter := w.settings.Problems.RemindAfter
-	return remindAfter > 0 && !p.IsEvent() && isReported(c.record) && waited >= remindAfter
+	return remindAfter > 0 && !p.IsEvent() && isNotified(c.record) && waited >= remindAfter
 }
 
-// endIsDue reports whether this node has to send the end of a problem. mu is held.
-func (w *Watcher) endIsDue(c problemChange, isSender bool, now time.Time) bool {
+// resolutionIsDue reports whether this node has to send the end of a problem. mu is held.
+func (w *Watcher) resolutionIsDue(c problemChange, isSender bool, now time.Time) bool {
 	lasted := now.Sub(c.since)
 	if isRelapse(c.record) && !c.ending.JobIsGone() {
 		lasted -= w.settings.Problems.HoldBack
 	}
 	switch {
-	case c.record.Over: // the message is on its way
+	case c.record.Resolved: // the message is on its way
 		return false
 	case !isSender:
 		return c.record.By == w.cfg.Process && lasted >= lateRecoveryDelay
@@ -274,7 +274,7 @@ func (w *Watcher) endIsDue(c problemChange, isSender bool, now time.Time) bool {
 
 // isRelapse reports whether the problem of an open record began soon after the previous recovery.
 func isRelapse(r history.Alarm) bool {
-	return r.Since.After(r.Ended) && r.Since.Sub(r.Ended) <= relapseWindow
+	return r.Since.After(r.ResolvedAt) && r.Since.Sub(r.ResolvedAt) <= relapseWindow
 }
 
 // recordChange adds the message about a change to its record. mu is held.
@@ -286,7 +286,7 @@ func (w *Watcher) recordChange(c problemChange, now time.Time) {
 		current = &problem{id: fmt.Sprint("revision ", r.Revision+1, " ", p.RunID)}
 		r.Subject = history.AlarmSubject{Kind: p.Kind, Code: p.Code, Job: p.Job, Node: p.Node, Cause: fmt.Sprintf("%.200s", p.Cause)}
 		if next.Reminder {
-			r.Over = true // so that it is opened again, with a new ID
+			r.Resolved = true // so that it is opened again, with a new ID
 		} else {
 			r.Since = w.cfg.Clock.Now().UTC()
 		}
@@ -296,7 +296,7 @@ func (w *Watcher) recordChange(c problemChange, now time.Time) {
 	}
 	r = w.reverse(r, current, now)
 	r.By = w.cfg.Process
-	next.Problem, next.Over = r.Problem, r.Over
+	next.Problem, next.Resolved = r.Problem, r.Resolved
 	w.storeUnsent(r, append(unsentMessages(c.record), next))
 	w.problems.sent = now
 }

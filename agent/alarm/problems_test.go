@@ -46,7 +46,7 @@ func (w *problemWorld) enable(m *member) {
 		line := m.name()
 		for _, n := range notices {
 			sign := "+"
-			if n.Alarm.Over {
+			if n.Alarm.Resolved {
 				sign = "-"
 			} else if n.Reminder {
 				sign = "*"
@@ -122,7 +122,7 @@ func TestProblemsThatAreNotSent(t *testing.T) {
 	}
 }
 
-func TestProblemStaysOpenUntilItIsCertainlyOver(t *testing.T) {
+func TestProblemStaysOpenUntilItIsCertainlyResolved(t *testing.T) {
 	w := newProblemWorld(t, "abc", ProblemSettings{})
 	p := w.fail("x")
 	w.expect(time.Minute, "a +x")

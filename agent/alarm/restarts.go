@@ -12,9 +12,9 @@ import (
 // stores its progress, and skips the delays that only serve to combine messages.
 
 const (
-	// shortLife is an upper bound on the time that a new process needs to send its first message.
-	shortLife = 40 * time.Second
-	// loopLength is how many processes in a row must have had a short life for a restart loop.
+	// shortUptime is an upper bound on the time that a new process needs to send its first message.
+	shortUptime = 40 * time.Second
+	// loopLength is how many processes in a row must have had a short uptime for a restart loop.
 	loopLength = 2
 	// loopCheckInterval replaces checkInterval and listInterval at the start of a process in a restart loop.
 	loopCheckInterval = 500 * time.Millisecond
@@ -27,8 +27,8 @@ const (
 // progress is what a process leaves to the next one on the same node. It contains no timestamps, so a wrong clock
 // cannot affect it.
 type progress struct {
-	// ShortLives counts the latest processes that have not reached the age shortLife.
-	ShortLives int `json:"shortLives,omitempty"`
+	// ShortUptimes counts the latest processes that have not reached the age shortUptime.
+	ShortUptimes int `json:"shortLives,omitempty"`
 	// Waited says for how long each unreported problem has been observed, by key.
 	Waited map[string]time.Duration `json:"waited,omitempty"`
 }
@@ -48,7 +48,7 @@ func (w *Watcher) mustHurry(now time.Time) bool {
 func (w *Watcher) inheritProgress(now time.Time) {
 	inherited := &w.problems.inherited
 	_ = json.Unmarshal(w.cfg.Store.Values.Get(progressName), inherited) // without it, the delays start again
-	w.storeProgress(progress{ShortLives: min(inherited.ShortLives+1, loopLength), Waited: inherited.Waited})
+	w.storeProgress(progress{ShortUptimes: min(inherited.ShortUptimes+1, loopLength), Waited: inherited.Waited})
 	if !w.inRestartLoop(now) {
 		return
 	}
@@ -61,16 +61,16 @@ func (w *Watcher) inheritProgress(now time.Time) {
 
 // inRestartLoop reports whether this process is likely to end before the usual delays do. mu is held.
 func (w *Watcher) inRestartLoop(now time.Time) bool {
-	return w.problems.inherited.ShortLives >= loopLength && now.Sub(w.began) < shortLife
+	return w.problems.inherited.ShortUptimes >= loopLength && now.Sub(w.began) < shortUptime
 }
 
 // saveProgress stores the progress after a list. mu is held.
 func (w *Watcher) saveProgress(now time.Time) {
 	p := progress{Waited: make(map[string]time.Duration)}
-	if now.Sub(w.began) < shortLife {
-		p.ShortLives = min(w.problems.inherited.ShortLives+1, loopLength)
+	if now.Sub(w.began) < shortUptime {
+		p.ShortUptimes = min(w.problems.inherited.ShortUptimes+1, loopLength)
 	}
-	for key, s := range w.problems.sightings {
+	for key, s := range w.problems.alerts {
 		if s.problem != nil && w.settings.Problems.sends(s.problem) && !w.problemRecord(key).Open() {
 			p.Waited[key] = min(now.Sub(s.since), delayOf(s.problem))
 		}

@@ -53,7 +53,7 @@ func (w *Watcher) evaluateRetired(now, wall time.Time, reports bool) (notify []f
 			delete(w.retired, key)
 			continue
 		}
-		if j.shared && (!w.role.Majority || w.role.Outvoted) { // the others still have the check, and would report it again
+		if j.shared && (!w.role.Majority || w.role.Drifted) { // the others still have the check, and would report it again
 			continue
 		}
 		node, may := w.scope(j, now, reports)

@@ -29,7 +29,7 @@ func (w *world) rollOut(leaderFirst bool, jobs ...*scheduler.Job) {
 func (w *world) recoveries(node string) (over []bool) {
 	for _, m := range w.sent {
 		if m.Node == node {
-			over = append(over, m.Over)
+			over = append(over, m.Resolved)
 		}
 	}
 	return over

@@ -16,8 +16,8 @@ type Role struct {
 	Leads bool
 	// Holder: this node holds the lease, so no other node that shares its records reports for the cluster.
 	Holder bool
-	// Outvoted: nodes with other jobs or settings have the majority, and report in place of this node.
-	Outvoted bool
+	// Drifted is set if nodes with different jobs or settings have the majority. Those nodes report instead of this node.
+	Drifted bool
 	// Rank counts the reachable nodes with other jobs or settings that report before this one.
 	Rank int
 	// Peers has the instance IDs of the other processes that are known to run. The value is true if the
@@ -66,7 +66,7 @@ func RoleOf(clustered bool, view *election.View, away Away) Role {
 		before := cmp.Or(cmp.Compare(p.NodeName, view.NodeName()), cmp.Compare(p.InstanceID, view.InstanceID())) < 0
 		if view.PeerIsQuorate(p) != r.Majority {
 			before = view.PeerIsQuorate(p)
-			r.Outvoted = r.Outvoted || before
+			r.Drifted = r.Drifted || before
 		}
 		if before {
 			r.Rank++

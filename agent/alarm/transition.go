@@ -46,9 +46,9 @@ func (w *Watcher) observe(r history.Alarm, failing bool) {
 type alarmState int
 
 const (
-	upToDate   alarmState = iota // the record matches the finding, and its message was sent
+	upToDate   alarmState = iota // the record matches the condition, and its message was sent
 	inDelivery                   // a running process is still sending the record's message
-	orphaned                     // the record matches the finding, but its process ended before sending the message
+	orphaned                     // the record matches the condition, but its process ended before sending the message
 	disputed                     // the record differs, and belongs to a process that sees the cluster differently
 	outdated                     // the record differs, and this process may reverse it
 )
@@ -58,7 +58,7 @@ func (w *Watcher) stateOf(r history.Alarm, failing bool, now time.Time) alarmSta
 	_, authorRuns := w.authorOf(r)
 	own := w.sending[keyOf(r)]
 	matches := failing == r.Open()
-	unsent := r.Problem != "" && !r.Told
+	unsent := r.Problem != "" && !r.Notified
 	onItsWay := own.count > 0 || unsent && authorRuns
 	mayFollowOwn := !matches && own.count > 0 && r.By == w.cfg.Process && now.Sub(own.since).Abs() >= sendWait
 	switch {
@@ -98,7 +98,7 @@ func (w *Watcher) reverse(r history.Alarm, current *problem, now time.Time) hist
 	if agrees, _ := w.authorOf(r); !agrees && r.By != "" {
 		w.overruled[keyOf(r)] = overruled{r.By, current != nil, now}
 	}
-	r.Over = current == nil
+	r.Resolved = current == nil
 	if current != nil {
 		r.Problem = current.id
 	}
@@ -115,10 +115,10 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 		r = w.reverse(r, current, now)
 	case orphaned: // its message is sent again
 	}
-	if r.Told {
+	if r.Notified {
 		r.Unsent = ""
 	}
-	r.By, r.Told = w.cfg.Process, false
+	r.By, r.Notified = w.cfg.Process, false
 	w.sending[keyOf(r)] = sending{w.sending[keyOf(r)].count, r, now}
 	return r, true
 }
@@ -135,10 +135,10 @@ func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, r
 		}
 		r.Unsent = ""
 	}
-	newest := message{Problem: r.Problem, Over: r.Over, Reason: reason, Observed: what.Observed, LastSuccess: what.LastSuccess}
+	newest := message{Problem: r.Problem, Resolved: r.Resolved, Reason: reason, Observed: what.Observed, LastSuccess: what.LastSuccess}
 	for _, m := range append(left, newest) {
 		one, line := what, m.line()
-		one.Problem, one.Over, one.Observed, one.LastSuccess = m.Problem, m.Over, m.Observed, m.LastSuccess
+		one.Problem, one.Resolved, one.Observed, one.LastSuccess = m.Problem, m.Resolved, m.Observed, m.LastSuccess
 		notify = append(notify, func() { w.cfg.Report(job, one, m.Reason, func() { w.markSent(r, line) }) })
 		r.Unsent += line
 	}
@@ -163,8 +163,8 @@ func (w *Watcher) markSent(a history.Alarm, line string) {
 		return
 	}
 	delete(w.sending, keyOf(a))
-	if now.Problem == under.newest.Problem && now.Over == under.newest.Over && !now.Told {
-		now.Told, now.Unsent = true, ""
+	if now.Problem == under.newest.Problem && now.Resolved == under.newest.Resolved && !now.Notified {
+		now.Notified, now.Unsent = true, ""
 		w.cfg.Store.Alarms.Set(now)
 	}
 }

@@ -36,8 +36,8 @@ type Config struct {
 	Store   *history.DB
 	Clock   *wallclock.Clock
 	Role    func() Role
-	// Findings returns the current cluster problems.
-	Findings func() Findings
+	// ClusterHealth returns the current cluster problems.
+	ClusterHealth func() ClusterHealth
 	// Report sends a new or resolved problem with a job, or with the cluster if job is nil. It does not
 	// block, and calls done once delivery has succeeded or been abandoned.
 	Report func(job *scheduler.Job, what report.Alarm, reason string, done func())
@@ -101,7 +101,7 @@ type Watcher struct {
 
 	problems    problemWatch
 	inheritOnce sync.Once // calls inheritProgress
-	findings    map[troubleKey]finding
+	conditions  map[conditionKey]condition
 	overruled   map[alarmKey]overruled
 	sending     map[alarmKey]sending
 }
@@ -230,9 +230,9 @@ func (w *Watcher) watching() (s Settings, jobs bool) {
 // evaluate runs all checks once.
 func (w *Watcher) evaluate(now time.Time) {
 	role := w.cfg.Role()
-	var findings Findings
+	var cluster ClusterHealth
 	if s, _ := w.watching(); s.Cluster {
-		findings = w.cfg.Findings()
+		cluster = w.cfg.ClusterHealth()
 	}
 	wall := w.cfg.Clock.Now().UTC() // what is recorded is compared with what comes from other nodes
 	var send []func()
@@ -247,12 +247,12 @@ func (w *Watcher) evaluate(now time.Time) {
 		send = append(send, beat)
 	}
 	if w.settings.Cluster {
-		send = append(send, w.evaluateCluster(now, findings, reports)...)
+		send = append(send, w.evaluateCluster(now, cluster, reports)...)
 	}
 	send = append(send, w.evaluateApprovals(now, reports)...)
 	send = append(send, w.evaluateRetired(now, wall, reports)...)
 	w.inheritRecords(now)
-	if len(w.everyNode) > 0 && !role.Alone && role.Majority && !role.Outvoted {
+	if len(w.everyNode) > 0 && !role.Alone && role.Majority && !role.Drifted {
 		send = append(send, w.evaluateDownHosts(wall, reports)...)
 		send = append(send, w.evaluateFormerHosts(wall, reports)...)
 	} else {
@@ -275,7 +275,7 @@ func (w *Watcher) evaluate(now time.Time) {
 
 // mayReport reports whether this node may report cluster-wide problems. mu is held.
 func (w *Watcher) mayReport(s Role, now time.Time) bool {
-	if s.Reports != w.role.Reports || s.Majority != w.role.Majority || s.Outvoted != w.role.Outvoted || w.since.IsZero() {
+	if s.Reports != w.role.Reports || s.Majority != w.role.Majority || s.Drifted != w.role.Drifted || w.since.IsZero() {
 		w.since = now
 	}
 	w.role = s
@@ -289,7 +289,7 @@ func (w *Watcher) mayReport(s Role, now time.Time) bool {
 // scope returns the node that a job's checks are about, "" for all, and whether this one may report them. mu is held.
 func (w *Watcher) scope(j *watched, now time.Time, reports bool) (node string, may bool) {
 	if j.shared {
-		return "", reports && !w.role.Outvoted
+		return "", reports && !w.role.Drifted
 	}
 	return w.cfg.Node(), now.Sub(w.began) >= startGrace
 }
@@ -376,8 +376,8 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	after, current := c.evaluate(&j.state, limit, before, now)
 	j.late[c.name] = current != nil
 	w.observe(before, current != nil)
-	// The majority leaves the recovery to an outvoted node that reported the problem.
-	recovers := w.role.Outvoted && before.By == w.cfg.Process && current == nil
+	// The majority leaves the recovery to a drifted node that reported the problem.
+	recovers := w.role.Drifted && before.By == w.cfg.Process && current == nil
 	if !reports && !recovers {
 		return nil
 	}
@@ -390,7 +390,7 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 		}
 		return nil
 	}
-	if !after.Over && !before.Open() {
+	if !after.Resolved && !before.Open() {
 		j.counts[c.name]++
 	}
 	late := report.Alarm{Check: c.name, Limit: limit, LastSuccess: j.success}

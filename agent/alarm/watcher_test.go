@@ -31,7 +31,7 @@ func (m *member) succeed(at time.Time) error {
 
 func (w *world) unwanted() {
 	for _, s := range w.sent {
-		w.t.Errorf("%s from %s, over=%v: %s", instant(s.at), s.node, s.Over, s.reason)
+		w.t.Errorf("%s from %s, over=%v: %s", instant(s.at), s.node, s.Resolved, s.reason)
 	}
 }
 
@@ -51,7 +51,7 @@ func TestAlarmOfAnEveryNodeJobNamesItsNode(t *testing.T) {
 	}
 }
 
-func TestRunsOfOtherNodesHideNoOwnSuccess(t *testing.T) {
+func TestRunsOfOtherNodesDoNotHideALocalSuccess(t *testing.T) {
 	w := newWorld(t, 1, 3)
 	w.job = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: time.Hour})
 	w.job.ClusterPolicy = election.EveryNode
@@ -81,7 +81,7 @@ func TestJobThatIsAddedAgainIsNotLate(t *testing.T) {
 	w.unwanted()
 }
 
-func TestRunInTheFutureTurnsOffNoCheck(t *testing.T) {
+func TestRunInTheFutureDoesNotDisableChecks(t *testing.T) {
 	for _, ahead := range []time.Duration{0, 24 * time.Hour} {
 		w := newWorld(t, 1, 1)
 		w.job = newJob(t, scheduler.SLA{LateAfter: time.Minute, MaxTimeSinceSuccess: 30 * time.Minute})
@@ -98,7 +98,7 @@ func TestRunInTheFutureTurnsOffNoCheck(t *testing.T) {
 	}
 }
 
-func TestSlowReceiverHoldsUpNoLaterMessage(t *testing.T) {
+func TestSlowReceiverDoesNotDelayLaterMessages(t *testing.T) {
 	w := newWorld(t, 1, 1)
 	m := w.nodes[0]
 	w.job, m.slow = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: time.Minute}), true
@@ -107,7 +107,7 @@ func TestSlowReceiverHoldsUpNoLaterMessage(t *testing.T) {
 	if err := m.succeed(w.now); err != nil {
 		t.Fatal(err)
 	}
-	if w.idle(3 * time.Minute); len(m.pending) != 3 || !m.pending[1].message.Over {
+	if w.idle(3 * time.Minute); len(m.pending) != 3 || !m.pending[1].message.Resolved {
 		t.Fatalf("on their way: %+v", m.pending)
 	}
 	m.slow = false
@@ -135,13 +135,13 @@ func TestWaitingMessagesSurviveTheirSender(t *testing.T) {
 				m.slow = true
 				m.start()
 			}
-			m, trouble := w.nodes[0], []Trouble{{Check: NoDataDir, Reason: "one\ntwo"}}
-			m.troubles = trouble
+			m, problem := w.nodes[0], []ClusterProblem{{Check: NoDataDir, Reason: "one\ntwo"}}
+			m.problems = problem
 			w.idle(11 * time.Minute)
-			m.troubles = nil
+			m.problems = nil
 			testutil.Must(t, m.succeed(w.now))
 			w.idle(time.Minute)
-			m.troubles = trouble
+			m.problems = problem
 			if w.idle(10 * time.Minute); len(m.pending) != 3 {
 				t.Fatalf("on their way: %+v", m.pending)
 			}

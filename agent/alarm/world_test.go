@@ -49,7 +49,7 @@ type world struct {
 	excused  map[string]int
 	missing  map[time.Time]bool // firings that did not start
 	beats    []time.Time
-	changed  time.Time // the condition of a node
+	changed  time.Time // the state of a node
 	awaiting []scheduler.Awaited
 	cluster  bool // the nodes watch the cluster instead of the job
 }
@@ -61,7 +61,7 @@ type sentMessage struct {
 	at           time.Time
 }
 
-func (m *sentMessage) id() string { return fmt.Sprint(m.Problem, " ", m.Over) }
+func (m *sentMessage) id() string { return fmt.Sprint(m.Problem, " ", m.Resolved) }
 
 // member is a node.
 type member struct {
@@ -75,16 +75,16 @@ type member struct {
 	pending  []delivery
 	rows     map[int]election.Peer // by node
 	view     *election.View
-	report   election.Report // of view
-	current  Role            // of view
-	troubles []Trouble       // besides those of the view
-	outage   error           // of the store
-	was      condition
+	report   election.Report  // of view
+	current  Role             // of view
+	problems []ClusterProblem // besides those of the view
+	outage   error            // of the store
+	was      nodeState
 	settings
 }
 
-// condition is all of a node that affects views.
-type condition struct {
+// nodeState is all of a node that affects views.
+type nodeState struct {
 	process string
 	up      bool
 	side    int
@@ -133,7 +133,7 @@ func (m *member) start() {
 	}
 	m.up, m.process, m.rows = true, fmt.Sprint(m.host(), m.now.Unix()), map[int]election.Peer{}
 	clock := wallclock.New(func() (wall, monotonic time.Time) { return m.now, m.now })
-	m.watcher = New(Config{Process: m.process, Clock: clock, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, Findings: m.findings,
+	m.watcher = New(Config{Process: m.process, Clock: clock, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, ClusterHealth: m.clusterHealth,
 		Reaches: func(node string) bool {
 			return slices.ContainsFunc(m.nodes, func(o *member) bool { return o.name() == node && (o == m || m.reaches(o)) })
 		},
@@ -202,9 +202,9 @@ func (m *member) exchange(o *member) {
 
 func (m *member) role() Role { return m.current }
 
-func (m *member) findings() Findings {
-	f := FindingsOf(m.name(), m.view, m.outage, neverAway)
-	f.Troubles = append(f.Troubles, m.troubles...)
+func (m *member) clusterHealth() ClusterHealth {
+	f := ClusterHealthOf(m.name(), m.view, m.outage, neverAway)
+	f.Problems = append(f.Problems, m.problems...)
 	return f
 }
 
@@ -223,7 +223,7 @@ func (m *member) reaches(o *member) bool {
 func (w *world) step() {
 	w.now = w.now.Add(time.Second)
 	for _, m := range w.nodes {
-		if now := (condition{m.process, m.up, m.side, m.settings}); now != m.was {
+		if now := (nodeState{m.process, m.up, m.side, m.settings}); now != m.was {
 			m.was, w.changed = now, w.now
 		}
 	}

@@ -17,7 +17,7 @@ func TestAThousandFormerHostsAreForgotten(t *testing.T) {
 		node := fmt.Sprint("web", i)
 		testutil.Must(t, db.AddNote(history.Note{Kind: noteKind, Job: "job of " + node, Node: node, HostJob: true, At: now}))
 		db.Alarms.Set(history.Alarm{Job: "every", Check: "lateAfter", Node: node})
-		db.Alarms.Set(history.Alarm{Job: health.Key("failing", "every", node), Over: true, Told: true, Subject: history.AlarmSubject{Node: node}})
+		db.Alarms.Set(history.Alarm{Job: health.Key("failing", "every", node), Resolved: true, Notified: true, Subject: history.AlarmSubject{Node: node}})
 	}
 	db.Alarms.Set(history.Alarm{Job: health.Key("failing", "shared", ""), Problem: "open", Subject: history.AlarmSubject{Node: "web1"}})
 

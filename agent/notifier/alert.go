@@ -12,7 +12,7 @@ import (
 )
 
 // alertCheck names the history.Alarm that holds the state of a PagerDuty alert, so that the state survives a
-// restart and reaches the other nodes. Over is set if the alert is known to be resolved, and Since is the time
+// restart and reaches the other nodes. Resolved is set if the alert is known to be resolved, and Since is the time
 // of the newest outcome that was sent.
 const alertCheck = "pagerduty"
 
@@ -60,7 +60,7 @@ func (a alert) state() history.Alarm { return a.History.Alarms.Get(a.job.Name, a
 func (a alert) setState(open bool, outcome time.Time) {
 	before := a.state()
 	after := before
-	after.Over = !open
+	after.Resolved = !open
 	if !outcome.IsZero() && !newer(before.Since, outcome) {
 		after.Since = outcome
 	}
@@ -121,7 +121,7 @@ func (a alert) resolve(success *report.Report) {
 	// Another node may have opened the alert, and died before it recorded that.
 	state := a.state()
 	elsewhere := func(r history.Run) bool { return r.Node != a.Node() && r.FinishedAt.After(state.Since) }
-	if !state.Over || a.node == "" && (a.missedSince(state.Since) || slices.ContainsFunc(a.runs(), elsewhere)) {
+	if !state.Resolved || a.node == "" && (a.missedSince(state.Since) || slices.ContainsFunc(a.runs(), elsewhere)) {
 		a.sendResolve(success)
 	}
 	nodes := map[string]bool{"": true}
@@ -131,7 +131,7 @@ func (a alert) resolve(success *report.Report) {
 	delete(nodes, a.node)
 	for node := range nodes {
 		former := alert{a.Sender, a.job, node}
-		if state := former.state(); state.Revision > 0 && !state.Over {
+		if state := former.state(); state.Revision > 0 && !state.Resolved {
 			former.sendResolve(success)
 		}
 	}
@@ -140,7 +140,7 @@ func (a alert) resolve(success *report.Report) {
 func (a alert) sendResolve(success *report.Report) {
 	a.send(a.job.OnSuccess.PagerDuty, success, func() bool {
 		state := a.state()
-		return !state.Over && !newer(state.Since, success.FinishedAt) && !a.failsElsewhere(success.FinishedAt)
+		return !state.Resolved && !newer(state.Since, success.FinishedAt) && !a.failsElsewhere(success.FinishedAt)
 	}, func() { a.setState(false, success.FinishedAt) })
 }
 

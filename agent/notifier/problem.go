@@ -44,7 +44,7 @@ func (r Sender) problemReceivers() *report.Hooks {
 }
 
 // onlyResolves reports whether a notice is no news to people, and only serves to resolve a PagerDuty alert.
-func onlyResolves(n alarm.Notice) bool { return n.Alarm.Over && n.Problem.IsEvent() }
+func onlyResolves(n alarm.Notice) bool { return n.Alarm.Resolved && n.Problem.IsEvent() }
 
 // listsOf divides notices into lists whose members are alike. The notices of one problem keep their order.
 func listsOf(notices []alarm.Notice) (lists [][]alarm.Notice) {
@@ -64,7 +64,7 @@ func listsOf(notices []alarm.Notice) (lists [][]alarm.Notice) {
 }
 
 func alike(a, b alarm.Notice) bool {
-	return a.List == b.List && a.Alarm.Over == b.Alarm.Over && a.Reminder == b.Reminder && onlyResolves(a) == onlyResolves(b)
+	return a.List == b.List && a.Alarm.Resolved == b.Alarm.Resolved && a.Reminder == b.Reminder && onlyResolves(a) == onlyResolves(b)
 }
 
 // aboutProblem returns the report of a notice. job is this node's job with the name in the notice, or nil. The caller must
@@ -73,7 +73,7 @@ func (r Sender) aboutProblem(n alarm.Notice, job *scheduler.Job) *report.Report 
 	p := n.Problem
 	out := &report.Report{
 		Hook: report.OnProblem, Job: p.Job, Node: r.Node(), RanOn: p.Node, RunID: p.RunID, URL: r.problemLink(n),
-		Success: n.Alarm.Over, FailReason: report.SingleLine(p.Cause), FinishedAt: time.Now(), Alarm: &n.Alarm, Receipt: report.NewReceipt(n.Done),
+		Success: n.Alarm.Resolved, FailReason: report.SingleLine(p.Cause), FinishedAt: time.Now(), Alarm: &n.Alarm, Receipt: report.NewReceipt(n.Done),
 		Stderr: report.Output{Captured: len(p.LastLines) > 0, Text: strings.Join(p.LastLines, "\n")},
 		Problem: &report.Problem{
 			Title: report.SingleLine(problemTitle(n)), Kind: p.Kind, Code: p.Code, Jobs: p.Jobs, Repair: report.SingleLine(p.Repair),
@@ -81,7 +81,7 @@ func (r Sender) aboutProblem(n alarm.Notice, job *scheduler.Job) *report.Report 
 		},
 	}
 	ofOtherHost := p.HostJob && p.Node != r.Node()
-	if job != nil && !ofOtherHost && !n.Alarm.Over {
+	if job != nil && !ofOtherHost && !n.Alarm.Resolved {
 		out.Description = job.Description
 	}
 	return out
@@ -100,7 +100,7 @@ func (r Sender) problemLink(n alarm.Notice) string {
 
 func problemTitle(n alarm.Notice) string {
 	switch {
-	case n.Alarm.Over:
+	case n.Alarm.Resolved:
 		return n.Problem.EndTitle(n.Ending)
 	case n.Reminder:
 		return report.ReminderPrefix + n.Problem.Title()

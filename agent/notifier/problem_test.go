@@ -64,7 +64,7 @@ func TestProblemCannotForgeLines(t *testing.T) {
 }
 
 func TestEndOfAnEventOnlyResolvesItsAlert(t *testing.T) {
-	n := alarm.Notice{Alarm: report.Alarm{Over: true}, Tracker: untracked{}, Done: func() {}}
+	n := alarm.Notice{Alarm: report.Alarm{Resolved: true}, Tracker: untracked{}, Done: func() {}}
 	n.Problem.Code = api.CodeMemberRemoved
 	got := bodiesOf(t, "chat", func(s Sender, hooks *report.Hooks) {
 		hooks.PagerDuty = &report.PagerDuty{IntegrationKey: report.Secret{Value: "key"}, URL: hooks.Webhook.URL.Value}
@@ -79,7 +79,7 @@ func TestEndOfAnEventOnlyResolvesItsAlert(t *testing.T) {
 func TestListsKeepTheOrderOfEachProblem(t *testing.T) {
 	var done atomic.Int32
 	notice := func(job string, over bool) alarm.Notice {
-		n := alarm.Notice{Alarm: report.Alarm{Check: job, Over: over}, Ending: "succeeded", Tracker: untracked{}, Done: func() { done.Add(1) }}
+		n := alarm.Notice{Alarm: report.Alarm{Check: job, Resolved: over}, Ending: "succeeded", Tracker: untracked{}, Done: func() { done.Add(1) }}
 		n.Problem.OpenProblem = api.OpenProblem{Key: job, Kind: api.ConditionFailing, Job: job, Node: "web1"}
 		return n
 	}

@@ -202,8 +202,8 @@ func (r Sender) Alarm(job *scheduler.Job, what report.Alarm, reason string, done
 	} else if job != nil {
 		out, hooks = r.about(report.OnLate, job), job.OnLate
 	}
-	out.Alarm, out.Success, out.FailReason, out.FinishedAt = &what, what.Over, reason, time.Now()
-	if what.Run != "" && !what.Over {
+	out.Alarm, out.Success, out.FailReason, out.FinishedAt = &what, what.Resolved, reason, time.Now()
+	if what.Run != "" && !what.Resolved {
 		r.addCausingRun(out, job, what.Run)
 	}
 	out.Receipt = report.NewReceipt(done)

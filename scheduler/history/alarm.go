@@ -17,20 +17,20 @@ type Alarm struct {
 	Revision uint64    `json:"revision"`
 	At       time.Time `json:"at"` // of this record
 
-	// Since is the instant from which the check applies, and Schedule the schedule it uses. Held is set
+	// Since is the instant from which the check applies, and Schedule the schedule it uses. SuspendedAt is set
 	// while the check is suspended, for example because the job is paused.
-	Since    time.Time `json:"since,omitzero"`
-	Held     time.Time `json:"held,omitzero"`
-	Schedule uint64    `json:"schedule,omitempty"`
+	Since       time.Time `json:"since,omitzero"`
+	SuspendedAt time.Time `json:"held,omitzero"`
+	Schedule    uint64    `json:"schedule,omitempty"`
 	// Failures is how many runs in a row had failed at Since, for the check that counts them.
 	Failures int `json:"failures,omitempty"`
 
-	Problem string `json:"problem,omitempty"` // identifies the newest one; "": there was none
-	Over    bool   `json:"over,omitempty"`
-	By      string `json:"by,omitempty"`   // the process that reports the problem or the recovery
-	Told    bool   `json:"told,omitempty"` // it has done so
-	// Ended is when Over was set. It is zero if that is not known.
-	Ended time.Time `json:"ended,omitzero"`
+	Problem  string `json:"problem,omitempty"` // identifies the newest one; "": there was none
+	Resolved bool   `json:"over,omitempty"`
+	By       string `json:"by,omitempty"`   // the process that reports the problem or the recovery
+	Notified bool   `json:"told,omitempty"` // it has done so
+	// ResolvedAt is when Resolved was set. It is zero if that is not known.
+	ResolvedAt time.Time `json:"ended,omitzero"`
 	// Unsent has a line for each message that is on its way, oldest first, and at most MaxText bytes.
 	Unsent string `json:"unsent,omitempty"`
 	// Subject is set in the records of onProblem.
@@ -55,20 +55,20 @@ func (s AlarmSubject) size() int {
 }
 
 // Open reports whether the newest problem has not ended.
-func (a Alarm) Open() bool { return a.Problem != "" && !a.Over }
+func (a Alarm) Open() bool { return a.Problem != "" && !a.Resolved }
 
 // key identifies the check.
 func (a *Alarm) key() string { return a.Job + "\x00" + a.Check + "\x00" + a.Node }
 
 // compare orders the records of one check in the same way on all nodes.
 func (a *Alarm) compare(b *Alarm) int {
-	rank := func(told bool) int {
-		if told {
+	rank := func(notified bool) int {
+		if notified {
 			return 1
 		}
 		return 0
 	}
-	return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(rank(a.Told), rank(b.Told)), a.At.Compare(b.At), strings.Compare(a.By, b.By))
+	return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(rank(a.Notified), rank(b.Notified)), a.At.Compare(b.At), strings.Compare(a.By, b.By))
 }
 
 // storedAlarm is an Alarm with the origin and the number of a record.
@@ -96,9 +96,9 @@ func (s *Alarms) Set(a Alarm) {
 	_ = s.change(func() {
 		a.Revision, a.At = 1, s.now()
 		if known := s.byKey[a.key()]; known != nil {
-			a.Revision, a.Ended = known.Revision+1, known.Ended
-			if a.Over && !known.Over {
-				a.Ended = a.At
+			a.Revision, a.ResolvedAt = known.Revision+1, known.ResolvedAt
+			if a.Resolved && !known.Resolved {
+				a.ResolvedAt = a.At
 			}
 		}
 		s.set(a)
@@ -137,9 +137,9 @@ func (s *Alarms) merge(k *storedAlarm) bool {
 	s.put(k)
 	// A node that was away may have reported a problem after the others had reported its end, or one that they never
 	// saw. It still needs a recovery.
-	if own != nil && !k.Open() && (k.Problem == "" || own.At.After(cmp.Or(k.Ended, k.At))) {
+	if own != nil && !k.Open() && (k.Problem == "" || own.At.After(cmp.Or(k.ResolvedAt, k.At))) {
 		again := k.Alarm // with its At, so that this happens once, however the clocks differ
-		again.Problem, again.Over, again.By, again.Told = own.Problem, false, own.By, own.Told
+		again.Problem, again.Resolved, again.By, again.Notified = own.Problem, false, own.By, own.Notified
 		again.Revision += 1000 // more of their records may be on the way
 		s.set(again)
 	}
@@ -164,7 +164,7 @@ func (s *Alarms) trim() {
 	}
 	ended := make(map[string][]*Alarm)
 	for _, k := range s.byKey {
-		if k.Subject.Kind != "" && k.Over && k.Told {
+		if k.Subject.Kind != "" && k.Resolved && k.Notified {
 			ended[k.Subject.Node] = append(ended[k.Subject.Node], &k.Alarm)
 		}
 	}

@@ -27,7 +27,7 @@ func (h *DB) ForgetHosts(before time.Time, gone func(node string) bool) {
 // key, and outlasts the node on which it began.
 func (a *Alarm) host() string {
 	nodeIsInKey := slices.Contains(strings.Fields(a.Job), a.Subject.Node)
-	if nodeIsInKey && a.Over && a.Told {
+	if nodeIsInKey && a.Resolved && a.Notified {
 		return a.Subject.Node
 	}
 	return a.Node

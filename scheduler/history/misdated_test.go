@@ -30,7 +30,7 @@ func TestEndedProblemsOfOneNodeLeaveRoomForOthers(t *testing.T) {
 	h := NewMemory()
 	h.Alarms.limit = 4 * endedPerNode
 	set := func(key, node string, over bool) {
-		h.Alarms.Set(Alarm{Job: key, Problem: "1", Over: over, Told: true, Subject: AlarmSubject{Kind: "trouble", Node: node}})
+		h.Alarms.Set(Alarm{Job: key, Problem: "1", Resolved: over, Notified: true, Subject: AlarmSubject{Kind: "trouble", Node: node}})
 	}
 	set("open", "web", false)
 	set("other", "db", true)

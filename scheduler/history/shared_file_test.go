@@ -43,7 +43,7 @@ func TestRestartKeepsRemoteRecords(t *testing.T) {
 	_, err := there.Pauses.SetEverywhere(Pause{Job: "j", Since: epoch, Note: "no space"}, false)
 	must(t, err)
 	there.Alarms.Set(Alarm{Job: "backup", Check: "lateAfter", By: "b"})
-	here.Alarms.Set(Alarm{Job: "backup", Check: "maxRuntime", By: "a", Told: true})
+	here.Alarms.Set(Alarm{Job: "backup", Check: "maxRuntime", By: "a", Notified: true})
 	catchUp(t, here, there)
 	catchUp(t, there, here)
 	here.Pauses.Merge(there.Pauses.Cluster())

@@ -23,7 +23,7 @@ func sharedView(m *DB, jobs []string) string {
 		}
 	}
 	for _, a := range m.Alarms.Of("backup") {
-		view += fmt.Sprintf("\n%s %d %s %v", a.Check, a.Revision, a.By, a.Told)
+		view += fmt.Sprintf("\n%s %d %s %v", a.Check, a.Revision, a.By, a.Notified)
 	}
 	view += "\nrunning:"
 	for _, r := range m.ClusterStarted() {
@@ -90,7 +90,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 				}
 			case "alarm":
 				a := node.Alarms.Get("backup", rapid.SampledFrom([]string{"lateAfter", "maxRuntime"}).Draw(t, "check"), "")
-				a.By, a.Told = name, rapid.Bool().Draw(t, "told")
+				a.By, a.Notified = name, rapid.Bool().Draw(t, "told")
 				node.Alarms.Set(a)
 			case "miss":
 				if limits.RunsPerJob > 3 { // a run that is no longer kept disproves nothing
@@ -140,7 +140,7 @@ func TestProblemOutlastsTheRecordsOfAnEarlierEnd(t *testing.T) {
 	away, others := NewMemoryWith(DefaultLimits(), clock), NewMemoryWith(DefaultLimits(), clock)
 	others.Replica.OnChange(func() {})
 	for range 3 {
-		others.Alarms.Set(Alarm{Check: "c", Problem: "old", Over: true, By: "z", Told: true})
+		others.Alarms.Set(Alarm{Check: "c", Problem: "old", Resolved: true, By: "z", Notified: true})
 	}
 	now = now.Add(time.Second)
 	away.Alarms.Set(Alarm{Check: "c", Problem: "new", By: "a"})
@@ -150,7 +150,7 @@ func TestProblemOutlastsTheRecordsOfAnEarlierEnd(t *testing.T) {
 	if !a.Open() {
 		t.Fatalf("the others have %+v", a)
 	}
-	a.Over, now = true, epoch // their clocks are behind
+	a.Resolved, now = true, epoch // their clocks are behind
 	others.Alarms.Set(a)
 	catchUp(t, away, others)
 	if away.Alarms.Get("", "c", "").Open() {
@@ -164,11 +164,11 @@ func TestProblemOutlastsReplayedAndLaterRecords(t *testing.T) {
 		clock := func() time.Time { return now }
 		away, others := NewMemoryWith(DefaultLimits(), clock), NewMemoryWith(DefaultLimits(), clock)
 		others.Replica.OnChange(func() {})
-		theirs := Alarm{Check: "c", Problem: problem, Told: true}
+		theirs := Alarm{Check: "c", Problem: problem, Notified: true}
 		others.Alarms.Set(theirs)
 		origin, _ := others.Origin()
 		replayed := others.Replica.Batch(origin, 0, 100_000)
-		theirs.Over = problem != ""
+		theirs.Resolved = problem != ""
 		others.Alarms.Set(theirs)
 
 		now = now.Add(time.Second)

@@ -104,7 +104,7 @@ func (r *Report) recovered() bool {
 	if r.Group != nil {
 		return !slices.ContainsFunc(r.Group, func(one *Report) bool { return !one.recovered() })
 	}
-	return r.Alarm != nil && r.Alarm.Over && r.Hook != OnApproval
+	return r.Alarm != nil && r.Alarm.Resolved && r.Hook != OnApproval
 }
 
 // sharedReceipt releases the receipts of all reports when the list is delivered or given up. It is nil

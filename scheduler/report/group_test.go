@@ -147,7 +147,7 @@ func TestLongGroup(t *testing.T) {
 
 func TestListHasRecoveredIfAllOfItsReportsHave(t *testing.T) {
 	late := func(over bool) *Report {
-		return &Report{Hook: OnLate, Job: "j", Alarm: &Alarm{Check: "lateAfter", Over: over}}
+		return &Report{Hook: OnLate, Job: "j", Alarm: &Alarm{Check: "lateAfter", Resolved: over}}
 	}
 	for _, over := range []bool{false, true} {
 		list := combine([]*Report{late(true), late(over)})

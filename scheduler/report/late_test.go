@@ -9,7 +9,7 @@ import (
 
 func lateReport(over bool) *Report {
 	r := &Report{Hook: OnLate, Job: "j", Node: "a", FailReason: "no run has succeeded", Alarm: &Alarm{
-		Check: "maxTimeSinceSuccess", Problem: "x", Over: over, Limit: time.Hour, Observed: 90 * time.Minute, LastSuccess: time.Date(2031, 3, 1, 3, 0, 0, 0, time.UTC),
+		Check: "maxTimeSinceSuccess", Problem: "x", Resolved: over, Limit: time.Hour, Observed: 90 * time.Minute, LastSuccess: time.Date(2031, 3, 1, 3, 0, 0, 0, time.UTC),
 	}}
 	if r.Success = over; over {
 		r.Alarm.Observed = 0

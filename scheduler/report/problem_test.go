@@ -13,7 +13,7 @@ func problemOf(job string, over bool) *Report {
 	return &Report{
 		Hook: OnProblem, Job: job, Node: "a", RanOn: "web1", Success: over, FailReason: "exited with code 3",
 		Stderr:  Output{Captured: true, Text: "disk full\n{{ node }}"},
-		Alarm:   &Alarm{Check: "failing\t" + job, Problem: "1", Over: over},
+		Alarm:   &Alarm{Check: "failing\t" + job, Problem: "1", Resolved: over},
 		Problem: &Problem{Title: "Job " + job + " failed on web1", Kind: "failing", Jobs: []string{"load"}, Repair: "yacron2 job run " + job, Tracker: new(tracker)},
 	}
 }

@@ -81,10 +81,10 @@ const Approval = "approval"
 
 // Alarm describes an exceeded job limit or a cluster problem, the recovery from either, or a waiting round.
 type Alarm struct {
-	Check   string // such as lateAfter, or no-quorum; for OnProblem, the key of the problem
-	Node    string // that it is about; "" if it is about all
-	Problem string // identifies the problem
-	Over    bool   // it is over; Success is true then, too
+	Check    string // such as lateAfter, or no-quorum; for OnProblem, the key of the problem
+	Node     string // that it is about; "" if it is about all
+	Problem  string // identifies the problem
+	Resolved bool   // it is over; Success is true then, too
 
 	Round time.Time // of an Approval only
 
@@ -108,7 +108,7 @@ func (r *Report) ID() string {
 	case r.Group != nil:
 		about += strings.Join(lists.Map(r.Group, (*Report).ID), "")
 	case r.Alarm != nil:
-		about = strings.Join([]string{r.Alarm.Check, r.Alarm.Node, r.Alarm.Problem, flag(r.Alarm.Over)}, "\x00")
+		about = strings.Join([]string{r.Alarm.Check, r.Alarm.Node, r.Alarm.Problem, flag(r.Alarm.Resolved)}, "\x00")
 	case about == "":
 		about = r.Firing.UTC().Format(time.RFC3339) + r.MissedOn
 	}

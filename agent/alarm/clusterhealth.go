@@ -24,42 +24,42 @@ const (
 
 // How long a problem must last before it is reported.
 const (
-	memberGrace   = 5 * time.Minute // allows for a restart
-	holderGrace   = time.Minute     // allows for the handover of a lease
-	includedGrace = time.Minute     // allows for the report of the whole cluster, and for a fix on all nodes
-	conflictGrace = 4 * time.Second // allows for a reload of all nodes at once
+	memberGrace    = 5 * time.Minute // allows for a restart
+	holderGrace    = time.Minute     // allows for the handover of a lease
+	inhibitedGrace = time.Minute     // allows for the report of the whole cluster, and for a fix on all nodes
+	conflictGrace  = 4 * time.Second // allows for a reload of all nodes at once
 )
 
-// Trouble is a current cluster problem, as seen by this node.
-type Trouble struct {
+// ClusterProblem is a current cluster problem, as seen by this node.
+type ClusterProblem struct {
 	Check string
 	// Node is the affected node; "" for the whole cluster.
 	Node   string
 	Reason string
 	// Grace is how long the problem must last before it is reported.
 	Grace time.Duration
-	// Included is set if this problem of Node is part of a cluster-wide problem with the same Check. The node's
+	// Inhibited is set if this problem of Node is part of a cluster-wide problem with the same Check. The node's
 	// problem does not raise a new alarm while the cluster-wide alarm is open.
-	Included bool
+	Inhibited bool
 }
 
-// Findings is what a node knows about the problems of the cluster.
-type Findings struct {
-	Troubles []Trouble
-	// Undecided lists checks whose problems may still exist, even if Troubles lacks them.
-	Undecided []string
+// ClusterHealth is what a node knows about the problems of the cluster.
+type ClusterHealth struct {
+	Problems []ClusterProblem
+	// Unknown lists checks whose problems may still exist, even if Problems lacks them.
+	Unknown []string
 }
 
-// FindingsOf examines a node's view. If that is nil, err says why the cluster is not running. Otherwise it says
+// ClusterHealthOf examines a node's view. If that is nil, err says why the cluster is not running. Otherwise it says
 // why the states of the jobs cannot be stored although there is a majority, or is nil.
-func FindingsOf(node string, view *election.View, err error, away Away) Findings {
-	f := Findings{Undecided: []string{NoQuorum, Conflict, NoDataDir, MemberMissing, JobsDiffer}}
+func ClusterHealthOf(node string, view *election.View, err error, away Away) ClusterHealth {
+	f := ClusterHealth{Unknown: []string{NoQuorum, Conflict, NoDataDir, MemberMissing, JobsDiffer}}
 	if view == nil {
 		reason := "node " + node + " cannot join the cluster"
 		if err != nil {
 			reason += ": " + err.Error()
 		}
-		f.Troubles = []Trouble{{Check: NoQuorum, Reason: reason}}
+		f.Problems = []ClusterProblem{{Check: NoQuorum, Reason: reason}}
 		return f
 	}
 	switch {
@@ -67,15 +67,15 @@ func FindingsOf(node string, view *election.View, err error, away Away) Findings
 		return f // the other voters report
 	case !view.Settled() || view.Stopping():
 	case leaderJobsRun(view):
-		f.Undecided = nil
+		f.Unknown = nil
 	default:
-		f.Undecided = []string{NoQuorum, Conflict, NoDataDir}
+		f.Unknown = []string{NoQuorum, Conflict, NoDataDir}
 	}
 	if t := obstacle(node, view); t != nil {
 		allowForLegacyPeers(t, view)
-		f.Troubles = append(f.Troubles, *t)
+		f.Problems = append(f.Problems, *t)
 	} else if err != nil {
-		f.Troubles = append(f.Troubles, Trouble{Check: NoQuorum, Grace: store.OutageGrace, Reason: clockObstacle(node, view) + err.Error()})
+		f.Problems = append(f.Problems, ClusterProblem{Check: NoQuorum, Grace: store.OutageGrace, Reason: clockObstacle(node, view) + err.Error()})
 	}
 	var others, older []string
 	for _, p := range view.Peers() {
@@ -85,7 +85,7 @@ func FindingsOf(node string, view *election.View, err error, away Away) Findings
 		switch {
 		case p.Status == election.StatusSelf:
 		case !p.Status.Fresh():
-			f.Troubles = append(f.Troubles, Trouble{Check: MemberMissing, Node: p.Host, Grace: memberGrace,
+			f.Problems = append(f.Problems, ClusterProblem{Check: MemberMissing, Node: p.Host, Grace: memberGrace,
 				Reason: "node " + p.Host + " has been unreachable for 5 minutes"})
 		case p.Status == election.StatusDrifted && p.Older:
 			older = append(older, cmp.Or(p.NodeName, p.Host))
@@ -93,18 +93,18 @@ func FindingsOf(node string, view *election.View, err error, away Away) Findings
 			others = append(others, cmp.Or(p.NodeName, p.Host))
 		}
 		if p.Status != election.StatusSelf && p.JobSetID != "" && p.JobSetID != view.JobSetID() {
-			f.Undecided = append(f.Undecided, JobsDiffer) // also before driftAfter, and while the node restarts
+			f.Unknown = append(f.Unknown, JobsDiffer) // also before driftAfter, and while the node restarts
 		}
 	}
 	if l := view.Lease(); l != nil && len(l.Candidates) == 0 { // the leader is not known
-		f.Undecided = append(f.Undecided, JobsDiffer)
+		f.Unknown = append(f.Unknown, JobsDiffer)
 	}
 	if reason := OtherJobs(view); reason != "" {
-		f.Troubles = append(f.Troubles, Trouble{Check: JobsDiffer, Grace: holderGrace, Reason: reason})
+		f.Problems = append(f.Problems, ClusterProblem{Check: JobsDiffer, Grace: holderGrace, Reason: reason})
 	} else if len(others) > 0 {
-		f.Troubles = append(f.Troubles, Trouble{Check: JobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
+		f.Problems = append(f.Problems, ClusterProblem{Check: JobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
 	} else if len(older) > 0 {
-		f.Troubles = append(f.Troubles, legacyNodesTrouble(node, older))
+		f.Problems = append(f.Problems, legacyNodesProblem(node, older))
 	}
 	return f
 }
@@ -141,25 +141,25 @@ func leaderJobsRun(view *election.View) bool {
 }
 
 // obstacle returns the problem that stops Leader jobs, or nil.
-func obstacle(node string, view *election.View) *Trouble {
+func obstacle(node string, view *election.View) *ClusterProblem {
 	listsThisNode := func(p *election.Peer) bool {
 		return slices.ContainsFunc(p.Members, func(m election.Member) bool { return m.InstanceID == view.InstanceID() })
 	}
 	switch l := view.Lease(); {
 	case leaderJobsRun(view):
 	case l != nil && !l.Fresh:
-		return &Trouble{Check: NoQuorum, Reason: "node " + node + " cannot use the lease store; Leader jobs do not run on it"}
+		return &ClusterProblem{Check: NoQuorum, Reason: "node " + node + " cannot use the lease store; Leader jobs do not run on it"}
 	case l != nil && l.Full:
-		return &Trouble{Check: NoQuorum, Reason: "the lease store rejects writes; Leader jobs do not run"}
+		return &ClusterProblem{Check: NoQuorum, Reason: "the lease store rejects writes; Leader jobs do not run"}
 	case l != nil:
-		return &Trouble{Check: NoQuorum, Grace: holderGrace, Reason: "no node holds the lease; Leader jobs do not run"}
+		return &ClusterProblem{Check: NoQuorum, Grace: holderGrace, Reason: "no node holds the lease; Leader jobs do not run"}
 	case view.Conflict():
 		// A node that is in no peer list does not affect the others.
 		if slices.ContainsFunc(answering(view), listsThisNode) {
-			return &Trouble{Check: Conflict, Grace: conflictGrace, Reason: "Leader jobs do not run because of a conflict. Node " + node + " reports: " + view.Conflicts().String()}
+			return &ClusterProblem{Check: Conflict, Grace: conflictGrace, Reason: "Leader jobs do not run because of a conflict. Node " + node + " reports: " + view.Conflicts().String()}
 		}
 	case !view.Quorate():
-		return &Trouble{Check: NoQuorum, Reason: fmt.Sprintf(
+		return &ClusterProblem{Check: NoQuorum, Reason: fmt.Sprintf(
 			"there is no majority: %d of %d nodes agree with node %s, %d are needed; Leader jobs do not run on the nodes that it reaches",
 			view.Agreeing(), view.Size(), node, view.Quorum())}
 	}

@@ -27,7 +27,7 @@ func (w *world) expect(what string, d time.Duration, want string) {
 	w.pass(d, never, calm)
 	sent := w.sent
 	if got := w.messages(); got != want {
-		w.t.Fatalf("%s: told of %q, want %q: %+v", what, got, want, sent)
+		w.t.Fatalf("%s: notified of %q, want %q: %+v", what, got, want, sent)
 	}
 }
 
@@ -36,7 +36,7 @@ func (w *world) messages() string {
 	var all []string
 	for _, s := range w.sent {
 		text := strings.TrimSpace(s.Check + " " + s.Node)
-		if s.Over {
+		if s.Resolved {
 			text += " over"
 		}
 		all = append(all, text)
@@ -46,7 +46,7 @@ func (w *world) messages() string {
 }
 
 // Each cluster problem is reported once, and once more when it is resolved.
-func TestTroublesOfTheCluster(t *testing.T) {
+func TestClusterProblems(t *testing.T) {
 	w := newCluster(t, 3, 3)
 	step := w.expect
 	a, b, c := w.nodes[0], w.nodes[1], w.nodes[2]
@@ -77,12 +77,12 @@ func TestTroublesOfTheCluster(t *testing.T) {
 	b.start()
 	c.start()
 	step("all have started", 2*time.Minute, "")
-	c.troubles = []Trouble{{Check: Certificate, Node: "c", Reason: "ends soon"}}
+	c.problems = []ClusterProblem{{Check: Certificate, Node: "c", Reason: "ends soon"}}
 	step("a certificate ends soon", time.Minute, "certificate c")
 	c.kill()
 	step("its node restarts", 10*time.Second, "")
 	c.start()
-	step("that is not told again", time.Minute, "")
+	step("that is not notified again", time.Minute, "")
 }
 
 // The heartbeat beats once a minute while there is a leader with a majority, also after a change of the leader.
@@ -128,28 +128,28 @@ func TestStoreWithoutMajority(t *testing.T) {
 func TestExpiringCA(t *testing.T) {
 	w := newCluster(t, 1, 3)
 	for _, m := range w.nodes {
-		m.troubles = []Trouble{{Check: Certificate}, {Check: Certificate, Node: m.name(), Included: true}}
+		m.problems = []ClusterProblem{{Check: Certificate}, {Check: Certificate, Node: m.name(), Inhibited: true}}
 	}
 	w.expect("the CA expires", 5*time.Minute, "certificate")
-	w.nodes[0].troubles = nil
+	w.nodes[0].problems = nil
 	w.expect("it is replaced on a", 30*time.Second, "certificate over")
-	w.nodes[1].troubles = nil
+	w.nodes[1].problems = nil
 	w.expect("and on b", 5*time.Minute, "certificate c")
-	w.nodes[2].troubles = nil
+	w.nodes[2].problems = nil
 	w.expect("and on c", time.Minute, "certificate c over")
 }
 
-// An upgrade from a version before 0.3 is no trouble for a while, although the node has no quorum.
+// An upgrade from a version before 0.3 is no problem for a while, although the node has no quorum.
 func TestUpgradeIsGivenTime(t *testing.T) {
 	for older, want := range map[bool]map[string]time.Duration{
 		true:  {NoQuorum: holderGrace, JobsDiffer: upgradeGrace, MemberMissing: memberGrace},
 		false: {NoQuorum: 0, JobsDiffer: 0, MemberMissing: memberGrace},
 	} {
 		got := make(map[string]time.Duration)
-		for _, trouble := range FindingsOf("a", election.NewView(election.State{NodeName: "a", ElectLeader: true, Peers: []election.Peer{
+		for _, problem := range ClusterHealthOf("a", election.NewView(election.State{NodeName: "a", ElectLeader: true, Peers: []election.Peer{
 			{Host: "b:1", NodeName: "b", Status: election.StatusDrifted, Legacy: election.Legacy{Older: older}}, {Host: "c:1", Status: election.StatusUnreachable},
-		}}), nil, neverAway).Troubles {
-			got[trouble.Check] = trouble.Grace
+		}}), nil, neverAway).Problems {
+			got[problem.Check] = problem.Grace
 		}
 		if !maps.Equal(got, want) {
 			t.Errorf("older %v: %v, want %v", older, got, want)
@@ -160,7 +160,7 @@ func TestUpgradeIsGivenTime(t *testing.T) {
 func TestOtherJobsThanTheLeaseHolder(t *testing.T) {
 	view := election.NewView(election.State{Backend: "etcd", NodeName: "a", ElectLeader: true,
 		Lease: &election.Lease{Fresh: true, Leading: true, Own: true, Holder: "a", Differing: []string{"b"}}})
-	if got := FindingsOf("a", view, nil, neverAway).Troubles; len(got) != 1 || got[0].Check != JobsDiffer {
-		t.Errorf("troubles %+v", got)
+	if got := ClusterHealthOf("a", view, nil, neverAway).Problems; len(got) != 1 || got[0].Check != JobsDiffer {
+		t.Errorf("problems %+v", got)
 	}
 }

@@ -150,7 +150,7 @@ func TestLimitsDiffer(t *testing.T) {
 }
 
 // With a lease, only the holder knows that Leader jobs run.
-func TestLeaseTroubles(t *testing.T) {
+func TestLeaseProblems(t *testing.T) {
 	w := newCluster(t, 1, 3)
 	set := func(l election.Lease) {
 		for _, m := range w.nodes {
@@ -196,9 +196,9 @@ func TestRecordsOfVersion020(t *testing.T) {
 	old := w.nodes[2]
 	old.watcher.Apply(Settings{})
 	old.jobSet = "other"
-	old.store.Alarms.Set(history.Alarm{Check: NoQuorum, Problem: "1", By: old.process, Told: true})
+	old.store.Alarms.Set(history.Alarm{Check: NoQuorum, Problem: "1", By: old.process, Notified: true})
 	w.expect("the old node differs, and has reported that it has no quorum", 5*time.Minute, "jobs-differ")
-	if seen := old.store.Alarms.Of(""); len(seen) != 1 || seen[0].Over {
+	if seen := old.store.Alarms.Of(""); len(seen) != 1 || seen[0].Resolved {
 		t.Errorf("the old node sees %+v", seen)
 	}
 	old.jobSet = ""
@@ -207,15 +207,15 @@ func TestRecordsOfVersion020(t *testing.T) {
 		t.Errorf("when it agrees again: %q", got)
 	}
 	old.jobSet = "other"
-	old.store.Alarms.Set(history.Alarm{Check: JobsDiffer, Problem: "1", By: old.process, Told: true})
+	old.store.Alarms.Set(history.Alarm{Check: JobsDiffer, Problem: "1", By: old.process, Notified: true})
 	w.expect("it reports the difference first", 5*time.Minute, "")
 }
 
 // A process that is out of sight and reports a problem again is contradicted only once.
-func TestUnknownProcessInsists(t *testing.T) {
+func TestUnknownProcessIsOverruledOncePerDay(t *testing.T) {
 	w := newCluster(t, 1, 3)
 	for _, want := range []string{"no-quorum over", "", ""} {
-		w.nodes[1].store.Alarms.Set(history.Alarm{Check: NoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Told: true})
+		w.nodes[1].store.Alarms.Set(history.Alarm{Check: NoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Notified: true})
 		w.expect("it reports", time.Minute, want)
 	}
 	w.now = w.now.Add(disputeLimit)
