@@ -3,8 +3,7 @@
 //
 // A [Job] is the validated definition of one job. A [Dispatcher] runs all jobs of an agent: it feeds a
 // core.Loop with inputs, carries out the loop's effects, and reports what happens as [Event] values. It
-// reaches the cluster through a [Coordinator] and starts processes through a [Runner]. The few decisions that
-// the Dispatcher makes itself are listed in website/architecture.md.
+// reaches the cluster through a [Coordinator] and starts processes through a [Runner].
 //
 // The Dispatcher consists of the following parts, which parts.go builds. Each part depends only on parts
 // listed above it.
@@ -23,6 +22,23 @@
 //	stores        connects the loop to the store of each core.Lane        stores*.go
 //
 // Begin with loop.go, which calls the loop and passes its effects to these parts.
+//
+// # Decisions outside the core
+//
+// The Dispatcher makes the following decisions itself:
+//
+//   - Which role the election gives this node, and when a PreferLeader job runs without the store (roles*.go).
+//   - Which definitions an open round keeps after a reload (plan_kept.go).
+//   - Whether to drop a granted start because the job was removed, the deadline has passed or the agent is
+//     stopping, and which runs in other states Replace cancels (launch.go).
+//   - Whether a manual start is valid, and which store records it (manual_request.go).
+//   - Whether a job in a finished round is known not to have run (evidence.go).
+//   - That cancelling a run also cancels the firing that waits to replace it (instance.go).
+//   - Which firings are missed without being tracked in any state, because no node matches an EveryNode job or
+//     the node leaves its backend (tick.go, backend_change.go).
+//   - The first state after a change of the backend or an upgrade (backend_change.go, legacy.go).
+//   - When a run counts as ended if its confined worker can no longer write the job's state (shut_out.go).
+//   - Which node runs an @reboot job (reboot.go).
 //
 // # Locks
 //

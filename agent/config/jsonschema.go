@@ -68,7 +68,7 @@ func (w schemaWriter) key(k *field) jsonObject {
 	}
 	if name == "" || w.definitions[name] == nil {
 		s := w.value(k)
-		if k != reportKeys && k.page.About != "" { // the text of reportKeys is about onFailure
+		if k.page.About != "" {
 			s["description"] = summary(k)
 		}
 		if k.fallback != nil {

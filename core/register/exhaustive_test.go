@@ -20,7 +20,15 @@ import (
 // in any selection and order, and later replies are lost. The scenario "unreduced" has no such restriction.
 //
 // model_test.go defines the machines, search_test.go the search, and reduce_test.go which states count as equal.
-// website/architecture.md lists the bounds, so keep it in step with the scenarios.
+//
+// The result holds only within the bounds of the scenarios below, and under these assumptions:
+//
+//   - A node syncs its disk before it sends messages. A disk keeps everything that was synced, or loses everything.
+//   - Clocks are never set. Time advances only once, and only in the scenarios with a lost disk.
+//   - Nodes exchange their stored values only between two membership changes, and in one additional scenario.
+//   - A small client stands in for the core. It grants a firing that is due, is not handled yet, and is not fenced.
+//
+// The check does not cover workers, reads, the network code, or whether the cluster makes progress.
 
 var nodeNames = []string{"a", "b", "c", "d"}
 

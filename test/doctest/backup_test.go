@@ -12,7 +12,7 @@ import (
 // After each loss that the guide covers, all nodes have their vote, the applied jobs and a run from before the backup.
 func TestBackupAndRestore(t *testing.T) {
 	t.Parallel()
-	c := buildCluster(t, testcluster.Binary(t), readBlocks(t, "cluster.md"))
+	c := buildCluster(t, testcluster.Binary(t), readGuide(t, "cluster.md"))
 	started, err := c.client(nodes[0]).StartRun(t.Context(), "tick")
 	testutil.Must(t, err)
 	c.awaitRestored(started.RunID)

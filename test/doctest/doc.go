@@ -1,6 +1,12 @@
 // Package doctest tests the instructions in website/ by following them with real agents.
 //
-// Every indented code block of a page runs in "sh -e" and must succeed. A YAML block whose
+// A page begins with a guide, which lasts until the end of the page or until the comment
+//
+//	<!-- end of the guide -->
+//
+// Later sections run only if a test names them.
+//
+// Every indented code block of a guide runs in "sh -e" and must succeed. A YAML block whose
 // first line is a comment with a path in /etc is written to that path on every node, with
 // the node's name and yacron-a swapped. A block after the comment
 //

@@ -18,9 +18,9 @@ func TestManyHosts(t *testing.T) {
 	testutil.Long(t, "it starts six agents")
 	t.Parallel()
 	c := buildVoters(newMachines(t, testcluster.Binary(t), "web1", "web2", "db1"))
-	c.follow(workstation, readBlocks(t, "many-hosts.md")...)
-	c.follow(workstation, readSection(t, "cluster-reference.md", "Maintenance")...)
-	c.follow(workstation, readSection(t, "cluster-reference.md", "Change a role")...)
+	c.follow(workstation, readGuide(t, "many-hosts.md")...)
+	c.follow(workstation, readSection(t, "cluster.md", "Maintenance")...)
+	c.follow(workstation, readSection(t, "many-hosts.md", "Change a role")...)
 	c.awaitAgreement("gossip")
 	c.awaitVotes()
 	c.awaitFiring()
@@ -52,7 +52,7 @@ func TestUnattendedWorkers(t *testing.T) {
 		t.Errorf("the second set-up has changed the members from %v to %v", before, after)
 	}
 
-	c.follow(workstation, readBlocks(t, "many-hosts.md")[len(setUp):]...)
+	c.follow(workstation, readGuide(t, "many-hosts.md")[len(setUp):]...)
 
 	// web2 has left by now. The same commands bring it back, and it takes over from web1.
 	c.expectOutput(join, "Nothing was changed.*Joined the cluster")
@@ -66,7 +66,7 @@ func TestUnattendedWorkers(t *testing.T) {
 func buildVoters(m *machines) cluster {
 	const tick = `jobs: [{name: tick, schedule: "* * * * * * *", nodes: [web], command: %q}]`
 	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
-	c.follow(workstation, readBlocks(m.t, "cluster.md")...)
+	c.follow(workstation, readGuide(m.t, "cluster.md")...)
 	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(tick, c.journal.Write()))
 	return c
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/yuin/goldmark"
@@ -20,7 +21,10 @@ type block struct {
 	language string // "sh" for an indented block
 	text     string
 	prints   *regexp.Regexp // nil unless the block is a check
+	inGuide  bool           // the block comes before any endOfGuide comment
 }
+
+const endOfGuide = "<!-- end of the guide -->"
 
 var printsComment = regexp.MustCompile(`^<!-- prints: (.*) -->`)
 
@@ -30,7 +34,7 @@ func readBlocks(t *testing.T, page string) []block {
 	source, err := os.ReadFile(filepath.Join("..", "..", "website", page))
 	testutil.Must(t, err)
 	var blocks []block
-	var next block
+	next := block{inGuide: true}
 	testutil.Must(t, ast.Walk(goldmark.DefaultParser().Parse(text.NewReader(source)), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering || n.Type() != ast.TypeBlock {
 			return ast.WalkContinue, nil
@@ -40,6 +44,9 @@ func readBlocks(t *testing.T, page string) []block {
 		case *ast.Heading:
 			next.heading = next.text
 		case *ast.HTMLBlock:
+			if strings.HasPrefix(next.text, endOfGuide) {
+				next.inGuide = false
+			}
 			if m := printsComment.FindStringSubmatch(next.text); m != nil {
 				next.prints = regexp.MustCompile("(?s)" + m[1])
 			}
@@ -49,7 +56,7 @@ func readBlocks(t *testing.T, page string) []block {
 			next.language = string(n.Language(source))
 		}
 		if next.language != "" {
-			blocks, next = append(blocks, next), block{heading: next.heading}
+			blocks, next = append(blocks, next), block{heading: next.heading, inGuide: next.inGuide}
 		}
 		return ast.WalkContinue, nil
 	}))
@@ -57,6 +64,12 @@ func readBlocks(t *testing.T, page string) []block {
 		t.Fatalf("%s has no code", page)
 	}
 	return blocks
+}
+
+// readGuide returns the code blocks of the guide with which a page begins.
+func readGuide(t *testing.T, page string) []block {
+	t.Helper()
+	return slices.DeleteFunc(readBlocks(t, page), func(b block) bool { return !b.inGuide })
 }
 
 // readSection returns the code blocks below one heading of a page.

@@ -23,27 +23,27 @@ func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 6)) }
 func TestQuickStartAndGoProgram(t *testing.T) {
 	t.Parallel()
 	m := newMachines(t, testcluster.Binary(t))
-	m.follow(nodes[0], readBlocks(t, "quickstart.md")...)
+	m.follow(nodes[0], readGuide(t, "quickstart.md")...)
 
 	program := m.path(workstation, "status.go")
-	testutil.Must(t, os.WriteFile(program, []byte(readBlocks(t, "go-api.md")[0].text), 0o600))
+	testutil.Must(t, os.WriteFile(program, []byte(readSection(t, "http-api.md", "The Go client")[0].text), 0o600))
 	cmd := exec.Command("go", "run", program)
 	cmd.Env = append(os.Environ(), "YACRON2_HTTP_ADDR="+m.client(nodes[0]).Address())
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "disk-usage: success on ") {
-		t.Errorf("the program of go-api.md: %v\n%s", err, out)
+		t.Errorf("the program of http-api.md: %v\n%s", err, out)
 	}
 }
 
 func TestCluster(t *testing.T) {
 	t.Parallel()
-	buildCluster(t, testcluster.Binary(t), readBlocks(t, "cluster.md"))
+	buildCluster(t, testcluster.Binary(t), readGuide(t, "cluster.md"))
 }
 
 func TestReadme(t *testing.T) {
 	testutil.LongCluster(t)
 	t.Parallel()
 	// The test has built its binary already, and agent -dev needs a fixed port.
-	blocks := slices.DeleteFunc(readBlocks(t, "../README.md"), func(b block) bool { return strings.Contains(b.text, "agent -dev") })
+	blocks := slices.DeleteFunc(readGuide(t, "../README.md"), func(b block) bool { return strings.Contains(b.text, "agent -dev") })
 	for _, node := range nodes {
 		short := strings.TrimPrefix(node, "yacron-")
 		replaceText(blocks, " "+short+" ", " "+node+" ")
@@ -65,8 +65,13 @@ func TestGuidesForOneMachine(t *testing.T) {
 	m := newMachines(t, testcluster.Binary(t))
 	dashboard := fmt.Sprintf("localhost:%d", testcluster.FreePorts(t, 1)[0])
 	m.start(nodes[0])
-	for _, page := range []string{"chains.md", "notifications.md", "secrets.md", "expose.md"} {
-		blocks := readBlocks(t, page)
+	for _, blocks := range [][]block{
+		readGuide(t, "chains.md"),
+		readGuide(t, "notifications.md"),
+		readSection(t, "notifications.md", "Hooks"),
+		readGuide(t, "secrets.md"),
+		readGuide(t, "dashboard.md"),
+	} {
 		replaceText(blocks, "https://hooks.slack.com", slack.URL)
 		replaceText(blocks, "https://hc-ping.com", slack.URL)
 		replaceText(blocks, "0.0.0.0:8443", dashboard)
@@ -86,7 +91,7 @@ func TestCertificates(t *testing.T) {
 	t.Parallel()
 	c := buildByHand(t, testcluster.Binary(t))
 	oldCA := readFile(t, c.path(workstation, "tls/ca.pem"))
-	for _, b := range slices.DeleteFunc(readBlocks(t, "certificates.md"), setsUp) {
+	for _, b := range slices.DeleteFunc(readGuide(t, "certificates.md"), setsUp) {
 		c.follow(workstation, b)
 		c.awaitAgreement("gossip")
 	}
@@ -103,7 +108,7 @@ func TestUpgrade(t *testing.T) {
 	t.Parallel()
 	c := buildByHand(t, testcluster.ReleasedBinary(t))
 	testutil.Must(t, os.Symlink(testcluster.Binary(t), c.path(workstation, "yacron2_"+version.Version+"_linux_amd64/yacron2")))
-	c.follow(workstation, readBlocks(t, "upgrade.md")...)
+	c.follow(workstation, readGuide(t, "upgrade.md")...)
 	c.awaitAgreement("gossip")
 	c.awaitFiring()
 	for _, node := range nodes {
@@ -119,10 +124,10 @@ func TestBackends(t *testing.T) {
 	for heading, start := range stores {
 		t.Run(heading, func(t *testing.T) {
 			t.Parallel()
-			c := buildCluster(t, testcluster.Binary(t), readBlocks(t, "cluster.md"))
+			c := buildCluster(t, testcluster.Binary(t), readGuide(t, "cluster.md"))
 			start(c.machines)
 			otherStore := func(b block) bool { return stores[b.heading] != nil && b.heading != heading }
-			c.follow(workstation, slices.DeleteFunc(readBlocks(t, "backends.md"), otherStore)...)
+			c.follow(workstation, slices.DeleteFunc(readGuide(t, "backends.md"), otherStore)...)
 			c.awaitAgreement(strings.ToLower(heading))
 			c.awaitFiring()
 		})
@@ -159,7 +164,7 @@ func setsUp(b block) bool { return b.heading == "Set up the nodes" }
 
 // buildByHand follows the beginning of certificates.md, which also works with the released versions.
 func buildByHand(t *testing.T, binary string) cluster {
-	return buildCluster(t, binary, slices.DeleteFunc(readBlocks(t, "certificates.md"), func(b block) bool { return !setsUp(b) }))
+	return buildCluster(t, binary, slices.DeleteFunc(readGuide(t, "certificates.md"), func(b block) bool { return !setsUp(b) }))
 }
 
 func buildCluster(t *testing.T, binary string, blocks []block) cluster {

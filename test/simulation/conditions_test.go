@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// Each of these scenarios ignores a condition in website/edge-cases.md. The others show that the promise holds
+// Each of these scenarios ignores a condition in website/guarantees.md. The others show that the promise holds
 // while the conditions are met.
 var conditions = []scenario{
 	{name: "an old copy of a single agent's disk is restored", store: local, size: 1, ignore: (*world).restore},

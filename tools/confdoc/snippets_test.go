@@ -24,7 +24,7 @@ import (
 //	<!-- refused: TEXT -->    it does not load, and an error or its hint holds the text
 //
 // Each YAML block is compared with its generated HCL form, and with a crontab block before it.
-// Only hcl.md has blocks of HCL, which are compared with the YAML block before them.
+// Only configuration.md has blocks of HCL, which are compared with the YAML block before them.
 
 type snippet struct {
 	page, language, text string
@@ -128,7 +128,7 @@ func TestSnippets(t *testing.T) {
 				case s.language == "yaml":
 					s = s.installed()
 					checkGroup(t, []snippet{s, s.asHCL(t)})
-				case filepath.Base(page) == "hcl.md" && i > 0:
+				case filepath.Base(page) == "configuration.md" && i > 0:
 					checkGroup(t, all[i-1:i+1])
 				default:
 					t.Errorf("%s:%d: show only YAML; the site generates the HCL form", s.page, s.line)

@@ -5,7 +5,7 @@ const head = `<!-- Written by "go generate ./tools/confdoc" from the schema. Do 
 # Reference of all keys
 
 This page lists each key with its type, range and default. Unknown keys are errors. For the spelling of keys in HCL files,
-see [HCL](hcl.md).
+see [HCL](configuration.md#hcl).
 
 - A *string* is used as written, quoted or not.
 - A *boolean* also accepts yes, on, 1, y and no, off, 0, n, in upper or lower case.
@@ -25,7 +25,7 @@ var parts = []part{
 		"schedule":         "A mapping has `second`, `minute`, `hour`, `dayOfMonth`, `month`, `dayOfWeek` and `year`",
 	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "All job keys except `name`, `command` and `schedule` can also be set in `defaults`."},
 	{title: "Reports", path: reportPath, plain: []string{"mail", "sentry", "shell", "webhook", "ntfy", "pagerduty"},
-		intro: "These keys are valid under `report` in `onProblem` and in every hook. Templates are [Jinja2](notification-reference.md#templates-and-variables)."},
+		intro: "These keys are valid under `report` in `onProblem` and in every hook. Templates are [Jinja2](receivers.md#templates-and-variables)."},
 	{title: "web", path: "web"},
 	{title: "cluster", path: "cluster", omit: []string{"kubernetes", "etcd", "consul"}},
 	{title: "cluster.kubernetes", path: "cluster.kubernetes"},
@@ -34,5 +34,5 @@ var parts = []part{
 	{title: "crontabs", path: "crontabs", intro: "This section makes the agent run the machine's crontabs [in place](from-cron.md#replace-cron-in-place)."},
 	{title: "logging", path: "logging",
 		omit:  []string{"version", "incremental", "disable_existing_loggers", "formatters", "filters", "handlers", "loggers", "root"},
-		intro: "With `version: 1`, this section is a [Python dictConfig](from-yacron2.md#changed-behaviour) instead."},
+		intro: "With `version: 1`, this section is a [Python dictConfig](from-others.md#changed-behaviour) instead."},
 }

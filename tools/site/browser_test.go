@@ -21,7 +21,7 @@ func TestSearchAndNavigationOnPhone(t *testing.T) {
 	p.Visit(server.URL + "/search.html?q=<img+src=x>")
 	p.SeeText("#count", "No results", "<img src=x>")
 	p.Type("[name=q]", "Fencing token")
-	p.See(`#results li:first-child a[href="backends.html#the-fencing-token"]`)
+	p.See(`#results li:first-child a[href="jobs.html#the-fencing-token"]`)
 
 	p.Visit(server.URL + "/backends.html")
 	p.Await("the page fits the screen", "document.documentElement.scrollWidth <= 390")

@@ -10,13 +10,12 @@ type chapter struct {
 // build.
 func contents() []chapter {
 	return []chapter{
-		{"Guides", []string{"index", "install", "quickstart", "from-cron", "cluster", "many-hosts", "chains", "notifications", "health", "secrets", "expose", "backup", "troubleshooting", "upgrade"}},
-		{"References", []string{"service", "jobs", "crontab-reference", "cluster-reference", "host-reference", "chain-reference", "notification-reference", "dashboard", "edge-cases"}},
-		{"Explanations", []string{"guarantees", "security", "election", "architecture", "performance"}},
-		{"Other set-ups", []string{"certificates", "backends", "sign-in", "recipes"}},
-		{"Migration", []string{"from-yacron2", "from-others"}},
-		{"Configuration", []string{"reference", "configuration", "hcl", "schedules", "resources", "apply"}},
-		{"Look up", []string{"commands", "audit", "http-api", "go-api", "metrics", "glossary"}},
+		{"Start", []string{"index", "install", "quickstart", "notifications", "from-cron", "from-others"}},
+		{"Jobs", []string{"jobs", "schedules", "secrets", "chains", "recipes"}},
+		{"Clusters", []string{"cluster", "many-hosts", "apply", "certificates", "backends"}},
+		{"Operate", []string{"troubleshooting", "dashboard", "history", "backup", "upgrade"}},
+		{"Understand", []string{"guarantees", "health", "security", "architecture", "performance"}},
+		{"Look up", []string{"reference", "configuration", "receivers", "commands", "http-api", "metrics", "glossary"}},
 		{"Project", []string{"contributing", "changelog"}},
 	}
 }
