@@ -86,12 +86,19 @@ SOAK        ?= 1h
 
 .DEFAULT_GOAL := help
 
+EVERYDAY_TARGETS := build|dev|demo|test|test-short|site|check|clean
+
+# $(call list_targets,OPTION) prints the everyday targets, or all others if OPTION is -v.
+list_targets = sed -n 's/^\([a-z-]*\):.*\#\# /\1 /p' $(firstword $(MAKEFILE_LIST)) | grep -E $(1) '^($(EVERYDAY_TARGETS)) ' | \
+	while read -r target text; do printf '  %-14s %s\n' "$$target" "$$text"; done
+
 .PHONY: help
 help: ## List the targets and what they do
 	@echo 'usage: make TARGET [NAME=value]'
-	@echo
-	@sed -n 's/^\([a-z-]*\):.*## /\1|/p' $(firstword $(MAKEFILE_LIST)) | \
-		while IFS='|' read -r target text; do printf '  %-12s %s\n' "$$target" "$$text"; done
+	@printf '\nEveryday targets:\n'
+	@$(call list_targets)
+	@printf '\nOther targets:\n'
+	@$(call list_targets,-v)
 
 .PHONY: build
 build: ## Build the static binary bin/yacron2
@@ -177,7 +184,7 @@ PODMAN = $(shell command -v podman)
 
 # All parts are goals of one make, so that --keep-going runs the others after a failure.
 .PHONY: test-full
-test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in CONTRIBUTING.md
+test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in test/README.md
 	$(MAKE) -j 1 CHAOS_TIME=2m SOAK=2m FUZZTIME=1s ENGINE=podman \
 		test-short ui test-wine modelcheck test-long race race-long netns systemd test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
 	$(if $(PODMAN),,@echo 'there is no podman: the image is not tested here')
