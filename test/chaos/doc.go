@@ -3,5 +3,5 @@
 // shows. Package judge compares that with the manual.
 //
 // It uses only the binary, configuration files, signals and package api, so it can check any version. It
-// needs Linux, and root only for some setups. "make chaos" runs it; see CONTRIBUTING.md.
+// needs Linux, and root only for some setups. "make chaos" runs it; see test/README.md.
 package chaos

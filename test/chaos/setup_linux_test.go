@@ -82,7 +82,7 @@ func parseSetup(name string) (setup, error) {
 			// The other rules are written for the usual workload.
 			s.Rules = []string{judge.AgentFailed, judge.RanTwice, judge.UnrecordedFiring}
 		default:
-			return s, fmt.Errorf("setup %q: +%s is unknown or does not fit; CONTRIBUTING.md lists the options", name, option)
+			return s, fmt.Errorf("setup %q: +%s is unknown or does not fit; test/README.md lists the options", name, option)
 		}
 	}
 	if s.hasWorkers() && (s.wipe || s.apply || s.packets || s.Volatile) {

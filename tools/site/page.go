@@ -121,7 +121,7 @@ func (p *page) target(link string) string {
 			at = to
 		}
 	}
-	for name, from := range rootPages() {
+	for name, from := range projectPages() {
 		if at == from {
 			at = name + ".md"
 		}

@@ -24,9 +24,14 @@ func copied() map[string]string {
 	return map[string]string{"openapi.yaml": "agent/httpapi/openapi.yaml", "LICENSE.txt": "LICENSE"}
 }
 
-// rootPages are the pages in the repository's root directory.
-func rootPages() map[string]string {
-	return map[string]string{"contributing": "CONTRIBUTING.md", "changelog": "CHANGELOG.md"}
+// projectPages returns the sources of the pages that are outside website/, by page name.
+func projectPages() map[string]string {
+	return map[string]string{
+		"contributing": "CONTRIBUTING.md",
+		"testing":      "test/README.md",
+		"releasing":    "tools/release/README.md",
+		"changelog":    "CHANGELOG.md",
+	}
 }
 
 // build reads the source tree and makes the website.
@@ -103,7 +108,7 @@ func readPages(root string) ([]*page, error) {
 	var all []*page
 	for _, c := range contents() {
 		for _, name := range c.pages {
-			source := cmp.Or(rootPages()[name], "website/"+name+".md")
+			source := cmp.Or(projectPages()[name], "website/"+name+".md")
 			text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(source)))
 			if err != nil {
 				return nil, err
