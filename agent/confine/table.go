@@ -63,6 +63,7 @@ var (
 		"question":   allowParts(question),
 		"marks":      refuse,
 		"pauses":     refuse,
+		"silences":   refuse,
 		"seen":       refuse,
 		"output":     refuse,
 		"fetch":      refuse,
@@ -147,6 +148,9 @@ var (
 		"pauses":  ignore,
 		"seen":    ignore,
 		"excerpt": ignore,
+
+		"silences":       ignore,
+		"mergedSilences": allow,
 	}
 	answer = section{
 		"differences": allow,

@@ -1,4 +1,4 @@
-// Package replication gives all nodes of a cluster the same record of runs, missed firings and pauses. Start
+// Package replication gives all nodes of a cluster the same record of runs, missed firings, pauses and silences. Start
 // with [Replicator]. It reaches the other nodes through a [Network] with the gossip backend, and through a
 // [Board] with a lease backend.
 //

@@ -17,6 +17,8 @@ type message struct {
 	// has what it lacks.
 	Marks  map[string]uint64      `json:"marks,omitempty"`
 	Pauses []history.ClusterPause `json:"pauses,omitempty"`
+	// Silences are ignored by versions before 0.7.
+	Silences []history.Silence `json:"silences,omitempty"`
 	// Seen is what the sender knows of firings that were due.
 	Seen *history.Seen `json:"seen,omitempty"`
 	// Output asks for the output of a run.
@@ -59,6 +61,10 @@ type reply struct {
 	Output  []history.Line         `json:"output,omitempty"`
 	Answer  json.RawMessage        `json:"answer,omitempty"`
 	Excerpt excerpt                `json:"excerpt,omitzero"`
+
+	Silences []history.Silence `json:"silences,omitempty"`
+	// MergedSilences confirms message.Silences.
+	MergedSilences bool `json:"mergedSilences,omitempty"`
 }
 
 // Serve answers a message of another node. Messages that are malformed are an error, and
@@ -90,8 +96,10 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 		r.Met(process)
 	}
 	r.pauses.merge(m.Pauses)
+	r.mergeSilences(m.Silences)
+	out.MergedSilences = len(m.Silences) > 0
 	if m.Marks != nil {
-		out.Pauses, out.Seen = r.state()
+		out.Pauses, out.Silences, out.Seen = r.state()
 		out.Changes, out.More = r.missingChanges(m.Marks, max(maxBody-size(out), minChanges))
 	}
 	if m.Output != nil {

@@ -60,6 +60,7 @@ func (r *Replicator) Received(page []byte) error {
 	r.noteFormer(&m)
 	r.page.updateOrphans(&m)
 	r.pauses.merge(m.Pauses)
+	r.mergeSilences(m.Silences)
 	r.storeSeen(m.Changes.Node, m.Seen)
 	r.markSynced(m.Changes.Node, m.Changes.Origin)
 	r.page.noteDebt(&m)

@@ -155,6 +155,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 		return 0
 	}
 	news, m := history.Range{After: upto, Upto: math.MaxUint64}, message{Pauses: w.pauses.within(b.PageLimit()), Former: former, FormerUpto: formerUpto}
+	m.Silences = silencesBeside(m.Pauses, w.cfg.Store, b.PageLimit())
 	if whole {
 		news.After = 0
 	}

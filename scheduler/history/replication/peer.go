@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -143,10 +142,10 @@ func (r *Replicator) update(ctx context.Context, p *peer, other Peer) error {
 func (r *Replicator) fetch(ctx context.Context, p *peer) error {
 	store := r.cfg.Store
 	for {
-		pauses, seen := r.state()
+		pauses, silences, seen := r.state()
 		out, err := r.ask(ctx, p.process, message{
 			Changes: r.noChanges(),
-			Marks:   store.Replica.Marks(), Pauses: pauses, Seen: seen,
+			Marks:   store.Replica.Marks(), Pauses: pauses, Silences: silences, Seen: seen,
 		})
 		if err != nil {
 			return err
@@ -157,6 +156,7 @@ func (r *Replicator) fetch(ctx context.Context, p *peer) error {
 			}
 		}
 		r.pauses.merge(out.Pauses)
+		r.mergeSilences(out.Silences)
 		r.storeSeen(p.process, out.Seen)
 		p.acked.Store(out.Has)
 		store.Replica.Resume(out.Has)
@@ -215,11 +215,7 @@ func (r *Replicator) Flush(ctx context.Context) {
 // to some jobs, and is nil for others.
 func (r *Replicator) Pause(ctx context.Context, pause history.Pause, over bool, owns func(job string) bool) (acked []string, err error) {
 	pause = pause.Shortened()
-	limit := maxState
-	if board, _ := r.page.target(); board != nil {
-		limit = cmp.Or(board.PageLimit(), limit)
-	}
-	p, err := r.pauses.decide(history.ClusterPause{Pause: pause, Over: over}, owns, limit)
+	p, err := r.pauses.decide(history.ClusterPause{Pause: pause, Over: over}, owns, r.stateLimit())
 	if err != nil {
 		return nil, err
 	}

@@ -87,6 +87,8 @@ type Replicator struct {
 	pauses  *pauses
 	page    *pageWriter
 
+	silencing sync.Mutex // keeps concurrent silences from taking the same room
+
 	mu      sync.Mutex              // guards what follows
 	seen    map[string]history.Seen // reports of other nodes, by process, or by node for pages
 	network Network                 // nil: there is none

@@ -12,7 +12,7 @@ import (
 // retry too.
 const (
 	maxBody    = 800_000
-	maxState   = 700_000 // of the pauses and history.Seen in a message
+	maxState   = 700_000 // of the pauses, silences and history.Seen in a message
 	minChanges = 20_000  // room for changes beside them
 	maxEntry   = 150_000 // fits beside them too, and is more than a run with the longest texts and output
 )
@@ -65,9 +65,18 @@ func newestRanges(lacks map[string][]history.Range, limit int) map[string][]hist
 }
 
 // state returns what nodes compare besides their records, within maxState.
-func (r *Replicator) state() ([]history.ClusterPause, *history.Seen) {
+func (r *Replicator) state() ([]history.ClusterPause, []history.Silence, *history.Seen) {
 	pauses := r.pauses.within(maxState)
-	return pauses, shortened(r.cfg.Seen(), maxState-size(pauses))
+	silences := silencesBeside(pauses, r.cfg.Store, maxState)
+	return pauses, silences, shortened(r.cfg.Seen(), maxState-size(pauses)-size(silences))
+}
+
+// stateLimit returns the size of the messages or pages that must have room for the pauses and silences.
+func (r *Replicator) stateLimit() int {
+	if board, _ := r.page.target(); board != nil {
+		return cmp.Or(board.PageLimit(), maxState)
+	}
+	return maxState
 }
 
 // batch returns changes of any origin, also encoded in at most room bytes or with one entry.

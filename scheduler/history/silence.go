@@ -1,0 +1,158 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/internal/wallclock"
+)
+
+// Silence is the newest decision on whether the problems of some jobs or of a host are silenced. Match and Node
+// identify the silence. Package health decides which problems it covers.
+type Silence struct {
+	Match string    `json:"match,omitempty"`
+	Node  string    `json:"node,omitempty"`
+	Since time.Time `json:"since"`          // the time of the decision
+	Until time.Time `json:"until,omitzero"` // zero if the decision ends the silence
+	Note  string    `json:"note,omitempty"`
+	By    string    `json:"by,omitempty"`
+
+	// Revision orders the decisions, like ClusterPause.Revision.
+	Revision uint64 `json:"revision"`
+	// KeepUntil is set if the decision replaced a silence that would have lasted longer. The decision is stored until
+	// then, so that a node that was away cannot bring the replaced silence back.
+	KeepUntil time.Time `json:"keep,omitzero"`
+}
+
+// Active reports whether the silence is in effect. A silence from a clock that was far ahead is not in effect, because
+// it could last for years.
+func (s Silence) Active(now time.Time) bool {
+	return now.Before(s.Until) && !wallclock.InFuture(s.Since, now)
+}
+
+// SameSubject reports whether two decisions are about the same silence.
+func (s Silence) SameSubject(other Silence) bool {
+	return s.Match == other.Match && s.Node == other.Node
+}
+
+// compare orders decisions in the same way on all nodes, the oldest first.
+func (s Silence) compare(other Silence) int {
+	return cmp.Or(cmp.Compare(s.Revision, other.Revision), s.Until.Compare(other.Until),
+		cmp.Compare(s.By, other.By), cmp.Compare(s.Note, other.Note))
+}
+
+// expiry returns when the decision can be forgotten.
+func (s Silence) expiry() time.Time { return timing.Later(s.Until, s.KeepUntil) }
+
+// replacing returns the decision with an expiry that is no earlier than the expiry of an older decision.
+func (s Silence) replacing(older Silence) Silence {
+	if older.expiry().After(s.expiry()) {
+		s.KeepUntil = older.expiry()
+	}
+	return s
+}
+
+const (
+	// silencesValue names the list of decisions in Values. Older versions keep the value without reading it.
+	silencesValue = "silences"
+	// silencesKept is the maximum length of that list.
+	silencesKept = 500
+)
+
+// Silences stores the decisions of all nodes on silences.
+type Silences struct{ values *Values }
+
+// Silences returns the part of the DB that stores silences.
+func (h *DB) Silences() Silences { return Silences{h.Values} }
+
+// All returns the decisions that other nodes need: first the silences in effect, and then the ended silences. Each
+// group begins with its newest decision.
+func (s Silences) All() []Silence {
+	return s.relevant(decodeSilences(s.values.Get(silencesValue)))
+}
+
+// Active returns the silences that are in effect, the newest first.
+func (s Silences) Active() []Silence {
+	now := s.values.now()
+	return slices.DeleteFunc(s.All(), func(silence Silence) bool { return !silence.Active(now) })
+}
+
+// Set applies a decision of this node, and returns the decision as the other nodes must receive it. Set waits for the
+// disk. After a write error the decision is in effect, but may not survive a restart.
+func (s Silences) Set(decision Silence) (Silence, error) {
+	decision.Revision = uint64(max(0, decision.Since.UnixMilli()))
+	err := s.update(func(list []Silence) []Silence {
+		if i := slices.IndexFunc(list, decision.SameSubject); i >= 0 {
+			decision.Revision = max(decision.Revision, list[i].Revision+1)
+			decision = decision.replacing(list[i])
+		}
+		return withSilence(list, decision)
+	})
+	return decision, cmp.Or(err, s.values.flush(context.Background()))
+}
+
+// Merge applies the decisions of another node, and reports whether anything has changed.
+func (s Silences) Merge(decisions []Silence) (changed bool) {
+	before := s.values.Get(silencesValue)
+	_ = s.update(func(list []Silence) []Silence { // a closed store ignores the decisions
+		for _, decision := range decisions[:min(len(decisions), silencesKept)] {
+			list = withSilence(list, decision)
+		}
+		return list
+	})
+	return !slices.Equal(before, s.values.Get(silencesValue))
+}
+
+// withSilence adds a decision to a list. Of two decisions on the same silence, the newer one takes precedence.
+func withSilence(list []Silence, decision Silence) []Silence {
+	i := slices.IndexFunc(list, decision.SameSubject)
+	switch {
+	case i < 0:
+		return append(list, decision)
+	case decision.compare(list[i]) > 0:
+		list[i] = decision.replacing(list[i])
+	default:
+		list[i] = list[i].replacing(decision)
+	}
+	return list
+}
+
+// update replaces the stored list with the result of edit.
+func (s Silences) update(edit func([]Silence) []Silence) error {
+	return s.values.change(func() {
+		stored := s.values.byName[silencesValue]
+		list := edit(decodeSilences(stored))
+		data, err := json.Marshal(s.relevant(list))
+		if err == nil && !slices.Equal(data, stored) {
+			s.values.set(silencesValue, data)
+		}
+	})
+}
+
+// relevant returns at most silencesKept decisions that have not expired, in the order of All.
+func (s Silences) relevant(list []Silence) []Silence {
+	now := s.values.now()
+	slices.SortStableFunc(list, func(a, b Silence) int { return b.compare(a) })
+	var active, ended []Silence
+	for _, decision := range list {
+		if decision.Active(now) {
+			active = append(active, decision)
+		} else if now.Before(decision.expiry()) {
+			ended = append(ended, decision)
+		}
+	}
+	list = slices.Concat(active, ended)
+	return list[:min(len(list), silencesKept)]
+}
+
+// decodeSilences treats a damaged value as an empty list, so that problems are reported.
+func decodeSilences(data []byte) (list []Silence) {
+	if len(data) == 0 || json.Unmarshal(data, &list) != nil {
+		return nil
+	}
+	return list
+}
