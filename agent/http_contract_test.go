@@ -320,6 +320,15 @@ func (x *contractRun) answers() {
 		{"POST", "/pause", nil, "", 400, "text/plain; charset=utf-8", "match must be a job name pattern"},
 		{"POST", "/pause?match=none-*", asJSON, "", 404, mediaJSON, `{"error":"no job matches 'none-*'"}`},
 		{"POST", "/resume?match=*", nil, "", 200, mediaJSON, `{"unreached":[]}`},
+		{"POST", "/silence", nil, `{"match":"o*","note":"known"}`, 200, mediaJSON, `{"silence":{"match":"o*","since":"`},
+		{"GET", "/silences", nil, "", 200, mediaJSON, `[{"match":"o*","since":"`},
+		{"POST", "/silence", nil, `{}`, 400, "text/plain; charset=utf-8", "the body needs match, node or both"},
+		{"POST", "/silence", nil, `{"match":"*","seconds":7776001}`, 400, "text/plain; charset=utf-8", "seconds must be 1 to 7776000"},
+		{"POST", "/silence", asJSON, `{"match":"none-*"}`, 404, mediaJSON, `{"error":"no job matches 'none-*'"}`},
+		{"POST", "/silence", asJSON, `{"node":"none"}`, 404, mediaJSON, `{"error":"no node 'none' is known`},
+		{"POST", "/unsilence", nil, `{"match":"a\n"}`, 400, "text/plain; charset=utf-8", "the job name pattern must"},
+		{"POST", "/unsilence", asJSON, `{"match":"off"}`, 404, mediaJSON, `{"error":"no silence has`},
+		{"POST", "/unsilence", nil, `{"match":"o*"}`, 200, mediaJSON, `{}`},
 		{"POST", "/resume?match=%00", nil, "", 400, "text/plain; charset=utf-8", "match must be a job name pattern"},
 		{"POST", "/reload", nil, "", 200, mediaJSON, `{"state":"loaded","trigger":"api",`},
 		{"GET", "/", nil, "", 200, "text/html; charset=utf-8", "<!doctype html>"},
@@ -496,6 +505,12 @@ func (x *contractRun) withTooManyPauses() {
 	}
 	if got := x.exchange(a.transport(), "POST", "/pause?match=l*", asJSON, ""); got.status != 409 {
 		x.t.Errorf("one pattern too many: %d %s", got.status, got.body)
+	}
+	for i := range 100 {
+		a.history.Silences().Merge([]history.Silence{{Match: strings.Repeat("j", 1+i), Until: time.Now().Add(time.Hour)}})
+	}
+	if got := x.exchange(a.transport(), "POST", "/silence", asJSON, `{"match":"l*"}`); got.status != 409 {
+		x.t.Errorf("one silence too many: %d %s", got.status, got.body)
 	}
 	a.write("web.yaml", "web:\n  listen: [unix://"+a.socket+"]\n  tokens: [{name: team, scope: operate, value: limited, jobs: [j*]}]\n")
 	testutil.Must(x.t, a.Reload(x.t.Context()))

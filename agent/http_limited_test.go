@@ -72,6 +72,10 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 	if resp, body := a.request("POST", "/pause?match=hidden-*", http.Header{"Authorization": {"Bearer secret"}}); resp.StatusCode != 200 {
 		t.Fatal(body)
 	}
+	for _, pattern := range []string{"hidden-*", "*"} {
+		_, err := a.client.Silence(ctx, api.SilenceRequest{Match: pattern, Note: "hidden-job is known to fail"})
+		testutil.Must(t, err)
+	}
 	a.write("broken.yaml", "jobs: [{name: hidden-broken}]")
 	if status, err := a.client.Reload(ctx); err != nil || status.State != api.ConfigFailed {
 		t.Fatalf("%+v, %v", status, err)
@@ -109,6 +113,7 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 		{"GET", "/jobs", 200, "mine-job"},
 		{"GET", "/jobs?scope=cluster", 200, "etl.load"},
 		{"GET", "/status", 200, "mine-job"},
+		{"GET", "/silences", 200, `"match":"*"`},
 		{"GET", "/calendar.ics", 200, "mine-job"},
 		{"GET", "/output?text=output", 200, "my output"},
 		{"GET", "/config/status", 200, api.ConfigFailed},

@@ -61,6 +61,13 @@ type Condition struct {
 	Node   string   `json:"node,omitempty"`   // the affected node; Detail names any others
 	RunID  string   `json:"run_id,omitempty"` // the run that caused the problem
 	Blocks []string `json:"blocks,omitempty"` // the nearest 20 steps that need the job's success
+
+	Silenced bool `json:"silenced,omitempty"` // silences cover the problem on all affected nodes
+}
+
+// IsProblem reports whether something is wrong with the job. Pauses and approvals are not problems.
+func (c *Condition) IsProblem() bool {
+	return c.Kind == ConditionStopped || c.Kind == ConditionFailing || c.Kind == ConditionMissed || c.Kind == ConditionOverdue
 }
 
 // Condition returns the first condition of a kind, or nil. h may be nil.

@@ -11,51 +11,84 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// advice lists what is wrong with a cluster, as one node sees it, and what to do about it:
+// trouble describes a problem of a host or of the cluster, and what to do about it.
+type trouble struct {
+	host string // whose silence covers the problem; "" if the problem cannot be silenced
+	text string
+}
+
+// advice returns the texts of troublesIn.
+func advice(c *api.Cluster) []string {
+	return each(troublesIn(c, nil), func(t trouble) string { return t.text })
+}
+
+// troublesIn lists what is wrong with a cluster, as one node sees it, and what to do about it:
 // problems of this node first, then what stops Leader jobs, then each peer. stuck names the nodes that
 // are known to have rejected their new jobs.
-func advice(c *api.Cluster, stuck ...string) []string {
+func troublesIn(c *api.Cluster, stuck []string) (list []trouble) {
 	if !c.Enabled {
 		return nil
 	}
-	list := each(c.Troubles, func(text string) string { return "On this node: " + text + "." })
+	add := func(host, text string) {
+		if text != "" {
+			list = append(list, trouble{host, text})
+		}
+	}
+	for _, text := range c.Troubles {
+		add(c.NodeName, "On this node: "+text+".")
+	}
 	if c.NoVote != "" && c.Worker && c.Quorate && !c.Stopping {
-		list = append(list, "Leader and PreferLeader jobs run here only if their nodes setting selects this node: "+c.NoVote+".")
+		add("", "Leader and PreferLeader jobs run here only if their nodes setting selects this node: "+c.NoVote+".")
 	} else if c.NoVote != "" {
-		list = append(list, "No Leader or PreferLeader job runs here: "+c.NoVote+".")
+		add("", "No Leader or PreferLeader job runs here: "+c.NoVote+".")
 	}
 	for _, p := range health.MemberTroubles(c) {
-		list = append(list, p.Cause)
+		add(p.Node, p.Cause)
 	}
 	for _, name := range c.ConflictNames {
-		list = append(list, adviceOnName(c, name))
+		add("", adviceOnName(c, name))
 	}
 	for _, p := range c.Peers {
-		list = append(list, health.SettingsDifferences(c, &p)...)
+		for _, text := range health.SettingsDifferences(c, &p) {
+			add(textIf(p.Worker, hostOf(c, &p)), text)
+		}
 	}
-	list = append(list, adviceOnJobs(c, stuck...))
+	add("", adviceOnJobs(c, stuck...))
 	for _, p := range health.JudgedPeers(c) {
-		list = append(list, adviceOnPeer(c, &p))
+		add(hostOf(c, &p), adviceOnPeer(c, &p))
 	}
 	switch {
 	case c.Lease != nil && !c.Quorate:
-		list = append(list, "The store is not responding or is full: check the store, the network and this agent's log. Until the store recovers, Leader jobs do not run here.")
+		add("", "The store is not responding or is full: check the store, the network and this agent's log. Until the store recovers, Leader jobs do not run here.")
 	case c.NoVote != "":
 	case c.Worker && !c.Quorate:
-		list = append(list, "Leader jobs do not run on this worker until it agrees with "+count(c.Quorum, "voter")+".")
+		add("", "Leader jobs do not run on this worker until it agrees with "+count(c.Quorum, "voter")+".")
 	case c.Lease == nil && c.ElectLeader && !c.Quorate:
-		list = append(list, fmt.Sprintf("Leader jobs do not run on this node until it agrees with %s. PreferLeader and EveryNode jobs still run.",
+		add("", fmt.Sprintf("Leader jobs do not run on this node until it agrees with %s. PreferLeader and EveryNode jobs still run.",
 			count(max(c.Quorum-1, 1), "other node")))
 	}
-	return slices.DeleteFunc(list, func(text string) bool { return text == "" })
+	return list
+}
+
+// hostOf returns the name by which problems refer to a peer. That is its address if the name is not known.
+func hostOf(c *api.Cluster, p *api.Peer) string {
+	for _, m := range c.Roster {
+		if m.Address == p.Host {
+			return m.Name
+		}
+	}
+	return cmp.Or(string(p.NodeName), p.Host)
 }
 
 // advise prints the result of advice under a heading.
-func advise(e Env, list []string) {
+func advise(e Env, list []string) { printList(e, "Problems and suggested fixes", list) }
+
+// printList prints a heading and a bulleted list, unless the list is empty.
+func printList(e Env, heading string, list []string) {
 	if len(list) == 0 {
 		return
 	}
-	e.printf("\nProblems and suggested fixes:\n\n")
+	e.printf("\n%s:\n\n", heading)
 	for _, text := range list {
 		e.printf("  - %s\n", plain(text))
 	}

@@ -47,6 +47,8 @@ func commands(env Env) (list []*command) {
 	add("node drain", sectionCluster, argNode, nodeDrainCommand)
 	add("node undrain", sectionCluster, argNode, nodeUndrainCommand)
 	add("why", sectionCluster, argJob, whyCommand)
+	add("silence", sectionCluster, argJobs, silenceCommand)
+	add("unsilence", sectionCluster, argJobs, unsilenceCommand)
 	add("runs", sectionCluster, argNone, runsCommand)
 	add("audit", sectionCluster, argNone, auditCommand)
 	add("actions", sectionCluster, argNone, actionsCommand)

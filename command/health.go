@@ -15,6 +15,9 @@ var conditionLabels = map[string]string{
 	api.ConditionApproval: "To approve", api.ConditionPaused: "Paused", api.ConditionNodePause: "Node pause",
 }
 
+// silencedMark follows the name or the description of a silenced problem.
+const silencedMark = " (silenced)"
+
 // chainedJobs returns the names of the jobs that are part of a chain.
 func chainedJobs(jobs []api.Job) map[string]bool {
 	chained := make(map[string]bool)
@@ -52,7 +55,7 @@ func conditionRows(h *api.JobHealth, now time.Time) (rows [][2]string) {
 		return nil
 	}
 	for _, c := range h.Conditions {
-		rows = append(rows, [2]string{conditionLabels[c.Kind], conditionText(c, now)}, [2]string{"", repairText(c)})
+		rows = append(rows, [2]string{conditionLabels[c.Kind], conditionText(c, now) + textIf(c.Silenced, silencedMark)}, [2]string{"", repairText(c)})
 	}
 	for _, w := range h.Withheld {
 		rows = append(rows, [2]string{"Not on", withheldText(w)})

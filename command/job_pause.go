@@ -275,7 +275,7 @@ func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, w
 	return nil
 }
 
-// warnUnreached says which nodes do not know yet that a job was paused or resumed.
+// warnUnreached says which nodes have not yet received the change of a pause or a silence.
 func warnUnreached(e Env, nodes []string) {
 	if len(nodes) > 0 {
 		e.warnf("not in effect yet on %s: nodes apply the change when they reconnect, if their version supports it", strings.Join(nodes, ", "))

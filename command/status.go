@@ -26,7 +26,8 @@ Shows the quorum, the nodes, the jobs that are stopped, failing, missed or
 overdue on any node, pauses, waiting approvals and certificates, and the command
 that repairs each problem. It also shows what each node says about itself: its
 disk, lost reports, and files or settings that are not in effect.
-Pauses, approvals and drained nodes are not problems.
+Pauses, approvals and drained nodes are not problems. Silenced problems are
+shown, but do not change the exit code.
 
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, 2 invalid usage.`)
@@ -68,6 +69,9 @@ type overall struct {
 	State    string   `json:"state"`
 	Troubles []string `json:"troubles,omitempty"` // of the cluster and the agent, with what to do
 
+	Silences         []api.Silence `json:"silences,omitempty"`
+	SilencedTroubles []string      `json:"silenced_troubles,omitempty"`
+
 	Jobs       int       `json:"jobs"`
 	Running    int       `json:"running"`
 	Stopped    []jobNote `json:"stopped,omitempty"`
@@ -98,8 +102,14 @@ type jobNote struct {
 	RunID  string   `json:"run_id,omitempty"`
 	Blocks []string `json:"blocks,omitempty"`
 
-	repair string // Command with the words before it
+	Silenced bool `json:"silenced,omitempty"` // all of the job's conditions of this kind are silenced
+
+	repair      string // Command with the words before it
+	failsStatus bool   // one of the conditions affects the exit code
 }
+
+// affectsExitCode reports whether a condition of a job makes status fail.
+func affectsExitCode(c *api.Condition) bool { return c.IsProblem() && !c.Silenced }
 
 func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, error) {
 	cluster, err := client.Cluster(ctx)
@@ -111,6 +121,8 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		return nil, err
 	}
 	s := &overall{State: stateOK, Cluster: &cluster}
+	// An older agent or a proxy may refuse the route. The problems of all hosts then count as not silenced.
+	s.Silences, _ = client.Silences(ctx)
 	if err := s.addTroubles(ctx, client, e.Now()); err != nil {
 		return nil, err
 	}
@@ -158,6 +170,9 @@ func (s *overall) exitCode() exitCode {
 	return exitOK
 }
 
+// peerCertificate precedes the name of a peer in api.Certificate.Use.
+const peerCertificate = "node "
+
 // certificates returns those of the agent, and those that its peers have presented.
 func (s *overall) certificates() []api.Certificate {
 	list := slices.Clone(s.Cluster.Certificates)
@@ -167,7 +182,7 @@ func (s *overall) certificates() []api.Certificate {
 	for _, p := range s.Cluster.Peers {
 		if p.Status != api.PeerSelf && !p.CertificateExpires.IsZero() {
 			list = append(list, api.Certificate{
-				Use:     "node " + cmp.Or(string(p.NodeName), p.Host),
+				Use:     peerCertificate + cmp.Or(string(p.NodeName), p.Host),
 				Expires: p.CertificateExpires,
 				RenewAt: p.CertificateRenewAt,
 			})
@@ -193,6 +208,18 @@ type noteList struct {
 
 func (l noteList) label() string { return strings.ToLower(conditionLabels[l.kind]) }
 
+// bySilence separates the silenced notes from the others.
+func (l noteList) bySilence() (open, silenced []jobNote) {
+	for _, note := range *l.notes {
+		if note.Silenced {
+			silenced = append(silenced, note)
+		} else {
+			open = append(open, note)
+		}
+	}
+	return open, silenced
+}
+
 // lists returns the lists in the order in which they are printed.
 func (s *overall) lists() []noteList {
 	return []noteList{
@@ -206,8 +233,10 @@ func (s *overall) lists() []noteList {
 	}
 }
 
+// problems returns the notes that affect the exit code.
 func (s *overall) problems() []jobNote {
-	return slices.Concat(s.Stopped, s.Failing, s.Missed, s.Overdue)
+	all := slices.Concat(s.Stopped, s.Failing, s.Missed, s.Overdue)
+	return slices.DeleteFunc(all, func(n jobNote) bool { return !n.failsStatus })
 }
 
 func (s *overall) addJobs(overview api.Overview, now time.Time) {
@@ -240,11 +269,13 @@ func noteOn(j *api.Job, health *api.JobHealth, kind string, now time.Time) (note
 	}
 	note = jobNote{
 		Job: j.Name, Host: j.Host, Code: first.Code, Node: first.Node, RunID: first.RunID, Blocks: first.Blocks,
-		Command: first.Command, repair: repairText(*first),
+		Command: first.Command, repair: repairText(*first), Silenced: true,
 	}
 	for _, c := range health.Conditions {
 		if c.Kind == kind {
 			note.Detail = join("; ", note.Detail, conditionText(c, now))
+			note.Silenced = note.Silenced && c.Silenced
+			note.failsStatus = note.failsStatus || affectsExitCode(&c)
 		}
 	}
 	return note, true
@@ -264,6 +295,8 @@ func (c *command) printStatus(s *overall) {
 	pairs(c.Stdout, s.summaryRows(c.client.Address(), c.Now()))
 	c.printSection([]string{"STATE", "JOB", "DETAIL"}, s.jobRows())
 	advise(c.Env, s.Troubles)
+	printList(c.Env, "Silenced problems", s.SilencedTroubles)
+	c.printSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, each(s.Silences, silenceRow))
 	c.printRepairs(s)
 }
 
@@ -301,7 +334,9 @@ func (s *overall) jobCounts() string {
 	counts := []string{count(s.Jobs, "job"), fmt.Sprint(s.Running, " running")}
 	for _, list := range s.lists() {
 		if n := len(*list.notes); n > 0 {
-			counts = append(counts, fmt.Sprint(n, " ", list.label()))
+			_, silenced := list.bySilence()
+			remark := textIf(len(silenced) > 0, fmt.Sprintf(" (%d silenced)", len(silenced)))
+			counts = append(counts, fmt.Sprint(n, " ", list.label(), remark))
 		}
 	}
 	return strings.Join(counts, ", ")
@@ -309,7 +344,9 @@ func (s *overall) jobCounts() string {
 
 func (s *overall) jobRows() (rows [][]string) {
 	for _, list := range s.lists() {
-		rows = append(rows, noteRows(list.label(), *list.notes)...)
+		open, silenced := list.bySilence()
+		rows = append(rows, noteRows(list.label(), open)...)
+		rows = append(rows, noteRows(list.label()+silencedMark, silenced)...)
 	}
 	return rows
 }
@@ -336,7 +373,7 @@ func (c *command) printRepairs(s *overall) {
 	for _, list := range s.lists() {
 		limit := len(lines) + listedNotes
 		for _, note := range *list.notes {
-			if len(lines) < limit && !slices.Contains(lines, note.repair) {
+			if len(lines) < limit && !note.Silenced && !slices.Contains(lines, note.repair) {
 				lines = append(lines, note.repair)
 			}
 		}

@@ -26,27 +26,26 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 		s.Node = &node
 	}
 
-	s.Troubles = clusterTroubles(s.Cluster, stuckNodes(problems))
+	s.addClusterTroubles(stuckNodes(problems))
 	if len(s.Troubles) > 0 {
 		differences, _ := client.Differences(ctx) // the other advice is of use without it
-		s.trouble(lackedJobsAdvice(differences))
+		s.trouble("", lackedJobsAdvice(differences))
 	}
 	if !ready.OK {
-		s.trouble("The agent is not ready: " + ready.Reason + ".")
+		s.trouble(node.Name, "The agent is not ready: "+ready.Reason+".")
 	}
 	if loaded.State == api.ConfigFailed && !s.Cluster.Enabled { // a cluster has it among its troubles
-		s.trouble("The last reload failed, and " + health.AfterFailedReload(loaded.SettingsLoaded) + ". Run `yacron2 reload` to see the errors.")
+		s.trouble(node.Name, "The last reload failed, and "+health.AfterFailedReload(loaded.SettingsLoaded)+". Run `yacron2 reload` to see the errors.")
 	}
-	if len(loaded.FailedOn) > 0 {
-		s.trouble("The last reload failed on " + strings.Join(loaded.FailedOn, ", ") + ". Run `yacron2 reload` there to see the errors.")
-	}
-	s.addExpiries(now)
+	s.addFailedReloads(loaded.FailedOn)
+	s.addExpiries(node.Name, now)
 	for _, p := range health.NodeTroubles(&node, loaded.Warnings) {
-		s.trouble(p.Cause)
+		s.trouble(p.Node, p.Cause)
 	}
 	for _, p := range problems {
-		s.trouble(hostTroubleText(p, node.Name))
+		s.trouble(p.Node, hostTroubleText(p, node.Name))
 	}
+	s.addMaskedTroubles(problems)
 	return nil
 }
 
@@ -58,19 +57,55 @@ func unlessTooOld(err error) error {
 	return err
 }
 
-// trouble adds a text, unless it is "" or a repetition.
-func (s *overall) trouble(text string) {
-	if text != "" && !slices.Contains(s.Troubles, text) {
-		s.Troubles = append(s.Troubles, text)
+func (s *overall) isSilenced(host string) bool {
+	return health.Silences{Active: s.Silences}.CoverHost(host)
+}
+
+// trouble adds a problem of a host, or with "" of the cluster. It ignores an empty or repeated text.
+func (s *overall) trouble(host, text string) {
+	list := &s.Troubles
+	if s.isSilenced(host) {
+		list = &s.SilencedTroubles
+	}
+	if text != "" && !slices.Contains(*list, text) {
+		*list = append(*list, text)
 	}
 }
 
-func (s *overall) addExpiries(now time.Time) {
+// addMaskedTroubles keeps the silence of a host from hiding a problem of the whole cluster, which the host may have
+// listed among its own.
+func (s *overall) addMaskedTroubles(problems []api.OpenProblem) {
+	if len(s.Troubles) > 0 || len(s.SilencedTroubles) == 0 {
+		return
+	}
+	for _, p := range problems {
+		if !p.Silenced {
+			s.trouble("", p.Cause)
+		}
+	}
+}
+
+// addFailedReloads omits silenced nodes, because their own reports describe the failure too.
+func (s *overall) addFailedReloads(nodes []string) {
+	if nodes = slices.DeleteFunc(nodes, s.isSilenced); len(nodes) > 0 {
+		s.trouble("", "The last reload failed on "+strings.Join(nodes, ", ")+". Run `yacron2 reload` there to see the errors.")
+	}
+}
+
+// certificateHost returns the host to which a certificate belongs, or "" for the CA.
+func certificateHost(cert api.Certificate, connected string) string {
+	if peer, ok := strings.CutPrefix(cert.Use, peerCertificate); ok {
+		return peer
+	}
+	return textIf(cert.Use != "cluster_ca", connected)
+}
+
+func (s *overall) addExpiries(connected string, now time.Time) {
 	for _, cert := range s.certificates() {
 		renewAt := cmp.Or(cert.RenewAt.Time, cert.Expires.Add(-pki.RenewBefore))
 		amongClusterTroubles := cert.Use == "cluster" && len(s.Cluster.Troubles) > 0
 		if now.After(renewAt) && !amongClusterTroubles {
-			s.trouble("A certificate needs to be renewed: " + expiryText(cert, now) + ".")
+			s.trouble(certificateHost(cert, connected), "A certificate needs to be renewed: "+expiryText(cert, now)+".")
 		}
 	}
 }
@@ -99,19 +134,24 @@ func hostTroubleText(p api.OpenProblem, connected string) string {
 	return ""
 }
 
-// clusterTroubles returns the result of advice, or a general description for problems that advice does not cover.
-func clusterTroubles(c *api.Cluster, stuck []string) []string {
-	switch list := advice(c, stuck...); {
-	case c.Error != "":
-		return []string{"This agent's cluster is not running: " + c.Error + "."}
-	case len(list) > 0 || !c.Enabled:
-		return list
-	case c.Conflict:
-		return []string{"Leader jobs do not run: " + strings.Join(conflicts(c), "; ") + "."}
-	case c.ElectLeader && c.Distribution != api.Spread && c.Leader == "":
-		return []string{"There is no leader, so Leader jobs do not run. An election takes some seconds."}
-	case slices.ContainsFunc(health.JudgedPeers(c), func(p api.Peer) bool { return p.Status != api.PeerAgreed && p.Status != api.PeerSelf }):
-		return []string{"This node does not agree with all other nodes. Run `yacron2 members` for details."}
+// addClusterTroubles adds the result of troublesIn, or a general description of problems that it does not cover.
+func (s *overall) addClusterTroubles(stuck []string) {
+	c := s.Cluster
+	for _, t := range troublesIn(c, stuck) {
+		s.trouble(t.host, t.text)
 	}
-	return nil
+	disagrees := func(p api.Peer) bool {
+		return p.Status != api.PeerAgreed && p.Status != api.PeerSelf && !s.isSilenced(hostOf(c, &p))
+	}
+	switch {
+	case c.Error != "":
+		s.trouble("", "This agent's cluster is not running: "+c.Error+".")
+	case len(s.Troubles) > 0 || !c.Enabled:
+	case c.Conflict:
+		s.trouble("", "Leader jobs do not run: "+strings.Join(conflicts(c), "; ")+".")
+	case c.ElectLeader && c.Distribution != api.Spread && c.Leader == "":
+		s.trouble("", "There is no leader, so Leader jobs do not run. An election takes some seconds.")
+	case slices.ContainsFunc(health.JudgedPeers(c), disagrees):
+		s.trouble("", "This node does not agree with all other nodes. Run `yacron2 members` for details.")
+	}
 }

@@ -250,6 +250,39 @@
  * @property {boolean} [retry_ahead]
  * @property {boolean} [tolerated]
  * @property {boolean} [drained]
+ * @property {boolean} [silenced]
+ */
+
+/**
+ * @typedef {object} Silence
+ * @property {string} [match]
+ * @property {string} [node]
+ * @property {Instant} since
+ * @property {Instant} until
+ * @property {string} [note]
+ * @property {string} [by]
+ */
+
+/**
+ * @typedef {object} SilenceRequest
+ * @property {string} [match]
+ * @property {string} [node]
+ * @property {number} [seconds]
+ * @property {string} [note]
+ * @property {string} [by]
+ */
+
+/**
+ * @typedef {object} UnsilenceRequest
+ * @property {string} [match]
+ * @property {string} [node]
+ */
+
+/**
+ * @typedef {object} SilenceResult
+ * @property {Silence} [silence]
+ * @property {Array<string>} [unreached]
+ * @property {string} [warning]
  */
 
 /**
@@ -795,6 +828,7 @@
 /**
  * @typedef {object} Condition
  * @property {"stopped"|"failing"|"missed"|"overdue"|"approval"|"paused"|"node-pause"} kind
+ * @property {boolean} [silenced]
  * @property {string} detail
  * @property {Instant} [at]
  * @property {string} advice

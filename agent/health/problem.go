@@ -24,6 +24,10 @@ type Problem struct {
 	// Past is set for a removed host, and a lost run that later runs have followed. It is
 	// worth a message, but status does not show it.
 	Past bool `json:"-"`
+
+	// These decide which silences cover the problem of a job.
+	perHost bool     // as in Facts
+	hosts   []string // several if the problems of different hosts have the same key
 }
 
 // Quiet reports whether the problem is worth no message at present. If one was sent before, the problem stays open.
@@ -52,13 +56,16 @@ func (l *List) Add(problems ...Problem) {
 	}
 	for _, p := range problems {
 		i, known := l.index[p.Key]
-		switch {
-		case !known:
+		if !known {
 			l.index[p.Key] = len(l.Problems)
 			l.Problems = append(l.Problems, p)
-		case l.Problems[i].Quiet() && !p.Quiet():
+			continue
+		}
+		hosts := slices.Concat(l.Problems[i].hosts, p.hosts)
+		if l.Problems[i].Quiet() && !p.Quiet() {
 			l.Problems[i] = p
 		}
+		l.Problems[i].hosts = hosts
 	}
 }
 
@@ -226,6 +233,8 @@ func (s subject) problemOf(f *finding) Problem {
 		Cause: f.Detail, RunID: f.RunID, Repair: s.repairOf(&f.Condition),
 		RetryAhead: f.retryAhead, Tolerated: f.tolerated, Drained: f.drained,
 	}}
+	p.perHost = s.PerHost
+	p.hosts = []string{s.affectedHost(f.Node)}
 	switch {
 	case f.Code == api.CodeInterrupted:
 		p.Grace = interruptedGrace

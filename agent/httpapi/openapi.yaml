@@ -1283,6 +1283,59 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /silences:
+    get:
+      operationId: listSilences
+      tags: [jobs]
+      summary: The silences that are in effect, the newest first.
+      responses:
+        "200": {description: The silences., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Silence"}}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /silence:
+    post:
+      operationId: silence
+      tags: [jobs]
+      summary: Silence the problems of some jobs or of a host, on all nodes.
+      description: >
+        Replaces a silence with the same match and node. The answer is 404 if no job matches, or if the node is unknown.
+        A token that is limited to some jobs needs a pattern within those jobs.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/SilenceRequest"}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/SilenceResult"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409":
+          description: There are too many silences, or this node cannot make changes for the whole cluster.
+          content: {text/plain: {schema: {type: string}}, application/json: {schema: {$ref: "#/components/schemas/Error"}}}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /unsilence:
+    post:
+      operationId: unsilence
+      tags: [jobs]
+      summary: End a silence early.
+      description: >
+        The answer is 404 unless a silence has exactly this match and node.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/UnsilenceRequest"}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/SilenceResult"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /cluster:
     get:
       operationId: getCluster
@@ -1952,6 +2005,7 @@ components:
             additionalProperties: false
             properties:
               kind: {type: string, enum: [stopped, failing, missed, overdue, approval, paused, node-pause]}
+              silenced: {type: boolean, description: Silences cover the problem on all affected nodes.}
               detail: {type: string}
               at: {$ref: "#/components/schemas/Instant"}
               advice: {type: string, description: The words that introduce the command.}
@@ -1991,6 +2045,40 @@ components:
         tolerated: {type: boolean, description: The failures are within `sla.maxConsecutiveFailures`.}
         drained: {type: boolean, description: The firing was missed while its node was drained.}
         silenced: {type: boolean, description: A silence covers the problem.}
+    Silence:
+      type: object
+      required: [since, until]
+      additionalProperties: false
+      properties:
+        match: {type: string, description: A job name pattern. Each * stands for any text.}
+        node: {type: string, description: "Limits match to one host. Without match, the silence covers the host's own problems and jobs."}
+        since: {$ref: "#/components/schemas/Instant"}
+        until: {$ref: "#/components/schemas/Instant"}
+        note: {type: string}
+        by: {type: string}
+    SilenceRequest:
+      type: object
+      description: Needs match, node or both, as in Silence.
+      additionalProperties: false
+      properties:
+        match: {type: string, maxLength: 256}
+        node: {type: string, maxLength: 256}
+        seconds: {type: number, minimum: 1, maximum: 7776000, description: The length; one hour by default.}
+        note: {type: string, maxLength: 500}
+        by: {type: string, maxLength: 100, description: The author; the name of the token by default.}
+    UnsilenceRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        match: {type: string, maxLength: 256}
+        node: {type: string, maxLength: 256}
+    SilenceResult:
+      type: object
+      additionalProperties: false
+      properties:
+        silence: {$ref: "#/components/schemas/Silence"}
+        unreached: {type: array, description: Nodes that have not received the change. They apply it when they reconnect., items: {type: string}}
+        warning: {type: string, description: "The change is in effect, but could not be stored."}
     ClusterPause:
       type: object
       required: [unreached]

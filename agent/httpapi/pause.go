@@ -134,11 +134,8 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 	if _, paused := h.history.Pause(p.Job); !p.Pattern && !known && !(over && paused) {
 		return errNotFound
 	}
-	if reason := h.local.CutOff(); reason != "" {
-		return conflict("no other node can be reached: " + reason)
-	}
-	if h.local.View().WrongClock() {
-		return conflict("the clock of this node differs from those of the other nodes, so the change would apply at the wrong time: ask another node, or synchronize the clock")
+	if err := h.local.checkCanChangeAllNodes(); err != nil {
+		return err
 	}
 	// Replicate the pause even if the client disconnects.
 	unreached, err := h.peers.Pause(context.WithoutCancel(r.Context()), p, over, tokenOf(r).filter())
@@ -155,6 +152,17 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 		answer.Pause = inspect.APIPause(&p)
 	}
 	return w.json(answer)
+}
+
+// checkCanChangeAllNodes returns an error if a pause or a silence from this node would not apply correctly elsewhere.
+func (n localNode) checkCanChangeAllNodes() error {
+	if reason := n.CutOff(); reason != "" {
+		return conflict("no other node can be reached: " + reason)
+	}
+	if n.View().WrongClock() {
+		return conflict("the clock of this node differs from those of the other nodes, so the change would apply at the wrong time: ask another node, or synchronize the clock")
+	}
+	return nil
 }
 
 // resume ends the pause of a job, on this node or on all.
@@ -207,10 +215,17 @@ func pauseRequest(body io.Reader) (api.PauseRequest, error) {
 		return request, err
 	case request.Seconds != nil && !(*request.Seconds >= 1 && *request.Seconds <= longestPause.Seconds()):
 		return request, badRequest("seconds must be 1 to 2592000, which is 30 days")
-	case utf8.RuneCountInString(request.Note) > maxPauseNote:
-		return request, badRequest("the note is too long: 500 characters at most")
-	case utf8.RuneCountInString(request.By) > maxPauseBy:
-		return request, badRequest("the field by is too long: 100 characters at most")
 	}
-	return request, nil
+	return request, checkNoteAndAuthor(request.Note, request.By)
+}
+
+// checkNoteAndAuthor checks the lengths of the texts of a pause or a silence.
+func checkNoteAndAuthor(note, by string) error {
+	switch {
+	case utf8.RuneCountInString(note) > maxPauseNote:
+		return badRequest("the note is too long: 500 characters at most")
+	case utf8.RuneCountInString(by) > maxPauseBy:
+		return badRequest("the field by is too long: 100 characters at most")
+	}
+	return nil
 }

@@ -16,6 +16,7 @@ func routes(c Config) router {
 	jobs := &jobRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, versions: c.Apply, answers: answers}
 	control := &controlRoutes{local: local, catalog: known, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
 	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
+	silences := &silenceRoutes{local: local, catalog: known, peers: c.Peers, actions: actions, clock: c.Clock, durable: c.Durable}
 	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
 	records := &archiveRoutes{local: local, archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger, scans: newThrottle()}
 	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
@@ -68,6 +69,9 @@ func routes(c Config) router {
 		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(pauses.resume)},
 		{method: http.MethodPost, pattern: "/pause", handler: pauses.pauseMatching, limited: filters, wholeCluster: true},
 		{method: http.MethodPost, pattern: "/resume", handler: pauses.resumeMatching, limited: filters, wholeCluster: true},
+		{method: http.MethodGet, pattern: "/silences", handler: silences.list, limited: filters},
+		{method: http.MethodPost, pattern: "/silence", handler: silences.silence, limited: filters, wholeCluster: true},
+		{method: http.MethodPost, pattern: "/unsilence", handler: silences.unsilence, limited: filters, wholeCluster: true},
 		{method: http.MethodGet, pattern: "/actions", handler: records.listActions, limited: filters},
 		{method: http.MethodGet, pattern: "/audit", handler: records.audit, limited: filters, wholeCluster: true},
 		{method: http.MethodGet, pattern: "/events", handler: scoped(feeds.follow), limited: filters},

@@ -76,9 +76,10 @@ func (in *Inspector) Describer() func(scheduler.JobStatus) api.Job {
 // ClusterDescriber is like Describer, but the entries cover all nodes and include the verdict.
 func (in *Inspector) ClusterDescriber(ctx context.Context) func(scheduler.JobStatus) api.Job {
 	s := in.clusterSurvey(ctx)
+	silences := in.Silences()
 	return func(status scheduler.JobStatus) api.Job {
 		job := apiJob(status, s.now, s.elect, s.view, s.runs)
-		job.Health = s.judge(&job, &status).Health()
+		job.Health = silences.HealthOf(s.judge(&job, &status))
 		return job
 	}
 }
@@ -93,10 +94,11 @@ func (s *survey) briefJob(status scheduler.JobStatus) api.Job {
 // Overview judges some jobs, and returns the entries of only those that have a condition.
 func (in *Inspector) Overview(ctx context.Context, jobs []scheduler.JobStatus) api.Overview {
 	s := in.clusterSurvey(ctx)
+	silences := in.Silences()
 	overview := api.Overview{Jobs: len(jobs)}
 	for _, status := range jobs {
 		job := s.briefJob(status)
-		job.Health = s.judge(&job, &status).Health()
+		job.Health = silences.HealthOf(s.judge(&job, &status))
 		if job.Running {
 			overview.Running++
 		}

@@ -28,12 +28,15 @@ func (s *survey) problems(jobs *health.List) health.List {
 	list.SetJobs(jobs)
 	s.addRemovedHosts(&list)
 	s.holdUnknown(&list)
+	s.Silences().Mark(list.Problems)
 	return list
 }
 
 // Troubles returns the problems of the cluster and its nodes, without judging any job.
 func (in *Inspector) Troubles(ctx context.Context) health.List {
-	return in.clusterSurvey(ctx).troubles()
+	list := in.clusterSurvey(ctx).troubles()
+	in.Silences().Mark(list.Problems)
+	return list
 }
 
 // holdUnknown keeps the problems undecided whose end this node could not see at present.

@@ -17,17 +17,24 @@ func (c *Client) Pause(ctx context.Context, pause history.Pause, over bool, owns
 	if err != nil {
 		return nil, err
 	}
-	if view := c.Cluster.View(); view != nil {
+	view := c.Cluster.View()
+	hasReaders := view != nil && view.Lease() != nil && len(view.Lease().Others) > 0
+	posted := hasReaders && c.posted(ctx, view.Lease(), func(page []byte) bool { return c.Replicator.Shows(page, pause) })
+	return c.unreached(view, reached, posted), nil
+}
+
+// unreached names the nodes that lack a change. reached lists the processes that have confirmed the change, and
+// posted is set if a lease store has accepted it. view may be nil.
+func (c *Client) unreached(view *election.View, reached []string, posted bool) (unreached []string) {
+	if view != nil {
 		for _, p := range view.Peers() {
 			if p.Status != election.StatusSelf && !slices.Contains(reached, p.InstanceID) {
 				unreached = append(unreached, cmp.Or(p.NodeName, p.Host))
 			}
 		}
-		if l := view.Lease(); l != nil && len(l.Others) > 0 {
-			if stored := l.Fresh && !l.Full && c.posted(ctx, pause); !stored {
-				for _, other := range l.Others {
-					unreached = append(unreached, other.NodeName)
-				}
+		if l := view.Lease(); l != nil && !posted {
+			for _, other := range l.Others {
+				unreached = append(unreached, other.NodeName)
 			}
 		}
 	} else if cluster := c.Config().Cluster; cluster != nil && cluster.Gossip != nil {
@@ -38,12 +45,15 @@ func (c *Client) Pause(ctx context.Context, pause history.Pause, over bool, owns
 			unreached = append(unreached, m.Name)
 		}
 	}
-	return unreached, nil
+	return unreached
 }
 
-// posted reports whether the lease store accepts a pause or its end within two seconds.
-func (c *Client) posted(ctx context.Context, pause history.Pause) bool {
+// posted reports whether the lease store accepts a page that shows a change within two seconds.
+func (c *Client) posted(ctx context.Context, lease *election.Lease, shows func(page []byte) bool) bool {
+	if !lease.Fresh || lease.Full {
+		return false
+	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	return c.Cluster.AwaitPage(ctx, func(page []byte) bool { return c.Replicator.Shows(page, pause) })
+	return c.Cluster.AwaitPage(ctx, shows)
 }

@@ -1,0 +1,90 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// Silences marks the problems that users have declared as expected. This is the last step after all problems have
+// been found, so a silence never changes which problems exist.
+type Silences struct {
+	Active []api.Silence
+	// Match reports whether a pattern matches the name of a job.
+	Match func(pattern, job string) bool
+}
+
+// CoverHost reports whether the problems of a host itself are silenced. Problems of the whole cluster, such as a lost
+// majority, have the node "" and cannot be silenced.
+func (s Silences) CoverHost(node string) bool {
+	isOfHost := func(silence api.Silence) bool { return silence.Match == "" && silence.Node == node }
+	return node != "" && slices.ContainsFunc(s.Active, isOfHost)
+}
+
+// coverJob reports whether the problems of a job on a node are silenced. perHost is as in Facts.
+func (s Silences) coverJob(job, node string, perHost bool) bool {
+	if perHost && s.CoverHost(node) {
+		return true
+	}
+	return slices.ContainsFunc(s.Active, func(silence api.Silence) bool {
+		appliesToNode := silence.Node == "" || silence.Node == node
+		return appliesToNode && s.Match(silence.Match, job)
+	})
+}
+
+// cover reports whether a problem is silenced on all hosts that it stands for.
+func (s Silences) cover(p *Problem) bool {
+	if p.Kind == api.KindTrouble {
+		return s.CoverHost(p.Node)
+	}
+	for _, host := range p.hosts {
+		if !s.coverJob(p.Job, host, p.perHost) {
+			return false
+		}
+	}
+	return len(p.hosts) > 0
+}
+
+// CoverRecorded reports whether a problem is silenced that may have been rebuilt from its record. A record does not
+// say whether each host runs the job separately, so the caller passes perHost.
+func (s Silences) CoverRecorded(p *Problem, perHost bool) bool {
+	if p.Kind == api.KindTrouble || len(p.hosts) > 0 {
+		return s.cover(p)
+	}
+	return p.Job != "" && s.coverJob(p.Job, p.Node, perHost)
+}
+
+// Mark sets Silenced in the problems of a finished list.
+func (s Silences) Mark(problems []Problem) {
+	for i := range problems {
+		problems[i].Silenced = s.cover(&problems[i])
+	}
+}
+
+// HealthOf is Verdict.Health with Silenced set. One condition can stand for the problems of several hosts, and is
+// silenced only if all of them are.
+func (s Silences) HealthOf(v Verdict) *api.JobHealth {
+	health := v.Health()
+	if len(s.Active) == 0 {
+		return health
+	}
+	job := v.subject
+	for i := range health.Conditions {
+		c := &health.Conditions[i]
+		isUncoveredPart := func(f finding) bool {
+			isPart := !f.hidden && f.Kind == c.Kind && f.Code == c.Code
+			return isPart && !s.coverJob(job.Name, job.affectedHost(f.Node), job.PerHost)
+		}
+		c.Silenced = c.IsProblem() && !slices.ContainsFunc(v.findings, isUncoveredPart)
+	}
+	return health
+}
+
+// affectedHost returns the host whose silences apply to a finding that names a node or "".
+func (s subject) affectedHost(node string) string {
+	if s.Alone { // A run may have been recorded under an earlier name of the host.
+		return s.Self
+	}
+	return cmp.Or(node, s.Host)
+}
