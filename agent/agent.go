@@ -57,6 +57,7 @@ type Agent struct {
 	watch    *watch.Watcher
 	seen     watch.Stamps // file stamps taken before the latest load read each file; never modified in place
 	leftover leftover     // for the configuration in effect
+	unpaused removedPauses
 
 	reloaded  chan struct{} // wakes the self-reports
 	quiescing atomic.Bool   // for probes
@@ -113,6 +114,9 @@ func (a *Agent) installFirst(cfg *config.Config, diags config.Diagnostics) {
 		a.log.Error("cannot start the HTTP API", "error", err)
 		web = httpapi.Settings{}
 	}
+	// A stored pause names its crontab entry, so it reveals an edit that was made while the agent was stopped.
+	a.unpaused = findRemovedPauses(a.history, cfg.Jobs, cfg.Jobs, a.clock.Now())
+	logWarnings(a.log, a.unpaused.warnings(a.clock.Now()))
 	a.install(context.Background(), cfg, a.backends.plan(cfg), web)
 
 	now := a.clock.Now()

@@ -19,7 +19,7 @@ func entryOf(j *scheduler.Job) string {
 	return fmt.Sprintf("%q %q", []string{j.Crontab.Root, file, j.ScheduleText, j.Command.Line, j.Crontab.Input}, j.Environment)
 }
 
-// pauseMover keeps pauses with their crontab entries.
+// pauseMover keeps pauses with the entries of the machine's crontabs.
 type pauseMover struct {
 	log        hclog.Logger
 	history    *history.DB

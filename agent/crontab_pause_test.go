@@ -39,3 +39,36 @@ func TestPauseFollowsARenamedCrontabEntry(t *testing.T) {
 		}
 	}
 }
+
+func TestReloadWarnsOfARemovedPause(t *testing.T) {
+	t.Parallel()
+	const job = "jobs: [{name: %s, command: x, schedule: '@yearly'}]"
+	for name, c := range map[string]struct {
+		file, before, after string
+		stillPaused         string // "" if a warning is expected
+	}{
+		"renamed job":     {"more.yaml", fmt.Sprintf(job, "a"), fmt.Sprintf(job, "b"), ""},
+		"changed command": {"crontab", "@yearly /bin/a\n", "@yearly /bin/b\n", ""},
+		"deleted line":    {"crontab", "@yearly /bin/a\n@yearly /bin/b\n", "@yearly /bin/b\n", ""},
+		"moved line":      {"crontab", "@yearly /bin/a\n", "@yearly /bin/b\n@monthly /bin/a\n", "crontab:2"},
+		"same command":    {"crontab", "@yearly /bin/a\n@monthly /bin/a\n", "@monthly /bin/a\n@yearly /bin/a\n", "crontab:2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := startNode(t, "a", "", "", map[string]string{c.file: c.before})
+			testutil.Must(t, a.dispatcher.PauseJob(history.Pause{Job: a.dispatcher.Jobs()[0].Job.Name, Since: time.Now()}))
+			a.write(c.file, c.after)
+			for range 2 { // The agent's own reload precedes the user's.
+				testutil.Must(t, a.Reload(t.Context()))
+			}
+			for _, j := range a.dispatcher.Jobs() {
+				if (j.Pause != nil) != (j.Job.Name == c.stillPaused) {
+					t.Errorf("%s has the pause %v", j.Job.Name, j.Pause)
+				}
+			}
+			warnings := a.loaded.Load().Problems.Warnings().Error()
+			if strings.Contains(warnings, "the pause no longer applies") != (c.stillPaused == "") {
+				t.Errorf("the warnings are %q", warnings)
+			}
+		})
+	}
+}

@@ -145,6 +145,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	}
 	a.leftover = left
 	diags = append(diags, left.diagnostics(cfg)...)
+	diags = append(diags, a.unpaused.warnings(a.clock.Now())...)
 	logWarnings(a.log, diags)
 	a.log.Info("configuration loaded", "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID,
 		"job-set-changed", old.JobSetID != cfg.JobSetID)
@@ -211,6 +212,10 @@ func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
 	}
 	if old.Cluster != nil && cfg.Cluster == nil {
 		a.log.Warn("the cluster section was removed: this agent runs all jobs, including jobs that other nodes also run")
+	}
+	// The agent usually notices an edit before the user runs yacron2 reload, which must still print the warnings.
+	if !sameIdentities(old.Jobs, cfg.Jobs) {
+		a.unpaused = findRemovedPauses(a.history, old.Jobs, cfg.Jobs, a.clock.Now())
 	}
 	forget := pauseMover{a.log, a.history, a.dispatcher}.move(old.Jobs, cfg.Jobs)
 	a.install(ctx, cfg, plan, web)

@@ -99,6 +99,9 @@ func (inst *instance) event(kind EventKind, at time.Time) Event {
 func (s *supervisor) add(e *trackedJob, job *Job, record history.Run) *instance {
 	record.Job, record.Node, record.Version = e.name, s.node(), job.Version
 	record.HostJob = job.Local
+	if record.EntryID == "" { // an adopted run keeps the entry for which it was started
+		record.EntryID = job.EntryID
+	}
 	inst := &instance{tracked: e, job: job, record: record, bootSum: job.bootSum(), begun: make(chan struct{}), done: make(chan struct{})}
 	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
 	e.instances = append(e.instances, inst)

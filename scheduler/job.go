@@ -198,6 +198,10 @@ type Job struct {
 	CPULimit         float64  // in cores; 0 means no limit
 	Crontab          *Crontab // set for jobs of this machine's own crontabs
 
+	// EntryID identifies the command of an entry in a crontab among the configuration files. Unlike the entry's name,
+	// it does not depend on the line number. It is empty for all other jobs.
+	EntryID string `json:"-"`
+
 	// Splay is the upper bound of the per-node delay before a scheduled first attempt. 0 disables the delay.
 	// See SplayOn.
 	Splay time.Duration

@@ -23,6 +23,17 @@ func (r *roles) pauseText(name string) string {
 	return ""
 }
 
+// entryIDs returns the EntryID of each job that has one, by job name.
+func entryIDs(jobs []*Job) map[string]string {
+	ids := make(map[string]string)
+	for _, job := range jobs {
+		if job.EntryID != "" {
+			ids[job.Name] = job.EntryID
+		}
+	}
+	return ids
+}
+
 // NotStoredError means that a job was paused or resumed, but the change could not be stored and will be lost
 // on restart.
 type NotStoredError struct{ Err error }
@@ -40,7 +51,7 @@ func (d *Dispatcher) PauseJob(pause history.Pause) error {
 		return ErrUnknownJob
 	}
 	err := d.history.Pauses.Set(pause)
-	if held, _ := d.history.Pause(pause.Job); err != nil && held != pause {
+	if held, _ := d.history.Pause(pause.Job); err != nil && !held.Since.Equal(pause.Since) {
 		return err
 	}
 	d.log.Info("job paused", "job", pause.Job, "until", pause.Until, "by", pause.By, "note", pause.Note)

@@ -35,7 +35,7 @@ func (s *recorder) describeAgent() outcome.Agent {
 func (s *recorder) describeJob(e *trackedJob) outcome.Job {
 	job := e.lastJob
 	described := outcome.Job{
-		Name: e.name, Scope: s.plan.scope(job), HostJob: job.Local,
+		Name: e.name, Scope: s.plan.scope(job), HostJob: job.Local, EntryID: job.EntryID,
 		Enabled: job.Enabled, DisabledReason: job.DisabledReason, Retired: e.retired, Nodes: job.Nodes, Excluded: job.Excluded,
 		After: job.After, Replaces: job.ConcurrencyPolicy == Replace, RunsOnce: job.OnMissed == MissedRunOnce,
 		Queues: job.queues(), QueuedUntil: e.queued,

@@ -68,6 +68,7 @@ func (jr *jobReader) read(raw []rawJob) {
 	for i := range raw {
 		c.link(&raw[i])
 	}
+	assignEntryIDs(raw)
 	scheduler.Confine(jr.cfg.Jobs)
 	warnSimultaneous(jr.collector, raw)
 	jr.warnNoDataDir(raw)

@@ -67,9 +67,16 @@ func (r *Run) Explain() (cause string, notes []string) {
 	case "producesStdout":
 		exit += ", but wrote to standard output; set failsWhen.producesStdout: false to allow that"
 	case "producesStderr":
-		exit += ", but wrote to standard error; set failsWhen.producesStderr: false to allow that"
+		exit += ", but wrote to standard error; " + r.howToAllowStderr() + " to allow that"
 	}
 	return exit, r.Notes
+}
+
+func (r *Run) howToAllowStderr() string {
+	if r.EntryID != "" { // a crontab has no failsWhen
+		return "append 2>&1 to the command"
+	}
+	return "set failsWhen.producesStderr: false"
 }
 
 // causeInNote returns the cause that the first note of a run states, or "" if the note is about something else.

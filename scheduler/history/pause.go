@@ -32,6 +32,8 @@ type Pause struct {
 	Everywhere bool `json:"everywhere,omitempty"`
 	// Pattern: Job is a pattern, and the pause holds for all jobs that it covers, see Match.
 	Pattern bool `json:"pattern,omitempty"`
+	// EntryID is set by Pauses for an entry of a crontab among the configuration files. See SetEntries.
+	EntryID string `json:"entry,omitempty"`
 }
 
 // key distinguishes the job "a*" from the pattern "a*".
@@ -86,6 +88,7 @@ type Pauses struct {
 	patterns []ClusterPause          // those of cluster that are about many jobs
 	jobs     []string                // sorted, from the last Prune
 	prunedTo time.Time               // zero before the first Prune
+	entries  entryNames              // see SetEntries
 }
 
 // pauseKept is how long the ended pauses of a removed job are kept. It is the length of the longest pause, so a resume
@@ -141,6 +144,7 @@ func (s *Pauses) concernsJobs(p Pause) bool {
 // is in effect, but may not survive a restart.
 func (s *Pauses) Set(pause Pause) error {
 	err := s.change(func() {
+		pause = s.entries.resolve(pause)
 		s.end(pause.Job, pause.Since)
 		s.own[pause.Job] = pause
 		s.writer.put(key{bucketPauses, pause.Job}, pause)

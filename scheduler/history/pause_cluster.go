@@ -112,6 +112,7 @@ func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	pause.Everywhere = true
 	var p ClusterPause
 	err := s.change(func() {
+		pause = s.entries.resolve(pause)
 		known, ok := s.cluster[pause.key()]
 		p = ClusterPause{Pause: pause, Revision: max(known.Revision+1, uint64(max(0, pause.Since.UnixMilli()))), Over: over}
 		if ok {
@@ -132,6 +133,7 @@ func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
 	_ = s.change(func() {
 		for _, p := range pauses {
+			p.Pause = s.resolveReceived(p)
 			p.Earlier = tail(p.Earlier, earlierKept)
 			switch known, ok := s.cluster[p.key()]; {
 			case !ok && s.obsolete(p):

@@ -54,6 +54,8 @@ type Run struct {
 
 	// HostJob: the job belongs to Node alone. Jobs of that name on other nodes are other jobs.
 	HostJob bool `json:"host_job,omitempty"`
+	// EntryID is set for an entry of a crontab among the configuration files. See IsOtherEntry.
+	EntryID string `json:"entry,omitempty"`
 
 	// Owed: the firing could not run when it was due.
 	Owed bool `json:"owed,omitempty"`
@@ -163,8 +165,9 @@ type Missed struct {
 	// Once: one node of the cluster was to run the firing, so it was not missed if any node
 	// has run it. Otherwise the record is about Node alone.
 	Once bool `json:"once,omitempty"`
-	// HostJob is as in Run.
-	HostJob bool `json:"host_job,omitempty"`
+	// HostJob and EntryID are as in Run.
+	HostJob bool   `json:"host_job,omitempty"`
+	EntryID string `json:"entry,omitempty"`
 	// Manual: a manual start was refused, so Firing is only the time of the request. Read it with IsManual.
 	Manual bool `json:"manual,omitempty"`
 

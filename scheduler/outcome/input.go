@@ -50,7 +50,8 @@ type Job struct {
 	Chain string
 	// Scope is "" if one node runs the job for the cluster, and otherwise the name of this node.
 	Scope   string
-	HostJob bool // as in history.Run
+	HostJob bool   // as in history.Run
+	EntryID string // as in history.Run
 
 	Enabled        bool
 	DisabledReason string // why this machine cannot run it

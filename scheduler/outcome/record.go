@@ -23,7 +23,7 @@ type Record struct {
 func Miss(job Job, by Agent, v Decided) Record {
 	m := &history.Missed{
 		Job: job.Name, Firing: v.Firing, At: by.Now, Code: v.Code, Reason: v.Reason,
-		Node: by.Node, HostJob: job.HostJob, Once: job.Scope == "",
+		Node: by.Node, HostJob: job.HostJob, EntryID: job.EntryID, Once: job.Scope == "",
 	}
 	if !v.First.Equal(v.Firing) {
 		m.First = v.First
@@ -47,7 +47,7 @@ func (in *Input) newRun(trigger Trigger) *history.Run {
 		repeat = in.Asked.UTC()
 	}
 	return &history.Run{
-		ID: in.NewID, Job: in.Job.Name, HostJob: in.Job.HostJob, Trigger: string(trigger),
+		ID: in.NewID, Job: in.Job.Name, HostJob: in.Job.HostJob, EntryID: in.Job.EntryID, Trigger: string(trigger),
 		Firing: in.Firing.UTC(), Repeat: repeat, Attempt: in.Attempt,
 	}
 }

@@ -1,0 +1,61 @@
+package agent
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// removedPauses holds the pauses whose jobs were removed or renamed by the last change of the jobs. The work of such a
+// job often continues under a new name, to which the pause does not apply.
+type removedPauses []history.Pause
+
+// findRemovedPauses must be called before the new jobs are put into effect.
+func findRemovedPauses(db *history.DB, before, after []*scheduler.Job, now time.Time) (removed removedPauses) {
+	for _, old := range before {
+		pause, _ := db.Pause(old.Name)
+		if !pause.Active(now) || pause.Pattern {
+			continue
+		}
+		if !slices.ContainsFunc(after, func(job *scheduler.Job) bool { return inheritsPause(job, old, pause) }) {
+			removed = append(removed, pause)
+		}
+	}
+	return removed
+}
+
+// inheritsPause reports whether the pause of a job from the old configuration will apply to a job of the new one.
+func inheritsPause(job, old *scheduler.Job, pause history.Pause) bool {
+	if pause.EntryID != "" {
+		return job.EntryID == pause.EntryID
+	}
+	bothInMachineCrontabs := job.Crontab != nil && old.Crontab != nil
+	return job.Name == old.Name || bothInMachineCrontabs && job.Command.Line == old.Command.Line && entryOf(job) == entryOf(old)
+}
+
+// sameIdentities reports whether two lists have the same job names, and the same crontab entries under these names.
+func sameIdentities(before, after []*scheduler.Job) bool {
+	return slices.EqualFunc(before, after, func(a, b *scheduler.Job) bool { return a.Name == b.Name && a.EntryID == b.EntryID })
+}
+
+// warnings returns a warning for each pause that would still be in effect.
+func (r removedPauses) warnings(now time.Time) (warnings config.Diagnostics) {
+	for _, pause := range r {
+		if !pause.Active(now) {
+			continue
+		}
+		change := "was removed or renamed"
+		if pause.EntryID != "" {
+			change = "was removed, or its command has changed"
+		}
+		warnings = append(warnings, config.Diagnostic{
+			Severity: config.Warning, Job: pause.Job,
+			Message: "this paused job " + change + ", so the pause no longer applies",
+			Hint:    "if a job has taken its place and must not run, pause that job",
+		})
+	}
+	return warnings
+}

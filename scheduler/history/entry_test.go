@@ -1,0 +1,85 @@
+package history
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// crontabNode is a node with one crontab, whose lines are written as single letters.
+type crontabNode struct {
+	*DB
+	lines string
+}
+
+func newCrontabNode(lines string) *crontabNode {
+	n := &crontabNode{DB: NewMemoryWith(DefaultLimits(), func() time.Time { return minute(10) })}
+	n.load(lines)
+	return n
+}
+
+func (n *crontabNode) nameOf(entry rune) string {
+	return fmt.Sprint("crontab:", strings.IndexRune(n.lines, entry)+1)
+}
+
+func (n *crontabNode) load(lines string) {
+	n.lines = lines
+	ids := map[string]string{}
+	for _, entry := range lines {
+		ids[n.nameOf(entry)] = string(entry)
+	}
+	n.Pauses.SetEntries(ids)
+}
+
+func (n *crontabNode) expectPaused(t *testing.T, entries string) {
+	t.Helper()
+	for _, entry := range n.lines {
+		if _, paused := n.Pause(n.nameOf(entry)); paused != strings.ContainsRune(entries, entry) {
+			t.Errorf("in %s, paused is %t for %c", n.lines, paused, entry)
+		}
+	}
+}
+
+func TestPausesFollowTheirEntries(t *testing.T) {
+	n := newCrontabNode("abcde")
+	must(t, n.Pauses.Set(Pause{Job: n.nameOf('a'), Since: minute(1)}))
+	must(t, n.Pauses.Set(Pause{Job: n.nameOf('b'), Since: minute(1)}))
+	decide(t, n.DB, n.nameOf('c'), 1, 60)
+	decide(t, n.DB, n.nameOf('d'), 1, 60)
+	decide(t, n.DB, n.nameOf('e'), 2, 2)
+	for _, lines := range []string{"badce", "xbadce", "exyz", "", "edcba"} {
+		n.load(lines)
+		n.expectPaused(t, "abcd")
+	}
+}
+
+func TestPausesAmongNodesWithDifferentCrontabs(t *testing.T) {
+	old, edited := newCrontabNode("ab"), newCrontabNode("xab")
+	expectOnBoth := func(paused string) {
+		t.Helper()
+		edited.Pauses.Merge(old.Pauses.Cluster())
+		old.Pauses.Merge(edited.Pauses.Cluster())
+		old.expectPaused(t, paused)
+		edited.expectPaused(t, paused)
+	}
+	decide(t, old.DB, old.nameOf('a'), 1, 60)
+	expectOnBoth("a")
+	decide(t, edited.DB, edited.nameOf('x'), 2, 60)
+	expectOnBoth("ax")
+	decide(t, edited.DB, edited.nameOf('a'), 3, 3)
+	expectOnBoth("x")
+	old.load(edited.lines)
+	expectOnBoth("x")
+}
+
+// A node of version 0.6 returns a pause without its entry ID, and under the name with which it was sent.
+func TestPauseFromAnOlderNodeIsNotGivenToANewEntry(t *testing.T) {
+	n := newCrontabNode("ab")
+	decide(t, n.DB, n.nameOf('b'), 1, 60)
+	returned := n.Pauses.Cluster()
+	returned[0].EntryID = ""
+	n.load("xab")
+	n.Pauses.Merge(returned)
+	n.expectPaused(t, "b")
+}
