@@ -142,7 +142,7 @@ func (s subject) onHost(c api.Condition) api.Condition {
 	case s.NoQuorum && !s.PerHost:
 		awaited = "the cluster has a quorum"
 	}
-	if awaited != "" && c.Advice == afterFix {
+	if awaited != "" && strings.HasSuffix(c.Advice, afterFix) {
 		awaited += " and the cause is fixed"
 	}
 	if awaited != "" {

@@ -26,6 +26,8 @@ type Facts struct {
 	PerHost           bool            // each of its hosts decides and runs its own firings
 	Chained           bool            // it is part of a chain
 	Approval          bool            // needed only for another host's job, whose command is not known
+	MachineCrontab    bool            // it is an entry of the machine's crontabs
+	ConfigCrontab     bool            // it is an entry of a crontab among the configuration files
 	ToleratesFailures bool            // it has sla.maxConsecutiveFailures
 	Steps             func() []string // those that need its success; nil: not known
 	// Pause applies wherever the job runs. The pauses of single nodes of a cluster are in api.Job.PausedOn.

@@ -41,7 +41,7 @@ func (s subject) failure(run *api.Run) finding {
 	f := finding{since: run.FinishedAt, Condition: api.Condition{
 		Kind: api.ConditionFailing, Code: run.Outcome, Node: run.Node, RunID: run.ID, At: run.FinishedAt,
 		Detail: failureText(run.Node, cmp.Or(run.Cause, string(run.FailReason), run.Outcome)),
-		Advice: afterFix, Command: s.repeat(run),
+		Advice: s.failureAdvice(run), Command: s.repeat(run),
 	}}
 	if !run.RetryAt.IsZero() {
 		f.Detail += "; retry at " + instantText(run.RetryAt)

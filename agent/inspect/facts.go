@@ -24,6 +24,8 @@ func (s *survey) judge(out *api.Job, status *scheduler.JobStatus) health.Verdict
 		ToleratesFailures: job.SLA.MaxConsecutiveFailures > 0,
 		MinGrace:          s.local.Config().Health.MinGrace, Exempt: s.isExempt(job),
 	}
+	facts.MachineCrontab = job.Crontab != nil
+	facts.ConfigCrontab = job.EntryID != ""
 	if status.Chained {
 		facts.Steps = func() []string { return s.stepsAfter(status) }
 	}
