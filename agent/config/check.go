@@ -243,8 +243,10 @@ func (c checker) unknown(e entry, f *field) {
 		hint = "did you mean " + meant.spelled(d) + "?"
 	case f == fileKeys && jobKeys.key(e.key) != nil:
 		hint = "this key belongs to a job: indent it to the same level as the job's name"
+	case f == overrideKeys && slices.Contains(jobKeys.keyNames(d), e.key):
+		hint = "an override can set only " + andList(overridableKeys.keyNames(d)) + "; for other keys, move the entry to a YAML or HCL file"
 	case len(places) > 0:
-		hint = "this key belongs to " + c.nearestPlace(places)
+		hint = c.placeHint(places)
 	default:
 		guided = false
 		if len(names) <= 12 {
@@ -265,9 +267,9 @@ func (c checker) unknown(e entry, f *field) {
 	c.out.add(e.pos, problem)
 }
 
-// nearestPlace returns the path among places that shares the most leading keys with the current path. Inside a job,
-// the result is relative to the job.
-func (c checker) nearestPlace(places []string) string {
+// placeHint says where a misplaced key belongs. It chooses the path among places that shares the most leading keys with
+// the current path. Inside a job, the path is relative to the job.
+func (c checker) placeHint(places []string) string {
 	best, prefix := places[0], ""
 	for _, s := range c.path {
 		if s.entry > 0 {
@@ -278,10 +280,16 @@ func (c checker) nearestPlace(places []string) string {
 			best = places[i]
 		}
 	}
-	if strings.HasPrefix(prefix, "jobs.") {
-		return strings.TrimPrefix(best, "jobs.")
+	if !strings.Contains(best, ".") {
+		return "this key belongs at the top level of the file"
 	}
-	return best
+	if strings.HasPrefix(prefix, "jobs.") {
+		best = strings.TrimPrefix(best, "jobs.")
+	}
+	if !strings.Contains(best, ".") {
+		return "this key belongs at the same level as the job's command"
+	}
+	return "this key belongs to " + best
 }
 
 // plainKey reports whether text looks like a key, right or wrong. The equivalent regular

@@ -55,7 +55,8 @@ type Config struct {
 	Explanation *Explanation
 
 	origin      origin
-	lackingFile []*scheduler.Job // disabled because of a file, not of an account; see Sources.Starting
+	overrides   map[string][]Setting // what crontabs.overrides sets, by job name
+	lackingFile []*scheduler.Job     // disabled because of a file, not of an account; see Sources.Starting
 }
 
 // Health adjusts the rule by which a job that has not succeeded in time is overdue.

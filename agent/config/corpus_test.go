@@ -6,11 +6,11 @@ import (
 )
 
 // schemaPaths lists the paths of all keys, without indexes. anyKind keys have no
-// invalid value, and the keys of defaults are those of jobs.
+// invalid value, and the keys of defaults and of crontabs.overrides are those of jobs.
 func schemaPaths(f *field, prefix string, out []string) []string {
 	for _, k := range f.keys {
 		path := prefix + k.name
-		if k.kind == anyKind {
+		if k.kind == anyKind || f == overrideKeys && k == jobKeys.key(k.name) {
 			continue
 		}
 		out = append(out, path)

@@ -164,6 +164,9 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 			r.noCommand(e.commandAt, "write the command before the %")
 			continue
 		}
+		if found {
+			r.notePercentOnAlpine(e)
+		}
 		e.node, e.input = r.job(e, command), inputText(input)
 		jobs = append(jobs, *e)
 	}
@@ -179,7 +182,7 @@ func (r *crontabReader) noCommand(at pos, hint string) {
 	if r.kind == configCrontab || r.cronie() {
 		r.fail(at, "this entry has no command", hint)
 	} else {
-		r.warn(at, "", "this entry has no command", hint)
+		r.add(at, Diagnostic{Severity: Warning, Message: "this entry has no command", Hint: hint, Ignored: true})
 	}
 }
 

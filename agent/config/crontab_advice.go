@@ -118,3 +118,14 @@ func (r *crontabReader) adviseCommand(e *crontabEntry) {
 			"write the command on one line, or define the job in a YAML or HCL file")
 	}
 }
+
+// inputKey is the Diagnostic.Key of notes about the standard input of an entry.
+const inputKey = "input"
+
+// notePercentOnAlpine notes an unescaped % on Alpine, whose own cron passes the character to the shell.
+func (r *crontabReader) notePercentOnAlpine(e *crontabEntry) {
+	if len(r.host.Glob("/etc/alpine-release")) > 0 {
+		r.note(e.commandAt, inputKey, "unlike BusyBox's crond, the agent ends the command at the first %, and passes the rest as standard input",
+			`write \% for a literal %`)
+	}
+}

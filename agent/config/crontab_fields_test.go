@@ -161,7 +161,7 @@ func TestMailOfCronie(t *testing.T) {
 	const text = "DOMAIN=example.org\nMAILTO=$USER@${DOMAIN},ops$UNSET\nMAILFROM=cron-$LOGNAME@$DOMAIN\n@daily -n  x\n"
 	cfg, diags := loadUserCrontab(t, cronieRoot, text)
 	j := jobNamed(t, cfg, "alice:x")
-	if len(diags) > 0 || j.Command.Line != "x" || j.OnSuccess != nil {
+	if len(diags) > 0 || j.Command.Line != "x" || !j.OnSuccess.CronMail.OnlyNonzeroExit {
 		t.Fatalf("%+v, %v", j, diags)
 	}
 	if m := j.OnFailure.CronMail; !slices.Equal(m.To, []string{"alice@example.org", "ops"}) || m.From != "cron-alice@example.org" {

@@ -49,6 +49,8 @@ func (jr *jobReader) crontabs(s *entry, defaults *node) []rawJob {
 	}
 	m.path(s.value.get("users"), "crontabs.users", userCrontab)
 	m.addJobs()
+	m.applyOverrides(s.value.get("overrides"))
+	m.acceptSystemdGuards()
 	return m.jobs
 }
 
@@ -145,17 +147,27 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 	*m.collector = outer
 	for _, d := range found.list {
 		if d.Severity != Note {
-			d.Severity, d.Ignored, d.Job = Warning, d.Severity == Error, "" // the job has no final name yet
+			d.Ignored = d.Ignored || d.Severity == Error
+			d.Severity = Warning
+			d.Job = "" // the job has no final name yet
 			m.add(d.at, d)
-		} else if d.File != path { // a note about the machine
+		} else if d.File != path || d.Key == inputKey { // the other notes describe what cron does too
 			m.add(d.at, d)
 		}
 	}
 	if found.errors > 0 && m.host.Debian() {
-		m.ignore(path, "this crontab is not used: like Debian's cron, the agent ignores the whole file if it has an error", "correct the error")
+		m.ignore(path, "this crontab is not used: like Debian's cron, the agent ignores the whole file if it has an error", correctionHint(found.list.Errors()[0]))
 		return
 	}
 	m.jobs = append(m.jobs, jobs...)
+}
+
+// correctionHint repeats the error for which a crontab is ignored, because an alert may contain only this hint.
+func correctionHint(first Diagnostic) string {
+	if first.Line == 0 {
+		return first.Message
+	}
+	return "correct line " + strconv.Itoa(first.Line) + ": " + first.Reason()
 }
 
 // ignore warns that the jobs at a path do not run.

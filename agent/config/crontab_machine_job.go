@@ -49,9 +49,8 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	job.Crontab = &scheduler.Crontab{Root: root, Input: e.input}
 	m.addSession(job.Crontab, as, user)
 	if job.RunAs != nil {
-		if job.OnFailure = m.mailHooks(e, vars, job.RunAs); !e.quiet {
-			job.OnSuccess = job.OnFailure
-		}
+		job.OnFailure = m.mailHooks(e, vars, job.RunAs)
+		job.OnSuccess = job.OnFailure
 	}
 	return raw
 }

@@ -335,3 +335,38 @@ func TestDefaultsThatMissCrontabEntries(t *testing.T) {
 		})
 	}
 }
+
+// Each ignored part becomes a problem, and any of them may be the only one in a message.
+func TestIgnoredPartsOfACrontabNameTheLineAndTheError(t *testing.T) {
+	for line, says := range map[string]string{
+		"15 3 * * * /bin/dump":  "no user column",
+		"15 3 * * * bob dump":   `no account "bob"`,
+		"61 3 * * * alice dump": "61",
+		"15 3 * * alice dump":   "no command",
+		"15 3 * * * dump":       "no command",
+	} {
+		dir := directoryWith(t, map[string]string{"crontab": "@daily alice x\n" + line + "\n", "cron.d/a": "", "users/alice": ""})
+		_, diags := loadMachine(t, dir, berlinRoot, "")
+		if len(diags) == 0 {
+			t.Errorf("%s: no warning", line)
+		}
+		for _, d := range diags {
+			namesLine := d.Line == 2 || strings.Contains(d.Hint, "line 2")
+			if !d.Ignored || !namesLine || !strings.Contains(d.Reason(), says) {
+				t.Errorf("%s: ignored is %t in %v", line, d.Ignored, d)
+			}
+		}
+	}
+}
+
+func TestPercentIsNotedOnAlpine(t *testing.T) {
+	const text = "@daily dump $(date +\\%F)\n@daily copy $(date +%F)\n"
+	alpine := cronieRoot
+	alpine.files = map[string]string{"/etc/alpine-release": "3.20.0"}
+	if _, diags := loadUserCrontab(t, alpine, text); len(diags) != 1 || diags[0].Severity != Note || diags[0].Line != 2 {
+		t.Errorf("on Alpine: %v", diags)
+	}
+	if _, diags := loadUserCrontab(t, cronieRoot, text); len(diags) > 0 {
+		t.Errorf("with cronie: %v", diags)
+	}
+}

@@ -124,7 +124,7 @@ func (r *crontabReader) takeUsers(least firstWord) {
 		case !userName().MatchString(word) && !(r.kind == systemCrontab && r.isLogin(word)):
 			r.fail(e.commandAt, "this entry has no user column", "write the account between the time fields and the command, as in /etc/crontab")
 		case rest == "":
-			r.noCommand(e.commandAt, "write the command after the account "+quote(word))
+			r.noCommand(e.commandAt, quote(word)+" is read as the account: write five time fields, the account and the command")
 		default:
 			e.user = &node{pos: e.commandAt, text: word}
 			e.commandAt = e.commandAt.moved(len(e.command) - len(rest))

@@ -117,7 +117,7 @@ func (c *Config) Definition(name string) (Definition, bool) {
 	}
 	job := c.Jobs[i]
 	if job.Crontab != nil {
-		return entryDefinition(job), true
+		return entryDefinition(job, c.overrides[name]), true
 	}
 	l := c.origin.replay()
 	var files []*file
@@ -137,7 +137,7 @@ func (c *Config) Definition(name string) (Definition, bool) {
 }
 
 // entryDefinition describes an entry of this machine's crontabs, whose text is not retained, by the keys of a job.
-func entryDefinition(job *scheduler.Job) Definition {
+func entryDefinition(job *scheduler.Job, overrides []Setting) Definition {
 	d := Definition{Job: job, Origin: Origin{File: job.Crontab.Root}}
 	d.add("command", job.Command.Line, false)
 	d.add("schedule", job.ScheduleText, false)
@@ -151,6 +151,7 @@ func entryDefinition(job *scheduler.Job) Definition {
 	if job.WorkingDirectory != "" {
 		d.add("workingDirectory", job.WorkingDirectory, false)
 	}
+	d.Settings = append(d.Settings, overrides...)
 	return d
 }
 

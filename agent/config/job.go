@@ -43,12 +43,7 @@ func (jr *jobReader) build(r *rawJob) *scheduler.Job {
 	if b.bundled() {
 		b.job.Version = b.own.src.bundle.Version
 	}
-	b.overlay(b.all, jobKeys, "", b.job)
-	for i := range b.all.entries {
-		if e := &b.all.entries[i]; !e.value.bad {
-			b.key(e.key, e.value)
-		}
-	}
+	b.readKeys()
 	b.replacedLists()
 	b.zone()
 	b.schedule()
@@ -71,6 +66,16 @@ func (jr *jobReader) build(r *rawJob) *scheduler.Job {
 		b.warnWithheld()
 	}
 	return b.job
+}
+
+// readKeys stores and checks each key that the job sets.
+func (b *jobBuilder) readKeys() {
+	b.overlay(b.all, jobKeys, "", b.job)
+	for i := range b.all.entries {
+		if e := &b.all.entries[i]; !e.value.bad {
+			b.key(e.key, e.value)
+		}
+	}
 }
 
 func (b *jobBuilder) name(n *node) {

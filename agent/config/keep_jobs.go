@@ -18,6 +18,7 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out.StartingDeadline = old.StartingDeadline
 	out.lackingFile = old.lackingFile
 	out.origin = old.origin
+	out.overrides = old.overrides
 
 	files := slices.Concat(c.Files, old.Files)
 	slices.Sort(files)

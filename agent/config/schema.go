@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // valueKind is the type of a key's value.
@@ -187,6 +189,11 @@ func (f *field) orSeveral() *field {
 // without returns a mapping with the keys of f except the named ones.
 func (f *field) without(names ...string) *field {
 	return object(f.name, slices.DeleteFunc(slices.Clone(f.keys), func(k *field) bool { return slices.Contains(names, k.name) })...)
+}
+
+// only returns a mapping with the named keys of f.
+func (f *field) only(names ...string) *field {
+	return object(f.name, lists.Map(names, f.key)...)
 }
 
 // compound returns the list or mapping form of an eitherKind, and otherwise f itself.

@@ -22,6 +22,9 @@ type CronMail struct {
 	ContentType string   // "" is plain text in UTF-8
 	Variables   []string // of the run, shown in the headers: NAME=value
 
+	// OnlyNonzeroExit is cronie's option -n. As in cronie, the exit code decides, regardless of the job's failsWhen.
+	OnlyNonzeroExit bool
+
 	// The account whose job it is, which also runs sendmail.
 	Login, Home string
 	UID, GID    *uint32 // nil: the agent's own
@@ -45,7 +48,8 @@ func sendmailPath() string {
 
 func (c *CronMail) prepare(o *outgoing) (sender, error) {
 	report := o.report
-	if report.Stdout.Text == "" {
+	exitedWithZero := report.ExitCode != nil && *report.ExitCode == 0
+	if report.Stdout.Text == "" || c.OnlyNonzeroExit && exitedWithZero {
 		return nil, nil
 	}
 	subject := c.subject(report)

@@ -75,6 +75,21 @@ func TestCronMailNeedsOutput(t *testing.T) {
 	}
 }
 
+// failsWhen can turn any exit code into a success, but cronie's option -n still goes by the exit code.
+func TestCronMailOnlyForANonzeroExit(t *testing.T) {
+	for code, wantMail := range map[int]bool{0: false, 1: true} {
+		record := fakeSendmail(t, "0")
+		success := cronReport("text")
+		success.ExitCode = &code
+		b := newBench(t, Config{})
+		b.send(&Hooks{CronMail: &CronMail{To: []string{"root"}, OnlyNonzeroExit: true}}, success)
+		b.wantNoFailure(t)
+		if _, err := os.Stat(record); (err == nil) != wantMail {
+			t.Errorf("exit code %d: want a mail: %t, got %v", code, wantMail, err)
+		}
+	}
+}
+
 // Where there is no sendmail the server of the defaults gets the mail. It cannot know the
 // accounts of this machine.
 func TestCronMailWithoutSendmail(t *testing.T) {

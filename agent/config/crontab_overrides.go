@@ -1,0 +1,119 @@
+package config
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// overridableKeys are the job keys that crontabs.overrides can set.
+var overridableKeys = jobKeys.only("description", "concurrencyPolicy", "executionTimeout", "failsWhen", "sla")
+
+// overrideKeys is one item of crontabs.overrides.
+var overrideKeys = object("", append([]*field{
+	listOf("jobs", text("")).need().limits("`*` matches any text").doc("the names of the entries to change"),
+}, overridableKeys.keys...)...)
+
+// maxOverridePatterns limits the patterns of all overrides together, because each is compared with every entry.
+const maxOverridePatterns = 1000
+
+// override is one item of crontabs.overrides.
+type override struct {
+	patterns []*node
+	settings *node // a mapping with overridableKeys
+}
+
+// applyOverrides applies crontabs.overrides to the entries, which must have their final names.
+func (m *machineCrontabs) applyOverrides(section *node) {
+	overrides := m.readOverrides(section)
+	if len(overrides) == 0 || m.errors > 0 { // an invalid value would be reported again for each entry
+		return
+	}
+	settings := map[string]*node{} // by job name
+	for _, entry := range m.jobs {
+		settings[entry.job.Name] = nil
+	}
+	for _, o := range overrides {
+		for _, pattern := range o.patterns {
+			m.mergeIntoMatches(settings, pattern, o.settings)
+		}
+	}
+
+	m.cfg.overrides = map[string][]Setting{}
+	for _, entry := range m.jobs {
+		if own := settings[entry.job.Name]; own != nil {
+			m.override(entry, own)
+			m.cfg.overrides[entry.job.Name] = overriddenSettings(entry.job, own)
+		}
+	}
+}
+
+// readOverrides reads and checks the items of crontabs.overrides.
+func (m *machineCrontabs) readOverrides(section *node) (overrides []override) {
+	patternCount := 0
+	for _, item := range section.elements() {
+		patterns := item.get("jobs")
+		if !patterns.is(list) {
+			continue // The checker has reported the item.
+		}
+		if len(patterns.items) == 0 {
+			m.fail(patterns.pos, "crontabs.overrides.jobs", "jobs is an empty list", `list the names of entries, or "*" for all entries`)
+		}
+		patternCount += len(patterns.items)
+		if patternCount > maxOverridePatterns {
+			m.fail(patterns.pos, "crontabs.overrides.jobs", "the overrides have more than 1,000 patterns in total", "use * to match several entries")
+			return nil
+		}
+
+		settings := item.clone()
+		settings.entries = slices.DeleteFunc(settings.entries, func(e entry) bool { return overridableKeys.key(e.key) == nil })
+		m.checkOverride(settings)
+		overrides = append(overrides, override{patterns.items, settings})
+	}
+	return overrides
+}
+
+// checkOverride checks the values of an override even if it matches no entry. Otherwise a later edit of a crontab
+// could make the whole configuration invalid.
+func (m *machineCrontabs) checkOverride(settings *node) {
+	m.override(rawJob{own: mappingOf(settings.pos), job: new(m.defaultJob)}, settings)
+
+	stderr := settings.get("failsWhen").get("producesStderr")
+	if enabled, _ := parseBool(textOr(stderr, "")); enabled {
+		m.warn(stderr.pos, "crontabs.overrides.failsWhen.producesStderr",
+			spell(stderr, "producesStderr")+" has no effect: as in cron, the standard error of an entry is part of its standard output",
+			"to treat any output as a failure, set "+spell(stderr, "producesStdout"))
+	}
+}
+
+// mergeIntoMatches merges the settings of an override into the settings of each entry that matches a pattern.
+func (m *machineCrontabs) mergeIntoMatches(byName map[string]*node, pattern, settings *node) {
+	matched := false
+	for name, earlier := range byName {
+		if history.Match(pattern.text, name) {
+			byName[name] = merged(earlier, settings, overridableKeys)
+			matched = true
+		}
+	}
+	if !matched {
+		hint := suggest(m.collector, pattern.text, byName, "entries are named FILE:PROGRAM; yacron2 config show lists them")
+		m.note(pattern.pos, "crontabs.overrides.jobs", quote(pattern.text)+" does not match any entry in the machine's crontabs", hint)
+	}
+}
+
+// override adds settings to an entry that has already been built.
+func (m *machineCrontabs) override(entry rawJob, settings *node) {
+	b := &jobBuilder{m.jobReader, &entry, settings}
+	b.readKeys()
+	for _, e := range settings.entries {
+		entry.own.set(e) // for config show
+	}
+}
+
+// overriddenSettings lists the overridden keys of an entry for its Definition.
+func overriddenSettings(job *scheduler.Job, settings *node) []Setting {
+	d := Definition{Job: job}
+	walk("", overridableKeys, settings, d.addValue)
+	return d.Settings
+}

@@ -1,0 +1,80 @@
+package config
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// loadOverrides loads one user crontab. overrides is the content of the list in YAML's flow style.
+func loadOverrides(t *testing.T, host testHost, crontab, overrides string) (*Config, Diagnostics) {
+	t.Helper()
+	dir := directoryWith(t, map[string]string{"alice": crontab})
+	text := "crontabs: {users: " + dir + ", overrides: [" + overrides + "]}\njobs: [{name: own, command: x, schedule: '@daily'}]\n"
+	return Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: host})
+}
+
+func TestOverridesChangeOnlyTheGivenKeys(t *testing.T) {
+	const crontab = "@daily dump\n@daily index\n"
+	cfg, diags := loadOverrides(t, berlinRoot, crontab, `
+  {jobs: ["*"], executionTimeout: 1h, failsWhen: {exceptCodes: [3, 1]}, sla: {maxRuntimeSeconds: 60}},
+  {jobs: ["*:dump"], executionTimeout: 2h, failsWhen: {producesStdout: true}, sla: {maxConsecutiveFailures: 2}},
+  {jobs: ["alice:dump"], concurrencyPolicy: Forbid, description: See the wiki}`)
+	if len(diags) > 0 {
+		t.Fatal(diags)
+	}
+
+	dump := jobNamed(t, cfg, "alice:dump")
+	if dump.ExecutionTimeout != 2*time.Hour || dump.ConcurrencyPolicy != scheduler.Forbid || dump.Description != "See the wiki" {
+		t.Errorf("the later overrides do not take precedence: %+v", dump)
+	}
+	if f := dump.FailsWhen; !slices.Equal(f.ExceptCodes, []int{1, 3}) || !f.ProducesStdout || !f.NonzeroReturn {
+		t.Errorf("failsWhen is not merged: %+v", f)
+	}
+	if want := (scheduler.SLA{MaxRuntime: time.Minute, MaxConsecutiveFailures: 2}); dump.SLA != want {
+		t.Errorf("sla is %+v, want %+v", dump.SLA, want)
+	}
+	if dump.OnSuccess.CronMail == nil || dump.OnFailure.CronMail == nil {
+		t.Error("the entry has lost its mail")
+	}
+	if index := jobNamed(t, cfg, "alice:index"); index.ExecutionTimeout != time.Hour || index.FailsWhen.ProducesStdout {
+		t.Errorf("an entry has the settings of a different entry: %+v", index)
+	}
+	if plain, _ := loadOverrides(t, berlinRoot, crontab, ""); cfg.JobSetID != plain.JobSetID {
+		t.Error("the overrides have changed a job that is not a crontab entry")
+	}
+
+	shown, _ := cfg.Definition("alice:dump")
+	for _, want := range []Setting{{Key: "executionTimeout", Text: "2h"}, {Key: "failsWhen.exceptCodes", Text: "[3, 1]"}} {
+		if !slices.Contains(shown.Settings, want) {
+			t.Errorf("the definition lacks %v: %v", want, shown.Settings)
+		}
+	}
+}
+
+func TestMistakesInOverrides(t *testing.T) {
+	for name, c := range map[string]struct {
+		override string
+		severity Severity
+		says     string
+	}{
+		"misspelled name":        {`{jobs: ["alice:dupm"]}`, Note, "did you mean alice:dump?"},
+		"job from a YAML file":   {`{jobs: [own]}`, Note, "does not match any entry"},
+		"no patterns":            {`{jobs: []}`, Error, "empty list"},
+		"too many patterns":      {`{jobs: [` + strings.Repeat("x,", maxOverridePatterns) + `x]}`, Error, "1,000 patterns"},
+		"invalid without match":  {`{jobs: [x], executionTimeout: -1}`, Error, "above 0"},
+		"invalid and overridden": {`{jobs: ["*"], failsWhen: {exceptCodes: [0]}}, {jobs: ["*"], failsWhen: {exceptCodes: [1]}}`, Error, "1 to 255"},
+		"other job key":          {`{jobs: ["*"], user: root}`, Error, "an override can set only"},
+		"standard error":         {`{jobs: ["*"], failsWhen: {producesStderr: true}}`, Warning, "set producesStdout"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, diags := loadOverrides(t, berlinRoot, "@daily dump\n", c.override)
+			if len(diags) != 1 || diags[0].Severity != c.severity || diags[0].Line != 1 || !strings.Contains(diags[0].Reason(), c.says) {
+				t.Errorf("want one %s with %q, got %v", c.severity, c.says, diags)
+			}
+		})
+	}
+}

@@ -1,0 +1,97 @@
+//go:build unix
+
+package agentsim
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// setMachineEntry gives the victim one crontab entry, which is due every minute and has the given settings.
+func (f *fleet) setMachineEntry(command string, settings object) {
+	n := f.victim
+	settings["jobs"] = []string{"chores:*"}
+	n.writeText(crontabFile, fmt.Sprintf("MAILTO=\"\"\nSHELL=%s\n%s %s %s\n", n.file(programFile), everyMinute, filepath.Base(accountFile), command))
+	n.write("crontabs.yaml", object{"crontabs": object{"system": []string{n.file(crontabFile)}, "overrides": []object{settings}}})
+	testutil.Must(f.t, n.reload())
+}
+
+func TestOverridesDecideTheHealthOfAnEntry(t *testing.T) {
+	inPlaces(t, "single confined", func(f *fleet) {
+		entry := f.victim.name + " chores:job"
+		f.setOnlyJob(object{"schedule": notDue, "command": "0"})
+		f.setMachineEntry(failsSoon, object{})
+		f.expectOpen(90*time.Second, "failure "+entry)
+		for _, p := range get[[]api.OpenProblem](cmp.Or(f.spare, f.victim), "/problems") {
+			if !strings.Contains(p.Repair, "crontabs.overrides") {
+				f.t.Errorf("the advice does not name the setting: %s", p.Repair)
+			}
+		}
+
+		f.setMachineEntry(failsSoon, object{"failsWhen": object{"exceptCodes": []int{1}}})
+		f.expectOpen(2 * time.Minute)
+
+		f.setMachineEntry(lastsAnHour, object{"concurrencyPolicy": "Forbid", "sla": object{"maxRuntimeSeconds": 30}})
+		if f.spare == nil { // A single agent does not name itself in this problem.
+			entry = "chores:job"
+		}
+		f.expectOpen(8*time.Minute, api.CodeSLA+" "+entry)
+	})
+}
+
+// writeSharedCrontab writes a crontab among the configuration files, with one entry for each command.
+func (n *node) writeSharedCrontab(schedule string, commands ...string) {
+	var text string
+	for _, command := range commands {
+		text += schedule + " " + command + "\n"
+	}
+	n.writeText("crontab", text)
+}
+
+// startsOf counts the runs of a command on all nodes.
+func (f *fleet) startsOf(command string) (count int) {
+	f.locked(func() {
+		for _, p := range f.processes {
+			if p.command == command {
+				count++
+			}
+		}
+	})
+	return count
+}
+
+func TestPauseStaysWithItsCommandDuringARollout(t *testing.T) {
+	const added, backup, billing = "+101", "+102", "+103" // without a sign, they would look like a time field
+	inPlaces(t, "single voter lease", func(f *fleet) {
+		for _, n := range f.hosts {
+			n.writeSharedCrontab(everyMinute, backup, billing)
+		}
+		f.setOnlyJob(object{"schedule": notDue, "command": "0"})
+		sleep(10 * time.Second)
+		f.victim.mustPost("/jobs/crontab:2/pause?scope=cluster", api.PauseRequest{})
+
+		for _, n := range f.hosts {
+			before := f.startsOf(backup)
+			n.shutDown()
+			n.writeSharedCrontab(everyMinute, added, backup, billing)
+			n.start()
+			sleep(2 * time.Minute)
+			if f.startsOf(backup) == before || f.startsOf(billing) > 0 {
+				f.t.Fatalf("after the edit on %s, the pause applies to the wrong command", n)
+			}
+		}
+
+		f.victim.mustPost("/jobs/crontab:3/resume?scope=cluster", nil)
+		sleep(time.Minute)
+		if got := f.startsOf(billing); got != 1 {
+			f.t.Errorf("the resumed command ran %d times in a minute", got)
+		}
+	})
+}
