@@ -34,7 +34,7 @@ func TestBackupAndRestore(t *testing.T) {
 		c.awaitRestored(started.RunID)
 	}
 
-	testutil.Must(t, os.Remove(c.path(nodes[0], "/etc/yacron2-deploy-key")))
+	testutil.Must(t, os.Remove(c.path(workstation, "deploy-key")))
 	c.follow(workstation, readSection(t, "backup.md", "The signing key is lost")...)
 	// A new node verifies the applied version, and has only the new key.
 	c.follow(workstation, readSection(t, "backup.md", "Make a backup")...)

@@ -8,7 +8,8 @@
 //
 // Every indented code block of a guide runs in "sh -e" and must succeed. A YAML block whose
 // first line is a comment with a path in /etc is written to that path on every node, with
-// the node's name and yacron-a swapped. A block after the comment
+// the node's name and yacron-a swapped. A path in jobs/ is written to the workstation.
+// A block after the comment
 //
 //	<!-- prints: REGEXP -->
 //

@@ -23,7 +23,10 @@ import (
 // arguments to machines.systemctl, and waits until that is done.
 const prelude = `
 exec 3>&1 1>&2
-ssh() (cd "$ROOT/$1"; shift; eval "$*")
+ssh() (
+	if [ "$1" = -fNL ]; then exec ln -s "$ROOT/$3/${2#*:}" "${2%%:*}"; fi # a forwarded socket
+	cd "$ROOT/$1"; shift; eval "$*"
+)
 scp() { cp $(echo "$*" | sed "s|\([a-z-]*\):|$ROOT/\1/|"); }
 systemctl() { echo "${PWD##*/} $*" >&3; read -r _; }
 yacron2() {
@@ -42,7 +45,7 @@ var (
 	nodes      = []string{"yacron-a", "yacron-b", "yacron-c"}
 	systemPath = regexp.MustCompile(`/(etc|run|usr/bin|var)/`)
 	hostName   = regexp.MustCompile(`[$\w-]+\.example\.org`)
-	fileName   = regexp.MustCompile(`^# (/etc/\S+)\n`)
+	fileName   = regexp.MustCompile(`^# ((?:/etc|jobs)/\S+)\n`)
 )
 
 // machines are the workstation and the nodes that the pages describe.
@@ -103,11 +106,15 @@ func (m *machines) distribute(name, content string) {
 	}
 }
 
-// configure adapts a YAML block to each node and writes it there.
+// configure adapts a YAML block to each node and writes it there. A file with a relative path goes to the workstation.
 func (m *machines) configure(b block) {
 	name := fileName.FindStringSubmatch(b.text)
 	if name == nil {
 		m.t.Fatalf("%s: the YAML block does not name its file", b.heading)
+	}
+	if !strings.HasPrefix(name[1], "/") {
+		testutil.Must(m.t, os.WriteFile(m.path(workstation, name[1]), []byte(b.text), 0o600))
+		return
 	}
 	for _, node := range m.nodes {
 		text := strings.NewReplacer(nodes[0], node, node, nodes[0], "0.0.0.0", node+".example.org").Replace(b.text)

@@ -42,11 +42,14 @@ func TestCluster(t *testing.T) {
 func TestReadme(t *testing.T) {
 	testutil.LongCluster(t)
 	t.Parallel()
-	// The test has built its binary already, and agent -dev needs a fixed port.
-	blocks := slices.DeleteFunc(readGuide(t, "../README.md"), func(b block) bool { return strings.Contains(b.text, "agent -dev") })
+	// The commands of the introduction build the program, or run until they are interrupted.
+	isIntroduction := func(b block) bool { return b.heading == "yacron2" && b.language == "sh" }
+	blocks := slices.DeleteFunc(readGuide(t, "../README.md"), isIntroduction)
 	for _, node := range nodes {
 		short := strings.TrimPrefix(node, "yacron-")
-		replaceText(blocks, " "+short+" ", " "+node+" ")
+		for _, end := range []string{" ", "\n", ":/"} {
+			replaceText(blocks, " "+short+end, " "+node+end)
+		}
 		replaceText(blocks, " "+short+":9443", " "+node+".example.org:9443")
 	}
 	m := newMachines(t, testcluster.Binary(t))
