@@ -55,7 +55,7 @@ func (n *Node) searchChange(job string, base version, later []version) api.JobCh
 		if !ok {
 			continue // A later version may have brought the job back.
 		}
-		keys := slices.DeleteFunc(config.ChangedSettings(before, after), func(key string) bool { return key == "description" })
+		keys := slices.DeleteFunc(config.ChangedSettings(before, after), config.IsInformational)
 		if len(keys) > 0 {
 			return api.JobChange{Version: v.Version, Time: api.At(v.Time), Changed: keys, Key: v.Fingerprint(), Signer: v.signer, Note: v.Note}
 		}

@@ -64,6 +64,14 @@ func ChangedSettings(before, after Definition) (keys []string) {
 	return keys
 }
 
+// IsInformational reports whether a key from ChangedSettings is only shown to people, so that a change of
+// the key cannot make the job fail.
+func IsInformational(key string) bool {
+	name, _, _ := strings.Cut(key, ".")
+	k := jobKeys.key(name)
+	return k != nil && k.info
+}
+
 // Define reads the jobs of a configuration. It skips the other sections, and does not look at accounts, secret
 // files or variables, so it gives the same result on every machine. The result is nil if there are errors.
 func Define(sources Sources) ([]Definition, Diagnostics) {

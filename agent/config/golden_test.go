@@ -126,7 +126,7 @@ func TestGolden(t *testing.T) {
 				if *update {
 					cases[i].want = got
 				} else if got != c.want {
-					t.Errorf("got:\n%s\n\nwant:\n%s", got, c.want)
+					t.Errorf("got:\n%s\n\nwant:\n%s\n\nIf the change is intended, run the test with -update.", got, c.want)
 				}
 			})
 		}

@@ -66,6 +66,8 @@ type field struct {
 	pairs        bool // a list of {key, value} that is merged by key, and that HCL writes as an object
 	whole        bool // of durationKind: without fractions of a second
 
+	info bool // the value is only shown to people, and does not affect what a job does
+
 	aliases []string // names in other programs, used only for suggestions
 
 	fallback *string // the value if the key is absent; nil: none, or not one text
@@ -179,6 +181,12 @@ func (f *field) doc(about string) *field   { f.page.About = about; return f }
 func (f *field) limits(text string) *field { f.page.Limits = text; return f }
 func (f *field) absent(text string) *field { f.page.Absent = text; return f }
 func (f *field) inID(text string) *field   { f.page.ID = text; return f }
+
+// informational marks a key of a job that is only shown to people. Nodes need not agree on such a key.
+func (f *field) informational() *field {
+	f.info = true
+	return f.inID("no")
+}
 
 // orSeveral allows a list of the values of an eitherKind.
 func (f *field) orSeveral() *field {
