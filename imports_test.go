@@ -155,6 +155,7 @@ var testsMayImport = map[string][]string{
 	"agent":             {"ui", "test/realstore", "internal/exposition", "test/openapi"},
 	"agent/alarm":       {"scheduler/schedule"},
 	"agent/confine":     {"agent/alarm"},
+	"agent/hostjobs":    {"agent/config"},
 	"agent/httpapi":     {"test/openapi"},
 	"test/openapi":      {"api"},
 	"tools/confdoc":     {"tools/hclform", "scheduler/report", "scheduler/run/cgroup"},

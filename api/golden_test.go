@@ -184,7 +184,7 @@ func TestGolden(t *testing.T) {
 				t.Fatal(err)
 			}
 			if !bytes.Equal(pretty.Bytes(), want) {
-				t.Errorf("got %s\nwant %s", pretty.Bytes(), want)
+				t.Errorf("got %s\nwant %s\nIf the change is intended, run the test with -update.", pretty.Bytes(), want)
 			}
 			if test.read == nil {
 				return

@@ -94,7 +94,7 @@ func golden(t *testing.T, name, text string) {
 		t.Fatal(err)
 	}
 	if text != string(want) {
-		t.Errorf("%s: got\n%s\nwant\n%s", path, text, want)
+		t.Errorf("%s: got\n%s\nwant\n%s\nIf the change is intended, run the test with -update.", path, text, want)
 	}
 }
 
