@@ -76,7 +76,7 @@ func Open(dir, node string, lockWait time.Duration) (*File, Content, error) {
 	case err == nil:
 		return f, c, nil
 	case errors.Is(err, ErrLocked):
-		err = fmt.Errorf("%w (waited %v; stop the other agent, or give each its own data directory)", err, lockWait)
+		err = fmt.Errorf("%w (waited %v; %s)", err, lockWait, boltfile.LockedHint)
 	}
 	return nil, Content{}, errors.Join(explain(f.path, err), f.Close())
 }

@@ -26,6 +26,11 @@ var (
 	ErrDamaged = errors.New("damaged")
 )
 
+// LockedHint tells the operator how to resolve ErrLocked. It must not suggest a second data directory: during a
+// rolling update, both agents would then run every job.
+const LockedHint = "stop the other agent first; a deployment must stop the old container before it starts the new one, " +
+	"for example with the strategy Recreate in Kubernetes"
+
 // Guard calls do, and converts the panics and memory faults of a corrupt file into ErrDamaged.
 func Guard(do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))

@@ -83,7 +83,7 @@ func OpenFile(cfg FileConfig) (*DB, error) {
 func withHint(err error) error {
 	switch {
 	case errors.Is(err, ErrLocked):
-		return fmt.Errorf("%w (stop the other agent, or give each agent its own data directory)", err)
+		return fmt.Errorf("%w (%s)", err, boltfile.LockedHint)
 	case errors.Is(err, ErrDamaged), errors.Is(err, bolterrors.ErrVersionMismatch):
 		return fmt.Errorf("%w (move the file away: the agent then creates a new one, without the earlier runs and pauses)", err)
 	}

@@ -240,7 +240,7 @@ func TestLockedFile(t *testing.T) {
 	defer f.Close()
 	cfg := DefaultFileConfig(path)
 	cfg.LockWait = 0
-	if _, err := OpenFile(cfg); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), "stop the other agent") {
+	if _, err := OpenFile(cfg); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), "stop the other agent first") {
 		t.Errorf("error %v", err)
 	}
 }
