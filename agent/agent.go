@@ -19,6 +19,7 @@ import (
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/agent/watch"
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -61,6 +62,8 @@ type Agent struct {
 
 	reloaded  chan struct{} // wakes the self-reports
 	quiescing atomic.Bool   // for probes
+	contacted atomic.Bool   // see firstContact
+	hurry     chan struct{} // signalled by CancelRunning
 	stopping  sync.Once
 	stopErr   error
 }
@@ -96,7 +99,10 @@ func New(opts Options) (*Agent, error) {
 	if previous == nil {
 		previous = leftBehind(b.log, dataDir)
 	}
-	a := &Agent{base: b, seen: seen, leftover: left, previous: previous, change: newChanMutex(), reloaded: make(chan struct{}, 1)}
+	a := &Agent{
+		base: b, seen: seen, leftover: left, previous: previous,
+		change: newChanMutex(), reloaded: make(chan struct{}, 1), hurry: make(chan struct{}, 1),
+	}
 	if err := a.wire(cfg); err != nil {
 		defer a.logs.Close()
 		return nil, errors.Join(err, a.down.unwind(context.Background()))
@@ -229,7 +235,7 @@ func (a *Agent) Stop(ctx context.Context) error {
 	return a.stopErr
 }
 
-// stopLimit is how long the components may take to stop after the last job has ended.
+// stopLimit is how long the components may take to stop after the last job has ended, not counting storeWait.
 const stopLimit = reportStopLimit + 5*time.Second
 
 // ErrStopHangs means that Stop timed out. The process must exit; the next agent recovers as it would after a crash.
@@ -250,18 +256,10 @@ func (a *Agent) shutdown(ctx context.Context) error {
 	case <-time.After(time.Second): // a reload can hang on a file, which must not delay resigning
 	}
 	a.log.Info("stopping: no new firings")
-	if err := a.coordination.Resign(ctx); err != nil {
-		a.log.Warn("leadership was not handed over cleanly", "error", err)
-	}
-	if limit := a.config.Load().ShutdownTimeout; limit > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, limit)
-		defer cancel()
-	}
-	if err := a.dispatcher.Drain(ctx); err != nil {
-		a.log.Warn("shutdown wait ended: cancelling the remaining jobs", "reason", err)
-		a.dispatcher.CancelAll()
-	}
+	a.resign(ctx)
+	a.awaitJobs(ctx)
+	lastWrites, release := a.storeResults(ctx)
+	defer release()
 	defer a.logs.Close()
 	ctx, stopped := context.WithoutCancel(ctx), make(chan error, 1)
 	go func() {
@@ -273,8 +271,21 @@ func (a *Agent) shutdown(ctx context.Context) error {
 	case err := <-stopped:
 		a.log.Info("stopped")
 		return err
-	case <-time.After(stopLimit):
+	case <-time.After(lastWrites + stopLimit):
 		return ErrStopHangs
+	}
+}
+
+// awaitJobs waits for the running jobs, and cancels them when ctx or the shutdownTimeout ends.
+func (a *Agent) awaitJobs(ctx context.Context) {
+	if limit := a.config.Load().ShutdownTimeout; limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, limit)
+		defer cancel()
+	}
+	if err := a.dispatcher.Drain(ctx); err != nil {
+		a.log.Warn("shutdown wait ended: cancelling the remaining jobs", "reason", err)
+		a.dispatcher.CancelAll()
 	}
 }
 
@@ -286,10 +297,11 @@ func (a *Agent) ready() error {
 	return nil
 }
 
-// CancelRunning cancels every running job and returns at once. It is called when the agent receives a second
-// stop signal.
+// CancelRunning cancels every running job, ends the wait for a lease store, and returns at once. It is called when
+// the agent receives a second stop signal.
 func (a *Agent) CancelRunning() {
 	a.log.Warn("cancelling running jobs")
+	notify.Send(a.hurry)
 	a.dispatcher.CancelAll()
 }
 

@@ -163,6 +163,8 @@ func (x *contractRun) answers() {
 		{"GET", "/token", nil, "", 200, mediaJSON, `{"scope":"operate"}`},
 		{"GET", "/health", nil, "", 200, "text/plain; charset=utf-8", "ok"},
 		{"GET", "/ready", asJSON, "", 200, mediaJSON, `{"ok":true}`},
+		{"GET", "/ready?store=true", asJSON, "", 200, mediaJSON, `{"ok":true}`},
+		{"GET", "/ready?store=maybe", nil, "", 400, "text/plain; charset=utf-8", ""},
 		{"GET", "/job-set-id", nil, "", 200, "text/plain; charset=utf-8", "v1:"},
 		{"GET", "/job-set-id", asJSON, "", 200, mediaJSON, `{"job_set_id":"v1:`},
 		{"GET", "/job-set-id", http.Header{"Accept": {"text/html, application/json;q=0.1"}}, "", 200, mediaJSON, `{`},

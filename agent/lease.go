@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -26,6 +27,15 @@ type leaseBackend struct {
 	*lease.Manager
 	log      hclog.Logger
 	settings *store.Settings
+	exit     atomic.Pointer[func() error] // set during a shutdown; see Agent.storeResults
+}
+
+// Stop retries the last writes if the agent is shutting down, but not for a reload or an upgrade in place.
+func (b *leaseBackend) Stop(ctx context.Context) error {
+	if exit := b.exit.Load(); exit != nil {
+		return (*exit)()
+	}
+	return b.Manager.Stop(ctx)
 }
 
 // Watch registers the watcher, and connects the cluster-wide settings to the same store.
@@ -64,6 +74,28 @@ func (*leaseBackend) DiskFailure() error                             { return ni
 func (*leaseBackend) CertificateExpiry() (own, authority pki.Expiry) { return own, authority }
 func (*leaseBackend) Fleet() []gossip.FleetNode                      { return nil }
 func (*leaseBackend) PrepareHandover()                               {}
+
+// runningLease returns the running backend if it is a lease backend, or nil.
+func (a *Agent) runningLease() *leaseBackend {
+	b, _ := a.coordination.running().(*leaseBackend)
+	return b
+}
+
+var errNoContact = errors.New("the agent has not reached its lease store since it started: yacron2 status shows the cause")
+
+// firstContact returns an error until an agent with a lease backend has written to its store. A later outage does
+// not bring the error back, so a readiness probe stops a broken rollout without taking working pods out of service.
+func (a *Agent) firstContact() error {
+	if b := a.runningLease(); b != nil && b.HasReachedStore() {
+		a.contacted.Store(true) // A reload can replace the backend.
+	}
+	cluster := a.config.Load().Cluster
+	usesLease := cluster != nil && cluster.Gossip == nil
+	if usesLease && !a.contacted.Load() {
+		return errNoContact
+	}
+	return nil
+}
 
 // leaseJobs returns what a lease backend needs to know about the jobs.
 func leaseJobs(cluster *config.Cluster, set jobSet) lease.JobSet {

@@ -149,6 +149,7 @@ func (a *Agent) apiConfig() httpapi.Config {
 		Logger:    a.logger("http"),
 		Reload:    func(ctx context.Context) error { return a.reloadFor(ctx, TriggerAPI) },
 		Ready:     a.ready,
+		Contact:   a.firstContact,
 		Apply:     a.applied,
 		Auditor: &trail.Auditor{
 			Schedules: a.schedules, Job: a.dispatcher.Job, Progress: a.dispatcher.Progress, View: a.coordination.View,

@@ -94,3 +94,18 @@ func (l *Loop) NextAttempt(run Run, result Result, at Time) Time {
 func (l *Loop) Unreported() bool {
 	return slices.ContainsFunc(l.ordered, (*trackedChain).hasUnreportedEnd)
 }
+
+// OwesSharedWrites reports whether the shared store may still show a grant or a slot of this node that is no
+// longer in use. It is meant for a stopping agent whose runs have all ended.
+func (l *Loop) OwesSharedWrites() bool {
+	for _, t := range l.ordered {
+		if LaneOf(t.key) == Shared && (t.hasUnreportedEnd() || len(t.unusedGrants) > 0) {
+			return true
+		}
+	}
+	if lastWriteFailed := l.slots.backoff > 0; lastWriteFailed {
+		return true
+	}
+	stored, _ := decodeQueue(l.slots.value) // Change reports the error.
+	return len(stored.slotsOf(l.agent.Holder)) > 0
+}

@@ -180,35 +180,12 @@ func (m *Manager) Resign(ctx context.Context) error {
 	}
 }
 
-// Stop resigns, unless that was done, and ends every goroutine.
-func (m *Manager) Stop(ctx context.Context) error {
-	if m.cancel == nil { // never started
-		return m.store.Close()
-	}
+// HasReachedStore reports whether the store has ever accepted a heartbeat of this Manager, which proves that the
+// node can both read and write.
+func (m *Manager) HasReachedStore() bool {
 	m.mu.Lock()
-	over := m.phase == stopped
-	m.mu.Unlock()
-	if over {
-		return nil
-	}
-	err := m.Resign(ctx)
-	m.cancel()
-	m.workers.Wait()
-	if _, reachable := m.Heard(); reachable {
-		m.heartbeat.send(ctx, true)
-	}
-	m.mu.Lock()
-	m.phase = stopped
-	m.publish()
-	m.mu.Unlock()
-	if len(m.pages.dirty) > 0 {
-		if err := m.pages.put(ctx); err != nil {
-			m.log.Info("failed to store this node's latest history", "error", err)
-		}
-	}
-	err = errors.Join(err, m.store.Close())
-	m.log.Info("left the election")
-	return err
+	defer m.mu.Unlock()
+	return m.heartbeat.sent.Count > 0
 }
 
 // SetJobSet replaces Config.JobSet. Leadership continues.

@@ -42,6 +42,14 @@ type PagePacer interface {
 	PagePause() time.Duration
 }
 
+// PagePruner is a Store that has no room for the page of every node that has exited.
+type PagePruner interface {
+	// PutLastPage is PutPage for a node that exits. The page passes on the essential records of the pages that
+	// the first call of Pages returned, so the store may remove those of nodes that had already exited.
+	// It is never called concurrently with Pages.
+	PutLastPage(ctx context.Context, page []byte) error
+}
+
 // pages exchanges the nodes' pages through the store.
 type pages struct {
 	cfg     *Config
@@ -49,6 +57,7 @@ type pages struct {
 	stored  atomic.Pointer[[]byte] // the last one that the store has accepted
 	dirty   chan struct{}          // has an element while the store lacks that
 	awaited atomic.Int32           // the calls of AwaitPage in progress
+	drafted atomic.Bool            // Publish has been called
 	leaving atomic.Bool            // a successor with this node's name may be running
 }
 
@@ -69,6 +78,7 @@ func (p *pages) Publish(page []byte, stored func()) {
 		return
 	}
 	p.own.Store(&draft{page, stored})
+	p.drafted.Store(true)
 	notify.Send(p.dirty)
 }
 
@@ -138,7 +148,7 @@ func (p *pages) send(ctx context.Context) {
 		case <-p.dirty:
 		case <-time.After(pageRefresh):
 		}
-		if err := p.put(ctx); err != nil {
+		if err := p.put(ctx, p.cfg.Store.PutPage); err != nil {
 			notify.Send(p.dirty)
 			if ctx.Err() == nil {
 				failures.warn(p.cfg.Logger, p.cfg.Clock(), "failed to store history page; retrying", err)
@@ -163,10 +173,32 @@ func (p *pages) rest(ctx context.Context) {
 	}
 }
 
-// put writes this node's page.
-func (p *pages) put(ctx context.Context) error {
+// flush writes this node's page if the store lacks it. run must have returned.
+func (p *pages) flush(ctx context.Context) error {
+	if len(p.dirty) == 0 {
+		return nil
+	}
+	return p.put(ctx, p.cfg.Store.PutPage)
+}
+
+// putLast is flush for a node that exits. It reports whether the store has the page.
+func (p *pages) putLast(ctx context.Context) bool {
+	var err error
+	if pruner, ok := p.cfg.Store.(PagePruner); ok && p.drafted.Load() {
+		err = p.put(ctx, pruner.PutLastPage)
+	} else {
+		err = p.flush(ctx)
+	}
+	if err != nil {
+		p.cfg.Logger.Info("failed to store this node's latest history", "error", err)
+	}
+	return err == nil
+}
+
+// put writes this node's page with the given method of the store.
+func (p *pages) put(ctx context.Context, write func(context.Context, []byte) error) error {
 	page := cmp.Or(p.own.Load(), new(draft))
-	err := p.cfg.call(ctx, "page", func(ctx context.Context) error { return p.cfg.Store.PutPage(ctx, compress(page.data)) })
+	err := p.cfg.call(ctx, "page", func(ctx context.Context) error { return write(ctx, compress(page.data)) })
 	if err == nil {
 		p.stored.Store(&page.data)
 		if page.stored != nil {

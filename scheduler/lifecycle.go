@@ -19,7 +19,7 @@ const (
 	phaseStopped  // nothing starts any more; the last goroutines end, or have ended
 )
 
-// reportWait is how long a stopping agent tries to write the results of its runs to the shared store.
+// reportWait is how long Stop tries to write the results of runs to the shared store. See also AwaitResultsStored.
 const reportWait = time.Second
 
 // Start begins scheduling. Cancelling ctx stops new firings like Quiesce; running jobs continue until
@@ -97,6 +97,24 @@ func (d *Dispatcher) AwaitClaims(ctx context.Context) {
 	_ = d.mu.await(ctx, func() bool { return d.stores.granting == 0 })
 }
 
+// AwaitResultsStored waits until the shared store has the results of this node's runs and has freed their slots,
+// or until ctx ends. Unlike Stop, it also waits while the store is unreachable. Call it after Quiesce and Drain.
+func (d *Dispatcher) AwaitResultsStored(ctx context.Context) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.cancel == nil { // never started
+		return nil
+	}
+	d.writeResults()
+	return d.mu.await(ctx, func() bool { return !d.loop.OwesSharedWrites() })
+}
+
+// writeResults begins to write the results of finished runs immediately.
+func (d *Dispatcher) writeResults() {
+	d.loop.ClusterChanged()
+	d.carryOut()
+}
+
 // Stop quiesces, drains, cancels what still runs when ctx ends, and ends every goroutine. It returns the
 // context's error if runs had to be cancelled. It is idempotent.
 func (d *Dispatcher) Stop(ctx context.Context) error {
@@ -113,8 +131,7 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 	if d.ctx.Err() == nil {
 		last, cancel := context.WithTimeout(d.ctx, reportWait)
 		defer cancel()
-		d.loop.ClusterChanged() // write the results of finished runs immediately
-		d.carryOut()
+		d.writeResults()
 		_ = d.mu.await(last, func() bool { return d.stores.updates == 0 && (!d.loop.Unreported() || !d.roles.reachable) })
 		d.reboots.giveUp()
 	}

@@ -26,6 +26,7 @@ type Config struct {
 	Logger      hclog.Logger
 	Reload      func(context.Context) error
 	Ready       func() error // why the agent does not work; nil if it does
+	Contact     func() error // fails until the agent has reached its lease store once
 	Apply       *apply.Node
 	Auditor     *trail.Auditor
 	Drains      *drain.List

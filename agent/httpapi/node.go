@@ -49,6 +49,7 @@ type nodeRoutes struct {
 	answers    throttle
 	local      localNode
 	ready      func() error
+	contact    func() error
 	scrape     func(exposition.Format) ([]byte, error)
 	log        hclog.Logger
 }
@@ -77,10 +78,19 @@ func (h *nodeRoutes) health(w response, r *http.Request) error {
 }
 
 // readiness returns 200 while the agent is in service. It ignores the quorum, because taking this node
-// out of service would not restore it.
+// out of service would not restore it. With store=true, the agent must also have reached its lease store once.
 func (h *nodeRoutes) readiness(w response, r *http.Request) error {
+	p := paramsOf(r)
+	needsStore := p.bool("store", false)
+	if p.err != nil {
+		return p.err
+	}
 	h.dispatcher.Job("")
-	return respondHealth(w, r, h.ready())
+	err := h.ready()
+	if err == nil && needsStore {
+		err = h.contact()
+	}
+	return respondHealth(w, r, err)
 }
 
 func respondHealth(w response, r *http.Request, err error) error {

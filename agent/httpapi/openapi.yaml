@@ -103,10 +103,16 @@ paths:
       description: >
         For readiness probes. The configuration is loaded and the scheduler answers. A lost quorum does not cause 503.
       security: []
+      parameters:
+        - name: store
+          in: query
+          description: Also require that the agent has written to its lease store at least once. Has no effect without a lease backend.
+          schema: {type: boolean, default: false}
       responses:
         "200": {$ref: "#/components/responses/Healthy"}
+        "400": {$ref: "#/components/responses/BadRequest"}
         "503":
-          description: The agent is stopping.
+          description: The agent is stopping, or store is true and the agent has not reached the store yet.
           content:
             text/plain: {schema: {type: string}}
             application/json: {schema: {$ref: "#/components/schemas/Health"}}

@@ -22,7 +22,7 @@ func routes(c Config) router {
 	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
 	members := &memberRoutes{local: local, depart: c.Leave, actions: actions, ready: c.Ready, reload: c.Reload}
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
-	node := &nodeRoutes{dispatcher: d, inspector: c.Inspector, answers: answers, local: local, ready: c.Ready, scrape: c.Metrics, log: c.Logger}
+	node := &nodeRoutes{dispatcher: d, inspector: c.Inspector, answers: answers, local: local, ready: c.Ready, contact: c.Contact, scrape: c.Metrics, log: c.Logger}
 	loading := &configRoutes{local: local, peers: c.Peers, actions: actions, loaded: c.Loaded, reload: c.Reload}
 	feeds := &feedRoutes{local: local, streams: streams, events: c.Events, agentLog: c.Log}
 	metricsOn := func() bool { return webOf(c.Current()).Metrics.Enabled }
