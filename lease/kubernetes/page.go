@@ -1,9 +1,11 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,13 +26,21 @@ const (
 	writerAge = time.Minute
 )
 
-var _ lease.PagePacer = (*Store)(nil)
+// lastPagesKept is how many last pages stay in the Lease although a newer page has passed on their essential
+// records. They contain recent history that the newer page had no room for.
+const lastPagesKept = 3
+
+var (
+	_ lease.PagePacer  = (*Store)(nil)
+	_ lease.PagePruner = (*Store)(nil)
+)
 
 type storedPage struct {
 	Node     string `json:"node"`
 	Instance string `json:"instance"`
 	Written  int64  `json:"written"` // in seconds since 1970
 	Data     []byte `json:"data"`
+	Last     bool   `json:"last,omitempty"` // the node has exited
 }
 
 // PageLimit implements lease.Store. It is small because the Lease is written whole with each
@@ -39,15 +49,45 @@ func (s *Store) PageLimit() int { return 12 << 10 }
 
 // PutPage implements lease.Store. It also removes pages that are too old.
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
+	return s.putPage(ctx, page, false)
+}
+
+// PutLastPage implements lease.PagePruner.
+func (s *Store) PutLastPage(ctx context.Context, page []byte) error {
+	return s.putPage(ctx, page, true)
+}
+
+func (s *Store) putPage(ctx context.Context, page []byte, last bool) error {
 	now := s.cfg.WallClock()
-	text := lease.JSON(storedPage{Node: s.cfg.Identity.NodeName, Instance: s.cfg.Identity.InstanceID, Written: now.Unix(), Data: page})
+	text := lease.JSON(storedPage{Node: s.cfg.Identity.NodeName, Instance: s.cfg.Identity.InstanceID, Written: now.Unix(), Data: page, Last: last})
 	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) {
 		maps.DeleteFunc(next.Annotations, func(key, text string) bool {
 			return strings.HasPrefix(key, pageKeys) && writtenAt(text) < now.Add(-pageAge).Unix()
 		})
+		if last {
+			dropLastPages(next, s.pagesAtStart)
+		}
 		annotate(next, pageKey(s.cfg.Identity.NodeName), string(text))
 		return true, nil
 	})
+}
+
+// dropLastPages removes the pages of nodes that have exited, except the newest ones and those that are not in
+// passedOn. The page of a node that was killed stays, because it shows which runs were in progress.
+func dropLastPages(l *coordination.Lease, passedOn map[string]string) {
+	written := make(map[string]int64)
+	for _, key := range keysOf(l, pageKeys) {
+		var p storedPage
+		if json.Unmarshal([]byte(l.Annotations[key]), &p) == nil && p.Last {
+			written[key] = p.Written
+		}
+	}
+	newestFirst := slices.SortedFunc(maps.Keys(written), func(a, b string) int { return cmp.Compare(written[b], written[a]) })
+	for i, key := range newestFirst {
+		if i >= lastPagesKept && l.Annotations[key] == passedOn[key] {
+			delete(l.Annotations, key)
+		}
+	}
 }
 
 // PagePause implements lease.PagePacer.
@@ -104,6 +144,9 @@ func (s *Store) newPages(l *coordination.Lease) []lease.Page {
 		if before[key] != text && json.Unmarshal([]byte(text), &p) == nil && p.Instance != s.cfg.Identity.InstanceID {
 			pages = append(pages, lease.Page{NodeName: p.Node, InstanceID: p.Instance, Data: p.Data})
 		}
+	}
+	if before == nil {
+		s.pagesAtStart = s.pagesRead
 	}
 	return pages
 }

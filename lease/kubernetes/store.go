@@ -24,6 +24,7 @@ type Store struct {
 	unwatched   atomic.Bool // the server does not let this node watch the Lease
 
 	pagesRead     map[string]string // the annotations that Pages has returned; used only by Pages
+	pagesAtStart  map[string]string // pagesRead after the first call of Pages
 	updated       chan struct{}     // latest was replaced
 	nextUpdate    time.Time         // the end of the pause after a write; used only by Update
 	changesRead   bool              // Changes has returned all keys; used only by Changes

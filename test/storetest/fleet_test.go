@@ -102,28 +102,21 @@ func TestRemoveFreesTheWorkOfADeadNode(t *testing.T) {
 		var err error
 		b.Client, err = api.NewClient(api.ClientConfig{Address: b.API()})
 		testutil.Must(t, err)
-		says := func(text string, args ...string) {
-			t.Helper()
-			testcluster.Eventually(t, text, func() error {
-				out, stderr, _ := b.Command(args...)
-				return testcluster.Expect(out+stderr, strings.Contains(out+stderr, text), true)
-			})
-		}
 		for _, n := range []*testcluster.Node{a, b} {
 			n.WriteFile("limits.yaml", "limits: {db: 1}")
 			n.Start()
 			f.AwaitLeader(a)
 		}
-		says("still sending heartbeats", "cluster", "remove", a.NodeName)
-		says("no node of that name", "cluster", "remove", "typo")
+		awaitOutput(t, b, "still sending heartbeats", "cluster", "remove", a.NodeName)
+		awaitOutput(t, b, "no node of that name", "cluster", "remove", "typo")
 		testcluster.Eventually(t, "the step", func() error { return testcluster.Expect("starts", len(f.Entries().Of("step")), 1) })
-		says(`"running": true`, "job", "show", "-format=json", "-cluster", "step")
+		awaitOutput(t, b, `"running": true`, "job", "show", "-format=json", "-cluster", "step")
 		a.Kill()
-		says("yacron2 cluster remove yacron-a", "status")
-		says(`"unreachable": true`, "job", "show", "-format=json", "-cluster", "step")
+		awaitOutput(t, b, "yacron2 cluster remove yacron-a", "status")
+		awaitOutput(t, b, `"unreachable": true`, "job", "show", "-format=json", "-cluster", "step")
 		b.MustCommand("cluster", "remove", a.NodeName)
 		f.awaitRuns(t, "step", b)
-		says("lost", "runs", "-status=lost")
+		awaitOutput(t, b, "lost", "runs", "-status=lost")
 		f.check(t)
 	})
 }
