@@ -26,7 +26,8 @@ Runs the agent in the foreground and logs to standard error. Job output goes to
 standard output and standard error.
 
   SIGINT, SIGTERM  start no more jobs, hand over leadership, wait for running jobs
-  a second signal  cancel running jobs
+  SIGQUIT          the same, if the agent is PID 1 of a container
+  a second signal  cancel running jobs, and stop waiting for a lease store
   a third signal   exit immediately and leave jobs running
   SIGHUP           reload the configuration
   SIGUSR2          upgrade in place, keeping running jobs (Linux)
@@ -98,6 +99,9 @@ func runAgent(ctx context.Context, e Env, options agent.Options) error {
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	if upgradeSignal != nil {
 		signal.Notify(signals, upgradeSignal)
+	}
+	if os.Getpid() == 1 { // An image based on php-fpm or nginx inherits SIGQUIT as its stop signal.
+		signal.Notify(signals, syscall.SIGQUIT)
 	}
 	defer signal.Stop(signals)
 

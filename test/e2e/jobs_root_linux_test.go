@@ -139,3 +139,24 @@ func TestAgentIsPID1(t *testing.T) {
 		return testcluster.Expect("zombies", testutil.Zombies(t, a.PID()), 0)
 	})
 }
+
+// The images of php-fpm and nginx make the container engine send SIGQUIT instead of SIGTERM.
+func TestSIGQUITStopsPID1Gracefully(t *testing.T) {
+	t.Parallel()
+	testutil.Namespaces(t)
+	finish := filepath.Join(t.TempDir(), "finish")
+	a := newAlone(t, testcluster.Options{},
+		testcluster.Job{Name: "long", Schedule: manualOnly, Command: "until rm " + finish + " 2>/dev/null; do sleep 0.1; done"})
+	a.Prepare = func(cmd *exec.Cmd) { cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWPID }
+	a.begin()
+	a.launch("long")
+	a.Signal(syscall.SIGQUIT)
+	testcluster.Eventually(t, "the shutdown", func() error {
+		return testcluster.Expect("logged", strings.Contains(a.Log(), "stopping: no new firings"), true)
+	})
+	write(t, finish, "", 0o600)
+	a.AwaitExit()
+	if _, err := os.Stat(finish); err == nil {
+		t.Error("the job did not finish")
+	}
+}
