@@ -26,6 +26,7 @@ const (
 const (
 	memberGrace    = 5 * time.Minute // allows for a restart
 	holderGrace    = time.Minute     // allows for the handover of a lease
+	rolloutGrace   = 3 * time.Minute // allows for a ConfigMap, which can take two minutes to reach all pods
 	inhibitedGrace = time.Minute     // allows for the report of the whole cluster, and for a fix on all nodes
 	conflictGrace  = 4 * time.Second // allows for a reload of all nodes at once
 )
@@ -100,7 +101,7 @@ func ClusterHealthOf(node string, view *election.View, err error, away Away) Clu
 		f.Unknown = append(f.Unknown, JobsDiffer)
 	}
 	if reason := OtherJobs(view); reason != "" {
-		f.Problems = append(f.Problems, ClusterProblem{Check: JobsDiffer, Grace: holderGrace, Reason: reason})
+		f.Problems = append(f.Problems, ClusterProblem{Check: JobsDiffer, Grace: rolloutGrace, Reason: reason})
 	} else if len(others) > 0 {
 		f.Problems = append(f.Problems, ClusterProblem{Check: JobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
 	} else if len(older) > 0 {
