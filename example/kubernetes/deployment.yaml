@@ -74,8 +74,9 @@ spec:
             - {name: YACRON2_HTTP_TOKEN_FILE, value: /secret/token}
           ports:
             - {name: http, containerPort: 8080}
+          # Fails until the pod has written to the Lease once, which stops a broken rollout.
           readinessProbe:
-            httpGet: {path: /ready, port: http}
+            httpGet: {path: "/ready?store=true", port: http}
             periodSeconds: 5
           livenessProbe:
             httpGet: {path: /health, port: http}

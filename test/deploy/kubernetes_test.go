@@ -96,14 +96,17 @@ func TestRBAC(t *testing.T) {
 	if !strings.Contains(string(cluster), "leaseName: yacron2-leader\n") {
 		t.Error("the configuration has another Lease than the role")
 	}
-	checkPods(t, m["Deployment"])
+	checkPods(t, m["Deployment"], leaseProbe)
 	if n := m["Deployment"].at("spec", "replicas"); n != 3 {
 		t.Errorf("%v replicas", n)
 	}
 }
 
+// leaseProbe is the path of the readiness probe of pods that share a Lease.
+const leaseProbe = "/ready?store=true"
+
 // checkPods checks the settings that both manifests share.
-func checkPods(t *testing.T, workload object) {
+func checkPods(t *testing.T, workload object, readiness string) {
 	t.Helper()
 	pod := []string{"spec", "template", "spec"}
 	at := func(path ...string) any { return workload.at(append(pod, path...)...) }
@@ -112,7 +115,7 @@ func checkPods(t *testing.T, workload object) {
 		"no more privileges":    {at("containers", "securityContext", "allowPrivilegeEscalation"), false},
 		"a read-only root":      {at("containers", "securityContext", "readOnlyRootFilesystem"), true},
 		"no capabilities":       {at("containers", "securityContext", "capabilities", "drop"), []any{"ALL"}},
-		"readiness":             {at("containers", "readinessProbe", "httpGet", "path"), "/ready"},
+		"readiness":             {at("containers", "readinessProbe", "httpGet", "path"), readiness},
 		"liveness":              {at("containers", "livenessProbe", "httpGet", "path"), "/health"},
 		"time for running jobs": {at("terminationGracePeriodSeconds"), 660},
 		"the selector": {
@@ -152,7 +155,7 @@ func checkPods(t *testing.T, workload object) {
 func TestStatefulSet(t *testing.T) {
 	m := readManifest(t, "statefulset.yaml")
 	set := m["StatefulSet"]
-	checkPods(t, set)
+	checkPods(t, set, "/ready")
 	name, service := set.at("metadata", "name"), set.at("spec", "serviceName")
 	if name != "yacron2" || service != m["Service"].at("metadata", "name") || set.at("spec", "replicas") != 3 {
 		t.Errorf("set %v of service %v", name, service)

@@ -17,6 +17,20 @@ config: {}
 
 replicas: 3
 
+# How long a new pod must be ready before a rollout continues. Without persistence, a pod uses this time to copy
+# the history from the older pods.
+minReadySeconds: 0
+
+# Runs a StatefulSet with a volume for each pod instead of a Deployment, so that history and output survive
+# deployments. Kubernetes does not allow an upgrade to change size or storageClass.
+persistence:
+  enabled: false
+  size: 2Gi
+  storageClass: "" # the cluster's default
+
+serviceAccount:
+  annotations: {}
+
 image:
   repository: yacron2
   tag: "" # the chart's appVersion by default
@@ -49,8 +63,10 @@ resources:
 
 # As in the specification of a pod.
 env: []
+envFrom: []
 volumes: []
 volumeMounts: []
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}
+podLabels: {}

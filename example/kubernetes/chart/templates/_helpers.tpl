@@ -3,6 +3,11 @@
 {{ .Release.Name }}{{ if not (contains "yacron2" .Release.Name) }}-yacron2{{ end }}
 {{- end }}
 
+{{/* An upgrade with --reuse-values lacks the values that the release's chart did not have, such as persistence. */}}
+{{- define "yacron2.kind" -}}
+{{ (.Values.persistence).enabled | default false | ternary "StatefulSet" "Deployment" }}
+{{- end }}
+
 {{- define "yacron2.labels" -}}
 {app.kubernetes.io/name: yacron2, app.kubernetes.io/instance: {{ quote .Release.Name }}}
 {{- end }}

@@ -1,13 +1,31 @@
+{{- $persistent := eq (include "yacron2.kind" .) "StatefulSet" -}}
 apiVersion: apps/v1
-kind: Deployment
+kind: {{ include "yacron2.kind" . }}
 {{ include "yacron2.metadata" . }}
 spec:
   replicas: {{ int .Values.replicas }}
+  minReadySeconds: {{ int .Values.minReadySeconds }}
+  {{- if $persistent }}
+  serviceName: {{ include "yacron2.name" . }}
+  # A pod that is not ready must not keep the other pods from starting.
+  podManagementPolicy: Parallel
+  volumeClaimTemplates:
+    - metadata:
+        name: yacron2-data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.persistence.size | default "2Gi" | quote }}
+  {{- end }}
   selector:
     matchLabels: {{ include "yacron2.labels" . }}
   template:
     metadata:
-      labels: {{ include "yacron2.labels" . }}
+      labels: {{ merge (include "yacron2.labels" . | fromYaml) (.Values.podLabels | default dict) | toJson }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       serviceAccountName: {{ include "yacron2.name" . }}
@@ -33,7 +51,11 @@ spec:
         - name: yacron2
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args: [agent, -config-dir, /etc/yacron2.d]
+          {{- /* The dataDir is not in the ConfigMap, which pods without a volume still read during a switch. */}}
+          args: [agent, -config-dir, /etc/yacron2.d{{ if $persistent }}, -data-dir, /var/lib/yacron2{{ end }}]
+          {{- with .Values.envFrom }}
+          envFrom: {{ toJson . }}
+          {{- end }}
           env:
             - {name: YACRON2_HTTP_TOKEN_FILE, value: /secret/token} # for commands in the pod
             {{- range .Values.env }}
@@ -41,8 +63,9 @@ spec:
             {{- end }}
           ports:
             - {name: http, containerPort: 8080}
+          # Fails until the pod has written to the Lease once, which stops a broken rollout.
           readinessProbe:
-            httpGet: {path: /ready, port: http}
+            httpGet: {path: "/ready?store=true", port: http}
             periodSeconds: 5
           livenessProbe:
             httpGet: {path: /health, port: http}
@@ -56,6 +79,9 @@ spec:
             - {name: config, mountPath: /etc/yacron2.d, readOnly: true}
             - {name: secret, mountPath: /secret, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- if $persistent }}
+            - {name: yacron2-data, mountPath: /var/lib/yacron2}
+            {{- end }}
             {{- range .Values.volumeMounts }}
             - {{ toJson . }}
             {{- end }}
