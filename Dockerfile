@@ -1,5 +1,5 @@
 # An image with the agent, a shell and the usual programs for jobs. "make image" builds it;
-# example/docker/alone.yaml says how to start it. scripts/oci-image builds the image of a
+# example/docker/alone/agent.yaml says how to start it. scripts/oci-image builds the image of a
 # release, with the same settings.
 #
 # PROGRAM says where the agent comes from: "bin" copies what "make build notices" has written,

@@ -5,7 +5,6 @@
 
 x-node: &node
   build: {context: ., args: {PROGRAM: source}}
-  image: yacron2
   entrypoint: [sh, /opt/node]
   environment:
     NODES: "berlin lisbon oslo prague vienna"
@@ -22,7 +21,6 @@ x-node: &node
 services:
   certificates:
     build: {context: ., args: {PROGRAM: source}}
-    image: yacron2
     entrypoint: [sh, -ec]
     command:
       - |

@@ -21,7 +21,6 @@
 
 x-node: &node
   build: {context: ., args: {PROGRAM: source}}
-  image: yacron2
   entrypoint: [sh, /opt/node]
   environment:
     NODES: "node-0 node-1 node-2 node-3 node-4 node-5 node-6 node-7 node-8 node-9"
@@ -39,7 +38,6 @@ x-node: &node
 services:
   certificates:
     build: {context: ., args: {PROGRAM: source}}
-    image: yacron2
     entrypoint: [sh, -ec]
     command:
       - |

@@ -14,12 +14,14 @@
 #                                              # the others continue
 #     docker compose -f docker-compose-cluster.yml start yacron-a yacron-b
 #
-# Edit example/cluster/jobs.yaml and run `on yacron-a yacron2 reload`. yacron-a then has a
-# different job set, and the two others continue without it until they reload too.
+# Give one node an extra job. Its jobs then differ, and the two others continue without it:
+#
+#     on yacron-a sh -c 'echo "@daily true" >/etc/yacron2.d/extra.crontab'
+#     on yacron-b yacron2 members              # yacron-b leads
+#     on yacron-a rm /etc/yacron2.d/extra.crontab
 
 x-node: &node
   build: {context: ., args: {PROGRAM: source}}
-  image: yacron2
   environment: {YACRON2_HTTP_TOKEN_FILE: /tls/token}
   depends_on:
     certificates: {condition: service_completed_successfully}
@@ -29,7 +31,6 @@ services:
   # The CA key stays in the volume. Do not do that in production.
   certificates:
     build: {context: ., args: {PROGRAM: source}}
-    image: yacron2
     entrypoint: [sh, -ec]
     command:
       - |

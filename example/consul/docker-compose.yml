@@ -14,7 +14,6 @@
 
 x-agent: &agent
   build: {context: ../.., args: {PROGRAM: source}}
-  image: yacron2
   environment: {YACRON2_HTTP_TOKEN_FILE: /secret/token}
   depends_on:
     consul: {condition: service_started}
@@ -34,7 +33,6 @@ services:
 
   token:
     build: {context: ../.., args: {PROGRAM: source}}
-    image: yacron2
     entrypoint: [sh, -ec]
     command:
       - |

@@ -20,7 +20,6 @@
 
 x-agent: &agent
   build: {context: ../.., args: {PROGRAM: source}}
-  image: yacron2
   environment: {YACRON2_HTTP_TOKEN_FILE: /secret/token}
   depends_on:
     etcd: {condition: service_started}
@@ -48,7 +47,6 @@ services:
 
   token:
     build: {context: ../.., args: {PROGRAM: source}}
-    image: yacron2
     entrypoint: [sh, -ec]
     command:
       - |

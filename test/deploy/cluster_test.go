@@ -136,6 +136,18 @@ func TestComposeCluster(t *testing.T) {
 	p.mustNotRunTwice(regexp.MustCompile(`invoices sent by \S+ for (\S+)`), nodes...)
 }
 
+// The last exercise of the quick start. It writes to a container's own files, so it needs a real engine.
+func TestImageDriftsInTheQuickStart(t *testing.T) {
+	requireImage(t)
+	p := up(t, "docker-compose-cluster.yml", nil)
+	allAgree := p.agree("yacron-a", "yacron-a", "yacron-b", "yacron-c")
+	testcluster.Eventually(t, "agreement", allAgree)
+	p.exec("yacron-a", "sh", "-c", `echo "@daily true" >/etc/yacron2.d/extra.crontab`)
+	testcluster.Eventually(t, "a majority without yacron-a", p.agree("yacron-b", "yacron-b", "yacron-c"))
+	p.exec("yacron-a", "rm", "/etc/yacron2.d/extra.crontab")
+	testcluster.Eventually(t, "agreement again", allAgree)
+}
+
 // The walk-through of example/acme-platform/README.md.
 func TestComposeAcme(t *testing.T) {
 	t.Parallel()

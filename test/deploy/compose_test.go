@@ -67,6 +67,9 @@ func readCompose(t *testing.T, name string, variables map[string]string) *compos
 			if _, err := os.Stat(filepath.Join(c.dir, b.Context, "Dockerfile")); err != nil {
 				t.Errorf("%s: %s has no Dockerfile: %v", name, s, err)
 			}
+			if service.Image != "" {
+				t.Errorf("%s: %s names its image, but parallel builds of one name fail on some versions of Docker", name, s)
+			}
 			if b.Args["PROGRAM"] != "source" {
 				t.Errorf("%s: %s needs a program that was built before", name, s)
 			}
@@ -172,7 +175,7 @@ func readImage(t *testing.T) image {
 // commandLine returns the command line of a service.
 func (s *service) commandLine(i image) []string {
 	switch {
-	case s.Image != "yacron2":
+	case s.Build == nil:
 		return s.Command
 	case s.Entrypoint != nil:
 		return append(slices.Clone(s.Entrypoint), s.Command...)

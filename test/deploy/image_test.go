@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The image has the settings of the Dockerfile.
@@ -36,30 +37,42 @@ func TestImageConfig(t *testing.T) {
 	}
 }
 
+// healthCommand is needed for the image of a release, because Podman ignores the health check of an OCI image.
+const healthCommand = "--health-cmd=yacron2 job list"
+
 // alone is one container of the image.
 type alone struct {
 	t    *testing.T
 	name string
 }
 
-// runAlone starts a container with a configuration file, detached.
-func runAlone(t *testing.T, file string, options ...string) *alone {
+// runAlone starts a container with a configuration directory, detached.
+func runAlone(t *testing.T, dir string, options ...string) *alone {
 	t.Helper()
-	file, err := filepath.Abs(file)
+	dir, err := filepath.Abs(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := &alone{t: t, name: projectName(t)}
-	words := append([]string{"run", "--detach", "--pull=never", "--name=" + c.name, "--volume=" + file + ":/etc/yacron2.d/agent.yaml:ro"}, options...)
+	words := append([]string{"run", "--detach", "--replace", "--pull=never", "--name=" + c.name, "--volume=" + dir + ":/etc/yacron2.d:ro"}, options...)
 	mustPodman(t, append(words, requireImage(t))...)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("printed:\n%s", c.printed())
 		}
-		mustPodman(t, "rm", "--force", "--time=0", "--volumes", c.name)
+		mustPodman(t, "rm", "--force", "--ignore", "--time=0", "--volumes", c.name)
 	})
 	testcluster.Eventually(t, "a healthy container", c.healthy)
 	return c
+}
+
+// configDir returns a directory with one configuration file, which every account can read.
+func configDir(t *testing.T, config string) string {
+	t.Helper()
+	dir := t.TempDir()
+	testutil.Must(t, os.Chmod(dir, 0o755))
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "agent.yaml"), []byte(config), 0o644))
+	return dir
 }
 
 // healthy runs the image's health check.
@@ -100,7 +113,7 @@ func (c *alone) stop() string {
 // Run the example as its header comment describes.
 func TestImageAlone(t *testing.T) {
 	t.Parallel()
-	c := runAlone(t, filepath.Join(root, "example", "docker", "alone.yaml"), "--env=YACRON2_HTTP_TOKEN=secret",
+	c := runAlone(t, filepath.Join(root, "example", "docker", "alone"), "--env=YACRON2_HTTP_TOKEN=secret",
 		"--publish=127.0.0.1::8080", "--volume=alone:/var/lib/yacron2")
 	address := strings.TrimSpace(mustPodman(t, "port", c.name, "8080/tcp"))
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/version", nil)
@@ -161,13 +174,10 @@ jobs:
 // SIGTERM waits for running jobs. The agent can run as the user nobody.
 func TestImageStops(t *testing.T) {
 	t.Parallel()
-	file := filepath.Join(t.TempDir(), "agent.yaml")
-	if err := os.WriteFile(file, []byte(awaitedJobs), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	dir := configDir(t, awaitedJobs)
 	for user, id := range map[string]string{"root": "0", "nobody": "65534"} {
 		t.Run(user, func(t *testing.T) {
-			c := runAlone(t, file, "--user="+user, "--network=none")
+			c := runAlone(t, dir, "--user="+user, "--network=none")
 			testcluster.Eventually(t, "a job", c.says("begun by "+id))
 			mustPodman(t, "kill", "--signal=TERM", c.name)
 			testcluster.Eventually(t, "no new firings", c.says("stopping"))
@@ -194,12 +204,8 @@ jobs:
 
 // Jobs find curl, trusted certificates, accounts and time zones, also without root.
 func TestImageIsReadyForUse(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "agent.yaml")
-	if err := os.WriteFile(file, []byte(readyJobs), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	// Podman ignores the health check of an OCI image.
-	c := runAlone(t, file, "--user=nobody", "--network=none", "--health-cmd=yacron2 job list")
+	dir := configDir(t, readyJobs)
+	c := runAlone(t, dir, "--user=nobody", "--network=none", healthCommand)
 	testcluster.Eventually(t, "a job that uses curl", c.says("ok for nobody at +0900"))
 	c.sh("openssl x509 -noout -in /etc/ssl/certs/ca-certificates.crt; awk 1 /etc/group; mktemp")
 	c.sh("cd /usr/share/doc/yacron2 && grep -q MIT LICENSE && grep -q MPL-2.0 THIRD_PARTY_LICENSES.txt")

@@ -72,7 +72,7 @@ func (e podman) name(of string) string { return e.project + "-" + of }
 func (e podman) command(p *project, name string) *exec.Cmd {
 	p.t.Helper()
 	s := p.Services[name]
-	if s.Image != "yacron2" {
+	if s.Build == nil {
 		p.t.Fatalf("%s: the image %s is not available", name, s.Image)
 	}
 	// Remove the previous container first.

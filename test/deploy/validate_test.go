@@ -120,13 +120,13 @@ func validate(t *testing.T, paths ...string) {
 
 // The example configurations that no compose file uses are valid.
 func TestConfigurationsAreValid(t *testing.T) {
-	t.Setenv("YACRON2_HTTP_TOKEN", "0123456789abcdef0123") // alone.yaml names it
+	t.Setenv("YACRON2_HTTP_TOKEN", "0123456789abcdef0123") // docker/alone names it
 	examples := testutil.CopyDir(t, filepath.Join(root, "example"))
 	for _, paths := range [][]string{
 		{"kubernetes/jobs.yaml", "kubernetes/cluster.yaml"},
 		{"crontab"},
 		{"migrate-from-yacron2/after.yaml"},
-		{"docker/alone.yaml"},
+		{"docker/alone"},
 	} {
 		for i := range paths {
 			paths[i] = filepath.Join(examples, filepath.FromSlash(paths[i]))

@@ -4,13 +4,15 @@
 #     export YACRON2_HTTP_TOKEN=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
 #     echo "token of the dashboard: $YACRON2_HTTP_TOKEN"
 #     docker run --name yacron2 -e YACRON2_HTTP_TOKEN -p 127.0.0.1:8080:8080 -v yacron2:/var/lib/yacron2 \
-#         -v ./example/docker/alone.yaml:/etc/yacron2.d/alone.yaml:ro yacron2
+#         -v ./example/docker/alone:/etc/yacron2.d:ro --stop-timeout 120 yacron2
+#
+# Mount the directory, because a container does not see a mounted file that an editor has replaced.
 #
 # Things to try, from another terminal:
 #
 #     docker exec yacron2 yacron2 job list
 #     docker exec yacron2 yacron2 job logs -f greet
-#     docker stop --time 60 yacron2                    # waits for running jobs
+#     docker stop yacron2    # waits for running jobs
 
 # The image's health check asks the API on port 8080.
 web:
@@ -18,6 +20,10 @@ web:
   authToken: {fromEnvVar: YACRON2_HTTP_TOKEN}
 
 dataDir: /var/lib/yacron2
+
+# A stopping agent waits this long for running jobs. The container's stop timeout is a minute
+# longer, so that the agent can cancel, record and report the remaining runs.
+shutdownTimeout: 60s
 
 defaults:
   captureStdout: true
