@@ -34,13 +34,22 @@ jobs:
       - uses: ./.github/actions/prepare
       - id: go
         run: echo "version=$(go env GOVERSION)" >>"$GITHUB_OUTPUT"
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             ~/.cache/go-build
             ~/.cache/golangci-lint
           key: ${{ matrix.part }}-${{ steps.go.outputs.version }}-${{ hashFiles('go.sum', 'tools/*/go.sum') }}
       - run: .ci/run ${{ matrix.part }}
+
+  quickstart:
+    runs-on: ubuntu-24.04 # has Docker and Compose
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: sh scripts/quickstart
 
   smoke:
     strategy:

@@ -26,7 +26,7 @@ jobs:
         run: grep -Fx "const Source = \"${GITHUB_REF_NAME#v}\"" internal/version/version.go
       - run: .ci/install release
       - run: make release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: dist
           path: dist
@@ -40,7 +40,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: dist
           path: dist
@@ -51,3 +51,31 @@ jobs:
         run: >-
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "yacron2 ${GITHUB_REF_NAME#v}"
           --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)." dist/*
+
+  # Publishes the images of the build job under one name, from which each machine gets its own architecture.
+  image:
+    needs: [gate, build]
+    runs-on: ubuntu-24.04 # has Podman
+    timeout-minutes: 15
+    permissions:
+      packages: write
+    env:
+      REGISTRY: ghcr.io
+    steps:
+      - uses: actions/download-artifact@v7
+        with:
+          name: dist
+          path: dist
+      - name: Log in to the registry
+        env:
+          TOKEN: ${{ github.token }}
+        run: podman login --username "$GITHUB_ACTOR" --password-stdin "$REGISTRY" <<<"$TOKEN"
+      - name: Publish the image
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          image=$REGISTRY/${GITHUB_REPOSITORY,,}:$version # image names must be lower-case
+          podman manifest create "$image"
+          for arch in amd64 arm64; do
+            podman manifest add "$image" "oci-archive:$PWD/dist/yacron2_${version}_linux_$arch.oci.tar"
+          done
+          podman manifest push --all --format oci "$image" "docker://$image"

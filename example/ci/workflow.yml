@@ -25,7 +25,7 @@ jobs:
     if: github.event_name == 'pull_request'
     runs-on: self-hosted
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - name: plan
         env:
           YACRON2_HTTP_TOKEN: ${{ secrets.YACRON2_READ_TOKEN }}
@@ -38,7 +38,7 @@ jobs:
     environment: production
     concurrency: apply
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - name: apply
         env:
           YACRON2_HTTP_TOKEN: ${{ secrets.YACRON2_OPERATE_TOKEN }}
