@@ -19,14 +19,21 @@ type stored struct {
 	number []byte
 }
 
-// load returns a record. If it is missing or damaged, the transaction fails.
-func (t *txn) load(number []byte) (s stored, ok bool) {
+// decode returns a record, or false if the record is missing or damaged.
+func (t *txn) decode(number []byte) (s stored, ok bool) {
 	s.number = bytes.Clone(number)
-	if json.Unmarshal(unpack(t.get(bucketLog, number)), &s.Record) != nil || !s.Valid() {
-		t.fail(fmt.Errorf("%w: record %x cannot be read (stop the agent and move archive.db away)", boltfile.ErrDamaged, number))
-		return s, false
+	err := json.Unmarshal(unpack(t.get(bucketLog, number)), &s.Record)
+	return s, err == nil && s.Valid()
+}
+
+// load is like decode, but a missing or damaged record makes the transaction fail.
+func (t *txn) load(number []byte) (s stored, ok bool) {
+	s, ok = t.decode(number)
+	if !ok {
+		t.fail(fmt.Errorf("%w: record %x cannot be read (yacron2 snapshot save discards damaged records; "+
+			"if the error remains, stop the agent and move archive.db away)", boltfile.ErrDamaged, number))
 	}
-	return s, true
+	return s, ok
 }
 
 // lookUp returns the entry of exactly this record, or nil.

@@ -76,6 +76,7 @@ func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
 		return err
 	}
 	slices.Sort(p.numbers) // neighbours share their pages
+	damaged := make(map[uint64]bool)
 	for numbers := range slices.Chunk(p.numbers, 2*chunk) {
 		err := k.file.update(func(t *txn) error {
 			note(t)
@@ -83,8 +84,10 @@ func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
 			for _, n := range numbers {
 				if number := encodeNumber(n); t.get(bucketLog, number) == nil {
 					continue // replaced meanwhile
-				} else if r, ok := t.load(number); ok {
+				} else if r, ok := t.decode(number); ok {
 					t.remove(r)
+				} else {
+					damaged[n] = true
 				}
 			}
 			return k.ctx.Err()
@@ -92,6 +95,9 @@ func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
 		if err != nil {
 			return err
 		}
+	}
+	if err := k.discard(damaged); err != nil {
+		return err
 	}
 	return k.file.update(dropUnused)
 }

@@ -38,6 +38,7 @@ var ErrSnapshot = errors.New("not a complete snapshot of yacron2")
 var ErrDiskFull = errors.New("the disk of dataDir is nearly full")
 
 // Save writes a snapshot with all records that the archive has when it ends. A slow writer delays nothing else.
+// Damaged records are discarded, and the snapshot lists them as gaps.
 func (a *Archive) Save(w io.Writer) error {
 	zip, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 	lines := bytes.NewBufferString(snapshotHeader + "\n")
@@ -53,6 +54,7 @@ func (a *Archive) Save(w io.Writer) error {
 			}
 		}
 	}
+	damaged := make(map[uint64]bool)
 	// A record that replaces another one gets a new number, so the log has it when it is read to its end.
 	for after, more := uint64(0), a.hasFile(); more && err == nil; {
 		more, end.At = false, a.cfg.Now()
@@ -62,8 +64,13 @@ func (a *Archive) Save(w io.Writer) error {
 				if more {
 					break
 				}
+				after = decodeNumber(number)
+				if _, ok := t.decode(number); !ok {
+					damaged[after] = true
+					continue
+				}
 				lines.Write(append(unpack(data), '\n'))
-				after, end.Records = decodeNumber(number), end.Records+1
+				end.Records++
 			}
 			return nil
 		})
@@ -71,6 +78,7 @@ func (a *Archive) Save(w io.Writer) error {
 			_, err = lines.WriteTo(zip)
 		}
 	}
+	_ = a.discard(damaged) // The snapshot is usable even if the file cannot be changed.
 	for _, r := range running {
 		end.At = timing.Earlier(end.At, r.StartedAt) // their records may be missing
 	}

@@ -105,3 +105,33 @@ func FuzzRestore(f *testing.F) {
 		check(t, err)
 	})
 }
+
+func TestDamagedRecordIsDiscarded(t *testing.T) {
+	records := runs("j", 0, 5, history.Success)
+	damaged := func(t *testing.T) *Archive {
+		a := openOld(t)
+		fill(t, a, records...)
+		check(t, a.file.update(func(tx *txn) error {
+			tx.put(bucketLog, tx.lookUp(seriesOf(records[0]), positionOf(records[0])).number(), []byte("{damaged"))
+			return nil
+		}))
+		return a
+	}
+	t.Run("by a snapshot", func(t *testing.T) {
+		a := damaged(t)
+		var got []history.Record
+		end := must(readSnapshot(bytes.NewReader(saved(t, a)), func(chunk []history.Record) error {
+			got = append(got, chunk...)
+			return nil
+		}))
+		if len(got) != len(records)-1 || len(end.Gaps) != 1 {
+			t.Errorf("%d of %d records, and the gaps %v", len(got), len(records), end.Gaps)
+		}
+		wantRecords(t, all(t, a, Query{}), records[1:]...)
+	})
+	t.Run("by pruning", func(t *testing.T) {
+		a := damaged(t)
+		must(a.keeper.pruneShare(0.4))
+		wantRecords(t, all(t, a, Query{}), records[2:]...)
+	})
+}
