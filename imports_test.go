@@ -88,13 +88,13 @@ var mayImport = map[string][]string{
 	"scheduler/history/replication": {"election", "scheduler/history", "internal/notify", "internal/lists"},
 
 	"lease/kubernetes/packed":   {"core", "store"},
-	"scheduler/history/archive": {"scheduler/history", "internal/boltfile", "internal/notify", "internal/timing", "internal/lists"},
+	"scheduler/history/archive": {"scheduler/history", "internal/boltfile", "internal/diskspace", "internal/notify", "internal/timing", "internal/lists"},
 
 	"scheduler/run/cgroup": {},
 	"scheduler/run/stall":  {},
 	"scheduler/run":        {"scheduler/run/cgroup", "scheduler/run/stall"},
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp"},
-	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify", "internal/timing", "internal/wallclock"},
+	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/diskspace", "internal/notify", "internal/timing", "internal/wallclock"},
 	"scheduler/output":     {"scheduler/run", "scheduler/run/stall", "scheduler/history", "internal/notify"},
 	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/safefile", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/sensitive"},
 
@@ -111,6 +111,7 @@ var mayImport = map[string][]string{
 	"internal/timing":     {},
 	"internal/exposition": {},
 	"internal/boltfile":   {},
+	"internal/diskspace":  {},
 	"test/openapi":        {},
 	"internal/readfile":   {},
 	"internal/version":    {},

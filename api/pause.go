@@ -23,6 +23,8 @@ type ClusterPause struct {
 	Pause *Pause `json:"pause,omitempty"` // absent if the job was resumed
 	// Unreached names the nodes that have not received the change. They apply it when they reconnect.
 	Unreached []string `json:"unreached"`
+	// Warning is set if the change is in effect, but the connected node could not store it.
+	Warning string `json:"warning,omitempty"`
 }
 
 // MarshalJSON implements json.Marshaler. Lists are never null.

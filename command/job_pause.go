@@ -124,15 +124,14 @@ Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
 			pause, err := c.client.Pause(ctx, c.job, request)
 			if err == nil {
 				defer target.warnOtherNodes(ctx, c)
+				defer warnNotStored(c.Env, pause.Warning)
 			}
 			return c.show(pause, err, func() {
 				c.printf("Paused %s %s until %s.\n", plain(c.job), c.placeText(target.node), instantText(pause.Until))
-				if pause.Warning != "" {
-					c.warnf("%s", pause.Warning)
-				}
 				c.explainPause(ctx, target.node)
 			})
 		}
+		defer warnNotStored(c.Env, result.Warning)
 		return c.show(result, err, func() {
 			c.printf("Paused %s %s until %s.\n", jobs, reachText(result.Unreached), instantText(result.Pause.Until))
 			if target.match == "" {
@@ -222,6 +221,7 @@ not paused, 2 invalid usage.`)
 			c.printf("Resumed %s %s.\n", jobs, reachText(result.Unreached))
 		}
 		warnUnreached(c.Env, result.Unreached)
+		warnNotStored(c.Env, result.Warning)
 		return err
 	}
 }
@@ -273,6 +273,13 @@ func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, w
 	c.printf("Resumed %s, except %s still affected by other pauses:\n", selected, count(paused, "job"))
 	c.printSection([]string{"PAUSED", "UNTIL", "BY", "TO RESUME"}, rows)
 	return nil
+}
+
+// warnNotStored prints the agent's warning that a change could not be stored, if there is one.
+func warnNotStored(e Env, warning string) {
+	if warning != "" {
+		e.warnf("%s", warning)
+	}
 }
 
 // warnUnreached says which nodes have not yet received the change of a pause or a silence.

@@ -7,7 +7,8 @@ package core
 //
 // The store passes a fence to Loop.Change. The gossip store sets a fence after "cluster recover", and when too
 // few nodes still hold a state to overlap with every possible majority. A lease store sets a fence if its
-// states were deleted. The scheduler sets a fence after the backend has changed.
+// states were deleted. The scheduler sets a fence after the backend has changed, and for local states whose
+// grants were lost to a full disk or a damaged log.
 type Fence struct {
 	// UpTo is the latest time at which a lost write could have happened.
 	UpTo Time

@@ -84,6 +84,7 @@ func (d *Dispatcher) restore() {
 		d.loop.Adopt(granted)
 	}
 	d.stores.disk = store.NewLocal(states, d.history.Values.Set)
+	d.stores.diskFence = millis(d.history.Values.Fence())
 	for key, value := range states {
 		d.loop.Observe(key, value)
 	}

@@ -34,17 +34,8 @@ func entryIDs(jobs []*Job) map[string]string {
 	return ids
 }
 
-// NotStoredError means that a job was paused or resumed, but the change could not be stored and will be lost
-// on restart.
-type NotStoredError struct{ Err error }
-
-func (e *NotStoredError) Error() string { return "not stored: " + e.Err.Error() }
-
-// Unwrap returns the error of the history.
-func (e *NotStoredError) Unwrap() error { return e.Err }
-
 // PauseJob pauses a job on this node, replacing any earlier pause, and waits until the pause is stored. A
-// *NotStoredError means that the pause is in effect only until this process exits. Any other error, such as
+// *history.NotStoredError means that the pause is in effect only until this process exits. Any other error, such as
 // ErrUnknownJob, means that the pause was not applied.
 func (d *Dispatcher) PauseJob(pause history.Pause) error {
 	if _, ok := d.Job(pause.Job); !ok {
@@ -58,13 +49,13 @@ func (d *Dispatcher) PauseJob(pause history.Pause) error {
 	d.ShowPauses(pause.Job)
 	d.PausesChanged()
 	if err != nil {
-		return &NotStoredError{err}
+		return &history.NotStoredError{Err: err}
 	}
 	return nil
 }
 
 // ResumeJob ends a job's pause on this node. It returns ErrUnknownJob or ErrNotPaused if there is nothing to
-// resume, and ErrPausedEverywhere if a cluster-wide pause still applies. A *NotStoredError means that the
+// resume, and ErrPausedEverywhere if a cluster-wide pause still applies. A *history.NotStoredError means that the
 // pause will come back after a restart. The pause of a job that is no longer configured can be ended as well.
 func (d *Dispatcher) ResumeJob(name string) error {
 	pause, ok := d.history.Pause(name)
@@ -85,7 +76,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 	d.log.Info("job resumed", "job", name)
 	d.PausesChanged()
 	if err != nil {
-		return &NotStoredError{err}
+		return &history.NotStoredError{Err: err}
 	}
 	return nil
 }

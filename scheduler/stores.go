@@ -38,6 +38,7 @@ type stores struct {
 
 	*storeStatus
 	disk, memory *store.Local
+	diskFence    core.Time // see history.Values.Fence
 
 	updates  int // the number of updates of the shared store in progress
 	granting int // how many of these updates could grant work
@@ -185,6 +186,9 @@ func (s *stores) change(key string, read store.Read) ([]byte, error) {
 	read, err := s.prepare(key, read)
 	if err != nil {
 		return nil, err
+	}
+	if core.LaneOf(key) == localLane {
+		read.Fence = s.diskFence
 	}
 	return s.loop.Change(key, read.Value, read.Fence, read.Token, s.clock.reading())
 }

@@ -289,6 +289,7 @@
  * @typedef {object} ClusterPause
  * @property {Pause} [pause]
  * @property {Array<string>} unreached
+ * @property {string} [warning]
  */
 
 /**

@@ -2092,6 +2092,7 @@ components:
       properties:
         pause: {$ref: "#/components/schemas/Pause"}
         unreached: {type: array, description: Nodes that have not received the change. They apply it when they reconnect., items: {type: string}}
+        warning: {type: string, description: "Set if the change is in effect, but the connected node could not store it."}
     ReportAnswer:
       type: object
       required: [hook, reporter, delivered, answer]

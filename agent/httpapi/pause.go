@@ -45,21 +45,39 @@ func (h *pauseRoutes) pause(w response, r *http.Request) error {
 	case clusterScope(r):
 		return h.replicatePause(w, r, p, false)
 	case h.local.otherNode(r) != "":
-		return w.result(inspect.APIPause(&p), h.forward(r, p, false))
+		err = h.forward(r, p, false)
+	default:
+		err = h.pauseHere(r, p)
+	}
+	if !history.InEffect(err) {
+		return err
 	}
 	answer := inspect.APIPause(&p)
-	err = h.dispatcher.PauseJob(p)
-	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
-		answer.Warning = "the pause lasts until the agent stops, because it cannot be stored: " + unstored.Err.Error()
-	} else if err != nil {
+	answer.Warning = notStoredWarning(err, "pause")
+	return w.json(answer)
+}
+
+// pauseHere pauses a job on this node. After a *history.NotStoredError, the pause is in effect.
+func (h *pauseRoutes) pauseHere(r *http.Request, p history.Pause) error {
+	err := h.dispatcher.PauseJob(p)
+	if !history.InEffect(err) {
 		return jobError(p.Job, err)
 	}
 	h.actions.record(r, pauseAction(p, false, h.local.Name()), nil)
 	h.events.PauseChanged(p, false)
-	return w.json(answer)
+	return err
 }
 
-// forward pauses a job on the other node that a request names, or resumes it there if over is true.
+// notStoredWarning returns the warning for a *history.NotStoredError, or "" for any other result.
+func notStoredWarning(err error, change string) string {
+	if unstored, ok := errors.AsType[*history.NotStoredError](err); ok {
+		return "the " + change + " lasts until the agent stops, because it cannot be stored: " + unstored.Err.Error()
+	}
+	return ""
+}
+
+// forward pauses a job on the other node that a request names, or resumes it there if over is true. After a
+// *history.NotStoredError, the change is in effect.
 func (h *pauseRoutes) forward(r *http.Request, p history.Pause, over bool) error {
 	node := h.local.otherNode(r)
 	if _, ok := h.catalog.find(r, p.Job); !ok {
@@ -69,10 +87,14 @@ func (h *pauseRoutes) forward(r *http.Request, p history.Pause, over bool) error
 		return err
 	}
 	refusal, err := h.peers.PauseOn(r.Context(), node, p, over)
-	if err != nil {
+	switch {
+	case !history.InEffect(err):
 		err = unavailable(err.Error())
-	} else if refusal != "" {
+	case refusal != "":
 		err = conflict("node " + node + ": " + refusal)
+	default:
+		h.actions.record(r, pauseAction(p, over, node), nil)
+		return err
 	}
 	h.actions.record(r, pauseAction(p, over, node), err)
 	return err
@@ -142,14 +164,18 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 	if errors.Is(err, history.ErrTooManyPauses) {
 		return conflict(err.Error() + ": resume some jobs, or replace many pauses with a single pattern and a short note: yacron2 job pause -match")
 	}
-	if err != nil {
+	if !history.InEffect(err) {
 		return jobError(p.Job, err)
 	}
 	h.actions.record(r, pauseAction(p, over, ""), nil)
-	answer := api.ClusterPause{Unreached: unreached}
+	answer := api.ClusterPause{Unreached: unreached, Warning: notStoredWarning(err, "change")}
+	if answer.Warning != "" && h.local.Config().Cluster != nil {
+		answer.Warning += "; the other nodes that have received it keep their own copies"
+	}
 	if !over {
 		p.Everywhere = true
 		answer.Pause = inspect.APIPause(&p)
+		answer.Pause.Warning = answer.Warning
 	}
 	return w.json(answer)
 }
@@ -173,7 +199,10 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 		return h.replicatePause(w, r, end, true)
 	}
 	if h.local.otherNode(r) != "" {
-		if err := h.forward(r, end, true); err != nil {
+		err := h.forward(r, end, true)
+		if warning := notStoredWarning(err, "change"); warning != "" {
+			return conflict("node " + h.local.otherNode(r) + ": " + warning)
+		} else if err != nil {
 			return err
 		}
 		return w.send(http.StatusOK, "application/octet-stream", nil)
@@ -182,7 +211,7 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.local.Config().Cluster == nil { // there are no other nodes
 		_, err = h.peers.Pause(r.Context(), end, true, tokenOf(r).filter())
 	}
-	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
+	if unstored, ok := errors.AsType[*history.NotStoredError](err); ok {
 		err = fmt.Errorf("the job is resumed only until the agent restarts, because the change cannot be stored: %w", unstored.Err)
 	}
 	if err == nil {

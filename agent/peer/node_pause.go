@@ -2,6 +2,7 @@ package peer
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -15,10 +16,12 @@ type nodePause struct {
 
 type pauseResult struct {
 	Refusal string `json:"refusal,omitempty"`
+	// WriteError is set if the change is in effect, but was not stored. Refusal then says so too, for older versions.
+	WriteError string `json:"write_error,omitempty"`
 }
 
 // PauseOn pauses a job on one other node, or resumes it there if over is true. refusal is why that node has not done
-// so, and err why it could not be asked.
+// so, and err why it could not be asked. After a *history.NotStoredError, the change is in effect.
 func (c *Client) PauseOn(ctx context.Context, node string, pause history.Pause, over bool) (refusal string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, runTimeout+time.Second)
 	defer cancel()
@@ -28,6 +31,9 @@ func (c *Client) PauseOn(ctx context.Context, node string, pause history.Pause, 
 	}
 	if out.Pause == nil {
 		return "", unsupported(node, "pauses from other nodes")
+	}
+	if out.Pause.WriteError != "" {
+		return "", &history.NotStoredError{Err: errors.New(out.Pause.WriteError)}
 	}
 	return out.Pause.Refusal, nil
 }
@@ -39,9 +45,12 @@ func (s *Server) pause(q nodePause) *pauseResult {
 	} else {
 		err = s.Dispatcher.PauseJob(q.Pause)
 	}
-	if err != nil {
+	if !history.InEffect(err) {
 		return &pauseResult{Refusal: err.Error()}
 	}
 	s.PauseChanged(q.Pause, q.Over)
+	if unstored, ok := errors.AsType[*history.NotStoredError](err); ok {
+		return &pauseResult{Refusal: err.Error(), WriteError: unstored.Err.Error()}
+	}
 	return &pauseResult{}
 }

@@ -12,15 +12,16 @@ import (
 
 // Pause pauses or resumes jobs on all nodes. With a lease backend, nodes read the pause from the
 // store, so unreached is empty once that has it. owns matches the jobs of a limited token, and is nil for others.
+// After a *history.NotStoredError, the change is in effect and unreached is valid.
 func (c *Client) Pause(ctx context.Context, pause history.Pause, over bool, owns func(job string) bool) (unreached []string, err error) {
 	reached, err := c.Replicator.Pause(ctx, pause, over, owns)
-	if err != nil {
+	if !history.InEffect(err) {
 		return nil, err
 	}
 	view := c.Cluster.View()
 	hasReaders := view != nil && view.Lease() != nil && len(view.Lease().Others) > 0
 	posted := hasReaders && c.posted(ctx, view.Lease(), func(page []byte) bool { return c.Replicator.Shows(page, pause) })
-	return c.unreached(view, reached, posted), nil
+	return c.unreached(view, reached, posted), err
 }
 
 // unreached names the nodes that lack a change. reached lists the processes that have confirmed the change, and

@@ -158,7 +158,7 @@ func wasPaused(q *inquiry) bool {
 
 func hasRecordWithoutRun(q *inquiry) bool {
 	if q.chain.wasFenced(q.job.Name, q.at) {
-		return q.is(Missed, outcome.FencedText)
+		return q.is(Missed, outcome.FencedReason(!q.chain.Shared))
 	}
 	if q.chain.wasMissed(q.job.Name, q.at) {
 		return q.is(Missed, "")

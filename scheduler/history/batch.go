@@ -14,13 +14,33 @@ import (
 // batch is what one transaction writes.
 type batch struct {
 	changes map[key]any // a nil value deletes
-	// rewrite replaces the content of the file by a snapshot, after a failed write or too many changes.
+	// rewrite replaces the content of the file by a snapshot, after too many changes.
 	rewrite bool
 
-	progress    progress
-	origin      string // for keyOrigin
+	progress progress
+	origin   string // for keyOrigin
+	header   header
+}
+
+// header says which versions may open the database, and which log belongs to it.
+type header struct {
+	format      string // for keyFormat
 	wal         string // for keyWAL
 	walSequence uint64 // for keyWALSequence
+	walReserved int64  // for keyWALReserved
+}
+
+func (h header) write(tx *bolt.Tx) error {
+	meta, err := tx.CreateBucketIfNotExists([]byte(bucketMeta))
+	if err != nil {
+		return err
+	}
+	return cmp.Or(
+		meta.Put(keyFormat, []byte(h.format)),
+		meta.Put(keyWAL, []byte(h.wal)),
+		meta.Put(keyWALSequence, encodeNumber(h.walSequence)),
+		meta.Put(keyWALReserved, encodeNumber(uint64(max(0, h.walReserved)))),
+	)
 }
 
 // progress is stored with each commit, and with each entry of the write-ahead log.
@@ -41,6 +61,15 @@ func (p progress) write(tx *bolt.Tx) error {
 }
 
 func newBatch() *batch { return &batch{changes: make(map[key]any)} }
+
+// followedBy returns the changes of a batch whose commit has failed, combined with later changes.
+func (b *batch) followedBy(later *batch) *batch {
+	if b.rewrite || later.rewrite {
+		return &batch{rewrite: true}
+	}
+	maps.Copy(b.changes, later.changes)
+	return b
+}
 
 // snapshot returns all stored values that are in memory; mu is held.
 func (h *DB) snapshot() map[key]any {
@@ -96,17 +125,7 @@ func (b *batch) write(tx *bolt.Tx) error {
 			return err
 		}
 	}
-	meta, version := bucket(tx, bucketMeta), format
-	if b.wal != "" {
-		version = formatWithWAL
-	}
-	return cmp.Or(
-		b.progress.write(tx),
-		meta.Put(keyOrigin, []byte(b.origin)),
-		meta.Put(keyFormat, []byte(version)),
-		meta.Put(keyWAL, []byte(b.wal)),
-		meta.Put(keyWALSequence, encodeNumber(b.walSequence)),
-	)
+	return cmp.Or(b.progress.write(tx), b.header.write(tx), bucket(tx, bucketMeta).Put(keyOrigin, []byte(b.origin)))
 }
 
 // writeValue stores a value as JSON, or deletes the key if the value is nil.
@@ -126,9 +145,6 @@ func compareNames(x, y key) int { return strings.Compare(x.name, y.name) }
 // empty removes what a snapshot replaces. The output of retained runs stays, because only the newest is
 // in memory.
 func (b *batch) empty(tx *bolt.Tx) error {
-	if err := prepare(tx); err != nil { // the first commit may have failed
-		return err
-	}
 	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketEndedPauses, bucketCluster, bucketValues, bucketNotes, bucketUnreported} {
 		if err := tx.DeleteBucket([]byte(name)); err != nil {
 			return err

@@ -14,6 +14,18 @@ import (
 // ErrClosed is returned after Close.
 var ErrClosed = errors.New("history is closed")
 
+// NotStoredError means that a change is in effect, but could not be stored. A restart loses the change, unless the disk
+// works again by then.
+type NotStoredError struct{ Err error }
+
+func (e *NotStoredError) Error() string { return "not stored: " + e.Err.Error() }
+
+// Unwrap returns the error of the write.
+func (e *NotStoredError) Unwrap() error { return e.Err }
+
+// InEffect reports whether a change that has returned err was applied, whether or not it was stored.
+func InEffect(err error) bool { return err == nil || errors.As(err, new(*NotStoredError)) }
+
 // changes orders the changes of all parts of a DB, and passes them on to the file, the sink and the other nodes.
 // The parts have one lock, so that each transaction of the file has a state in which all of them were at once.
 type changes struct {
@@ -53,13 +65,25 @@ func (c *changes) change(do func()) error {
 
 // flush waits until all earlier changes are on disk. It returns the write error, that of ctx, ErrStalled or
 // ErrClosed. Without a file it does nothing.
-func (c *changes) flush(ctx context.Context) error {
+func (c *changes) flush(ctx context.Context) error { return c.awaitWrite(ctx, false) }
+
+// flushGrants is like flush, but it also succeeds if only the marker could be written.
+func (c *changes) flushGrants(ctx context.Context) error {
+	err := c.awaitWrite(ctx, true)
+	if errors.As(err, new(markedError)) {
+		return nil
+	}
+	return err
+}
+
+func (c *changes) awaitWrite(ctx context.Context, grants bool) error {
 	w := c.writer
 	if w == nil {
 		return nil
 	}
 	result := make(chan error, 1)
 	err := c.change(func() {
+		w.pending.grants = w.pending.grants || grants
 		if w.overdue {
 			result <- ErrStalled
 		} else {
@@ -81,7 +105,7 @@ func (c *changes) flush(ctx context.Context) error {
 
 // commit is like flush, and also moves the changes from the write-ahead log into the database. There must be a file.
 func (c *changes) commit(ctx context.Context) error {
-	return cmp.Or(c.change(func() { c.writer.pending.commit = true }), c.flush(ctx))
+	return cmp.Or(c.change(func() { c.writer.pending.commit = true }), c.flush(ctx), c.WriteError())
 }
 
 // AwaitStored waits until the shared records so far would survive a power failure, but at most a second. Nobody

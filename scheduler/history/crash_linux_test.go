@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"math"
 	"os"
 	"path/filepath"
@@ -15,18 +16,6 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// crashed returns a copy of a history file as a crash at this moment would leave it.
-func crashed(t *testing.T, path string) string {
-	t.Helper()
-	other := filepath.Join(t.TempDir(), "history.db")
-	for _, name := range []func(string) string{func(p string) string { return p }, walPath} {
-		data, err := os.ReadFile(name(path))
-		must(t, err)
-		must(t, os.WriteFile(name(other), data, 0o600))
-	}
-	return other
-}
-
 func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 	sleep := run.Start(run.Spec{JobName: "long", Argv: []string{"sleep", "600"}})
 	end := func() { sleep.Cancel(); sleep.Result() }
@@ -36,12 +25,11 @@ func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 	f, path := openUncommitted(t)
 	started := Run{ID: "1", Job: "long", Trigger: "schedule", Attempt: 2, StartedAt: epoch, Process: &id, Token: 7}
 	must(t, f.AddStarted(started))
-	size := func() int64 {
-		info, err := os.Stat(walPath(path))
+	testutil.Await(t, "the log entry", func() bool {
+		text, err := os.ReadFile(walPath(path))
 		must(t, err)
-		return info.Size()
-	}
-	testutil.Await(t, "the log entry", func() bool { return size() > 0 })
+		return bytes.Contains(text, []byte("}\n"))
+	})
 
 	check := func(what, path string) {
 		t.Helper()

@@ -91,11 +91,14 @@ type Starting struct {
 
 // AddStarting notes runs for the next agent, which sees them as if they had been passed to AddStarted. AddStarted,
 // AddRun or DropStarted replaces the note. It waits until the notes would survive a crash of this process, and
-// with sync also one of the machine. It does not wait for that after a failed write, which the
-// writer retries by itself, or during one that is overdue.
+// with sync also one of the machine. If the notes cannot be stored, it advances the marker instead. It does not wait
+// for a sync during a write that is overdue.
 func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error {
 	err := h.change(func() {
-		sync = sync && h.writer != nil && h.writer.err == nil && !h.writer.overdue
+		if sync && h.writer != nil && h.writer.overdue {
+			h.writer.pending.grants = true
+			sync = false
+		}
 		for i := range runs {
 			s := &runs[i]
 			if s.Name != "" {
@@ -115,7 +118,7 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 		h.writer.awaitWAL()
 		return nil
 	}
-	return h.flush(ctx)
+	return h.flushGrants(ctx)
 }
 
 // AddStarted records a run in progress. If the agent dies, the next one finds it in Started while its

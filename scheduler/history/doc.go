@@ -8,7 +8,8 @@
 // A [DB] answers queries from memory. With [OpenFile] it also writes its changes to a write-ahead log and a
 // bbolt file in the background (writer.go, wal.go),
 // survives a restart and detects interrupted runs. If a write fails, it logs the error,
-// continues in memory and retries. If a write hangs, nothing waits for it for more than a few seconds.
+// continues in memory and retries, and a marker keeps the next agent from repeating firings (marker.go).
+// If a write hangs, nothing waits for it for more than a few seconds.
 //
 // A DB holds only the recent records. Package archive keeps all records for longer; see [DB.Feed].
 //

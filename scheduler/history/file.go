@@ -31,8 +31,8 @@ type FileConfig struct {
 	// WriteDelay is how long changes are gathered before they are written together,
 	// which is what a crash may lose.
 	WriteDelay time.Duration
-	// QueueLimit is how many changes may wait to be written. Beyond it, and after a
-	// failed write, everything is written anew instead, so nothing is lost but time.
+	// QueueLimit is how many changes may wait to be written. Beyond it,
+	// everything is written anew instead, so nothing is lost but time.
 	QueueLimit int
 	// AliveEvery is the heartbeat interval while runs are active. The last heartbeat becomes the end time
 	// of runs lost in a crash.
@@ -127,7 +127,7 @@ func (h *DB) Close() error {
 	}
 	close(w.quit)
 	<-w.done
-	return cmp.Or(w.err, w.closeFiles())
+	return cmp.Or(w.closeErr, w.closeFiles())
 }
 
 func (w *writer) closeFiles() (err error) {

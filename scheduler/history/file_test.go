@@ -31,6 +31,14 @@ func openPath(t *testing.T, path string) *DB {
 	return f
 }
 
+// crashed returns a copy of a history file as a crash at this moment would leave it.
+func crashed(t *testing.T, path string) string {
+	t.Helper()
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS(filepath.Dir(path))))
+	return filepath.Join(dir, filepath.Base(path))
+}
+
 // openUncommitted opens a new file that is synced only by flush, commit and Close.
 func openUncommitted(t *testing.T) (f *DB, path string) {
 	t.Helper()
@@ -266,7 +274,7 @@ func TestFileIsPrivate(t *testing.T) {
 		}
 		names = append(names, e.Name())
 	}
-	if !slices.Equal(names, []string{"history.db", filepath.Base(walPath(path))}) {
+	if !slices.Equal(names, []string{"history.db", "history.db.marker-0", filepath.Base(walPath(path))}) {
 		t.Errorf("files %v", names)
 	}
 }
@@ -342,9 +350,12 @@ func TestFailedWritesAreRetried(t *testing.T) {
 		if err := f.commit(t.Context()); err == nil {
 			t.Error("written, though there is no room")
 		}
-		if err := f.Pauses.Set(Pause{Job: "p", Since: epoch}); err == nil {
-			t.Error("a pause was promised to last")
+		must(t, f.Pauses.Set(Pause{Job: "p", Since: epoch})) // The log still works.
+		afterCrash := openPath(t, crashed(t, path))
+		if _, ok := afterCrash.Pause("p"); !ok {
+			t.Error("a confirmed pause does not survive a crash")
 		}
+		must(t, afterCrash.Close())
 		if p, ok := f.Pause("p"); !ok || !p.Active(epoch) {
 			t.Error("the pause is not in force")
 		}

@@ -8,15 +8,61 @@ import (
 	"testing"
 )
 
-// A limit on the size of files stands in for a full disk. It applies to the whole process, so the test has its own.
-func TestOpenOnAFullDisk(t *testing.T) {
+// inOwnProcess runs the calling test in a child process, and reports whether this process is that child.
+func inOwnProcess(t *testing.T) bool {
 	const inChild = "YACRON2_TEST_FULL_DISK"
-	if os.Getenv(inChild) == "" {
-		child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
-		child.Env = append(os.Environ(), inChild+"=1")
-		if output, err := child.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, output)
-		}
+	if os.Getenv(inChild) != "" {
+		return true
+	}
+	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	child.Env = append(os.Environ(), inChild+"=1")
+	if output, err := child.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, output)
+	}
+	return false
+}
+
+// refuseWrites makes all writes to files fail until free is called. It applies to the whole process.
+func refuseWrites(t *testing.T) (free func()) {
+	var limit syscall.Rlimit
+	must(t, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &limit))
+	must(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Max: limit.Max}))
+	free = func() { must(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit)) }
+	t.Cleanup(free)
+	return free
+}
+
+// Peers ignore the numbers that they have seen, so no agent may use them again under the same origin.
+func TestAgentThatCouldWriteNothingIsNotRepeated(t *testing.T) {
+	if !inOwnProcess(t) {
+		return
+	}
+	path := filepath.Join(t.TempDir(), "history.db")
+	must(t, openNode(t, path, "a").Close())
+
+	free := refuseWrites(t)
+	full := openNode(t, path, "a")
+	for n := range 10 {
+		grant(t, full, n)
+	}
+	_, shared := full.Origin()
+	if full.Close() == nil {
+		t.Error("the disk is not full")
+	}
+	free()
+
+	repaired := openNode(t, path, "a")
+	defer repaired.Close()
+	if _, number := repaired.Origin(); number < shared {
+		t.Errorf("new records follow the number %d, but peers have seen up to %d", number, shared)
+	}
+	if repaired.Values.Fence().IsZero() {
+		t.Error("the lost grants are not fenced")
+	}
+}
+
+func TestOpenOnAFullDisk(t *testing.T) {
+	if !inOwnProcess(t) {
 		return
 	}
 	path := filepath.Join(t.TempDir(), "history.db")
@@ -24,11 +70,7 @@ func TestOpenOnAFullDisk(t *testing.T) {
 	must(t, h.AddRun(finished("j", 0)))
 	must(t, h.Close())
 
-	var limit syscall.Rlimit
-	must(t, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &limit))
-	free := func() { must(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit)) }
-	defer free()
-	must(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Max: limit.Max}))
+	free := refuseWrites(t)
 	h = openNode(t, path, "renamed")
 	must(t, h.AddRun(finished("j", 1)))
 	if h.flush(t.Context()) == nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -13,8 +14,12 @@ import (
 // format is the version of the file layout.
 const format = "1"
 
-// formatWithWAL replaces format while the file is incomplete without its write-ahead log. Version 0.5 would forget the
-// grants in the log. It refuses this value instead, and quotes it in its error message.
+// formatInUse replaces format from the start of an agent until its clean stop. In that time, the file is incomplete
+// without the write-ahead log and the marker. Older versions would forget grants. They refuse this value instead, and
+// quote it in their error message.
+const formatInUse = "1 with history.db.wal and a marker; before a downgrade, start yacron2 0.7 or later with free disk space and stop it cleanly"
+
+// formatWithWAL is the formatInUse of version 0.6.
 const formatWithWAL = "1 with history.db.wal; before a downgrade, start yacron2 0.6 or later and stop it cleanly"
 
 // The buckets of the file. Values are JSON, except in bucketMeta. Numbers have eight bytes, big endian.
@@ -53,6 +58,7 @@ var (
 
 	keyWAL         = []byte("wal")          // wal.id; empty if the file is complete
 	keyWALSequence = []byte("wal sequence") // of the last entry that the file includes
+	keyWALReserved = []byte("wal reserved") // the minimum size of an undamaged log, in bytes
 )
 
 // key locates a value in the file.
@@ -115,7 +121,7 @@ func prepare(tx *bolt.Tx) error {
 	switch found := meta.Get(keyFormat); {
 	case found == nil:
 		return meta.Put(keyFormat, []byte(format))
-	case string(found) != format && string(found) != formatWithWAL:
+	case !slices.Contains([]string{format, formatInUse, formatWithWAL}, string(found)):
 		return fmt.Errorf("format %q is not supported by this version, which writes %q", found, format)
 	}
 	return nil

@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -57,11 +58,11 @@ func replayCopies(tx *bolt.Tx, path string) error {
 		if json.Unmarshal(data, &line) != nil || line.After != last {
 			break
 		}
-		if err := writeChanges(tx, line.Changes); err != nil {
-			return err
+		for _, change := range line.Changes {
+			err = cmp.Or(err, change.write(tx))
 		}
 	}
-	return nil
+	return err
 }
 
 // replayStarted applies the starts and ends in the log of started runs. It ignores damaged lines, those up to the

@@ -20,6 +20,16 @@ import (
 // numberGap is more than the number of changes that a crash can lose.
 const numberGap = 1 << 20
 
+// unstoredNumbers returns how many numbers earlier agents may have used since the last write. Other nodes know these
+// numbers, and would ignore new records that have them. An agent on a full disk may not have stored anything, so the
+// result grows with time, and faster than an agent can use numbers.
+func unstoredNumbers(lastWrite time.Time) uint64 {
+	if lastWrite.IsZero() {
+		return numberGap
+	}
+	return numberGap + uint64(max(0, time.Since(lastWrite).Microseconds()))
+}
+
 // maxLostLogged is how many lost runs the log names.
 const maxLostLogged = 20
 
@@ -56,24 +66,17 @@ func (h *DB) loadUnreported(name string, data []byte) error {
 
 // load reads the file into a new DB, and recovers the runs that were in progress.
 func (h *DB) load(tx *bolt.Tx) error {
-	if err := prepare(tx); err != nil {
-		return err
-	}
-	if err := cmp.Or(replayCopies(tx, h.writer.cfg.Path), h.writer.replayWAL(tx)); err != nil {
-		return err
-	}
 	started := make(map[string]Run)
-	decoders, err := h.decoders(started), importLegacy(tx)
-	for name, decode := range decoders {
+	var err error
+	for name, decode := range h.decoders(started) {
 		err = cmp.Or(err, read(tx, name, decode))
 	}
 	if err != nil {
 		return err
 	}
 	meta, w := bucket(tx, bucketMeta), h.writer
-	// A crash may have lost the newest changes, whose numbers other nodes know.
 	committed := decodeNumber(meta.Get(keyNumber))
-	h.number = max(h.number, committed) + numberGap
+	h.number = max(h.number, committed) + unstoredNumbers(readTime(tx, keyAlive))
 	h.before = h.number
 	h.aged.reached, h.aged.readAt = cmp.Or(readTime(tx, keyAged), readTime(tx, keyAlive)), time.Now()
 	// A new file, or a copy of another node's, gets a new origin.

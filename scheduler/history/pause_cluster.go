@@ -107,7 +107,7 @@ func (s *Pauses) index(p ClusterPause) {
 const pauseSyncWait = 2 * time.Second
 
 // SetEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and waits for the disk. It
-// returns the decision, to be sent to them.
+// returns the decision, to be sent to them. After a *NotStoredError, the decision is in effect nevertheless.
 func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	pause.Everywhere = true
 	var p ClusterPause
@@ -120,12 +120,15 @@ func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 		}
 		s.apply(p)
 	})
-	if err == nil {
-		ctx, cancel := context.WithTimeout(context.Background(), pauseSyncWait)
-		defer cancel()
-		_ = s.flush(ctx) // the writer logs errors, and the other nodes store the decision too
+	if err != nil {
+		return p, err
 	}
-	return p, err
+	ctx, cancel := context.WithTimeout(context.Background(), pauseSyncWait)
+	defer cancel()
+	if err := s.flush(ctx); err != nil {
+		return p, &NotStoredError{err}
+	}
+	return p, nil
 }
 
 // Merge merges decisions of other nodes and returns those that are in effect now and

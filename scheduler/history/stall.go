@@ -20,14 +20,14 @@ func (h *DB) Stalled() bool {
 	return h.writer != nil && h.writer.slow
 }
 
-// WriteError returns why the newest write to the file failed, or nil if it succeeded.
-func (h *DB) WriteError() error {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	if h.writer == nil {
+// WriteError returns why the newest commit failed, or nil if it succeeded.
+func (c *changes) WriteError() error {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	if c.writer == nil {
 		return nil
 	}
-	return h.writer.err
+	return c.writer.err
 }
 
 // watch takes the pending request, and ends all waits for the disk if its write becomes overdue.
@@ -38,7 +38,7 @@ func (w *writer) watch() (r *request, finish func()) {
 	defer mu.Unlock()
 	r, w.pending = w.pending, new(request)
 	w.writing = r
-	if r.since.IsZero() || w.err != nil { // the pause before a retry is not the disk's
+	if r.since.IsZero() {
 		r.since = time.Now()
 	}
 	// A second timer measures the grace, so that it also applies after this process was frozen.

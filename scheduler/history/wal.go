@@ -16,9 +16,12 @@ import (
 // write-ahead log first, and the database is committed only occasionally.
 //
 // Each entry of the log has a sequence number, and the database stores the number of the last entry that it includes.
-// Recovery applies the following entries for as long as none is missing (wal_entry.go). If an entry cannot be written,
+// Recovery applies the following entries for as long as none is missing (wal_recovery.go). If an entry cannot be written,
 // nothing counts as durable until the next commit. Once the database includes all entries, the file is overwritten from
 // its beginning, so that most syncs have no metadata to store.
+//
+// On a full disk, commits fail first. The log keeps working in its reserved space (wal_reserve.go). When the reserve is
+// used up, only the marker protects new grants (marker.go).
 //
 // Appending has its own goroutine, which waits neither for a sync nor for a commit. A process keeps running when the
 // agent is killed, so its identity must reach the file at once.
@@ -27,7 +30,6 @@ import (
 type WALFile interface {
 	io.WriterAt
 	io.Closer
-	Truncate(size int64) error
 	Sync() error
 }
 
@@ -43,13 +45,13 @@ const (
 
 // wal is the state of the write-ahead log. The DB's mu guards the fields after done.
 type wal struct {
-	id   string // identifies the entries of this process
+	id   string // distinguishes the entries from older content of the file
 	wake chan struct{}
 	quit chan struct{}
 	done chan struct{}
 
 	file   WALFile // nil if it could not be created
-	active bool    // the database refers to this log, so the entries of the previous process may be overwritten
+	active bool    // the database refers to this log, so the entries of an earlier log may be overwritten
 	size   int64   // where the next entry goes
 
 	changes map[key]any     // for the next entry
@@ -58,6 +60,7 @@ type wal struct {
 
 	last      uint64 // the sequence number of the newest entry
 	written   uint64 // that of the newest entry in the file
+	synced    uint64 // that of the newest entry up to which all entries are durable
 	lost      uint64 // that of the newest entry that is not safely in the file
 	committed uint64 // that of the newest entry that the database includes
 }
@@ -67,6 +70,15 @@ func newWAL() *wal {
 		id: rand.Text()[:16], changes: make(map[key]any),
 		wake: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
 	}
+}
+
+// continueAfter appends to the log of the previous agent. Unlike a new log, this works without a commit.
+func (l *wal) continueAfter(previous *recoveredWAL) {
+	l.id = previous.id
+	l.active = true
+	l.size = previous.end
+	l.last, l.written = previous.last(), previous.last()
+	l.synced, l.committed = previous.committed, previous.committed
 }
 
 // hasGap reports whether recovery would stop before the newest entry.
@@ -157,18 +169,29 @@ func (w *writer) appendEntry() {
 	w.memory.mu.Lock()
 	changes, waiting := l.changes, l.waiting
 	l.changes, l.waiting = make(map[key]any), nil
+	defer func() {
+		for _, done := range waiting {
+			close(done)
+		}
+	}()
+	if len(changes) == 0 && w.err != nil { // Retries must not use up the reserve.
+		l.stalled = false
+		w.memory.mu.Unlock()
+		return
+	}
 	if l.written <= l.committed {
 		l.size = 0
 	}
 	l.last++
-	entry := walEntry{Log: l.id, Sequence: l.last, progress: w.progress(now)}
-	file, active, at := l.file, l.active, l.size
+	entry := walEntry{Log: l.id, Sequence: l.last, Synced: new(l.synced), progress: w.progress(now)}
+	file, at := l.file, l.size
+	isUsable := l.active && file != nil
 	w.memory.mu.Unlock()
 
 	line, err := entry.encode(changes)
 	end := at + int64(len(line))
 	written := false
-	if err == nil && active && end <= walGrowth*w.cfg.WALSize {
+	if err == nil && isUsable && end <= w.walLimit() {
 		_, err = file.WriteAt(line, at)
 		written = err == nil
 	}
@@ -181,7 +204,24 @@ func (w *writer) appendEntry() {
 			l.lost = max(l.lost, entry.Sequence) // The commit that follows reports a failing disk.
 		}
 	})
-	for _, done := range waiting {
-		close(done)
+}
+
+// syncWAL reports whether it has made all entries so far durable.
+func (w *writer) syncWAL() bool {
+	l := w.wal
+	var written uint64
+	var hasGap bool
+	w.locked(func() { written, hasGap = l.written, l.hasGap() })
+	if hasGap || l.file == nil {
+		return false
 	}
+	err := l.file.Sync()
+	w.locked(func() {
+		if err == nil {
+			l.synced = max(l.synced, written)
+		} else { // After a failed sync, the kernel may drop the pages, so a later sync proves nothing.
+			l.lost = l.last
+		}
+	})
+	return err == nil
 }

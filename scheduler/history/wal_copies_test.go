@@ -17,7 +17,7 @@ type receiver struct {
 
 func newReceiver(t *testing.T) receiver {
 	d := newDisk(t)
-	r := receiver{d.open(1 << 20), t, d, NewMemory()}
+	r := receiver{d.open(64 << 10), t, d, NewMemory()}
 	t.Cleanup(func() { must(t, r.Close()) })
 	synctest.Wait()
 	return r
@@ -56,7 +56,7 @@ func TestCopiesSurviveACrashWithoutASync(t *testing.T) {
 		r := newReceiver(t)
 		before := r.disk.database()
 		r.receive(0)
-		secondRun := len(r.disk.written)
+		secondRun := r.disk.end
 		r.receive(1)
 		r.receive(2)
 		if !bytes.Equal(r.disk.database(), before) {

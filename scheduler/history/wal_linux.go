@@ -11,3 +11,11 @@ type dataFile struct{ *os.File }
 func (f dataFile) Sync() error {
 	return os.NewSyscallError("fdatasync", syscall.Fdatasync(int(f.Fd())))
 }
+
+// allocate reserves the blocks of a file up to the given size, and extends the file if it is shorter.
+func allocate(file *os.File, size int64) error {
+	if syscall.Fallocate(int(file.Fd()), 0, 0, size) == nil {
+		return nil
+	}
+	return appendZeros(file.Name(), size) // Some file systems do not support fallocate.
+}

@@ -24,6 +24,7 @@ type disk struct {
 
 	mu              sync.Mutex
 	written, synced []byte
+	end             int // of the newest write
 	operations      int
 	failAt          int // the write or sync that fails; 0: none
 	afterWrite      func()
@@ -42,6 +43,8 @@ func (d *disk) open(walSize int64) *DB {
 	}
 	h, err := OpenFile(cfg)
 	must(d.t, err)
+	d.written, _ = os.ReadFile(walPath(d.path)) // the reserve, if the log could be created
+	d.synced = bytes.Clone(d.written)
 	return h
 }
 
@@ -59,6 +62,7 @@ func (d *disk) WriteAt(data []byte, at int64) (n int, err error) {
 	}
 	d.written = append(d.written, make([]byte, max(0, int(at)+len(data)-len(d.written)))...)
 	copy(d.written[at:], data)
+	d.end = int(at) + len(data)
 	d.afterWrite()
 	n, failure := d.WALFile.WriteAt(data, at)
 	return n, cmp.Or(err, failure)
@@ -114,6 +118,9 @@ func grantRuns(t *testing.T, h *DB, durable func(int)) {
 func wantGrants(t *testing.T, h *DB, durable int) {
 	t.Helper()
 	defer h.Close()
+	if fence := h.Values.Fence(); !fence.IsZero() {
+		t.Errorf("a fence at %v, although nothing durable was lost", fence)
+	}
 	got := len(h.Values.Get(grantsKey))
 	if runs := ids(h.Runs("j")); got < durable || !slices.Equal(runs, wantIDs("j", 0, got)) {
 		t.Errorf("%d grants and the runs %v, although %d grants were durable", got, runs, durable)
@@ -126,7 +133,7 @@ func TestPowerFailsAtEachWrite(t *testing.T) {
 		d, durable := newDisk(t), 0
 		var checks []func()
 		d.afterWrite = func() {
-			database, durable, last := d.database(), durable, (len(d.written)-2)/128
+			database, durable, last := d.database(), durable, (d.end-2)/128
 			for _, log := range [][]byte{
 				d.synced,
 				bytes.Clone(d.written),
@@ -139,8 +146,8 @@ func TestPowerFailsAtEachWrite(t *testing.T) {
 		h := d.open(smallWAL)
 		grantRuns(t, h, func(n int) { durable = n })
 		must(t, h.Close())
-		if len(d.written) > 2*smallWAL {
-			t.Errorf("the log has grown to %d bytes", len(d.written))
+		if used := len(bytes.TrimRight(d.written, "\x00")); used > 2*smallWAL {
+			t.Errorf("the log has grown to %d bytes", used)
 		}
 		for _, check := range checks {
 			check()
@@ -179,7 +186,7 @@ func TestEntriesDuringACommitSurvive(t *testing.T) {
 		synctest.Wait()
 		b := h.writer.take()
 		grant(1)
-		h.writer.commit(b)
+		must(t, h.writer.commit(b))
 		grant(2)
 	})
 }

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"errors"
 	"time"
 
@@ -12,18 +11,14 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// How long to wait before a failed write is tried again.
-const (
-	retryFirst = time.Second
-	retryMax   = time.Minute
-)
-
 const (
 	// syncEvery is how old the last sync may be before the records of other nodes are synced too. If those are lost, the
 	// node requests them again. But only a sync shows whether the disk still works.
 	syncEvery = time.Minute
 	// commitEvery is how old the last commit may be before the next change causes one.
 	commitEvery = time.Hour
+	// retryEvery is how long to wait before a failed commit is tried again.
+	retryEvery = 3 * time.Second
 )
 
 // writer makes the changes of a DB durable. It usually syncs the write-ahead log, and occasionally commits to the
@@ -42,7 +37,13 @@ type writer struct {
 	// Owned by loop.
 	committedAt  time.Time
 	syncedAt     time.Time
-	syncedNumber uint64 // changes.number at that time
+	syncedNumber uint64        // changes.number at that time
+	failedAt     time.Time     // of the last commit that failed
+	recovered    *recoveredWAL // nil once the database includes it
+	reserved     int64         // how many bytes are allocated for the log
+	marker       *marker
+	unmarked     Span  // when grants could be neither stored nor marked
+	closeErr     error // why the last changes are not on disk
 
 	// Guarded by memory.mu.
 	uncommitted *batch
@@ -57,6 +58,7 @@ type writer struct {
 type request struct {
 	since   time.Time      // of the first change; zero: none
 	sync    bool           // a change exists only on this node
+	grants  bool           // local jobs start after the write, even if it fails
 	commit  bool           // a reader needs the changes in the database
 	waiting []chan<- error // receive the result
 }
@@ -100,65 +102,34 @@ func (w *writer) view(read func(*bolt.Tx) error) error {
 	return err
 }
 
-// open loads the file. If only the commit of the result fails, as on a full disk, loop tries again.
-func (w *writer) open() error {
-	var b *batch
-	err := w.update(func(tx *bolt.Tx) error {
-		if err := w.memory.load(tx); err != nil {
-			return err
-		}
-		w.openWAL()
-		w.wal.skip() // The commit includes what load has changed.
-		loaded := w.take()
-		// The recovered runs are those of an earlier agent too, so their pending reports are read back.
-		if err := cmp.Or(loaded.write(tx), read(tx, bucketUnreported, w.memory.loadUnreported)); err != nil {
-			return err
-		}
-		b = loaded
-		return nil
-	})
-	if b == nil || errors.Is(err, ErrDamaged) {
-		return err
-	}
-	w.finishCommit(b, err)
-	if err != nil {
-		notify.Send(w.wake)
-	}
-	return nil
-}
-
 func (w *writer) update(write func(*bolt.Tx) error) error {
 	return boltfile.Guard(func() error { return w.db.Update(write) })
 }
 
-// loop serves requests until Close. It then makes a last commit, after which the database needs no log.
+// loop serves requests until Close.
 func (w *writer) loop() {
 	defer close(w.done)
-	for retry := retryFirst; w.await() && w.pause(w.cfg.WriteDelay); {
-		w.serve(w.store)
-		if w.err == nil {
-			retry = retryFirst
-			continue
-		}
-		w.pause(retry)
-		retry = min(2*retry, retryMax)
-		notify.Send(w.wake)
+	for w.await() && w.pause(w.cfg.WriteDelay) {
+		_ = w.serve(w.store) // finishCommit logs a failure.
 	}
-	w.serve(w.storeLast)
+	w.closeErr = w.serve(w.storeLast)
+	w.logUnmarkedGrants()
 }
 
-// await waits for something to write, which includes the heartbeat while runs are in progress. It returns
-// false after Close.
+// await waits for something to write: a change, the retry of a commit, or the heartbeat while runs are in progress. It
+// returns false after Close.
 func (w *writer) await() bool {
-	var alive <-chan time.Time
+	var due <-chan time.Time
 	w.memory.mu.RLock()
-	if len(w.memory.records.own.started.byID) > 0 {
-		alive = time.After(w.cfg.AliveEvery - time.Since(w.syncedAt))
+	if w.err != nil {
+		due = time.After(retryEvery - time.Since(w.failedAt))
+	} else if len(w.memory.records.own.started.byID) > 0 {
+		due = time.After(w.cfg.AliveEvery - time.Since(w.syncedAt))
 	}
 	w.memory.mu.RUnlock()
 	select {
 	case <-w.wake:
-	case <-alive:
+	case <-due:
 	case <-w.quit:
 		return false
 	}
@@ -177,54 +148,76 @@ func (w *writer) pause(d time.Duration) bool {
 }
 
 // serve passes the pending request to store, and tells those who wait for it.
-func (w *writer) serve(store func(*request)) {
+func (w *writer) serve(store func(*request) error) error {
 	r, finish := w.watch()
-	store(r)
+	err := store(r)
+	if err != nil && r.grants && w.markUnstoredGrants() == nil {
+		err = markedError{err}
+	}
 	finish()
 	for _, waiting := range r.waiting {
-		waiting <- w.err
+		waiting <- err
 	}
+	return err
 }
 
-// store writes the changes so far in the cheapest way that satisfies a request.
-func (w *writer) store(r *request) {
+// markedError is the error of a write whose grants are protected by the marker.
+type markedError struct{ error }
+
+func (e markedError) Unwrap() error { return e.error }
+
+// store writes the changes so far in the cheapest way that satisfies a request. If the database cannot be written it
+// uses the log, and the other way round.
+func (w *writer) store(r *request) error {
 	_, number := w.memory.Origin()
 	<-w.appended()
-	switch {
-	case w.needsCommit(r):
-	case !w.needsSync(r, number):
-		return
-	case w.wal.file.Sync() == nil:
-		w.syncedAt, w.syncedNumber = time.Now(), number
-		return
-	default: // After a failed sync, the kernel may drop the pages, so a later sync proves nothing.
-		w.locked(func() { w.wal.lost = w.wal.last })
+	commitsFirst := w.needsCommit(r)
+	if commitsFirst && w.commit(w.take()) == nil {
+		return nil
 	}
-	w.openWAL()
-	w.commit(w.take())
+	if !w.needsSync(r, number) {
+		return nil
+	}
+	if w.syncWAL() {
+		w.syncedAt, w.syncedNumber = time.Now(), number
+		return nil
+	}
+	// While commits fail, an additional attempt is made only for a caller that has no alternative. Grants have the marker.
+	isWorthTrying := w.err == nil || len(r.waiting) > 0 && !r.grants
+	if !commitsFirst && isWorthTrying {
+		return w.commit(w.take())
+	}
+	return w.err
 }
 
-func (w *writer) storeLast(*request) {
+// storeLast makes the last commit, after which the database is complete without the log.
+func (w *writer) storeLast(*request) error {
 	<-w.appended()
 	close(w.wal.quit)
 	<-w.wal.done
-	b := w.take()
-	b.wal = ""
-	w.commit(b)
-	switch {
-	case w.wal.file == nil:
-	case w.err == nil:
-		_ = w.wal.file.Truncate(0) // The entries are ignored anyway. The file stays, because the inodes could run out.
-	default:
-		_ = w.wal.file.Sync() // Close returns the error of the commit.
+	if w.commit(w.take()) == nil {
+		// A separate commit for the header frees the pages that the next agent needs to change it back on a full disk.
+		_ = w.update(header{format: format}.write) // A failure leaves the files as a crash would.
+		return nil
 	}
+	if w.syncWAL() {
+		return nil
+	}
+	return w.err
 }
 
 func (w *writer) needsCommit(r *request) bool {
 	w.memory.mu.RLock()
 	defer w.memory.mu.RUnlock()
-	walIsUnusable := w.wal.hasGap() || w.wal.size >= w.cfg.WALSize
-	return r.commit || w.uncommitted.rewrite || walIsUnusable || time.Since(w.committedAt) >= commitEvery
+	switch {
+	case r.commit:
+		return true
+	case w.err != nil:
+		return time.Since(w.failedAt) >= retryEvery
+	case w.uncommitted.rewrite || w.wal.hasGap():
+		return true
+	}
+	return w.wal.size >= w.cfg.WALSize || time.Since(w.committedAt) >= commitEvery
 }
 
 func (w *writer) needsSync(r *request, number uint64) bool {
@@ -236,9 +229,18 @@ func (w *writer) needsSync(r *request, number uint64) bool {
 	return hasOwnChanges || len(r.waiting) > 0 || heartbeatDue || w.slow || age >= syncEvery
 }
 
-func (w *writer) commit(b *batch) { w.finishCommit(b, w.update(b.write)) }
+func (w *writer) commit(b *batch) error {
+	err := w.update(func(tx *bolt.Tx) error {
+		if err := w.replay(tx); err != nil {
+			return err
+		}
+		return b.write(tx)
+	})
+	w.finishCommit(b, err)
+	return err
+}
 
-// finishCommit notes the result of a commit. After a failure, the next commit writes everything anew.
+// finishCommit notes the result of a commit. After a failure, the next commit includes the batch.
 func (w *writer) finishCommit(b *batch, err error) {
 	switch {
 	case err != nil && w.err == nil:
@@ -247,18 +249,28 @@ func (w *writer) finishCommit(b *batch, err error) {
 		w.cfg.Logger.Info("history writes have recovered", "file", w.cfg.Path)
 	}
 	if err != nil {
-		w.locked(func() { w.err, w.uncommitted = err, &batch{rewrite: true} })
+		w.failedAt = time.Now()
+		w.locked(func() {
+			w.err = err
+			w.uncommitted = b.followedBy(w.uncommitted)
+		})
 		return
 	}
-	if w.committedAt.IsZero() {
+	if w.recovered != nil {
+		w.recovered = nil
 		removeLegacyLogs(w.cfg.Path)
 	}
 	w.committedAt = time.Now()
 	w.syncedAt, w.syncedNumber = w.committedAt, b.progress.Number
 	w.locked(func() {
 		w.err = nil
-		w.wal.active, w.wal.committed = b.wal != "", b.walSequence
+		w.wal.active = b.header.wal != ""
+		w.wal.committed, w.wal.synced = b.header.walSequence, b.header.walSequence
 	})
+	w.marker.clear()
+	w.unmarked = Span{}
+	w.openWAL()
+	w.reserveWAL()
 }
 
 // take completes the batch of the changes since the last commit, and starts a new one.
@@ -274,9 +286,9 @@ func (w *writer) take() *batch {
 	}
 	b.origin = h.origin + " " + w.cfg.Node
 	b.progress = w.progress(h.now())
-	b.walSequence = w.wal.last
+	b.header = header{format: formatInUse, walSequence: w.wal.last, walReserved: w.reserved}
 	if w.wal.file != nil {
-		b.wal = w.wal.id
+		b.header.wal = w.wal.id
 	}
 	return b
 }

@@ -79,7 +79,7 @@ func (in *Input) inferredResult(run *history.Run) (_ history.Outcome, reason str
 	case in.Result == core.Skipped: // an approval with "onReject: skip"
 		return history.Cancelled, "rejected"
 	case in.Result == core.Unknown:
-		return history.Lost, FencedText
+		return history.Lost, FencedReason(in.lane() == core.Local)
 	case run.StartedAt.IsZero():
 		return history.Lost, "it was granted to node " + cmp.Or(run.Node, "unknown") + ", and there is no record of a start"
 	case run.Node != in.Agent.Node && !in.NodeAnswers:

@@ -32,6 +32,14 @@ func explained(code, reason string) election.Decision {
 	return election.Decision{Code: code, Reason: reason}
 }
 
+// FencedReason explains why a firing may have run. local is set if the job's state is on this node's disk.
+func FencedReason(local bool) string {
+	if local {
+		return "it may have run, but the record was lost because the disk of dataDir was full or damaged"
+	}
+	return FencedText
+}
+
 // TooLate explains a firing that has passed its starting deadline.
 func TooLate(by, deadline time.Duration) string {
 	return fmt.Sprintf("%s late, the starting deadline is %s", by.Round(time.Millisecond), deadline)
@@ -61,7 +69,7 @@ func (in *Input) ownCause() core.Cause {
 func (in *Input) whyMissed(cause core.Cause) election.Decision {
 	switch cause {
 	case core.Fenced:
-		return explained(CodeFenced, FencedText)
+		return explained(CodeFenced, FencedReason(in.lane() == core.Local))
 	case core.Down:
 		if in.lane() == core.Shared { // Others may have been up, without a majority or the store.
 			return explained(CodeDown, "no agent that could start it was running when it was due")

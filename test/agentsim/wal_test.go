@@ -1,6 +1,7 @@
 package agentsim
 
 import (
+	"bytes"
 	"errors"
 	"maps"
 	"os"
@@ -50,7 +51,7 @@ func (n *node) losePower() {
 	for at, length := range unsynced {
 		file, err := os.OpenFile(filepath.Join(n.dataDir(), "history.db.wal"), os.O_WRONLY, 0)
 		testutil.Must(n.t, err)
-		_, err = file.WriteAt(make([]byte, length), at)
+		_, err = file.WriteAt(bytes.Repeat([]byte("\n"), length), at)
 		testutil.Must(n.t, errors.Join(err, file.Close()))
 	}
 }

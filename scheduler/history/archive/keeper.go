@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/diskspace"
 )
 
 // Limits bound the archive and the stored output. The runs and missed firings that the history retains stay regardless.
@@ -167,8 +169,10 @@ func roomWithin(limit, recent int64) int64 { return max(limit-recent, limit/10) 
 // disk is the space of a file system, in bytes.
 type disk struct{ size, free int64 }
 
-// unknownDisk stands for a file system that cannot be measured.
-var unknownDisk = disk{size: 1 << 50, free: 1 << 50}
+func diskOf(dir string) disk {
+	space := diskspace.Of(dir)
+	return disk{size: space.Size, free: space.Free}
+}
 
 // spare returns the free bytes above a reserve; below 0 the disk is nearly full.
 func (d disk) spare() int64 { return d.free - min(d.size/20, 256<<20) }

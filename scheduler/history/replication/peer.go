@@ -212,11 +212,11 @@ func (r *Replicator) Flush(ctx context.Context) {
 // Pause pauses a job on all nodes, or resumes it on all of them if over is true. It returns the
 // processes that know of it now. The other nodes follow when they can be reached. The error is
 // history.ErrTooManyPauses or that of the store. owns matches the jobs and patterns of a client that is limited
-// to some jobs, and is nil for others.
+// to some jobs, and is nil for others. A decision that this node could not store is still sent.
 func (r *Replicator) Pause(ctx context.Context, pause history.Pause, over bool, owns func(job string) bool) (acked []string, err error) {
 	pause = pause.Shortened()
 	p, err := r.pauses.decide(history.ClusterPause{Pause: pause, Over: over}, owns, r.stateLimit())
-	if err != nil {
+	if !history.InEffect(err) {
 		return nil, err
 	}
 	r.cfg.Paused([]history.ClusterPause{p})
@@ -230,7 +230,7 @@ func (r *Replicator) Pause(ctx context.Context, pause history.Pause, over bool, 
 		}
 	})
 	slices.Sort(acked)
-	return acked, nil
+	return acked, err
 }
 
 // Question asks a node that Config.Answer of its Replicator answers. The answer is nil if the node is too

@@ -2,6 +2,4 @@
 
 package archive
 
-func diskOf(string) disk { return unknownDisk }
-
 func unmapPages(uintptr, int64) {}
