@@ -75,7 +75,7 @@ var mayImport = map[string][]string{
 	"store/storetest":  {"store"},
 	"gossip/states":    {"core/...", "internal/boltfile"},
 	"gossip":           {"internal/pki", "api", "core/...", "election", "gossip/states", "store", "internal/bind", "internal/version", "internal/readfile", "internal/notify", "internal/timing", "internal/lists"},
-	"lease":            {"core", "store", "election", "internal/readfile", "internal/notify", "internal/timing", "internal/lists"},
+	"lease":            {"internal/wallclock", "core", "store", "election", "internal/readfile", "internal/notify", "internal/timing", "internal/lists"},
 	"lease/etcd":       {"lease", "internal/lists"},
 	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},
 	"lease/consul":     {"lease", "internal/timing", "internal/lists"},

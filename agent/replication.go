@@ -54,7 +54,7 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 			return p != nil && !p.Worker
 		},
 		Removed: func(node string) bool {
-			return scheduler.Removed(c.view(), node) && !c.members.Outside(node)
+			return scheduler.GivenUp(c.view(), node) && !c.members.Outside(node)
 		},
 		Seen: func() *history.Seen {
 			return &history.Seen{

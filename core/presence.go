@@ -50,6 +50,9 @@ func (t *PresenceTracker) Heard(h Holder) {
 	t.silence[h] = 0
 }
 
+// LastName returns the node name under which a holder was last known, or "".
+func (t *PresenceTracker) LastName(h Holder) string { return t.nodes[h] }
+
 func (t *PresenceTracker) track(h Holder) {
 	if t.silence == nil {
 		t.silence = make(map[Holder]Time)

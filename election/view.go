@@ -73,6 +73,8 @@ type Lease struct {
 	Differing []string
 	// Removed names the nodes that an operator has declared gone, and that have not returned. It is sorted.
 	Removed []string
+	// Expired names the nodes that are given up because their last heartbeat is a day old. It is sorted.
+	Expired []string
 	// ClockOffsets lists the live nodes whose clocks are too far from this node's, sorted by name. WrongClock
 	// is set if this node gives up its jobs because of these offsets.
 	ClockOffsets []ClockOffset

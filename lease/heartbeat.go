@@ -58,8 +58,9 @@ func (h *heartbeat) run(ctx context.Context) {
 		}
 		own, stored := p.beats[m.cfg.Identity.NodeName]
 		owesTime := p.clock.wasSet || p.timeIsDue(now-h.sentAt) && p.mustTellTime(m.cfg.Identity.NodeName)
+		mayExpire := !stored || now-h.sentAt >= beatAge/2
 		// A heartbeat also finds out whether a failing store accepts writes again.
-		needed := m.unwritten || owesTime || own.Removed || !stored && now-h.sentAt < beatAge/2 || !reflect.DeepEqual(h.current(), h.sent)
+		needed := m.unwritten || owesTime || own.Removed || mayExpire || !reflect.DeepEqual(h.current(), h.sent)
 		due, placed, fresh := now-h.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
 		differs := slices.Contains(m.view.Lease().Differing, m.cfg.Identity.NodeName) // the leader reports that
 		backsOff := now < retryAt && !m.leads(now)                                    // The leader starts no job until one of its writes succeeds.

@@ -3,7 +3,6 @@ package lease
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -15,14 +14,6 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/store"
-)
-
-const (
-	// beatAge is how long a heartbeat stays in the store after its last change.
-	beatAge = 24 * time.Hour
-	// maxBeats is the number of heartbeats above which those of stopped nodes are removed at once. Each new pod has
-	// a new name, and its leader may be replaced before beatAge is over.
-	maxBeats = 100
 )
 
 // beat is the value of a node's heartbeat key.
@@ -61,6 +52,8 @@ type seenBeat struct {
 	at    time.Duration
 	// timely is set if the heartbeat was seen when it was written. One that was already in the store can have any age.
 	timely bool
+	// expired is set once the node has been given up; see expireNodes.
+	expired bool
 }
 
 // sign is a sign of life of a holder.
@@ -81,7 +74,8 @@ type presence struct {
 	yields    bool          // this node leaves the lease to the others
 	listened  time.Duration // when these were worked out
 
-	drained []string
+	drained    []string
+	lastOutage time.Duration // when the store was last unreadable or full
 
 	following bool // the heartbeats that were already in the store have been read
 	clock     clockCheck
@@ -164,6 +158,7 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	if !l.Full { // otherwise no node can write a heartbeat
 		l.Silent = p.silent(me, heard)
 	}
+	m.expireNodes(l, heard, now)
 	if yields := l.WrongClock || p.mustYield(me, l.Others, heard, m.heartbeat.sent.Count > 0); yields != p.yields {
 		p.yields = yields
 		m.reread()
@@ -193,29 +188,4 @@ func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 	defer m.mu.Unlock()
 	m.catchUp()
 	return m.presence.heard, m.presence.reachable
-}
-
-// dropBeats removes the heartbeats of other nodes that have not changed for beatAge. mu is held.
-func (m *Manager) dropBeats(ctx context.Context) {
-	silent := map[string][]byte{}
-	for node, b := range m.presence.beats {
-		surplus := b.Phase == stopped && len(m.presence.beats) > maxBeats
-		if (surplus || m.clock()-b.at > beatAge) && node != m.cfg.Identity.NodeName {
-			silent[b.key] = b.value
-		}
-	}
-	if len(silent) == 0 {
-		return
-	}
-	m.unlocked(func() { // after a failure, the next call tries again
-		m.Update(ctx, slices.Collect(maps.Keys(silent)), func(key string, read store.Read) ([]byte, error) {
-			if bytes.Equal(read.Value, silent[key]) {
-				return nil, nil
-			}
-			return read.Value, nil
-		})
-	})
-	for key := range silent {
-		m.presence.saw(key, m.store.Peek(key), m.clock())
-	}
 }

@@ -188,6 +188,37 @@ func TestSilentHeartbeatsAreRemoved(t *testing.T) {
 	})
 }
 
+func TestNewNodeExpiresOldHeartbeats(t *testing.T) {
+	inWorld(t, func(t *testing.T, world *memory) {
+		a := join(t, world, 0)
+		written := map[string]time.Time{
+			"dead": time.Now().Add(-beatAge), "recent": time.Now().Add(-beatAge / 2), "clock-never-set": time.Unix(60, 0),
+		}
+		holder := core.Holder(100)
+		for node, at := range written {
+			holder++
+			value := JSON(beat{Holder: holder, Regular: true, Time: at.UnixMilli()})
+			a.Update(t.Context(), []string{BeatPrefix + node}, func(string, store.Read) ([]byte, error) { return value, nil })
+		}
+		a.stop(t)
+
+		b := join(t, world, 1)
+		defer b.stop(t)
+		pass(beatWatch - 5*time.Second)
+		if l := b.View().Lease(); len(l.Expired) > 0 || len(l.Silent) != 3 {
+			t.Errorf("at first, expired: %v, silent: %v", l.Expired, l.Silent)
+		}
+		pass(15 * time.Second)
+		if l := b.View().Lease(); !slices.Equal(l.Expired, []string{"dead"}) || len(l.Silent) != 2 {
+			t.Errorf("after a minute, expired: %v, silent: %v", l.Expired, l.Silent)
+		}
+		pass(expiredKept + 2*maintenanceInterval)
+		if dead, recent := b.store.Peek(BeatPrefix+"dead"), b.store.Peek(BeatPrefix+"recent"); len(dead) > 0 || len(recent) == 0 {
+			t.Errorf("the heartbeats are %q and %q", dead, recent)
+		}
+	})
+}
+
 func TestHeartbeatsOfStoppedNodesDoNotPileUp(t *testing.T) {
 	inWorld(t, func(t *testing.T, world *memory) {
 		a, b := join(t, world, 0), join(t, world, 1)

@@ -87,7 +87,8 @@ func differs(a, b *election.View) bool {
 	return a.JobSetID() != b.JobSetID() || a.Stopping() != b.Stopping() || !slices.Equal(a.State().Drained, b.State().Drained) ||
 		x.Fresh != y.Fresh || x.Leading != y.Leading || x.Own != y.Own || x.Full != y.Full || x.Holder != y.Holder || x.HolderID != y.HolderID ||
 		x.WrongClock != y.WrongClock || len(x.ClockOffsets) != len(y.ClockOffsets) ||
-		!reflect.DeepEqual(x.Candidates, y.Candidates) || !slices.Equal(x.Differing, y.Differing) || !slices.Equal(x.Removed, y.Removed)
+		!reflect.DeepEqual(x.Candidates, y.Candidates) || !slices.Equal(x.Differing, y.Differing) || !slices.Equal(x.Removed, y.Removed) ||
+		!slices.Equal(x.Expired, y.Expired)
 }
 
 // report logs changes of the leader and of the store's state. mu is held.

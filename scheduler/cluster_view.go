@@ -35,7 +35,7 @@ func newClusterView(agent *self, h *history.DB, loop *core.Loop) *clusterView {
 	r.presence = core.PresenceTracker{
 		SilentAfter: core.Time(silentAfter.Milliseconds()), GoneAfter: core.Time(goneAfter.Milliseconds()),
 		Node:    func(holder core.Holder) string { return h.Replica.NodeOf(OriginOf(holder)) },
-		Removed: func(node string) bool { return Removed(r.view, node) },
+		Removed: func(node string) bool { return GivenUp(r.view, node) },
 	}
 	return r
 }
@@ -85,7 +85,9 @@ func (r *clusterView) countSilence(heard map[core.Holder]string) {
 }
 
 // nodeOf returns the name of the node of a holder.
-func (r *clusterView) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.presence.Node(h)) }
+func (r *clusterView) nodeOf(h core.Holder) string {
+	return cmp.Or(r.heard[h], r.presence.Node(h), r.presence.LastName(h))
+}
 
 // hears reports whether the named node currently shows signs of life.
 func (r *clusterView) hears(node string) bool {
@@ -121,6 +123,13 @@ func Removed(view *election.View, node string) bool {
 		return p.Status != election.StatusSelf && (p.NodeName == "" || p.NodeName == node)
 	}
 	return !slices.ContainsFunc(view.Peers(), mayBeIt)
+}
+
+// GivenUp reports whether the runs of a node count as lost, because the node was removed or its heartbeat has expired. The
+// view may be nil.
+func GivenUp(view *election.View, node string) bool {
+	hasExpired := view != nil && view.Lease() != nil && slices.Contains(view.Lease().Expired, node)
+	return hasExpired || Removed(view, node)
 }
 
 // Holders implements core.Cluster. Only with the gossip backend can the state of the shared limits be lost

@@ -19,10 +19,11 @@ type JobStatus struct {
 	NextAt    time.Time // the next firing, even while the job is running; zero if there is none
 	LastRun   *history.Run
 	Retry     *RetryStatus
-	Owed      *OwedStatus    // the firings that must still run, or nil
-	Awaiting  []Awaited      // the rounds that wait for its approval
-	Waiting   string         // describes the slot that the job is waiting for, if any
-	WaitsFor  []string       // the unreachable nodes whose runs block the job or its chain
+	Owed      *OwedStatus // the firings that must still run, or nil
+	Awaiting  []Awaited   // the rounds that wait for its approval
+	Waiting   string      // describes the slot that the job is waiting for, if any
+	WaitsFor  []string    // the unreachable nodes whose runs block the job or its chain
+	Grants    []Grant
 	Pause     *history.Pause // the active pause, or nil
 	Late      []string       // the SLA limits that are exceeded
 	Blocked   bool           // Job.OnlyIfLastSucceeded prevents the job from starting
@@ -88,6 +89,7 @@ func (d *Dispatcher) completeStatus(s *JobStatus) {
 func (d *Dispatcher) appendStatuses(list []JobStatus, jobs ...*trackedJob) []JobStatus {
 	var open *openRounds
 	var shown *display.Chain // Built on demand, because most chains are idle.
+	var grants map[string][]Grant
 	for _, e := range jobs {
 		if e.job == nil || e.chain == nil { // It was removed meanwhile.
 			continue
@@ -95,8 +97,10 @@ func (d *Dispatcher) appendStatuses(list []JobStatus, jobs ...*trackedJob) []Job
 		if open == nil || open.chain != e.chain {
 			open = d.plan.openRounds(e.chain)
 			shown = nil
+			grants = d.roles.grantsOfOtherNodes(open.Rounds)
 		}
 		s := d.inspector.status(open, e)
+		s.Grants = grants[e.name]
 		s.StateError = d.stores.stateError(e)
 		if len(open.Rounds) > 0 || e.job.queues() {
 			if shown == nil {

@@ -1,0 +1,37 @@
+package scheduler
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// Grant is a run of another node that the cluster's state shows as in progress. A node that has started after the run may
+// have no record of the run.
+type Grant struct {
+	Firing  time.Time // zero for a start that is not tied to a firing
+	Asked   time.Time // when a user asked for the run; zero if it was scheduled
+	Attempt int
+	Node    string // empty if the name is not known
+	Silent  bool   // the node does not answer
+}
+
+// grantsOfOtherNodes returns the grants in the open rounds of a chain, by job.
+func (r *clusterView) grantsOfOtherNodes(rounds core.Rounds) map[string][]Grant {
+	var grants map[string][]Grant
+	for _, round := range rounds {
+		for _, w := range round.Work {
+			if w.Phase != core.Granted || w.Holder == r.me {
+				continue
+			}
+			if grants == nil {
+				grants = make(map[string][]Grant)
+			}
+			grants[w.Job] = append(grants[w.Job], Grant{
+				Firing: timeOf(round.Firing), Asked: timeOf(w.Asked), Attempt: w.Attempt,
+				Node: r.nodeOf(w.Holder), Silent: r.Presence(w.Holder) != core.Alive,
+			})
+		}
+	}
+	return grants
+}
