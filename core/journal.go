@@ -60,3 +60,22 @@ func (p *planner) returnGrant(w *Work) {
 		w.end(Cancelled, Resolved)
 	}
 }
+
+// AdoptGrants makes h the holder of all grants in a state of the local lane, and reports whether that has changed the state.
+// Such a state is stored together with its journal, so a different holder is this node under an earlier name.
+// The grants of the holder except are left alone.
+func (s *State) AdoptGrants(h, except Holder) (changed bool) {
+	adopt := func(holder *Holder) {
+		if *holder != 0 && *holder != h && *holder != except {
+			*holder = h
+			changed = true
+		}
+	}
+	for _, w := range s.Rounds.all() {
+		adopt(&w.Holder)
+	}
+	for i := range s.Outbox {
+		adopt(&s.Outbox[i].Holder)
+	}
+	return changed
+}

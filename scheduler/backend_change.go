@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -43,7 +42,7 @@ func (p *jobTable) knownRuns(job *Job) []history.Run {
 	if node == "" {
 		return append(h.ClusterRuns(job.Name, history.DefaultLimits().RunsPerJob), h.Running(job.Name)...)
 	}
-	return append(h.Runs(job.Name), slices.DeleteFunc(h.Running(job.Name), func(r history.Run) bool { return r.Node != node })...)
+	return append(h.Runs(job.Name), h.Host(node).Running(job.Name)...)
 }
 
 // newestFiring returns the job's newest recorded firing at or before upTo.

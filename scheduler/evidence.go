@@ -219,6 +219,10 @@ func (r pastRound) miss(job string) *history.Missed {
 
 // skips returns the records that a job was skipped in the round.
 func (r pastRound) skips(job string) []Skip {
-	all := outcome.ReadSkips(r.scope, r.history.Notes(SkipKind, job))
+	notes := r.history.Notes
+	if r.scope != "" {
+		notes = r.history.Host(r.scope).Notes
+	}
+	all := outcome.ReadSkips(r.scope, notes(SkipKind, job))
 	return slices.DeleteFunc(all, func(s Skip) bool { return !s.Covers(r.at) })
 }

@@ -83,6 +83,11 @@ func (d *Dispatcher) restore() {
 	for _, granted := range journal {
 		d.loop.Adopt(granted)
 	}
+	for key, value := range states {
+		if state, err := core.Decode(key, value); err == nil && state.AdoptGrants(d.me, legacyHolder) {
+			states[key] = state.Encode(key)
+		}
+	}
 	d.stores.disk = store.NewLocal(states, d.history.Values.Set)
 	d.stores.diskFence = millis(d.history.Values.Fence())
 	for key, value := range states {

@@ -16,12 +16,12 @@ func (h *jobRoutes) archivedRuns(job scheduler.JobStatus, scope inspect.Runs) (r
 		Job: name, Allow: func(other string) bool { return other == name }, Node: scope.HostOf(job),
 		Status: []string{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCancelled, api.OutcomeLost},
 	}
-	if !scope.Cluster {
+	if !scope.Cluster && !h.isSingleAgent() {
 		q.Node = scope.Node
 	}
 	records, _, _ := h.archive.Page(q, "", inspect.ShownRuns) // RecordsFrom covers a file that cannot be read
 	for _, r := range slices.Backward(records) {
-		if q.Node != "" || !ofOtherHost(r, scope.Node) {
+		if q.Node != "" || !h.ofOtherHost(r, scope.Node) {
 			runs = append(runs, inspect.APIRun(*r.Run))
 		}
 	}

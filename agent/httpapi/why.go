@@ -115,8 +115,14 @@ func ofFiring(r history.Record, at time.Time) bool {
 	return r.Run != nil && r.Run.Firing.Equal(at) || r.Missed != nil && r.Missed.Covers(at)
 }
 
+// isSingleAgent reports whether no cluster is configured. Records with other node names are then from earlier host names.
+func (h *jobRoutes) isSingleAgent() bool { return h.local.Config().Cluster == nil }
+
 // ofOtherHost reports whether a record is a run or a miss of a job that only another node has.
-func ofOtherHost(r history.Record, node string) bool {
+func (h *jobRoutes) ofOtherHost(r history.Record, node string) bool {
+	if h.isSingleAgent() {
+		return false
+	}
 	if r.Run != nil {
 		return r.Run.HostJob && r.Run.Node != node
 	}
@@ -128,6 +134,8 @@ func (h *jobRoutes) skipNotes(status scheduler.JobStatus, at time.Time) []histor
 	job, records := status.Job.Name, h.history
 	if status.Host != "" {
 		records = records.Host(status.Host)
+	} else if h.isSingleAgent() {
+		records = records.Host(h.local.Name())
 	}
 	notes := records.Notes(scheduler.SkipKind, job)
 	if at.IsZero() || len(notes) > 0 && at.After(notes[0].At) { // several nodes can have one for the oldest firing
@@ -151,8 +159,11 @@ func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error 
 	if !cluster {
 		q.Node, missed = why.Node, inspect.APIMissed
 	}
+	if h.isSingleAgent() {
+		q.Node = ""
+	}
 	records, err := h.archived(q, func(r history.Record) bool {
-		return ofFiring(r, at) && (why.Host != "" || !ofOtherHost(r, why.Node))
+		return ofFiring(r, at) && (why.Host != "" || !h.ofOtherHost(r, why.Node))
 	})
 	for _, r := range records {
 		if r.Run != nil {

@@ -29,7 +29,7 @@ type Chain struct {
 	// Shared says that one node runs the chain for the cluster, and InFallback that this one does so without a majority.
 	Shared, InFallback bool
 
-	Records Records
+	Records Records // only of this node, unless the chain is Shared
 	// Archived has records of the one round that is shown, which Records may have dropped.
 	Archived []history.Record
 

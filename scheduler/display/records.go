@@ -37,8 +37,7 @@ func (c *Chain) hasRun(j *Job, at time.Time) bool {
 
 // recentMisses returns the recent missed firings of a job.
 func (c *Chain) recentMisses(job string) []history.Missed {
-	all := c.Records.ClusterMissed(job, history.DefaultLimits().MissedPerJob)
-	return slices.DeleteFunc(all, func(m history.Missed) bool { return !c.Shared && m.Node != c.Node.Name })
+	return c.Records.ClusterMissed(job, history.DefaultLimits().MissedPerJob)
 }
 
 // missOf returns a record which says that a job has missed a firing, or nil.

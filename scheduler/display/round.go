@@ -39,9 +39,7 @@ func (c *Chain) knownRounds(all []time.Time) []time.Time {
 		all = append(all, c.closedByMove(&j.Definition)...)
 		ended := c.Records.ClusterRuns(j.Name, history.DefaultLimits().RunsPerJob)
 		for _, run := range append(ended, c.Records.Running(j.Name)...) {
-			if c.Shared || run.Node == c.Node.Name {
-				all = append(all, run.Firing)
-			}
+			all = append(all, run.Firing)
 		}
 	}
 	all = slices.DeleteFunc(all, time.Time.IsZero)

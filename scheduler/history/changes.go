@@ -31,6 +31,7 @@ func InEffect(err error) bool { return err == nil || errors.As(err, new(*NotStor
 type changes struct {
 	now    func() time.Time
 	origin string  // identifies this store to the other nodes
+	self   string  // FileConfig.Node
 	writer *writer // nil without a file
 
 	mu       sync.RWMutex // guards what follows, and the parts

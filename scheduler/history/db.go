@@ -225,7 +225,12 @@ func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
 func (h *DB) AddMissed(missed Missed) (added bool) {
 	_ = h.change(func() {
 		coversAll := func(known *Missed) bool { return known.same(&missed) && known.Covers(missed.Oldest()) }
-		if h.records.disproved(&missed) || h.records.hasMissed(missed.Job, coversAll) {
+		// An outcome that is still in a state is published again after a restart, perhaps under a new host name.
+		isRepeat := func(own *record[Missed]) bool {
+			return h.isOwnOf(own.origin, missed.Node) && own.value.Firing.Equal(missed.Firing) && own.value.Covers(missed.Oldest())
+		}
+		isKnown := h.records.hasMissed(missed.Job, coversAll) || slices.ContainsFunc(h.records.own.missed.of(missed.Job), isRepeat)
+		if isKnown || h.records.disproved(&missed) {
 			return
 		}
 		added = true

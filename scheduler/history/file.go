@@ -102,6 +102,7 @@ func openFile(cfg FileConfig) (*DB, error) {
 		}
 	}
 	h := NewMemoryWith(cfg.Limits, cfg.Now)
+	h.self = cfg.Node
 	h.writer = &writer{
 		cfg: cfg, db: file.DB, memory: h, wal: newWAL(), uncommitted: newBatch(), pending: new(request),
 		wake: make(chan struct{}, 1), flushNow: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),

@@ -41,6 +41,17 @@ func noteList(k *record[Note]) string {
 	return k.value.list()
 }
 
+// isOwnOf reports whether a record with the given origin was made in this store, and node is the present name of this
+// node. A container gets a new host name with each deployment, so the record may contain an earlier name.
+func (c *changes) isOwnOf(origin, node string) bool {
+	return origin == "" && node != "" && node == c.self
+}
+
+// ranOn reports whether a run was on the named node.
+func (c *changes) ranOn(k *record[Run], node string) bool {
+	return k.value.Node == node || c.isOwnOf(k.origin, node) && !k.value.Inferred
+}
+
 // Host is a DB whose queries about the cluster return the records of one node, including those of its own jobs.
 type Host struct {
 	*DB
@@ -77,7 +88,7 @@ func (h Host) Running(job string) []Run {
 	return byStart(slices.DeleteFunc(all, h.elsewhere))
 }
 
-func (h Host) elsewhere(k *record[Run]) bool { return k.value.Node != h.node }
+func (h Host) elsewhere(k *record[Run]) bool { return !h.ranOn(k, h.node) }
 
 // ClusterMissed returns the node's last n missed firings of a job, oldest first.
 func (h Host) ClusterMissed(job string, n int) []Missed {
@@ -85,21 +96,25 @@ func (h Host) ClusterMissed(job string, n int) []Missed {
 	defer h.mu.RUnlock()
 	others := h.records.others.missed
 	all := slices.Concat(h.records.own.missed.of(job), others.of(job), others.of(hostList(job, h.node)))
-	all = slices.DeleteFunc(all, func(k *record[Missed]) bool { return k.value.Node != h.node })
+	all = slices.DeleteFunc(all, func(k *record[Missed]) bool { return k.value.Node != h.node && !h.isOwnOf(k.origin, h.node) })
 	slices.SortFunc(all, byValue(compareMissed))
 	return values(tail(all, n))
 }
 
-// Notes returns the node's recent notes of a kind about a job, oldest first.
+// Notes returns the node's recent notes of a kind about a job, oldest first. All have the present name of the node.
 func (h Host) Notes(kind, job string) []Note {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	n := &Note{Kind: kind, Job: job}
 	index := h.notes.indexOf(n)
 	all := slices.Concat(index.of(n.list()), index.of(hostList(n.list(), h.node)))
-	all = slices.DeleteFunc(all, func(k *record[Note]) bool { return k.value.Node != h.node })
+	all = slices.DeleteFunc(all, func(k *record[Note]) bool { return k.value.Node != h.node && !h.isOwnOf(k.origin, h.node) })
 	slices.SortFunc(all, byValue(compareNotes))
-	return values(all)
+	notes := values(all)
+	for i := range notes {
+		notes[i].Node = h.node
+	}
+	return notes
 }
 
 // HostJob identifies a job that belongs to one node.

@@ -69,7 +69,7 @@ func (h *DB) Handled(job string, from time.Time, node string) (periods []Span) {
 	defer h.mu.RUnlock()
 	for k := range h.records.allRuns(job, node) {
 		switch r := &k.value; {
-		case r.Firing.Before(from), node != "" && r.Node != node:
+		case r.Firing.Before(from), node != "" && !h.ranOn(k, node):
 		case r.AloneSince.IsZero():
 			periods = append(periods, Span{r.Firing, r.Firing})
 		default:
@@ -86,7 +86,7 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 	defer h.mu.RUnlock()
 	var newest *Run
 	for k := range h.records.allRuns(job, node) {
-		if r := &k.value; r.Firing.Equal(firing) && (node == "" || r.Node == node) && (newest == nil || compareAttempts(newest, r) < 0) {
+		if r := &k.value; r.Firing.Equal(firing) && (node == "" || h.ranOn(k, node)) && (newest == nil || compareAttempts(newest, r) < 0) {
 			newest = r
 		}
 	}
@@ -103,7 +103,7 @@ func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int, node st
 	defer h.mu.RUnlock()
 	for k := range h.records.allRuns(job, node) {
 		r := &k.value
-		if r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt && (r.Node == node || node == "" && r.AloneSince.IsZero()) {
+		if r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt && (h.ranOn(k, node) || node == "" && r.AloneSince.IsZero()) {
 			found = new(*r)
 		}
 	}

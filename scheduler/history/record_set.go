@@ -186,7 +186,11 @@ func (b *recordSet) disproved(x *Missed) bool {
 // ran reports whether a run is known that shows that a firing was not missed.
 func (b *recordSet) ran(x *Missed) bool {
 	for k := range b.allRuns(x.Job, x.Node) {
-		if b.refutes(&k.value, x) {
+		run := k.value
+		if b.ranOn(k, x.Node) {
+			run.Node = x.Node
+		}
+		if b.refutes(&run, x) {
 			return true
 		}
 	}
@@ -203,7 +207,7 @@ func (b *recordSet) allRuns(job, host string) iter.Seq[*record[Run]] {
 		}
 		for _, runs := range lists {
 			for _, k := range runs {
-				otherJob := k.value.HostJob && k.value.Node != host
+				otherJob := k.value.HostJob && !b.ranOn(k, host)
 				if !otherJob && !yield(k) {
 					return
 				}
