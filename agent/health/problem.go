@@ -26,8 +26,8 @@ type Problem struct {
 	Past bool `json:"-"`
 
 	// These decide which silences cover the problem of a job.
-	perHost bool     // as in Facts
-	hosts   []string // several if the problems of different hosts have the same key
+	PerHost bool     `json:"-"` // as in Facts
+	Hosts   []string `json:"-"` // several if the problems of different hosts have the same key
 }
 
 // Quiet reports whether the problem is worth no message at present. If one was sent before, the problem stays open.
@@ -61,11 +61,11 @@ func (l *List) Add(problems ...Problem) {
 			l.Problems = append(l.Problems, p)
 			continue
 		}
-		hosts := slices.Concat(l.Problems[i].hosts, p.hosts)
+		hosts := slices.Concat(l.Problems[i].Hosts, p.Hosts)
 		if l.Problems[i].Quiet() && !p.Quiet() {
 			l.Problems[i] = p
 		}
-		l.Problems[i].hosts = hosts
+		l.Problems[i].Hosts = hosts
 	}
 }
 
@@ -233,8 +233,8 @@ func (s subject) problemOf(f *finding) Problem {
 		Cause: f.Detail, RunID: f.RunID, Repair: s.repairOf(&f.Condition),
 		RetryAhead: f.retryAhead, Tolerated: f.tolerated, Drained: f.drained,
 	}}
-	p.perHost = s.PerHost
-	p.hosts = []string{s.affectedHost(f.Node)}
+	p.PerHost = s.PerHost
+	p.Hosts = []string{s.affectedHost(f.Node)}
 	switch {
 	case f.Code == api.CodeInterrupted:
 		p.Grace = interruptedGrace

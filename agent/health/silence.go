@@ -38,18 +38,18 @@ func (s Silences) cover(p *Problem) bool {
 	if p.Kind == api.KindTrouble {
 		return s.CoverHost(p.Node)
 	}
-	for _, host := range p.hosts {
-		if !s.coverJob(p.Job, host, p.perHost) {
+	for _, host := range p.Hosts {
+		if !s.coverJob(p.Job, host, p.PerHost) {
 			return false
 		}
 	}
-	return len(p.hosts) > 0
+	return len(p.Hosts) > 0
 }
 
 // CoverRecorded reports whether a problem is silenced that may have been rebuilt from its record. A record does not
 // say whether each host runs the job separately, so the caller passes perHost.
 func (s Silences) CoverRecorded(p *Problem, perHost bool) bool {
-	if p.Kind == api.KindTrouble || len(p.hosts) > 0 {
+	if p.Kind == api.KindTrouble || len(p.Hosts) > 0 {
 		return s.cover(p)
 	}
 	return p.Job != "" && s.coverJob(p.Job, p.Node, perHost)
