@@ -75,7 +75,7 @@ function row(a) {
           isolated(a.job),
         ),
       isolated(a.match ?? ''),
-      a.target && isolated(`${a.job ? ' on ' : ''}${a.target}`),
+      a.target && isolated(`${a.job || a.match ? ' on ' : ''}${a.target}`),
     ),
     isolated([a.node, a.via, a.address].filter(Boolean).join(', ')),
     short === whole ? isolated(whole) : h('details', {}, h('summary', {}, isolated(short)), isolated(whole)),

@@ -1,6 +1,6 @@
 // Actions on jobs and on the agent. Each reports its result in a toast.
 
-/** @import {DecisionRequest, Job, Start} from './types.js' */
+/** @import {DecisionRequest, Job, Silence, SilenceRequest, SilenceResult, Start} from './types.js' */
 import { chainAddress, startAddress } from './addresses.js';
 import * as api from './api.js';
 import { confirmed } from './dialog.js';
@@ -189,6 +189,28 @@ export async function resume(which) {
   store.refresh();
   return done;
 }
+
+/**
+ * @param {string} verb past participle
+ * @param {() => Promise<SilenceResult>} send
+ */
+async function changeSilence(verb, send) {
+  const done = await attempt(`The silence was not ${verb}`, async () => {
+    const { unreached = [], warning } = await send();
+    if (warning) {
+      toast(`Warning: ${warning}`, 'bad');
+    }
+    return `The silence was ${verb}${pending(unreached)}`;
+  });
+  store.refresh();
+  return done;
+}
+
+/** @param {SilenceRequest} request */
+export const silence = (request) => changeSilence('created', () => api.silence(request));
+
+/** @param {Silence} ended */
+export const unsilence = (ended) => changeSilence('ended', () => api.unsilence(ended));
 
 /** Loads the configuration. */
 export async function reload() {

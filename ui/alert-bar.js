@@ -7,9 +7,10 @@ import * as format from './format.js';
 import { reloadView } from './links.js';
 import { standbys } from './members.js';
 import { isMissing } from './node-problems.js';
+import { noteAndAuthor, showSilences, silenceTitle } from './silences.js';
 import { ignoreClickAfterMove } from './steady.js';
 import { store } from './store.js';
-import { ignored, needsAttention, pausedWords, pauses } from './verdict.js';
+import { ignored, needsAttention, pausedWords, pauses, unsilencedTroubles } from './verdict.js';
 
 /**
  * @typedef {object} Alert
@@ -169,7 +170,7 @@ function connectionAlerts() {
 function agentAlerts() {
   /** @type {Alert[]} */
   const list = [];
-  const { cluster, config, notReady, trouble } = store;
+  const { cluster, notReady, trouble } = store;
   if (trouble.cluster && store.link !== 'lost' && !store.stale) {
     list.push({
       id: 'cluster-stale-banner',
@@ -186,6 +187,14 @@ function agentAlerts() {
       text: `${cluster?.stopping ? 'This node is waiting for its running jobs to finish, and will not start new runs' : notReady}.`,
     });
   }
+  return list;
+}
+
+/** The problems of the host that serves the page. @returns {Alert[]} */
+function hostAlerts() {
+  /** @type {Alert[]} */
+  const list = [];
+  const { config } = store;
   if (config?.state === 'failed') {
     const inEffect = config.settings_loaded
       ? "The host's new settings were loaded, but the previous jobs stay in effect."
@@ -220,7 +229,8 @@ function agentAlerts() {
       })),
     });
   }
-  return list;
+  const silenced = store.silences.some(({ match, node }) => !match && node === store.machine?.name);
+  return silenced ? list.map((alert) => ({ ...alert, kind: 'note', title: `${alert.title} (silenced)` })) : list;
 }
 
 /**
@@ -229,7 +239,9 @@ function agentAlerts() {
  * @returns {Alert[]}
  */
 function problemAlerts() {
-  const nodes = store.problems.filter(isMissing).map(({ node = '' }) => node);
+  const nodes = unsilencedTroubles()
+    .filter(isMissing)
+    .map(({ node = '' }) => node);
   const jobs =
     pauses().length > 0
       ? store
@@ -286,18 +298,14 @@ function pauseAlerts() {
   if (!first) {
     return [];
   }
-  const { until, note, by } = first.pause;
+  const { until } = first.pause;
   const words = `${pausedWords(first)} ${first.jobs === 1 ? 'is' : 'are'} paused${until ? ` until ${format.when(until, store.now())}` : ''}`;
   return [
     {
       id: 'maintenance-banner',
       kind: 'note',
       title: words,
-      text: [
-        note && `${note}.`.replace('..', '.'),
-        by && `Set by ${by}.`,
-        list.length > 1 && `${format.count(list.length - 1, 'more pause')}.`,
-      ]
+      text: [noteAndAuthor(first.pause), list.length > 1 && `${format.count(list.length - 1, 'more pause')}.`]
         .filter(Boolean)
         .join(' '),
       acts: [
@@ -308,6 +316,24 @@ function pauseAlerts() {
           },
         ],
       ],
+    },
+  ];
+}
+
+/** @returns {Alert[]} */
+function silenceAlerts() {
+  const [newest, ...older] = store.silences;
+  if (!newest) {
+    return [];
+  }
+  const more = older.length > 0 ? `${format.count(older.length, 'more silence')}.` : '';
+  return [
+    {
+      id: 'silence-banner',
+      kind: 'note',
+      title: silenceTitle(newest),
+      text: more,
+      acts: [['Show', showSilences]],
     },
   ];
 }
@@ -335,9 +361,11 @@ class AlertBar extends HTMLElement {
       ...connectionAlerts(),
       ...(store.cluster ? clusterAlerts(store.cluster) : []),
       ...agentAlerts(),
+      ...hostAlerts(),
       ...problemAlerts(),
       ...standbyAlerts(),
       ...pauseAlerts(),
+      ...silenceAlerts(),
     ].sort((a, b) => weight[a.kind] - weight[b.kind]);
     document.body.classList.toggle(
       'stale',

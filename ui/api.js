@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, Job, LogLine, Machine, Next, OpenProblem, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Start, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, Job, LogLine, Machine, Next, OpenProblem, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
 import { allQualified, nameOn, qualified, split } from './hosts.js';
 
 const tokenKey = 'yacron2.token';
@@ -343,6 +343,13 @@ export const resumeOnHost = (name) => post(jobPath(name, 'resume')).then(() => (
 /** @param {{job?: string, match?: string}} which @param {string} action */
 const pausePath = ({ job: name, match = '' }, action) =>
   name === undefined ? `${action}?match=${encodeURIComponent(match)}` : jobPath(name, action, everywhere);
+
+/** @returns {Promise<Silence[]>} */
+export const silences = () => get('silences');
+/** @param {SilenceRequest} body @returns {Promise<SilenceResult>} */
+export const silence = async (body) => readBody((await post('silence', body)).json());
+/** @param {Silence} ended @returns {Promise<SilenceResult>} */
+export const unsilence = async ({ match, node }) => readBody((await post('unsilence', { match, node })).json());
 
 /** Reloads the configuration. Invalid files are reported in the result. @returns {Promise<ConfigStatus>} */
 export async function reload() {

@@ -8,7 +8,6 @@ import './job-history.js';
 import './job-schedule.js';
 import './job-why.js';
 import './log-view.js';
-import './maintenance-page.js';
 import * as actions from './actions.js';
 import { jobAddress, segments } from './addresses.js';
 import { openSandbox } from './cron-sandbox.js';
@@ -22,6 +21,7 @@ import { openLinkedView, reloadView } from './links.js';
 import { startNotices } from './notices.js';
 import { currentAddress } from './old-addresses.js';
 import { pref, setPref } from './prefs.js';
+import { askSilence } from './silences.js';
 import { store } from './store.js';
 import { startTheme, themes } from './theme.js';
 import { startTokens } from './token-dialog.js';
@@ -185,7 +185,7 @@ startKeys({
     const at = themes.findIndex(([theme]) => theme === pref('theme'));
     setPref('theme', themes[(at + 1) % themes.length][0]);
   },
-  a: () => list.acknowledge(),
+  a: operate((name) => askSilence(name)),
   i: () => go('#runs/timeline'),
   s: () => go('#sandbox'),
   w: () => go('#tv'),

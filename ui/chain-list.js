@@ -9,7 +9,7 @@ import { count } from './format.js';
 import { sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { store } from './store.js';
-import { needsAttention } from './verdict.js';
+import { hasProblem, needsAttention } from './verdict.js';
 
 const maxRows = 200;
 
@@ -61,16 +61,17 @@ class ChainList extends HTMLElement {
         const entries = names.flatMap((name) => store.entries.get(name) ?? []);
         const entry =
           entries.find(needsAttention) ??
+          entries.find(hasProblem) ??
           entries.find(({ job }) => job.awaiting) ??
           entries.find(({ job }) => job.running) ??
           entries[entries.length - 1];
-        const stop = needsAttention(entry) ? undefined : this.#stop(entries);
+        const stop = hasProblem(entry) ? undefined : this.#stop(entries);
         return {
           name: names[0],
           label: entries[0].job.dag ?? names[0],
           size: names.length,
           problem: needsAttention(entry),
-          unfinished: stop !== undefined || entry.health === 'approval',
+          unfinished: stop !== undefined || hasProblem(entry) || entry.health === 'approval',
           look: stop ? /** @type {const} */ ('cancelled') : entry.health,
           text: stop ? `Stopped at ${stop}.` : `${entry.job.name}: ${sentence(entry.job, store.now())}`,
         };

@@ -9,6 +9,7 @@ import { leaseGraph, membersGraph } from './members-graph.js';
 import { remaining, role, roleOf, standbys, statuses } from './members.js';
 import './node-differences.js';
 import { hasBanner, heldUp, stopsCluster, unhealthyPeers } from './node-problems.js';
+import { askSilence } from './silences.js';
 import { store } from './store.js';
 import { agreement } from './verdict.js';
 
@@ -154,15 +155,22 @@ const jobsLink = (name) =>
   h('a', { href: `?node=${encodeURIComponent(name)}#jobs`, title: 'Show its jobs' }, isolated(name));
 
 /** @param {OpenProblem} problem */
-function problemRemark({ node, cause, jobs, repair }) {
+function problemRemark({ node, cause, jobs, repair, silenced }) {
   const place = node ? jobsLink(node) : 'Cluster';
   return h(
     'div',
-    { class: 'remark bad' },
+    { class: silenced ? 'remark' : 'remark bad' },
     h('strong', {}, node === store.node ? 'On this node' : place),
-    ': ',
+    silenced ? ' (silenced): ' : ': ',
     isolated(cause.replace(/[^.?]$/, '$&.') + heldUp(jobs)),
     repair && h('p', { class: 'dim' }, isolated(repair)),
+    node &&
+      !silenced &&
+      h(
+        'p',
+        { class: 'operates' },
+        button('Silence', () => askSilence('', node), { class: 'small' }),
+      ),
   );
 }
 

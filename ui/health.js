@@ -92,6 +92,12 @@ export const problemLooks = { stopped: 'failed', failing: 'failed', missed: 'mis
 /** What is wrong with a job, the worst first. @param {Job} job */
 export const problemsOf = ({ health }) => (health?.conditions ?? []).filter(({ kind }) => kind in problemLooks);
 
+/** Whether a job has problems, and all of them are silenced. @param {Job} job */
+export function isSilenced(job) {
+  const problems = problemsOf(job);
+  return problems.length > 0 && problems.every(({ silenced }) => silenced);
+}
+
 /** The host that does not answer, if that is all that is wrong with a job. @param {Job} job */
 export function missingHost(job) {
   const problems = problemsOf(job);

@@ -14,8 +14,10 @@ import { heldUp } from './node-problems.js';
 export function conditionLines(job, conditions, shownRun) {
   // The head of the page describes a single problem.
   const several = conditions.filter(({ kind }) => kind in problemLooks).length > 1;
-  return conditions.map(({ kind, detail, node, run_id: run, blocks, advice, command }) => {
-    const finding = several ? `${kind[0].toUpperCase()}${kind.slice(1)}: ${detail}.` : '';
+  return conditions.map(({ kind, detail, node, run_id: run, blocks, advice, command, silenced }) => {
+    const finding = several
+      ? `${kind[0].toUpperCase()}${kind.slice(1)}${silenced ? ' (silenced)' : ''}: ${detail}.`
+      : '';
     const link =
       run && run !== shownRun && h('a', { href: runAddress(job, run) }, isolated(`Show the run on ${node}.`));
     return h('p', {}, isolated(finding + heldUp(blocks)), ' ', link, ` ${advice}: `, h('code', {}, isolated(command)));

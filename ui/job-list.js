@@ -9,7 +9,7 @@ import { drawDayLine } from './day-line.js';
 import { button, h, redraw, replace, setAttribute, setText } from './dom.js';
 import { count } from './format.js';
 import { FoundLines } from './found-lines.js';
-import { anyPause, condition, healths, missingHost, problemsOf } from './health.js';
+import { anyPause, condition, healths, isSilenced, missingHost, problemsOf } from './health.js';
 import { byHost, orders, sorted } from './job-order.js';
 import { FoldRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
 import { labelled } from './marks.js';
@@ -20,11 +20,11 @@ import { stopsCluster } from './node-problems.js';
 import { RowMoves } from './places.js';
 import { ignoreClickAfterMove, reactionTime } from './steady.js';
 import { store } from './store.js';
-import { agreement, headline, needsAttention, nodesToCheck } from './verdict.js';
+import { agreement, hasProblem, headline, nodesToCheck, silencedNodes } from './verdict.js';
 
 /** @typedef {{text: string, show: string, node: string, sort: string}} Query */
 /** @typedef {JobRow|NodeRow|TitleRow|FoldRow} Row */
-/** @typedef {'problems'|'stranded'|'acknowledged'|'approval'|'other'|'crontabs'|'disabled'} Group */
+/** @typedef {'problems'|'stranded'|'silenced'|'approval'|'other'|'crontabs'|'disabled'} Group */
 
 /** @param {Entry} entry @param {Condition['kind']} kind */
 const hasCondition = ({ job }, kind) => condition(job, kind) !== undefined;
@@ -43,7 +43,7 @@ const shows = {
 const groups = [
   ['problems', ''],
   ['stranded', 'Jobs on hosts that are not responding'],
-  ['acknowledged', 'Acknowledged'],
+  ['silenced', 'Silenced'],
   ['approval', 'Waiting for approval'],
   ['other', 'Other jobs'],
   ['crontabs', 'Crontab entries without problems'],
@@ -57,15 +57,6 @@ const reorderDelay = 1500;
 // More nodes with problems would push the failing jobs off the screen.
 const listedNodes = 3;
 
-/**
- * Identifies the current problem of a job, for acknowledging it.
- * @param {Entry} entry
- */
-function problemKey({ job }) {
-  const causes = problemsOf(job).map(({ code, node, run_id: run }) => [code, node, run]);
-  return [job.name, job.last_run?.run_id, job.missed?.firing, job.owed?.first, causes].join(' ');
-}
-
 export class JobList extends HTMLElement {
   /** @type {Query} */
   query = { text: '', show: 'all', node: '', sort: '' };
@@ -77,8 +68,6 @@ export class JobList extends HTMLElement {
   #items = [];
   /** @type {Map<string, Row>} */
   #rows = new Map();
-  /** Keys of the acknowledged problems. */
-  #acknowledged = new Set();
   /** The hosts whose folded jobs are listed. @type {Set<string>} */
   #unfolded = new Set();
   #moved = -Infinity;
@@ -197,12 +186,6 @@ export class JobList extends HTMLElement {
     this.#filter.select();
   }
 
-  /** Acknowledges all current problems, so that new ones are listed first. */
-  acknowledge() {
-    this.#acknowledged = new Set(store.list().filter(needsAttention).map(problemKey));
-    this.#arrange();
-  }
-
   /**
    * Selects and focuses the next or previous job.
    * @param {number} by
@@ -303,10 +286,10 @@ export class JobList extends HTMLElement {
   #group(entry) {
     const { text, show, node } = this.query;
     const folds = text === '' && show === 'all' && node === '';
-    if (needsAttention(entry)) {
-      if (this.#acknowledged.has(problemKey(entry))) {
-        return 'acknowledged';
-      }
+    if (isSilenced(entry.job)) {
+      return 'silenced';
+    }
+    if (hasProblem(entry)) {
       return folds && missingHost(entry.job) ? 'stranded' : 'problems';
     }
     if (entry.health === 'disabled' || entry.health === 'approval') {
@@ -337,36 +320,41 @@ export class JobList extends HTMLElement {
     const tall = pixels('--tall');
 
     const matching = this.#matching();
-    let items = this.#nodeItems(tall, low);
+    let items = this.#nodeItems('problems', tall, low);
     for (const [group, heading] of groups) {
       const entries = matching.filter((entry) => this.#group(entry) === group);
-      if (heading && entries.length > 0) {
+      const nodes = group === 'silenced' ? this.#nodeItems(group, tall, low) : [];
+      if (heading && entries.length + nodes.length > 0) {
         const title = group === 'other' && items.length === 0 ? 'Jobs' : heading;
         items.push({ key: `\ngroup ${group}`, height: pixels('--group'), title });
       }
-      const troubled = group === 'problems' || group === 'acknowledged';
+      const troubled = group === 'problems' || group === 'silenced';
       if (troubled && !this.query.sort) {
         entries.sort((a, b) => severities.indexOf(a.health) - severities.indexOf(b.health));
       }
       const height = troubled || group === 'stranded' ? tall : low;
       const folded = group === 'crontabs' || group === 'stranded';
-      items = items.concat(folded ? this.#foldItems(group, entries, low, height) : jobItems(entries, height));
+      items = items.concat(nodes, folded ? this.#foldItems(group, entries, low, height) : jobItems(entries, height));
     }
     return items;
   }
 
   /**
+   * @param {'problems'|'silenced'} group
    * @param {number} tall the height of a node
    * @param {number} low the height of the line that counts the rest
    */
-  #nodeItems(tall, low) {
+  #nodeItems(group, tall, low) {
+    const troubled = group === 'silenced' ? silencedNodes() : nodesToCheck();
     const { text, show, node } = this.query;
-    const nodes = show === 'all' && !text ? nodesToCheck().filter(({ name }) => !node || name === node) : [];
+    const nodes = show === 'all' && !text ? troubled.filter(({ name }) => !node || name === node) : [];
     /** @type {Omit<Item, 'top'>[]} */
-    const items = nodes.slice(0, listedNodes).map((one) => ({ key: `\nnode ${one.name}`, height: tall, node: one }));
+    const items = nodes
+      .slice(0, listedNodes)
+      .map((one) => ({ key: `\nnode ${group} ${one.name}`, height: tall, node: one }));
     if (nodes.length > listedNodes) {
       items.push({
-        key: '\nmore nodes',
+        key: `\nmore nodes ${group}`,
         height: low,
         title: `… and ${count(nodes.length - listedNodes, 'more node')}`,
       });
@@ -435,8 +423,7 @@ export class JobList extends HTMLElement {
   /** Updates the headline and the count of each filter. */
   #summary() {
     const list = store.list();
-    const seen = list.filter((entry) => this.#group(entry) === 'acknowledged').length;
-    setText(this.#head, headline(list.filter(needsAttention).length - seen, seen));
+    setText(this.#head, headline());
     drawDayLine(this.#day, list, store.now());
     const inState = (/** @type {Health[]} */ ...states) => list.filter(({ health }) => states.includes(health)).length;
     const healthy = inState('ok', 'running', 'waiting', 'cancelled', 'over');

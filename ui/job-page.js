@@ -11,13 +11,14 @@ import { actionButton, button, h, isolated, redraw, replace, setAttribute, setTe
 import * as format from './format.js';
 import { featuredRun, healthOfOutcome, unusual, usual } from './health.js';
 import { HostTable } from './host-table.js';
-import { nameOn } from './hosts.js';
+import { nameOn, split } from './hosts.js';
 import { conditionLines } from './job-conditions.js';
 import { cause, detail, explanation, outcome, scheduleText, sentence, starter } from './job-words.js';
 import { linkTo } from './links.js';
 import { mark } from './marks.js';
 import { MonthPlot } from './month-plot.js';
 import { askRetry, chained, stoppedRound } from './repair.js';
+import { askSilence } from './silences.js';
 import { store } from './store.js';
 import { splitURLs } from './urls.js';
 
@@ -123,6 +124,7 @@ export class JobPage extends HTMLElement {
         this.#start,
         this.#form,
         this.#pause,
+        button('Silence', () => askSilence(this.job), { class: 'operates', 'data-testid': 'silence-button' }),
         button('Copy link', () => this.#copyLink()),
         button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')),
         this.#stop,
@@ -312,7 +314,7 @@ export class JobPage extends HTMLElement {
     this.#stop.disabled = !job.running && !job.retry;
     setText(this.#pause, entry.paused ? 'Resume' : 'Pause');
     this.#pause.disabled = !job.enabled && !entry.paused;
-    redraw(this.#about, [job.description, job.command, job.remote, job.host], () => about(job));
+    redraw(this.#about, [job.name, job.description, job.command, job.remote, job.host], () => about(job));
     const facts = [...runFacts(run, usual(job.history)), ...jobFacts(entry)];
     redraw(this.#facts, facts, () => pairs(facts));
     this.#hosts.draw(job, run?.node);
@@ -354,15 +356,14 @@ async function findRun(job, id, known) {
   );
 }
 
-/** Where a job runs, if that is not only here. @param {Entry} entry */
-function elsewhere({ job, nodes }) {
-  return job.running && !job.waits_for && store.nodes.length > 1 && nodes.length > 0
-    ? ` It is running on ${format.listed(nodes)}.`
-    : '';
+/** Where a job runs, unless the sentence about its failure already says so. @param {Entry} entry */
+function elsewhere({ job, nodes, failing }) {
+  const runsInCluster = job.running && !job.waits_for && store.nodes.length > 1 && nodes.length > 0;
+  return runsInCluster && !failing ? ` It is running on ${format.listed(nodes)}.` : '';
 }
 
 /** The description and the command of a job. Only web addresses in the description become links. @param {Job} job */
-function about({ description, command, remote, host }) {
+function about({ name, description, command, remote, host }) {
   const rows = [];
   if (description) {
     const pieces = splitURLs(description.trim()).map(({ text, isURL }) =>
@@ -371,7 +372,9 @@ function about({ description, command, remote, host }) {
     rows.push(h('dt', {}, 'Description'), h('dd', {}, h('bdi', {}, ...pieces)));
   }
   if (remote) {
-    rows.push(h('dt', {}, 'Command'), h('dd', { class: 'dim' }, isolated(`Only visible on ${host}.`)));
+    const reason = `A host does not share its commands, which may contain secrets. To see the command, run this on ${host}: `;
+    const show = h('code', {}, isolated(`yacron2 job show ${format.shellWord(split(name).name)}`));
+    rows.push(h('dt', {}, 'Command'), h('dd', { class: 'dim' }, isolated(reason), show));
   } else if (command) {
     rows.push(h('dt', {}, 'Command'), h('dd', {}, h('code', { class: 'command', tabindex: '0' }, command.trim())));
   }

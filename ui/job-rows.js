@@ -12,7 +12,7 @@ import { detail, scheduleText, sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { store } from './store.js';
 import { drawTrend, trend } from './trend.js';
-import { needsAttention } from './verdict.js';
+import { hasProblem } from './verdict.js';
 
 /**
  * What a row shows. One of title, entry, node and fold is set.
@@ -133,10 +133,10 @@ export class JobRow {
       this.#health = look;
       replace(this.#sign, mark(look));
     }
-    this.element.classList.toggle('trouble', needsAttention(entry));
+    this.element.classList.toggle('trouble', hasProblem(entry));
     const message = plain(detail(job));
     setText(/** @type {Element} */ (this.#detail.firstElementChild), message);
-    this.#detail.hidden = message === '' || !needsAttention(entry);
+    this.#detail.hidden = message === '' || !hasProblem(entry);
     const ranOn = store.everywhere(job)
       ? store.nodes.filter((node) => entry.nodes.includes(node) || job.ran_on?.includes(node))
       : entry.nodes;
@@ -221,7 +221,7 @@ export class FoldRow {
     if (fold) {
       const names = fold.entries.map(({ job }) => split(job.name).name);
       setAttribute(this.#button, 'aria-expanded', fold.open);
-      const stopped = needsAttention(fold.entries[0]);
+      const stopped = hasProblem(fold.entries[0]);
       const amount = stopped ? `${count(names.length, 'job')} will not run` : count(names.length, 'entry', 'entries');
       this.element.classList.toggle('stopped', stopped);
       setText(this.#text, `${amount}: ${listed(names)}`);

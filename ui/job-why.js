@@ -20,7 +20,7 @@ const onlyHere = [...leftToOthers, 'paused', 'disabled'];
 
 /** What the cluster would do with a firing that was due now. @param {Why} why */
 function verdict(why) {
-  const { node, now, health } = why;
+  const { node, host, now, health } = why;
   if (!now) {
     return null;
   }
@@ -34,8 +34,8 @@ function verdict(why) {
       isolated(`${obstacle.kind}, ${obstacle.detail}.`),
     );
   }
-  const elsewhere = onlyHere.includes(now.code) && health?.runs_on;
-  const action = elsewhere ? 'run' : now.action;
+  const runners = (now.action === 'run' || onlyHere.includes(now.code)) && health?.runs_on;
+  const action = runners ? 'run' : now.action;
   return h(
     'p',
     { class: `verdict would-${action}` },
@@ -43,7 +43,7 @@ function verdict(why) {
       'strong',
       {},
       `If the job were due now, it would ${action === 'run' ? 'run' : 'not run'} on `,
-      isolated(elsewhere ? format.listed(elsewhere) : node),
+      isolated(runners ? format.listed(runners) : (host ?? node)),
     ),
     ': ',
     isolated(now.reason),

@@ -8,6 +8,7 @@ import {
   droppedRetry,
   failing,
   healthOf,
+  isSilenced,
   pauseOf,
   problemsOf,
   runningFor,
@@ -57,6 +58,10 @@ const blocked = 'Skipped until a manual run succeeds.';
 /** What comes after a failure. @param {Job} job @param {Run} last @param {number} now */
 function follows(job, last, now) {
   const [run] = activeRuns(job);
+  const beganBeforeFailure = run && Date.parse(run.started_at) < Date.parse(last.started_at ?? last.finished_at);
+  if (beganBeforeFailure) {
+    return `An earlier run has been running on ${run.node} since ${when(run.started_at, now)}.`;
+  }
   if (run) {
     return `${run.trigger === 'retry' ? 'Retrying now' : 'Running again'} on ${run.node}.`;
   }
@@ -152,6 +157,11 @@ function missedSentence(job, now) {
  * @returns {string}
  */
 export function sentence(job, now) {
+  return (isSilenced(job) ? 'Silenced. ' : '') + problemOrState(job, now);
+}
+
+/** @param {Job} job @param {number} now */
+function problemOrState(job, now) {
   const problem = problemWithoutRecord(job);
   if (problem) {
     const hangs = problem.kind === 'overdue' && activeRuns(job).length > 0;

@@ -6,6 +6,7 @@ import { button, h, isolated, replace, setText } from './dom.js';
 import { count, shellWord, when } from './format.js';
 import { mark } from './marks.js';
 import { matches } from './patterns.js';
+import { askSilence } from './silences.js';
 import { store } from './store.js';
 import { pausedWords, pauses } from './verdict.js';
 
@@ -95,6 +96,15 @@ class MaintenancePage extends HTMLElement {
         'p',
         { class: 'lead' },
         'A pause applies wherever the job runs, and ends automatically. Firings that it skips are not run later.',
+      ),
+      h(
+        'p',
+        { class: 'remark' },
+        'A pause does not stop alerts about hosts, or reminders of open problems. To stop those, silence the jobs or the host. ',
+        button('Silence', () => askSilence(this.#which.value.trim()), {
+          class: 'small operates',
+          'data-testid': 'silence-button',
+        }),
       ),
       this.#list,
       h('p', { class: 'remark cannot-operate' }, 'Pausing and resuming need a token with the scope "operate".'),

@@ -6,6 +6,7 @@ import './app.js';
 import './action-list.js';
 import './chain-list.js';
 import './chain-page.js';
+import './maintenance-page.js';
 import './runs-page.js';
 import './start-page.js';
 import './upcoming-page.js';

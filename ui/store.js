@@ -1,6 +1,6 @@
 // Fetches and caches the state that views share. Views subscribe to its changes.
 
-/** @import {Access, AgentEvent, Cluster, ConfigStatus, Job, Machine, OpenProblem} from './types.js' */
+/** @import {Access, AgentEvent, Cluster, ConfigStatus, Job, Machine, OpenProblem, Silence} from './types.js' */
 /** @import {Health} from './health.js' */
 import * as api from './api.js';
 import { activeRuns, anyPause, condition, failing, healthOf, runsNowhere } from './health.js';
@@ -74,6 +74,8 @@ class Store {
   machine = null;
   /** What is wrong with the nodes and the cluster. @type {OpenProblem[]} */
   problems = [];
+  /** @type {Silence[]} */
+  silences = [];
   /** Whether the last request for the problems succeeded; undefined until the first one has ended. @type {boolean|undefined} */
   problemsKnown;
   /** @type {AgentEvent[]} oldest first */
@@ -109,6 +111,7 @@ class Store {
     access: new Latest(),
     machine: new Latest(),
     problems: new Latest(),
+    silences: new Latest(),
   };
   /** Sequence number of the last request for one or all jobs. */
   #asked = 0;
@@ -356,6 +359,7 @@ class Store {
       await Promise.all([
         this.#ask('cluster'),
         this.#askProblems(),
+        this.#askSilences(),
         this.#tryRequest(async () => this.#setReady(await api.notReady())),
         jobsDue ? this.#fetchJobs() : undefined,
         jobsDue ? this.#ask('machine') : undefined,
@@ -387,7 +391,7 @@ class Store {
   }
 
   async #askProblems() {
-    const keys = () => this.problems.map((problem) => problem.key).join();
+    const keys = () => this.problems.map(({ key, silenced }) => [key, silenced]).join();
     const take = (/** @type {OpenProblem[]} */ problems) => {
       const before = keys();
       this.problems = problems;
@@ -401,6 +405,17 @@ class Store {
       this.problemsKnown = !error;
       this.#emit('link');
     }
+  }
+
+  async #askSilences() {
+    const take = (/** @type {Silence[]} */ silences) => {
+      if (JSON.stringify(silences) !== JSON.stringify(this.silences)) {
+        this.silences = silences;
+        this.#emit('cluster');
+        void this.#fetchJobs(); // no event says which jobs are affected
+      }
+    };
+    await this.#tryRequest(() => this.#latest.silences.run(api.silences, take));
   }
 
   /** Streams events and reconnects with backoff, until #unfollow. */

@@ -11,10 +11,27 @@ import { stopsCluster, troubledNodes } from './node-problems.js';
 import { store } from './store.js';
 
 /** Whether the agent reports a problem with a job. @param {Entry} entry */
-export const needsAttention = ({ job }) => problemsOf(job).length > 0;
+export const hasProblem = ({ job }) => problemsOf(job).length > 0;
+
+/** Whether a job has a problem that counts for the headline. @param {Entry} entry */
+export const needsAttention = ({ job }) => problemsOf(job).some(({ silenced }) => !silenced);
+
+/** The problems of the nodes and the cluster that count for the headline. */
+export function unsilencedTroubles() {
+  // A lost majority cannot be silenced, and a worker reports it only as missing voters.
+  const lacksMajority = store.cluster?.worker && !store.cluster.quorate;
+  return store.problems.filter(({ silenced }) => !silenced || lacksMajority);
+}
 
 /** The nodes that need attention. */
-export const nodesToCheck = () => troubledNodes(store.cluster, store.problems);
+export const nodesToCheck = () => troubledNodes(store.cluster, unsilencedTroubles());
+
+/** The nodes with silenced problems. */
+export const silencedNodes = () =>
+  troubledNodes(
+    store.cluster,
+    store.problems.filter(({ silenced }) => silenced),
+  );
 
 /** Why the data is out of date, or ''. */
 export function staleness() {
@@ -56,7 +73,7 @@ export const ignored = () => store.config?.warnings.filter((warning) => warning.
 export function allHealthy() {
   const known = store.problemsKnown && !store.trouble.cluster && !store.notReady;
   const allPaused = pauses().some((pause) => pause.match === '*');
-  return known && !allPaused && store.problems.length === 0 && !store.list().some(needsAttention);
+  return known && !allPaused && unsilencedTroubles().length === 0 && !store.list().some(needsAttention);
 }
 
 /**
@@ -92,18 +109,15 @@ export function pauses() {
 export const pausedWords = ({ match, job, where = '', jobs }) =>
   job ? job + where : match === '*' ? `All ${count(jobs, 'job')}` : `${match}: ${count(jobs, 'job')}`;
 
-/**
- * The overall status in a few words.
- * @param {number} jobs number of jobs with new problems
- * @param {number} seen number of jobs with acknowledged problems
- */
-export function headline(jobs, seen) {
+/** The overall status in a few words. */
+export function headline() {
   if (!store.loaded) {
     return store.link === 'lost' ? 'The agent is not responding' : 'Loading …';
   }
   if (staleness()) {
     return 'This data is out of date';
   }
+  const jobs = store.list().filter(needsAttention).length;
   const nodes = nodesToCheck().filter(({ name }) => name).length;
   if (jobs + nodes > 0) {
     return `${[nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} attention`;
@@ -114,12 +128,12 @@ export function headline(jobs, seen) {
   if (store.problems.some(stopsCluster)) {
     return 'The cluster cannot run Leader jobs';
   }
-  if (store.problems.length > 0) {
+  if (unsilencedTroubles().length > 0) {
     return store.cluster?.enabled ? 'The cluster needs attention' : 'This agent needs attention';
   }
   const all = pauses().find((pause) => pause.match === '*');
   if (all) {
     return `Everything is paused${all.pause.until ? ` until ${when(all.pause.until, store.now())}` : ''}`;
   }
-  return seen > 0 ? 'No new problems' : store.entries.size === 0 ? 'No jobs are configured' : 'All is well';
+  return store.entries.size === 0 ? 'No jobs are configured' : 'All is well';
 }

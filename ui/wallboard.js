@@ -9,7 +9,7 @@ import { sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { pref } from './prefs.js';
 import { store } from './store.js';
-import { headline, needsAttention, staleness, allHealthy } from './verdict.js';
+import { hasProblem, headline, needsAttention, staleness, allHealthy } from './verdict.js';
 
 // The width of a tile, and the room between two.
 const smallest = 150;
@@ -91,7 +91,7 @@ export function openWallboard(closed) {
     }
     const now = store.now();
     const wrong = staleness();
-    setText(head, headline(store.list().filter(needsAttention).length, 0));
+    setText(head, headline());
     setText(clock, format.time(now));
     signal.hidden = !wrong || store.link === 'starting';
     setText(signal, wrong);
@@ -167,7 +167,7 @@ function tile(entry, now) {
   const { job, health, nextAt } = entry;
 
   const words =
-    needsAttention(entry) || health === 'paused' || health === 'approval'
+    hasProblem(entry) || health === 'paused' || health === 'approval'
       ? sentence(job, now)
       : job.running
         ? 'running'

@@ -174,3 +174,32 @@ func TestProblemsOfAWorker(t *testing.T) {
 	p.Visit(site + "/#job/trim/run/" + trim.LastRun.ID)
 	p.SeeText(logView, "web1, which has left the cluster")
 }
+
+// The first run hangs and holds a lock, so that the second run fails.
+func TestPageOfAHangingEntryOfAnotherHost(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	c := three(t, testcluster.Job{Name: "backup", Schedule: never, Command: "true"})
+	defer g.open(t)
+	a, b := c.Nodes[0], c.Nodes[1]
+	lock := filepath.Join(t.TempDir(), "lock")
+	entry := giveCrontab(t, b, "mkdir "+lock+" || exit 1; "+g.wait())[0]
+	command(t, b, "job", "run", entry)
+	testcluster.Eventually(t, "the lock", func() error {
+		_, err := os.Stat(lock)
+		return err
+	})
+	command(t, b, "job", "run", entry)
+
+	p := open(t, a, browser.Options{})
+	p.SeeText(".row.trouble", "An earlier run has been running on yacron-b since")
+	p.Click(".row.trouble")
+	p.SeeText(browser.TestID("about"), "run this on yacron-b: yacron2 job show")
+	p.Click(browser.TestID("tab-why"))
+	p.SeeText(".verdict", "it would run on yacron-b")
+	p.Press("a")
+	p.SeeText(silenceForm, "Covers 1 job on yacron-b.")
+	p.ClickButton(silenceForm, "Silence")
+	p.SeeText(jobPage, "Silenced. Failed")
+	examineEverywhere(t, p, "hanging-entry")
+}

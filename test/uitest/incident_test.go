@@ -55,24 +55,6 @@ func TestIncident(t *testing.T) {
 	p.Gone(mitigate)
 }
 
-// Acknowledged failures stay quiet until there is a new one.
-func TestAcknowledge(t *testing.T) {
-	t.Parallel()
-	n := alone(t,
-		testcluster.Job{Name: "first", Schedule: never, Command: "exit 1"},
-		testcluster.Job{Name: "second", Schedule: never, Command: "exit 2"})
-	p := open(t, n, browser.Options{})
-	press(p, "first", "run-button")
-	p.SeeText(row("first"), "Failed at", "exited with code 1")
-	p.SeeText(headline, "1 job needs attention")
-	p.Press("a")
-	p.SeeText(headline, "No new problems")
-	p.SeeText(row("first"), "failed")
-	press(p, "second", "run-button")
-	p.SeeText(headline, "1 job needs attention")
-	p.Await("what is new is the first", "one("+browser.Quote(anyRow)+").dataset.job === 'second'")
-}
-
 // A bulk cancellation continues while some jobs do not end, and can be aborted without affecting the rest.
 func TestMitigationAborted(t *testing.T) {
 	t.Parallel()
