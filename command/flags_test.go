@@ -34,6 +34,6 @@ func TestDrainDeadline(t *testing.T) {
 		"/drain":   api.DrainResult{Node: "a"},
 		"/cluster": api.Cluster{Enabled: true, Drained: []api.Drain{{Node: "a", Done: true}}},
 	})}
-	run(t, env, "node", "drain", "-deadline=7d").expect(t, exitOK, []string{"Drained a."}, nil)
+	run(t, env, "node", "drain", "-deadline=7d").expect(t, exitOK, []string{"Drained a.", "yacron2 silence -for 2h -node a"}, nil)
 	run(t, env, "node", "drain", "-deadline=0").expect(t, exitMisuse, nil, []string{"must be positive"})
 }

@@ -66,7 +66,10 @@ func conditionRows(h *api.JobHealth, now time.Time) (rows [][2]string) {
 // problemsText names the problems of a job. h may be nil.
 func problemsText(h *api.JobHealth) string {
 	kinds := []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue}
-	return strings.Join(slices.DeleteFunc(kinds, func(kind string) bool { return h.Condition(kind) == nil }), ", ")
+	kinds = slices.DeleteFunc(kinds, func(kind string) bool { return h.Condition(kind) == nil })
+	isUnsilenced := func(c api.Condition) bool { return c.IsProblem() && !c.Silenced }
+	allSilenced := len(kinds) > 0 && !slices.ContainsFunc(h.Conditions, isUnsilenced)
+	return strings.Join(kinds, ", ") + textIf(allSilenced, silencedMark)
 }
 
 // pauseOf returns the pause that keeps a job from running, or nil.

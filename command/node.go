@@ -17,7 +17,8 @@ func nodeDrainCommand(c *command) action {
 Drains a node, by default the connected one, and waits until its runs have
 ended. The node keeps its vote, and hands over leadership and its jobs. It then
 starts only EveryNode jobs, manual starts, and jobs that no other node can run.
-It stays drained across restarts, until yacron2 node undrain.
+It stays drained across restarts, until yacron2 node undrain. Alerts about the
+node continue, unless you run yacron2 silence -node NODE.
 
 Exit codes: 0 drained, 1 the request failed or the node was not done in time,
 2 invalid usage.`)
@@ -33,14 +34,15 @@ Exit codes: 0 drained, 1 the request failed or the node was not done in time,
 		if err != nil {
 			return drainError(err)
 		}
+		alerts := "Alerts about the node continue. To silence them: yacron2 silence -for 2h -node " + plain(shellJoin(result.Node))
 		if *detach {
-			c.printf("Draining %s. yacron2 members shows when it is done.\n", plain(result.Node))
+			c.printf("Draining %s. yacron2 members shows when it is done.\n%s\n", plain(result.Node), alerts)
 			return nil
 		}
 		if err := awaitDrain(ctx, c.Env, c.client, result.Node, *deadline); err != nil {
 			return err
 		}
-		c.printf("Drained %[1]s. After the maintenance, run: yacron2 node undrain %[1]s\n", plain(result.Node))
+		c.printf("Drained %[1]s. After the maintenance, run: yacron2 node undrain %[1]s\n%[2]s\n", plain(result.Node), alerts)
 		return nil
 	}
 }
