@@ -111,7 +111,7 @@ func problemOf(t alarm.ClusterProblem) health.Problem {
 	return p
 }
 
-// certificateTroubles reports the certificates that expire soon. An expiring CA is reported once for the whole
+// certificateTroubles reports the certificates that have expired or expire soon. The CA is reported once for the whole
 // cluster. That report also covers node certificates that expire no earlier than the CA.
 func certificateTroubles(node string, all []api.Certificate, now time.Time) (troubles []alarm.ClusterProblem) {
 	all = slices.DeleteFunc(all, func(c api.Certificate) bool { return !now.After(c.RenewAt.Time) })
@@ -119,9 +119,14 @@ func certificateTroubles(node string, all []api.Certificate, now time.Time) (tro
 		return nil
 	}
 	ca := slices.IndexFunc(all, func(c api.Certificate) bool { return c.Use == "cluster_ca" })
+	hasExpired := func(c api.Certificate) bool { return now.After(c.Expires.Time) }
 	if ca >= 0 {
+		state := "expires soon"
+		if hasExpired(all[ca]) {
+			state = "has expired"
+		}
 		troubles = append(troubles, alarm.ClusterProblem{Check: alarm.Certificate,
-			Reason: "the certificate of the cluster's CA expires soon, and with it those of all nodes: at " + all[ca].Expires.String()})
+			Reason: "the certificate of the cluster's CA " + state + ", and with it those of all nodes: at " + all[ca].Expires.String()})
 	}
 	own := alarm.ClusterProblem{Check: alarm.Certificate, Node: node, Inhibited: ca >= 0}
 	var ending []string
@@ -130,6 +135,9 @@ func certificateTroubles(node string, all []api.Certificate, now time.Time) (tro
 		own.Inhibited = own.Inhibited && c.Use != "web" && !c.Expires.Before(all[ca].Expires.Time)
 	}
 	own.Reason = "certificates of node " + node + " expire soon: " + strings.Join(ending, ", ")
+	if slices.ContainsFunc(all, hasExpired) {
+		own.Reason = "a certificate of node " + node + " has expired: " + strings.Join(ending, ", ")
+	}
 	return append(troubles, own)
 }
 

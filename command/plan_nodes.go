@@ -48,7 +48,7 @@ func explainHosts(e Env, hosts []health.Host, job *scheduler.Job) {
 	case unmatched && len(withheld) > 0:
 		e.warnf("job %q will not run, because no other node matches %s", job.Name, job.Nodes)
 	case unmatched:
-		e.warnf("job %q will not run, because no node matches %s: correct the job's nodes setting, or add the tag to cluster.tags of a node", job.Name, job.Nodes)
+		e.warnf("job %q will not run, because no node matches %s: correct the job's nodes setting, or %s", job.Name, job.Nodes, health.HowToTag)
 	case !perHost && len(confined) > 0 && len(trusted) > 0:
 		e.notef("note: job %q selects confined workers (%s): anyone with root access to those workers can also repeat or stop the job on %s",
 			job.Name, namesText(confined, listedHosts), namesText(trusted, listedHosts))

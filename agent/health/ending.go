@@ -49,6 +49,9 @@ func (s subject) standing() standing {
 
 // EndingOf returns why a problem that is no longer in the list has ended.
 func (l *List) EndingOf(p *Problem) Ending {
+	if p.Code == api.CodeMemberMissing {
+		return l.endingOfMissingHost(p.Node)
+	}
 	if p.Job == "" {
 		return ""
 	}

@@ -19,6 +19,7 @@ type Host struct {
 	Confined     bool
 	NoSharedJobs bool
 	Down         bool      // it should answer, and does not
+	Untrusted    string    // why TLS authentication with the host fails, if it does
 	Away         bool      // as in api.Peer
 	LastSeen     time.Time // zero: not known
 	Report       SelfReport
@@ -45,6 +46,9 @@ func AllDown(places []Place) bool {
 	return len(places) > 0 && !slices.ContainsFunc(places, func(p Place) bool { return !p.Down })
 }
 
+// HowToTag is the advice for a tag that no node has.
+const HowToTag = "add the tag to cluster.tags of a node (for a confined worker, use yacron2 cluster tag)"
+
 // withoutHost finds a job that no host can take, even if it is not due yet.
 func (s subject) withoutHost() []finding {
 	c := api.Condition{Kind: api.ConditionStopped, Code: api.CodeNoNode, Advice: "For the cause", Command: members}
@@ -57,7 +61,7 @@ func (s subject) withoutHost() []finding {
 		c.Advice = "Change the job, or select another node. To see the tags"
 	case s.Unmatched:
 		c.Detail = "no node matches " + nodes.String()
-		c.Advice = "Correct the job's nodes setting, or add the tag to cluster.tags of a node. To see the tags"
+		c.Advice = "Correct the job's nodes setting, or " + HowToTag + ". To see the tags"
 	case AllDown(s.Places):
 		return s.hostsDown(c)
 	case len(s.SteppedAside) > 0 && len(s.SteppedAside) == len(s.Places):
@@ -110,6 +114,10 @@ func MissingHost(h *Host, jobs []string, m Membership) Problem {
 	p.Since = api.At(h.LastSeen)
 	advice, command := m.ifGone(h.Name)
 	p.Repair = "Start its agent. " + advice + ": " + command
+	if h.Untrusted != "" {
+		p.Cause = "authentication with node " + h.Name + " fails: " + h.Untrusted
+		p.Repair = m.certificateRepair(p.Repair)
+	}
 	return p
 }
 

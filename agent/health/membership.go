@@ -18,6 +18,7 @@ type Membership struct {
 	Confined bool // it is a confined worker
 	// The voters, by whether they answer.
 	Present, Missing []string
+	Untrusted        []Host // the missing voters with which TLS authentication fails
 }
 
 // MajorityLost reports whether too few voters answer to run Leader jobs or to change the members.
@@ -57,4 +58,19 @@ func (l *List) ExplainLostMajority(m Membership, jobs []string) {
 	p.Jobs = jobs
 	p.Cause = "there is no majority, so Leader jobs have stopped on " + list(m.Present) + ". Voters that do not answer: " + list(m.Missing)
 	p.Repair = "Start the missing agents, or repair the network. " + advice + ": " + command
+	for _, host := range m.Untrusted {
+		p.Cause += ". Authentication with " + host.Name + " fails: " + host.Untrusted
+	}
+	if len(m.Untrusted) > 0 {
+		p.Repair = m.certificateRepair(p.Repair)
+	}
+}
+
+// certificateRepair returns the advice for nodes that cannot be authenticated. Users manage the certificates only if the
+// members are static. In a cluster made by "cluster init", the usual advice applies, because the node was probably replaced.
+func (m Membership) certificateRepair(usual string) string {
+	if !m.Static {
+		return usual
+	}
+	return "Renew or correct the certificates in cluster.tls; the agents load the new files automatically. To check the result: " + members
 }

@@ -47,6 +47,7 @@ type List struct {
 	index      map[string]int        // of Problems, by key
 	jobs       map[string][]standing // by name
 	heldByJobs map[string]bool       // the rest of Undecided; see SetJobs
+	hosts      []Host                // see SetHosts
 }
 
 // Add appends problems. Of those with one key, it keeps the first that is not Quiet.

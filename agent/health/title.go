@@ -21,13 +21,16 @@ var jobTitles = map[string]titles{
 // interruptedTitles replaces jobTitles for a run on an unreachable node, which may still succeed.
 var interruptedTitles = titles{"has lost contact with its run", "no longer has an unreachable run"}
 
-// endingTitles completes "Job NAME" if the reason for the end of a problem is known.
+// endingTitles replaces jobTitles and troubleTitles if the reason for the end of a problem is known.
 var endingTitles = map[Ending]string{
 	EndSucceeded: "no longer fails",
 	EndDisabled:  "was disabled",
 	EndRemoved:   "was removed",
 	EndMoved:     "was removed",
 	EndPaused:    "was paused",
+
+	EndHostReturned: "Node HOST is back",
+	EndHostLeft:     "Node HOST is no longer a member",
 }
 
 // troubleTitles has the titles of each code. HOST stands for the affected node, or for the cluster.
@@ -36,8 +39,8 @@ var troubleTitles = map[string]titles{
 	"conflict":            {"Leader jobs have stopped: the nodes' settings conflict", "Leader jobs run again: the conflict is over"},
 	"jobs-differ":         {"The nodes have different jobs", "The nodes have the same jobs again"},
 	"no-data-dir":         {"Too few nodes have a dataDir", "Enough nodes have a dataDir"},
-	"certificate":         {"A certificate of HOST expires soon", "The certificates of HOST no longer expire soon"},
-	api.CodeMemberMissing: {"Node HOST does not answer", "Node HOST is back or was removed"},
+	"certificate":         {"A certificate of HOST needs to be renewed", "The certificates of HOST no longer need to be renewed"},
+	api.CodeMemberMissing: {"Node HOST does not answer", "Node HOST is no longer listed as missing"},
 	api.CodeMemberRemoved: {"Node HOST was removed", "Node HOST was removed"},
 	CodeReload:            {"The configuration of HOST failed to load", "The configuration of HOST loads again"},
 	CodeApply:             {"The applied jobs are not in effect on HOST", "The applied jobs are in effect on HOST"},

@@ -19,6 +19,9 @@ func (s *survey) findMembership() (m health.Membership) {
 		case host.Worker, slices.Contains(s.runs.outsiders, host.Name):
 		case host.Down:
 			m.Missing = append(m.Missing, host.Name)
+			if host.Untrusted != "" {
+				m.Untrusted = append(m.Untrusted, host)
+			}
 		default:
 			m.Present = append(m.Present, host.Name)
 		}
@@ -50,4 +53,12 @@ func (s *survey) leaderJobs() (names []string) {
 		}
 	}
 	return names
+}
+
+// authenticationError returns why TLS authentication with a peer fails, or "".
+func authenticationError(p *election.Peer) string {
+	if p.Status != election.StatusUntrusted {
+		return ""
+	}
+	return p.LastError
 }

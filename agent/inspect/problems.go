@@ -71,6 +71,7 @@ func (s *survey) troubles() health.List {
 	if m := s.membership(); m.MajorityLost() {
 		list.ExplainLostMajority(m, s.leaderJobs())
 	}
+	list.SetHosts(s.hosts)
 	s.addMissingHosts(&list)
 	s.hosts[0].Report.Troubles = s.ownTroubles()
 	for _, host := range s.hosts {

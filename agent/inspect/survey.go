@@ -126,7 +126,7 @@ func (s *survey) gossipHosts() (hosts []health.Host) {
 			Name: name, Address: p.Host, Tags: p.Tags, TagsUnknown: p.LastSeen.IsZero() && !p.Confined, LastSeen: p.LastSeen,
 			Worker: p.Worker, Confined: p.Confined, NoSharedJobs: p.NoSharedJobs,
 			Down: !s.runs.Reachable(name) && p.Status != election.StatusUnknown && s.mustReach(p.Worker),
-			Away: s.local.Members.Away(name, p.Status),
+			Away: s.local.Members.Away(name, p.Status), Untrusted: authenticationError(&p),
 		})
 	}
 	for _, name := range s.runs.outsiders {
