@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -32,7 +33,7 @@ Exit codes: 0 drained, 1 the request failed or the node was not done in time,
 		}
 		result, err := c.client.Drain(ctx, strings.Join(c.args, ""), *force)
 		if err != nil {
-			return drainError(err)
+			return c.drainError(ctx, "drain", err)
 		}
 		alerts := "Alerts about the node continue. To silence them: yacron2 silence -for 2h -node " + plain(shellJoin(result.Node))
 		if *detach {
@@ -102,11 +103,18 @@ Exit codes: 0 the node is in service, 1 the request failed, 2 invalid usage.`)
 		if err == nil {
 			c.printf("%s is in service.\n", plain(result.Node))
 		}
-		return drainError(err)
+		return c.drainError(ctx, "undrain", err)
 	}
 }
 
-func drainError(err error) error {
+// drainError explains why the subcommand drain or undrain was refused.
+func (c *command) drainError(ctx context.Context, subcommand string, err error) error {
+	if api.CodeOf(err) == api.CodeAskVoter {
+		cluster, _ := c.client.Cluster(ctx) // only for the name in the hint
+		node := cmp.Or(strings.Join(c.args, ""), cluster.NodeName, "NODE")
+		return failf("a confined worker cannot %s any node, including itself", subcommand).
+			withHint("on a voter, run: %s", plain(shellJoin("yacron2", "node", subcommand, node)))
+	}
 	return ifNotFound(err, failf("the agent does not know that node, or is too old to drain nodes").withHint("yacron2 members lists the nodes"))
 }
 

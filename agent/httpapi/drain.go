@@ -96,12 +96,22 @@ func (h *clusterRoutes) changeDrains(w response, r *http.Request, action, node s
 func (h *clusterRoutes) apiDrains(r *http.Request) []api.Drain {
 	return each(h.drains.Entries(), func(e drain.Entry) api.Drain {
 		d := api.Drain{Node: e.Node, Since: api.At(e.Since), By: e.By, Done: e.Done}
-		for _, job := range h.local.Config().Jobs {
-			if !e.Done && tokenOf(r).sees(job.Name) &&
-				slices.ContainsFunc(h.history.Running(job.Name), func(run history.Run) bool { return run.Node == e.Node }) {
-				d.Running = append(d.Running, job.Name)
-			}
+		if !e.Done {
+			d.Running = slices.DeleteFunc(h.jobsDelaying(e), func(job string) bool { return !tokenOf(r).sees(job) })
 		}
 		return d
 	})
+}
+
+// jobsDelaying returns the sorted names of the jobs that a drain waits for, including the node's own jobs. A drained
+// node still starts some jobs, and rarely waits for those runs, so they are named only if no earlier run is left.
+func (h *clusterRoutes) jobsDelaying(e drain.Entry) []string {
+	runs := slices.DeleteFunc(h.history.ClusterStarted(), func(run history.Run) bool { return run.Node != e.Node })
+	earlier := slices.DeleteFunc(slices.Clone(runs), func(run history.Run) bool { return run.StartedAt.After(e.Since) })
+	if len(earlier) > 0 {
+		runs = earlier
+	}
+	names := each(runs, func(run history.Run) string { return run.Job })
+	slices.Sort(names)
+	return slices.Compact(names)
 }

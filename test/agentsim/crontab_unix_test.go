@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -92,6 +93,27 @@ func TestPauseStaysWithItsCommandDuringARollout(t *testing.T) {
 		sleep(time.Minute)
 		if got := f.startsOf(billing); got != 1 {
 			f.t.Errorf("the resumed command ran %d times in a minute", got)
+		}
+	})
+}
+
+func TestDrainNamesTheEntryThatItWaitsFor(t *testing.T) {
+	term := newTerminal(t)
+	inPlaces(t, "voter confined lease", func(f *fleet) {
+		f.setOnlyJob(object{"schedule": everyMinute, "command": "40000", "clusterPolicy": everyNode})
+		f.setMachineEntry(lastsAnHour, object{"concurrencyPolicy": "Forbid"})
+		sleep(time.Minute)
+		if f.victim.confined {
+			if got := term.run(f.victim, "yacron2 node drain").output; !strings.Contains(got, "on a voter, run: yacron2 node drain a") {
+				f.t.Errorf("the confined worker answers %q", got)
+			}
+		}
+		f.spare.mustPost("/drain?node="+f.victim.name, nil)
+		sleep(time.Minute) // The next run of j has begun.
+		for _, n := range f.voters() {
+			if got := get[api.Cluster](n, "/cluster").Drained[0].Running; !slices.Equal(got, []string{"chores:job"}) {
+				f.t.Errorf("%s says that the drain waits for %q", n, got)
+			}
 		}
 	})
 }
