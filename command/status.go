@@ -68,6 +68,7 @@ const (
 type overall struct {
 	State    string   `json:"state"`
 	Troubles []string `json:"troubles,omitempty"` // of the cluster and the agent, with what to do
+	Notes    []string `json:"notes,omitempty"`    // advice that does not affect State
 
 	Silences         []api.Silence `json:"silences,omitempty"`
 	SilencedTroubles []string      `json:"silenced_troubles,omitempty"`
@@ -127,6 +128,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		return nil, err
 	}
 	s.addJobs(jobs, e.Now())
+	s.Notes = expiringTokens(ctx, client, &cluster, e.Now())
 	switch {
 	case len(s.Troubles) > 0:
 		s.State = stateTrouble
@@ -327,6 +329,9 @@ func (s *overall) summaryRows(address string, now time.Time) [][2]string {
 	if s.Node != nil {
 		rows = append(rows, [2]string{"Disk", diskUsageText(s.Node)})
 	}
+	for _, note := range s.Notes {
+		rows = append(rows, [2]string{"Note", note})
+	}
 	return rows
 }
 
@@ -383,6 +388,8 @@ func (c *command) printRepairs(s *overall) {
 	}
 }
 
+func (n jobNote) jobOnHost() string { return n.Job + prefixed(" on ", n.Host) }
+
 func (n jobNote) whyCommand() string {
 	words := []string{"yacron2", "why", n.Job}
 	if n.Host != "" {
@@ -418,15 +425,18 @@ func memberSummary(m member) string {
 	return name + " (" + m.Status + ")"
 }
 
-// noteRows returns table rows for some notes. Jobs with the same detail share one.
+// noteRows returns table rows for some notes. If there are too many, jobs with the same detail share a row.
 func noteRows(state string, notes []jobNote) (rows [][]string) {
+	if len(notes) <= listedNotes {
+		return each(notes, func(n jobNote) []string { return []string{state, n.jobOnHost(), n.Detail} })
+	}
 	var details []string
 	jobs := make(map[string][]string)
 	for _, n := range notes {
 		if jobs[n.Detail] == nil {
 			details = append(details, n.Detail)
 		}
-		jobs[n.Detail] = append(jobs[n.Detail], n.Job+prefixed(" on ", n.Host))
+		jobs[n.Detail] = append(jobs[n.Detail], n.jobOnHost())
 	}
 	left := len(notes)
 	for _, detail := range details[:min(len(details), listedNotes)] {
@@ -434,7 +444,7 @@ func noteRows(state string, notes []jobNote) (rows [][]string) {
 		left -= len(jobs[detail])
 	}
 	if left > 0 {
-		rows = append(rows, []string{state, fmt.Sprint(left, " more"), "-format=json lists all"})
+		rows = append(rows, []string{state, fmt.Sprint(left, " more"), "yacron2 job list shows all jobs"})
 	}
 	return rows
 }

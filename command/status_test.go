@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -57,6 +58,7 @@ func TestStatus(t *testing.T) {
 		{"/config/status", `{"failed_on": ["b"]}`, exitTrouble, "The last reload failed on b"},
 		{"/problems", []api.OpenProblem{{Node: "w1", Cause: "unknown signer", SelfReported: true}}, exitTrouble, "On w1: unknown signer."},
 		{"/problems", []api.OpenProblem{{Node: "w1", Code: api.CodeMemberMissing, Jobs: []string{"dump", "purge"}}}, exitTrouble, "takes over: dump, purge."},
+		{"/jobs", many[:3], exitFailed, "paused   job-2"},
 		{"/jobs", many, exitFailed, "52 more"},
 		{"/cluster", troubled(), exitTrouble, "The cluster is in trouble."},
 		{"/cluster", api.Cluster{}, exitOK, "none"},
@@ -144,4 +146,23 @@ func TestFailureLeadsToItsRunAndListsItsSteps(t *testing.T) {
 	})
 	run(t, env, "status").expect(t, exitFailed, []string{"1 failing\n", "it holds up check, upload"}, nil)
 	run(t, env, "why", "dump").expect(t, exitOK, []string{"job logs dump -run " + s.Failing[0].RunID + "\n"}, nil)
+}
+
+func TestStatusNotesAnExpiringReusableToken(t *testing.T) {
+	cluster := threeNodes()
+	cluster.Roster = []api.RosterMember{{Name: cluster.NodeName}}
+	inDays := func(days int) api.Instant { return api.At(noon.AddDate(0, 0, days)) }
+	env := map[string]string{envAddress: serve(t, map[string]any{
+		"/cluster": cluster, "/jobs": []api.Job{}, "/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{},
+		"/cluster/invitations": []api.Invitation{
+			{Name: "web*", Expires: inDays(6), Confined: true, Reusable: true, Max: 5},
+			{Name: "db*", Expires: inDays(8), Confined: true, Reusable: true, Max: 5},
+			{Name: "single", Expires: inDays(1)},
+		},
+	})}
+	r := run(t, env, "status")
+	r.expect(t, exitOK, []string{"All is well.", "web* expires in 6 days", "invite -confined -reusable -max 5 -ttl 30d 'web*'"}, nil)
+	if strings.Count(r.out, "reusable token") != 1 {
+		t.Errorf("want one note:\n%s", r.out)
+	}
 }
