@@ -6,8 +6,23 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
+
+func TestTotalsNameTheJobsWithOmittedRuns(t *testing.T) {
+	t.Parallel()
+	a := startCluster(t, 1, "jobs: [{name: backup, command: x, schedule: '@yearly'}]", "")[0]
+	now := time.Now()
+	formerlyLocal := history.Run{ID: "1", Job: "backup", Node: a.node(), HostJob: true, Outcome: history.Success, StartedAt: now, FinishedAt: now}
+	testutil.Must(t, a.history.AddRun(formerlyLocal))
+	for node, wantOmitted := range map[string]int{"": 1, a.node(): 0} {
+		got, err := a.client.RunTotals(t.Context(), api.RunQuery{Node: node}, api.TotalsByJob)
+		if err != nil || len(got.Omitted) != wantOmitted || len(got.Totals) != 1-wantOmitted {
+			t.Errorf("node %q: %+v, %v", node, got, err)
+		}
+	}
+}
 
 func TestTotalsAndTimeline(t *testing.T) {
 	t.Parallel()

@@ -11,6 +11,8 @@ const (
 // RunTotals is the response to GET /runs/totals.
 type RunTotals struct {
 	Totals []RunTotal `json:"totals"` // the longest median duration first
+	// Omitted names the shared jobs whose totals exclude runs of a Local job with the same name.
+	Omitted []string `json:"omitted,omitempty"`
 	RunCoverage
 }
 

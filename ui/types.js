@@ -387,6 +387,7 @@
 /**
  * @typedef {object} RunTotals
  * @property {Array<RunTotal>} totals
+ * @property {Array<string>} [omitted]
  * @property {Instant} complete_since
  * @property {Array<Gap>} [gaps]
  * @property {boolean} [catching_up]

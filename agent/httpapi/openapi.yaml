@@ -2198,6 +2198,7 @@ components:
       additionalProperties: false
       properties:
         totals: {type: array, items: {$ref: "#/components/schemas/RunTotal"}}
+        omitted: {type: array, items: {type: string}, description: "Shared jobs whose totals exclude runs of a Local job with the same name. The parameter node includes these runs."}
         complete_since: {$ref: "#/components/schemas/Instant"}
         gaps: {type: array, items: {$ref: "#/components/schemas/Gap"}}
         catching_up: {type: boolean}

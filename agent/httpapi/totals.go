@@ -2,7 +2,9 @@ package httpapi
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
@@ -46,14 +48,16 @@ func (h *archiveRoutes) runTotals(w response, r *http.Request) error {
 		return err
 	}
 	return h.scans.send(w, r, contentTypeJSON, func() ([]byte, error) {
+		omitted := make(map[string]bool)
 		if q.Job != "" || p.Get("by") != api.TotalsByNode {
 			q.Shared = h.sharedJobs()
+			q.OnOmitted = func(job string) { omitted[job] = true }
 		}
 		totals, err := h.archive.Totals(q, groupOf)
 		if err != nil {
 			return nil, err
 		}
-		out := api.RunTotals{Totals: make([]api.RunTotal, len(totals)), RunCoverage: coverage}
+		out := api.RunTotals{Totals: make([]api.RunTotal, len(totals)), Omitted: slices.Sorted(maps.Keys(omitted)), RunCoverage: coverage}
 		for i, total := range totals {
 			out.Totals[i] = apiTotal(total)
 		}

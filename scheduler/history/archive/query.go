@@ -30,12 +30,18 @@ type Query struct {
 	// Shared reports whether a name is that of a shared job. Unless Node is set, Totals, Timeline and Summary do not
 	// count the jobs of single hosts under such a name.
 	Shared func(job string) bool
+	// OnOmitted is called for each record that is not counted because of Shared. It may be nil.
+	OnOmitted func(job string)
 }
 
 // counts applies Shared to a run or a missed firing.
 func (q *Query) counts(r history.Record) bool {
 	hostJob := r.Run != nil && r.Run.HostJob || r.Missed != nil && r.Missed.HostJob
-	return !hostJob || q.Node != "" || q.Shared == nil || !q.Shared(r.Job())
+	omitted := hostJob && q.Node == "" && q.Shared != nil && q.Shared(r.Job())
+	if omitted && q.OnOmitted != nil {
+		q.OnOmitted(r.Job())
+	}
+	return !omitted
 }
 
 // SelectsJob reports whether the query is about a job.
