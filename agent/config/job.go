@@ -119,6 +119,7 @@ func (b *jobBuilder) key(key string, n *node) {
 		}
 	case "command":
 		j.Command.Line, j.Command.Argv = b.commandOf(n, key)
+		b.noteLinesForCmd(n)
 		if n.kind == list && len(n.items) == 0 {
 			b.fail(n.pos, key, "the command is an empty list", "list the program, then its arguments")
 		} else if n.kind == list && n.items[0].blank() {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"time"
 	_ "time/tzdata" // zones work in an image without zone files
@@ -51,6 +52,10 @@ func (b *jobBuilder) zone() {
 	if err == nil {
 		j.Timezone, j.Location = loc.String(), loc
 		b.checkLocalZone(loc)
+		return
+	}
+	if errors.Is(err, errWindowsZone) {
+		b.useWindowsZone()
 		return
 	}
 	j.Location = time.Local
@@ -138,6 +143,9 @@ func (System) LocalZone() (string, error) {
 			return "", errors.New("the variable TZ is set to " + quote(tz) + ", which is not a time zone name")
 		}
 		return name, nil
+	}
+	if runtime.GOOS == "windows" {
+		return "", errWindowsZone
 	}
 	return zoneOf(localtimeFile, "/etc/timezone")
 }

@@ -13,11 +13,14 @@ func ShellArgv(shell, line string) []string {
 	if runtime.GOOS != "windows" {
 		return []string{cmp.Or(shell, "/bin/sh"), "-c", line}
 	}
-	if shell == "" || isCmd(shell) { // With -c, cmd.exe would succeed without running the command.
+	if UsesCmd(shell) { // With -c, cmd.exe would succeed without running the command.
 		return []string{cmp.Or(shell, os.Getenv("ComSpec"), "cmd.exe"), "/c", line}
 	}
 	return []string{shell, "-c", line}
 }
+
+// UsesCmd reports whether a shell setting selects cmd.exe on this system.
+func UsesCmd(shell string) bool { return isCmd(shell) || shell == "" && runtime.GOOS == "windows" }
 
 // isCmd reports whether a program is cmd.exe, the shell of Windows.
 func isCmd(program string) bool {
