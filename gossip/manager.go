@@ -167,6 +167,7 @@ func (m *Manager) sessionConfig(conn *tls.Conn, instance, host string) sessionCo
 		keepAlive: func() time.Duration { return m.untilPing(pingInterval(m.pingedPeers(host), keepAlive)) },
 		timeouts:  m.cfg.timeouts,
 		log:       m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
+		exchangeTimeout: m.cfg.ConnectTimeout,
 	}
 }
 

@@ -48,6 +48,8 @@ type sessionConfig struct {
 	timeouts   timeouts
 	log        hclog.Logger
 
+	exchangeTimeout time.Duration // Config.ConnectTimeout
+
 	onPacket func(instance string, packet []byte)
 	// onStream serves a stream of any kind but packets, and must make sure that it is closed.
 	onStream func(kind byte, stream *muxStream)
@@ -85,7 +87,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	config.EnableKeepAlive = false
 	config.ConnectionWriteTimeout = 10 * c.timeouts.pong // also for pings; keepAlives usually ends the session before
 	config.StreamOpenTimeout = 5 * time.Second
-	config.StreamCloseTimeout = 5 * time.Second
+	config.StreamCloseTimeout = max(c.exchangeTimeout, 5*time.Second) // memberlist half-closes a stream while its data is still in transit
 	config.LogOutput, config.Logger = nil, traceLogger(c.log)
 
 	s := &session{
