@@ -14,7 +14,7 @@ func loadOverrides(t *testing.T, host testHost, crontab, overrides string) (*Con
 	t.Helper()
 	dir := directoryWith(t, map[string]string{"alice": crontab})
 	text := "crontabs: {users: " + dir + ", overrides: [" + overrides + "]}\njobs: [{name: own, command: x, schedule: '@daily'}]\n"
-	return Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: host})
+	return Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: host, Explain: true})
 }
 
 func TestOverridesChangeOnlyTheGivenKeys(t *testing.T) {
@@ -47,6 +47,11 @@ func TestOverridesChangeOnlyTheGivenKeys(t *testing.T) {
 		t.Error("the overrides have changed a job that is not a crontab entry")
 	}
 
+	for _, v := range cfg.Explanation.Settings {
+		if strings.HasPrefix(v.Key, "crontabs.overrides") && v.Origin.File == "" {
+			t.Errorf("config show lists %s, which is not set", v.Key)
+		}
+	}
 	shown, _ := cfg.Definition("alice:dump")
 	for _, want := range []Setting{{Key: "executionTimeout", Text: "2h"}, {Key: "failsWhen.exceptCodes", Text: "[3, 1]"}} {
 		if !slices.Contains(shown.Settings, want) {

@@ -87,6 +87,7 @@ func (x *explainer) add(path string, n *node, text string, hidden bool) {
 func (x *explainer) value(path string, f *field, n *node) (descend bool) {
 	switch {
 	case x.skip[path]:
+	case n == nil && strings.HasPrefix(path, "crontabs.overrides["): // an override has no defaults
 	case n == nil && f.fallback != nil:
 		x.add(path, nil, *f.fallback, false)
 	case n.is(scalar):

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -63,6 +64,7 @@ func TestSettingsForCommonCrontabEntries(t *testing.T) {
 		if err != nil {
 			return err
 		}
+		jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !strings.Contains(j.Name, ":") })
 		for _, j := range jobs {
 			hasStarted := j.Running || j.LastRun != nil
 			failing := j.Health.Condition(api.ConditionFailing) != nil
