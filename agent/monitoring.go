@@ -149,8 +149,8 @@ func alarmSettings(cfg *config.Config) alarm.Settings {
 		Jobs: followedJobs(cfg), Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
 		BeatsNeedDelivery: cfg.Heartbeat != nil && cfg.Heartbeat.RequireDelivery,
 	}
-	if p := cfg.OnProblem; p != nil && !cfg.Confined {
-		s.Problems = &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group, HoldBack: cfg.Health.MinGrace}
+	if cfg.OnProblem != nil && !cfg.Confined {
+		s.Problems = notifier.ProblemSettings(cfg)
 	}
 	return s
 }

@@ -22,6 +22,7 @@ type Undelivered struct {
 	Hook     string  `json:"hook"`
 	Reporter string  `json:"reporter"`
 	Error    string  `json:"error"`
+	Route    string  `json:"route,omitempty"` // as in ReportAnswer
 }
 
 // Disk is the state of the data directory, as it was a few seconds ago. Sizes are in bytes.

@@ -119,6 +119,8 @@ type ReportAnswer struct {
 	Delivered bool   `json:"delivered"` // the receiver has accepted it
 	Answer    string `json:"answer"`    // the receiver's response, or why the report did not arrive
 
+	// Route is the route of onProblem that contains the receiver. It is absent for all other receivers.
+	Route string `json:"route,omitempty"`
 	// Node is the node that sent the test. It is absent without a cluster.
 	Node string `json:"node,omitempty"`
 	// Untested says in words which nodes would send the real report, but could not be asked.

@@ -162,5 +162,6 @@ func retriesText(job *scheduler.Job, record *history.Run) string {
 
 func previewText(p report.Preview) string {
 	condition := textIf(p.Hook == report.OnProblem, " (if the failure lasts)")
+	condition = textIf(p.Route != "", ", route "+p.Route) + condition
 	return string(p.Hook) + condition + ": " + p.Reporter + prefixed(", which would fail: ", p.Problem)
 }

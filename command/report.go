@@ -55,7 +55,8 @@ func printReports(e Env, answers []api.ReportAnswer) {
 			result = "delivered"
 		}
 		sender := textIf(a.Node != "", " (sent by "+a.Node+")")
-		return []string{a.Hook, a.Reporter, result, a.Answer + sender}
+		route := textIf(a.Route != "", " (route "+a.Route+")")
+		return []string{a.Hook + route, a.Reporter, result, a.Answer + sender}
 	}))
 	untested := each(answers, func(a api.ReportAnswer) string { return a.Untested })
 	slices.Sort(untested)

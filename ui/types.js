@@ -48,6 +48,7 @@
  * @property {Instant} at
  * @property {string} [job]
  * @property {string} hook
+ * @property {string} [route]
  * @property {string} reporter
  * @property {string} error
  */
@@ -295,6 +296,7 @@
 /**
  * @typedef {object} ReportAnswer
  * @property {string} hook
+ * @property {string} [route]
  * @property {string} reporter
  * @property {boolean} delivered
  * @property {string} answer

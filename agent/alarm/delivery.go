@@ -21,6 +21,7 @@ type Notice struct {
 	Alarm report.Alarm
 	// Problem contains only what its record stores if the problem is over.
 	Problem  health.Problem
+	Route    string // the name of the route whose receivers get the notice; "" for onProblem.report
 	Reminder bool
 	Ending   health.Ending
 	// List is equal for the notices that were first sent together. Repeating them as one list preserves its report ID.
@@ -32,8 +33,9 @@ type Notice struct {
 
 // messageID identifies a message on all nodes.
 type messageID struct {
-	key, problem string
-	resolved     bool
+	recordID
+	problem  string
+	resolved bool
 }
 
 // transferState says what this process does about an undelivered message.
@@ -81,21 +83,26 @@ func (w *Watcher) storeUnsent(r history.Alarm, messages []message) {
 
 // isNotified reports whether at least one receiver has accepted the newest message of a record.
 func isNotified(r history.Alarm) bool {
-	return !slices.ContainsFunc(unsentMessages(r), func(m message) bool { return m.isNewestOf(r) && len(m.Accepted) == 0 })
+	return !slices.ContainsFunc(unsentMessages(r), func(m message) bool { return m.isNewestOf(r) && !m.wasSent() })
 }
 
 // startTransfers returns the undelivered messages that this node should start to send now. position is its index in
 // the order of senders. mu is held.
 func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice) {
 	current := make(map[messageID]*transfer)
-	for _, r := range w.cfg.Store.Alarms.Select(isUnfinishedProblem) {
+	for _, r := range w.cfg.Store.Alarms.Select(hasUnsentMessages) {
+		messages := w.deliverableMessages(r)
+		if position == 0 && r.Resolved && len(messages) < len(unsentMessages(r)) { // the inhibited messages are obsolete
+			w.storeUnsent(r, messages)
+		}
+		record, _ := recordIDOf(&r)
 		about := recordedProblem(r)
 		if seen := w.problems.alerts[about.Key].problem; seen != nil && r.Open() {
 			about = *seen
 		}
 		due := false // once a message is due, so are the later ones
-		for _, m := range unsentMessages(r) {
-			id := messageID{about.Key, m.Problem, m.Resolved}
+		for _, m := range messages {
+			id := messageID{record, m.Problem, m.Resolved}
 			t := w.problems.transfers[id]
 			if t == nil {
 				t = &transfer{watcher: w, id: id, since: now}
@@ -108,6 +115,7 @@ func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice)
 				t.tried = make(map[string]bool)
 				notices = append(notices, Notice{
 					Alarm:   report.Alarm{Check: about.Key, Problem: m.Problem, Resolved: m.Resolved},
+					Route:   w.settings.Problems.destination(r),
 					Problem: about, Reminder: m.Reminder, Ending: m.Ending, List: m.List, Tracker: t, Done: t.done,
 				})
 			case t.state == finished && position == 0:
@@ -157,7 +165,7 @@ func (w *Watcher) restartTransfers() {
 
 // find returns the record, its undelivered messages, and the index of this message among them or -1. mu is held.
 func (t *transfer) find() (history.Alarm, []message, int) {
-	r := t.watcher.problemRecord(t.id.key)
+	r := t.watcher.problemRecord(t.id.key, t.id.route)
 	messages := unsentMessages(r)
 	return r, messages, slices.IndexFunc(messages, func(m message) bool { return m.Problem == t.id.problem && m.Resolved == t.id.resolved })
 }
@@ -182,7 +190,7 @@ func (t *transfer) Needs(receiver string) bool {
 
 // Superseded implements report.Tracker.
 func (t *transfer) Superseded() bool {
-	r := t.watcher.problemRecord(t.id.key)
+	r := t.watcher.problemRecord(t.id.key, t.id.route)
 	return r.Problem != t.id.problem || r.Resolved != t.id.resolved
 }
 
@@ -202,7 +210,7 @@ func (t *transfer) Accepted(receiver string) {
 		if !slices.Contains(m.Accepted, receiver) {
 			messages[i].Accepted = append(m.Accepted, receiver)
 		}
-		if earlier := w.problems.transfers[messageID{t.id.key, m.Problem, m.Resolved}]; earlier != nil {
+		if earlier := w.problems.transfers[messageID{t.id.recordID, m.Problem, m.Resolved}]; earlier != nil {
 			delete(earlier.tried, receiver)
 		}
 	}

@@ -39,7 +39,7 @@ func TestReceiverThatHasAcceptedGetsNoDuplicate(t *testing.T) {
 	w.notices[0].Tracker.Accepted("mail")
 	w.expect(2*time.Minute, "b +x")
 	if tracker := w.notices[0].Tracker; tracker.Needs("mail") || !tracker.Needs("chat") || a.watcher.hasUnnotifiedProblem() {
-		t.Errorf("the record is %+v", a.store.Alarms.Select(isUnfinishedProblem))
+		t.Errorf("the record is %+v", a.store.Alarms.Select(isProblem))
 	}
 	w.expect(9*time.Minute, "a *x", "b *x") // the broken receiver does not prevent reminders
 }
@@ -74,7 +74,7 @@ func TestRecoveryReplacesARefusedProblem(t *testing.T) {
 	w.expect(time.Minute, "a -x")
 	w.notices[0].Tracker.Accepted("chat")
 	if !refused.Superseded() || refused.Needs("chat") || !refused.Needs("mail") {
-		t.Errorf("the record is %+v", w.nodes[0].store.Alarms.Select(isUnfinishedProblem))
+		t.Errorf("the record is %+v", w.nodes[0].store.Alarms.Select(isProblem))
 	}
 }
 
@@ -105,7 +105,7 @@ func TestRecordFromTheFutureDoesNotDelayMessages(t *testing.T) {
 	w.define("x")
 	a, key := w.nodes[0], w.fail("x").Key
 	rewriteInTheFuture := func(over bool) {
-		r, now := a.watcher.problemRecord(key), w.now
+		r, now := a.watcher.problemRecord(key, defaultRoute), w.now
 		r.Resolved = over
 		w.now = now.AddDate(0, 1, 0)
 		a.store.Alarms.Set(r)

@@ -22,4 +22,5 @@
 // onProblem uses the same records for the problems that package health lists. Only some nodes may have that setting,
 // so they choose their own sender; see [Watcher.ProblemSender]. Its messages stay in the records until the
 // receivers have accepted them, and the other nodes take over those that the sender cannot deliver.
+// Each [Route] has its own record of a problem, so the routes are notified independently.
 package alarm

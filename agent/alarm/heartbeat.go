@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // beatIfDelivered sends the heartbeat unless an open problem has not reached any receiver. In that case it checks
@@ -22,13 +21,19 @@ func (w *Watcher) beatIfDelivered(now time.Time) {
 	w.beat = now.Add(listInterval - beatEvery)
 }
 
+// hasUnnotifiedProblem reports whether an open problem has not reached a receiver of any route.
 func (w *Watcher) hasUnnotifiedProblem() bool {
-	if w.ProblemSender() != "" {
-		return slices.ContainsFunc(w.cfg.Store.Alarms.Select(isUnfinishedProblem), func(r history.Alarm) bool { return r.Open() && !isNotified(r) })
+	var open []health.Problem
+	notified := make(map[string]bool) // by key
+	for _, r := range w.cfg.Store.Alarms.Select(isOpenProblem) {
+		if p := recordedProblem(r); isNotified(r) {
+			notified[p.Key] = true
+		} else {
+			open = append(open, p)
+		}
 	}
-	// Without a sender, the records are not kept up to date.
-	return slices.ContainsFunc(w.cfg.Problems(context.Background()).Problems, func(p health.Problem) bool {
-		r := w.problemRecord(p.Key)
-		return !p.Quiet() && (!r.Open() || !isNotified(r))
-	})
+	if w.ProblemSender() == "" { // Without a sender, the records are not kept up to date.
+		open = w.cfg.Problems(context.Background()).Problems
+	}
+	return slices.ContainsFunc(open, func(p health.Problem) bool { return !notified[p.Key] && !p.Quiet() })
 }

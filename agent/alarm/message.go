@@ -36,6 +36,9 @@ func (m message) isNewestOf(r history.Alarm) bool {
 	return m.Problem == r.Problem && m.Resolved == r.Resolved
 }
 
+// wasSent reports whether at least one receiver has been given the message.
+func (m message) wasSent() bool { return len(m.Accepted) > 0 }
+
 func decodeMessages(lines string) (messages []message) {
 	for line := range strings.Lines(lines) {
 		if m := (message{}); json.Unmarshal([]byte(line), &m) == nil {

@@ -3,7 +3,6 @@ package alarm
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -25,37 +24,44 @@ const (
 	relapseWindow = time.Hour
 )
 
-// The record of a problem has problemPrefix and its key in Alarm.Job, which no job can have as its name.
-// Alarm.Since is when the record was last opened.
-const (
-	problemPrefix = "\nproblem "
-	problemCheck  = "problem"
-)
-
 // ProblemSettings are those of onProblem.
 type ProblemSettings struct {
 	RemindAfter time.Duration // 0: never
 	Except      []string      // patterns of job names
 	Group       time.Duration // the shortest time between two lists
 	HoldBack    time.Duration // how long a problem that has returned must be gone before its recovery is sent
+	Routes      []Route
 }
 
 // sends reports whether a problem is worth a message.
 func (s *ProblemSettings) sends(p *health.Problem) bool {
-	matchesJob := func(pattern string) bool { return history.Match(pattern, p.Job) }
-	excepted := p.Job != "" && slices.ContainsFunc(s.Except, matchesJob)
-	return !excepted && !p.Quiet()
+	return !p.Quiet() && !matchesAny(s.Except, p.Job)
 }
 
 // problemWatch is what a Watcher remembers between two lists. Each node with the setting keeps it, so that a new
 // sender does not begin the delays again.
 type problemWatch struct {
-	alerts    map[string]alert     // by key
-	suspended map[string]time.Time // see suspendedAlerts
-	gathering time.Time            // since when a message is due; zero: none is
-	sent      time.Time            // of the last list
+	alerts    map[string]alert       // by key
+	suspended map[string]time.Time   // see suspendedAlerts
+	routes    map[string]*routeState // by name
 	transfers map[messageID]*transfer
 	inherited progress // from the previous process
+}
+
+// routeState is what a Watcher remembers about the messages of one route.
+type routeState struct {
+	gathering time.Time // since when a message is due; zero if none is
+	sent      time.Time // of the last list
+}
+
+func (p *problemWatch) route(name string) *routeState {
+	if p.routes == nil {
+		p.routes = make(map[string]*routeState)
+	}
+	if p.routes[name] == nil {
+		p.routes[name] = new(routeState)
+	}
+	return p.routes[name]
 }
 
 // alert is a problem as this node observes it. An alert is pending until it has lasted long enough for a notification.
@@ -63,6 +69,7 @@ type alert struct {
 	problem *health.Problem // nil if the problem is resolved
 	since   time.Time       // when this node first saw the problem, or its resolution
 	ending  health.Ending   // why the problem is resolved
+	routes  []string        // the routes whose records of a resolved problem are still open
 	// postponed is set if only ProblemSettings.Group delays its first message. That is sent even if it ends meanwhile.
 	postponed bool
 }
@@ -98,33 +105,38 @@ func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (not
 		return nil, false
 	}
 	w.updateAlerts(list, now)
-	w.recordChanges(w.dueChanges(position == 0, now), now)
+	changes := w.dueChanges(position == 0, now)
+	for _, route := range w.settings.Problems.allRoutes() {
+		w.recordChanges(route, changes[route.Name], now)
+	}
 	w.saveProgress(now)
 	overtaken = w.wasOvertaken(now)
 	return w.startTransfers(position, now), overtaken
 }
 
-// recordChanges stores the changes as one list of messages, unless they should wait for further changes. mu is held.
-func (w *Watcher) recordChanges(changes []problemChange, now time.Time) {
+// recordChanges stores the changes of a route as one list of messages, unless they should wait for further changes.
+// mu is held.
+func (w *Watcher) recordChanges(route Route, changes []problemChange, now time.Time) {
+	state := w.problems.route(route.Name)
 	if len(changes) == 0 {
 		if len(w.problems.suspended) == 0 {
-			w.problems.gathering = time.Time{}
+			state.gathering = time.Time{}
 		}
 		return
 	}
-	gather, group := gatherTime, w.settings.Problems.Group
+	gather, group := gatherTime, route.Group
 	if w.inRestartLoop(now) {
 		gather, group = 0, max(group, loopGroup)
 	}
-	w.problems.gathering = cmp.Or(w.problems.gathering, now)
-	if now.Sub(w.problems.gathering) < gather {
+	state.gathering = cmp.Or(state.gathering, now)
+	if now.Sub(state.gathering) < gather {
 		return
 	}
-	if now.Sub(w.problems.sent) < group {
+	if now.Sub(state.sent) < group {
 		w.postpone(changes, now)
 		return
 	}
-	w.problems.gathering = time.Time{}
+	state.gathering = time.Time{}
 	for _, change := range changes {
 		w.recordChange(change, now)
 	}
@@ -141,35 +153,57 @@ func (w *Watcher) postpone(changes []problemChange, now time.Time) {
 	}
 }
 
-// updateAlerts notes the problems of a list, and the recorded ones that are over. mu is held.
+// updateAlerts replaces the alerts with the problems of a list, and the recorded problems that are resolved. mu is held.
 func (w *Watcher) updateAlerts(list health.List, now time.Time) {
-	alerts := make(map[string]alert)
-	for _, r := range w.cfg.Store.Alarms.Select(isUnfinishedProblem) {
-		if p := recordedProblem(r); list.IsOver(p.Key) && now.Sub(w.began) >= startGrace {
-			alerts[p.Key] = alert{since: now, ending: list.EndingOf(&p)}
-		}
+	alerts := make(map[string]alert, len(list.Problems))
+	for i := range list.Problems {
+		p := &list.Problems[i]
+		alerts[p.Key] = alert{problem: p, since: w.firstSeen(p.Key, now)}
 	}
 	for key, old := range w.problems.alerts {
-		if old.postponed { // for one more list; postpone renews the mark
-			alerts[key] = alert{problem: old.problem}
+		if old.postponed && alerts[key].problem == nil { // for one more list; postpone renews the mark
+			alerts[key] = alert{problem: old.problem, since: old.since}
 		}
 	}
-	for _, p := range list.Problems {
-		since := cmp.Or(w.problems.suspended[p.Key], now)
-		if waited, ok := w.problems.inherited.Waited[p.Key]; ok {
-			since = w.began.Add(-waited)
-		}
-		alerts[p.Key] = alert{problem: &p, since: since}
+	if now.Sub(w.began) >= startGrace {
+		w.addResolvedAlerts(alerts, list, now)
 	}
 	w.problems.suspended = w.suspendedAlerts(list, alerts)
 	w.problems.inherited.Waited = nil
-	for key, s := range alerts {
-		if old, ok := w.problems.alerts[key]; ok && (old.problem == nil) == (s.problem == nil) {
-			s.since = old.since
-			alerts[key] = s
-		}
-	}
 	w.problems.alerts = alerts
+}
+
+// firstSeen returns since when this node has observed a current problem. mu is held.
+func (w *Watcher) firstSeen(key string, now time.Time) time.Time {
+	if old := w.problems.alerts[key]; old.problem != nil {
+		return old.since
+	}
+	if waited, ok := w.problems.inherited.Waited[key]; ok {
+		return w.began.Add(-waited)
+	}
+	return cmp.Or(w.problems.suspended[key], now)
+}
+
+// addResolvedAlerts adds the problems that have an open record, but are resolved according to a list. mu is held.
+func (w *Watcher) addResolvedAlerts(alerts map[string]alert, list health.List, now time.Time) {
+	isUnlisted := func(r *history.Alarm) bool {
+		id, ok := recordIDOf(r)
+		return ok && r.Open() && alerts[id.key].problem == nil
+	}
+	for _, r := range w.cfg.Store.Alarms.Select(isUnlisted) {
+		id, _ := recordIDOf(&r)
+		if !list.IsOver(id.key) {
+			continue
+		}
+		resolved := alerts[id.key]
+		resolved.routes = append(resolved.routes, id.route)
+		resolved.ending = list.EndingOf(new(recordedProblem(r)))
+		resolved.since = now
+		if old, ok := w.problems.alerts[id.key]; ok && old.problem == nil {
+			resolved.since = old.since
+		}
+		alerts[id.key] = resolved
+	}
 }
 
 // suspendedAlerts returns when each unreported overdue job was first seen, if the list neither confirms nor ends it.
@@ -179,7 +213,7 @@ func (w *Watcher) suspendedAlerts(list health.List, current map[string]alert) ma
 	suspended := make(map[string]time.Time)
 	add := func(key string, since time.Time) {
 		isUnknown := current[key].problem == nil && !list.IsOver(key)
-		if isUnknown && strings.HasSuffix(key, api.CodeNoSuccess) && !w.problemRecord(key).Open() {
+		if isUnknown && strings.HasSuffix(key, api.CodeNoSuccess) && !w.hasOpenRecord(key) {
 			suspended[key] = since
 		}
 	}
@@ -197,28 +231,27 @@ func (w *Watcher) suspendedAlerts(list health.List, current map[string]alert) ma
 	return suspended
 }
 
-func (w *Watcher) problemRecord(key string) history.Alarm {
-	return w.cfg.Store.Alarms.Get(problemPrefix+key, problemCheck, "")
-}
-
-// isUnfinishedProblem reports whether a record is that of a problem whose end has not been delivered.
-func isUnfinishedProblem(r *history.Alarm) bool {
-	return strings.HasPrefix(r.Job, problemPrefix) && (r.Open() || !r.Notified)
-}
-
-// dueChanges returns the alerts for which this node has to send a message, sorted by key. mu is held.
-func (w *Watcher) dueChanges(isSender bool, now time.Time) (changes []problemChange) {
-	for _, key := range slices.Sorted(maps.Keys(w.problems.alerts)) {
-		c := problemChange{w.problems.alerts[key], w.problemRecord(key)}
-		w.observe(c.record, c.problem != nil)
-		var due bool
-		if c.problem == nil {
-			due = w.resolutionIsDue(c, isSender, now)
-		} else {
-			due = isSender && w.problemIsDue(c, now)
+// dueChanges returns the alerts for which this node has to send a message, by route. mu is held.
+func (w *Watcher) dueChanges(isSender bool, now time.Time) map[string][]problemChange {
+	changes := make(map[string][]problemChange)
+	add := func(c problemChange) {
+		route := w.settings.Problems.destination(c.record)
+		changes[route] = append(changes[route], c)
+	}
+	for key, a := range w.problems.alerts {
+		if a.problem != nil {
+			c := problemChange{a, w.currentRecord(a.problem)}
+			w.observe(c.record, true)
+			if isSender && w.problemIsDue(c, now) {
+				add(c)
+			}
 		}
-		if due {
-			changes = append(changes, c)
+		for _, route := range a.routes {
+			c := problemChange{a, w.problemRecord(key, route)}
+			w.observe(c.record, false)
+			if c.record.Open() && w.resolutionIsDue(c, isSender, now) {
+				add(c)
+			}
 		}
 	}
 	return changes
@@ -261,8 +294,6 @@ func (w *Watcher) resolutionIsDue(c problemChange, isSender bool, now time.Time)
 		lasted -= w.settings.Problems.HoldBack
 	}
 	switch {
-	case c.record.Resolved: // the message is on its way
-		return false
 	case !isSender:
 		return c.record.By == w.cfg.Process && lasted >= lateRecoveryDelay
 	case w.role.reachesOnlyThroughPeers(c.record.By): // that process is a sender too, and sees other problems
@@ -298,13 +329,5 @@ func (w *Watcher) recordChange(c problemChange, now time.Time) {
 	r.By = w.cfg.Process
 	next.Problem, next.Resolved = r.Problem, r.Resolved
 	w.storeUnsent(r, append(unsentMessages(c.record), next))
-	w.problems.sent = now
-}
-
-// recordedProblem returns what a record keeps of its problem. Version 0.4 drops the subject of the records that it
-// passes on, so the key may have to describe the problem.
-func recordedProblem(r history.Alarm) health.Problem {
-	key := strings.TrimPrefix(r.Job, problemPrefix)
-	s := r.Subject
-	return health.Problem{OpenProblem: api.OpenProblem{Key: key, Kind: s.Kind, Code: s.Code, Job: s.Job, Node: s.Node, Cause: cmp.Or(s.Cause, key)}}
+	w.problems.route(w.settings.Problems.destination(r)).sent = now
 }

@@ -16,7 +16,7 @@ type problemWorld struct {
 	*world
 	list      health.List
 	onProblem ProblemSettings
-	lists     []string // as sent: the node, then each job with + (new), * (reminder) or - (over)
+	lists     []string // as sent: the node, then each job with + (new), * (reminder) or - (resolved), and @route
 	notices   []Notice // the newest list
 }
 
@@ -52,6 +52,9 @@ func (w *problemWorld) enable(m *member) {
 				sign = "*"
 			}
 			line += " " + sign + n.Problem.Job
+			if n.Route != defaultRoute {
+				line += "@" + n.Route
+			}
 			n.Tracker.Needs("chat")
 			m.notify(nil, n.Alarm, "", func() {
 				n.Tracker.Accepted("chat")

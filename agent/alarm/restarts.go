@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"time"
-
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // A message of onProblem waits for several delays. An agent that keeps crashing would never reach their end, so it
@@ -52,9 +50,10 @@ func (w *Watcher) inheritProgress(now time.Time) {
 	if !w.inRestartLoop(now) {
 		return
 	}
-	for _, r := range w.cfg.Store.Alarms.Select(func(r *history.Alarm) bool { return r.Check == problemCheck }) {
-		if r.Since.After(w.problems.sent) && !r.Since.After(now) {
-			w.problems.sent = now.Add(r.Since.Sub(now)) // with a monotonic reading
+	for _, r := range w.cfg.Store.Alarms.Select(isProblem) {
+		id, _ := recordIDOf(&r)
+		if state := w.problems.route(id.route); r.Since.After(state.sent) && !r.Since.After(now) {
+			state.sent = now.Add(r.Since.Sub(now)) // with a monotonic reading
 		}
 	}
 }
@@ -71,7 +70,7 @@ func (w *Watcher) saveProgress(now time.Time) {
 		p.ShortUptimes = min(w.problems.inherited.ShortUptimes+1, loopLength)
 	}
 	for key, s := range w.problems.alerts {
-		if s.problem != nil && w.settings.Problems.sends(s.problem) && !w.problemRecord(key).Open() {
+		if s.problem != nil && w.settings.Problems.sends(s.problem) && !w.currentRecord(s.problem).Open() {
 			p.Waited[key] = min(now.Sub(s.since), delayOf(s.problem))
 		}
 	}

@@ -13,6 +13,7 @@ type OnProblem struct {
 	Hooks       *report.Hooks // never nil
 	RemindAfter time.Duration // at least a minute; 0: never
 	Except      []string      // patterns of job names
+	Routes      []Route
 }
 
 // Heartbeat is the heartbeat section.
@@ -28,10 +29,15 @@ func readOnProblem(d *decoder, section *node) *OnProblem {
 	}
 	p := decoded[OnProblem](d, section, fileKeys.key("onProblem"), "onProblem.")
 	p.Hooks = d.hooks("onProblem", section)
-	if p.Hooks != nil {
+	p.Routes = readRoutes(d, section.get("routes"))
+	switch {
+	case p.Hooks != nil:
 		return p
-	}
-	if d.errors == 0 { // or the receiver may only be malformed
+	case d.errors > 0: // the receiver may only be malformed
+	case len(p.Routes) > 0:
+		d.fail(section.pos, "onProblem.report", "routes require a receiver in "+spell(section, "onProblem")+".report",
+			"add a receiver there for the problems of hosts and of jobs that match no route")
+	default:
 		d.warn(section.pos, "onProblem", spell(section, "onProblem")+" has no receiver, so nothing is sent", "add a receiver, such as slack or mail, under its report key")
 	}
 	return nil

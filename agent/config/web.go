@@ -193,10 +193,15 @@ func Scopes() []string { return slices.Clone(webKeys.key("tokens").elem.key("sco
 const maxTokenJobs = 1000
 
 // tokenJobs reads the job name patterns of a token.
-func tokenJobs(out *collector, n *node, key string) (patterns []string) {
+func tokenJobs(out *collector, n *node, key string) []string {
 	if n.is(list) && (len(n.items) == 0 || len(n.items) > maxTokenJobs) {
 		out.fail(n.pos, key, "jobs has "+strconv.Itoa(len(n.items))+" patterns", "list 1 to "+strconv.Itoa(maxTokenJobs)+" patterns, or remove the key to allow all jobs")
 	}
+	return jobPatterns(out, n, key)
+}
+
+// jobPatterns reads a list of job name patterns.
+func jobPatterns(out *collector, n *node, key string) (patterns []string) {
 	for i, item := range n.elements() {
 		if item.kind == scalar && (item.text == "" || strings.ContainsFunc(item.text, unicode.IsControl)) {
 			out.fail(item.pos, key+"["+strconv.Itoa(i)+"]", quote(item.text)+" is not a job name pattern", "write a name such as backup, or backup-* for all jobs whose names begin with backup-")

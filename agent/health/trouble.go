@@ -59,7 +59,7 @@ func NodeTroubles(node *api.Node, warnings []api.Problem) (troubles []Problem) {
 		}
 	}
 	for _, u := range node.Undelivered {
-		add(codeUndelivered, undeliveredText(u, node.Name), u.Reporter)
+		add(codeUndelivered, undeliveredText(u, node.Name), receiverName(u))
 	}
 	return troubles
 }
@@ -91,12 +91,20 @@ func ConfigText(p api.Problem) string {
 	return text
 }
 
+// receiverName identifies a receiver in the text and in the key of a problem.
+func receiverName(u api.Undelivered) string {
+	if u.Route == "" {
+		return u.Reporter
+	}
+	return u.Reporter + " (route " + u.Route + ")"
+}
+
 func undeliveredText(u api.Undelivered, node string) string {
 	// Without -node, the test would come from the node that has taken over.
 	retest := func(job ...string) string {
 		return "After a fix, on " + node + ", run `yacron2 report test " + shell.Join(append(job, "-node", node)...) + "`."
 	}
-	loss := fmt.Sprintf("was not delivered by %s at %s: %s.", u.Reporter, instantText(u.At), u.Error)
+	loss := fmt.Sprintf("was not delivered by %s at %s: %s.", receiverName(u), instantText(u.At), u.Error)
 	if u.Hook == "onProblem" {
 		return fmt.Sprintf("The %s report %s %s", u.Hook, loss, retest())
 	}

@@ -1794,6 +1794,7 @@ components:
         at: {$ref: "#/components/schemas/Instant"}
         job: {type: string}
         hook: {type: string}
+        route: {type: string, description: The route of onProblem that contains the receiver. Absent for all other receivers.}
         reporter: {type: string}
         error: {type: string}
     Certificate:
@@ -2099,6 +2100,7 @@ components:
       additionalProperties: false
       properties:
         hook: {type: string, description: "As in the configuration, such as onFailure."}
+        route: {type: string, description: The route of onProblem that contains the receiver. Absent for all other receivers.}
         reporter: {type: string, description: "As in the configuration, such as mail."}
         delivered: {type: boolean, description: The receiver has accepted the test.}
         answer: {type: string, description: "Of the receiver, or why the test did not arrive."}

@@ -36,7 +36,7 @@ func (in *Inspector) Machine() api.Node {
 		out.Disk.OutputError = errorText(in.cfg.OutputError())
 	}
 	for _, u := range in.cfg.Undelivered() {
-		out.Undelivered = append(out.Undelivered, api.Undelivered{At: api.At(u.At), Job: u.Job, Hook: string(u.Hook), Reporter: u.Reporter, Error: u.Error})
+		out.Undelivered = append(out.Undelivered, api.Undelivered{At: api.At(u.At), Job: u.Job, Hook: string(u.Hook), Route: u.Route, Reporter: u.Reporter, Error: u.Error})
 	}
 	return out
 }

@@ -33,7 +33,7 @@ type pending struct {
 // longer has.
 func (r Sender) Reloaded() {
 	r.flush()
-	r.Reporter.ProblemReceiversChanged(r.problemReceivers())
+	r.Reporter.ProblemReceiversChanged(r.Config().OnProblem.Receivers)
 }
 
 // flush adds reports to the backlog, sends those whose jobs are configured, and drops old ones.

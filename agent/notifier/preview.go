@@ -24,7 +24,9 @@ func Preview(ctx context.Context, cfg *config.Config, e scheduler.Event) (previe
 	}
 	sender.finished(e)
 	if becomesProblem(cfg.OnProblem, e.Run) {
-		sender.preview(cfg.OnProblem.Hooks, sender.aboutProblem(noticeOfFailure(e.Run), e.Job))
+		notice := noticeOfFailure(e.Run)
+		notice.Route = ProblemSettings(cfg).RouteOf(e.Run.Job)
+		sender.preview(cfg.OnProblem.Receivers(notice.Route), sender.aboutProblem(notice, e.Job))
 	}
 	_ = reporter.Stop(ctx) // nothing was queued
 	return previews

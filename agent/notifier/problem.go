@@ -5,11 +5,22 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// Problems sends the messages of onProblem: a list each of new problems, of reminders and of problems that are over.
+// ProblemSettings converts the onProblem section, which must exist, to the settings of an alarm.Watcher.
+func ProblemSettings(cfg *config.Config) *alarm.ProblemSettings {
+	p := cfg.OnProblem
+	settings := &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group, HoldBack: cfg.Health.MinGrace}
+	for _, route := range p.Routes {
+		settings.Routes = append(settings.Routes, alarm.Route{Name: route.Name, Jobs: route.Jobs, Group: route.Hooks.Group})
+	}
+	return settings
+}
+
+// Problems sends the messages of onProblem. Each route gets separate lists of new problems, reminders and recoveries.
 func (r Sender) Problems(notices []alarm.Notice) {
 	cfg := r.Config()
 	jobs := make(map[string]*scheduler.Job, len(cfg.Jobs))
@@ -17,13 +28,13 @@ func (r Sender) Problems(notices []alarm.Notice) {
 		jobs[job.Name] = job
 	}
 	for _, list := range listsOf(notices) {
+		hooks := cfg.OnProblem.Receivers(list[0].Route)
+		if hooks == nil { // A reload has removed the receivers. The notices remain undelivered.
+			continue
+		}
 		var reports []*report.Report
 		for _, n := range list {
 			reports = append(reports, r.aboutProblem(n, jobs[n.Problem.Job]))
-		}
-		hooks := r.problemReceivers()
-		if hooks == nil { // A reload has removed the setting. The notices remain undelivered.
-			return
 		}
 		if onlyResolves(list[0]) {
 			hooks = &report.Hooks{PagerDuty: hooks.PagerDuty}
@@ -33,14 +44,6 @@ func (r Sender) Problems(notices []alarm.Notice) {
 			out.Receipt.Release()
 		}
 	}
-}
-
-// problemReceivers returns the receivers of onProblem, or nil.
-func (r Sender) problemReceivers() *report.Hooks {
-	if section := r.Config().OnProblem; section != nil {
-		return section.Hooks
-	}
-	return nil
 }
 
 // onlyResolves reports whether a notice is no news to people, and only serves to resolve a PagerDuty alert.
@@ -64,7 +67,8 @@ func listsOf(notices []alarm.Notice) (lists [][]alarm.Notice) {
 }
 
 func alike(a, b alarm.Notice) bool {
-	return a.List == b.List && a.Alarm.Resolved == b.Alarm.Resolved && a.Reminder == b.Reminder && onlyResolves(a) == onlyResolves(b)
+	sameType := a.Alarm.Resolved == b.Alarm.Resolved && a.Reminder == b.Reminder && onlyResolves(a) == onlyResolves(b)
+	return sameType && a.Route == b.Route && a.List == b.List
 }
 
 // aboutProblem returns the report of a notice. job is this node's job with the name in the notice, or nil. The caller must
@@ -77,7 +81,7 @@ func (r Sender) aboutProblem(n alarm.Notice, job *scheduler.Job) *report.Report 
 		Stderr: report.Output{Captured: len(p.LastLines) > 0, Text: strings.Join(p.LastLines, "\n")},
 		Problem: &report.Problem{
 			Title: report.SingleLine(problemTitle(n)), Kind: p.Kind, Code: p.Code, Jobs: p.Jobs, Repair: report.SingleLine(p.Repair),
-			Reminder: n.Reminder, ListURL: r.link(), Tracker: n.Tracker,
+			Reminder: n.Reminder, Route: n.Route, ListURL: r.link(), Tracker: n.Tracker,
 		},
 	}
 	ofOtherHost := p.HostJob && p.Node != r.Node()

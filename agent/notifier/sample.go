@@ -4,9 +4,12 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -27,20 +30,33 @@ func receiversOf(job *scheduler.Job, hook report.Hook) *report.Hooks {
 	}[hook]
 }
 
-// Sample sends a report that is marked as a test from this node to the receivers of a job's hook, or to those of
-// onProblem if job is nil. It returns what they answered.
-func (r Sender) Sample(ctx context.Context, job *scheduler.Job, hook report.Hook) (answers []api.ReportAnswer) {
+// Sample sends a report that is marked as a test from this node to the receivers of a job's hook, or to the receivers
+// of onProblem and all its routes if job is nil. It returns what they answered.
+func (r Sender) Sample(ctx context.Context, job *scheduler.Job, hook report.Hook) []api.ReportAnswer {
 	id := fmt.Sprintf("test-%08x", rand.Uint32()) //nolint:gosec // not a secret
-	cfg := r.Config()
-	var results []report.Answer
 	if job != nil {
-		results = r.Reporter.Try(ctx, receiversOf(job, hook), r.sampleOfJob(job, hook, id))
-	} else if cfg.OnProblem != nil {
-		results = r.Reporter.Try(ctx, cfg.OnProblem.Hooks, r.sampleProblem(id))
+		return r.try(ctx, receiversOf(job, hook), r.sampleOfJob(job, hook, id))
 	}
-	for _, a := range results {
-		answer := api.ReportAnswer{Hook: string(hook), Reporter: a.Reporter, Delivered: a.Delivered, Answer: a.Text}
-		if cfg.Cluster != nil {
+	section := r.Config().OnProblem
+	if section == nil {
+		return nil
+	}
+	routes := append([]config.Route{{Hooks: section.Hooks}}, section.Routes...)
+	answers := make([][]api.ReportAnswer, len(routes))
+	lists.Parallel(routes, func(i int, route config.Route) {
+		answers[i] = r.try(ctx, route.Hooks, r.sampleProblem(route.Name, id))
+	})
+	return slices.Concat(answers...)
+}
+
+// try sends a sample once to each receiver.
+func (r Sender) try(ctx context.Context, hooks *report.Hooks, sample *report.Report) (answers []api.ReportAnswer) {
+	for _, a := range r.Reporter.Try(ctx, hooks, sample) {
+		answer := api.ReportAnswer{Hook: string(sample.Hook), Reporter: a.Reporter, Delivered: a.Delivered, Answer: a.Text}
+		if sample.Problem != nil {
+			answer.Route = sample.Problem.Route
+		}
+		if r.Config().Cluster != nil {
 			answer.Node = r.Node()
 		}
 		answers = append(answers, answer)
@@ -72,12 +88,16 @@ func (r Sender) sampleOfJob(job *scheduler.Job, hook report.Hook, id string) *re
 	return out
 }
 
-func (r Sender) sampleProblem(id string) *report.Report {
+func (r Sender) sampleProblem(route, id string) *report.Report {
 	const code = "test"
+	title := "Problems are reported here"
+	if route != "" {
+		title = "Problems of the route " + route + " are reported here"
+	}
 	return &report.Report{
 		Hook: report.OnProblem, Sample: true, Node: r.Node(), RanOn: r.Node(), URL: r.link("nodes"), FinishedAt: time.Now(),
 		FailReason: "this is a test report",
 		Alarm:      &report.Alarm{Check: code, Problem: id},
-		Problem:    &report.Problem{Title: "Problems are reported here", Kind: api.KindTrouble, Code: code},
+		Problem:    &report.Problem{Title: title, Route: route, Kind: api.KindTrouble, Code: code},
 	}
 }

@@ -212,7 +212,9 @@ func (r Sender) Alarm(job *scheduler.Job, what report.Alarm, reason string, done
 }
 
 // NoReceiverWorks reports whether the latest message to each receiver of onProblem has failed.
-func (r Sender) NoReceiverWorks() bool { return r.Reporter.AllUndelivered(r.problemReceivers()) }
+func (r Sender) NoReceiverWorks() bool {
+	return r.Reporter.AllUndelivered(r.Config().OnProblem.Receivers(""))
+}
 
 // Heartbeat pings the URL of an external monitor.
 func (r Sender) Heartbeat() {

@@ -36,15 +36,18 @@ type Tracker interface {
 
 // outboxes holds the outbox of each receiver of OnProblem that has undelivered messages.
 type outboxes struct {
-	mu     sync.Mutex
-	byKind map[string]*outbox
+	mu    sync.Mutex
+	byKey map[outboxKey]*outbox
 }
+
+// outboxKey identifies a receiver. Each route has its own outboxes, so that a broken route does not delay the others.
+type outboxKey struct{ route, kind string }
 
 // outbox retries the messages of OnProblem to one receiver. It tries all of them in each round, so a message that
 // keeps failing can only delay later messages about the same problems.
 type outbox struct {
 	reporter *Reporter
-	kind     string
+	key      outboxKey
 	wake     chan struct{}
 	added    []*problemMessage // guarded by outboxes.mu
 
@@ -70,13 +73,14 @@ func (r *Reporter) post(d delivery, members []*Report) {
 	}
 	r.outboxes.mu.Lock()
 	defer r.outboxes.mu.Unlock()
-	b := r.outboxes.byKind[d.kind]
+	key := outboxKey{members[0].route(), d.kind}
+	b := r.outboxes.byKey[key]
 	if b == nil {
-		b = &outbox{reporter: r, kind: d.kind, wake: make(chan struct{}, 1)}
+		b = &outbox{reporter: r, key: key, wake: make(chan struct{}, 1)}
 		if !r.lanes.start(b.run) {
 			return // The receipts stay open, so the next agent sends the message.
 		}
-		r.outboxes.byKind[d.kind] = b
+		r.outboxes.byKey[key] = b
 	}
 	r.lanes.pending.Add(1)
 	o := outgoing{delivery: d, reporter: r, report: listOfProblems(members), queued: time.Now()}
@@ -97,7 +101,7 @@ func (b *outbox) run() {
 			continue
 		}
 		if stopping {
-			r.cfg.Logger.Warn("a report was not delivered yet: it will be sent after the next start", "hook", string(OnProblem), "reporter", b.kind)
+			r.cfg.Logger.Warn("a report was not delivered yet: it will be sent after the next start", "hook", string(OnProblem), "reporter", b.key.kind)
 			return
 		}
 		pauses := r.limits.alertPauses
@@ -126,7 +130,7 @@ func (b *outbox) collect() bool {
 		b.failedRounds = 0
 	}
 	if len(b.queue) == 0 {
-		delete(all.byKind, b.kind)
+		delete(all.byKey, b.key)
 	}
 	return len(b.queue) > 0
 }
@@ -260,6 +264,6 @@ func (m *problemMessage) scheduleRetry(err error) {
 		r.fail(&m.outgoing, err)
 	}
 	if m.isStuck() && !wasStuck {
-		r.cfg.Logger.Warn("a report is delayed: still trying", "job", m.report.Job, "hook", string(OnProblem), "reporter", m.kind, "error", m.errorText(err))
+		r.cfg.Logger.Warn("a report is delayed: still trying", m.logFields(err)...)
 	}
 }

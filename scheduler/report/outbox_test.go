@@ -112,3 +112,35 @@ func TestMissingSecretIsShownUntilItIsBack(t *testing.T) {
 		})
 	}
 }
+
+func TestBrokenRouteDoesNotAffectOtherRoutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		answer := make(chan struct{})
+		b := newPipedBench(t, func(body string) string {
+			if strings.HasPrefix(body, "dump") {
+				<-answer
+				return "400 Bad Request"
+			}
+			return "200 OK"
+		})
+		routed := problemOf("dump", false)
+		routed.Problem.Route = "database"
+		b.ReportProblems(problemHook(), []*Report{routed})
+		other := b.postProblem(problemHook(), "x", false)
+		synctest.Wait()
+		if !other.accepted.Load() {
+			t.Error("the default route waits for a route that hangs")
+		}
+		close(answer)
+		synctest.Wait()
+		b.postProblem(problemHook(), "y", false)
+		synctest.Wait()
+		if list := b.Undelivered(); len(list) != 1 || list[0].Route != "database" {
+			t.Errorf("undelivered %v, want the route", list)
+		}
+		b.ProblemReceiversChanged(func(string) *Hooks { return nil })
+		if list := b.Undelivered(); len(list) > 0 {
+			t.Errorf("undelivered %v after the route was removed", list)
+		}
+	})
+}

@@ -84,6 +84,15 @@ func (o *outgoing) errorText(err error) string {
 	return newRedactor(o.secrets...).Replace(err.Error())
 }
 
+// logFields describes a failed delivery for the log.
+func (o *outgoing) logFields(err error) []any {
+	fields := []any{"job", o.report.Job, "hook", string(o.report.Hook), "reporter", o.kind, "error", o.errorText(err)}
+	if route := o.report.route(); route != "" {
+		fields = append(fields, "route", route)
+	}
+	return fields
+}
+
 // deliver sends one report, with a few attempts.
 func (r *Reporter) deliver(d delivery, report *Report) { r.deliverQueued(d, report, time.Now()) }
 
@@ -138,7 +147,7 @@ func (r *Reporter) sleep(d time.Duration) bool {
 
 // fail logs and counts a report that was not delivered.
 func (r *Reporter) fail(o *outgoing, err error) {
-	log := []any{"job", o.report.Job, "hook", string(o.report.Hook), "reporter", o.kind, "error", o.errorText(err)}
+	log := o.logFields(err)
 	if (errors.Is(err, errStopping) || r.ctx.Err() != nil) && o.report.Receipt.keep() {
 		r.cfg.Logger.Warn("a report was not delivered yet: it will be sent after the next start", log...)
 		return

@@ -3,6 +3,7 @@ package report
 // Preview is a report that would go to one receiver.
 type Preview struct {
 	Hook     Hook
+	Route    string // as in Problem
 	Reporter string // as the configuration calls it
 	Problem  string // why it could not be sent, without secrets; "" if only the receiver could tell
 }
@@ -11,7 +12,7 @@ type Preview struct {
 func (r *Reporter) Preview(hooks *Hooks, report *Report) (previews []Preview) {
 	for _, d := range hooks.deliveries(report.Job) {
 		o := &outgoing{delivery: d, reporter: r, report: report}
-		preview := Preview{Hook: report.Hook, Reporter: d.kind}
+		preview := Preview{Hook: report.Hook, Route: report.route(), Reporter: d.kind}
 		if err := o.render(); err != nil {
 			preview.Problem = o.errorText(err)
 		} else if o.send == nil {

@@ -18,12 +18,13 @@ type Problem struct {
 	Jobs     []string // that it holds up
 	Repair   string
 	Reminder bool
+	Route    string  // the name of the route that receives the report; "" for onProblem.report
 	ListURL  string  // replaces Report.URL in a list
 	Tracker  Tracker // required by ReportProblems
 }
 
 // ReportProblems queues reports of OnProblem as one list. Receivers that do their own grouping get each report. The
-// reports must be alike: all new, all reminders, or all over.
+// reports must have the same route, and be all new, all reminders, or all resolved.
 func (r *Reporter) ReportProblems(hooks *Hooks, reports []*Report) {
 	for _, d := range hooks.deliveries("") {
 		if d.group != "" {
@@ -34,6 +35,14 @@ func (r *Reporter) ReportProblems(hooks *Hooks, reports []*Report) {
 			r.post(d, []*Report{one})
 		}
 	}
+}
+
+// route returns Problem.Route, or "" for a report of a different hook.
+func (r *Report) route() string {
+	if r.Problem == nil {
+		return ""
+	}
+	return r.Problem.Route
 }
 
 // shownHost returns the node that default messages show as their source. For OnProblem, this is the node with the

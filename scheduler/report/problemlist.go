@@ -42,7 +42,7 @@ func listOfProblems(reports []*Report) *Report {
 	return &Report{
 		Hook: OnProblem, Node: head.Node, RanOn: host, Success: head.Success, FinishedAt: head.FinishedAt, URL: head.Problem.ListURL,
 		Job: strings.Join(jobs, ", "), FailReason: strings.Join(lines, "\n"),
-		Problem: &Problem{Title: listTitle(alternateHosts(reports)), Reminder: head.Problem.Reminder}, Group: reports,
+		Problem: &Problem{Title: listTitle(alternateHosts(reports)), Reminder: head.Problem.Reminder, Route: head.Problem.Route}, Group: reports,
 	}
 }
 

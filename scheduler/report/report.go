@@ -112,7 +112,7 @@ func (r *Report) ID() string {
 	case about == "":
 		about = r.Firing.UTC().Format(time.RFC3339) + r.MissedOn
 	}
-	sum := sha256.Sum256([]byte(string(r.Hook) + "\x00" + r.Job + "\x00" + about))
+	sum := sha256.Sum256([]byte(string(r.Hook) + "\x00" + r.Job + "\x00" + about + r.route()))
 	return hex.EncodeToString(sum[:16])
 }
 

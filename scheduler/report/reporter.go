@@ -107,7 +107,7 @@ func New(cfg Config) *Reporter {
 		lanes:       newLanes(queueBytes),
 		groups:      make(map[string]group),
 		following:   following{byKey: make(map[string][]follower)},
-		outboxes:    outboxes{byKind: make(map[string]*outbox)},
+		outboxes:    outboxes{byKey: make(map[outboxKey]*outbox)},
 		rateLimits:  rateLimits{until: make(map[destination]time.Time)},
 		http:        newTransport(&cfg),
 		dialMail:    (&net.Dialer{Timeout: mailDialTimeout}).DialContext,

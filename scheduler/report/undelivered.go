@@ -17,6 +17,7 @@ type Undelivered struct {
 	At       time.Time
 	Job      string
 	Hook     Hook
+	Route    string // as in Problem
 	Reporter string // as the configuration calls it
 	Error    string // without secrets
 
@@ -34,19 +35,25 @@ type undelivered struct {
 
 // note takes the final result of a delivery.
 func (u *undelivered) note(o *outgoing, err error) {
-	next := Undelivered{At: time.Now(), Job: o.report.Job, Hook: o.report.Hook, Reporter: o.kind, receiver: o.receiver()}
+	next := Undelivered{At: time.Now(), Job: o.report.Job, Hook: o.report.Hook, Route: o.report.route(), Reporter: o.kind, receiver: o.receiver()}
 	if o.lacksSecret && next.Hook == OnProblem {
 		next.unreadable = o.sources
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.list = slices.DeleteFunc(u.list, func(old Undelivered) bool { // a reload may have given the hook another receiver
-		return old.receiver == next.receiver || old.Reporter == next.Reporter && old.Hook == next.Hook && (old.Job == next.Job || old.Hook == OnProblem)
-	})
+	u.list = slices.DeleteFunc(u.list, next.replaces)
 	if err != nil {
 		next.Error = o.errorText(err)
 		u.list = append(u.list[max(0, len(u.list)+1-undeliveredKept):], next)
 	}
+}
+
+// replaces reports whether u is a later result for the receiver of an old entry. A receiver is also recognized by its
+// place in the configuration, because a reload may have changed its address.
+func (u *Undelivered) replaces(old Undelivered) bool {
+	sameHook := old.Hook == u.Hook && (old.Job == u.Job || old.Hook == OnProblem)
+	samePlace := sameHook && old.Reporter == u.Reporter
+	return old.Route == u.Route && (old.receiver == u.receiver || samePlace)
 }
 
 // Undelivered returns the newest report that each of up to 20 receivers did not take within the last day, unless it
@@ -74,14 +81,13 @@ func (u *Undelivered) isRepaired() bool {
 	return u.unreadable != nil && err == nil
 }
 
-// ProblemReceiversChanged forgets the failures of OnProblem that concern receivers which hooks no longer contains.
-// hooks may be nil.
-func (r *Reporter) ProblemReceiversChanged(hooks *Hooks) {
-	current := hooks.deliveries("")
+// ProblemReceiversChanged forgets the failures of OnProblem whose receivers are no longer configured.
+// receiversOf returns nil for a route that was removed.
+func (r *Reporter) ProblemReceiversChanged(receiversOf func(route string) *Hooks) {
 	r.undelivered.mu.Lock()
 	defer r.undelivered.mu.Unlock()
 	r.undelivered.list = slices.DeleteFunc(r.undelivered.list, func(u Undelivered) bool {
-		return u.Hook == OnProblem && !slices.ContainsFunc(current, func(d delivery) bool {
+		return u.Hook == OnProblem && !slices.ContainsFunc(receiversOf(u.Route).deliveries(""), func(d delivery) bool {
 			return d.receiver() == u.receiver && (u.unreadable == nil || slices.Equal(u.unreadable, d.sources))
 		})
 	})

@@ -14,12 +14,16 @@ import (
 )
 
 // expectTitles waits, and compares the titles that onProblem has delivered in that time with their expected beginnings.
+// The title of a message to a route is prefixed with the name of the route.
 func (f *fleet) expectTitles(within time.Duration, want ...string) {
 	f.t.Helper()
 	before := len(f.received("onProblem"))
 	sleep(within)
 	var got []string
 	for _, r := range f.received("onProblem")[before:] {
+		if r.route != "" {
+			r.Title = r.route + ": " + r.Title
+		}
 		got = append(got, r.Title)
 	}
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
@@ -36,10 +40,14 @@ func (f *fleet) runOnlyJob(command string) {
 	f.voters()[0].mustPost("/jobs/j/start", nil)
 }
 
-func (n *node) sendProblemsTo(url object) {
+func hookWithURL(url object) object {
 	section := hook()
 	section["report"].(object)["webhook"].(object)["url"] = url
-	n.write("problems.yaml", object{"onProblem": section})
+	return section
+}
+
+func (n *node) sendProblemsTo(url object) {
+	n.write("problems.yaml", object{"onProblem": hookWithURL(url)})
 	testutil.Must(n.t, n.reload())
 }
 

@@ -17,9 +17,10 @@ const webhook = "127.0.0.1:1"
 
 // report is a message that it has received. The JSON names are those of the template variables.
 type report struct {
-	from *node
-	at   time.Time
-	id   string // receivers drop a report whose ID they know
+	from  *node
+	at    time.Time
+	id    string // receivers drop a report whose ID they know
+	route string // the path of the URL, without its slash
 
 	Hook      string    `json:"hook"`
 	Job       string    `json:"name"`
@@ -70,6 +71,7 @@ func (m *machine) receive() net.Conn {
 			}
 		}
 		if err == nil && m.alive.Err() == nil {
+			r.route = strings.TrimPrefix(request.URL.Path, "/")
 			r.id = request.Header.Get("Idempotency-Key")
 			m.note("report %v", r)
 			m.locked(func() { m.reports = append(m.reports, r) })

@@ -18,7 +18,7 @@ see [HCL](configuration.md#hcl).
 const reportPath = "jobs.onFailure.report"
 
 var parts = []part{
-	{title: "Top level", path: "", skip: map[string]string{"defaults": "", "onProblem.report": "See [reports](#reports)"}, omit: []string{"jobs", "web", "cluster", "logging", "crontabs"},
+	{title: "Top level", path: "", skip: map[string]string{"defaults": "", "onProblem.report": "See [reports](#reports)", "onProblem.routes.report": "See [reports](#reports)"}, omit: []string{"jobs", "web", "cluster", "logging", "crontabs"},
 		intro: "Besides these keys, a file can have [`jobs`](#jobs) and the sections below. Each section can appear in only one file."},
 	{title: "Jobs", path: "jobs", skip: map[string]string{
 		"onFailure.report": "See [reports](#reports)",

@@ -1,0 +1,69 @@
+package alarm
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// A problem has one history.Alarm for each route that was notified. Alarm.Job is a prefix followed by the key of the
+// problem, which no job can have as its name. Alarm.Since is when the record was last opened.
+const (
+	// problemPrefix and problemCheck identify a record of the default route.
+	problemPrefix = "\nproblem "
+	problemCheck  = "problem"
+	// routedPrefix identifies a record of the route that Alarm.Check names. Version 0.6 replicates such records, but
+	// otherwise ignores them.
+	routedPrefix = "\nrouted "
+)
+
+// recordID identifies the record of a problem for one route.
+type recordID struct{ key, route string }
+
+// recordIDOf returns the ID of a record. ok is false if the record does not belong to onProblem.
+func recordIDOf(r *history.Alarm) (id recordID, ok bool) {
+	if key, routed := strings.CutPrefix(r.Job, routedPrefix); routed {
+		return recordID{key, r.Check}, true
+	}
+	key, ok := strings.CutPrefix(r.Job, problemPrefix)
+	return recordID{key, defaultRoute}, ok
+}
+
+func (w *Watcher) problemRecord(key, route string) history.Alarm {
+	if route == defaultRoute {
+		return w.cfg.Store.Alarms.Get(problemPrefix+key, problemCheck, "")
+	}
+	return w.cfg.Store.Alarms.Get(routedPrefix+key, route, "")
+}
+
+// currentRecord returns the record of a problem for the route that matches it now. mu is held.
+func (w *Watcher) currentRecord(p *health.Problem) history.Alarm {
+	return w.problemRecord(p.Key, w.settings.Problems.RouteOf(p.Job))
+}
+
+// hasOpenRecord reports whether any route has an open record of a problem. mu is held.
+func (w *Watcher) hasOpenRecord(key string) bool {
+	return slices.ContainsFunc(w.settings.Problems.allRoutes(), func(r Route) bool { return w.problemRecord(key, r.Name).Open() })
+}
+
+func isProblem(r *history.Alarm) bool {
+	_, ok := recordIDOf(r)
+	return ok
+}
+
+func isOpenProblem(r *history.Alarm) bool { return r.Open() && isProblem(r) }
+
+// hasUnsentMessages reports whether a record belongs to onProblem and contains a message that a receiver still needs.
+func hasUnsentMessages(r *history.Alarm) bool { return !r.Notified && isProblem(r) }
+
+// recordedProblem returns what a record keeps of its problem. Version 0.4 drops the subject of the records that it
+// passes on, so the key may have to describe the problem.
+func recordedProblem(r history.Alarm) health.Problem {
+	id, _ := recordIDOf(&r)
+	s := r.Subject
+	return health.Problem{OpenProblem: api.OpenProblem{Key: id.key, Kind: s.Kind, Code: s.Code, Job: s.Job, Node: s.Node, Cause: cmp.Or(s.Cause, id.key)}}
+}
