@@ -120,6 +120,7 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 			return status.Awaiting
 		},
 		Problems:        func(ctx context.Context) health.List { return c.inspector().PolledProblems(ctx) },
+		Silenced:        func(p *health.Problem) bool { return c.inspector().IsSilenced(p) },
 		ReportProblems:  reports.Problems,
 		NoReceiverWorks: reports.NoReceiverWorks,
 		ProblemSenders:  func() map[string]time.Time { return c.replicator().ProblemSenders() },

@@ -96,10 +96,7 @@ func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice)
 			w.storeUnsent(r, messages)
 		}
 		record, _ := recordIDOf(&r)
-		about := recordedProblem(r)
-		if seen := w.problems.alerts[about.Key].problem; seen != nil && r.Open() {
-			about = *seen
-		}
+		about := w.problemOf(r)
 		due := false // once a message is due, so are the later ones
 		for _, m := range messages {
 			id := messageID{record, m.Problem, m.Resolved}
@@ -182,6 +179,10 @@ func (t *transfer) Needs(receiver string) bool {
 	t.watcher.mu.Lock()
 	defer t.watcher.mu.Unlock()
 	if t.isWithdrawn() || !t.isUnsentTo(receiver) {
+		return false
+	}
+	if r, _, _ := t.find(); !t.id.resolved && t.watcher.isSilenced(r) { // the silence began after the latest list
+		delete(t.watcher.problems.transfers, t.id)
 		return false
 	}
 	t.tried[receiver] = true

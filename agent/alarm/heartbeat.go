@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // beatIfDelivered sends the heartbeat unless an open problem has not reached any receiver. In that case it checks
@@ -21,19 +22,27 @@ func (w *Watcher) beatIfDelivered(now time.Time) {
 	w.beat = now.Add(listInterval - beatEvery)
 }
 
-// hasUnnotifiedProblem reports whether an open problem has not reached a receiver of any route.
+// hasUnnotifiedProblem reports whether an open problem is neither silenced nor has reached a receiver of any route.
 func (w *Watcher) hasUnnotifiedProblem() bool {
-	var open []health.Problem
-	notified := make(map[string]bool) // by key
+	notified := w.notifiedProblems()
+	if w.ProblemSender() == "" { // Without a sender, the records are not kept up to date.
+		listed := w.cfg.Problems(context.Background()).Problems
+		return slices.ContainsFunc(listed, func(p health.Problem) bool { return !notified[p.Key] && !p.Quiet() })
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.ContainsFunc(w.cfg.Store.Alarms.Select(hasUnsentMessages), func(r history.Alarm) bool {
+		return r.Open() && !notified[recordedProblem(r).Key] && !w.isSilenced(r)
+	})
+}
+
+// notifiedProblems returns the keys of the open problems that have reached a receiver.
+func (w *Watcher) notifiedProblems() map[string]bool {
+	keys := make(map[string]bool)
 	for _, r := range w.cfg.Store.Alarms.Select(isOpenProblem) {
-		if p := recordedProblem(r); isNotified(r) {
-			notified[p.Key] = true
-		} else {
-			open = append(open, p)
+		if isNotified(r) {
+			keys[recordedProblem(r).Key] = true
 		}
 	}
-	if w.ProblemSender() == "" { // Without a sender, the records are not kept up to date.
-		open = w.cfg.Problems(context.Background()).Problems
-	}
-	return slices.ContainsFunc(open, func(p health.Problem) bool { return !notified[p.Key] && !p.Quiet() })
+	return keys
 }

@@ -2,15 +2,15 @@ package alarm
 
 import "github.com/yacron2/yacron2/scheduler/history"
 
-// deliverableMessages returns the unsent messages of a record that are not inhibited. An inhibited message stays in
-// the record for as long as the problem is open. mu is held.
+// deliverableMessages returns the unsent messages of a record that are not inhibited. A silence or a move to a
+// different route inhibits new problems and reminders. They stay in the record while the problem is open. mu is held.
 func (w *Watcher) deliverableMessages(r history.Alarm) []message {
 	id, _ := recordIDOf(&r)
 	rerouted := w.isRerouted(r)
 	switch {
 	case rerouted && !w.settings.Problems.hasRoute(id.route):
 		return nil
-	case rerouted:
+	case rerouted, w.isSilenced(r):
 		return expectedRecoveries(unsentMessages(r))
 	}
 	return unsentMessages(r)
@@ -29,4 +29,16 @@ func expectedRecoveries(unsent []message) (recoveries []message) {
 		}
 	}
 	return recoveries
+}
+
+// isSilenced reports whether a silence covers the problem of a record. mu is held.
+func (w *Watcher) isSilenced(r history.Alarm) bool { return w.cfg.Silenced(new(w.problemOf(r))) }
+
+// markSilenced records that a problem was silenced after it had been sent. Whichever node is the sender when the
+// silence ends then sends a reminder. mu is held.
+func (w *Watcher) markSilenced(r history.Alarm) {
+	if r.Open() && r.SuspendedAt.IsZero() && isNotified(r) {
+		r.SuspendedAt = w.cfg.Clock.Now().UTC()
+		w.cfg.Store.Alarms.Set(r)
+	}
 }

@@ -161,7 +161,8 @@ func (w *Watcher) updateAlerts(list health.List, now time.Time) {
 		alerts[p.Key] = alert{problem: p, since: w.firstSeen(p.Key, now)}
 	}
 	for key, old := range w.problems.alerts {
-		if old.postponed && alerts[key].problem == nil { // for one more list; postpone renews the mark
+		// A postponed alert is kept for one more list, and postpone renews the mark.
+		if old.postponed && alerts[key].problem == nil && !w.cfg.Silenced(old.problem) {
 			alerts[key] = alert{problem: old.problem, since: old.since}
 		}
 	}
@@ -242,7 +243,11 @@ func (w *Watcher) dueChanges(isSender bool, now time.Time) map[string][]problemC
 		if a.problem != nil {
 			c := problemChange{a, w.currentRecord(a.problem)}
 			w.observe(c.record, true)
-			if isSender && w.problemIsDue(c, now) {
+			switch {
+			case !isSender, !w.knowsEnough(a.problem):
+			case a.problem.Silenced:
+				w.markSilenced(c.record)
+			case w.problemIsDue(c, now):
 				add(c)
 			}
 		}
@@ -270,13 +275,17 @@ func delayOf(p *health.Problem) time.Duration { return max(p.Grace, listInterval
 func (w *Watcher) problemIsDue(c problemChange, now time.Time) bool {
 	p := c.problem
 	switch {
-	case !w.knowsEnough(p), !w.settings.Problems.sends(p):
+	case !w.settings.Problems.sends(p):
 		return false
 	case p.Code == NoQuorum && now.Sub(w.began) < quorumGrace:
 		return false
 	case !c.record.Open():
 		isCertain := p.Kind == api.ConditionFailing && p.Grace == 0
 		return now.Sub(c.since) >= delayOf(p) || isCertain && w.inRestartLoop(now)
+	case p.IsEvent(), !isNotified(c.record):
+		return false
+	case !c.record.SuspendedAt.IsZero(): // its silence has ended
+		return true
 	}
 	wall, last := w.cfg.Clock.Now(), w.cfg.Clock.Adjust(c.record.At)
 	waited := wall.Sub(last)
@@ -284,7 +293,7 @@ func (w *Watcher) problemIsDue(c problemChange, now time.Time) bool {
 		waited = now.Sub(c.since)
 	}
 	remindAfter := w.settings.Problems.RemindAfter
-	return remindAfter > 0 && !p.IsEvent() && isNotified(c.record) && waited >= remindAfter
+	return remindAfter > 0 && waited >= remindAfter
 }
 
 // resolutionIsDue reports whether this node has to send the end of a problem. mu is held.
@@ -327,6 +336,7 @@ func (w *Watcher) recordChange(c problemChange, now time.Time) {
 	}
 	r = w.reverse(r, current, now)
 	r.By = w.cfg.Process
+	r.SuspendedAt = time.Time{}
 	next.Problem, next.Resolved = r.Problem, r.Resolved
 	w.storeUnsent(r, append(unsentMessages(c.record), next))
 	w.problems.route(w.settings.Problems.destination(r)).sent = now

@@ -16,6 +16,7 @@ type problemWorld struct {
 	*world
 	list      health.List
 	onProblem ProblemSettings
+	silenced  bool     // a silence covers all problems
 	lists     []string // as sent: the node, then each job with + (new), * (reminder) or - (resolved), and @route
 	notices   []Notice // the newest list
 }
@@ -64,6 +65,7 @@ func (w *problemWorld) enable(m *member) {
 		w.lists = append(w.lists, line)
 		w.notices = notices
 	}
+	m.watcher.cfg.Silenced = func(*health.Problem) bool { return w.silenced }
 	m.watcher.cfg.SenderChanged = func() {}
 	m.watcher.sendsSince.Store(new(w.now))
 	m.watcher.Apply(Settings{Problems: &w.onProblem})

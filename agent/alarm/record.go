@@ -11,7 +11,8 @@ import (
 )
 
 // A problem has one history.Alarm for each route that was notified. Alarm.Job is a prefix followed by the key of the
-// problem, which no job can have as its name. Alarm.Since is when the record was last opened.
+// problem, which no job can have as its name. Alarm.Since is when the record was last opened, and Alarm.SuspendedAt is
+// set if the problem has been silenced since its last message.
 const (
 	// problemPrefix and problemCheck identify a record of the default route.
 	problemPrefix = "\nproblem "
@@ -59,6 +60,15 @@ func isOpenProblem(r *history.Alarm) bool { return r.Open() && isProblem(r) }
 
 // hasUnsentMessages reports whether a record belongs to onProblem and contains a message that a receiver still needs.
 func hasUnsentMessages(r *history.Alarm) bool { return !r.Notified && isProblem(r) }
+
+// problemOf returns the problem of a record, with its details if the problem is still listed. mu is held.
+func (w *Watcher) problemOf(r history.Alarm) health.Problem {
+	recorded := recordedProblem(r)
+	if listed := w.problems.alerts[recorded.Key].problem; listed != nil && r.Open() {
+		return *listed
+	}
+	return recorded
+}
 
 // recordedProblem returns what a record keeps of its problem. Version 0.4 drops the subject of the records that it
 // passes on, so the key may have to describe the problem.

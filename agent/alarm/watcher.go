@@ -54,6 +54,8 @@ type Config struct {
 
 	// Problems lists what status shows. It may call the Watcher.
 	Problems func(context.Context) health.List
+	// Silenced reports whether a silence covers a problem now. The problem need not be in the current list.
+	Silenced func(*health.Problem) bool
 	// ReportProblems sends the messages of onProblem without blocking.
 	ReportProblems func([]Notice)
 	// ProblemSenders returns the result of SendsProblemsSince on the other nodes that have onProblem, by name.

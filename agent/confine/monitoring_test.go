@@ -40,6 +40,7 @@ func watchProblems(db *history.DB) *alarm.Watcher {
 		Process: "1", Node: func() string { return "a" }, Store: db, SenderChanged: func() {},
 		Role:           func() alarm.Role { return alarm.Role{Reports: true, Majority: true} },
 		Reaches:        func(string) bool { return true },
+		Silenced:       func(*health.Problem) bool { return false },
 		ProblemSenders: func() map[string]time.Time { return nil },
 		Problems: func(context.Context) (list health.List) {
 			report, _ := hostjobs.ReportOf(db.Host("web1"))

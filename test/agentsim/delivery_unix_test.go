@@ -170,3 +170,24 @@ func TestSlowReceiverPassesATestThroughAnotherNode(t *testing.T) {
 		}
 	})
 }
+
+func TestSilenceHoldsBackAnUndeliveredMessage(t *testing.T) {
+	inPlaces(t, "single voter", func(f *fleet) {
+		f.setFile("heartbeat.yaml", object{"heartbeat": object{"url": object{"value": "http://" + webhook}, "requireDelivery": true}})
+		f.addRoute()
+		f.failOnce()
+		f.expectTitles(time.Minute)
+		beats := len(f.received("heartbeat"))
+		f.victim.mustPost("/silence", api.SilenceRequest{Match: "j", Seconds: new(180.0)})
+		for _, n := range f.hosts {
+			n.repairRoute()
+		}
+		f.expectTitles(time.Minute)
+		if len(f.received("heartbeat")) == beats {
+			f.t.Error("the silenced problem withholds the heartbeat")
+		}
+		f.restartSender()
+		f.expectTitles(115 * time.Second)
+		f.expectTitles(time.Minute, "team: Job j failed")
+	})
+}

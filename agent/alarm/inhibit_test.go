@@ -1,0 +1,78 @@
+package alarm
+
+import (
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+)
+
+func (w *problemWorld) setSilenced(silenced bool) {
+	w.silenced = silenced
+	for i := range w.list.Problems {
+		w.list.Problems[i].Silenced = silenced
+	}
+}
+
+func TestSilenceStopsRemindersButNotTheRecovery(t *testing.T) {
+	w := newProblemWorld(t, "ab", ProblemSettings{RemindAfter: 2 * time.Minute})
+	w.fail("x")
+	w.expect(time.Minute, "a +x")
+	w.fail("new")
+	w.setSilenced(true)
+	w.expect(5 * time.Minute)
+	w.list.Problems = nil
+	w.expect(time.Minute, "a -x")
+}
+
+func TestOpenProblemsAreSentOnceWhenTheSilenceEnds(t *testing.T) {
+	w := newProblemWorld(t, "ab", ProblemSettings{})
+	w.fail("known")
+	w.expect(time.Minute, "a +known")
+	w.fail("new")
+	w.setSilenced(true)
+	w.expect(time.Minute)
+	w.nodes[0].kill()
+	w.setSilenced(false)
+	w.expect(5*time.Minute, "b *known +new")
+}
+
+func TestSilenceInhibitsAQueuedMessage(t *testing.T) {
+	for name, then := range map[string]func(*problemWorld){
+		"the silence ends": func(w *problemWorld) {
+			w.setSilenced(false)
+			w.expect(3*time.Minute, "a +x")
+		},
+		"the problem ends": func(w *problemWorld) {
+			w.list.Problems = nil
+			w.expect(time.Minute)
+			w.setSilenced(false)
+			w.expect(3 * time.Minute)
+		},
+		"one receiver had accepted": func(w *problemWorld) {
+			w.notices[0].Tracker.Accepted("mail")
+			w.list.Problems = nil
+			w.expect(3*time.Minute, "a -x")
+		},
+		"the state of the job becomes unknown": func(w *problemWorld) {
+			w.list = health.List{Partial: true}
+			w.expect(3 * time.Minute)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newProblemWorld(t, "ab", ProblemSettings{})
+			a := w.nodes[0]
+			a.slow = true
+			w.fail("x")
+			w.expect(time.Minute, "a +x")
+			a.slow, a.pending = false, nil
+			w.setSilenced(true)
+			if w.notices[0].Tracker.Needs("chat") || a.watcher.hasUnnotifiedProblem() {
+				t.Error("the silenced message is still retried, or withholds the heartbeat")
+			}
+			w.notices[0].Done()
+			w.expect(3 * time.Minute)
+			then(w)
+		})
+	}
+}
