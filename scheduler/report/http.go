@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 )
@@ -21,6 +22,10 @@ const (
 	maxRedirects = 5                // of one request
 	maxAnswer    = 1024             // characters of an error response that are logged
 	httpTimeout  = 10 * time.Second // of one request
+
+	// A retry waits slowTimeoutStep for each unanswered attempt, up to maxSlowTimeout, so that a slow receiver can answer.
+	slowTimeoutStep = 30 * time.Second
+	maxSlowTimeout  = time.Minute
 )
 
 // httpRequest is a report encoded for an HTTP receiver.
@@ -40,7 +45,8 @@ type httpRequest struct {
 func (o *outgoing) httpSender(q httpRequest) sender {
 	q.repeatable = q.repeatable || o.report.Hook == OnProblem // a duplicate is better than a lost alert
 	return func(ctx context.Context) (string, error) {
-		ctx, cancel := context.WithTimeout(ctx, cmp.Or(q.timeout, httpTimeout))
+		slowTimeout := min(time.Duration(o.unanswered)*slowTimeoutStep, maxSlowTimeout)
+		ctx, cancel := context.WithTimeout(ctx, max(cmp.Or(q.timeout, httpTimeout), slowTimeout))
 		defer cancel()
 		req, err := o.newRequest(ctx, q)
 		if err != nil {
@@ -89,12 +95,16 @@ func (r *Reporter) userAgent() string { return strings.TrimSuffix("yacron2/"+r.c
 func (r *Reporter) exchange(req *http.Request, repeatable bool) (*http.Response, error) {
 	for n := 0; ; n++ {
 		connected := false
-		trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected = true }}
+		var written atomic.Bool
+		trace := &httptrace.ClientTrace{
+			GotConn:      func(httptrace.GotConnInfo) { connected = true },
+			WroteRequest: func(info httptrace.WroteRequestInfo) { written.Store(info.Err == nil) },
+		}
 		resp, err := r.http.RoundTrip(req.WithContext(httptrace.WithClientTrace(req.Context(), trace)))
 		if err != nil {
 			_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 			if repeatable || !connected && !untrusted { // a retry cannot cause a duplicate
-				err = &temporary{err: err}
+				err = &temporary{err: err, unanswered: written.Load()}
 			}
 			return nil, err
 		}
@@ -157,7 +167,7 @@ func (q *httpRequest) refusal(resp *http.Response, answer string) error {
 		return fmt.Errorf("the server answered %s, a redirect that is not followed", resp.Status)
 	case code == http.StatusTooManyRequests, code == http.StatusServiceUnavailable, q.repeatable && code >= 500:
 		after := retryAfter(resp.Header.Get("Retry-After"), cmp.Or(q.retryUnit, time.Second), time.Now())
-		return &temporary{err: err, after: after, rateLimited: code == http.StatusTooManyRequests}
+		return &temporary{err: err, after: after, rateLimited: code == http.StatusTooManyRequests, unanswered: code == http.StatusGatewayTimeout}
 	}
 	return err // after others, such as 504, the report may have arrived
 }

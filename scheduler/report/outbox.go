@@ -23,6 +23,10 @@ const (
 	recoveryLifetime   = 24 * time.Hour
 )
 
+// unansweredPauses are the pauses after requests that were sent completely, but not answered. They grow quickly, because
+// each attempt may have delivered a copy. The last pause repeats.
+var unansweredPauses = []time.Duration{15 * time.Second, time.Minute, 4 * time.Minute, maxRefusalPause}
+
 // Tracker connects a report of OnProblem to the cluster's record of its delivery. A receiver is identified by its
 // name in the configuration. The methods may be called from any goroutine.
 type Tracker interface {
@@ -255,11 +259,16 @@ func (m *problemMessage) scheduleRetry(err error) {
 		m.retryAt = time.Now().Add(min(max(time.Since(m.queued)/4, minRefusalPause), maxRefusalPause))
 	case isTemporary && t.rateLimited:
 		r.rateLimits.extend(destination{m.kind, m.lane}, min(max(t.after, r.limits.pauses[0]), maxDelivery))
+	case isTemporary && t.unanswered:
+		pause := unansweredPauses[min(m.unanswered, len(unansweredPauses)-1)]
+		m.retryAt = time.Now().Add(max(pause, min(t.after, maxRetryAfter)))
+		m.unanswered++
 	case isTemporary:
 		m.retryAt = time.Now().Add(min(t.after, maxRetryAfter))
 	}
 	// Alerts on the counter must not wait for a message that is never given up.
-	if !m.counted && r.ctx.Err() == nil && (!isTemporary || m.made >= alertAttempts) {
+	isLasting := !isTemporary || m.made >= alertAttempts || m.unanswered >= len(unansweredPauses)
+	if isLasting && !m.counted && r.ctx.Err() == nil {
 		m.counted = true
 		r.fail(&m.outgoing, err)
 	}

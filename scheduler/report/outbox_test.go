@@ -48,7 +48,7 @@ func TestOpenProblemIsRetriedUntilItIsAccepted(t *testing.T) {
 						return "200 OK"
 					}
 					if failure == "timeout" {
-						<-time.After(2 * time.Second)
+						<-time.After(maxSlowTimeout + time.Second)
 					}
 					return failure
 				})
@@ -143,4 +143,34 @@ func TestBrokenRouteDoesNotAffectOtherRoutes(t *testing.T) {
 			t.Errorf("undelivered %v after the route was removed", list)
 		}
 	})
+}
+
+func TestSlowReceiverGetsFewCopies(t *testing.T) {
+	for _, test := range []struct {
+		delay    time.Duration
+		status   string
+		copies   int32 // in the first hour
+		accepted bool
+	}{
+		{12 * time.Second, "200 OK", 2, true},
+		{45 * time.Second, "200 OK", 3, true},
+		{70 * time.Second, "200 OK", 7, false},
+		{0, "504 Gateway Timeout", 7, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var copies atomic.Int32
+			b := newPipedBench(t, func(string) string {
+				copies.Add(1)
+				<-time.After(test.delay)
+				return test.status
+			})
+			x := b.postProblem(problemHook(), "x", false)
+			<-time.After(time.Hour)
+			if copies.Load() != test.copies || x.accepted.Load() != test.accepted {
+				t.Errorf("%+v: got %d copies, accepted %t", test, copies.Load(), x.accepted.Load())
+			}
+			x.sentElsewhere.Store(true)
+			<-time.After(2 * maxSlowTimeout) // lets the receiver finish its last request
+		})
+	}
 }

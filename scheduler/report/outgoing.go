@@ -45,6 +45,7 @@ type outgoing struct {
 	send    sender   // nil if there is nothing to send
 	made    int      // failed attempts
 
+	unanswered  int  // attempts of OnProblem whose request was sent completely, but not answered
 	lacksSecret bool // a source could not be read
 	// unrepeatable is set once a failed attempt may have had an effect that must not be repeated: a command has timed
 	// out, or a mail has reached some of its recipients.
@@ -163,14 +164,15 @@ func (r *Reporter) fail(o *outgoing, err error) {
 	r.cfg.Logger.Error("a report was not delivered", log...)
 }
 
-// temporary is an error of a delivery that certainly did not arrive and may succeed
-// later.
+// temporary is an error of a delivery that may succeed later. Either the report did not arrive, or a duplicate is
+// acceptable.
 type temporary struct {
 	err     error
 	after   time.Duration // the pause that the server asked for; 0: none
 	minutes bool          // the server refuses for some minutes, as greylisting does
 
 	rateLimited bool // the status was 429
+	unanswered  bool // the whole request was sent, so the receiver may have handled it
 }
 
 func (e *temporary) Error() string { return e.err.Error() }
