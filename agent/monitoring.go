@@ -119,12 +119,11 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 			status, _ := c.dispatcher.Job(job) // a reload may have removed it
 			return status.Awaiting
 		},
-		Problems:        func(ctx context.Context) health.List { return c.inspector().PolledProblems(ctx) },
-		Silenced:        func(p *health.Problem) bool { return c.inspector().IsSilenced(p) },
-		ReportProblems:  reports.Problems,
-		NoReceiverWorks: reports.NoReceiverWorks,
-		ProblemSenders:  func() map[string]time.Time { return c.replicator().ProblemSenders() },
-		SenderChanged:   func() { c.replicator().SeenChanged() },
+		Problems:       func(ctx context.Context) health.List { return c.inspector().PolledProblems(ctx) },
+		Silenced:       func(p *health.Problem) bool { return c.inspector().IsSilenced(p) },
+		ReportProblems: reports.Problems,
+		ProblemSenders: func() map[string]time.Time { return c.replicator().ProblemSenders() },
+		SenderChanged:  func() { c.replicator().SeenChanged() },
 	})
 }
 

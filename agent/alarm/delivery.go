@@ -54,8 +54,9 @@ type transfer struct {
 	state   transferState
 	since   time.Time // when this process first saw the message
 
-	tried    map[string]bool // the receivers that have not accepted the message from this process
-	accepted bool            // a receiver has
+	tried            map[string]bool // the receivers that have not accepted the message from this process
+	accepted         bool            // a receiver has
+	acceptancesAtEnd int             // routeState.acceptances when the transfer finished
 }
 
 // unsentMessages returns the messages of a record that some receiver still needs, oldest first.
@@ -81,9 +82,20 @@ func (w *Watcher) storeUnsent(r history.Alarm, messages []message) {
 	w.cfg.Store.Alarms.Set(r)
 }
 
-// isNotified reports whether at least one receiver has accepted the newest message of a record.
+// newestMessage returns the message about the present state of a record, if some receiver still needs it.
+func newestMessage(r history.Alarm) (m message, unsent bool) {
+	for _, m := range unsentMessages(r) {
+		if m.isNewestOf(r) {
+			return m, true
+		}
+	}
+	return message{}, false
+}
+
+// isNotified reports whether the newest message of a record was sent to at least one receiver.
 func isNotified(r history.Alarm) bool {
-	return !slices.ContainsFunc(unsentMessages(r), func(m message) bool { return m.isNewestOf(r) && !m.wasSent() })
+	m, unsent := newestMessage(r)
+	return !unsent || m.wasSent()
 }
 
 // startTransfers returns the undelivered messages that this node should start to send now. position is its index in
@@ -195,9 +207,25 @@ func (t *transfer) Superseded() bool {
 	return r.Problem != t.id.problem || r.Resolved != t.id.resolved
 }
 
-// Accepted implements report.Tracker. The receiver no longer needs earlier messages either, because they would
-// contradict this one.
-func (t *transfer) Accepted(receiver string) {
+// Accepted implements report.Tracker.
+func (t *transfer) Accepted(receiver string) { t.finishReceiver(receiver, false) }
+
+// TimedOut implements report.Tracker.
+func (t *transfer) TimedOut(receiver string) { t.finishReceiver(receiver, true) }
+
+// PartlyAccepted implements report.Tracker.
+func (t *transfer) PartlyAccepted() {
+	t.watcher.mu.Lock()
+	defer t.watcher.mu.Unlock()
+	if r, messages, i := t.find(); i >= 0 && !messages[i].PartlyAccepted {
+		messages[i].PartlyAccepted = true
+		t.watcher.storeUnsent(r, messages)
+	}
+}
+
+// finishReceiver records that a receiver no longer needs the message. The receiver does not need earlier messages
+// either, because they would contradict this one.
+func (t *transfer) finishReceiver(receiver string, timedOut bool) {
 	w := t.watcher
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -206,6 +234,11 @@ func (t *transfer) Accepted(receiver string) {
 	r, messages, index := t.find()
 	if index < 0 {
 		return
+	}
+	if !timedOut {
+		w.problems.route(t.id.route).acceptances++
+	} else if t.isUnsentTo(receiver) {
+		messages[index].TimedOut = append(messages[index].TimedOut, receiver)
 	}
 	for i, m := range messages[:index+1] {
 		if !slices.Contains(m.Accepted, receiver) {
@@ -223,6 +256,7 @@ func (t *transfer) done() {
 	t.watcher.mu.Lock()
 	defer t.watcher.mu.Unlock()
 	t.state = finished
+	t.acceptancesAtEnd = t.watcher.problems.route(t.id.route).acceptances
 	if t.accepted && !t.isWithdrawn() {
 		t.removeMessage()
 	}
@@ -230,7 +264,16 @@ func (t *transfer) done() {
 
 // removeMessage removes the message and all earlier ones from the record. mu is held.
 func (t *transfer) removeMessage() {
-	if r, messages, i := t.find(); i >= 0 {
+	if r, messages, i := t.find(); i >= 0 && !t.isUnconfirmed(r, messages[i]) {
 		t.watcher.storeUnsent(r, messages[i+1:])
 	}
+}
+
+// isUnconfirmed reports whether an open problem was given only to a command that timed out, and its route has not
+// worked since. Such a message stays in the record, where it withholds the heartbeat. mu is held.
+func (t *transfer) isUnconfirmed(r history.Alarm, m message) bool {
+	isCurrent := r.Open() && m.isNewestOf(r)
+	onlyTimedOut := m.wasSent() && !m.hasArrived()
+	routeWorksAgain := t.watcher.problems.route(t.id.route).acceptances > t.acceptancesAtEnd
+	return isCurrent && onlyTimedOut && !routeWorksAgain
 }

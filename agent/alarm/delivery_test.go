@@ -44,23 +44,38 @@ func TestReceiverThatHasAcceptedGetsNoDuplicate(t *testing.T) {
 	w.expect(9*time.Minute, "a *x", "b *x") // the broken receiver does not prevent reminders
 }
 
-// The records show the message of a command that timed out as finished, although nobody may have received it.
-func TestHeartbeatIsWithheldWhileNoReceiverWorks(t *testing.T) {
-	w := newProblemWorld(t, "a", ProblemSettings{})
-	a := w.nodes[0]
-	receiverWorks := false
-	a.watcher.cfg.NoReceiverWorks = func() bool { return !receiverWorks }
-	a.watcher.Apply(Settings{Problems: &w.onProblem, Beats: true, BeatsNeedDelivery: true})
+func TestCommandThatTimedOutWithholdsTheHeartbeat(t *testing.T) {
+	w := newProblemWorld(t, "b", ProblemSettings{})
+	leader, sender := w.nodes[0], w.nodes[1]
+	w.enable(leader)
+	leader.watcher.Apply(Settings{Beats: true, BeatsNeedDelivery: true})
+	sender.slow = true
 	w.fail("x")
+	w.expect(time.Minute, "b +x")
+	w.notices[0].Tracker.TimedOut("shell")
+	w.notices[0].Done()
 	w.beats = nil
-	w.expect(5*time.Minute, "a +x")
-	if len(w.beats) > 0 {
-		t.Errorf("got heartbeats at %v, want none", w.beats)
+	w.expect(5 * time.Minute)
+	if repeated := w.notices[0].Tracker.Needs("shell"); repeated || len(w.beats) > 0 {
+		t.Errorf("repeated: %t; heartbeats at %v", repeated, w.beats)
 	}
-	receiverWorks = true
-	w.expect(time.Minute)
+	sender.slow, sender.pending = false, nil
+	w.fail("y")
+	w.expect(time.Minute, "b +y")
 	if len(w.beats) == 0 {
 		t.Error("the heartbeat has not resumed")
+	}
+}
+
+func TestPartlyAcceptedMailDoesNotWithholdTheHeartbeat(t *testing.T) {
+	w := newProblemWorld(t, "a", ProblemSettings{})
+	a := w.nodes[0]
+	a.slow = true
+	w.fail("x")
+	w.expect(time.Minute, "a +x")
+	w.notices[0].Tracker.PartlyAccepted()
+	if a.watcher.hasUnnotifiedProblem() || !w.notices[0].Tracker.Needs("mail") {
+		t.Errorf("the record is %+v", a.store.Alarms.Select(isProblem))
 	}
 }
 

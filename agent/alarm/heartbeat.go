@@ -12,8 +12,7 @@ import (
 // beatIfDelivered sends the heartbeat unless an open problem has not reached any receiver. In that case it checks
 // again soon, so that a message which is merely on its way does not cost a whole period.
 func (w *Watcher) beatIfDelivered(now time.Time) {
-	// A command that has timed out is not repeated, so the records show its message as finished.
-	if !w.hasUnnotifiedProblem() && !w.cfg.NoReceiverWorks() {
+	if !w.hasUnnotifiedProblem() {
 		w.cfg.Beat()
 		return
 	}
@@ -40,7 +39,7 @@ func (w *Watcher) hasUnnotifiedProblem() bool {
 func (w *Watcher) notifiedProblems() map[string]bool {
 	keys := make(map[string]bool)
 	for _, r := range w.cfg.Store.Alarms.Select(isOpenProblem) {
-		if isNotified(r) {
+		if m, unsent := newestMessage(r); !unsent || m.hasArrived() {
 			keys[recordedProblem(r).Key] = true
 		}
 	}

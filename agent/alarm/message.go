@@ -23,6 +23,10 @@ type message struct {
 	Ending   health.Ending `json:"e,omitempty"`
 	List     int64         `json:"l,omitempty"`
 	Accepted []string      `json:"a,omitempty"` // the receivers that no longer need the message
+
+	// Version 0.6 also ignores these fields; see report.Tracker.
+	TimedOut       []string `json:"t,omitempty"` // a subset of Accepted
+	PartlyAccepted bool     `json:"y,omitempty"`
 }
 
 func (m message) line() string {
@@ -37,7 +41,10 @@ func (m message) isNewestOf(r history.Alarm) bool {
 }
 
 // wasSent reports whether at least one receiver has been given the message.
-func (m message) wasSent() bool { return len(m.Accepted) > 0 }
+func (m message) wasSent() bool { return m.PartlyAccepted || len(m.Accepted) > 0 }
+
+// hasArrived is like wasSent, but does not count a command that has timed out.
+func (m message) hasArrived() bool { return m.PartlyAccepted || len(m.Accepted) > len(m.TimedOut) }
 
 func decodeMessages(lines string) (messages []message) {
 	for line := range strings.Lines(lines) {

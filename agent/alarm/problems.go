@@ -50,8 +50,9 @@ type problemWatch struct {
 
 // routeState is what a Watcher remembers about the messages of one route.
 type routeState struct {
-	gathering time.Time // since when a message is due; zero if none is
-	sent      time.Time // of the last list
+	gathering   time.Time // since when a message is due; zero if none is
+	sent        time.Time // of the last list
+	acceptances int       // how often a receiver has accepted a message from this process
 }
 
 func (p *problemWatch) route(name string) *routeState {

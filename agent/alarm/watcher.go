@@ -49,8 +49,6 @@ type Config struct {
 	Awaiting func(job string) []scheduler.Awaited
 	// Beat pings the heartbeat URL without blocking.
 	Beat func()
-	// NoReceiverWorks reports whether the latest message to each receiver of onProblem has failed.
-	NoReceiverWorks func() bool
 
 	// Problems lists what status shows. It may call the Watcher.
 	Problems func(context.Context) health.List

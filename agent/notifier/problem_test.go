@@ -44,6 +44,8 @@ type untracked struct{}
 
 func (untracked) Needs(string) bool { return true }
 func (untracked) Accepted(string)   {}
+func (untracked) PartlyAccepted()   {}
+func (untracked) TimedOut(string)   {}
 func (untracked) Superseded() bool  { return false }
 
 func TestProblemCannotForgeLines(t *testing.T) {

@@ -211,11 +211,6 @@ func (r Sender) Alarm(job *scheduler.Job, what report.Alarm, reason string, done
 	r.Reporter.Report(hooks, out)
 }
 
-// NoReceiverWorks reports whether the latest message to each receiver of onProblem has failed.
-func (r Sender) NoReceiverWorks() bool {
-	return r.Reporter.AllUndelivered(r.Config().OnProblem.Receivers(""))
-}
-
 // Heartbeat pings the URL of an external monitor.
 func (r Sender) Heartbeat() {
 	if heartbeat := r.Config().Heartbeat; heartbeat != nil { // a reload may have removed it

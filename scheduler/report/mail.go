@@ -89,7 +89,7 @@ func (m *Mail) transfer(o *outgoing, subject, body string) (sender, error) {
 	}
 	msg.SetBodyString(kind, body)
 
-	t := &mailTransfer{Mail: m, reporter: o.reporter, msg: msg, reached: func() { o.unrepeatable = true }}
+	t := &mailTransfer{Mail: m, reporter: o.reporter, msg: msg, reached: func() { o.partlyAccepted = true }}
 	if t.from, err = msg.GetSender(false); err != nil {
 		return nil, err
 	}

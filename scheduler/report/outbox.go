@@ -34,6 +34,10 @@ type Tracker interface {
 	Needs(receiver string) bool
 	// Accepted records that a receiver has accepted the report.
 	Accepted(receiver string)
+	// PartlyAccepted records that a mail has reached some recipients, and is still being retried for the others.
+	PartlyAccepted()
+	// TimedOut records that the report must not be repeated to a receiver, although it may not have arrived.
+	TimedOut(receiver string)
 	// Superseded reports whether there is a later message about the same problem.
 	Superseded() bool
 }
@@ -154,7 +158,7 @@ func (b *outbox) tryAll() {
 			continue
 		}
 		left = append(left, m)
-		if !m.refused {
+		if !m.refused && !m.partlyAccepted {
 			for _, one := range m.members {
 				delayed[one.Alarm.Check] = true
 			}
@@ -218,14 +222,23 @@ func (m *problemMessage) try() bool {
 	switch {
 	case err == nil:
 		r.undelivered.note(&m.outgoing, nil)
-	case m.unrepeatable && !isTemporary:
+	case m.timedOut, m.partlyAccepted && !isTemporary:
 		r.fail(&m.outgoing, err)
+	case m.partlyAccepted:
+		for _, one := range m.members {
+			one.Problem.Tracker.PartlyAccepted()
+		}
+		fallthrough
 	default:
 		m.scheduleRetry(err)
 		return false
 	}
 	for _, one := range m.members {
-		one.Problem.Tracker.Accepted(m.kind)
+		if m.timedOut {
+			one.Problem.Tracker.TimedOut(m.kind)
+		} else {
+			one.Problem.Tracker.Accepted(m.kind)
+		}
 		one.Receipt.Release()
 	}
 	m.members = nil
@@ -235,7 +248,7 @@ func (m *problemMessage) try() bool {
 // sendOnce renders the message again for each attempt, so that a corrected secret takes effect. The exception is a mail
 // that some recipients have received, because its sender knows the remaining ones.
 func (m *problemMessage) sendOnce() error {
-	if m.send == nil || !m.unrepeatable {
+	if m.send == nil || !m.partlyAccepted {
 		if err := m.render(); err != nil || m.send == nil {
 			return err
 		}

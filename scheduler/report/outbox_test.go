@@ -10,13 +10,16 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/yacron2/yacron2/test/smtptest"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-type tracker struct{ accepted, sentElsewhere, superseded atomic.Bool }
+type tracker struct{ accepted, partlyAccepted, timedOut, sentElsewhere, superseded atomic.Bool }
 
 func (t *tracker) Needs(string) bool { return !t.sentElsewhere.Load() }
 func (t *tracker) Accepted(string)   { t.accepted.Store(true) }
+func (t *tracker) PartlyAccepted()   { t.partlyAccepted.Store(true) }
+func (t *tracker) TimedOut(string)   { t.timedOut.Store(true) }
 func (t *tracker) Superseded() bool  { return t.superseded.Load() }
 
 // postProblem sends one message of OnProblem.
@@ -56,11 +59,6 @@ func TestOpenProblemIsRetriedUntilItIsAccepted(t *testing.T) {
 				<-time.After(time.Until(back))
 				if x.accepted.Load() || len(b.Undelivered()) != 1 || b.Failed() != 1 || requests.Load() > 200 {
 					t.Errorf("%d requests, %d failed, undelivered %v", requests.Load(), b.Failed(), b.Undelivered())
-				}
-				twoReceivers := problemHook()
-				twoReceivers.Healthchecks = &Healthchecks{URL: twoReceivers.Webhook.URL}
-				if !b.AllUndelivered(problemHook()) || b.AllUndelivered(twoReceivers) || b.AllUndelivered(nil) {
-					t.Error("AllUndelivered must hold only if the failing webhook is the only receiver")
 				}
 				b.lanes.wait()
 				if !x.accepted.Load() || len(b.Undelivered()) > 0 || b.Pending() > 0 {
@@ -172,5 +170,20 @@ func TestSlowReceiverGetsFewCopies(t *testing.T) {
 			x.sentElsewhere.Store(true)
 			<-time.After(2 * maxSlowTimeout) // lets the receiver finish its last request
 		})
+	}
+}
+
+func TestOneDeadAddressDoesNotHoldBackMails(t *testing.T) {
+	for _, reply := range []string{"550 no such user", "450 domain not found"} {
+		server := &smtptest.Server{Refuse: map[string]string{"RCPT TO:<night@example.com>": reply}}
+		hooks := &Hooks{Mail: mailTo(server.Start(t))}
+		b := newBench(t, Config{})
+		for _, resolved := range []bool{false, true} {
+			x := b.postProblem(hooks, "x", resolved)
+			testutil.Await(t, "the mail counts as arrived", func() bool { return x.accepted.Load() || x.partlyAccepted.Load() })
+		}
+		if mails := server.Mails(); len(mails) != 2 {
+			t.Errorf("%s: got %d mails, want the problem and its recovery", reply, len(mails))
+		}
 	}
 }

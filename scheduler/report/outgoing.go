@@ -45,11 +45,10 @@ type outgoing struct {
 	send    sender   // nil if there is nothing to send
 	made    int      // failed attempts
 
-	unanswered  int  // attempts of OnProblem whose request was sent completely, but not answered
-	lacksSecret bool // a source could not be read
-	// unrepeatable is set once a failed attempt may have had an effect that must not be repeated: a command has timed
-	// out, or a mail has reached some of its recipients.
-	unrepeatable bool
+	unanswered     int  // attempts of OnProblem whose request was sent completely, but not answered
+	lacksSecret    bool // a source could not be read
+	timedOut       bool // a command has timed out; it may have had an effect, so it must not be repeated
+	partlyAccepted bool // a mail has reached at least one of its recipients
 }
 
 // render resolves the secrets and prepares the report.

@@ -38,7 +38,7 @@ func (o *outgoing) commandSender(spec run.Spec) sender {
 		case result.StartError != "":
 			return "", fmt.Errorf("not started: %s", result.StartError)
 		case result.TimedOut:
-			o.unrepeatable = true
+			o.timedOut = true
 			return "", fmt.Errorf("timed out after %s", spec.ExecutionTimeout)
 		case result.Cancelled:
 			return "", fmt.Errorf("cancelled: %w", context.Cause(ctx))

@@ -70,17 +70,13 @@ func TestShellFailures(t *testing.T) {
 	}
 }
 
-func TestProblemCommandThatTimedOutIsNotRepeated(t *testing.T) {
+func TestProblemCommandThatTimesOutIsNotAccepted(t *testing.T) {
 	b := newBench(t, Config{})
 	b.limits.shell = time.Millisecond
-	hooks := &Hooks{Shell: &Shell{Line: "exec sleep 600"}}
-	x := b.postProblem(hooks, "x", false)
+	x := b.postProblem(&Hooks{Shell: &Shell{Argv: []string{"sleep", "600"}}}, "x", false)
 	b.lanes.wait()
 	b.wantFailure(t, "timed out")
-	if !x.accepted.Load() {
-		t.Error("another node would repeat the command")
-	}
-	if !b.AllUndelivered(hooks) {
-		t.Error("the command counts as a working receiver, so the heartbeat would continue")
+	if !x.timedOut.Load() || x.accepted.Load() {
+		t.Errorf("timed out: %t, accepted: %t", x.timedOut.Load(), x.accepted.Load())
 	}
 }

@@ -65,17 +65,6 @@ func (r *Reporter) Undelivered() []Undelivered {
 	return slices.DeleteFunc(list, func(u Undelivered) bool { return time.Since(u.At) > undeliveredAge || u.isRepaired() })
 }
 
-// AllUndelivered reports whether hooks has receivers, and each of them is listed by Undelivered for a report of OnProblem.
-func (r *Reporter) AllUndelivered(hooks *Hooks) bool {
-	failed, deliveries := r.Undelivered(), hooks.deliveries("")
-	for _, d := range deliveries {
-		if !slices.ContainsFunc(failed, func(u Undelivered) bool { return u.Hook == OnProblem && u.receiver == d.receiver() }) {
-			return false
-		}
-	}
-	return len(deliveries) > 0
-}
-
 func (u *Undelivered) isRepaired() bool {
 	_, err := resolveSecrets(u.unreadable)
 	return u.unreadable != nil && err == nil
