@@ -60,7 +60,7 @@ var mayImport = map[string][]string{
 	"agent/describe":    {"agent/config", "agent/health", "api", "election", "scheduler", "scheduler/schedule", "internal/lists"},
 	"agent/ownertoken":  {"internal/readfile", "internal/safefile"},
 	"agent/boot":        {"internal/pki"},
-	"agent/notifier":    {"internal/lists", "agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/output", "scheduler/report", "scheduler/run"},
+	"agent/notifier":    {"internal/lists", "agent/alarm", "agent/config", "agent/hostjobs", "api", "election", "scheduler", "scheduler/history", "scheduler/output", "scheduler/report", "scheduler/run"},
 	"agent/tlscheck":    {"agent/config", "internal/pki", "internal/readfile"},
 	"agent/watch":       {"agent/config", "internal/notify", "internal/readfile", "internal/retry"},
 	"agent/feed":        {"api"},

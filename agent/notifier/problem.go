@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -84,8 +85,11 @@ func (r Sender) aboutProblem(n alarm.Notice, job *scheduler.Job) *report.Report 
 			Reminder: n.Reminder, Route: n.Route, ListURL: r.link(), Tracker: n.Tracker,
 		},
 	}
-	ofOtherHost := p.HostJob && p.Node != r.Node()
-	if job != nil && !ofOtherHost && !n.Alarm.Resolved {
+	if p.HostJob && p.Node != r.Node() && r.Config().Cluster != nil {
+		published, _ := hostjobs.Find(r.History.Host(p.Node), p.Job, time.Now())
+		job = published.Job // nil if the host has not published the job
+	}
+	if job != nil && !n.Alarm.Resolved {
 		out.Description = job.Description
 	}
 	return out

@@ -191,3 +191,19 @@ func TestSilenceHoldsBackAnUndeliveredMessage(t *testing.T) {
 		f.expectTitles(time.Minute, "team: Job j failed")
 	})
 }
+
+func TestMessageContainsTheDescriptionOfAnotherHostsJob(t *testing.T) {
+	inPlaces(t, "worker confined", func(f *fleet) {
+		for n, command := range map[*node]string{f.victim: failsSoon, f.spare: "0"} {
+			job := object{"name": "own", "schedule": "@every 10s", "command": command, "clusterPolicy": localPolicy, "description": "Runbook of " + n.name}
+			n.write("own.yaml", object{"jobs": []object{job}})
+			testutil.Must(f.t, n.reload())
+		}
+		f.expectTitles(time.Minute, "Job own failed on a")
+		for _, r := range f.received("onProblem") {
+			if !strings.Contains(r.Text, "Runbook of a") {
+				f.t.Errorf("the message lacks the description:\n%s", r.Text)
+			}
+		}
+	})
+}

@@ -32,6 +32,7 @@ type report struct {
 	Recovered bool      `json:"recovered"`
 
 	Title    string    `json:"problem_title"`
+	Text     string    `json:"problem_text"`
 	Problems []problem `json:"problems"`
 }
 
@@ -47,7 +48,7 @@ func (r report) String() string {
 
 func hook() object {
 	var fields []string
-	for name := range strings.FieldsSeq("hook name firing run_id fail_reason sla_check trouble recovered problem_title problems") {
+	for name := range strings.FieldsSeq("hook name firing run_id fail_reason sla_check trouble recovered problem_title problem_text problems") {
 		fields = append(fields, fmt.Sprintf(`"%s": {{ %[1]s|default(none)|tojson }}`, name))
 	}
 	return object{"report": object{"webhook": object{"url": object{"value": "http://" + webhook}, "body": "{" + strings.Join(fields, ", ") + "}"}}}
