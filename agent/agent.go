@@ -66,6 +66,8 @@ type Agent struct {
 	hurry     chan struct{} // signalled by CancelRunning
 	stopping  sync.Once
 	stopErr   error
+	// handingOver is set before the parts are stopped, if a successor will get the state of this agent.
+	handingOver bool
 }
 
 // New reads the configuration, builds the components and binds the addresses of the HTTP API.

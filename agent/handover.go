@@ -127,6 +127,7 @@ func (a *Agent) suspend(ctx context.Context, wait time.Duration) (h *handover, e
 		a.stopped = true
 		a.change.Unlock()
 		a.quiescing.Store(true)
+		a.handingOver = true
 		if b := a.coordination.running(); b != nil {
 			b.PrepareHandover()
 		}

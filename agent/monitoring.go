@@ -135,6 +135,17 @@ func (c monitoringConfig) alarmRole(cfg *config.Config) alarm.Role {
 	return role
 }
 
+// flushProblems sends the problems that would be lost with this process because there is no dataDir.
+func (a *Agent) flushProblems(ctx context.Context) error {
+	if a.durable() || a.handingOver { // the next agent gets the records
+		return nil
+	}
+	if a.alarms.Flush(ctx) {
+		a.AwaitReports() // so that a lease store learns of the delivery, and the next agent does not repeat it
+	}
+	return nil
+}
+
 // followedJobs returns the jobs whose records this node gets.
 func followedJobs(cfg *config.Config) []*scheduler.Job {
 	if !cfg.Confined {

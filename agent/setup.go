@@ -175,6 +175,7 @@ func (a *Agent) registerStops() {
 		a.replicator.Stop(ctx)
 		return nil
 	}))
+	a.down.push("last problems", a.flushProblems)
 	a.down.push("schedules", a.schedules.Stop)
 	a.down.push("scheduler", a.dispatcher.Stop)
 	a.down.pushFunc(a.losses.Stop)
