@@ -48,6 +48,8 @@ type PagePruner interface {
 	// the first call of Pages returned, so the store may remove those of nodes that had already exited.
 	// It is never called concurrently with Pages.
 	PutLastPage(ctx context.Context, page []byte) error
+	// LastPageLimit replaces PageLimit for a node that is about to exit.
+	LastPageLimit() int
 }
 
 // pages exchanges the nodes' pages through the store.
@@ -58,6 +60,7 @@ type pages struct {
 	dirty   chan struct{}          // has an element while the store lacks that
 	awaited atomic.Int32           // the calls of AwaitPage in progress
 	drafted atomic.Bool            // Publish has been called
+	exiting atomic.Bool            // see PrepareExit
 	leaving atomic.Bool            // a successor with this node's name may be running
 }
 
@@ -68,12 +71,20 @@ type draft struct {
 }
 
 // PageLimit returns how many bytes a page may have.
-func (p *pages) PageLimit() int { return p.cfg.Store.PageLimit() }
+func (p *pages) PageLimit() int {
+	if pruner, ok := p.cfg.Store.(PagePruner); ok && p.exiting.Load() {
+		return pruner.LastPageLimit()
+	}
+	return p.cfg.Store.PageLimit()
+}
+
+// PrepareExit must be called before the page for Manager.Exit is made. It may raise PageLimit.
+func (p *pages) PrepareExit() { p.exiting.Store(true) }
 
 // Publish stores this node's page for the other nodes as soon as the store accepts it, and then calls stored, which may
 // be nil. A newer page replaces one that still waits. The slice must not be changed afterwards.
 func (p *pages) Publish(page []byte, stored func()) {
-	if limit := p.cfg.Store.PageLimit(); len(page) > limit {
+	if limit := p.PageLimit(); len(page) > limit {
 		p.cfg.Logger.Error("history page is too large and was not stored", "bytes", len(page), "limit", limit)
 		return
 	}

@@ -47,6 +47,10 @@ type storedPage struct {
 // renewal. Pages give way to the states.
 func (s *Store) PageLimit() int { return 12 << 10 }
 
+// LastPageLimit implements lease.PagePruner. A last page replaces older pages, so it needs room for the last
+// results of all jobs. This size is enough for about 200 jobs.
+func (s *Store) LastPageLimit() int { return 3 * s.PageLimit() }
+
 // PutPage implements lease.Store. It also removes pages that are too old.
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	return s.putPage(ctx, page, false)

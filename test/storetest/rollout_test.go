@@ -58,18 +58,28 @@ func TestStoppingAgentOutlastsAnOutage(t *testing.T) {
 // Each pod stops before the next one starts, so only the Lease can pass on what the first pod knew.
 func TestLeaseDoesNotGrowWithStoppedPods(t *testing.T) {
 	t.Parallel()
+	const others = 150 // more last results than an ordinary page has room for
 	f := onSharedKubernetes(t, steady, func(testcluster.Journal) []testcluster.Job {
-		return []testcluster.Job{
+		jobs := []testcluster.Job{
 			{Name: "good", Schedule: "@yearly", Command: "true"},
 			{Name: "bad", Schedule: "@yearly", Command: "false"},
 		}
+		for i := range others {
+			jobs = append(jobs, testcluster.Job{Name: fmt.Sprint("boot-", i), Schedule: "@reboot", Command: "true"})
+		}
+		return jobs
 	})
 	pod := f.Nodes[0]
+	knowsAllSuccesses := func() error {
+		out, _, _ := pod.Command("job", "list", "-cluster")
+		return testcluster.Expect("successes", strings.Count(out, "success"), 1+others)
+	}
 	pod.Start()
 	f.AwaitLeader(pod)
 	pod.MustCommand("job", "run", "-wait", "good")
 	pod.MustCommand("job", "run", "bad")
 	pod.MustCommand("job", "pause", "-cluster", "good")
+	testcluster.Eventually(t, "the runs of the first pod", knowsAllSuccesses)
 	for i := range 8 {
 		awaitOutput(t, pod, "failure", "job", "history", "-cluster", "bad")
 		pod.Stop()
@@ -78,7 +88,7 @@ func TestLeaseDoesNotGrowWithStoppedPods(t *testing.T) {
 		pod.Start()
 	}
 	awaitOutput(t, pod, "bad", "status")
-	awaitOutput(t, pod, "success", "job", "history", "-cluster", "good")
+	testcluster.Eventually(t, "the last results", knowsAllSuccesses)
 	awaitOutput(t, pod, "paused", "job", "list")
 	pod.Stop()
 
