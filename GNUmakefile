@@ -331,7 +331,7 @@ containers: ## Run podman's image IMAGE, alone and as clusters; needs Linux and 
 test-image: build notices ## Build the image of a release with this machine's agent, and run it; needs root, mmdebstrap and podman
 	SOURCE_DATE_EPOCH=$(RELEASE_EPOCH) sh scripts/oci-image $(BIN) $$($(GO) env GOARCH) test bin $(BIN).oci.tar
 	YACRON2_IMAGE=yacron2:test YACRON2_E2E_BINARY=$(abspath $(BIN)) sh scripts/containers sh -ec \
-		'podman load -qi $(BIN).oci.tar; $(GO) test -count=1 -run "^TestImage(IsReadyForUse|InRecipe)$$" ./test/deploy'
+		'podman load -qi $(BIN).oci.tar; $(GO) test -count=1 -run "^TestImage(IsReadyForUse|IsReplacedDuringARun|InRecipe)$$" ./test/deploy'
 
 .PHONY: lines
 lines: ## Count the lines of Go that the binary links, without blanks and comments, by package
