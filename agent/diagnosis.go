@@ -73,7 +73,7 @@ func (d *diagnosis) Problems() (list health.List) {
 		}
 	}
 	for _, check := range found.Unknown {
-		list.Hold(api.KindTrouble, check)
+		list.AddChecks(health.UnknownCheck(api.KindTrouble, check))
 	}
 	view := d.coordination.View()
 	lacksStore := view != nil && view.Lease() != nil && !view.Quorate()

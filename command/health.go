@@ -34,9 +34,7 @@ func healthOf(j *api.Job, chained bool) *api.JobHealth {
 	if j.Health != nil {
 		return j.Health
 	}
-	facts := health.FactsIn(j)
-	facts.Chained = chained
-	return health.Judge(j, facts).Health()
+	return health.VerdictOfEntry(j, chained).Health()
 }
 
 // listedSteps is the maximum number of blocked steps that are listed by name for a condition.

@@ -10,7 +10,7 @@ import (
 
 // define adds a healthy job to the list, so that the job does not count as removed.
 func (w *problemWorld) define(job string) {
-	w.list.AddJob(health.Judge(&api.Job{Name: job, LastRun: &api.Run{Outcome: api.OutcomeSuccess}}, health.Facts{}).Problems())
+	w.list.AddJob(health.VerdictOfEntry(&api.Job{Name: job, Enabled: true, LastRun: &api.Run{Outcome: api.OutcomeSuccess}}, false).Checks())
 }
 
 func TestNodesTakeTurnsWhenTheSenderCannotDeliver(t *testing.T) {

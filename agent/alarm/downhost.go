@@ -3,6 +3,7 @@ package alarm
 import (
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -23,7 +24,7 @@ type downHost struct {
 
 // downJob is what the records say about a job on a downHost.
 type downJob struct {
-	state
+	watched
 	// floor is the earliest start of a limit. Before it, the job was paused, or the history has dropped its runs.
 	floor time.Time
 }
@@ -55,18 +56,18 @@ func (w *Watcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
 	records := w.cfg.Store.Host(m.Name)
 	for name, job := range w.everyNode {
 		runs := records.ClusterRuns(name, history.DefaultLimits().RunsPerJob)
-		if switchedOff(job) || !w.isHostOf(job, m, len(runs) > 0) {
+		if job.SwitchedOff() || !w.isHostOf(job, m, len(runs) > 0) {
 			continue
 		}
-		j := &downJob{state: state{clock: w.cfg.Clock, job: job, sum: job.TimesSum(), delay: delays[name]}, floor: w.cfg.Store.RunsSince(name)}
+		j := &downJob{watched: watched{job: job, timesSum: job.TimesSum(), splay: delays[name]}, floor: w.cfg.Store.RunsSince(name)}
 		for _, r := range runs {
-			j.active = timing.Later(j.active, r.FinishedAt)
+			j.state.LastActive = timing.Later(j.state.LastActive, r.FinishedAt)
 			if r.Outcome == history.Success {
-				j.success = timing.Later(j.success, r.FinishedAt)
+				j.state.LastSuccess = timing.Later(j.state.LastSuccess, r.FinishedAt)
 			}
 		}
 		if len(records.Running(name)) > 0 {
-			j.active = now
+			j.state.LastActive = now
 		}
 		jobs = append(jobs, j)
 	}
@@ -80,7 +81,7 @@ func (w *Watcher) isHostOf(job *scheduler.Job, m Member, hasRun bool) bool {
 		return false
 	}
 	hasChecked := func(check string) bool { return w.cfg.Store.Alarms.Get(job.Name, check, m.Name).Revision > 0 }
-	return hasRun || job.Nodes.Names(m.Name, m.Tags) || hasChecked(successCheck) || hasChecked(lateCheck)
+	return hasRun || job.Nodes.Names(m.Name, m.Tags) || hasChecked(health.SuccessLimit) || hasChecked(health.LateLimit)
 }
 
 func (w *Watcher) pausedOn(job *scheduler.Job, node string) bool {
@@ -90,26 +91,26 @@ func (w *Watcher) pausedOn(job *scheduler.Job, node string) bool {
 
 // checkDownJob evaluates the limits that a job can exceed without running. mu is held.
 func (w *Watcher) checkDownJob(j *downJob, node string, downSince, now time.Time) (notify []func()) {
-	for _, c := range checksOf(j.job) {
-		if c.name != successCheck && c.name != lateCheck {
+	for _, name := range health.LimitsOf(j.job) {
+		if name != health.SuccessLimit && name != health.LateLimit {
 			continue
 		}
-		record := w.cfg.Store.Alarms.Get(j.job.Name, c.name, node)
-		otherSchedule := c.name == lateCheck && record.Schedule != j.sum
+		record := w.cfg.Store.Alarms.Get(j.job.Name, name, node)
+		otherSchedule := name == health.LateLimit && record.Schedule != j.timesSum
 		if record.Since.IsZero() || otherSchedule {
 			record.Since = downSince
-			record.Schedule = j.sum
+			record.Schedule = j.timesSum
 		}
-		clock := history.Alarm{Since: timing.Later(record.Since, j.floor), Schedule: j.sum}
-		limit := c.limit(j.job)
-		_, current := c.evaluate(&j.state, limit, clock, now)
+		clock := history.Alarm{Since: timing.Later(record.Since, j.floor), Schedule: j.timesSum}
+		check := w.checksOf(&j.watched, &health.Limits{Records: map[string]history.Alarm{name: clock}}, now)[0]
+		current := problemOf(&check)
 		w.observe(record, current != nil)
 		if current == nil {
 			continue
 		}
 		if after, changed := w.transition(record, current, now); changed {
-			late := report.Alarm{Check: c.name, Node: w.nodeInReport(node), Limit: limit, Observed: current.observed, LastSuccess: j.success}
-			notify = append(notify, w.send(j.job, after, late, "node "+node+" does not answer: "+current.reason)...)
+			late := report.Alarm{Check: name, Node: w.nodeInReport(node), Limit: check.Limit, Observed: check.Observed, LastSuccess: j.state.LastSuccess}
+			notify = append(notify, w.send(j.job, after, late, "node "+node+" does not answer: "+check.Reason)...)
 		}
 	}
 	return notify

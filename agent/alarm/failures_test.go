@@ -64,15 +64,3 @@ func TestFailuresOfAnEveryNodeJobCountPerNode(t *testing.T) {
 		t.Errorf("sent %+v", w.sent)
 	}
 }
-
-func TestLostAttemptAndItsRetryAreOneResult(t *testing.T) {
-	firing := time.Unix(60, 0)
-	retried := firing.Add(time.Minute)
-	results := resultsOf([]history.Run{
-		{Firing: firing, Attempt: 1, Outcome: history.Lost, StartedAt: firing, FinishedAt: firing},
-		{Firing: firing, Attempt: 2, Outcome: history.Failure, StartedAt: retried, FinishedAt: retried},
-	})
-	if len(results) != 1 || !results[0].at.Equal(retried) {
-		t.Errorf("results: %+v", results)
-	}
-}

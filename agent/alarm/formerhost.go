@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -15,8 +16,7 @@ import (
 
 // isNodeCheck reports whether a record is that of a limit on one node, and is in use.
 func isNodeCheck(r *history.Alarm) bool {
-	isLimit := slices.ContainsFunc(checks, func(c check) bool { return c.name == r.Check })
-	return isLimit && r.Node != "" && !isBlank(r)
+	return health.IsLimit(r.Check) && r.Node != "" && !isBlank(r)
 }
 
 func isBlank(r *history.Alarm) bool { return r.Problem == "" && r.Since.IsZero() }
@@ -54,7 +54,7 @@ func (w *Watcher) inherit(own history.Alarm, others []history.Alarm) {
 	switch {
 	case len(former) > 0:
 		w.continueRecord(slices.MaxFunc(former, func(a, b history.Alarm) int { return a.At.Compare(b.At) }), own.Node)
-	case w.role.OnLease && own.Check == successCheck && w.everyNode[own.Job] != nil:
+	case w.role.OnLease && own.Check == health.SuccessLimit && w.everyNode[own.Job] != nil:
 		// Which pod this one replaces is not known, so the limit counts from the last success of any.
 		own.Since = w.lastSuccess(own.Job)
 		for _, r := range others {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
@@ -47,7 +48,7 @@ func (w *world) expectOnHosts(d time.Duration, outcome history.Outcome, want ...
 }
 
 func TestAnotherNodeReportsForAHostThatIsDown(t *testing.T) {
-	for check, sla := range map[string]scheduler.SLA{successCheck: {MaxTimeSinceSuccess: period + time.Minute}, lateCheck: {LateAfter: time.Minute}} {
+	for check, sla := range map[string]scheduler.SLA{health.SuccessLimit: {MaxTimeSinceSuccess: period + time.Minute}, health.LateLimit: {LateAfter: time.Minute}} {
 		begin := func(t *testing.T) *world {
 			w := newHostWorld(t, 3, sla)
 			w.expectOnHosts(period+2*time.Minute, history.Success)
@@ -89,7 +90,7 @@ func TestAnotherNodeReportsForAHostThatIsDown(t *testing.T) {
 }
 
 func TestAlarmPersistsAcrossNewHostNames(t *testing.T) {
-	for check, sla := range map[string]scheduler.SLA{successCheck: {MaxTimeSinceSuccess: 2 * period}, failuresCheck: {MaxConsecutiveFailures: 1}} {
+	for check, sla := range map[string]scheduler.SLA{health.SuccessLimit: {MaxTimeSinceSuccess: 2 * period}, health.FailuresLimit: {MaxConsecutiveFailures: 1}} {
 		t.Run(check, func(t *testing.T) {
 			w := newHostWorld(t, 1, sla)
 			rename := func(name string) {

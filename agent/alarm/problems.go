@@ -194,7 +194,7 @@ func (w *Watcher) addResolvedAlerts(alerts map[string]alert, list health.List, n
 	}
 	for _, r := range w.cfg.Store.Alarms.Select(isUnlisted) {
 		id, _ := recordIDOf(&r)
-		if !list.IsOver(id.key) {
+		if !list.IsResolved(id.key) {
 			continue
 		}
 		resolved := alerts[id.key]
@@ -214,7 +214,7 @@ func (w *Watcher) addResolvedAlerts(alerts map[string]alert, list health.List, n
 func (w *Watcher) suspendedAlerts(list health.List, current map[string]alert) map[string]time.Time {
 	suspended := make(map[string]time.Time)
 	add := func(key string, since time.Time) {
-		isUnknown := current[key].problem == nil && !list.IsOver(key)
+		isUnknown := current[key].problem == nil && !list.IsResolved(key)
 		if isUnknown && strings.HasSuffix(key, api.CodeNoSuccess) && !w.hasOpenRecord(key) {
 			suspended[key] = since
 		}

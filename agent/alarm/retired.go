@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/agent/health"
 )
 
 // retiredFor is how long a check that a reload has removed can still report a recovery. Until all nodes have
@@ -27,10 +27,9 @@ func (w *Watcher) retire(earlier map[string]*watched) {
 		}
 	}
 	for name, old := range earlier {
-		for _, c := range old.checks {
-			if key := (retiredKey{name, c.name, old.shared}); !w.has(key) {
-				w.retired[key] = &watched{state: state{clock: old.clock, job: old.job}, shared: old.shared, elect: old.elect, late: make(map[string]bool),
-					checks: []*check{{c.name, c.limit, noProblem, "the job, its limit or the nodes that run it have changed, so this is no longer monitored"}}}
+		for _, limit := range health.LimitsOf(old.job) {
+			if key := (retiredKey{name, limit, old.shared}); !w.has(key) {
+				w.retired[key] = &watched{job: old.job, shared: old.shared, elect: old.elect, late: make(map[string]bool)}
 			}
 		}
 	}
@@ -38,11 +37,7 @@ func (w *Watcher) retire(earlier map[string]*watched) {
 
 func (w *Watcher) has(key retiredKey) bool {
 	j := w.byName[key.job]
-	return j != nil && j.shared == key.shared && slices.ContainsFunc(j.checks, func(c *check) bool { return c.name == key.check })
-}
-
-func noProblem(_ *state, _ time.Duration, r history.Alarm, _ time.Time) (history.Alarm, *problem) {
-	return r, nil
+	return j != nil && j.shared == key.shared && slices.Contains(health.LimitsOf(j.job), key.check)
 }
 
 // evaluateRetired returns the functions that report the recoveries of retired checks. mu is held.
@@ -57,7 +52,8 @@ func (w *Watcher) evaluateRetired(now, wall time.Time, reports bool) (notify []f
 			continue
 		}
 		node, may := w.scope(j, now, reports)
-		notify = append(notify, w.check(j, j.checks[0], node, may, wall)...)
+		check := health.RetiredCheck(j.job, w.cfg.Store.Alarms.Get(key.job, key.check, node))
+		notify = append(notify, w.applyCheck(j, &check, node, may, wall)...)
 	}
 	return notify
 }

@@ -153,7 +153,7 @@ func TestWaitingMessagesSurviveTheirSender(t *testing.T) {
 				want = append(want, d.message.id()+d.message.reason)
 			}
 			if c.ends {
-				want = append(want, m.pending[2].message.Problem+" true"+checks[0].end)
+				want = append(want, m.pending[2].message.Problem+" true"+"a run has succeeded")
 				testutil.Must(t, m.succeed(w.now))
 			}
 			for i := range 3 {

@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// Gets reports whether a host is known to be among those of a shared job. perHost is as in health.Facts.
+// Gets reports whether a host is known to be among those of a shared job. perHost is as in health.Policy.
 func Gets(host *health.Host, job *scheduler.Job, perHost bool) bool {
 	if host.Confined {
 		return job.RefusesConfined(host.Name, host.Tags) == ""

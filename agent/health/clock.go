@@ -5,6 +5,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/wallclock"
 )
 
 // ClockTrouble describes how the clock of a node differs from those of other nodes. It returns nil if they agree, or if
@@ -34,8 +35,20 @@ func offsetText(ahead time.Duration) string {
 	return durationText(ahead) + " ahead of"
 }
 
+// heldUntil returns Progress.HeldUntil if the clock keeps the job from starting for more than a moment, and otherwise zero.
+func (e *evaluator) heldUntil() time.Time {
+	until := e.Firings.Progress.HeldUntil
+	if len(e.Definition.After) > 0 || !wallclock.InFuture(until, e.now) {
+		return time.Time{}
+	}
+	if next := e.nextFiring(e.now); next.IsZero() || next.After(until) {
+		return time.Time{}
+	}
+	return until
+}
+
 // heldByClock finds a job whose firings do not start, because the clock shows a time that has been decided before.
-func (s subject) heldByClock() (found []finding) {
+func (s subject) heldByClock() (found []condition) {
 	add := func(node string, until time.Time) {
 		if until.IsZero() || s.Pause != nil {
 			return
@@ -44,14 +57,14 @@ func (s subject) heldByClock() (found []finding) {
 			" the clock is behind, or it was ahead and has been set back"
 		found = append(found, stopped(CodeClock, node, failureText(node, detail), "Check the clock and NTP. To run the job now", s.startOn(node)))
 	}
-	add("", s.HeldUntil)
+	add("", s.Shared.HeldUntil)
 	for _, p := range s.Places {
 		add(p.Name, p.HeldUntil)
 	}
 	return found
 }
 
-// clockCause returns an addition to the detail of a finding if a wrong clock keeps the job's hosts from running it.
+// clockCause returns an addition to the detail of a condition if a wrong clock keeps the job's hosts from running it.
 func (s subject) clockCause() string {
 	if len(s.SteppedAside) == 0 {
 		return ""

@@ -86,7 +86,7 @@ func (s subject) startOn(node string) string {
 	return s.runOn(node)
 }
 
-// runOn is runOnce for a finding on a node, which may be "". A run on another host would not end that finding.
+// runOn is runOnce for a condition on a node, which may be "". A run on another host would not end that condition.
 func (s subject) runOn(node string) string {
 	needsNode := s.PerHost && !s.Alone && node != ""
 	if needsNode {

@@ -8,9 +8,9 @@ func (s subject) failureAdvice(run *api.Run) string {
 	const ifNormal = "If exit code 1 is normal for this entry, "
 	silentExit := run.Outcome == api.OutcomeFailure && run.ExitCode != nil && *run.ExitCode == 1 && run.OutputLines == 0
 	switch {
-	case silentExit && s.MachineCrontab:
+	case silentExit && s.Definition.Crontab != nil:
 		return ifNormal + "add it to failsWhen.exceptCodes in crontabs.overrides. " + afterFix
-	case silentExit && s.ConfigCrontab:
+	case silentExit && s.Definition.EntryID != "":
 		return ifNormal + "append `|| [ $? = 1 ]` to its command. " + afterFix
 	}
 	return afterFix

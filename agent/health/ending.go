@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // Ending says why the problem of a job is over. It is empty if the reason is not known. The values are stored.
@@ -22,8 +21,8 @@ const (
 // JobIsGone reports whether the job will not run again where it had the problem.
 func (e Ending) JobIsGone() bool { return e == EndDisabled || e == EndRemoved || e == EndMoved }
 
-// standing has the facts about a job that EndingOf needs.
-type standing struct {
+// jobStatus has the facts about a job that EndingOf needs.
+type jobStatus struct {
 	name, host                         string
 	alone, switchedOff, paused, hasRun bool
 	byHost                             bool     // each host has its own problems
@@ -31,13 +30,13 @@ type standing struct {
 	unsuccessful                       []string // the scopes whose latest run did not succeed
 }
 
-func (s subject) standing() standing {
-	st := standing{
+func (s subject) status() jobStatus {
+	st := jobStatus{
 		name: s.Name, host: s.Host, alone: s.Alone, switchedOff: s.SwitchedOff, paused: s.Pause != nil, hasRun: s.LastRun != nil,
 		byHost: s.hasProblemsByHost(),
 	}
 	if st.byHost {
-		st.places = lists.Map(s.Places, func(p Place) string { return p.Name })
+		st.places = s.PlaceNames()
 	}
 	for _, run := range s.Latest {
 		if run.Outcome != api.OutcomeSuccess {
@@ -56,9 +55,9 @@ func (l *List) EndingOf(p *Problem) Ending {
 		return ""
 	}
 	namesakes := l.jobs[p.Job]
-	i := slices.IndexFunc(namesakes, func(s standing) bool { return s.host == p.Node })
+	i := slices.IndexFunc(namesakes, func(s jobStatus) bool { return s.host == p.Node })
 	if i < 0 {
-		i = slices.IndexFunc(namesakes, func(s standing) bool { return s.host == "" || s.alone })
+		i = slices.IndexFunc(namesakes, func(s jobStatus) bool { return s.host == "" || s.alone })
 	}
 	if i < 0 {
 		return EndRemoved
@@ -66,7 +65,7 @@ func (l *List) EndingOf(p *Problem) Ending {
 	return namesakes[i].ending(p)
 }
 
-func (s standing) ending(p *Problem) Ending {
+func (s jobStatus) ending(p *Problem) Ending {
 	var host string
 	if s.byHost {
 		host = p.Node

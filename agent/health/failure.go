@@ -9,18 +9,15 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// failuresLimit is the entry of api.Job.Overdue for too many failures in a row.
-const failuresLimit = "maxConsecutiveFailures"
-
 // failing finds the latest runs that have failed.
-func (s subject) failing() (found []finding) {
+func (s subject) failing() (found []condition) {
 	for _, run := range s.Latest {
 		if s.failed(&run) {
 			found = append(found, s.failure(&run))
 		}
 	}
 	if len(found) == 0 && s.Blocked {
-		found = append(found, finding{Condition: api.Condition{
+		found = append(found, condition{Condition: api.Condition{
 			Kind: api.ConditionFailing, Code: api.CodeBlocked, Node: s.Host,
 			Detail: "skipped until a manual run succeeds (onlyIfLastSucceeded)", Advice: afterFix, Command: s.runOnce(),
 		}})
@@ -37,8 +34,8 @@ func (s subject) failed(run *api.Run) bool {
 	return droppedRetry || stoppedRound || slices.Contains(s.Killed, run.ID)
 }
 
-func (s subject) failure(run *api.Run) finding {
-	f := finding{since: run.FinishedAt, Condition: api.Condition{
+func (s subject) failure(run *api.Run) condition {
+	f := condition{since: run.FinishedAt, Condition: api.Condition{
 		Kind: api.ConditionFailing, Code: run.Outcome, Node: run.Node, RunID: run.ID, At: run.FinishedAt,
 		Detail: failureText(run.Node, cmp.Or(run.Cause, string(run.FailReason), run.Outcome)),
 		Advice: s.failureAdvice(run), Command: s.repeat(run),
@@ -51,7 +48,7 @@ func (s subject) failure(run *api.Run) finding {
 		return f
 	}
 	f.retryAhead = s.retryAhead(run)
-	f.tolerated = s.ToleratesFailures && !s.Blocked && !slices.Contains(s.overdueOn(run.Node), failuresLimit)
+	f.tolerated = s.Definition.SLA.MaxConsecutiveFailures > 0 && !s.Blocked && !slices.Contains(s.overdueOn(run.Node), FailuresLimit)
 	return f
 }
 
@@ -80,10 +77,10 @@ func (s subject) overdueOn(node string) []string {
 }
 
 // interrupted finds the runs whose node does not answer. Later runs do not end that.
-func (s subject) interrupted() (found []finding) {
+func (s subject) interrupted() (found []condition) {
 	for _, run := range s.Interrupted {
 		advice, command := s.Membership.ifGone(run.Node)
-		found = append(found, finding{since: run.StartedAt, loss: lossID(run.ID, run.Firing, run.Attempt), Condition: api.Condition{
+		found = append(found, condition{since: run.StartedAt, loss: lossID(run.ID, run.Firing, run.Attempt), Condition: api.Condition{
 			Kind: api.ConditionFailing, Code: api.CodeInterrupted, Node: run.Node, RunID: run.ID,
 			Detail: failureText(run.Node, "the node stopped answering during the run that began at "+instantText(run.StartedAt)),
 			Advice: advice, Command: command,
@@ -93,7 +90,7 @@ func (s subject) interrupted() (found []finding) {
 }
 
 // lostBefore finds the lost runs that a later run has just replaced as the result. They are worth a message anyway.
-func (s subject) lostBefore() (found []finding) {
+func (s subject) lostBefore() (found []condition) {
 	for _, run := range s.JustLost {
 		f := s.failure(&run)
 		f.hidden = true
@@ -110,7 +107,7 @@ func lossID(id string, firing api.Instant, attempt int) string {
 	return fmt.Sprint(firing.UnixMilli(), "/", attempt)
 }
 
-func (s subject) isApproval() bool { return s.Approval || s.Command == "" && !s.Remote }
+func (s subject) isApproval() bool { return s.Definition.Approval || s.Command == "" && !s.Remote }
 
 // repeat returns the command that repeats a failed run.
 func (s subject) repeat(run *api.Run) string {

@@ -1,22 +1,51 @@
 package health
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 var noon = api.At(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
 
-// judge judges the job j on node a, at noon.
-func judge(job api.Job, facts Facts) Verdict {
+// Facts lists the fields of a Policy, a Placement and Results that the tests of conditions set.
+type Facts struct {
+	PerHost, Chained, ToleratesFailures bool
+
+	Self, StateError, CutOff, Outvoted string
+	Alone, Pods, NoQuorum, Unmatched   bool
+	Runners                            []string
+	Places                             []Place
+	Pause                              *api.Pause
+
+	SwitchedOff      bool
+	Latest, JustLost []api.Run
+	Interrupted      []api.RunningRun
+	Misses           []Miss
+	Unaccounted      time.Time
+}
+
+// judge explains the facts about the job j at noon, by default on node a.
+func judge(job api.Job, f Facts) Verdict {
 	job.Name = "j"
 	job.Command = "true"
-	facts.Self = "a"
-	facts.Now = noon.Time
-	return Judge(&job, facts)
+	policy := &Policy{Definition: new(scheduler.Job), PerHost: f.PerHost, Chained: f.Chained}
+	if f.ToleratesFailures {
+		policy.Definition.SLA.MaxConsecutiveFailures = 3
+	}
+	placement := &Placement{
+		Self: cmp.Or(f.Self, "a"), StateError: f.StateError, CutOff: f.CutOff, Outvoted: f.Outvoted,
+		Alone: f.Alone, Pods: f.Pods, NoQuorum: f.NoQuorum, Unmatched: f.Unmatched, Runners: f.Runners, Places: f.Places, Pause: f.Pause,
+	}
+	results := &Results{
+		SwitchedOff: f.SwitchedOff, Latest: f.Latest, JustLost: f.JustLost, Interrupted: f.Interrupted, Misses: f.Misses,
+		Shared: FiringReport{Unaccounted: f.Unaccounted},
+	}
+	return explain(subject{&job, policy, placement, results, noon.Time})
 }
 
 func endedOn(node, outcome string) []api.Run {
@@ -49,7 +78,7 @@ func TestJudge(t *testing.T) {
 		"missed on one of its nodes": {api.Job{}, Facts{PerHost: true, Runners: both, Misses: missed}, "a, b | missed | yacron2 job run j -node b"},
 		"missed, and running again":  {api.Job{}, Facts{Runners: a, Misses: []Miss{{Rerun: true}}}, "a | missed | yacron2 job history j"},
 		"no record and no cause":     {api.Job{}, Facts{Runners: a, Unaccounted: noon.Time}, "a | overdue | yacron2 job run j"},
-		"no record on one node":      {api.Job{}, Facts{PerHost: true, Runners: both, Places: bSays(JobReport{Unaccounted: noon.Time})}, "a, b | overdue | yacron2 job run j -node b"},
+		"no record on one node":      {api.Job{}, Facts{PerHost: true, Runners: both, Places: bSays(JobReport{FiringReport: FiringReport{Unaccounted: noon.Time}})}, "a, b | overdue | yacron2 job run j -node b"},
 		"no node matches":            {api.Job{}, Facts{Unmatched: true, Unaccounted: noon.Time}, " | stopped | yacron2 members"},
 		"its only host is down":      {api.Job{}, Facts{Places: []Place{{Name: "b", Down: true}}}, " | stopped | yacron2 members"},
 		"a spare host is down":       {api.Job{}, Facts{Runners: a, Places: []Place{{Name: "a"}, {Name: "b", Down: true}}}, "a"},

@@ -6,7 +6,6 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // Host is a member of the cluster, or the single agent.
@@ -25,7 +24,7 @@ type Host struct {
 	Report       SelfReport
 }
 
-// Matches reports whether the host is known to be among the nodes of a job. perHost is as in Facts. A confined
+// Matches reports whether the host is known to be among the nodes of a job. perHost is as in Policy. A confined
 // worker must also pass scheduler.Job.RefusesConfined.
 func (h *Host) Matches(nodes election.Selector, perHost bool) bool {
 	if h.Worker && !perHost {
@@ -50,7 +49,7 @@ func AllDown(places []Place) bool {
 const HowToTag = "add the tag to cluster.tags of a node (for a confined worker, use yacron2 cluster tag)"
 
 // withoutHost finds a job that no host can take, even if it is not due yet.
-func (s subject) withoutHost() []finding {
+func (s subject) withoutHost() []condition {
 	c := api.Condition{Kind: api.ConditionStopped, Code: api.CodeNoNode, Advice: "For the cause", Command: members}
 	nodes := election.Selector(s.Nodes)
 	switch {
@@ -71,32 +70,32 @@ func (s subject) withoutHost() []finding {
 	default:
 		return nil
 	}
-	return []finding{{Condition: c}}
+	return []condition{{Condition: c}}
 }
 
 // hostsDown completes the condition of a job none of whose hosts answers.
-func (s subject) hostsDown(c api.Condition) []finding {
-	names := lists.Map(s.Places, func(p Place) string { return p.Name })
+func (s subject) hostsDown(c api.Condition) []condition {
+	names := s.PlaceNames()
 	c.Code = api.CodeHostDown
 	c.Detail = "only " + list(names) + " can run it, and there is no answer"
 	missing := slices.IndexFunc(s.Places, func(p Place) bool { return !p.Away })
 	switch {
 	case missing >= 0: // The problem of that host lists the job.
 		c.Node = names[missing]
-		return []finding{{Condition: c, covered: true}}
+		return []condition{{Condition: c, inhibited: true}}
 	case s.Host != "": // The job comes and goes with its host; see RemovedHost.
 		return nil
 	}
-	return []finding{{Condition: c}}
+	return []condition{{Condition: c}}
 }
 
 // unready finds the hosts that would get a firing, and say that they cannot start it.
-func (s subject) unready() (found []finding) {
+func (s subject) unready() (found []condition) {
 	for _, p := range s.Places {
 		if p.Lacks == "" || s.Pause != nil || !slices.Contains(s.unpausedRunners(), p.Name) {
 			continue
 		}
-		found = append(found, finding{Condition: api.Condition{
+		found = append(found, condition{Condition: api.Condition{
 			Kind: api.ConditionStopped, Code: api.CodeNotReady, Node: p.Name,
 			Detail: failureText(p.Name, p.Lacks), Advice: afterFix, Command: reload,
 		}})

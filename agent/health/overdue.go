@@ -69,13 +69,13 @@ func (v *Verdict) addOverdue() {
 	if s.Exempt {
 		return
 	}
-	v.addOverdueOn("", s.Outstanding)
+	v.addOverdueOn("", s.Shared.Outstanding)
 	for _, p := range s.Places {
 		v.addOverdueOn(p.Name, p.Outstanding)
 	}
 }
 
-// addOverdueOn reports an overdue job only once. If another rule has already found the cause, that finding is used, and
+// addOverdueOn reports an overdue job only once. If another rule has already found the cause, that condition is used, and
 // it is sent even if it would otherwise wait, for example for a retry.
 func (v *Verdict) addOverdueOn(node string, o *Outstanding) {
 	s := v.subject
@@ -88,13 +88,13 @@ func (v *Verdict) addOverdueOn(node string, o *Outstanding) {
 		detail += ": " + o.Cause
 	}
 
-	explains := func(f finding) bool { return !f.hidden && (node == "" || s.Alone || f.Node == "" || f.Node == node) }
-	i := slices.IndexFunc(v.findings, explains)
+	explains := func(f condition) bool { return !f.hidden && (node == "" || s.Alone || f.Node == "" || f.Node == node) }
+	i := slices.IndexFunc(v.conditions, explains)
 	if i < 0 {
 		v.add(s.noSuccess(node, o, detail))
 		return
 	}
-	known := &v.findings[i]
+	known := &v.conditions[i]
 	known.overdue = true
 	if known.isQuiet() {
 		known.retryAhead, known.tolerated, known.drained = false, false, false
@@ -102,9 +102,9 @@ func (v *Verdict) addOverdueOn(node string, o *Outstanding) {
 	}
 }
 
-func (s subject) noSuccess(node string, o *Outstanding, detail string) finding {
-	f := finding{since: api.At(o.Firing), overdue: true}
-	f.covered = s.NoQuorum && !s.PerHost // This node may lack the newest records.
+func (s subject) noSuccess(node string, o *Outstanding, detail string) condition {
+	f := condition{since: api.At(o.Firing), overdue: true}
+	f.inhibited = s.NoQuorum && !s.PerHost // This node may lack the newest records.
 	f.Condition = api.Condition{Kind: api.ConditionOverdue, Code: api.CodeNoSuccess, Node: node}
 	running := slices.IndexFunc(s.RunningOn, func(r api.RunningRun) bool { return node == "" || r.Node == node })
 	switch {
@@ -122,21 +122,6 @@ func (s subject) noSuccess(node string, o *Outstanding, detail string) finding {
 	}
 	f.Detail = failureText(f.Node, detail)
 	return f
-}
-
-// holdOverdue keeps the problem of an overdue job open while a pause, a failure or a miss has taken its place.
-func (l *List) holdOverdue(v Verdict) {
-	s := v.subject
-	if s.Pause != nil || len(s.PausedOn) > 0 {
-		for _, p := range s.Places {
-			l.Hold(api.ConditionOverdue, s.Name, s.scope(p.Name), api.CodeNoSuccess)
-		}
-	}
-	for _, f := range v.findings {
-		if !f.hidden && f.Code != api.CodeNoSuccess {
-			l.Hold(api.ConditionOverdue, s.Name, s.scope(f.Node), api.CodeNoSuccess)
-		}
-	}
 }
 
 // durationText formats a duration in whole seconds, without trailing units that are zero. Long durations are in days.

@@ -3,7 +3,6 @@ package health
 import (
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -26,7 +25,7 @@ type Problem struct {
 	Past bool `json:"-"`
 
 	// These decide which silences cover the problem of a job.
-	PerHost bool     `json:"-"` // as in Facts
+	PerHost bool     `json:"-"` // as in Policy
 	Hosts   []string `json:"-"` // several if the problems of different hosts have the same key
 }
 
@@ -41,13 +40,12 @@ type List struct {
 	Problems []Problem
 	// Partial is set while the node lacks records or a current view, so that any problem may be missing.
 	Partial bool
-	// Undecided has the keys, or their first parts, of problems that are neither seen nor known to be over.
-	Undecided map[string]bool
 
-	index      map[string]int        // of Problems, by key
-	jobs       map[string][]standing // by name
-	heldByJobs map[string]bool       // the rest of Undecided; see SetJobs
-	hosts      []Host                // see SetHosts
+	index         map[string]int         // of Problems, by key
+	jobs          map[string][]jobStatus // by name
+	unknown       map[string]bool        // the keys of the unknown checks
+	unknownOfJobs map[string]bool        // further keys; see SetJobs
+	hosts         []Host                 // see SetHosts
 }
 
 // Add appends problems. Of those with one key, it keeps the first that is not Quiet.
@@ -70,26 +68,27 @@ func (l *List) Add(problems ...Problem) {
 	}
 }
 
-// HoldJob keeps all problems of a job on a host undecided.
-func (l *List) HoldJob(job, host string) {
-	for _, kind := range []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue} {
-		l.Hold(kind, job, host)
+// AddChecks adds the problems of failing checks, and notes the unknown checks.
+func (l *List) AddChecks(checks ...Check) {
+	for _, check := range checks {
+		switch check.State {
+		case Failing:
+			l.Add(*check.Problem)
+		case Unknown:
+			if l.unknown == nil {
+				l.unknown = make(map[string]bool)
+			}
+			l.unknown[check.Key] = true
+		case Passing:
+		}
 	}
 }
 
-// Hold adds a key, or the first parts of keys, to Undecided.
-func (l *List) Hold(parts ...string) {
-	if l.Undecided == nil {
-		l.Undecided = make(map[string]bool)
-	}
-	l.Undecided[Key(parts...)] = true
-}
-
-// IsOver reports whether a problem that is not among Problems has certainly ended.
-func (l *List) IsOver(key string) bool {
+// IsResolved reports whether the check of a problem that is not among Problems is passing.
+func (l *List) IsResolved(key string) bool {
 	parts := strings.Split(key, keySeparator)
 	for i := range parts {
-		if prefix := Key(parts[:i+1]...); l.Undecided[prefix] || l.heldByJobs[prefix] {
+		if prefix := Key(parts[:i+1]...); l.unknown[prefix] || l.unknownOfJobs[prefix] {
 			return false
 		}
 	}
@@ -102,27 +101,6 @@ const keySeparator = "\t"
 // Key joins the parts of an api.OpenProblem.Key, the most general one first.
 func Key(parts ...string) string { return strings.Join(parts, keySeparator) }
 
-// JobProblems is the part of a List that follows from the verdict on one job.
-type JobProblems struct {
-	Open []Problem
-	// Transient is set if a finding can end or change without a new record of the job.
-	Transient bool
-
-	held     []string // for List.Undecided
-	standing standing
-}
-
-// Problems returns the verdict as problems.
-func (v Verdict) Problems() JobProblems {
-	var l List
-	l.addFindings(v)
-	isTransient := func(f finding) bool { return !f.isResult() || f.hidden || f.isQuiet() }
-	return JobProblems{
-		Open: l.Problems, Transient: slices.ContainsFunc(v.findings, isTransient) || v.subject.Misdated,
-		held: slices.Sorted(maps.Keys(l.Undecided)), standing: v.subject.standing(),
-	}
-}
-
 // boundedPart replaces a long part of a key with its hash. Another node may have chosen the part, and the key of a
 // problem becomes a key in history.db.
 func boundedPart(part string) string {
@@ -133,70 +111,23 @@ func boundedPart(part string) string {
 	return part
 }
 
-// AddJob adds the problems of a job.
-func (l *List) AddJob(job JobProblems) {
-	l.Add(job.Open...)
-	for _, key := range job.held {
-		l.Hold(key)
-	}
+// AddJob adds the checks of a job.
+func (l *List) AddJob(job JobChecks) {
+	l.AddChecks(job.Checks...)
 	if l.jobs == nil {
-		l.jobs = make(map[string][]standing)
+		l.jobs = make(map[string][]jobStatus)
 	}
-	l.jobs[job.standing.name] = append(l.jobs[job.standing.name], job.standing)
+	l.jobs[job.status.name] = append(l.jobs[job.status.name], job.status)
 }
 
 // SetJobs adds a list that was built with AddJob, without changing it. It is called once.
 func (l *List) SetJobs(jobs *List) {
 	l.Problems = append(l.Problems, jobs.Problems...)
-	l.jobs, l.heldByJobs = jobs.jobs, jobs.Undecided
+	l.jobs, l.unknownOfJobs = jobs.jobs, jobs.unknown
 }
 
-func (l *List) addFindings(v Verdict) {
-	s := v.subject
-	for _, f := range v.findings {
-		if f.covered || v.repeatsResult(&f) {
-			l.Hold(s.keyOf(&f))
-		} else {
-			l.Add(s.problemOf(&f))
-		}
-		if f.Kind == api.ConditionFailing && f.Code != api.CodeInterrupted && !f.hidden {
-			l.Hold(f.Kind, s.Name, s.scope(f.Node))               // earlier failures and losses end only with a success
-			l.Hold(api.ConditionStopped, s.Name, s.scope(f.Node)) // the failure may stand for what its host lacks
-		}
-	}
-	if !s.SwitchedOff {
-		l.holdUnknown(s)
-		l.holdOverdue(v)
-	}
-}
-
-// holdUnknown keeps those problems of a job undecided whose end this node could not see.
-func (l *List) holdUnknown(s subject) {
-	if s.LastRun == nil || s.Misdated { // the node may lack the records
-		l.Hold(api.ConditionFailing, s.Name, s.scope(s.Host))
-		l.Hold(api.ConditionMissed, s.Name, s.scope(s.Host))
-	}
-	for _, run := range s.RunningOn { // after a restart, it takes some time to find that its node is still silent
-		l.Hold(api.ConditionFailing, s.Name, s.scope(run.Node), lossID(run.ID, run.Firing, run.Attempt))
-	}
-	for _, p := range s.Places {
-		if p.Down && s.PerHost {
-			l.HoldJob(s.Name, p.Name)
-		}
-	}
-}
-
-// repeatsResult reports whether a finding only predicts the failure or the miss that another one already has.
-func (v Verdict) repeatsResult(f *finding) bool {
-	predicts := f.Code == api.CodeNoNode || f.Code == api.CodeHostDown || f.Code == api.CodeNotReady
-	return f.Kind == api.ConditionStopped && predicts && slices.ContainsFunc(v.findings, func(other finding) bool {
-		isSent := !other.hidden && !other.isQuiet()
-		return other.isResult() && isSent && other.Node == f.Node
-	})
-}
-
-// isResult reports whether a finding is about a run or a firing, so that waiting would not change it.
-func (f *finding) isResult() bool {
+// isResult reports whether a condition is about a run or a firing, so that waiting would not change it.
+func (f *condition) isResult() bool {
 	return f.Kind == api.ConditionFailing || f.Kind == api.ConditionMissed
 }
 
@@ -214,7 +145,7 @@ func (s subject) scope(node string) string {
 	return ""
 }
 
-func (s subject) keyOf(f *finding) string {
+func (s subject) keyOf(f *condition) string {
 	key := Key(f.Kind, s.Name, s.scope(f.Node))
 	switch {
 	case f.loss != "":
@@ -228,7 +159,7 @@ func (s subject) keyOf(f *finding) string {
 // interruptedGrace allows for an upgrade in place, and for a brief loss of the connection.
 const interruptedGrace = 30 * time.Second
 
-func (s subject) problemOf(f *finding) Problem {
+func (s subject) problemOf(f *condition) Problem {
 	p := Problem{HostJob: s.Host != "", Past: f.hidden, OpenProblem: api.OpenProblem{
 		Key: s.keyOf(f), Kind: f.Kind, Code: f.Code, Job: s.Name, Jobs: f.Blocks, Node: f.Node, Since: f.since,
 		Cause: f.Detail, RunID: f.RunID, Repair: s.repairOf(&f.Condition),

@@ -11,7 +11,7 @@ import (
 )
 
 func listOf(job api.Job, facts Facts) (l List) {
-	l.AddJob(judge(job, facts).Problems())
+	l.AddJob(judge(job, facts).Checks())
 	return l
 }
 
@@ -29,7 +29,7 @@ func TestWhichProblemsAreWorthAMessage(t *testing.T) {
 		"a retry is ahead":               {api.Job{}, Facts{Latest: retryIn(time.Minute)}, ""},
 		"the retry never came":           {api.Job{}, Facts{Latest: retryIn(-time.Hour)}, "failure 0s"},
 		"few failures":                   {api.Job{}, Facts{ToleratesFailures: true, Latest: failed}, ""},
-		"too many failures":              {api.Job{Overdue: []string{failuresLimit}}, Facts{ToleratesFailures: true, Latest: failed}, "failure 0s"},
+		"too many failures":              {api.Job{Overdue: []string{FailuresLimit}}, Facts{ToleratesFailures: true, Latest: failed}, "failure 0s"},
 		"missed while drained":           {api.Job{}, Facts{Misses: []Miss{{Drained: true}}}, ""},
 		"no node":                        {api.Job{}, Facts{Unmatched: true}, "no-node 5m0s"},
 		"no node, and missed for that":   {api.Job{}, Facts{Unmatched: true, Misses: []Miss{{Missed: api.Missed{Code: "no-node"}}}}, "no-node 0s"},
@@ -72,13 +72,13 @@ func TestOnlyASuccessEndsAResult(t *testing.T) {
 			key := listOf(api.Job{}, c.first).Problems[0].Key
 			then := listOf(api.Job{LastRun: &api.Run{}}, c.then)
 			isListed := slices.ContainsFunc(then.Problems, func(p Problem) bool { return p.Key == key })
-			if !isListed && then.IsOver(key) {
+			if !isListed && then.IsResolved(key) {
 				t.Error("it is over without a success")
 			}
-			if blind := listOf(api.Job{}, Facts{}); blind.IsOver(key) {
+			if blind := listOf(api.Job{}, Facts{}); blind.IsResolved(key) {
 				t.Error("it is over on a node without records")
 			}
-			if last := listOf(api.Job{LastRun: &api.Run{Outcome: api.OutcomeSuccess}}, Facts{}); !last.IsOver(key) {
+			if last := listOf(api.Job{LastRun: &api.Run{Outcome: api.OutcomeSuccess}}, Facts{}); !last.IsResolved(key) {
 				t.Error("it outlasts a success")
 			}
 		})
@@ -88,7 +88,7 @@ func TestOnlyASuccessEndsAResult(t *testing.T) {
 func TestLargeSelfReportSaysThatItIsCut(t *testing.T) {
 	whole := SelfReport{Jobs: make(map[string]JobReport)}
 	for i := range 1000 {
-		whole.Jobs[fmt.Sprint("job-", i)] = JobReport{Unaccounted: noon.Time}
+		whole.Jobs[fmt.Sprint("job-", i)] = JobReport{FiringReport: FiringReport{Unaccounted: noon.Time}}
 	}
 	short := whole.Within(2000, "a")
 	data, _ := json.Marshal(short)

@@ -22,7 +22,7 @@ type SelfReport struct {
 	// NoRemoteStart is set if web.remoteStart is off.
 	NoRemoteStart bool `json:"no_remote_start,omitempty"`
 
-	// Outdated is set by the reader if the node should have repeated its findings by now.
+	// Outdated is set by the reader if the node should have repeated its problems by now.
 	Outdated bool `json:"-"`
 }
 
@@ -32,24 +32,31 @@ type JobReport struct {
 	IsStep bool   `json:"-"`               // the job follows other jobs in a chain
 
 	// The rest is set only if each host decides its own firings.
-	StateError  string       `json:"state_error,omitempty"`
-	Unaccounted time.Time    `json:"unaccounted,omitzero"` // see Evidence.Unaccounted
-	HeldUntil   time.Time    `json:"held_until,omitzero"`  // as in Facts
-	Outstanding *Outstanding `json:"outstanding,omitempty"`
-	Overdue     []string     `json:"overdue,omitempty"` // as in api.Job
+	StateError string `json:"state_error,omitempty"`
+	FiringReport
+	Overdue []string `json:"overdue,omitempty"` // as in api.Job
 
 	IsOverdue bool `json:"-"` // by the health section of the reporting node
 
 	// These repeat records, because on other nodes those of many hosts can push them out.
 	Failed      *api.Run    `json:"failed,omitempty"`       // the newest run, if it failed, was lost or was killed at shutdown
-	FailedAgain bool        `json:"failed_again,omitempty"` // as in Facts
+	FailedAgain bool        `json:"failed_again,omitempty"` // as in Results
 	Missed      *api.Missed `json:"missed,omitempty"`       // the newest miss, unless a run has succeeded since
+}
+
+// FiringReport is the result of the rules about the firings that a node follows.
+type FiringReport struct {
+	Unaccounted time.Time    `json:"unaccounted,omitzero"` // a firing that has neither a record nor a reason to wait
+	HeldUntil   time.Time    `json:"held_until,omitzero"`  // see scheduler.Progress
+	Outstanding *Outstanding `json:"outstanding,omitempty"`
 }
 
 // IsZero reports whether there is nothing to say.
 func (r *JobReport) IsZero() bool {
-	return r.Lacks == "" && r.StateError == "" && r.Unaccounted.IsZero() && len(r.Overdue) == 0 && r.Failed == nil && r.Missed == nil &&
-		r.Outstanding == nil && r.HeldUntil.IsZero()
+	canStart := r.Lacks == "" && r.StateError == ""
+	hasRecords := r.Failed != nil || r.Missed != nil
+	isOnTime := len(r.Overdue) == 0 && r.FiringReport == FiringReport{}
+	return canStart && isOnTime && !hasRecords
 }
 
 // confinedGrace is the least Problem.Grace of a confined worker's trouble. It bounds the rate of messages.
@@ -58,12 +65,12 @@ const confinedGrace = time.Minute
 // maxCode is the length of the longest code of a confined worker's trouble.
 const maxCode = 64
 
-// Confine returns what counts of the report of a confined worker: findings about that node, and no tags. Readers
+// Confine returns what counts of the report of a confined worker: problems about that node, and no tags. Readers
 // must look up only the jobs that it gets.
 func (r *SelfReport) Confine(node string) SelfReport {
 	confined := SelfReport{Outdated: r.Outdated, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport, len(r.Jobs))}
-	for _, told := range r.Troubles {
-		if p, ok := ownTrouble(&told, node); ok {
+	for _, reported := range r.Troubles {
+		if p, ok := ownTrouble(&reported, node); ok {
 			confined.Troubles = append(confined.Troubles, p)
 		}
 	}
@@ -82,21 +89,21 @@ func (r *SelfReport) Confine(node string) SelfReport {
 }
 
 // ownTrouble rebuilds a problem from its key and its texts. ok is false unless the node can find it about itself.
-func ownTrouble(told *Problem, node string) (p Problem, ok bool) {
-	own := []string{api.KindTrouble, told.Code, node}
-	parts := strings.Split(told.Key, keySeparator)
+func ownTrouble(reported *Problem, node string) (p Problem, ok bool) {
+	own := []string{api.KindTrouble, reported.Code, node}
+	parts := strings.Split(reported.Key, keySeparator)
 	hasOwnKey := len(parts) >= len(own) && slices.Equal(parts[:len(own)], own)
-	onlyOthersFindIt := told.Code == api.CodeMemberMissing || told.Code == api.CodeMemberRemoved
-	if !hasOwnKey || onlyOthersFindIt || !election.Printable(told.Code, maxCode) {
+	onlyOthersFindIt := reported.Code == api.CodeMemberMissing || reported.Code == api.CodeMemberRemoved
+	if !hasOwnKey || onlyOthersFindIt || !election.Printable(reported.Code, maxCode) {
 		return p, false
 	}
 	subjects := parts[len(own):]
 	if len(subjects) > 0 {
 		subjects = []string{boundedPart(Key(subjects...))}
 	}
-	p = Trouble(told.Code, node, told.Cause, subjects...)
-	p.Repair = Repair(told.Code, node)
-	p.Grace = max(told.Grace, confinedGrace)
+	p = Trouble(reported.Code, node, reported.Cause, subjects...)
+	p.Repair = Repair(reported.Code, node)
+	p.Grace = max(reported.Grace, confinedGrace)
 	return p, true
 }
 
@@ -124,7 +131,7 @@ func MoreTroubles(node string) Problem {
 	return Trouble(codeMore, node, "The node has more problems than it can send to other nodes. Run `yacron2 status` on that node to see them all.")
 }
 
-// Outline identifies the findings without their texts and times. It is "" if there are none.
+// Outline identifies the problems without their texts and times. It is "" if there are none.
 func (r *SelfReport) Outline() string {
 	var outline strings.Builder
 	for _, p := range r.Troubles {

@@ -22,7 +22,7 @@ func (s Silences) CoverHost(node string) bool {
 	return node != "" && slices.ContainsFunc(s.Active, isOfHost)
 }
 
-// coverJob reports whether the problems of a job on a node are silenced. perHost is as in Facts.
+// coverJob reports whether the problems of a job on a node are silenced. perHost is as in Policy.
 func (s Silences) coverJob(job, node string, perHost bool) bool {
 	if perHost && s.CoverHost(node) {
 		return true
@@ -72,16 +72,16 @@ func (s Silences) HealthOf(v Verdict) *api.JobHealth {
 	job := v.subject
 	for i := range health.Conditions {
 		c := &health.Conditions[i]
-		isUncoveredPart := func(f finding) bool {
+		isUncoveredPart := func(f condition) bool {
 			isPart := !f.hidden && f.Kind == c.Kind && f.Code == c.Code
 			return isPart && !s.coverJob(job.Name, job.affectedHost(f.Node), job.PerHost)
 		}
-		c.Silenced = c.IsProblem() && !slices.ContainsFunc(v.findings, isUncoveredPart)
+		c.Silenced = c.IsProblem() && !slices.ContainsFunc(v.conditions, isUncoveredPart)
 	}
 	return health
 }
 
-// affectedHost returns the host whose silences apply to a finding that names a node or "".
+// affectedHost returns the host whose silences apply to a condition that names a node or "".
 func (s subject) affectedHost(node string) string {
 	if s.Alone { // A run may have been recorded under an earlier name of the host.
 		return s.Self

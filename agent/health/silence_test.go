@@ -26,12 +26,14 @@ func TestSilencesOfAJob(t *testing.T) {
 		"single agent with new name": {Facts{PerHost: true, Alone: true, Self: "b"}, []string{"a"}, []api.Silence{hostB}, []bool{true}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			verdict := Verdict{subject: subject{&api.Job{Name: "j"}, &tt.facts}}
+			verdict := judge(api.Job{}, tt.facts)
 			for _, node := range tt.failsOn {
-				verdict.findings = append(verdict.findings, finding{Condition: api.Condition{Kind: api.ConditionFailing, Node: node}})
+				verdict.conditions = append(verdict.conditions, condition{Condition: api.Condition{Kind: api.ConditionFailing, Node: node}})
 			}
 			silences := Silences{Active: tt.silences, Match: func(pattern, job string) bool { return pattern == job }}
-			problems := verdict.Problems().Open
+			var list List
+			list.AddJob(verdict.Checks())
+			problems := list.Problems
 			silences.Mark(problems)
 			if !slices.EqualFunc(problems, tt.want, func(p Problem, want bool) bool { return p.Silenced == want }) {
 				t.Errorf("problems %+v, want silenced: %v", problems, tt.want)

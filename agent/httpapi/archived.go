@@ -3,6 +3,7 @@ package httpapi
 import (
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
@@ -22,7 +23,7 @@ func (h *jobRoutes) archivedRuns(job scheduler.JobStatus, scope inspect.Runs) (r
 	records, _, _ := h.archive.Page(q, "", inspect.ShownRuns) // RecordsFrom covers a file that cannot be read
 	for _, r := range slices.Backward(records) {
 		if q.Node != "" || !h.ofOtherHost(r, scope.Node) {
-			runs = append(runs, inspect.APIRun(*r.Run))
+			runs = append(runs, apirecord.Run(*r.Run))
 		}
 	}
 	return runs

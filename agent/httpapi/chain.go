@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
@@ -83,7 +84,7 @@ func apiStep(s scheduler.Step) api.Step {
 	if s.Run != nil {
 		out.Node, out.StartedAt = s.Run.Node, api.At(s.Run.StartedAt)
 		if s.Run.Outcome != "" {
-			out.Run = new(inspect.APIRun(*s.Run))
+			out.Run = new(apirecord.Run(*s.Run))
 		}
 	}
 	return out

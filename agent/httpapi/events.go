@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/feed"
 	"github.com/yacron2/yacron2/agent/inspect"
@@ -61,10 +62,10 @@ func (e *Events) Observe(event scheduler.Event) {
 		out.Job = event.Job.Name
 	}
 	if event.Run != nil {
-		out.Run = new(inspect.APIRun(*event.Run))
+		out.Run = new(apirecord.Run(*event.Run))
 	}
 	if event.Missed != nil {
-		out.Missed = new(inspect.APIMissed(*event.Missed))
+		out.Missed = new(apirecord.Missed(*event.Missed))
 	}
 	e.publish(out)
 }
@@ -107,7 +108,7 @@ func (e *Events) PauseChanged(p history.Pause, over bool) {
 func remoteEvent(n *history.Entry) (api.Event, bool) {
 	switch r := n.Run; {
 	case n.Missed != nil:
-		m := inspect.APIMissed(*n.Missed)
+		m := apirecord.Missed(*n.Missed)
 		return api.Event{Kind: api.EventMissed, At: m.At, Node: n.Missed.Node, Job: n.Missed.Job, Missed: &m}, true
 	case r == nil, n.Dropped && n.Number == 0:
 		return api.Event{}, false
@@ -119,7 +120,7 @@ func remoteEvent(n *history.Entry) (api.Event, bool) {
 			Trigger: r.Trigger, Firing: api.At(r.Firing), Attempt: r.Attempt, By: r.By,
 		}
 		if r.Outcome != "" {
-			event.Kind, event.At, event.Run = api.EventRunFinished, api.At(r.FinishedAt), new(inspect.APIRun(*r))
+			event.Kind, event.At, event.Run = api.EventRunFinished, api.At(r.FinishedAt), new(apirecord.Run(*r))
 			event.RetryAt, event.Permanent = api.At(r.RetryAt), r.Outcome == history.Failure && r.RetryAt.IsZero()
 		}
 		return event, true

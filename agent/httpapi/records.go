@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/agent/audit/trail"
-	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -84,9 +84,9 @@ func withPeriod(q archive.Query) archive.Query {
 func apiRecord(r history.Record) api.RunRecord {
 	out := api.RunRecord{Job: r.Job(), Status: r.Status(), Time: api.At(r.Time())}
 	if r.Missed != nil {
-		out.Missed = new(inspect.APIClusterMissed(*r.Missed))
+		out.Missed = new(apirecord.ClusterMissed(*r.Missed))
 	} else {
-		out.Run = new(inspect.APIRun(*r.Run))
+		out.Run = new(apirecord.Run(*r.Run))
 	}
 	return out
 }

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/yacron2/yacron2/agent/inspect"
+	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -80,7 +80,7 @@ func apiTotal(t archive.Total) api.RunTotal {
 		out.MaxDuration = new(t.Max.Seconds())
 	}
 	if t.Newest != nil {
-		out.LastRun = new(inspect.APIRun(*t.Newest))
+		out.LastRun = new(apirecord.Run(*t.Newest))
 	}
 	return out
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
@@ -155,9 +156,9 @@ func (h *jobRoutes) skipNotes(status scheduler.JobStatus, at time.Time) []histor
 
 // addArchived adds the records of a firing that are no longer among the recent ones.
 func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error {
-	q, missed := archive.Query{Job: why.Name, Node: why.Host, From: at}, inspect.APIClusterMissed
+	q, missed := archive.Query{Job: why.Name, Node: why.Host, From: at}, apirecord.ClusterMissed
 	if !cluster {
-		q.Node, missed = why.Node, inspect.APIMissed
+		q.Node, missed = why.Node, apirecord.Missed
 	}
 	if h.isSingleAgent() {
 		q.Node = ""
@@ -167,7 +168,7 @@ func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error 
 	})
 	for _, r := range records {
 		if r.Run != nil {
-			why.Runs = append(why.Runs, inspect.APIRun(*r.Run))
+			why.Runs = append(why.Runs, apirecord.Run(*r.Run))
 		} else {
 			why.Missed = append(why.Missed, missed(*r.Missed))
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
@@ -57,12 +58,12 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		out.Parameters = append(out.Parameters, api.Parameter{Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values})
 	}
 	if recent := runs.Recent(j.Job.Name, shownHistory); len(recent) > 0 {
-		out.LastRun = new(APIRun(*recent[len(recent)-1]))
+		out.LastRun = new(apirecord.Run(*recent[len(recent)-1]))
 		if runs.brief {
 			recent = nil
 		}
 		out.History = lists.Map(recent, func(r *history.Run) api.HistoryEntry {
-			return api.HistoryEntry{Outcome: string(r.Outcome), Duration: duration(r)}
+			return api.HistoryEntry{Outcome: string(r.Outcome), Duration: apirecord.Duration(r)}
 		})
 	}
 	if elect {
@@ -127,54 +128,4 @@ func APIPause(p *history.Pause) *api.Pause {
 // APIAwaiting returns the instants of the rounds that wait for an approval.
 func APIAwaiting(rounds []scheduler.Awaited) []api.Instant {
 	return lists.Map(rounds, func(a scheduler.Awaited) api.Instant { return api.At(a.At) })
-}
-
-// duration returns how long a run took in seconds, nil if that is unknown.
-func duration(r *history.Run) *float64 {
-	if took, ok := r.Duration(); ok {
-		return new(took.Seconds())
-	}
-	return nil
-}
-
-// APIRun converts a finished run.
-func APIRun(r history.Run) api.Run {
-	out := api.Run{
-		Outcome:    string(r.Outcome),
-		ExitCode:   r.ExitCode,
-		StartedAt:  api.At(r.StartedAt),
-		FinishedAt: api.At(r.FinishedAt),
-		Duration:   duration(&r),
-		FailReason: api.NullString(r.FailReason),
-		Cause:      r.Cause(),
-		ID:         r.ID,
-		Firing:     api.At(r.Firing),
-		Trigger:    r.Trigger,
-		Attempt:    r.Attempt,
-		Node:       r.Node,
-		By:         r.By,
-		Notes:      r.Notes,
-		Version:    r.Version,
-
-		RetryAt:     api.At(r.RetryAt),
-		MaxRSSBytes: r.MaxRSS,
-		OutOfMemory: r.FailedOutOfMemory(),
-	}
-	out.OutputLines, _ = r.Printed()
-	if cpu := r.UserCPU + r.SystemCPU; cpu > 0 {
-		out.CPUSeconds = new(cpu.Seconds())
-	}
-	return out
-}
-
-// APIMissed converts a missed firing.
-func APIMissed(m history.Missed) api.Missed {
-	return api.Missed{Firing: api.At(m.Firing), At: api.At(m.At), Code: m.Code, Reason: m.Reason, First: api.At(m.First), Count: m.Count}
-}
-
-// APIClusterMissed is APIMissed with the node that recorded it.
-func APIClusterMissed(m history.Missed) api.Missed {
-	out := APIMissed(m)
-	out.Node = m.Node
-	return out
 }

@@ -9,9 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
-	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -24,7 +22,7 @@ const (
 	loadSettles = 15 * time.Second
 )
 
-// cache keeps the problems of each job until something happens to the job, or one of its deadlines passes.
+// cache keeps the problems of each job until something happens to the job, or its verdict can change by itself.
 type cache struct {
 	viewChanges atomic.Uint64
 
@@ -47,15 +45,15 @@ type setting struct {
 
 type cachedJob struct {
 	hostJob
-	problems health.JobProblems
-	until    time.Time // when the job must be judged again
+	checks health.JobChecks
+	next   time.Time // health.Verdict.Next
 }
 
 // ViewChanged tells the Inspector that the view of the cluster has changed.
 func (in *Inspector) ViewChanged() { in.cache.viewChanges.Add(1) }
 
 // cachedJobProblems returns the problems of the jobs of all hosts. The result must not be changed.
-func (s *survey) cachedJobProblems() *health.List {
+func (s *snapshot) cachedJobProblems() *health.List {
 	c := &s.cache
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -64,7 +62,7 @@ func (s *survey) cachedJobProblems() *health.List {
 	expired := time.Since(c.filled) >= cacheLife
 	if expired || changed[history.AllJobs] || setting.settling || !reflect.DeepEqual(setting, c.setting) {
 		c.setting, c.filled = setting, time.Now()
-		c.jobs = s.judgeAll()
+		c.jobs = s.evaluateAll()
 		c.all = listOf(c.jobs)
 		return c.all
 	}
@@ -72,12 +70,13 @@ func (s *survey) cachedJobProblems() *health.List {
 	differs := false
 	for i := range c.jobs {
 		old := &c.jobs[i]
-		if !changed[old.name] && s.now.Before(old.until) {
+		isCurrent := old.next.IsZero() || s.now.Before(old.next)
+		if isCurrent && !changed[old.name] {
 			continue
 		}
 		if status, ok := s.statusOf(old.hostJob); ok {
-			next := s.judgeOne(status)
-			differs = differs || !reflect.DeepEqual(next.problems, old.problems)
+			next := s.evaluateOne(status)
+			differs = differs || !reflect.DeepEqual(next.checks, old.checks)
 			*old = next
 		}
 	}
@@ -87,7 +86,7 @@ func (s *survey) cachedJobProblems() *health.List {
 	return c.all
 }
 
-func (s *survey) setting() setting {
+func (s *snapshot) setting() setting {
 	hosts := slices.Clone(s.hosts)
 	for i := range hosts {
 		hosts[i].LastSeen = time.Time{}
@@ -102,7 +101,7 @@ func (s *survey) setting() setting {
 }
 
 // withoutWaits returns a copy of a host's job reports in which each growing wait is reduced to whether it is too long.
-func (s *survey) withoutWaits(jobs map[string]health.JobReport) map[string]health.JobReport {
+func (s *snapshot) withoutWaits(jobs map[string]health.JobReport) map[string]health.JobReport {
 	jobs = maps.Clone(jobs)
 	for name, job := range jobs {
 		if job.Outstanding != nil {
@@ -114,7 +113,7 @@ func (s *survey) withoutWaits(jobs map[string]health.JobReport) map[string]healt
 	return jobs
 }
 
-func (s *survey) statusOf(job hostJob) (scheduler.JobStatus, bool) {
+func (s *snapshot) statusOf(job hostJob) (scheduler.JobStatus, bool) {
 	if job.host != "" {
 		return s.OnHost(job.host, job.name)
 	}
@@ -124,48 +123,23 @@ func (s *survey) statusOf(job hostJob) (scheduler.JobStatus, bool) {
 func listOf(jobs []cachedJob) *health.List {
 	list := new(health.List)
 	for i := range jobs {
-		list.AddJob(jobs[i].problems)
+		list.AddJob(jobs[i].checks)
 	}
 	return list
 }
 
-func (s *survey) judgeAll() []cachedJob {
-	return lists.Map(append(s.OfThisNode(), s.OfOtherHosts()...), s.judgeOne)
+func (s *snapshot) evaluateAll() []cachedJob {
+	return lists.Map(append(s.OfThisNode(), s.OfOtherHosts()...), s.evaluateOne)
 }
 
-func (s *survey) judgeOne(status scheduler.JobStatus) cachedJob {
-	s.graceRuns = false
-	job := s.briefJob(status)
-	problems := s.judge(&job, &status).Problems()
-	for i := range problems.Open {
-		if p := &problems.Open[i]; p.RunID != "" {
+func (s *snapshot) evaluateOne(status scheduler.JobStatus) cachedJob {
+	entry := s.briefJob(status)
+	verdict := s.evaluateJob(&entry, &status)
+	job := cachedJob{hostJob: hostJob{status.Host, status.Job.Name}, checks: verdict.Checks(), next: verdict.Next}
+	for _, check := range job.checks.Checks {
+		if p := check.Problem; p != nil && p.RunID != "" {
 			p.LastLines = s.LastErrors(p.Job, p.RunID)
 		}
 	}
-	entry := cachedJob{hostJob: hostJob{status.Host, status.Job.Name}, problems: problems}
-	mayBecomeOverdue := s.graceRuns && len(problems.Open) == 0
-	if isAtRest(&job, &status) && !problems.Transient && !mayBecomeOverdue {
-		entry.until = s.nextDeadline(&status)
-	}
-	return entry
-}
-
-// isAtRest reports whether a job has no work in progress and no sla, either of which can change its verdict at any time.
-func isAtRest(job *api.Job, status *scheduler.JobStatus) bool {
-	hasWork := job.Running || len(job.RunningOn) > 0 || status.Retries > 0 || status.OpenRounds > 0 || status.Owed != nil || status.Waiting != ""
-	return !hasWork && status.Job.SLA == scheduler.SLA{}
-}
-
-// nextDeadline returns when a job's next firing becomes due, or when its previous firing must have a record.
-func (s *survey) nextDeadline(status *scheduler.JobStatus) time.Time {
-	job, deadline := status.Job, s.now.Add(cacheLife)
-	for _, lag := range []time.Duration{status.Delay, status.Delay + job.StartingDeadline + health.RecordDelay} {
-		if firing := job.Schedule.Next(s.now.Add(-lag), job.Location); !firing.IsZero() {
-			deadline = timing.Earlier(deadline, firing.Add(lag))
-		}
-	}
-	if p := status.Pause; p != nil && !p.Until.IsZero() {
-		deadline = timing.Earlier(deadline, p.Until)
-	}
-	return deadline
+	return job
 }

@@ -2,8 +2,8 @@
 // view of the cluster, and it never starts or stops a job.
 //
 // The HTTP API, the metrics and onProblem share one [Inspector], so they all show the same verdict. Start with
-// [Inspector.Problems] in problems.go. It takes a survey of the cluster (survey.go), collects the facts about each job
-// (facts.go), and passes them to health.Judge. selfreport.go collects the facts that only this node can know. The files
+// [Inspector.Problems] in problems.go. It takes a snapshot of the cluster (snapshot.go), collects the timeline of each job
+// (timeline.go), and passes it to health.Evaluate. selfreport.go collects the facts that only this node can know. The files
 // api_*.go convert values to the types of package api, which are also the input of package health.
 package inspect
 
@@ -69,23 +69,23 @@ func New(c Config) *Inspector {
 
 // Describer returns a function that builds the API's entry for a job from this node's own records.
 func (in *Inspector) Describer() func(scheduler.JobStatus) api.Job {
-	s, runs := in.survey(), in.Runs(false)
+	s, runs := in.snapshot(), in.Runs(false)
 	return func(status scheduler.JobStatus) api.Job { return apiJob(status, s.now, s.elect, s.view, runs) }
 }
 
 // ClusterDescriber is like Describer, but the entries cover all nodes and include the verdict.
 func (in *Inspector) ClusterDescriber(ctx context.Context) func(scheduler.JobStatus) api.Job {
-	s := in.clusterSurvey(ctx)
+	s := in.clusterSnapshot(ctx)
 	silences := in.Silences()
 	return func(status scheduler.JobStatus) api.Job {
 		job := apiJob(status, s.now, s.elect, s.view, s.runs)
-		job.Health = silences.HealthOf(s.judge(&job, &status))
+		job.Health = silences.HealthOf(s.evaluateJob(&job, &status))
 		return job
 	}
 }
 
 // briefJob returns the entry of a job in the cluster, without the list of its recent results.
-func (s *survey) briefJob(status scheduler.JobStatus) api.Job {
+func (s *snapshot) briefJob(status scheduler.JobStatus) api.Job {
 	runs := s.runs
 	runs.brief = true
 	return apiJob(status, s.now, s.elect, s.view, runs)
@@ -93,12 +93,12 @@ func (s *survey) briefJob(status scheduler.JobStatus) api.Job {
 
 // Overview judges some jobs, and returns the entries of only those that have a condition.
 func (in *Inspector) Overview(ctx context.Context, jobs []scheduler.JobStatus) api.Overview {
-	s := in.clusterSurvey(ctx)
+	s := in.clusterSnapshot(ctx)
 	silences := in.Silences()
 	overview := api.Overview{Jobs: len(jobs)}
 	for _, status := range jobs {
 		job := s.briefJob(status)
-		job.Health = silences.HealthOf(s.judge(&job, &status))
+		job.Health = silences.HealthOf(s.evaluateJob(&job, &status))
 		if job.Running {
 			overview.Running++
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // findMembership describes the voters among the hosts.
-func (s *survey) findMembership() (m health.Membership) {
+func (s *snapshot) findMembership() (m health.Membership) {
 	cluster := s.local.Config().Cluster
 	if cluster == nil || s.view == nil || s.view.Lease() != nil {
 		return m
@@ -33,7 +33,7 @@ func (s *survey) findMembership() (m health.Membership) {
 
 // forwardsTo reports whether job commands that are given to this node can act on a host. For this node itself, it
 // reports whether the commands of other nodes can.
-func (s *survey) forwardsTo(name string) bool {
+func (s *snapshot) forwardsTo(name string) bool {
 	if s.view == nil || s.view.Lease() != nil {
 		return false
 	}
@@ -46,7 +46,7 @@ func (s *survey) forwardsTo(name string) bool {
 }
 
 // leaderJobs returns the names of the enabled jobs that need a majority.
-func (s *survey) leaderJobs() (names []string) {
+func (s *snapshot) leaderJobs() (names []string) {
 	for _, job := range s.local.Config().Jobs {
 		if job.ClusterPolicy == election.Leader && !job.SwitchedOff() {
 			names = append(names, job.Name)

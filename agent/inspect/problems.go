@@ -13,40 +13,40 @@ import (
 // Problems returns the current problems of all jobs and nodes. It reads the status of each job, and may wait for
 // another node for a second.
 func (in *Inspector) Problems(ctx context.Context) health.List {
-	s := in.clusterSurvey(ctx)
-	return s.problems(listOf(s.judgeAll()))
+	s := in.clusterSnapshot(ctx)
+	return s.problems(listOf(s.evaluateAll()))
 }
 
 // PolledProblems is Problems for callers that ask all the time. It judges only the jobs whose verdict may have changed.
 func (in *Inspector) PolledProblems(ctx context.Context) health.List {
-	s := in.clusterSurvey(ctx)
+	s := in.clusterSnapshot(ctx)
 	return s.problems(s.cachedJobProblems())
 }
 
-func (s *survey) problems(jobs *health.List) health.List {
+func (s *snapshot) problems(jobs *health.List) health.List {
 	list := s.troubles()
 	list.SetJobs(jobs)
 	s.addRemovedHosts(&list)
-	s.holdUnknown(&list)
+	s.addUnknown(&list)
 	s.Silences().Mark(list.Problems)
 	return list
 }
 
 // Troubles returns the problems of the cluster and its nodes, without judging any job.
 func (in *Inspector) Troubles(ctx context.Context) health.List {
-	list := in.clusterSurvey(ctx).troubles()
+	list := in.clusterSnapshot(ctx).troubles()
 	in.Silences().Mark(list.Problems)
 	return list
 }
 
-// holdUnknown keeps the problems undecided whose end this node could not see at present.
-func (s *survey) holdUnknown(list *health.List) {
+// addUnknown marks the checks as unknown for which this node cannot collect the input at present.
+func (s *snapshot) addUnknown(list *health.List) {
 	if s.justStarted() {
-		list.Hold(api.ConditionOverdue)
-		list.Hold(api.KindTrouble, api.CodeMemberMissing)
+		list.AddChecks(health.UnknownCheck(api.ConditionOverdue))
+		list.AddChecks(health.UnknownCheck(api.KindTrouble, api.CodeMemberMissing))
 	}
 	if !s.knowsMembers() {
-		list.Hold(api.ConditionStopped)
+		list.AddChecks(health.UnknownCheck(api.ConditionStopped))
 	}
 	if s.view == nil || s.view.Lease() == nil {
 		return
@@ -57,16 +57,16 @@ func (s *survey) holdUnknown(list *health.List) {
 			continue
 		}
 		for _, job := range s.local.Config().Jobs {
-			list.HoldJob(job.Name, node)
+			list.AddChecks(health.UnknownOnHost(job.Name, node)...)
 		}
 		for _, known := range s.cfg.History.HostJobs() {
-			list.HoldJob(known.Job, node)
+			list.AddChecks(health.UnknownOnHost(known.Job, node)...)
 		}
 	}
 }
 
 // troubles returns the problems of the cluster and of its nodes.
-func (s *survey) troubles() health.List {
+func (s *snapshot) troubles() health.List {
 	list := s.local.Cluster.Problems()
 	if m := s.membership(); m.MajorityLost() {
 		list.ExplainLostMajority(m, s.leaderJobs())
@@ -79,7 +79,7 @@ func (s *survey) troubles() health.List {
 			p.Node = host.Name
 			p.SelfReported = true
 			if host.Down {
-				list.Hold(p.Key)
+				list.AddChecks(health.UnknownCheck(p.Key))
 			} else {
 				list.Add(p)
 			}
@@ -97,7 +97,7 @@ func (s *survey) troubles() health.List {
 	return list
 }
 
-func (s *survey) addMissingHosts(list *health.List) {
+func (s *snapshot) addMissingHosts(list *health.List) {
 	if !slices.ContainsFunc(s.hosts, func(h health.Host) bool { return h.Down && !h.Away }) {
 		return
 	}
@@ -115,7 +115,7 @@ func (s *survey) addMissingHosts(list *health.List) {
 const removalListed = hostjobs.KeptAfterRemoval
 
 // addRemovedHosts adds the workers with jobs of their own that the voters have recently removed.
-func (s *survey) addRemovedHosts(list *health.List) {
+func (s *snapshot) addRemovedHosts(list *health.List) {
 	removed := make(map[string]api.Instant)
 	for _, a := range s.cfg.Actions.Recent(s.now.Add(-removalListed)) {
 		if a.Action == api.ActionExpire {
@@ -141,7 +141,7 @@ func (s *survey) addRemovedHosts(list *health.List) {
 }
 
 // jobsOfMissingHosts returns, for each host that is down, the jobs that no other one takes over.
-func (s *survey) jobsOfMissingHosts() map[string][]string {
+func (s *snapshot) jobsOfMissingHosts() map[string][]string {
 	jobs := make(map[string][]string)
 	for _, status := range s.allJobs() {
 		places := s.placesOf(status.Job, status.Host)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -97,10 +98,10 @@ func (c Runs) Recent(job string, n int) []*history.Run {
 // Recorded returns the finished runs and the missed firings of a job.
 func (c Runs) Recorded(job string) ([]api.Run, []api.Missed) {
 	if c.Cluster {
-		runs := lists.Map(c.Recent(job, ShownRuns), func(r *history.Run) api.Run { return APIRun(*r) })
-		return runs, lists.Map(c.ClusterMissed(job, ShownMissed), APIClusterMissed)
+		runs := lists.Map(c.Recent(job, ShownRuns), func(r *history.Run) api.Run { return apirecord.Run(*r) })
+		return runs, lists.Map(c.ClusterMissed(job, ShownMissed), apirecord.ClusterMissed)
 	}
-	return lists.Map(c.Runs(job), APIRun), lists.Map(c.Missed(job, ShownMissed), APIMissed)
+	return lists.Map(c.Runs(job), apirecord.Run), lists.Map(c.Missed(job, ShownMissed), apirecord.Missed)
 }
 
 // RunningOn returns the active runs of a job on all nodes; nil with node scope.
@@ -208,15 +209,10 @@ func (c Runs) PausedOn(job string, view *election.View) (pauses []api.Pause) {
 	return pauses
 }
 
-// endsFailureOn reports whether a later run ends a failure on a node. It also does if no agent has that name any more,
-// as after a new host name. With gossip, leftOut decides that.
-func (c Runs) endsFailureOn(node string, later *history.Run, view *election.View) bool {
-	switch {
-	case node == later.Node:
-		return true
-	case c.alone:
-		return slices.ContainsFunc(c.Runs(later.Job), func(own history.Run) bool { return own.ID == later.ID })
-	case node == c.Node || view == nil || view.Lease() == nil:
+// hasDeparted reports whether no agent on a lease backend has a node name any more, as after a new host name. With
+// gossip, leftOut decides that.
+func (c Runs) hasDeparted(view *election.View, node string) bool {
+	if node == c.Node || view == nil || view.Lease() == nil {
 		return false
 	}
 	lease := view.Lease()

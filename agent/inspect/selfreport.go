@@ -10,11 +10,12 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // SelfReport returns what the other nodes must learn from this one.
 func (in *Inspector) SelfReport() health.SelfReport {
-	s := in.survey()
+	s := in.snapshot()
 	report := health.SelfReport{Troubles: in.ownTroubles(), Jobs: make(map[string]health.JobReport)}
 	if s.view != nil {
 		report.Tags = s.view.State().Tags
@@ -29,7 +30,7 @@ func (in *Inspector) SelfReport() health.SelfReport {
 		own := health.JobReport{Lacks: s.lacks(job)}
 		if s.perHost(job) {
 			if status, ok := in.cfg.Dispatcher.Job(job.Name); ok {
-				own = s.jobReport(&status)
+				own = s.jobReport(&status, s.firings(job))
 			}
 		}
 		if !own.IsZero() {
@@ -41,7 +42,7 @@ func (in *Inspector) SelfReport() health.SelfReport {
 }
 
 // lacks says why this machine cannot start a job; "" if nothing is known to be missing.
-func (s *survey) lacks(job *scheduler.Job) string {
+func (s *snapshot) lacks(job *scheduler.Job) string {
 	mayBePrepared := len(job.After) > 0 // an earlier step may create its program or its directory
 	if job.DisabledReason != "" || mayBePrepared {
 		return job.DisabledReason
@@ -53,7 +54,7 @@ func (s *survey) lacks(job *scheduler.Job) string {
 }
 
 // lackBeforeFirstRun is "" for a job that has run. Its result counts then, because a file may exist only when it is due.
-func (s *survey) lackBeforeFirstRun(job *scheduler.Job) string {
+func (s *snapshot) lackBeforeFirstRun(job *scheduler.Job) string {
 	lack := s.cfg.Preflight(job.Name)
 	if lack == "" {
 		return ""
@@ -68,55 +69,45 @@ func (s *survey) lackBeforeFirstRun(job *scheduler.Job) string {
 	return lack
 }
 
-// jobReport returns what this node knows about its own copy of a job.
-func (s *survey) jobReport(status *scheduler.JobStatus) health.JobReport {
-	report := health.JobReport{Lacks: s.lacks(status.Job)}
-	if !s.perHost(status.Job) {
+// jobReport evaluates the timeline of a job on this host. firings is nil if the caller evaluates the firings itself.
+func (s *snapshot) jobReport(status *scheduler.JobStatus, firings *health.Firings) health.JobReport {
+	job := status.Job
+	report := health.JobReport{Lacks: s.lacks(job)}
+	if !s.perHost(job) {
 		return report
 	}
 	report.StateError = status.StateError
-	progress := s.cfg.Dispatcher.Progress(status.Job.Name)
-	report.Unaccounted = s.evidence(status, progress).Unaccounted()
-	report.HeldUntil = s.heldUntil(status.Job, progress)
-	report.Outstanding = s.outstanding(status, progress, []string{s.runs.Node})
-	report.IsOverdue = report.Outstanding.IsOverdue(s.local.Config().Health.MinGrace) && !s.isExempt(status.Job)
-	if status.Job.Local { // other nodes keep its records and its summary apart from those of other hosts
+	if !job.Local { // Otherwise the job's summary has the limits.
+		report.Overdue = status.Late
+	}
+	repeatsRecords := s.mustRepeatRecords(status)
+	if firings == nil && !repeatsRecords {
 		return report
 	}
-	report.Overdue = status.Late
-	lastSucceeded := status.LastRun == nil || succeeded(status.LastRun) && !status.LastRun.IsBackfill()
-	if s.runs.alone || lastSucceeded && len(s.cfg.History.Missed(status.Job.Name, 1)) == 0 {
-		return report
+
+	self := s.runs.Node
+	t := health.Timeline{
+		Entry: &api.Job{Name: job.Name}, Status: status, Firings: firings,
+		Placement: health.Placement{Self: self, Alone: s.runs.alone, Places: []health.Place{{Name: self, JobReport: report}}},
 	}
-	own := s.ownResults(status)
-	for _, run := range own.Latest {
-		if report.Failed == nil && (run.Outcome != api.OutcomeCancelled || slices.Contains(own.Killed, run.ID)) {
-			report.Failed = &api.Run{
-				ID: run.ID, Node: run.Node, Outcome: run.Outcome, Cause: run.Cause, Attempt: run.Attempt,
-				Firing: run.Firing, FinishedAt: run.FinishedAt, RetryAt: run.RetryAt,
-			}
-		}
+	if repeatsRecords {
+		records := s.runs
+		records.History = s.cfg.History.Host(self)
+		t.Entry.RunningOn = records.RunningOn(job.Name)
+		s.addRecords(&t, records, true)
 	}
-	report.FailedAgain = len(own.FailedAgain) > 0
-	if len(own.Misses) > 0 {
-		report.Missed = &own.Misses[0].Missed
-	}
-	return report
+	return s.evaluate(t).Report()
 }
 
-// ownResults returns the facts that follow from this node's runs and misses of a job that each host runs.
-func (s *survey) ownResults(status *scheduler.JobStatus) *health.Facts {
-	records := s.runs
-	records.History = s.cfg.History.Host(records.Node)
-	own := results{
-		survey: s, definition: status.Job, job: &api.Job{Name: status.Job.Name},
-		facts:   &health.Facts{PerHost: true, Chained: status.Chained},
-		records: records,
+// mustRepeatRecords reports whether this host may have a failure or a miss that other nodes have dropped to make room for
+// the records of other hosts. The records of a Local job have their own room.
+func (s *snapshot) mustRepeatRecords(status *scheduler.JobStatus) bool {
+	if s.runs.alone || status.Job.Local {
+		return false
 	}
-	own.recent = s.pastRuns(records, status.Job, own.facts)
-	own.addRuns()
-	own.addMisses()
-	return own.facts
+	last := status.LastRun
+	lastSucceeded := last == nil || last.Outcome == history.Success && !last.IsBackfill()
+	return !lastSucceeded || len(s.cfg.History.Missed(status.Job.Name, 1)) > 0
 }
 
 // ownTroubles returns the problems that only this node can see.

@@ -35,7 +35,7 @@ func APISilence(s history.Silence) api.Silence {
 
 // KnowsHost reports whether a name is that of a member, or of a drained node that is expected to return.
 func (in *Inspector) KnowsHost(name string) bool {
-	s := in.survey()
+	s := in.snapshot()
 	isDrained := s.view != nil && s.view.Drained(name)
 	return isDrained || slices.ContainsFunc(s.findHosts(), func(h health.Host) bool { return h.Name == name })
 }

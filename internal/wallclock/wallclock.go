@@ -123,15 +123,44 @@ func (c *Clock) LastSet() time.Time {
 func (c *Clock) Adjust(t time.Time) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	current := c.current()
+	c.pin(current, t)
+	return current.Adjust(t)
+}
+
+// Corrections returns the steps of the clock as a plain value. timestamps must pass the recorded times that will be
+// converted to its argument. It is called only if the clock has been set.
+func (c *Clock) Corrections(timestamps func(note func(...time.Time))) Corrections {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	current := c.current()
+	if len(c.eras) == 1 {
+		return Corrections{lastSet: current.lastSet}
+	}
+	copied := current
+	copied.eras, copied.pinned = slices.Clone(c.eras), make(map[int64]time.Duration)
+	timestamps(func(times ...time.Time) {
+		for _, t := range times {
+			c.pin(current, t)
+			if offset, ok := c.pinned[t.UnixNano()]; ok {
+				copied.pinned[t.UnixNano()] = offset
+			}
+		}
+	})
+	return copied
+}
+
+// current reads the clock, and returns corrections that are valid while mu is held.
+func (c *Clock) current() Corrections {
 	now := c.read()
-	if len(c.eras) == 1 || t.IsZero() {
-		return t
+	return Corrections{now: now, lastSet: c.eras[len(c.eras)-1].first, eras: c.eras, pinned: c.pinned}
+}
+
+// pin remembers the era of a timestamp that is in the future after a step back. mu is held.
+func (c *Clock) pin(current Corrections, t time.Time) {
+	if current.isAhead(t) && current.pastEraOf(t) != nil && len(c.pinned) < maxPinned {
+		c.pinned[t.UnixNano()] = current.offsetOf(t)
 	}
-	shift := c.eras[len(c.eras)-1].offset - c.offsetOf(t, now)
-	if shift.Abs() < minStep {
-		return t
-	}
-	return t.Add(shift)
 }
 
 // NoteForeign tells the Clock that a past timestamp comes from another machine. Setting this clock back may have brought
@@ -139,63 +168,9 @@ func (c *Clock) Adjust(t time.Time) time.Time {
 func (c *Clock) NoteForeign(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := c.read()
+	current := c.current()
 	present := c.eras[len(c.eras)-1]
-	if len(c.eras) > 1 && t.Before(present.first) && len(c.pinned) < maxPinned && c.offsetOf(t, now) > present.offset {
+	if len(c.eras) > 1 && t.Before(present.first) && len(c.pinned) < maxPinned && current.offsetOf(t) > present.offset {
 		c.pinned[t.UnixNano()] = present.offset
 	}
-}
-
-// offsetOf returns the offset of the era that a timestamp comes from. mu is held.
-func (c *Clock) offsetOf(t, now time.Time) time.Duration {
-	if offset, ok := c.pinned[t.UnixNano()]; ok {
-		return offset
-	}
-	past, present := c.eras[:len(c.eras)-1], c.eras[len(c.eras)-1]
-	ahead := t.After(now.Add(minStep))
-	if !ahead && !t.Before(present.first) {
-		return present.offset
-	}
-	for _, e := range slices.Backward(past) {
-		if t.Before(e.first) || t.After(e.last) {
-			continue
-		}
-		if ahead && len(c.pinned) < maxPinned {
-			c.pinned[t.UnixNano()] = e.offset
-		}
-		return e.offset
-	}
-	if t.Before(past[0].first) {
-		// The event happened before this process started. Either setting may be the correct one.
-		return min(past[0].offset, present.offset)
-	}
-	return present.offset
-}
-
-// NextDue returns the first firing after a past event, and when that firing became or becomes due by the present setting
-// of the clock. next returns the firing after an instant, or zero if there is none. Firings that the clock has jumped over
-// do not count.
-func (c *Clock) NextDue(event time.Time, next func(time.Time) time.Time) (firing, due time.Time) {
-	firing = next(event)
-	shift := c.Adjust(event).Sub(event)
-	if shift == 0 || firing.IsZero() {
-		return firing, firing
-	}
-	if due = firing.Add(shift); !due.After(c.LastSet()) {
-		return firing, due
-	}
-	firing = next(c.LastSet())
-	return firing, firing
-}
-
-// Latest returns the timestamp of the most recent of some past events. It ignores misdated timestamps, and returns zero
-// if no other is left.
-func (c *Clock) Latest(now time.Time, events ...time.Time) (latest time.Time) {
-	var latestAdjusted time.Time
-	for _, t := range events {
-		if adjusted := c.Adjust(t); adjusted.After(latestAdjusted) && !Misdated(adjusted, now) {
-			latest, latestAdjusted = t, adjusted
-		}
-	}
-	return latest
 }

@@ -76,7 +76,8 @@ func TestNextDue(t *testing.T) {
 			event := c.Now()
 			<-time.After(beforeStep)
 			set(day)
-			if _, due := c.NextDue(event, hourly); c.Now().Sub(due) != want {
+			corrections := c.Corrections(func(note func(...time.Time)) { note(event) })
+			if _, due := corrections.NextDue(event, hourly); c.Now().Sub(due) != want {
 				t.Errorf("with a step after %s, the firing has been due for %s, want %s", beforeStep, c.Now().Sub(due), want)
 			}
 		})

@@ -2,7 +2,6 @@ package trail
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -51,9 +50,4 @@ func (d Drains) replay(node string) (periods []history.Span, since time.Time) {
 		}
 	}
 	return periods, since
-}
-
-// Covers reports whether an instant is in one of the Periods of a node.
-func (d Drains) Covers(node string, at time.Time) bool {
-	return slices.ContainsFunc(d.Periods(node), func(p history.Span) bool { return !at.Before(p.First) && at.Before(p.Last) })
 }

@@ -1,4 +1,4 @@
-package alarm
+package health
 
 import (
 	"fmt"
@@ -9,9 +9,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// failuresCheck is the name of the only check whose limit is not a time.
-const failuresCheck = "maxConsecutiveFailures"
-
 // result is how a run has ended after its retries.
 type result struct {
 	at     time.Time
@@ -19,12 +16,8 @@ type result struct {
 }
 
 // resultsOf returns the results of runs. Cancelled runs and attempts that are retried have none.
-func resultsOf(runs []history.Run) (results []result) {
-	refs := make([]*history.Run, len(runs))
-	for i := range runs {
-		refs[i] = &runs[i]
-	}
-	for _, r := range history.LatestLast(refs) {
+func resultsOf(runs []*history.Run) (results []result) {
+	for _, r := range history.LatestLast(slices.Clone(runs)) {
 		droppedRetry := r.Attempt > 1 && r.StartedAt.IsZero() // so the failure before it is final
 		if !isRetried(r, runs) && (r.Outcome != history.Cancelled || droppedRetry) {
 			results = append(results, result{r.FinishedAt, r.Outcome != history.Success})
@@ -34,25 +27,25 @@ func resultsOf(runs []history.Run) (results []result) {
 }
 
 // isRetried reports whether another attempt follows a run. A node that records its own run as lost does not know that.
-func isRetried(r *history.Run, runs []history.Run) bool {
+func isRetried(r *history.Run, runs []*history.Run) bool {
 	if !r.RetryAt.IsZero() {
 		return true
 	}
-	isRetry := func(next history.Run) bool {
+	isRetry := func(next *history.Run) bool {
 		return next.Firing.Equal(r.Firing) && next.Repeat.Equal(r.Repeat) && next.Attempt > r.Attempt
 	}
 	return r.Outcome == history.Lost && !r.Firing.IsZero() && slices.ContainsFunc(runs, isRetry)
 }
 
 // keepsFailing checks for too many failed runs in a row. A pause is no recovery, so it changes nothing.
-func (s *state) keepsFailing(_ time.Duration, r history.Alarm, _ time.Time) (history.Alarm, *problem) {
-	r.Failures, r.Since = streak(s.results, r.Failures, r.Since)
-	limit := s.job.SLA.MaxConsecutiveFailures
-	if r.Failures <= limit || switchedOff(s.job) {
+func (s *limitEvaluator) keepsFailing(_ time.Duration, r history.Alarm) (history.Alarm, *Breach) {
+	r.Failures, r.Since = streak(s.outcomes, r.Failures, r.Since)
+	limit := s.Definition.SLA.MaxConsecutiveFailures
+	if r.Failures <= limit || s.Definition.SwitchedOff() {
 		return r, nil
 	}
-	return r, &problem{id: r.Since.UTC().Format(time.RFC3339Nano), run: s.failure,
-		reason: fmt.Sprintf("%d runs in a row have failed; %s allows %d", r.Failures, failuresCheck, limit)}
+	return r, &Breach{ProblemID: r.Since.UTC().Format(time.RFC3339Nano), RunID: s.failureID,
+		Reason: fmt.Sprintf("%d runs in a row have failed; %s allows %d", r.Failures, FailuresLimit, limit)}
 }
 
 // streak returns the number of failures since the last success, and the end of the newest. The history drops old

@@ -1,11 +1,3 @@
-// Package health decides whether jobs and nodes are healthy. All functions are pure; package inspect gathers the facts.
-//
-// Start with [Judge], which turns the [Facts] about a job into a [Verdict]. It first looks for known causes, such as a
-// failed run or a missing host. It then applies a rule that needs no cause: a job that has not succeeded in time is
-// overdue (overdue.go).
-//
-// The commands and the dashboard show [Verdict.Health]. [Verdict.Problems] turns the same verdict into the problems that
-// /problems, the metrics and onProblem report. Problems of nodes are called troubles (trouble.go).
 package health
 
 import (
@@ -13,37 +5,38 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
 )
 
-// codeDisabled is the api.Missed.Code of a job that a machine cannot run.
-const codeDisabled = "disabled"
-
-// subject is the job that is judged.
+// subject is a job with everything that is known about it.
 type subject struct {
 	*api.Job
-	*Facts
+	*Policy
+	*Placement
+	*Results
+	Now time.Time
 }
 
-// finding is what a rule has found on one host, or about the job as a whole.
-type finding struct {
+// condition is what a rule has found on one host, or about the job as a whole.
+type condition struct {
 	api.Condition
 	since api.Instant
 	loss  string // see lossID
 
-	hidden  bool // it does not describe the job's present state, so it is not among the conditions
-	covered bool // another problem stands for it
-	overdue bool // the job has not succeeded within its grace period
+	hidden    bool // it does not describe the job's present state, so it is not among the conditions
+	inhibited bool // another problem already reports the cause
+	overdue   bool // the job has not succeeded within its grace period
 
 	retryAhead, tolerated, drained bool // as in api.OpenProblem
 }
 
-// isQuiet reports whether the finding should not trigger a notification yet.
-func (f *finding) isQuiet() bool { return f.retryAhead || f.tolerated || f.drained }
+// isQuiet reports whether the condition should not trigger a notification yet.
+func (f *condition) isQuiet() bool { return f.retryAhead || f.tolerated || f.drained }
 
 // rules find what is wrong with a job, the worst first.
-var rules = []func(subject) []finding{
+var rules = []func(subject) []condition{
 	subject.withoutState, subject.cutOff, subject.outvoted, subject.withoutHost, subject.unready, subject.heldByClock,
 	subject.failing, subject.interrupted, subject.lostBefore, subject.missed,
 	subject.stranded, subject.overdue, subject.unaccounted,
@@ -52,21 +45,15 @@ var rules = []func(subject) []finding{
 // remarks find the conditions that are no problems. Each returns nil if it has nothing to say.
 var remarks = []func(subject) *api.Condition{subject.awaitingApproval, subject.paused, subject.pausedOnNodes}
 
-// Verdict is the judgement of one job.
-type Verdict struct {
-	subject  subject
-	findings []finding
-}
-
-// Judge examines a job, whose entry has cluster scope.
-func Judge(job *api.Job, facts Facts) Verdict {
-	v := Verdict{subject: subject{job, &facts}}
-	if facts.SwitchedOff {
+// explain turns the placement and the results of a job into conditions.
+func explain(s subject) Verdict {
+	v := Verdict{subject: s}
+	if s.SwitchedOff {
 		return v
 	}
 	for _, rule := range rules {
 		for _, f := range rule(v.subject) {
-			if f.Code == api.CodeUnaccounted && v.stoppedOn(f.Node) { // that finding has the cause
+			if f.Code == api.CodeUnaccounted && v.stoppedOn(f.Node) { // that condition has the cause
 				continue
 			}
 			v.add(f)
@@ -76,19 +63,19 @@ func Judge(job *api.Job, facts Facts) Verdict {
 	return v
 }
 
-// add completes a finding and appends it.
-func (v *Verdict) add(f finding) {
+// add completes a condition and appends it.
+func (v *Verdict) add(f condition) {
 	f.Condition = v.subject.onHost(f.Condition)
 	blocksSteps := f.Kind != api.ConditionOverdue || f.Code == api.CodeNoSuccess
 	if blocksSteps && v.subject.Steps != nil {
 		f.Blocks = v.subject.Steps()
 	}
-	v.findings = append(v.findings, f)
+	v.conditions = append(v.conditions, f)
 }
 
-// stoppedOn reports whether a finding keeps the job from running on a node.
+// stoppedOn reports whether a condition keeps the job from running on a node.
 func (v Verdict) stoppedOn(node string) bool {
-	return slices.ContainsFunc(v.findings, func(f finding) bool {
+	return slices.ContainsFunc(v.conditions, func(f condition) bool {
 		return f.Kind == api.ConditionStopped && (!v.subject.PerHost || f.Node == "" || f.Node == node)
 	})
 }
@@ -99,7 +86,7 @@ func (v Verdict) Health() *api.JobHealth {
 	if s.SwitchedOff {
 		return &api.JobHealth{}
 	}
-	health := &api.JobHealth{Conditions: v.conditions(), Withheld: s.Withheld}
+	health := &api.JobHealth{Conditions: v.merged(), Withheld: s.Withheld}
 	for _, remark := range remarks {
 		if c := remark(s); c != nil {
 			health.Conditions = append(health.Conditions, s.onHost(*c))
@@ -111,10 +98,10 @@ func (v Verdict) Health() *api.JobHealth {
 	return health
 }
 
-// conditions returns the first finding of each kind and code, with the names of the other hosts that have one.
-func (v Verdict) conditions() (conditions []api.Condition) {
+// merged returns the first condition of each kind and code, with the names of the other hosts that have one.
+func (v Verdict) merged() (conditions []api.Condition) {
 	others := make(map[int][]string)
-	for _, f := range v.findings {
+	for _, f := range v.conditions {
 		i := slices.IndexFunc(conditions, func(c api.Condition) bool { return c.Kind == f.Kind && c.Code == f.Code })
 		switch {
 		case f.hidden:
@@ -131,12 +118,12 @@ func (v Verdict) conditions() (conditions []api.Condition) {
 	return conditions
 }
 
-// stopped returns the finding of a job that will not run.
-func stopped(code, node, detail, advice, command string) finding {
-	return finding{Condition: api.Condition{Kind: api.ConditionStopped, Code: code, Node: node, Detail: detail, Advice: advice, Command: command}}
+// stopped returns the condition of a job that will not run.
+func stopped(code, node, detail, advice, command string) condition {
+	return condition{Condition: api.Condition{Kind: api.ConditionStopped, Code: code, Node: node, Detail: detail, Advice: advice, Command: command}}
 }
 
-func (s subject) withoutState() (found []finding) {
+func (s subject) withoutState() (found []condition) {
 	if s.StateError != "" {
 		found = append(found, stopped(api.CodeState, "", s.StateError, afterFix, reload))
 	}
@@ -148,24 +135,24 @@ func (s subject) withoutState() (found []finding) {
 	return found
 }
 
-func (s subject) cutOff() []finding {
+func (s subject) cutOff() []condition {
 	if s.CutOff == "" {
 		return nil
 	}
-	return []finding{stopped(api.CodeCutOff, "", "it does not run here: "+s.CutOff, "For the cause", members)}
+	return []condition{stopped(api.CodeCutOff, "", "it does not run here: "+s.CutOff, "For the cause", members)}
 }
 
-func (s subject) outvoted() []finding {
+func (s subject) outvoted() []condition {
 	if s.Outvoted == "" {
 		return nil
 	}
 	f := stopped(api.CodeOutvoted, "", s.Outvoted, "Give all nodes the same jobs, then on each", reload)
-	f.covered = true // by the trouble that the jobs differ
-	return []finding{f}
+	f.inhibited = true // by the trouble that the jobs differ
+	return []condition{f}
 }
 
 // stranded finds a job that waits for a run on a node that does not answer.
-func (s subject) stranded() []finding {
+func (s subject) stranded() []condition {
 	if len(s.WaitsFor) == 0 {
 		return nil
 	}
@@ -174,14 +161,14 @@ func (s subject) stranded() []finding {
 		detail = "exceeded its " + list(s.Overdue) + "; " + detail
 	}
 	advice, command := s.Membership.ifGone(s.WaitsFor[0])
-	return []finding{{covered: len(s.Interrupted) > 0, Condition: api.Condition{
+	return []condition{{inhibited: len(s.Interrupted) > 0, Condition: api.Condition{
 		Kind: api.ConditionOverdue, Code: api.CodeStranded, Node: s.WaitsFor[0], Detail: detail,
 		Advice: advice, Command: command,
 	}}}
 }
 
 // overdue finds the exceeded limits of the job's sla.
-func (s subject) overdue() (found []finding) {
+func (s subject) overdue() (found []condition) {
 	switch {
 	case len(s.WaitsFor) > 0: // stranded has the cause
 	case s.onSeveralHosts():
@@ -203,14 +190,14 @@ func (s subject) onSeveralHosts() bool {
 	return s.PerHost && s.Host == "" && len(s.Places) > 0 && !s.Alone
 }
 
-func (s subject) beyond(limits []string, node string) finding {
-	f := finding{Condition: api.Condition{Kind: api.ConditionOverdue, Code: api.CodeSLA, Node: node, Detail: "beyond its " + list(limits)}}
-	f.covered = slices.Equal(limits, []string{failuresLimit}) || AllDown(s.Places)
+func (s subject) beyond(limits []string, node string) condition {
+	f := condition{Condition: api.Condition{Kind: api.ConditionOverdue, Code: api.CodeSLA, Node: node, Detail: "beyond its " + list(limits)}}
+	f.inhibited = slices.Equal(limits, []string{FailuresLimit}) || AllDown(s.Places)
 	switch {
-	case slices.Contains(limits, "maxRuntime"):
+	case slices.Contains(limits, runtimeLimit):
 		f.Advice = "If the run hangs"
 		f.Command = s.cancelOn(node)
-	case len(s.After) > 0 || slices.Contains(limits, "maxChainRuntime"):
+	case len(s.After) > 0 || slices.Contains(limits, chainLimit):
 		f.Advice = "To see what the round is waiting for"
 		f.Command = commandLine("chain show", s.Name)
 	default:

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/hostjobs"
@@ -16,8 +15,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// survey has the facts that are the same for all jobs, as they are at one instant.
-type survey struct {
+// snapshot has the facts that are the same for all jobs, as they are at one instant.
+type snapshot struct {
 	*Inspector
 	now     time.Time
 	view    *election.View // may be nil
@@ -29,40 +28,41 @@ type survey struct {
 
 	viewChanges  uint64 // read before view, so that the cache misses no change
 	clockOffsets []election.ClockOffset
-	// graceRuns is set when a job is judged that has a due firing without a result.
-	graceRuns bool
 
 	// Only jobs with problems need these.
-	drains     func() trail.Drains
+	drains     func() map[string]health.Drains
 	membership func() health.Membership
 	followers  func() map[hostJob][]string
 }
 
-// survey asks no other node.
-func (in *Inspector) survey() *survey {
-	s := &survey{
+// snapshot asks no other node.
+func (in *Inspector) snapshot() *snapshot {
+	s := &snapshot{
 		viewChanges: in.cache.viewChanges.Load(),
 		Inspector:   in, now: in.clock.Now(), view: in.local.View(), elect: in.local.Elects(), cutOff: in.local.CutOff(),
-		runs:   in.Runs(true),
-		drains: sync.OnceValue(in.cfg.Actions.Drains),
+		runs: in.Runs(true),
 	}
 	s.clockOffsets = s.view.ClockOffsets()
+	s.drains = sync.OnceValue(s.findDrains)
 	s.membership = sync.OnceValue(s.findMembership)
 	s.followers = sync.OnceValue(s.findFollowers)
 	return s
 }
 
-// clusterSurvey adds the other nodes to a survey. It may wait for one of them for a second.
-func (in *Inspector) clusterSurvey(ctx context.Context) *survey {
-	s := in.survey()
+// clusterSnapshot adds the other nodes to a snapshot. It may wait for one of them for a second.
+func (in *Inspector) clusterSnapshot(ctx context.Context) *snapshot {
+	s := in.snapshot()
 	s.hosts = s.findHosts()
 	s.dispute = in.disputes.current(ctx)
 	return s
 }
 
+// justStarted reports whether the agent has had too little time to tell that a record or a heartbeat is missing.
+func (s *snapshot) justStarted() bool { return time.Since(s.started) < health.RecordDelay }
+
 // Members returns all nodes that could run a job, this node first. It returns nil if some are not known.
 func (in *Inspector) Members() []health.Host {
-	s := in.survey()
+	s := in.snapshot()
 	s.hosts = s.findHosts()
 	if !s.knowsMembers() {
 		return nil
@@ -71,7 +71,7 @@ func (in *Inspector) Members() []health.Host {
 }
 
 // knowsMembers reports whether hosts has all nodes that could run a job.
-func (s *survey) knowsMembers() bool {
+func (s *snapshot) knowsMembers() bool {
 	switch {
 	case s.runs.alone:
 		return true
@@ -83,7 +83,7 @@ func (s *survey) knowsMembers() bool {
 	return !slices.ContainsFunc(s.hosts, func(h health.Host) bool { return h.TagsUnknown })
 }
 
-func (s *survey) findHosts() []health.Host {
+func (s *snapshot) findHosts() []health.Host {
 	self := health.Host{Name: s.runs.Node}
 	if s.view == nil {
 		return []health.Host{self}
@@ -112,7 +112,7 @@ func (s *survey) findHosts() []health.Host {
 	return append([]health.Host{self}, others...)
 }
 
-func (s *survey) gossipHosts() (hosts []health.Host) {
+func (s *snapshot) gossipHosts() (hosts []health.Host) {
 	names := make(map[string]string) // by address
 	for _, m := range s.local.Members.Status().Members {
 		names[m.Address] = m.Name
@@ -136,7 +136,7 @@ func (s *survey) gossipHosts() (hosts []health.Host) {
 }
 
 // mustReach reports whether the silence of a node means anything. Workers need no connections to each other.
-func (s *survey) mustReach(worker bool) bool { return !worker || !s.view.Worker() }
+func (s *snapshot) mustReach(worker bool) bool { return !worker || !s.view.Worker() }
 
 // leaseHosts leaves out the nodes that have stopped cleanly, because a lease backend has no list of members.
 func leaseHosts(lease *election.Lease) (hosts []health.Host) {
@@ -152,12 +152,12 @@ func leaseHosts(lease *election.Lease) (hosts []health.Host) {
 }
 
 // perHost reports whether each host of a job decides its own firings.
-func (s *survey) perHost(job *scheduler.Job) bool {
+func (s *snapshot) perHost(job *scheduler.Job) bool {
 	return !s.elect || job.ClusterPolicy == election.EveryNode
 }
 
 // placesOf returns the hosts on which a job may run, with what the other ones say about it. owner is JobStatus.Host.
-func (s *survey) placesOf(job *scheduler.Job, owner string) (places []health.Place) {
+func (s *snapshot) placesOf(job *scheduler.Job, owner string) (places []health.Place) {
 	if owner == "" && !job.Excluded {
 		places = append(places, health.Place{Name: s.runs.Node})
 	}
@@ -183,13 +183,13 @@ func (s *survey) placesOf(job *scheduler.Job, owner string) (places []health.Pla
 type hostJob struct{ host, name string }
 
 // allJobs returns the definitions of the jobs of all hosts. It does not read their states.
-func (s *survey) allJobs() []scheduler.JobStatus {
+func (s *snapshot) allJobs() []scheduler.JobStatus {
 	own := lists.Map(s.local.Config().Jobs, func(j *scheduler.Job) scheduler.JobStatus { return scheduler.JobStatus{Job: j} })
 	return append(own, s.OfOtherHosts()...)
 }
 
 // findFollowers returns the steps that directly need the success of each job.
-func (s *survey) findFollowers() map[hostJob][]string {
+func (s *snapshot) findFollowers() map[hostJob][]string {
 	followers := make(map[hostJob][]string)
 	for _, step := range s.allJobs() {
 		if step.Job.TriggerRule == scheduler.AllDone || step.Job.SwitchedOff() {
@@ -207,7 +207,7 @@ func (s *survey) findFollowers() map[hostJob][]string {
 const shownSteps = 20
 
 // stepsAfter returns the nearest steps that need the success of a job.
-func (s *survey) stepsAfter(job *scheduler.JobStatus) []string {
+func (s *snapshot) stepsAfter(job *scheduler.JobStatus) []string {
 	found := []string{job.Job.Name}
 	for i := 0; i < len(found); i++ {
 		for _, step := range s.followers()[hostJob{job.Host, found[i]}] {

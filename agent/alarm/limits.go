@@ -1,0 +1,171 @@
+package alarm
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+// Package health decides whether a job is within the limits of its sla. This file collects the input, stores the
+// resulting state, and sends onLate.
+
+// watched is a job with limits.
+type watched struct {
+	job      *scheduler.Job
+	timesSum uint64        // job.TimesSum
+	splay    time.Duration // on the node whose runs are checked
+	shared   bool          // one node of the cluster runs each firing
+	elect    bool          // as in Settings
+
+	state    health.LimitState
+	version  [4]uint64 // of the runs that state includes
+	clockSet time.Time // when the clock had last been set at that time; zero if the runs have not been read
+
+	added  bool      // by a reload, and not evaluated since
+	loaded time.Time // when a reload added the job; zero if it was there from the start
+	edited bool      // a reload has changed its limits or its schedule, and it was not evaluated since
+
+	late   map[string]bool   // by the name of the limit
+	counts map[string]uint64 // how many problems this node has reported, by the name of the limit
+}
+
+// evaluateLimits checks a job's runs on node, or on all nodes if node is "". mu is held.
+func (w *Watcher) evaluateLimits(j *watched, node string, now time.Time) []health.LimitCheck {
+	name, store := j.job.Name, w.cfg.Store
+	if j.added {
+		j.added, j.loaded = false, now
+	}
+	limits := &health.Limits{Records: make(map[string]history.Alarm)}
+	// The runs in progress are read first, so that a run that ends now is in one of the lists.
+	if node == "" {
+		limits.Running = store.Running(name)
+	} else {
+		limits.Running = store.Host(node).Running(name)
+	}
+	limits.Reachable = slices.ContainsFunc(limits.Running, func(r history.Run) bool { return node != "" || w.cfg.Reaches(r.Node) })
+	if version, clockSet := store.RunsVersion(name), w.cfg.Clock.LastSet(); version != j.version || !clockSet.Equal(j.clockSet) {
+		j.version, j.clockSet = version, clockSet
+		limits.Ended, limits.HasNewRuns = w.endedRuns(name, node), true
+	}
+	if j.job.SLA.MaxChainRuntime > 0 {
+		limits.Round, limits.RoundCause = w.cfg.Unfinished(name)
+	}
+	if pause, ok := store.Pause(name); ok {
+		limits.Pause = &pause
+	}
+	for _, limit := range health.LimitsOf(j.job) {
+		limits.Records[limit] = store.Alarms.Get(name, limit, node)
+	}
+	return w.checksOf(j, limits, now)
+}
+
+// checksOf evaluates the limits of a job, and keeps the resulting state. mu is held.
+func (w *Watcher) checksOf(j *watched, limits *health.Limits, now time.Time) []health.LimitCheck {
+	limits.TimesSum = j.timesSum
+	limits.Loaded = j.loaded
+	limits.State = j.state
+	timeline := health.Timeline{Limits: limits}
+	timeline.Clock = w.cfg.Clock.Corrections(timeline.Timestamps)
+	verdict := health.Evaluate(health.Policy{Definition: j.job, Splay: j.splay}, timeline, now)
+	j.state = verdict.LimitState
+	return verdict.Limits
+}
+
+// endedRuns returns the recent runs of a job on this node, or on all nodes if node is "".
+func (w *Watcher) endedRuns(job, node string) []*history.Run {
+	limit := history.DefaultLimits().RunsPerJob
+	if node == "" {
+		return w.cfg.Store.ClusterRunRefs(job, limit)
+	}
+	// A run that has a different node name and is not inferred is from an earlier name of this node.
+	return slices.DeleteFunc(w.cfg.Store.RecentRunRefs(job, limit), func(r *history.Run) bool { return r.Node != node && r.Inferred })
+}
+
+// problem is a condition that must be reported.
+type problem struct {
+	id string // the same on all nodes, and for as long as the problem lasts
+}
+
+// problemOf returns the problem of a failing check, or nil.
+func problemOf(c *health.LimitCheck) *problem {
+	if c.State != health.Failing {
+		return nil
+	}
+	return &problem{id: c.ProblemID}
+}
+
+// applyCheck stores the result of a check. It returns the functions that report a new or resolved problem. mu is held.
+func (w *Watcher) applyCheck(j *watched, c *health.LimitCheck, node string, reports bool, now time.Time) []func() {
+	before, current := c.Before, problemOf(c)
+	j.late[c.Name] = current != nil
+	w.observe(before, current != nil)
+	// The majority leaves the recovery to a drifted node that reported the problem.
+	recovers := w.role.Drifted && before.By == w.cfg.Process && current == nil
+	if !reports && !recovers {
+		return nil
+	}
+	after, notify := w.transition(c.After, current, now)
+	inMinority := j.shared && !w.role.Majority // The node may lack the latest runs.
+	if !notify {
+		isStale := !before.At.IsZero() && now.Sub(before.At) >= health.RecordRefresh
+		if (after != before || isStale) && !inMinority {
+			w.cfg.Store.Alarms.Set(after)
+		}
+		return nil
+	}
+	if !after.Resolved && !before.Open() {
+		j.counts[c.Name]++
+	}
+	late := report.Alarm{Check: c.Name, Limit: c.Limit, LastSuccess: j.state.LastSuccess, Observed: c.Observed, Run: c.RunID}
+	if j.elect {
+		late.Node = node
+	}
+	reason := c.Reason
+	if current == nil && j.edited && !j.state.IsSuspended() {
+		reason = "its limits or its schedule were changed, and it is within them now"
+	}
+	if inMinority {
+		reason += "; this node sees no majority, so runs on unreachable nodes are unknown"
+	}
+	return w.send(j.job, after, late, reason)
+}
+
+func instant(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// Check is the status of one limit of a job.
+type Check struct {
+	Name     string // maxTimeSinceSuccess, lateAfter, maxRuntime, maxChainRuntime or maxConsecutiveFailures
+	Late     bool   // the limit is passed, as far as this node knows
+	Problems uint64 // that this process has reported
+}
+
+// Late returns the limits that a job has exceeded, as far as this node knows.
+func (w *Watcher) Late(job string) (names []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if j := w.byName[job]; j != nil {
+		for _, name := range health.LimitsOf(j.job) {
+			if j.late[name] {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+// Checks returns the limits of all jobs that have any, by the name of the job.
+func (w *Watcher) Checks() map[string][]Check {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	all := make(map[string][]Check, len(w.jobs))
+	for _, j := range w.jobs {
+		for _, name := range health.LimitsOf(j.job) {
+			all[j.job.Name] = append(all[j.job.Name], Check{name, j.late[name], j.counts[name]})
+		}
+	}
+	return all
+}

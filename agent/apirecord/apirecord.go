@@ -1,0 +1,57 @@
+// Package apirecord converts the records of the history to the types of package api.
+package apirecord
+
+import (
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Duration returns how long a run took in seconds, nil if that is unknown.
+func Duration(r *history.Run) *float64 {
+	if took, ok := r.Duration(); ok {
+		return new(took.Seconds())
+	}
+	return nil
+}
+
+// Run converts a finished run.
+func Run(r history.Run) api.Run {
+	out := api.Run{
+		Outcome:    string(r.Outcome),
+		ExitCode:   r.ExitCode,
+		StartedAt:  api.At(r.StartedAt),
+		FinishedAt: api.At(r.FinishedAt),
+		Duration:   Duration(&r),
+		FailReason: api.NullString(r.FailReason),
+		Cause:      r.Cause(),
+		ID:         r.ID,
+		Firing:     api.At(r.Firing),
+		Trigger:    r.Trigger,
+		Attempt:    r.Attempt,
+		Node:       r.Node,
+		By:         r.By,
+		Notes:      r.Notes,
+		Version:    r.Version,
+
+		RetryAt:     api.At(r.RetryAt),
+		MaxRSSBytes: r.MaxRSS,
+		OutOfMemory: r.FailedOutOfMemory(),
+	}
+	out.OutputLines, _ = r.Printed()
+	if cpu := r.UserCPU + r.SystemCPU; cpu > 0 {
+		out.CPUSeconds = new(cpu.Seconds())
+	}
+	return out
+}
+
+// Missed converts a missed firing.
+func Missed(m history.Missed) api.Missed {
+	return api.Missed{Firing: api.At(m.Firing), At: api.At(m.At), Code: m.Code, Reason: m.Reason, First: api.At(m.First), Count: m.Count}
+}
+
+// ClusterMissed is Missed with the node that recorded it.
+func ClusterMissed(m history.Missed) api.Missed {
+	out := Missed(m)
+	out.Node = m.Node
+	return out
+}

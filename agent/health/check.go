@@ -1,0 +1,116 @@
+package health
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// State is the state of a check.
+type State int
+
+// The states.
+const (
+	Passing State = iota
+	Failing
+	// Unknown means that this node cannot tell, or that a different problem inhibits the check. The check then neither
+	// opens a problem nor resolves one.
+	Unknown
+)
+
+// Check is the state of one possible problem. A check that is not listed is passing.
+type Check struct {
+	// Key is the key of the problem. An unknown check may have only the first parts of a key, and then applies to all
+	// problems whose keys begin with these parts.
+	Key     string
+	State   State
+	Problem *Problem // set if the check is failing
+}
+
+// UnknownCheck returns an unknown check, given its key or the first parts of keys.
+func UnknownCheck(parts ...string) Check { return Check{Key: Key(parts...), State: Unknown} }
+
+// UnknownOnHost returns unknown checks for all problems of a job on a host.
+func UnknownOnHost(job, host string) (checks []Check) {
+	for _, kind := range []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue} {
+		checks = append(checks, UnknownCheck(kind, job, host))
+	}
+	return checks
+}
+
+// JobChecks is the part of a List that follows from the verdict on one job.
+type JobChecks struct {
+	Checks []Check
+	status jobStatus
+}
+
+// Checks returns the checks of the job that are failing or unknown.
+func (v Verdict) Checks() JobChecks {
+	s := v.subject
+	var checks []Check
+	for i := range v.conditions {
+		c := &v.conditions[i]
+		checks = append(checks, v.checkOf(c))
+		checks = append(checks, s.inhibitedBy(c)...)
+	}
+	if !s.SwitchedOff {
+		checks = append(checks, s.undecidable()...)
+	}
+	return JobChecks{Checks: checks, status: s.status()}
+}
+
+func (v Verdict) checkOf(c *condition) Check {
+	if c.inhibited || v.repeatsResult(c) {
+		return UnknownCheck(v.subject.keyOf(c))
+	}
+	problem := v.subject.problemOf(c)
+	return Check{Key: problem.Key, State: Failing, Problem: &problem}
+}
+
+// repeatsResult reports whether a condition only predicts the failure or the miss that another condition reports.
+func (v Verdict) repeatsResult(c *condition) bool {
+	predicts := c.Code == api.CodeNoNode || c.Code == api.CodeHostDown || c.Code == api.CodeNotReady
+	return c.Kind == api.ConditionStopped && predicts && slices.ContainsFunc(v.conditions, func(other condition) bool {
+		isSent := !other.hidden && !other.isQuiet()
+		return other.isResult() && isSent && other.Node == c.Node
+	})
+}
+
+// unknown returns an unknown check for the job's problems of one kind on a node.
+func (s subject) unknown(kind, node string, rest ...string) Check {
+	return UnknownCheck(append([]string{kind, s.Name, s.scope(node)}, rest...)...)
+}
+
+// inhibitedBy returns the checks whose place a condition has taken.
+func (s subject) inhibitedBy(c *condition) (checks []Check) {
+	if c.hidden || c.Code == api.CodeNoSuccess {
+		return nil
+	}
+	if c.Kind == api.ConditionFailing && c.Code != api.CodeInterrupted {
+		checks = append(checks,
+			s.unknown(api.ConditionFailing, c.Node), // Earlier failures and losses end only with a success.
+			s.unknown(api.ConditionStopped, c.Node), // The failure may be caused by something that the host lacks.
+		)
+	}
+	return append(checks, s.unknown(api.ConditionOverdue, c.Node, api.CodeNoSuccess))
+}
+
+// undecidable returns the checks whose problems could still exist without this node seeing them.
+func (s subject) undecidable() (checks []Check) {
+	if s.LastRun == nil || s.Misdated { // The node may lack the records.
+		checks = append(checks, s.unknown(api.ConditionFailing, s.Host), s.unknown(api.ConditionMissed, s.Host))
+	}
+	for _, run := range s.RunningOn { // After a restart, it takes some time to find that the run's node is still silent.
+		checks = append(checks, s.unknown(api.ConditionFailing, run.Node, lossID(run.ID, run.Firing, run.Attempt)))
+	}
+	isPaused := s.Pause != nil || len(s.PausedOn) > 0
+	for _, p := range s.Places {
+		if p.Down && s.PerHost {
+			checks = append(checks, UnknownOnHost(s.Name, p.Name)...)
+		}
+		if isPaused {
+			checks = append(checks, s.unknown(api.ConditionOverdue, p.Name, api.CodeNoSuccess))
+		}
+	}
+	return checks
+}

@@ -1,0 +1,18 @@
+// Package health decides whether jobs and nodes are healthy. It uses no clock, lock, goroutine or I/O.
+//
+// Start with [Evaluate]. It takes a job's [Policy], its [Timeline] and the time, and returns a [Verdict] with the job's
+// checks. Package inspect collects the timelines, and the transcripts in testdata specify the rules.
+//
+//	results.go, service.go         which failed runs and missed firings still count
+//	deadline.go, suspensions.go    whether the job has succeeded in time
+//	unaccounted.go                 whether a firing has no record
+//	sla*.go                        the limits of the job's sla
+//	verdict.go                     the conditions that follow, with their causes and advice
+//	check.go                       which problems are open, resolved or unknown
+//
+// The commands and the dashboard show [Verdict.Health]. /problems, the metrics and onProblem report the failing checks of
+// the same verdict. Problems of nodes have the kind "trouble" (trouble.go).
+//
+// A host that decides its own firings evaluates its own timeline, and sends the result to the other nodes as a
+// [JobReport]. The reports are part of the timeline from which each node evaluates the job as a whole.
+package health

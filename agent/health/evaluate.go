@@ -1,0 +1,185 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// Verdict is the result of Evaluate. Checks returns its checks, and Health describes it for users.
+type Verdict struct {
+	// Needs is set if the timeline lacks something that a rule requires. The caller must add it, and evaluate again.
+	Needs Need
+	// Next is the earliest time at which the verdict can change without a new record or a change of the cluster. It is zero
+	// if the verdict cannot change by itself.
+	Next time.Time
+
+	// Limits has a check for each limit of the job's sla, and LimitState is the input for the next evaluation.
+	Limits     []LimitCheck
+	LimitState LimitState
+
+	subject    subject
+	conditions []condition
+}
+
+// Need names a part of a timeline that is collected on request.
+type Need int
+
+// The needs.
+const (
+	NeedsNothing        Need = iota
+	NeedsDetails             // Timeline.Details
+	NeedsLongestSuccess      // Details.LongestSuccess
+)
+
+// Evaluate decides the health of a job. It changes none of its arguments, and equal arguments give equal verdicts.
+func Evaluate(policy Policy, timeline Timeline, now time.Time) Verdict {
+	e := &evaluator{Policy: policy, Timeline: timeline, now: now}
+	var v Verdict
+	if timeline.Entry != nil {
+		e.evaluateResults()
+		e.evaluateFirings()
+		if e.needs != NeedsNothing {
+			return Verdict{Needs: e.needs}
+		}
+		e.results.SwitchedOff = e.Definition.SwitchedOff() && !e.isDisabledByHost()
+		v = explain(subject{e.Entry, &e.Policy, &e.Placement, &e.results, now})
+		e.wakeForSchedule()
+	}
+	if timeline.Limits != nil {
+		v.Limits, v.LimitState = e.evaluateLimits()
+	}
+	v.Next = e.next
+	if e.canChangeAtAnyTime(v.conditions) {
+		v.Next = now
+	}
+	return v
+}
+
+// evaluator holds the working data of one call of Evaluate.
+type evaluator struct {
+	Policy
+	Timeline
+	now time.Time
+
+	results Results
+	needs   Need
+	next    time.Time
+	// isPastGrace is set if only the Details or health.minGrace can keep the job from being overdue.
+	isPastGrace bool
+}
+
+// evaluateFirings applies the rules about the firings that this node follows.
+func (e *evaluator) evaluateFirings() {
+	if e.Firings == nil {
+		return
+	}
+	found := FiringReport{HeldUntil: e.heldUntil(), Unaccounted: e.unaccountedFiring()}
+	if e.PerHost || !e.Firings.JustStarted { // Otherwise the newest successes of other nodes may be missing.
+		found.Outstanding = e.outstanding()
+	}
+	if !e.PerHost {
+		e.results.Shared = found
+		return
+	}
+	places := slices.Clone(e.Placement.Places)
+	for i := range places {
+		if places[i].Name == e.Placement.Self {
+			places[i].FiringReport = found
+		}
+	}
+	e.Placement.Places = places
+}
+
+// isDisabledByHost reports whether the job of another host is disabled because that host cannot run it.
+func (e *evaluator) isDisabledByHost() bool {
+	miss := e.results.PendingMiss()
+	wasMissed := miss != nil && miss.Code == scheduler.CodeDisabled
+	isUnready := slices.ContainsFunc(e.Placement.Places, func(p Place) bool { return p.Lacks != "" })
+	return e.Entry.Remote && (wasMissed || isUnready)
+}
+
+// hasDetails reports whether the timeline has its Details, and asks for them otherwise.
+func (e *evaluator) hasDetails() bool {
+	if e.Details == nil {
+		e.needs = NeedsDetails
+	}
+	return e.Details != nil
+}
+
+// wakeAt notes that the verdict can change at the given time. It does nothing for the zero time.
+func (e *evaluator) wakeAt(at time.Time) {
+	if !at.IsZero() && (e.next.IsZero() || at.Before(e.next)) {
+		e.next = at
+	}
+}
+
+// wakeForSchedule notes when the next firing becomes due, when the previous firing must have a record, and when a pause ends.
+func (e *evaluator) wakeForSchedule() {
+	for _, lag := range []time.Duration{e.Splay, e.recordDeadline()} {
+		if firing := e.nextFiring(e.now.Add(-lag)); !firing.IsZero() {
+			e.wakeAt(firing.Add(lag))
+		}
+	}
+	if pause := e.Status.Pause; pause != nil {
+		e.wakeAt(pause.Until)
+	}
+}
+
+// canChangeAtAnyTime reports whether the verdict depends on live state whose changes leave no record.
+func (e *evaluator) canChangeAtAnyTime(conditions []condition) bool {
+	if e.Entry == nil || e.Definition.SLA != (scheduler.SLA{}) {
+		return true
+	}
+	s := e.Status
+	isRunning := s.Running || len(e.Entry.RunningOn) > 0
+	isQueued := s.Owed != nil || s.Waiting != ""
+	if isRunning || isQueued || s.Retries+s.OpenRounds > 0 {
+		return true
+	}
+	if e.isPastGrace && len(conditions) == 0 {
+		return true
+	}
+	isTransient := func(c condition) bool { return !c.isResult() || c.hidden || c.isQuiet() }
+	return e.results.Misdated || slices.ContainsFunc(conditions, isTransient)
+}
+
+func (e *evaluator) nextFiring(after time.Time) time.Time {
+	return e.Definition.Schedule.Next(after, e.Definition.Location)
+}
+
+func (e *evaluator) previousFiring(upTo time.Time) time.Time {
+	return e.Definition.Schedule.Prev(upTo, e.Definition.Location)
+}
+
+// latest returns the time of the most recent of some past events.
+func (e *evaluator) latest(events ...time.Time) time.Time { return e.Clock.Latest(e.now, events...) }
+
+// since returns the time that has elapsed since an event.
+func (e *evaluator) since(event time.Time) time.Duration { return e.now.Sub(e.Clock.Adjust(event)) }
+
+// Results returns the runs and the missed firings on which the verdict is based.
+func (v Verdict) Results() *Results { return v.subject.Results }
+
+// Report returns what a host tells the other nodes. The host must be the only place in the evaluated timeline.
+func (v Verdict) Report() JobReport {
+	s := v.subject
+	report := s.Places[0].JobReport
+	report.IsOverdue = report.Outstanding.IsOverdue(s.MinGrace) && !s.Exempt
+	report.FailedAgain = len(s.FailedAgain) > 0
+	if len(s.Misses) > 0 {
+		report.Missed = &s.Misses[0].Missed
+	}
+	for _, run := range s.Latest {
+		if run.Outcome != api.OutcomeCancelled || slices.Contains(s.Killed, run.ID) {
+			report.Failed = &api.Run{
+				ID: run.ID, Node: run.Node, Outcome: run.Outcome, Cause: run.Cause, Attempt: run.Attempt,
+				Firing: run.Firing, FinishedAt: run.FinishedAt, RetryAt: run.RetryAt,
+			}
+			break
+		}
+	}
+	return report
+}

@@ -1,0 +1,135 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/apirecord"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/wallclock"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Miss is a missed firing after which the job has not succeeded.
+type Miss struct {
+	api.Missed
+	Drained bool // its node was drained when it was due
+	Rerun   bool // a later run is in progress, or has failed
+}
+
+// harmlessMisses are the codes of the missed firings with which no work is lost.
+var harmlessMisses = []string{scheduler.CodeRunning, scheduler.CodeCovered, scheduler.CodeRemoved}
+
+// addMisses finds the newest missed firing of the job, or of each of its hosts.
+func (e *evaluator) addMisses() {
+	var judged []string // nodes
+	for _, m := range slices.Backward(e.Misses) {
+		if slices.Contains(harmlessMisses, m.Code) || slices.Contains(judged, m.Node) || !e.counts(m.Node) || e.isMisdated(m.Firing, m.At) {
+			continue
+		}
+		judged = append(judged, m.Node)
+		if rerun, repaired := e.runsAfter(&m); !repaired && !e.precedesRecent(&m) {
+			e.results.Misses = append(e.results.Misses, Miss{Missed: apirecord.ClusterMissed(m), Rerun: rerun, Drained: e.wasDrained(&m)})
+		}
+		if !e.PerHost {
+			return
+		}
+	}
+}
+
+// addReportedMisses covers the hosts whose miss is older than the recent runs of the others.
+func (e *evaluator) addReportedMisses() {
+	for _, p := range e.Placement.Places {
+		listed := slices.ContainsFunc(e.results.Misses, func(m Miss) bool { return m.Node == p.Name })
+		if p.Missed == nil || listed {
+			continue
+		}
+		m := &history.Missed{Node: p.Name, Firing: p.Missed.Firing.Time, Code: p.Missed.Code}
+		if rerun, repaired := e.runsAfter(m); !repaired {
+			e.results.Misses = append(e.results.Misses, Miss{Missed: *p.Missed, Rerun: rerun, Drained: e.wasDrained(m)})
+		}
+	}
+}
+
+// precedesRecent reports whether the history may have dropped a success after a missed firing.
+func (e *evaluator) precedesRecent(m *history.Missed) bool {
+	return len(e.Runs) >= completeRuns && e.newestRuns()[0].StartedAt.After(m.Firing) && slices.ContainsFunc(e.newestRuns(), isRegular)
+}
+
+// runsAfter reports whether a run has started since a missed firing, and whether one has succeeded.
+func (e *evaluator) runsAfter(m *history.Missed) (rerun, repaired bool) {
+	for _, run := range e.Runs {
+		if startOf(run).After(m.Firing) && e.repairs(m.Node, m.Firing, run) {
+			rerun = true
+			repaired = repaired || run.Outcome == history.Success || e.hasServed(run) || e.Definition.Approval
+		}
+	}
+	for _, run := range e.Entry.RunningOn {
+		rerun = rerun || e.runsForHost(m.Node, &run) && run.StartedAt.After(m.Firing)
+	}
+	return rerun, repaired
+}
+
+// startOf returns when a run started. A record that is inferred from the agreed state may have only the firing.
+func startOf(run *history.Run) time.Time {
+	if run.Inferred {
+		return cmp.Or(run.StartedAt, run.Firing)
+	}
+	return run.StartedAt
+}
+
+// wasDrained reports whether the nodes that should have run a missed firing were drained when it was due.
+func (e *evaluator) wasDrained(m *history.Missed) bool {
+	if e.Placement.Alone || !e.hasDetails() {
+		return false
+	}
+	drained := func(node string) bool {
+		return e.Details.Drains[node].Active || contains(e.Details.Drains[node].Ended, m.Firing)
+	}
+	if e.PerHost || m.Code == election.CodeDrained {
+		return drained(m.Node)
+	}
+	nodes := e.Placement.PlaceNames()
+	if len(nodes) == 0 && e.Entry.LastRun != nil { // a lease node that has stopped is no member
+		nodes = append(nodes, e.Entry.LastRun.Node)
+	}
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(node string) bool { return !drained(node) })
+}
+
+// isMisdated reports whether a miss was recorded with a wrong clock. A firing that is not due yet can still run.
+func (e *evaluator) isMisdated(firing, recorded time.Time) bool {
+	return firing.After(e.now.Add(election.ClockSkew)) || wallclock.Misdated(recorded, e.now)
+}
+
+func (s subject) missed() (found []condition) {
+	for _, m := range s.Misses {
+		f := condition{since: m.Firing, drained: m.Drained}
+		f.Condition = api.Condition{Kind: api.ConditionMissed, Code: m.Code, Detail: firingsText(&m.Missed), Advice: "To run it now"}
+		if s.PerHost || m.Code == scheduler.CodeDisabled { // otherwise the node has only written the record
+			f.Node = m.Node
+		}
+		if f.Node != "" && !s.Alone && s.Host == "" { // otherwise the host goes without saying
+			f.Detail += " on " + f.Node
+		}
+		f.Detail += ": " + m.Reason + s.clockCause()
+		switch {
+		case m.Rerun:
+			f.Advice = "A later run has started, but has not succeeded. To see it"
+			f.Command = s.history()
+		case m.Code == scheduler.CodeDisabled:
+			f.Advice = afterFix
+			f.Command = reload
+		case s.isApproval():
+			f.Command = s.inRound("chain approve", m.Firing, "-again")
+		case len(s.After) > 0:
+			f.Command = s.inRound("chain retry", m.Firing)
+		default:
+			f.Command = s.startOn(f.Node)
+		}
+		found = append(found, f)
+	}
+	return found
+}

@@ -1,0 +1,163 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/apirecord"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/wallclock"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Results holds what the rules have concluded from a timeline. If each host decides its own firings, Latest and Misses
+// have an element for each affected host, the newest first.
+type Results struct {
+	Latest      []api.Run        // the unsuccessful runs that no later run has replaced
+	FailedAgain []string         // the IDs of the runs in Latest that follow a permanent failure, with no success in between
+	Killed      []string         // the IDs of the runs in Latest that are a problem because the agent killed them at shutdown
+	JustLost    []api.Run        // the lost runs that left Latest less than LossKept ago
+	Interrupted []api.RunningRun // the runs on nodes that do not answer
+	Misses      []Miss
+	Misdated    bool // the newest run is dated in the future, and was ignored
+
+	Shared      FiringReport // about the firings of a job that one node runs for the cluster
+	SwitchedOff bool         // the job is disabled by its configuration, and not because a machine cannot run it
+}
+
+// PendingMiss returns the newest missed firing after which no run has started, or nil.
+func (r *Results) PendingMiss() *api.Missed {
+	if i := slices.IndexFunc(r.Misses, func(m Miss) bool { return !m.Rerun }); i >= 0 {
+		return &r.Misses[i].Missed
+	}
+	return nil
+}
+
+const (
+	// LossKept is long enough for a message about a lost run.
+	LossKept = 90 * time.Second
+	// completeRuns is how many of a job's newest runs the history keeps without a gap.
+	completeRuns = 50
+)
+
+// evaluateResults finds the unsuccessful runs and the missed firings that still count.
+func (e *evaluator) evaluateResults() {
+	e.ignoreFutureRuns()
+	e.addRuns()
+	e.addReportedFailures()
+	e.addMisses()
+	e.addReportedMisses()
+	for _, run := range e.Entry.RunningOn {
+		if run.Unreachable && slices.Contains(e.Placement.Silent, run.Node) {
+			e.results.Interrupted = append(e.results.Interrupted, run)
+		}
+	}
+}
+
+// ignoreFutureRuns removes the runs that are dated in the future. Such runs say nothing about the present, so they neither
+// open nor resolve a problem.
+func (e *evaluator) ignoreFutureRuns() {
+	inFuture := func(run *history.Run) bool { return wallclock.InFuture(run.FinishedAt, e.now) }
+	if !slices.ContainsFunc(e.Runs, inFuture) {
+		return
+	}
+	newest := e.Runs[len(e.Runs)-1]
+	e.results.Misdated = inFuture(newest) && !succeeded(newest)
+	e.Runs = slices.DeleteFunc(slices.Clone(e.Runs), inFuture)
+}
+
+// newestRuns returns the newest runs, among which none is missing.
+func (e *evaluator) newestRuns() []*history.Run { return e.Runs[max(0, len(e.Runs)-completeRuns):] }
+
+// counts reports whether the records of a node still matter. Nothing is due on a host that the job has left.
+func (e *evaluator) counts(node string) bool {
+	return !slices.Contains(e.Left, node)
+}
+
+// replaces reports whether a later run takes the place of a result on a node.
+func (e *evaluator) replaces(node string, later *history.Run) bool {
+	if !e.PerHost || node == later.Node {
+		return true
+	}
+	return slices.Contains(e.Departed, node) || slices.Contains(e.OwnRuns, later)
+}
+
+// repairs reports whether a later run takes the place of the result of a firing on a node. A backfill of an older firing
+// does not, and neither does a cancelled run that is not a problem itself.
+func (e *evaluator) repairs(node string, firing time.Time, later *history.Run) bool {
+	if later.IsBackfill() && later.Firing.Before(firing) {
+		return false
+	}
+	endsRound := e.Chained && !later.Firing.IsZero()
+	hasResult := later.Outcome != history.Cancelled || later.IsDroppedRetry() || endsRound || e.wasKilled(later)
+	return (hasResult || e.hasServed(later)) && e.replaces(node, later)
+}
+
+// runsForHost reports whether the result of a run in progress will take the place of a result on a node.
+func (e *evaluator) runsForHost(node string, run *api.RunningRun) bool {
+	return !e.PerHost || e.Placement.Alone || run.Node == node
+}
+
+func isRegular(run *history.Run) bool { return !run.IsBackfill() }
+
+// addRuns finds the runs without success that are the latest result, or were so a moment ago.
+func (e *evaluator) addRuns() {
+	seen := 0
+	for i, run := range slices.Backward(e.Runs) {
+		if isRegular(run) {
+			seen++
+		}
+		if seen > completeRuns { // The success after an older run may have been dropped.
+			break
+		}
+		if run.Outcome == history.Success || !e.counts(run.Node) {
+			continue
+		}
+		later := e.Runs[i+1:]
+		next := slices.IndexFunc(later, func(other *history.Run) bool { return e.repairs(run.Node, run.Firing, other) })
+		switch {
+		case next < 0:
+			e.results.Latest = append(e.results.Latest, apirecord.Run(*run))
+			if e.wasKilled(run) && !e.isUpAgain(run, later) {
+				e.results.Killed = append(e.results.Killed, run.ID)
+			}
+			if e.followsPermanentFailure(run, e.Runs[:i]) {
+				e.results.FailedAgain = append(e.results.FailedAgain, run.ID)
+			}
+		case run.Outcome == history.Lost && e.now.Sub(later[next].FinishedAt) < LossKept:
+			e.results.JustLost = append(e.results.JustLost, apirecord.Run(*run))
+		}
+	}
+}
+
+// followsPermanentFailure reports whether one of the runs before a run has failed for good, with no success since.
+func (e *evaluator) followsPermanentFailure(run *history.Run, before []*history.Run) bool {
+	for _, earlier := range slices.Backward(before) {
+		if !e.replaces(earlier.Node, run) {
+			continue
+		}
+		if earlier.Outcome == history.Success {
+			return false
+		}
+		retryWasDropped := !e.Chained && earlier.Firing.Before(run.Firing) // the rounds of a chain keep theirs
+		if earlier.Outcome == history.Failure && (earlier.RetryAt.IsZero() || retryWasDropped) {
+			return true
+		}
+	}
+	return false
+}
+
+// addReportedFailures covers the hosts whose runs are not among the recent ones.
+func (e *evaluator) addReportedFailures() {
+	for _, p := range e.Placement.Places {
+		if p.Failed != nil && !slices.ContainsFunc(e.newestRuns(), func(run *history.Run) bool { return run.Node == p.Name || run.ID == p.Failed.ID }) {
+			e.results.Latest = append(e.results.Latest, *p.Failed)
+			if p.Failed.Outcome == api.OutcomeCancelled {
+				e.results.Killed = append(e.results.Killed, p.Failed.ID)
+			}
+		}
+		if p.Failed != nil && p.FailedAgain {
+			e.results.FailedAgain = append(e.results.FailedAgain, p.Failed.ID)
+		}
+	}
+}

@@ -1,0 +1,110 @@
+package health
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/internal/wallclock"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Limits is the part of a timeline that the limits of an sla need. It covers the cluster or one host.
+type Limits struct {
+	// Ended lists the recent runs, oldest first. It is read only if HasNewRuns is set, because State summarises the runs.
+	Ended      []*history.Run
+	HasNewRuns bool
+	Running    []history.Run // oldest first
+	Reachable  bool          // the node of one of the runs in progress answers
+
+	Round      time.Time // the oldest unfinished round of the job's chain, or zero
+	RoundCause string    // what that round is waiting for
+
+	Pause    *history.Pause // the job's newest pause, whether or not it has ended
+	Loaded   time.Time      // when a reload added the job; zero if it was there from the start
+	TimesSum uint64         // scheduler.Job.TimesSum
+
+	Records map[string]history.Alarm // the stored state of each limit, by name
+	State   LimitState
+}
+
+// LimitState is what one evaluation of a job's limits passes to the next. It is kept only in memory.
+type LimitState struct {
+	LastSuccess time.Time // when the newest successful run ended
+	LastActive  time.Time // the newest firing, start or end of any ended run
+
+	hasReadRuns bool
+	lastFiring  time.Time // of the newest run
+	lastFailed  bool      // the newest run did not succeed
+	failureID   string    // of the newest failed or lost run since the last success
+	outcomes    []result  // oldest first; nil unless failures are counted
+
+	newestFuture  time.Time // the newest time of a run that was in the future
+	futureNoticed time.Time // when that time was first seen
+
+	lastStart   time.Time // of the last run that was seen in progress under Replace, which may leave no record
+	awaySince   time.Time // since when no node with a run in progress has answered
+	suspendedAt time.Time // since when the job has been paused or disabled
+	resumedAt   time.Time // when the last suspension ended
+}
+
+// IsSuspended reports whether the job is paused or disabled.
+func (s *LimitState) IsSuspended() bool { return !s.suspendedAt.IsZero() }
+
+// updateState brings the state up to date with the timeline.
+func (s *limitEvaluator) updateState() {
+	in := s.Limits
+	if in.HasNewRuns {
+		s.summariseRuns(in.Ended)
+	}
+	if len(in.Running) == 0 || in.Reachable {
+		s.awaySince = time.Time{}
+	} else if s.awaySince.IsZero() || s.awaySince.After(s.now) {
+		s.awaySince = s.now
+	}
+	switch {
+	case in.Pause != nil && in.Pause.Active(s.now):
+		s.suspendedAt, s.resumedAt = in.Pause.Since, time.Time{}
+	case s.Definition.SwitchedOff():
+		s.suspendedAt, s.resumedAt = s.now, time.Time{}
+	case s.IsSuspended():
+		s.suspendedAt, s.resumedAt = time.Time{}, s.now
+	case in.Pause != nil: // The pause may have ended while no agent was running.
+		s.resumedAt = timing.Later(s.resumedAt, in.Pause.Until)
+	}
+}
+
+func (s *limitEvaluator) summariseRuns(runs []*history.Run) {
+	s.LastSuccess, s.LastActive = time.Time{}, time.Time{}
+	s.lastFailed, s.failureID = false, ""
+	if s.Definition.SLA.MaxConsecutiveFailures > 0 {
+		s.outcomes = resultsOf(runs)
+	}
+	for _, run := range runs {
+		s.lastFiring = run.Firing
+		s.lastFailed = !succeeded(run)
+		if succeeded(run) {
+			s.LastSuccess = s.latest(s.LastSuccess, s.clamp(run.FinishedAt))
+			s.failureID = ""
+		} else if run.Outcome != history.Cancelled {
+			s.failureID = run.ID
+		}
+		active := timing.Later(run.Firing, timing.Later(run.StartedAt, run.FinishedAt))
+		s.LastActive = s.latest(s.LastActive, s.clamp(active))
+	}
+	s.hasReadRuns = true
+}
+
+// clamp replaces a future timestamp with the time when its record arrived. The result is zero for a record that was
+// there from the start. Otherwise a run on a node whose clock was ahead would hide that the job is late.
+func (s *limitEvaluator) clamp(at time.Time) time.Time {
+	if !wallclock.InFuture(s.Clock.Adjust(at), s.now) {
+		return at
+	}
+	if at.After(s.newestFuture) {
+		s.newestFuture = at
+		if s.hasReadRuns {
+			s.futureNoticed = s.now
+		}
+	}
+	return s.futureNoticed
+}

@@ -1,0 +1,132 @@
+package health
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/wallclock"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Policy holds the settings that apply to a job.
+type Policy struct {
+	Definition *scheduler.Job
+	Splay      time.Duration // how long after a firing the job starts
+	Chained    bool          // the job is part of a chain
+	PerHost    bool          // each of its hosts decides and runs its own firings
+
+	// These come from the health section of the evaluating node.
+	MinGrace time.Duration
+	Exempt   bool // the job matches health.except
+}
+
+// Timeline is what a node knows about a job, on all hosts or on one. Evaluate skips the rules whose part is nil.
+type Timeline struct {
+	// Clock converts the recorded times to the present setting of the clock. The records keep their original times,
+	// because firings are computed from them.
+	Clock wallclock.Corrections
+
+	// Entry and Status describe the job's present state: in the whole cluster, and in this node's scheduler.
+	Entry     *api.Job
+	Status    *scheduler.JobStatus
+	Placement Placement
+
+	Runs   []*history.Run   // the ended runs, with the latest result last
+	Misses []history.Missed // oldest first
+	// OwnRuns is set if all records are about this host, whatever node name they contain. It lists the runs that were
+	// recorded in this dataDir.
+	OwnRuns []*history.Run
+	// Left lists the nodes in the records that no longer run the job. Departed lists the nodes whose agents have stopped
+	// and may return under different names.
+	Left, Departed []string
+
+	Firings *Firings // nil if this node does not follow the job's firings
+	Details *Details // collected on request; see Verdict.Needs
+	Limits  *Limits
+}
+
+// Firings describes the firings that a node follows. If each host decides its own firings, these are the firings of this
+// host. Otherwise they are the cluster's.
+type Firings struct {
+	Progress *scheduler.Progress
+	Ended    []*history.Run // oldest first
+	Running  []history.Run  // oldest first
+
+	// Upstream has an element for each job that a step follows, in the round Progress.OldestReady.
+	Upstream []Upstream
+
+	AgentStarted, JobsLoaded time.Time
+	// JustStarted is set while the agent has had too little time to tell that a record is missing.
+	JustStarted bool
+}
+
+// allRuns yields the ended runs, and then the runs in progress.
+func (f *Firings) allRuns(yield func(*history.Run) bool) {
+	for _, run := range f.Ended {
+		if !yield(run) {
+			return
+		}
+	}
+	for i := range f.Running {
+		if !yield(&f.Running[i]) {
+			return
+		}
+	}
+}
+
+// Upstream is the run of a job before a step. Both fields are zero if the run has no record.
+type Upstream struct {
+	EndedAt time.Time
+	Running bool
+}
+
+// Details holds the parts of a timeline that are costly to collect, and that most jobs never need.
+type Details struct {
+	// These have the scope of Firings.
+	Pauses []history.Span
+	Skips  []scheduler.Skip
+	Misses []history.Missed
+
+	Drains map[string]Drains // by node; nil without a cluster
+	// LongestSuccess is the longest successful run within RunTimeWindow, according to the archive.
+	LongestSuccess *time.Duration
+}
+
+// Drains says when a node was drained.
+type Drains struct {
+	Ended  []history.Span
+	Active bool
+	Since  time.Time // when the active drain began; zero if that is too old to be on record
+}
+
+// Timestamps calls note with each recorded time that Clock must be able to convert.
+func (t *Timeline) Timestamps(note func(...time.Time)) {
+	noteRuns := func(ended []*history.Run, running []history.Run) {
+		for _, run := range ended {
+			note(run.StartedAt, run.FinishedAt)
+		}
+		for _, run := range running {
+			note(run.StartedAt)
+		}
+	}
+	if t.Entry != nil {
+		for _, run := range t.Entry.RunningOn {
+			note(run.StartedAt.Time)
+		}
+	}
+	if f := t.Firings; f != nil {
+		noteRuns(f.Ended, f.Running)
+		note(f.AgentStarted, f.JobsLoaded, f.Progress.Since, f.Progress.FormerSince, f.Progress.Requested)
+		for _, upstream := range f.Upstream {
+			note(upstream.EndedAt)
+		}
+	}
+	if l := t.Limits; l != nil {
+		noteRuns(l.Ended, l.Running)
+		note(l.Round, l.Loaded, l.State.LastSuccess, l.State.LastActive, l.State.lastStart, l.State.awaySince, l.State.futureNoticed)
+		for _, record := range l.Records {
+			note(record.Since, record.SuspendedAt)
+		}
+	}
+}

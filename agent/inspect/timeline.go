@@ -1,0 +1,194 @@
+package inspect
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
+)
+
+// evaluateJob collects the timeline of a job on all its hosts, and returns the verdict. It also completes the job's entry.
+func (s *snapshot) evaluateJob(entry *api.Job, status *scheduler.JobStatus) health.Verdict {
+	t := health.Timeline{Entry: entry, Status: status}
+	if follows := s.addPlacement(&t); follows {
+		t.Firings = s.firings(status.Job)
+	}
+	isOwn := s.runs.alone || s.runs.HostOf(*status) == s.runs.Node
+	s.addRecords(&t, s.runs.Of(*status), isOwn)
+	verdict := s.evaluate(t)
+	s.completeEntry(&t, verdict.Results())
+	return verdict
+}
+
+// evaluate calls health.Evaluate, and collects whatever the rules ask for.
+func (s *snapshot) evaluate(t health.Timeline) health.Verdict {
+	job, settings := t.Status.Job, &s.local.Config().Health
+	policy := health.Policy{
+		Definition: job, Splay: t.Status.Delay, Chained: t.Status.Chained, PerHost: s.perHost(job), MinGrace: settings.MinGrace,
+		Exempt: slices.ContainsFunc(settings.Except, func(pattern string) bool { return history.Match(pattern, job.Name) }),
+	}
+	t.Clock = s.clock.Corrections(t.Timestamps)
+	for {
+		switch verdict := health.Evaluate(policy, t, s.now); verdict.Needs {
+		case health.NeedsDetails:
+			t.Details = s.details(&t)
+		case health.NeedsLongestSuccess:
+			t.Details.LongestSuccess = new(s.longestSuccess(job))
+		default:
+			return verdict
+		}
+	}
+}
+
+// addRecords adds the runs and the missed firings. isOwn says that all of them are about this host.
+func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
+	job := t.Status.Job
+	t.Runs = records.Recent(job.Name, math.MaxInt)
+	t.Misses = records.ClusterMissed(job.Name, ShownMissed)
+	if !s.perHost(job) {
+		return
+	}
+	nodes := nodesWithProblems(t)
+	if isOwn && len(nodes) > 0 {
+		t.OwnRuns = s.cfg.History.RecentRunRefs(job.Name, math.MaxInt)
+	}
+	for _, node := range nodes {
+		if records.leftOut(s.view, node, job) {
+			t.Left = append(t.Left, node)
+		}
+		if records.hasDeparted(s.view, node) {
+			t.Departed = append(t.Departed, node)
+		}
+	}
+}
+
+// nodesWithProblems returns the nodes that have a missed firing or an unsuccessful run in a timeline.
+func nodesWithProblems(t *health.Timeline) (nodes []string) {
+	for _, run := range t.Runs {
+		if run.Outcome != history.Success {
+			nodes = append(nodes, run.Node)
+		}
+	}
+	for i := range t.Misses {
+		nodes = append(nodes, t.Misses[i].Node)
+	}
+	return sortedSet(nodes)
+}
+
+// scopeOf returns the records of the firings that this node follows, and their scope; see history.InScope.
+func (s *snapshot) scopeOf(job *scheduler.Job) (records History, scope string) {
+	if s.perHost(job) {
+		return s.cfg.History.Host(s.runs.Node), s.runs.Node
+	}
+	return s.cfg.History, ""
+}
+
+// endedRuns returns all ended runs of a job that the history has in a scope, oldest first.
+func (s *snapshot) endedRuns(job, scope string) []*history.Run {
+	if scope != "" {
+		return s.cfg.History.RecentRunRefs(job, math.MaxInt)
+	}
+	return s.cfg.History.ClusterRunRefs(job, math.MaxInt)
+}
+
+// firings returns nil if a reload has just removed the job.
+func (s *snapshot) firings(job *scheduler.Job) *health.Firings {
+	progress := s.cfg.Dispatcher.Progress(job.Name)
+	if progress == nil {
+		return nil
+	}
+	records, scope := s.scopeOf(job)
+	f := &health.Firings{Progress: progress, AgentStarted: s.startedAt, JobsLoaded: s.cfg.Loaded().LoadedAt, JustStarted: s.justStarted()}
+	f.Running = records.Running(job.Name) // These are read first, so that a run that ends now is in one of the lists.
+	f.Ended = s.endedRuns(job.Name, scope)
+	s.noteForeignTimes(f.Ended)
+	if round := progress.OldestReady; !round.IsZero() {
+		f.Upstream = lists.Map(job.After, func(before string) health.Upstream { return s.upstream(before, scope, round) })
+	}
+	return f
+}
+
+// noteForeignTimes tells the clock which of the runs since the last success were timed by other machines.
+func (s *snapshot) noteForeignTimes(runs []*history.Run) {
+	for _, run := range slices.Backward(runs) {
+		if s.view != nil && run.Node != s.runs.Node {
+			s.clock.NoteForeign(run.FinishedAt)
+		}
+		if run.Outcome == history.Success && !run.IsBackfill() && run.FinishedAt.Before(s.now) {
+			return
+		}
+	}
+}
+
+func (s *snapshot) upstream(job, scope string, round time.Time) health.Upstream {
+	for _, run := range slices.Backward(s.endedRuns(job, scope)) {
+		if run.Firing.Equal(round) {
+			return health.Upstream{EndedAt: run.FinishedAt}
+		}
+	}
+	return health.Upstream{Running: len(s.cfg.History.Running(job)) > 0 && s.cfg.History.Ran(job, round, scope)}
+}
+
+func (s *snapshot) details(t *health.Timeline) *health.Details {
+	job, all := t.Status.Job, s.cfg.History
+	records, scope := s.scopeOf(job)
+	runner := cmp.Or(scope, job.Decide(s.elect, s.view).Owner)
+	return &health.Details{
+		Pauses: append(all.Pauses.Periods(job.Name), all.NodePausePeriods(job.Name, runner, s.runs.Node)...),
+		Skips:  outcome.ReadSkips(scope, records.Notes(scheduler.SkipKind, job.Name)),
+		Misses: records.ClusterMissed(job.Name, ShownMissed),
+		Drains: s.drains(),
+	}
+}
+
+// findDrains returns the drains of all nodes that have any.
+func (s *snapshot) findDrains() map[string]health.Drains {
+	if s.view == nil {
+		return nil
+	}
+	recorded, drains := s.cfg.Actions.Drains(), make(map[string]health.Drains)
+	for _, node := range slices.AppendSeq(slices.Clone(s.view.State().Drained), maps.Keys(recorded)) {
+		drains[node] = health.Drains{Ended: recorded.Periods(node), Active: s.view.Drained(node), Since: recorded.Since(node)}
+	}
+	return drains
+}
+
+// longestSuccess reads the longest successful run of a job from the archive.
+func (s *snapshot) longestSuccess(job *scheduler.Job) time.Duration {
+	_, scope := s.scopeOf(job)
+	if s.runs.alone { // The runs may have earlier names of this host.
+		scope = ""
+	}
+	return s.runTimes.longest(job.Name, scope, s.now)
+}
+
+// completeEntry sets the fields of the job's entry that cluster scope adds.
+func (s *snapshot) completeEntry(t *health.Timeline, results *health.Results) {
+	entry := t.Entry
+	entry.HostAway = t.Status.Host != "" && health.AllDown(t.Placement.Places)
+	entry.Missed = results.PendingMiss()
+	failures := slices.DeleteFunc(slices.Clone(results.Latest), func(run api.Run) bool { return run.Outcome != api.OutcomeFailure })
+	if len(failures) > 0 {
+		if lines := s.LastErrors(entry.Name, failures[0].ID); len(lines) > 0 {
+			entry.LastError = lines[len(lines)-1]
+		}
+	}
+	if s.perHost(t.Status.Job) {
+		shown := t.Runs[max(0, len(t.Runs)-ShownRuns):]
+		entry.RanOn = sortedSet(lists.Map(shown, func(run *history.Run) string { return run.Node }))
+		entry.FailingOn = sortedSet(lists.Map(failures, func(run api.Run) string { return run.Node }))
+	}
+}
+
+func sortedSet(names []string) []string {
+	slices.Sort(names)
+	return slices.Compact(names)
+}
