@@ -16,7 +16,7 @@ type Withheld struct {
 	Reason string   `json:"reason"`
 }
 
-// The kinds of conditions. The first four are problems.
+// The kinds of conditions. Condition.IsProblem says which kinds are problems.
 const (
 	ConditionStopped   = "stopped" // the job will not run until an operator acts
 	ConditionFailing   = "failing"
@@ -25,6 +25,9 @@ const (
 	ConditionApproval  = "approval"   // a round waits for a decision
 	ConditionPaused    = "paused"     // a pause keeps the job from running
 	ConditionNodePause = "node-pause" // some nodes have paused the job, and another one runs it
+
+	// ConditionLongRunning is a problem, but does not change the exit code of "yacron2 status": the run may be a service.
+	ConditionLongRunning = "long-running"
 )
 
 // The codes of conditions and problems. For a failed run, the code is the run's outcome. For a missed firing,
@@ -42,6 +45,7 @@ const (
 	CodeSLA           = "sla"            // a limit of the job's sla is exceeded
 	CodeUnaccounted   = "unaccounted"    // a firing has neither a record nor a reason to wait
 	CodeNoSuccess     = "no-success"     // the job has not succeeded within the grace period of a firing
+	CodeLongRun       = "long-run"       // a run is still in progress one grace period after its start
 	CodeMemberMissing = "member-missing" // a node is not responding; used with KindTrouble
 	CodeMemberRemoved = "member-removed" // only in onProblem: the voters have removed a worker with jobs of its own
 )
@@ -67,7 +71,11 @@ type Condition struct {
 
 // IsProblem reports whether something is wrong with the job. Pauses and approvals are not problems.
 func (c *Condition) IsProblem() bool {
-	return c.Kind == ConditionStopped || c.Kind == ConditionFailing || c.Kind == ConditionMissed || c.Kind == ConditionOverdue
+	switch c.Kind {
+	case ConditionStopped, ConditionFailing, ConditionMissed, ConditionOverdue, ConditionLongRunning:
+		return true
+	}
+	return false
 }
 
 // Condition returns the first condition of a kind, or nil. h may be nil.

@@ -12,7 +12,7 @@ const KindTrouble = "trouble"
 type OpenProblem struct {
 	// Key identifies the problem on all nodes, for as long as it lasts.
 	Key string `json:"key"`
-	// Kind is ConditionStopped, ConditionFailing, ConditionMissed, ConditionOverdue or KindTrouble.
+	// Kind is ConditionStopped, ConditionFailing, ConditionMissed, ConditionOverdue, ConditionLongRunning or KindTrouble.
 	Kind string `json:"kind"`
 	// Code names the cause for programs. Later versions may add codes.
 	Code string `json:"code"`

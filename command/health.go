@@ -12,7 +12,7 @@ import (
 // conditionLabels name the kinds of conditions in why and job show.
 var conditionLabels = map[string]string{
 	api.ConditionStopped: "Stopped", api.ConditionFailing: "Failing", api.ConditionMissed: "Missed", api.ConditionOverdue: "Overdue",
-	api.ConditionApproval: "To approve", api.ConditionPaused: "Paused", api.ConditionNodePause: "Node pause",
+	api.ConditionLongRunning: "Long run", api.ConditionApproval: "To approve", api.ConditionPaused: "Paused", api.ConditionNodePause: "Node pause",
 }
 
 // silencedMark follows the name or the description of a silenced problem.
@@ -63,7 +63,7 @@ func conditionRows(h *api.JobHealth, now time.Time) (rows [][2]string) {
 
 // problemsText names the problems of a job. h may be nil.
 func problemsText(h *api.JobHealth) string {
-	kinds := []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue}
+	kinds := []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue, api.ConditionLongRunning}
 	kinds = slices.DeleteFunc(kinds, func(kind string) bool { return h.Condition(kind) == nil })
 	isUnsilenced := func(c api.Condition) bool { return c.IsProblem() && !c.Silenced }
 	allSilenced := len(kinds) > 0 && !slices.ContainsFunc(h.Conditions, isUnsilenced)

@@ -26,8 +26,8 @@ Shows the quorum, the nodes, the jobs that are stopped, failing, missed or
 overdue on any node, pauses, waiting approvals and certificates, and the command
 that repairs each problem. It also shows what each node says about itself: its
 disk, lost reports, and files or settings that are not in effect.
-Pauses, approvals and drained nodes are not problems. Silenced problems are
-shown, but do not change the exit code.
+Pauses, approvals and drained nodes are not problems. Silenced problems and
+runs that last too long are shown, but do not change the exit code.
 
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, 2 invalid usage.`)
@@ -73,15 +73,16 @@ type overall struct {
 	Silences         []api.Silence `json:"silences,omitempty"`
 	SilencedTroubles []string      `json:"silenced_troubles,omitempty"`
 
-	Jobs       int       `json:"jobs"`
-	Running    int       `json:"running"`
-	Stopped    []jobNote `json:"stopped,omitempty"`
-	Failing    []jobNote `json:"failing,omitempty"`
-	Missed     []jobNote `json:"missed,omitempty"`
-	Overdue    []jobNote `json:"overdue,omitempty"`
-	Paused     []jobNote `json:"paused,omitempty"`
-	NodePauses []jobNote `json:"node_pauses,omitempty"` // of jobs that run on another node
-	Approvals  []jobNote `json:"approvals,omitempty"`
+	Jobs        int       `json:"jobs"`
+	Running     int       `json:"running"`
+	Stopped     []jobNote `json:"stopped,omitempty"`
+	Failing     []jobNote `json:"failing,omitempty"`
+	Missed      []jobNote `json:"missed,omitempty"`
+	Overdue     []jobNote `json:"overdue,omitempty"`
+	LongRunning []jobNote `json:"long_running,omitempty"`
+	Paused      []jobNote `json:"paused,omitempty"`
+	NodePauses  []jobNote `json:"node_pauses,omitempty"` // of jobs that run on another node
+	Approvals   []jobNote `json:"approvals,omitempty"`
 
 	Node    *api.Node    `json:"node,omitempty"` // absent for an agent before 0.3
 	Cluster *api.Cluster `json:"cluster,omitempty"`
@@ -110,7 +111,9 @@ type jobNote struct {
 }
 
 // affectsExitCode reports whether a condition of a job makes status fail.
-func affectsExitCode(c *api.Condition) bool { return c.IsProblem() && !c.Silenced }
+func affectsExitCode(c *api.Condition) bool {
+	return c.IsProblem() && !c.Silenced && c.Kind != api.ConditionLongRunning
+}
 
 func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, error) {
 	cluster, err := client.Cluster(ctx)
@@ -229,6 +232,7 @@ func (s *overall) lists() []noteList {
 		{api.ConditionFailing, &s.Failing},
 		{api.ConditionMissed, &s.Missed},
 		{api.ConditionOverdue, &s.Overdue},
+		{api.ConditionLongRunning, &s.LongRunning},
 		{api.ConditionApproval, &s.Approvals},
 		{api.ConditionPaused, &s.Paused},
 		{api.ConditionNodePause, &s.NodePauses},

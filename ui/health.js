@@ -87,7 +87,13 @@ export function runningFor(job, now) {
 export const condition = ({ health }, kind) => health?.conditions?.find((found) => found.kind === kind);
 
 /** The looks of the conditions that are problems. @type {Record<string, Health>} */
-export const problemLooks = { stopped: 'failed', failing: 'failed', missed: 'missed', overdue: 'overdue' };
+export const problemLooks = {
+  stopped: 'failed',
+  failing: 'failed',
+  missed: 'missed',
+  overdue: 'overdue',
+  'long-running': 'overdue',
+};
 
 /** What is wrong with a job, the worst first. @param {Job} job */
 export const problemsOf = ({ health }) => (health?.conditions ?? []).filter(({ kind }) => kind in problemLooks);
@@ -157,7 +163,7 @@ export function healthOf(job) {
   if (condition(job, 'failing')) {
     return 'lost';
   }
-  if (condition(job, 'overdue')) {
+  if (condition(job, 'overdue') || condition(job, 'long-running')) {
     return 'overdue';
   }
   if (job.running && !job.waits_for) {

@@ -34,7 +34,7 @@ const shows = {
   all: ['All', () => true],
   failed: ['Failing', (entry) => hasCondition(entry, 'failing') || hasCondition(entry, 'stopped')],
   missed: ['Missed', (entry) => hasCondition(entry, 'missed')],
-  late: ['Overdue', (entry) => hasCondition(entry, 'overdue')],
+  late: ['Overdue', (entry) => hasCondition(entry, 'overdue') || hasCondition(entry, 'long-running')],
   running: ['Running', (entry) => entry.job.running],
   paused: ['Paused', (entry) => anyPause(entry.job) !== undefined],
 };

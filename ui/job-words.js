@@ -120,6 +120,7 @@ const problemWords = {
   failing: 'Failed',
   missed: 'Missed',
   overdue: 'Overdue',
+  'long-running': 'A run lasts too long',
 };
 
 /**
@@ -164,7 +165,7 @@ export function sentence(job, now) {
 function problemOrState(job, now) {
   const problem = problemWithoutRecord(job);
   if (problem) {
-    const hangs = problem.kind === 'overdue' && activeRuns(job).length > 0;
+    const hangs = ['overdue', 'long-running'].includes(problem.kind) && activeRuns(job).length > 0;
     return `${problemSentence(job, problem)} ${hangs ? runningSentence(job, now) : missedSentence(job, now)}`.trimEnd();
   }
   const runsOn = job.health?.runs_on ? `, still runs on ${listed(job.health.runs_on)}` : '';

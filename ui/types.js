@@ -237,7 +237,7 @@
 /**
  * @typedef {object} OpenProblem
  * @property {string} key
- * @property {"stopped"|"failing"|"missed"|"overdue"|"trouble"} kind
+ * @property {"stopped"|"failing"|"missed"|"overdue"|"long-running"|"trouble"} kind
  * @property {string} code
  * @property {string} [job]
  * @property {Array<string>} [jobs]
@@ -831,7 +831,7 @@
 
 /**
  * @typedef {object} Condition
- * @property {"stopped"|"failing"|"missed"|"overdue"|"approval"|"paused"|"node-pause"} kind
+ * @property {"stopped"|"failing"|"missed"|"overdue"|"long-running"|"approval"|"paused"|"node-pause"} kind
  * @property {boolean} [silenced]
  * @property {string} detail
  * @property {Instant} [at]

@@ -215,7 +215,8 @@ func (w *Watcher) suspendedAlerts(list health.List, current map[string]alert) ma
 	suspended := make(map[string]time.Time)
 	add := func(key string, since time.Time) {
 		isUnknown := current[key].problem == nil && !list.IsResolved(key)
-		if isUnknown && strings.HasSuffix(key, api.CodeNoSuccess) && !w.hasOpenRecord(key) {
+		mayHang := strings.HasSuffix(key, api.CodeNoSuccess) || strings.HasPrefix(key, api.ConditionLongRunning)
+		if isUnknown && mayHang && !w.hasOpenRecord(key) {
 			suspended[key] = since
 		}
 	}

@@ -32,7 +32,7 @@ func UnknownCheck(parts ...string) Check { return Check{Key: Key(parts...), Stat
 
 // UnknownOnHost returns unknown checks for all problems of a job on a host.
 func UnknownOnHost(job, host string) (checks []Check) {
-	for _, kind := range []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue} {
+	for _, kind := range []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue, api.ConditionLongRunning} {
 		checks = append(checks, UnknownCheck(kind, job, host))
 	}
 	return checks
@@ -83,7 +83,7 @@ func (s subject) unknown(kind, node string, rest ...string) Check {
 
 // inhibitedBy returns the checks whose place a condition has taken.
 func (s subject) inhibitedBy(c *condition) (checks []Check) {
-	if c.hidden || c.Code == api.CodeNoSuccess {
+	if c.hidden || c.Code == api.CodeNoSuccess || c.Code == api.CodeLongRun {
 		return nil
 	}
 	if c.Kind == api.ConditionFailing && c.Code != api.CodeInterrupted {
@@ -97,11 +97,24 @@ func (s subject) inhibitedBy(c *condition) (checks []Check) {
 
 // undecidable returns the checks whose problems could still exist without this node seeing them.
 func (s subject) undecidable() (checks []Check) {
-	if s.LastRun == nil || s.Misdated { // The node may lack the records.
+	if s.LastRun == nil && !s.ServiceIsUp || s.Misdated { // The node may lack the records.
 		checks = append(checks, s.unknown(api.ConditionFailing, s.Host), s.unknown(api.ConditionMissed, s.Host))
 	}
 	for _, run := range s.RunningOn { // After a restart, it takes some time to find that the run's node is still silent.
-		checks = append(checks, s.unknown(api.ConditionFailing, run.Node, lossID(run.ID, run.Firing, run.Attempt)))
+		checks = append(checks, s.unknown(api.ConditionFailing, run.Node, lossIDOf(&run)))
+	}
+	for _, run := range s.Unrecorded {
+		if run.Firing.IsZero() { // Other nodes identify the run by an ID that this node does not know.
+			checks = append(checks, s.unknown(api.ConditionFailing, run.Node))
+		} else {
+			checks = append(checks, s.unknown(api.ConditionFailing, run.Node, lossIDOf(&run)))
+		}
+	}
+	for _, run := range s.Slow { // A drain or a new schedule can lengthen the grace period, but does not end a hang.
+		checks = append(checks, s.unknown(api.ConditionLongRunning, run.Node))
+		if !run.Overtaken {
+			checks = append(checks, s.unknown(api.ConditionOverdue, run.Node, api.CodeNoSuccess))
+		}
 	}
 	isPaused := s.Pause != nil || len(s.PausedOn) > 0
 	for _, p := range s.Places {

@@ -1,6 +1,14 @@
 package health
 
-import "github.com/yacron2/yacron2/api"
+import (
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// isOfOtherEntry reports whether a record belongs to a different crontab entry, which had the job's name before an edit.
+func (e *evaluator) isOfOtherEntry(entryID string) bool {
+	return !e.Entry.Remote && history.IsOtherEntry(entryID, e.Definition.EntryID)
+}
 
 // failureAdvice returns the advice for a failed run. Cron ignores exit codes, so many healthy crontab entries exit with 1
 // and print nothing, for example after a test or a grep. The advice for such a run says how to accept the exit code.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
@@ -31,7 +32,7 @@ func (e *evaluator) outstanding() *Outstanding {
 		return nil
 	}
 	e.isPastGrace = true
-	if isService(e.Definition, e.Firings.Ended) {
+	if e.looksLikeService() {
 		if e.Status.Running && e.Status.Waiting == "" || len(e.Firings.Running) > 0 {
 			return nil
 		}
@@ -77,6 +78,8 @@ func (e *evaluator) lastResult() (last time.Time) {
 		failedForGood := run.Outcome == history.Failure && run.RetryAt.IsZero() || run.IsDroppedRetry()
 		polled := e.Definition.Sensor && run.Outcome == history.Failure
 		switch {
+		case e.isOfOtherEntry(run.EntryID):
+			return e.latest(last, run.FinishedAt, e.Firings.JobsLoaded)
 		case run.Outcome != history.Success && !failedForGood && !polled:
 		case run.IsBackfill() && !polled:
 			last = e.latest(last, run.Firing)
@@ -103,7 +106,25 @@ func (e *evaluator) watchedSince() time.Time {
 		}
 		since = e.latest(since, known)
 	}
+	if slices.ContainsFunc(e.Firings.Running, func(run history.Run) bool { return e.isOfOtherEntry(run.EntryID) }) {
+		return e.latest(since, loaded)
+	}
+	if firing := e.firingOfEarlierSchedule(); !firing.IsZero() {
+		return timing.Earlier(since, firing.Add(-time.Millisecond))
+	}
 	return since
+}
+
+// firingOfEarlierSchedule returns the oldest firing since the last result whose run has been in progress since before the
+// schedule was changed, or zero. A new schedule does not excuse such a run.
+func (e *evaluator) firingOfEarlierSchedule() time.Time {
+	changed := cmp.Or(e.Firings.Progress.Since, e.Firings.JobsLoaded)
+	for _, run := range e.Firings.Running {
+		if run.StartedAt.Before(changed) && !run.IsBackfill() && run.Firing.After(e.lastResult()) {
+			return run.Firing
+		}
+	}
+	return time.Time{}
 }
 
 // lastSkip returns the newest firing that was skipped with a code, or zero.
@@ -146,6 +167,9 @@ func (e *evaluator) endOfSlotWait(due time.Time) time.Time {
 
 // nextUnfinished is like nextFiring, but it passes over firings that have already succeeded because a clock was ahead.
 func (e *evaluator) nextUnfinished(after time.Time) time.Time {
+	if earlier := e.firingOfEarlierSchedule(); earlier.After(after) {
+		return earlier
+	}
 	firing := e.nextFiring(after)
 	for _, run := range e.Firings.Ended {
 		if succeeded(run) && !firing.IsZero() && run.Firing.Equal(firing) {
@@ -204,27 +228,8 @@ func (e *evaluator) measure(since time.Time, suspensions []history.Span, at time
 	if firing.IsZero() || e.isWithinMaxRuntime(firing) {
 		return nil
 	}
-	waited := timeOutside(suspensions, due, at)
+	waited := timeOutside(suspensions, due, at) - e.excusedWait(suspensions, due, at)
 	return e.beyondGrace(firing, waited)
-}
-
-// beyondGrace returns nil if the time that has passed is within the grace period of a firing.
-func (e *evaluator) beyondGrace(firing time.Time, waited time.Duration) *Outstanding {
-	grace := e.graceOf(firing)
-	if waited <= grace.Period() || !e.hasDetails() {
-		return nil
-	}
-	switch archived := e.Details.LongestSuccess; {
-	case !grace.Measured:
-	case archived == nil: // The archive is read only now, because that is slow.
-		e.needs = NeedsLongestSuccess
-	default:
-		grace.Longest = max(grace.Longest, *archived)
-	}
-	if waited <= grace.Period() {
-		return nil
-	}
-	return &Outstanding{Firing: firing.UTC(), Waited: waited, Grace: grace.Period()}
 }
 
 // isWithinMaxRuntime reports whether the first attempt of a firing is still running within sla.maxRuntimeSeconds.
@@ -233,27 +238,6 @@ func (e *evaluator) isWithinMaxRuntime(firing time.Time) bool {
 	return limit > 0 && slices.ContainsFunc(e.Firings.Running, func(run history.Run) bool {
 		return run.Firing.Equal(firing) && run.Attempt == 1 && e.since(run.StartedAt) < limit
 	})
-}
-
-// graceOf collects the input of a firing's grace period from the job and its recent runs.
-func (e *evaluator) graceOf(firing time.Time) GraceInput {
-	g := GraceInput{Limit: max(e.Definition.ExecutionTimeout, e.Definition.SLA.MaxRuntime), RetryDelays: e.Definition.Retry.TotalDelay()}
-	g.Retries = max(0, e.Definition.Retry.Maximum)
-	if e.Definition.Sensor { // Each poll counts as a result, so only the delay before the next poll matters.
-		g.Retries, g.RetryDelays = 1, 2*e.Definition.Retry.MaximumDelay
-	}
-	if next := e.nextFiring(firing); !next.IsZero() {
-		g.Interval = next.Sub(firing)
-	}
-	for _, run := range slices.Backward(e.Firings.Ended) {
-		took, known := run.Duration()
-		counts := !g.Measured || e.now.Sub(run.FinishedAt) <= RunTimeWindow // The newest success always counts.
-		if succeeded(run) && known && counts {
-			g.Longest = max(g.Longest, took)
-			g.Measured = true
-		}
-	}
-	return g
 }
 
 // cause says why a firing has not succeeded, or returns "" if that is not known.
@@ -266,9 +250,13 @@ func (e *evaluator) cause(firing time.Time) string {
 	case e.Status.Retry != nil, len(e.Firings.Running) > 0 && e.Firings.Running[0].Attempt > 1:
 		return "the job is still being retried"
 	case len(e.Firings.Running) > 0:
-		return "a run has been in progress since " + e.Firings.Running[0].StartedAt.UTC().Format("2006-01-02 15:04:05Z")
+		return inProgressText(e.Firings.Running[0].StartedAt)
 	case len(e.Firings.Ended) > 0 && e.Firings.Ended[len(e.Firings.Ended)-1].Outcome == history.Cancelled:
 		return "the last run was cancelled"
 	}
 	return ""
+}
+
+func inProgressText(since time.Time) string {
+	return "a run has been in progress since " + instantText(api.At(since))
 }

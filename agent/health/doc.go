@@ -3,8 +3,11 @@
 // Start with [Evaluate]. It takes a job's [Policy], its [Timeline] and the time, and returns a [Verdict] with the job's
 // checks. Package inspect collects the timelines, and the transcripts in testdata specify the rules.
 //
-//	results.go, service.go         which failed runs and missed firings still count
-//	deadline.go, suspensions.go    whether the job has succeeded in time
+//	results.go, misses.go          which failed runs and missed firings still count
+//	service.go                     how a process that is kept alive recovers
+//	deadline.go, grace.go          whether the job has succeeded in time
+//	suspensions.go, slots.go       the time that does not count: pauses, drains and waits behind healthy jobs
+//	longrun.go, interrupted.go     whether a run hangs, or its node does not answer
 //	unaccounted.go                 whether a firing has no record
 //	sla*.go                        the limits of the job's sla
 //	verdict.go                     the conditions that follow, with their causes and advice

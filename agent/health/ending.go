@@ -32,7 +32,7 @@ type jobStatus struct {
 
 func (s subject) status() jobStatus {
 	st := jobStatus{
-		name: s.Name, host: s.Host, alone: s.Alone, switchedOff: s.SwitchedOff, paused: s.Pause != nil, hasRun: s.LastRun != nil,
+		name: s.Name, host: s.Host, alone: s.Alone, switchedOff: s.SwitchedOff, paused: s.Pause != nil, hasRun: s.LastRun != nil && !s.Reassigned,
 		byHost: s.hasProblemsByHost(),
 	}
 	if st.byHost {

@@ -40,7 +40,9 @@ func Evaluate(policy Policy, timeline Timeline, now time.Time) Verdict {
 	var v Verdict
 	if timeline.Entry != nil {
 		e.evaluateResults()
+		e.Placement.Places = slices.Clone(e.Placement.Places) // The next two steps complete the reports in the places.
 		e.evaluateFirings()
+		e.addFirstRunsOfConfinedHosts()
 		if e.needs != NeedsNothing {
 			return Verdict{Needs: e.needs}
 		}
@@ -69,6 +71,7 @@ type evaluator struct {
 	next    time.Time
 	// isPastGrace is set if only the Details or health.minGrace can keep the job from being overdue.
 	isPastGrace bool
+	frequent    *bool // the result of isFrequent, once it is known
 }
 
 // evaluateFirings applies the rules about the firings that this node follows.
@@ -79,18 +82,18 @@ func (e *evaluator) evaluateFirings() {
 	found := FiringReport{HeldUntil: e.heldUntil(), Unaccounted: e.unaccountedFiring()}
 	if e.PerHost || !e.Firings.JustStarted { // Otherwise the newest successes of other nodes may be missing.
 		found.Outstanding = e.outstanding()
+		found.LongRun = e.longRun()
 	}
 	if !e.PerHost {
 		e.results.Shared = found
 		return
 	}
-	places := slices.Clone(e.Placement.Places)
+	places := e.Placement.Places
 	for i := range places {
 		if places[i].Name == e.Placement.Self {
 			places[i].FiringReport = found
 		}
 	}
-	e.Placement.Places = places
 }
 
 // isDisabledByHost reports whether the job of another host is disabled because that host cannot run it.
@@ -134,7 +137,7 @@ func (e *evaluator) canChangeAtAnyTime(conditions []condition) bool {
 		return true
 	}
 	s := e.Status
-	isRunning := s.Running || len(e.Entry.RunningOn) > 0
+	isRunning := s.Running || len(e.Entry.RunningOn) > 0 || len(e.Grants) > 0
 	isQueued := s.Owed != nil || s.Waiting != ""
 	if isRunning || isQueued || s.Retries+s.OpenRounds > 0 {
 		return true
@@ -167,7 +170,7 @@ func (v Verdict) Results() *Results { return v.subject.Results }
 func (v Verdict) Report() JobReport {
 	s := v.subject
 	report := s.Places[0].JobReport
-	report.IsOverdue = report.Outstanding.IsOverdue(s.MinGrace) && !s.Exempt
+	report.IsOverdue = !s.Exempt && (report.Outstanding.IsOverdue(s.MinGrace) || report.LongRun.IsOverdue(s.MinGrace))
 	report.FailedAgain = len(s.FailedAgain) > 0
 	if len(s.Misses) > 0 {
 		report.Missed = &s.Misses[0].Missed

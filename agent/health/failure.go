@@ -38,7 +38,7 @@ func (s subject) failure(run *api.Run) condition {
 	f := condition{since: run.FinishedAt, Condition: api.Condition{
 		Kind: api.ConditionFailing, Code: run.Outcome, Node: run.Node, RunID: run.ID, At: run.FinishedAt,
 		Detail: failureText(run.Node, cmp.Or(run.Cause, string(run.FailReason), run.Outcome)),
-		Advice: s.failureAdvice(run), Command: s.repeat(run),
+		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(run), Command: s.repeat(run),
 	}}
 	if !run.RetryAt.IsZero() {
 		f.Detail += "; retry at " + instantText(run.RetryAt)
@@ -74,19 +74,6 @@ func (s subject) overdueOn(node string) []string {
 		}
 	}
 	return nil
-}
-
-// interrupted finds the runs whose node does not answer. Later runs do not end that.
-func (s subject) interrupted() (found []condition) {
-	for _, run := range s.Interrupted {
-		advice, command := s.Membership.ifGone(run.Node)
-		found = append(found, condition{since: run.StartedAt, loss: lossID(run.ID, run.Firing, run.Attempt), Condition: api.Condition{
-			Kind: api.ConditionFailing, Code: api.CodeInterrupted, Node: run.Node, RunID: run.ID,
-			Detail: failureText(run.Node, "the node stopped answering during the run that began at "+instantText(run.StartedAt)),
-			Advice: advice, Command: command,
-		}})
-	}
-	return found
 }
 
 // lostBefore finds the lost runs that a later run has just replaced as the result. They are worth a message anyway.

@@ -35,8 +35,8 @@ func (h *Host) Matches(nodes election.Selector, perHost bool) bool {
 
 // Place is a host on which a job may run.
 type Place struct {
-	Name       string
-	Down, Away bool // as in Host
+	Name                 string
+	Down, Away, Confined bool // as in Host
 	JobReport
 }
 

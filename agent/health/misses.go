@@ -27,7 +27,7 @@ var harmlessMisses = []string{scheduler.CodeRunning, scheduler.CodeCovered, sche
 func (e *evaluator) addMisses() {
 	var judged []string // nodes
 	for _, m := range slices.Backward(e.Misses) {
-		if slices.Contains(harmlessMisses, m.Code) || slices.Contains(judged, m.Node) || !e.counts(m.Node) || e.isMisdated(m.Firing, m.At) {
+		if slices.Contains(judged, m.Node) || !e.isRelevant(&m) {
 			continue
 		}
 		judged = append(judged, m.Node)
@@ -38,6 +38,14 @@ func (e *evaluator) addMisses() {
 			return
 		}
 	}
+}
+
+// isRelevant reports whether a missed firing can be a problem of the job as it is now.
+func (e *evaluator) isRelevant(m *history.Missed) bool {
+	if slices.Contains(harmlessMisses, m.Code) || e.isOfOtherEntry(m.EntryID) {
+		return false
+	}
+	return e.counts(m.Node) && !e.isMisdated(m.Firing, m.At)
 }
 
 // addReportedMisses covers the hosts whose miss is older than the recent runs of the others.
@@ -59,18 +67,18 @@ func (e *evaluator) precedesRecent(m *history.Missed) bool {
 	return len(e.Runs) >= completeRuns && e.newestRuns()[0].StartedAt.After(m.Firing) && slices.ContainsFunc(e.newestRuns(), isRegular)
 }
 
-// runsAfter reports whether a run has started since a missed firing, and whether one has succeeded.
+// runsAfter reports whether a run has started since a missed firing, and whether one has resolved the miss.
 func (e *evaluator) runsAfter(m *history.Missed) (rerun, repaired bool) {
 	for _, run := range e.Runs {
 		if startOf(run).After(m.Firing) && e.repairs(m.Node, m.Firing, run) {
 			rerun = true
-			repaired = repaired || run.Outcome == history.Success || e.hasServed(run) || e.Definition.Approval
+			repaired = repaired || succeeded(run) || e.Definition.Approval
 		}
 	}
 	for _, run := range e.Entry.RunningOn {
 		rerun = rerun || e.runsForHost(m.Node, &run) && run.StartedAt.After(m.Firing)
 	}
-	return rerun, repaired
+	return rerun, repaired || e.hasStayedUp(outage{node: m.Node, at: m.Firing, missed: true})
 }
 
 // startOf returns when a run started. A record that is inferred from the agreed state may have only the firing.
@@ -117,7 +125,7 @@ func (s subject) missed() (found []condition) {
 		f.Detail += ": " + m.Reason + s.clockCause()
 		switch {
 		case m.Rerun:
-			f.Advice = "A later run has started, but has not succeeded. To see it"
+			f.Advice = s.serviceAdvice(f.Node) + "A later run has started, but has not succeeded. To see it"
 			f.Command = s.history()
 		case m.Code == scheduler.CodeDisabled:
 			f.Advice = afterFix

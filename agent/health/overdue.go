@@ -1,9 +1,7 @@
 package health
 
 import (
-	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -14,48 +12,18 @@ import (
 // This file has the rule that does not depend on a cause: a job is overdue if it has not succeeded by the end of the
 // grace period of the oldest firing since its last success.
 
-const (
-	// maxInterval limits how much the time until the next firing adds to a grace period. It is also the grace period of
-	// a job whose run time is unknown.
-	maxInterval = 24 * time.Hour
-	// slowFactor is how many times longer than its longest successful run a job may take.
-	slowFactor = 3
-	// RunTimeWindow is how far back the longest successful run is searched for. It includes a monthly peak.
-	RunTimeWindow = 35 * 24 * time.Hour
-	// overdueGrace is the Problem.Grace of an overdue job. It allows for the replication of a success.
-	overdueGrace = 10 * time.Second
-)
-
-// GraceInput is what the grace period of a firing depends on, apart from health.minGrace.
-type GraceInput struct {
-	Interval time.Duration // until the next firing; 0 if there is none
-	Longest  time.Duration // the longest recent successful run
-	Measured bool          // false if no successful run is on record
-
-	Limit       time.Duration // the executionTimeout or sla.maxRuntimeSeconds of one attempt; 0 if there is none
-	Retries     int           // 0 if they are endless
-	RetryDelays time.Duration // the sum of the delays before those retries
-}
-
-// Period returns the grace period.
-func (g GraceInput) Period() time.Duration {
-	interval := min(cmp.Or(g.Interval, maxInterval), maxInterval)
-	usual := maxInterval
-	if g.Measured {
-		usual = slowFactor * g.Longest
-	}
-	attempts := float64(g.Retries+1)*float64(max(g.Limit, g.Longest)) + float64(g.RetryDelays)
-	return max(interval, usual, time.Duration(min(attempts, math.MaxInt64/2)))
-}
+// overdueGrace is the Problem.Grace of an overdue job. It allows for the replication of a success.
+const overdueGrace = 10 * time.Second
 
 // Outstanding describes the oldest firing since a job's last success. It has durations instead of a deadline, so that
 // another node can judge it with its own clock and its own health.minGrace. Its JSON form is stored.
 type Outstanding struct {
 	Firing time.Time `json:"firing"`
-	// Waited is the time since the firing became due. It does not include the start delay, pauses and drains.
+	// Waited is the time since the firing became due. It does not include the start delay, pauses, drains and excused waits.
 	Waited time.Duration `json:"waited"`
 	Grace  time.Duration `json:"grace"` // see GraceInput
 	Cause  string        `json:"cause,omitempty"`
+	RunID  string        `json:"run,omitempty"` // set only for a run that lasts too long
 }
 
 // IsOverdue reports whether the grace period has ended. o may be nil.
@@ -111,7 +79,7 @@ func (s subject) noSuccess(node string, o *Outstanding, detail string) condition
 	case running >= 0:
 		f.Node = s.RunningOn[running].Node
 		f.RunID = s.RunningOn[running].ID
-		f.Advice = "If the run hangs"
+		f.Advice = s.hangAdvice()
 		f.Command = commandLine("job cancel", s.Name, "-node", f.Node)
 	case s.Host != "":
 		f.Advice = "For the cause"

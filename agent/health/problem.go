@@ -171,7 +171,7 @@ func (s subject) problemOf(f *condition) Problem {
 	case f.Code == api.CodeInterrupted:
 		p.Grace = interruptedGrace
 	case f.isResult():
-	case f.overdue, f.Code == CodeClock:
+	case f.overdue, f.Code == api.CodeSLA, f.Code == api.CodeLongRun, f.Code == CodeClock:
 		p.Grace = overdueGrace
 	default:
 		p.Grace = DefaultGrace

@@ -18,6 +18,10 @@ type Results struct {
 	Killed      []string         // the IDs of the runs in Latest that are a problem because the agent killed them at shutdown
 	JustLost    []api.Run        // the lost runs that left Latest less than LossKept ago
 	Interrupted []api.RunningRun // the runs on nodes that do not answer
+	Unrecorded  []api.RunningRun // the runs of which only the grant is known
+	ServiceIsUp bool             // no run has ended, but a run has stayed up for long enough to resolve any earlier problem
+	Slow        []SlowRun
+	Reassigned  bool // the newest run belongs to a different crontab entry that had the job's name
 	Misses      []Miss
 	Misdated    bool // the newest run is dated in the future, and was ignored
 
@@ -47,10 +51,10 @@ func (e *evaluator) evaluateResults() {
 	e.addReportedFailures()
 	e.addMisses()
 	e.addReportedMisses()
-	for _, run := range e.Entry.RunningOn {
-		if run.Unreachable && slices.Contains(e.Placement.Silent, run.Node) {
-			e.results.Interrupted = append(e.results.Interrupted, run)
-		}
+	e.addInterrupted()
+	e.addSlowRuns()
+	if running := e.Entry.RunningOn; len(e.Runs) == 0 && len(running) > 0 {
+		e.results.ServiceIsUp = e.hasStayedUp(outage{node: running[0].Node})
 	}
 }
 
@@ -89,13 +93,15 @@ func (e *evaluator) repairs(node string, firing time.Time, later *history.Run) b
 		return false
 	}
 	endsRound := e.Chained && !later.Firing.IsZero()
-	hasResult := later.Outcome != history.Cancelled || later.IsDroppedRetry() || endsRound || e.wasKilled(later)
-	return (hasResult || e.hasServed(later)) && e.replaces(node, later)
+	isProblem := later.IsDroppedRetry() || endsRound || e.wasKilled(later)
+	hasResult := later.Outcome != history.Cancelled || isProblem
+	return hasResult && e.replaces(node, later)
 }
 
 // runsForHost reports whether the result of a run in progress will take the place of a result on a node.
 func (e *evaluator) runsForHost(node string, run *api.RunningRun) bool {
-	return !e.PerHost || e.Placement.Alone || run.Node == node
+	isSuccessor := e.Placement.Alone || slices.Contains(e.Departed, node)
+	return !e.PerHost || run.Node == node || isSuccessor
 }
 
 func isRegular(run *history.Run) bool { return !run.IsBackfill() }
@@ -110,23 +116,41 @@ func (e *evaluator) addRuns() {
 		if seen > completeRuns { // The success after an older run may have been dropped.
 			break
 		}
-		if run.Outcome == history.Success || !e.counts(run.Node) {
-			continue
+		if e.isOfOtherEntry(run.EntryID) {
+			e.results.Reassigned = i == len(e.Runs)-1
+			break
 		}
-		later := e.Runs[i+1:]
-		next := slices.IndexFunc(later, func(other *history.Run) bool { return e.repairs(run.Node, run.Firing, other) })
-		switch {
-		case next < 0:
-			e.results.Latest = append(e.results.Latest, apirecord.Run(*run))
-			if e.wasKilled(run) && !e.isUpAgain(run, later) {
-				e.results.Killed = append(e.results.Killed, run.ID)
-			}
-			if e.followsPermanentFailure(run, e.Runs[:i]) {
-				e.results.FailedAgain = append(e.results.FailedAgain, run.ID)
-			}
-		case run.Outcome == history.Lost && e.now.Sub(later[next].FinishedAt) < LossKept:
-			e.results.JustLost = append(e.results.JustLost, apirecord.Run(*run))
+		if !succeeded(run) && e.counts(run.Node) {
+			e.addRun(e.Runs[:i], run, e.Runs[i+1:])
 		}
+	}
+}
+
+// addRun classifies an unsuccessful run, given the runs before and after it.
+func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*history.Run) {
+	found := &e.results
+	addIfJustLost := func(resolvedAt time.Time) {
+		if run.Outcome == history.Lost && e.now.Sub(resolvedAt) < LossKept {
+			found.JustLost = append(found.JustLost, apirecord.Run(*run))
+		}
+	}
+	if next := slices.IndexFunc(later, func(other *history.Run) bool { return e.repairs(run.Node, run.Firing, other) }); next >= 0 {
+		addIfJustLost(later[next].FinishedAt)
+		return
+	}
+	if e.hasStayedUp(outageOf(run)) {
+		addIfJustLost(run.FinishedAt)
+		return
+	}
+	found.Latest = append(found.Latest, apirecord.Run(*run))
+	if retryIsLate := run.RetryAt.Add(DefaultGrace); retryIsLate.After(e.now) {
+		e.wakeAt(retryIsLate)
+	}
+	if e.wasKilled(run) {
+		found.Killed = append(found.Killed, run.ID)
+	}
+	if e.followsPermanentFailure(run, before) {
+		found.FailedAgain = append(found.FailedAgain, run.ID)
 	}
 }
 
@@ -141,7 +165,7 @@ func (e *evaluator) followsPermanentFailure(run *history.Run, before []*history.
 		}
 		retryWasDropped := !e.Chained && earlier.Firing.Before(run.Firing) // the rounds of a chain keep theirs
 		if earlier.Outcome == history.Failure && (earlier.RetryAt.IsZero() || retryWasDropped) {
-			return true
+			return !e.hasStayedUp(outageOf(earlier))
 		}
 	}
 	return false

@@ -49,6 +49,7 @@ type FiringReport struct {
 	Unaccounted time.Time    `json:"unaccounted,omitzero"` // a firing that has neither a record nor a reason to wait
 	HeldUntil   time.Time    `json:"held_until,omitzero"`  // see scheduler.Progress
 	Outstanding *Outstanding `json:"outstanding,omitempty"`
+	LongRun     *Outstanding `json:"long_run,omitempty"` // Waited is the time since the run started
 }
 
 // IsZero reports whether there is nothing to say.
@@ -140,7 +141,7 @@ func (r *SelfReport) Outline() string {
 	for _, name := range slices.Sorted(maps.Keys(r.Jobs)) {
 		j := r.Jobs[name]
 		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil,
-			j.Outstanding == nil, j.HeldUntil.IsZero())
+			j.Outstanding == nil, j.LongRun == nil, j.HeldUntil.IsZero())
 	}
 	if r.NoRemoteStart {
 		fmt.Fprintln(&outline, "no remote start")

@@ -5,18 +5,39 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// isService reports whether a job looks like a process that cron keeps alive. Such a job either starts with the agent,
-// or never overlaps and never succeeds.
-func isService(job *scheduler.Job, ended []*history.Run) bool {
-	neverOverlaps := job.ConcurrencyPolicy == scheduler.Forbid || job.ConcurrencyPolicy == scheduler.Replace
-	return job.Schedule.Reboot() || neverOverlaps && !slices.ContainsFunc(ended, succeeded)
-}
+// Many people use cron to keep a process running. Such a service may never succeed, so it recovers by staying up.
+
+// ifService begins the advice about a run that could be a service.
+const ifService = "If the process is meant to keep running, add the job to health.except. "
 
 func succeeded(run *history.Run) bool { return run.Outcome == history.Success }
+
+// hasSucceeded reports whether the job has a success on record, on any of its hosts.
+func (e *evaluator) hasSucceeded() bool {
+	hasOwnSuccess := e.Firings != nil && slices.ContainsFunc(e.Firings.Ended, succeeded)
+	return hasOwnSuccess || e.SucceededElsewhere || slices.ContainsFunc(e.Runs, succeeded)
+}
+
+// isDeclaredService reports whether the configuration says that the job is a service.
+func (e *evaluator) isDeclaredService() bool { return e.Exempt || e.Definition.Schedule.Reboot() }
+
+// looksLikeService reports whether the job never overlaps and has never succeeded.
+func (e *evaluator) looksLikeService() bool { return e.neverOverlaps() && !e.hasSucceeded() }
+
+func (e *evaluator) neverOverlaps() bool {
+	policy := e.Definition.ConcurrencyPolicy
+	return policy == scheduler.Forbid || policy == scheduler.Replace
+}
+
+// wasKilled reports whether the agent's shutdown has kept a run from finishing its work.
+func (e *evaluator) wasKilled(run *history.Run) bool {
+	return run.KilledAtShutdown() && !e.isDeclaredService() && !e.looksLikeService()
+}
 
 // serviceLastSeen returns when a service was last known to run. A run that was replaced leaves only a skip.
 func (e *evaluator) serviceLastSeen() (seen time.Time) {
@@ -31,33 +52,88 @@ func (e *evaluator) serviceLastSeen() (seen time.Time) {
 	return seen
 }
 
-func (e *evaluator) isService() bool {
-	return isService(e.Definition, e.Runs) || e.Exempt
+// outage is an unsuccessful run or a missed firing.
+type outage struct {
+	node   string
+	at     time.Time // the start of the run, or the firing
+	killed bool      // the agent killed the run at shutdown
+	missed bool
 }
 
-// wasKilled reports whether the agent's shutdown has kept a run from finishing its work.
-func (e *evaluator) wasKilled(run *history.Run) bool { return run.KilledAtShutdown() && !e.isService() }
-
-// hasServed reports whether a service stayed up for health.minGrace before it was cancelled. That counts as its success.
-func (e *evaluator) hasServed(run *history.Run) bool {
-	took, _ := run.Duration()
-	return run.Outcome == history.Cancelled && took >= e.MinGrace && e.isService()
+func outageOf(run *history.Run) outage {
+	return outage{node: run.Node, at: timing.Later(run.StartedAt, run.Firing), killed: run.KilledAtShutdown()}
 }
 
-// isUpAgain reports whether a job has stayed up for health.minGrace since a run of it was killed. That counts only for a
-// job without any success, because the job may be a service that will never have one.
-func (e *evaluator) isUpAgain(killed *history.Run, later []*history.Run) bool {
-	if slices.ContainsFunc(e.Runs, succeeded) {
-		return false
+// uptime returns for how long a process has been up after the outage. A process that was already running counts only
+// for a missed firing, which did not have to start anything.
+func (o outage) uptime(started, ended time.Time) time.Duration {
+	if o.missed || started.After(o.at) {
+		return ended.Sub(timing.Later(started, o.at))
 	}
-	minGrace := e.MinGrace
+	return 0
+}
+
+// hasStayedUp implements "a kept-alive process recovers by staying up for minGrace".
+func (e *evaluator) hasStayedUp(o outage) bool {
+	for _, run := range e.Runs {
+		_, isTimed := run.Duration()
+		wasUp := isTimed && o.uptime(run.StartedAt, run.FinishedAt) >= e.MinGrace && e.replaces(o.node, run)
+		if wasUp && (e.wasStoppedService(run) || e.recoversByStayingUp(o)) {
+			return true
+		}
+	}
+	o.at = e.Clock.Adjust(o.at)
 	isUp := func(run api.RunningRun) bool {
-		isRestart := run.StartedAt.After(killed.FinishedAt) && e.runsForHost(killed.Node, &run)
-		return isRestart && e.now.Sub(e.Clock.Adjust(run.StartedAt.Time)) >= minGrace
+		return !run.Unreachable && e.runsForHost(o.node, &run) && o.uptime(e.Clock.Adjust(run.StartedAt.Time), e.now) >= e.MinGrace
 	}
-	wasUp := func(run *history.Run) bool {
-		took, _ := run.Duration()
-		return took >= minGrace && e.replaces(killed.Node, run)
+	return slices.ContainsFunc(e.Entry.RunningOn, isUp) && e.recoversByStayingUp(o)
+}
+
+// recoversByStayingUp reports whether a later run need not succeed to resolve an outage. That would be wrong for an
+// hourly job that always fails after 20 minutes.
+func (e *evaluator) recoversByStayingUp(o outage) bool {
+	switch {
+	case e.isDeclaredService():
+		return true
+	case o.killed:
+		return !e.hasSucceeded() || e.isFrequent()
 	}
-	return slices.ContainsFunc(e.Entry.RunningOn, isUp) || slices.ContainsFunc(later, wasUp)
+	return e.looksLikeService() && e.isFrequent()
+}
+
+// wasStoppedService reports whether a run proves that a job with any schedule is kept alive: the run was still up at the
+// next firing, and ended only because it was cancelled.
+func (e *evaluator) wasStoppedService(run *history.Run) bool {
+	return run.Outcome == history.Cancelled && e.looksLikeService() && e.nextFiring(run.StartedAt).Before(run.FinishedAt)
+}
+
+// serviceAdvice returns ifService if a run of the job has been up for long enough to be a service, and otherwise "".
+func (s subject) serviceAdvice(node string) string {
+	isUp := func(run api.RunningRun) bool {
+		return s.scope(run.Node) == s.scope(node) && s.Now.Sub(run.StartedAt.Time) >= s.MinGrace
+	}
+	if s.Exempt || s.Chained || !slices.ContainsFunc(s.RunningOn, isUp) {
+		return ""
+	}
+	return ifService
+}
+
+// addFirstRunsOfConfinedHosts implements "an EveryNode job that has succeeded on one host is not a service on another"
+// for confined workers. They receive no records of other hosts, so they cannot apply that rule themselves.
+func (e *evaluator) addFirstRunsOfConfinedHosts() {
+	if !e.PerHost || !e.neverOverlaps() || !e.hasDeadlines() {
+		return
+	}
+	places := e.Placement.Places
+	for _, run := range e.Entry.RunningOn {
+		waited := e.since(run.StartedAt.Time)
+		if waited <= maxInterval || run.Firing.IsZero() || !e.hasSucceeded() {
+			continue
+		}
+		i := slices.IndexFunc(places, func(p Place) bool { return p.Name == run.Node && p.Confined && !p.Down })
+		if i >= 0 && places[i].Outstanding == nil && !e.Entry.Remote {
+			grace := max(maxInterval, e.runTimesOf(e.Runs).allowance())
+			places[i].Outstanding = &Outstanding{Firing: run.Firing.Time, Waited: waited, Grace: grace, Cause: inProgressText(run.StartedAt.Time)}
+		}
+	}
 }

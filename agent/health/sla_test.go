@@ -45,7 +45,7 @@ func evaluate(t *testing.T, name string, s state, r history.Alarm, from, to int,
 			limits.Running = []history.Run{*s.running}
 		}
 		if !s.held.IsZero() {
-			limits.Pause = &history.Pause{Since: s.held, Until: at(to)}
+			limits.Pause = &history.Pause{Job: "j", Since: s.held}
 		}
 		verdict := Evaluate(Policy{Definition: s.job, Splay: s.delay}, Timeline{Limits: limits}, at(minute))
 		check := verdict.Limits[0]

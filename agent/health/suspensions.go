@@ -27,8 +27,9 @@ func (e *evaluator) drainsOfAllNodes() []history.Span {
 		return nil
 	}
 	common := []history.Span{{Last: e.now}}
-	if !slices.ContainsFunc(nodes, func(node string) bool { return !e.Details.Drains[node].Active }) {
-		return common
+	allAreDrained := !slices.ContainsFunc(nodes, func(node string) bool { return !e.Details.Drains[node].Active })
+	if allAreDrained && len(e.Firings.Running) == 0 {
+		return common // The job is exempt, however long it had waited before.
 	}
 	for _, node := range nodes {
 		drains := e.Details.Drains[node]

@@ -34,6 +34,10 @@ type Timeline struct {
 
 	Runs   []*history.Run   // the ended runs, with the latest result last
 	Misses []history.Missed // oldest first
+	// Grants is set on a lease backend, where a new node does not receive all records of the nodes before it.
+	Grants []scheduler.Grant
+	// SucceededElsewhere is set in the timeline of one host if the job has succeeded on any host.
+	SucceededElsewhere bool
 	// OwnRuns is set if all records are about this host, whatever node name they contain. It lists the runs that were
 	// recorded in this dataDir.
 	OwnRuns []*history.Run
@@ -89,6 +93,8 @@ type Details struct {
 	Misses []history.Missed
 
 	Drains map[string]Drains // by node; nil without a cluster
+	// SlotsBusy has the BusyPeriods of the shared limits that the job uses.
+	SlotsBusy []history.Span
 	// LongestSuccess is the longest successful run within RunTimeWindow, according to the archive.
 	LongestSuccess *time.Duration
 }

@@ -12,10 +12,11 @@ type titles struct{ open, over string }
 
 // jobTitles completes "Job NAME" for each kind of problem.
 var jobTitles = map[string]titles{
-	api.ConditionStopped: {"does not run", "is no longer stopped"},
-	api.ConditionFailing: {"failed", "is no longer listed as failing"},
-	api.ConditionMissed:  {"missed a firing", "no longer misses firings"},
-	api.ConditionOverdue: {"is overdue", "is no longer overdue"},
+	api.ConditionStopped:     {"does not run", "is no longer stopped"},
+	api.ConditionFailing:     {"failed", "is no longer listed as failing"},
+	api.ConditionMissed:      {"missed a firing", "no longer misses firings"},
+	api.ConditionOverdue:     {"is overdue", "is no longer overdue"},
+	api.ConditionLongRunning: {"has a run that lasts too long", "no longer has a run that lasts too long"},
 }
 
 // interruptedTitles replaces jobTitles for a run on an unreachable node, which may still succeed.

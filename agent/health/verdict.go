@@ -53,13 +53,14 @@ func explain(s subject) Verdict {
 	}
 	for _, rule := range rules {
 		for _, f := range rule(v.subject) {
-			if f.Code == api.CodeUnaccounted && v.stoppedOn(f.Node) { // that condition has the cause
+			if f.Code == api.CodeUnaccounted && (v.stoppedOn(f.Node) || s.wasInterrupted(f.since)) { // The cause is known.
 				continue
 			}
 			v.add(f)
 		}
 	}
 	v.addOverdue()
+	v.addLongRuns()
 	return v
 }
 

@@ -104,8 +104,10 @@ func ReportOf(host history.Host) (report health.SelfReport, ok bool) {
 	}
 	report.Outdated = age > reportValid
 	for _, job := range report.Jobs {
-		if job.Outstanding != nil {
-			job.Outstanding.Waited += min(age, rewordAfter) // The host would have sent a longer wait by now.
+		for _, o := range []*health.Outstanding{job.Outstanding, job.LongRun} {
+			if o != nil {
+				o.Waited += min(age, rewordAfter) // The host would have sent a longer wait by now.
+			}
 		}
 	}
 	return report, true

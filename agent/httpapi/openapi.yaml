@@ -2011,7 +2011,7 @@ components:
             required: [kind, detail, advice, command]
             additionalProperties: false
             properties:
-              kind: {type: string, enum: [stopped, failing, missed, overdue, approval, paused, node-pause]}
+              kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, approval, paused, node-pause]}
               silenced: {type: boolean, description: Silences cover the problem on all affected nodes.}
               detail: {type: string}
               at: {$ref: "#/components/schemas/Instant"}
@@ -2037,7 +2037,7 @@ components:
       additionalProperties: false
       properties:
         key: {type: string, description: "Identifies the problem on all nodes, for as long as it lasts."}
-        kind: {type: string, enum: [stopped, failing, missed, overdue, trouble]}
+        kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, trouble]}
         code: {type: string, description: "The cause, for programs. Later versions may add codes."}
         job: {type: string, description: Absent for a trouble.}
         jobs: {type: array, description: "The steps after the job, or the jobs of a missing host.", items: {type: string}}

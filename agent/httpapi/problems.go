@@ -12,7 +12,7 @@ import (
 // problems serves the current problems, or those of the kinds in the parameter kind.
 func (h *jobRoutes) problems(w response, r *http.Request) error {
 	params := paramsOf(r)
-	kinds := params.list("kind", api.KindTrouble, api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue)
+	kinds := params.list("kind", api.KindTrouble, api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue, api.ConditionLongRunning)
 	if params.err != nil {
 		return params.err
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -15,6 +16,7 @@ import (
 func TestWhyFindsRecordsThatAreDaysAfterTheirFiring(t *testing.T) {
 	db, later := history.NewMemory(), time.Now().UTC().Truncate(time.Second)
 	h, at := &jobRoutes{archive: archive.Open(archive.Config{Recent: db})}, later.AddDate(0, 0, -3)
+	h.local.Config = func() *config.Config { return new(config.Config) }
 	testutil.Must(t, db.AddRun(history.Run{ID: "1", Job: "late", Firing: at, StartedAt: later, FinishedAt: later, Outcome: history.Success, Attempt: 1}))
 	db.AddMissed(history.Missed{Job: "missed", First: at, Firing: later, At: later, Count: 4, Code: "down"})
 	for _, job := range []string{"late", "missed"} {

@@ -107,8 +107,9 @@ func (s *snapshot) withoutWaits(jobs map[string]health.JobReport) map[string]hea
 		if job.Outstanding != nil {
 			job.IsOverdue = job.Outstanding.IsOverdue(s.local.Config().Health.MinGrace)
 			job.Outstanding = &health.Outstanding{Firing: job.Outstanding.Firing, Cause: job.Outstanding.Cause}
-			jobs[name] = job
 		}
+		job.LongRun = nil // A job with a run in progress is evaluated each time.
+		jobs[name] = job
 	}
 	return jobs
 }

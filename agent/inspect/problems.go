@@ -42,7 +42,7 @@ func (in *Inspector) Troubles(ctx context.Context) health.List {
 // addUnknown marks the checks as unknown for which this node cannot collect the input at present.
 func (s *snapshot) addUnknown(list *health.List) {
 	if s.justStarted() {
-		list.AddChecks(health.UnknownCheck(api.ConditionOverdue))
+		list.AddChecks(health.UnknownCheck(api.ConditionOverdue), health.UnknownCheck(api.ConditionLongRunning))
 		list.AddChecks(health.UnknownCheck(api.KindTrouble, api.CodeMemberMissing))
 	}
 	if !s.knowsMembers() {

@@ -90,6 +90,7 @@ func (s *snapshot) jobReport(status *scheduler.JobStatus, firings *health.Firing
 		Entry: &api.Job{Name: job.Name}, Status: status, Firings: firings,
 		Placement: health.Placement{Self: self, Alone: s.runs.alone, Places: []health.Place{{Name: self, JobReport: report}}},
 	}
+	t.SucceededElsewhere = !job.Local && s.cfg.History.HasSucceeded(job.Name)
 	if repeatsRecords {
 		records := s.runs
 		records.History = s.cfg.History.Host(self)

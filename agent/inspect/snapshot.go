@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // snapshot has the facts that are the same for all jobs, as they are at one instant.
@@ -30,9 +31,10 @@ type snapshot struct {
 	clockOffsets []election.ClockOffset
 
 	// Only jobs with problems need these.
-	drains     func() map[string]health.Drains
-	membership func() health.Membership
-	followers  func() map[hostJob][]string
+	drains      func() map[string]health.Drains
+	busyPeriods func() map[string][]history.Span
+	membership  func() health.Membership
+	followers   func() map[hostJob][]string
 }
 
 // snapshot asks no other node.
@@ -43,6 +45,7 @@ func (in *Inspector) snapshot() *snapshot {
 		runs: in.Runs(true),
 	}
 	s.clockOffsets = s.view.ClockOffsets()
+	s.busyPeriods = sync.OnceValue(s.findBusyPeriods)
 	s.drains = sync.OnceValue(s.findDrains)
 	s.membership = sync.OnceValue(s.findMembership)
 	s.followers = sync.OnceValue(s.findFollowers)
@@ -170,7 +173,7 @@ func (s *snapshot) placesOf(job *scheduler.Job, owner string) (places []health.P
 		if host.Name != owner && !sharesJob {
 			continue
 		}
-		place := health.Place{Name: host.Name, Down: host.Down, Away: host.Away}
+		place := health.Place{Name: host.Name, Down: host.Down, Away: host.Away, Confined: host.Confined}
 		if !host.Down {
 			place.JobReport = host.Report.Jobs[job.Name]
 		}

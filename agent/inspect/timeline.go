@@ -21,6 +21,9 @@ func (s *snapshot) evaluateJob(entry *api.Job, status *scheduler.JobStatus) heal
 	if follows := s.addPlacement(&t); follows {
 		t.Firings = s.firings(status.Job)
 	}
+	if s.view != nil && s.view.Lease() != nil {
+		t.Grants = status.Grants
+	}
 	isOwn := s.runs.alone || s.runs.HostOf(*status) == s.runs.Node
 	s.addRecords(&t, s.runs.Of(*status), isOwn)
 	verdict := s.evaluate(t)
@@ -142,10 +145,11 @@ func (s *snapshot) details(t *health.Timeline) *health.Details {
 	records, scope := s.scopeOf(job)
 	runner := cmp.Or(scope, job.Decide(s.elect, s.view).Owner)
 	return &health.Details{
-		Pauses: append(all.Pauses.Periods(job.Name), all.NodePausePeriods(job.Name, runner, s.runs.Node)...),
-		Skips:  outcome.ReadSkips(scope, records.Notes(scheduler.SkipKind, job.Name)),
-		Misses: records.ClusterMissed(job.Name, ShownMissed),
-		Drains: s.drains(),
+		Pauses:    append(all.Pauses.Periods(job.Name), all.NodePausePeriods(job.Name, runner, s.runs.Node)...),
+		Skips:     outcome.ReadSkips(scope, records.Notes(scheduler.SkipKind, job.Name)),
+		Misses:    records.ClusterMissed(job.Name, ShownMissed),
+		Drains:    s.drains(),
+		SlotsBusy: s.slotsBusy(job),
 	}
 }
 

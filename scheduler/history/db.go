@@ -126,6 +126,7 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 func (h *DB) AddStarted(run Run) error {
 	run.Output = nil
 	return h.change(func() {
+		run.FollowsSuccess = h.records.hasSuccess(&run)
 		k := &record[Run]{number: h.nextNumber(), value: run}
 		k.arrival = h.nextArrival()
 		h.records.own.started.add(k)
@@ -178,6 +179,7 @@ func (h *DB) endRun(run Run, output []Line) *record[Run] {
 	if run.Certainty() != ResultSeen && h.records.outdated(&record[Run]{value: run}) {
 		return nil
 	}
+	run.FollowsSuccess = false
 	h.records.dropOthers(&run)
 	h.records.dropMissed(&run)
 	k := &record[Run]{number: h.nextNumber(), value: run}

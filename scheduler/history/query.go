@@ -27,6 +27,13 @@ func (h *DB) LastRun(job string) (Run, bool) {
 	return last[0].value, true
 }
 
+// HasSucceeded reports whether a job that the nodes share has a success on record, on any node.
+func (h *DB) HasSucceeded(job string) bool {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.records.hasSuccess(&Run{Job: job})
+}
+
 // Runs returns the retained runs of the job, oldest first.
 func (h *DB) Runs(job string) []Run { return h.RecentRuns(job, h.limits.RunsPerJob) }
 

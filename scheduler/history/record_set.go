@@ -87,6 +87,14 @@ func (b *recordSet) keepMissed(k *record[Missed]) {
 	b.recordsOf(k.origin).missed.add(missedList(k), k)
 }
 
+// hasSuccess reports whether the job of a run of this node has a success on record.
+func (b *recordSet) hasSuccess(run *Run) bool {
+	isSuccess := func(k *record[Run]) bool {
+		return k.value.Outcome == Success && !IsOtherEntry(k.value.EntryID, run.EntryID)
+	}
+	return slices.ContainsFunc(b.own.runs.of(run.Job), isSuccess) || !run.HostJob && slices.ContainsFunc(b.others.runs.of(run.Job), isSuccess)
+}
+
 // hasMissed reports whether match holds for a missed firing of a job, on any node.
 func (b *recordSet) hasMissed(job string, match func(*Missed) bool) bool {
 	found := func(k *record[Missed]) bool { return match(&k.value) }

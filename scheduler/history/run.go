@@ -84,6 +84,9 @@ type Run struct {
 	Holder uint64 `json:"holder,omitempty"`
 	// Local is set while a run is in progress that only a state of its own node has.
 	Local bool `json:"local,omitempty"`
+	// FollowsSuccess is set by the DB while a run is in progress, if the job had succeeded before the run started. The
+	// record of that success may be dropped while the run hangs.
+	FollowsSuccess bool `json:"follows_success,omitempty"`
 	// Uses has the shared limits of which a run in progress holds a slot.
 	Uses []Limit `json:"uses,omitempty"`
 

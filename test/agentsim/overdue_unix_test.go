@@ -98,7 +98,9 @@ func TestOverdueJobsOfOtherHosts(t *testing.T) {
 				f.expectOpen(3 * time.Minute)
 				f.expectOpen(100*time.Second, "no-success a j")
 				f.setOnlyJob(job)
-				f.expectOpen(90 * time.Second)
+				f.expectOpen(90*time.Second, "long-run a j") // The earlier runs still hang.
+				f.victim.mustPost("/jobs/j/cancel", nil)
+				f.expectOpen(time.Minute)
 			})
 		})
 	}
@@ -207,7 +209,10 @@ func TestRunKilledAtShutdownIsAProblemUnlessItIsAService(t *testing.T) {
 			life(t, t.TempDir(), 0, object{"schedule": daily, "command": hangs, "concurrencyPolicy": policy}, func(f *fleet, n *node) {
 				f.setFile("stop.yaml", object{"shutdownTimeout": 30})
 				sleep(10 * time.Minute)
-				if want == nil {
+				switch policy {
+				case "Forbid":
+					f.expectOpen(day, "long-run a j")
+				case "Replace":
 					f.expectOpen(day)
 				}
 				n.shutDown()

@@ -1,0 +1,121 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// A run lasts too long if it is still in progress one grace period after its start. The rule finds the hangs that do not
+// make a job overdue, because later runs succeed or because the job looks like a service.
+
+// longRun returns the oldest run that lasts too long unless health.minGrace allows more, or nil.
+func (e *evaluator) longRun() *Outstanding {
+	if e.Definition.Schedule.Reboot() || len(e.Firings.Running) == 0 {
+		return nil
+	}
+	allowed := max(e.runTimesOf(e.Firings.Ended).allowance(), e.Definition.SLA.MaxTimeSinceSuccess)
+	for i := range e.Firings.Running {
+		run := &e.Firings.Running[i]
+		if e.since(run.StartedAt) <= allowed || e.isOfOtherEntry(run.EntryID) || !e.isExpectedToEnd(run) {
+			continue
+		}
+		if !e.hasDetails() {
+			return nil
+		}
+		lasted := timeOutside(e.suspensions(), e.Clock.Adjust(run.StartedAt), e.now)
+		long := e.beyondGrace(e.firingOf(run), lasted)
+		if long != nil {
+			long.RunID = run.ID
+		}
+		return long
+	}
+	return nil
+}
+
+// firingOf returns the firing of the present schedule whose grace period applies to a run.
+func (e *evaluator) firingOf(run *history.Run) time.Time {
+	return cmp.Or(e.previousFiring(cmp.Or(run.Firing, run.StartedAt)), run.StartedAt)
+}
+
+// isExpectedToEnd reports whether a run is unlikely to be a service.
+func (e *evaluator) isExpectedToEnd(run *history.Run) bool {
+	// Versions before 0.7 do not set FollowsSuccess.
+	isEarlierSuccess := func(other *history.Run) bool {
+		return succeeded(other) && other.FinishedAt.Before(run.StartedAt) && other.EntryID == run.EntryID
+	}
+	if run.FollowsSuccess || slices.ContainsFunc(e.Firings.Ended, isEarlierSuccess) {
+		return true
+	}
+	return e.Definition.ConcurrencyPolicy == scheduler.Forbid && e.isRare()
+}
+
+// addSlowRuns finds the runs in progress, on any host, that have taken longer than the job's runs should. Unlike the grace
+// period, that depends neither on the schedule nor on pauses and drains.
+func (e *evaluator) addSlowRuns() {
+	if e.Exempt || len(e.Entry.RunningOn) == 0 {
+		return
+	}
+	allowed := max(e.MinGrace, e.runTimesOf(e.Runs).allowance())
+	for _, run := range e.Entry.RunningOn {
+		if e.since(run.StartedAt.Time) <= allowed {
+			continue
+		}
+		isLaterSuccess := func(other *history.Run) bool {
+			return succeeded(other) && other.FinishedAt.After(run.StartedAt.Time) && e.replaces(run.Node, other)
+		}
+		e.results.Slow = append(e.results.Slow, SlowRun{Node: run.Node, Overtaken: slices.ContainsFunc(e.Runs, isLaterSuccess)})
+	}
+}
+
+// SlowRun is a run in progress that may hang.
+type SlowRun struct {
+	Node      string
+	Overtaken bool // another run has succeeded since it started
+}
+
+// addLongRuns applies the rule to the job as a whole, and to each host that runs its own firings.
+func (v *Verdict) addLongRuns() {
+	if v.subject.Exempt {
+		return
+	}
+	v.addLongRun(v.subject.Shared.LongRun, "")
+	for _, p := range v.subject.Places {
+		v.addLongRun(p.LongRun, p.Name)
+	}
+}
+
+// addLongRun adds the condition for a run that a host has found. host is "" for a job that one node runs for the cluster.
+func (v *Verdict) addLongRun(long *Outstanding, host string) {
+	s := v.subject
+	if !long.IsOverdue(s.MinGrace) {
+		return
+	}
+	isOnHost := func(node string) bool { return host == "" || s.Alone || node == host }
+	i := slices.IndexFunc(s.RunningOn, func(r api.RunningRun) bool { return r.ID == long.RunID && isOnHost(r.Node) })
+	isOverdue := slices.ContainsFunc(v.conditions, func(c condition) bool {
+		return (c.overdue || c.Code == api.CodeSLA) && (c.Node == "" || isOnHost(c.Node))
+	})
+	if i < 0 || s.RunningOn[i].Unreachable || isOverdue {
+		return
+	}
+	run := s.RunningOn[i]
+	detail := inProgressText(run.StartedAt.Time) +
+		", which is longer than the grace period of " + durationText(max(long.Grace, s.MinGrace))
+	v.add(condition{since: run.StartedAt, inhibited: s.NoQuorum && !s.PerHost, Condition: api.Condition{
+		Kind: api.ConditionLongRunning, Code: api.CodeLongRun, Node: run.Node, RunID: run.ID, Detail: failureText(run.Node, detail),
+		Advice: s.hangAdvice(), Command: s.cancelOn(run.Node),
+	}})
+}
+
+// hangAdvice precedes the command that cancels a run.
+func (s subject) hangAdvice() string {
+	if s.Chained {
+		return "If the run hangs"
+	}
+	return ifService + "If the run hangs"
+}
