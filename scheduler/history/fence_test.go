@@ -185,3 +185,21 @@ func TestLogIsNotNeededAfterACleanStop(t *testing.T) {
 	must(t, os.Remove(walPath(path)))
 	wantGrants(t, openPath(t, path), 1)
 }
+
+func TestDamagedMetaPageLosesNoGrant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "history.db")
+		must(t, openPath(t, path).Close())
+		h, _ := openLogged(t, path)
+		grant(t, h, 0)
+		synctest.Wait()
+		for page := range 2 {
+			copied := crashed(t, path)
+			data, err := os.ReadFile(copied)
+			must(t, err)
+			data[page*os.Getpagesize()+40] ^= 1
+			must(t, os.WriteFile(copied, data, 0o600))
+			wantGrants(t, openPath(t, copied), 1)
+		}
+	})
+}

@@ -23,6 +23,8 @@ func (w *writer) open() (err error) {
 	w.finishCommit(b, err)
 	if err == nil {
 		clear(w.wal.changes) // The commit includes what load has changed.
+		// If its newest commit is damaged, bbolt silently uses the commit before. That commit must refer to this log too.
+		_ = w.update(b.header.write)
 	} else {
 		w.openWithoutCommit()
 	}
