@@ -10,7 +10,6 @@ import (
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -26,7 +25,7 @@ type silenceRoutes struct {
 	catalog catalog
 	peers   *peer.Client
 	actions actionLog
-	clock   *wallclock.Clock
+	now     func() time.Time
 	durable bool // the agent has a dataDir
 }
 
@@ -115,7 +114,7 @@ func (h *silenceRoutes) newDecision(r *http.Request, match, node string) (histor
 	case node != "" && !election.Printable(node, history.MaxName):
 		return history.Silence{}, badRequest("the node name must have at most 256 printable characters")
 	}
-	return history.Silence{Match: match, Node: node, Since: h.clock.Now().UTC().Truncate(time.Millisecond)}, nil
+	return history.Silence{Match: match, Node: node, Since: h.now().UTC().Truncate(time.Millisecond)}, nil
 }
 
 // replicate applies a decision on all nodes, even if the client disconnects.
