@@ -161,6 +161,13 @@ const named = ({ job, match }) => job ?? (match === '*' ? 'All jobs' : `Jobs tha
 /** @param {string[]} nodes that have not received the change yet */
 const pending = (nodes) => (nodes.length > 0 ? `; the change has not yet reached ${nodes.join(', ')}` : '');
 
+/** @param {string} [warning] why a change that is in effect could not be stored */
+function warn(warning) {
+  if (warning) {
+    toast(`Warning: ${warning}`, 'bad');
+  }
+}
+
 /**
  * Pauses jobs on all nodes, or the job of one host there.
  * @param {{job?: string, match?: string}} which
@@ -171,7 +178,12 @@ export async function pause(which, seconds, note) {
   const done = await attempt(`${named(which)}: not paused`, async () => {
     const job = store.entries.get(which.job ?? '')?.job;
     const body = note ? { seconds, note } : { seconds };
-    const { pause: made, unreached } = await (job?.host ? api.pauseOnHost(job.name, body) : api.pause(which, body));
+    const {
+      pause: made,
+      unreached,
+      warning,
+    } = await (job?.host ? api.pauseOnHost(job.name, body) : api.pause(which, body));
+    warn(warning ?? made?.warning);
     return `${named(which)}: paused${made?.until ? ` until ${when(made.until, store.now())}` : ''}${pending(unreached)}`;
   });
   store.refresh();
@@ -182,10 +194,11 @@ export async function pause(which, seconds, note) {
 export async function resume(which) {
   const job = store.entries.get(which.job ?? '')?.job;
   const send = () => (job?.host && !job.paused?.everywhere ? api.resumeOnHost(job.name) : api.resume(which));
-  const done = await attempt(
-    `${named(which)}: not resumed`,
-    async () => `${named(which)}: resumed${pending((await send()).unreached)}`,
-  );
+  const done = await attempt(`${named(which)}: not resumed`, async () => {
+    const { unreached, warning } = await send();
+    warn(warning);
+    return `${named(which)}: resumed${pending(unreached)}`;
+  });
   store.refresh();
   return done;
 }
@@ -197,9 +210,7 @@ export async function resume(which) {
 async function changeSilence(verb, send) {
   const done = await attempt(`The silence was not ${verb}`, async () => {
     const { unreached = [], warning } = await send();
-    if (warning) {
-      toast(`Warning: ${warning}`, 'bad');
-    }
+    warn(warning);
     return `The silence was ${verb}${pending(unreached)}`;
   });
   store.refresh();

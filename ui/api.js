@@ -337,7 +337,7 @@ export const pauseOnHost = async (name, body) => ({
   pause: await readBody((await post(jobPath(name, 'pause'), body)).json()),
   unreached: [],
 });
-/** @param {string} name @returns {Promise<{unreached: string[]}>} */
+/** @param {string} name @returns {Promise<ClusterPause>} */
 export const resumeOnHost = (name) => post(jobPath(name, 'resume')).then(() => ({ unreached: [] }));
 
 /** @param {{job?: string, match?: string}} which @param {string} action */
