@@ -2,13 +2,16 @@ package chaos
 
 import (
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -23,9 +26,14 @@ const (
 	hangingJob   = "hanging"
 	retryingStep = "retrying"
 
+	// teamRoute is the route of hangingJob. Its URL has the name as the query.
+	teamRoute = "team"
+	// silenceTime ends after the message about retryingStep would be due, and while the step is still stuck.
+	silenceTime = 90 * time.Second
+
 	stuckFile    = "stuck-"    // followed by the name of a job
 	stoppingFile = "stopping-" // followed by the name of a node, whose agent waits for its jobs
-	secretFile   = "secret-"   // followed by the name of a node; it contains the URL of the receiver
+	secretDir    = "secret-"   // followed by the name of a node; the directory contains the URLs of the receivers
 
 	problemsPath = "/problems"
 	// noAnswer is the status of a receiver that lets its requests time out.
@@ -77,11 +85,39 @@ func (p planner) problemFaults(duration time.Duration) []step {
 func (r *run) configureProblems(n *testcluster.Node, webhook string) {
 	settings := object{"health": object{"minGrace": r.setup.MinGrace.String()}}
 	if !n.Confined {
-		secret := r.file(secretFile + n.NodeName)
-		r.must(os.WriteFile(secret, []byte(webhook+problemsPath), 0o600))
-		settings["onProblem"] = webhookWith(object{"fromFile": secret}, "report_id recovered problems")
+		route := r.problemReceiver(n, webhook, teamRoute)
+		route["name"] = teamRoute
+		route["jobs"] = []string{hangingJob}
+		section := r.problemReceiver(n, webhook, "")
+		section["routes"] = []object{route}
+		settings["onProblem"] = section
+		r.note(func(e *judge.Evidence) { e.Routes = map[string]string{hangingJob: teamRoute} })
 	}
 	n.WriteFile("problems.yaml", toJSON(settings))
+}
+
+// problemReceiver stores the URL of a route among the secrets of a node, and returns the route's report section.
+func (r *run) problemReceiver(n *testcluster.Node, webhook, route string) object {
+	secret := filepath.Join(r.file(secretDir+n.NodeName), "url-"+route)
+	r.must(os.MkdirAll(filepath.Dir(secret), 0o700))
+	r.must(os.WriteFile(secret, []byte(webhook+problemsPath+"?"+route), 0o600))
+	return webhookWith(object{"fromFile": secret}, "report_id recovered problems")
+}
+
+// silenceRetryingStep creates a silence before the faults begin, and waits until all senders know of it.
+func (r *run) silenceRetryingStep() {
+	nodes := r.operable(r.setup.Nodes)
+	result, err := nodes[0].Client.Silence(r.ctx, api.SilenceRequest{Match: retryingStep, Seconds: new(silenceTime.Seconds())})
+	r.must(err)
+	for _, n := range nodes {
+		testcluster.Eventually(r.t, "the silence on "+n.NodeName, func() error {
+			silences, err := n.Client.Silences(r.ctx)
+			return errors.Join(err, testcluster.Expect("silences", len(silences), 1))
+		})
+	}
+	r.note(func(e *judge.Evidence) {
+		e.Silence = judge.Silence{Job: retryingStep, From: now(), Until: result.Silence.Until.Time}
+	})
 }
 
 // receiveProblems is the receiver of onProblem.
@@ -98,6 +134,7 @@ func (r *run) receiveProblems(w http.ResponseWriter, request *http.Request) {
 	case 0:
 		r.note(func(e *judge.Evidence) {
 			m.At, m.Sender = now(), request.PathValue("node")
+			m.Route = request.URL.RawQuery
 			e.Messages = append(e.Messages, m)
 		})
 	case noAnswer:
@@ -107,7 +144,7 @@ func (r *run) receiveProblems(w http.ResponseWriter, request *http.Request) {
 	}
 }
 
-// removeSecret takes the URL away from the node that has sent the newest message, or else from the first node.
+// removeSecret takes the URLs away from the node that has sent the newest message, or else from the first node.
 func (r *run) removeSecret(s step) {
 	s.nodes = r.setup.Nodes[:1]
 	r.note(func(e *judge.Evidence) {
@@ -115,7 +152,7 @@ func (r *run) removeSecret(s step) {
 			s.nodes = []string{e.Messages[len(e.Messages)-1].Sender}
 		}
 	})
-	secret := r.file(secretFile + s.nodes[0])
+	secret := r.file(secretDir + s.nodes[0])
 	r.during(s, func() func() {
 		r.must(os.Rename(secret, secret+".away"))
 		return func() { r.must(os.Rename(secret+".away", secret)) }

@@ -191,6 +191,7 @@ func (r *run) awaitHealthy(since time.Time) {
 func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 	if r.setup.MinGrace > 0 {
 		r.awaitFirstSuccesses()
+		r.silenceRetryingStep()
 	}
 	beat, _ := r.setup.beat()
 	start := now().Truncate(beat).Add(beat)

@@ -23,6 +23,9 @@ type Evidence struct {
 	Reports  []Report // in the order of arrival
 	// Messages are those of onProblem that the webhook has accepted, in the order of arrival.
 	Messages []Message
+	// Routes maps a job to its route of onProblem. Other jobs use the default route.
+	Routes  map[string]string
+	Silence Silence
 	// Problems lists agents that exited by themselves, did not stop, or did not answer at the end.
 	Problems []string
 
@@ -214,6 +217,7 @@ type Message struct {
 	At        time.Time `json:"at"`
 	Sender    string    `json:"sender"`
 	ID        string    `json:"report_id"`
+	Route     string    `json:"route"` // whose URL was requested; "" for the default route
 	Recovered bool      `json:"recovered"`
 	Problems  []Problem `json:"problems"`
 }

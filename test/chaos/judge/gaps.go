@@ -107,7 +107,7 @@ func (e *Evidence) grace(j Job, successes []Run) time.Duration {
 func unreportedGap(e *Evidence) []Finding {
 	var fs findings
 	for _, g := range e.LongGaps() {
-		deadline := e.reportDeadline(g.From)
+		deadline := e.reportDeadline(g)
 		if _, reported := e.ReportOf(g); !reported && deadline.Before(g.To) {
 			fs.add(g.Job, g.Due, g.Node, g.From, "was overdue from %s to %s, but no message had named it by %s", g.From, g.To, deadline)
 		}
@@ -115,12 +115,15 @@ func unreportedGap(e *Evidence) []Finding {
 	return fs
 }
 
-// reportDeadline returns when ReportLimit has passed. Only the time counts in which some node could deliver a message.
-func (e *Evidence) reportDeadline(at time.Time) time.Time {
+// reportDeadline returns when ReportLimit has passed in a gap. It counts only the time in which the job was not
+// silenced, and some node could deliver a message.
+func (e *Evidence) reportDeadline(g Gap) time.Time {
+	at := g.From
 	for left := ReportLimit; left > 0; at = at.Add(time.Second) {
 		hasSecret := func(node string) bool { return !e.hit(node, at, at, NoSecret) }
 		working := filter(e.voters(at, at), func(node string) bool { return !e.hit(node, at, at, outages...) })
-		if slices.ContainsFunc(working, hasSecret) && e.isQuorum(len(working), at, at) && !e.hit(anyNode, at, at, WebhookError) {
+		canDeliver := slices.ContainsFunc(working, hasSecret) && e.isQuorum(len(working), at, at) && !e.hit(anyNode, at, at, WebhookError)
+		if canDeliver && !e.Silence.covers(g.Job, at) {
 			left -= time.Second
 		}
 	}
@@ -130,7 +133,7 @@ func (e *Evidence) reportDeadline(at time.Time) time.Time {
 // ReportOf returns a problem that has told the receiver of a gap in time. That may be an older problem, but not one that
 // has ended during ReportLimit. The problem of a job before a step does not explain a round in which the step was ready.
 func (e *Evidence) ReportOf(g Gap) (Problem, bool) {
-	deadline := e.reportDeadline(g.From)
+	deadline := e.reportDeadline(g)
 	for _, in := range e.incidents() {
 		namesJob := in.Job == g.Job || in.Job == "" && slices.Contains(in.Jobs, g.Job)
 		namesHost := g.Node == anyNode || in.Node == g.Node || len(e.Setup.Nodes) == 1

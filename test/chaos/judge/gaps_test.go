@@ -11,7 +11,7 @@ import (
 // second 300. The judged time ends at second 400.
 func (w *world) stuck() *world {
 	w.Setup.MinGrace, w.To = 10*time.Second, at(400)
-	w.Setup.Rules = []string{"unreported-gap", "no-recovery"}
+	w.Setup.Rules = []string{"unreported-gap", "no-recovery", "wrong-route", "sent-while-silenced"}
 	w.Jobs = []Job{w.job("first")}
 	return w
 }
@@ -30,6 +30,17 @@ func (w *world) repaired() *world {
 	return w
 }
 
+// silenced silences the job until second 250, so that its message is due by second 370.
+func (w *world) silenced() *world {
+	w.Silence = Silence{Job: "first", From: at(100), Until: at(250)}
+	return w
+}
+
+func (w *world) routed() *world {
+	w.Routes = map[string]string{"first": "team"}
+	return w
+}
+
 func (w *world) withStep() *world {
 	w.Jobs = append(w.Jobs, Job{Name: "step", After: []string{"first"}})
 	return w
@@ -37,22 +48,29 @@ func (w *world) withStep() *world {
 
 func TestGapsAndRecoveries(t *testing.T) {
 	for rule, cases := range map[string]map[string]func(*world){
+		"wrong-route": {
+			"a host's problem to the route": func(w *world) { w.reported().message("", 210, true).Messages[1].Route = "team" },
+		},
 		"unreported-gap": {
-			"a late message":               func(w *world) { w.message("first", 301, false) },
-			"a message about another job":  func(w *world) { w.message("tick", 200, false) },
-			"a problem that ends too soon": func(w *world) { w.message("first", 10, false).message("first", 250, true) },
-			"a gap that has ended":         func(w *world) { w.repaired() },
-			"one node lacks its secret":    func(w *world) { w.fault(NoSecret, 1, 400, "a") },
-			"one node is down":             func(w *world) { w.fault(Kill, 1, 400, "a") },
-			"brief errors":                 func(w *world) { w.fault(WebhookError, 170, 220) },
-			"a step that is ready":         func(w *world) { w.withStep().reported().run("first", "a", 120, 1, 120, 0); w.Healed = at(390) },
-			"a message about another host": func(w *world) { w.reported().run("first", "b", 60, 1, 60, 0); w.Jobs[0].Policy = EveryNode },
+			"a late message after a silence": func(w *world) { w.silenced().message("first", 371, false) },
+			"a late message":                 func(w *world) { w.message("first", 301, false) },
+			"a message about another job":    func(w *world) { w.message("tick", 200, false) },
+			"a problem that ends too soon":   func(w *world) { w.message("first", 10, false).message("first", 250, true) },
+			"a gap that has ended":           func(w *world) { w.repaired() },
+			"one node lacks its secret":      func(w *world) { w.fault(NoSecret, 1, 400, "a") },
+			"one node is down":               func(w *world) { w.fault(Kill, 1, 400, "a") },
+			"brief errors":                   func(w *world) { w.fault(WebhookError, 170, 220) },
+			"a step that is ready":           func(w *world) { w.withStep().reported().run("first", "a", 120, 1, 120, 0); w.Healed = at(390) },
+			"a message about another host":   func(w *world) { w.reported().run("first", "b", 60, 1, 60, 0); w.Jobs[0].Policy = EveryNode },
 		},
 		"no-recovery": {
 			"a repaired job":              func(w *world) { w.reported().repaired() },
 			"a recovery under a known ID": func(w *world) { w.reported().repaired().message("first", 380, true).Messages[1].ID = w.Messages[0].ID },
 		},
 		"": {
+			"a message after a silence":      func(w *world) { w.silenced().message("first", 369, false) },
+			"a recovery during a silence":    func(w *world) { w.silenced().message("first", 110, true).message("first", 260, false) },
+			"a message to the job's route":   func(w *world) { w.routed().reported().Messages[0].Route = "team" },
 			"a message in time":              func(w *world) { w.message("first", 299, false) },
 			"an older problem is open":       func(w *world) { w.message("first", 10, false) },
 			"a short gap":                    func(w *world) { w.run("first", "a", 240, 1, 290, 0) },

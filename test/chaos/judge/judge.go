@@ -92,6 +92,8 @@ var rules = []rule{
 	{"problem-stays", true, problemStays},
 	{"unreported-gap", false, unreportedGap},
 	{"no-recovery", true, noRecovery},
+	{"wrong-route", false, wrongRoute},
+	{"sent-while-silenced", false, sentWhileSilenced},
 }
 
 // Judge returns all broken promises.

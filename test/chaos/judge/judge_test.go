@@ -204,6 +204,8 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 			w.Jobs[0].Policy = Leader
 		}},
 		{"unreported-gap", func(w *world) { w.stuck() }},
+		{"wrong-route", func(w *world) { w.stuck().routed().reported() }},
+		{"sent-while-silenced", func(w *world) { w.stuck().silenced().reported() }},
 		{"no-recovery", func(w *world) { w.message("", 30, false) }},
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(WrongClock, 10, 90, "a") }},
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(NoSecret, 59, 70, "a") }},

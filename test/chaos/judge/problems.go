@@ -27,3 +27,38 @@ func (e *Evidence) hasRecovered(job string) bool {
 	}
 	return false
 }
+
+// wrongRoute checks that each problem and each recovery is sent only to the route of its job.
+func wrongRoute(e *Evidence) []Finding {
+	var fs findings
+	for _, m := range e.Messages {
+		for _, p := range m.Problems {
+			if want := e.Routes[p.Job]; m.Route != want {
+				fs.add(p.Job, time.Time{}, m.Sender, m.At, "sent the problem %q to the route %q instead of %q", p.Key, m.Route, want)
+			}
+		}
+	}
+	return fs
+}
+
+// Silence is a silence of one job. All senders knew of it at From.
+type Silence struct {
+	Job         string
+	From, Until time.Time
+}
+
+func (s Silence) covers(job string, at time.Time) bool {
+	return job == s.Job && at.After(s.From) && at.Before(s.Until)
+}
+
+// sentWhileSilenced checks that only recoveries are sent about a silenced job. A sender with a wrong clock cannot know
+// when the silence ends, and a sender that has lost its disk may not know of the silence at all.
+func sentWhileSilenced(e *Evidence) []Finding {
+	var fs findings
+	for _, in := range e.incidents() {
+		if e.Silence.covers(in.Job, in.began) && !e.hit(in.sender, e.Silence.From, in.began, Wipe, WrongClock) {
+			fs.add(in.Job, time.Time{}, in.sender, in.began, "sent the problem %q at %s, although it was silenced until %s", in.Key, in.began, e.Silence.Until)
+		}
+	}
+	return fs
+}
