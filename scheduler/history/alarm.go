@@ -94,9 +94,11 @@ type Alarms struct {
 // Set replaces the state of a check on all nodes. Revision and At are filled in.
 func (s *Alarms) Set(a Alarm) {
 	_ = s.change(func() {
-		a.Revision, a.At = 1, s.now()
+		a.Revision = 1
+		a.At = s.now()
 		if known := s.byKey[a.key()]; known != nil {
-			a.Revision, a.ResolvedAt = known.Revision+1, known.ResolvedAt
+			a.Revision = known.Revision + 1
+			a.ResolvedAt = known.ResolvedAt
 			if a.Resolved && !known.Resolved {
 				a.ResolvedAt = a.At
 			}
@@ -121,7 +123,10 @@ func (s *Alarms) put(k *storedAlarm) {
 // merge merges a record of another store and reports whether it was kept; mu is held.
 func (s *Alarms) merge(k *storedAlarm) bool {
 	known := s.byKey[k.key()]
-	if known != nil && known.compare(&k.Alarm) >= 0 || known == nil && len(s.byKey) >= s.limit {
+	if known != nil && known.compare(&k.Alarm) >= 0 {
+		return false
+	}
+	if known == nil && len(s.byKey) >= s.limit {
 		return false
 	}
 	if known != nil {
@@ -135,9 +140,12 @@ func (s *Alarms) merge(k *storedAlarm) bool {
 		k.own = nil
 	}
 	s.put(k)
+	if own == nil || k.Open() {
+		return true
+	}
 	// A node that was away may have reported a problem after the others had reported its end, or one that they never
 	// saw. It still needs a recovery.
-	if own != nil && !k.Open() && (k.Problem == "" || own.At.After(cmp.Or(k.ResolvedAt, k.At))) {
+	if k.Problem == "" || own.At.After(cmp.Or(k.ResolvedAt, k.At)) {
 		again := k.Alarm // with its At, so that this happens once, however the clocks differ
 		again.Problem, again.Resolved, again.By, again.Notified = own.Problem, false, own.By, own.Notified
 		again.Revision += 1000 // more of their records may be on the way

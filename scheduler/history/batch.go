@@ -51,7 +51,8 @@ type progress struct {
 }
 
 func (p progress) write(tx *bolt.Tx) error {
-	meta, alive := bucket(tx, bucketMeta), []byte(p.Alive.Format(time.RFC3339Nano))
+	meta := bucket(tx, bucketMeta)
+	alive := []byte(p.Alive.Format(time.RFC3339Nano))
 	return cmp.Or(
 		meta.Put(keyNumber, encodeNumber(p.Number)),
 		meta.Put(keyAlive, alive),
@@ -118,7 +119,9 @@ func (b *batch) write(tx *bolt.Tx) error {
 			return err
 		}
 	}
-	bucket(tx, bucketRuns).FillPercent, bucket(tx, bucketMissed).FillPercent = 0.9, 0.9 // keys only grow
+	// The keys of these buckets only grow, so their pages can be almost full.
+	bucket(tx, bucketRuns).FillPercent = 0.9
+	bucket(tx, bucketMissed).FillPercent = 0.9
 	// bbolt splits pages only at the commit, so inserts in random order would take quadratic time.
 	for _, k := range slices.SortedFunc(maps.Keys(b.changes), compareNames) {
 		if err := writeValue(tx, k, b.changes[k]); err != nil {

@@ -17,7 +17,8 @@ const ShutdownText = "cancelled: the agent was stopped"
 // KilledAtShutdown reports whether the agent cancelled the run because it was stopping. A manual start that was still
 // waiting does not count.
 func (r *Run) KilledAtShutdown() bool {
-	return r.Outcome == Cancelled && r.FailReason == ShutdownText && (!r.StartedAt.IsZero() || !r.Firing.IsZero())
+	isWaitingManualStart := r.StartedAt.IsZero() && r.Firing.IsZero()
+	return r.Outcome == Cancelled && r.FailReason == ShutdownText && !isWaitingManualStart
 }
 
 // IsDroppedRetry reports whether the record is about a retry that never started, so that the failure before it is final.

@@ -212,9 +212,13 @@ func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	for name, value := range h.unreported {
-		if data, earlier := value.(json.RawMessage); earlier && strings.HasPrefix(name, "missed ") {
+		data, fromEarlierAgent := value.(json.RawMessage)
+		if !fromEarlierAgent {
+			continue
+		}
+		if strings.HasPrefix(name, "missed ") {
 			err = cmp.Or(err, appendJSON(&missed, data))
-		} else if earlier {
+		} else {
 			err = cmp.Or(err, appendJSON(&runs, data))
 		}
 	}

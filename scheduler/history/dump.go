@@ -44,7 +44,8 @@ func (h *DB) Dump() (*Dump, error) {
 func Restore(d *Dump) (*DB, error) {
 	h := NewMemory()
 	h.origin, h.number = d.Origin, d.Number
-	started, outputs := make(map[string]Run), make(map[string][]Line)
+	started := make(map[string]Run)
+	outputs := make(map[string][]Line)
 	decoders := h.decoders(started)
 	decoders[bucketOutput] = into(outputs)
 	for _, v := range d.Values {

@@ -11,7 +11,8 @@ import (
 // Records that are dated far in the future count as old.
 func (h *DB) ForgetHosts(before time.Time, gone func(node string) bool) {
 	obsolete := func(node string, at time.Time) bool {
-		return node != "" && (at.Before(before) || at.After(before.Add(MaxLead))) && gone(node)
+		isOld := at.Before(before) || at.After(before.Add(MaxLead))
+		return node != "" && isOld && gone(node)
 	}
 	_ = h.change(func() {
 		h.records.others.runs.expire(func(r *Run) bool { return r.HostJob && obsolete(r.Node, r.FinishedAt) })

@@ -68,7 +68,8 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 		switch {
 		case !h.open() || h.Upto > page.Upto:
 		case page.Asked && h.Upto == page.Upto && page.Floor >= h.Upto:
-			h.Lossy, h.Upto = true, max(h.After, page.After)
+			h.Lossy = true
+			h.Upto = max(h.After, page.After)
 		case h.Lossy:
 			h.Upto = min(h.Upto, max(h.After, absent))
 		case absent <= h.After:

@@ -204,7 +204,10 @@ func (s *jobIndex[T]) all(yield func(*record[T]) bool) {
 // full reports whether a job may have had older records. What an earlier agent has dropped is not stored, so that
 // also holds for each job that is at a limit.
 func (s *jobIndex[T]) full(r *jobRecords[T]) bool {
-	return r.trimmed || r.size >= s.perJob || s.count >= s.total && r.size >= s.fullest().size-1
+	if r.trimmed || r.size >= s.perJob {
+		return true
+	}
+	return s.count >= s.total && r.size >= s.fullest().size-1
 }
 
 // oldestOfFull iterates over the oldest record of each job that is full.

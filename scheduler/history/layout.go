@@ -95,7 +95,8 @@ func (k *record[T]) decode(name string, data []byte) error {
 	if cut < 0 {
 		return errors.New("key too short")
 	}
-	k.origin, k.number = name[:cut], decodeNumber([]byte(name[cut:]))
+	k.origin = name[:cut]
+	k.number = decodeNumber([]byte(name[cut:]))
 	return json.Unmarshal(data, &k.value)
 }
 

@@ -83,8 +83,10 @@ func (h *DB) replayStarted(started map[string]Run, committed uint64) error {
 		if _, known := h.Values.byName[note.Name]; note.Name != "" && !known {
 			h.Values.set(note.Name, note.Value)
 		}
-		switch run := note.Run; {
-		case run.ID == "", slices.ContainsFunc(h.records.own.runs.of(run.Job), func(k *record[Run]) bool { return k.value.ID == run.ID }):
+		run := note.Run
+		hasSameID := func(k *record[Run]) bool { return k.value.ID == run.ID }
+		switch {
+		case run.ID == "", slices.ContainsFunc(h.records.own.runs.of(run.Job), hasSameID):
 		case run.Job == "": // see DropStarted
 			delete(started, run.ID)
 			h.writer.delete(key{bucketStarted, run.ID})

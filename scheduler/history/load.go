@@ -37,8 +37,11 @@ const maxLostLogged = 20
 // progress go to started.
 func (h *DB) decoders(started map[string]Run) map[string]decoder {
 	cluster := map[byte]decoder{
-		kindRun: h.records.loadRun, kindMissed: h.records.loadMissed, kindWatermark: into(h.Replica.marks), kindAlarm: into(h.Alarms.byKey),
-		kindBackend: func(_ string, data []byte) error { return json.Unmarshal(data, &h.Values.backend) },
+		kindRun:       h.records.loadRun,
+		kindMissed:    h.records.loadMissed,
+		kindWatermark: into(h.Replica.marks),
+		kindAlarm:     into(h.Alarms.byKey),
+		kindBackend:   func(_ string, data []byte) error { return json.Unmarshal(data, &h.Values.backend) },
 		kindPause: func(_ string, data []byte) error {
 			var p ClusterPause
 			err := json.Unmarshal(data, &p)
@@ -47,9 +50,14 @@ func (h *DB) decoders(started map[string]Run) map[string]decoder {
 		},
 	}
 	return map[string]decoder{
-		bucketRuns: h.records.loadRun, bucketMissed: h.records.loadMissed, bucketNotes: h.notes.load, bucketPauses: into(h.Pauses.own),
-		bucketValues: into(h.Values.byName), bucketStarted: into(started), bucketEndedPauses: into(h.Pauses.ended),
-		bucketUnreported: h.loadUnreported,
+		bucketRuns:        h.records.loadRun,
+		bucketMissed:      h.records.loadMissed,
+		bucketNotes:       h.notes.load,
+		bucketPauses:      into(h.Pauses.own),
+		bucketValues:      into(h.Values.byName),
+		bucketStarted:     into(started),
+		bucketEndedPauses: into(h.Pauses.ended),
+		bucketUnreported:  h.loadUnreported,
 		bucketCluster: func(name string, data []byte) error {
 			if name == "" || cluster[name[0]] == nil {
 				return errors.New("unknown kind")
@@ -74,11 +82,13 @@ func (h *DB) load(tx *bolt.Tx) error {
 	if err != nil {
 		return err
 	}
-	meta, w := bucket(tx, bucketMeta), h.writer
+	meta := bucket(tx, bucketMeta)
+	w := h.writer
 	committed := decodeNumber(meta.Get(keyNumber))
 	h.number = max(h.number, committed) + unstoredNumbers(readTime(tx, keyAlive))
 	h.before = h.number
-	h.aged.reached, h.aged.readAt = cmp.Or(readTime(tx, keyAged), readTime(tx, keyAlive)), time.Now()
+	h.aged.reached = cmp.Or(readTime(tx, keyAged), readTime(tx, keyAlive))
+	h.aged.readAt = time.Now()
 	// A new file, or a copy of another node's, gets a new origin.
 	if origin, node, _ := strings.Cut(string(meta.Get(keyOrigin)), " "); origin != "" && node == w.cfg.Node {
 		h.origin = origin
@@ -94,7 +104,9 @@ func (h *DB) load(tx *bolt.Tx) error {
 // recoverRuns ends the started runs of the previous agent, unless their process exists. They are lost, unless the journal
 // shows that they were being cancelled. alive is the last heartbeat of that agent.
 func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
-	log, lost, processes := h.writer.cfg.Logger, 0, sync.OnceValue(run.Find)
+	log := h.writer.cfg.Logger
+	lost := 0
+	processes := sync.OnceValue(run.Find)
 	cancels := h.Values.cancelsInJournal()
 	for _, id := range slices.Sorted(maps.Keys(started)) {
 		run := started[id]

@@ -25,7 +25,8 @@ func (r Record) Redate(limit, now time.Time) (changed bool) {
 	}
 	for _, date := range dates {
 		if date.After(limit) {
-			*date, changed = now.UTC(), true
+			*date = now.UTC()
+			changed = true
 		}
 	}
 	return changed

@@ -27,8 +27,11 @@ const NotesPerJob = 50
 
 func newNotes(c *changes) notes {
 	evicted := func(k *record[Note]) { c.evict(noteKey(k), Record{Note: &k.value}) }
-	n := notes{c, [2]*jobIndex[Note]{newJobIndex(1000, 5000, evicted), newJobIndex(NotesPerJob, 20_000, evicted)}}
-	n.indexes[0].compare, n.indexes[1].compare = byValue(compareNotes), byValue(compareNotes)
+	withoutJob := newJobIndex(1000, 5000, evicted)
+	withJob := newJobIndex(NotesPerJob, 20_000, evicted)
+	n := notes{c, [2]*jobIndex[Note]{withoutJob, withJob}}
+	n.indexes[0].compare = byValue(compareNotes)
+	n.indexes[1].compare = byValue(compareNotes)
 	return n
 }
 
@@ -83,7 +86,8 @@ func (h *DB) AddNote(n Note) (err error) {
 		return fmt.Errorf("a note needs a kind, and JSON of at most %d bytes", MaxNoteData)
 	}
 	return h.change(func() {
-		if k := (&record[Note]{number: h.nextNumber(), value: n}); h.notes.add(k) {
+		k := &record[Note]{number: h.nextNumber(), value: n}
+		if h.notes.add(k) {
 			h.publish(Entry{Number: k.number, Note: &k.value})
 		}
 	})

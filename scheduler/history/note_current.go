@@ -39,7 +39,8 @@ func (n notes) makeRoomFor(k *record[Note]) bool {
 	if !k.value.isCurrentValue() {
 		return true
 	}
-	index, now := n.indexOf(&k.value), n.now()
+	index := n.indexOf(&k.value)
+	now := n.now()
 	ofSameNode := func(known *record[Note]) bool { return known.value.Node == k.value.Node }
 	for _, list := range []string{k.value.list(), hostList(k.value.list(), k.value.Node)} {
 		if i := slices.IndexFunc(index.of(list), ofSameNode); i >= 0 && !isNewerValue(k, index.of(list)[i], now) {

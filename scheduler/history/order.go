@@ -42,21 +42,26 @@ func (b *recordSet) newestRun(job string) (newest *record[Run]) {
 // and push out the later ones. The run's node does this first. The others repeat it, because that node may lack the earlier
 // run. live is false for a run from the file.
 func (b *recordSet) setOrder(k *record[Run], live bool) {
-	run, newest := &k.value, b.newestRun(runList(k))
+	run := &k.value
+	newest := b.newestRun(runList(k))
 	if newest == nil || compareEnds(k, newest) >= 0 {
 		return
 	}
-	now, own := b.now(), live && k.origin == ""
+	now := b.now()
+	own := live && k.origin == ""
 	limit := now.Add(aheadLimit)
 	if own {
 		limit = now.Add(ownAheadLimit)
 	}
-	later := own || k.origin == newest.origin && k.number > newest.number || live && now.Sub(run.FinishedAt) < aheadLimit
+	hasHigherNumber := k.origin == newest.origin && k.number > newest.number
+	justEnded := live && now.Sub(run.FinishedAt) < aheadLimit
+	later := own || hasHigherNumber || justEnded
+	isNewLoss := live && run.Outcome == Lost // a loss may be recorded late
 	switch {
 	case run.FinishedAt.After(limit): // it is misdated itself, or this clock is behind
 	case later && newest.value.FinishedAt.After(limit):
 		run.Order = endOf(newest).UnixMilli() + 1
-	case (later || live && run.Outcome == Lost) && newest.value.Order > now.UnixMilli(): // a loss may be recorded late
+	case (later || isNewLoss) && newest.value.Order > now.UnixMilli():
 		run.Order = newest.value.Order // runs with the same Order are sorted by their ends
 	}
 }

@@ -16,7 +16,8 @@ func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	b, from := r.newBatch(origin, of.After)
-	b.Upto, b.Whole = min(of.Upto, b.Upto), of.Upto > b.Upto
+	b.Whole = of.Upto > b.Upto
+	b.Upto = min(of.Upto, b.Upto)
 	all, floor := r.newest(from, of.After)
 	var entries []Entry
 	for _, k := range r.records.activeRuns(from) {
@@ -29,10 +30,13 @@ func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
 	}
 	if b.Whole {
 		used, absent := r.fill(&b, entries, limit-limit/4, entryLimit)
-		b.After, limit, entries = max(b.After, absent), limit-used, nil
+		b.After = max(b.After, absent)
+		limit -= used
+		entries = nil
 	}
 	for _, e := range all {
-		if of.has(e.Number) && (e.Run == nil || e.Run.Outcome != "" || e.Dropped) {
+		isStart := e.Run != nil && e.Run.Outcome == "" && !e.Dropped
+		if of.has(e.Number) && !isStart {
 			entries = append(entries, e)
 		}
 	}
@@ -67,7 +71,8 @@ func (r *Replica) fill(b *Batch, entries []Entry, limit, entryLimit int) (used i
 			continue // it would displace the records of runs
 		}
 		if used+size <= limit {
-			used, b.Entries = used+size, append(b.Entries, e)
+			used += size
+			b.Entries = append(b.Entries, e)
 			continue
 		}
 		absent = max(absent, e.Number)
@@ -83,8 +88,9 @@ func (r *Replica) fill(b *Batch, entries []Entry, limit, entryLimit int) (used i
 func (r *Replica) outgoingWithin(e Entry, limit int) (Entry, int) {
 	e = r.outgoing(e, min(MaxText, limit/4))
 	size := e.size()
-	for ; len(e.Output) > 0 && size > limit; e.Output = e.Output[1:] {
+	for len(e.Output) > 0 && size > limit {
 		size -= lineSize(e.Output[0])
+		e.Output = e.Output[1:]
 	}
 	return e, size
 }

@@ -100,7 +100,8 @@ const pauseKept = 30 * 24 * time.Hour
 func (s *Pauses) Prune(jobs []string) {
 	jobs = slices.Sorted(slices.Values(jobs))
 	_ = s.change(func() {
-		s.jobs, s.prunedTo = jobs, s.now().Add(-pauseKept)
+		s.jobs = jobs
+		s.prunedTo = s.now().Add(-pauseKept)
 		for job, p := range s.own {
 			if s.obsolete(ClusterPause{Pause: p}) {
 				delete(s.own, job)
@@ -108,7 +109,8 @@ func (s *Pauses) Prune(jobs []string) {
 			}
 		}
 		for job, spans := range s.ended {
-			if !slices.ContainsFunc(spans, func(span Span) bool { return span.Last.After(s.prunedTo) }) && !s.concernsJobs(Pause{Job: job}) {
+			endedRecently := slices.ContainsFunc(spans, func(span Span) bool { return span.Last.After(s.prunedTo) })
+			if !endedRecently && !s.concernsJobs(Pause{Job: job}) {
 				delete(s.ended, job)
 				s.writer.delete(key{bucketEndedPauses, job})
 			}
@@ -172,7 +174,8 @@ func (s *Pauses) end(job string, at time.Time) bool {
 	delete(s.own, job)
 	s.writer.delete(key{bucketPauses, job})
 	if at.After(p.Since) {
-		s.ended[job] = tail(append(slices.Clip(s.ended[job]), Span{p.Since, timing.Earlier(p.Period().Last, at)}), earlierKept)
+		period := Span{p.Since, timing.Earlier(p.Period().Last, at)}
+		s.ended[job] = tail(append(slices.Clip(s.ended[job]), period), earlierKept)
 		s.writer.put(key{bucketEndedPauses, job}, s.ended[job])
 	}
 	return true
@@ -207,7 +210,11 @@ func (s *Pauses) everywhere(job string) (p Pause, ok bool) {
 		p, ok = everywhere.Pause, true
 	}
 	for _, q := range s.patterns {
-		if !q.Over && !everywhere.resumedAfter(q.Since) && q.Active(s.now()) && Match(q.Job, job) && (!ok || !p.Active(s.now()) || q.outlasts(p)) {
+		resumed := q.Over || everywhere.resumedAfter(q.Since)
+		if resumed || !q.Active(s.now()) || !Match(q.Job, job) {
+			continue
+		}
+		if !ok || !p.Active(s.now()) || q.outlasts(p) {
 			p, ok = q.Pause, true
 		}
 	}

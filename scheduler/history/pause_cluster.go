@@ -39,7 +39,11 @@ func (p ClusterPause) decisions() []decision { return append(slices.Clip(p.Earli
 
 // resumedAfter reports whether a job was resumed after an instant. That exempts it from the patterns that were paused then.
 func (p ClusterPause) resumedAfter(at time.Time) bool {
-	return p.Over && p.Since.After(at) || slices.ContainsFunc(p.Earlier, func(d decision) bool { return d[1] == 0 && d[0] > at.UnixMilli() })
+	if p.Over && p.Since.After(at) {
+		return true
+	}
+	isLaterResume := func(d decision) bool { return d[1] == 0 && d[0] > at.UnixMilli() }
+	return slices.ContainsFunc(p.Earlier, isLaterResume)
 }
 
 // replacing returns p with the decisions of an older record added to Earlier.
@@ -65,7 +69,9 @@ func (p ClusterPause) appendPeriods(periods []Span, own []decision) []Span {
 			}
 		}
 		if until > since {
-			periods = append(periods, Span{time.UnixMilli(since + 1).Add(-1).UTC(), time.UnixMilli(until).Add(-1).UTC()})
+			first := time.UnixMilli(since + 1).Add(-1).UTC()
+			last := time.UnixMilli(until).Add(-1).UTC()
+			periods = append(periods, Span{first, last})
 		}
 	}
 	return periods
@@ -78,7 +84,8 @@ func (s *Pauses) Periods(job string) (periods []Span) {
 	defer s.mu.RUnlock()
 	var own []decision
 	if p, ok := s.cluster[job]; ok {
-		own, periods = p.decisions(), p.appendPeriods(periods, nil)
+		own = p.decisions()
+		periods = p.appendPeriods(periods, nil)
 	}
 	for _, p := range s.patterns {
 		if Match(p.Job, job) {
@@ -100,7 +107,8 @@ func (s *Pauses) index(p ClusterPause) {
 	if !p.Pattern {
 		return
 	}
-	s.patterns = append(slices.DeleteFunc(s.patterns, func(q ClusterPause) bool { return q.Job == p.Job }), p)
+	s.patterns = slices.DeleteFunc(s.patterns, func(q ClusterPause) bool { return q.Job == p.Job })
+	s.patterns = append(s.patterns, p)
 }
 
 // pauseSyncWait is how long SetEverywhere waits for the disk.
@@ -114,7 +122,8 @@ func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	err := s.change(func() {
 		pause = s.entries.resolve(pause)
 		known, ok := s.cluster[pause.key()]
-		p = ClusterPause{Pause: pause, Revision: max(known.Revision+1, uint64(max(0, pause.Since.UnixMilli()))), Over: over}
+		revision := max(known.Revision+1, uint64(max(0, pause.Since.UnixMilli())))
+		p = ClusterPause{Pause: pause, Revision: revision, Over: over}
 		if ok {
 			p = p.replacing(known)
 		}
@@ -162,7 +171,8 @@ func (s *Pauses) apply(p ClusterPause) {
 	s.index(p)
 	s.touch(AllJobs)
 	s.writer.put(clusterKey(kindPause, p.key()), &p)
-	if own, here := s.own[p.Job]; here && p.Over && !p.Pattern && !own.Since.After(p.Since) {
+	resumesOneJob := p.Over && !p.Pattern
+	if own, here := s.own[p.Job]; here && resumesOneJob && !own.Since.After(p.Since) {
 		s.end(p.Job, p.Since)
 	}
 }

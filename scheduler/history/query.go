@@ -93,7 +93,9 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 	defer h.mu.RUnlock()
 	var newest *Run
 	for k := range h.records.allRuns(job, node) {
-		if r := &k.value; r.Firing.Equal(firing) && (node == "" || h.ranOn(k, node)) && (newest == nil || compareAttempts(newest, r) < 0) {
+		r := &k.value
+		matches := r.Firing.Equal(firing) && (node == "" || h.ranOn(k, node))
+		if matches && (newest == nil || compareAttempts(newest, r) < 0) {
 			newest = r
 		}
 	}
@@ -110,7 +112,12 @@ func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int, node st
 	defer h.mu.RUnlock()
 	for k := range h.records.allRuns(job, node) {
 		r := &k.value
-		if r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt && (h.ranOn(k, node) || node == "" && r.AloneSince.IsZero()) {
+		sameAttempt := r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt
+		if !sameAttempt {
+			continue
+		}
+		grantedByCluster := node == "" && r.AloneSince.IsZero()
+		if h.ranOn(k, node) || grantedByCluster {
 			found = new(*r)
 		}
 	}
@@ -183,7 +190,8 @@ func byStart(runs []*record[Run]) []Run {
 func (h *DB) RunsVersion(job string) [4]uint64 {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return [4]uint64{h.records.own.runs.version(job), h.records.others.runs.version(job), h.records.own.missed.version(job), h.records.others.missed.version(job)}
+	own, others := &h.records.own, &h.records.others
+	return [4]uint64{own.runs.version(job), others.runs.version(job), own.missed.version(job), others.missed.version(job)}
 }
 
 // HasBetterMiss reports whether another node's record replaces that of a missed firing.

@@ -84,15 +84,20 @@ func (r Record) Time() time.Time {
 
 // Valid reports whether a record from another node or a file is complete, and has names that can be indexed.
 func (r Record) Valid() bool {
+	var complete bool
 	var names []string
 	switch {
-	case r.Run != nil && r.Missed == nil && r.Note == nil && r.Run.ID != "" && r.Run.Job != "" && r.Run.Outcome != "":
+	case r.Run != nil && r.Missed == nil && r.Note == nil:
+		complete = r.Run.ID != "" && r.Run.Job != "" && r.Run.Outcome != ""
 		names = []string{r.Run.ID, r.Run.Trigger}
-	case r.Run == nil && r.Missed != nil && r.Note == nil && r.Missed.Job != "":
+	case r.Run == nil && r.Missed != nil && r.Note == nil:
+		complete = r.Missed.Job != ""
 		names = []string{r.Missed.Code}
-	case r.Run == nil && r.Missed == nil && r.Note != nil && r.Note.ID != "" && r.Note.Kind != "" && r.Note.validData():
+	case r.Run == nil && r.Missed == nil && r.Note != nil:
+		complete = r.Note.ID != "" && r.Note.Kind != "" && r.Note.validData()
 		names = []string{r.Note.ID, r.Note.Kind}
-	default:
+	}
+	if !complete {
 		return false
 	}
 	return !slices.ContainsFunc(append(names, r.Job(), r.Node(), r.Status()), func(name string) bool {

@@ -31,7 +31,8 @@ func newRecordSet(c *changes, n notes, limits Limits) *recordSet {
 		r.missed = newJobIndex(limits.MissedPerJob, limits.Missed, func(k *record[Missed]) { c.evict(missedKey(k), Record{Missed: &k.value}) })
 		r.started = startedRuns{byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run])}
 	}
-	b.others.runs.compare, b.others.missed.compare = compareEnds, byValue(compareMissed)
+	b.others.runs.compare = compareEnds
+	b.others.missed.compare = byValue(compareMissed)
 	b.own.runs.compare = func(earlier, added *record[Run]) int { // the others keep their order if the clock is set back
 		if added.value.Inferred {
 			return compareEnds(earlier, added)
@@ -92,7 +93,10 @@ func (b *recordSet) hasSuccess(run *Run) bool {
 	isSuccess := func(k *record[Run]) bool {
 		return k.value.Outcome == Success && !IsOtherEntry(k.value.EntryID, run.EntryID)
 	}
-	return slices.ContainsFunc(b.own.runs.of(run.Job), isSuccess) || !run.HostJob && slices.ContainsFunc(b.others.runs.of(run.Job), isSuccess)
+	if slices.ContainsFunc(b.own.runs.of(run.Job), isSuccess) {
+		return true
+	}
+	return !run.HostJob && slices.ContainsFunc(b.others.runs.of(run.Job), isSuccess)
 }
 
 // hasMissed reports whether match holds for a missed firing of a job, on any node.

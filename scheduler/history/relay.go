@@ -59,12 +59,15 @@ func (r *Replica) Relayable(q Request) (Range, bool) {
 // reports whether its Running applies. Before that, the record of an end may yet arrive.
 func (w watermark) afterRelay(b *Batch) (_ watermark, settles bool) {
 	of, ok := w.request(b.Origin).next(b.Relay)
-	if done, begun := w.Relayed[b.Relay]; !ok || b.Upto < of.Upto || begun && done <= b.After {
+	done, begun := w.Relayed[b.Relay]
+	alreadyAnswered := begun && done <= b.After
+	if !ok || b.Upto < of.Upto || alreadyAnswered {
 		return w, false
 	}
 	relayed := make(map[string]uint64)
 	maps.Copy(relayed, w.Relayed)
-	relayed[b.Relay], w.Relayed = b.After, relayed
+	relayed[b.Relay] = b.After
+	w.Relayed = relayed
 	_, more := w.request(b.Origin).next(b.Relay)
 	settles = b.Whole && !more
 	w.Settled = w.Settled || settles

@@ -173,7 +173,8 @@ func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
 		e = r.outgoing(e, MaxText)
 		limit -= e.size()
 		if limit < 0 && i > 0 {
-			b.Upto, b.Whole = entries[i-1].Number, false
+			b.Upto = entries[i-1].Number
+			b.Whole = false
 			break
 		}
 		b.Entries = append(b.Entries, e)

@@ -14,27 +14,32 @@ import (
 func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 	_ = r.change(func() { // a closed store takes nothing
 		known := r.marks[b.Origin]
-		if b.Origin == r.origin || b.Origin == "" || b.Relay != "" && b.Upto > known.Upto {
+		relayIsAhead := b.Relay != "" && b.Upto > known.Upto
+		if b.Origin == r.origin || b.Origin == "" || relayIsAhead {
 			return
 		}
-		next, current := known, b.Upto >= known.Upto
+		next := known
+		current := b.Upto >= known.Upto
 		if b.Upto > known.Upto {
 			next = watermark{Node: b.Node, Upto: b.Upto, At: r.now(), Received: cmp.Or(b.Received, r.now()), Paged: b.Paged}
 		}
 		if b.Relay != "" {
 			next, current = known.afterRelay(&b)
 		} else if b.Paged {
-			next.At, next.Holes = known.At, r.holesAfter(&b, known)
+			next.At = known.At
+			next.Holes = r.holesAfter(&b, known)
 		}
 		for _, e := range b.Entries {
-			if known.Settled && e.Number <= known.Upto && e.Run != nil && e.Run.endUnknown() {
+			settled := known.Settled && e.Number <= known.Upto
+			if settled && e.Run != nil && e.Run.endUnknown() {
 				continue // this relay has missed that the run was dropped
 			}
 			lacking := e.Number > known.Upto || slices.ContainsFunc(known.Holes, func(h hole) bool { return h.has(e.Number) })
 			if lacking && r.mergeEntry(b.Origin, e) {
 				news = append(news, e)
 			}
-			if lacking && b.Paged && e.Run != nil && e.Run.Inferred {
+			isInferred := e.Run != nil && e.Run.Inferred
+			if lacking && b.Paged && isInferred {
 				r.records.correct(e.Run)
 			}
 			if b.Paged && e.Number > known.Upto {
@@ -50,7 +55,8 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 			}
 		}
 		missing = !b.Paged && known.Upto < b.After
-		if !missing && (b.Upto > known.Upto || b.Paged && len(known.Holes) > 0) {
+		mayFillHoles := b.Paged && len(known.Holes) > 0
+		if !missing && (b.Upto > known.Upto || mayFillHoles) {
 			r.marks[b.Origin] = next
 			r.writer.put(clusterKey(kindWatermark, b.Origin), next)
 		}

@@ -148,7 +148,8 @@ func (r *Run) Grant() string {
 // markLost turns a run in progress into a lost run.
 func (r *Run) markLost() {
 	r.Process, r.Token = nil, 0
-	r.Outcome, r.FinishedAt = Lost, r.StartedAt
+	r.Outcome = Lost
+	r.FinishedAt = r.StartedAt
 	r.FailReason = "the agent ended while the job was running"
 }
 
@@ -192,12 +193,19 @@ func (x *Missed) Oldest() time.Time { return cmp.Or(x.First, x.Firing) }
 
 // Covers reports whether the record is about a firing, perhaps among others.
 func (x *Missed) Covers(firing time.Time) bool {
-	return x.Firing.Equal(firing) || x.Count > 0 && !firing.Before(x.First) && firing.Before(x.Firing)
+	if x.Firing.Equal(firing) {
+		return true
+	}
+	return x.Count > 0 && !firing.Before(x.First) && firing.Before(x.Firing)
 }
 
 // has reports whether a run is for one of the firings.
 func (x *Missed) has(run *Run) bool {
-	return x.Covers(run.Firing) && !run.Firing.IsZero() && (x.ForWholeCluster() && !run.HostJob || x.Node == run.Node)
+	if !x.Covers(run.Firing) || run.Firing.IsZero() {
+		return false
+	}
+	anyNodeCounts := x.ForWholeCluster() && !run.HostJob
+	return anyNodeCounts || x.Node == run.Node
 }
 
 // LastLines returns the end of what a run has printed, within the limits of what is kept with

@@ -22,7 +22,9 @@ const (
 func (e Entry) shortened(limit int) Entry {
 	if e.Run != nil {
 		r := *e.Run
-		r.FailReason, r.By, r.Notes = shorten(r.FailReason, limit), shorten(r.By, limit), shortenNotes(r.Notes, limit)
+		r.FailReason = shorten(r.FailReason, limit)
+		r.By = shorten(r.By, limit)
+		r.Notes = shortenNotes(r.Notes, limit)
 		e.Run = &r
 	}
 	if e.Missed != nil {

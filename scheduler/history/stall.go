@@ -49,7 +49,9 @@ func (w *writer) watch() (r *request, finish func()) {
 		timer.Stop()
 		mu.Lock()
 		recovered := w.slow && !w.overdue
-		w.slow, w.overdue, w.writing = w.overdue, false, nil
+		w.slow = w.overdue
+		w.overdue = false
+		w.writing = nil
 		if w.slow {
 			notify.Send(w.wake) // only another write shows that the disk has recovered
 		}
@@ -68,7 +70,8 @@ func (w *writer) giveUp(r *request) {
 		for _, waiting := range append(r.waiting, w.pending.waiting...) {
 			waiting <- ErrStalled
 		}
-		w.overdue, w.slow, r.waiting, w.pending.waiting = true, true, nil, nil
+		w.overdue, w.slow = true, true
+		r.waiting, w.pending.waiting = nil, nil
 	}
 	w.memory.mu.Unlock()
 	if first {

@@ -17,7 +17,8 @@ func LatestLast(runs []*Run) []*Run {
 		for before := range i {
 			if runs[before].supersedes(runs[i]) {
 				outdated := runs[i]
-				runs = slices.Insert(slices.Delete(runs, i, i+1), before, outdated)
+				runs = slices.Delete(runs, i, i+1)
+				runs = slices.Insert(runs, before, outdated)
 				break
 			}
 		}

@@ -99,9 +99,12 @@ func Open(cfg Config) *Archive {
 	}
 	a := &Archive{cfg: cfg, created: cfg.Now(), stalled: cfg.Recent.Stalled, urgent: make(chan struct{}, 1)}
 	a.cursors = make(map[string]cursor)
-	a.keeper.Archive, a.keeper.wake = a, make(chan struct{}, 1)
-	a.keeper.active, a.queued = make(chan struct{}, 1), make(chan struct{}, 1)
-	a.puller.Archive, a.puller.wake = a, make(chan struct{}, 1)
+	a.keeper.Archive = a
+	a.keeper.wake = make(chan struct{}, 1)
+	a.keeper.active = make(chan struct{}, 1)
+	a.queued = make(chan struct{}, 1)
+	a.puller.Archive = a
+	a.puller.wake = make(chan struct{}, 1)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	a.gaps.began = a.created
 	a.outdated.Store(true)
@@ -179,10 +182,12 @@ func (a *Archive) Keep(r history.Record) {
 	if a.fresh == nil {
 		a.fresh = make(map[history.Record]bool)
 	}
-	a.pending, a.fresh[r] = append(a.pending, r), true
+	a.pending = append(a.pending, r)
+	a.fresh[r] = true
 	stuck := len(a.writing) > 0 || !a.hasFile() // otherwise flush applies the limit
 	if stuck && len(a.pending) > 2*maxPending {
-		a.pending, a.fresh = slices.Clone(a.limit(a.pending)), nil
+		a.pending = slices.Clone(a.limit(a.pending))
+		a.fresh = nil
 	}
 }
 
@@ -213,7 +218,8 @@ func (a *Archive) flush() error {
 	defer a.flushing.Unlock()
 	a.mu.Lock()
 	records := a.pending
-	a.writing, a.pending, a.fresh = records, nil, nil
+	a.writing = records
+	a.pending, a.fresh = nil, nil
 	a.evicted = false
 	a.mu.Unlock()
 	if a.outdated.Swap(false) {
@@ -228,16 +234,18 @@ func (a *Archive) flush() error {
 		}
 	}
 	a.mu.Lock()
-	a.writing, a.pending = nil, slices.Concat(a.limit(records), a.pending)
+	a.writing = nil
+	a.pending = slices.Concat(a.limit(records), a.pending)
 	a.mu.Unlock()
 	var failure *error
 	if err != nil {
 		failure = &err
 	}
-	switch failed := a.failure.Swap(failure) != nil; {
-	case err != nil && !failed:
+	failedBefore := a.failure.Swap(failure) != nil
+	switch {
+	case err != nil && !failedBefore:
 		a.cfg.Logger.Error("failed to write the archive, keeping new records in memory", "file", a.file.path, "error", err)
-	case err == nil && failed:
+	case err == nil && failedBefore:
 		a.cfg.Logger.Info("archive writes have recovered", "file", a.file.path)
 	}
 	return err
@@ -252,7 +260,8 @@ func (a *Archive) lacking(records []history.Record) []history.Record {
 		oldest := a.oldest(t)
 		for i, r := range records {
 			s, p := seriesOf(r), positionOf(r)
-			known[i] = t.has(s, p) || r.Note != nil && !r.Note.Standing && t.pruned(s, p, oldest)
+			isPrunable := r.Note != nil && !r.Note.Standing
+			known[i] = t.has(s, p) || (isPrunable && t.pruned(s, p, oldest))
 		}
 		return nil
 	})

@@ -80,11 +80,13 @@ func (a *Archive) Coverage() (c Coverage, err error) {
 		c.Began = timing.Later(a.created, c.Pruned[""])
 	} else {
 		err = a.read(func(t *txn) error {
-			c.Began, c.Pruned = timing.Later(t.time(keyBegan), a.oldest(t)), t.marks()
+			c.Began = timing.Later(t.time(keyBegan), a.oldest(t))
+			c.Pruned = t.marks()
 			return nil
 		})
 	}
-	c.Gaps, c.CatchingUp = a.gaps.after(c.Began), a.puller.behind.Load()
+	c.Gaps = a.gaps.after(c.Began)
+	c.CatchingUp = a.puller.behind.Load()
 	if !a.hasFile() || flushed && a.trouble() == nil {
 		return c, err
 	}
@@ -109,7 +111,8 @@ func (a *Archive) inherit(c Coverage, until time.Time) error {
 			t.markAbsent(job, timing.Earlier(at, began))
 		}
 		for _, gap := range append(c.Gaps, history.Gap{ID: "restored", From: until, To: began}) {
-			gap.ID, gap.To = gap.ID+" "+began.String(), timing.Earlier(gap.To, began)
+			gap.ID = gap.ID + " " + began.String()
+			gap.To = timing.Earlier(gap.To, began)
 			a.gaps.set(gap, c.Began)
 		}
 		t.setTime(keyBegan, c.Began)
@@ -144,13 +147,15 @@ func (g *gaps) set(gap history.Gap, since time.Time) {
 	defer g.mu.Unlock()
 	if i := slices.IndexFunc(g.list, func(other history.Gap) bool { return other.ID == gap.ID }); i >= 0 {
 		gap.From = timing.Earlier(gap.From, g.list[i].From)
-		g.list, g.unsaved = slices.Delete(g.list, i, i+1), true
+		g.list = slices.Delete(g.list, i, i+1)
+		g.unsaved = true
 	}
 	gap.From = timing.Later(gap.From, since)
 	if !gap.To.After(gap.From) {
 		return
 	}
-	g.list, g.unsaved = append(g.list, gap), true
+	g.list = append(g.list, gap)
+	g.unsaved = true
 	slices.SortStableFunc(g.list, func(a, b history.Gap) int { return a.From.Compare(b.From) })
 	if len(g.list) > maxGaps {
 		g.list[1] = history.Gap{ID: "merged", From: g.list[0].From, To: timing.Later(g.list[0].To, g.list[1].To)}

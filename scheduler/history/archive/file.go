@@ -56,7 +56,8 @@ func openFile(path string, began time.Time, now func() time.Time, load func(*txn
 		}
 		// Peers know the numbers, so a file that was restored from a copy must not use them again.
 		log := t.bucket(bucketLog)
-		return cmp.Or(log.SetSequence(max(log.Sequence(), nanos(now())/1000)), load(t))
+		sequence := max(log.Sequence(), nanos(now())/1000)
+		return cmp.Or(log.SetSequence(sequence), load(t))
 	})
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -131,7 +132,8 @@ func (f *file) shrink(ctx context.Context) error {
 	next, err := f.db.Replace(func(to *bolt.DB) error {
 		for b := range bucket(len(bucketNames)) {
 			for from := []byte{}; from != nil; {
-				if err := cmp.Or(ctx.Err(), f.copy(to, func(old, next *txn) { from = copyStep(old, next, b, from) })); err != nil {
+				step := func(old, next *txn) { from = copyStep(old, next, b, from) }
+				if err := cmp.Or(ctx.Err(), f.copy(to, step)); err != nil {
 					return err
 				}
 			}
@@ -143,7 +145,8 @@ func (f *file) shrink(ctx context.Context) error {
 		return f.copy(to, f.copyChanged)
 	})
 	stop()
-	f.db, f.changed = next, nil
+	f.db = next
+	f.changed = nil
 	f.swap.Unlock()
 	f.writing.Unlock()
 	return err

@@ -51,7 +51,9 @@ type keeper struct {
 }
 
 func (k *keeper) run() {
-	for released, wait := time.Now(), time.Duration(0); k.rest(wait); {
+	released := time.Now()
+	var wait time.Duration
+	for k.rest(wait) {
 		wait = checkEvery
 		if !k.hasFile() && k.open() == nil {
 			k.cfg.Logger.Info("the archive is open now")
@@ -86,22 +88,28 @@ func (k *keeper) ageLimit() time.Time {
 
 // check removes what is too old or too much.
 func (k *keeper) check() error {
-	l, now := k.limits.Load(), k.cfg.Now()
+	l := k.limits.Load()
+	now := k.cfg.Now()
 	if l == nil {
 		return nil
 	}
 	if *l != k.applied {
-		k.applied, k.expired, k.floor = *l, time.Time{}, 0
+		k.applied = *l
+		k.expired = time.Time{}
+		k.floor = 0
 	}
 	expire := now.Sub(k.expired).Abs() >= min(time.Hour, l.MaxAge/10)
 	if expire {
 		k.expired = now
 	}
 	d := diskOf(k.cfg.Dir)
-	if full := d.spare() < 0; k.diskFull.Swap(full) != full && full {
+	full := d.spare() < 0
+	wasFull := k.diskFull.Swap(full)
+	if full && !wasFull {
 		k.cfg.Logger.Warn("the disk is nearly full: no more output is stored, and new records replace old ones", "dir", k.cfg.Dir, "free_bytes", d.free)
 	}
-	limit, recent := l.sizeOn(d), k.recentSize()
+	limit := l.sizeOn(d)
+	recent := k.recentSize()
 	var size, output int64
 	if k.hasFile() {
 		_, size = k.file.usage()
@@ -145,7 +153,9 @@ func (k *keeper) limitRecords(room int64, expire bool) error {
 		}
 	}
 	free := size - used
-	if (size > room/100*shrinkAbove && free > max(size/8, 128<<10) || free > max(used, 4<<20)) && diskOf(k.cfg.Dir).spare() > used {
+	tooLarge := size > room/100*shrinkAbove && free > max(size/8, 128<<10)
+	mostlyEmpty := free > max(used, 4<<20)
+	if (tooLarge || mostlyEmpty) && diskOf(k.cfg.Dir).spare() > used {
 		return k.file.shrink(k.ctx)
 	}
 	return nil

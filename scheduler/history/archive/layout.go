@@ -105,7 +105,8 @@ func positionOf(r history.Record) position {
 	default:
 		identity = append(identity, r.Note.ID...)
 	}
-	p, sum := startOf(r.Time()), sha256.Sum256(identity)
+	p := startOf(r.Time())
+	sum := sha256.Sum256(identity)
 	copy(p[8:], sum[:])
 	return p
 }
@@ -173,11 +174,13 @@ func pack(r history.Record) ([]byte, error) {
 	for len(data) > 0 {
 		code, n := data[0], 1
 		if code == '"' || code == ',' || code == '{' { // each phrase begins with one of these
-			if i := slices.IndexFunc(phrases, func(p string) bool { return len(p) <= len(data) && p[2] == data[2] && p == string(data[:len(p)]) }); i >= 0 {
+			isNext := func(p string) bool { return len(p) <= len(data) && p[2] == data[2] && p == string(data[:len(p)]) }
+			if i := slices.IndexFunc(phrases, isNext); i >= 0 {
 				code, n = byte(i), len(phrases[i]) //nolint:gosec // there are fewer than 32
 			}
 		}
-		packed, data = append(packed, code), data[n:]
+		packed = append(packed, code)
+		data = data[n:]
 	}
 	return packed, err
 }
@@ -186,7 +189,12 @@ func pack(r history.Record) ([]byte, error) {
 func marshal(r history.Record) ([]byte, error) {
 	if r.Run != nil {
 		run := *r.Run
-		run.Process, run.Token, run.Holder, run.Uses, run.Unreported, run.Order = nil, 0, 0, nil, false, 0
+		run.Process = nil
+		run.Token = 0
+		run.Holder = 0
+		run.Uses = nil
+		run.Unreported = false
+		run.Order = 0
 		r.Run = &run
 	}
 	if r.Missed != nil {

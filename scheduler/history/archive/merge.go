@@ -54,7 +54,9 @@ func (t *txn) has(s series, p position) bool {
 // add stores a record, unless it is known or a better one is, and removes those that it replaces. It returns the
 // number of the record, or 0.
 func (t *txn) add(r history.Record) (number uint64) {
-	s, p, links := seriesOf(r), positionOf(r), linksOf(r)
+	s := seriesOf(r)
+	p := positionOf(r)
+	links := linksOf(r)
 	if t.has(s, p) {
 		return 0
 	}
@@ -76,7 +78,9 @@ func (t *txn) add(r history.Record) (number uint64) {
 	}
 	id := t.seriesID(s.key(ofJob))
 	value := make(entry, 0, 12+binary.MaxVarintLen64)
-	value = binary.AppendVarint(append(binary.BigEndian.AppendUint64(value, t.next(bucketLog)), id...), amountOf(r))
+	value = binary.BigEndian.AppendUint64(value, t.next(bucketLog))
+	value = append(value, id...)
+	value = binary.AppendVarint(value, amountOf(r))
 	if r.Restored {
 		value = append(value, 1)
 	}
@@ -155,7 +159,9 @@ func idLink(job, id string) []byte {
 }
 
 func firingLink(job string, firing time.Time) []byte {
-	return appendHash(binary.BigEndian.AppendUint64(append(make([]byte, 0, linkSize), 'f'), nanos(firing)), job)
+	key := append(make([]byte, 0, linkSize), 'f')
+	key = binary.BigEndian.AppendUint64(key, nanos(firing))
+	return appendHash(key, job)
 }
 
 func missedLink(job string) []byte { return appendHash(append(make([]byte, 0, linkSize), 'm'), job) }

@@ -79,7 +79,8 @@ func (t *txn) trustedNodes() (nodes map[string]bool, newest time.Time) {
 
 // redate replaces records with copies that have the present date. It skips those that the history would store again.
 func (k *keeper) redate(numbers [][]byte, present time.Time) error {
-	retained, notes := k.retained(), make(map[series]int)
+	retained := k.retained()
+	notes := make(map[series]int)
 	for part := range slices.Chunk(numbers, chunk) {
 		err := k.file.update(func(t *txn) error {
 			for _, number := range part {

@@ -39,7 +39,9 @@ func (k *keeper) limitOutput(size, room int64, expire bool) error {
 	if err != nil {
 		return err
 	}
-	oldest, left, goal := k.ageLimit(), size, room/10*9
+	oldest := k.ageLimit()
+	left := size
+	goal := room / 10 * 9
 	for _, o := range removalOrder(all, oldest) {
 		fits := size <= room || left <= goal
 		if k.ctx.Err() != nil || fits && !o.At.Before(oldest) {
@@ -77,7 +79,8 @@ func removalOrder(all []Output, oldest time.Time) []Output {
 		depth int64 // the size of this output and all newer ones of its group
 	}
 	slices.SortFunc(all, func(a, b Output) int { return b.At.Compare(a.At) })
-	sizes, order := make(map[group]int64), make([]ranked, len(all))
+	sizes := make(map[group]int64)
+	order := make([]ranked, len(all))
 	for i, o := range all {
 		g := group{o.Job, o.Failed}
 		sizes[g] += o.Size

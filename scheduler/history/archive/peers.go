@@ -85,10 +85,12 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 		return !r.More
 	}
 	err = a.readForPeer(func(t *txn) error {
-		r.Cursor.Archive, r.Began = string(t.get(bucketMeta, keyID)), timing.Later(t.time(keyBegan), a.oldest(t))
+		r.Cursor.Archive = string(t.get(bucketMeta, keyID))
+		r.Began = timing.Later(t.time(keyBegan), a.oldest(t))
 		switch {
 		case q.Marks != nil:
-			r.Pruned, r.Gaps = make(map[string]time.Time), a.gaps.after(r.Began)
+			r.Pruned = make(map[string]time.Time)
+			r.Gaps = a.gaps.after(r.Began)
 			for job := range t.from(bucketMarks, nil, []byte(*q.Marks+"\x00")) {
 				until := t.mark(string(job)).until()
 				if !fits([]any{string(job), until}) {
@@ -125,11 +127,15 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 				kind := offer{series: o.series, standing: o.standing}
 				i, listed := lists[kind]
 				if !listed {
-					i, lists[kind], room = len(r.Offers), len(r.Offers), room-sizeOf(o.series)
+					i = len(r.Offers)
+					lists[kind] = i
+					room -= sizeOf(o.series)
 					r.Offers = append(r.Offers, offerList{series: o.series, Standing: o.standing})
 				}
-				r.Offers[i].Packed = append(append(r.Offers[i].Packed, o.position[:]...), number...)
-				r.Cursor.After, room = o.number, room-offerCost
+				r.Offers[i].Packed = append(r.Offers[i].Packed, o.position[:]...)
+				r.Offers[i].Packed = append(r.Offers[i].Packed, number...)
+				r.Cursor.After = o.number
+				room -= offerCost
 			}
 		}
 		return nil
@@ -172,7 +178,8 @@ func (a *Archive) CatchUp(node string) {
 	if !p.asked {
 		p.behind.Store(true)
 	}
-	p.queue, p.asked = append(p.queue, node), true
+	p.queue = append(p.queue, node)
+	p.asked = true
 	notify.Send(p.wake)
 }
 
@@ -224,11 +231,13 @@ func (p *puller) pull(node string) error {
 		case err != nil:
 		case !r.More:
 			now := p.cfg.Now()
-			if !p.drained || now.Sub(p.synced) > absence || timing.Later(r.Began, p.keeper.ageLimit()).Before(began) {
+			wasAway := !p.drained || now.Sub(p.synced) > absence
+			if wasAway || timing.Later(r.Began, p.keeper.ageLimit()).Before(began) {
 				err = p.pullCoverage(node)
 			}
 			if err == nil {
-				p.synced, p.drained = now, true
+				p.synced = now
+				p.drained = true
 			}
 			return err
 		case !p.pause(time.Since(start), nil): // at most half of a core

@@ -82,9 +82,11 @@ func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
 			note(t)
 			note = func(*txn) {} // the first transaction has the marks
 			for _, n := range numbers {
-				if number := encodeNumber(n); t.get(bucketLog, number) == nil {
+				number := encodeNumber(n)
+				if t.get(bucketLog, number) == nil {
 					continue // replaced meanwhile
-				} else if r, ok := t.decode(number); ok {
+				}
+				if r, ok := t.decode(number); ok {
 					t.remove(r)
 				} else {
 					damaged[n] = true
@@ -107,7 +109,8 @@ func (p *pruning) upTo(g group, at time.Time) {
 	for id, status := range p.groups[g] {
 		newest := true
 		for h := range p.merged(selection{id: status}, position{}, startOf(at.Add(1))) {
-			if standing := newest && status == "" && h.amount() == 1; !standing && !p.retained()[h.position] {
+			standing := newest && status == "" && h.amount() == 1
+			if !standing && !p.retained()[h.position] {
 				p.numbers = append(p.numbers, decodeNumber(h.number()))
 			}
 			newest = false

@@ -36,25 +36,42 @@ type Query struct {
 
 // counts applies Shared to a run or a missed firing.
 func (q *Query) counts(r history.Record) bool {
-	hostJob := r.Run != nil && r.Run.HostJob || r.Missed != nil && r.Missed.HostJob
-	omitted := hostJob && q.Node == "" && q.Shared != nil && q.Shared(r.Job())
+	if !isOfHostJob(r) || q.Node != "" {
+		return true
+	}
+	omitted := q.Shared != nil && q.Shared(r.Job())
 	if omitted && q.OnOmitted != nil {
 		q.OnOmitted(r.Job())
 	}
 	return !omitted
 }
 
+func isOfHostJob(r history.Record) bool {
+	if r.Run != nil {
+		return r.Run.HostJob
+	}
+	return r.Missed != nil && r.Missed.HostJob
+}
+
 // SelectsJob reports whether the query is about a job.
 func (q *Query) SelectsJob(job string) bool {
-	return (q.Job == "" || history.Match(q.Job, job)) && (q.Allow == nil || q.Allow(job))
+	matches := q.Job == "" || history.Match(q.Job, job)
+	return matches && (q.Allow == nil || q.Allow(job))
 }
 
 func (q *Query) allJobs() bool { return strings.Trim(q.Job, "*") == "" && q.Allow == nil }
 
 // selectsKind checks all fields of a series except its job.
 func (q *Query) selectsKind(s series) bool {
-	return s.Kind == q.Kind && (q.Node == "" || q.Node == s.Node) &&
-		(len(q.Status) == 0 || slices.Contains(q.Status, s.Status)) && (len(q.Trigger) == 0 || slices.Contains(q.Trigger, s.Trigger))
+	switch {
+	case s.Kind != q.Kind:
+		return false
+	case q.Node != "" && q.Node != s.Node:
+		return false
+	case len(q.Status) > 0 && !slices.Contains(q.Status, s.Status):
+		return false
+	}
+	return len(q.Trigger) == 0 || slices.Contains(q.Trigger, s.Trigger)
 }
 
 // end returns the position below which the records of the query are.
@@ -179,7 +196,11 @@ func (a *Archive) Run(job, id string) (run history.Run, found bool) {
 	}
 	_ = a.read(func(t *txn) error {
 		for key := range t.from(bucketLinks, idLink(job, id), nil) {
-			if r, ok := t.load(key[len(key)-8:]); ok && r.Run != nil && r.Run.ID == id && r.Run.Job == job {
+			r, ok := t.load(key[len(key)-8:])
+			if !ok || r.Run == nil {
+				continue
+			}
+			if r.Run.ID == id && r.Run.Job == job {
 				run, found = *r.Run, true
 			}
 		}
@@ -200,7 +221,8 @@ type Sum struct {
 func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 	sums := make([]Sum, n)
 	add := func(at time.Time, status string, amount int64) {
-		s := &sums[min(int(max(0, at.Sub(q.From))/width), n-1)]
+		period := int(max(0, at.Sub(q.From)) / width)
+		s := &sums[min(period, n-1)]
 		if s.Count == nil {
 			s.Count = make(map[string]int64)
 		}
@@ -214,7 +236,9 @@ func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 			if s.Timed == 1 {
 				s.Min = took
 			}
-			s.Min, s.Max, s.Total = min(s.Min, took), max(s.Max, took), s.Total+took
+			s.Min = min(s.Min, took)
+			s.Max = max(s.Max, took)
+			s.Total += took
 		}
 	}
 	if !a.hasFile() || q.Shared != nil {

@@ -108,7 +108,8 @@ func (r *restorer) add(entries []spooled) error {
 		if err := a.flush(); err != nil {
 			return err
 		}
-		before, free := r.count, r.free()
+		before := r.count
+		free := r.free()
 		err := a.file.update(func(t *txn) error {
 			entries = r.addWithin(t, free, entries, running)
 			return nil
@@ -124,7 +125,8 @@ func (r *restorer) add(entries []spooled) error {
 // addWithin stores records as long as their estimated total size fits into free bytes. It returns the entries that it
 // has not processed yet.
 func (r *restorer) addWithin(t *txn, free int64, entries []spooled, running []history.Run) (rest []spooled) {
-	oldest, newest := r.archive.keeper.ageLimit(), r.archive.cfg.Now().Add(maxAhead)
+	oldest := r.archive.keeper.ageLimit()
+	newest := r.archive.cfg.Now().Add(maxAhead)
 	var taken int64
 	for i, e := range entries {
 		record, err := r.spool.read(e)

@@ -19,7 +19,8 @@ type selection map[seriesID]string
 
 // selected returns the series of jobs or of all jobs that a query selects.
 func (t *txn) selected(q *Query, scope string) selection {
-	prefix, found := scope, make(selection)
+	prefix := scope
+	found := make(selection)
 	if scope == ofJob {
 		literal, _, pattern := strings.Cut(q.Job, "*")
 		prefix += literal
@@ -34,7 +35,8 @@ func (t *txn) selected(q *Query, scope string) selection {
 	for key, id := range t.from(bucketSeries, []byte(prefix), nil) {
 		end := bytes.IndexByte(key, 0)
 		if !bytes.Equal(job, key[:end]) {
-			job, selected = key[:end], scope == ofAll || q.SelectsJob(string(key[1:end]))
+			job = key[:end]
+			selected = scope == ofAll || q.SelectsJob(string(key[1:end]))
 		}
 		if !selected {
 			continue
@@ -127,7 +129,8 @@ func (r *reader) take(key, value []byte) bool {
 	if key == nil || seriesID(key) != r.id {
 		return false
 	}
-	r.hit.position, r.hit.entry = position(key[len(r.id):]), value
+	r.hit.position = position(key[len(r.id):])
+	r.hit.entry = value
 	return comparePositions(r.hit.position, r.from) >= 0
 }
 

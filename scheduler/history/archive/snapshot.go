@@ -57,7 +57,8 @@ func (a *Archive) Save(w io.Writer) error {
 	damaged := make(map[uint64]bool)
 	// A record that replaces another one gets a new number, so the log has it when it is read to its end.
 	for after, more := uint64(0), a.hasFile(); more && err == nil; {
-		more, end.At = false, a.cfg.Now()
+		more = false
+		end.At = a.cfg.Now()
 		err = a.read(func(t *txn) error {
 			for number, data := range t.from(bucketLog, nil, encodeNumber(after+1)) {
 				more = lines.Len() > 1<<20
@@ -122,7 +123,8 @@ func readSnapshot(r io.Reader, use func([]history.Record) error) (*trailer, erro
 		default:
 			return line.End, use(records)
 		}
-		records, size = append(records, line.Record), size+len(lines.Bytes())
+		records = append(records, line.Record)
+		size += len(lines.Bytes())
 		if len(records) == chunk || size > 1<<20 {
 			if err := use(records); err != nil {
 				return nil, err

@@ -56,7 +56,8 @@ func (r *Replicator) mergeExcerpt(records []history.Essential) {
 	replica := r.cfg.Store.Replica
 	for _, e := range records {
 		// States name the origin of a run, and the scheduler needs the node.
-		if e.Run != nil && e.Run.Node != "" && !e.Run.Inferred && replica.NodeOf(e.Origin) == "" {
+		namesOwnNode := e.Run != nil && e.Run.Node != "" && !e.Run.Inferred
+		if namesOwnNode && replica.NodeOf(e.Origin) == "" {
 			replica.Merge(history.Batch{Origin: e.Origin, Node: e.Run.Node, Upto: 1})
 		}
 	}

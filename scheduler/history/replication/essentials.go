@@ -100,7 +100,8 @@ func (r *Replicator) mergeEssentials(packed []byte) error {
 		return nil
 	}
 	var list []history.Essential
-	if json.NewDecoder(io.LimitReader(flate.NewReader(bytes.NewReader(packed)), maxUnpacked)).Decode(&list) != nil {
+	unpacked := io.LimitReader(flate.NewReader(bytes.NewReader(packed)), maxUnpacked)
+	if json.NewDecoder(unpacked).Decode(&list) != nil {
 		return errMalformed
 	}
 	list = slices.DeleteFunc(list, func(e history.Essential) bool {

@@ -166,17 +166,30 @@ func wellFormed(b *history.Batch) bool {
 
 // malformedEntry reports whether a node rejects every message that has the entry.
 func malformedEntry(e history.Entry) bool {
-	m := e.Missed
-	good := m == nil || election.Printable(m.Job, maxName) && len(m.Reason) <= maxText && len(m.Code) <= maxName
-	if a := e.Alarm; a != nil {
-		good = good && election.Printable(a.Check, maxName) && len(a.Job) <= 4*maxName && len(a.Node) <= 4*maxName &&
-			len(a.Problem) <= maxName && len(a.By) <= maxName && len(a.Unsent) <= maxText
+	switch {
+	case e.Missed != nil && !wellFormedMiss(e.Missed):
+		return true
+	case e.Alarm != nil && !wellFormedAlarm(e.Alarm):
+		return true
 	}
-	if r := e.Run; r != nil {
-		good = good && (election.Printable(r.Job, maxName) && election.Printable(r.ID, maxName) && len(r.Node) <= 4*maxName &&
-			len(r.FailReason) <= maxText && len(r.Trigger) <= maxName && len(r.Outcome) <= maxName && len(r.Notes) <= maxName)
-	}
-	return !good
+	return e.Run != nil && !wellFormedRun(e.Run)
+}
+
+func wellFormedMiss(m *history.Missed) bool {
+	return election.Printable(m.Job, maxName) && len(m.Reason) <= maxText && len(m.Code) <= maxName
+}
+
+func wellFormedAlarm(a *history.Alarm) bool {
+	validKey := election.Printable(a.Check, maxName) && len(a.Job) <= 4*maxName && len(a.Node) <= 4*maxName
+	validState := len(a.Problem) <= maxName && len(a.By) <= maxName && len(a.Unsent) <= maxText
+	return validKey && validState
+}
+
+func wellFormedRun(r *history.Run) bool {
+	validNames := election.Printable(r.Job, maxName) && election.Printable(r.ID, maxName) && len(r.Node) <= 4*maxName
+	validCodes := len(r.Trigger) <= maxName && len(r.Outcome) <= maxName
+	validTexts := len(r.FailReason) <= maxText && len(r.Notes) <= maxName
+	return validNames && validCodes && validTexts
 }
 
 // malformedPause is malformedEntry for a pause.

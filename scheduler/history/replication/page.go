@@ -49,7 +49,8 @@ func (r *Replicator) Received(page []byte) error {
 	}
 	_, metBefore := r.synced.Load(m.Changes.Origin)
 	for i, b := range append(m.Older, *m.Changes) {
-		b.Paged, b.Asked = true, i < len(m.Older)
+		b.Paged = true
+		b.Asked = i < len(m.Older)
 		if b.Origin != m.Changes.Origin {
 			b.Relay = m.Changes.Origin
 		}
@@ -75,13 +76,15 @@ func (r *Replicator) Received(page []byte) error {
 func (r *Replicator) noteFormer(page *message) {
 	former, upto, node := page.Former, page.FormerUpto, page.Changes.Node
 	if own, _ := r.cfg.Store.Origin(); node == r.cfg.Node() && page.Changes.Origin != own {
-		former, upto = slices.Insert(former, 0, page.Changes.Origin), page.Changes.Upto
+		former = slices.Insert(former, 0, page.Changes.Origin)
+		upto = page.Changes.Upto
 	}
 	former = former[:min(len(former), formerKept)]
 	for i, origin := range former {
 		b := history.Batch{Origin: origin, Node: node, Upto: 1}
 		if i == 0 && upto > 0 { // what a reader of its pages has missed is a gap
-			b.Upto, b.Paged = upto, r.cfg.Store.Replica.NodeOf(origin) != ""
+			b.Upto = upto
+			b.Paged = r.cfg.Store.Replica.NodeOf(origin) != ""
 			if b.Paged {
 				b.After = upto
 			}

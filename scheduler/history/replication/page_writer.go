@@ -69,7 +69,8 @@ type wanted struct {
 func (w *pageWriter) use(b Board) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.board, w.whole = b, time.Time{}
+	w.board = b
+	w.whole = time.Time{}
 }
 
 // target returns the Board or nil, and whether its pages were read.
@@ -154,23 +155,29 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	if b == nil || b.PageLimit() == 0 {
 		return 0
 	}
-	news, m := history.Range{After: upto, Upto: math.MaxUint64}, message{Pauses: w.pauses.within(b.PageLimit()), Former: former, FormerUpto: formerUpto}
+
+	news := history.Range{After: upto, Upto: math.MaxUint64}
+	m := message{Pauses: w.pauses.within(b.PageLimit()), Former: former, FormerUpto: formerUpto}
 	m.Silences = silencesBeside(m.Pauses, w.cfg.Store, b.PageLimit())
 	if whole {
 		news.After = 0
 	}
-	packed, essentialsStored := w.essentials.next(min(wholePage, b.PageLimit()-size(m))/essentialsShare, func() []history.Essential {
+	essentialsRoom := min(wholePage, b.PageLimit()-size(m)) / essentialsShare
+	packed, essentialsStored := w.essentials.next(essentialsRoom, func() []history.Essential {
 		return w.cfg.Store.Replica.Essentials(w.cfg.Jobs(), b.PageLimit()/4)
 	})
 	m.Essentials = packed
 	space := min(wholePage, b.PageLimit()-size(m))
-	m.Lacks, m.Orphans, m.Seen = newestRanges(lacks, space/8), w.openOrphans(whole, space/3), shortened(w.cfg.Seen(), space/4)
+	m.Lacks = newestRanges(lacks, space/8)
+	m.Orphans = w.openOrphans(whole, space/3)
+	m.Seen = shortened(w.cfg.Seen(), space/4)
 	rest, err := json.Marshal(m)
 	if err != nil {
 		return 0
 	}
 	free := b.PageLimit() - len(rest) - len(`"changes":,"older":[],`)
-	space, listLimit := min(wholePage, free), free*3/4
+	space = min(wholePage, free)
+	listLimit := free * 3 / 4
 	if len(asked) > 0 && !whole {
 		listLimit = free / 3
 	}
@@ -186,12 +193,14 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	})
 	// Each answer needs room for a large entry. A page without news has that.
 	var older [][]byte
-	for room := min(space, free-len(encoded)); err == nil && len(older) < len(asked) && room > min(space/2, b.PageLimit()/3); {
+	room := min(space, free-len(encoded))
+	for err == nil && len(older) < len(asked) && room > min(space/2, b.PageLimit()/3) {
 		var part []byte
 		_, part, err = fitted(room, room, func(limit int) (history.Batch, bool) {
 			return w.part(asked[len(older)], limit, b.PageLimit()/4), limit <= 0
 		})
-		older, room = append(older, part), room-len(part)-len(",")
+		older = append(older, part)
+		room -= len(part) + len(",")
 	}
 	page := fmt.Appendf(nil, `{"changes":%s,"older":[%s],%s`, encoded, bytes.Join(older, []byte(",")), rest[1:]) // rest always has Seen
 	if err != nil || len(page) > b.PageLimit() {

@@ -36,7 +36,8 @@ func (s *pauses) prune(jobs func() []string) {
 // recent resumes, each the newest first. The store keeps the ended pauses of its jobs, so those decided over an
 // hour ago come last and fill only the first quarter.
 func (s *pauses) within(limit int) []history.ClusterPause {
-	all, now := slices.DeleteFunc(s.store.Cluster(), malformedPause), time.Now()
+	all := slices.DeleteFunc(s.store.Cluster(), malformedPause)
+	now := time.Now()
 	slices.SortStableFunc(all, func(a, b history.ClusterPause) int { return a.Since.Compare(b.Since) })
 	var active, recent, ended []history.ClusterPause
 	pattern := false // a resume after an active pattern exempts its job
@@ -44,7 +45,8 @@ func (s *pauses) within(limit int) []history.ClusterPause {
 		p.Pause = p.Shortened()
 		switch {
 		case !p.Over && p.Active(now):
-			active, pattern = append(active, p), pattern || p.Pattern
+			active = append(active, p)
+			pattern = pattern || p.Pattern
 		case pattern && p.Over, now.Sub(p.Since) < time.Hour, s.outdatedElsewhere(p.Job):
 			recent = append(recent, p)
 		default:
@@ -66,12 +68,14 @@ func (s *pauses) merge(theirs []history.ClusterPause) {
 	if news := s.store.Merge(theirs); len(news) > 0 {
 		s.onNews(news)
 	}
-	active, now := make(map[string]bool), time.Now()
+	active := make(map[string]bool)
+	now := time.Now()
 	for _, p := range theirs {
 		active[p.Job] = !p.Over && p.Active(now)
 	}
 	for _, p := range s.store.Cluster() {
-		if active[p.Job] && (p.Over || !p.Active(now)) && !s.outdatedElsewhere(p.Job) {
+		ended := p.Over || !p.Active(now)
+		if active[p.Job] && ended && !s.outdatedElsewhere(p.Job) {
 			s.outdated.Store(p.Job, now)
 			notify.Send(s.changed)
 		}

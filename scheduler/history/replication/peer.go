@@ -77,7 +77,8 @@ func (r *Replicator) exchange(p *peer) {
 		}
 		var hurry <-chan struct{}
 		if err == nil {
-			pause, hurry = pushGap, p.hurry
+			pause = pushGap
+			hurry = p.hurry
 		} else {
 			r.log.Debug("record exchange failed", "instance", p.process, "error", err)
 			p.needsFetch.Store(true)
@@ -186,7 +187,9 @@ func (r *Replicator) changes(after uint64) (body json.RawMessage, upto uint64, e
 		if err != nil {
 			return nil, 0, err
 		}
-		c.after, c.upto, c.body = after, b.Upto, slices.Concat([]byte(`{"changes":`), data, []byte("}"))
+		c.after = after
+		c.upto = b.Upto
+		c.body = slices.Concat([]byte(`{"changes":`), data, []byte("}"))
 	}
 	return c.body, c.upto, nil
 }
@@ -271,7 +274,9 @@ func (r *Replicator) Output(ctx context.Context, run history.Run) ([]history.Lin
 		if p.Confined && p.Node != run.Node {
 			continue // It must neither learn the ID of the run, nor supply its output.
 		}
-		if out, err := r.ask(ctx, p.Process, m); err == nil && (len(out.Output) > 0 || !shared && p.Node == run.Node) {
+		isOnlySource := !shared && p.Node == run.Node
+		out, err := r.ask(ctx, p.Process, m)
+		if err == nil && (len(out.Output) > 0 || isOnlySource) {
 			return out.Output, nil
 		}
 	}

@@ -27,19 +27,23 @@ func (o orphan) asks() bool { return len(o.Lacks) > 0 && time.Since(o.since) < o
 
 // awaits reports whether the ends of the runs of an origin may still arrive.
 func (o orphan) awaits(origin string) bool {
-	return o.Origin == origin && o.missedLast && !o.Settled && o.asks()
+	lacksEnds := o.missedLast && !o.Settled
+	return o.Origin == origin && lacksEnds && o.asks()
 }
 
 // updateOrphans takes in a page that was merged. It asks for a write if a request has changed.
 func (w *pageWriter) updateOrphans(page *message) {
-	node, own, replica := page.Changes.Node, w.cfg.Node(), w.cfg.Store.Replica
+	node := page.Changes.Node
+	own := w.cfg.Node()
+	replica := w.cfg.Store.Replica
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(page.Former) == 0 || node == own {
 		delete(w.orphans, node)
 	} else if origin := page.Former[0]; w.orphans[node].Origin != origin {
 		last := func(r history.Range) bool { return r.Upto == page.FormerUpto }
-		w.orphans[node] = orphan{history.Request{Origin: origin}, slices.ContainsFunc(replica.Lacks(origin), last), time.Now()}
+		missedLast := slices.ContainsFunc(replica.Lacks(origin), last)
+		w.orphans[node] = orphan{history.Request{Origin: origin}, missedLast, time.Now()}
 	}
 	for node, o := range w.orphans {
 		if q := replica.Request(o.Origin); time.Since(o.since) > goneAfter {
@@ -79,11 +83,13 @@ func (w *pageWriter) relayable(page *message) (parts []wanted) {
 // openOrphans returns message.Orphans in at most limit bytes, the newest first. Whole pages keep old requests, for a node
 // that returns.
 func (w *pageWriter) openOrphans(whole bool, limit int) (requests []history.Request) {
-	all := slices.DeleteFunc(slices.Collect(maps.Values(w.orphansByNode())), func(o orphan) bool { return len(o.Lacks) == 0 || !whole && !o.asks() })
+	all := slices.Collect(maps.Values(w.orphansByNode()))
+	all = slices.DeleteFunc(all, func(o orphan) bool { return len(o.Lacks) == 0 || (!whole && !o.asks()) })
 	slices.SortFunc(all, func(a, b orphan) int { return b.since.Compare(a.since) })
 	for _, o := range all {
 		if n := max(1, limit/2/rangeSize/len(all)); n < len(o.Lacks) { // the ranges never close, so the last one stands for the rest
-			o.Lacks = append(o.Lacks[:n-1:n-1], history.Range{After: o.Lacks[len(o.Lacks)-1].After, Upto: o.Lacks[n-1].Upto})
+			rest := history.Range{After: o.Lacks[len(o.Lacks)-1].After, Upto: o.Lacks[n-1].Upto}
+			o.Lacks = append(o.Lacks[:n-1:n-1], rest)
 		}
 		requests = append(requests, o.Request)
 	}

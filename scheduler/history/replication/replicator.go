@@ -165,10 +165,12 @@ func (r *Replicator) run() {
 				r.peer(p.Process).notify()
 			}
 			reminded = r.remindOfOwnChanges(reminded)
-			r.page.rest(r.ctx, max(r.page.publish(false), pushGap/10))
+			delay := r.page.publish(false)
+			r.page.rest(r.ctx, max(delay, pushGap/10))
 		case <-compare.C:
 			if r.page.wholeDue() {
-				r.page.rest(r.ctx, r.page.publish(true))
+				delay := r.page.publish(true)
+				r.page.rest(r.ctx, delay)
 			}
 			r.page.repeatRequests()
 			r.expire()
@@ -199,8 +201,12 @@ func (r *Replicator) markSynced(node, origin string) {
 	}
 	own, _ := r.cfg.Store.Origin()
 	orphans := r.page.orphansByNode()
-	r.markLost(func(of, by string) bool {
-		return of == node && by != origin && !orphans[of].awaits(by) || of == r.cfg.Node() && by != own
+	r.markLost(func(runNode, runOrigin string) bool {
+		replaced := runNode == node && runOrigin != origin
+		if replaced && !orphans[runNode].awaits(runOrigin) {
+			return true
+		}
+		return runNode == r.cfg.Node() && runOrigin != own
 	})
 }
 

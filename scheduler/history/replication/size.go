@@ -100,6 +100,7 @@ func (r *Replicator) batch(origin string, after uint64, room int) (history.Batch
 // shareable names the node of a batch if it has none. It leaves out entries that other nodes would reject, because they
 // would block all later ones.
 func shareable(b history.Batch, node string) history.Batch {
-	b.Node, b.Entries = cmp.Or(b.Node, node), slices.DeleteFunc(b.Entries, malformedEntry)
+	b.Node = cmp.Or(b.Node, node)
+	b.Entries = slices.DeleteFunc(b.Entries, malformedEntry)
 	return b
 }
