@@ -10,12 +10,12 @@ import (
 // Alarm is the cluster-wide state of one check: whether it is failing, and which node reports that.
 // Among the records of a check, the highest Revision wins.
 type Alarm struct {
-	Job   string `json:"job,omitempty"` // "": the cluster
+	Job   string `json:"job,omitempty"` // "" for a check of the cluster
 	Check string `json:"check"`
-	Node  string `json:"node,omitempty"` // that it is about; "": all
+	Node  string `json:"node,omitempty"` // the node that is checked; "" for all nodes
 
 	Revision uint64    `json:"revision"`
-	At       time.Time `json:"at"` // of this record
+	At       time.Time `json:"at"` // when this record was written
 
 	// Since is the instant from which the check applies, and Schedule the schedule it uses. SuspendedAt is set
 	// while the check is suspended, for example because the job is paused.
@@ -25,19 +25,19 @@ type Alarm struct {
 	// Failures is how many runs in a row had failed at Since, for the check that counts them.
 	Failures int `json:"failures,omitempty"`
 
-	Problem  string `json:"problem,omitempty"` // identifies the newest one; "": there was none
+	Problem  string `json:"problem,omitempty"` // identifies the newest problem; "" if there was none
 	Resolved bool   `json:"over,omitempty"`
 	By       string `json:"by,omitempty"`   // the process that reports the problem or the recovery
-	Notified bool   `json:"told,omitempty"` // it has done so
-	// ResolvedAt is when Resolved was set. It is zero if that is not known.
+	Notified bool   `json:"told,omitempty"` // whether that process has sent the notification
+	// ResolvedAt is when Resolved was set, or zero if the time is unknown.
 	ResolvedAt time.Time `json:"ended,omitzero"`
-	// Unsent has a line for each message that is on its way, oldest first, and at most MaxText bytes.
+	// Unsent has a line for each undelivered message, oldest first. It is at most MaxText bytes long.
 	Unsent string `json:"unsent,omitempty"`
 	// Subject is set in the records of onProblem.
 	Subject AlarmSubject `json:"subject,omitzero"`
 }
 
-// AlarmSubject describes a problem, so that a node which has never seen it can report its end.
+// AlarmSubject describes a problem, so that a node that has never seen the problem can report the recovery.
 type AlarmSubject struct {
 	Kind  string `json:"kind,omitempty"`
 	Code  string `json:"code,omitempty"`
@@ -78,7 +78,7 @@ type storedAlarm struct {
 	Alarm
 
 	arrival uint64 // as in record
-	own     *Alarm // the open problem of this node that open ones of others have replaced; nil: none
+	own     *Alarm // this node's open problem, if open problems of other nodes have replaced it
 }
 
 // endedPerNode is how many ended problems of each node trim keeps.
@@ -87,7 +87,7 @@ const endedPerNode = 100
 // Alarms holds the newest state of each check.
 type Alarms struct {
 	*changes
-	limit int                     // of byKey, for the records of other nodes
+	limit int                     // the size of byKey at which new checks from other nodes are ignored
 	byKey map[string]*storedAlarm // the values never change
 }
 
@@ -143,18 +143,18 @@ func (s *Alarms) merge(k *storedAlarm) bool {
 	if own == nil || k.Open() {
 		return true
 	}
-	// A node that was away may have reported a problem after the others had reported its end, or one that they never
-	// saw. It still needs a recovery.
+	// A node that was disconnected may have reported a problem that the other nodes never saw, or had already reported
+	// as resolved. Reopen that problem, so that its recovery is reported too.
 	if k.Problem == "" || own.At.After(cmp.Or(k.ResolvedAt, k.At)) {
-		again := k.Alarm // with its At, so that this happens once, however the clocks differ
+		again := k.Alarm // At is kept, so that the problem is reopened only once even if the clocks differ.
 		again.Problem, again.Resolved, again.By, again.Notified = own.Problem, false, own.By, own.Notified
-		again.Revision += 1000 // more of their records may be on the way
+		again.Revision += 1000 // More records of the other nodes may be in transit.
 		s.set(again)
 	}
 	return true
 }
 
-// expire forgets the records for which old holds; mu is held.
+// expire deletes the records for which old returns true; mu is held.
 func (s *Alarms) expire(old func(*Alarm) bool) {
 	for key, k := range s.byKey {
 		if old(&k.Alarm) {
@@ -164,8 +164,8 @@ func (s *Alarms) expire(old func(*Alarm) bool) {
 	}
 }
 
-// trim forgets the older problems of each node whose end has been reported, once half of the limit is used. Otherwise
-// the past problems of one node could leave no room for new ones of the others; mu is held.
+// trim deletes each node's older resolved problems once half of the limit is used. Otherwise the past problems of one
+// node could leave no room for new problems of other nodes; mu is held.
 func (s *Alarms) trim() {
 	if len(s.byKey) <= s.limit/2 {
 		return
@@ -186,7 +186,7 @@ func (s *Alarms) trim() {
 	s.expire(func(a *Alarm) bool { return excess[a] })
 }
 
-// Get returns the state of a check. Without a record, only the arguments are set.
+// Get returns the state of a check. If the check has no record, only Job, Check and Node are set.
 func (s *Alarms) Get(job, check, node string) Alarm {
 	a := Alarm{Job: job, Check: check, Node: node}
 	s.mu.RLock()

@@ -14,7 +14,7 @@ import (
 // batch is what one transaction writes.
 type batch struct {
 	changes map[key]any // a nil value deletes
-	// rewrite replaces the content of the file by a snapshot, after too many changes.
+	// rewrite replaces the content of the file with a snapshot. It is set when too many changes are queued.
 	rewrite bool
 
 	progress progress
@@ -145,8 +145,8 @@ func writeValue(tx *bolt.Tx, k key, value any) error {
 
 func compareNames(x, y key) int { return strings.Compare(x.name, y.name) }
 
-// empty removes what a snapshot replaces. The output of retained runs stays, because only the newest is
-// in memory.
+// empty deletes the data that a snapshot replaces. It keeps the output of retained runs, because only the newest output
+// is in memory.
 func (b *batch) empty(tx *bolt.Tx) error {
 	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketEndedPauses, bucketCluster, bucketValues, bucketNotes, bucketUnreported} {
 		if err := tx.DeleteBucket([]byte(name)); err != nil {

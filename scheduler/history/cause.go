@@ -34,14 +34,14 @@ func (r *Run) CancelledByUser() bool {
 // IsBackfill reports whether a user asked for a past firing to be run or repeated.
 func (r *Run) IsBackfill() bool { return !r.Firing.IsZero() && (r.Backfill || !r.Repeat.IsZero()) }
 
-// Cause says in words why the run did not succeed; "" if it did. It is derived from FailReason, whose text is
-// fixed for programs, so the records of older versions have one too.
+// Cause explains why the run did not succeed, and returns "" for a success. The text is derived from FailReason, whose
+// format is stable, so Cause also works for the records of older versions.
 func (r *Run) Cause() string {
 	cause, _ := r.Explain()
 	return cause
 }
 
-// Explain returns Cause, and the notes that do not repeat it.
+// Explain returns the result of Cause, and the notes that do not repeat the cause.
 func (r *Run) Explain() (cause string, notes []string) {
 	rule, byRule := strings.CutPrefix(r.FailReason, "failsWhen=")
 	if !byRule {

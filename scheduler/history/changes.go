@@ -26,8 +26,8 @@ func (e *NotStoredError) Unwrap() error { return e.Err }
 // InEffect reports whether a change that has returned err was applied, whether or not it was stored.
 func InEffect(err error) bool { return err == nil || errors.As(err, new(*NotStoredError)) }
 
-// changes orders the changes of all parts of a DB, and passes them on to the file, the sink and the other nodes.
-// The parts have one lock, so that each transaction of the file has a state in which all of them were at once.
+// changes orders the changes of all parts of a DB, and passes them on to the file, the sink and the other nodes. The
+// parts share one lock, so that each transaction writes a consistent state of all parts.
 type changes struct {
 	now    func() time.Time
 	origin string  // identifies this store to the other nodes
@@ -37,7 +37,7 @@ type changes struct {
 	mu       sync.RWMutex // guards what follows, and the parts
 	closed   bool
 	sink     Sink   // nil: none
-	number   uint64 // of the newest change that is shared
+	number   uint64 // the sequence number of the newest shared change
 	arrivals uint64 // counts the records of all origins that were stored since the start
 
 	touched map[string]bool // see TakeChangedJobs; nil stands for all jobs
@@ -64,7 +64,7 @@ func (c *changes) change(do func()) error {
 	return nil
 }
 
-// flush waits until all earlier changes are on disk. It returns the write error, that of ctx, ErrStalled or
+// flush waits until all earlier changes are on disk. It returns the write error, the context's error, ErrStalled or
 // ErrClosed. Without a file it does nothing.
 func (c *changes) flush(ctx context.Context) error { return c.awaitWrite(ctx, false) }
 
@@ -109,8 +109,8 @@ func (c *changes) commit(ctx context.Context) error {
 	return cmp.Or(c.change(func() { c.writer.pending.commit = true }), c.flush(ctx), c.WriteError())
 }
 
-// AwaitStored waits until the shared records so far would survive a power failure, but at most a second. Nobody
-// must learn of one earlier: this store never gets its own records back.
+// AwaitStored waits up to a second until all shared records would survive a power failure. Other nodes must not receive
+// a record before then, because this store never gets its own records back from them.
 func (c *changes) AwaitStored() {
 	c.mu.RLock()
 	number, awaited := c.number, c.awaited
@@ -128,12 +128,12 @@ func (c *changes) AwaitStored() {
 func (c *changes) nextNumber() uint64 {
 	c.number++
 	if c.number%(numberGap/2) == 0 && c.writer != nil {
-		notify.Send(c.writer.wake) // it stores the number, even without other changes
+		notify.Send(c.writer.wake) // The writer stores the number even if nothing else has changed.
 	}
 	return c.number
 }
 
-// publish notes a change for the other nodes; mu is held.
+// publish makes a change available to the other nodes; mu is held.
 func (c *changes) publish(e Entry) {
 	if c.changed == nil {
 		c.before = e.Number

@@ -2,11 +2,12 @@ package history
 
 import "slices"
 
-// A node that has lost its data infers the records of its last runs from the states of the jobs. On a lease store, the
-// pages with the real records are gone by then, and only their readers still have them.
+// A node that has lost its data infers the records of its last runs from the states of the jobs. With a lease backend,
+// the pages that contained the original records are gone by then, so only the nodes that read those pages have the
+// originals.
 
-// correct answers an inferred record with the real one, if this store has that from another origin. The answer is an
-// ordinary change of this store, which replaces the inferred record wherever it arrives; mu is held.
+// correct republishes the original of an inferred record, if this store has received the original from another node.
+// The original is sent as an ordinary change of this store, and replaces the inferred record on each node; mu is held.
 func (b *recordSet) correct(inferred *Run) {
 	for _, k := range slices.Concat(b.others.runs.of(inferred.Job), b.others.runs.of(hostList(inferred.Job, inferred.Node))) {
 		if !k.value.Inferred && k.value.replaces(inferred) {

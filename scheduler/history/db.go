@@ -82,17 +82,17 @@ func (h *DB) Origin() (name string, number uint64) {
 	return h.origin, h.number
 }
 
-// Starting is a run whose process is about to start, with a value for Values.Set unless Name is "".
+// Starting is a run whose process is about to start. If Name is not empty, Value is stored as by Values.Set.
 type Starting struct {
 	Run
 	Name  string `json:"value_name,omitempty"`
 	Value []byte `json:"value,omitempty"`
 }
 
-// AddStarting notes runs for the next agent, which sees them as if they had been passed to AddStarted. AddStarted,
-// AddRun or DropStarted replaces the note. It waits until the notes would survive a crash of this process, and
-// with sync also one of the machine. If the notes cannot be stored, it advances the marker instead. It does not wait
-// for a sync during a write that is overdue.
+// AddStarting records runs that are about to start. After a crash, the next agent treats them as if they had been
+// passed to AddStarted. AddStarted, AddRun or DropStarted replaces such a record. AddStarting waits until the records
+// would survive a crash of this process or, if sync is set, of the machine. If the records cannot be stored, it
+// advances the marker instead. It does not wait for a sync while a write is overdue.
 func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error {
 	err := h.change(func() {
 		if sync && h.writer != nil && h.writer.overdue {
@@ -121,8 +121,8 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 	return h.flushGrants(ctx)
 }
 
-// AddStarted records a run in progress. If the agent dies, the next one finds it in Started while its
-// process exists, otherwise it is recorded as Lost. AddRun or DropStarted ends it.
+// AddStarted records a run in progress, until AddRun or DropStarted ends the run. If the agent dies, the next agent
+// finds the run in Started if its process still exists, and otherwise records the run as Lost.
 func (h *DB) AddStarted(run Run) error {
 	run.Output = nil
 	return h.change(func() {
@@ -154,7 +154,7 @@ func (h *DB) DropStarted(id string) error {
 	})
 }
 
-// AddRun records a finished run. It is dropped if a better record of it has arrived.
+// AddRun records a finished run, unless a better record of the same run has already arrived.
 func (h *DB) AddRun(run Run) error {
 	output := LastOutput(run.Output)
 	run.Output = nil
@@ -169,7 +169,7 @@ func (h *DB) AddRun(run Run) error {
 	})
 }
 
-// endRun replaces the records of a run by its final one. It returns nil if a better one is known; mu is held.
+// endRun replaces the records of a run with the final record. It returns nil if a better record is known; mu is held.
 func (h *DB) endRun(run Run, output []Line) *record[Run] {
 	if !run.Inferred {
 		h.records.own.started.end(run.ID)
@@ -206,8 +206,8 @@ func (h *DB) setUnreported(name string, value any) {
 	h.writer.put(key{bucketUnreported, name}, value)
 }
 
-// Unreported returns the runs and missed firings that an earlier agent had to report and did not pass to
-// Reported, and the runs that were lost with it.
+// Unreported returns the runs and missed firings whose notifications were still pending when an earlier agent stopped,
+// including the runs that were lost with that agent.
 func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -227,7 +227,7 @@ func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
 	return runs, missed, err
 }
 
-// AddMissed records a firing that did not run. It reports false if it has a run or such a record already.
+// AddMissed records a firing that did not run. It returns false if the firing is already recorded as run or as missed.
 func (h *DB) AddMissed(missed Missed) (added bool) {
 	_ = h.change(func() {
 		coversAll := func(known *Missed) bool { return known.same(&missed) && known.Covers(missed.Oldest()) }

@@ -7,21 +7,21 @@ import (
 	"slices"
 )
 
-// Dump is the content of a DB without a file, for the next agent. Other versions read its JSON form.
+// Dump is the content of an in-memory DB, which is handed to the next agent. Other versions read its JSON form.
 type Dump struct {
 	Origin string   `json:"origin"`
 	Number uint64   `json:"number"`
 	Values []dumped `json:"values"`
 }
 
-// dumped is a value as the file would have it.
+// dumped is a key and its value, encoded as in the file.
 type dumped struct {
 	Bucket string          `json:"bucket"`
 	Name   []byte          `json:"name"`
 	Value  json.RawMessage `json:"value,omitempty"` // in a log, nil deletes the key
 }
 
-// Dump returns the content of a closed DB, or nil if that is in a file.
+// Dump returns the content of a closed in-memory DB. It returns nil if the DB is stored in a file.
 func (h *DB) Dump() (*Dump, error) {
 	if h.writer != nil {
 		return nil, nil
@@ -40,7 +40,7 @@ func (h *DB) Dump() (*Dump, error) {
 	return d, nil
 }
 
-// Restore returns a DB without a file that has the content of a Dump, and the default limits.
+// Restore creates an in-memory DB with the content of a Dump and the default limits.
 func Restore(d *Dump) (*DB, error) {
 	h := NewMemory()
 	h.origin, h.number = d.Origin, d.Number

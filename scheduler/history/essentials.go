@@ -6,25 +6,27 @@ import (
 	"time"
 )
 
-// Essential is a record on which the verdict about a job or a check depends. Any node can pass it on.
+// Essential is a record that is needed to judge the health of a job or a check. Any node can forward it.
 type Essential struct {
-	Origin string `json:"origin"` // the store that has made it
+	Origin string `json:"origin"` // the store that wrote the record
 	Entry
 }
 
 // The ranks of essentials, in the order in which a new node needs them.
 const (
 	rankProblem = iota // an open alarm, a failure or a miss
-	rankAlarm          // the clock of a limit, or the end of a problem
+	rankAlarm          // an alarm that is resolved, or that records since when a time limit applies
 	rankSuccess
 	ranks
 )
 
-// settledAfter is when a closed alarm no longer matters to a new node: no lease store has a page that shows it as open.
+// settledAfter is the age at which a new node no longer needs a resolved alarm. By then, no page in a lease store shows
+// the alarm as open.
 const settledAfter = 31 * 24 * time.Hour
 
-// Essentials returns the alarms, and for each of the jobs its last run, its last success and a miss after that, from all
-// origins. Open problems come first. Each entry is shortened to about entryLimit bytes. Essentials waits like Batch.
+// Essentials returns the alarms and, for each job, the last run, the last success and the last miss since that success.
+// It covers all origins, and lists open problems first. Each entry is shortened to about entryLimit bytes. Essentials
+// calls AwaitStored.
 func (r *Replica) Essentials(jobs []string, entryLimit int) []Essential {
 	defer r.AwaitStored()
 	r.mu.RLock()
@@ -55,7 +57,7 @@ func (r *Replica) Essentials(jobs []string, entryLimit int) []Essential {
 		}
 	}
 	slices.SortFunc(byRank[rankAlarm], func(a, b Essential) int { return b.Alarm.At.Compare(a.Alarm.At) })
-	// A job that has not run for long is unlikely to make a new record soon.
+	// The oldest successes come first, because a job that runs rarely is unlikely to write a new record soon.
 	slices.SortFunc(byRank[rankSuccess], func(a, b Essential) int { return compareRuns(a.Run, b.Run) })
 	return slices.Concat(byRank[:]...)
 }
@@ -81,10 +83,10 @@ func (b *recordSet) newestMiss(job string) *record[Missed] {
 	return slices.MaxFunc(last, byValue(compareMissed))
 }
 
-// MergeEssentials adds the records that this store lacks, and returns them. It changes no watermark, because the changes
-// between them are still missing.
+// MergeEssentials adds the records that this store lacks, and returns them. It does not advance any watermark, because
+// the changes between these records are still missing.
 func (r *Replica) MergeEssentials(list []Essential) (news []Entry) {
-	_ = r.change(func() { // a closed store takes nothing
+	_ = r.change(func() { // a closed store ignores the records
 		for _, e := range list {
 			if e.Origin != r.origin && r.mergeEntry(e.Origin, e.Entry) {
 				news = append(news, e.Entry)

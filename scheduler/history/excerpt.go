@@ -2,16 +2,17 @@ package history
 
 import "cmp"
 
-// A confined worker gets the records of only some jobs. The numbers of their origins would have gaps, and there would be
-// a watermark for each host. So the worker follows the order in which the records have arrived in a voter's store.
+// A confined worker receives the records of only some jobs. It cannot track them by origin and number, because the
+// numbers would have gaps and each host would need a watermark. Instead, the worker follows the order in which the
+// records have arrived in a voter's store.
 
 // Excerpt has the shared records of some jobs.
 type Excerpt struct {
 	ByJob map[string][]Essential // each list has the runs in progress first
-	Next  uint64                 // from which the next excerpt of these jobs begins
+	Next  uint64                 // the position at which the next excerpt of these jobs begins
 }
 
-// excerptText is the length of each text in an Excerpt, in bytes.
+// excerptText is the maximum length of each text in an Excerpt, in bytes.
 const excerptText = 500
 
 // nextArrival numbers a record that is being stored; mu is held.
@@ -20,8 +21,8 @@ func (c *changes) nextArrival() uint64 {
 	return c.arrivals
 }
 
-// Excerpt returns the records of each job that have arrived from a position on, without their output. Positions begin
-// at 0, and are valid until the store is closed. It waits like Batch.
+// Excerpt returns the records that have arrived at or after the given position of each job, without their output.
+// Positions begin at 0, and are valid until the store is closed. Excerpt calls AwaitStored if it finds any records.
 func (r *Replica) Excerpt(from map[string]uint64) Excerpt {
 	e := r.excerpt(from)
 	if len(e.ByJob) > 0 {
@@ -91,8 +92,8 @@ func (r *Replica) Starts() (starts []Start) {
 	return starts
 }
 
-// Over returns an entry that ends a run, for each of some starts that this store knows to be over. An Excerpt lacks the
-// end of a run that has left no record, or whose record is no longer recent.
+// Over returns a Dropped entry for each of the given runs that this store knows to have ended. These entries are needed
+// because an Excerpt omits the end of a run that has left no record, or whose record is no longer recent.
 func (r *Replica) Over(starts []Start) (over []Essential) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -110,7 +111,8 @@ func (b *recordSet) inProgress(id string) *record[Run] {
 	return cmp.Or(b.own.started.byID[id], b.others.started.byID[id])
 }
 
-// RunWithID searches all runs in progress, and the ended ones of some jobs. The result may be nil, and must not be changed.
+// RunWithID searches all runs in progress, and the ended runs of the given jobs. The result may be nil, and must not be
+// changed.
 func (r *Replica) RunWithID(id string, jobs []string) *Run {
 	r.mu.RLock()
 	defer r.mu.RUnlock()

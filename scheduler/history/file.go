@@ -22,17 +22,16 @@ var (
 // FileConfig holds the settings of OpenFile.
 type FileConfig struct {
 	Path   string
-	Node   string       // whose records these are; another name makes it another origin
+	Node   string       // the name of this node; if the name changes, the store gets a new origin
 	Logger hclog.Logger // nil: none
 
 	Limits Limits
 	Now    func() time.Time // nil: time.Now
 
-	// WriteDelay is how long changes are gathered before they are written together,
-	// which is what a crash may lose.
+	// WriteDelay is how long changes are collected before they are written together. A crash may lose these changes.
 	WriteDelay time.Duration
-	// QueueLimit is how many changes may wait to be written. Beyond it,
-	// everything is written anew instead, so nothing is lost but time.
+	// QueueLimit is how many changes may wait to be written. If there are more, the whole content is rewritten from
+	// memory, which is slower but loses nothing.
 	QueueLimit int
 	// AliveEvery is the heartbeat interval while runs are active. The last heartbeat becomes the end time
 	// of runs lost in a crash.

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// ForgetHosts drops what is kept apart for each host, if gone holds for the host and it is older than an instant: its
-// alarms, and the recent records of its own jobs. The archive keeps those records. gone must not call the DB.
-// Records that are dated far in the future count as old.
+// ForgetHosts deletes the alarms and the recent host job records that are older than before, for each host for which
+// gone returns true. Records that are dated far in the future count as old. The archive keeps its copies. gone must not
+// call the DB.
 func (h *DB) ForgetHosts(before time.Time, gone func(node string) bool) {
 	obsolete := func(node string, at time.Time) bool {
 		isOld := at.Before(before) || at.After(before.Add(MaxLead))
@@ -24,8 +24,8 @@ func (h *DB) ForgetHosts(before time.Time, gone func(node string) bool) {
 	})
 }
 
-// host returns the node without which a record is of no use, or "". The problem of a shared job has no node in its
-// key, and outlasts the node on which it began.
+// host returns the node whose departure makes the alarm obsolete, or "". The problem of a shared job has no node in its
+// key, and persists after the node on which it began has left.
 func (a *Alarm) host() string {
 	nodeIsInKey := slices.Contains(strings.Fields(a.Job), a.Subject.Node)
 	if nodeIsInKey && a.Resolved && a.Notified {

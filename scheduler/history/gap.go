@@ -10,12 +10,12 @@ import (
 // Gap is a period in which records may be missing on this node.
 type Gap struct {
 	ID   string    `json:"id"`
-	Node string    `json:"node,omitempty"` // whose records they are; "": any node's
-	From time.Time `json:"from"`           // zero: since this node has kept records
+	Node string    `json:"node,omitempty"` // the node whose records are missing; "" for any node
+	From time.Time `json:"from"`           // zero if the gap reaches back to this node's first records
 	To   time.Time `json:"to"`
 }
 
-// Range is the changes of a store whose numbers are greater than After, up to Upto.
+// Range selects the changes of a store whose numbers are in (After, Upto].
 type Range struct {
 	After uint64 `json:"after"`
 	Upto  uint64 `json:"upto"`
@@ -26,15 +26,15 @@ func (r Range) has(number uint64) bool { return r.After < number && number <= r.
 // hole is a gap that was left by pages which this node has not read.
 type hole struct {
 	Gap
-	Range // what their writer may still have
-	// Lossy: the writer has left out some changes for good, so the gap stays.
+	Range // the missing changes that the writer of the pages may still have
+	// Lossy is set if the writer can no longer supply some of the changes, so that the gap is permanent.
 	Lossy bool `json:"lossy,omitempty"`
 }
 
 // open reports whether the changes may still arrive.
 func (h hole) open() bool { return h.After < h.Upto }
 
-// holesKept is how many open holes of one origin a watermark has. Older ones remain gaps.
+// holesKept is the maximum number of open holes in a watermark. Older holes become permanent gaps.
 const holesKept = 16
 
 // Lacks returns the changes of an origin that were not in the pages that this store has merged, newest first.
@@ -54,11 +54,11 @@ func (r *Replica) HasGapAfter(at time.Time) bool {
 	return false
 }
 
-// holesAfter returns the holes of an origin once a page is merged, and tells the sink. A page leaves a hole
-// if it begins after what is known, and it shortens those that end within it; mu is held.
+// holesAfter returns the holes that an origin has after a page is merged, and reports them to the sink. A page creates
+// a hole if it begins after the watermark, and shrinks the holes that end within the page; mu is held.
 func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 	absent := max(page.After, page.Floor)
-	var next time.Time // of the first record after the absent ones
+	var next time.Time // the time of the first record after the absent changes
 	for i := 0; i < len(page.Entries) && next.IsZero(); i++ {
 		if e := &page.Entries[i]; e.Number > absent {
 			next = e.recorded()
@@ -100,7 +100,7 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 		holes = append(holes, h)
 		if len(holes) > holesKept {
 			holes = tail(holes, holesKept+1)
-			holes[0].Upto = holes[0].After // closed for good, which keeps Page from claiming to have read all changes
+			holes[0].Upto = holes[0].After // The hole stays as a closed hole, so that Page does not claim to have all changes.
 		}
 	}
 	return holes

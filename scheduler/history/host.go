@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// Several hosts can each have their own job under one name, and the cluster a shared one. So the records that other
-// nodes mark with HostJob are in lists of their own, with their own limits. Queries by the name of a job do not find
-// them; those of Host do.
+// Several hosts can each have their own job with the same name, and the cluster can have a shared job with that name
+// too. The records that other nodes mark with HostJob are therefore kept in a separate list for each host, with its own
+// limits. Queries by job name ignore these lists, and the methods of Host search them.
 
 // HostJobKind is the Note.Kind with which a host describes one of its own jobs.
 const HostJobKind = "host-job"
 
-// aboutHostJob also goes by the kind, because version 0.3 drops HostJob from the notes that it stores or relays.
+// aboutHostJob also checks the kind, because version 0.3 drops HostJob from the notes that it stores or relays.
 func (n *Note) aboutHostJob() bool { return n.HostJob || n.Kind == HostJobKind }
 
 // hostList names the part of a list that belongs to a host.
@@ -58,7 +58,7 @@ type Host struct {
 	node string
 }
 
-// Host returns the records of a node, which may be this one.
+// Host returns the records of the named node, which may be the local node.
 func (h *DB) Host(node string) Host { return Host{h, node} }
 
 // Node returns the name of the node.

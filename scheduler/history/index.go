@@ -8,32 +8,32 @@ import (
 
 // record is a value with its sequence number, which is per origin.
 type record[T any] struct {
-	origin string // "" for this store's own
+	origin string // "" if this store wrote the record
 	number uint64
 	value  T
 
-	arrival   uint64     // see changes.arrivals; 0 if it is from the file
-	stored    *time.Time // when this process got it; only set for the notes that are current values
-	hasOutput bool       // output was queued for the file since it was opened
-	resent    uint64     // the number under which this store has shared it again, see recordSet.correct; 0: none
+	arrival   uint64     // see changes.arrivals; 0 if the record was loaded from the file
+	stored    *time.Time // when this process stored the record; set only for notes that are current values
+	hasOutput bool       // this process has queued the run's output for the file
+	resent    uint64     // the number under which recordSet.correct has republished the record, or 0
 }
 
 func byValue[T any](compare func(a, b *T) int) func(a, b *record[T]) int {
 	return func(a, b *record[T]) int { return compare(&a.value, &b.value) }
 }
 
-// jobIndex keeps records by job, oldest first, within a limit for each job and one for
-// all. When there are too many in all, the job that has the most loses its oldest, so
-// that a job which runs every second does not push out one which runs once a month.
+// jobIndex keeps records by job, oldest first, within a per-job limit and a total limit. At the total limit, the job
+// with the most records loses its oldest record, so that a job that runs every second cannot evict the records of a
+// monthly job.
 type jobIndex[T any] struct {
 	perJob, total int
 
-	// compare orders the records of a job; nil: they are added in their order.
+	// compare orders the records of a job. If it is nil, records stay in the order in which they were added.
 	compare func(a, b *record[T]) int
 	// evicted is called for each record that is removed.
 	evicted func(*record[T])
-	// supersedes is nil, or reports whether a later record makes an earlier one dispensable. A record that is not
-	// superseded is essential, and is kept however many others follow.
+	// supersedes reports whether a later record makes an earlier record dispensable. A record that is not superseded is
+	// essential, and is kept no matter how many records follow. supersedes may be nil.
 	supersedes func(later, earlier *T) bool
 
 	count   int
@@ -52,7 +52,7 @@ type jobRecords[T any] struct {
 	size  int
 
 	version uint64 // value of changes at the last change to this job
-	trimmed bool   // one was dropped for room
+	trimmed bool   // a record was evicted because of a limit
 }
 
 func newJobIndex[T any](perJob, total int, evicted func(*record[T])) *jobIndex[T] {
@@ -88,7 +88,7 @@ func (s *jobIndex[T]) add(job string, item *record[T]) {
 // maxEssential is how many essential records of a job are exempt from eviction.
 const maxEssential = 3
 
-// oldestDispensable returns the position of the record that a job loses next. Older records may be missing.
+// oldestDispensable returns the index of the job's next record to evict. The list may have gaps before that index.
 func (s *jobIndex[T]) oldestDispensable(r *jobRecords[T]) (i int) {
 	for i < min(maxEssential, len(r.items)-2) && s.isEssential(r, i) {
 		i++
@@ -140,7 +140,7 @@ func (s *jobIndex[T]) evict(r *jobRecords[T], i int) {
 	s.reindex(r)
 }
 
-// remove drops the records of a job for which match holds.
+// remove drops the records of a job for which match returns true.
 func (s *jobIndex[T]) remove(job string, match func(*record[T]) bool) {
 	for i, k := range slices.Backward(s.of(job)) {
 		if match(k) {
@@ -149,7 +149,7 @@ func (s *jobIndex[T]) remove(job string, match func(*record[T]) bool) {
 	}
 }
 
-// expire drops the oldest records of every job for which old holds.
+// expire drops the oldest records of every job, as long as old returns true.
 func (s *jobIndex[T]) expire(old func(*T) bool) {
 	for _, r := range s.byJob {
 		for len(r.items) > 0 && old(&r.items[0].value) {
@@ -201,8 +201,8 @@ func (s *jobIndex[T]) all(yield func(*record[T]) bool) {
 	}
 }
 
-// full reports whether a job may have had older records. What an earlier agent has dropped is not stored, so that
-// also holds for each job that is at a limit.
+// full reports whether older records of a job may have been evicted. Evictions by an earlier agent are not recorded, so
+// every job that is at a limit counts as full.
 func (s *jobIndex[T]) full(r *jobRecords[T]) bool {
 	if r.trimmed || r.size >= s.perJob {
 		return true
@@ -229,7 +229,7 @@ func values[T any](records []*record[T]) []T {
 	return all
 }
 
-// refs is values without copies.
+// refs is like values, but returns pointers instead of copies.
 func refs[T any](records []*record[T]) []*T {
 	all := make([]*T, len(records))
 	for i, k := range records {
@@ -241,7 +241,7 @@ func refs[T any](records []*record[T]) []*T {
 // startedRuns indexes the runs in progress.
 type startedRuns struct {
 	byID  map[string]*record[Run]
-	byJob map[string][]*record[Run] // the same: a job that is due asks for its own
+	byJob map[string][]*record[Run] // the same runs, for a quick lookup when a job is due
 }
 
 func (s *startedRuns) add(k *record[Run]) {

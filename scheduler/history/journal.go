@@ -11,7 +11,8 @@ const JournalPrefix = "run "
 // ReplacedText is the stored JournalRun.Cancelled of a run that a newer one replaces. Such a run leaves no record.
 const ReplacedText = "replaced by a newer run"
 
-// JournalRun is the part of such a value that the history reads after a crash, so that both give a run the same end.
+// JournalRun is the part of a journal value that the history reads after a crash, so that the history and the scheduler
+// record the same outcome for the run.
 type JournalRun struct {
 	ID        string
 	Cancelled string `json:",omitempty"` // the reason, if the run is being ended

@@ -89,7 +89,7 @@ func (k *record[T]) key(ownBucket string, kind rune) key {
 	return clusterKey(kind, name)
 }
 
-// decode fills in a record from its value and the name that key has built.
+// decode fills in a record from its stored value, and from a name in the format of record.key.
 func (k *record[T]) decode(name string, data []byte) error {
 	cut := len(name) - 8
 	if cut < 0 {
@@ -128,7 +128,7 @@ func prepare(tx *bolt.Tx) error {
 	return nil
 }
 
-// decoder takes in a value of a bucket. data is valid only during the call.
+// decoder loads one value of a bucket. data is valid only during the call.
 type decoder func(name string, data []byte) error
 
 // read calls decode for the values of a bucket, in key order. It wraps errors in ErrDamaged.
@@ -166,7 +166,7 @@ func appendJSON[T any](values *[]T, data []byte) error {
 	return nil
 }
 
-// isCopy reports whether a change follows from the records of another node, which that node has synced.
+// isCopy reports whether a change only mirrors records that another node has already synced to its own disk.
 func isCopy(k key, value any) bool {
 	switch k.bucket {
 	case bucketCluster:

@@ -11,20 +11,20 @@ import (
 
 // This file reads what versions before 0.3 stored or send about their progress.
 
-// Legacy is how far such a version had got.
+// Legacy is the scheduling progress of a version before 0.3.
 type Legacy struct {
-	// Until is the instant up to which everything that was due was on record, running, or owed. It is zero for
-	// version 0.1.
+	// Until is the time up to which every due firing was recorded, running or in the backlog. It is zero for version
+	// 0.1.
 	Until time.Time `json:"until"`
 	Owed  []Owed    `json:"owed,omitempty"`
 	Jobs  []uint64  `json:"jobs,omitempty"` // the values of Owed.Schedule of all jobs; nil: not known
-	// End is when it last ran. Until can be much earlier.
+	// End is when the old version last ran. Until can be much earlier.
 	End time.Time `json:"end,omitzero"`
 	// Ends has the End of each node that is known to have run such a version.
 	Ends []time.Time `json:"-"`
 }
 
-// Owed are firings of a job that could not run when they were due, and that are still to run.
+// Owed is the backlog of a job: the firings that could not run when they were due, and still have to run.
 type Owed struct {
 	Job      string `json:"job"`
 	Schedule uint64 `json:"schedule"` // identifies the job, the schedule and the zone by which they were due
@@ -33,13 +33,14 @@ type Owed struct {
 
 // Seen is what a node tells the others about itself.
 type Seen struct {
-	// Volatile: the node has no data directory.
+	// Volatile is set if the node has no data directory.
 	Volatile bool `json:"volatile,omitempty"`
-	// SendsProblems is since when the process has had the setting onProblem; zero: it has not.
+	// SendsProblems is the time since which onProblem has been configured in the process, or zero if it is not
+	// configured.
 	SendsProblems time.Time `json:"sendsProblems,omitzero"`
 
-	// Until and Owed are those of Legacy if the node runs a version before 0.3. Later versions set Current, and
-	// Until to the time, so that older ones catch up on nothing.
+	// Until and Owed are as in Legacy if the node runs a version before 0.3. Later versions set Current, and set Until
+	// to the present time, so that older versions do not catch up on any firing.
 	Until   time.Time `json:"until"`
 	Owed    []Owed    `json:"owed,omitempty"`
 	Current bool      `json:"current,omitempty"`
@@ -63,8 +64,8 @@ var keyStamp = []byte("stamp")
 // keyWatched is the key of Legacy.Until in bucketMeta.
 const keyWatched = "watched"
 
-// importLegacy moves the progress of an old version into the values if that has written the file last. The other
-// values are outdated then.
+// importLegacy moves the progress of an old version into the values, if the old version was the last to write the file.
+// In that case it also deletes all other values, because they are outdated.
 func importLegacy(tx *bolt.Tx) error {
 	meta, cluster := bucket(tx, bucketMeta), bucket(tx, bucketCluster)
 	old := Legacy{Until: readTime(tx, []byte(keyWatched)), End: readTime(tx, keyAlive)}
@@ -89,8 +90,8 @@ func importLegacy(tx *bolt.Tx) error {
 	if bytes.Equal(meta.Get(keyStamp), meta.Get(keyAlive)) {
 		return err // no old version has written since
 	}
-	text, _ := json.Marshal(old) // it was JSON before
-	text, _ = json.Marshal(text) // as each value
+	text, _ := json.Marshal(old) // The fields were decoded from the file, so they can be encoded.
+	text, _ = json.Marshal(text) // Each value is stored as a JSON byte string.
 	return cmp.Or(err, tx.DeleteBucket([]byte(bucketValues)), prepare(tx),
 		bucket(tx, bucketValues).Put([]byte(legacyName), text))
 }
@@ -105,7 +106,7 @@ func (v *Values) Legacy() *Legacy {
 	return v.legacy
 }
 
-// DropLegacy says that the progress of the old version was taken over.
+// DropLegacy deletes the progress of the old version, after the scheduler has adopted it.
 func (v *Values) DropLegacy() {
 	_ = v.change(func() {
 		v.legacy = nil
@@ -113,5 +114,5 @@ func (v *Values) DropLegacy() {
 	})
 }
 
-// ForWholeCluster is Once, also for a record of version 0.1, which did not have it.
+// ForWholeCluster returns Once. It also handles the records of version 0.1, which did not have that field.
 func (x *Missed) ForWholeCluster() bool { return x.Once || x.Code == "unclaimed" }

@@ -26,7 +26,8 @@ func readIfExists(path string) ([]byte, error) {
 	return text, err
 }
 
-// removeLegacyLogs is called once the database has their content. A log that cannot be removed is outdated, and is ignored.
+// removeLegacyLogs deletes both logs once their content is in the database. Errors do not matter, because the next
+// agent ignores outdated logs.
 func removeLegacyLogs(path string) {
 	_ = os.Remove(startedLogPath(path))
 	_ = os.Remove(copyLogPath(path))
@@ -65,8 +66,8 @@ func replayCopies(tx *bolt.Tx, path string) error {
 	return err
 }
 
-// replayStarted applies the starts and ends in the log of started runs. It ignores damaged lines, those up to the
-// committed change, and runs that already have a final record.
+// replayStarted applies the starts and ends in the log of started runs. It ignores damaged lines, changes that are
+// already committed, and runs that already have a final record.
 func (h *DB) replayStarted(started map[string]Run, committed uint64) error {
 	text, err := readIfExists(startedLogPath(h.writer.cfg.Path))
 	if err != nil {
@@ -75,7 +76,7 @@ func (h *DB) replayStarted(started map[string]Run, committed uint64) error {
 	for line := range bytes.Lines(text) {
 		var note struct {
 			Starting
-			Change uint64 `json:"change"` // the number of the change with which the database has the run; 0: not known
+			Change uint64 `json:"change"` // the number of the change that stores the run; 0 if unknown
 		}
 		if json.Unmarshal(line, &note) != nil || note.Change != 0 && note.Change <= committed {
 			continue

@@ -2,8 +2,8 @@ package history
 
 import "strings"
 
-// Versions up to 0.4 state these facts only in words, and drop the fields when they pass a record on. They also
-// compare the words, so new records keep them.
+// Versions up to 0.4 record these facts only as text, and drop the corresponding fields when they forward a record.
+// They also compare the text, so new records must still contain it.
 const (
 	// ManualPrefix begins the Reason of a record with Missed.Manual.
 	ManualPrefix = "manual start: "

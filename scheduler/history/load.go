@@ -20,9 +20,9 @@ import (
 // numberGap is more than the number of changes that a crash can lose.
 const numberGap = 1 << 20
 
-// unstoredNumbers returns how many numbers earlier agents may have used since the last write. Other nodes know these
-// numbers, and would ignore new records that have them. An agent on a full disk may not have stored anything, so the
-// result grows with time, and faster than an agent can use numbers.
+// unstoredNumbers returns how many sequence numbers earlier agents may have used since the last write. Other nodes
+// would ignore new records that reuse these numbers. An agent on a full disk may not have stored anything, so the
+// result grows with time, faster than any agent can use numbers.
 func unstoredNumbers(lastWrite time.Time) uint64 {
 	if lastWrite.IsZero() {
 		return numberGap
@@ -33,8 +33,7 @@ func unstoredNumbers(lastWrite time.Time) uint64 {
 // maxLostLogged is how many lost runs the log names.
 const maxLostLogged = 20
 
-// decoders returns the functions that take in the values of the buckets, apart from bucketOutput. The runs that were in
-// progress go to started.
+// decoders returns the decoder of each bucket except bucketOutput. Runs that were in progress are loaded into started.
 func (h *DB) decoders(started map[string]Run) map[string]decoder {
 	cluster := map[byte]decoder{
 		kindRun:       h.records.loadRun,
@@ -89,7 +88,7 @@ func (h *DB) load(tx *bolt.Tx) error {
 	h.before = h.number
 	h.aged.reached = cmp.Or(readTime(tx, keyAged), readTime(tx, keyAlive))
 	h.aged.readAt = time.Now()
-	// A new file, or a copy of another node's, gets a new origin.
+	// A new file, or a copy of another node's file, gets a new origin.
 	if origin, node, _ := strings.Cut(string(meta.Get(keyOrigin)), " "); origin != "" && node == w.cfg.Node {
 		h.origin = origin
 	}
@@ -101,8 +100,8 @@ func (h *DB) load(tx *bolt.Tx) error {
 	return nil
 }
 
-// recoverRuns ends the started runs of the previous agent, unless their process exists. They are lost, unless the journal
-// shows that they were being cancelled. alive is the last heartbeat of that agent.
+// recoverRuns ends each started run of the previous agent whose process no longer exists. Such a run is recorded as
+// lost, unless the journal shows that it was being cancelled. alive is the last heartbeat of the previous agent.
 func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 	log := h.writer.cfg.Logger
 	lost := 0
@@ -122,13 +121,13 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			h.records.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
 			continue
 		}
-		if cancels[id] == ReplacedText { // The scheduler writes its note.
+		if cancels[id] == ReplacedText { // The scheduler writes the note about the replacement.
 			h.writer.delete(key{bucketStarted, id})
 			h.addTombstone(&run)
 			continue
 		}
 		run.markLost()
-		// An end after the start tells this record from the guesses of other nodes; see Certainty.
+		// An end after the start distinguishes this record from the guesses of other nodes; see Certainty.
 		run.FinishedAt = timing.Later(alive, run.StartedAt.Add(time.Nanosecond))
 		if reason := cancels[id]; reason != "" {
 			run.Outcome, run.FailReason = Cancelled, reason

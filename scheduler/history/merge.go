@@ -4,12 +4,12 @@ import "cmp"
 
 // This file has the one rule by which records merge. The recent history, the archive, a restore and the audit use it.
 //
-// Several nodes can write a record of one event: the node of a run, an owner that infers it from the agreed state, or two
-// owners in turn. Those records have a fixed order that depends only on their content, and the best one stays. So all nodes
-// end with the same records, in whichever order and through whichever relay they arrive.
+// Several nodes can write a record of the same event: the node that ran the job, an owner that infers the run from the
+// agreed state, or two successive owners. These records are ranked only by their content, and the best record is kept.
+// All nodes therefore end up with the same records, regardless of the order and route of their arrival.
 
-// Replaces reports whether a record makes another one of the same job obsolete. Neither of two equal records does.
-// Either may be a run in progress.
+// Replaces reports whether r makes another record of the same job obsolete. Equal records do not replace each other.
+// Either record may be a run in progress.
 func (r Record) Replaces(other Record) bool {
 	switch {
 	case r.Restored && !other.Restored:
@@ -30,7 +30,7 @@ func (r Record) Replaces(other Record) bool {
 	return cmp.Or(r.Note.At.Compare(other.Note.At), cmp.Compare(r.Note.Node, other.Note.Node)) < 0
 }
 
-// IsAboutSameEvent reports whether two records of a job are of one kind, and only one of them is to be kept.
+// IsAboutSameEvent reports whether two records of a job describe the same run, missed firing or note.
 func (r Record) IsAboutSameEvent(other Record) bool {
 	switch {
 	case r.Run != nil && other.Run != nil:
@@ -47,8 +47,8 @@ func (x *Missed) replaces(other *Missed) bool {
 	return Record{Missed: x}.Replaces(Record{Missed: other})
 }
 
-// Same reports whether two records of a job are about one run. Two known starts with different IDs are two runs, even
-// of one attempt on one node, so that the audit finds them.
+// Same reports whether two records of a job describe the same run. Two known starts with different IDs count as two
+// runs even for the same attempt on the same node, so that the audit finds the duplicate.
 func (r *Run) Same(other *Run) bool {
 	if r.ID == other.ID {
 		return true
@@ -61,7 +61,7 @@ func (r *Run) Same(other *Run) bool {
 	return sameAttempt && (r.Node == other.Node || nodeIsUnknown)
 }
 
-// isStandIn reports whether the author of the record knew only the agreed state, and so has made up its ID.
+// isStandIn reports whether the author of the record knew only the agreed state, and therefore had to generate the ID.
 func (r *Run) isStandIn() bool { return r.Inferred && r.StartedAt.IsZero() }
 
 // compareAccounts orders the records of one run, the best last.
@@ -75,9 +75,10 @@ type Certainty int
 const (
 	// LostAfterGrant is the guess of an owner that did not know whether the run had started.
 	LostAfterGrant Certainty = iota
-	// InProgress is the record of a start. If its node is gone, each node that has it turns it into the next kind.
+	// InProgress is the record of a start. If the run's node is gone, the other nodes turn the record into
+	// LostAfterStart.
 	InProgress
-	// LostAfterStart is that guess; see Replica.Lose.
+	// LostAfterStart is the guess of a node that saw the start but not the end; see Replica.Lose.
 	LostAfterStart
 	// LostAndReported is the guess of an owner that had the record of the start.
 	LostAndReported
@@ -108,18 +109,19 @@ func (r *Run) Certainty() Certainty {
 	return LostOnOwnNode
 }
 
-// same reports whether two records of a job end with the same missed firing. Others both stay, even if they overlap.
+// same reports whether two records of a job end with the same missed firing. Records with different ends are both kept,
+// even if they overlap.
 func (x *Missed) same(y *Missed) bool {
 	forWholeCluster := x.ForWholeCluster() && y.ForWholeCluster()
 	return x.Firing.Equal(y.Firing) && (forWholeCluster || x.Node == y.Node)
 }
 
-// compareMissed orders the missed firings of a job. Of several records with the same end, the best is first: the one that
-// reaches back furthest, so that no firing loses its record, and then the one that was written first.
+// compareMissed orders the missed firings of a job. Among records with the same end, the best record comes first. The
+// record that reaches back furthest is best, so that no firing loses its record. Ties go to the earlier write.
 func compareMissed(a, b *Missed) int {
 	return cmp.Or(a.Firing.Compare(b.Firing), a.Oldest().Compare(b.Oldest()), a.At.Compare(b.At), cmp.Compare(a.Node, b.Node))
 }
 
-// isDisprovedBy reports whether a run of the same job shows that the firing was not missed. A record of several
-// firings still stands for the others.
+// isDisprovedBy reports whether a run of the same job shows that the firing was not missed. A record of several firings
+// is never disproved, because it still accounts for its other firings.
 func (x *Missed) isDisprovedBy(run *Run) bool { return x.Count == 0 && x.has(run) }

@@ -12,14 +12,14 @@ import (
 // MaxNoteData is the largest Note.Data, in bytes.
 const MaxNoteData = 16 << 10
 
-// notes are the recent notes of all nodes, by Note.list. Those about jobs can be as frequent as runs, so they have
+// notes are the recent notes of all nodes, by Note.list. Notes about jobs can be as frequent as runs, so they have
 // their own limits.
 type notes struct {
 	*changes
 	indexes [2]*jobIndex[Note] // without and with a job
 }
 
-// SkipKind is the Note.Kind of firings that were not to start. Package outcome has its data.
+// SkipKind is the Note.Kind of firings that were skipped on purpose. Package outcome defines the data.
 const SkipKind = "skip"
 
 // NotesPerJob is how many recent notes of one kind are kept for a job.
@@ -56,13 +56,13 @@ type Note struct {
 	At   time.Time `json:"at"`
 	// HostJob is as in Run.
 	HostJob bool `json:"host_job,omitempty"`
-	// Standing: the note applies until the next one with the same Kind, Job and Node. The archive keeps it until
-	// that one is pruned too.
+	// Standing is set if the note applies until the next note with the same Kind, Job and Node. The archive keeps a
+	// standing note until its successor is due for pruning too.
 	Standing bool            `json:"standing,omitempty"`
 	Data     json.RawMessage `json:"data,omitempty"`
 }
 
-// list names the notes that share a limit.
+// list returns the name of the note's list. The notes in a list share a limit.
 func (n *Note) list() string { return n.Kind + "\x00" + n.Job }
 
 // validData reports whether Data is JSON of at most MaxNoteData bytes once it is encoded, which adds escapes.
@@ -77,10 +77,10 @@ func compareNotes(a, b *Note) int { return cmp.Or(a.At.Compare(b.At), cmp.Compar
 // Data is not JSON of at most MaxNoteData bytes.
 func (h *DB) AddNote(n Note) (err error) {
 	if n.ID == "" {
-		n.ID = fmt.Sprintf("%012x%s", n.At.UnixMilli(), rand.Text()[:16]) // IDs sort by time, like those of runs
+		n.ID = fmt.Sprintf("%012x%s", n.At.UnixMilli(), rand.Text()[:16]) // IDs sort by time, like run IDs.
 	}
 	if n.Data != nil {
-		n.Data, err = json.Marshal(n.Data) // its size as other nodes receive it
+		n.Data, err = json.Marshal(n.Data) // The size limit applies to the encoding that other nodes receive.
 	}
 	if err != nil || !(Record{Note: &n}).Valid() {
 		return fmt.Errorf("a note needs a kind, and JSON of at most %d bytes", MaxNoteData)
@@ -112,7 +112,7 @@ func (n notes) add(k *record[Note]) bool {
 	same := func(known *record[Note]) bool { return known.value.ID == k.value.ID }
 	if i := slices.IndexFunc(index.of(list), same); i >= 0 {
 		isBetter := Record{Note: &k.value}.Replaces(Record{Note: &index.of(list)[i].value})
-		if k.origin == "" || !isBetter { // This node need not write what it has already.
+		if k.origin == "" || !isBetter { // This node never replaces a known note with its own copy.
 			return false
 		}
 		index.remove(list, same)

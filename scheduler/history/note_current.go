@@ -8,8 +8,8 @@ import (
 	"github.com/yacron2/yacron2/internal/wallclock"
 )
 
-// Most notes are events. The kinds in this file are current values instead: the history keeps one for each node and job,
-// and a newer note replaces it whatever time the note carries.
+// Most notes are events. The kinds in this file are current values instead: the history keeps only one note for each
+// node and job, and a newer note replaces the previous note regardless of their timestamps.
 
 // SelfReportKind is the Note.Kind with which a node tells the others about its own problems. It is not archived.
 const SelfReportKind = "self-report"
@@ -34,7 +34,8 @@ func isNewerValue(k, known *record[Note], now time.Time) bool {
 	return k.value.At.After(known.value.At)
 }
 
-// makeRoomFor removes the value that a note replaces. It reports false if the note is outdated itself; mu is held.
+// makeRoomFor removes the current value that a note replaces. It returns false if the stored value is newer; mu is
+// held.
 func (n notes) makeRoomFor(k *record[Note]) bool {
 	if !k.value.isCurrentValue() {
 		return true
@@ -52,7 +53,7 @@ func (n notes) makeRoomFor(k *record[Note]) bool {
 	return true
 }
 
-// SetNote replaces a current value of this node, and dates it. See AddNote for the errors.
+// SetNote replaces a current value of this node, and sets the time of the note. See AddNote for the errors.
 func (h *DB) SetNote(n Note) error {
 	n.At = h.now()
 	// Version 0.5 orders these notes by their time.

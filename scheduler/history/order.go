@@ -8,13 +8,14 @@ import (
 )
 
 const (
-	// aheadLimit is how far in the future a record must be to count as dated by another clock than the present one.
+	// aheadLimit is how far in the future a record must be dated before its clock is considered wrong.
 	aheadLimit = time.Minute
-	// ownAheadLimit replaces it when this node records a run. The clocks of a cluster may differ by so much.
+	// ownAheadLimit is the stricter limit for when this node records a run. It allows for normal clock skew in a
+	// cluster.
 	ownAheadLimit = 2 * time.Second
 )
 
-// compareEnds is compareRuns with regard to Run.Order.
+// compareEnds is like compareRuns, but takes Run.Order into account.
 func compareEnds(a, b *record[Run]) int {
 	if a.value.Order == b.value.Order {
 		return compareRuns(&a.value, &b.value)
@@ -38,9 +39,9 @@ func (b *recordSet) newestRun(job string) (newest *record[Run]) {
 	return newest
 }
 
-// setOrder sets Run.Order of a new record, if a wrong clock has put an earlier run after it. That run would otherwise hide
-// and push out the later ones. The run's node does this first. The others repeat it, because that node may lack the earlier
-// run. live is false for a run from the file.
+// setOrder sets Run.Order of a new record if an earlier run would sort after it because of a wrong clock. The misdated
+// run would otherwise hide and evict later runs. Each node repeats this check, because the node that ran the job may
+// not know the misdated run. live is false for a run that is loaded from the file.
 func (b *recordSet) setOrder(k *record[Run], live bool) {
 	run := &k.value
 	newest := b.newestRun(runList(k))
@@ -58,7 +59,7 @@ func (b *recordSet) setOrder(k *record[Run], live bool) {
 	later := own || hasHigherNumber || justEnded
 	isNewLoss := live && run.Outcome == Lost // a loss may be recorded late
 	switch {
-	case run.FinishedAt.After(limit): // it is misdated itself, or this clock is behind
+	case run.FinishedAt.After(limit): // The new run is misdated too, or this node's clock is behind.
 	case later && newest.value.FinishedAt.After(limit):
 		run.Order = endOf(newest).UnixMilli() + 1
 	case (later || isNewLoss) && newest.value.Order > now.UnixMilli():

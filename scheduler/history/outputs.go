@@ -10,7 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// outputs keeps the last lines of runs within a limit of bytes, the newest ones.
+// outputs keeps the last lines of the newest runs, within a limit in bytes.
 type outputs struct {
 	limit int
 	size  int
@@ -74,7 +74,7 @@ func (h *DB) Output(job, id string) ([]Line, error) {
 		})
 	}
 	err := read()
-	if err == nil && len(lines) == 0 && queued { // it may not be written yet
+	if err == nil && len(lines) == 0 && queued { // The output may not be committed yet.
 		err = cmp.Or(h.commit(context.Background()), read())
 	}
 	return lines, err

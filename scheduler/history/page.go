@@ -2,11 +2,13 @@ package history
 
 import "slices"
 
-// Page returns as many of an origin's newest changes in a range as fit into about limit bytes of JSON. If the range is
-// open, active runs have priority for three quarters of that. Otherwise the batch covers at least the last number, so
-// that a reader can go on. An entry above entryLimit bytes loses the end of long texts and its first output lines, and such a
-// note is never shared. Batch.Floor covers this store's other changes that are left out: those that are still larger than
-// the page, and all before the newest few thousand. Page waits like Batch.
+// Page returns as many of an origin's newest changes in a range as fit into about limit bytes of JSON. If the range
+// extends beyond the newest change, active runs have priority for three quarters of the limit. Otherwise the batch
+// covers at least the last number of the range, so that the reader makes progress.
+//
+// An entry that exceeds entryLimit bytes loses the end of long texts and its first output lines. A note that exceeds
+// entryLimit is never shared. Batch.Floor covers this store's other omitted changes: entries that are still larger than
+// the page, and all but the newest few thousand entries. Page calls AwaitStored for this store's own changes.
 //
 // For another origin, the range must come from Relayable.
 func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
@@ -48,7 +50,8 @@ func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
 	if !b.Whole && b.After == b.Upto && of.After < b.Upto {
 		b.After--
 	}
-	// The last part of a relay also ends the runs that leave no record, if the list takes at most a quarter of the room.
+	// The last relayed batch also lists the active runs, so that the reader can end the runs that left no record. The
+	// list is omitted if it would take more than a quarter of the room.
 	if known := r.marks[from]; from != "" && absent == 0 && len(known.Holes) == 0 {
 		if running := r.running(from); len(running) <= limit/128 {
 			b.Whole, b.Running = true, running
@@ -57,18 +60,18 @@ func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
 	return b
 }
 
-// fill adds the newest entries that fit to a page. It returns their size, and the number of the newest one that
-// is left out or 0; mu is held.
+// fill adds the newest entries that fit to a page. It returns their size, and the number of the newest omitted entry,
+// or 0 if none is omitted; mu is held.
 func (r *Replica) fill(b *Batch, entries []Entry, limit, entryLimit int) (used int, absent uint64) {
 	cutTo := entryLimit
-	if !b.Whole { // the reader does not ask again
+	if !b.Whole { // The reader will not request this range again, so the entry must fit.
 		cutTo = min(entryLimit, limit)
 	}
 	slices.SortFunc(entries, byNumber)
 	for _, e := range slices.Backward(entries) {
 		e, size := r.outgoingWithin(e, cutTo)
 		if e.Note != nil && size > entryLimit {
-			continue // it would displace the records of runs
+			continue // The note would displace the records of runs.
 		}
 		if used+size <= limit {
 			used += size
@@ -95,8 +98,8 @@ func (r *Replica) outgoingWithin(e Entry, limit int) (Entry, int) {
 	return e, size
 }
 
-// newest returns the newest changes for a value of record.origin, back to a number if this store has them. Those of its
-// own up to floor may be absent; mu is held.
+// newest returns an origin's newest changes, back to the number after if they are still stored. origin is "" for this
+// store, whose changes up to floor may be absent; mu is held.
 func (r *Replica) newest(origin string, after uint64) (entries []Entry, floor uint64) {
 	if origin != "" {
 		return tail(r.search(origin, after, r.marks[origin].Upto), recentKept), 0

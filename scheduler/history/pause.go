@@ -14,23 +14,23 @@ import (
 // ErrTooManyPauses means that no further pause can be shared with all nodes.
 var ErrTooManyPauses = errors.New("too many jobs are paused on all nodes")
 
-// Span is a period. Both of its ends are part of it.
+// Span is a period that includes both of its ends.
 type Span struct {
 	First time.Time `json:"first"`
 	Last  time.Time `json:"last"`
 }
 
-// Pause keeps a job from firing, until it is resumed or its time is over. It is not
-// part of the configuration and lasts through restarts where the store does.
+// Pause keeps a job from firing until the job is resumed or the pause expires. A pause is not part of the
+// configuration. It survives restarts if the store has a file.
 type Pause struct {
 	Job   string    `json:"job"`
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until,omitzero"` // zero: until resumed
 	Note  string    `json:"note,omitempty"` // the reason
 	By    string    `json:"by,omitempty"`   // who, if known
-	// Everywhere: the pause holds on all nodes of the cluster, not on this one alone.
+	// Everywhere is set if the pause applies to all nodes of the cluster.
 	Everywhere bool `json:"everywhere,omitempty"`
-	// Pattern: Job is a pattern, and the pause holds for all jobs that it covers, see Match.
+	// Pattern is set if Job is a pattern. The pause then applies to all matching jobs; see Match.
 	Pattern bool `json:"pattern,omitempty"`
 	// EntryID is set by Pauses for an entry of a crontab among the configuration files. See SetEntries.
 	EntryID string `json:"entry,omitempty"`
@@ -44,12 +44,12 @@ func (p Pause) key() string {
 	return p.Job
 }
 
-// outlasts reports whether the pause ends later than another one.
+// outlasts reports whether p ends later than q.
 func (p Pause) outlasts(q Pause) bool {
 	return !q.Until.IsZero() && (p.Until.IsZero() || p.Until.After(q.Until))
 }
 
-// Match reports whether a pattern covers the name of a job. Each * in it stands for any text.
+// Match reports whether a job name matches a pattern, in which each * stands for any text.
 func Match(pattern, name string) bool {
 	part, pattern, more := strings.Cut(pattern, "*")
 	if !more {
@@ -79,24 +79,24 @@ func (p Pause) Period() Span {
 	return Span{p.Since, p.Until.Add(-1)}
 }
 
-// Pauses holds the pauses of this node, and those that all nodes have decided together.
+// Pauses holds this node's own pauses and the cluster-wide pauses.
 type Pauses struct {
 	*changes
 	own      map[string]Pause
 	ended    map[string][]Span       // see Ended
 	cluster  map[string]ClusterPause // by Pause.key
-	patterns []ClusterPause          // those of cluster that are about many jobs
+	patterns []ClusterPause          // the entries of cluster that are patterns
 	jobs     []string                // sorted, from the last Prune
 	prunedTo time.Time               // zero before the first Prune
 	entries  entryNames              // see SetEntries
 }
 
-// pauseKept is how long the ended pauses of a removed job are kept. It is the length of the longest pause, so a resume
-// outlasts the pauses that it has ended.
+// pauseKept is how long the ended pauses of a removed job are kept. It equals the maximum length of a pause, so a
+// resume is remembered until the pauses that it ended would have expired.
 const pauseKept = 30 * 24 * time.Hour
 
-// Prune drops the pauses that have ended long ago and concern none of the jobs. Those of the other jobs stay, because a
-// backlog can be of any age. Merge ignores such pauses from now on, since other nodes may still send them.
+// Prune drops the pauses that ended long ago and concern none of the given jobs. The pauses of existing jobs are kept,
+// because a backlog can be of any age. Merge then ignores the dropped pauses, since other nodes may still send them.
 func (s *Pauses) Prune(jobs []string) {
 	jobs = slices.Sorted(slices.Values(jobs))
 	_ = s.change(func() {
@@ -181,15 +181,15 @@ func (s *Pauses) end(job string, at time.Time) bool {
 	return true
 }
 
-// Ended returns the periods of this node's last 16 pauses of a job that were resumed or replaced. The firings in them
-// may be decided much later. The result must not be changed.
+// Ended returns the periods of this node's last 16 pauses of a job that were resumed or replaced. The scheduler may
+// decide on the firings in these periods much later. The result must not be changed.
 func (s *Pauses) Ended(job string) []Span {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.ended[job]
 }
 
-// of is DB.Pause.
+// of implements DB.Pause.
 func (s *Pauses) of(job string) (Pause, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -203,7 +203,7 @@ func (s *Pauses) of(job string) (Pause, bool) {
 	return p, ok
 }
 
-// everywhere returns the pause of a job on all nodes, active or over; mu is held.
+// everywhere returns the cluster-wide pause of a job, which may have expired; mu is held.
 func (s *Pauses) everywhere(job string) (p Pause, ok bool) {
 	everywhere, decided := s.cluster[job]
 	if decided && !everywhere.Over {

@@ -12,8 +12,8 @@ import (
 // ClusterPause is the newest decision on whether a job is paused on all nodes.
 type ClusterPause struct {
 	Pause
-	// Revision is a hybrid clock: the time of the decision in Unix milliseconds, or the highest revision that
-	// was known then plus one. The newer decision wins even if its node did not know the older one.
+	// Revision is a hybrid clock: the time of the decision in Unix milliseconds, or the previous revision plus one if
+	// that is higher. The newer decision thus wins even if its node did not know the older decision.
 	Revision uint64 `json:"revision"`
 	Over     bool   `json:"over,omitempty"`
 	// Earlier has up to earlierKept decisions that this one replaced, oldest first. A node that was away
@@ -37,7 +37,8 @@ func (p ClusterPause) decision() decision {
 
 func (p ClusterPause) decisions() []decision { return append(slices.Clip(p.Earlier), p.decision()) }
 
-// resumedAfter reports whether a job was resumed after an instant. That exempts it from the patterns that were paused then.
+// resumedAfter reports whether a job was resumed after an instant. A resume exempts the job from earlier pattern
+// pauses.
 func (p ClusterPause) resumedAfter(at time.Time) bool {
 	if p.Over && p.Since.After(at) {
 		return true
@@ -55,7 +56,7 @@ func (p ClusterPause) replacing(old ClusterPause) ClusterPause {
 }
 
 // appendPeriods appends the periods in which the decisions of p paused a job. Each pause ends with the next
-// decision, or with a resume among those of the job itself.
+// decision of p, or with a resume in own, which lists the decisions on the job itself.
 func (p ClusterPause) appendPeriods(periods []Span, own []decision) []Span {
 	all := p.decisions()
 	for i, d := range all {
@@ -114,8 +115,8 @@ func (s *Pauses) index(p ClusterPause) {
 // pauseSyncWait is how long SetEverywhere waits for the disk.
 const pauseSyncWait = 2 * time.Second
 
-// SetEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and waits for the disk. It
-// returns the decision, to be sent to them. After a *NotStoredError, the decision is in effect nevertheless.
+// SetEverywhere pauses or resumes a job on all nodes, and waits for the disk. It returns the decision, which the caller
+// must send to the other nodes. After a *NotStoredError, the decision is in effect nevertheless.
 func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	pause.Everywhere = true
 	var p ClusterPause
@@ -140,8 +141,7 @@ func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	return p, nil
 }
 
-// Merge merges decisions of other nodes and returns those that are in effect now and
-// were not before.
+// Merge applies the decisions of other nodes, and returns the decisions that have newly taken effect.
 func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
 	_ = s.change(func() {
 		for _, p := range pauses {
@@ -177,7 +177,7 @@ func (s *Pauses) apply(p ClusterPause) {
 	}
 }
 
-// Cluster returns the newest decision on each job that was paused on all nodes, apart from those that Prune has dropped.
+// Cluster returns the newest cluster-wide decision on each job and pattern, unless Prune has dropped the decision.
 func (s *Pauses) Cluster() []ClusterPause {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// NodePauseKind is the Note.Kind with which a node shows its own pause of a job to the others. The data is a Pause,
-// or absent once that was resumed. A note without a job ends all earlier ones of its node, which may have lost its
-// pauses with its data. No decision depends on these notes.
+// NodePauseKind is the Note.Kind with which a node shows its own pause of a job to other nodes. The data is a Pause, or
+// empty after a resume. A note without a job invalidates all earlier notes of its node, because the node may have lost
+// its pauses along with its data. No scheduling decision depends on these notes.
 const NodePauseKind = "node-pause"
 
 // PauseEverywhere returns the pause of a job that is in force on all nodes, or nil.
@@ -21,7 +21,7 @@ func (h *DB) PauseEverywhere(job string) *Pause {
 	return nil
 }
 
-// NodePauses returns the pauses of a job that are in force on single nodes, by node. self is the name of this one.
+// NodePauses returns the pauses of a job that are in force on single nodes, by node. self is the name of this node.
 func (h *DB) NodePauses(job, self string) map[string]Pause {
 	notes := h.pauseNotes(job)
 	h.mu.RLock()
@@ -45,8 +45,8 @@ func (h *DB) NodePauses(job, self string) map[string]Pause {
 	return pauses
 }
 
-// NodePausePeriods returns the periods in which one node had its own pause of a job. self is the name of this node. Of
-// another node only the last pause is known, and after a resume only its end.
+// NodePausePeriods returns the periods in which one node had its own pause of a job. self is the name of this node. For
+// other nodes, only the last pause is known. If that pause was resumed, only its end is known.
 func (h *DB) NodePausePeriods(job, node, self string) (periods []Span) {
 	if node == self {
 		h.mu.RLock()
@@ -69,7 +69,7 @@ func (h *DB) NodePausePeriods(job, node, self string) (periods []Span) {
 	return periods
 }
 
-// ShowPauses writes a note for each of the jobs whose pause on this node is not what the newest note says.
+// ShowPauses writes a note for each job whose pause on this node differs from the node's newest note.
 func (h *DB) ShowPauses(self string, jobs ...string) error {
 	var errs []error
 	if !slices.ContainsFunc(h.Notes(NodePauseKind, ""), func(n Note) bool { return n.Node == self }) {
@@ -87,7 +87,7 @@ func (h *DB) ShowPauses(self string, jobs ...string) error {
 		note := Note{Kind: NodePauseKind, Job: job, Node: self}
 		switch {
 		case paused && !own.Since.Equal(shown.Since):
-			note.Data, _ = json.Marshal(own) // it has only times and text
+			note.Data, _ = json.Marshal(own) // Encoding times and text cannot fail.
 			errs = append(errs, h.SetNote(note))
 		case !paused && shown.Active(h.now()):
 			errs = append(errs, h.SetNote(note))
@@ -96,7 +96,7 @@ func (h *DB) ShowPauses(self string, jobs ...string) error {
 	return errors.Join(errs...)
 }
 
-// pauseNotes returns the note of each node on its pause of a job, except those from a data directory that was lost.
+// pauseNotes returns each node's note about its pause of a job. It omits notes from data directories that were lost.
 func (h *DB) pauseNotes(job string) []Note {
 	h.mu.RLock()
 	defer h.mu.RUnlock()

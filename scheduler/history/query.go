@@ -37,7 +37,7 @@ func (h *DB) HasSucceeded(job string) bool {
 // Runs returns the retained runs of the job, oldest first.
 func (h *DB) Runs(job string) []Run { return h.RecentRuns(job, h.limits.RunsPerJob) }
 
-// RecentRuns returns the last n of them, oldest first.
+// RecentRuns returns the last n retained runs of the job, oldest first.
 func (h *DB) RecentRuns(job string, n int) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -51,7 +51,7 @@ func (h *DB) RecentRunRefs(job string, n int) []*Run {
 	return refs(tail(h.records.own.runs.of(job), n))
 }
 
-// RunsSince returns the time after which all ended runs of a job are kept; zero if none was dropped for room.
+// RunsSince returns the time after which all ended runs of a job are kept, or zero if no run was evicted.
 func (h *DB) RunsSince(job string) (since time.Time) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -70,7 +70,8 @@ func (h *DB) Missed(job string, n int) []Missed {
 	return h.records.own.missed.last(job, n)
 }
 
-// Handled returns the firings of a job, from an instant on, that a run stands for: on any node, or only on the one named.
+// Handled returns the periods of a job's firings that are accounted for by runs, starting at from. If node is not
+// empty, only the runs on that node count.
 func (h *DB) Handled(job string, from time.Time, node string) (periods []Span) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -86,8 +87,8 @@ func (h *DB) Handled(job string, from time.Time, node string) (periods []Span) {
 	return periods
 }
 
-// Attempt returns the newest attempt of a firing, ended or running, on any node or only on the one named;
-// nil if none is known.
+// Attempt returns the newest attempt of a firing, ended or running, or nil if none is known. If node is not empty, only
+// the runs on that node count.
 func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -105,8 +106,8 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 	return new(*newest)
 }
 
-// RecordOf returns the record of one attempt of a firing on a node, or with "" the one that the cluster has
-// granted; nil if there is none.
+// RecordOf returns the record of one attempt of a firing on a node, or nil. If node is empty, it returns the run that
+// the cluster has granted, on any node.
 func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int, node string) (found *Run) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -124,8 +125,8 @@ func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int, node st
 	return found
 }
 
-// compareAttempts orders the runs of one firing. Numbers come before times, because clocks differ. An attempt
-// that started comes after the record that it was given up.
+// compareAttempts orders the runs of one firing. Attempt numbers take precedence over start times, because clocks
+// differ. An attempt that started sorts after a record that calls the same attempt abandoned.
 func compareAttempts(a, b *Run) int {
 	return cmp.Or(a.Repeat.Compare(b.Repeat), cmp.Compare(a.Attempt, b.Attempt), a.StartedAt.Compare(b.StartedAt), compareRuns(a, b))
 }
@@ -138,7 +139,7 @@ func (h *DB) Running(job string) []Run {
 	return byStart(slices.DeleteFunc(all, ofOtherHost))
 }
 
-// Ran reports whether a run of a firing is known: on any node, or only on the one named.
+// Ran reports whether a run of a firing is known. If node is not empty, only the runs on that node count.
 func (h *DB) Ran(job string, firing time.Time, node string) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -159,7 +160,7 @@ func (h *DB) endedRuns(job string, n int) []*record[Run] {
 	return tail(all, n)
 }
 
-// ClusterMissed returns the last n missed firings of a job, oldest first, each once.
+// ClusterMissed returns the last n missed firings of a job on any node, oldest first and without duplicates.
 func (h *DB) ClusterMissed(job string, n int) []Missed {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -194,12 +195,12 @@ func (h *DB) RunsVersion(job string) [4]uint64 {
 	return [4]uint64{own.runs.version(job), others.runs.version(job), own.missed.version(job), others.missed.version(job)}
 }
 
-// HasBetterMiss reports whether another node's record replaces that of a missed firing.
+// HasBetterMiss reports whether a stored record replaces the given record of a missed firing.
 func (h *DB) HasBetterMiss(x *Missed) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return h.records.hasMissed(x.Job, func(known *Missed) bool { return known.replaces(x) })
 }
 
-// Pause returns the pause of a job, active or over.
+// Pause returns the pause of a job, which may have expired.
 func (h *DB) Pause(job string) (Pause, bool) { return h.Pauses.of(job) }

@@ -13,7 +13,7 @@ type Record struct {
 	Run    *Run    `json:"run,omitempty"`
 	Missed *Missed `json:"missed,omitempty"`
 	Note   *Note   `json:"note,omitempty"`
-	// Restored says that it came from a snapshot, on this node or on another one.
+	// Restored is set if the record was restored from a snapshot, on any node.
 	Restored bool `json:"restored,omitempty"`
 }
 
@@ -31,7 +31,7 @@ func (r Record) value() any {
 	return r.Note
 }
 
-// Job returns the name of the job; "" for a note that is about none.
+// Job returns the name of the job, or "" for a note without a job.
 func (r Record) Job() string {
 	switch {
 	case r.Run != nil:
@@ -42,7 +42,7 @@ func (r Record) Job() string {
 	return r.Note.Job
 }
 
-// Node returns the node of a run, or the one that made another record.
+// Node returns the node that executed a run, or the node that recorded a missed firing or a note.
 func (r Record) Node() string {
 	switch {
 	case r.Run != nil:
@@ -64,8 +64,9 @@ func (r Record) Status() string {
 	return ""
 }
 
-// Time returns the start of a run, or its end if it had no start. For a missed firing it is the scheduled time, and also for
-// a run whose clock was far behind that: its record would otherwise be pruned, or lie outside of an audit.
+// Time returns the time under which the record is filed. For a run this is the start, or the end if the run never
+// started. For a missed firing it is the scheduled time. The scheduled time is also used for a run whose node's clock
+// was far behind, because the record would otherwise be pruned early or fall outside an audit.
 func (r Record) Time() time.Time {
 	switch {
 	case r.Note != nil:
@@ -152,7 +153,7 @@ func (h *DB) Records() []Record {
 	return all
 }
 
-// AssuredPerJob returns how many records a job can get before the limits may evict the first of them.
+// AssuredPerJob returns how many records of each job are safe from eviction.
 func (h *DB) AssuredPerJob() int {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -163,7 +164,7 @@ func (h *DB) AssuredPerJob() int {
 	return assured
 }
 
-// Trimmed returns, for each job that may have lost records to the limits, the time from which they are complete.
+// Trimmed returns, for each job whose records may have been evicted, the time from which its records are complete.
 func (h *DB) Trimmed() map[string]time.Time {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -171,14 +172,14 @@ func (h *DB) Trimmed() map[string]time.Time {
 	eachOldest(h.records, h.notes, func(_ string, _ uint64, r Record) {
 		at := r.Time()
 		if r.Run != nil {
-			at = timing.Later(at, r.Run.FinishedAt) // one that was dropped has ended earlier, but may have started later
+			at = timing.Later(at, r.Run.FinishedAt) // An evicted run ended earlier, but may have started later.
 		}
 		since[r.Job()] = timing.Later(since[r.Job()], at)
 	})
 	return since
 }
 
-// eachOldest visits the oldest record of each list that may have had older ones; mu is held.
+// eachOldest visits the oldest record of each list from which records may have been evicted; mu is held.
 func eachOldest(b *recordSet, n notes, visit func(origin string, number uint64, r Record)) {
 	for _, r := range b.both() {
 		for k := range r.runs.oldestOfFull {

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// recordSet holds the runs and missed firings of all nodes, and keeps the best record of each. The lock is held for all
-// its methods.
+// recordSet holds the runs and missed firings of all nodes, and keeps the best record of each event. Callers of its
+// methods must hold mu.
 type recordSet struct {
 	*changes
 	own, others recordIndexes
@@ -33,7 +33,8 @@ func newRecordSet(c *changes, n notes, limits Limits) *recordSet {
 	}
 	b.others.runs.compare = compareEnds
 	b.others.missed.compare = byValue(compareMissed)
-	b.own.runs.compare = func(earlier, added *record[Run]) int { // the others keep their order if the clock is set back
+	// Only inferred runs are sorted by time. Other runs keep their order even if the clock is set back.
+	b.own.runs.compare = func(earlier, added *record[Run]) int {
 		if added.value.Inferred {
 			return compareEnds(earlier, added)
 		}
@@ -71,7 +72,7 @@ func (b *recordSet) keepRun(k *record[Run], output []Line) {
 		b.outputs.add(k.value.ID, output)
 		b.writer.put(key{bucketOutput, k.value.ID}, output)
 	}
-	b.recordsOf(k.origin).runs.add(runList(k), k) // last, because it can be too old to be kept
+	b.recordsOf(k.origin).runs.add(runList(k), k) // This comes last, because add may evict the record immediately.
 }
 
 func (b *recordSet) evictRun(k *record[Run]) {
@@ -80,7 +81,7 @@ func (b *recordSet) evictRun(k *record[Run]) {
 	b.writer.delete(key{bucketOutput, k.value.ID})
 }
 
-// keepMissed stores a missed firing of any node, in place of the records in its list that it replaces.
+// keepMissed stores a missed firing of any node, and removes the records in the same list that it replaces.
 func (b *recordSet) keepMissed(k *record[Missed]) {
 	b.recordsOf(k.origin).missed.remove(missedList(k), func(known *record[Missed]) bool { return k.value.replaces(&known.value) })
 	k.arrival = b.nextArrival()
@@ -99,7 +100,7 @@ func (b *recordSet) hasSuccess(run *Run) bool {
 	return !run.HostJob && slices.ContainsFunc(b.others.runs.of(run.Job), isSuccess)
 }
 
-// hasMissed reports whether match holds for a missed firing of a job, on any node.
+// hasMissed reports whether match returns true for a missed firing of a job, on any node.
 func (b *recordSet) hasMissed(job string, match func(*Missed) bool) bool {
 	found := func(k *record[Missed]) bool { return match(&k.value) }
 	return slices.ContainsFunc(b.own.missed.of(job), found) || slices.ContainsFunc(b.others.missed.of(job), found)
@@ -132,7 +133,7 @@ func (b *recordSet) outdated(k *record[Run]) bool {
 		if !k.value.Same(&known.value) {
 			continue
 		}
-		// This node will record that end itself, which is better than any guess.
+		// This node will record the end of its own run, and that record is better than any guess.
 		runsHere := known.origin == "" && known.value.Outcome == ""
 		// An agent that adopts a run shares its start under a new number.
 		renumbered := k.origin == known.origin && k.number > known.number && !known.value.replaces(&k.value)
@@ -144,7 +145,7 @@ func (b *recordSet) outdated(k *record[Run]) bool {
 	return false
 }
 
-// dropOthers removes the other records of a run, apart from that of its start on this node.
+// dropOthers removes the other records of a run, except for the record of its start on this node.
 func (b *recordSet) dropOthers(run *Run) {
 	same := func(other *record[Run]) bool { return run.Same(&other.value) }
 	if i := slices.IndexFunc(b.others.started.byJob[run.Job], same); i >= 0 {
@@ -155,8 +156,8 @@ func (b *recordSet) dropOthers(run *Run) {
 	b.own.runs.remove(run.Job, func(other *record[Run]) bool { return run.replaces(&other.value) })
 }
 
-// mergeMissed merges a missed firing of another store, and reports whether it was kept. This node's own record of that
-// firing stays for the queries about this node, and those about the cluster choose between the two.
+// mergeMissed merges a missed firing of another store, and reports whether it was kept. This node's own record of the
+// firing remains for queries about this node. Queries about the cluster choose between the two records.
 func (b *recordSet) mergeMissed(k *record[Missed]) bool {
 	x := &k.value
 	isAsGood := func(known *record[Missed]) bool { return known.value.same(x) && !x.replaces(&known.value) }
@@ -177,7 +178,7 @@ func (b *recordSet) endRemote(id string) bool {
 	return true
 }
 
-// dropMissed removes the records that say a firing was missed, since it ran.
+// dropMissed removes the records which claim that the firing of a run was missed.
 func (b *recordSet) dropMissed(run *Run) {
 	wrong := func(k *record[Missed]) bool { return b.refutes(run, &k.value) }
 	b.own.missed.remove(run.Job, wrong)
@@ -185,12 +186,13 @@ func (b *recordSet) dropMissed(run *Run) {
 	b.others.missed.remove(hostList(run.Job, run.Node), wrong)
 }
 
-// refutes is Missed.isDisprovedBy, and also holds for firings that were recorded while the clocks were ahead, and now run.
+// refutes is like Missed.isDisprovedBy. In addition, a run refutes a record of several firings that ends in the future,
+// because such a record was written while the clocks were ahead.
 func (b *recordSet) refutes(run *Run, x *Missed) bool {
 	return x.isDisprovedBy(run) || x.has(run) && x.Firing.After(b.now().Add(aheadLimit))
 }
 
-// disproved is ran, and also holds for a run that has left no record.
+// disproved reports whether a run, or the tombstone of a run, shows that a firing was not missed.
 func (b *recordSet) disproved(x *Missed) bool {
 	return b.ran(x) || b.hasTombstoneFor(Record{Missed: x})
 }
@@ -209,8 +211,8 @@ func (b *recordSet) ran(x *Missed) bool {
 	return false
 }
 
-// allRuns yields the ended and the running runs of a job on all nodes. Among the jobs of single hosts, it covers
-// only that of host, which may be "".
+// allRuns yields the ended and the active runs of a job on all nodes. Runs of a host's own job are included only for
+// the given host, which may be "".
 func (b *recordSet) allRuns(job, host string) iter.Seq[*record[Run]] {
 	return func(yield func(*record[Run]) bool) {
 		lists := [][]*record[Run]{
@@ -228,7 +230,7 @@ func (b *recordSet) allRuns(job, host string) iter.Seq[*record[Run]] {
 	}
 }
 
-// activeRuns returns the runs in progress for a value of record.origin, sorted by ID.
+// activeRuns returns an origin's runs in progress, sorted by ID. origin is "" for this store.
 func (b *recordSet) activeRuns(origin string) (runs []*record[Run]) {
 	for _, k := range b.recordsOf(origin).started.byID {
 		if k.origin == origin {

@@ -5,14 +5,15 @@ import (
 	"slices"
 )
 
-// Request asks all nodes for changes of an origin that is gone. Any of them may have missed or dropped records that
-// another one has. So no answer closes a hole, and each node sends all that it has, newest first.
+// Request asks all nodes for the changes of an origin that is gone. A node that answers is called a relay. Any relay
+// may lack records that another relay has, so an answer never closes a hole, and each relay sends all of its records,
+// newest first.
 type Request struct {
 	Origin string  `json:"origin"`
 	Lacks  []Range `json:"lacks"` // newest first
-	// Relayed has, by the origin of a relay, the number above which it has answered. It must not be changed.
+	// Relayed maps the origin of each relay to the number above which the relay has answered. It must not be changed.
 	Relayed map[string]uint64 `json:"relayed,omitempty"`
-	// Settled: a relay that has read all changes has answered in full, so the runs that remain in progress are lost.
+	// Settled is set once a relay that had read all changes has answered in full. Runs still in progress are then lost.
 	Settled bool `json:"-"`
 }
 
@@ -46,8 +47,8 @@ func (w watermark) request(origin string) Request {
 	return q
 }
 
-// Relayable returns the range that this store has to answer next. It reports false if there is none, if this store has
-// read no page of the origin, or if it has yet to learn of the last one.
+// Relayable returns the range that this store has to relay next. It returns false if no range is left, if this store
+// has not read any page of the origin, or if this store does not know of the origin's last page yet.
 func (r *Replica) Relayable(q Request) (Range, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -55,8 +56,8 @@ func (r *Replica) Relayable(q Request) (Range, bool) {
 	return of, ok && r.marks[q.Origin].Paged && of.Upto <= r.marks[q.Origin].Upto
 }
 
-// afterRelay returns the watermark once a relayed batch is merged, which may be the answer to another node. settles
-// reports whether its Running applies. Before that, the record of an end may yet arrive.
+// afterRelay returns the watermark after a relayed batch is merged. The batch may answer a different node's request.
+// settles reports whether Batch.Running is final. Until then, the end of a run may still arrive.
 func (w watermark) afterRelay(b *Batch) (_ watermark, settles bool) {
 	of, ok := w.request(b.Origin).next(b.Relay)
 	done, begun := w.Relayed[b.Relay]

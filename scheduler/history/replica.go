@@ -16,7 +16,8 @@ type Entry struct {
 	// Output is the end of the output of a run that did not succeed, so that it can be
 	// read when its node is gone.
 	Output []Line `json:"output,omitempty"`
-	// Dropped: Run has ended and leaves no record. Without a Number, its record may only have been missed.
+	// Dropped is set if Run has ended without a record. If Number is 0, a record may exist that the receiver has
+	// missed.
 	Dropped bool `json:"dropped,omitempty"`
 	// Alarm is the state of a check.
 	Alarm *Alarm `json:"alarm,omitempty"`
@@ -40,27 +41,27 @@ func (e Entry) Job() string {
 
 func byNumber(a, b Entry) int { return cmp.Compare(a.Number, b.Number) }
 
-// Batch has the changes of one store whose numbers are greater than After, up to Upto.
-// Changes that a newer one replaced, or that were too old to be kept, are left out.
+// Batch contains the changes of one store whose numbers are in (After, Upto]. It omits changes that were superseded or
+// were too old to be kept.
 type Batch struct {
 	Origin  string  `json:"origin"` // names the store
-	Node    string  `json:"node"`   // to which it belongs
+	Node    string  `json:"node"`   // the node to which the store belongs
 	After   uint64  `json:"after"`
 	Upto    uint64  `json:"upto"`
 	Entries []Entry `json:"entries,omitempty"`
-	// Whole: Running lists the IDs of all runs of the store that are in progress.
+	// Whole is set if Running lists the IDs of all of the store's runs in progress.
 	Whole   bool     `json:"whole,omitempty"`
 	Running []string `json:"running,omitempty"`
 
 	// Floor is set by Page: records with numbers up to it may have been left out.
 	Floor uint64 `json:"floor,omitempty"`
-	// Received is set in a batch that is passed on: when the first other node received the newest change.
+	// Received is set in a forwarded batch. It is when the newest change first reached a node other than its origin.
 	Received time.Time `json:"received,omitzero"`
-	// Paged is set by the reader of a page, which may never get the changes before it. See Replica.Lacks.
+	// Paged is set by the reader of a page. The reader may never get the changes before the page; see Replica.Lacks.
 	Paged bool `json:"-"`
 	// Asked is set with Paged if the batch answers a request, and so had room for any record.
 	Asked bool `json:"-"`
-	// Relay is set with Paged if the page is of another store: the origin of that one.
+	// Relay is set with Paged if a different store has forwarded the batch. It is the origin of the forwarding store.
 	Relay string `json:"-"`
 }
 
@@ -74,11 +75,11 @@ type Replica struct {
 	marks   map[string]watermark // by origin
 }
 
-// watermark says how much is known of the records of one origin.
+// watermark records how far this store has received the changes of one origin.
 type watermark struct {
 	Node  string    `json:"node"`
 	Upto  uint64    `json:"upto"`
-	At    time.Time `json:"at,omitzero"`    // later changes were made after this
+	At    time.Time `json:"at,omitzero"`    // the changes after Upto were made after this time
 	Holes []hole    `json:"gaps,omitempty"` // below Upto, oldest first
 
 	Received time.Time `json:"received,omitzero"` // see Batch
@@ -88,8 +89,8 @@ type watermark struct {
 	Settled bool              `json:"settled,omitempty"`
 }
 
-// OnChange makes the store call changed after every change to the shared records. It must not block or
-// call the store. With nil, the store keeps no list of its newest changes.
+// OnChange registers a function that is called after every change to the shared records. The function must not block or
+// call the store. If it is nil, the store does not keep a list of its newest changes.
 func (r *Replica) OnChange(changed func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -99,15 +100,15 @@ func (r *Replica) OnChange(changed func()) {
 	}
 }
 
-// NodeOf returns the node of another store, "" if that is not known.
+// NodeOf returns the node to which another store belongs, or "" if the node is unknown.
 func (r *Replica) NodeOf(origin string) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.marks[origin].Node
 }
 
-// Resume makes the next change get a higher number than the given one, which other nodes know from
-// this store: its file was restored from an older copy.
+// Resume makes the numbering of changes continue after number. This is needed if the file was restored from an older
+// copy, because other nodes have then already received higher numbers from this store.
 func (r *Replica) Resume(number uint64) {
 	_ = r.change(func() {
 		if number > r.number {
@@ -131,8 +132,9 @@ func (r *Replica) Marks() map[string]uint64 {
 // MarksKept is how many origins DropOldMarks leaves.
 const MarksKept = 512
 
-// DropOldMarks forgets the origins that have been silent longest, but not their records, and returns them. A node
-// without a data directory is a new origin after each start, and the nodes send each other all their marks.
+// DropOldMarks deletes the watermarks of the origins that have been silent longest, and returns those origins. Their
+// records are kept. The limit is needed because nodes exchange all their watermarks, and a node without a data
+// directory gets a new origin at each start.
 func (r *Replica) DropOldMarks() (origins []string) {
 	_ = r.change(func() {
 		if len(r.marks) <= MarksKept {
@@ -149,8 +151,8 @@ func (r *Replica) DropOldMarks() (origins []string) {
 	return origins
 }
 
-// Batch returns the changes of an origin after a number, at most about limit bytes of JSON: then Upto is
-// less than what Marks returns.
+// Batch returns the changes of an origin after a number, in at most about limit bytes of JSON. If the batch is
+// truncated, Upto is less than the number that Marks returns.
 //
 // For this store's own changes it calls AwaitStored.
 func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
@@ -185,7 +187,8 @@ func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
 	return b
 }
 
-// newBatch returns an empty batch up to the newest change of an origin, and its value of record.origin; mu is held.
+// newBatch returns an empty batch up to the newest change of an origin. It also returns the origin in the form of
+// record.origin, which is "" for this store; mu is held.
 func (r *Replica) newBatch(origin string, after uint64) (Batch, string) {
 	if origin == r.origin {
 		return Batch{Origin: origin, After: after, Upto: r.number}, ""
@@ -194,13 +197,15 @@ func (r *Replica) newBatch(origin string, after uint64) (Batch, string) {
 	return Batch{Origin: origin, Node: known.Node, After: after, Upto: known.Upto, Received: known.Received}, origin
 }
 
-// running returns Batch.Running for a value of record.origin; mu is held.
+// running returns Batch.Running for an origin, which is "" for this store; mu is held.
 func (r *Replica) running(origin string) (ids []string) {
 	for _, k := range r.records.activeRuns(origin) {
 		ids = append(ids, k.value.ID)
 	}
 	if origin != "" { // This store's own batches are frequent, and need not search the runs of all hosts.
-		for k := range r.records.others.runs.all { // Lose is no change of the origin, so the receiver has to repeat it
+		// Include the runs that Lose has marked. That change is not replicated, so the receiver has to mark them
+		// itself.
+		for k := range r.records.others.runs.all {
 			if k.origin == origin && k.value.endUnknown() {
 				ids = append(ids, k.value.ID)
 			}
@@ -210,11 +215,11 @@ func (r *Replica) running(origin string) (ids []string) {
 	return ids
 }
 
-// manyEntries is the size from which a batch leaves out the starts of runs that have ended. That
-// halves it for short jobs, but other nodes then have no event for these starts.
+// manyEntries is the number of entries at which a batch omits the starts of runs that have ended. This halves the batch
+// for short jobs, but other nodes then emit no event for these starts.
 const manyEntries = 32
 
-// withoutEnded applies manyEntries to the newest changes of this store.
+// withoutEnded removes the starts of ended runs from a list that has at least manyEntries entries.
 func withoutEnded(entries []Entry) []Entry {
 	if len(entries) < manyEntries {
 		return entries
@@ -228,8 +233,8 @@ func withoutEnded(entries []Entry) []Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Run != nil && e.Run.Outcome == "" && ended[e.Run.ID] })
 }
 
-// search returns the retained changes in (after, upto] for a value of record.origin. Above its watermark,
-// this store may have gaps; mu is held.
+// search returns an origin's retained changes in (after, upto]. origin is "" for this store. Changes above the origin's
+// watermark may be incomplete; mu is held.
 func (r *Replica) search(origin string, after, upto uint64) (entries []Entry) {
 	add := func(from string, e Entry) {
 		if from == origin && e.Number > after && e.Number <= upto {
@@ -259,10 +264,10 @@ func (r *Replica) search(origin string, after, upto uint64) (entries []Entry) {
 	return entries
 }
 
-// outgoing adds the output of a run that did not succeed, leaves out what concerns its
-// node alone, and shortens texts to a number of bytes; mu is held.
+// outgoing prepares an entry for other nodes. It adds the output of an unsuccessful run, clears the fields that matter
+// only locally, and shortens each text to the given number of bytes; mu is held.
 func (r *Replica) outgoing(e Entry, text int) Entry {
-	e = e.shortened(text) // with copies of the records
+	e = e.shortened(text) // This also copies the records, so they can be modified below.
 	if e.Missed != nil {
 		e.Missed.Unreported = false
 	}

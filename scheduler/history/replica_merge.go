@@ -8,11 +8,10 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// Merge adds the records of another store, and returns the entries that were new. missing: changes
-// before the batch have not arrived, and must be requested. Merging a batch again, or batches in another
-// order, gives the same records.
+// Merge adds the records of another store, and returns the entries that were new. missing is true if changes before the
+// batch have not arrived and must be requested. Merging is idempotent, and the order of batches does not matter.
 func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
-	_ = r.change(func() { // a closed store takes nothing
+	_ = r.change(func() { // a closed store ignores the batch
 		known := r.marks[b.Origin]
 		relayIsAhead := b.Relay != "" && b.Upto > known.Upto
 		if b.Origin == r.origin || b.Origin == "" || relayIsAhead {
@@ -32,7 +31,7 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 		for _, e := range b.Entries {
 			settled := known.Settled && e.Number <= known.Upto
 			if settled && e.Run != nil && e.Run.endUnknown() {
-				continue // this relay has missed that the run was dropped
+				continue // This relay does not know that the run was dropped.
 			}
 			lacking := e.Number > known.Upto || slices.ContainsFunc(known.Holes, func(h hole) bool { return h.has(e.Number) })
 			if lacking && r.mergeEntry(b.Origin, e) {

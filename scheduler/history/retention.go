@@ -43,7 +43,7 @@ func (h *DB) RetentionTime() time.Time {
 	return timing.Earlier(now, h.aged.advance(now))
 }
 
-// sweep drops what is too old, once in a while; mu is held.
+// sweep drops expired records, at most once per sweepEvery; mu is held.
 func (h *DB) sweep() {
 	if h.limits.Age <= 0 {
 		return

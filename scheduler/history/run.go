@@ -38,64 +38,64 @@ type Run struct {
 	StartedAt  time.Time `json:"started,omitzero"`    // zero for an abandoned retry
 	FinishedAt time.Time `json:"finished,omitzero"`
 	FailReason string    `json:"fail_reason,omitempty"` // "" on success
-	RetryAt    time.Time `json:"retry_at,omitzero"`     // of the next attempt; zero: none follows
+	RetryAt    time.Time `json:"retry_at,omitzero"`     // when the next attempt is due; zero if there is none
 	Notes      []string  `json:"notes,omitempty"`
-	Version    int64     `json:"version,omitempty"` // of the applied files that defined the job; 0: the host did
+	Version    int64     `json:"version,omitempty"` // the applied version that defined the job; 0 for the host's own files
 
 	UserCPU   time.Duration `json:"user_cpu,omitempty"`
 	SystemCPU time.Duration `json:"system_cpu,omitempty"`
 	MaxRSS    int64         `json:"max_rss,omitempty"` // bytes; 0: not known
 
-	// OutOfMemory: the run failed, and the kernel had killed one of its processes. Read it with FailedOutOfMemory.
+	// OutOfMemory is set if the run failed after the kernel killed one of its processes. Read it with
+	// FailedOutOfMemory.
 	OutOfMemory bool `json:"out_of_memory,omitempty"`
 
 	// Lines is how many lines of output were captured; see Printed.
 	Lines *uint64 `json:"lines,omitempty"`
 
-	// HostJob: the job belongs to Node alone. Jobs of that name on other nodes are other jobs.
+	// HostJob is set if the job belongs only to Node. Jobs with the same name on other nodes are different jobs.
 	HostJob bool `json:"host_job,omitempty"`
 	// EntryID is set for an entry of a crontab among the configuration files. See IsOtherEntry.
 	EntryID string `json:"entry,omitempty"`
 
-	// Owed: the firing could not run when it was due.
+	// Owed is set if the firing could not run when it was due.
 	Owed bool `json:"owed,omitempty"`
-	// AloneSince is set if the run started without a majority: its node has decided all firings after that
-	// instant, up to this one.
+	// AloneSince is set if the run started without a majority. The run's node has then decided all firings after
+	// AloneSince, up to Firing.
 	AloneSince time.Time `json:"alone_since,omitzero"`
-	// Inferred: another node than the one that ran it has written this record from the agreed state. The record
-	// of that node replaces it.
+	// Inferred is set if a different node has derived this record from the agreed state. The record from the node that
+	// ran the job takes precedence.
 	Inferred bool `json:"inferred,omitempty"`
 
-	// Order is set by the DB after a wrong clock, in Unix milliseconds. Among the runs of its job, the run is sorted as if it
-	// had ended no earlier than that.
+	// Order corrects the sort order after a clock was wrong. The DB sets it to a time in Unix milliseconds, and sorts
+	// the run as if it had ended no earlier than that time.
 	Order int64 `json:"order,omitempty"`
 
-	// Repeat is when a user asked to repeat the round of a chain, from this job or one before it on;
-	// zero otherwise. Runs of the round with an earlier Repeat no longer count.
+	// Repeat is when a user asked to repeat the round of a chain, starting at this job or at an earlier step. It is
+	// zero for other runs. Runs of the round with an earlier Repeat no longer count.
 	Repeat time.Time `json:"repeat,omitzero"`
-	// Backfill: a user asked for the firing on the condition that it has not run.
+	// Backfill is set if a user requested the firing on the condition that it has not run yet.
 	Backfill bool `json:"backfill,omitempty"`
 
-	// Process and Token are set while the run is in progress: what a later agent needs to take it over,
-	// and the fencing token of its firing.
+	// Process and Token are set while the run is in progress. Process lets a later agent adopt the run, and Token is
+	// the fencing token of the firing.
 	Process *run.Identity `json:"process,omitempty"`
 	Token   uint64        `json:"token,omitempty"`
 	// Holder is the core.Holder to which the cluster granted the run. Successes omit it. See Grant.
 	Holder uint64 `json:"holder,omitempty"`
-	// Local is set while a run is in progress that only a state of its own node has.
+	// Local is set for a run in progress that is tracked only in its own node's state, and not in the cluster's state.
 	Local bool `json:"local,omitempty"`
 	// FollowsSuccess is set by the DB while a run is in progress, if the job had succeeded before the run started. The
 	// record of that success may be dropped while the run hangs.
 	FollowsSuccess bool `json:"follows_success,omitempty"`
-	// Uses has the shared limits of which a run in progress holds a slot.
+	// Uses lists the shared limits in which a run in progress holds a slot.
 	Uses []Limit `json:"uses,omitempty"`
 
 	// Unreported is set while a notification about the run is pending. See DB.Reported.
 	Unreported bool `json:"unreported,omitempty"`
 
-	// Output holds the last lines that the run wrote. Stores keep at most
-	// OutputLines of them and OutputBytes in all, and give them out through Output
-	// only, not with the Run.
+	// Output holds the last lines that the run wrote. A DB keeps at most OutputLines lines and OutputBytes bytes.
+	// Queries leave this field empty; use DB.Output.
 	Output []Line `json:"-"`
 }
 
@@ -122,8 +122,8 @@ func (r *Run) Duration() (time.Duration, bool) {
 	return max(0, r.FinishedAt.Sub(r.StartedAt)), true
 }
 
-// Printed is how many lines of output were captured. That is not known of runs in progress, of lost runs and of
-// other records without Lines.
+// Printed returns how many lines of output were captured. The number is unknown for runs in progress, lost runs and
+// other started runs without Lines.
 func (r *Run) Printed() (lines uint64, known bool) {
 	if r.Lines == nil {
 		return 0, r.Outcome != "" && r.StartedAt.IsZero() && !r.Inferred
@@ -136,8 +136,8 @@ func compareRuns(a, b *Run) int {
 	return cmp.Or(a.FinishedAt.Compare(b.FinishedAt), cmp.Compare(a.ID, b.ID))
 }
 
-// Grant identifies a run of a job also for the nodes that have only the agreed state, and not its ID. It is "" if
-// they do not report the run.
+// Grant returns an identifier of the run that other nodes can derive from the agreed state, without knowing the run's
+// ID. It returns "" for runs that other nodes never report.
 func (r *Run) Grant() string {
 	if r.Holder == 0 || r.Firing.IsZero() {
 		return ""
@@ -153,7 +153,7 @@ func (r *Run) markLost() {
 	r.FailReason = "the agent ended while the job was running"
 }
 
-// endUnknown reports whether a run is in progress, or has only passed markLost.
+// endUnknown reports whether a run is in progress, or was marked as lost without an end time.
 func (r *Run) endUnknown() bool {
 	return r.Outcome == "" || r.Outcome == Lost && r.FinishedAt.Equal(r.StartedAt)
 }
@@ -165,25 +165,25 @@ type Missed struct {
 	At     time.Time `json:"at"`             // when it was given up
 	Code   string    `json:"code"`           // short machine-readable cause, such as no-quorum
 	Reason string    `json:"reason"`         // human-readable
-	Node   string    `json:"node,omitempty"` // that recorded it
-	// Once: one node of the cluster was to run the firing, so it was not missed if any node
-	// has run it. Otherwise the record is about Node alone.
+	Node   string    `json:"node,omitempty"` // the node that wrote the record
+	// Once is set if the firing was to run on one node of the cluster, so that a run on any node disproves the record.
+	// Otherwise the record concerns only Node.
 	Once bool `json:"once,omitempty"`
 	// HostJob and EntryID are as in Run.
 	HostJob bool   `json:"host_job,omitempty"`
 	EntryID string `json:"entry,omitempty"`
-	// Manual: a manual start was refused, so Firing is only the time of the request. Read it with IsManual.
+	// Manual is set if a manual start was refused. Firing is then the time of the request. Read it with IsManual.
 	Manual bool `json:"manual,omitempty"`
 
-	// First and Count describe several firings that were missed for one reason: Firing is the newest of
-	// them then, and they have one record. Otherwise both are zero.
+	// First and Count are set if the record covers several firings that were missed for the same reason. Firing is then
+	// the newest of these firings.
 	First time.Time `json:"first,omitzero"`
 	Count int64     `json:"count,omitempty"`
 
-	Unreported bool `json:"unreported,omitempty"` // as that of Run
+	Unreported bool `json:"unreported,omitempty"` // as in Run
 }
 
-// ReportKey identifies the record for DB.Reported; for a run, its ID does.
+// ReportKey identifies the record for DB.Reported. Runs are identified by their IDs instead.
 func (x *Missed) ReportKey() string {
 	return "missed " + x.Job + x.Firing.UTC().Format(" "+time.RFC3339)
 }
@@ -208,8 +208,7 @@ func (x *Missed) has(run *Run) bool {
 	return anyNodeCounts || x.Node == run.Node
 }
 
-// LastLines returns the end of what a run has printed, within the limits of what is kept with
-// it.
+// LastLines returns the last lines of a run's log, within OutputLines and OutputBytes.
 func LastLines(log *run.Log) []Line {
 	if log == nil {
 		return nil
@@ -217,7 +216,8 @@ func LastLines(log *run.Log) []Line {
 	return LastOutput(log.Last(OutputLines))
 }
 
-// LastOutput cuts lines down to the last ones within the limits. If the last line alone exceeds them, it returns its end.
+// LastOutput returns the last lines that fit within OutputLines and OutputBytes. If the last line alone is too long, it
+// returns the end of that line.
 func LastOutput(lines []Line) []Line {
 	size, from := 0, len(lines)
 	for from > 0 && len(lines)-from < OutputLines {
@@ -230,7 +230,7 @@ func LastOutput(lines []Line) []Line {
 	if from > 0 && from == len(lines) {
 		last := lines[from-1]
 		end := last.Text[min(size-OutputBytes, len(last.Text)):]
-		last.Text = strings.Clone(strings.ToValidUTF8(end, "")) // without a cut character, and the memory of the rest
+		last.Text = strings.Clone(strings.ToValidUTF8(end, "")) // Drop any partial character, and let the long line be freed.
 		last.Shortened = true
 		return []Line{last}
 	}

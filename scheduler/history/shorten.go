@@ -11,7 +11,7 @@ import (
 const (
 	// MaxText is the longest reason that other nodes accept, in bytes. It also bounds all notes of a run.
 	MaxText = 4 << 10
-	// MaxName is the longest name, ID or code that they accept, and the highest number of notes.
+	// MaxName is the longest name, ID or code that other nodes accept, and the maximum number of notes of a run.
 	MaxName = 256
 
 	minNote = 64 // bytes that a shortened note keeps

@@ -7,13 +7,13 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// A write is overdue when its oldest change has waited for stallLimit, and it has itself taken stallGrace.
+// A write is overdue when its oldest change has waited for stallLimit, and the write itself has taken stallGrace.
 const stallLimit, stallGrace = 5 * time.Second, time.Second
 
 // ErrStalled means that the disk hangs or is very slow. The changes are written when it responds.
 var ErrStalled = errors.New("the disk of dataDir takes more than " + stallLimit.String() + " to store a change")
 
-// Stalled reports whether the disk hangs or is very slow: a write was overdue, and none has been in time since.
+// Stalled reports whether the disk hangs or is very slow: a write was overdue, and no write has finished in time since.
 func (h *DB) Stalled() bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// LatestLast reorders the runs of a job, which are sorted by their end, so that the last one is the result that
-// counts. A record can be newer than that of the run which has repaired it: its end was noticed late.
+// LatestLast reorders the runs of a job, which must be sorted by their end, so that the last run is the job's current
+// result. If the end of a run was noticed late, its record can be newer than the record of the run that followed it.
 func LatestLast(runs []*Run) []*Run {
 	repeats := false
 	for i := range runs {
 		repeats = repeats || !runs[i].Repeat.IsZero()
-		if !repeats && runs[i].endWitnessed() { // nearly all runs, so that long lists of jobs stay fast
+		if !repeats && runs[i].endWitnessed() { // Nearly all runs take this shortcut, which keeps long job lists fast.
 			continue
 		}
 		for before := range i {
@@ -26,7 +26,7 @@ func LatestLast(runs []*Run) []*Run {
 	return runs
 }
 
-// supersedes reports whether a run counts as later than another one, whenever they have ended.
+// supersedes reports whether r counts as later than other, regardless of when the runs ended.
 func (r *Run) supersedes(other *Run) bool {
 	if r.Firing.Equal(other.Firing) && !r.Repeat.Equal(other.Repeat) {
 		return r.Repeat.After(other.Repeat)
@@ -40,5 +40,5 @@ func (r *Run) supersedes(other *Run) bool {
 	return r.StartedAt.After(cmp.Or(other.StartedAt, other.FinishedAt))
 }
 
-// endWitnessed reports whether FinishedAt is when the run ended, and not when a node noticed that.
+// endWitnessed reports whether FinishedAt is the real end of the run, rather than the time when a node noticed the end.
 func (r *Run) endWitnessed() bool { return r.Outcome != Lost && !r.Inferred }

@@ -7,13 +7,14 @@ import (
 	"time"
 )
 
-// A replaced run leaves no record for people. But the merge needs a trace of it: its start has displaced other records on the
-// nodes that saw it, and a node that has missed its end takes it for lost. That trace is a note with the ID of the run.
+// A replaced run leaves no record that users see. The merge still needs a trace of the run, for two reasons: the run's
+// start has removed other records on the nodes that saw it, and a node that has missed the run's end would consider the
+// run lost. The trace is a note with the ID of the run, and is called a tombstone.
 
-// TombstoneKind is the Note.Kind of that trace.
+// TombstoneKind is the Note.Kind of a tombstone.
 const TombstoneKind = "dropped-run"
 
-// Tombstone is the data of such a note.
+// Tombstone is the Note.Data of a tombstone.
 type Tombstone struct {
 	Firing  time.Time `json:"firing,omitzero"`
 	Repeat  time.Time `json:"repeat,omitzero"`
@@ -22,7 +23,7 @@ type Tombstone struct {
 
 // addTombstone notes that a run of this node has ended without a record; mu is held.
 func (h *DB) addTombstone(run *Run) {
-	data, _ := json.Marshal(Tombstone{run.Firing, run.Repeat, run.Attempt}) // it has only times and a number
+	data, _ := json.Marshal(Tombstone{run.Firing, run.Repeat, run.Attempt}) // Encoding times and a number cannot fail.
 	k := &record[Note]{number: h.nextNumber(), value: Note{
 		ID: run.ID, Kind: TombstoneKind, Job: run.Job, Node: run.Node, HostJob: run.HostJob, At: cmp.Or(run.StartedAt, h.now()), Data: data,
 	}}

@@ -3,7 +3,7 @@ package history
 // AllJobs is the name in the result of TakeChangedJobs for a change that can concern any job.
 const AllJobs = ""
 
-// maxTouched bounds changes.touched, in case the caller of TakeChangedJobs does not return.
+// maxTouched bounds changes.touched, in case TakeChangedJobs is not called again.
 const maxTouched = 20_000
 
 // TakeChangedJobs returns the names of the jobs whose records or pauses have changed since the previous call. A DB

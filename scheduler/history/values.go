@@ -13,9 +13,9 @@ type Values struct {
 	legacy  *Legacy // nil: none, or not decoded yet
 }
 
-// Set stores a value of the scheduler, or removes it if it is empty. It reaches the disk together with the
-// records before it, so one sync covers the state of a local job, its grant and its run. Values are not shared
-// with other nodes, and must not change afterwards.
+// Set stores a value of the scheduler, or removes the entry if the value is empty. The value is written together with
+// all earlier records, so one sync covers the state of a local job, its grant and its run. Values are not shared with
+// other nodes. The caller must not modify value afterwards.
 func (v *Values) Set(name string, value []byte) {
 	_ = v.change(func() { v.set(name, value) })
 }
@@ -47,8 +47,8 @@ func (v *Values) All() map[string][]byte {
 // Backend says where the states of the cluster's jobs are kept.
 type Backend struct {
 	Name string `json:"name"` // "" without election
-	// Since is when this node changed to it from another one, or returned to one after running without; zero if
-	// there was no other.
+	// Since is when this node switched from a different backend, or returned to a backend after running without
+	// election. It is zero if the node is still using its first backend.
 	Since time.Time `json:"since,omitzero"`
 }
 

@@ -4,15 +4,15 @@ import (
 	"slices"
 )
 
-// InScope reports whether a record of a node counts in a scope, which is the name of one node or "" for the cluster.
-// A host's own job may have the name of a shared one.
+// InScope reports whether a node's record counts in a scope, which is a node name or "" for the cluster. A host's own
+// job does not count for the cluster, even if it has the name of a shared job.
 func InScope(scope, node string, hostJob bool) bool {
 	return node == scope || scope == "" && !hostJob
 }
 
-// VisitRuns calls visit for the recent runs of a job without copying them: first for those that have ended, oldest
-// first, and then for the others. With the name of this node, it leaves out the runs of other nodes. visit must not
-// keep or change a run, or call the DB.
+// VisitRuns calls visit for the recent runs of a job without copying them: first for the ended runs, oldest first, and
+// then for the active runs. If node is the name of this node, the runs of other nodes are omitted. visit must not keep
+// or change a run, or call the DB.
 func (h *DB) VisitRuns(job, node string, visit func(*Run)) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()

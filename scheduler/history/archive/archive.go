@@ -8,8 +8,9 @@
 // Scheduling never depends on the archive, and archived records are never copied back to the history. So
 // neither a restored snapshot nor a failure of this file can start or delay a job.
 //
-// Adding records is commutative and idempotent. Each archive numbers its records as they arrive, from any source.
-// A node reads these lists of its peers, and requests the records that it lacks and has not pruned.
+// Adding records is commutative and idempotent. Each archive numbers its records in the order of their arrival,
+// whatever their source. This numbered list is called the log. A node reads the logs of its peers, and requests the
+// records that it is missing and has not pruned.
 package archive
 
 import (
@@ -38,19 +39,19 @@ const (
 	chunk = 1000
 )
 
-// ErrNoFile is returned for what needs a data directory.
+// ErrNoFile is returned by operations that need a data directory.
 var ErrNoFile = errors.New("this agent has no dataDir")
 
 // Config holds the settings of Open.
 type Config struct {
-	Dir    string      // the data directory; "": the archive answers from History
+	Dir    string      // the data directory; if it is "", queries are answered from Recent
 	Recent *history.DB // the source of the records
 	Logger hclog.Logger
 	Now    func() time.Time // nil: time.Now
 	// RetentionTime replaces Now for Limits.MaxAge, unless it is nil. See history.DB.RetentionTime.
 	RetentionTime func() time.Time
-	// Ask sends a request to Archive.Answer of another node. It returns the zero Reply if that has no archive.
-	// It is needed only for CatchUp.
+	// Ask sends a request to Archive.Answer of another node. It returns the zero Reply if that node has no archive. Ask
+	// is needed only for CatchUp.
 	Ask func(ctx context.Context, node string, r Request) (Reply, error)
 }
 
@@ -70,17 +71,17 @@ type Archive struct {
 	done   sync.WaitGroup
 
 	flushing sync.Mutex            // held while the pending records are written
-	outdated atomic.Bool           // the history has records that are not pending
-	failure  atomic.Pointer[error] // of the last write, or of Open; nil: none
+	outdated atomic.Bool           // the history may contain records that are neither archived nor pending
+	failure  atomic.Pointer[error] // the error of the last write or of Open, or nil
 
 	mu      sync.Mutex // guards what follows
 	pending []history.Record
 	writing []history.Record        // what flush has taken from pending
-	fresh   map[history.Record]bool // those for which no write has begun
-	evicted bool                    // the history has evicted one of them
+	fresh   map[history.Record]bool // the pending records that no write has included yet
+	evicted bool                    // the history has evicted a fresh record
 	queued  chan struct{}           // signals a pending record
-	urgent  chan struct{}           // signals evicted
-	cursors map[string]cursor       // by node; those that are not in the file yet
+	urgent  chan struct{}           // signals that evicted was set
+	cursors map[string]cursor       // the cursors that are not in the file yet, by node
 }
 
 var _ history.Sink = (*Archive)(nil)
@@ -191,7 +192,7 @@ func (a *Archive) Keep(r history.Record) {
 	}
 }
 
-// limit returns the newest maxPending records, and notes a gap for the others.
+// limit returns the newest maxPending records, and records a gap for the records that it drops.
 func (a *Archive) limit(records []history.Record) []history.Record {
 	extra := max(0, len(records)-maxPending)
 	if extra > 0 {
@@ -201,7 +202,7 @@ func (a *Archive) limit(records []history.Record) []history.Record {
 	return records[extra:]
 }
 
-// Evicted writes the pending records soon if a crash would lose this one.
+// Evicted requests an early write if the evicted record is still pending, because a crash would now lose the record.
 func (a *Archive) Evicted(r history.Record) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -253,7 +254,7 @@ func (a *Archive) flush() error {
 
 func byTime(a, b history.Record) int { return a.Time().Compare(b.Time()) }
 
-// lacking returns those of the records that the file should have and lacks, oldest first.
+// lacking returns the given records that belong in the file but are missing from it, oldest first.
 func (a *Archive) lacking(records []history.Record) []history.Record {
 	known := make([]bool, len(records))
 	_ = a.file.view(func(t *txn) error { // after an error, the write fails too
@@ -294,15 +295,16 @@ func (a *Archive) store(records []history.Record) (added int, err error) {
 	return added, err
 }
 
-// read runs a read transaction that sees all records that could be written.
+// read tries to write the pending records, and then runs a read transaction.
 func (a *Archive) read(do func(*txn) error) error {
 	if a.trouble() == nil {
-		_ = a.flush() // Coverage reports the records that are left
+		_ = a.flush() // Coverage reports unwritten records as a gap.
 	}
 	return a.file.view(do)
 }
 
-// trouble returns why records cannot be written now, or nil. The history is on the same disk, and notices first if that hangs.
+// trouble returns why records cannot be written now, or nil. The history is on the same disk, and is the first to
+// notice if the disk hangs.
 func (a *Archive) trouble() error {
 	if a.stalled() {
 		return history.ErrStalled
@@ -331,7 +333,7 @@ func (a *Archive) HasRoom() bool {
 	return !a.keeper.outputFull.Load() && diskOf(a.keeper.cfg.Dir).spare() >= 0
 }
 
-// Usage is the state of the data directory. Sizes are in bytes, and 0 without one.
+// Usage is the state of the data directory. Sizes are in bytes, and are 0 if there is no data directory.
 type Usage struct {
 	Used, Limit int64 // by records and output
 	Free        int64 // on the file system

@@ -11,13 +11,14 @@ import (
 // confinedTurn is how long one page of a confined worker's log may take. The other nodes wait meanwhile.
 const confinedTurn = 15 * time.Second
 
-// After a failure, a worker gets another turn after confinedPause, in which its quota refills. It may be gone for good.
+// A failed request to a worker is retried after confinedPause, which lets the worker's quota refill. The number of
+// attempts is limited, because the worker may have left permanently.
 const (
 	confinedPause = 2 * time.Minute
 	confinedTries = 30
 )
 
-// CatchUpConfined is CatchUp for a confined worker. Its archive says nothing about the coverage of this one.
+// CatchUpConfined is CatchUp for a confined worker. The worker's archive does not affect this node's coverage.
 func (a *Archive) CatchUpConfined(node string) {
 	p := &a.puller
 	p.mu.Lock()
@@ -28,7 +29,7 @@ func (a *Archive) CatchUpConfined(node string) {
 	}
 }
 
-// pullNextConfined gives one confined worker its turn. None can keep the puller for itself.
+// pullNextConfined copies one page from the next confined worker, so that no worker can monopolize the puller.
 func (p *puller) pullNextConfined() {
 	p.mu.Lock()
 	if len(p.confined) == 0 {
@@ -53,7 +54,7 @@ func (p *puller) pullNextConfined() {
 	default:
 		p.cfg.Logger.Warn("cannot copy the older records of a confined worker", "node", node, "error", err)
 	}
-	p.pause(time.Since(start), nil) // at most half of a core
+	p.pause(time.Since(start), nil) // Use at most half of a CPU core.
 	notify.Send(p.wake)
 }
 

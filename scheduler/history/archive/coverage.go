@@ -14,7 +14,7 @@ import (
 // Coverage says for which times the archive has all records.
 type Coverage struct {
 	Began      time.Time            // records of any job may be missing up to this time
-	Pruned     map[string]time.Time // the same for single jobs
+	Pruned     map[string]time.Time // like Began, for individual jobs
 	Gaps       []history.Gap        // later periods with missing records, oldest first
 	CatchingUp bool                 // records of other nodes are still being copied
 }
@@ -22,12 +22,12 @@ type Coverage struct {
 // Since returns the time after which the records of a job are complete, apart from the gaps.
 func (c Coverage) Since(job string) time.Time { return timing.Later(c.Began, c.Pruned[job]) }
 
-// mark says up to when the records of a job are incomplete.
+// mark holds the times up to which the records of a job are incomplete.
 type mark struct {
-	// Pruned is the time of the newest record that was removed, for successes and for the rest. Such records are
-	// not fetched again.
+	// Pruned is the time of the newest removed record, for classSuccess and classOther. Records up to that time are not
+	// fetched again.
 	Pruned [2]time.Time `json:"pruned"`
-	// Absent is the same for the node or the snapshot from which older records were copied.
+	// Absent is the time up to which records were missing in the peer or snapshot from which older records were copied.
 	Absent time.Time `json:"absent,omitzero"`
 }
 
@@ -40,7 +40,7 @@ func (t *txn) mark(job string) (m mark) {
 	return m
 }
 
-// markAbsent raises mark.Absent of a job that another node or a snapshot has named.
+// markAbsent advances mark.Absent of a job. It ignores invalid names, which may come from another node or a snapshot.
 func (t *txn) markAbsent(job string, at time.Time) {
 	if m := t.mark(job); job != "" && len(job) <= 4*history.MaxName {
 		m.Absent = timing.Later(m.Absent, at)
@@ -48,7 +48,7 @@ func (t *txn) markAbsent(job string, at time.Time) {
 	}
 }
 
-// pruned reports whether records like this one were removed up to its time. oldest is from Archive.oldest.
+// pruned reports whether a series was pruned up to a position. oldest is the result of Archive.oldest.
 func (t *txn) pruned(s series, p position, oldest time.Time) bool {
 	if class := s.class(); class != classNoJob {
 		oldest = timing.Later(oldest, t.mark(s.Job).Pruned[class])
@@ -98,8 +98,8 @@ func (a *Archive) Coverage() (c Coverage, err error) {
 	return c, err
 }
 
-// inherit extends the coverage into the past, after all records of another archive were added. That archive's
-// coverage c was true at the time until.
+// inherit extends the coverage into the past, after all records of another archive were added. c is the coverage of the
+// other archive, and until is the time at which c was determined.
 func (a *Archive) inherit(c Coverage, until time.Time) error {
 	return a.file.update(func(t *txn) error {
 		began := t.time(keyBegan)
@@ -121,14 +121,14 @@ func (a *Archive) inherit(c Coverage, until time.Time) error {
 	})
 }
 
-// maxGaps bounds the list of gaps. Beyond it, the two oldest become one.
+// maxGaps limits the list of gaps. When the limit is exceeded, the two oldest gaps are merged.
 const maxGaps = 200
 
 // gaps are the periods with missing records. They are kept in memory, because they change while the history is locked.
 type gaps struct {
 	mu      sync.Mutex
 	list    []history.Gap // oldest first
-	began   time.Time     // of this archive itself
+	began   time.Time     // when the coverage of this archive began
 	unsaved bool
 }
 
@@ -176,7 +176,8 @@ func (g *gaps) after(at time.Time) []history.Gap {
 	return slices.DeleteFunc(slices.Clone(g.list), func(gap history.Gap) bool { return !gap.To.After(at) })
 }
 
-// load reads what the previous agent has left. The gaps in memory stay, because the file may open late.
+// load reads the stored gaps and times. It keeps the gaps that are already in memory, because the file may be opened
+// long after the start.
 func (a *Archive) load(t *txn) error {
 	var stored []history.Gap
 	t.getJSON(bucketMeta, keyGaps, &stored)

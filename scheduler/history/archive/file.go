@@ -22,10 +22,10 @@ import (
 type file struct {
 	path string
 	now  func() time.Time
-	used atomic.Bool // since release
+	used atomic.Bool // whether a transaction has run since the last call of release
 
 	writing sync.Mutex
-	changed map[place]bool // while shrink copies; guarded by writing
+	changed map[place]bool // the keys written while shrink copies the file; guarded by writing
 
 	swap sync.RWMutex // locked to replace db
 	db   *boltfile.File
@@ -37,7 +37,8 @@ type place struct {
 	key    string
 }
 
-// openFile opens or creates the file, and calls load in its first transaction. A new file gets all records since began.
+// openFile opens or creates the file, and calls load in its first transaction. The coverage of a new file starts at
+// began.
 func openFile(path string, began time.Time, now func() time.Time, load func(*txn) error) (*file, error) {
 	_ = os.Remove(path + ".shrunk") // from a crash
 	db, err := boltfile.OpenOrCreate(path, time.Second)
@@ -54,7 +55,7 @@ func openFile(path string, began time.Time, now func() time.Time, load func(*txn
 		case string(found) != format:
 			return fmt.Errorf("format %q is not supported by this version, which writes %q", found, format)
 		}
-		// Peers know the numbers, so a file that was restored from a copy must not use them again.
+		// Peers remember the record numbers, so a file that was restored from a backup must not reuse any number.
 		log := t.bucket(bucketLog)
 		sequence := max(log.Sequence(), nanos(now())/1000)
 		return cmp.Or(log.SetSequence(sequence), load(t))
@@ -119,8 +120,8 @@ func (f *file) release() {
 	}
 }
 
-// shrink replaces the file by a copy without free pages. It copies in steps, between which others read and write.
-// At the end it stops them, and copies what they have changed.
+// shrink replaces the file with a copy that has no free pages. It copies in steps, so that other transactions can run
+// meanwhile. At the end, it blocks new transactions and copies the keys that have changed.
 func (f *file) shrink(ctx context.Context) error {
 	f.writing.Lock()
 	f.changed = make(map[place]bool)
@@ -138,7 +139,7 @@ func (f *file) shrink(ctx context.Context) error {
 				}
 			}
 		}
-		if err := to.Sync(); err != nil { // most of it, before the others must wait
+		if err := to.Sync(); err != nil { // Sync most of the data before other transactions are blocked.
 			return err
 		}
 		stop()
@@ -152,7 +153,7 @@ func (f *file) shrink(ctx context.Context) error {
 	return err
 }
 
-// copy calls do with a read transaction of the file, and a write transaction of another one.
+// copy calls do with a read transaction of this file, and a write transaction of the target database.
 func (f *file) copy(to *bolt.DB, do func(old, next *txn)) error {
 	return f.db.View(func(from *bolt.Tx) error {
 		return to.Update(func(tx *bolt.Tx) error {
@@ -163,7 +164,7 @@ func (f *file) copy(to *bolt.DB, do func(old, next *txn)) error {
 	})
 }
 
-// copyStep copies the next keys of a bucket, and returns where to go on; nil at the end.
+// copyStep copies the next keys of a bucket. It returns the key at which to continue, or nil at the end.
 func copyStep(old, next *txn, b bucket, from []byte) []byte {
 	n := 0
 	for key, value := range old.from(b, nil, from) {
@@ -189,7 +190,7 @@ func (f *file) copyChanged(old, next *txn) {
 	}
 }
 
-// close notes the time for the next agent, and closes the file.
+// close updates keyAlive for the next agent, and closes the file.
 func (f *file) close() error {
 	_ = f.update(func(*txn) error { return nil })
 	f.swap.Lock()

@@ -11,19 +11,20 @@ import (
 	"github.com/yacron2/yacron2/internal/diskspace"
 )
 
-// Limits bound the archive and the stored output. The runs and missed firings that the history retains stay regardless.
+// Limits bound the archive and the stored output. Runs and missed firings are never pruned while the recent history
+// still contains them.
 type Limits struct {
 	MaxAge time.Duration // above 0
 	// MaxSize is in bytes, and includes the file of the history. 0 is the smaller of 1 GiB and a tenth of the file system.
 	MaxSize int64
 }
 
-// Shares of the space that the history leaves, in percent. The distance between them makes pruning rare, and lets
-// new records reuse the pages of pruned ones.
+// These thresholds are percentages of the space that remains after the history's file. The distance between them makes
+// pruning rare, and lets new records reuse the pages of pruned records.
 const (
-	pruneAbove  = 85 // pages with records
+	pruneAbove  = 85 // applies to the pages that contain records
 	pruneTo     = 75
-	shrinkAbove = 90 // the file; the rest is left for output
+	shrinkAbove = 90 // applies to the whole file; the rest is reserved for output
 )
 
 const (
@@ -33,7 +34,7 @@ const (
 	retryAfter   = time.Minute
 )
 
-// keeper applies the limits.
+// keeper enforces the age and size limits in the background.
 type keeper struct {
 	*Archive
 	limits  atomic.Pointer[Limits] // nil: none yet
@@ -44,10 +45,10 @@ type keeper struct {
 	diskFull, outputFull atomic.Bool
 	usage                atomic.Pointer[Usage]
 
-	// The rest belongs to run.
+	// Only the goroutine of run uses the remaining fields.
 	applied Limits
 	expired time.Time // when the age was last checked
-	floor   int64     // the bytes that stayed when everything possible was pruned; 0: that was not necessary
+	floor   int64     // the bytes in use after pruning failed to reach its goal; otherwise 0
 }
 
 func (k *keeper) run() {
@@ -86,7 +87,7 @@ func (k *keeper) ageLimit() time.Time {
 	return time.Time{}
 }
 
-// check removes what is too old or too much.
+// check removes the records and the output that exceed the age or size limit.
 func (k *keeper) check() error {
 	l := k.limits.Load()
 	now := k.cfg.Now()
@@ -119,7 +120,7 @@ func (k *keeper) check() error {
 	}
 	k.usage.Store(&Usage{Used: recent + size + output, Limit: limit, Free: d.free, DiskFull: k.diskFull.Load()})
 	room := roomWithin(limit, recent)
-	// Output goes first, which also makes room for the copy that shrinks the file.
+	// Output is removed first, which also makes room for the copy that shrinks the file.
 	err := k.limitOutput(output, max(room-size, room*(100-shrinkAbove)/100), expire)
 	if k.hasFile() {
 		err = errors.Join(err, k.limitRecords(room, expire))
@@ -135,7 +136,7 @@ func (k *keeper) limitRecords(room int64, expire bool) error {
 		}
 	}
 	used, size := k.file.usage()
-	if k.diskFull.Load() { // the rest of the disk is for the states of the jobs
+	if k.diskFull.Load() { // The remaining space is needed for the states of the jobs.
 		room = min(room, max(size, 4<<20)*100/shrinkAbove)
 	}
 	if used > max(room/100*pruneAbove, k.floor+k.floor/10) {
@@ -184,5 +185,5 @@ func diskOf(dir string) disk {
 	return disk{size: space.Size, free: space.Free}
 }
 
-// spare returns the free bytes above a reserve; below 0 the disk is nearly full.
+// spare returns the free bytes beyond a reserve. A negative result means that the disk is nearly full.
 func (d disk) spare() int64 { return d.free - min(d.size/20, 256<<20) }

@@ -8,8 +8,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// A record can be much later than its firing. The queries in this file find the later records about a period, without
-// reading everything up to the present. Their error may be ErrNoFile.
+// A record can be dated much later than its firing. The queries in this file find such records for a period without
+// reading everything up to the present. They may return ErrNoFile.
 
 // LateRuns returns the runs whose firing is in a period, but whose history.Record.Time is not: retries and backfills,
 // for example. to is exclusive.
@@ -43,8 +43,8 @@ func (a *Archive) LateRuns(from, to time.Time) (runs []history.Record, err error
 	return runs, err
 }
 
-// Following returns the first records from q.To on that the rest of the query selects. For each job, node, status and
-// trigger, it reads up to and including the first record for which isLast holds.
+// Following returns the first records at or after q.To that match the other fields of the query. For each job, node,
+// status and trigger, it reads up to and including the first record for which isLast returns true.
 func (a *Archive) Following(q Query, isLast func(history.Record) bool) (records []history.Record, err error) {
 	if !a.hasFile() {
 		return nil, ErrNoFile

@@ -23,20 +23,20 @@ const (
 	bucketMeta   bucket = iota
 	bucketLog           // number → record, see pack
 	bucketSeries        // series.key → series ID
-	bucketIndex         // series ID, position → entry. Each record is in the series of its job, and in that of all jobs
+	bucketIndex         // series ID, position → entry; each record is indexed under ofJob and under ofAll
 	bucketLinks         // finds the records of one run or firing, see linksOf
 	bucketMarks         // job → mark
 )
 
 var bucketNames = [...]string{"meta", "log", "series", "index", "links", "marks"}
 
-// fillPercent is how full a page is after a split. Only the log never gets keys between the existing ones.
+// fillPercent is how full a page of each bucket is after a split. The log is append-only, so its pages can be full.
 var fillPercent = [len(bucketNames)]float64{0.5, 1, 0.6, 0.65, 0.7, 0.6}
 
 // The keys in bucketMeta.
 var (
 	keyFormat = []byte("format")
-	keyID     = []byte("id")     // names the numbers of bucketLog
+	keyID     = []byte("id")     // identifies this archive, and thus the numbering of bucketLog
 	keyBegan  = []byte("began")  // since when records were kept, here or by a node whose records were copied
 	keyPruned = []byte("pruned") // up to when the records of all jobs were pruned
 	keyAlive  = []byte("alive")  // the last write
@@ -44,7 +44,7 @@ var (
 	keyPeer   = []byte("peer ") // followed by a node name: how far its log was read
 )
 
-// series are the records that agree in everything by which a query can select, apart from the time.
+// series identifies a group of records that are equal in all fields that a query can filter by, except the time.
 type series struct {
 	Job     string `json:"job,omitempty"`
 	Kind    string `json:"kind,omitempty"` // of notes
@@ -63,7 +63,7 @@ func seriesOf(r history.Record) series {
 	return s
 }
 
-// The first byte of a key in bucketSeries.
+// The first byte of a key in bucketSeries says whether the series contains the records of one job or of all jobs.
 const ofJob, ofAll = "j", "a"
 
 func (s series) key(scope string) []byte { return s.appendKey(make([]byte, 0, 64), scope) }
@@ -90,7 +90,8 @@ func parseSeries(key []byte) (s series) {
 // seriesID is the short name of a series in bucketIndex.
 type seriesID [4]byte
 
-// position orders records by their time, followed by a hash that tells records apart. It is the same on all nodes.
+// position is the sort key of a record: its time, followed by a hash that distinguishes records with the same time. A
+// record has the same position on all nodes.
 type position [16]byte
 
 func positionOf(r history.Record) position {
@@ -111,7 +112,7 @@ func positionOf(r history.Record) position {
 	return p
 }
 
-// startOf returns the lowest position with a time.
+// startOf returns the lowest position at the given time.
 func startOf(at time.Time) (p position) {
 	binary.BigEndian.PutUint64(p[:], nanos(at))
 	return p
@@ -124,8 +125,8 @@ func (p position) time() time.Time {
 // nanos returns the nanoseconds since 1970, limited to the years up to 2262.
 func nanos(at time.Time) uint64 { return uint64(max(0, at.Sub(time.Unix(0, 0)))) }
 
-// entry is a value in bucketIndex: the number of the record, the ID of its job's series, and its amount. That of a
-// restored record has one more byte, which earlier versions ignore.
+// entry is a value in bucketIndex: the number of the record, the ID of its job's series, and its amount (see amountOf).
+// The entry of a restored record has one more byte, which earlier versions ignore.
 type entry []byte
 
 func (e entry) number() []byte   { return e[:8] }
@@ -141,8 +142,8 @@ func (e entry) isRestored() bool {
 	return len(e) > 12+size
 }
 
-// amountOf returns what the index must know of a record: the microseconds of a run or -1 if they are unknown, the
-// number of missed firings, or 1 for a standing note.
+// amountOf returns the number that the index stores for a record. For a run, this is the duration in microseconds, or
+// -1 if the duration is unknown. For missed firings it is their count, and for a standing note it is 1.
 func amountOf(r history.Record) int64 {
 	switch {
 	case r.Run != nil:
@@ -158,8 +159,8 @@ func amountOf(r history.Record) int64 {
 	return 0
 }
 
-// phrases are stored as one byte each, which halves a record. JSON has no control characters of its own. The
-// position in this list is part of the format.
+// phrases are common parts of records. Each is stored as one control character, which halves the size of a record.
+// Encoded JSON never contains control characters. The order of this list is part of the file format.
 var phrases = []string{
 	`{"run":{"id":"`, `","job":"`, `","firing":"20`, `","trigger":"schedule","attempt":1`, `,"node":"`,
 	`","outcome":"success","exit_code":0,"started":"20`, `","outcome":"failure","exit_code":`, `,"started":"20`,
@@ -167,7 +168,7 @@ var phrases = []string{
 	`","attempt":`, `{"missed":{"job":"`, `","at":"20`, `","code":"`, `","reason":"`, `{"note":{"id":"`, `","kind":"`,
 }
 
-// pack encodes a record, without what concerns only the agent that made it.
+// pack encodes a record with marshal, and replaces each of the phrases with its code.
 func pack(r history.Record) ([]byte, error) {
 	data, err := marshal(r)
 	packed := data[:0]
@@ -185,7 +186,7 @@ func pack(r history.Record) ([]byte, error) {
 	return packed, err
 }
 
-// marshal is pack without the phrases.
+// marshal encodes a record as JSON, without the fields that matter only to the agent that wrote the record.
 func marshal(r history.Record) ([]byte, error) {
 	if r.Run != nil {
 		run := *r.Run

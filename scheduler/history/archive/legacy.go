@@ -6,8 +6,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// addLegacyGap notes the time since the last write if a version before 0.3, which has no archive, has used the data
-// directory meanwhile.
+// addLegacyGap records a gap since the last write if a version before 0.3 has used the data directory meanwhile. Those
+// versions have no archive.
 func (a *Archive) addLegacyGap(t *txn) {
 	old, alive := a.cfg.Recent.Values.Legacy(), t.time(keyAlive)
 	if old == nil || alive.IsZero() {

@@ -51,8 +51,8 @@ func (t *txn) has(s series, p position) bool {
 	return e != nil && !e.isRestored()
 }
 
-// add stores a record, unless it is known or a better one is, and removes those that it replaces. It returns the
-// number of the record, or 0.
+// add stores a record, removes the records that it replaces, and returns its number. It returns 0 if the same record or
+// a better record is already stored.
 func (t *txn) add(r history.Record) (number uint64) {
 	s := seriesOf(r)
 	p := positionOf(r)
@@ -122,7 +122,7 @@ func (t *txn) related(r history.Record, links [][]byte) (found []stored) {
 		firing = r.Run.Firing
 	}
 	for key, value := range t.from(bucketLinks, firingLink(r.Job(), firing), nil) {
-		if r.Run == nil || r.Run.Inferred || value[0] == linkInferred { // other runs are the same only by their IDs
+		if r.Run == nil || r.Run.Inferred || value[0] == linkInferred { // Runs that are not inferred match only by ID.
 			add(key)
 		}
 	}
@@ -137,7 +137,8 @@ func (t *txn) related(r history.Record, links [][]byte) (found []stored) {
 // The values in bucketLinks.
 const linkPlain, linkInferred = 0, 1
 
-// linksOf returns the keys of a record in bucketLinks, each without the number that follows. That of its ID is first.
+// linksOf returns the keys of a record in bucketLinks, without the record number that ends each key. If the record has
+// an ID, the link for the ID comes first.
 func linksOf(r history.Record) [][]byte {
 	switch {
 	case r.Note != nil:
@@ -153,7 +154,7 @@ func linksOf(r history.Record) [][]byte {
 // linkSize is the usual length of a key in bucketLinks.
 const linkSize = 24
 
-// idLink begins with the time that IDs begin with, so that new links share their pages.
+// idLink returns the link for an ID. The link starts with the timestamp in the ID, so that new links share pages.
 func idLink(job, id string) []byte {
 	return appendHash(fmt.Appendf(make([]byte, 0, linkSize), "i%-9.9s", id), job+id)
 }

@@ -77,7 +77,8 @@ func (t *txn) trustedNodes() (nodes map[string]bool, newest time.Time) {
 	return nodes, newest
 }
 
-// redate replaces records with copies that have the present date. It skips those that the history would store again.
+// redate replaces records with copies that have the present date. It skips the records that the recent history
+// contains, because they would be archived again.
 func (k *keeper) redate(numbers [][]byte, present time.Time) error {
 	retained := k.retained()
 	notes := make(map[series]int)

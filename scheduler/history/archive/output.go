@@ -11,18 +11,18 @@ type Output struct {
 	Job, Run string
 	At       time.Time
 	Size     int64 // bytes on disk
-	Failed   bool  // the run did not succeed, or that is unknown
+	Failed   bool  // the run did not succeed, or its outcome is unknown
 }
 
 // Outputs are the files with the output of this node's runs.
 type Outputs interface {
-	// Size returns the bytes of all files, also of runs in progress. It is called every few seconds.
+	// Size returns the total size of all files in bytes, including runs in progress. It is called every few seconds.
 	Size() int64
 	List() ([]Output, error)
 	Remove(Output) error
 	// Expire removes what was printed before a time from the files that also have newer output.
 	Expire(before time.Time) error
-	// Shrink removes about so many bytes of the output of runs in progress.
+	// Shrink removes about excess bytes from the output of runs in progress.
 	Shrink(excess int64) error
 }
 
@@ -66,8 +66,8 @@ func (k *keeper) limitOutput(size, room int64, expire bool) error {
 	return err
 }
 
-// removalOrder sorts output: what is older than a time, then successes, then failures. Within each, the oldest
-// output of the job that takes the most space is first.
+// removalOrder sorts output in the order of removal: first expired output, then successes, then failures. Each class
+// begins with the oldest output of the job that takes the most space.
 func removalOrder(all []Output, oldest time.Time) []Output {
 	type group struct {
 		job    string

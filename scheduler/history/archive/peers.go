@@ -15,22 +15,23 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// maxReply is about the largest Reply, in bytes of JSON. It leaves the connection free for the election.
+// maxReply is the approximate size limit of a Reply, in bytes of JSON. Larger replies could delay the election, which
+// uses the same connection.
 const maxReply = 200 << 10
 
-// absence is the time without a comparison after which a node asks what the others have pruned meanwhile.
+// absence is how long a node can go without a comparison before it must ask what its peers have pruned meanwhile.
 const absence = time.Minute
 
 // Request is what one archive asks another. Without Want and Marks, it asks for the list of records after Cursor.
 type Request struct {
 	Cursor cursor   `json:"cursor,omitzero"`
 	Want   []uint64 `json:"want,omitempty"`  // asks for the records with these numbers
-	Marks  *string  `json:"marks,omitempty"` // asks for the coverage, with the jobs after this one
+	Marks  *string  `json:"marks,omitempty"` // asks for the coverage of the jobs whose names sort after this name
 }
 
 // cursor is a place in the log of an archive.
 type cursor struct {
-	Archive string `json:"archive"` // its ID
+	Archive string `json:"archive"` // the ID of the archive
 	After   uint64 `json:"after"`
 }
 
@@ -38,7 +39,7 @@ type cursor struct {
 type Reply struct {
 	Cursor cursor    `json:"cursor,omitzero"` // after the last of Offers or Records
 	Began  time.Time `json:"began,omitzero"`  // see Coverage
-	More   bool      `json:"more,omitempty"`  // the answer was too long
+	More   bool      `json:"more,omitempty"`  // the reply was truncated, so another request is needed
 
 	Offers  []offerList          `json:"offered,omitempty"`
 	Records []history.Record     `json:"records,omitempty"`
@@ -46,7 +47,7 @@ type Reply struct {
 	Gaps    []history.Gap        `json:"gaps,omitempty"`
 }
 
-// offer has what a node needs to tell whether it wants a record.
+// offer summarizes a record, so that a node can decide whether to request it.
 type offer struct {
 	series
 	number   uint64
@@ -58,7 +59,7 @@ func offerOf(number uint64, r history.Record) offer {
 	return offer{seriesOf(r), number, positionOf(r), r.Note != nil && r.Note.Standing}
 }
 
-// offerList has the offers of one series. Each node receives an offer of each record from each peer, so they are packed.
+// offerList contains the offers of one series. Offers are packed, because each peer offers each record to each node.
 type offerList struct {
 	series
 	Standing bool   `json:"standing,omitempty"`
@@ -67,7 +68,8 @@ type offerList struct {
 
 const (
 	packedSize = len(position{}) + 8
-	// offerCost is the share of an offer in maxReply. It exceeds its size, to keep Request.Want and transactions short.
+	// offerCost is how many bytes an offer counts towards maxReply. The cost exceeds the real size, which keeps
+	// Request.Want and the transactions short.
 	offerCost = 100
 )
 
@@ -144,7 +146,7 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 }
 
 func sizeOf(value any) int {
-	data, _ := json.Marshal(value) // it was JSON before
+	data, _ := json.Marshal(value) // The value was decoded from JSON, so it can be encoded.
 	return len(data)
 }
 
@@ -154,20 +156,20 @@ type puller struct {
 	wake   chan struct{}
 	behind atomic.Bool // see Coverage.CatchingUp
 
-	// synced is when this node last had all records of another one, or was last running. What a node has pruned
-	// after that may never have arrived here. Both fields belong to run.
+	// synced is when this node last had all records of a peer, or was last running. Later records that a peer has
+	// pruned may never have arrived here. Only the goroutine of run uses synced and drained.
 	synced  time.Time
 	drained bool // this process has read a log to its end
 
-	failures map[string]int // in a row, by confined worker; it belongs to run
+	failures map[string]int // consecutive failures of each confined worker; used only by run
 
 	mu       sync.Mutex // guards what follows
-	queue    []string   // of nodes
-	confined []string   // the same for CatchUpConfined
+	queue    []string   // the nodes passed to CatchUp
+	confined []string   // the nodes passed to CatchUpConfined
 	asked    bool       // CatchUp was called before
 }
 
-// CatchUp copies the records that a node has and this one lacks, in the background.
+// CatchUp copies missing records from another node in the background.
 func (a *Archive) CatchUp(node string) {
 	p := &a.puller
 	p.mu.Lock()
@@ -240,7 +242,7 @@ func (p *puller) pull(node string) error {
 				p.drained = true
 			}
 			return err
-		case !p.pause(time.Since(start), nil): // at most half of a core
+		case !p.pause(time.Since(start), nil): // Use at most half of a CPU core.
 			return p.ctx.Err()
 		}
 	}
@@ -253,7 +255,7 @@ func (p *puller) fetch(ctx context.Context, node string, offers []offerList) err
 		return nil
 	}
 	var unwritten map[position]bool
-	if p.trouble() == nil { // otherwise they may be dropped
+	if p.trouble() == nil { // While writes fail, the pending records may be dropped.
 		unwritten = p.unwritten()
 	}
 	var want []uint64
@@ -293,7 +295,7 @@ func (p *puller) fetch(ctx context.Context, node string, offers []offerList) err
 	return err
 }
 
-// pullCoverage adopts the coverage of a node for the times in which this one did not receive the records.
+// pullCoverage adopts a peer's coverage for the periods in which this node did not receive records.
 func (p *puller) pullCoverage(node string) error {
 	c := Coverage{Pruned: make(map[string]time.Time)}
 	for after := ""; ; {
@@ -310,7 +312,7 @@ func (p *puller) pullCoverage(node string) error {
 	}
 }
 
-// missedMarks adopts the marks that another node has set for records from after synced.
+// missedMarks marks a job's records as incomplete if a peer has pruned records that are newer than p.synced.
 func (p *puller) missedMarks(pruned map[string]time.Time) error {
 	return p.file.update(func(t *txn) error {
 		for job, at := range pruned {

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// Each write changes a page of the index for each job that has run, so rare writes save most of the bytes. Until
-// then the history has the pending records, or it calls Evicted.
+// Each write changes an index page for each job that has run, so writing rarely saves most of the disk traffic. Pending
+// records are safe in the history, which calls Evicted when it drops a record.
 const (
 	// writeEvery is how long records are pending at most.
 	writeEvery = 5 * time.Minute
-	// writeSoon replaces it if many are pending, if a gap has changed, and after a failed write.
+	// writeSoon is the interval if many records are pending, if a gap has changed, or after a failed write.
 	writeSoon = 10 * time.Second
 	// writeGap is the least time between two writes in the background.
 	writeGap = 100 * time.Millisecond
@@ -32,12 +32,13 @@ func (a *Archive) writeInBackground() {
 	}
 }
 
-// mustWrite reports whether what is pending cannot wait for writeEvery.
+// mustWrite reports whether the pending changes must be written sooner than writeEvery.
 func (a *Archive) mustWrite() bool {
 	if a.outdated.Load() || a.failure.Load() != nil || a.gaps.isUnsaved() {
 		return true
 	}
-	// A crash between the eviction of a record and its write would lose it, so the write comes well before.
+	// A crash would lose a record that is evicted but not yet written, so records are written well before their
+	// eviction.
 	maxPerJob := a.cfg.Recent.AssuredPerJob() / 2
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -54,7 +55,7 @@ func (a *Archive) mustWrite() bool {
 	return false
 }
 
-// readForPeer is read without the records that can stay pending. Other nodes get those from the history.
+// readForPeer is like read, but flushes only if mustWrite is true. Peers get the pending records from the history.
 func (a *Archive) readForPeer(do func(*txn) error) error {
 	if a.mustWrite() {
 		return a.read(do)
@@ -62,7 +63,7 @@ func (a *Archive) readForPeer(do func(*txn) error) error {
 	return a.file.view(do)
 }
 
-// unwritten returns the positions of the records that are on their way to the file.
+// unwritten returns the positions of the records that are pending or being written.
 func (a *Archive) unwritten() map[position]bool {
 	a.mu.Lock()
 	records := slices.Concat(a.writing, a.pending)
@@ -85,14 +86,14 @@ func (a *Archive) cursorOf(t *txn, node string) cursor {
 	return at
 }
 
-// setCursor notes that the records of a node's log up to a place are stored or pending.
+// setCursor records that all entries of a node's log up to the cursor are stored or pending.
 func (a *Archive) setCursor(node string, at cursor) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.cursors[node] = at
 }
 
-// flushWithCursors is flush, and then stores the cursors. None of them may get ahead of the records in the file.
+// flushWithCursors calls flush and then stores the cursors, so that no stored cursor is ahead of the stored records.
 func (a *Archive) flushWithCursors() error {
 	a.mu.Lock()
 	cursors := maps.Clone(a.cursors)

@@ -16,8 +16,8 @@ import (
 // The classes of records, in the order in which they are pruned.
 const (
 	classSuccess = iota
-	classOther   // of a job
-	classNoJob   // notes
+	classOther   // all other records of a job
+	classNoJob   // notes without a job
 	classes
 )
 
@@ -56,7 +56,7 @@ func (k *keeper) retained() map[position]bool {
 	return set
 }
 
-// prune removes the records that choose selects, after note has stored the marks for them.
+// prune removes the records that choose selects. It calls note in the first write transaction, to store the marks.
 func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
 	p := pruning{groups: make(map[group]selection), retained: sync.OnceValue(k.retained)}
 	err := k.read(func(t *txn) error {
@@ -75,12 +75,12 @@ func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
 	if err != nil || len(p.numbers) == 0 {
 		return err
 	}
-	slices.Sort(p.numbers) // neighbours share their pages
+	slices.Sort(p.numbers) // Adjacent records share pages.
 	damaged := make(map[uint64]bool)
 	for numbers := range slices.Chunk(p.numbers, 2*chunk) {
 		err := k.file.update(func(t *txn) error {
 			note(t)
-			note = func(*txn) {} // the first transaction has the marks
+			note = func(*txn) {} // The marks are stored only once.
 			for _, n := range numbers {
 				number := encodeNumber(n)
 				if t.get(bucketLog, number) == nil {
@@ -145,7 +145,8 @@ func (k *keeper) pruneOld() error {
 	}, func(t *txn) { t.setTime(keyPruned, timing.Later(t.time(keyPruned), limit)) })
 }
 
-// forgetFuture resets the times that a clock which was ahead has left. No records would be fetched before them.
+// forgetFuture resets stored times that are in the future because the clock was ahead. Otherwise no records before
+// those times would be fetched.
 func (k *keeper) forgetFuture() error {
 	return k.file.update(func(t *txn) error {
 		for _, key := range [][]byte{keyBegan, keyPruned} {
@@ -155,8 +156,8 @@ func (k *keeper) forgetFuture() error {
 	})
 }
 
-// pruneShare removes a share of all records, from 0 to 1: one class after the other, and within a class the oldest
-// records of the jobs that have the most. It reports whether there were enough that may be removed.
+// pruneShare removes a fraction of all records, from 0 to 1. It prunes one class after the other, starting with the
+// oldest records of the jobs that have the most records. It reports whether enough records could be removed.
 func (k *keeper) pruneShare(share float64) (enough bool, err error) {
 	limits := make(map[group]time.Time)
 	err = k.prune(func(p *pruning) {
@@ -196,7 +197,7 @@ func (k *keeper) pruneShare(share float64) (enough bool, err error) {
 	return enough, err
 }
 
-// level returns the highest number of records that each group can keep, so that at least excess are removed in all.
+// level returns the highest number of records that each group can keep if at least excess records must be removed.
 func level(counts map[group]int, excess int) int {
 	if excess <= 0 {
 		return math.MaxInt
@@ -220,7 +221,7 @@ func nth(times iter.Seq[time.Time], n int) (at time.Time) {
 	return at
 }
 
-// dropUnused removes the series without records, and the marks that the one of all jobs has passed.
+// dropUnused removes empty series, and the marks that keyPruned has made redundant.
 func dropUnused(t *txn) error {
 	var empty [][]byte
 	index := t.bucket(bucketIndex).Cursor()

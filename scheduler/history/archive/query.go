@@ -16,25 +16,25 @@ import (
 // ErrCursor means that a cursor was not returned by Page.
 var ErrCursor = errors.New("invalid cursor")
 
-// Query selects records. A field with its zero value selects all.
+// Query selects records. A field with its zero value does not restrict the selection.
 type Query struct {
 	Job     string                // a pattern, see history.Match
 	Allow   func(job string) bool // narrows Job
 	Node    string
 	Status  []string  // see history.Record.Status
-	Trigger []string  // missed firings have none
+	Trigger []string  // missed firings have no trigger
 	Kind    string    // "" selects runs and missed firings, otherwise the notes of this kind
 	From    time.Time // the earliest history.Record.Time
 	To      time.Time // exclusive
 
-	// Shared reports whether a name is that of a shared job. Unless Node is set, Totals, Timeline and Summary do not
-	// count the jobs of single hosts under such a name.
+	// Shared reports whether a name belongs to a shared job. Unless Node is set, Totals, Timeline and Summary ignore a
+	// host's own job that has the name of a shared job.
 	Shared func(job string) bool
 	// OnOmitted is called for each record that is not counted because of Shared. It may be nil.
 	OnOmitted func(job string)
 }
 
-// counts applies Shared to a run or a missed firing.
+// counts reports whether a run or a missed firing is counted; see Shared. If not, it calls OnOmitted.
 func (q *Query) counts(r history.Record) bool {
 	if !isOfHostJob(r) || q.Node != "" {
 		return true
@@ -74,7 +74,7 @@ func (q *Query) selectsKind(s series) bool {
 	return len(q.Trigger) == 0 || slices.Contains(q.Trigger, s.Trigger)
 }
 
-// end returns the position below which the records of the query are.
+// end returns the exclusive upper bound of the positions that the query selects.
 func (q *Query) end() position {
 	if q.To.IsZero() {
 		return position{0xff}
@@ -82,8 +82,8 @@ func (q *Query) end() position {
 	return startOf(q.To)
 }
 
-// Page returns up to limit records, newest first; limit is at least 1. cursor is "" for the first page, and then
-// the value of next, which is "" after the last page.
+// Page returns up to limit records, newest first. limit must be at least 1. Pass "" as the cursor for the first page,
+// and the returned next for each following page. next is "" after the last page.
 func (a *Archive) Page(q Query, cursor string, limit int) (records []history.Record, next string, err error) {
 	below := q.end()
 	if cursor != "" {
@@ -122,7 +122,7 @@ func CursorAfter(r history.Record) string {
 	return hex.EncodeToString(p[:])
 }
 
-// All yields the records of all pages. An error ends it.
+// All yields the records of all pages, and stops after an error.
 func (a *Archive) All(q Query) iter.Seq2[history.Record, error] {
 	return func(yield func(history.Record, error) bool) {
 		limit := 5 * chunk
@@ -171,7 +171,7 @@ func (a *Archive) repeated(r history.Record) bool {
 	return r.Missed != nil && a.cfg.Recent.HasBetterMiss(r.Missed)
 }
 
-// Newest returns the newest run of a job with an outcome on this node, which has that name; nil if none is kept.
+// Newest returns this node's newest run of a job with the given outcome, or nil. node must be the name of this node.
 func (a *Archive) Newest(job, node string, outcome history.Outcome) *history.Run {
 	runs := a.cfg.Recent.Runs(job)
 	for i := range slices.Backward(runs) {
@@ -183,7 +183,7 @@ func (a *Archive) Newest(job, node string, outcome history.Outcome) *history.Run
 		return nil
 	}
 	q := Query{Job: job, Allow: func(name string) bool { return name == job }, Node: node, Status: []string{string(outcome)}}
-	if found, _, _ := a.Page(q, "", 1); len(found) > 0 { // what cannot be read is not kept
+	if found, _, _ := a.Page(q, "", 1); len(found) > 0 { // A read error counts as not found.
 		return found[0].Run
 	}
 	return nil
@@ -211,13 +211,13 @@ func (a *Archive) Run(job, id string) (run history.Run, found bool) {
 
 // Sum is the summary of the runs and missed firings in a period.
 type Sum struct {
-	Count map[string]int64 // by status; each firing counts, also if several have one record
-	// Timed is how many runs have a duration. The other fields are about these.
+	Count map[string]int64 // by status; a record of several missed firings counts once for each firing
+	// Timed is how many runs have a duration. Min, Max and Total describe those runs.
 	Timed           int64
 	Min, Max, Total time.Duration
 }
 
-// Summary divides the time from q.From on into n periods of a width above 0, and sums up each.
+// Summary summarizes n consecutive periods that start at q.From. width is the length of a period, and must be positive.
 func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 	sums := make([]Sum, n)
 	add := func(at time.Time, status string, amount int64) {

@@ -20,20 +20,21 @@ const (
 	maxAhead = 5 * time.Minute
 )
 
-// Restored counts the records of a snapshot. Those that were neither added nor left out were known.
+// Restored counts the records of a snapshot. Records that were neither added nor left out were already stored.
 type Restored struct {
-	Records     int // all of them
+	Records     int // the total
 	Added       int
 	TooOld      int // left out because of Limits.MaxAge
 	NoRoom      int // left out because of Limits.MaxSize
 	Conflicting int // left out because the archive has another record of the same event
-	Future      int // left out because their time has not come
+	Future      int // left out because they are dated in the future
 	Shortened   int // added with texts that were cut to history.MaxText
 }
 
-// Restore adds the records of a snapshot, and neither replaces nor displaces others. If they do not all have room, it
-// leaves out the oldest. It checks all of the snapshot, and then calls begin with the number of its records. Until then
-// nothing changes, as after ErrSnapshot, ErrNoFile and ErrDiskFull. After another error it can be repeated.
+// Restore adds the records of a snapshot without replacing or evicting stored records. If there is not enough room, it
+// omits the oldest records. It first validates the whole snapshot, and then calls begin with the number of records.
+// ErrSnapshot, ErrNoFile and ErrDiskFull occur before that call, and leave the archive unchanged. After any other
+// error, the restore can be repeated.
 func (a *Archive) Restore(ctx context.Context, snapshot io.Reader, begin func(records int)) (Restored, error) {
 	if !a.hasFile() {
 		return Restored{}, ErrNoFile
@@ -77,8 +78,8 @@ func (r *restorer) addAll(ctx context.Context) error {
 	return nil
 }
 
-// nextPortion returns the first entries of a list, and puts them into the order in which to store them. Those that
-// certainly fit into the free bytes go oldest first, because that fills the pages of the indexes best.
+// nextPortion returns the first entries of a list, in the order in which to store them. Entries that certainly fit into
+// the free bytes are stored oldest first, because that order fills the index pages best.
 func nextPortion(newestFirst []spooled, free int64) []spooled {
 	fitting := 0
 	for _, e := range newestFirst {
@@ -89,7 +90,7 @@ func nextPortion(newestFirst []spooled, free int64) []spooled {
 		fitting++
 	}
 	if smallest := min(chunk, len(newestFirst)); fitting < smallest {
-		return newestFirst[:smallest] // The room may end at any of these.
+		return newestFirst[:smallest] // The space may run out at any of these entries.
 	}
 	portion := newestFirst[:fitting]
 	slices.Reverse(portion)
@@ -103,7 +104,8 @@ func (r *restorer) add(entries []spooled) error {
 		if a.keeper.diskFull.Load() {
 			return errors.New("the disk has filled up")
 		}
-		// In this order, each run of the agent is either in the list or in the file.
+		// List the active runs before the flush, so that a run that ends meanwhile is either in the list or in the
+		// file.
 		running := a.cfg.Recent.ClusterStarted()
 		if err := a.flush(); err != nil {
 			return err
@@ -144,7 +146,7 @@ func (r *restorer) addWithin(t *txn, free int64, entries []spooled, running []hi
 			r.count.Conflicting++
 		case record.Time().After(newest):
 			r.count.Future++
-		case cost > free, r.count.NoRoom > 0: // An older record does not get ahead by being smaller.
+		case cost > free, r.count.NoRoom > 0: // Once a record does not fit, all older records are omitted too.
 			r.count.NoRoom++
 		case taken+cost > free:
 			return entries[i:]
@@ -175,7 +177,7 @@ func (r *restorer) free() int64 {
 	return room/100*restoreUpTo - used
 }
 
-// extendCoverage adopts the coverage of the snapshot, if that and all of its records have room.
+// extendCoverage adopts the coverage of the snapshot, if there is room for the coverage and for all of the records.
 func (r *restorer) extendCoverage(end *trailer) error {
 	for i, gap := range end.Gaps {
 		end.Gaps[i].ID = gap.ID[:min(len(gap.ID), 4*history.MaxName)]
@@ -193,7 +195,8 @@ const costPerByte = 6
 // costOf estimates the bytes that a value takes in the file.
 func costOf(value any) int64 { return costPerByte * int64(sizeOf(value)) }
 
-// withinLimits returns a record with the texts that other nodes accept, and without what only a run in progress has.
+// withinLimits shortens the texts of a record to the length that other nodes accept, and clears the fields that only a
+// run in progress needs.
 func withinLimits(r history.Record) history.Record {
 	r = r.Shortened()
 	if r.Run != nil {

@@ -6,9 +6,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// sample is what the index knows of a run or of missed firings. It costs far less to read than the record.
+// sample is the indexed data of a run or of missed firings. Reading a sample is much cheaper than reading the record.
 type sample struct {
-	// head has the same job, node and status. For the newest sample of a series, it is that sample's own record.
+	// head is the newest selected record of the sample's series, so it has the same job, node and status.
 	head   history.Record
 	at     time.Time // see history.Record.Time
 	amount int64     // see amountOf

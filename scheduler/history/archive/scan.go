@@ -11,13 +11,13 @@ import (
 
 func comparePositions(a, b position) int { return bytes.Compare(a[:], b[:]) }
 
-// manySeries is the number of series from which a query first tries those of all jobs.
+// manySeries is the number of selected series at which a query first tries to scan the combined series of all jobs.
 const manySeries = 200
 
-// selection is some series, with the status of each.
+// selection is a set of series. The values are their statuses.
 type selection map[seriesID]string
 
-// selected returns the series of jobs or of all jobs that a query selects.
+// selected returns the series that a query selects. scope is ofJob or ofAll.
 func (t *txn) selected(q *Query, scope string) selection {
 	prefix := scope
 	found := make(selection)
@@ -28,7 +28,8 @@ func (t *txn) selected(q *Query, scope string) selection {
 			prefix += "\x00"
 		}
 	}
-	// There can be 100,000 series. Those of a job are neighbours, and the rest of their keys repeats.
+	// There can be 100,000 series, so both checks are cached. The series of a job are adjacent, and the part of the key
+	// after the job name repeats across jobs.
 	var job []byte
 	var selected bool
 	kinds := make(map[string]*series) // nil: not selected
@@ -55,7 +56,7 @@ func (t *txn) selected(q *Query, scope string) selection {
 	return found
 }
 
-// hit is a record as the index has it.
+// hit is an index entry that a scan has found.
 type hit struct {
 	position position
 	status   string
@@ -73,7 +74,7 @@ func (t *txn) scan(q *Query, below position) iter.Seq[hit] {
 		return t.merged(wanted, from, below)
 	}
 	return func(yield func(hit) bool) {
-		// Skipping the records of other jobs is cheaper than a search in each series, until they are too many.
+		// Skipping the records of other jobs is cheaper than a search in each series, unless too many must be skipped.
 		budget := 10 * len(wanted)
 		for h := range t.merged(t.selected(q, ofAll), from, below) {
 			if _, ok := wanted[h.series()]; ok {
@@ -91,7 +92,7 @@ func (t *txn) scan(q *Query, below position) iter.Seq[hit] {
 	}
 }
 
-// merged yields the records of several series from one position to below another, newest first.
+// merged yields the records of several series whose positions are in [from, below), newest first.
 func (t *txn) merged(series selection, from, below position) iter.Seq[hit] {
 	return func(yield func(hit) bool) {
 		var open readers
@@ -124,7 +125,7 @@ type reader struct {
 	hit    hit
 }
 
-// take makes a key the current one, and reports whether it is within the series and the period.
+// take moves the reader to a key, and reports whether the key is within the series and the period.
 func (r *reader) take(key, value []byte) bool {
 	if key == nil || seriesID(key) != r.id {
 		return false

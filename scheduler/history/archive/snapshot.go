@@ -15,8 +15,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// A snapshot is gzip with one JSON object per line: a header, the records, and a trailer. It has only ended runs,
-// missed firings and notes.
+// A snapshot is a gzip file with one JSON object per line: a header, the records, and a trailer. It contains only ended
+// runs, missed firings and notes.
 const (
 	snapshotHeader = `{"yacron2_snapshot":1}`
 	maxLine        = 32 << 20 // bytes; the trailer has a time for each job
@@ -24,9 +24,9 @@ const (
 
 // trailer ends a snapshot.
 type trailer struct {
-	Records int                  `json:"records"` // their number
+	Records int                  `json:"records"` // the number of records
 	At      time.Time            `json:"at"`
-	Began   time.Time            `json:"began"` // this and the rest: see Coverage
+	Began   time.Time            `json:"began"` // Began, Pruned and Gaps are as in Coverage
 	Pruned  map[string]time.Time `json:"pruned,omitempty"`
 	Gaps    []history.Gap        `json:"gaps,omitempty"`
 }
@@ -37,8 +37,8 @@ var ErrSnapshot = errors.New("not a complete snapshot of yacron2")
 // ErrDiskFull means that the disk of the data directory is nearly full.
 var ErrDiskFull = errors.New("the disk of dataDir is nearly full")
 
-// Save writes a snapshot with all records that the archive has when it ends. A slow writer delays nothing else.
-// Damaged records are discarded, and the snapshot lists them as gaps.
+// Save writes a snapshot of all records, including records that arrive meanwhile. A slow writer does not block the
+// archive. Damaged records are discarded, and the snapshot lists them as gaps.
 func (a *Archive) Save(w io.Writer) error {
 	zip, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 	lines := bytes.NewBufferString(snapshotHeader + "\n")
@@ -55,7 +55,7 @@ func (a *Archive) Save(w io.Writer) error {
 		}
 	}
 	damaged := make(map[uint64]bool)
-	// A record that replaces another one gets a new number, so the log has it when it is read to its end.
+	// A replacement record gets a new number, so reading the log to its end also finds all replacements.
 	for after, more := uint64(0), a.hasFile(); more && err == nil; {
 		more = false
 		end.At = a.cfg.Now()
@@ -81,12 +81,12 @@ func (a *Archive) Save(w io.Writer) error {
 	}
 	_ = a.discard(damaged) // The snapshot is usable even if the file cannot be changed.
 	for _, r := range running {
-		end.At = timing.Earlier(end.At, r.StartedAt) // their records may be missing
+		end.At = timing.Earlier(end.At, r.StartedAt) // The snapshot may lack the records of these runs.
 	}
 	c, failed := a.Coverage()
 	end.Began, end.Pruned, end.Gaps = c.Began, c.Pruned, c.Gaps
 	if err := cmp.Or(err, failed, json.NewEncoder(lines).Encode(map[string]trailer{"end": end})); err != nil {
-		return err // without the end of the gzip stream, so that the reader notices
+		return err // The gzip stream stays unfinished, so that the reader notices the error.
 	}
 	_, err = lines.WriteTo(zip)
 	return cmp.Or(err, zip.Close())

@@ -10,13 +10,13 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// spool holds the records of a snapshot in a temporary file, so that a restore can take them in the order of their
-// times. A snapshot has them in the order of their arrival.
+// spool holds the records of a snapshot in a temporary file, so that a restore can process them in time order. The
+// snapshot itself lists them in the order of their arrival.
 type spool struct {
 	file    *os.File
 	buffer  *bufio.Writer
 	size    int64
-	limit   int64 // of size
+	limit   int64 // the maximum of size
 	entries []spooled
 }
 
@@ -36,7 +36,7 @@ func newSpool(dir string) (*spool, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = os.Remove(file.Name()) // at once, so that a crash leaves nothing; Windows refuses that
+	_ = os.Remove(file.Name()) // Unlink the file now, so that a crash leaves nothing behind. This fails on Windows.
 	return &spool{file: file, buffer: bufio.NewWriter(file), limit: diskOf(dir).spare()}, nil
 }
 
@@ -51,7 +51,7 @@ func (s *spool) add(records []history.Record) error {
 		record := withinLimits(whole)
 		data, err := json.Marshal(record)
 		if err != nil {
-			continue // The archive cannot store its time either.
+			continue // The record has an invalid time, which the archive could not store either.
 		}
 		entry := spooled{time: nanos(record.Time()), offset: s.size, length: len(data), shortened: textsDiffer(whole, record)}
 		s.size += int64(len(data))

@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Lane says when one job ran.
+// Lane is the row of one job in a timeline.
 type Lane struct {
 	Job   string
 	Spans []Span // oldest first
@@ -66,7 +66,7 @@ func (d *laneDraft) add(s sample, gap time.Duration) {
 		d.unsuccessful += span.Count
 	}
 
-	// A long run can reach several later spans.
+	// A long run can overlap several later spans.
 	later := d.spans[span.Status]
 	for len(later) > 0 {
 		next := later[len(later)-1]

@@ -12,13 +12,13 @@ import (
 type Total struct {
 	Name  string
 	Count map[string]int64 // by status, as in Sum
-	// Timed is how many runs have a duration. Median and Max are about these.
+	// Timed is how many runs have a duration. Median and Max describe those runs.
 	Timed       int
 	Median, Max time.Duration
 	Newest      *history.Run // nil if all firings were missed
 }
 
-// Totals sums up the records of a query in groups, the one with the longest median duration first. groupOf is
+// Totals summarizes the records of a query in groups, sorted by descending median duration. groupOf is
 // history.Record.Job or history.Record.Node.
 func (a *Archive) Totals(q Query, groupOf func(history.Record) string) ([]Total, error) {
 	tallies := make(map[string]*tally)

@@ -12,12 +12,12 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// txn is a transaction. It keeps the first error, which rolls it back. Keys and values that it returns are valid
-// only until it ends.
+// txn is a transaction. It remembers the first error, and is rolled back if there was an error. The keys and values
+// that it returns are valid only until the transaction ends.
 type txn struct {
 	tx      *bolt.Tx
 	buckets [len(bucketNames)]*bolt.Bucket
-	cursors [len(bucketNames)]*bolt.Cursor // that are not in use
+	cursors [len(bucketNames)]*bolt.Cursor // idle cursors, kept for reuse
 	changed map[place]bool                 // receives the keys that are written; may be nil
 	err     error
 }
@@ -39,7 +39,7 @@ func (t *txn) bucket(b bucket) *bolt.Bucket {
 	return t.buckets[b]
 }
 
-// cursor returns the cursor of a bucket. Each new one would allocate its stack again.
+// cursor returns the cached cursor of a bucket. Reusing the cursor avoids allocations.
 func (t *txn) cursor(b bucket) *bolt.Cursor {
 	if t.cursors[b] == nil {
 		t.cursors[b] = t.bucket(b).Cursor()

@@ -9,12 +9,13 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// A confined worker sends its changes to the voters like any node. But it gets only an excerpt of their records, and
-// has to ask for that. A voter tells it when to ask. The Network has checked all that such a worker sends.
+// A confined worker sends its changes to the voters like any node. However, it receives only an excerpt of the voters'
+// records, which it must request. A voter tells the worker when there is something new. The Network has already
+// validated everything that a confined worker sends.
 
 // ExcerptQuery is how a confined worker asks a voter for records.
 type ExcerptQuery struct {
-	// From has the jobs, each with the position up to which the worker has this voter's records.
+	// From maps each job to the position up to which the worker has this voter's records.
 	From map[string]uint64 `json:"from,omitempty"`
 	// Running has the runs that are in progress as far as the worker knows.
 	Running []history.Start `json:"running,omitempty"`
@@ -26,7 +27,7 @@ type excerpt struct {
 	From    map[string]uint64   `json:"from,omitempty"` // for the next query
 }
 
-// maxRunning is the size of ExcerptQuery.Running, and of the entries that end those runs, in bytes.
+// maxRunning is the size limit in bytes of ExcerptQuery.Running, and of the entries that end those runs.
 const maxRunning = 50_000
 
 // fetchExcerpt takes the place of fetch on a confined worker.
@@ -55,7 +56,7 @@ func (r *Replicator) fetchExcerpt(ctx context.Context, p *peer) error {
 func (r *Replicator) mergeExcerpt(records []history.Essential) {
 	replica := r.cfg.Store.Replica
 	for _, e := range records {
-		// States name the origin of a run, and the scheduler needs the node.
+		// Job states identify a run by its origin, so the scheduler must be able to look up the origin's node.
 		namesOwnNode := e.Run != nil && e.Run.Node != "" && !e.Run.Inferred
 		if namesOwnNode && replica.NodeOf(e.Origin) == "" {
 			replica.Merge(history.Batch{Origin: e.Origin, Node: e.Run.Node, Upto: 1})
@@ -69,7 +70,7 @@ func (r *Replicator) mergeExcerpt(records []history.Essential) {
 // serveExcerpt completes the reply to a message with an ExcerptQuery.
 func (r *Replicator) serveExcerpt(process string, m *message, out *reply) {
 	if p := r.peer(process); p != nil {
-		p.follows.Store(&m.Excerpt.From) // first, so that no record arrives unnoticed
+		p.follows.Store(&m.Excerpt.From) // Store this first, so that any later record triggers a reminder.
 	}
 	if m.Changes != nil && out.Has >= m.Changes.Upto {
 		r.markSynced(m.Changes.Node, m.Changes.Origin)
@@ -98,7 +99,7 @@ func (r *Replicator) serveExcerpt(process string, m *message, out *reply) {
 	out.Excerpt.Records = append(out.Excerpt.Records, over...)
 }
 
-// remind takes the place of update if the peer is a confined worker.
+// remind tells a confined worker to fetch an excerpt, if there is something new.
 func (r *Replicator) remind(ctx context.Context, p *peer) error {
 	if !p.needsFetch.Swap(false) {
 		return nil
@@ -119,7 +120,7 @@ func (r *Replicator) followers() (list []*peer) {
 	return list
 }
 
-// remindFollowers makes the confined workers fetch whose jobs have some new entries.
+// remindFollowers tells each confined worker to fetch an excerpt if one of its jobs has new entries.
 func (r *Replicator) remindFollowers(news []history.Entry) {
 	for _, p := range r.followers() {
 		jobs := *p.follows.Load()
@@ -142,7 +143,8 @@ func (r *Replicator) remindOfOwnChanges(after uint64) uint64 {
 	return newest
 }
 
-// pausesArrived announces the pauses of another node. It may be a worker, which does not reach the confined ones.
+// pausesArrived announces pauses from another node. It also notifies the confined workers, because the sender may be a
+// worker that cannot reach them.
 func (r *Replicator) pausesArrived(news []history.ClusterPause) {
 	r.cfg.Paused(news)
 	for _, p := range r.followers() {
@@ -150,8 +152,8 @@ func (r *Replicator) pausesArrived(news []history.ClusterPause) {
 	}
 }
 
-// noteBacklog asks for the archive of a confined worker whose changes are so many that its recent history may have
-// dropped some of them.
+// noteBacklog requests the archive of a confined worker that sends so many changes at once that its recent history may
+// have evicted some records.
 func (r *Replicator) noteBacklog(process string, changes *history.Batch) {
 	if len(changes.Entries) < history.DefaultLimits().RunsPerJob {
 		return

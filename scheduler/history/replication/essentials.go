@@ -12,12 +12,12 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// A rollout can replace all nodes of a lease backend in seconds, while their small pages need minutes to pass on the older
-// records. So each node gives a new one the history.Essential records first, in a part of its next pages. Its last page has
-// them too, for a successor that starts later.
+// A rollout can replace all nodes of a lease backend in seconds, but their small pages need minutes to transfer the
+// older records. When a new node appears, each node therefore uses part of its next pages to send the history.Essential
+// records first. A node's last page also contains these records, for a successor that starts later.
 
 const (
-	// essentialsShare is the divisor of a page's size that gives their room.
+	// The essentials may take up to 1/essentialsShare of a page.
 	essentialsShare = 3
 	// packedEntry is a low estimate of the bytes that an entry takes after compression.
 	packedEntry = 32
@@ -30,7 +30,7 @@ type essentialsQueue struct {
 	mu      sync.Mutex
 	wanted  bool // the next page begins a new list
 	waiting []history.Essential
-	list    int // counts the lists, so that the page of an old one does not shorten a new one
+	list    int // counts the lists, so that storing a page of an old list does not shorten the new list
 }
 
 // offer makes the next pages pass on the essentials from the beginning.
@@ -70,8 +70,8 @@ func (q *essentialsQueue) next(room int, load func() []history.Essential) (packe
 	}
 }
 
-// pack compresses as many of the first essentials as fit into room bytes of base 64, and returns the others. It leaves out
-// one that does not fit alone.
+// pack compresses as many essentials from the start of the list as fit into room bytes of base64, and returns the
+// remainder. It drops an entry that is too large on its own.
 func pack(list []history.Essential, room int) (packed []byte, rest []history.Essential) {
 	if len(list) == 0 {
 		return nil, nil

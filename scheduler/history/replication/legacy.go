@@ -10,7 +10,7 @@ import (
 // ErrSilent is returned by Network.Ask if the node runs version 0.1, which shares no records.
 var ErrSilent = errors.New("the node does not share its records")
 
-// Legacy returns the newest progress of a version before 0.3 that this node or another one knows of, or nil.
+// Legacy returns the newest progress of a version before 0.3 that any node knows of, or nil.
 func (r *Replicator) Legacy() *history.Legacy {
 	var newest *history.Legacy
 	var ends []time.Time
@@ -42,8 +42,8 @@ func shortened(seen *history.Seen, limit int) *history.Seen {
 	return &short
 }
 
-// forLegacyReaders returns the changes of a whole page in the form that version 0.2 waits for: they begin with 0. Floor
-// tells later versions where they really begin.
+// forLegacyReaders makes the changes of a whole page begin at 0, as version 0.2 expects. Floor tells later versions
+// where the changes really begin.
 func forLegacyReaders(whole history.Batch) history.Batch {
 	whole.Floor = max(whole.After, whole.Floor)
 	whole.After = 0

@@ -13,28 +13,28 @@ import (
 type message struct {
 	// Changes are new records of the sender.
 	Changes *history.Batch `json:"changes,omitempty"`
-	// Marks says up to which number the sender has the changes of each origin: the answer
-	// has what it lacks.
+	// Marks says up to which number the sender has the changes of each origin. The reply contains the later changes.
 	Marks  map[string]uint64      `json:"marks,omitempty"`
 	Pauses []history.ClusterPause `json:"pauses,omitempty"`
 	// Silences are ignored by versions before 0.7.
 	Silences []history.Silence `json:"silences,omitempty"`
-	// Seen is what the sender knows of firings that were due.
+	// Seen is the sender's information about itself.
 	Seen *history.Seen `json:"seen,omitempty"`
 	// Output asks for the output of a run.
 	Output *outputOf `json:"output,omitempty"`
 	// Question is for Config.Answer.
 	Question json.RawMessage `json:"question,omitempty"`
-	// Excerpt takes the place of Marks for a confined worker. Fetch tells such a worker to send it.
+	// Excerpt takes the place of Marks for a confined worker. Fetch tells such a worker to send an ExcerptQuery.
 	Excerpt *ExcerptQuery `json:"excerpt,omitempty"`
 	Fetch   bool          `json:"fetch,omitempty"`
-	// Lacks has, by origin, the changes that the writer of this page has missed, and Older those that others lack of it.
+	// Lacks lists the changes that the writer of this page has missed, by origin. Older answers such requests from the
+	// pages of other nodes.
 	Lacks map[string][]history.Range `json:"missed,omitempty"`
 	Older []history.Batch            `json:"older,omitempty"`
 	// Former has the origins that the writer of this page had before it lost its data, newest first. Their pages are
 	// gone, but a state may still name them.
 	Former []string `json:"former,omitempty"`
-	// FormerUpto is the last change on the page of the first of them, so that a node can tell that it has missed some.
+	// FormerUpto is the number of the last change on the page of Former[0], so that a reader can detect missed changes.
 	FormerUpto uint64 `json:"formerUpto,omitempty"`
 	// Orphans asks for the changes of former origins of other nodes. All nodes answer in Older.
 	Orphans []history.Request `json:"orphans,omitempty"`
@@ -52,7 +52,7 @@ type outputOf struct {
 type reply struct {
 	Origin string `json:"origin"`
 	Node   string `json:"node"`
-	// Has is up to which number the node has the changes of the sender.
+	// Has is the number up to which the replying node has the sender's changes.
 	Has     uint64                 `json:"has"`
 	Changes []history.Batch        `json:"changes,omitempty"`
 	More    bool                   `json:"more,omitempty"` // there are more changes to ask for
@@ -137,8 +137,7 @@ func (r *Replicator) missingChanges(marks map[string]uint64, room int) (batches 
 	return batches, more
 }
 
-// merge merges changes and announces the new ones, unless they are malformed. It reports whether earlier
-// ones are missing.
+// merge validates and merges a batch, and announces the new entries. It reports whether earlier changes are missing.
 func (r *Replicator) merge(b *history.Batch) (missing bool, err error) {
 	if !wellFormed(b) {
 		return false, errMalformed
@@ -164,7 +163,7 @@ func wellFormed(b *history.Batch) bool {
 	return election.Printable(b.Origin, maxName) && election.Printable(b.Node, maxName) && !slices.ContainsFunc(b.Entries, malformedEntry)
 }
 
-// malformedEntry reports whether a node rejects every message that has the entry.
+// malformedEntry reports whether an entry violates these limits. Nodes reject any message that contains such an entry.
 func malformedEntry(e history.Entry) bool {
 	switch {
 	case e.Missed != nil && !wellFormedMiss(e.Missed):

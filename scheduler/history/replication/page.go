@@ -11,7 +11,8 @@ import (
 
 // Board is a store in which each node keeps a page that the others read.
 type Board interface {
-	// Publish replaces the page, and calls stored once the store has it. A newer page may overtake it.
+	// Publish replaces the page, and calls stored once the store has the page. A newer page may supersede an unwritten
+	// page.
 	Publish(page []byte, stored func())
 	PageLimit() int // bytes
 }
@@ -38,7 +39,7 @@ func (r *Replicator) Shows(page []byte, pause history.Pause) bool {
 	})
 }
 
-// PagesRead says that Received was called with each page that the store has. Until then, this node writes none.
+// PagesRead signals that Received was called with every page in the store. Until then, this node does not write a page.
 func (r *Replicator) PagesRead() { r.page.begin() }
 
 // Received merges the page of another node.
@@ -65,14 +66,15 @@ func (r *Replicator) Received(page []byte) error {
 	r.storeSeen(m.Changes.Node, m.Seen)
 	r.markSynced(m.Changes.Node, m.Changes.Origin)
 	r.page.noteDebt(&m)
-	if _, readAll := r.page.target(); readAll && !metBefore { // its node has started after this one
+	if _, readAll := r.page.target(); readAll && !metBefore { // The writer of the page has started after this node.
 		r.page.essentials.offer()
 		r.page.hurry()
 	}
 	return r.mergeEssentials(m.Essentials)
 }
 
-// noteFormer takes in the former origins of a page. That of a predecessor passes them on to this node's.
+// noteFormer registers the former origins that a page lists. If the page is from a predecessor with this node's name,
+// this node will list those origins and the predecessor's origin in its own pages.
 func (r *Replicator) noteFormer(page *message) {
 	former, upto, node := page.Former, page.FormerUpto, page.Changes.Node
 	if own, _ := r.cfg.Store.Origin(); node == r.cfg.Node() && page.Changes.Origin != own {
@@ -82,14 +84,14 @@ func (r *Replicator) noteFormer(page *message) {
 	former = former[:min(len(former), formerKept)]
 	for i, origin := range former {
 		b := history.Batch{Origin: origin, Node: node, Upto: 1}
-		if i == 0 && upto > 0 { // what a reader of its pages has missed is a gap
+		if i == 0 && upto > 0 { // If this node has read pages of the origin, any changes that it missed form a gap.
 			b.Upto = upto
 			b.Paged = r.cfg.Store.Replica.NodeOf(origin) != ""
 			if b.Paged {
 				b.After = upto
 			}
 		}
-		_, _ = r.merge(&b) // one that is malformed is left out
+		_, _ = r.merge(&b) // A malformed origin is ignored.
 	}
 	if node == r.cfg.Node() {
 		r.page.setFormer(former, upto)

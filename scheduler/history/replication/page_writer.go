@@ -15,19 +15,21 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// A store may keep every version of a page for a while. So a page has only the changes since the one before it. A whole
-// page, with all that a node that was away may lack, follows when the changes stop; see wholeDue. A node that has
-// missed some says so in its own page, and gets them in the room that the next pages have left.
+// A store may keep every version of a page for a while, so a page normally contains only the changes since the previous
+// page. When the changes stop, the node writes a whole page, which also contains the older changes that a returning
+// node may need; see wholeDue. A node that has missed changes requests them in its own page, and receives them in the
+// spare room of the following pages.
 const (
 	wholePage = 128 << 10 // bytes before compression
 	// wholeEvery is the time between whole pages while the changes do not stop.
 	wholeEvery = 5 * time.Minute
-	// debtKept is how long the pages repeat a request or its answer to a silent node, which may read only some of them.
+	// debtKept is how long pages repeat a request or an answer while the other node is silent. The repetition is needed
+	// because that node may not read every page.
 	debtKept = 10 * time.Second
 	// olderGap is the delay after a page while a node catches up. On Kubernetes, pages compete with the grants.
 	olderGap = time.Second
-	// The delay after a page is entryGap for each of its new entries, from postGap to maxPostGap. Larger pages
-	// compress better, and have fewer runs in progress, which are sent again when they end.
+	// The delay after a page is entryGap for each new entry, but at least postGap and at most maxPostGap. Larger pages
+	// compress better. They also contain fewer runs in progress, which would have to be sent again when they end.
 	entryGap, postGap, maxPostGap = 100 * time.Millisecond, 400 * time.Millisecond, 4 * time.Second
 )
 
@@ -43,7 +45,7 @@ type pageWriter struct {
 	mu          sync.Mutex // guards what follows
 	board       Board      // nil without a lease store
 	upto        uint64     // the number of the last change that the store has
-	news, whole time.Time  // when the last page of each kind was published
+	news, whole time.Time  // when the last incremental page and the last whole page were published
 	wholeSize   int        // of the last whole page, in bytes
 	former      []string   // see message
 	formerUpto  uint64
@@ -52,20 +54,20 @@ type pageWriter struct {
 	orphans     map[string]orphan // by node
 }
 
-// debt is what two nodes lacked of each other when the newest page of the other one was read.
+// debt lists the changes that this node and a peer needed from each other when the peer's newest page was read.
 type debt struct {
 	here  []history.Range
 	there []wanted
 	at    time.Time
 }
 
-// wanted is a range of changes that this node has, and another one lacks.
+// wanted is a range of changes that a peer needs from this node.
 type wanted struct {
-	origin string // "": this node's
+	origin string // "" for this node's own changes
 	history.Range
 }
 
-// use sets the Board, which gets a whole page first.
+// use sets the Board. The next page will be a whole page.
 func (w *pageWriter) use(b Board) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -103,7 +105,7 @@ func (w *pageWriter) setFormer(origins []string, upto uint64) {
 	w.former, w.formerUpto = origins, upto
 }
 
-// hurry asks for a page without the delay of a busy node.
+// hurry requests a page, and cuts the delay after the previous page down to postGap.
 func (w *pageWriter) hurry() {
 	notify.Send(w.urgent)
 	notify.Send(w.changed)
@@ -122,25 +124,25 @@ func (w *pageWriter) rest(ctx context.Context, gap time.Duration) {
 	}
 }
 
-// wholeDue reports whether it is time for a whole page. The larger the last one was, the longer the next one waits, so
-// that a node with many quiet moments writes no more of them, in bytes, than a busy one.
+// wholeDue reports whether it is time for a whole page. The interval grows with the size of the last whole page, so
+// that a node that is often idle does not write more bytes in whole pages than a busy node.
 func (w *pageWriter) wholeDue() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	age := time.Since(w.whole)
 	if !w.news.After(w.whole) {
-		return age >= goneAfter/4 // it shows that this node still exists
+		return age >= goneAfter/4 // The page shows that this node still exists.
 	}
 	quiet := time.Since(w.news) >= compareEvery/2
 	pause := wholeEvery * time.Duration(w.wholeSize) / wholePage
 	return age >= wholeEvery || quiet && age >= pause
 }
 
-// publish writes this node's page. It returns the delay before the next one, or 0 if it has written none.
+// publish writes this node's page. It returns the delay before the next page, or 0 if no page was written.
 func (w *pageWriter) publish(whole bool) time.Duration {
 	w.mu.Lock()
 	b, upto, former, formerUpto := w.board, w.upto, w.former, w.formerUpto
-	if !w.read { // the page of a predecessor has yet to pass on its origins
+	if !w.read { // A predecessor's page must be read before it is replaced, because it lists the former origins.
 		w.mu.Unlock()
 		return 0
 	}
@@ -191,7 +193,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 		}
 		return changes, limit <= 0
 	})
-	// Each answer needs room for a large entry. A page without news has that.
+	// Answer requests only while there is room for a large entry. A page without new changes has enough room.
 	var older [][]byte
 	room := min(space, free-len(encoded))
 	for err == nil && len(older) < len(asked) && room > min(space/2, b.PageLimit()/3) {
@@ -237,7 +239,7 @@ func (w *pageWriter) part(of wanted, limit, entryLimit int) history.Batch {
 	return shareable(w.cfg.Store.Replica.Page(cmp.Or(of.origin, own), of.Range, limit, entryLimit), w.cfg.Node())
 }
 
-// open returns message.Lacks, and what other nodes want, newest first; mu is held.
+// open returns the changes that this node needs and the changes that peers have requested, newest first; mu is held.
 func (w *pageWriter) open() (lacks map[string][]history.Range, asked []wanted) {
 	lacks = make(map[string][]history.Range)
 	for origin, d := range w.debts {
@@ -256,7 +258,8 @@ func (w *pageWriter) open() (lacks map[string][]history.Range, asked []wanted) {
 	return lacks, slices.CompactFunc(asked, func(a, b wanted) bool { return a.origin == b.origin && a.Upto == b.Upto })
 }
 
-// noteDebt takes in what this node and the writer of a page lack of each other. They write in turn until that is nothing.
+// noteDebt records which changes this node and the writer of a page need from each other. The two nodes write pages in
+// turn until nothing is missing.
 func (w *pageWriter) noteDebt(page *message) {
 	own, _ := w.cfg.Store.Origin()
 	origin := page.Changes.Origin

@@ -16,8 +16,8 @@ type pauses struct {
 	onNews   func([]history.ClusterPause)
 	changed  chan struct{} // asks for a message
 	outdated sync.Map      // job or pattern → when another node last sent a pause that has ended
-	deciding sync.Mutex    // keeps concurrent decisions from taking the same room
-	pruned   time.Time     // belongs to Replicator.run
+	deciding sync.Mutex    // keeps concurrent decisions from exceeding the size limit together
+	pruned   time.Time     // used only by Replicator.run
 }
 
 // prune drops the old pauses of removed jobs, once an hour.
@@ -32,9 +32,9 @@ func (s *pauses) prune(jobs func() []string) {
 	}
 }
 
-// within returns the cluster pauses that fit into three quarters of limit bytes: first the active ones, then
-// recent resumes, each the newest first. The store keeps the ended pauses of its jobs, so those decided over an
-// hour ago come last and fill only the first quarter.
+// within returns the cluster pauses that fit into three quarters of limit bytes. Active pauses come first and recent
+// resumes second, each group newest first. The store also keeps old ended pauses. Those decided over an hour ago come
+// last, and are added only until a quarter of the limit is used.
 func (s *pauses) within(limit int) []history.ClusterPause {
 	all := slices.DeleteFunc(s.store.Cluster(), malformedPause)
 	now := time.Now()
@@ -60,7 +60,8 @@ func (s *pauses) within(limit int) []history.ClusterPause {
 	return append(current, truncate(ended, limit/4-size(current))...)
 }
 
-// merge merges the pauses of another node, and notes which of them have ended, so that the next message says so.
+// merge merges the pauses of another node. If that node still considers an ended pause active, the next message
+// includes the end of the pause.
 func (s *pauses) merge(theirs []history.ClusterPause) {
 	if len(theirs) == 0 || slices.ContainsFunc(theirs, malformedPause) {
 		return
@@ -100,8 +101,9 @@ func (s *pauses) decide(p history.ClusterPause, owns func(job string) bool, limi
 	return s.store.SetEverywhere(p.Pause, p.Over)
 }
 
-// hasRoomFor reports whether all active pauses and a new one fit into half of limit bytes. Otherwise a new node
-// might not receive the oldest. Patterns may take a further eighth. Resumes and the pause of all jobs always fit.
+// hasRoomFor reports whether all active pauses and the new pause fit into half of limit bytes. Otherwise a new node
+// might not receive the oldest pauses. Patterns may take a further eighth. Resumes and the pause of all jobs always
+// fit.
 func (s *pauses) hasRoomFor(p history.ClusterPause, limit int) bool {
 	switch {
 	case p.Over, p.Pattern && p.Job == "*":
@@ -112,8 +114,8 @@ func (s *pauses) hasRoomFor(p history.ClusterPause, limit int) bool {
 	return s.sizeWith(p, inForce) <= limit/2
 }
 
-// withinShare reports whether the decisions on a client's jobs fit into share bytes, with a new one. Recent
-// decisions on patterns count although they have ended, because a client can invent any number of patterns.
+// withinShare reports whether the decisions on a client's jobs, including p, fit into share bytes. Recent decisions on
+// patterns count even if they have ended, because a client can invent any number of patterns.
 func (s *pauses) withinShare(p history.ClusterPause, owns func(job string) bool, share int) bool {
 	endsPause := slices.ContainsFunc(s.store.Cluster(), func(q history.ClusterPause) bool { return sameSubject(p, q) && inForce(q) })
 	if p.Over && (endsPause || !p.Pattern) {
@@ -126,7 +128,8 @@ func (s *pauses) withinShare(p history.ClusterPause, owns func(job string) bool,
 	return s.sizeWith(p, counts) <= share
 }
 
-// sizeWith returns the bytes of a new decision, and of the stored ones that count and that it does not replace.
+// sizeWith returns the total size of p and of the stored decisions that counts selects, except for the decision that p
+// replaces.
 func (s *pauses) sizeWith(p history.ClusterPause, counts func(history.ClusterPause) bool) int {
 	list := []history.ClusterPause{p}
 	for _, q := range s.store.Cluster() {

@@ -15,19 +15,19 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// peer is the exchange with one process of another node. One goroutine sends to it, so that
-// a node that is slow to answer delays no other.
+// peer is the state of the exchange with one process of another node. Each peer has its own goroutine, so that a slow
+// node does not delay the other nodes.
 type peer struct {
 	process    string
 	wake       chan struct{}
 	hurry      chan struct{} // ends the pause after a message
 	needsFetch atomic.Bool   // ask for what this node lacks
-	known      atomic.Bool   // all of its records have been received
+	known      atomic.Bool   // all of the peer's records have been received
 	acked      atomic.Uint64 // up to which number the peer has this node's changes
-	silent     atomic.Bool   // it has returned ErrSilent
+	silent     atomic.Bool   // a request has returned ErrSilent
 
 	follows   atomic.Pointer[map[string]uint64] // the newest ExcerptQuery.From of a confined worker
-	positions map[string]uint64                 // the next one of this node; only the goroutine uses it
+	positions map[string]uint64                 // this node's next ExcerptQuery.From; used only by exchange
 }
 
 // notify makes the peer's goroutine send what is new.
@@ -176,7 +176,7 @@ func (r *Replicator) noChanges() *history.Batch {
 	return &history.Batch{Origin: origin, Node: r.cfg.Node(), After: number, Upto: number}
 }
 
-// changes returns a message with this node's changes after a number, which must not be the newest.
+// changes returns a message with this node's changes after a number. There must be at least one such change.
 func (r *Replicator) changes(after uint64) (body json.RawMessage, upto uint64, err error) {
 	origin, _ := r.cfg.Store.Origin()
 	c := &r.cached
@@ -194,7 +194,7 @@ func (r *Replicator) changes(after uint64) (body json.RawMessage, upto uint64, e
 	return c.body, c.upto, nil
 }
 
-// Flush waits until the reachable nodes have all changes of this node, or for ctx.
+// Flush waits until the reachable nodes have all changes of this node, or until ctx is done.
 func (r *Replicator) Flush(ctx context.Context) {
 	_, newest := r.cfg.Store.Origin()
 	behind := func(other Peer) bool {
@@ -212,10 +212,11 @@ func (r *Replicator) Flush(ctx context.Context) {
 	}
 }
 
-// Pause pauses a job on all nodes, or resumes it on all of them if over is true. It returns the
-// processes that know of it now. The other nodes follow when they can be reached. The error is
-// history.ErrTooManyPauses or that of the store. owns matches the jobs and patterns of a client that is limited
-// to some jobs, and is nil for others. A decision that this node could not store is still sent.
+// Pause pauses a job on all nodes, or resumes the job if over is true. It returns the processes that have confirmed the
+// decision. Unreachable nodes follow when they reconnect. The error is history.ErrTooManyPauses or an error of the
+// store. A decision that this node could not store is still sent.
+//
+// If the client is limited to some jobs, owns matches the client's jobs and patterns. Otherwise owns is nil.
 func (r *Replicator) Pause(ctx context.Context, pause history.Pause, over bool, owns func(job string) bool) (acked []string, err error) {
 	pause = pause.Shortened()
 	p, err := r.pauses.decide(history.ClusterPause{Pause: pause, Over: over}, owns, r.stateLimit())
@@ -223,7 +224,7 @@ func (r *Replicator) Pause(ctx context.Context, pause history.Pause, over bool, 
 		return nil, err
 	}
 	r.cfg.Paused([]history.ClusterPause{p})
-	r.page.hurry() // writes it into the store of a lease backend
+	r.page.hurry() // With a lease backend, the next page carries the decision.
 	var mu sync.Mutex
 	lists.Parallel(r.reachable(), func(_ int, other Peer) {
 		if _, err := r.ask(ctx, other.Process, message{Pauses: []history.ClusterPause{p}}); err == nil {
@@ -236,8 +237,8 @@ func (r *Replicator) Pause(ctx context.Context, pause history.Pause, over bool, 
 	return acked, err
 }
 
-// Question asks a node that Config.Answer of its Replicator answers. The answer is nil if the node is too
-// old for that.
+// Question sends a question to Config.Answer of another node. The answer is nil if the node's version does not support
+// questions.
 func (r *Replicator) Question(ctx context.Context, node string, question any) (json.RawMessage, error) {
 	data, err := json.Marshal(question)
 	if err != nil {
@@ -256,9 +257,9 @@ func (r *Replicator) Question(ctx context.Context, node string, question any) (j
 	return nil, fmt.Errorf("node %s is not reachable from this node", node)
 }
 
-// Output returns the end of the output of a run of any node: what this node has of it, else
-// what another has. All nodes keep the output of runs that did not succeed. Other output is
-// only on the run's node, which the error names if it cannot be asked.
+// Output returns the last output lines of a run of any node. It asks other nodes if this node does not have the lines.
+// All nodes keep the output of unsuccessful runs. Other output is only on the run's node, and the error names that node
+// if it is unreachable.
 func (r *Replicator) Output(ctx context.Context, run history.Run) ([]history.Line, error) {
 	lines, err := r.cfg.Output(run.Job, run.ID)
 	if len(lines) > 0 || err != nil || run.Node == r.cfg.Node() {
@@ -268,11 +269,11 @@ func (r *Replicator) Output(ctx context.Context, run history.Run) ([]history.Lin
 	shared := run.Outcome != "" && run.Outcome != history.Success
 	peers := r.reachable()
 	if i := slices.IndexFunc(peers, func(p Peer) bool { return p.Node == run.Node }); i >= 0 && !shared {
-		peers = peers[i : i+1] // otherwise that node may have another name by now
+		peers = peers[i : i+1] // Without a match, all peers are asked, because the node may have been renamed.
 	}
 	for _, p := range peers {
 		if p.Confined && p.Node != run.Node {
-			continue // It must neither learn the ID of the run, nor supply its output.
+			continue // The worker must neither learn the ID of the run, nor supply its output.
 		}
 		isOnlySource := !shared && p.Node == run.Node
 		out, err := r.ask(ctx, p.Process, m)
@@ -283,5 +284,5 @@ func (r *Replicator) Output(ctx context.Context, run history.Run) ([]history.Lin
 	if !shared {
 		return nil, fmt.Errorf("the output is on node %s, which is not reachable from this node", run.Node)
 	}
-	return nil, nil // it printed nothing, or that is too long ago
+	return nil, nil // The run printed nothing, or its output has expired.
 }

@@ -9,17 +9,18 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// A node that has lost its data can't repeat its last pages. A reader that has missed them asks all other nodes. Some
-// may be away for long, so such a request causes only a few writes after the last answer.
+// A node that has lost its data cannot repeat its last pages. A reader that has missed those pages asks all other nodes
+// instead. Some nodes may be down for a long time, so the request is repeated only a few times after the last answer.
 
-// orphanWait is how long a reader repeats that request. If it has missed the last page, it marks runs as lost only then.
+// orphanWait is how long a reader repeats the request. A reader that has missed the last page waits up to this long
+// before it marks runs as lost.
 const orphanWait = 2 * time.Minute
 
-// orphan is what this node lacks of a former origin.
+// orphan is this node's request for the missing changes of a former origin.
 type orphan struct {
 	history.Request
-	missedLast bool      // that includes the last page
-	since      time.Time // of the newest change to the request
+	missedLast bool      // the missing changes include the origin's last page
+	since      time.Time // when the request last changed
 }
 
 // asks reports whether the request is still repeated.
@@ -31,7 +32,7 @@ func (o orphan) awaits(origin string) bool {
 	return o.Origin == origin && lacksEnds && o.asks()
 }
 
-// updateOrphans takes in a page that was merged. It asks for a write if a request has changed.
+// updateOrphans updates the requests after a page was merged. It asks for a write if a request has changed.
 func (w *pageWriter) updateOrphans(page *message) {
 	node := page.Changes.Node
 	own := w.cfg.Node()
@@ -70,7 +71,7 @@ func (w *pageWriter) repeatRequests() {
 	}
 }
 
-// relayable returns the next answer of this node to each request that a page has for all nodes.
+// relayable returns the next range that this node can relay for each request in page.Orphans.
 func (w *pageWriter) relayable(page *message) (parts []wanted) {
 	for _, q := range page.Orphans {
 		if part, ok := w.cfg.Store.Replica.Relayable(q); ok {
@@ -87,7 +88,9 @@ func (w *pageWriter) openOrphans(whole bool, limit int) (requests []history.Requ
 	all = slices.DeleteFunc(all, func(o orphan) bool { return len(o.Lacks) == 0 || (!whole && !o.asks()) })
 	slices.SortFunc(all, func(a, b orphan) int { return b.since.Compare(a.since) })
 	for _, o := range all {
-		if n := max(1, limit/2/rangeSize/len(all)); n < len(o.Lacks) { // the ranges never close, so the last one stands for the rest
+		// These ranges never close, so a range that is cut off would never be requested. Merge the older ranges
+		// instead.
+		if n := max(1, limit/2/rangeSize/len(all)); n < len(o.Lacks) {
 			rest := history.Range{After: o.Lacks[len(o.Lacks)-1].After, Upto: o.Lacks[n-1].Upto}
 			o.Lacks = append(o.Lacks[:n-1:n-1], rest)
 		}

@@ -20,7 +20,7 @@ const (
 	askTimeout   = 5 * time.Second
 	pushGap      = 100 * time.Millisecond // between two bursts of messages with changes to one node
 	pushBurst    = 3                      // messages, if the changes do not fit into one
-	busyChanges  = 50                     // within one pushGap, see throttle
+	busyChanges  = 50                     // the number of changes per pushGap at which a node is busy; see throttle
 	busyGap      = 700 * time.Millisecond
 	compareEvery = 10 * time.Second
 	retryMax     = 30 * time.Second
@@ -30,8 +30,8 @@ const (
 type Peer struct {
 	Process   string // its instance ID
 	Node      string // its name
-	Confined  bool   // it is a confined worker
-	Confining bool   // this node is one
+	Confined  bool   // the peer is a confined worker
+	Confining bool   // this node is a confined worker
 }
 
 // Network connects the nodes. Its methods are safe for concurrent use.
@@ -47,8 +47,7 @@ type Config struct {
 	Node   func() string // the name of this node; a reload can change it
 	Store  *history.DB   // has the records of this node and of all others
 	Logger hclog.Logger
-	// Output returns the end of what a run of this node has printed, or of another one as far
-	// as this node keeps it.
+	// Output returns the last output lines of a run of any node, if this node stores them.
 	Output func(job, run string) ([]history.Line, error)
 	// OnRemoteRecords is called with what other nodes have recorded. It must not block.
 	OnRemoteRecords func(news []history.Entry)
@@ -56,18 +55,18 @@ type Config struct {
 	Seen func() *history.Seen
 	// Answer answers the questions of other nodes, see Replicator.Question.
 	Answer func(process string, question json.RawMessage) (json.RawMessage, error)
-	// Votes reports whether a process is that of a voter. Only their copies count for Replicator.Shared.
+	// Votes reports whether a process belongs to a voter. Only the copies on voters count for Replicator.Shared.
 	Votes func(process string) bool
-	// Compared is called when this node has the recent records of another one: after a connection was made, and
-	// then from time to time. It must not block.
+	// Compared is called when this node has received the recent records of another node: after a connection was made,
+	// and then periodically. It must not block.
 	Compared func(node string)
-	// Overflowed takes its place for a confined worker whose recent records may lack some that this node never got.
+	// Overflowed is called instead of Compared for a confined worker that may have evicted records before sending them.
 	Overflowed func(node string)
 	// Removed reports whether a node is no longer a member, so that its runs are lost.
 	Removed func(node string) bool
-	// Distant returns the origin of each node that runs, and whose records arrive only through others.
+	// Distant returns the origins of the running nodes whose records arrive only through other nodes, by node name.
 	Distant func() map[string]string
-	// Paused is called with new decisions on the pauses of all nodes.
+	// Paused is called with new decisions on cluster-wide pauses.
 	Paused func(news []history.ClusterPause)
 	// Jobs returns the names of this node's jobs, or nil until they are loaded. The old pauses of other jobs are dropped.
 	Jobs func() []string
@@ -87,7 +86,7 @@ type Replicator struct {
 	pauses  *pauses
 	page    *pageWriter
 
-	silencing sync.Mutex // keeps concurrent silences from taking the same room
+	silencing sync.Mutex // keeps concurrent silences from exceeding the limits together
 
 	mu      sync.Mutex              // guards what follows
 	seen    map[string]history.Seen // reports of other nodes, by process, or by node for pages
@@ -96,7 +95,7 @@ type Replicator struct {
 
 	// cached is the newest message with changes. Without it, each change would be encoded once per peer.
 	cached struct {
-		sync.Mutex  // not mu, because the store may wait for its disk
+		sync.Mutex  // separate from mu, because the store may wait for its disk
 		after, upto uint64
 		body        json.RawMessage
 	}
@@ -143,7 +142,7 @@ func (r *Replicator) listen() {
 	r.cfg.Store.Replica.OnChange(changed)
 }
 
-// Met signals that a connection to a process was made.
+// Met schedules a comparison of records with a process, for example because a connection to it was made.
 func (r *Replicator) Met(process string) {
 	if p := r.peer(process); p != nil {
 		p.needsFetch.Store(true)
@@ -155,7 +154,7 @@ func (r *Replicator) Met(process string) {
 func (r *Replicator) run() {
 	compare := time.NewTicker(compareEvery)
 	defer compare.Stop()
-	var reminded uint64 // the number of a change
+	var reminded uint64 // the last change that the confined workers were told about
 	for turn := 0; ; {
 		select {
 		case <-r.ctx.Done():
@@ -177,7 +176,7 @@ func (r *Replicator) run() {
 			r.pauses.prune(r.cfg.Jobs)
 			r.mu.Lock()
 			for _, p := range r.peers {
-				p.notify() // the exchange with a process that is gone ends
+				p.notify() // This ends the exchange if the process is gone.
 			}
 			r.mu.Unlock()
 			if peers := r.trusted(); len(peers) > 0 {
@@ -196,7 +195,7 @@ const goneAfter = 24 * time.Hour
 // lost: a node without a data directory forgets its runs when it restarts.
 func (r *Replicator) markSynced(node, origin string) {
 	r.synced.Store(origin, time.Now())
-	for _, old := range r.cfg.Store.Replica.DropOldMarks() { // not earlier, or a fetch might never end
+	for _, old := range r.cfg.Store.Replica.DropOldMarks() { // Dropping marks during a fetch could make the fetch endless.
 		r.synced.Delete(old)
 	}
 	own, _ := r.cfg.Store.Origin()
@@ -229,7 +228,7 @@ func (r *Replicator) expire() {
 			r.markSynced(node, origin)
 		}
 	}
-	removed := make(map[string]bool) // asked outside of the store's lock
+	removed := make(map[string]bool) // Config.Removed must not be called under the store's lock.
 	for _, run := range r.cfg.Store.ClusterStarted() {
 		if _, asked := removed[run.Node]; !asked {
 			removed[run.Node] = r.cfg.Removed(run.Node)
@@ -248,8 +247,8 @@ func (r *Replicator) expire() {
 	})
 }
 
-// Synced reports whether this node has the records of all reachable nodes. In a store, those are the pages.
-// Confined workers do not count, because they could keep it waiting.
+// Synced reports whether this node has the records of all reachable nodes or, with a Board, has read all pages.
+// Confined workers do not count, because they could keep this node waiting.
 func (r *Replicator) Synced() bool {
 	behind := slices.ContainsFunc(r.trusted(), func(other Peer) bool {
 		p := r.peer(other.Process) // begins the exchange if Met was not called
@@ -259,8 +258,8 @@ func (r *Replicator) Synced() bool {
 	return !behind && (board == nil || read)
 }
 
-// Shared returns the number of this node's newest change that the store has, or without one, that so many voters have
-// confirmed. See history.DB.Origin for the numbers.
+// Shared returns the number of this node's newest change that the Board has stored. Without a Board, it returns the
+// newest change that the given number of other voters have confirmed. See history.DB.Origin for the numbers.
 func (r *Replicator) Shared(peers int) uint64 {
 	if upto, posted := r.page.stored(); posted {
 		return upto

@@ -2,8 +2,8 @@ package replication
 
 import "time"
 
-// ProblemSenders returns history.Seen.SendsProblems of the other nodes that have it, by name. With a Board, they may
-// have stopped since.
+// ProblemSenders returns history.Seen.SendsProblems of the other nodes that have onProblem configured, by name. With a
+// Board, the result may include nodes that have stopped.
 func (r *Replicator) ProblemSenders() map[string]time.Time {
 	nodeOf := make(map[string]string)
 	for _, p := range r.reachable() {

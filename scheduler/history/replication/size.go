@@ -13,8 +13,8 @@ import (
 const (
 	maxBody    = 800_000
 	maxState   = 700_000 // of the pauses, silences and history.Seen in a message
-	minChanges = 20_000  // room for changes beside them
-	maxEntry   = 150_000 // fits beside them too, and is more than a run with the longest texts and output
+	minChanges = 20_000  // the minimum room for changes in addition to that state
+	maxEntry   = 150_000 // also fits beside that state, and exceeds a run with the longest texts and output
 )
 
 // maxListed is the number of IDs in history.Batch.Running that take about half of maxBody.
@@ -44,7 +44,8 @@ func truncate[T any](list []T, limit int) (kept []T) {
 	return kept
 }
 
-// fitted encodes a batch. It lowers its limit, which is an estimate, until it takes at most room bytes or is minimal.
+// fitted builds and encodes a batch. Because limit is only an estimate, fitted lowers it until the encoded batch takes
+// at most room bytes or cannot get smaller.
 func fitted(limit, room int, batch func(limit int) (b history.Batch, minimal bool)) (history.Batch, []byte, error) {
 	for ; ; limit = limit * 3 / 4 {
 		b, minimal := batch(limit)
@@ -79,7 +80,8 @@ func (r *Replicator) stateLimit() int {
 	return maxState
 }
 
-// batch returns changes of any origin, also encoded in at most room bytes or with one entry.
+// batch returns an origin's changes and their encoding. The encoding exceeds room bytes only if the batch has at most
+// one entry.
 func (r *Replicator) batch(origin string, after uint64, room int) (history.Batch, []byte, error) {
 	b, data, err := fitted(room, room, func(limit int) (history.Batch, bool) {
 		b := shareable(r.cfg.Store.Replica.Batch(origin, after, limit), r.cfg.Node())
@@ -97,8 +99,8 @@ func (r *Replicator) batch(origin string, after uint64, room int) (history.Batch
 	return b, data, err
 }
 
-// shareable names the node of a batch if it has none. It leaves out entries that other nodes would reject, because they
-// would block all later ones.
+// shareable fills in Batch.Node if it is empty. It also removes the entries that other nodes would reject, because such
+// an entry would block all later entries.
 func shareable(b history.Batch, node string) history.Batch {
 	b.Node = cmp.Or(b.Node, node)
 	b.Entries = slices.DeleteFunc(b.Entries, malformedEntry)
