@@ -209,7 +209,7 @@ func TestInferredRecordEndsItsRunAfterACrash(t *testing.T) {
 }
 
 // A commit does not empty the log, so a crash can leave entries that are older than the database.
-func TestOutdatedLogRevivesNothing(t *testing.T) {
+func TestOutdatedLogIsIgnored(t *testing.T) {
 	f, path := openUncommitted(t)
 	must(t, f.AddStarting(t.Context(), []Starting{{Run: Run{ID: "replaced", Job: "long"}, Name: "journal", Value: []byte("x")}}, false))
 	must(t, f.AddRun(finished("j", 0)))

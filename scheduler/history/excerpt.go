@@ -92,9 +92,9 @@ func (r *Replica) Starts() (starts []Start) {
 	return starts
 }
 
-// Over returns a Dropped entry for each of the given runs that this store knows to have ended. These entries are needed
+// EndsOf returns a Dropped entry for each of the given runs that this store knows to have ended. These entries are needed
 // because an Excerpt omits the end of a run that has left no record, or whose record is no longer recent.
-func (r *Replica) Over(starts []Start) (over []Essential) {
+func (r *Replica) EndsOf(starts []Start) (over []Essential) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	for _, s := range starts {

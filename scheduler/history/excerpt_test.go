@@ -8,7 +8,7 @@ func TestExcerptFollowsSomeJobs(t *testing.T) {
 	fetch := func() int {
 		e := voter.Replica.Excerpt(map[string]uint64{"sitemap": position})
 		position = e.Next
-		worker.Replica.MergeEssentials(append(e.ByJob["sitemap"], voter.Replica.Over(worker.Replica.Starts())...))
+		worker.Replica.MergeEssentials(append(e.ByJob["sitemap"], voter.Replica.EndsOf(worker.Replica.Starts())...))
 		return len(e.ByJob["sitemap"])
 	}
 	voter.Replica.Merge(Batch{Origin: "web2", Node: "web2", Upto: 3, Entries: []Entry{
@@ -24,7 +24,7 @@ func TestExcerptFollowsSomeJobs(t *testing.T) {
 	if len(starts) != 1 || starts[0].ID != "shared" {
 		t.Fatalf("the worker knows %v", starts)
 	}
-	if over := NewMemory().Replica.Over(starts); len(over) > 0 {
+	if over := NewMemory().Replica.EndsOf(starts); len(over) > 0 {
 		t.Errorf("a voter that is behind ends %v", over)
 	}
 

@@ -37,8 +37,8 @@ func (h hole) open() bool { return h.After < h.Upto }
 // holesKept is the maximum number of open holes in a watermark. Older holes become permanent gaps.
 const holesKept = 16
 
-// Lacks returns the changes of an origin that were not in the pages that this store has merged, newest first.
-func (r *Replica) Lacks(origin string) []Range { return r.Request(origin).Lacks }
+// Missing returns the changes of an origin that were not in the pages that this store has merged, newest first.
+func (r *Replica) Missing(origin string) []Range { return r.Request(origin).Missing }
 
 // HasGapAfter reports whether this store is known to lack records that other nodes have written after an instant.
 func (r *Replica) HasGapAfter(at time.Time) bool {

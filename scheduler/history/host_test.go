@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestJobOfAHostAffectsNoOtherOfItsName(t *testing.T) {
+func TestHostJobsWithTheSameNameAreIndependent(t *testing.T) {
 	reader, now := NewMemory(), time.Now()
 	reader.AddMissed(Missed{Job: "j", Node: "reader", Firing: now, At: now, Once: true})
 	for node, runs := range map[string]int{"quiet": 1, "busy": 2 * DefaultLimits().RunsPerJob} {

@@ -23,7 +23,7 @@ func (r Record) Replaces(other Record) bool {
 	case other.Restored && !r.Restored:
 		return true
 	case r.Run != nil:
-		return compareAccounts(r.Run, other.Run) > 0
+		return compareRunRecords(r.Run, other.Run) > 0
 	case r.Missed != nil:
 		return compareMissed(r.Missed, other.Missed) < 0
 	}
@@ -53,7 +53,7 @@ func (r *Run) Same(other *Run) bool {
 	if r.ID == other.ID {
 		return true
 	}
-	if !r.isStandIn() && !other.isStandIn() {
+	if !r.isPlaceholder() && !other.isPlaceholder() {
 		return false
 	}
 	sameAttempt := r.Firing.Equal(other.Firing) && r.Repeat.Equal(other.Repeat) && r.Attempt == other.Attempt
@@ -61,11 +61,11 @@ func (r *Run) Same(other *Run) bool {
 	return sameAttempt && (r.Node == other.Node || nodeIsUnknown)
 }
 
-// isStandIn reports whether the author of the record knew only the agreed state, and therefore had to generate the ID.
-func (r *Run) isStandIn() bool { return r.Inferred && r.StartedAt.IsZero() }
+// isPlaceholder reports whether the author of the record knew only the agreed state, and therefore had to generate the ID.
+func (r *Run) isPlaceholder() bool { return r.Inferred && r.StartedAt.IsZero() }
 
-// compareAccounts orders the records of one run, the best last.
-func compareAccounts(a, b *Run) int {
+// compareRunRecords orders the records of one run, the best last.
+func compareRunRecords(a, b *Run) int {
 	return cmp.Or(cmp.Compare(a.Certainty(), b.Certainty()), compareRuns(a, b), cmp.Compare(a.Outcome, b.Outcome))
 }
 
@@ -99,7 +99,7 @@ func (r *Run) Certainty() Certainty {
 		return ResultAgreed
 	case r.Outcome != Lost:
 		return ResultSeen
-	case r.isStandIn():
+	case r.isPlaceholder():
 		return LostAfterGrant
 	case r.Inferred:
 		return LostAndReported

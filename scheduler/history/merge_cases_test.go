@@ -38,7 +38,7 @@ func TestOwnLossAgainstAnInferredRecord(t *testing.T) {
 	}
 }
 
-func TestMissOfOneFiringDisplacesNoRange(t *testing.T) {
+func TestMissOfOneFiringDoesNotReplaceARange(t *testing.T) {
 	a, b, now := NewMemory(), NewMemory(), time.Now()
 	a.AddMissed(Missed{Job: "j", Firing: now, At: now, Once: true, Node: "a"})
 	b.AddMissed(Missed{Job: "j", Firing: now, First: now.Add(-9 * time.Hour), Count: 10, At: now.Add(time.Second), Once: true, Node: "b"})

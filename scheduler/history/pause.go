@@ -44,8 +44,8 @@ func (p Pause) key() string {
 	return p.Job
 }
 
-// outlasts reports whether p ends later than q.
-func (p Pause) outlasts(q Pause) bool {
+// endsAfter reports whether p ends later than q.
+func (p Pause) endsAfter(q Pause) bool {
 	return !q.Until.IsZero() && (p.Until.IsZero() || p.Until.After(q.Until))
 }
 
@@ -214,7 +214,7 @@ func (s *Pauses) everywhere(job string) (p Pause, ok bool) {
 		if resumed || !q.Active(s.now()) || !Match(q.Job, job) {
 			continue
 		}
-		if !ok || !p.Active(s.now()) || q.outlasts(p) {
+		if !ok || !p.Active(s.now()) || q.endsAfter(p) {
 			p, ok = q.Pause, true
 		}
 	}

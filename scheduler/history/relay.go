@@ -9,8 +9,8 @@ import (
 // may lack records that another relay has, so an answer never closes a hole, and each relay sends all of its records,
 // newest first.
 type Request struct {
-	Origin string  `json:"origin"`
-	Lacks  []Range `json:"lacks"` // newest first
+	Origin  string  `json:"origin"`
+	Missing []Range `json:"lacks"` // newest first
 	// Relayed maps the origin of each relay to the number above which the relay has answered. It must not be changed.
 	Relayed map[string]uint64 `json:"relayed,omitempty"`
 	// Settled is set once a relay that had read all changes has answered in full. Runs still in progress are then lost.
@@ -19,7 +19,7 @@ type Request struct {
 
 // next returns the newest range that a relay has yet to answer.
 func (q Request) next(relay string) (Range, bool) {
-	for _, of := range q.Lacks {
+	for _, of := range q.Missing {
 		if done, ok := q.Relayed[relay]; ok {
 			of.Upto = min(of.Upto, done)
 		}
@@ -41,7 +41,7 @@ func (w watermark) request(origin string) Request {
 	q := Request{Origin: origin, Relayed: w.Relayed, Settled: w.Settled}
 	for _, h := range slices.Backward(w.Holes) {
 		if h.open() {
-			q.Lacks = append(q.Lacks, h.Range)
+			q.Missing = append(q.Missing, h.Range)
 		}
 	}
 	return q

@@ -57,7 +57,7 @@ type Batch struct {
 	Floor uint64 `json:"floor,omitempty"`
 	// Received is set in a forwarded batch. It is when the newest change first reached a node other than its origin.
 	Received time.Time `json:"received,omitzero"`
-	// Paged is set by the reader of a page. The reader may never get the changes before the page; see Replica.Lacks.
+	// Paged is set by the reader of a page. The reader may never get the changes before the page; see Replica.Missing.
 	Paged bool `json:"-"`
 	// Asked is set with Paged if the batch answers a request, and so had room for any record.
 	Asked bool `json:"-"`

@@ -8,7 +8,7 @@ import (
 )
 
 // Node c has one more change of the dead node a than b has, and is the first to mark its run as lost.
-func TestRelayedBatchDropsNoRunThatIsYetToBeLost(t *testing.T) {
+func TestRelayedBatchKeepsRunsUntilTheyAreMarkedLost(t *testing.T) {
 	a, b, c := NewMemory(), NewMemory(), NewMemory()
 	origin, _ := a.Origin()
 	fetch := func(to, from *DB) { to.Replica.Merge(from.Replica.Batch(origin, to.Replica.Marks()[origin], 1<<20)) }
@@ -25,7 +25,7 @@ func TestRelayedBatchDropsNoRunThatIsYetToBeLost(t *testing.T) {
 }
 
 // Node b asks two nodes at once. The answer of d has the start of a run, and that of c has the same run as lost.
-func TestSlowRelayedBatchDropsNoRunThatIsYetToBeLost(t *testing.T) {
+func TestSlowRelayedBatchKeepsRunsUntilTheyAreMarkedLost(t *testing.T) {
 	a, b, c, d := NewMemory(), NewMemory(), NewMemory(), NewMemory()
 	origin, _ := a.Origin()
 	fetchAll := func(to, from *DB) { to.Replica.Merge(from.Replica.Batch(origin, 0, 1<<20)) }

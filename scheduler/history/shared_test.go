@@ -134,7 +134,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 	})
 }
 
-func TestProblemOutlastsTheRecordsOfAnEarlierEnd(t *testing.T) {
+func TestProblemSurvivesTheRecordsOfAnEarlierEnd(t *testing.T) {
 	now := epoch
 	clock := func() time.Time { return now }
 	away, others := NewMemoryWith(DefaultLimits(), clock), NewMemoryWith(DefaultLimits(), clock)
@@ -158,7 +158,7 @@ func TestProblemOutlastsTheRecordsOfAnEarlierEnd(t *testing.T) {
 	}
 }
 
-func TestProblemOutlastsReplayedAndLaterRecords(t *testing.T) {
+func TestProblemSurvivesReplayedAndLaterRecords(t *testing.T) {
 	for _, problem := range []string{"old", ""} {
 		now := epoch
 		clock := func() time.Time { return now }

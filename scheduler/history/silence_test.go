@@ -40,7 +40,7 @@ func TestReplacedSilenceDoesNotReturn(t *testing.T) {
 	}
 }
 
-func TestEndedSilencesDisplaceNoActiveSilence(t *testing.T) {
+func TestEndedSilencesDoNotDisplaceActiveSilences(t *testing.T) {
 	store, until := NewMemory().Silences(), time.Now().Add(time.Hour)
 	store.Merge([]Silence{{Match: "active", Until: until}})
 	var ended []Silence

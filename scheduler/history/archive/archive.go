@@ -62,7 +62,7 @@ type Archive struct {
 	opened  atomic.Bool
 	gaps    gaps
 	created time.Time
-	keeper  keeper
+	pruner  pruner
 	puller  puller
 	stalled func() bool // see history.DB.Stalled
 
@@ -100,9 +100,9 @@ func Open(cfg Config) *Archive {
 	}
 	a := &Archive{cfg: cfg, created: cfg.Now(), stalled: cfg.Recent.Stalled, urgent: make(chan struct{}, 1)}
 	a.cursors = make(map[string]cursor)
-	a.keeper.Archive = a
-	a.keeper.wake = make(chan struct{}, 1)
-	a.keeper.active = make(chan struct{}, 1)
+	a.pruner.Archive = a
+	a.pruner.wake = make(chan struct{}, 1)
+	a.pruner.active = make(chan struct{}, 1)
 	a.queued = make(chan struct{}, 1)
 	a.puller.Archive = a
 	a.puller.wake = make(chan struct{}, 1)
@@ -118,7 +118,7 @@ func Open(cfg Config) *Archive {
 	return a
 }
 
-// open opens the file. After Start, only the keeper calls it.
+// open opens the file. After Start, only the pruner calls it.
 func (a *Archive) open() error {
 	path := filepath.Join(a.cfg.Dir, "archive.db")
 	f, err := openFile(path, a.created, a.cfg.Now, a.load)
@@ -145,7 +145,7 @@ func (a *Archive) Start() {
 	if a.cfg.Dir == "" {
 		return
 	}
-	a.done.Go(a.keeper.run)
+	a.done.Go(a.pruner.run)
 	a.done.Go(a.puller.run)
 	a.done.Go(a.writeInBackground)
 }
@@ -161,8 +161,8 @@ func (a *Archive) Close() error {
 	return a.file.close()
 }
 
-// pause waits for d or a signal, and returns false after Close.
-func (a *Archive) pause(d time.Duration, signal <-chan struct{}) bool {
+// wait waits for d or a signal, and returns false after Close.
+func (a *Archive) wait(d time.Duration, signal <-chan struct{}) bool {
 	select {
 	case <-time.After(d):
 	case <-signal:
@@ -179,7 +179,7 @@ func (a *Archive) Keep(r history.Record) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	notify.Send(a.queued)
-	notify.Send(a.keeper.active)
+	notify.Send(a.pruner.active)
 	if a.fresh == nil {
 		a.fresh = make(map[history.Record]bool)
 	}
@@ -224,7 +224,7 @@ func (a *Archive) flush() error {
 	a.evicted = false
 	a.mu.Unlock()
 	if a.outdated.Swap(false) {
-		records = append(a.lacking(a.cfg.Recent.Records()), records...)
+		records = append(a.unarchived(a.cfg.Recent.Records()), records...)
 	}
 	err := a.saveGaps()
 	for err == nil && len(records) > 0 {
@@ -254,8 +254,8 @@ func (a *Archive) flush() error {
 
 func byTime(a, b history.Record) int { return a.Time().Compare(b.Time()) }
 
-// lacking returns the given records that belong in the file but are missing from it, oldest first.
-func (a *Archive) lacking(records []history.Record) []history.Record {
+// unarchived returns the given records that belong in the file but are missing from it, oldest first.
+func (a *Archive) unarchived(records []history.Record) []history.Record {
 	known := make([]bool, len(records))
 	_ = a.file.view(func(t *txn) error { // after an error, the write fails too
 		oldest := a.oldest(t)
@@ -297,15 +297,15 @@ func (a *Archive) store(records []history.Record) (added int, err error) {
 
 // read tries to write the pending records, and then runs a read transaction.
 func (a *Archive) read(do func(*txn) error) error {
-	if a.trouble() == nil {
+	if a.writeError() == nil {
 		_ = a.flush() // Coverage reports unwritten records as a gap.
 	}
 	return a.file.view(do)
 }
 
-// trouble returns why records cannot be written now, or nil. The history is on the same disk, and is the first to
+// writeError returns why records cannot be written now, or nil. The history is on the same disk, and is the first to
 // notice if the disk hangs.
-func (a *Archive) trouble() error {
+func (a *Archive) writeError() error {
 	if a.stalled() {
 		return history.ErrStalled
 	}
@@ -317,20 +317,20 @@ func (a *Archive) trouble() error {
 
 // SetLimits replaces the limits, and applies them in the background. Nothing is pruned before the first call.
 func (a *Archive) SetLimits(l Limits) {
-	defer notify.Send(a.keeper.active)
-	if before := a.keeper.limits.Swap(&l); before != nil && *before != l {
-		notify.Send(a.keeper.wake)
+	defer notify.Send(a.pruner.active)
+	if before := a.pruner.limits.Swap(&l); before != nil && *before != l {
+		notify.Send(a.pruner.wake)
 	}
 }
 
 // SetOutputs makes the stored output part of the limits. It must be called before Start.
-func (a *Archive) SetOutputs(o Outputs) { a.keeper.outputs = o }
+func (a *Archive) SetOutputs(o Outputs) { a.pruner.outputs = o }
 
 // HasRoom reports whether more output may be stored. It is false while the disk is nearly full, or the output
 // still exceeds the limit after pruning. It measures the disk each time, because a job can fill it between two checks.
 func (a *Archive) HasRoom() bool {
-	notify.Send(a.keeper.active)
-	return !a.keeper.outputFull.Load() && diskOf(a.keeper.cfg.Dir).spare() >= 0
+	notify.Send(a.pruner.active)
+	return !a.pruner.outputFull.Load() && diskOf(a.pruner.cfg.Dir).spare() >= 0
 }
 
 // Usage is the state of the data directory. Sizes are in bytes, and are 0 if there is no data directory.
@@ -343,9 +343,9 @@ type Usage struct {
 
 // Usage returns the state of the data directory as it was at most a minute ago.
 func (a *Archive) Usage() (u Usage) {
-	if last := a.keeper.usage.Load(); last != nil {
+	if last := a.pruner.usage.Load(); last != nil {
 		u = *last
 	}
-	u.Err = cmp.Or(a.trouble(), a.cfg.Recent.WriteError())
+	u.Err = cmp.Or(a.writeError(), a.cfg.Recent.WriteError())
 	return u
 }

@@ -106,7 +106,7 @@ func BenchmarkMillion(b *testing.B) {
 			defer a.Close()
 			a.SetLimits(Limits{MaxAge: year, MaxSize: 1 << 30})
 			if dir != "" {
-				check(b, a.keeper.check()) // the hourly pruning
+				check(b, a.pruner.check()) // the hourly pruning
 			}
 			a.Start()
 			began := cpuTime()

@@ -54,7 +54,7 @@ func (p *puller) pullNextConfined() {
 	default:
 		p.cfg.Logger.Warn("cannot copy the older records of a confined worker", "node", node, "error", err)
 	}
-	p.pause(time.Since(start), nil) // Use at most half of a CPU core.
+	p.wait(time.Since(start), nil) // Use at most half of a CPU core.
 	notify.Send(p.wake)
 }
 

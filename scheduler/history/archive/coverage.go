@@ -69,12 +69,12 @@ func (t *txn) marks() map[string]time.Time {
 
 // oldest returns the time up to which the records of all jobs are removed.
 func (a *Archive) oldest(t *txn) time.Time {
-	return timing.Later(t.time(keyPruned), a.keeper.ageLimit())
+	return timing.Later(t.time(keyPruned), a.pruner.ageLimit())
 }
 
 // Coverage returns for which times the records are complete.
 func (a *Archive) Coverage() (c Coverage, err error) {
-	flushed := a.trouble() == nil
+	flushed := a.writeError() == nil
 	if !a.hasFile() {
 		c.Pruned = a.cfg.Recent.Trimmed()
 		c.Began = timing.Later(a.created, c.Pruned[""])
@@ -87,7 +87,7 @@ func (a *Archive) Coverage() (c Coverage, err error) {
 	}
 	c.Gaps = a.gaps.after(c.Began)
 	c.CatchingUp = a.puller.behind.Load()
-	if !a.hasFile() || flushed && a.trouble() == nil {
+	if !a.hasFile() || flushed && a.writeError() == nil {
 		return c, err
 	}
 	a.mu.Lock()
@@ -103,7 +103,7 @@ func (a *Archive) Coverage() (c Coverage, err error) {
 func (a *Archive) inherit(c Coverage, until time.Time) error {
 	return a.file.update(func(t *txn) error {
 		began := t.time(keyBegan)
-		c.Began = timing.Later(c.Began, a.keeper.ageLimit())
+		c.Began = timing.Later(c.Began, a.pruner.ageLimit())
 		if !c.Began.Before(began) {
 			return nil
 		}

@@ -25,14 +25,14 @@ type file struct {
 	used atomic.Bool // whether a transaction has run since the last call of release
 
 	writing sync.Mutex
-	changed map[place]bool // the keys written while shrink copies the file; guarded by writing
+	changed map[bucketKey]bool // the keys written while shrink copies the file; guarded by writing
 
 	swap sync.RWMutex // locked to replace db
 	db   *boltfile.File
 }
 
-// place is a key in one of the buckets.
-type place struct {
+// bucketKey is a key in one of the buckets.
+type bucketKey struct {
 	bucket bucket
 	key    string
 }
@@ -124,7 +124,7 @@ func (f *file) release() {
 // meanwhile. At the end, it blocks new transactions and copies the keys that have changed.
 func (f *file) shrink(ctx context.Context) error {
 	f.writing.Lock()
-	f.changed = make(map[place]bool)
+	f.changed = make(map[bucketKey]bool)
 	f.writing.Unlock()
 	stop := sync.OnceFunc(func() {
 		f.writing.Lock()

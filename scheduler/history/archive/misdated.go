@@ -17,7 +17,7 @@ import (
 const misdatedNotesKept = 100
 
 // repairMisdated gives the present date to the records of confined workers that are more than history.MaxLead ahead.
-func (k *keeper) repairMisdated() error {
+func (k *pruner) repairMisdated() error {
 	var present time.Time
 	var numbers [][]byte
 	var futureMarks []string
@@ -79,7 +79,7 @@ func (t *txn) trustedNodes() (nodes map[string]bool, newest time.Time) {
 
 // redate replaces records with copies that have the present date. It skips the records that the recent history
 // contains, because they would be archived again.
-func (k *keeper) redate(numbers [][]byte, present time.Time) error {
+func (k *pruner) redate(numbers [][]byte, present time.Time) error {
 	retained := k.retained()
 	notes := make(map[series]int)
 	for part := range slices.Chunk(numbers, chunk) {

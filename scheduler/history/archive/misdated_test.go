@@ -26,7 +26,7 @@ func TestMisdatedRecordsOfAConfinedWorkerAreRepaired(t *testing.T) {
 				t.markAbsent("backup", minute(century))
 				return nil
 			}))
-			check(t, a.keeper.pruneOld())
+			check(t, a.pruner.pruneOld())
 
 			for _, c := range []struct {
 				query Query

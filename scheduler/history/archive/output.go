@@ -27,7 +27,7 @@ type Outputs interface {
 }
 
 // limitOutput reduces the output from size to room bytes. With expire, it also removes what is too old.
-func (k *keeper) limitOutput(size, room int64, expire bool) error {
+func (k *pruner) limitOutput(size, room int64, expire bool) error {
 	if k.outputs == nil {
 		return nil
 	}

@@ -19,8 +19,8 @@ import (
 // uses the same connection.
 const maxReply = 200 << 10
 
-// absence is how long a node can go without a comparison before it must ask what its peers have pruned meanwhile.
-const absence = time.Minute
+// maxSyncAge is how long a node can go without a comparison before it must ask what its peers have pruned meanwhile.
+const maxSyncAge = time.Minute
 
 // Request is what one archive asks another. Without Want and Marks, it asks for the list of records after Cursor.
 type Request struct {
@@ -187,7 +187,7 @@ func (a *Archive) CatchUp(node string) {
 
 func (p *puller) run() {
 	p.failures = make(map[string]int)
-	for p.pause(time.Hour, p.wake) {
+	for p.wait(time.Hour, p.wake) {
 		p.mu.Lock()
 		nodes := p.queue
 		p.queue = nil
@@ -233,8 +233,8 @@ func (p *puller) pull(node string) error {
 		case err != nil:
 		case !r.More:
 			now := p.cfg.Now()
-			wasAway := !p.drained || now.Sub(p.synced) > absence
-			if wasAway || timing.Later(r.Began, p.keeper.ageLimit()).Before(began) {
+			wasAway := !p.drained || now.Sub(p.synced) > maxSyncAge
+			if wasAway || timing.Later(r.Began, p.pruner.ageLimit()).Before(began) {
 				err = p.pullCoverage(node)
 			}
 			if err == nil {
@@ -242,7 +242,7 @@ func (p *puller) pull(node string) error {
 				p.drained = true
 			}
 			return err
-		case !p.pause(time.Since(start), nil): // Use at most half of a CPU core.
+		case !p.wait(time.Since(start), nil): // Use at most half of a CPU core.
 			return p.ctx.Err()
 		}
 	}
@@ -255,7 +255,7 @@ func (p *puller) fetch(ctx context.Context, node string, offers []offerList) err
 		return nil
 	}
 	var unwritten map[position]bool
-	if p.trouble() == nil { // While writes fail, the pending records may be dropped.
+	if p.writeError() == nil { // While writes fail, the pending records may be dropped.
 		unwritten = p.unwritten()
 	}
 	var want []uint64
@@ -277,7 +277,7 @@ func (p *puller) fetch(ctx context.Context, node string, offers []offerList) err
 		return nil
 	})
 	for err == nil && len(want) > 0 {
-		if p.keeper.diskFull.Load() {
+		if p.pruner.diskFull.Load() {
 			return ErrDiskFull
 		}
 		var r Reply
@@ -306,14 +306,14 @@ func (p *puller) pullCoverage(node string) error {
 		maps.Copy(c.Pruned, r.Pruned)
 		c.Began, c.Gaps = r.Began, r.Gaps
 		if !r.More || len(r.Pruned) == 0 {
-			return errors.Join(p.inherit(c, p.cfg.Now()), p.missedMarks(c.Pruned))
+			return errors.Join(p.inherit(c, p.cfg.Now()), p.adoptMarks(c.Pruned))
 		}
 		after = slices.Max(slices.Collect(maps.Keys(r.Pruned)))
 	}
 }
 
-// missedMarks marks a job's records as incomplete if a peer has pruned records that are newer than p.synced.
-func (p *puller) missedMarks(pruned map[string]time.Time) error {
+// adoptMarks marks a job's records as incomplete if a peer has pruned records that are newer than p.synced.
+func (p *puller) adoptMarks(pruned map[string]time.Time) error {
 	return p.file.update(func(t *txn) error {
 		for job, at := range pruned {
 			if at.After(p.synced) {

@@ -141,10 +141,10 @@ func TestGapsBetweenPages(t *testing.T) {
 		}
 	}
 	// The writer keeps 50 runs of the job, so it has none of those to give.
-	older := writer.Replica.Page(origin, a.cfg.Recent.Replica.Lacks(origin)[0], 1<<20, 1<<20)
+	older := writer.Replica.Page(origin, a.cfg.Recent.Replica.Missing(origin)[0], 1<<20, 1<<20)
 	older.Paged, older.Asked = true, true
 	a.cfg.Recent.Replica.Merge(older)
-	if len(a.cfg.Recent.Replica.Lacks(origin)) > 0 {
+	if len(a.cfg.Recent.Replica.Missing(origin)) > 0 {
 		t.Error("it still asks for records that are gone")
 	}
 	wantRecords(t, all(t, a, Query{}), slices.Concat(runs("a", 0, 21, history.Success), runs("a", 50, 101, history.Success))...)

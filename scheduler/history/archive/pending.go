@@ -20,14 +20,14 @@ const (
 // writeInBackground writes the pending records until Close.
 func (a *Archive) writeInBackground() {
 	written := time.Now()
-	for a.pause(writeGap, nil) && a.pause(writeSoon, a.urgent) {
+	for a.wait(writeGap, nil) && a.wait(writeSoon, a.urgent) {
 		due := a.mustWrite() || time.Since(written) >= writeEvery
 		if due && a.hasFile() {
 			_ = a.flushWithCursors() // flush logs errors, and the cursors stay pending
 			written = time.Now()
 		}
 		if !a.mustWrite() {
-			a.pause(writeEvery-writeSoon-time.Since(written), a.queued)
+			a.wait(writeEvery-writeSoon-time.Since(written), a.queued)
 		}
 	}
 }

@@ -46,7 +46,7 @@ type pruning struct {
 }
 
 // retained returns the positions of the runs and missed firings that the history has.
-func (k *keeper) retained() map[position]bool {
+func (k *pruner) retained() map[position]bool {
 	set := make(map[position]bool)
 	for _, r := range k.cfg.Recent.Records() {
 		if r.Note == nil {
@@ -57,7 +57,7 @@ func (k *keeper) retained() map[position]bool {
 }
 
 // prune removes the records that choose selects. It calls note in the first write transaction, to store the marks.
-func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
+func (k *pruner) prune(choose func(*pruning), note func(*txn)) error {
 	p := pruning{groups: make(map[group]selection), retained: sync.OnceValue(k.retained)}
 	err := k.read(func(t *txn) error {
 		for key, id := range t.from(bucketSeries, []byte(ofJob), nil) {
@@ -130,7 +130,7 @@ func (p *pruning) removable(g group) iter.Seq[time.Time] {
 }
 
 // pruneOld removes the records that are too old.
-func (k *keeper) pruneOld() error {
+func (k *pruner) pruneOld() error {
 	if err := k.forgetFuture(); err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func (k *keeper) pruneOld() error {
 
 // forgetFuture resets stored times that are in the future because the clock was ahead. Otherwise no records before
 // those times would be fetched.
-func (k *keeper) forgetFuture() error {
+func (k *pruner) forgetFuture() error {
 	return k.file.update(func(t *txn) error {
 		for _, key := range [][]byte{keyBegan, keyPruned} {
 			t.setTime(key, timing.Earlier(t.time(key), k.cfg.Now()))
@@ -158,7 +158,7 @@ func (k *keeper) forgetFuture() error {
 
 // pruneShare removes a fraction of all records, from 0 to 1. It prunes one class after the other, starting with the
 // oldest records of the jobs that have the most records. It reports whether enough records could be removed.
-func (k *keeper) pruneShare(share float64) (enough bool, err error) {
+func (k *pruner) pruneShare(share float64) (enough bool, err error) {
 	limits := make(map[group]time.Time)
 	err = k.prune(func(p *pruning) {
 		var counts [classes]map[group]int
@@ -174,7 +174,7 @@ func (k *keeper) pruneShare(share float64) (enough bool, err error) {
 		}
 		goal := int(math.Ceil(share * float64(total)))
 		for _, count := range counts {
-			keep := level(count, goal-len(p.numbers))
+			keep := keepPerGroup(count, goal-len(p.numbers))
 			for g, n := range count {
 				if n > keep {
 					limits[g] = nth(p.removable(g), keep)
@@ -197,8 +197,8 @@ func (k *keeper) pruneShare(share float64) (enough bool, err error) {
 	return enough, err
 }
 
-// level returns the highest number of records that each group can keep if at least excess records must be removed.
-func level(counts map[group]int, excess int) int {
+// keepPerGroup returns the highest number of records that each group can keep if at least excess records must be removed.
+func keepPerGroup(counts map[group]int, excess int) int {
 	if excess <= 0 {
 		return math.MaxInt
 	}

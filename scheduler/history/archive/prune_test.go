@@ -19,7 +19,7 @@ func limit(t testing.TB, a *Archive, l Limits) {
 	t.Helper()
 	a.SetLimits(l)
 	for range 3 {
-		check(t, a.keeper.check())
+		check(t, a.pruner.check())
 	}
 }
 
@@ -85,7 +85,7 @@ func TestFileStaysWithinLimit(t *testing.T) {
 			continue
 		}
 		check(t, a.flush())
-		check(t, a.keeper.check())
+		check(t, a.pruner.check())
 		if got := fileSize(a); got > size*11/10 {
 			t.Fatalf("%d bytes after %d minutes", got, n)
 		}
@@ -146,7 +146,7 @@ func TestOutputGoesFirstAndInOrder(t *testing.T) {
 		for _, o := range f.ended {
 			left = append(left, o.Run)
 		}
-		if fmt.Sprint(left) != step.want || a.keeper.outputFull.Load() {
+		if fmt.Sprint(left) != step.want || a.pruner.outputFull.Load() {
 			t.Errorf("with %d MB: got %v, want %s", step.megabytes, left, step.want)
 		}
 	}
@@ -154,12 +154,12 @@ func TestOutputGoesFirstAndInOrder(t *testing.T) {
 		t.Errorf("%d records are left", n)
 	}
 	f.running = 6 << 20
-	check(t, a.keeper.check())
+	check(t, a.pruner.check())
 	if a.HasRoom() {
 		t.Error("there is room although a running job has filled it")
 	}
-	check(t, a.keeper.check())
-	check(t, a.keeper.check())
+	check(t, a.pruner.check())
+	check(t, a.pruner.check())
 	if !a.HasRoom() {
 		t.Errorf("the running job keeps %d bytes", f.running)
 	}
@@ -173,7 +173,7 @@ func TestClockThatLeapsAheadRemovesNothingAtOnce(t *testing.T) {
 		a := open(t, Config{Now: func() time.Time { return now }, RetentionTime: recent.RetentionTime})
 		fill(t, a, runs("j", 0, 100, history.Success)...)
 		a.SetLimits(Limits{MaxAge: 90 * day})
-		check(t, a.keeper.check())
+		check(t, a.pruner.check())
 		now = today.AddDate(1, 0, 0)
 		for _, step := range []struct {
 			wait time.Duration
@@ -181,7 +181,7 @@ func TestClockThatLeapsAheadRemovesNothingAtOnce(t *testing.T) {
 		}{{time.Second, 100}, {day, 100}, {10 * day, 0}} {
 			<-time.After(step.wait)
 			now = now.Add(step.wait)
-			check(t, a.keeper.check())
+			check(t, a.pruner.check())
 			if n := len(all(t, a, Query{})); n != step.want {
 				t.Errorf("%d records at %s, want %d", n, now, step.want)
 			}

@@ -158,7 +158,7 @@ func (a *Archive) recent(q *Query, below position) []history.Record {
 		if !q.selectsKind(seriesOf(r)) || r.Time().Before(q.From) || !q.SelectsJob(r.Job()) {
 			continue
 		}
-		if p := positionOf(r); comparePositions(p, below) < 0 && !a.repeated(r) {
+		if p := positionOf(r); comparePositions(p, below) < 0 && !a.isDuplicate(r) {
 			found = append(found, placed{r, p})
 		}
 	}
@@ -166,8 +166,8 @@ func (a *Archive) recent(q *Query, below position) []history.Record {
 	return lists.Map(found, func(p placed) history.Record { return p.Record })
 }
 
-// repeated reports whether another node has a better record of the same missed firing. The history keeps both.
-func (a *Archive) repeated(r history.Record) bool {
+// isDuplicate reports whether another node has a better record of the same missed firing. The history keeps both.
+func (a *Archive) isDuplicate(r history.Record) bool {
 	return r.Missed != nil && a.cfg.Recent.HasBetterMiss(r.Missed)
 }
 

@@ -101,7 +101,7 @@ func nextPortion(newestFirst []spooled, free int64) []spooled {
 func (r *restorer) add(entries []spooled) error {
 	a := r.archive
 	for len(entries) > 0 {
-		if a.keeper.diskFull.Load() {
+		if a.pruner.diskFull.Load() {
 			return errors.New("the disk has filled up")
 		}
 		// List the active runs before the flush, so that a run that ends meanwhile is either in the list or in the
@@ -127,7 +127,7 @@ func (r *restorer) add(entries []spooled) error {
 // addWithin stores records as long as their estimated total size fits into free bytes. It returns the entries that it
 // has not processed yet.
 func (r *restorer) addWithin(t *txn, free int64, entries []spooled, running []history.Run) (rest []spooled) {
-	oldest := r.archive.keeper.ageLimit()
+	oldest := r.archive.pruner.ageLimit()
 	newest := r.archive.cfg.Now().Add(maxAhead)
 	var taken int64
 	for i, e := range entries {
@@ -168,11 +168,11 @@ func (r *restorer) addWithin(t *txn, free int64, entries []spooled, running []hi
 // free returns how many more bytes of the file the restore may fill.
 func (r *restorer) free() int64 {
 	a := r.archive
-	limits := a.keeper.limits.Load()
+	limits := a.pruner.limits.Load()
 	if limits == nil {
 		return math.MaxInt64
 	}
-	room := roomWithin(limits.sizeOn(diskOf(a.cfg.Dir)), a.keeper.recentSize())
+	room := roomWithin(limits.sizeOn(diskOf(a.cfg.Dir)), a.pruner.recentSize())
 	used, _ := a.file.usage()
 	return room/100*restoreUpTo - used
 }

@@ -131,7 +131,7 @@ func TestDamagedRecordIsDiscarded(t *testing.T) {
 	})
 	t.Run("by pruning", func(t *testing.T) {
 		a := damaged(t)
-		must(a.keeper.pruneShare(0.4))
+		must(a.pruner.pruneShare(0.4))
 		wantRecords(t, all(t, a, Query{}), records[2:]...)
 	})
 }

@@ -18,7 +18,7 @@ type txn struct {
 	tx      *bolt.Tx
 	buckets [len(bucketNames)]*bolt.Bucket
 	cursors [len(bucketNames)]*bolt.Cursor // idle cursors, kept for reuse
-	changed map[place]bool                 // receives the keys that are written; may be nil
+	changed map[bucketKey]bool             // receives the keys that are written; may be nil
 	err     error
 }
 
@@ -67,7 +67,7 @@ func (t *txn) delete(b bucket, key []byte) {
 
 func (t *txn) touch(b bucket, key []byte) {
 	if t.changed != nil {
-		t.changed[place{b, string(key)}] = true
+		t.changed[bucketKey{b, string(key)}] = true
 	}
 }
 

@@ -77,7 +77,7 @@ func (r *Replicator) serveExcerpt(process string, m *message, out *reply) {
 	}
 
 	replica := r.cfg.Store.Replica
-	over := truncate(replica.Over(m.Excerpt.Running), maxRunning)
+	over := truncate(replica.EndsOf(m.Excerpt.Running), maxRunning)
 	found := replica.Excerpt(m.Excerpt.From)
 	out.Pauses = r.pauses.within(maxState)
 	out.Silences = silencesBeside(out.Pauses, r.cfg.Store, maxState)
@@ -152,9 +152,9 @@ func (r *Replicator) pausesArrived(news []history.ClusterPause) {
 	}
 }
 
-// noteBacklog requests the archive of a confined worker that sends so many changes at once that its recent history may
+// checkOverflow requests the archive of a confined worker that sends so many changes at once that its recent history may
 // have evicted some records.
-func (r *Replicator) noteBacklog(process string, changes *history.Batch) {
+func (r *Replicator) checkOverflow(process string, changes *history.Batch) {
 	if len(changes.Entries) < history.DefaultLimits().RunsPerJob {
 		return
 	}

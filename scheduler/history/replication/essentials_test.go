@@ -11,7 +11,7 @@ import (
 )
 
 // A pod with thousands of records is replaced three times. The last one never sees a page of the first two.
-func TestEssentialsOutlastRollouts(t *testing.T) {
+func TestEssentialsSurviveRollouts(t *testing.T) {
 	for name, c := range map[string]struct {
 		jobs    int
 		overlap time.Duration

@@ -27,10 +27,10 @@ type message struct {
 	// Excerpt takes the place of Marks for a confined worker. Fetch tells such a worker to send an ExcerptQuery.
 	Excerpt *ExcerptQuery `json:"excerpt,omitempty"`
 	Fetch   bool          `json:"fetch,omitempty"`
-	// Lacks lists the changes that the writer of this page has missed, by origin. Older answers such requests from the
+	// Missing lists the changes that the writer of this page has missed, by origin. Older answers such requests from the
 	// pages of other nodes.
-	Lacks map[string][]history.Range `json:"missed,omitempty"`
-	Older []history.Batch            `json:"older,omitempty"`
+	Missing map[string][]history.Range `json:"missed,omitempty"`
+	Older   []history.Batch            `json:"older,omitempty"`
 	// Former has the origins that the writer of this page had before it lost its data, newest first. Their pages are
 	// gone, but a state may still name them.
 	Former []string `json:"former,omitempty"`
@@ -87,7 +87,7 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 			r.Met(process) // asks for what is missing
 		}
 		out.Has = store.Replica.Marks()[m.Changes.Origin]
-		r.noteBacklog(process, m.Changes)
+		r.checkOverflow(process, m.Changes)
 	}
 	if m.Excerpt != nil {
 		r.serveExcerpt(process, &m, &out)

@@ -65,7 +65,7 @@ func (r *Replicator) Received(page []byte) error {
 	r.mergeSilences(m.Silences)
 	r.storeSeen(m.Changes.Node, m.Seen)
 	r.markSynced(m.Changes.Node, m.Changes.Origin)
-	r.page.noteDebt(&m)
+	r.page.updateBacklog(&m)
 	if _, readAll := r.page.target(); readAll && !metBefore { // The writer of the page has started after this node.
 		r.page.essentials.offer()
 		r.page.hurry()

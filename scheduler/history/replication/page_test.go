@@ -193,7 +193,7 @@ func TestReaderKnowsThatItMissedThePageOfAFormerOrigin(t *testing.T) {
 		next.post(b)
 		read(away, present)
 		origin, _ := old.store.Origin()
-		if a, p := away.store.Replica.Lacks(origin), present.store.Replica.Lacks(origin); len(a) != 1 || len(p) != 0 {
+		if a, p := away.store.Replica.Missing(origin), present.store.Replica.Missing(origin); len(a) != 1 || len(p) != 0 {
 			t.Errorf("the readers lack %v and %v", a, p)
 		}
 	})

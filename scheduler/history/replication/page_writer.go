@@ -23,9 +23,9 @@ const (
 	wholePage = 128 << 10 // bytes before compression
 	// wholeEvery is the time between whole pages while the changes do not stop.
 	wholeEvery = 5 * time.Minute
-	// debtKept is how long pages repeat a request or an answer while the other node is silent. The repetition is needed
+	// backlogKept is how long pages repeat a request or an answer while the other node is silent. The repetition is needed
 	// because that node may not read every page.
-	debtKept = 10 * time.Second
+	backlogKept = 10 * time.Second
 	// olderGap is the delay after a page while a node catches up. On Kubernetes, pages compete with the grants.
 	olderGap = time.Second
 	// The delay after a page is entryGap for each new entry, but at least postGap and at most maxPostGap. Larger pages
@@ -49,16 +49,16 @@ type pageWriter struct {
 	wholeSize   int        // of the last whole page, in bytes
 	former      []string   // see message
 	formerUpto  uint64
-	read        bool              // the pages of the other nodes were read
-	debts       map[string]debt   // by the origin of the other node
-	orphans     map[string]orphan // by node
+	read        bool               // the pages of the other nodes were read
+	backlogs    map[string]backlog // by the origin of the other node
+	orphans     map[string]orphan  // by node
 }
 
-// debt lists the changes that this node and a peer needed from each other when the peer's newest page was read.
-type debt struct {
-	here  []history.Range
-	there []wanted
-	at    time.Time
+// backlog lists the changes that this node and a peer needed from each other when the peer's newest page was read.
+type backlog struct {
+	missing   []history.Range
+	requested []wanted
+	at        time.Time
 }
 
 // wanted is a range of changes that a peer needs from this node.
@@ -111,8 +111,8 @@ func (w *pageWriter) hurry() {
 	notify.Send(w.changed)
 }
 
-// rest waits for the delay after a page.
-func (w *pageWriter) rest(ctx context.Context, gap time.Duration) {
+// waitAfterPage waits for the delay after a page.
+func (w *pageWriter) waitAfterPage(ctx context.Context, gap time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(min(gap, postGap)):
@@ -152,7 +152,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	} else {
 		w.news = time.Now()
 	}
-	lacks, asked := w.open()
+	missing, asked := w.pendingRanges()
 	w.mu.Unlock()
 	if b == nil || b.PageLimit() == 0 {
 		return 0
@@ -170,7 +170,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	})
 	m.Essentials = packed
 	space := min(wholePage, b.PageLimit()-size(m))
-	m.Lacks = newestRanges(lacks, space/8)
+	m.Missing = newestRanges(missing, space/8)
 	m.Orphans = w.openOrphans(whole, space/3)
 	m.Seen = shortened(w.cfg.Seen(), space/4)
 	rest, err := json.Marshal(m)
@@ -183,7 +183,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	if len(asked) > 0 && !whole {
 		listLimit = free / 3
 	}
-	changes, encoded, err := fitted(space, free, func(limit int) (history.Batch, bool) {
+	changes, encoded, err := encodeWithin(space, free, func(limit int) (history.Batch, bool) {
 		changes := w.part(wanted{Range: news}, limit, b.PageLimit()/4)
 		if size(changes.Running) > listLimit {
 			changes.Whole, changes.Running = false, nil // the list would leave no room for records
@@ -198,7 +198,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	room := min(space, free-len(encoded))
 	for err == nil && len(older) < len(asked) && room > min(space/2, b.PageLimit()/3) {
 		var part []byte
-		_, part, err = fitted(room, room, func(limit int) (history.Batch, bool) {
+		_, part, err = encodeWithin(room, room, func(limit int) (history.Batch, bool) {
 			return w.part(asked[len(older)], limit, b.PageLimit()/4), limit <= 0
 		})
 		older = append(older, part)
@@ -227,7 +227,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	if !whole && len(asked) == 0 {
 		gap = min(max(time.Duration(len(changes.Entries))*entryGap, postGap), maxPostGap)
 	}
-	if len(asked)+len(lacks) > 0 {
+	if len(asked)+len(missing) > 0 {
 		gap = max(gap, olderGap)
 	}
 	return gap
@@ -239,38 +239,38 @@ func (w *pageWriter) part(of wanted, limit, entryLimit int) history.Batch {
 	return shareable(w.cfg.Store.Replica.Page(cmp.Or(of.origin, own), of.Range, limit, entryLimit), w.cfg.Node())
 }
 
-// open returns the changes that this node needs and the changes that peers have requested, newest first; mu is held.
-func (w *pageWriter) open() (lacks map[string][]history.Range, asked []wanted) {
-	lacks = make(map[string][]history.Range)
-	for origin, d := range w.debts {
-		if time.Since(d.at) > debtKept {
-			delete(w.debts, origin)
+// pendingRanges returns the changes that this node needs and the changes that peers have requested, newest first; mu is held.
+func (w *pageWriter) pendingRanges() (missing map[string][]history.Range, asked []wanted) {
+	missing = make(map[string][]history.Range)
+	for origin, d := range w.backlogs {
+		if time.Since(d.at) > backlogKept {
+			delete(w.backlogs, origin)
 			continue
 		}
-		asked = append(asked, d.there...)
-		if len(d.here) > 0 {
-			lacks[origin] = d.here
+		asked = append(asked, d.requested...)
+		if len(d.missing) > 0 {
+			missing[origin] = d.missing
 		}
 	}
 	slices.SortFunc(asked, func(a, b wanted) int {
 		return cmp.Or(cmp.Compare(b.origin, a.origin), cmp.Compare(b.Upto, a.Upto), cmp.Compare(a.After, b.After))
 	})
-	return lacks, slices.CompactFunc(asked, func(a, b wanted) bool { return a.origin == b.origin && a.Upto == b.Upto })
+	return missing, slices.CompactFunc(asked, func(a, b wanted) bool { return a.origin == b.origin && a.Upto == b.Upto })
 }
 
-// noteDebt records which changes this node and the writer of a page need from each other. The two nodes write pages in
+// updateBacklog records which changes this node and the writer of a page need from each other. The two nodes write pages in
 // turn until nothing is missing.
-func (w *pageWriter) noteDebt(page *message) {
+func (w *pageWriter) updateBacklog(page *message) {
 	own, _ := w.cfg.Store.Origin()
 	origin := page.Changes.Origin
-	d := debt{w.cfg.Store.Replica.Lacks(origin), w.relayable(page), time.Now()}
-	for _, of := range page.Lacks[own] {
-		d.there = append(d.there, wanted{Range: of})
+	d := backlog{w.cfg.Store.Replica.Missing(origin), w.relayable(page), time.Now()}
+	for _, of := range page.Missing[own] {
+		d.requested = append(d.requested, wanted{Range: of})
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if len(d.here)+len(d.there)+len(w.debts[origin].here) > 0 {
+	if len(d.missing)+len(d.requested)+len(w.backlogs[origin].missing) > 0 {
 		notify.Send(w.changed)
 	}
-	w.debts[origin] = d
+	w.backlogs[origin] = d
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-func TestPatternsDisplaceNoOtherPause(t *testing.T) {
+func TestPatternsDoNotDisplaceOtherPauses(t *testing.T) {
 	const limit = 12 << 10
 	mine := func(job string) bool { return strings.HasPrefix(job, "mine") }
 	for name, tt := range map[string]struct {

@@ -296,7 +296,7 @@ func TestBusyWriterAnswers(t *testing.T) {
 }
 
 // The node that has taken over a job still has its runs on the lost node. On the others, the new runs have displaced them.
-func TestRelayThatLacksRecordsHidesNone(t *testing.T) {
+func TestIncompleteRelayDoesNotHideRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, ids := newPollers(t, 4), names("old", 40)
 		heir, reader := all[1], all[3]

@@ -23,13 +23,13 @@ type orphan struct {
 	since      time.Time // when the request last changed
 }
 
-// asks reports whether the request is still repeated.
-func (o orphan) asks() bool { return len(o.Lacks) > 0 && time.Since(o.since) < orphanWait }
+// isActive reports whether the request is still repeated.
+func (o orphan) isActive() bool { return len(o.Missing) > 0 && time.Since(o.since) < orphanWait }
 
 // awaits reports whether the ends of the runs of an origin may still arrive.
 func (o orphan) awaits(origin string) bool {
 	lacksEnds := o.missedLast && !o.Settled
-	return o.Origin == origin && lacksEnds && o.asks()
+	return o.Origin == origin && lacksEnds && o.isActive()
 }
 
 // updateOrphans updates the requests after a page was merged. It asks for a write if a request has changed.
@@ -43,13 +43,13 @@ func (w *pageWriter) updateOrphans(page *message) {
 		delete(w.orphans, node)
 	} else if origin := page.Former[0]; w.orphans[node].Origin != origin {
 		last := func(r history.Range) bool { return r.Upto == page.FormerUpto }
-		missedLast := slices.ContainsFunc(replica.Lacks(origin), last)
+		missedLast := slices.ContainsFunc(replica.Missing(origin), last)
 		w.orphans[node] = orphan{history.Request{Origin: origin}, missedLast, time.Now()}
 	}
 	for node, o := range w.orphans {
 		if q := replica.Request(o.Origin); time.Since(o.since) > goneAfter {
 			delete(w.orphans, node)
-		} else if !slices.Equal(q.Lacks, o.Lacks) || !maps.Equal(q.Relayed, o.Relayed) {
+		} else if !slices.Equal(q.Missing, o.Missing) || !maps.Equal(q.Relayed, o.Relayed) {
 			w.orphans[node] = orphan{q, o.missedLast, time.Now()}
 			w.hurry()
 		}
@@ -65,7 +65,7 @@ func (w *pageWriter) orphansByNode() map[string]orphan {
 // repeatRequests asks for a write, in case an answer had no room or this node has missed it.
 func (w *pageWriter) repeatRequests() {
 	for _, o := range w.orphansByNode() {
-		if o.asks() {
+		if o.isActive() {
 			notify.Send(w.changed)
 		}
 	}
@@ -85,14 +85,14 @@ func (w *pageWriter) relayable(page *message) (parts []wanted) {
 // that returns.
 func (w *pageWriter) openOrphans(whole bool, limit int) (requests []history.Request) {
 	all := slices.Collect(maps.Values(w.orphansByNode()))
-	all = slices.DeleteFunc(all, func(o orphan) bool { return len(o.Lacks) == 0 || (!whole && !o.asks()) })
+	all = slices.DeleteFunc(all, func(o orphan) bool { return len(o.Missing) == 0 || (!whole && !o.isActive()) })
 	slices.SortFunc(all, func(a, b orphan) int { return b.since.Compare(a.since) })
 	for _, o := range all {
 		// These ranges never close, so a range that is cut off would never be requested. Merge the older ranges
 		// instead.
-		if n := max(1, limit/2/rangeSize/len(all)); n < len(o.Lacks) {
-			rest := history.Range{After: o.Lacks[len(o.Lacks)-1].After, Upto: o.Lacks[n-1].Upto}
-			o.Lacks = append(o.Lacks[:n-1:n-1], rest)
+		if n := max(1, limit/2/rangeSize/len(all)); n < len(o.Missing) {
+			rest := history.Range{After: o.Missing[len(o.Missing)-1].After, Upto: o.Missing[n-1].Upto}
+			o.Missing = append(o.Missing[:n-1:n-1], rest)
 		}
 		requests = append(requests, o.Request)
 	}

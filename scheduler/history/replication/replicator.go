@@ -110,7 +110,7 @@ func New(cfg Config) *Replicator {
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.pauses = &pauses{store: cfg.Store.Pauses, onNews: r.pausesArrived, changed: r.changed}
 	r.page = &pageWriter{cfg: &r.cfg, pauses: r.pauses, changed: r.changed, urgent: make(chan struct{}, 1),
-		debts: map[string]debt{}, orphans: map[string]orphan{}}
+		backlogs: map[string]backlog{}, orphans: map[string]orphan{}}
 	r.done.Go(r.run)
 	return r
 }
@@ -165,11 +165,11 @@ func (r *Replicator) run() {
 			}
 			reminded = r.remindOfOwnChanges(reminded)
 			delay := r.page.publish(false)
-			r.page.rest(r.ctx, max(delay, pushGap/10))
+			r.page.waitAfterPage(r.ctx, max(delay, pushGap/10))
 		case <-compare.C:
 			if r.page.wholeDue() {
 				delay := r.page.publish(true)
-				r.page.rest(r.ctx, delay)
+				r.page.waitAfterPage(r.ctx, delay)
 			}
 			r.page.repeatRequests()
 			r.expire()

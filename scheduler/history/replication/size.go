@@ -44,9 +44,9 @@ func truncate[T any](list []T, limit int) (kept []T) {
 	return kept
 }
 
-// fitted builds and encodes a batch. Because limit is only an estimate, fitted lowers it until the encoded batch takes
+// encodeWithin builds and encodes a batch. The limit is only an estimate, so it is lowered until the encoded batch takes
 // at most room bytes or cannot get smaller.
-func fitted(limit, room int, batch func(limit int) (b history.Batch, minimal bool)) (history.Batch, []byte, error) {
+func encodeWithin(limit, room int, batch func(limit int) (b history.Batch, minimal bool)) (history.Batch, []byte, error) {
 	for ; ; limit = limit * 3 / 4 {
 		b, minimal := batch(limit)
 		if data, err := json.Marshal(b); len(data) <= room || minimal || err != nil {
@@ -58,11 +58,11 @@ func fitted(limit, room int, batch func(limit int) (b history.Batch, minimal boo
 const rangeSize = 36 // bytes of a history.Range
 
 // newestRanges shortens the lists in a map to about limit bytes in all. Each keeps its first range.
-func newestRanges(lacks map[string][]history.Range, limit int) map[string][]history.Range {
-	for origin, all := range lacks {
-		lacks[origin] = all[:min(len(all), max(1, limit/rangeSize/len(lacks)))]
+func newestRanges(missing map[string][]history.Range, limit int) map[string][]history.Range {
+	for origin, all := range missing {
+		missing[origin] = all[:min(len(all), max(1, limit/rangeSize/len(missing)))]
 	}
-	return lacks
+	return missing
 }
 
 // state returns what nodes compare besides their records, within maxState.
@@ -83,7 +83,7 @@ func (r *Replicator) stateLimit() int {
 // batch returns an origin's changes and their encoding. The encoding exceeds room bytes only if the batch has at most
 // one entry.
 func (r *Replicator) batch(origin string, after uint64, room int) (history.Batch, []byte, error) {
-	b, data, err := fitted(room, room, func(limit int) (history.Batch, bool) {
+	b, data, err := encodeWithin(room, room, func(limit int) (history.Batch, bool) {
 		b := shareable(r.cfg.Store.Replica.Batch(origin, after, limit), r.cfg.Node())
 		if len(b.Running) > maxListed {
 			b.Whole = false // The list would make each message too large.

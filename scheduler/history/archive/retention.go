@@ -34,8 +34,8 @@ const (
 	retryAfter   = time.Minute
 )
 
-// keeper enforces the age and size limits in the background.
-type keeper struct {
+// pruner enforces the age and size limits in the background.
+type pruner struct {
 	*Archive
 	limits  atomic.Pointer[Limits] // nil: none yet
 	outputs Outputs                // nil: none
@@ -51,10 +51,10 @@ type keeper struct {
 	floor   int64     // the bytes in use after pruning failed to reach its goal; otherwise 0
 }
 
-func (k *keeper) run() {
+func (k *pruner) run() {
 	released := time.Now()
 	var wait time.Duration
-	for k.rest(wait) {
+	for k.awaitCheck(wait) {
 		wait = checkEvery
 		if !k.hasFile() && k.open() == nil {
 			k.cfg.Logger.Info("the archive is open now")
@@ -70,17 +70,17 @@ func (k *keeper) run() {
 	}
 }
 
-// rest waits for the next check, and returns false after Close.
-func (k *keeper) rest(least time.Duration) bool {
-	if !k.pause(least, k.wake) {
+// awaitCheck waits for the next check, and returns false after Close.
+func (k *pruner) awaitCheck(least time.Duration) bool {
+	if !k.wait(least, k.wake) {
 		return false
 	}
 	awaitsRepair := !k.hasFile() || k.diskFull.Load() || k.outputFull.Load()
-	return least == 0 || awaitsRepair || k.pause(idleEvery-least, k.active)
+	return least == 0 || awaitsRepair || k.wait(idleEvery-least, k.active)
 }
 
 // ageLimit returns the time up to which records are too old; zero without limits.
-func (k *keeper) ageLimit() time.Time {
+func (k *pruner) ageLimit() time.Time {
 	if l := k.limits.Load(); l != nil {
 		return k.cfg.RetentionTime().Add(-l.MaxAge)
 	}
@@ -88,7 +88,7 @@ func (k *keeper) ageLimit() time.Time {
 }
 
 // check removes the records and the output that exceed the age or size limit.
-func (k *keeper) check() error {
+func (k *pruner) check() error {
 	l := k.limits.Load()
 	now := k.cfg.Now()
 	if l == nil {
@@ -129,7 +129,7 @@ func (k *keeper) check() error {
 }
 
 // limitRecords keeps the file within a number of bytes.
-func (k *keeper) limitRecords(room int64, expire bool) error {
+func (k *pruner) limitRecords(room int64, expire bool) error {
 	if expire {
 		if err := k.pruneOld(); err != nil {
 			return err
@@ -166,7 +166,7 @@ func (k *keeper) limitRecords(room int64, expire bool) error {
 func (l *Limits) sizeOn(d disk) int64 { return cmp.Or(l.MaxSize, min(1<<30, d.size/10)) }
 
 // recentSize returns the size of the history's file, or 0 if there is none.
-func (k *keeper) recentSize() int64 {
+func (k *pruner) recentSize() int64 {
 	info, err := os.Stat(filepath.Join(k.cfg.Dir, "history.db"))
 	if err != nil {
 		return 0

@@ -207,7 +207,7 @@ func TestLostWithItsProcess(t *testing.T) {
 
 // What a node had running that is gone for good, and that no other process takes the place of, counts
 // as lost after a day.
-func TestLostForGood(t *testing.T) {
+func TestRunsOfADepartedNodeAreLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := newNetwork(t, "pod-1", "b")
 		pod, b := net.nodes[0], net.nodes[1]
