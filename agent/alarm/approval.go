@@ -3,7 +3,6 @@ package alarm
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -52,7 +51,10 @@ func (w *Watcher) announce(job *scheduler.Job, node string, rounds []scheduler.A
 		records[roundID(round)] = history.Alarm{}
 	}
 	taken := make(map[string]bool)
-	for _, r := range slices.DeleteFunc(w.cfg.Store.Alarms.Of(job.Name), func(r history.Alarm) bool { return r.Node != node || !strings.HasPrefix(r.Check, approvalSlot) }) {
+	for _, r := range w.cfg.Store.Alarms.Of(job.Name) {
+		if r.Node != node || !strings.HasPrefix(r.Check, approvalSlot) {
+			continue
+		}
 		_, waits := records[r.Problem]
 		taken[r.Check] = waits || w.sending[keyOf(r)].count > 0
 		if waits {

@@ -90,7 +90,8 @@ func (w *Watcher) evaluateCluster(now time.Time, f ClusterHealth, reports bool) 
 		var current *problem
 		if found.problem != nil {
 			// The ID is equal on nodes with the same record.
-			current, reason = &problem{id: fmt.Sprint("revision ", before.Revision+1)}, found.problem.Reason
+			current = &problem{id: fmt.Sprint("revision ", before.Revision+1)}
+			reason = found.problem.Reason
 			if !before.Open() && before.Job == legacyClusterJob {
 				before = w.cfg.Store.Alarms.Get(clusterJob, key.check, key.node)
 			}
@@ -110,10 +111,12 @@ func (w *Watcher) evaluateCluster(now time.Time, f ClusterHealth, reports bool) 
 
 // due reports whether it is this node's turn to act on a condition. mu is held.
 func (w *Watcher) due(r history.Alarm, f condition, reports bool, now time.Time) bool {
-	lasted, rank := now.Sub(f.since), w.role.wait()
+	lasted := now.Sub(f.since)
+	rank := w.role.wait()
 	switch {
 	case r.Check == Certificate && r.Node != "", r.Check == Disk: // only that node knows
-		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace && (f.problem == nil || lasted >= f.problem.Grace)
+		graceIsOver := f.problem == nil || lasted >= f.problem.Grace
+		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace && graceIsOver
 	case f.problem == nil && reports && !w.role.Drifted:
 		return lasted >= recoveryDelay+rank
 	case f.problem == nil:
@@ -121,5 +124,6 @@ func (w *Watcher) due(r history.Alarm, f condition, reports bool, now time.Time)
 	case r.Check == NoQuorum && now.Sub(w.began) < quorumGrace:
 		return false
 	}
-	return reports && (!w.role.Drifted || legacyMajorityIgnores(r.Check)) && lasted >= f.problem.Grace+rank
+	leftToMajority := w.role.Drifted && !legacyMajorityIgnores(r.Check)
+	return reports && !leftToMajority && lasted >= f.problem.Grace+rank
 }

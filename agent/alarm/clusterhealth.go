@@ -136,9 +136,16 @@ func OtherJobs(view *election.View) string {
 // leaderJobsRun reports whether Leader jobs can run on this node or on another one that it knows of.
 func leaderJobsRun(view *election.View) bool {
 	if l := view.Lease(); l != nil {
-		return view.Quorate() && (l.Leading || l.Holder != "" && !l.Own)
+		heldByOtherNode := l.Holder != "" && !l.Own
+		return view.Quorate() && (l.Leading || heldByOtherNode)
 	}
-	return !view.Conflict() && (view.Leader() != "" || !view.Quorate() && slices.ContainsFunc(answering(view), view.PeerIsQuorate))
+	if view.Conflict() {
+		return false
+	}
+	if view.Leader() != "" {
+		return true
+	}
+	return !view.Quorate() && slices.ContainsFunc(answering(view), view.PeerIsQuorate)
 }
 
 // obstacle returns the problem that stops Leader jobs, or nil.

@@ -80,8 +80,11 @@ func (w *Watcher) isHostOf(job *scheduler.Job, m Member, hasRun bool) bool {
 	if m.Described && !job.Matches(m.Name, m.Tags, m.Confined) {
 		return false
 	}
+	if hasRun || job.Nodes.Names(m.Name, m.Tags) {
+		return true
+	}
 	hasChecked := func(check string) bool { return w.cfg.Store.Alarms.Get(job.Name, check, m.Name).Revision > 0 }
-	return hasRun || job.Nodes.Names(m.Name, m.Tags) || hasChecked(health.SuccessLimit) || hasChecked(health.LateLimit)
+	return hasChecked(health.SuccessLimit) || hasChecked(health.LateLimit)
 }
 
 func (w *Watcher) pausedOn(job *scheduler.Job, node string) bool {

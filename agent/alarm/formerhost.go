@@ -94,7 +94,8 @@ func (w *Watcher) evaluateFormerHosts(now time.Time, reports bool) (notify []fun
 	before := w.stoppedSince
 	w.stoppedSince = make(map[string]time.Time)
 	unfinished := func(r *history.Alarm) bool {
-		return r.Problem != "" && (!r.Resolved || !r.Notified) && w.everyNode[r.Job] != nil && isNodeCheck(r)
+		needsMessage := r.Problem != "" && (!r.Resolved || !r.Notified)
+		return needsMessage && w.everyNode[r.Job] != nil && isNodeCheck(r)
 	}
 	for _, r := range w.cfg.Store.Alarms.Select(unfinished) {
 		reason := ""

@@ -37,7 +37,8 @@ type watched struct {
 func (w *Watcher) evaluateLimits(j *watched, node string, now time.Time) []health.LimitCheck {
 	name, store := j.job.Name, w.cfg.Store
 	if j.added {
-		j.added, j.loaded = false, now
+		j.added = false
+		j.loaded = now
 	}
 	limits := &health.Limits{Records: make(map[string]history.Alarm)}
 	// The runs in progress are read first, so that a run that ends now is in one of the lists.
@@ -47,9 +48,12 @@ func (w *Watcher) evaluateLimits(j *watched, node string, now time.Time) []healt
 		limits.Running = store.Host(node).Running(name)
 	}
 	limits.Reachable = slices.ContainsFunc(limits.Running, func(r history.Run) bool { return node != "" || w.cfg.Reaches(r.Node) })
-	if version, clockSet := store.RunsVersion(name), w.cfg.Clock.LastSet(); version != j.version || !clockSet.Equal(j.clockSet) {
+	version := store.RunsVersion(name)
+	clockSet := w.cfg.Clock.LastSet()
+	if version != j.version || !clockSet.Equal(j.clockSet) {
 		j.version, j.clockSet = version, clockSet
-		limits.Ended, limits.HasNewRuns = w.endedRuns(name, node), true
+		limits.Ended = w.endedRuns(name, node)
+		limits.HasNewRuns = true
 	}
 	if j.job.SLA.MaxChainRuntime > 0 {
 		limits.Round, limits.RoundCause = w.cfg.Unfinished(name)
@@ -100,7 +104,8 @@ func problemOf(c *health.LimitCheck) *problem {
 
 // applyCheck stores the result of a check. It returns the functions that report a new or resolved problem. mu is held.
 func (w *Watcher) applyCheck(j *watched, c *health.LimitCheck, node string, reports bool, now time.Time) []func() {
-	before, current := c.Before, problemOf(c)
+	before := c.Before
+	current := problemOf(c)
 	j.late[c.Name] = current != nil
 	w.observe(before, current != nil)
 	// The majority leaves the recovery to a drifted node that reported the problem.

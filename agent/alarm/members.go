@@ -63,7 +63,8 @@ func (r Role) downMembers(away Away) (down []Member) {
 		excused[p.NodeName] = away(p.NodeName, p.Status)
 	}
 	for _, m := range r.Members {
-		if m.Unreachable && m.Name != "" && !excused[m.Name] && !r.reachesOnlyThroughPeers(m.Process) {
+		isMissing := m.Unreachable && m.Name != "" && !excused[m.Name]
+		if isMissing && !r.reachesOnlyThroughPeers(m.Process) {
 			down = append(down, m)
 		}
 	}
@@ -75,6 +76,9 @@ func (r Role) removed(node string) bool { return scheduler.Removed(r.view, node)
 
 // stopped reports whether another node of a lease backend has stopped cleanly.
 func (r Role) stopped(node string) bool {
+	if !r.OnLease || node == r.view.NodeName() {
+		return false
+	}
 	named := func(m Member) bool { return m.Name == node }
-	return r.OnLease && node != r.view.NodeName() && !slices.ContainsFunc(r.Members, named) && !slices.ContainsFunc(r.Down, named)
+	return !slices.ContainsFunc(r.Members, named) && !slices.ContainsFunc(r.Down, named)
 }

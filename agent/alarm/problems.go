@@ -127,7 +127,8 @@ func (w *Watcher) recordChanges(route Route, changes []problemChange, now time.T
 	}
 	gather, group := gatherTime, route.Group
 	if w.inRestartLoop(now) {
-		gather, group = 0, max(group, loopGroup)
+		gather = 0
+		group = max(group, loopGroup)
 	}
 	state.gathering = cmp.Or(state.gathering, now)
 	if now.Sub(state.gathering) < gather {
@@ -267,7 +268,10 @@ func (w *Watcher) dueChanges(isSender bool, now time.Time) map[string][]problemC
 // knowsEnough reports whether this node can judge a problem. A node without a majority lacks the runs of the nodes
 // that it does not reach. mu is held.
 func (w *Watcher) knowsEnough(p *health.Problem) bool {
-	return w.role.Majority || p.Kind == api.KindTrouble || p.Node != "" && w.cfg.Reaches(p.Node)
+	if w.role.Majority || p.Kind == api.KindTrouble {
+		return true
+	}
+	return p.Node != "" && w.cfg.Reaches(p.Node)
 }
 
 // delayOf returns how long a problem must be observed before it is sent.
@@ -289,7 +293,8 @@ func (w *Watcher) problemIsDue(c problemChange, now time.Time) bool {
 	case !c.record.SuspendedAt.IsZero(): // its silence has ended
 		return true
 	}
-	wall, last := w.cfg.Clock.Now(), w.cfg.Clock.Adjust(c.record.At)
+	wall := w.cfg.Clock.Now()
+	last := w.cfg.Clock.Adjust(c.record.At)
 	waited := wall.Sub(last)
 	if wallclock.Misdated(last, wall) {
 		waited = now.Sub(c.since)

@@ -52,7 +52,9 @@ func (w *Watcher) senders() []string {
 	}
 	others := w.cfg.ProblemSenders()
 	for _, m := range role.Members {
-		if since, ok := others[m.Name]; ok && !m.Stopping && !m.Confined && w.answers(m) {
+		since, hasOffered := others[m.Name]
+		isEligible := hasOffered && !m.Stopping && !m.Confined
+		if isEligible && w.answers(m) {
 			candidates = append(candidates, candidate{m, since})
 		}
 	}

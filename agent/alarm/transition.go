@@ -60,7 +60,8 @@ func (w *Watcher) stateOf(r history.Alarm, failing bool, now time.Time) alarmSta
 	matches := failing == r.Open()
 	unsent := r.Problem != "" && !r.Notified
 	onItsWay := own.count > 0 || unsent && authorRuns
-	mayFollowOwn := !matches && own.count > 0 && r.By == w.cfg.Process && now.Sub(own.since).Abs() >= sendWait
+	isOwnDelivery := own.count > 0 && r.By == w.cfg.Process
+	mayFollowOwn := !matches && isOwnDelivery && now.Sub(own.since).Abs() >= sendWait
 	switch {
 	case onItsWay && !mayFollowOwn:
 		return inDelivery
@@ -118,7 +119,8 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 	if r.Notified {
 		r.Unsent = ""
 	}
-	r.By, r.Notified = w.cfg.Process, false
+	r.By = w.cfg.Process
+	r.Notified = false
 	w.sending[keyOf(r)] = sending{w.sending[keyOf(r)].count, r, now}
 	return r, true
 }
@@ -137,8 +139,12 @@ func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, r
 	}
 	newest := message{Problem: r.Problem, Resolved: r.Resolved, Reason: reason, Observed: what.Observed, LastSuccess: what.LastSuccess}
 	for _, m := range append(left, newest) {
-		one, line := what, m.line()
-		one.Problem, one.Resolved, one.Observed, one.LastSuccess = m.Problem, m.Resolved, m.Observed, m.LastSuccess
+		one := what
+		line := m.line()
+		one.Problem = m.Problem
+		one.Resolved = m.Resolved
+		one.Observed = m.Observed
+		one.LastSuccess = m.LastSuccess
 		notify = append(notify, func() { w.cfg.Report(job, one, m.Reason, func() { w.markSent(r, line) }) })
 		r.Unsent += line
 	}
@@ -153,18 +159,21 @@ func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, r
 func (w *Watcher) markSent(a history.Alarm, line string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	under, now := w.sending[keyOf(a)], w.cfg.Store.Alarms.Get(a.Job, a.Check, a.Node)
+	under := w.sending[keyOf(a)]
+	now := w.cfg.Store.Alarms.Get(a.Job, a.Check, a.Node)
 	under.count--
 	if under.count > 0 {
 		w.sending[keyOf(a)] = under
-		if now.Unsent = strings.Replace(now.Unsent, line, "", 1); now.By == w.cfg.Process {
+		now.Unsent = strings.Replace(now.Unsent, line, "", 1)
+		if now.By == w.cfg.Process {
 			w.cfg.Store.Alarms.Set(now)
 		}
 		return
 	}
 	delete(w.sending, keyOf(a))
 	if now.Problem == under.newest.Problem && now.Resolved == under.newest.Resolved && !now.Notified {
-		now.Notified, now.Unsent = true, ""
+		now.Notified = true
+		now.Unsent = ""
 		w.cfg.Store.Alarms.Set(now)
 	}
 }

@@ -113,7 +113,8 @@ func New(cfg Config) *Watcher {
 // Start runs periodic checks until Stop is called.
 func (w *Watcher) Start() {
 	ctx, cancel := context.WithCancel(context.Background())
-	w.cancel, w.began = cancel, time.Now()
+	w.cancel = cancel
+	w.began = time.Now()
 	w.done.Go(func() { w.run(ctx) })
 }
 
@@ -138,7 +139,9 @@ func (w *Watcher) Apply(s Settings) {
 	}
 	w.restartTransfers()
 	before := w.byName
-	w.jobs, w.byName, w.approvals = nil, make(map[string]*watched), nil
+	w.jobs = nil
+	w.byName = make(map[string]*watched)
+	w.approvals = nil
 	w.everyNode = make(map[string]*scheduler.Job)
 	w.downHosts = nil
 	delays := scheduler.Delays(s.Jobs, w.cfg.Node())
@@ -149,7 +152,8 @@ func (w *Watcher) Apply(s Settings) {
 		if job.SLA == (scheduler.SLA{}) {
 			continue
 		}
-		j := &watched{job: job, timesSum: job.TimesSum(), elect: s.Elect, shared: s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil}
+		shared := s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil
+		j := &watched{job: job, timesSum: job.TimesSum(), elect: s.Elect, shared: shared}
 		j.splay = delays[job.Name]
 		if !j.shared && !job.Local && job.Crontab == nil {
 			w.everyNode[job.Name] = job
@@ -160,13 +164,16 @@ func (w *Watcher) Apply(s Settings) {
 		if old := before[job.Name]; old != nil {
 			j.state = old.state
 			j.late, j.counts = old.late, old.counts
-			j.added, j.loaded = old.added, old.loaded
+			j.added = old.added
+			j.loaded = old.loaded
 			j.edited = old.edited || old.job.SLA != job.SLA || old.timesSum != j.timesSum
 		} else {
 			j.added = before != nil
-			j.late, j.counts = make(map[string]bool), make(map[string]uint64)
+			j.late = make(map[string]bool)
+			j.counts = make(map[string]uint64)
 		}
-		w.jobs, w.byName[job.Name] = append(w.jobs, j), j
+		w.jobs = append(w.jobs, j)
+		w.byName[job.Name] = j
 	}
 	w.retire(before)
 	notify.Send(w.wake)
@@ -219,7 +226,8 @@ func (w *Watcher) evaluate(now time.Time) {
 	var send []func()
 	w.mu.Lock()
 	reports := w.mayReport(role, now)
-	if w.settings.Beats && reports && role.Leads && now.Sub(w.beat) >= beatEvery {
+	sendsHeartbeat := w.settings.Beats && reports && role.Leads
+	if sendsHeartbeat && now.Sub(w.beat) >= beatEvery {
 		w.beat = now
 		beat := w.cfg.Beat
 		if w.settings.BeatsNeedDelivery {
@@ -233,7 +241,8 @@ func (w *Watcher) evaluate(now time.Time) {
 	send = append(send, w.evaluateApprovals(now, reports)...)
 	send = append(send, w.evaluateRetired(now, wall, reports)...)
 	w.inheritRecords(now)
-	if len(w.everyNode) > 0 && !role.Alone && role.Majority && !role.Drifted {
+	canCheckOtherHosts := !role.Alone && role.Majority && !role.Drifted
+	if len(w.everyNode) > 0 && canCheckOtherHosts {
 		send = append(send, w.evaluateDownHosts(wall, reports)...)
 		send = append(send, w.evaluateFormerHosts(wall, reports)...)
 	} else {
@@ -255,7 +264,8 @@ func (w *Watcher) evaluate(now time.Time) {
 
 // mayReport reports whether this node may report cluster-wide problems. mu is held.
 func (w *Watcher) mayReport(s Role, now time.Time) bool {
-	if s.Reports != w.role.Reports || s.Majority != w.role.Majority || s.Drifted != w.role.Drifted || w.since.IsZero() {
+	roleChanged := s.Reports != w.role.Reports || s.Majority != w.role.Majority || s.Drifted != w.role.Drifted
+	if roleChanged || w.since.IsZero() {
 		w.since = now
 	}
 	w.role = s

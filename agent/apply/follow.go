@@ -89,7 +89,8 @@ func (n *Node) sync(ctx context.Context) error {
 		n.failure = err
 	}
 	h = n.agreed // a later version may have become the current one meanwhile
-	changed, loadsAgreed := n.changed, n.versions.isCurrent(h.Hash)
+	changed := n.changed
+	loadsAgreed := n.versions.isCurrent(h.Hash)
 	n.changed = false
 	n.mu.Unlock()
 	if !changed {

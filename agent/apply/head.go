@@ -41,7 +41,12 @@ type keeper struct{ *Node }
 // Newest implements store.Keeper. A node that comes from another cluster does not impose its version.
 func (k keeper) Newest(stored []byte) []byte {
 	h := decodeHead(stored)
-	if own, _, _ := k.versions.newest(); own.Signed != nil && (h.Version == 0 || h.Cluster == own.Cluster && h.Version < own.Version) {
+	own, _, _ := k.versions.newest()
+	if own.Signed == nil {
+		return stored
+	}
+	storedIsOlder := h.Cluster == own.Cluster && h.Version < own.Version
+	if h.Version == 0 || storedIsOlder {
 		return headOf(own.Signed).encode()
 	}
 	return stored
@@ -67,7 +72,8 @@ func (n *Node) awaitsCommit(v version) bool {
 	if current, _, _ := n.versions.newest(); current.Signed != nil && current.Hash == v.Hash {
 		return false
 	}
-	return err == nil && v.Cluster == id && time.Now().Before(v.Deadline) && n.follows(v.Signed) == nil
+	isForThisCluster := err == nil && v.Cluster == id
+	return isForThisCluster && time.Now().Before(v.Deadline) && n.follows(v.Signed) == nil
 }
 
 // learn notes the agreed head, and starts a sync if there is work for one.
@@ -78,7 +84,8 @@ func (n *Node) learn(h head) {
 		notify.Send(n.wake)
 	}
 	if h != n.agreed {
-		n.agreed, n.failure = h, nil
+		n.agreed = h
+		n.failure = nil
 		n.window.close(time.Now())
 	}
 }

@@ -89,7 +89,8 @@ func (n *Node) state() Reply {
 	defer n.mu.Unlock()
 	r.Agreed = n.agreed
 	// A reload that failed may have succeeded since.
-	if inEffect := n.versions.isCurrent(n.agreed.Hash) && n.agreed.Version == r.Version; !inEffect && n.failure != nil {
+	inEffect := n.versions.isCurrent(n.agreed.Hash) && n.agreed.Version == r.Version
+	if !inEffect && n.failure != nil {
 		r.Error = n.failure.Error()
 	}
 	return r
@@ -147,8 +148,10 @@ func (c Cluster) isMajority(ok func(Peer) bool) bool {
 func (n *Node) survey(ctx context.Context, peers []Peer) (nodes []api.ApplyNode, newest head) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	nodes, replies := make([]api.ApplyNode, 1+len(peers)), make([]Reply, 1+len(peers))
-	nodes[0].Node, replies[0] = n.cfg.Name(), n.state()
+	nodes = make([]api.ApplyNode, 1+len(peers))
+	replies := make([]Reply, 1+len(peers))
+	nodes[0].Node = n.cfg.Name()
+	replies[0] = n.state()
 	askEach(ctx, peers, func(ctx context.Context, i int, p Peer) {
 		var err error
 		if p.Reachable {
@@ -165,7 +168,9 @@ func (n *Node) survey(ctx context.Context, peers []Peer) (nodes []api.ApplyNode,
 		}
 	}
 	for i, r := range replies {
-		nodes[i].Version, nodes[i].Error, nodes[i].Behind = r.Version, r.Error, r.Version != newest.Version || r.Error != ""
+		nodes[i].Version = r.Version
+		nodes[i].Error = r.Error
+		nodes[i].Behind = r.Version != newest.Version || r.Error != ""
 	}
 	// A worker without an apply section has only jobs of its own, so it is not behind.
 	for i, p := range slices.Backward(peers) {

@@ -35,7 +35,8 @@ func (w *window) open(now time.Time, sets ...string) {
 		w.sets = nil
 	}
 	w.sets = slices.Compact(slices.Sorted(slices.Values(append(sets, w.sets...))))
-	w.until, w.real = now.Add(windowAfterCheck), nil
+	w.until = now.Add(windowAfterCheck)
+	w.real = nil
 }
 
 // close ends the window soon, so that a node that cannot switch counts as drifted.
@@ -57,7 +58,8 @@ func (w *window) view(now time.Time, v *election.View) *election.View {
 		return v
 	}
 	if v != w.real {
-		w.real, w.joined = v, joined(v, w.sets)
+		w.real = v
+		w.joined = joined(v, w.sets)
 	}
 	return w.joined
 }
@@ -82,7 +84,8 @@ func joined(v *election.View, sets []string) *election.View {
 		if p.Status != election.StatusAgreed {
 			continue
 		}
-		p.Members, p.MutualAgreeing = slices.Clone(p.Members), slices.Clone(p.MutualAgreeing)
+		p.Members = slices.Clone(p.Members)
+		p.MutualAgreeing = slices.Clone(p.MutualAgreeing)
 		for k := range p.Members {
 			if m := &p.Members[k]; alike[m.InstanceID] && m.InstanceID != p.InstanceID {
 				m.Agreed = true

@@ -227,7 +227,9 @@ func (s *versionStore) advance(v version, files *config.Bundle) error {
 	if err := s.write(currentFile, []byte(v.Hash+"\n")); err != nil {
 		return err
 	}
-	s.current, s.files, s.damage = v, files, nil
+	s.current = v
+	s.files = files
+	s.damage = nil
 	s.prune()
 	return nil
 }
@@ -253,8 +255,9 @@ func (s *versionStore) prune() {
 		keep[v.Hash+statementSuffix] = true
 	}
 	for hash, v := range s.byHash {
-		passed := s.current.Signed != nil && v.Cluster == s.current.Cluster && v.Version <= s.current.Version
-		if keep[hash+statementSuffix] || s.damage != nil || !passed && time.Since(v.Deadline) < keptCandidates {
+		superseded := s.current.Signed != nil && v.Cluster == s.current.Cluster && v.Version <= s.current.Version
+		mayBeCommitted := !superseded && time.Since(v.Deadline) < keptCandidates
+		if keep[hash+statementSuffix] || s.damage != nil || mayBeCommitted {
 			keep[hash+statementSuffix], keep[v.Content+archiveSuffix] = true, true
 		} else {
 			delete(s.byHash, hash)

@@ -115,7 +115,10 @@ func (n *Node) removeAbsent(ctx context.Context) {
 	absent := n.absent()
 	overdue := func(m Member) bool { return m.isWorker() && m.RemoveAfter > 0 && absent[m.Key] >= m.RemoveAfter }
 	s := n.state.Load()
-	if len(absent) == 0 || !s.decides(n.cfg.Cluster()) || s.Roster.find(overdue) == nil || !n.absenceSurveys.Allow() {
+	if len(absent) == 0 || !s.decides(n.cfg.Cluster()) {
+		return
+	}
+	if s.Roster.find(overdue) == nil || !n.absenceSurveys.Allow() {
 		return
 	}
 	absent, err := n.absentFromAll(ctx)

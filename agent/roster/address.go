@@ -105,7 +105,8 @@ func (n *Node) claimAddress(ctx context.Context) {
 	if !before.IsMember() {
 		return
 	}
-	recorded, rival := before.own(), before.rival()
+	recorded := before.own()
+	rival := before.rival()
 	twinAnswers := n.answers(ctx, recorded)
 	rivalAnswers := rival != nil && n.answers(ctx, *rival)
 
@@ -123,7 +124,8 @@ func (n *Node) claimAddress(ctx context.Context) {
 	switch {
 	case twinAnswers || newlyDisplaced:
 		s.copied = !s.checked && !newlyDisplaced
-		s.twin, s.claimed = recorded.Address, ""
+		s.twin = recorded.Address
+		s.claimed = ""
 	case s.mustMove() && !rivalAnswers:
 		r.move(s.self, s.Address)
 		s.claimed = s.Address

@@ -83,14 +83,16 @@ func (s *state) decides(cluster Cluster) bool {
 
 // advance takes the next step of a change of votes, if this node decides.
 func (n *Node) advance(ctx context.Context) error {
-	s, cluster := n.state.Load(), n.cfg.Cluster()
+	s := n.state.Load()
+	cluster := n.cfg.Cluster()
 	if !s.decides(cluster) {
 		return nil
 	}
 	step := func(r *Roster) error {
 		r.advance(s.Name, cluster.Store, func(m Member) bool {
 			c := n.contacts.get(m.Key)
-			return c.told && !c.asWorker && c.jobSet == s.JobSet && c.ahead.Abs() <= election.ClockSkew
+			hasSameJobs := !c.asWorker && c.jobSet == s.JobSet
+			return c.told && hasSameJobs && c.ahead.Abs() <= election.ClockSkew
 		}, n.cfg.Now())
 		return nil
 	}
@@ -109,7 +111,8 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 	if err != nil {
 		return nil, err
 	}
-	reached, target := n.survey(ctx), s.Roster.byName(name)
+	reached := n.survey(ctx)
+	target := s.Roster.byName(name)
 	gone := func(r *Roster) bool { return target != nil && r.byKey(target.Key) == nil }
 	err = n.change(ctx, func(r *Roster) error {
 		if gone(r) {
@@ -118,7 +121,9 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 		return r.remove(name, force, n.cfg.Cluster().Store, reached)
 	})
 	// A node that removes itself may learn from a member that an unconfirmed attempt has succeeded.
-	if now := n.state.Load(); err != nil && (name != s.Name || now.Identity == nil || !now.Removed) {
+	latest := n.state.Load()
+	removedItself := name == s.Name && latest.Identity != nil && latest.Removed
+	if err != nil && !removedItself {
 		return nil, err
 	}
 	behind = slices.DeleteFunc(n.tell(ctx, reached), func(other string) bool { return other == name })

@@ -57,10 +57,13 @@ func (c *contacts) reset(removed ...Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for key, r := range c.results {
-		r.told, r.next, r.pause = false, time.Time{}, 0
+		r.told = false
+		r.next = time.Time{}
+		r.pause = 0
 		c.results[key] = r
 	}
-	c.changes, c.farewells = c.changes+1, append(c.farewells, removed...)
+	c.changes++
+	c.farewells = append(c.farewells, removed...)
 }
 
 // keepOnly drops the results for the keys that a roster lacks.
@@ -91,7 +94,8 @@ func (c *contacts) get(key Key) result {
 
 // round begins the exchanges that are due, and returns the time until the next one.
 func (n *Node) round(ctx context.Context) (pause time.Duration) {
-	s, cluster := n.state.Load(), n.cfg.Cluster()
+	s := n.state.Load()
+	cluster := n.cfg.Cluster()
 	if !s.IsMember() {
 		return 0
 	}
@@ -115,7 +119,8 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 			case wait > 0:
 				pause = min(pause, wait)
 			default:
-				r.busy, tasks = true, append(tasks, func() {
+				r.busy = true
+				tasks = append(tasks, func() {
 					n.exchange(ctx, m)
 					n.contacts.update(m.Key, func(r *result) { r.busy = false })
 					n.Changed()
@@ -130,7 +135,8 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 	n.contacts.farewells = nil
 	n.contacts.mu.Unlock()
 
-	finished, late := make(chan struct{}, len(tasks)), time.After(roundWait)
+	finished := make(chan struct{}, len(tasks))
+	late := time.After(roundWait)
 	for _, task := range tasks {
 		n.done.Go(func() {
 			task()
@@ -156,7 +162,8 @@ func (n *Node) farewell(ctx context.Context, m Member) {
 func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 	var changes uint64
 	n.contacts.update(m.Key, func(*result) { changes = n.contacts.changes })
-	s, address := n.state.Load(), m.Address
+	s := n.state.Load()
+	address := m.Address
 	if !m.located() {
 		address = s.former // the two may have swapped their addresses
 	}
@@ -168,16 +175,22 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 		}
 	}
 	n.contacts.update(m.Key, func(r *result) {
-		r.err, r.roster, r.told = err, nil, false
+		r.err = err
+		r.roster = nil
+		r.told = false
 		if err == nil {
-			r.roster, r.jobSet, r.ahead, r.pause = answer.Roster, answer.JobSet, answer.ahead, 0
+			r.roster = answer.Roster
+			r.jobSet = answer.JobSet
+			r.ahead = answer.ahead
+			r.pause = 0
 			r.asWorker = answer.AsWorker
 			r.reachesMajority = answer.ReachesMajority
 		} else {
 			r.pause = min(max(2*r.pause, retryPause), exchangeEvery)
 		}
 		if changes == n.contacts.changes {
-			r.told, r.next = err == nil, time.Now().Add(cmp.Or(r.pause, exchangeEvery))
+			r.told = err == nil
+			r.next = time.Now().Add(cmp.Or(r.pause, exchangeEvery))
 		}
 	})
 	return err == nil
@@ -214,7 +227,9 @@ func (n *Node) describe(m *message, to *Member) {
 		m.ListedIn = s.listedIn()
 		return
 	}
-	m.Roster, m.JobSet, m.AsWorker = s.Roster, s.JobSet, s.AsWorker
+	m.Roster = s.Roster
+	m.JobSet = s.JobSet
+	m.AsWorker = s.AsWorker
 	if s.twin != "" {
 		m.Duplicate = s.Address
 		return
@@ -279,9 +294,11 @@ func (n *Node) heard(ctx context.Context, from *Member, m *message) {
 	n.take(ctx, from.Key, m)
 	n.contacts.update(from.Key, func(r *result) {
 		if checkAddress(m.Duplicate) == nil {
-			r.duplicate, r.duplicateAt = m.Duplicate, time.Now()
+			r.duplicate = m.Duplicate
+			r.duplicateAt = time.Now()
 		} else if r.err != nil || r.jobSet != m.JobSet || r.asWorker != m.AsWorker {
-			r.told, r.next = false, time.Now().Add(min(time.Until(r.next), retryPause))
+			r.told = false
+			r.next = time.Now().Add(min(time.Until(r.next), retryPause))
 			n.Changed()
 		}
 	})

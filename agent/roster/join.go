@@ -65,7 +65,8 @@ const (
 
 // Recognizes asks the token's contacts about the key of a member.
 func (t *Token) Recognizes(ctx context.Context, id *Identity) Recognition {
-	related, unknown := t.Resumes(id), false
+	related := t.Resumes(id)
+	unknown := false
 	for _, to := range t.Contacts {
 		answer, err := id.greet(ctx, to)
 		if err == nil && answer.Removed {
@@ -133,7 +134,11 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	closePort() // a running agent binds it as soon as it finds the roster
 	id.Roster = answer.Roster
 	via := cmp.Or(id.Roster.byKey(member.Key), new(Member))
-	return &Admission{id, *via, answer.JobSet, answer.Distribution, unchecked, *cmp.Or(signers.Load(), new([]byte))}, a.Save(id)
+	admission := &Admission{Identity: id, Member: *via, JobSet: answer.JobSet, Distribution: answer.Distribution, Unchecked: unchecked}
+	if file := signers.Load(); file != nil {
+		admission.Signers = *file
+	}
+	return admission, a.Save(id)
 }
 
 // apply sends an application. It waits while the member postpones it, because many hosts may start at once.
@@ -187,11 +192,13 @@ func checkAll(ctx context.Context, r *Roster, check func(contact) (*message, err
 	for i, name := range voters {
 		switch {
 		case errs[i] == nil:
-			passed, reached[name] = append(passed, r.byName(name).contact()), true
+			passed = append(passed, r.byName(name).contact())
+			reached[name] = true
 		case errors.As(errs[i], new(Refusal)):
 			return nil, nil, errs[i]
 		default:
-			unchecked, err = append(unchecked, name), errs[i]
+			unchecked = append(unchecked, name)
+			err = errs[i]
 		}
 	}
 	if !(register.Members{Nodes: voters}).Majority(func(name string) bool { return reached[name] }) {

@@ -236,7 +236,9 @@ func (n *Node) retire(key Key) {
 func (n *Node) replace(r *Roster, removed bool) error {
 	before := n.state.Load()
 	s, id := *before, *before.Identity
-	s.Identity, id.Roster, id.Removed = &id, r, removed || r.byKey(s.self) == nil
+	s.Identity = &id
+	id.Roster = r
+	id.Removed = removed || r.byKey(s.self) == nil
 	if id.Removed && before.IsWorker() {
 		id.WasWorker = true
 	}

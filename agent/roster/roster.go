@@ -102,7 +102,10 @@ func checkNewName(name string) error {
 // checkAddress returns why other nodes cannot dial an address.
 func checkAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
-	if n, badPort := strconv.ParseUint(port, 10, 16); err != nil || badPort != nil || host == "" || n == 0 || !election.Printable(address, maxName) {
+	number, portErr := strconv.ParseUint(port, 10, 16)
+	hasHost := err == nil && host != ""
+	hasPort := portErr == nil && number != 0
+	if !hasHost || !hasPort || !election.Printable(address, maxName) {
 		return refuse("the address %.60q must be HOST:PORT", address)
 	}
 	return nil
@@ -113,7 +116,8 @@ func (r *Roster) validate() error {
 	if !election.Printable(r.ID, maxName) || len(r.Members) > maxMembers || len(r.voters()) == 0 {
 		return errors.New("the member list is invalid: it lacks an ID, lacks a voter, or has too many members")
 	}
-	names, keys := make(map[string]bool), make(map[Key]bool)
+	names := make(map[string]bool)
+	keys := make(map[Key]bool)
 	for _, m := range r.Members {
 		if err := m.validate(); err != nil {
 			return err
@@ -142,7 +146,9 @@ func decode(data []byte) *Roster {
 
 func (r *Roster) clone() *Roster {
 	c := *r
-	c.Members, c.Invitations, c.Removed = slices.Clone(r.Members), slices.Clone(r.Invitations), slices.Clone(r.Removed)
+	c.Members = slices.Clone(r.Members)
+	c.Invitations = slices.Clone(r.Invitations)
+	c.Removed = slices.Clone(r.Removed)
 	return &c
 }
 
@@ -156,7 +162,8 @@ func (r *Roster) merge(other *Roster) *Roster {
 	if other == nil || other.ID != r.ID {
 		return r.clone()
 	}
-	a, b := r.withAddresses(other), other.withAddresses(r)
+	a := r.withAddresses(other)
+	b := other.withAddresses(r)
 	if cmp.Or(a.compare(b), bytes.Compare(a.encode(), b.encode())) < 0 {
 		return b
 	}
@@ -169,7 +176,12 @@ func (r *Roster) withAddresses(other *Roster) *Roster {
 		if m.Confined {
 			continue
 		}
-		if own := c.byKey(m.Key); own != nil && !own.Confined && cmp.Or(cmp.Compare(m.Moves, own.Moves), cmp.Compare(m.Address, own.Address)) > 0 {
+		own := c.byKey(m.Key)
+		if own == nil || own.Confined {
+			continue
+		}
+		isNewer := cmp.Or(cmp.Compare(m.Moves, own.Moves), cmp.Compare(m.Address, own.Address)) > 0
+		if isNewer {
 			own.Address, own.Moves = m.Address, m.Moves
 		}
 	}
@@ -213,7 +225,8 @@ func (r *Roster) drop(match func(Member) bool) {
 			r.Removed = append(r.Removed, m.Key)
 		}
 	}
-	r.Members, r.Removed = slices.DeleteFunc(r.Members, match), r.Removed[max(len(r.Removed)-maxRemoved, 0):]
+	r.Members = slices.DeleteFunc(r.Members, match)
+	r.Removed = r.Removed[max(len(r.Removed)-maxRemoved, 0):]
 }
 
 // errBusy is not a Refusal: the change may be possible in a moment.
@@ -303,7 +316,9 @@ func (r *Roster) recover(self string, survivors []string, now time.Time) {
 		own.Vote, own.Worker = true, false
 		own.RemoveAfter = 0
 	}
-	r.Epoch, r.Version, r.Invitations = r.Epoch+1, r.Version+1, nil
+	r.Epoch++
+	r.Version++
+	r.Invitations = nil
 	// The version is above all that the lost nodes can have reached.
 	r.Store = register.Members{Version: uint64(r.Epoch) << 32, Nodes: r.voters(), Fence: core.Time(now.Add(election.ClockSkew).UnixMilli())}
 }

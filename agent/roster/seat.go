@@ -31,7 +31,9 @@ func (s Seat) Continues(next Seat) bool {
 
 // Equal reports whether two seats are the same for gossip.
 func (s Seat) Equal(other Seat) bool {
-	s.Certificate, s.Founds, s.Store = other.Certificate, other.Founds, register.Members{Fence: s.Store.Fence}
+	s.Certificate = other.Certificate
+	s.Founds = other.Founds
+	s.Store = register.Members{Fence: s.Store.Fence}
 	other.Store = register.Members{Fence: other.Store.Fence}
 	return reflect.DeepEqual(s, other)
 }

@@ -44,7 +44,8 @@ func (n *Node) Serve(ctx context.Context, conn *tls.Conn) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(exchangeTimeout))
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
-	s, leaf := n.state.Load(), conn.ConnectionState().PeerCertificates[0]
+	s := n.state.Load()
+	leaf := conn.ConnectionState().PeerCertificates[0]
 	if !s.IsMember() {
 		return
 	}

@@ -47,7 +47,8 @@ func (n *Node) Status() (out Status) {
 	} else if other := s.rival(); other != nil {
 		out.Troubles = append(out.Troubles, fmt.Sprintf("cluster.advertise is not in effect: %s is the address of the member %s", s.Address, other.Name))
 	}
-	results, jobSet := make(map[Key]result), ""
+	results := make(map[Key]result)
+	jobSet := ""
 	for _, m := range s.Roster.Members {
 		r := n.contacts.get(m.Key)
 		if time.Since(r.duplicateAt) < duplicateKept {
@@ -60,7 +61,8 @@ func (n *Node) Status() (out Status) {
 			r = result{} // It is outdated; see leavesToVoters.
 		}
 		results[m.Key] = r
-		if m.Vote && r.roster != nil && (jobSet == "" || m.Key == s.self) {
+		isRespondingVoter := m.Vote && r.roster != nil
+		if isRespondingVoter && (jobSet == "" || m.Key == s.self) {
 			jobSet = r.jobSet
 		}
 	}
@@ -75,10 +77,12 @@ func (n *Node) Status() (out Status) {
 		if r.roster != nil || m.Confined && slices.Contains(cluster.Connected, m.Name) {
 			status.JobSet = r.jobSet
 		}
-		if m.Vote && status.Note == "" && store.Version > 0 && !slices.Contains(store.Nodes, m.Name) {
+		missingFromStore := store.Version > 0 && !slices.Contains(store.Nodes, m.Name)
+		if m.Vote && status.Note == "" && missingFromStore {
 			status.Note = "is getting its vote"
 		}
-		if m.Key == s.self && (!m.Vote && !m.Worker || m.Leaving) {
+		awaitsVote := !m.Vote && !m.Worker
+		if m.Key == s.self && (awaitsVote || m.Leaving) {
 			out.NoVote = "this node " + status.Note
 		}
 		out.Members = append(out.Members, status)

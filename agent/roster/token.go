@@ -60,7 +60,9 @@ func ParseToken(text string) (*Token, error) {
 	for _, c := range t.Contacts {
 		err = errors.Join(err, checkAddress(c.Address), c.Key.validate())
 	}
-	if err != nil || CheckName(t.Name) != nil || t.Secret == "" || len(t.Contacts) == 0 || len(t.Contacts) > maxContacts {
+	hasCredentials := CheckName(t.Name) == nil && t.Secret != ""
+	hasContacts := len(t.Contacts) > 0 && len(t.Contacts) <= maxContacts
+	if err != nil || !hasCredentials || !hasContacts {
 		return nil, errors.New("the token is incomplete or damaged: copy it again")
 	}
 	return &t, nil

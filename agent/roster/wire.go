@@ -87,7 +87,8 @@ type application struct {
 func (m *message) write(conn io.Writer) error {
 	m.Protocol = protocolVersion
 	if !m.Removed {
-		m.Program, m.KnowsWorkers = version.Version, true
+		m.Program = version.Version
+		m.KnowsWorkers = true
 		m.KnowsConfined = true
 	}
 	return json.NewEncoder(conn).Encode(m)

@@ -78,8 +78,10 @@ func (r *Report) variables() templateData {
 	} else if l := r.Alarm; r.Hook == OnTrouble && l != nil {
 		v["trouble"] = l.Check
 	} else if l != nil && r.Hook != OnApproval {
-		v["sla_check"], v["threshold_seconds"] = l.Check, int(l.Limit.Seconds())
-		v["observed_seconds"], v["last_success_at"] = orNil(int(l.Observed.Seconds()), l.Observed > 0), instant(l.LastSuccess)
+		v["sla_check"] = l.Check
+		v["threshold_seconds"] = int(l.Limit.Seconds())
+		v["observed_seconds"] = orNil(int(l.Observed.Seconds()), l.Observed > 0)
+		v["last_success_at"] = instant(l.LastSuccess)
 	}
 	if r.Argv != nil {
 		v["command"] = r.Argv

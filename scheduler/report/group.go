@@ -47,7 +47,9 @@ func (r *Reporter) addToGroup(d delivery, every time.Duration, report *Report) b
 func withoutOutput(report *Report) *Report {
 	short := *report
 	short.hadStdout, short.hadStderr = report.Stdout.Text != "", report.Stderr.Text != ""
-	short.Stdout, short.Stderr, short.Environ = Output{}, Output{}, nil
+	short.Stdout = Output{}
+	short.Stderr = Output{}
+	short.Environ = nil
 	return &short
 }
 
@@ -92,9 +94,12 @@ func combine(list []*Report) *Report {
 	}
 	if more := len(list) - maxGroup; more > 0 {
 		rest := fmt.Sprintf("and %d more", more)
-		lines, causes = append(lines, rest), append(causes, rest)
+		lines = append(lines, rest)
+		causes = append(causes, rest)
 	}
-	out.Job, out.FailReason, out.Cause = strings.Join(names, ", "), strings.Join(lines, "\n"), strings.Join(causes, "\n")
+	out.Job = strings.Join(names, ", ")
+	out.FailReason = strings.Join(lines, "\n")
+	out.Cause = strings.Join(causes, "\n")
 	out.Receipt = sharedReceipt(list)
 	return out
 }

@@ -66,7 +66,8 @@ func pingAddress(check string, report *Report) (string, error) {
 
 // withLastOutput returns a copy of the report with the end of its output.
 func withLastOutput(report *Report) *Report {
-	out, room := *report, maxPing-len(report.URL)
+	out := *report
+	room := maxPing - len(report.URL)
 	if report.Stdout.Text != "" && report.Stderr.Text != "" {
 		room /= 2
 	}

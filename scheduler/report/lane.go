@@ -52,7 +52,8 @@ func (l *lanes) add(key string, width int, w work) bool {
 	if l.bytes+w.size <= l.maxBytes*3/4 {
 		length = burstLength
 	}
-	if l.closed || l.bytes+w.size > l.maxBytes || n != nil && len(n.queue) >= length {
+	isFull := n != nil && len(n.queue) >= length
+	if l.closed || l.bytes+w.size > l.maxBytes || isFull {
 		return false
 	}
 	if n == nil {
@@ -84,7 +85,8 @@ func (l *lanes) serve(key string, n *lane) {
 	for {
 		l.mu.Lock()
 		if len(n.queue) == 0 {
-			if n.active--; n.active == 0 {
+			n.active--
+			if n.active == 0 {
 				delete(l.byKey, key)
 			}
 			l.mu.Unlock()

@@ -62,7 +62,12 @@ func (m *Mail) prepare(o *outgoing) (sender, error) {
 
 // showsOutputOf reports whether a custom body uses a stream of which a report in a list has lost some text.
 func (m *Mail) showsOutputOf(r *Report) bool {
-	return m.Body != nil && (r.hadStdout && strings.Contains(*m.Body, "stdout") || r.hadStderr && strings.Contains(*m.Body, "stderr"))
+	if m.Body == nil {
+		return false
+	}
+	showsStdout := r.hadStdout && strings.Contains(*m.Body, "stdout")
+	showsStderr := r.hadStderr && strings.Contains(*m.Body, "stderr")
+	return showsStdout || showsStderr
 }
 
 // transfer composes the message and returns its sender.

@@ -150,7 +150,8 @@ func (b *outbox) tryAll() {
 	var left []*problemMessage
 	for _, m := range b.queue {
 		m.dropObsolete()
-		if len(m.members) > 0 && m.isDue() && !slices.ContainsFunc(m.members, isDelayed) && m.try() {
+		isReady := len(m.members) > 0 && m.isDue() && !slices.ContainsFunc(m.members, isDelayed)
+		if isReady && m.try() {
 			b.failedRounds = 0
 		}
 		if len(m.members) == 0 {
@@ -211,7 +212,10 @@ func (m *problemMessage) dropObsolete() {
 
 func (m *problemMessage) hasExpired(one *Report) bool {
 	age := time.Since(m.queued)
-	return age > supersededLifetime && one.Problem.Tracker.Superseded() || age > recoveryLifetime && one.recovered()
+	if age > supersededLifetime && one.Problem.Tracker.Superseded() {
+		return true
+	}
+	return age > recoveryLifetime && one.recovered()
 }
 
 // try makes one attempt and reports whether the message is finished.

@@ -131,7 +131,10 @@ func (r *Reporter) attempt(o *outgoing) {
 	}
 	if !again {
 		r.fail(o, err)
-	} else if wait < longPause || o.persistent || o.inline || !r.enqueue(o.delivery, o.report, laneLength, " later", retry) {
+		return
+	}
+	retriesInline := wait < longPause || o.persistent || o.inline
+	if retriesInline || !r.enqueue(o.delivery, o.report, laneLength, " later", retry) {
 		retry()
 	}
 }

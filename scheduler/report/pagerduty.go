@@ -86,7 +86,9 @@ func (p *PagerDuty) event(m *message, resolve bool) httpRequest {
 		if r.URL != "" {
 			event["links"] = []object{{"href": r.URL, "text": linkText}}
 		}
-		event["event_action"], event["payload"], event["client"] = "trigger", payload, "yacron2"
+		event["event_action"] = "trigger"
+		event["payload"] = payload
+		event["client"] = "yacron2"
 	}
 	return httpRequest{url: p.URL, contentType: "application/json", body: encode(event), repeatable: true}
 }

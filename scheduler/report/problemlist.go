@@ -62,7 +62,8 @@ func listTitle(reports []*Report) string {
 		if i > 0 && len(longer) > maxListTitle {
 			return fmt.Sprintf("%s; and %d more", title, len(reports)-i)
 		}
-		title, separator = first(longer, maxListTitle), "; "
+		title = first(longer, maxListTitle)
+		separator = "; "
 	}
 	return title
 }

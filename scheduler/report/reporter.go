@@ -98,7 +98,8 @@ func New(cfg Config) *Reporter {
 	if cfg.Environ == nil {
 		cfg.Environ = os.Environ()
 	}
-	cfg.Stdout, cfg.Stderr = cmp.Or(cfg.Stdout, os.Stdout), cmp.Or(cfg.Stderr, os.Stderr)
+	cfg.Stdout = cmp.Or(cfg.Stdout, os.Stdout)
+	cfg.Stderr = cmp.Or(cfg.Stderr, os.Stderr)
 	ctx, cancel := context.WithCancel(context.Background())
 	running, stop := context.WithCancel(ctx)
 	return &Reporter{
@@ -215,13 +216,15 @@ func (r *Reporter) Try(ctx context.Context, hooks *Hooks, report *Report) []Answ
 	answers := make([]Answer, len(all))
 	lists.Parallel(all, func(i int, d delivery) {
 		o := &outgoing{delivery: d, reporter: r, report: report, wantAnswer: true}
-		text, err := "nothing to send", o.render()
+		text := "nothing to send"
+		err := o.render()
 		if err == nil && o.send != nil {
 			if text, err = o.send(ctx); err == nil {
 				r.undelivered.note(o, nil)
 			}
 		}
-		if text = newRedactor(o.secrets...).Replace(text); err != nil {
+		text = newRedactor(o.secrets...).Replace(text)
+		if err != nil {
 			text = o.errorText(err)
 		}
 		answers[i] = Answer{Reporter: d.kind, Delivered: err == nil, Text: text}

@@ -33,7 +33,9 @@ func parseDSN(dsn string) (endpoint, auth string, err error) {
 		u = &url.URL{}
 	}
 	prefix, project := path.Split(u.Path)
-	if u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User.Username() == "" || project == "" {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	isComplete := u.Hostname() != "" && u.User.Username() != "" && project != ""
+	if !isHTTP || !isComplete {
 		return "", "", errors.New("the dsn is not valid") // the error would show it
 	}
 	auth = "Sentry sentry_version=7, sentry_client=yacron2, sentry_key=" + u.User.Username()

@@ -133,7 +133,8 @@ func ntfyMessage(m *message) (httpRequest, error) {
 		return httpRequest{}, errors.New("the url has no topic: expected https://ntfy.sh/TOPIC") // without the address
 	}
 	root, topic := path.Split(path.Clean(server.Path))
-	server.Path, server.RawPath = path.Clean(root), ""
+	server.Path = path.Clean(root)
+	server.RawPath = ""
 	priority, tag := ntfyHigh, "warning"
 	if m.report.Success {
 		priority, tag = ntfyDefault, "white_check_mark"

@@ -30,7 +30,9 @@ func (s *Shell) argv() []string {
 
 // commandSender returns a sender that runs a command with a time limit.
 func (o *outgoing) commandSender(spec run.Spec) sender {
-	spec.JobName, spec.ExecutionTimeout, spec.KillTimeout = o.report.Job, o.reporter.limits.shell, 5*time.Second
+	spec.JobName = o.report.Job
+	spec.ExecutionTimeout = o.reporter.limits.shell
+	spec.KillTimeout = 5 * time.Second
 	return func(ctx context.Context) (string, error) {
 		p := run.Start(spec)
 		defer context.AfterFunc(ctx, p.Cancel)()
@@ -51,7 +53,8 @@ func (o *outgoing) commandSender(spec run.Spec) sender {
 
 // shellEnviron adds the report's YACRON2_ variables to base.
 func shellEnviron(base []string, report *Report) []string {
-	stdout, stderr := report.Stdout.plain(), report.Stderr.plain()
+	stdout := report.Stdout.plain()
+	stderr := report.Stderr.plain()
 	code := ""
 	if report.ExitCode != nil {
 		code = strconv.Itoa(*report.ExitCode)

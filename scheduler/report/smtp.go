@@ -172,7 +172,8 @@ func (t *mailTransfer) open(ctx context.Context, upgrade bool) (*smtp.Client, er
 // connection that may also stay unencrypted gains nothing from the check, so it is made
 // only if the configuration asks for it.
 func (t *mailTransfer) verify() bool {
-	return t.ValidateCerts && (t.TLS || t.StartTLS || t.password != "" || t.ValidateAlways)
+	requiresEncryption := t.TLS || t.StartTLS || t.password != ""
+	return t.ValidateCerts && (requiresEncryption || t.ValidateAlways)
 }
 
 func (t *mailTransfer) tlsConfig() *tls.Config {
@@ -187,15 +188,23 @@ func (t *mailTransfer) tlsConfig() *tls.Config {
 // mailError marks errors after which a later attempt may succeed and cannot deliver the
 // message twice.
 func mailError(err error) error {
-	var op *net.OpError
 	switch code := replyCode(err); {
 	case code >= 500, errors.Is(err, errUnconfirmed):
 	case code >= 400:
 		return &temporary{err: err, minutes: true}
-	case errors.Is(err, io.EOF), errors.As(err, &op) && (op.Op == "dial" || op.Op == "read" && !op.Timeout()):
+	case errors.Is(err, io.EOF), isConnectionFailure(err):
 		return &temporary{err: err}
 	}
 	return err
+}
+
+// isConnectionFailure reports whether connecting has failed, or reading has failed for a reason other than a timeout.
+func isConnectionFailure(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	if !ok {
+		return false
+	}
+	return op.Op == "dial" || op.Op == "read" && !op.Timeout()
 }
 
 // replyCode returns the code of the reply that err is about, 0 if it is about something
@@ -261,7 +270,8 @@ func (c *mailConn) Read(p []byte) (int, error) {
 		return 0, err
 	}
 	n, err := c.Conn.Read(p)
-	if c.left -= n; c.left < 0 {
+	c.left -= n
+	if c.left < 0 {
 		return 0, errReplies
 	}
 	return n, err
@@ -277,12 +287,14 @@ func (c *mailConn) Write(p []byte) (int, error) {
 // helloName returns what to send in EHLO: the host name if it is a full one, else the local
 // address as a literal. Many servers reject anything else.
 func helloName(host string, local net.Addr) string {
+	const hostNameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-"
 	host = strings.TrimSuffix(host, ".")
 	_, notAddress := netip.ParseAddr(host)
 	invalid := strings.ContainsFunc(host, func(r rune) bool {
-		return r != '.' && r != '-' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
+		return !strings.ContainsRune(hostNameCharacters, r)
 	})
-	if strings.Contains(host, ".") && !strings.HasPrefix(host, "localhost.") && !invalid && notAddress != nil {
+	isQualified := strings.Contains(host, ".") && !strings.HasPrefix(host, "localhost.")
+	if isQualified && !invalid && notAddress != nil {
 		return host
 	}
 	at, _ := netip.ParseAddrPort(local.String())

@@ -96,10 +96,11 @@ func inspect(text string, env *exec.Environment) (names []string, err error) {
 			break // the parser reports a better error
 		}
 		if token.Type == tokens.Name {
+			isTestName := before == tokens.Is || before == tokens.Not && beforeThat == tokens.Is
 			switch {
 			case before == tokens.Pipe && !env.Filters.Exists(token.Val):
 				return nil, fmt.Errorf("unknown filter %q (line %d)", token.Val, token.Line)
-			case (before == tokens.Is || before == tokens.Not && beforeThat == tokens.Is) && !env.Tests.Exists(token.Val):
+			case isTestName && !env.Tests.Exists(token.Val):
 				return nil, fmt.Errorf("unknown test %q (line %d)", token.Val, token.Line)
 			case before != tokens.Dot && before != tokens.Pipe && !env.Context.Has(token.Val):
 				names = append(names, token.Val)
@@ -148,7 +149,8 @@ type limitedBuilder struct {
 func (b *limitedBuilder) Write(p []byte) (int, error) { return b.WriteString(string(p)) }
 
 func (b *limitedBuilder) WriteString(s string) (int, error) {
-	if b.left -= len(s); b.left < 0 {
+	b.left -= len(s)
+	if b.left < 0 {
 		return 0, errTooLarge
 	}
 	return b.Builder.WriteString(s)

@@ -54,7 +54,8 @@ func shorten(text string, limit int) string {
 	if len(text) <= limit {
 		return text
 	}
-	head, tail := text[:limit/2], lastBytes(text, limit/2)
+	head := text[:limit/2]
+	tail := lastBytes(text, limit/2)
 	for len(head) > 0 && !utf8.RuneStart(text[len(head)]) {
 		head = head[:len(head)-1]
 	}
