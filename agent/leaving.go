@@ -26,16 +26,16 @@ var errOthersRun = errors.New("the cluster section is missing from the configura
 
 // checkLeaving refuses a configuration with which a member would run as a single agent while its cluster is
 // still running. It returns what the voters have said. member is nil if the node has never joined a cluster.
-func checkLeaving(ctx context.Context, opts Options, cfg *config.Config, member *roster.Identity) (roster.Standing, error) {
+func checkLeaving(ctx context.Context, opts Options, cfg *config.Config, member *roster.Identity) (roster.MembershipStatus, error) {
 	if cfg.Cluster != nil {
-		return roster.Standing{}, nil
+		return roster.MembershipStatus{}, nil
 	}
-	standing := member.AskVoters(ctx, opts.rosterDialer())
-	if len(standing.Running) == 0 {
-		return standing, nil
+	status := member.AskVoters(ctx, opts.rosterDialer())
+	if len(status.Running) == 0 {
+		return status, nil
 	}
-	return standing, fmt.Errorf("%w (%s): restore cluster.yaml, or stop the other members first, or run yacron2 cluster remove %s",
-		errOthersRun, strings.Join(standing.Running, ", "), member.Name)
+	return status, fmt.Errorf("%w (%s): restore cluster.yaml, or stop the other members first, or run yacron2 cluster remove %s",
+		errOthersRun, strings.Join(status.Running, ", "), member.Name)
 }
 
 // leftover describes a member list that remains in the data directory after the cluster section was removed,
@@ -63,8 +63,8 @@ func findLeftover(cfg *config.Config, dataDir string) (leftover, *roster.Identit
 // error is returned.
 func leftoverAtStart(opts Options, cfg *config.Config, dataDir string) (leftover, error) {
 	found, id := findLeftover(cfg, dataDir)
-	standing, err := checkLeaving(context.Background(), opts, cfg, id)
-	return found.after(id, standing), err
+	status, err := checkLeaving(context.Background(), opts, cfg, id)
+	return found.after(id, status), err
 }
 
 // leftoverAtReload returns the leftover for the next configuration of a running agent.
@@ -99,13 +99,13 @@ func (l leftover) review(ctx context.Context, opts Options) leftover {
 
 // after updates the leftover with the voters' answers. If this node was removed from the cluster, that fact is
 // saved, because the voters may be unreachable at the next start.
-func (l leftover) after(id *roster.Identity, standing roster.Standing) leftover {
-	if standing.Removed {
+func (l leftover) after(id *roster.Identity, status roster.MembershipStatus) leftover {
+	if status.Removed {
 		id.Removed = true
 		_ = id.Save(l.dataDir) // the next start asks again
 		return leftover{}
 	}
-	if len(standing.Running) > 0 {
+	if len(status.Running) > 0 {
 		l.holds = true
 	}
 	return l

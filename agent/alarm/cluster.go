@@ -22,8 +22,8 @@ const (
 // clusterJob is Alarm.Job in the records of cluster problems; no job can have this name.
 const clusterJob = "\ncluster"
 
-// ends holds the recovery message of each check.
-var ends = map[string]string{
+// recoveryTexts holds the recovery message of each check.
+var recoveryTexts = map[string]string{
 	NoQuorum:      "a majority of the nodes agrees again, or one holds the lease; Leader jobs can run",
 	Conflict:      "the conflict is over; Leader jobs can run",
 	MemberMissing: "node %s is back, or is no longer a member",
@@ -42,31 +42,31 @@ type condition struct {
 }
 
 // evaluateCluster returns the functions that report new and resolved cluster problems. mu is held.
-func (w *Watcher) evaluateCluster(now time.Time, f ClusterHealth, reports bool) (notify []func()) {
+func (w *Watcher) evaluateCluster(now time.Time, cluster ClusterHealth, reports bool) (notify []func()) {
 	records := make(map[conditionKey]history.Alarm)
 	for _, a := range slices.Concat(w.cfg.Store.Alarms.Of(legacyClusterJob), w.cfg.Store.Alarms.Of(clusterJob)) {
-		if ends[a.Check] != "" && (a.Open() || !a.Notified) {
+		if recoveryTexts[a.Check] != "" && (a.Open() || !a.Notified) {
 			records[conditionKey{a.Check, a.Node}] = a
 		}
 	}
 	if records[conditionKey{check: Conflict}].Open() && !w.role.Leads {
-		f.Unknown = append(f.Unknown, NoQuorum) // a node with other jobs does not see the conflict
+		cluster.Unknown = append(cluster.Unknown, NoQuorum) // a node with other jobs does not see the conflict
 	}
 	conditions := make(map[conditionKey]condition)
 	for key := range records {
-		if !slices.Contains(f.Unknown, key.check) {
+		if !slices.Contains(cluster.Unknown, key.check) {
 			conditions[key] = condition{nil, now}
 		}
 	}
-	for _, t := range f.Problems {
-		key := conditionKey{t.Check, t.Node}
-		if t.Inhibited {
-			t.Grace = inhibitedGrace
-			if records[conditionKey{check: t.Check}].Open() && !records[key].Open() {
+	for _, p := range cluster.Problems {
+		key := conditionKey{p.Check, p.Node}
+		if p.Inhibited {
+			p.Grace = inhibitedGrace
+			if records[conditionKey{check: p.Check}].Open() && !records[key].Open() {
 				continue
 			}
 		}
-		conditions[key] = condition{&t, now}
+		conditions[key] = condition{&p, now}
 	}
 	for key, found := range conditions {
 		if old, ok := w.conditions[key]; ok && (old.problem == nil) == (found.problem == nil) {
@@ -81,7 +81,7 @@ func (w *Watcher) evaluateCluster(now time.Time, f ClusterHealth, reports bool) 
 		if !w.due(before, found, reports, now) {
 			continue
 		}
-		reason := ends[key.check]
+		reason := recoveryTexts[key.check]
 		if key.node != "" {
 			reason = fmt.Sprintf(reason, key.node)
 		} else if key.check == Certificate {
@@ -110,20 +110,20 @@ func (w *Watcher) evaluateCluster(now time.Time, f ClusterHealth, reports bool) 
 }
 
 // due reports whether it is this node's turn to act on a condition. mu is held.
-func (w *Watcher) due(r history.Alarm, f condition, reports bool, now time.Time) bool {
-	lasted := now.Sub(f.since)
-	rank := w.role.wait()
+func (w *Watcher) due(r history.Alarm, c condition, reports bool, now time.Time) bool {
+	lasted := now.Sub(c.since)
+	rankDelay := w.role.wait()
 	switch {
 	case r.Check == Certificate && r.Node != "", r.Check == Disk: // only that node knows
-		graceIsOver := f.problem == nil || lasted >= f.problem.Grace
+		graceIsOver := c.problem == nil || lasted >= c.problem.Grace
 		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace && graceIsOver
-	case f.problem == nil && reports && !w.role.Drifted:
-		return lasted >= recoveryDelay+rank
-	case f.problem == nil:
+	case c.problem == nil && reports && !w.role.Drifted:
+		return lasted >= recoveryDelay+rankDelay
+	case c.problem == nil:
 		return r.By == w.cfg.Process && lasted >= lateRecoveryDelay
 	case r.Check == NoQuorum && now.Sub(w.began) < quorumGrace:
 		return false
 	}
 	leftToMajority := w.role.Drifted && !legacyMajorityIgnores(r.Check)
-	return reports && !leftToMajority && lasted >= f.problem.Grace+rank
+	return reports && !leftToMajority && lasted >= c.problem.Grace+rankDelay
 }

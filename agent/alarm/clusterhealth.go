@@ -54,29 +54,29 @@ type ClusterHealth struct {
 // ClusterHealthOf examines a node's view. If that is nil, err says why the cluster is not running. Otherwise it says
 // why the states of the jobs cannot be stored although there is a majority, or is nil.
 func ClusterHealthOf(node string, view *election.View, err error, away Away) ClusterHealth {
-	f := ClusterHealth{Unknown: []string{NoQuorum, Conflict, NoDataDir, MemberMissing, JobsDiffer}}
+	result := ClusterHealth{Unknown: []string{NoQuorum, Conflict, NoDataDir, MemberMissing, JobsDiffer}}
 	if view == nil {
 		reason := "node " + node + " cannot join the cluster"
 		if err != nil {
 			reason += ": " + err.Error()
 		}
-		f.Problems = []ClusterProblem{{Check: NoQuorum, Reason: reason}}
-		return f
+		result.Problems = []ClusterProblem{{Check: NoQuorum, Reason: reason}}
+		return result
 	}
 	switch {
 	case view.State().Barred != "", view.Worker(), view.WrongClock():
-		return f // the other voters report
+		return result // the other voters report
 	case !view.Settled() || view.Stopping():
 	case leaderJobsRun(view):
-		f.Unknown = nil
+		result.Unknown = nil
 	default:
-		f.Unknown = []string{NoQuorum, Conflict, NoDataDir}
+		result.Unknown = []string{NoQuorum, Conflict, NoDataDir}
 	}
-	if t := obstacle(node, view); t != nil {
-		allowForLegacyPeers(t, view)
-		f.Problems = append(f.Problems, *t)
+	if blocker := leaderJobsProblem(node, view); blocker != nil {
+		allowForLegacyPeers(blocker, view)
+		result.Problems = append(result.Problems, *blocker)
 	} else if err != nil {
-		f.Problems = append(f.Problems, ClusterProblem{Check: NoQuorum, Grace: store.OutageGrace, Reason: clockObstacle(node, view) + err.Error()})
+		result.Problems = append(result.Problems, ClusterProblem{Check: NoQuorum, Grace: store.OutageGrace, Reason: clockSkewAdvice(node, view) + err.Error()})
 	}
 	var others, older []string
 	for _, p := range view.Peers() {
@@ -86,7 +86,7 @@ func ClusterHealthOf(node string, view *election.View, err error, away Away) Clu
 		switch {
 		case p.Status == election.StatusSelf:
 		case !p.Status.Fresh():
-			f.Problems = append(f.Problems, ClusterProblem{Check: MemberMissing, Node: p.Host, Grace: memberGrace,
+			result.Problems = append(result.Problems, ClusterProblem{Check: MemberMissing, Node: p.Host, Grace: memberGrace,
 				Reason: "node " + p.Host + " has been unreachable for 5 minutes"})
 		case p.Status == election.StatusDrifted && p.Older:
 			older = append(older, cmp.Or(p.NodeName, p.Host))
@@ -94,24 +94,24 @@ func ClusterHealthOf(node string, view *election.View, err error, away Away) Clu
 			others = append(others, cmp.Or(p.NodeName, p.Host))
 		}
 		if p.Status != election.StatusSelf && p.JobSetID != "" && p.JobSetID != view.JobSetID() {
-			f.Unknown = append(f.Unknown, JobsDiffer) // also before driftAfter, and while the node restarts
+			result.Unknown = append(result.Unknown, JobsDiffer) // also before driftAfter, and while the node restarts
 		}
 	}
 	if l := view.Lease(); l != nil && len(l.Candidates) == 0 { // the leader is not known
-		f.Unknown = append(f.Unknown, JobsDiffer)
+		result.Unknown = append(result.Unknown, JobsDiffer)
 	}
 	if reason := OtherJobs(view); reason != "" {
-		f.Problems = append(f.Problems, ClusterProblem{Check: JobsDiffer, Grace: rolloutGrace, Reason: reason})
+		result.Problems = append(result.Problems, ClusterProblem{Check: JobsDiffer, Grace: rolloutGrace, Reason: reason})
 	} else if len(others) > 0 {
-		f.Problems = append(f.Problems, ClusterProblem{Check: JobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
+		result.Problems = append(result.Problems, ClusterProblem{Check: JobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
 	} else if len(older) > 0 {
-		f.Problems = append(f.Problems, legacyNodesProblem(node, older))
+		result.Problems = append(result.Problems, legacyNodesProblem(node, older))
 	}
-	return f
+	return result
 }
 
-// clockObstacle names the voters that refuse this node's writes because of their clocks. It is "" if there are none.
-func clockObstacle(node string, view *election.View) string {
+// clockSkewAdvice names the voters that refuse this node's writes because of their clocks. It is "" if there are none.
+func clockSkewAdvice(node string, view *election.View) string {
 	var voters []string
 	for _, other := range view.ClockOffsets() {
 		if view.Lease() == nil && !view.IsWorker(other.Node) {
@@ -145,11 +145,11 @@ func leaderJobsRun(view *election.View) bool {
 	if view.Leader() != "" {
 		return true
 	}
-	return !view.Quorate() && slices.ContainsFunc(answering(view), view.PeerIsQuorate)
+	return !view.Quorate() && slices.ContainsFunc(respondingPeers(view), view.PeerIsQuorate)
 }
 
-// obstacle returns the problem that stops Leader jobs, or nil.
-func obstacle(node string, view *election.View) *ClusterProblem {
+// leaderJobsProblem returns the problem that stops Leader jobs, or nil.
+func leaderJobsProblem(node string, view *election.View) *ClusterProblem {
 	listsThisNode := func(p *election.Peer) bool {
 		return slices.ContainsFunc(p.Members, func(m election.Member) bool { return m.InstanceID == view.InstanceID() })
 	}
@@ -163,7 +163,7 @@ func obstacle(node string, view *election.View) *ClusterProblem {
 		return &ClusterProblem{Check: NoQuorum, Grace: holderGrace, Reason: "no node holds the lease; Leader jobs do not run"}
 	case view.Conflict():
 		// A node that is in no peer list does not affect the others.
-		if slices.ContainsFunc(answering(view), listsThisNode) {
+		if slices.ContainsFunc(respondingPeers(view), listsThisNode) {
 			return &ClusterProblem{Check: Conflict, Grace: conflictGrace, Reason: "Leader jobs do not run because of a conflict. Node " + node + " reports: " + view.Conflicts().String()}
 		}
 	case !view.Quorate():

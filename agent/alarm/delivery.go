@@ -142,7 +142,7 @@ func (w *Watcher) transferIsDue(t *transfer, r history.Alarm, about *health.Prob
 	switch waited := now.Sub(t.since); {
 	case r.By == w.cfg.Process:
 		return true
-	case position < 0, !w.knowsEnough(about):
+	case position < 0, !w.canEvaluate(about):
 		return false
 	case position == 0 && !authorRuns:
 		return waited >= gatherTime || w.inRestartLoop(now)
@@ -151,17 +151,17 @@ func (w *Watcher) transferIsDue(t *transfer, r history.Alarm, about *health.Prob
 	}
 }
 
-// wasOvertaken reports whether another node has delivered a message that this one could not. mu is held.
-func (w *Watcher) wasOvertaken(now time.Time) (overtaken bool) {
+// wasTakenOver reports whether another node has delivered a message that this one could not. mu is held.
+func (w *Watcher) wasTakenOver(now time.Time) (takenOver bool) {
 	for _, t := range w.problems.transfers {
 		for receiver := range t.tried {
 			if now.Sub(t.since) >= takeoverDelay && !t.isUnsentTo(receiver) {
 				delete(t.tried, receiver)
-				overtaken = true
+				takenOver = true
 			}
 		}
 	}
-	return overtaken
+	return takenOver
 }
 
 // restartTransfers withdraws all messages from the receivers, so that the next list passes them to the receivers of

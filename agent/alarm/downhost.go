@@ -24,7 +24,7 @@ type downHost struct {
 
 // downJob is what the records say about a job on a downHost.
 type downJob struct {
-	watched
+	watchedJob
 	// floor is the earliest start of a limit. Before it, the job was paused, or the history has dropped its runs.
 	floor time.Time
 }
@@ -59,7 +59,7 @@ func (w *Watcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
 		if job.SwitchedOff() || !w.isHostOf(job, m, len(runs) > 0) {
 			continue
 		}
-		j := &downJob{watched: watched{job: job, timesSum: job.TimesSum(), splay: delays[name]}, floor: w.cfg.Store.RunsSince(name)}
+		j := &downJob{watchedJob: watchedJob{job: job, timesSum: job.TimesSum(), splay: delays[name]}, floor: w.cfg.Store.RunsSince(name)}
 		for _, r := range runs {
 			j.state.LastActive = timing.Later(j.state.LastActive, r.FinishedAt)
 			if r.Outcome == history.Success {
@@ -105,7 +105,7 @@ func (w *Watcher) checkDownJob(j *downJob, node string, downSince, now time.Time
 			record.Schedule = j.timesSum
 		}
 		clock := history.Alarm{Since: timing.Later(record.Since, j.floor), Schedule: j.timesSum}
-		check := w.checksOf(&j.watched, &health.Limits{Records: map[string]history.Alarm{name: clock}}, now)[0]
+		check := w.checksOf(&j.watchedJob, &health.Limits{Records: map[string]history.Alarm{name: clock}}, now)[0]
 		current := problemOf(&check)
 		w.observe(record, current != nil)
 		if current == nil {

@@ -218,6 +218,6 @@ func TestUnknownProcessIsOverruledOncePerDay(t *testing.T) {
 		w.nodes[1].store.Alarms.Set(history.Alarm{Check: NoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Notified: true})
 		w.expect("it reports", time.Minute, want)
 	}
-	w.now = w.now.Add(disputeLimit)
+	w.now = w.now.Add(overrideInterval)
 	w.expect("it may have died", time.Minute, "no-quorum over")
 }

@@ -46,6 +46,6 @@ func (w *Watcher) isDueAtExit(p health.Problem) bool {
 		p.RetryAhead = false // the retry ends with this process
 	}
 	isResult := p.Kind == api.ConditionFailing || p.Kind == api.ConditionMissed
-	isCertain := p.Grace == 0 && (p.Node == w.cfg.Node() || w.knowsEnough(&p))
+	isCertain := p.Grace == 0 && (p.Node == w.cfg.Node() || w.canEvaluate(&p))
 	return isResult && isCertain && w.settings.Problems.sends(&p)
 }

@@ -25,10 +25,10 @@ func isBlank(r *history.Alarm) bool { return r.Problem == "" && r.Since.IsZero()
 // this node, when the records of the other nodes have had time to arrive. mu is held.
 func (w *Watcher) inheritRecords(now time.Time) {
 	node := w.cfg.Node()
-	if w.heir == node || now.Sub(w.began) < startGrace {
+	if w.inheritedAs == node || now.Sub(w.began) < startGrace {
 		return
 	}
-	w.heir = node
+	w.inheritedAs = node
 	others := make(map[alarmKey][]history.Alarm) // by the key of this node's record
 	for _, r := range w.cfg.Store.Alarms.Select(isNodeCheck) {
 		if j := w.byName[r.Job]; j != nil && !j.shared && r.Node != node {

@@ -21,10 +21,10 @@ func legacyMajorityIgnores(check string) bool { return check == Conflict }
 
 // allowForLegacyPeers delays the alarm for a missing quorum during an upgrade from a version before 0.3. Neither
 // version has a majority while the node that decides it restarts.
-func allowForLegacyPeers(t *ClusterProblem, view *election.View) {
+func allowForLegacyPeers(problem *ClusterProblem, view *election.View) {
 	upgrading := slices.ContainsFunc(view.Peers(), func(p election.Peer) bool { return p.Older })
-	if upgrading && t.Check == NoQuorum {
-		t.Grace = holderGrace
+	if upgrading && problem.Check == NoQuorum {
+		problem.Grace = holderGrace
 	}
 }
 

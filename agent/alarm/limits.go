@@ -13,8 +13,8 @@ import (
 // Package health decides whether a job is within the limits of its sla. This file collects the input, stores the
 // resulting state, and sends onLate.
 
-// watched is a job with limits.
-type watched struct {
+// watchedJob is a job with limits.
+type watchedJob struct {
 	job      *scheduler.Job
 	timesSum uint64        // job.TimesSum
 	splay    time.Duration // on the node whose runs are checked
@@ -34,7 +34,7 @@ type watched struct {
 }
 
 // evaluateLimits checks a job's runs on node, or on all nodes if node is "". mu is held.
-func (w *Watcher) evaluateLimits(j *watched, node string, now time.Time) []health.LimitCheck {
+func (w *Watcher) evaluateLimits(j *watchedJob, node string, now time.Time) []health.LimitCheck {
 	name, store := j.job.Name, w.cfg.Store
 	if j.added {
 		j.added = false
@@ -68,7 +68,7 @@ func (w *Watcher) evaluateLimits(j *watched, node string, now time.Time) []healt
 }
 
 // checksOf evaluates the limits of a job, and keeps the resulting state. mu is held.
-func (w *Watcher) checksOf(j *watched, limits *health.Limits, now time.Time) []health.LimitCheck {
+func (w *Watcher) checksOf(j *watchedJob, limits *health.Limits, now time.Time) []health.LimitCheck {
 	limits.TimesSum = j.timesSum
 	limits.Loaded = j.loaded
 	limits.State = j.state
@@ -103,7 +103,7 @@ func problemOf(c *health.LimitCheck) *problem {
 }
 
 // applyCheck stores the result of a check. It returns the functions that report a new or resolved problem. mu is held.
-func (w *Watcher) applyCheck(j *watched, c *health.LimitCheck, node string, reports bool, now time.Time) []func() {
+func (w *Watcher) applyCheck(j *watchedJob, c *health.LimitCheck, node string, reports bool, now time.Time) []func() {
 	before := c.Before
 	current := problemOf(c)
 	j.late[c.Name] = current != nil

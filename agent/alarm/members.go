@@ -58,12 +58,12 @@ func (r Role) downMembers(away Away) (down []Member) {
 		}
 		return down
 	}
-	excused := make(map[string]bool)
+	mayBeAway := make(map[string]bool)
 	for _, p := range r.view.Peers() {
-		excused[p.NodeName] = away(p.NodeName, p.Status)
+		mayBeAway[p.NodeName] = away(p.NodeName, p.Status)
 	}
 	for _, m := range r.Members {
-		isMissing := m.Unreachable && m.Name != "" && !excused[m.Name]
+		isMissing := m.Unreachable && m.Name != "" && !mayBeAway[m.Name]
 		if isMissing && !r.reachesOnlyThroughPeers(m.Process) {
 			down = append(down, m)
 		}

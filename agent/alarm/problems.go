@@ -84,8 +84,8 @@ type problemChange struct {
 // evaluateProblems sends the differences between a list and the records, once they are due.
 func (w *Watcher) evaluateProblems(list health.List, now time.Time) {
 	position := slices.Index(w.senders(), w.cfg.Node())
-	notices, overtaken := w.dueNotices(list, position, now)
-	if overtaken {
+	notices, takenOver := w.dueNotices(list, position, now)
+	if takenOver {
 		w.yieldSending(now)
 	}
 	if len(notices) > 0 {
@@ -94,9 +94,9 @@ func (w *Watcher) evaluateProblems(list health.List, now time.Time) {
 	}
 }
 
-// dueNotices takes in a list, and returns the messages to send now and the result of wasOvertaken. position is this
+// dueNotices takes in a list, and returns the messages to send now and the result of wasTakenOver. position is this
 // node's index in the order of senders.
-func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (notices []Notice, overtaken bool) {
+func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (notices []Notice, takenOver bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.settings.Problems == nil { // after a reload
@@ -111,8 +111,8 @@ func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (not
 		w.recordChanges(route, changes[route.Name], now)
 	}
 	w.saveProgress(now)
-	overtaken = w.wasOvertaken(now)
-	return w.startTransfers(position, now), overtaken
+	takenOver = w.wasTakenOver(now)
+	return w.startTransfers(position, now), takenOver
 }
 
 // recordChanges stores the changes of a route as one list of messages, unless they should wait for further changes.
@@ -247,7 +247,7 @@ func (w *Watcher) dueChanges(isSender bool, now time.Time) map[string][]problemC
 			c := problemChange{a, w.currentRecord(a.problem)}
 			w.observe(c.record, true)
 			switch {
-			case !isSender, !w.knowsEnough(a.problem):
+			case !isSender, !w.canEvaluate(a.problem):
 			case a.problem.Silenced:
 				w.markSilenced(c.record)
 			case w.problemIsDue(c, now):
@@ -265,9 +265,9 @@ func (w *Watcher) dueChanges(isSender bool, now time.Time) map[string][]problemC
 	return changes
 }
 
-// knowsEnough reports whether this node can judge a problem. A node without a majority lacks the runs of the nodes
+// canEvaluate reports whether this node can judge a problem. A node without a majority lacks the runs of the nodes
 // that it does not reach. mu is held.
-func (w *Watcher) knowsEnough(p *health.Problem) bool {
+func (w *Watcher) canEvaluate(p *health.Problem) bool {
 	if w.role.Majority || p.Kind == api.KindTrouble {
 		return true
 	}
@@ -338,7 +338,7 @@ func (w *Watcher) recordChange(c problemChange, now time.Time) {
 			r.Since = w.cfg.Clock.Now().UTC()
 		}
 	}
-	if w.isDisputed(r, now) {
+	if w.conflictsWithAuthor(r, now) {
 		return
 	}
 	r = w.reverse(r, current, now)

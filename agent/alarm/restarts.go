@@ -31,8 +31,8 @@ type progress struct {
 	Waited map[string]time.Duration `json:"waited,omitempty"`
 }
 
-// mustHurry reports whether the problems must be listed although the process has only just started.
-func (w *Watcher) mustHurry(now time.Time) bool {
+// needsEarlyList reports whether the problems must be listed although the process has only just started.
+func (w *Watcher) needsEarlyList(now time.Time) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if now.Sub(w.began) >= startGrace {

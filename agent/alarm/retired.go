@@ -20,22 +20,22 @@ type retiredKey struct {
 
 // retire keeps those checks of the earlier jobs that the present ones lack, so that an open problem gets its
 // recovery, at the receivers that got the problem. mu is held.
-func (w *Watcher) retire(earlier map[string]*watched) {
+func (w *Watcher) retire(earlier map[string]*watchedJob) {
 	for key := range w.retired {
-		if w.has(key) {
+		if w.hasCheck(key) {
 			delete(w.retired, key)
 		}
 	}
 	for name, old := range earlier {
 		for _, limit := range health.LimitsOf(old.job) {
-			if key := (retiredKey{name, limit, old.shared}); !w.has(key) {
-				w.retired[key] = &watched{job: old.job, shared: old.shared, elect: old.elect, late: make(map[string]bool)}
+			if key := (retiredKey{name, limit, old.shared}); !w.hasCheck(key) {
+				w.retired[key] = &watchedJob{job: old.job, shared: old.shared, elect: old.elect, late: make(map[string]bool)}
 			}
 		}
 	}
 }
 
-func (w *Watcher) has(key retiredKey) bool {
+func (w *Watcher) hasCheck(key retiredKey) bool {
 	j := w.byName[key.job]
 	return j != nil && j.shared == key.shared && slices.Contains(health.LimitsOf(j.job), key.check)
 }
@@ -51,9 +51,9 @@ func (w *Watcher) evaluateRetired(now, wall time.Time, reports bool) (notify []f
 		if j.shared && (!w.role.Majority || w.role.Drifted) { // the others still have the check, and would report it again
 			continue
 		}
-		node, may := w.scope(j, now, reports)
+		node, mayReport := w.scope(j, now, reports)
 		check := health.RetiredCheck(j.job, w.cfg.Store.Alarms.Get(key.job, key.check, node))
-		notify = append(notify, w.applyCheck(j, &check, node, may, wall)...)
+		notify = append(notify, w.applyCheck(j, &check, node, mayReport, wall)...)
 	}
 	return notify
 }

@@ -52,7 +52,7 @@ func RoleOf(clustered bool, view *election.View, away Away) Role {
 	r.OnLease = view.Lease() != nil
 	r.Members = MembersOf(view)
 	r.Worker = view.Worker()
-	peers := answering(view)
+	peers := respondingPeers(view)
 	for _, p := range peers { // records also come from the nodes that only a peer reaches
 		for _, m := range p.Members {
 			r.Peers[m.InstanceID] = r.Peers[m.InstanceID] || m.Agreed && agrees(view, p)
@@ -76,9 +76,9 @@ func RoleOf(clustered bool, view *election.View, away Away) Role {
 	return r
 }
 
-// answering returns the peers that answered in the latest exchange, without confined workers. What those say
+// respondingPeers returns the peers that answered in the latest exchange, without confined workers. What those say
 // about other processes must not keep a message from being sent.
-func answering(view *election.View) (peers []*election.Peer) {
+func respondingPeers(view *election.View) (peers []*election.Peer) {
 	for i := range view.Peers() {
 		if p := &view.Peers()[i]; p.Status.Fresh() && p.Status != election.StatusSelf && !p.Confined {
 			peers = append(peers, p)

@@ -9,9 +9,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// disputeLimit is how long a process does not overrule the same other process again. It ends because the
+// overrideInterval is how long a process does not overrule the same other process again. It ends because the
 // other one may have died.
-const disputeLimit = 24 * time.Hour
+const overrideInterval = 24 * time.Hour
 
 // sendWait is how long the next message of an alarm waits for the delivery of the one before. They should
 // arrive in order, but a slow receiver must not delay the others.
@@ -28,8 +28,8 @@ type alarmKey struct{ job, check, node string }
 
 func keyOf(r history.Alarm) alarmKey { return alarmKey{r.Job, r.Check, r.Node} }
 
-// overruled is the last time that this process reversed a record of a process that does not agree with it.
-type overruled struct {
+// override is the last time that this process reversed a record of a process that does not agree with it.
+type override struct {
 	process string
 	failing bool // what this process found
 	at      time.Time
@@ -37,8 +37,8 @@ type overruled struct {
 
 // observe notes what this node finds for a check. A change of that ends a dispute. mu is held.
 func (w *Watcher) observe(r history.Alarm, failing bool) {
-	if o, ok := w.overruled[keyOf(r)]; ok && o.failing != failing {
-		delete(w.overruled, keyOf(r))
+	if o, ok := w.overrides[keyOf(r)]; ok && o.failing != failing {
+		delete(w.overrides, keyOf(r))
 	}
 }
 
@@ -46,11 +46,11 @@ func (w *Watcher) observe(r history.Alarm, failing bool) {
 type alarmState int
 
 const (
-	upToDate   alarmState = iota // the record matches the condition, and its message was sent
-	inDelivery                   // a running process is still sending the record's message
-	orphaned                     // the record matches the condition, but its process ended before sending the message
-	disputed                     // the record differs, and belongs to a process that sees the cluster differently
-	outdated                     // the record differs, and this process may reverse it
+	upToDate    alarmState = iota // the record matches the condition, and its message was sent
+	inDelivery                    // a running process is still sending the record's message
+	orphaned                      // the record matches the condition, but its process ended before sending the message
+	conflicting                   // the record differs, and belongs to a process that sees the cluster differently
+	outdated                      // the record differs, and this process may reverse it
 )
 
 // stateOf classifies a record. failing is what this process finds. mu is held.
@@ -59,18 +59,18 @@ func (w *Watcher) stateOf(r history.Alarm, failing bool, now time.Time) alarmSta
 	own := w.sending[keyOf(r)]
 	matches := failing == r.Open()
 	unsent := r.Problem != "" && !r.Notified
-	onItsWay := own.count > 0 || unsent && authorRuns
+	isBeingSent := own.count > 0 || unsent && authorRuns
 	isOwnDelivery := own.count > 0 && r.By == w.cfg.Process
 	mayFollowOwn := !matches && isOwnDelivery && now.Sub(own.since).Abs() >= sendWait
 	switch {
-	case onItsWay && !mayFollowOwn:
+	case isBeingSent && !mayFollowOwn:
 		return inDelivery
 	case matches && unsent:
 		return orphaned
 	case matches:
 		return upToDate
-	case w.isDisputed(r, now):
-		return disputed
+	case w.conflictsWithAuthor(r, now):
+		return conflicting
 	}
 	return outdated
 }
@@ -85,19 +85,19 @@ func (w *Watcher) authorOf(r history.Alarm) (agrees, runs bool) {
 	return agrees || w.role.Holder && r.Node == "", runs
 }
 
-// isDisputed reports whether this process must not reverse a record. mu is held.
-func (w *Watcher) isDisputed(r history.Alarm, now time.Time) bool {
+// conflictsWithAuthor reports whether this process must not reverse a record. mu is held.
+func (w *Watcher) conflictsWithAuthor(r history.Alarm, now time.Time) bool {
 	agrees, runs := w.authorOf(r)
-	last := w.overruled[keyOf(r)]
+	last := w.overrides[keyOf(r)]
 	reportsOwnRecovery := runs && r.Open()
-	hasRepeatedItself := last.process == r.By && now.Sub(last.at) < disputeLimit // so it runs, although out of sight
+	hasRepeatedItself := last.process == r.By && now.Sub(last.at) < overrideInterval // so it runs, although out of sight
 	return !agrees && (reportsOwnRecovery || hasRepeatedItself)
 }
 
 // reverse opens a record for the current problem, or ends it if that is nil. mu is held.
 func (w *Watcher) reverse(r history.Alarm, current *problem, now time.Time) history.Alarm {
 	if agrees, _ := w.authorOf(r); !agrees && r.By != "" {
-		w.overruled[keyOf(r)] = overruled{r.By, current != nil, now}
+		w.overrides[keyOf(r)] = override{r.By, current != nil, now}
 	}
 	r.Resolved = current == nil
 	if current != nil {
@@ -110,7 +110,7 @@ func (w *Watcher) reverse(r history.Alarm, current *problem, now time.Time) hist
 // call send. mu is held.
 func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (after history.Alarm, notify bool) {
 	switch w.stateOf(r, current != nil, now) {
-	case upToDate, inDelivery, disputed:
+	case upToDate, inDelivery, conflicting:
 		return r, false
 	case outdated:
 		r = w.reverse(r, current, now)
@@ -128,17 +128,17 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 // send stores the record from transition. It returns the functions that report the messages which another process
 // has left in it, and then the new one. mu is held.
 func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, reason string) (notify []func()) {
-	var left []message
-	under := w.sending[keyOf(r)]
-	if under.count == 0 {
-		left = decodeMessages(r.Unsent)
-		if n := len(left) - 1; n >= 0 && left[n].isNewestOf(r) {
-			left = left[:n]
+	var inherited []message
+	inFlight := w.sending[keyOf(r)]
+	if inFlight.count == 0 {
+		inherited = decodeMessages(r.Unsent)
+		if n := len(inherited) - 1; n >= 0 && inherited[n].isNewestOf(r) {
+			inherited = inherited[:n]
 		}
 		r.Unsent = ""
 	}
 	newest := message{Problem: r.Problem, Resolved: r.Resolved, Reason: reason, Observed: what.Observed, LastSuccess: what.LastSuccess}
-	for _, m := range append(left, newest) {
+	for _, m := range append(inherited, newest) {
 		one := what
 		line := m.line()
 		one.Problem = m.Problem
@@ -149,8 +149,8 @@ func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, r
 		r.Unsent += line
 	}
 	r.Unsent = newestLines(r.Unsent)
-	under.count += len(notify)
-	w.sending[keyOf(r)] = under
+	inFlight.count += len(notify)
+	w.sending[keyOf(r)] = inFlight
 	w.cfg.Store.Alarms.Set(r)
 	return notify
 }
@@ -159,21 +159,21 @@ func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, r
 func (w *Watcher) markSent(a history.Alarm, line string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	under := w.sending[keyOf(a)]
-	now := w.cfg.Store.Alarms.Get(a.Job, a.Check, a.Node)
-	under.count--
-	if under.count > 0 {
-		w.sending[keyOf(a)] = under
-		now.Unsent = strings.Replace(now.Unsent, line, "", 1)
-		if now.By == w.cfg.Process {
-			w.cfg.Store.Alarms.Set(now)
+	inFlight := w.sending[keyOf(a)]
+	stored := w.cfg.Store.Alarms.Get(a.Job, a.Check, a.Node)
+	inFlight.count--
+	if inFlight.count > 0 {
+		w.sending[keyOf(a)] = inFlight
+		stored.Unsent = strings.Replace(stored.Unsent, line, "", 1)
+		if stored.By == w.cfg.Process {
+			w.cfg.Store.Alarms.Set(stored)
 		}
 		return
 	}
 	delete(w.sending, keyOf(a))
-	if now.Problem == under.newest.Problem && now.Resolved == under.newest.Resolved && !now.Notified {
-		now.Notified = true
-		now.Unsent = ""
-		w.cfg.Store.Alarms.Set(now)
+	if stored.Problem == inFlight.newest.Problem && stored.Resolved == inFlight.newest.Resolved && !stored.Notified {
+		stored.Notified = true
+		stored.Unsent = ""
+		w.cfg.Store.Alarms.Set(stored)
 	}
 }

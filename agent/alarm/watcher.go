@@ -83,9 +83,9 @@ type Watcher struct {
 	sendsSince atomic.Pointer[time.Time] // see SendsProblemsSince
 
 	mu        sync.Mutex // guards the fields below, and changes to Alarms
-	jobs      []*watched
-	byName    map[string]*watched
-	retired   map[retiredKey]*watched
+	jobs      []*watchedJob
+	byName    map[string]*watchedJob
+	retired   map[retiredKey]*watchedJob
 	approvals []*scheduler.Job // with OnApproval
 	role      Role
 	since     time.Time // when the role last changed
@@ -95,19 +95,19 @@ type Watcher struct {
 	everyNode    map[string]*scheduler.Job // by name: those with limits that other hosts may check too
 	downHosts    map[string]*downHost      // by name
 	stoppedSince map[string]time.Time      // of lease nodes with an open problem, by name
-	heir         string                    // the name of this node for which inheritRecords has acted
+	inheritedAs  string                    // the name of this node for which inheritRecords has acted
 
 	problems    problemWatch
 	inheritOnce sync.Once // calls inheritProgress
 	conditions  map[conditionKey]condition
-	overruled   map[alarmKey]overruled
+	overrides   map[alarmKey]override
 	sending     map[alarmKey]sending
 }
 
 // New returns a Watcher that watches nothing yet.
 func New(cfg Config) *Watcher {
-	return &Watcher{cfg: cfg, wake: make(chan struct{}, 1), retired: make(map[retiredKey]*watched),
-		overruled: make(map[alarmKey]overruled), sending: make(map[alarmKey]sending)}
+	return &Watcher{cfg: cfg, wake: make(chan struct{}, 1), retired: make(map[retiredKey]*watchedJob),
+		overrides: make(map[alarmKey]override), sending: make(map[alarmKey]sending)}
 }
 
 // Start runs periodic checks until Stop is called.
@@ -140,7 +140,7 @@ func (w *Watcher) Apply(s Settings) {
 	w.restartTransfers()
 	before := w.byName
 	w.jobs = nil
-	w.byName = make(map[string]*watched)
+	w.byName = make(map[string]*watchedJob)
 	w.approvals = nil
 	w.everyNode = make(map[string]*scheduler.Job)
 	w.downHosts = nil
@@ -153,7 +153,7 @@ func (w *Watcher) Apply(s Settings) {
 			continue
 		}
 		shared := s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil
-		j := &watched{job: job, timesSum: job.TimesSum(), elect: s.Elect, shared: shared}
+		j := &watchedJob{job: job, timesSum: job.TimesSum(), elect: s.Elect, shared: shared}
 		j.splay = delays[job.Name]
 		if !j.shared && !job.Local && job.Crontab == nil {
 			w.everyNode[job.Name] = job
@@ -185,7 +185,7 @@ func (w *Watcher) run(ctx context.Context) {
 	for {
 		var tick <-chan time.Time
 		s, jobs := w.watching()
-		urgent := s.Problems != nil && w.mustHurry(time.Now())
+		urgent := s.Problems != nil && w.needsEarlyList(time.Now())
 		if urgent {
 			tick = time.After(loopCheckInterval)
 		} else if jobs || s.Cluster || s.Beats {
@@ -249,11 +249,11 @@ func (w *Watcher) evaluate(now time.Time) {
 		w.downHosts = nil
 	}
 	for _, j := range w.jobs {
-		node, may := w.scope(j, now, reports)
+		node, mayReport := w.scope(j, now, reports)
 		for _, check := range w.evaluateLimits(j, node, wall) {
-			send = append(send, w.applyCheck(j, &check, node, may, wall)...)
+			send = append(send, w.applyCheck(j, &check, node, mayReport, wall)...)
 		}
-		j.edited = j.edited && !may && w.role.Reports // the reload may delay its messages
+		j.edited = j.edited && !mayReport && w.role.Reports // the reload may delay its messages
 	}
 	w.mu.Unlock()
 	for _, report := range send {
@@ -277,7 +277,7 @@ func (w *Watcher) mayReport(s Role, now time.Time) bool {
 }
 
 // scope returns the node that a job's checks are about, "" for all, and whether this one may report them. mu is held.
-func (w *Watcher) scope(j *watched, now time.Time, reports bool) (node string, may bool) {
+func (w *Watcher) scope(j *watchedJob, now time.Time, reports bool) (node string, mayReport bool) {
 	if j.shared {
 		return "", reports && !w.role.Drifted
 	}

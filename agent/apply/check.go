@@ -48,11 +48,11 @@ func (n *Node) admit(b api.Bundle) (version, error) {
 	if err != nil {
 		return v, err
 	}
-	return v, inTime(s)
+	return v, checkDeadline(s)
 }
 
-// inTime checks the deadline of a version.
-func inTime(s *bundle.Signed) error {
+// checkDeadline checks the deadline of a version.
+func checkDeadline(s *bundle.Signed) error {
 	switch now := time.Now().UTC(); {
 	case now.After(s.Deadline):
 		return fmt.Errorf("%w: its signature expired at %s, and this node's clock shows %s", ErrInvalid, s.Deadline.Format(time.RFC3339), now.Format(time.RFC3339))
@@ -66,7 +66,7 @@ func inTime(s *bundle.Signed) error {
 func (n *Node) awaitCheck(ctx context.Context, b api.Bundle, from string) Reply {
 	v, err := n.admit(b)
 	if err == nil {
-		err = n.follows(v.Signed)
+		err = n.checkFollowsCurrent(v.Signed)
 	}
 	if err != nil {
 		return Reply{Error: err.Error()}
@@ -128,7 +128,7 @@ func (n *Node) check(v version, from string) Reply {
 	}
 	if !v.DryRun {
 		n.window.open(time.Now(), n.cfg.Current().JobSetID, cfg.JobSetID)
-		n.spawn(func() { n.settle(v) })
+		n.spawn(func() { n.resolveUncommitted(v) })
 	}
 	return r
 }
@@ -154,9 +154,9 @@ func (n *Node) currentPassesTrial() bool {
 	return !diags.HasErrors()
 }
 
-// settle reads the head if no commit has followed a check. The node that committed may have crashed with the only
+// resolveUncommitted reads the head if no commit has followed a check. The node that committed may have crashed with the only
 // copy of the new head. After a majority has written the head again, that copy cannot take effect hours later.
-func (n *Node) settle(v version) {
+func (n *Node) resolveUncommitted(v version) {
 	select {
 	case <-n.ctx.Done():
 		return

@@ -56,7 +56,7 @@ func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error)
 func (n *Node) checkCluster(ctx context.Context, v version) (api.ApplyResult, error) {
 	result := api.ApplyResult{Version: v.Version, Nodes: n.checkAll(ctx, v.Signed)}
 	if slices.ContainsFunc(result.Nodes, func(node api.ApplyNode) bool { return node.Error != "" }) {
-		if err := n.succeedsHead(ctx, v.Signed); errors.Is(err, ErrConflict) { // which is why a node has refused
+		if err := n.checkFollowsHead(ctx, v.Signed); errors.Is(err, ErrConflict) { // which is why a node has refused
 			return api.ApplyResult{}, err
 		}
 		return result, nil
@@ -71,8 +71,8 @@ func (n *Node) checkCluster(ctx context.Context, v version) (api.ApplyResult, er
 	return result, nil
 }
 
-// succeedsHead checks that a version is the next one.
-func (n *Node) succeedsHead(ctx context.Context, s *bundle.Signed) error {
+// checkFollowsHead checks that a version is the next one.
+func (n *Node) checkFollowsHead(ctx context.Context, s *bundle.Signed) error {
 	switch h, err := n.awaitHead(ctx, 0, readLimit); {
 	case err != nil:
 		return fmt.Errorf("nothing has changed: %w", err)
@@ -97,7 +97,7 @@ func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []
 	if v, err = n.admit(b); err != nil {
 		return v, nil, err
 	}
-	if err := n.succeedsHead(ctx, v.Signed); err != nil {
+	if err := n.checkFollowsHead(ctx, v.Signed); err != nil {
 		return v, nil, err
 	}
 	archive = b.Content
@@ -114,12 +114,12 @@ func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []
 	if b.ReplaceProject {
 		return v, archive, nil
 	}
-	return v, archive, n.keepsProject(files)
+	return v, archive, n.checkSameProject(files)
 }
 
-// keepsProject checks that some files are of the current version's project, if that has one. The command checks this
+// checkSameProject checks that some files are of the current version's project, if that has one. The command checks this
 // too, but another repository may use an older command.
-func (n *Node) keepsProject(next *config.Bundle) error {
+func (n *Node) checkSameProject(next *config.Bundle) error {
 	current, _ := n.Files() // a damaged version must be replaceable
 	if current == nil {
 		return nil
@@ -224,7 +224,7 @@ func (n *Node) commit(s *bundle.Signed) error {
 	case h.Hash == s.Hash, later.Signed != nil && later.Previous == s.Hash:
 		return nil
 	case h.precedes(s):
-		return cmp.Or(inTime(s), ErrConflict)
+		return cmp.Or(checkDeadline(s), ErrConflict)
 	}
 	return conflict(h)
 }
@@ -251,7 +251,7 @@ func (n *Node) awaitVersion(ctx context.Context, version int64, limit time.Durat
 	defer cancel()
 	isSwitching := func(s api.ApplyNode) bool { return s.Version < version && !s.Unreachable && s.Error == "" }
 	retry.Until(waiting, func() bool {
-		nodes, _ = n.survey(ctx, peers(n.cfg.Cluster()))
+		nodes, _ = n.collectStates(ctx, peers(n.cfg.Cluster()))
 		return !slices.ContainsFunc(nodes, isSwitching)
 	})
 	return nodes

@@ -44,8 +44,8 @@ func (c Cluster) trusted() []Peer {
 func (r checkResult) ofConfined(name string, s *bundle.Signed) api.ApplyNode {
 	node := r.ofWorker(name, s)
 	if node.Error != "" {
-		finding := api.Problem{Message: "this confined worker cannot load the version; the other nodes can still apply it"}
-		node = api.ApplyNode{Node: name, Warnings: append([]api.Problem{finding}, node.Errors...)}
+		warning := api.Problem{Message: "this confined worker cannot load the version; the other nodes can still apply it"}
+		node = api.ApplyNode{Node: name, Warnings: append([]api.Problem{warning}, node.Errors...)}
 	}
 	node.Confined = true
 	node.Errors = nil

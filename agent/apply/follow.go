@@ -119,7 +119,7 @@ func (n *Node) adopt(ctx context.Context, h head) error {
 	}
 	v, err := n.trust(s)
 	if err == nil {
-		err = n.follows(s)
+		err = n.checkFollowsCurrent(s)
 	}
 	if err == nil {
 		_, err = n.store(ctx, v, from)
@@ -132,12 +132,12 @@ func (n *Node) adopt(ctx context.Context, h head) error {
 
 // advance makes a stored version the current one, unless that is the same or newer. The next sync reloads.
 func (n *Node) advance(v version) error {
-	n.moving.Lock()
-	defer n.moving.Unlock()
+	n.advanceMu.Lock()
+	defer n.advanceMu.Unlock()
 	if n.versions.isCurrent(v.Hash) {
 		return nil
 	}
-	if err := n.follows(v.Signed); err != nil {
+	if err := n.checkFollowsCurrent(v.Signed); err != nil {
 		return err
 	}
 	files, err := n.versions.unpack(v.Signed)

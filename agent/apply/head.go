@@ -73,7 +73,7 @@ func (n *Node) awaitsCommit(v version) bool {
 		return false
 	}
 	isForThisCluster := err == nil && v.Cluster == id
-	return isForThisCluster && time.Now().Before(v.Deadline) && n.follows(v.Signed) == nil
+	return isForThisCluster && time.Now().Before(v.Deadline) && n.checkFollowsCurrent(v.Signed) == nil
 }
 
 // learn notes the agreed head, and starts a sync if there is work for one.
@@ -115,7 +115,7 @@ func (n *Node) updateHead(ctx context.Context, s *bundle.Signed) (head, error) {
 	c := n.cfg.Cluster()
 	if !c.NoVote {
 		value, err := n.setting().Update(ctx, func(value []byte) ([]byte, error) {
-			if s != nil && decodeHead(value).precedes(s) && inTime(s) == nil {
+			if s != nil && decodeHead(value).precedes(s) && checkDeadline(s) == nil {
 				return headOf(s).encode(), nil
 			}
 			return value, nil

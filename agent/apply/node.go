@@ -65,11 +65,11 @@ type Node struct {
 	changes  changes
 	window   window
 
-	ctx     context.Context
-	cancel  context.CancelFunc
-	workers sync.WaitGroup
-	wake    chan struct{}
-	moving  sync.Mutex // held while the current version is replaced
+	ctx       context.Context
+	cancel    context.CancelFunc
+	workers   sync.WaitGroup
+	wake      chan struct{}
+	advanceMu sync.Mutex // held while the current version is replaced
 
 	mu      sync.Mutex
 	agreed  head  // the newest that is known
@@ -189,8 +189,8 @@ func (n *Node) trust(s *bundle.Signed) (version, error) {
 	}
 }
 
-// follows checks that a trusted version may come after the current one.
-func (n *Node) follows(s *bundle.Signed) error {
+// checkFollowsCurrent checks that a trusted version may come after the current one.
+func (n *Node) checkFollowsCurrent(s *bundle.Signed) error {
 	const fix = "if the cluster has lost the version that this node runs, stop this agent and remove "
 	switch current, _, _ := n.versions.newest(); {
 	case current.Signed == nil || current.Hash == s.Hash || current.Cluster != s.Cluster:
@@ -211,7 +211,7 @@ func (n *Node) Status(ctx context.Context) (api.ApplyStatus, error) {
 	id, err := n.ClusterID()
 	out := api.ApplyStatus{Enabled: true, Cluster: id}
 	var newest head
-	out.Nodes, newest = n.survey(ctx, n.cfg.Cluster().Peers)
+	out.Nodes, newest = n.collectStates(ctx, n.cfg.Cluster().Peers)
 	out.Version, out.Hash = newest.Version, newest.Hash
 	for _, signer := range section.Keys {
 		out.Signers = append(out.Signers, ssh.FingerprintSHA256(signer.Key))

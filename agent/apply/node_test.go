@@ -195,7 +195,7 @@ func TestApplyIsUnconfirmedOnlyOnceItCommits(t *testing.T) {
 	})
 }
 
-func TestShelfKeepsTwentyVersions(t *testing.T) {
+func TestStoreKeepsTwentyVersions(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := newTestNode(t, dir, newKey())

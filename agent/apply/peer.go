@@ -144,8 +144,8 @@ func (c Cluster) isMajority(ok func(Peer) bool) bool {
 	return votes >= c.Needed
 }
 
-// survey returns the state of this node and then of some peers, and the newest head that this node or a voter knows.
-func (n *Node) survey(ctx context.Context, peers []Peer) (nodes []api.ApplyNode, newest head) {
+// collectStates returns the state of this node and then of some peers, and the newest head that this node or a voter knows.
+func (n *Node) collectStates(ctx context.Context, peers []Peer) (nodes []api.ApplyNode, newest head) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
 	nodes = make([]api.ApplyNode, 1+len(peers))

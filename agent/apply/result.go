@@ -41,8 +41,8 @@ func (r checkResult) ofWorker(name string, s *bundle.Signed) api.ApplyNode {
 	if r.Error == "" || causedByVersion {
 		return r.ofNode(name)
 	}
-	trouble := api.Problem{Message: "this worker has a problem of its own, which does not stop the other nodes from applying the version: " + r.Error}
-	warnings := append([]api.Problem{trouble}, withoutHostSource(r.Errors, s)...)
+	hostProblem := api.Problem{Message: "this worker has a problem of its own, which does not stop the other nodes from applying the version: " + r.Error}
+	warnings := append([]api.Problem{hostProblem}, withoutHostSource(r.Errors, s)...)
 	return api.ApplyNode{Node: name, Warnings: warnings}
 }
 

@@ -118,7 +118,7 @@ func (n *Node) removeAbsent(ctx context.Context) {
 	if len(absent) == 0 || !s.decides(n.cfg.Cluster()) {
 		return
 	}
-	if s.Roster.find(overdue) == nil || !n.absenceSurveys.Allow() {
+	if s.Roster.find(overdue) == nil || !n.absencePolls.Allow() {
 		return
 	}
 	absent, err := n.absentFromAll(ctx)

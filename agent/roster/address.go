@@ -27,8 +27,8 @@ type addressClaim struct {
 	claimed string // the address that it has loaded with the key, or has set since
 	former  string // the one before its last move; "" if it has not moved
 
-	twin   string // the address of another process that has its key and its place; "" if there is none
-	copied bool   // that process was there first, so this one stays out
+	duplicateAddress string // the address of another process that has its key and its place; "" if there is none
+	copied           bool   // that process was there first, so this one stays out
 }
 
 // release takes an address away from the member that has it. That member keeps its vote, and gets a placeholder,
@@ -49,26 +49,26 @@ func (r *Roster) move(key Key, address string) {
 	m.Moves++
 }
 
-// located reports whether the member has a real address.
-func (m Member) located() bool { return !strings.HasPrefix(m.Address, unknownPrefix) }
+// hasAddress reports whether the member has a real address.
+func (m Member) hasAddress() bool { return !strings.HasPrefix(m.Address, unknownPrefix) }
 
 // own returns the entry of this node, which must be a member.
 func (s *state) own() Member { return *s.Roster.byKey(s.self) }
 
-// rival returns the other member that has this node's configured address, or nil.
-func (s *state) rival() *Member {
+// addressHolder returns the other member that has this node's configured address, or nil.
+func (s *state) addressHolder() *Member {
 	return s.Roster.find(func(m Member) bool { return m.Address == s.Address && m.Key != s.self })
 }
 
 // displaced reports whether another process with this node's key has put its address into the roster.
 func (s *state) displaced() bool {
 	own := s.own()
-	return own.located() && own.Address != s.claimed && own.Address != s.Address
+	return own.hasAddress() && own.Address != s.claimed && own.Address != s.Address
 }
 
 // mustMove reports whether the configured address is valid, and is not yet that of this node alone.
 func (s *state) mustMove() bool {
-	return checkAddress(s.Address) == nil && (s.own().Address != s.Address || s.rival() != nil)
+	return checkAddress(s.Address) == nil && (s.own().Address != s.Address || s.addressHolder() != nil)
 }
 
 // claimDue reports whether claimAddress has work to do.
@@ -76,7 +76,7 @@ func (s *state) claimDue() bool {
 	if !s.IsMember() || s.copied || s.Confined {
 		return false
 	}
-	return !s.checked || s.twin != "" || s.mustMove()
+	return !s.checked || s.duplicateAddress != "" || s.mustMove()
 }
 
 // keepAddress keeps the configured address in the roster until ctx ends.
@@ -91,7 +91,7 @@ func (n *Node) keepAddress(ctx context.Context) {
 		}
 		n.claimAddress(ctx)
 		pause := claimEvery
-		if n.state.Load().twin != "" {
+		if n.state.Load().duplicateAddress != "" {
 			pause = exchangeEvery
 		}
 		_ = timing.Sleep(ctx, pause) // the loop checks ctx
@@ -106,9 +106,9 @@ func (n *Node) claimAddress(ctx context.Context) {
 		return
 	}
 	recorded := before.own()
-	rival := before.rival()
-	twinAnswers := n.answers(ctx, recorded)
-	rivalAnswers := rival != nil && n.answers(ctx, *rival)
+	addressHolder := before.addressHolder()
+	duplicateAnswers := n.answers(ctx, recorded)
+	holderAnswers := addressHolder != nil && n.answers(ctx, *addressHolder)
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -119,17 +119,17 @@ func (n *Node) claimAddress(ctx context.Context) {
 	}
 	// A displaced node steps back even if the other process is gone. That discards its states, which are outdated.
 	newlyDisplaced := s.displaced() && s.claimed != ""
-	s.twin = ""
+	s.duplicateAddress = ""
 	r := s.Roster.clone()
 	switch {
-	case twinAnswers || newlyDisplaced:
+	case duplicateAnswers || newlyDisplaced:
 		s.copied = !s.checked && !newlyDisplaced
-		s.twin = recorded.Address
+		s.duplicateAddress = recorded.Address
 		s.claimed = ""
-	case s.mustMove() && !rivalAnswers:
+	case s.mustMove() && !holderAnswers:
 		r.move(s.self, s.Address)
 		s.claimed = s.Address
-		if recorded.located() {
+		if recorded.hasAddress() {
 			s.former = recorded.Address
 		}
 	}
@@ -137,7 +137,7 @@ func (n *Node) claimAddress(ctx context.Context) {
 	n.state.Store(&s)
 	_ = n.replace(r, false) // Status reports it
 
-	if s.twin != "" && before.twin == "" {
+	if s.duplicateAddress != "" && before.duplicateAddress == "" {
 		n.log.Error(s.duplicateText())
 	}
 	if !s.seat().Equal(before.seat()) {
@@ -150,7 +150,7 @@ func (n *Node) claimAddress(ctx context.Context) {
 // answers reports whether a process other than this one has a member's key at its address. Each process signs its
 // own certificate, which tells them apart.
 func (n *Node) answers(ctx context.Context, m Member) bool {
-	if !m.located() {
+	if !m.hasAddress() {
 		return false
 	}
 	own := n.state.Load().cert
@@ -167,7 +167,7 @@ func (n *Node) answers(ctx context.Context, m Member) bool {
 
 // duplicateText says why a node with a twin takes no part, and what to do.
 func (s *state) duplicateText() string {
-	text := fmt.Sprintf("this node is a duplicate of %s at %s, which has the same key", s.Name, s.twin)
+	text := fmt.Sprintf("this node is a duplicate of %s at %s, which has the same key", s.Name, s.duplicateAddress)
 	if s.copied {
 		return text + ": stop this agent, empty its dataDir, and run `yacron2 cluster join` with a token for a different name" +
 			"; if the other agent is gone for good, just restart this agent"

@@ -179,7 +179,7 @@ func TestNewMemberReusesAnAddress(t *testing.T) {
 	r.Version++
 	r = before.merge(r)
 	testutil.Must(t, r.validate())
-	if r.byName("c").located() || votes(r) != "ABCd" {
+	if r.byName("c").hasAddress() || votes(r) != "ABCd" {
 		t.Errorf("the members are %s", r)
 	}
 }

@@ -18,7 +18,7 @@ func (n *Node) member() (*state, error) {
 	switch s := n.state.Load(); {
 	case !s.usesRoster():
 		return nil, Refusal("this agent is not in a cluster that was made by yacron2 cluster init")
-	case !s.IsMember() || s.twin != "":
+	case !s.IsMember() || s.duplicateAddress != "":
 		return nil, Refusal(s.seat().Barred)
 	default:
 		return s, nil
@@ -92,7 +92,7 @@ func (n *Node) advance(ctx context.Context) error {
 		r.advance(s.Name, cluster.Store, func(m Member) bool {
 			c := n.contacts.get(m.Key)
 			hasSameJobs := !c.asWorker && c.jobSet == s.JobSet
-			return c.told && hasSameJobs && c.ahead.Abs() <= election.ClockSkew
+			return c.synced && hasSameJobs && c.ahead.Abs() <= election.ClockSkew
 		}, n.cfg.Now())
 		return nil
 	}
@@ -111,7 +111,7 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 	if err != nil {
 		return nil, err
 	}
-	reached := n.survey(ctx)
+	reached := n.pollMembers(ctx)
 	target := s.Roster.byName(name)
 	gone := func(r *Roster) bool { return target != nil && r.byKey(target.Key) == nil }
 	err = n.change(ctx, func(r *Roster) error {
@@ -126,7 +126,7 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 	if err != nil && !removedItself {
 		return nil, err
 	}
-	behind = slices.DeleteFunc(n.tell(ctx, reached), func(other string) bool { return other == name })
+	behind = slices.DeleteFunc(n.broadcast(ctx, reached), func(other string) bool { return other == name })
 	// Until the store has followed, the removed node counts as one that has failed. That node can't see the change.
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout/2)
 	defer cancel()
@@ -137,13 +137,13 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 	return behind, nil
 }
 
-// tell sends the roster to all members, and returns the names of those that do not answer. reached are those that
+// broadcast sends the roster to all members, and returns the names of those that do not answer. reached are those that
 // did before.
-func (n *Node) tell(ctx context.Context, reached map[string]string) (behind []string) {
-	told := n.survey(ctx, slices.Collect(maps.Keys(reached))...)
+func (n *Node) broadcast(ctx context.Context, reached map[string]string) (behind []string) {
+	synced := n.pollMembers(ctx, slices.Collect(maps.Keys(reached))...)
 	if s := n.state.Load(); s.Identity != nil {
-		for _, m := range s.Roster.dialled() {
-			if _, ok := told[m.Name]; !ok {
+		for _, m := range s.Roster.dialable() {
+			if _, ok := synced[m.Name]; !ok {
 				behind = append(behind, m.Name)
 			}
 		}
@@ -161,13 +161,13 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 	if n.Identity().IsConfined() {
 		return nil, nil, Refusal("this node is a confined worker, and never gets a vote: run the command on another member")
 	}
-	reached := n.survey(ctx) // this also gets the newest roster that a survivor has
+	reached := n.pollMembers(ctx) // this also gets the newest roster that a survivor has
 	s, err := n.member()
 	if err != nil {
 		return nil, nil, err
 	}
 	answers := func(name string) bool { _, ok := reached[name]; return ok }
-	for _, m := range s.Roster.dialled() {
+	for _, m := range s.Roster.dialable() {
 		if answers(m.Name) {
 			survivors = append(survivors, m.Name)
 		} else {
@@ -176,7 +176,7 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 	}
 	slices.Sort(survivors)
 	slices.Sort(lost)
-	heir := s.Roster.find(func(m Member) bool { return !m.isWorker() && answers(m.Name) })
+	nonWorker := s.Roster.find(func(m Member) bool { return !m.isWorker() && answers(m.Name) })
 	witness := s.Roster.find(func(m Member) bool { return answers(m.Name) && n.contacts.get(m.Key).reachesMajority })
 	votersAnswer := s.Roster.hasMajority(survivors)
 	switch store := n.cfg.Cluster().Store; {
@@ -185,8 +185,8 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 	case !votersAnswer && witness != nil:
 		return nil, nil, refuse("%s still reaches a majority of the voters: repair this node's connection to them, "+
 			"or try again if the voters have only just gone down", witness.Name)
-	case s.IsWorker() && heir != nil:
-		return nil, nil, refuse("this node is a worker: run the command on %s", heir.Name)
+	case s.IsWorker() && nonWorker != nil:
+		return nil, nil, refuse("this node is a worker: run the command on %s", nonWorker.Name)
 	case len(keep) == 0:
 		return survivors, lost, nil
 	case !slices.Equal(slices.Sorted(slices.Values(keep)), survivors):
@@ -196,6 +196,6 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 	r.recover(s.Name, survivors, n.cfg.Now())
 	n.log.Warn("recovering: continuing without a majority of the former members", "lost", strings.Join(lost, ","))
 	_ = n.adopt(r, false) // Status reports it
-	n.tell(ctx, reached)
+	n.broadcast(ctx, reached)
 	return survivors, lost, nil
 }

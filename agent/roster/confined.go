@@ -16,7 +16,7 @@ import (
 // This file has the voters' side of the exchange with a confined worker; extract.go has the worker's.
 
 // The rate of requests with the key of one confined worker. It makes one for each change that concerns it.
-const confinedPerSecond, confinedAtOnce = 1, 20
+const confinedPerSecond, confinedBurst = 1, 20
 
 // IsConfined reports whether a member is a confined worker.
 func (n *Node) IsConfined(name string) bool {
@@ -30,8 +30,8 @@ func (id *Identity) IsConfined() bool { return id.IsMember() && id.Roster.byName
 // isConfined is Confined for a member that may be nil.
 func (m *Member) isConfined() bool { return m != nil && m.Confined }
 
-// dialled returns the members that are not confined, and so have an address.
-func (r *Roster) dialled() []Member {
+// dialable returns the members that are not confined, and so have an address.
+func (r *Roster) dialable() []Member {
 	return slices.DeleteFunc(slices.Clone(r.Members), func(m Member) bool { return m.Confined })
 }
 
@@ -51,7 +51,7 @@ func (n *Node) serveConfined(ctx context.Context, conn io.Reader, from Member, a
 	case request.Join != nil:
 		return n.admit(ctx, from.Key, request, answer)
 	case request.Leave:
-		return n.dismiss(ctx, from, answer)
+		return n.removeOnRequest(ctx, from, answer)
 	}
 
 	n.absences.restart(from.Key) // "join -if-needed" has asked, and the agent may be about to start.
@@ -67,12 +67,12 @@ func (n *Node) serveConfined(ctx context.Context, conn io.Reader, from Member, a
 // readConfined returns a request that is within the worker's limits, as Config.Admit has left it.
 func (n *Node) readConfined(conn io.Reader, from Member) (*message, error) {
 	var raw json.RawMessage
-	if err := json.NewDecoder(io.LimitReader(conn, maxGuestMessage)).Decode(&raw); err != nil {
+	if err := json.NewDecoder(io.LimitReader(conn, maxUntrustedMessage)).Decode(&raw); err != nil {
 		return nil, err
 	}
 	contact := n.contacts.update(from.Key, func(r *result) {
 		if r.requests == nil {
-			r.requests = rate.NewLimiter(confinedPerSecond, confinedAtOnce)
+			r.requests = rate.NewLimiter(confinedPerSecond, confinedBurst)
 		}
 	})
 	if !contact.requests.Allow() {
@@ -85,11 +85,11 @@ func (n *Node) readConfined(conn io.Reader, from Member) (*message, error) {
 	if err != nil {
 		return nil, err
 	}
-	return readMessage(bytes.NewReader(raw), maxGuestMessage)
+	return readMessage(bytes.NewReader(raw), maxUntrustedMessage)
 }
 
-// stamp is the version of a roster.
-type stamp struct {
+// rosterVersion is the version of a roster.
+type rosterVersion struct {
 	Epoch   uint32 `json:"epoch"`
 	Version uint64 `json:"version"`
 }
@@ -100,6 +100,6 @@ func (r *Roster) namedBy(leaf *x509.Certificate) bool { return leaf.Subject.Seri
 
 // hasDropped reports whether a key that the roster lacks was removed, given a version that had it. If the roster is
 // not newer, this node may only have missed the join.
-func (r *Roster) hasDropped(listedIn *stamp) bool {
+func (r *Roster) hasDropped(listedIn *rosterVersion) bool {
 	return listedIn != nil && r.compare(&Roster{Epoch: listedIn.Epoch, Version: listedIn.Version}) > 0
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func TestConfinedWorkerGetsOnlyItsExtract(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		f.add("v", Terms{})
 		token := f.invite("x", Terms{Confined: true})
 		w := f.add("w", Terms{})
@@ -29,7 +29,7 @@ func TestConfinedWorkerGetsOnlyItsExtract(t *testing.T) {
 }
 
 func TestConfinedWorkerChangesNothing(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		w := f.add("w", Terms{})
 		before := f.roster().encode()
 		forged := w.Roster.clone()
@@ -48,9 +48,9 @@ func TestConfinedWorkerChangesNothing(t *testing.T) {
 
 		_, err := f.send(w, &message{Body: json.RawMessage("{}")})
 		wantError(t, err, "not allowed to make this request")
-		_, err = f.send(w, &message{JobSet: strings.Repeat("x", maxGuestMessage)})
+		_, err = f.send(w, &message{JobSet: strings.Repeat("x", maxUntrustedMessage)})
 		wantError(t, err, "EOF")
-		for range confinedAtOnce {
+		for range confinedBurst {
 			_, err = f.send(w, new(message))
 		}
 		wantError(t, err, "too many requests")
@@ -58,7 +58,7 @@ func TestConfinedWorkerChangesNothing(t *testing.T) {
 }
 
 func TestConfinedWorkerAsksOnlyAfterAHint(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		f.connect("w", "a", "b", "c")
 		w := f.run(f.add("w", Terms{}))
 		pass(time.Minute)
@@ -78,7 +78,7 @@ func TestConfinedWorkerAsksOnlyAfterAHint(t *testing.T) {
 }
 
 func TestConfinementOutlastsAReplacement(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		f.add("w", Terms{Tags: []string{"web"}, RemoveAfter: time.Hour})
 		f.invite("w", Terms{Replace: true})
 		f.join("w", f.invite("w", Terms{Replace: true}))
@@ -91,11 +91,11 @@ func TestConfinementOutlastsAReplacement(t *testing.T) {
 
 // No invitation is open, and the roster does not list the key as removed.
 func TestConfinedWorkerLearnsOfItsRemoval(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		id := f.add("w", Terms{})
 		behind, err := f.a.Remove(t.Context(), "w", false)
 		testutil.Must(t, err)
-		_, err = f.send(id, &message{ListedIn: &stamp{Version: f.roster().Version + 1}})
+		_, err = f.send(id, &message{ListedIn: &rosterVersion{Version: f.roster().Version + 1}})
 		wantError(t, err, errUnknown.Error()) // A voter that is behind declares no removal.
 
 		w := f.run(id)
@@ -106,7 +106,7 @@ func TestConfinedWorkerLearnsOfItsRemoval(t *testing.T) {
 }
 
 func TestJoinBesideAnAgentThatHasNotLearnedOfItsRemoval(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		f.connect("w", "a", "b", "c")
 		old := f.add("w", Terms{})
 		w := f.run(old)
@@ -122,7 +122,7 @@ func TestJoinBesideAnAgentThatHasNotLearnedOfItsRemoval(t *testing.T) {
 }
 
 func TestLeave(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		wantError(t, f.b.BeginLeave(), "only a worker")
 		_, err := f.send(f.b.Identity(), &message{Leave: true})
 		wantError(t, err, "only a worker")
@@ -146,7 +146,7 @@ func TestLeave(t *testing.T) {
 }
 
 func TestConfinedWorkerFollowsARecovery(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		w := f.run(f.add("w", Terms{}))
 		f.stop(f.a)
 		f.stop(f.b)
@@ -163,12 +163,12 @@ func TestConfinedWorkerFollowsARecovery(t *testing.T) {
 }
 
 func TestRemoveAfter(t *testing.T) {
-	for name, hinder := range map[string]func(*farm){
-		"another voter sees it": func(f *farm) { f.connect("c", "a", "b", "w") },
-		"no quorum":             func(f *farm) { f.connect("a") },
+	for name, hinder := range map[string]func(*testCluster){
+		"another voter sees it": func(f *testCluster) { f.connect("c", "a", "b", "w") },
+		"no quorum":             func(f *testCluster) { f.connect("a") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			onFarm(t, func(t *testing.T, f *farm) {
+			withCluster(t, func(t *testing.T, f *testCluster) {
 				f.add("v", Terms{})
 				f.add("w", Terms{RemoveAfter: time.Minute})
 				hinder(f)
@@ -190,7 +190,7 @@ func TestRemoveAfter(t *testing.T) {
 }
 
 func TestInvalidTerms(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		for want, terms := range map[string]Terms{
 			"needs -confined":       {Reusable: true, Worker: true},
 			"needs -reusable":       {Max: 1},
@@ -207,7 +207,7 @@ func TestInvalidTerms(t *testing.T) {
 }
 
 func TestNewOptionsNeedVersion05(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		token := f.invite("v", Terms{Confined: true})
 		if f.roster().Invitations[0].Hash == hash(token.Secret) {
 			t.Error("version 0.4 would admit a trusted worker")

@@ -32,10 +32,10 @@ type result struct {
 
 	reachesMajority bool // see message
 
-	told  bool // since the last change here
-	next  time.Time
-	pause time.Duration // after a failure
-	busy  bool
+	synced bool // since the last change here
+	next   time.Time
+	pause  time.Duration // after a failure
+	busy   bool
 
 	hint     string        // on a confined worker: that of the voter before the exchange
 	requests *rate.Limiter // of a confined worker; nil before its first one
@@ -46,10 +46,10 @@ type result struct {
 
 // contacts keeps the results by key. The zero value is empty.
 type contacts struct {
-	mu        sync.Mutex
-	results   map[Key]result
-	changes   uint64   // counts the calls of reset
-	farewells []Member // removed, and not told yet
+	mu             sync.Mutex
+	results        map[Key]result
+	changes        uint64   // counts the calls of reset
+	removalNotices []Member // removed, and not told yet
 }
 
 // reset makes exchanges with all members due.
@@ -57,13 +57,13 @@ func (c *contacts) reset(removed ...Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for key, r := range c.results {
-		r.told = false
+		r.synced = false
 		r.next = time.Time{}
 		r.pause = 0
 		c.results[key] = r
 	}
 	c.changes++
-	c.farewells = append(c.farewells, removed...)
+	c.removalNotices = append(c.removalNotices, removed...)
 }
 
 // keepOnly drops the results for the keys that a roster lacks.
@@ -114,8 +114,8 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 				r.followHint(cluster.Hints[m.Name])
 			}
 			switch wait := time.Until(r.next); {
-			case m.Key == s.self && s.twin == "": // a duplicate also tells its twin
-			case r.busy, r.told && watched:
+			case m.Key == s.self && s.duplicateAddress == "": // a duplicate also tells its twin
+			case r.busy, r.synced && watched:
 			case wait > 0:
 				pause = min(pause, wait)
 			default:
@@ -129,10 +129,10 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 		})
 	}
 	n.contacts.mu.Lock()
-	for _, m := range n.contacts.farewells {
-		tasks = append(tasks, func() { n.farewell(ctx, m) })
+	for _, m := range n.contacts.removalNotices {
+		tasks = append(tasks, func() { n.notifyRemoved(ctx, m) })
 	}
-	n.contacts.farewells = nil
+	n.contacts.removalNotices = nil
 	n.contacts.mu.Unlock()
 
 	finished := make(chan struct{}, len(tasks))
@@ -153,8 +153,8 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 	return pause
 }
 
-// farewell tells a node that it was removed. If that fails, the node learns it when it next asks a member.
-func (n *Node) farewell(ctx context.Context, m Member) {
+// notifyRemoved tells a node that it was removed. If that fails, the node learns it when it next asks a member.
+func (n *Node) notifyRemoved(ctx context.Context, m Member) {
 	_, _ = n.cfg.Dial.call(ctx, n.state.Load().cert, m.contact(), &message{Removed: true}, n.cfg.Now)
 }
 
@@ -164,7 +164,7 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 	n.contacts.update(m.Key, func(*result) { changes = n.contacts.changes })
 	s := n.state.Load()
 	address := m.Address
-	if !m.located() {
+	if !m.hasAddress() {
 		address = s.former // the two may have swapped their addresses
 	}
 	answer, err := n.exchangeAt(ctx, m, address)
@@ -177,7 +177,7 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 	n.contacts.update(m.Key, func(r *result) {
 		r.err = err
 		r.roster = nil
-		r.told = false
+		r.synced = false
 		if err == nil {
 			r.roster = answer.Roster
 			r.jobSet = answer.JobSet
@@ -189,7 +189,7 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 			r.pause = min(max(2*r.pause, retryPause), exchangeEvery)
 		}
 		if changes == n.contacts.changes {
-			r.told = err == nil
+			r.synced = err == nil
 			r.next = time.Now().Add(cmp.Or(r.pause, exchangeEvery))
 		}
 	})
@@ -211,7 +211,7 @@ func (n *Node) exchangeAt(ctx context.Context, m Member, address string) (*messa
 	case answer.Removed && s.Confined:
 		n.retire(s.self)
 	default:
-		n.take(ctx, m.Key, answer)
+		n.applyMessage(ctx, m.Key, answer)
 	}
 	return answer, err
 }
@@ -230,7 +230,7 @@ func (n *Node) describe(m *message, to *Member) {
 	m.Roster = s.Roster
 	m.JobSet = s.JobSet
 	m.AsWorker = s.AsWorker
-	if s.twin != "" {
+	if s.duplicateAddress != "" {
 		m.Duplicate = s.Address
 		return
 	}
@@ -243,8 +243,8 @@ func (n *Node) describe(m *message, to *Member) {
 	}
 }
 
-// take applies what a member has told.
-func (n *Node) take(ctx context.Context, from Key, m *message) {
+// applyMessage applies what a member has told.
+func (n *Node) applyMessage(ctx context.Context, from Key, m *message) {
 	n.noteProgram(from, m)
 	if s := n.state.Load(); n.distrusts(ctx, s, from, m) {
 		_ = n.adopt(s.Roster.withAddressOf(from, m.Roster), false) // Status reports it
@@ -288,38 +288,38 @@ func (n *Node) noteProgram(from Key, m *message) {
 	n.Changed()
 }
 
-// heard takes in a member's request. If it has news of that member, this node asks back at once: only that shows
+// handleExchange takes in a member's request. If it has news of that member, this node asks back at once: only that shows
 // that the member can be reached.
-func (n *Node) heard(ctx context.Context, from *Member, m *message) {
-	n.take(ctx, from.Key, m)
+func (n *Node) handleExchange(ctx context.Context, from *Member, m *message) {
+	n.applyMessage(ctx, from.Key, m)
 	n.contacts.update(from.Key, func(r *result) {
 		if checkAddress(m.Duplicate) == nil {
 			r.duplicate = m.Duplicate
 			r.duplicateAt = time.Now()
 		} else if r.err != nil || r.jobSet != m.JobSet || r.asWorker != m.AsWorker {
-			r.told = false
+			r.synced = false
 			r.next = time.Now().Add(min(time.Until(r.next), retryPause))
 			n.Changed()
 		}
 	})
 }
 
-// survey makes exchanges with all members now, and returns the job-set IDs of those that answer, and this node's.
+// pollMembers makes exchanges with all members now, and returns the job-set IDs of those that answer, and this node's.
 // It leaves out confined workers.
 // Version 0.3 restarts its listener when it gets or loses its vote, so it asks those in expected again for a while.
-func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[string]string) {
+func (n *Node) pollMembers(ctx context.Context, expected ...string) (jobSets map[string]string) {
 	s := n.state.Load()
 	jobSets = map[string]string{s.Node: s.JobSet}
 	if s.Identity == nil {
 		return jobSets
 	}
 	var mu sync.Mutex
-	lists.Parallel(s.Roster.dialled(), func(_ int, m Member) {
-		patience := 5 * retryPause
+	lists.Parallel(s.Roster.dialable(), func(_ int, m Member) {
+		timeout := 5 * retryPause
 		if slices.Contains(expected, m.Name) {
-			patience = exchangeTimeout
+			timeout = exchangeTimeout
 		}
-		waiting, cancel := context.WithTimeout(ctx, patience)
+		waiting, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		if m.Key != s.self && retry.Until(waiting, func() bool { return n.exchange(ctx, m) }) {
 			mu.Lock()

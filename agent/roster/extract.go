@@ -18,11 +18,11 @@ func (r *Roster) extract(key Key) *Roster {
 }
 
 // listedIn returns message.ListedIn.
-func (id *Identity) listedIn() *stamp {
+func (id *Identity) listedIn() *rosterVersion {
 	if !id.IsConfined() {
 		return nil
 	}
-	return &stamp{Epoch: id.Roster.Epoch, Version: id.Roster.Version}
+	return &rosterVersion{Epoch: id.Roster.Epoch, Version: id.Roster.Version}
 }
 
 // followHint makes an exchange with a voter due if its hint has changed. Without a connection the hint is "", so a
@@ -32,7 +32,7 @@ func (r *result) followHint(hint string) {
 		return
 	}
 	r.hint = hint
-	r.told = false
+	r.synced = false
 	r.next = time.Time{}
 }
 

@@ -115,12 +115,12 @@ func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token stri
 	needsVersions := asked.needsVersion05() || asked.Worker && !s.Roster.hasWorkers()
 	var reached map[string]string
 	if terms.Replace || needsVersions {
-		reached = n.survey(ctx)
+		reached = n.pollMembers(ctx)
 	}
 	err = n.change(ctx, func(r *Roster) error {
 		made = asked
 		if terms.Replace {
-			if err := n.vacate(r, &made, reached); err != nil {
+			if err := n.removeReplaced(r, &made, reached); err != nil {
 				return err
 			}
 		}
@@ -135,7 +135,7 @@ func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token stri
 		return "", Invitation{}, nil, err
 	}
 	if terms.Replace {
-		behind = n.tell(ctx, reached)
+		behind = n.broadcast(ctx, reached)
 	}
 	t.Confined = made.Confined
 	t.Reusable = made.Reusable()
@@ -166,8 +166,8 @@ func (r *Roster) tokenContacts(self string) []contact {
 	return contacts
 }
 
-// vacate removes the member that an invitation replaces, and passes its role on. reached is the result of survey.
-func (n *Node) vacate(r *Roster, i *Invitation, reached map[string]string) error {
+// removeReplaced removes the member that an invitation replaces, and passes its role on. reached is the result of survey.
+func (n *Node) removeReplaced(r *Roster, i *Invitation, reached map[string]string) error {
 	if m := r.byName(i.Name); m != nil {
 		keepsVote := !i.Worker
 		i.Replaces = m.Vote || m.Replaces

@@ -143,10 +143,10 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 
 // apply sends an application. It waits while the member postpones it, because many hosts may start at once.
 func (a *Applicant) apply(ctx context.Context, cert tls.Certificate, to contact, request application) (*message, error) {
-	const patience, meanPause = 2 * time.Minute, 2 * time.Second
+	const timeout, meanPause = 2 * time.Minute, 2 * time.Second
 	for began := time.Now(); ; {
 		answer, err := a.Dial.call(ctx, cert, to, &message{Join: &request}, a.Now)
-		if !errors.As(err, new(postponement)) || time.Since(began) > patience {
+		if !errors.As(err, new(postponement)) || time.Since(began) > timeout {
 			return answer, err
 		}
 		if timing.Sleep(ctx, meanPause/2+rand.N(meanPause)) != nil { //nolint:gosec // no secret

@@ -233,7 +233,7 @@ func TestJoinFreesThePortFirst(t *testing.T) {
 }
 
 // What others than members can get from the port.
-func TestStrangers(t *testing.T) {
+func TestUnknownKeys(t *testing.T) {
 	f := newFounder(t)
 	token := f.invite("b")
 	member := token.Contacts[0]
@@ -251,7 +251,7 @@ func TestStrangers(t *testing.T) {
 	if answer, err := ask(b.certificate(), &message{}); err != nil || answer.Roster == nil {
 		t.Errorf("a member gets %+v, %v", answer, err)
 	}
-	for _, m := range []*message{{}, {Removed: true}, {Body: []byte("{}")}, {Join: &application{Name: strings.Repeat("c", maxGuestMessage)}}} {
+	for _, m := range []*message{{}, {Removed: true}, {Body: []byte("{}")}, {Join: &application{Name: strings.Repeat("c", maxUntrustedMessage)}}} {
 		if answer, err := ask(stranger, m); err == nil || f.ID() == "" {
 			t.Errorf("an unknown key gets %+v for %.80v", answer, m)
 		}
@@ -266,8 +266,8 @@ func TestStrangers(t *testing.T) {
 		}
 	}
 
-	f.guests.SetLimit(0)
-	for range guestsAtOnce + 1 {
+	f.unknownKeyRequests.SetLimit(0)
+	for range unknownKeyBurst + 1 {
 		_, err = ask(stranger, &message{Join: &application{Name: "c"}})
 	}
 	if err == nil || !strings.Contains(err.Error(), "too many") {

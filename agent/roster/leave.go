@@ -73,8 +73,8 @@ func (n *Node) askToLeave(ctx context.Context, s *state, voter *Member) error {
 	return err
 }
 
-// dismiss removes a worker at its own request.
-func (n *Node) dismiss(ctx context.Context, from Member, answer *message) error {
+// removeOnRequest removes a worker at its own request.
+func (n *Node) removeOnRequest(ctx context.Context, from Member, answer *message) error {
 	if _, err := n.voter(); err != nil {
 		return errNoVoter
 	}

@@ -36,7 +36,7 @@ func (s *state) outside(m *Member) bool {
 // 0.3 and one of the two has no vote.
 func (n *Node) Outside(name string) bool {
 	s := n.state.Load()
-	if !s.IsMember() || s.twin != "" || name == s.Name {
+	if !s.IsMember() || s.duplicateAddress != "" || name == s.Name {
 		return false
 	}
 	m := s.Roster.byName(name)

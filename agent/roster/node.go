@@ -80,22 +80,22 @@ func (o Options) usesRoster() bool { return o.Address != "" || o.Confined }
 // Node is one agent's part in a cluster with a roster. With empty Options it does nothing. Its methods are
 // safe for concurrent use.
 type Node struct {
-	cfg     Config
-	log     hclog.Logger
-	setting *store.Setting
-	guests  *rate.Limiter
-	wake    chan struct{} // for run
-	recheck chan struct{} // for keepAddress
-	cancel  context.CancelFunc
-	done    sync.WaitGroup
+	cfg                Config
+	log                hclog.Logger
+	setting            *store.Setting
+	unknownKeyRequests *rate.Limiter
+	wake               chan struct{} // for run
+	recheck            chan struct{} // for keepAddress
+	cancel             context.CancelFunc
+	done               sync.WaitGroup
 
 	state    atomic.Pointer[state]
 	mu       sync.Mutex // serialises changes of state
 	contacts contacts
 
-	absences       absences
-	absenceSurveys *rate.Limiter // of removeAbsent, while another voter still sees a worker
-	reusableJoins  *rate.Limiter
+	absences      absences
+	absencePolls  *rate.Limiter // of removeAbsent, while another voter still sees a worker
+	reusableJoins *rate.Limiter
 }
 
 // state is an immutable snapshot of a Node.
@@ -114,10 +114,10 @@ type state struct {
 // New returns a node without options. Stop must be called.
 func New(cfg Config) *Node {
 	n := &Node{
-		cfg: cfg, log: cfg.Logger, guests: rate.NewLimiter(guestsPerSecond, guestsAtOnce),
+		cfg: cfg, log: cfg.Logger, unknownKeyRequests: rate.NewLimiter(unknownKeyRate, unknownKeyBurst),
 		wake: make(chan struct{}, 1), recheck: make(chan struct{}, 1),
-		absenceSurveys: rate.NewLimiter(rate.Every(exchangeEvery), 2),
-		reusableJoins:  rate.NewLimiter(reusableJoinsPerSecond, reusableJoinsAtOnce),
+		absencePolls:  rate.NewLimiter(rate.Every(exchangeEvery), 2),
+		reusableJoins: rate.NewLimiter(reusableJoinsPerSecond, reusableJoinsBurst),
 	}
 	n.state.Store(new(state))
 	return n
@@ -259,20 +259,20 @@ func (n *Node) replace(r *Roster, removed bool) error {
 	}
 	if changed {
 		n.contacts.keepOnly(r)
-		n.contacts.reset(before.farewellsFor(r)...)
+		n.contacts.reset(before.removalNoticesFor(r)...)
 		n.Changed()
 		notify.Send(n.recheck)
 	}
 	return s.unsaved
 }
 
-// farewellsFor returns the members that this node tells of their removal when it takes the next roster. A confined
+// removalNoticesFor returns the members that this node tells of their removal when it takes the next roster. A confined
 // worker tells nobody: a member that leaves its extract may only have lost its vote.
-func (s *state) farewellsFor(next *Roster) []Member {
+func (s *state) removalNoticesFor(next *Roster) []Member {
 	if s.Confined {
 		return nil
 	}
-	return slices.DeleteFunc(s.Roster.dialled(), func(m Member) bool { return next.byKey(m.Key) != nil || m.Key == s.self })
+	return slices.DeleteFunc(s.Roster.dialable(), func(m Member) bool { return next.byKey(m.Key) != nil || m.Key == s.self })
 }
 
 // String lists the members.

@@ -20,17 +20,17 @@ func (id *Identity) IsOnlyVoter() bool {
 	return id.IsMember() && slices.Equal(id.Roster.voters(), []string{id.Name})
 }
 
-// Standing is what the other voters say about a member.
-type Standing struct {
+// MembershipStatus is what the other voters say about a member.
+type MembershipStatus struct {
 	Running []string // the voters that answer, and count the node as a member
 	Removed bool     // voters answer, and all of them have removed the node
 }
 
 // AskVoters asks the other members with a vote about this node. It needs no running Node, and changes nothing on the
 // others. id may be nil.
-func (id *Identity) AskVoters(ctx context.Context, dial Dialer) (standing Standing) {
+func (id *Identity) AskVoters(ctx context.Context, dial Dialer) (status MembershipStatus) {
 	if !id.IsMember() {
-		return standing
+		return status
 	}
 	certificate := id.certificate()
 	answers := make([]*message, len(id.Roster.Members))
@@ -45,12 +45,12 @@ func (id *Identity) AskVoters(ctx context.Context, dial Dialer) (standing Standi
 	})
 	for i, answer := range answers {
 		if answer != nil && !answer.Removed {
-			standing.Running = append(standing.Running, id.Roster.Members[i].Name)
+			status.Running = append(status.Running, id.Roster.Members[i].Name)
 		}
 	}
 	answered := slices.ContainsFunc(answers, func(answer *message) bool { return answer != nil })
-	standing.Removed = answered && len(standing.Running) == 0
-	return standing
+	status.Removed = answered && len(status.Running) == 0
+	return status
 }
 
 // greet makes an exchange with a member without a running Node.

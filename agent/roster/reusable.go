@@ -14,7 +14,7 @@ const (
 	// DefaultMax is the default of Terms.Max.
 	DefaultMax = 50
 	// The rate at which one voter admits nodes with reusable invitations. Each join makes all members store the roster.
-	reusableJoinsPerSecond, reusableJoinsAtOnce = 1, DefaultMax
+	reusableJoinsPerSecond, reusableJoinsBurst = 1, DefaultMax
 	// replaceAfter is how long a member must be away to count as disconnected. A restart of its agent, or of the only
 	// voter, must not free its name.
 	replaceAfter = 10 * time.Second
@@ -24,14 +24,14 @@ const (
 func (i Invitation) Reusable() bool { return i.Max > 0 }
 
 // Fits reports whether the invitation is for a node of that name.
-func (i Invitation) Fits(name string) bool { return nameFits(name, i.Name, i.Reusable()) }
+func (i Invitation) Fits(name string) bool { return nameMatches(name, i.Name, i.Reusable()) }
 
 // Fits reports whether the token is for a node of that name.
-func (t *Token) Fits(name string) bool { return nameFits(name, t.Name, t.Reusable) }
+func (t *Token) Fits(name string) bool { return nameMatches(name, t.Name, t.Reusable) }
 
-// nameFits compares a name with that of an invitation. A name that the applicant chooses appears in logs and reports,
+// nameMatches compares a name with that of an invitation. A name that the applicant chooses appears in logs and reports,
 // so it must look like a host name.
-func nameFits(name, invited string, isPattern bool) bool {
+func nameMatches(name, invited string, isPattern bool) bool {
 	if !isPattern {
 		return name == invited
 	}

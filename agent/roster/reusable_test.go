@@ -9,7 +9,7 @@ import (
 )
 
 func TestReusableTokenTakesNoOtherName(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		f.add("single", Terms{})
 		web := f.invite("web*", Terms{Confined: true, Reusable: true})
 		f.join("web1", web)
@@ -37,7 +37,7 @@ func TestReusableTokenTakesNoOtherName(t *testing.T) {
 }
 
 func TestReusableTokenReplacesOnlyADisconnectedMember(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		token := f.invite("w*", Terms{Confined: true, Reusable: true, Max: 1})
 		f.join("w", token)
 		testutil.Must(t, f.a.Tag(t.Context(), "w", []string{"db"}))
@@ -56,7 +56,7 @@ func TestReusableTokenReplacesOnlyADisconnectedMember(t *testing.T) {
 }
 
 func TestRenewedTokenKeepsItsMembers(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		terms := Terms{Confined: true, Reusable: true, Max: 1}
 		f.join("w1", f.invite("w*", terms))
 		renewed := f.invite("w*", terms)
@@ -70,9 +70,9 @@ func TestHostsThatCameAndWentLeaveNothing(t *testing.T) {
 	testutil.Costly(t)
 	hosts := 1000
 	if testing.Short() {
-		hosts = reusableJoinsAtOnce + 20
+		hosts = reusableJoinsBurst + 20
 	}
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		token := f.invite("w*", Terms{Confined: true, Reusable: true})
 		began := time.Now()
 		for i := range hosts {
@@ -84,7 +84,7 @@ func TestHostsThatCameAndWentLeaveNothing(t *testing.T) {
 			_, err = f.send(id, &message{Leave: true})
 			testutil.Must(t, err)
 		}
-		if took := time.Since(began); took.Seconds()*reusableJoinsPerSecond < float64(hosts-reusableJoinsAtOnce) {
+		if took := time.Since(began); took.Seconds()*reusableJoinsPerSecond < float64(hosts-reusableJoinsBurst) {
 			t.Errorf("%d joins took only %v", hosts, took)
 		}
 		pass(time.Minute)
@@ -96,7 +96,7 @@ func TestHostsThatCameAndWentLeaveNothing(t *testing.T) {
 }
 
 func TestReservedNames(t *testing.T) {
-	onFarm(t, func(t *testing.T, f *farm) {
+	withCluster(t, func(t *testing.T, f *testCluster) {
 		token := f.invite("*", Terms{Confined: true, Reusable: true})
 		for _, name := range []string{"owner", "all"} {
 			_, err := f.tryJoin(name, token)

@@ -92,7 +92,7 @@ func (n *Node) Demote(ctx context.Context, name string, force bool) error {
 	if _, err := n.voter(); err != nil {
 		return err
 	}
-	reached := n.survey(ctx)
+	reached := n.pollMembers(ctx)
 	err := n.change(ctx, func(r *Roster) error {
 		if err := n.checkWorkersKnown(r); err != nil {
 			return err
@@ -112,7 +112,7 @@ func (n *Node) Promote(ctx context.Context, name string) error {
 	if _, err := n.voter(); err != nil {
 		return err
 	}
-	reached := n.survey(ctx)
+	reached := n.pollMembers(ctx)
 	if err := n.change(ctx, func(r *Roster) error { return r.promote(name, reached) }); err != nil {
 		return err
 	}

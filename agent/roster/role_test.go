@@ -38,12 +38,12 @@ func TestVoterTakesOnlyTheAddressFromAWorker(t *testing.T) {
 		return nil
 	}))
 	before := f.state.Load().own()
-	told := f.state.Load().Roster.clone()
-	told.Version++
-	told.byName("w").Vote = true
-	told.move(worker.Key, "w:2")
-	told.move(before.Key, "elsewhere:1")
-	f.take(t.Context(), worker.Key, &message{Roster: told, Removed: true, Settings: map[string][]byte{"roster": told.encode()}})
+	received := f.state.Load().Roster.clone()
+	received.Version++
+	received.byName("w").Vote = true
+	received.move(worker.Key, "w:2")
+	received.move(before.Key, "elsewhere:1")
+	f.applyMessage(t.Context(), worker.Key, &message{Roster: received, Removed: true, Settings: map[string][]byte{"roster": received.encode()}})
 	s := f.state.Load()
 	if !s.IsMember() || s.Roster.String() != "a at "+before.Address+", w at w:2 (worker)" {
 		t.Errorf("the members are %s", s.Roster)

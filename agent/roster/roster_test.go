@@ -122,9 +122,9 @@ func TestMerge(t *testing.T) {
 	if r := newer.merge(recovered); votes(r) != "C" || len(r.Removed) != 2 || r.Store.Fence == 0 {
 		t.Errorf("a recovery must win over all changes of the lost nodes: %+v", r)
 	}
-	twin := newer.clone()
-	twin.Members[0].Vote = false
-	if a, b := newer.merge(twin), twin.merge(newer); votes(a) != votes(b) {
+	sameVersion := newer.clone()
+	sameVersion.Members[0].Vote = false
+	if a, b := newer.merge(sameVersion), sameVersion.merge(newer); votes(a) != votes(b) {
 		t.Errorf("two rosters of one version do not converge: %s, %s", votes(a), votes(b))
 	}
 }

@@ -50,7 +50,7 @@ func (s *state) seat() Seat {
 		return s.noSeat(s.problem)
 	case s.Removed:
 		return s.noSeat(errRemoved.Error())
-	case s.twin != "":
+	case s.duplicateAddress != "":
 		return s.noSeat(s.duplicateText())
 	}
 	seat := Seat{

@@ -11,7 +11,7 @@ import (
 )
 
 // The rate of requests with unknown keys. A join makes three to one member.
-const guestsPerSecond, guestsAtOnce = 5, 30
+const unknownKeyRate, unknownKeyBurst = 5, 30
 
 // NameOf returns the member that has the key of a certificate; "" if there is none.
 func (n *Node) NameOf(leaf *x509.Certificate) string {
@@ -53,7 +53,7 @@ func (n *Node) Serve(ctx context.Context, conn *tls.Conn) {
 	answer := new(message)
 	switch from := s.Roster.byKey(keyOf(leaf)); {
 	case from == nil:
-		err = n.serveGuest(ctx, conn, s.Roster, leaf, answer)
+		err = n.serveUnknownKey(ctx, conn, s.Roster, leaf, answer)
 	case from.Confined:
 		err = n.serveConfined(ctx, conn, *from, answer)
 	default:
@@ -72,16 +72,16 @@ func (n *Node) Serve(ctx context.Context, conn *tls.Conn) {
 	}
 }
 
-// serveGuest reads and answers the request of a key that r does not list.
-func (n *Node) serveGuest(ctx context.Context, conn io.Reader, r *Roster, leaf *x509.Certificate, answer *message) error {
-	request, err := readMessage(conn, maxGuestMessage)
+// serveUnknownKey reads and answers the request of a key that r does not list.
+func (n *Node) serveUnknownKey(ctx context.Context, conn io.Reader, r *Roster, leaf *x509.Certificate, answer *message) error {
+	request, err := readMessage(conn, maxUntrustedMessage)
 	answer.Received = n.cfg.Now()
 	wasConfined := err == nil && r.namedBy(leaf) && r.hasDropped(request.ListedIn)
 	switch {
 	case wasConfined, slices.Contains(r.Removed, keyOf(leaf)):
 		answer.Removed = true
 		return nil
-	case !n.guests.Allow():
+	case !n.unknownKeyRequests.Allow():
 		return errTooManyJoins
 	case err != nil:
 		return err
@@ -103,11 +103,11 @@ func (n *Node) serveMember(ctx context.Context, conn io.Reader, r *Roster, from 
 	case request.Join != nil:
 		err = n.admit(ctx, from.Key, request, answer)
 	case request.Leave:
-		err = n.dismiss(ctx, *from, answer)
+		err = n.removeOnRequest(ctx, *from, answer)
 	case request.Body != nil:
 		answer.Body, err = n.cfg.Answer(from.Name, request.Body)
 	default:
-		n.heard(ctx, from, request)
+		n.handleExchange(ctx, from, request)
 		n.describe(answer, from)
 	}
 	return err

@@ -32,7 +32,7 @@ func (n *Node) Status() (out Status) {
 		return Status{NoVote: s.seat().Barred}
 	}
 	out.ID = s.Roster.ID
-	if s.twin != "" {
+	if s.duplicateAddress != "" {
 		out.NoVote = s.duplicateText()
 		return out
 	}
@@ -44,7 +44,7 @@ func (n *Node) Status() (out Status) {
 	}
 	if err := checkAddress(s.Address); err != nil && !s.Confined {
 		out.Troubles = append(out.Troubles, "cluster.advertise is not in effect: "+err.Error())
-	} else if other := s.rival(); other != nil {
+	} else if other := s.addressHolder(); other != nil {
 		out.Troubles = append(out.Troubles, fmt.Sprintf("cluster.advertise is not in effect: %s is the address of the member %s", s.Address, other.Name))
 	}
 	results := make(map[Key]result)
@@ -98,7 +98,7 @@ func (s *state) note(m Member, r result, jobSet string) string {
 		return "is giving up its vote, to become a worker"
 	case m.Leaving:
 		return "is giving up its vote, because a cluster with two voters is no more fault-tolerant than a cluster with one"
-	case !m.located():
+	case !m.hasAddress():
 		return "has no known address, because another member now uses its old address: start the node with a new address, or remove it"
 	case r.err != nil && s.outside(&m): // gossip reports on the others
 		return "is unreachable: " + r.err.Error()

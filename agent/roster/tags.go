@@ -31,7 +31,7 @@ func (n *Node) Tag(ctx context.Context, name string, tags []string) error {
 	if err := checkTags(tags); err != nil {
 		return err
 	}
-	n.survey(ctx) // for the versions of the members
+	n.pollMembers(ctx) // for the versions of the members
 	return n.change(ctx, func(r *Roster) error {
 		m := r.byName(name)
 		if m == nil {

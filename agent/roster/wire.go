@@ -25,10 +25,10 @@ const protocolVersion = 1
 
 // The limits of one connection.
 const (
-	maxMessage      = 4 << 20 // bytes, of a member
-	maxGuestMessage = 8 << 10 // of an unknown key or a confined worker
-	exchangeTimeout = 3 * time.Second
-	changeTimeout   = 10 * time.Second // for a change, with all attempts
+	maxMessage          = 4 << 20 // bytes, of a member
+	maxUntrustedMessage = 8 << 10 // of an unknown key or a confined worker
+	exchangeTimeout     = 3 * time.Second
+	changeTimeout       = 10 * time.Second // for a change, with all attempts
 	// lookupTimeout is the additional time for resolving a host name. By default, the resolver waits five seconds for
 	// each name server that is down, and a host has at most three name servers.
 	lookupTimeout = 12 * time.Second
@@ -54,7 +54,7 @@ type message struct {
 	KnowsConfined bool `json:"knows_confined,omitempty"` // set from version 0.5 on
 	Leave         bool `json:"leave,omitempty"`          // the sender is a worker, and asks for its removal
 	// ListedIn is the version of a confined sender's extract; see Roster.hasDropped.
-	ListedIn *stamp `json:"listed_in,omitempty"`
+	ListedIn *rosterVersion `json:"listed_in,omitempty"`
 	// Away is the result of Node.absent, between voters.
 	Away map[Key]time.Duration `json:"away,omitempty"`
 

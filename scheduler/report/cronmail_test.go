@@ -39,7 +39,7 @@ func cronReport(output string) *Report {
 
 func TestCronMail(t *testing.T) {
 	record := fakeSendmail(t, "0")
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.send(&Hooks{CronMail: &CronMail{
 		To: []string{"root", "ops@example.org"}, From: "cron@example.org", Login: "root", Home: "/root",
 		ContentType: "text/html; charset=utf-8\nBcc: x", Variables: []string{"HOME=/root\nBcc: x"},
@@ -67,7 +67,7 @@ func TestCronMail(t *testing.T) {
 
 func TestCronMailNeedsOutput(t *testing.T) {
 	record := fakeSendmail(t, "0")
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.send(&Hooks{CronMail: &CronMail{To: []string{"root"}}}, cronReport(""))
 	b.wantNoFailure(t)
 	if _, err := os.Stat(record); err == nil {
@@ -81,7 +81,7 @@ func TestCronMailOnlyForANonzeroExit(t *testing.T) {
 		record := fakeSendmail(t, "0")
 		success := cronReport("text")
 		success.ExitCode = &code
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		b.send(&Hooks{CronMail: &CronMail{To: []string{"root"}, OnlyNonzeroExit: true}}, success)
 		b.wantNoFailure(t)
 		if _, err := os.Stat(record); (err == nil) != wantMail {
@@ -103,7 +103,7 @@ func TestCronMailWithoutSendmail(t *testing.T) {
 	} {
 		s := &smtptest.Server{}
 		server := mailTo(s.Start(t))
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		b.send(&Hooks{CronMail: &CronMail{To: test.to, Login: "root", Server: server}}, cronReport("out\n"))
 		b.wantNoFailure(t)
 		mails := s.Mails()
@@ -114,7 +114,7 @@ func TestCronMailWithoutSendmail(t *testing.T) {
 			t.Errorf("subject %q, body %q", subject, body)
 		}
 	}
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.send(&Hooks{CronMail: &CronMail{To: []string{"root"}}}, cronReport("out\n"))
 	if lines := b.failures(); len(lines) > 0 || b.Failed() > 0 {
 		t.Errorf("a machine without mail is taken for a failure: %q", lines)

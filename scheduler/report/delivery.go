@@ -7,12 +7,12 @@ import (
 
 // delivery is one reporter of one hook.
 type delivery struct {
-	kind string // the reporter's name in the configuration
-	lane string // the queue key. It may contain secrets: do not log it
+	kind     string // the reporter's name in the configuration
+	queueKey string // the queue key. It may contain secrets: do not log it
 	// group identifies the receivers for Hooks.Group; "" if reports to them are never grouped.
-	group string
-	width int // how many reports in the lane are sent concurrently; 0 is laneWidth
-	// persistent: retries follow limits.alertPauses, and later reports in the lane wait for them.
+	group       string
+	concurrency int // how many reports in the queue are sent concurrently; 0 is queueConcurrency
+	// persistent: retries follow limits.alertPauses, and later reports in the queue wait for them.
 	persistent bool
 	// inline: even a retry after a long pause is made by the goroutine of the first attempt.
 	inline bool
@@ -23,7 +23,7 @@ type delivery struct {
 }
 
 // receiver identifies where the reports go. It may contain secrets.
-func (d *delivery) receiver() string { return d.kind + "\x00" + d.lane + "\x00" + d.group }
+func (d *delivery) receiver() string { return d.kind + "\x00" + d.queueKey + "\x00" + d.group }
 
 // sender makes one delivery attempt and returns the receiver's response, if any.
 type sender func(context.Context) (answer string, err error)
@@ -34,16 +34,16 @@ func (h *Hooks) deliveries(job string) (all []delivery) {
 		return nil
 	}
 	if m := h.Mail; m != nil {
-		all = append(all, delivery{kind: "mail", lane: m.address(), group: m.receiver(), sources: m.secrets(), prepare: m.prepare})
+		all = append(all, delivery{kind: "mail", queueKey: m.address(), group: m.receiver(), sources: m.secrets(), prepare: m.prepare})
 	}
 	if s := h.Sentry; s != nil {
-		all = append(all, delivery{kind: "sentry", lane: s.DSN.key(), sources: []Secret{s.DSN}, prepare: s.prepare})
+		all = append(all, delivery{kind: "sentry", queueKey: s.DSN.key(), sources: []Secret{s.DSN}, prepare: s.prepare})
 	}
 	if s := h.Shell; s != nil {
-		all = append(all, delivery{kind: "shell", lane: job, group: s.Line + "\x00" + strings.Join(s.Argv, "\x00"), prepare: s.prepare})
+		all = append(all, delivery{kind: "shell", queueKey: job, group: s.Line + "\x00" + strings.Join(s.Argv, "\x00"), prepare: s.prepare})
 	}
 	if w := h.Webhook; w != nil {
-		all = append(all, delivery{kind: "webhook", lane: w.URL.key(), group: w.receiver(), sources: w.secrets(), prepare: w.prepare})
+		all = append(all, delivery{kind: "webhook", queueKey: w.URL.key(), group: w.receiver(), sources: w.secrets(), prepare: w.prepare})
 	}
 	if h.Slack != nil {
 		all = append(all, service("slack", slackMessage, h.Slack.URL))
@@ -62,7 +62,7 @@ func (h *Hooks) deliveries(job string) (all []delivery) {
 	}
 	if c := h.Healthchecks; c != nil {
 		// A start that arrived after its end would look like a run that never finishes.
-		all = append(all, delivery{kind: "healthchecks", lane: c.URL.key(), width: 1, sources: []Secret{c.URL}, prepare: preparePing})
+		all = append(all, delivery{kind: "healthchecks", queueKey: c.URL.key(), concurrency: 1, sources: []Secret{c.URL}, prepare: preparePing})
 	}
 	if c := h.CronMail; c != nil {
 		all = append(all, delivery{kind: "cron mail", sources: c.Server.secrets(), prepare: c.prepare})

@@ -28,7 +28,7 @@ func (r *Reporter) addToGroup(d delivery, every time.Duration, report *Report) b
 	defer r.groupsMu.Unlock()
 	g, open := r.groups[key]
 	if !open {
-		if r.enqueue(d, &Report{Job: report.Job}, laneLength, " group", func() { r.flushGroup(key, every) }) {
+		if r.enqueue(d, &Report{Job: report.Job}, queueLength, " group", func() { r.flushGroup(key, every) }) {
 			r.groups[key] = group{}
 		}
 		return false

@@ -27,7 +27,7 @@ func chatText(t *testing.T, r request) string {
 func TestGroup(t *testing.T) {
 	s := newSink(t, nil)
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		b.http.RegisterProtocol("http", s)
 		var done atomic.Int32
 		report := func(job string) {
@@ -43,7 +43,7 @@ func TestGroup(t *testing.T) {
 		for _, job := range []string{"b", "c", "d"} {
 			report(job)
 		}
-		b.lanes.wait()
+		b.queues.wait()
 		b.wantNoFailure(t)
 		got := s.requests()
 		if len(got) != 2 || !strings.HasPrefix(chatText(t, got[0]), "Job a failed\n") || !strings.Contains(chatText(t, got[0]), "out 1") {
@@ -57,7 +57,7 @@ func TestGroup(t *testing.T) {
 			t.Errorf("%d of 4 receipts are done", done.Load())
 		}
 		report("e") // the group is over
-		b.lanes.wait()
+		b.queues.wait()
 		if s.hits.Load() != 3 {
 			t.Errorf("%d requests", s.hits.Load())
 		}
@@ -86,7 +86,7 @@ func TestGroupUsesTheSettingsOfItsReports(t *testing.T) {
 	} {
 		s := newSink(t, nil)
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t, Config{})
+			b := newFixture(t, Config{})
 			b.http.RegisterProtocol("http", s)
 			for _, job := range []string{"a", "b", "c"} {
 				w := hookTo(s.URL)
@@ -94,7 +94,7 @@ func TestGroupUsesTheSettingsOfItsReports(t *testing.T) {
 				b.Report(&Hooks{Webhook: w, Group: time.Minute}, failed(job))
 				synctest.Wait()
 			}
-			b.lanes.wait()
+			b.queues.wait()
 		})
 		var got []string
 		for _, r := range s.requests() {
@@ -109,7 +109,7 @@ func TestGroupUsesTheSettingsOfItsReports(t *testing.T) {
 // Grouped reports are sent when the agent stops. A single report keeps its output.
 func TestStopEndsGroups(t *testing.T) {
 	s := newSink(t, nil)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	hooks := &Hooks{Webhook: hookTo(s.URL), Slack: &Chat{URL: Secret{Value: s.URL}}, PagerDuty: &PagerDuty{IntegrationKey: Secret{Value: "key-visible"}, URL: s.URL + "/pagerduty"}, Group: time.Hour}
 	for i := range 2 {
 		b.Report(hooks, failed(fmt.Sprint("j", i)))
@@ -169,7 +169,7 @@ func TestGroupsLoseNoMail(t *testing.T) {
 		"nothing is sent":         {func(h *Hooks, _ int) { h.Mail.Body = text(" ") }, 0},
 	} {
 		s := &smtptest.Server{}
-		port, b := s.Start(t), newBench(t, Config{})
+		port, b := s.Start(t), newFixture(t, Config{})
 		for i := range 3 {
 			hooks := &Hooks{Mail: mailTo(port), Group: time.Hour}
 			c.set(hooks, i)

@@ -27,7 +27,7 @@ func newCheck(t *testing.T) (*sink, *Hooks) {
 
 func TestHealthchecks(t *testing.T) {
 	s, hooks := newCheck(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	started, good, bad, sample, beat := failed("j"), succeeded("j"), failed("j"), failed("j"), succeeded("")
 	started.Hook, sample.Sample, beat.Hook = OnStart, true, OnHeartbeat
 	for _, r := range []*Report{started, good, bad, sample, beat} {
@@ -59,7 +59,7 @@ func TestHealthchecks(t *testing.T) {
 // A ping contains the reason and the end of both streams.
 func TestHealthchecksGetsTheEndOfTheOutput(t *testing.T) {
 	s, hooks := newCheck(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	r := failed("j")
 	for i := range 2000 {
 		r.Stdout.Text += fmt.Sprintln("line ü", i)
@@ -83,7 +83,7 @@ func TestHealthchecksKeepsTheOrder(t *testing.T) {
 			w.WriteHeader(http.StatusTooManyRequests)
 		}
 	})
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	hooks := &Hooks{Healthchecks: &Healthchecks{URL: Secret{Value: s.URL}}}
 	started := failed("j")
 	started.Hook = OnStart
@@ -91,7 +91,7 @@ func TestHealthchecksKeepsTheOrder(t *testing.T) {
 		b.Report(hooks, started)
 		b.Report(hooks, succeeded("j"))
 	}
-	b.lanes.wait()
+	b.queues.wait()
 	b.wantNoFailure(t)
 	for i, r := range s.requests() {
 		if want := []string{"/start", "/start", "/"}[i%3]; r.path != want {

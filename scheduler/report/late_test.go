@@ -19,7 +19,7 @@ func lateReport(over bool) *Report {
 
 func TestLateJob(t *testing.T) {
 	s := newSink(t, nil)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	custom := hookTo(s.URL)
 	custom.Body = text("{{ sla_check }} {{ recovered }} {{ threshold_seconds }} {{ observed_seconds }} {{ last_success_at }}")
 	for _, over := range []bool{false, true} {

@@ -16,7 +16,7 @@ func TestEveryReceiverGetsTheLink(t *testing.T) {
 	check, pings := newCheck(t)
 	sinks["healthchecks"], hooks.Healthchecks = check, pings.Healthchecks
 	hooks.Webhook, hooks.Sentry = hookTo(sinks["webhook"].URL), &Sentry{DSN: dsn(sinks["sentry"].URL), MaxStringLength: 100}
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	for i, size := range []int{0, 100_000} {
 		r := failed("j")
 		r.URL, r.Stdout.Text = testLink, strings.Repeat("x", size)
@@ -33,7 +33,7 @@ func TestEveryReceiverGetsTheLink(t *testing.T) {
 func TestLinkInMail(t *testing.T) {
 	s := &smtptest.Server{}
 	port := s.Start(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	r := failed("j")
 	r.URL = testLink
 	for i, c := range []struct {

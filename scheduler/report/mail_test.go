@@ -42,7 +42,7 @@ func readMail(t *testing.T, data string) (header mail.Header, subject, body stri
 func TestMailThroughAPlainRelay(t *testing.T) {
 	s := &smtptest.Server{}
 	port := s.Start(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.send(&Hooks{Mail: mailTo(port)}, failed("nächtlich"))
 	b.wantNoFailure(t)
 	mails := s.Mails()
@@ -77,7 +77,7 @@ func TestMailThroughAPlainRelay(t *testing.T) {
 func TestMailTemplatesAndHTML(t *testing.T) {
 	s := &smtptest.Server{}
 	port := s.Start(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	m := mailTo(port)
 	m.HTML = true
 	m.Subject = text("  {{ name }}:\n {{ exit_code }} on {{ environment.HOSTNAME }} ")
@@ -93,7 +93,7 @@ func TestMailTemplatesAndHTML(t *testing.T) {
 func TestBlankMailsOfSuccessesAreNotSent(t *testing.T) {
 	s := &smtptest.Server{}
 	port := s.Start(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	m := mailTo(port)
 	m.Body = text("{% if not success %}failed{% endif %} \n")
 	b.send(&Hooks{Mail: m}, succeeded("j"))
@@ -152,7 +152,7 @@ func TestMailOverTLS(t *testing.T) {
 			if c.trust {
 				cfg.RootCAs = ca.pool
 			}
-			b := newBench(t, cfg)
+			b := newFixture(t, cfg)
 			m := mailTo(port)
 			m.Username, m.Password = "u", Secret{Value: "hunter2-visible"}
 			c.change(m)
@@ -201,7 +201,7 @@ func TestMailWithoutEncryption(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := &smtptest.Server{Auth: "PLAIN LOGIN", Users: map[string]string{"u": "p"}}
 			port := s.Start(t)
-			b := newBench(t, Config{})
+			b := newFixture(t, Config{})
 			m := mailTo(port)
 			m.SMTPHost, m.StartTLS, m.Username, m.Password = "localhost", c.starttls, c.user, Secret{Value: "p"}
 			b.send(&Hooks{Mail: m}, failed("j"))
@@ -223,7 +223,7 @@ func TestMailServersThatFail(t *testing.T) {
 	t.Run("silent", func(t *testing.T) {
 		s := &smtptest.Server{Silent: true}
 		port := s.Start(t)
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		b.limits.mailStep = 100 * time.Millisecond
 		b.send(&Hooks{Mail: mailTo(port)}, failed("j"))
 		b.wantFailure(t, "timeout")
@@ -232,21 +232,21 @@ func TestMailServersThatFail(t *testing.T) {
 		}
 	})
 	t.Run("refused", func(t *testing.T) {
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		b.send(&Hooks{Mail: mailTo(closedPort)}, failed("j"))
 		b.wantFailure(t, "refused", "attempts=3")
 	})
 	t.Run("busy", func(t *testing.T) {
 		s := &smtptest.Server{Refuse: map[string]string{"RCPT": "450 4.2.1 come back later"}}
 		port := s.Start(t)
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		b.send(&Hooks{Mail: mailTo(port)}, failed("j"))
 		b.wantFailure(t, "450", "attempts=3")
 	})
 	t.Run("unknown recipient", func(t *testing.T) {
 		s := &smtptest.Server{Refuse: map[string]string{"RCPT": "550 5.1.1 nobody here"}}
 		port := s.Start(t)
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		b.send(&Hooks{Mail: mailTo(port)}, failed("j"))
 		b.wantFailure(t, "550")
 		if strings.Contains(b.log.String(), "attempts") {
@@ -256,7 +256,7 @@ func TestMailServersThatFail(t *testing.T) {
 	t.Run("rude goodbye", func(t *testing.T) {
 		s := &smtptest.Server{Refuse: map[string]string{"QUIT": "554 go away"}}
 		port := s.Start(t)
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		b.send(&Hooks{Mail: mailTo(port)}, failed("j"))
 		b.wantNoFailure(t)
 		if len(s.Mails()) != 1 {
@@ -264,14 +264,14 @@ func TestMailServersThatFail(t *testing.T) {
 		}
 	})
 	t.Run("bad address", func(t *testing.T) {
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		m := mailTo(1)
 		m.To = "not an address"
 		b.send(&Hooks{Mail: m}, failed("j"))
 		b.wantFailure(t, "to: ")
 	})
 	t.Run("no password", func(t *testing.T) {
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		m := mailTo(1)
 		m.Username, m.Password = "u", Secret{FromEnvVar: "YACRON2_TEST_NO_SUCH_VARIABLE"}
 		b.send(&Hooks{Mail: m}, failed("j"))
@@ -282,7 +282,7 @@ func TestMailServersThatFail(t *testing.T) {
 func TestMailIsGivenUpWhenTheReporterStops(t *testing.T) {
 	s := &smtptest.Server{Silent: true}
 	port := s.Start(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.Report(&Hooks{Mail: mailTo(port)}, failed("j"))
 	ctx, cancel := contextWithTimeout(t, 50*time.Millisecond)
 	defer cancel()

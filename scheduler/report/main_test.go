@@ -29,18 +29,18 @@ const closedPort = 1
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// bench is a Reporter with short pauses, and its log.
-type bench struct {
+// fixture is a Reporter with short pauses, and its log.
+type fixture struct {
 	*Reporter
 	log *testutil.Buffer
 }
 
-func newBench(t *testing.T, cfg Config) *bench {
+func newFixture(t *testing.T, cfg Config) *fixture {
 	t.Helper()
 	log := new(testutil.Buffer)
 	cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Trace})
 	cfg.Version = "1.2.3"
-	b := &bench{New(cfg), log}
+	b := &fixture{New(cfg), log}
 	b.limits.pauses = [...]time.Duration{time.Millisecond, 2 * time.Millisecond}
 	b.limits.mailPauses, b.limits.alertPauses = b.limits.pauses, b.limits.pauses[:]
 	t.Cleanup(func() {
@@ -54,13 +54,13 @@ func newBench(t *testing.T, cfg Config) *bench {
 }
 
 // send reports and waits for the outcome.
-func (b *bench) send(hooks *Hooks, report *Report) {
+func (b *fixture) send(hooks *Hooks, report *Report) {
 	b.Report(hooks, report)
-	b.lanes.wait()
+	b.queues.wait()
 }
 
 // failures returns the lines of the log about reports that were not delivered.
-func (b *bench) failures() []string {
+func (b *fixture) failures() []string {
 	var lines []string
 	for line := range strings.Lines(b.log.String()) {
 		if strings.Contains(line, "a report was not delivered") {
@@ -71,7 +71,7 @@ func (b *bench) failures() []string {
 }
 
 // wantFailure expects one line that has all of the texts.
-func (b *bench) wantFailure(t *testing.T, texts ...string) {
+func (b *fixture) wantFailure(t *testing.T, texts ...string) {
 	t.Helper()
 	lines := b.failures()
 	if len(lines) != 1 {
@@ -87,7 +87,7 @@ func (b *bench) wantFailure(t *testing.T, texts ...string) {
 	}
 }
 
-func (b *bench) wantNoFailure(t *testing.T) {
+func (b *fixture) wantNoFailure(t *testing.T) {
 	t.Helper()
 	if text := b.log.String(); text != "" {
 		t.Errorf("log: %s", text)

@@ -63,7 +63,7 @@ func get(url string) string {
 // A real server publishes each report with its title and text, for any form of the URL and any output.
 func TestRealNtfy(t *testing.T) {
 	base, token := startNtfy(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	for i, test := range []struct{ suffix, output string }{
 		{"", "ü\n"}, {"/", ""}, {"//", "x"}, {"/?x=y", "x"},
 		{"", strings.Repeat("a", 100_000)}, {"", strings.Repeat("😀", 3000)}, {"", strings.Repeat("\"\n\x00\xff\u2028", 3000)},

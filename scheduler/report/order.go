@@ -5,31 +5,31 @@ import (
 	"time"
 )
 
-// maxFollowing is how many messages of one alarm wait for one receiver. Older ones are dropped.
-const maxFollowing = 16
+// maxBacklog is how many messages of one alarm wait for one receiver. Older ones are dropped.
+const maxBacklog = 16
 
-// following has the messages of alarms that wait for an earlier one to the same receiver, so that a recovery can't
+// alarmBacklog has the messages of alarms that wait for an earlier one to the same receiver, so that a recovery can't
 // overtake its problem. A key exists while a message is on its way.
-type following struct {
+type alarmBacklog struct {
 	mu    sync.Mutex
-	byKey map[string][]follower
+	byKey map[string][]alarmMessage
 }
 
-type follower struct {
+type alarmMessage struct {
 	delivery
 	every  time.Duration // Hooks.Group
 	report *Report
 }
 
 // sendInOrder groups or queues the message of an alarm once the earlier ones are grouped, delivered or given up.
-func (r *Reporter) sendInOrder(f follower) {
+func (r *Reporter) sendInOrder(f alarmMessage) {
 	key := f.receiver() + "\x00" + f.report.subject()
 	f.report.Receipt.hold()
-	r.following.mu.Lock()
-	waiting, busy := r.following.byKey[key]
-	surplus := max(0, len(waiting)+1-maxFollowing)
-	r.following.byKey[key] = append(waiting[surplus:], f)
-	r.following.mu.Unlock()
+	r.alarmBacklog.mu.Lock()
+	waiting, busy := r.alarmBacklog.byKey[key]
+	surplus := max(0, len(waiting)+1-maxBacklog)
+	r.alarmBacklog.byKey[key] = append(waiting[surplus:], f)
+	r.alarmBacklog.mu.Unlock()
 	for _, old := range waiting[:surplus] {
 		r.drop(old.kind, old.report.Job)
 		old.report.Receipt.Release()
@@ -41,14 +41,14 @@ func (r *Reporter) sendInOrder(f follower) {
 
 // sendNext passes on the oldest message that waits under a key.
 func (r *Reporter) sendNext(key string, send func(delivery, *Report)) {
-	f, ok := r.following.take(key)
+	f, ok := r.alarmBacklog.take(key)
 	if !ok {
 		return
 	}
 	own := *f.report
 	own.Receipt = NewReceipt(func() {
 		f.report.Receipt.Release()
-		if r.running.Err() != nil { // the lanes are closed, but Stop waits for this goroutine
+		if r.running.Err() != nil { // the queues are closed, but Stop waits for this goroutine
 			r.sendNext(key, r.deliver)
 		} else {
 			r.sendNext(key, r.queue)
@@ -60,7 +60,7 @@ func (r *Reporter) sendNext(key string, send func(delivery, *Report)) {
 	}
 }
 
-func (f *following) take(key string) (next follower, ok bool) {
+func (f *alarmBacklog) take(key string) (next alarmMessage, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	waiting := f.byKey[key]

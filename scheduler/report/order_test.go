@@ -14,7 +14,7 @@ func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {
 		w.Header().Set("Retry-After", "300")
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}
-	many := strings.Repeat(" j3", maxFollowing)
+	many := strings.Repeat(" j3", maxBacklog)
 	for name, c := range map[string]struct {
 		second     func(http.ResponseWriter) // answers the second request
 		group      time.Duration
@@ -32,7 +32,7 @@ func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {
 			}
 		})
 		synctest.Test(t, func(t *testing.T) {
-			b, hook := newBench(t, Config{}), hookTo(s.URL)
+			b, hook := newFixture(t, Config{}), hookTo(s.URL)
 			b.http.RegisterProtocol("http", s)
 			hook.Body = text("{{ fail_reason }}")
 			var open sync.WaitGroup
@@ -47,13 +47,13 @@ func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {
 				t.Error("reports were abandoned")
 			}
 			open.Wait()
-			b.lanes.wait()
+			b.queues.wait()
 			var got []string
 			for _, r := range s.requests() {
 				got = append(got, r.body)
 			}
-			if strings.Join(got, " ") != c.want || len(b.following.byKey) > 0 {
-				t.Errorf("%s: got %q, left %v", name, got, b.following.byKey)
+			if strings.Join(got, " ") != c.want || len(b.alarmBacklog.byKey) > 0 {
+				t.Errorf("%s: got %q, left %v", name, got, b.alarmBacklog.byKey)
 			}
 		})
 	}

@@ -85,12 +85,12 @@ func (r *Reporter) post(d delivery, members []*Report) {
 	b := r.outboxes.byKey[key]
 	if b == nil {
 		b = &outbox{reporter: r, key: key, wake: make(chan struct{}, 1)}
-		if !r.lanes.start(b.run) {
+		if !r.queues.start(b.run) {
 			return // The receipts stay open, so the next agent sends the message.
 		}
 		r.outboxes.byKey[key] = b
 	}
-	r.lanes.pending.Add(1)
+	r.queues.pending.Add(1)
 	o := outgoing{delivery: d, reporter: r, report: listOfProblems(members), queued: time.Now()}
 	b.added = append(b.added, &problemMessage{outgoing: o, members: members})
 	notify.Send(b.wake)
@@ -155,7 +155,7 @@ func (b *outbox) tryAll() {
 			b.failedRounds = 0
 		}
 		if len(m.members) == 0 {
-			b.reporter.lanes.pending.Add(-1)
+			b.reporter.queues.pending.Add(-1)
 			continue
 		}
 		left = append(left, m)
@@ -172,15 +172,17 @@ func (b *outbox) tryAll() {
 }
 
 // isStuck reports whether the failure is more than a brief interruption, so that status should show it.
-func (m *problemMessage) isStuck() bool { return m.refused || m.lacksSecret || m.made >= attempts }
+func (m *problemMessage) isStuck() bool {
+	return m.refused || m.lacksSecret || m.failedAttempts >= attempts
+}
 
 func (m *problemMessage) rateLimit() time.Duration {
-	return m.reporter.rateLimits.remaining(destination{m.kind, m.lane})
+	return m.reporter.rateLimits.remaining(destination{m.kind, m.queueKey})
 }
 
 // isDue reports whether the message may be sent now. A stopping agent only makes first attempts.
 func (m *problemMessage) isDue() bool {
-	mayTry := m.made == 0 || m.reporter.running.Err() == nil
+	mayTry := m.failedAttempts == 0 || m.reporter.running.Err() == nil
 	return mayTry && m.rateLimit() == 0 && !time.Now().Before(m.retryAt)
 }
 
@@ -203,7 +205,7 @@ func (m *problemMessage) dropObsolete() {
 		m.report = listOfProblems(kept)
 		m.send = nil
 	case expired && !m.counted:
-		m.reporter.fail(&m.outgoing, both(m.err, errTooLate))
+		m.reporter.fail(&m.outgoing, joinErrors(m.err, errTooLate))
 	case !expired && m.isStuck() && !m.lacksSecret: // Without a message, this node cannot find out when the receiver is back.
 		m.reporter.undelivered.note(&m.outgoing, nil)
 	}
@@ -267,7 +269,7 @@ func (m *problemMessage) sendOnce() error {
 func (m *problemMessage) scheduleRetry(err error) {
 	r := m.reporter
 	wasStuck := m.isStuck()
-	m.made++
+	m.failedAttempts++
 	m.err = err
 	t, isTemporary := errors.AsType[*temporary](err)
 	m.refused = !isTemporary && !m.lacksSecret
@@ -275,7 +277,7 @@ func (m *problemMessage) scheduleRetry(err error) {
 	case m.refused:
 		m.retryAt = time.Now().Add(min(max(time.Since(m.queued)/4, minRefusalPause), maxRefusalPause))
 	case isTemporary && t.rateLimited:
-		r.rateLimits.extend(destination{m.kind, m.lane}, min(max(t.after, r.limits.pauses[0]), maxDelivery))
+		r.rateLimits.extend(destination{m.kind, m.queueKey}, min(max(t.after, r.limits.pauses[0]), maxDelivery))
 	case isTemporary && t.unanswered:
 		pause := unansweredPauses[min(m.unanswered, len(unansweredPauses)-1)]
 		m.retryAt = time.Now().Add(max(pause, min(t.after, maxRetryAfter)))
@@ -284,7 +286,7 @@ func (m *problemMessage) scheduleRetry(err error) {
 		m.retryAt = time.Now().Add(min(t.after, maxRetryAfter))
 	}
 	// Alerts on the counter must not wait for a message that is never given up.
-	isLasting := !isTemporary || m.made >= alertAttempts || m.unanswered >= len(unansweredPauses)
+	isLasting := !isTemporary || m.failedAttempts >= alertAttempts || m.unanswered >= len(unansweredPauses)
 	if isLasting && !m.counted && r.ctx.Err() == nil {
 		m.counted = true
 		r.fail(&m.outgoing, err)

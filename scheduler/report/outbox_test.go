@@ -23,7 +23,7 @@ func (t *tracker) TimedOut(string)   { t.timedOut.Store(true) }
 func (t *tracker) Superseded() bool  { return t.superseded.Load() }
 
 // postProblem sends one message of OnProblem.
-func (b *bench) postProblem(hooks *Hooks, job string, over bool) *tracker {
+func (b *fixture) postProblem(hooks *Hooks, job string, over bool) *tracker {
 	one := problemOf(job, over)
 	b.ReportProblems(hooks, []*Report{one})
 	return one.Problem.Tracker.(*tracker)
@@ -42,7 +42,7 @@ func TestOpenProblemIsRetriedUntilItIsAccepted(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				back := time.Now().Add(3 * time.Hour)
 				var requests atomic.Int32
-				b := newPipedBench(t, func(body string) string {
+				b := newPipedFixture(t, func(body string) string {
 					requests.Add(1)
 					if !strings.HasSuffix(body, problemOf("x", false).ID()) {
 						t.Errorf("the ID has changed: %s", body)
@@ -60,7 +60,7 @@ func TestOpenProblemIsRetriedUntilItIsAccepted(t *testing.T) {
 				if x.accepted.Load() || len(b.Undelivered()) != 1 || b.Failed() != 1 || requests.Load() > 200 {
 					t.Errorf("%d requests, %d failed, undelivered %v", requests.Load(), b.Failed(), b.Undelivered())
 				}
-				b.lanes.wait()
+				b.queues.wait()
 				if !x.accepted.Load() || len(b.Undelivered()) > 0 || b.Pending() > 0 {
 					t.Errorf("%d pending, undelivered %v", b.Pending(), b.Undelivered())
 				}
@@ -72,7 +72,7 @@ func TestOpenProblemIsRetriedUntilItIsAccepted(t *testing.T) {
 func TestFailingMessageDoesNotBlockLaterOnes(t *testing.T) {
 	for failure, delaysRecovery := range map[string]bool{"400 Bad Request": false, "500 Error": true} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newPipedBench(t, func(body string) string {
+			b := newPipedFixture(t, func(body string) string {
 				if strings.HasPrefix(body, "x False") {
 					return failure
 				}
@@ -84,7 +84,7 @@ func TestFailingMessageDoesNotBlockLaterOnes(t *testing.T) {
 			recovery, y := b.postProblem(problemHook(), "x", true), b.postProblem(problemHook(), "y", false)
 			synctest.Wait()
 			got := []bool{y.accepted.Load(), recovery.accepted.Load()}
-			b.lanes.wait()
+			b.queues.wait()
 			if got = append(got, recovery.accepted.Load()); !slices.Equal(got, []bool{true, !delaysRecovery, true}) {
 				t.Errorf("%s: accepted %v", failure, got)
 			}
@@ -95,7 +95,7 @@ func TestFailingMessageDoesNotBlockLaterOnes(t *testing.T) {
 func TestMissingSecretIsShownUntilItIsBack(t *testing.T) {
 	for _, takenOver := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			b, hooks := newPipedBench(t, func(string) string { return "200 OK" }), problemHook()
+			b, hooks := newPipedFixture(t, func(string) string { return "200 OK" }), problemHook()
 			hooks.Webhook.URL = Secret{FromFile: filepath.Join(t.TempDir(), "url")}
 			x := b.postProblem(hooks, "x", false)
 			<-time.After(time.Minute)
@@ -103,7 +103,7 @@ func TestMissingSecretIsShownUntilItIsBack(t *testing.T) {
 			<-time.After(time.Hour)
 			before := b.Undelivered()
 			testutil.Must(t, os.WriteFile(hooks.Webhook.URL.FromFile, []byte("http://127.0.0.1"), 0o600))
-			b.lanes.wait()
+			b.queues.wait()
 			if len(before) != 1 || len(b.Undelivered()) > 0 || x.accepted.Load() == takenOver {
 				t.Errorf("taken over %t: undelivered %v, then %v", takenOver, before, b.Undelivered())
 			}
@@ -114,7 +114,7 @@ func TestMissingSecretIsShownUntilItIsBack(t *testing.T) {
 func TestBrokenRouteDoesNotAffectOtherRoutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		answer := make(chan struct{})
-		b := newPipedBench(t, func(body string) string {
+		b := newPipedFixture(t, func(body string) string {
 			if strings.HasPrefix(body, "dump") {
 				<-answer
 				return "400 Bad Request"
@@ -157,7 +157,7 @@ func TestSlowReceiverGetsFewCopies(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var copies atomic.Int32
-			b := newPipedBench(t, func(string) string {
+			b := newPipedFixture(t, func(string) string {
 				copies.Add(1)
 				<-time.After(test.delay)
 				return test.status
@@ -177,7 +177,7 @@ func TestOneDeadAddressDoesNotHoldBackMails(t *testing.T) {
 	for _, reply := range []string{"550 no such user", "450 domain not found"} {
 		server := &smtptest.Server{Refuse: map[string]string{"RCPT TO:<night@example.com>": reply}}
 		hooks := &Hooks{Mail: mailTo(server.Start(t))}
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		for _, resolved := range []bool{false, true} {
 			x := b.postProblem(hooks, "x", resolved)
 			testutil.Await(t, "the mail counts as arrived", func() bool { return x.accepted.Load() || x.partlyAccepted.Load() })

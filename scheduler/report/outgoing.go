@@ -41,9 +41,9 @@ type outgoing struct {
 	queued     time.Time
 	deadline   time.Time // of all attempts
 
-	secrets []string // the values of sources; "" for those that are not set
-	send    sender   // nil if there is nothing to send
-	made    int      // failed attempts
+	secrets        []string // the values of sources; "" for those that are not set
+	send           sender   // nil if there is nothing to send
+	failedAttempts int      // failed attempts
 
 	unanswered     int  // attempts of OnProblem whose request was sent completely, but not answered
 	lacksSecret    bool // a source could not be read
@@ -96,7 +96,7 @@ func (o *outgoing) logFields(err error) []any {
 // deliver sends one report, with a few attempts.
 func (r *Reporter) deliver(d delivery, report *Report) { r.deliverQueued(d, report, time.Now()) }
 
-// deliverQueued is deliver for a report that has waited in its lane since an instant.
+// deliverQueued is deliver for a report that has waited in its queue since an instant.
 func (r *Reporter) deliverQueued(d delivery, report *Report, since time.Time) {
 	o := &outgoing{delivery: d, reporter: r, report: report, queued: since, deadline: time.Now().Add(maxDelivery)}
 	if err := o.render(); err != nil {
@@ -113,18 +113,18 @@ func (r *Reporter) attempt(o *outgoing) {
 		r.undelivered.note(o, nil)
 		return
 	}
-	o.made++
-	wait, again := r.pause(err, o.made, o.persistent)
-	if again && o.made == attempts {
+	o.failedAttempts++
+	wait, again := r.pause(err, o.failedAttempts, o.persistent)
+	if again && o.failedAttempts == attempts {
 		r.cfg.Logger.Warn("a report is delayed: still trying", "job", o.report.Job, "reporter", o.kind, "error", o.errorText(err))
 	}
 	due := time.Now().Add(wait) // time in the queue counts as part of the pause
 	retry := func() {
 		switch {
 		case !r.sleep(time.Until(due)):
-			r.fail(o, both(err, errStopping))
+			r.fail(o, joinErrors(err, errStopping))
 		case time.Now().After(o.deadline):
-			r.fail(o, both(err, errTooLate))
+			r.fail(o, joinErrors(err, errTooLate))
 		default:
 			r.attempt(o)
 		}
@@ -134,7 +134,7 @@ func (r *Reporter) attempt(o *outgoing) {
 		return
 	}
 	retriesInline := wait < longPause || o.persistent || o.inline
-	if retriesInline || !r.enqueue(o.delivery, o.report, laneLength, " later", retry) {
+	if retriesInline || !r.enqueue(o.delivery, o.report, queueLength, " later", retry) {
 		retry()
 	}
 }
@@ -160,8 +160,8 @@ func (r *Reporter) fail(o *outgoing, err error) {
 	if o.report.RunID != "" {
 		log = append(log, "run", o.report.RunID)
 	}
-	if o.made > 1 {
-		log = append(log, "attempts", o.made)
+	if o.failedAttempts > 1 {
+		log = append(log, "attempts", o.failedAttempts)
 	}
 	r.cfg.Logger.Error("a report was not delivered", log...)
 }
@@ -169,9 +169,9 @@ func (r *Reporter) fail(o *outgoing, err error) {
 // temporary is an error of a delivery that may succeed later. Either the report did not arrive, or a duplicate is
 // acceptable.
 type temporary struct {
-	err     error
-	after   time.Duration // the pause that the server asked for; 0: none
-	minutes bool          // the server refuses for some minutes, as greylisting does
+	err        error
+	after      time.Duration // the pause that the server asked for; 0: none
+	greylisted bool          // the server refuses for some minutes, as greylisting does
 
 	rateLimited bool // the status was 429
 	unanswered  bool // the whole request was sent, so the receiver may have handled it
@@ -192,7 +192,7 @@ func (r *Reporter) pause(err error, n int, persistent bool) (time.Duration, bool
 		return 0, false
 	}
 	pauses := r.limits.pauses[:]
-	if t.minutes {
+	if t.greylisted {
 		pauses = r.limits.mailPauses[:]
 	}
 	return max(pauses[n-1], t.after), true

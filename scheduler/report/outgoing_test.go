@@ -12,12 +12,12 @@ import (
 // The time in the queue counts towards a long pause, so a burst is retried before it is too old.
 func TestLongPausesOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const reports = 8 * laneLength
+		const reports = 8 * queueLength
 		r := New(Config{})
 		var delivered atomic.Int32
 		d := delivery{kind: "busy", prepare: func(o *outgoing) (sender, error) {
 			return func(context.Context) (string, error) {
-				if o.made == 0 {
+				if o.failedAttempts == 0 {
 					return "", &temporary{err: errors.New("busy"), after: maxRetryAfter}
 				}
 				delivered.Add(1)

@@ -26,11 +26,11 @@ type Alert struct {
 	Delivered func()
 }
 
-// delivery returns the delivery of a job's events. They share a lane of width 1, because a resolve that
+// delivery returns the delivery of a job's events. They share a queue of concurrency 1, because a resolve that
 // overtakes its trigger is dropped. They are not grouped: PagerDuty does that itself.
 func (p *PagerDuty) delivery(job string) delivery {
 	return delivery{
-		kind: "pagerduty", lane: fmt.Sprint(p.IntegrationKey.key(), " ", crc32.ChecksumIEEE([]byte(job))%laneWidth), width: 1,
+		kind: "pagerduty", queueKey: fmt.Sprint(p.IntegrationKey.key(), " ", crc32.ChecksumIEEE([]byte(job))%queueConcurrency), concurrency: 1,
 		persistent: true, sources: []Secret{p.IntegrationKey}, prepare: p.prepare,
 	}
 }

@@ -30,7 +30,7 @@ func wantEvents(t *testing.T, s *sink, want ...string) {
 // A success resolves the alert of its job, and a test resolves its own.
 func TestPagerDutyResolves(t *testing.T) {
 	s := serviceSink(t, pagerDutyRules(t))
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	sample := failed("j")
 	sample.Sample = true
 	b.send(pagerDutyAt(s), failed("j"))
@@ -50,7 +50,7 @@ func TestPagerDutyResolves(t *testing.T) {
 // A resolve waits for the retries of the trigger before it.
 func TestPagerDutyEventsStayInOrder(t *testing.T) {
 	s := newSink(t, func(w http.ResponseWriter, n int) { w.WriteHeader([]int{500, 429, 503, 502, 202, 202, 202}[n-1]) })
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.Report(pagerDutyAt(s), failed("j"))
 	b.Report(pagerDutyAt(s), succeeded("j"))
 	b.send(pagerDutyAt(s), failed("j"))
@@ -60,7 +60,7 @@ func TestPagerDutyEventsStayInOrder(t *testing.T) {
 	}
 }
 
-// An event is retried for half an hour, and keeps its place in the lane during long pauses.
+// An event is retried for half an hour, and keeps its place in the queue during long pauses.
 func TestPagerDutyOutage(t *testing.T) {
 	for outage, want := range map[time.Duration][]string{29 * time.Minute: {"first", "second"}, 31 * time.Minute: {"second"}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestPagerDutyOutage(t *testing.T) {
 			}
 			r.queue(d, &Report{RunID: "first"})
 			r.queue(d, &Report{RunID: "second"})
-			r.lanes.wait()
+			r.queues.wait()
 			if !slices.Equal(got, want) {
 				t.Errorf("after an outage of %s: delivered %q, want %q", outage, got, want)
 			}
@@ -88,7 +88,7 @@ func TestPagerDutyOutage(t *testing.T) {
 			for range 100 {
 				r.queue(d, &Report{})
 			}
-			r.lanes.wait()
+			r.queues.wait()
 			if took := time.Since(start); took > 2*maxDelivery {
 				t.Errorf("in a long outage, the queue was blocked for %s", took)
 			}

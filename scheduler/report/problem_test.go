@@ -35,10 +35,10 @@ func TestProblemsAreOneListExceptForPagerDuty(t *testing.T) {
 		reports = append(reports, problemOf(fmt.Sprint("job-", i), false))
 		reports[i].Receipt = receipt
 	}
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.ReportProblems(&Hooks{Webhook: hookTo(chat.URL), PagerDuty: &PagerDuty{IntegrationKey: Secret{Value: "key"}, URL: pager.URL}}, reports)
 	receipt.Release()
-	b.lanes.wait()
+	b.queues.wait()
 	if len(chat.requests()) != 1 || len(pager.requests()) != len(reports) || done != 1 {
 		t.Fatalf("%d messages, %d events, %d receipts", len(chat.requests()), len(pager.requests()), done)
 	}
@@ -56,7 +56,7 @@ func TestProblemsOutlastAnOutageOfTheirReceiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var got []string
 		back := time.Now().Add(20 * time.Minute)
-		b := newPipedBench(t, func(body string) string {
+		b := newPipedFixture(t, func(body string) string {
 			if time.Now().Before(back) {
 				return "503 Service Unavailable"
 			}
@@ -71,7 +71,7 @@ func TestProblemsOutlastAnOutageOfTheirReceiver(t *testing.T) {
 		if len(b.Undelivered()) != 1 {
 			t.Errorf("undelivered during the outage: %v", b.Undelivered())
 		}
-		b.lanes.wait()
+		b.queues.wait()
 		want := []string{`x@web1["load"] y@web1["load"] False`, `x@web1["load"] True`}
 		if !slices.Equal(got, want) || len(b.Undelivered()) > 0 {
 			t.Errorf("got %q, undelivered %v", got, b.Undelivered())
@@ -92,12 +92,12 @@ func sentTo(t *testing.T, reports ...*Report) map[string]string {
 		if len(reports) > 1 && hooks.deliveries("")[0].group == "" {
 			continue
 		}
-		b := newPipedBench(t, func(body string) string {
+		b := newPipedFixture(t, func(body string) string {
 			got[kind] = body
 			return "200 OK"
 		})
 		b.ReportProblems(hooks, reports)
-		b.lanes.wait()
+		b.queues.wait()
 	}
 	return got
 }

@@ -17,7 +17,7 @@ type rateLimits struct {
 }
 
 // destination may contain secrets: do not log it.
-type destination struct{ kind, lane string }
+type destination struct{ kind, queueKey string }
 
 // extend holds back the requests to a destination for at least pause.
 func (l *rateLimits) extend(to destination, pause time.Duration) {
@@ -40,13 +40,13 @@ func (l *rateLimits) remaining(to destination) time.Duration {
 }
 
 // sendWithinRateLimit makes one attempt, and repeats its request while the receiver answers 429. The wait occupies a
-// worker of the lane, which slows down the queue. The time in that queue counts towards maxDelivery: otherwise a receiver
+// worker of the queue, which slows down the queue. The time in that queue counts towards maxDelivery: otherwise a receiver
 // that never relents would hold each report for an hour in turn.
 func (r *Reporter) sendWithinRateLimit(o *outgoing) error {
-	to := destination{o.kind, o.lane}
+	to := destination{o.kind, o.queueKey}
 	for refusals := 0; ; refusals++ {
 		if wait := r.rateLimits.remaining(to); wait > 0 && !r.sleep(wait) {
-			return both(errRateLimited, errStopping)
+			return joinErrors(errRateLimited, errStopping)
 		}
 		ctx, cancel := context.WithDeadline(r.ctx, o.deadline)
 		_, err := o.send(ctx)
@@ -62,7 +62,7 @@ func (r *Reporter) sendWithinRateLimit(o *outgoing) error {
 			pause = shortest << min(refusals, maxDoublings)
 		}
 		if pause >= maxDelivery-time.Since(o.queued) {
-			return both(refusal.err, errTooLate)
+			return joinErrors(refusal.err, errTooLate)
 		}
 		r.rateLimits.extend(to, pause)
 	}

@@ -15,10 +15,10 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// newPipedBench returns a bench with the real pauses, for a synctest bubble. answer gets the body of each request, and
+// newPipedFixture returns a fixture with the real pauses, for a synctest bubble. answer gets the body of each request, and
 // returns the status of the response, which headers may follow.
-func newPipedBench(t *testing.T, answer func(body string) string) *bench {
-	b := newBench(t, Config{Dial: func(context.Context, string, string) (net.Conn, error) {
+func newPipedFixture(t *testing.T, answer func(body string) string) *fixture {
+	b := newFixture(t, Config{Dial: func(context.Context, string, string) (net.Conn, error) {
 		near, far := net.Pipe()
 		go func() {
 			defer far.Close()
@@ -51,7 +51,7 @@ func TestRateLimitSlowsTheQueue(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var delivered atomic.Int32
 				bucket := rate.NewLimiter(rate.Every(c.refill), c.burst)
-				b := newPipedBench(t, func(string) string {
+				b := newPipedFixture(t, func(string) string {
 					if !bucket.Allow() {
 						return "429 Too Many Requests" + c.header
 					}
@@ -62,7 +62,7 @@ func TestRateLimitSlowsTheQueue(t *testing.T) {
 				for i := range reports {
 					b.Report(&Hooks{Webhook: hookTo("http://127.0.0.1")}, failed(fmt.Sprint("job-", i)))
 				}
-				b.lanes.wait()
+				b.queues.wait()
 				if int(delivered.Load()) != c.delivered || int(b.Failed()) != reports-c.delivered {
 					t.Errorf("%d delivered and %d failed, want %d of %d delivered", delivered.Load(), b.Failed(), c.delivered, reports)
 				}

@@ -67,7 +67,7 @@ type Config struct {
 type Reporter struct {
 	cfg    Config
 	limits limits
-	lanes  *lanes
+	queues *queueSet
 	http   *http.Transport
 
 	failed, dropped atomic.Uint64
@@ -76,10 +76,10 @@ type Reporter struct {
 	dialMail func(ctx context.Context, network, address string) (net.Conn, error)
 	lookupIP func(ctx context.Context, host string) ([]net.IPAddr, error)
 
-	groups    map[string]group // the open ones
-	groupsMu  sync.Mutex
-	following following
-	outboxes  outboxes
+	groups       map[string]group // the open ones
+	groupsMu     sync.Mutex
+	alarmBacklog alarmBacklog
+	outboxes     outboxes
 
 	rateLimits rateLimits
 
@@ -103,21 +103,21 @@ func New(cfg Config) *Reporter {
 	ctx, cancel := context.WithCancel(context.Background())
 	running, stop := context.WithCancel(ctx)
 	return &Reporter{
-		cfg:         cfg,
-		limits:      defaultLimits,
-		lanes:       newLanes(queueBytes),
-		groups:      make(map[string]group),
-		following:   following{byKey: make(map[string][]follower)},
-		outboxes:    outboxes{byKey: make(map[outboxKey]*outbox)},
-		rateLimits:  rateLimits{until: make(map[destination]time.Time)},
-		http:        newTransport(&cfg),
-		dialMail:    (&net.Dialer{Timeout: mailDialTimeout}).DialContext,
-		lookupIP:    net.DefaultResolver.LookupIPAddr,
-		ctx:         ctx,
-		cancel:      cancel,
-		running:     running,
-		stop:        stop,
-		dropWarning: rate.Sometimes{Interval: dropEvery},
+		cfg:          cfg,
+		limits:       defaultLimits,
+		queues:       newQueueSet(queueBytes),
+		groups:       make(map[string]group),
+		alarmBacklog: alarmBacklog{byKey: make(map[string][]alarmMessage)},
+		outboxes:     outboxes{byKey: make(map[outboxKey]*outbox)},
+		rateLimits:   rateLimits{until: make(map[destination]time.Time)},
+		http:         newTransport(&cfg),
+		dialMail:     (&net.Dialer{Timeout: mailDialTimeout}).DialContext,
+		lookupIP:     net.DefaultResolver.LookupIPAddr,
+		ctx:          ctx,
+		cancel:       cancel,
+		running:      running,
+		stop:         stop,
+		dropWarning:  rate.Sometimes{Interval: dropEvery},
 	}
 }
 
@@ -126,8 +126,8 @@ func (r *Reporter) Report(hooks *Hooks, report *Report) {
 	report.Receipt.hold() // until all are queued
 	defer report.Receipt.Release()
 	for _, d := range hooks.deliveries(report.Job) {
-		if report.Alarm != nil && !d.persistent { // those keep the order in their lane
-			r.sendInOrder(follower{d, hooks.Group, report})
+		if report.Alarm != nil && !d.persistent { // those keep the order in their queue
+			r.sendInOrder(alarmMessage{d, hooks.Group, report})
 		} else if !r.addToGroup(d, hooks.Group, report) {
 			r.queue(d, report)
 		}
@@ -137,8 +137,8 @@ func (r *Reporter) Report(hooks *Hooks, report *Report) {
 // queue queues the report for one reporter.
 func (r *Reporter) queue(d delivery, report *Report) {
 	since := time.Now()
-	queued := r.enqueue(d, report, cmp.Or(d.width, laneWidth), "", func() {
-		// Each persistent report blocks its lane, so a long outage would otherwise fill the queue.
+	queued := r.enqueue(d, report, cmp.Or(d.concurrency, queueConcurrency), "", func() {
+		// Each persistent report blocks its queue, so a long outage would otherwise fill the queue.
 		if d.persistent && time.Since(since) > maxDelivery {
 			r.fail(&outgoing{delivery: d, report: report}, errQueued)
 			return
@@ -152,9 +152,9 @@ func (r *Reporter) queue(d delivery, report *Report) {
 
 // enqueue queues work for the destination of d; it returns false if there is no room. Work
 // of different stages does not wait for each other.
-func (r *Reporter) enqueue(d delivery, report *Report, width int, stage string, do func()) bool {
+func (r *Reporter) enqueue(d delivery, report *Report, concurrency int, stage string, do func()) bool {
 	report.Receipt.hold()
-	added := r.lanes.add(d.kind+stage+" "+d.lane, width, work{size: report.size(), do: func() {
+	added := r.queues.add(d.kind+stage+" "+d.queueKey, concurrency, work{size: report.size(), do: func() {
 		defer report.Receipt.Release()
 		do()
 	}})
@@ -177,7 +177,7 @@ func (r *Reporter) drop(kind, job string) {
 func (r *Reporter) Dropped() uint64 { return r.dropped.Load() }
 
 // Pending returns the number of queued and active reports and statsd lines.
-func (r *Reporter) Pending() int { return int(r.lanes.pending.Load()) }
+func (r *Reporter) Pending() int { return int(r.queues.pending.Load()) }
 
 // Failed returns how many reports were not delivered, after all attempts.
 func (r *Reporter) Failed() uint64 { return r.failed.Load() }
@@ -189,10 +189,10 @@ func (r *Reporter) CountFailed() { r.failed.Add(1) }
 // rest.
 func (r *Reporter) Stop(ctx context.Context) error {
 	r.stop()
-	r.lanes.close()
+	r.queues.close()
 	defer r.cancel()
 	inTime := context.AfterFunc(ctx, r.cancel)
-	r.lanes.wait()
+	r.queues.wait()
 	if !inTime() {
 		return fmt.Errorf("abandoned pending reports: %w", ctx.Err())
 	}

@@ -19,7 +19,7 @@ func TestOneThatHangsDelaysNoOther(t *testing.T) {
 		<-hang
 	})
 	good := newSink(t, nil)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	for i := range 40 {
 		b.Report(&Hooks{Webhook: hookTo(stuck.URL), Shell: &Shell{Argv: []string{"true"}}}, failed(fmt.Sprint("j", i)))
 	}
@@ -31,39 +31,39 @@ func TestOneThatHangsDelaysNoOther(t *testing.T) {
 			t.Fatalf("%d reports arrived", good.hits.Load())
 		}
 	}
-	if n := waiting.Load(); n > laneWidth {
+	if n := waiting.Load(); n > queueConcurrency {
 		t.Errorf("%d requests at once to a server that hangs", n)
 	}
 	close(hang)
-	b.lanes.wait()
+	b.queues.wait()
 	b.wantNoFailure(t)
 	if n := stuck.hits.Load(); n != 40 {
 		t.Errorf("%d reports arrived at last", n)
 	}
-	if len(b.lanes.byKey) != 0 || b.lanes.bytes != 0 {
-		t.Errorf("%d lanes and %d bytes are left", len(b.lanes.byKey), b.lanes.bytes)
+	if len(b.queues.byKey) != 0 || b.queues.bytes != 0 {
+		t.Errorf("%d lanes and %d bytes are left", len(b.queues.byKey), b.queues.bytes)
 	}
 }
 
 func TestQueueIsBounded(t *testing.T) {
 	hang := make(chan struct{})
 	s := newSink(t, func(http.ResponseWriter, int) { <-hang })
-	b := newBench(t, Config{})
-	b.lanes.maxBytes = (laneLength + laneWidth + 50) * failed("j").size() // no room for a burst
-	for range laneLength + laneWidth + 50 {
+	b := newFixture(t, Config{})
+	b.queues.maxBytes = (queueLength + queueConcurrency + 50) * failed("j").size() // no room for a burst
+	for range queueLength + queueConcurrency + 50 {
 		b.Report(&Hooks{Webhook: hookTo(s.URL)}, failed("j"))
 	}
-	if n := b.Dropped(); n < 50 || n > 50+laneWidth {
+	if n := b.Dropped(); n < 50 || n > 50+queueConcurrency {
 		t.Errorf("%d dropped", n)
 	}
-	if n := b.Pending(); n != laneLength+laneWidth+50-int(b.Dropped()) {
+	if n := b.Pending(); n != queueLength+queueConcurrency+50-int(b.Dropped()) {
 		t.Errorf("%d wait or are under way", n)
 	}
 	if n := strings.Count(b.log.String(), "a report was dropped"); n != 1 {
 		t.Errorf("told %d times", n)
 	}
 	close(hang)
-	b.lanes.wait()
+	b.queues.wait()
 	if b.Pending() != 0 || b.Failed() != 0 {
 		t.Errorf("in the end %d wait, %d failed", b.Pending(), b.Failed())
 	}
@@ -78,8 +78,8 @@ func TestQueueIsBounded(t *testing.T) {
 
 // The timer of a group shares the queue of reports, but does not count as a dropped report.
 func TestDroppedCountsOnlyReports(t *testing.T) {
-	b := newBench(t, Config{})
-	b.lanes.maxBytes = 0
+	b := newFixture(t, Config{})
+	b.queues.maxBytes = 0
 	b.Report(&Hooks{Shell: &Shell{Argv: []string{"true"}}, Group: time.Minute}, failed("j"))
 	if n := b.Dropped(); n != 1 {
 		t.Errorf("%d dropped", n)
@@ -88,7 +88,7 @@ func TestDroppedCountsOnlyReports(t *testing.T) {
 
 func TestStopDeliversWhatIsQueued(t *testing.T) {
 	s := newSink(t, nil)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	for i := range 50 {
 		b.Report(&Hooks{Webhook: hookTo(s.URL)}, failed(fmt.Sprint("j", i)))
 	}
@@ -106,7 +106,7 @@ func TestStopDeliversWhatIsQueued(t *testing.T) {
 
 func TestStopCutsPauses(t *testing.T) {
 	s := newSink(t, func(w http.ResponseWriter, _ int) { w.WriteHeader(503) })
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.limits.pauses = [...]time.Duration{time.Hour, time.Hour}
 	b.Report(&Hooks{Webhook: hookTo(s.URL)}, failed("j"))
 	if err := b.Stop(t.Context()); err != nil {
@@ -116,7 +116,7 @@ func TestStopCutsPauses(t *testing.T) {
 }
 
 func TestBrokenTemplateIsLoggedOnce(t *testing.T) {
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	w := hookTo("http://127.0.0.1:1")
 	w.Body = text("{{ broken")
 	b.send(&Hooks{Webhook: w}, failed("j"))
@@ -124,7 +124,7 @@ func TestBrokenTemplateIsLoggedOnce(t *testing.T) {
 }
 
 func TestHooksThatAreNot(t *testing.T) {
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.send(nil, failed("j"))
 	b.send(&Hooks{}, failed("j"))
 	b.wantNoFailure(t)
@@ -156,17 +156,17 @@ func TestRedactor(t *testing.T) {
 
 // The queue holds a failure of each of 10,000 jobs, and a receiver that hangs leaves room for others.
 func TestQueueHoldsBurst(t *testing.T) {
-	l, hang := newLanes(queueBytes), make(chan struct{})
+	l, hang := newQueueSet(queueBytes), make(chan struct{})
 	w := work{size: failed("j").size(), do: func() { <-hang }}
 	queued := 0
-	for l.add("stuck", laneWidth, w) {
+	for l.add("stuck", queueConcurrency, w) {
 		queued++
 	}
 	if queued < 10_000 {
 		t.Errorf("%d reports were queued", queued)
 	}
-	for i := range laneLength {
-		if !l.add("other", laneWidth, w) {
+	for i := range queueLength {
+		if !l.add("other", queueConcurrency, w) {
 			t.Errorf("report %d to another receiver was dropped", i)
 		}
 	}

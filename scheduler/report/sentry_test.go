@@ -32,7 +32,7 @@ func dsn(base string) Secret {
 
 func TestSentry(t *testing.T) {
 	s := newSink(t, nil)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.send(&Hooks{Sentry: &Sentry{DSN: dsn(s.URL), Level: "error", MaxStringLength: 8192}}, failed("j"))
 	b.wantNoFailure(t)
 	r := s.requests()[0]
@@ -65,7 +65,7 @@ func TestSentry(t *testing.T) {
 
 func TestSentryAsConfigured(t *testing.T) {
 	s := newSink(t, nil)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.send(&Hooks{Sentry: &Sentry{
 		DSN: dsn(s.URL), Level: "warning", Environment: "staging", MaxStringLength: 20,
 		Body: text("{{ name }}: {{ stdout }} and much more than fits"), Fingerprint: []string{"{{ name }}", "{{ environment.MISSING }}", "x"},
@@ -87,7 +87,7 @@ func TestSentryAsConfigured(t *testing.T) {
 
 func TestSentryWithoutRun(t *testing.T) {
 	s := newSink(t, nil)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.send(&Hooks{Sentry: &Sentry{DSN: dsn(s.URL), Level: "error"}}, &Report{Hook: OnMiss, Job: "j", FailReason: "no quorum", Node: "node-a"})
 	b.wantNoFailure(t)
 	_, _, event := envelope(t, s.requests()[0].body)
@@ -114,7 +114,7 @@ func TestSentryFailures(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSink(t, c.handle)
-			b := newBench(t, Config{})
+			b := newFixture(t, Config{})
 			b.send(&Hooks{Sentry: &Sentry{DSN: dsn(s.URL), Level: "error"}}, failed("j"))
 			if c.want == nil {
 				b.wantNoFailure(t)
@@ -136,7 +136,7 @@ func TestSentryFailures(t *testing.T) {
 			}
 		})
 	}
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.send(&Hooks{Sentry: &Sentry{DSN: Secret{Value: "https://hunter2-visible@nowhere"}}}, failed("j"))
 	b.wantFailure(t, "the dsn is not valid")
 	if strings.Contains(b.log.String(), "hunter2") {

@@ -47,7 +47,7 @@ func service(kind string, compose func(*message) (httpRequest, error), keys ...S
 		q.contentType = "application/json"
 		return o.httpSender(q), err
 	}
-	return delivery{kind: kind, lane: keys[0].key(), group: keys[0].key(), sources: keys, prepare: prepare}
+	return delivery{kind: kind, queueKey: keys[0].key(), group: keys[0].key(), sources: keys, prepare: prepare}
 }
 
 // teamsMessage posts the same card to Microsoft Teams, whatever the host of the workflow.

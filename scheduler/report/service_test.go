@@ -195,7 +195,7 @@ func allServices(t *testing.T) (*Hooks, map[string]*sink) {
 func TestServicesTakeAnyOutput(t *testing.T) {
 	testutil.Costly(t)
 	hooks, sinks := allServices(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	pieces := []string{"a", "word ", "\n", "\r", "\t", `"`, `\`, "\x00", "\x1b", "\xff", "€", "😀", "\u2028", "<!here>", "`", "```", "&", "@everyone https://example.com "}
 	n := 0
 	for _, piece := range pieces {
@@ -217,7 +217,7 @@ func TestServicesTakeAnyOutput(t *testing.T) {
 // Report content cannot create mentions or links.
 func TestServicesShowMarkupAsText(t *testing.T) {
 	hooks, sinks := allServices(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	const trap = "<!channel> <@U1|x> *b* [a](https://e.example) @everyone :tada:"
 	r := failed(trap)
 	r.Stdout.Text, r.Stderr = "```\n"+trap+"\n````"+trap, Output{}
@@ -267,7 +267,7 @@ func TestServicesAreAskedAgain(t *testing.T) {
 				"slack": {Slack: &Chat{url}}, "discord": {Discord: &Chat{url}}, "teams": {Teams: &Chat{url}}, "ntfy": {Ntfy: &Ntfy{URL: url}},
 				"pagerduty": {PagerDuty: &PagerDuty{IntegrationKey: Secret{Value: "key-visible"}, URL: s.URL}},
 			}[test.service]
-			b := newBench(t, Config{})
+			b := newFixture(t, Config{})
 			b.send(hooks, failed("j"))
 			if n := int(s.hits.Load()); n != test.attempt {
 				t.Errorf("%d attempts, want %d", n, test.attempt)
@@ -287,7 +287,7 @@ func TestDiscordRetryAfter(t *testing.T) {
 		w.Header().Set("Retry-After", "1500")
 		w.WriteHeader(http.StatusTooManyRequests)
 	})
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	for api, want := range map[string]time.Duration{
 		"/api": 1500 * time.Millisecond, "/api/v6": 1500 * time.Millisecond, "/api/v8": 1500 * time.Second, "/api/v10": 1500 * time.Second,
 	} {
@@ -313,7 +313,7 @@ func TestTry(t *testing.T) {
 		_, _ = w.Write([]byte("not now, " + secretPath))
 	})
 	good := newSink(t, func(w http.ResponseWriter, _ int) { _, _ = w.Write([]byte("ok\n")) })
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	got := b.Try(t.Context(), &Hooks{
 		Webhook: hookTo(busy.URL), Slack: &Chat{URL: Secret{Value: good.URL + secretPath}}, Shell: &Shell{Argv: []string{"false"}},
 		Ntfy: &Ntfy{URL: Secret{Value: "https://ntfy.example"}}, Teams: &Chat{URL: Secret{FromEnvVar: "YACRON2_NO_SUCH_VARIABLE"}},

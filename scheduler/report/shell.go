@@ -59,8 +59,8 @@ func shellEnviron(base []string, report *Report) []string {
 	if report.ExitCode != nil {
 		code = strconv.Itoa(*report.ExitCode)
 	}
-	late := cmp.Or(report.Alarm, new(Alarm))
-	trouble, check := "", late.Check
+	alarm := cmp.Or(report.Alarm, new(Alarm))
+	trouble, check := "", alarm.Check
 	switch report.Hook {
 	case OnTrouble:
 		trouble, check = check, ""
@@ -90,9 +90,9 @@ func shellEnviron(base []string, report *Report) []string {
 		{"YACRON2_TROUBLE", trouble},
 		{"YACRON2_SLA_CHECK", check},
 		{"YACRON2_RECOVERED", flag(report.recovered())},
-		{"YACRON2_SLA_THRESHOLD_SECONDS", wholeSeconds(late.Limit)},
-		{"YACRON2_SLA_OBSERVED_SECONDS", wholeSeconds(late.Observed)},
-		{"YACRON2_LAST_SUCCESS_AT", rfc3339(late.LastSuccess)},
+		{"YACRON2_SLA_THRESHOLD_SECONDS", wholeSeconds(alarm.Limit)},
+		{"YACRON2_SLA_OBSERVED_SECONDS", wholeSeconds(alarm.Observed)},
+		{"YACRON2_LAST_SUCCESS_AT", rfc3339(alarm.LastSuccess)},
 	}
 	if report.Problem != nil {
 		own = append(own,

@@ -13,7 +13,7 @@ func TestShell(t *testing.T) {
 	r := failed("j b")
 	r.Stdout.Text = strings.Repeat("ü", shellText+1)
 	r.Stderr.Text = strings.Repeat("x", shellText-1) + "\x00"
-	b := newBench(t, Config{Environ: []string{"PATH=/usr/bin:/bin", "OUT=" + out, "YACRON2_STDOUT=stale"}})
+	b := newFixture(t, Config{Environ: []string{"PATH=/usr/bin:/bin", "OUT=" + out, "YACRON2_STDOUT=stale"}})
 	b.send(&Hooks{Shell: &Shell{Shell: "/bin/sh", Line: `
 		echo "$YACRON2_FAIL_REASON|$YACRON2_FAILED|$YACRON2_JOB_NAME|$YACRON2_JOB_COMMAND|$YACRON2_JOB_SCHEDULE|$YACRON2_RETCODE" >$OUT
 		printf %s "$YACRON2_STDOUT" | wc -c >>$OUT
@@ -37,7 +37,7 @@ func TestShellForms(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	b := newBench(t, Config{Environ: []string{"PATH=/usr/bin:/bin"}, Stdout: f, Stderr: f})
+	b := newFixture(t, Config{Environ: []string{"PATH=/usr/bin:/bin"}, Stdout: f, Stderr: f})
 	b.send(&Hooks{Shell: &Shell{Argv: []string{"printf", "[%s]", "a b", "$HOME"}}}, succeeded("j"))
 	b.send(&Hooks{Shell: &Shell{Line: `printf "<$YACRON2_FAILED$YACRON2_FAIL_REASON>" >&2`}}, succeeded("j"))
 	b.wantNoFailure(t)
@@ -57,7 +57,7 @@ func TestShellFailures(t *testing.T) {
 		"hangs":     {Shell{Shell: "/bin/sh", Line: "sleep 600 & sleep 600"}, "timed out"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t, Config{Environ: []string{"PATH=/usr/bin:/bin", "SECRET_TOKEN=hunter2-visible"}})
+			b := newFixture(t, Config{Environ: []string{"PATH=/usr/bin:/bin", "SECRET_TOKEN=hunter2-visible"}})
 			if name == "hangs" {
 				b.limits.shell = 100 * time.Millisecond
 			}
@@ -71,10 +71,10 @@ func TestShellFailures(t *testing.T) {
 }
 
 func TestProblemCommandThatTimesOutIsNotAccepted(t *testing.T) {
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.limits.shell = time.Millisecond
 	x := b.postProblem(&Hooks{Shell: &Shell{Argv: []string{"sleep", "600"}}}, "x", false)
-	b.lanes.wait()
+	b.queues.wait()
 	b.wantFailure(t, "timed out")
 	if !x.timedOut.Load() || x.accepted.Load() {
 		t.Errorf("timed out: %t, accepted: %t", x.timedOut.Load(), x.accepted.Load())

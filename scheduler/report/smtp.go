@@ -57,7 +57,7 @@ func (t *mailTransfer) send(ctx context.Context) (string, error) {
 	if err != nil && ctx.Err() != nil { // the error is only that of a closed connection
 		err = ctx.Err()
 	}
-	return "the server accepted the mail", both(t.refused, mailError(err))
+	return "the server accepted the mail", joinErrors(t.refused, mailError(err))
 }
 
 // transact sends the message. One refused recipient does not keep it from the others.
@@ -77,9 +77,9 @@ func (t *mailTransfer) transact(s *smtp.Client) error {
 			return err
 		case code < 500:
 			deferred = append(deferred, to)
-			deferral = both(deferral, fmt.Errorf("not delivered to %s: %w", to, err))
+			deferral = joinErrors(deferral, fmt.Errorf("not delivered to %s: %w", to, err))
 		default:
-			t.refused = both(t.refused, fmt.Errorf("not delivered to %s: %w", to, err))
+			t.refused = joinErrors(t.refused, fmt.Errorf("not delivered to %s: %w", to, err))
 		}
 	}
 	t.to = append(accepted, deferred...)
@@ -191,7 +191,7 @@ func mailError(err error) error {
 	switch code := replyCode(err); {
 	case code >= 500, errors.Is(err, errUnconfirmed):
 	case code >= 400:
-		return &temporary{err: err, minutes: true}
+		return &temporary{err: err, greylisted: true}
 	case errors.Is(err, io.EOF), isConnectionFailure(err):
 		return &temporary{err: err}
 	}
@@ -216,8 +216,8 @@ func replyCode(err error) int {
 	return 0
 }
 
-// both joins two errors, each of which may be nil, in one line.
-func both(a, b error) error {
+// joinErrors joins two errors, each of which may be nil, in one line.
+func joinErrors(a, b error) error {
 	if a == nil || b == nil {
 		return errors.Join(a, b)
 	}

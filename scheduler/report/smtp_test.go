@@ -43,7 +43,7 @@ func TestOneRefusedRecipientDoesNotStopTheOthers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			port := c.server.Start(t)
-			b := newBench(t, Config{})
+			b := newFixture(t, Config{})
 			b.send(&Hooks{Mail: mailTo(port)}, failed("j"))
 			if c.want == nil {
 				b.wantNoFailure(t)
@@ -74,7 +74,7 @@ func TestRepliesThatRefuse(t *testing.T) {
 				}
 				s := &smtptest.Server{TLS: ca.server(t), Auth: "PLAIN", Users: map[string]string{"u": "p"}, RefuseOnce: replies}
 				port := s.Start(t)
-				b := newBench(t, Config{RootCAs: ca.pool})
+				b := newFixture(t, Config{RootCAs: ca.pool})
 				m := mailTo(port)
 				m.To, m.StartTLS, m.Username, m.Password = "ops@example.com", true, "u", Secret{Value: "p"}
 				b.send(&Hooks{Mail: m}, failed("j"))
@@ -106,7 +106,7 @@ func TestNextLoginMechanismAfterARejection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := &smtptest.Server{TLS: ca.server(t), Auth: "LOGIN PLAIN CRAM-MD5", Users: c.users, Refuse: c.refuse}
 			port := s.Start(t)
-			b := newBench(t, Config{RootCAs: ca.pool})
+			b := newFixture(t, Config{RootCAs: ca.pool})
 			m := mailTo(port)
 			m.Username, m.Password = "u", Secret{Value: "p"}
 			b.send(&Hooks{Mail: m}, failed("j"))
@@ -140,7 +140,7 @@ func TestOpportunisticEncryption(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			port := c.server.Start(t)
-			b := newBench(t, Config{})
+			b := newFixture(t, Config{})
 			m := mailTo(port)
 			m.ValidateAlways = c.always
 			b.send(&Hooks{Mail: m}, failed("j"))
@@ -160,7 +160,7 @@ func TestOpportunisticEncryption(t *testing.T) {
 func TestSlowMailServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &smtptest.Server{Delay: 100 * time.Millisecond}
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		b.dialMail, b.limits.mailStep, b.limits.mailEnd = s.Dial, 500*time.Millisecond, 500*time.Millisecond
 		b.send(&Hooks{Mail: mailTo(closedPort)}, failed("j")) // 7 replies
 		b.wantNoFailure(t)
@@ -174,11 +174,11 @@ func TestSlowMailServer(t *testing.T) {
 func TestDeferredMailsDoNotBlockTheirServer(t *testing.T) {
 	s := &smtptest.Server{Refuse: map[string]string{"RCPT TO:<full@": "452 4.2.2 mailbox full"}}
 	port := s.Start(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.limits.mailPauses = [...]time.Duration{time.Hour, time.Hour}
 	full := mailTo(port)
 	full.To = "full@example.com"
-	for range 3 * laneWidth {
+	for range 3 * queueConcurrency {
 		b.Report(&Hooks{Mail: full}, failed("j"))
 	}
 	b.Report(&Hooks{Mail: mailTo(port)}, failed("j"))
@@ -190,7 +190,7 @@ func TestDeferredMailsDoNotBlockTheirServer(t *testing.T) {
 	if err := b.Stop(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if n := b.Failed(); n != 3*laneWidth {
+	if n := b.Failed(); n != 3*queueConcurrency {
 		t.Errorf("%d failures", n)
 	}
 }
@@ -203,7 +203,7 @@ func TestMailAddresses(t *testing.T) {
 		` a@example.com ,, "Doe, J." <b@example.com>, `:     {"a@example.com", "b@example.com"},
 		"Jörg <j@example.com>,\n  Ops Team <o@example.com>": {"j@example.com", "o@example.com"},
 	} {
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		m := mailTo(port)
 		m.To = to
 		b.send(&Hooks{Mail: m}, failed("j"))
@@ -229,7 +229,7 @@ func TestMailOverIPv6(t *testing.T) {
 	s := &smtptest.Server{Host: "::1"}
 	port := s.Start(t)
 	for _, host := range []string{"::1", "[::1]"} {
-		b := newBench(t, Config{})
+		b := newFixture(t, Config{})
 		m := mailTo(port)
 		m.SMTPHost = host
 		b.send(&Hooks{Mail: m}, failed("j"))
@@ -264,7 +264,7 @@ func TestHelloName(t *testing.T) {
 func TestDefaultBodyInHTML(t *testing.T) {
 	s := &smtptest.Server{}
 	port := s.Start(t)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	m := mailTo(port)
 	m.HTML = true
 	r := failed("<b>j</b>")

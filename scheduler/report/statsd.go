@@ -30,7 +30,7 @@ func (r *Reporter) RunEnded(s *Statsd, job string, success bool, took time.Durat
 func (r *Reporter) statsd(s *Statsd, job string, metrics ...string) {
 	text := s.Prefix + "." + strings.Join(metrics, "\n"+s.Prefix+".") + "\n"
 	address := net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
-	ok := r.lanes.add("statsd "+address, 1, work{size: len(text) + 256, do: func() {
+	ok := r.queues.add("statsd "+address, 1, work{size: len(text) + 256, do: func() {
 		if err := r.sendDatagram(s, text); err != nil {
 			r.cfg.Logger.Error("failed to send metrics to statsd", "job", job, "server", address, "error", err)
 		}

@@ -15,7 +15,7 @@ func TestStatsd(t *testing.T) {
 	}
 	defer server.Close()
 	s := &Statsd{Prefix: "my.jobs.j", Host: "localhost", Port: server.LocalAddr().(*net.UDPAddr).Port}
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.lookupIP = func(context.Context, string) ([]net.IPAddr, error) { // as with the hosts file of Docker
 		return []net.IPAddr{{IP: net.IPv6loopback}, {IP: net.IPv4(127, 0, 0, 1)}}, nil
 	}
@@ -38,14 +38,14 @@ func TestStatsd(t *testing.T) {
 			t.Fatalf("got %q, want %q; %v", buffer[:n], want, err)
 		}
 	}
-	b.lanes.wait()
+	b.queues.wait()
 	b.wantNoFailure(t)
 }
 
 func TestStatsdServerThatIsNot(t *testing.T) {
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.RunStarted(&Statsd{Prefix: "p", Host: "not a host", Port: 8125}, "j")
-	b.lanes.wait()
+	b.queues.wait()
 	if text := b.log.String(); strings.Count(text, "failed to send metrics to statsd") != 1 || !strings.Contains(text, "job=j") {
 		t.Errorf("log %q", text)
 	}

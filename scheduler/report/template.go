@@ -36,7 +36,7 @@ func CheckTemplate(text string) error {
 
 // compile parses a template. Unknown filters and tests are errors as well.
 func compile(text string) (t *compiledTemplate, err error) {
-	defer recovered(&err)
+	defer recoverAsError(&err)
 	env := environment()
 	names, err := inspect(text, env)
 	if err != nil {
@@ -57,7 +57,7 @@ func compile(text string) (t *compiledTemplate, err error) {
 
 // render executes the template. Undefined names and their attributes render as nothing.
 func (t *compiledTemplate) render(variables map[string]any) (text string, err error) {
-	defer recovered(&err)
+	defer recoverAsError(&err)
 	data := make(map[string]any, len(t.names)+len(variables))
 	for _, name := range t.names {
 		data[name] = undefined(nil)
@@ -78,8 +78,8 @@ func (t *compiledTemplate) render(variables map[string]any) (text string, err er
 	return out.String(), nil
 }
 
-// recovered turns a panic of the template engine into an error.
-func recovered(err *error) {
+// recoverAsError turns a panic of the template engine into an error.
+func recoverAsError(err *error) {
 	if p := recover(); p != nil {
 		*err = fmt.Errorf("the template cannot be used: %v", p)
 	}
@@ -89,24 +89,24 @@ func recovered(err *error) {
 // filters and tests.
 func inspect(text string, env *exec.Environment) (names []string, err error) {
 	stream := tokens.LexAll(text, gonja.New())
-	var before, beforeThat tokens.Type
+	var previous, secondPrevious tokens.Type
 	for ; !stream.End(); stream.Next() {
 		token := stream.Current()
 		if token.Type == tokens.Error {
 			break // the parser reports a better error
 		}
 		if token.Type == tokens.Name {
-			isTestName := before == tokens.Is || before == tokens.Not && beforeThat == tokens.Is
+			isTestName := previous == tokens.Is || previous == tokens.Not && secondPrevious == tokens.Is
 			switch {
-			case before == tokens.Pipe && !env.Filters.Exists(token.Val):
+			case previous == tokens.Pipe && !env.Filters.Exists(token.Val):
 				return nil, fmt.Errorf("unknown filter %q (line %d)", token.Val, token.Line)
 			case isTestName && !env.Tests.Exists(token.Val):
 				return nil, fmt.Errorf("unknown test %q (line %d)", token.Val, token.Line)
-			case before != tokens.Dot && before != tokens.Pipe && !env.Context.Has(token.Val):
+			case previous != tokens.Dot && previous != tokens.Pipe && !env.Context.Has(token.Val):
 				names = append(names, token.Val)
 			}
 		}
-		before, beforeThat = token.Type, before
+		previous, secondPrevious = token.Type, previous
 	}
 	return names, nil
 }

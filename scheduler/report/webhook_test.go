@@ -75,7 +75,7 @@ func (s *sink) requests() []request {
 
 func TestWebhook(t *testing.T) {
 	s := newSink(t, nil)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	b.send(&Hooks{Webhook: hookTo(s.URL)}, failed("j\"x"))
 	b.wantNoFailure(t)
 	r := s.requests()[0]
@@ -93,7 +93,7 @@ func TestWebhook(t *testing.T) {
 
 func TestWebhookAsConfigured(t *testing.T) {
 	s := newSink(t, nil)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	file := filepath.Join(t.TempDir(), "url")
 	if err := os.WriteFile(file, []byte("  "+s.URL+"/x?y=z\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -116,7 +116,7 @@ func TestWebhookAsConfigured(t *testing.T) {
 
 func TestDefaultTextOfOtherOutcomes(t *testing.T) {
 	s := newSink(t, nil)
-	b := newBench(t, Config{})
+	b := newFixture(t, Config{})
 	quiet := succeeded("j")
 	quiet.Stdout, quiet.Stderr = Output{}, Output{Captured: true}
 	b.send(&Hooks{Webhook: hookTo(s.URL)}, quiet)
@@ -177,7 +177,7 @@ func TestWebhooksThatFail(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSink(t, c.handle)
-			b := newBench(t, Config{})
+			b := newFixture(t, Config{})
 			b.send(&Hooks{Webhook: hookTo(s.URL)}, failed("j"))
 			if c.want == nil {
 				b.wantNoFailure(t)
@@ -200,7 +200,7 @@ func TestWebhooksThatFail(t *testing.T) {
 func TestWebhookThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		received := make(chan []byte, 3)
-		b := newBench(t, Config{Dial: func(context.Context, string, string) (net.Conn, error) {
+		b := newFixture(t, Config{Dial: func(context.Context, string, string) (net.Conn, error) {
 			near, far := net.Pipe()
 			go func() {
 				request, _ := io.ReadAll(far)
@@ -242,7 +242,7 @@ func TestWebhookConnections(t *testing.T) {
 			if c.trust {
 				cfg.RootCAs = ca.pool
 			}
-			b := newBench(t, cfg)
+			b := newFixture(t, cfg)
 			b.send(&Hooks{Webhook: hookTo(c.base)}, failed("j"))
 			if c.want == nil {
 				b.wantNoFailure(t)
@@ -280,7 +280,7 @@ func TestRetryAfter(t *testing.T) {
 		{&temporary{err: io.EOF}, 3, 0, false},
 		{fmt.Errorf("wrapped: %w", &temporary{err: io.EOF, after: 7 * time.Second}), 1, 7 * time.Second, true},
 		{&temporary{err: io.EOF, after: maxRetryAfter + time.Second}, 1, 0, false},
-		{&temporary{err: io.EOF, minutes: true}, 2, 6 * time.Minute, true},
+		{&temporary{err: io.EOF, greylisted: true}, 2, 6 * time.Minute, true},
 	} {
 		if got, ok := r.pause(c.err, c.n, false); got != c.want || ok != c.ok {
 			t.Errorf("%v, attempt %d: got %s %v, want %s %v", c.err, c.n, got, ok, c.want, c.ok)
@@ -305,7 +305,7 @@ func TestWebhookRedirects(t *testing.T) {
 					w.WriteHeader(code)
 				}
 			})
-			b := newBench(t, Config{})
+			b := newFixture(t, Config{})
 			w := hookTo(s.URL)
 			w.Headers = []Header{{"X-Token", "hunter2"}}
 			b.send(&Hooks{Webhook: w}, failed("j"))
@@ -338,7 +338,7 @@ func TestRedirectToHTTPSNamesTheNewPort(t *testing.T) {
 	defer secure.Close()
 	plain := httptest.NewServer(http.RedirectHandler(secure.URL, http.StatusPermanentRedirect))
 	defer plain.Close()
-	b := newBench(t, Config{RootCAs: ca.pool})
+	b := newFixture(t, Config{RootCAs: ca.pool})
 	b.send(&Hooks{Webhook: hookTo(plain.URL)}, failed("j"))
 	b.wantNoFailure(t)
 	if close(hosts); <-hosts != secure.Listener.Addr().String() {

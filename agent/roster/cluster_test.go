@@ -19,8 +19,8 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// farm is a site whose voters share a store and admit confined workers. The voter a leads. The test says what gossip knows.
-type farm struct {
+// testCluster is a site whose voters share a store and admit confined workers. The voter a leads. The test says what gossip knows.
+type testCluster struct {
 	*site
 	a, b, c *Node
 	stored  *store.Local
@@ -31,9 +31,9 @@ type farm struct {
 	workerDials atomic.Int32
 }
 
-func onFarm(t *testing.T, test func(*testing.T, *farm)) {
+func withCluster(t *testing.T, test func(*testing.T, *testCluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &farm{site: newSite(t, "abc"), stored: store.NewLocal(nil, nil)}
+		f := &testCluster{site: newSite(t, "abc"), stored: store.NewLocal(nil, nil)}
 		f.connect("a", "b", "c")
 		f.connect("b", "a", "c")
 		f.connect("c", "a", "b")
@@ -45,9 +45,9 @@ func onFarm(t *testing.T, test func(*testing.T, *farm)) {
 }
 
 // connect sets the peers that answer a node.
-func (f *farm) connect(name string, peers ...string) { f.connected.Store(name, peers) }
+func (f *testCluster) connect(name string, peers ...string) { f.connected.Store(name, peers) }
 
-func (f *farm) cluster(name string) Cluster {
+func (f *testCluster) cluster(name string) Cluster {
 	c := Cluster{Leads: name == "a", Store: storeOf("abc"), Hints: map[string]string{}}
 	peers, _ := f.connected.Load(name)
 	c.Connected, _ = peers.([]string)
@@ -58,7 +58,7 @@ func (f *farm) cluster(name string) Cluster {
 	return c
 }
 
-func (f *farm) run(id *Identity) *Node {
+func (f *testCluster) run(id *Identity) *Node {
 	dir, settings := f.t.TempDir(), store.NewSettings()
 	f.t.Cleanup(settings.Close)
 	settings.SetAlone(false)
@@ -90,7 +90,7 @@ func (f *farm) run(id *Identity) *Node {
 	return n
 }
 
-func (f *farm) tryInvite(name string, terms Terms) (*Token, error) {
+func (f *testCluster) tryInvite(name string, terms Terms) (*Token, error) {
 	terms.TTL = time.Hour
 	text, _, _, err := f.a.Invite(f.t.Context(), name, terms)
 	if err != nil {
@@ -99,20 +99,20 @@ func (f *farm) tryInvite(name string, terms Terms) (*Token, error) {
 	return ParseToken(text)
 }
 
-func (f *farm) invite(name string, terms Terms) *Token {
+func (f *testCluster) invite(name string, terms Terms) *Token {
 	f.t.Helper()
 	token, err := f.tryInvite(name, terms)
 	testutil.Must(f.t, err)
 	return token
 }
 
-func (f *farm) tryJoin(name string, token *Token) (*Admission, error) {
+func (f *testCluster) tryJoin(name string, token *Token) (*Admission, error) {
 	defer synctest.Wait()
 	applicant := Applicant{Token: token, Name: name, Save: func(*Identity) error { return nil }, Now: time.Now, Dial: f.dial}
 	return applicant.Join(f.t.Context())
 }
 
-func (f *farm) join(name string, token *Token) *Identity {
+func (f *testCluster) join(name string, token *Token) *Identity {
 	f.t.Helper()
 	admitted, err := f.tryJoin(name, token)
 	testutil.Must(f.t, err)
@@ -120,16 +120,16 @@ func (f *farm) join(name string, token *Token) *Identity {
 }
 
 // add admits a confined worker with an invitation of its own.
-func (f *farm) add(name string, terms Terms) *Identity {
+func (f *testCluster) add(name string, terms Terms) *Identity {
 	f.t.Helper()
 	terms.Confined = true
 	return f.join(name, f.invite(name, terms))
 }
 
-func (f *farm) roster() *Roster { return f.a.Identity().Roster }
+func (f *testCluster) roster() *Roster { return f.a.Identity().Roster }
 
 // send makes a request to the voter a.
-func (f *farm) send(from *Identity, request *message) (*message, error) {
+func (f *testCluster) send(from *Identity, request *message) (*message, error) {
 	return Dialer(f.dial).call(f.t.Context(), from.certificate(), f.roster().byName("a").contact(), request, time.Now)
 }
 
