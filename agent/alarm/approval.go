@@ -11,8 +11,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// Each round that waits for an approval has one record, whose Check is approvalSlot and a number. Later rounds
-// reuse it, so a job has no more records than it ever had waiting rounds.
+// Each round that waits for an approval has one record, whose Check is approvalSlot and a number. Later rounds reuse
+// these records, so a job has only as many records as it has had rounds waiting at the same time.
 const approvalSlot = "approval "
 
 // approvalRefresh is how often the record of a waiting round is renewed, because the history drops old ones.
@@ -40,13 +40,13 @@ func (w *Watcher) evaluateApprovals(now time.Time, reports bool) (notify []func(
 	return notify
 }
 
-// announce returns the functions that report those of the rounds of a node, or of all nodes for "", that no
-// process has reported. mu is held.
+// announce returns the functions that report the waiting rounds which no process has reported yet. node is the node
+// that the rounds belong to, or "" for cluster-wide rounds. mu is held.
 func (w *Watcher) announce(job *scheduler.Job, node string, rounds []scheduler.Awaited, now time.Time) (notify []func()) {
 	if len(rounds) == 0 {
 		return nil
 	}
-	records := make(map[string]history.Alarm, len(rounds)) // by problem; zero: the round has none
+	records := make(map[string]history.Alarm, len(rounds)) // by round ID; zero if the round has no record
 	for _, round := range rounds {
 		records[roundID(round)] = history.Alarm{}
 	}
@@ -80,7 +80,7 @@ func (w *Watcher) announce(job *scheduler.Job, node string, rounds []scheduler.A
 	return notify
 }
 
-// roundID identifies the wait of a round on all nodes. A round that is repeated waits anew.
+// roundID identifies the wait of a round on all nodes. A repeated round gets a new ID.
 func roundID(round scheduler.Awaited) string {
 	return fmt.Sprint(instant(round.At), " ", cmp.Or(round.Asked, round.At).UnixMilli())
 }

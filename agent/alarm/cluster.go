@@ -13,8 +13,9 @@ const (
 	// quorumGrace is how long after startup a missing majority is ignored: all nodes may be starting.
 	quorumGrace = 30 * time.Second
 
-	// recoveryDelay is how long a problem must be gone before that is reported. A node that reported the
-	// problem but is no longer the reporting node waits for lateRecoveryDelay, so that the other one is first.
+	// recoveryDelay is how long a problem must be gone before its recovery is reported. A node that reported the
+	// problem but is no longer the reporting node waits for lateRecoveryDelay, so that the current reporting node can
+	// send the recovery first.
 	recoveryDelay     = 2 * checkInterval
 	lateRecoveryDelay = 30 * time.Second
 )
@@ -50,7 +51,7 @@ func (w *Watcher) evaluateCluster(now time.Time, cluster ClusterHealth, reports 
 		}
 	}
 	if records[conditionKey{check: Conflict}].Open() && !w.role.Leads {
-		cluster.Unknown = append(cluster.Unknown, NoQuorum) // a node with other jobs does not see the conflict
+		cluster.Unknown = append(cluster.Unknown, NoQuorum) // a node with different jobs does not see the conflict
 	}
 	conditions := make(map[conditionKey]condition)
 	for key := range records {
@@ -114,7 +115,7 @@ func (w *Watcher) due(r history.Alarm, c condition, reports bool, now time.Time)
 	lasted := now.Sub(c.since)
 	rankDelay := w.role.wait()
 	switch {
-	case r.Check == Certificate && r.Node != "", r.Check == Disk: // only that node knows
+	case r.Check == Certificate && r.Node != "", r.Check == Disk: // only the affected node can detect these problems
 		graceIsOver := c.problem == nil || lasted >= c.problem.Grace
 		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace && graceIsOver
 	case c.problem == nil && reports && !w.role.Drifted:

@@ -51,8 +51,8 @@ type ClusterHealth struct {
 	Unknown []string
 }
 
-// ClusterHealthOf examines a node's view. If that is nil, err says why the cluster is not running. Otherwise it says
-// why the states of the jobs cannot be stored although there is a majority, or is nil.
+// ClusterHealthOf derives the cluster problems from a node's view. If view is nil, err says why the cluster is not
+// running. Otherwise a non-nil err says why the job states cannot be stored although there is a majority.
 func ClusterHealthOf(node string, view *election.View, err error, away Away) ClusterHealth {
 	result := ClusterHealth{Unknown: []string{NoQuorum, Conflict, NoDataDir, MemberMissing, JobsDiffer}}
 	if view == nil {
@@ -110,7 +110,8 @@ func ClusterHealthOf(node string, view *election.View, err error, away Away) Clu
 	return result
 }
 
-// clockSkewAdvice names the voters that refuse this node's writes because of their clocks. It is "" if there are none.
+// clockSkewAdvice names the voters that refuse this node's writes because of their clocks. The result is "" if there
+// are no such voters.
 func clockSkewAdvice(node string, view *election.View) string {
 	var voters []string
 	for _, other := range view.ClockOffsets() {
@@ -124,7 +125,8 @@ func clockSkewAdvice(node string, view *election.View) string {
 	return "the clock of " + node + " differs from that of " + strings.Join(voters, ", ") + ", so synchronize the clocks with NTP; "
 }
 
-// OtherJobs says which nodes have other jobs than the holder of the lease; "" if none has. view may be nil.
+// OtherJobs returns a message that names the nodes whose jobs differ from those of the lease holder, or "" if there are
+// no such nodes. view may be nil.
 func OtherJobs(view *election.View) string {
 	if view == nil || view.Lease() == nil || len(view.Lease().Differing) == 0 {
 		return ""

@@ -42,12 +42,12 @@ type messageID struct {
 type transferState int
 
 const (
-	watching transferState = iota // it waits for its turn
-	trying                        // it has passed the message to its receivers
-	finished                      // its own receivers need nothing more
+	watching transferState = iota // the process waits for its turn
+	trying                        // the process has passed the message to its receivers
+	finished                      // the receivers of this process no longer need the message
 )
 
-// transfer is the part that this process has in the delivery of a message. Watcher.mu guards its fields.
+// transfer tracks the attempts of this process to deliver one message. Watcher.mu guards its fields.
 type transfer struct {
 	watcher *Watcher
 	id      messageID
@@ -55,7 +55,7 @@ type transfer struct {
 	since   time.Time // when this process first saw the message
 
 	tried            map[string]bool // the receivers that have not accepted the message from this process
-	accepted         bool            // a receiver has
+	accepted         bool            // a receiver has accepted the message from this process, or has timed out
 	acceptancesAtEnd int             // routeState.acceptances when the transfer finished
 }
 
@@ -98,8 +98,8 @@ func isNotified(r history.Alarm) bool {
 	return !unsent || m.wasSent()
 }
 
-// startTransfers returns the undelivered messages that this node should start to send now. position is its index in
-// the order of senders. mu is held.
+// startTransfers returns the undelivered messages that this node should start to send now. position is this node's
+// index in the order of senders. mu is held.
 func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice) {
 	current := make(map[messageID]*transfer)
 	for _, r := range w.cfg.Store.Alarms.Select(hasUnsentMessages) {
@@ -251,7 +251,8 @@ func (t *transfer) finishReceiver(receiver string, timedOut bool) {
 	w.storeUnsent(r, messages)
 }
 
-// done is Notice.Done. A node that has delivered nothing leaves the message to the sender, which may have more receivers.
+// done implements Notice.Done. If this node has not delivered the message to any receiver, the message stays in the
+// record for the sending node, which may have more receivers.
 func (t *transfer) done() {
 	t.watcher.mu.Lock()
 	defer t.watcher.mu.Unlock()

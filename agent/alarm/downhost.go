@@ -10,8 +10,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// Each host checks the limits of its EveryNode jobs itself. While it is down, the reporting node opens the same records
-// for it. The host reports the recovery after its return.
+// Each host checks the limits of its EveryNode jobs itself. While a host is down, the reporting node checks the limits
+// instead, and opens the host's records. The host reports the recovery after its return.
 
 // downGrace is how long a host may be down before another node checks its limits. It allows for a restart.
 const downGrace = 10 * time.Second
@@ -25,7 +25,8 @@ type downHost struct {
 // downJob is what the records say about a job on a downHost.
 type downJob struct {
 	watchedJob
-	// floor is the earliest start of a limit. Before it, the job was paused, or the history has dropped its runs.
+	// floor is the earliest time from which a limit is measured. Before that time, the job was paused, or its runs are
+	// no longer in the history.
 	floor time.Time
 }
 
@@ -50,7 +51,8 @@ func (w *Watcher) evaluateDownHosts(now time.Time, reports bool) (notify []func(
 	return notify
 }
 
-// jobsOfDownHost reads the runs of a host once, because those of other hosts displace them in time. mu is held.
+// jobsOfDownHost returns the jobs to check for a host that has gone down. It reads the host's runs only once, because
+// the runs of other hosts gradually displace them from the history. mu is held.
 func (w *Watcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
 	delays := scheduler.Delays(w.settings.Jobs, m.Name)
 	records := w.cfg.Store.Host(m.Name)
@@ -74,8 +76,8 @@ func (w *Watcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
 	return jobs
 }
 
-// isHostOf reports whether a member should run a job. Its tags may be unknown, and a worker may have none of the
-// shared jobs, so its records count too.
+// isHostOf reports whether a member should run a job. The member's tags may be unknown, and a worker may not have the
+// shared jobs, so earlier runs and checks on the member also count as evidence.
 func (w *Watcher) isHostOf(job *scheduler.Job, m Member, hasRun bool) bool {
 	if m.Described && !job.Matches(m.Name, m.Tags, m.Confined) {
 		return false
@@ -119,7 +121,8 @@ func (w *Watcher) checkDownJob(j *downJob, node string, downSince, now time.Time
 	return notify
 }
 
-// nodeInReport returns report.Alarm.Node for the check of a node. Reports name nodes only under an election. mu is held.
+// nodeInReport returns report.Alarm.Node for the check of a node. Reports name nodes only if Settings.Elect is set. mu
+// is held.
 func (w *Watcher) nodeInReport(node string) string {
 	if w.settings.Elect {
 		return node

@@ -11,18 +11,18 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// The record of a check that each node makes for itself has the name of that node. Containers and pods get a new name
-// with each deployment, so their successors continue those records, or end them.
+// The record of a per-node check contains the name of the node. Containers and pods get a new name with each
+// deployment, so their successors must continue or resolve the records of the old name.
 
-// isNodeCheck reports whether a record is that of a limit on one node, and is in use.
+// isNodeCheck reports whether a record belongs to a per-node limit and is not blank.
 func isNodeCheck(r *history.Alarm) bool {
 	return health.IsLimit(r.Check) && r.Node != "" && !isBlank(r)
 }
 
 func isBlank(r *history.Alarm) bool { return r.Problem == "" && r.Since.IsZero() }
 
-// inheritRecords gives this node's checks the state that they had under another name. It acts once for each name of
-// this node, when the records of the other nodes have had time to arrive. mu is held.
+// inheritRecords gives this node's checks the state that they had under a former node name. It runs once for each name
+// of this node, when the records of the other nodes have had time to arrive. mu is held.
 func (w *Watcher) inheritRecords(now time.Time) {
 	node := w.cfg.Node()
 	if w.inheritedAs == node || now.Sub(w.began) < startGrace {
@@ -43,7 +43,7 @@ func (w *Watcher) inheritRecords(now time.Time) {
 	}
 }
 
-// inherit fills a blank record from those of the same check under other names. mu is held.
+// inherit fills this node's blank record from the records that other node names have for the same check. mu is held.
 func (w *Watcher) inherit(own history.Alarm, others []history.Alarm) {
 	ownRuns := w.cfg.Store.Runs(own.Job)
 	ofOtherHost := func(r history.Alarm) bool {
@@ -55,7 +55,7 @@ func (w *Watcher) inherit(own history.Alarm, others []history.Alarm) {
 	case len(former) > 0:
 		w.continueRecord(slices.MaxFunc(former, func(a, b history.Alarm) int { return a.At.Compare(b.At) }), own.Node)
 	case w.role.OnLease && own.Check == health.SuccessLimit && w.everyNode[own.Job] != nil:
-		// Which pod this one replaces is not known, so the limit counts from the last success of any.
+		// The predecessor of this pod is unknown, so the limit counts from the last success on any pod.
 		own.Since = w.lastSuccess(own.Job)
 		for _, r := range others {
 			own.Since = timing.Later(own.Since, r.Since)
@@ -64,7 +64,7 @@ func (w *Watcher) inherit(own history.Alarm, others []history.Alarm) {
 	}
 }
 
-// continueRecord passes the record of a former name of this node on to the present one. mu is held.
+// continueRecord transfers a record from a former name of this node to its current name. mu is held.
 func (w *Watcher) continueRecord(former history.Alarm, node string) {
 	next := former
 	next.Node = node

@@ -9,8 +9,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// beatIfDelivered sends the heartbeat unless an open problem has not reached any receiver. In that case it checks
-// again soon, so that a message which is merely on its way does not cost a whole period.
+// beatIfDelivered sends the heartbeat unless an open problem has not reached any receiver. If the heartbeat is
+// withheld, the check is repeated soon, so that a message in transit does not delay the heartbeat by a whole period.
 func (w *Watcher) beatIfDelivered(now time.Time) {
 	if !w.hasUnnotifiedProblem() {
 		w.cfg.Beat()
@@ -21,7 +21,8 @@ func (w *Watcher) beatIfDelivered(now time.Time) {
 	w.beat = now.Add(listInterval - beatEvery)
 }
 
-// hasUnnotifiedProblem reports whether an open problem is neither silenced nor has reached a receiver of any route.
+// hasUnnotifiedProblem reports whether there is an open, unsilenced problem that has not reached a receiver of any
+// route.
 func (w *Watcher) hasUnnotifiedProblem() bool {
 	notified := w.notifiedProblems()
 	if w.ProblemSender() == "" { // Without a sender, the records are not kept up to date.

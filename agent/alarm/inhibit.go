@@ -3,7 +3,8 @@ package alarm
 import "github.com/yacron2/yacron2/scheduler/history"
 
 // deliverableMessages returns the unsent messages of a record that are not inhibited. A silence or a move to a
-// different route inhibits new problems and reminders. They stay in the record while the problem is open. mu is held.
+// different route inhibits new problems and reminders. Inhibited messages stay in the record while the problem is open.
+// mu is held.
 func (w *Watcher) deliverableMessages(r history.Alarm) []message {
 	id, _ := recordIDOf(&r)
 	rerouted := w.isRerouted(r)

@@ -15,12 +15,12 @@ const legacyClusterJob = ""
 // upgradeGrace allows for an upgrade of all nodes from a version before 0.3.
 const upgradeGrace = time.Hour
 
-// legacyMajorityIgnores reports whether nodes of version 0.2 send no alarm for a check. They may be the majority, so
-// a drifted node sends it.
+// legacyMajorityIgnores reports whether nodes of version 0.2 send no alarm for a check. Such nodes may form the
+// majority, so a drifted node must send the alarm itself.
 func legacyMajorityIgnores(check string) bool { return check == Conflict }
 
-// allowForLegacyPeers delays the alarm for a missing quorum during an upgrade from a version before 0.3. Neither
-// version has a majority while the node that decides it restarts.
+// allowForLegacyPeers delays the alarm for a missing quorum during an upgrade from a version before 0.3. While the node
+// with the deciding vote restarts, neither version has a majority.
 func allowForLegacyPeers(problem *ClusterProblem, view *election.View) {
 	upgrading := slices.ContainsFunc(view.Peers(), func(p election.Peer) bool { return p.Older })
 	if upgrading && problem.Check == NoQuorum {

@@ -22,10 +22,10 @@ type watchedJob struct {
 	elect    bool          // as in Settings
 
 	state    health.LimitState
-	version  [4]uint64 // of the runs that state includes
-	clockSet time.Time // when the clock had last been set at that time; zero if the runs have not been read
+	version  [4]uint64 // history.DB.RunsVersion when the runs were last read
+	clockSet time.Time // Clock.LastSet when the runs were last read; zero before the first read
 
-	added  bool      // by a reload, and not evaluated since
+	added  bool      // a reload has added the job, and it has not been evaluated since
 	loaded time.Time // when a reload added the job; zero if it was there from the start
 	edited bool      // a reload has changed its limits or its schedule, and it was not evaluated since
 
@@ -144,8 +144,8 @@ func instant(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 // Check is the status of one limit of a job.
 type Check struct {
 	Name     string // maxTimeSinceSuccess, lateAfter, maxRuntime, maxChainRuntime or maxConsecutiveFailures
-	Late     bool   // the limit is passed, as far as this node knows
-	Problems uint64 // that this process has reported
+	Late     bool   // the limit is exceeded, as far as this node knows
+	Problems uint64 // the number of problems that this process has reported
 }
 
 // Late returns the limits that a job has exceeded, as far as this node knows.

@@ -7,14 +7,15 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// Member is another node that should be running. A lease node that has stopped cleanly is none.
+// Member is another node that should be running. A lease node that has stopped cleanly does not count as a member.
 type Member struct {
 	Name    string // "" for a peer of a fixed list that has never answered
 	Process string // its instance ID; "" with a lease backend
-	// Tags are valid if Described is set, which needs one contact.
+	// Tags are valid only if Described is set, which requires at least one contact with the node.
 	Tags      []string
 	Described bool
-	// Unreachable is set if the view shows that this node has no contact. Config.Reaches knows of missing heartbeats.
+	// Unreachable is set if the view shows that this node has no contact. Missing heartbeats are reported by
+	// Config.Reaches instead.
 	Unreachable                          bool
 	Majority, Worker, Confined, Stopping bool
 }
@@ -44,13 +45,13 @@ func MembersOf(view *election.View) (members []Member) {
 	return members
 }
 
-// reachesOnlyThroughPeers reports whether a process runs, although this node has no contact to it.
+// reachesOnlyThroughPeers reports whether peers say that a process is running, although this node cannot reach it.
 func (r Role) reachesOnlyThroughPeers(process string) bool {
 	_, runs := r.Peers[process]
 	return runs && slices.ContainsFunc(r.Members, func(m Member) bool { return m.Process == process && m.Unreachable })
 }
 
-// downMembers returns Role.Down, once the other fields are set.
+// downMembers computes Role.Down. The other fields of the role must already be set.
 func (r Role) downMembers(away Away) (down []Member) {
 	if lease := r.view.Lease(); lease != nil {
 		for _, silent := range lease.Silent {

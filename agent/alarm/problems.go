@@ -24,7 +24,7 @@ const (
 	relapseWindow = time.Hour
 )
 
-// ProblemSettings are those of onProblem.
+// ProblemSettings holds the configuration of onProblem.
 type ProblemSettings struct {
 	RemindAfter time.Duration // 0: never
 	Except      []string      // patterns of job names
@@ -33,13 +33,13 @@ type ProblemSettings struct {
 	Routes      []Route
 }
 
-// sends reports whether a problem is worth a message.
+// sends reports whether a problem should trigger a notification.
 func (s *ProblemSettings) sends(p *health.Problem) bool {
 	return !p.Quiet() && !matchesAny(s.Except, p.Job)
 }
 
-// problemWatch is what a Watcher remembers between two lists. Each node with the setting keeps it, so that a new
-// sender does not begin the delays again.
+// problemWatch is what a Watcher remembers between two lists. Every node with onProblem keeps this state, so that the
+// delays do not restart when a different node becomes the sender.
 type problemWatch struct {
 	alerts    map[string]alert       // by key
 	suspended map[string]time.Time   // see suspendedAlerts
@@ -50,8 +50,8 @@ type problemWatch struct {
 
 // routeState is what a Watcher remembers about the messages of one route.
 type routeState struct {
-	gathering   time.Time // since when a message is due; zero if none is
-	sent        time.Time // of the last list
+	gathering   time.Time // when the first waiting message became due; zero if no message is due
+	sent        time.Time // when the last list was sent
 	acceptances int       // how often a receiver has accepted a message from this process
 }
 
@@ -71,7 +71,8 @@ type alert struct {
 	since   time.Time       // when this node first saw the problem, or its resolution
 	ending  health.Ending   // why the problem is resolved
 	routes  []string        // the routes whose records of a resolved problem are still open
-	// postponed is set if only ProblemSettings.Group delays its first message. That is sent even if it ends meanwhile.
+	// postponed is set if only ProblemSettings.Group delays the alert's first message. The message is then sent even if
+	// the problem is resolved in the meantime.
 	postponed bool
 }
 
@@ -89,13 +90,13 @@ func (w *Watcher) evaluateProblems(list health.List, now time.Time) {
 		w.yieldSending(now)
 	}
 	if len(notices) > 0 {
-		w.cfg.Store.AwaitStored() // or a crash would leave a problem without its recovery
+		w.cfg.Store.AwaitStored() // otherwise a crash could leave a problem without its recovery
 		w.cfg.ReportProblems(notices)
 	}
 }
 
-// dueNotices takes in a list, and returns the messages to send now and the result of wasTakenOver. position is this
-// node's index in the order of senders.
+// dueNotices processes a list of problems, and returns the messages to send now and the result of wasTakenOver.
+// position is this node's index in the order of senders.
 func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (notices []Notice, takenOver bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -312,7 +313,7 @@ func (w *Watcher) resolutionIsDue(c problemChange, isSender bool, now time.Time)
 	switch {
 	case !isSender:
 		return c.record.By == w.cfg.Process && lasted >= lateRecoveryDelay
-	case w.role.reachesOnlyThroughPeers(c.record.By): // that process is a sender too, and sees other problems
+	case w.role.reachesOnlyThroughPeers(c.record.By): // the author is a sender too, and sees different problems
 		return false
 	default:
 		return lasted >= listInterval
@@ -333,7 +334,7 @@ func (w *Watcher) recordChange(c problemChange, now time.Time) {
 		current = &problem{id: fmt.Sprint("revision ", r.Revision+1, " ", p.RunID)}
 		r.Subject = history.AlarmSubject{Kind: p.Kind, Code: p.Code, Job: p.Job, Node: p.Node, Cause: fmt.Sprintf("%.200s", p.Cause)}
 		if next.Reminder {
-			r.Resolved = true // so that it is opened again, with a new ID
+			r.Resolved = true // so that the record is reopened with a new ID
 		} else {
 			r.Since = w.cfg.Clock.Now().UTC()
 		}

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// A message of onProblem waits for several delays. An agent that keeps crashing would never reach their end, so it
-// stores its progress, and skips the delays that only serve to combine messages.
+// A message of onProblem is sent only after several delays. An agent that keeps crashing would never reach the end of
+// those delays. The agent therefore stores its progress, and in a restart loop it skips the delays that only serve to
+// combine messages.
 
 const (
 	// shortUptime is an upper bound on the time that a new process needs to send its first message.
@@ -22,10 +23,10 @@ const (
 	progressName = "onProblem" // in history.Values
 )
 
-// progress is what a process leaves to the next one on the same node. It contains no timestamps, so a wrong clock
-// cannot affect it.
+// progress is the state that a process stores for the next process on the same node. It contains no timestamps, so a
+// wrong clock cannot affect it.
 type progress struct {
-	// ShortUptimes counts the latest processes that have not reached the age shortUptime.
+	// ShortUptimes is the number of consecutive processes, up to the latest, that ran for less than shortUptime.
 	ShortUptimes int `json:"shortLives,omitempty"`
 	// Waited says for how long each unreported problem has been observed, by key.
 	Waited map[string]time.Duration `json:"waited,omitempty"`
@@ -45,7 +46,7 @@ func (w *Watcher) needsEarlyList(now time.Time) bool {
 // inheritProgress reads the progress of the previous process, and counts this one as short-lived for now. mu is held.
 func (w *Watcher) inheritProgress(now time.Time) {
 	inherited := &w.problems.inherited
-	_ = json.Unmarshal(w.cfg.Store.Values.Get(progressName), inherited) // without it, the delays start again
+	_ = json.Unmarshal(w.cfg.Store.Values.Get(progressName), inherited) // without stored progress, the delays start again
 	w.storeProgress(progress{ShortUptimes: min(inherited.ShortUptimes+1, loopLength), Waited: inherited.Waited})
 	if !w.inRestartLoop(now) {
 		return

@@ -8,18 +8,18 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 )
 
-// retiredFor is how long a check that a reload has removed can still report a recovery. Until all nodes have
-// reloaded, another one may report a problem.
+// retiredFor is how long a check that a reload has removed can still report a recovery. Until all nodes have reloaded,
+// a different node may still report a problem.
 const retiredFor = time.Hour
 
-// retiredKey identifies the record of a check. A change of clusterPolicy gives the check another one.
+// retiredKey identifies the record of a check. A change of clusterPolicy gives the check a different record.
 type retiredKey struct {
 	job, check string
 	shared     bool
 }
 
-// retire keeps those checks of the earlier jobs that the present ones lack, so that an open problem gets its
-// recovery, at the receivers that got the problem. mu is held.
+// retire remembers the checks that a reload has removed, so that the receivers which were notified of an open problem
+// also get its recovery. earlier contains the jobs from before the reload. mu is held.
 func (w *Watcher) retire(earlier map[string]*watchedJob) {
 	for key := range w.retired {
 		if w.hasCheck(key) {
@@ -48,7 +48,7 @@ func (w *Watcher) evaluateRetired(now, wall time.Time, reports bool) (notify []f
 			delete(w.retired, key)
 			continue
 		}
-		if j.shared && (!w.role.Majority || w.role.Drifted) { // the others still have the check, and would report it again
+		if j.shared && (!w.role.Majority || w.role.Drifted) { // the other nodes may still have the check, and would reopen the problem
 			continue
 		}
 		node, mayReport := w.scope(j, now, reports)

@@ -12,28 +12,29 @@ type Role struct {
 	// Reports is true if this node reports cluster-wide problems for the nodes that agree with it. Majority is
 	// true if it has a quorum, or there is no cluster.
 	Reports, Majority bool
-	// Leads: this node leads a cluster whose Leader jobs run, or there is no cluster.
+	// Leads is set if this node leads a cluster whose Leader jobs run, or there is no cluster.
 	Leads bool
-	// Holder: this node holds the lease, so no other node that shares its records reports for the cluster.
+	// Holder is set if this node holds the lease, so no other node that shares its records reports for the cluster.
 	Holder bool
 	// Drifted is set if nodes with different jobs or settings have the majority. Those nodes report instead of this node.
 	Drifted bool
-	// Rank counts the reachable nodes with other jobs or settings that report before this one.
+	// Rank counts the reachable nodes with different jobs or settings that report before this one.
 	Rank int
 	// Peers has the instance IDs of the other processes that are known to run. The value is true if the
 	// process has the same jobs and settings as this one.
 	Peers map[string]bool
-	// Members has the other nodes, and Down those that no node in reach has contact to, unless they may be away.
+	// Members lists the other nodes. Down lists the members that neither this node nor its peers can reach, except for
+	// workers that are allowed to be away.
 	Members, Down []Member
-	// Worker: this node has no vote.
+	// Worker is set if this node has no vote.
 	Worker bool
-	// Alone: there is no cluster. OnLease: it has a lease backend.
+	// Alone is set if there is no cluster. OnLease is set if the cluster uses a lease backend.
 	Alone, OnLease bool
 
 	view *election.View // may be nil
 }
 
-// wait returns the time in which this node learns whether one of lower Rank has reported a problem.
+// wait returns how long this node waits to learn whether a node of lower Rank has already reported a problem.
 func (r Role) wait() time.Duration {
 	const maxRank = 3
 	return time.Duration(min(r.Rank, maxRank)) * 2 * checkInterval
@@ -76,8 +77,8 @@ func RoleOf(clustered bool, view *election.View, away Away) Role {
 	return r
 }
 
-// respondingPeers returns the peers that answered in the latest exchange, without confined workers. What those say
-// about other processes must not keep a message from being sent.
+// respondingPeers returns the peers that answered in the latest exchange, without confined workers. Confined workers
+// are not trusted, so their claims about other processes must not suppress a message.
 func respondingPeers(view *election.View) (peers []*election.Peer) {
 	for i := range view.Peers() {
 		if p := &view.Peers()[i]; p.Status.Fresh() && p.Status != election.StatusSelf && !p.Confined {
@@ -87,7 +88,7 @@ func respondingPeers(view *election.View) (peers []*election.Peer) {
 	return peers
 }
 
-// agrees reports whether a peer has the same jobs and settings as this node, and a name of its own.
+// agrees reports whether a peer has the same jobs and settings as this node, and a unique name.
 func agrees(view *election.View, p *election.Peer) bool {
 	return p.Status == election.StatusAgreed && !view.Conflicts().With(p.InstanceID)
 }

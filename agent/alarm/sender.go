@@ -15,10 +15,10 @@ type candidate struct {
 	since time.Time // see Watcher.SendsProblemsSince
 }
 
-// rank prefers the nodes that know most: the voters, and among them those with a majority.
+// rank orders the candidates by how complete their information is. Voters with a majority come first, with rank 0.
 func (c candidate) rank() int {
 	switch {
-	case c.Stopping: // It has stepped aside because of its clock, so the other nodes do not count on it.
+	case c.Stopping: // The node has withdrawn because its clock is wrong, so the other nodes do not rely on it.
 		return 3
 	case c.Worker:
 		return 2
@@ -34,7 +34,8 @@ func compareCandidates(a, b candidate) int {
 	return cmp.Or(cmp.Compare(a.rank(), b.rank()), a.since.Compare(b.since), cmp.Compare(a.Name, b.Name))
 }
 
-// ProblemSender returns the node that sends onProblem, which may be this one. It is "" if no node in reach has the setting.
+// ProblemSender returns the node that sends onProblem, which may be this one. The result is "" if no reachable node has
+// the setting.
 func (w *Watcher) ProblemSender() string {
 	if senders := w.senders(); len(senders) > 0 {
 		return senders[0]
@@ -42,7 +43,7 @@ func (w *Watcher) ProblemSender() string {
 	return ""
 }
 
-// senders returns the nodes in reach that have onProblem, in the order in which they try to deliver a message.
+// senders returns the reachable nodes that have onProblem, in the order in which they try to deliver a message.
 func (w *Watcher) senders() []string {
 	role := w.cfg.Role()
 	var candidates []candidate

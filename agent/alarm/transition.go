@@ -9,33 +9,34 @@ import (
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
-// overrideInterval is how long a process does not overrule the same other process again. It ends because the
-// other one may have died.
+// overrideInterval is how long a process waits before it overrides the record of the same disagreeing process again.
+// The wait is limited because the other process may have died.
 const overrideInterval = 24 * time.Hour
 
-// sendWait is how long the next message of an alarm waits for the delivery of the one before. They should
-// arrive in order, but a slow receiver must not delay the others.
+// sendWait is how long the next message of an alarm waits for the delivery of the previous message. Messages should
+// arrive in order, but a slow receiver must not delay the other receivers.
 const sendWait = 5 * time.Second
 
 // sending describes the messages of an alarm that are on their way.
 type sending struct {
 	count  int
 	newest history.Alarm
-	since  time.Time // of the newest
+	since  time.Time // when the delivery of the newest message began
 }
 
 type alarmKey struct{ job, check, node string }
 
 func keyOf(r history.Alarm) alarmKey { return alarmKey{r.Job, r.Check, r.Node} }
 
-// override is the last time that this process reversed a record of a process that does not agree with it.
+// override records when this process last reversed a record that a disagreeing process had written.
 type override struct {
 	process string
 	failing bool // what this process found
 	at      time.Time
 }
 
-// observe notes what this node finds for a check. A change of that ends a dispute. mu is held.
+// observe records the current result of a check. If the result has changed since an override, this process may override
+// the record again. mu is held.
 func (w *Watcher) observe(r history.Alarm, failing bool) {
 	if o, ok := w.overrides[keyOf(r)]; ok && o.failing != failing {
 		delete(w.overrides, keyOf(r))
@@ -90,11 +91,11 @@ func (w *Watcher) conflictsWithAuthor(r history.Alarm, now time.Time) bool {
 	agrees, runs := w.authorOf(r)
 	last := w.overrides[keyOf(r)]
 	reportsOwnRecovery := runs && r.Open()
-	hasRepeatedItself := last.process == r.By && now.Sub(last.at) < overrideInterval // so it runs, although out of sight
+	hasRepeatedItself := last.process == r.By && now.Sub(last.at) < overrideInterval // so the author is running, although unreachable
 	return !agrees && (reportsOwnRecovery || hasRepeatedItself)
 }
 
-// reverse opens a record for the current problem, or ends it if that is nil. mu is held.
+// reverse opens a record for the current problem, or resolves the record if current is nil. mu is held.
 func (w *Watcher) reverse(r history.Alarm, current *problem, now time.Time) history.Alarm {
 	if agrees, _ := w.authorOf(r); !agrees && r.By != "" {
 		w.overrides[keyOf(r)] = override{r.By, current != nil, now}
@@ -125,8 +126,8 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 	return r, true
 }
 
-// send stores the record from transition. It returns the functions that report the messages which another process
-// has left in it, and then the new one. mu is held.
+// send stores the record that transition has returned. It returns the functions that report the undelivered messages of
+// an earlier process, followed by the new message. mu is held.
 func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, reason string) (notify []func()) {
 	var inherited []message
 	inFlight := w.sending[keyOf(r)]

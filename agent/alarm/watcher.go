@@ -56,7 +56,7 @@ type Config struct {
 	ReportProblems func([]Notice)
 	// ProblemSenders returns the result of SendsProblemsSince on the other nodes that have onProblem, by name.
 	ProblemSenders func() map[string]time.Time
-	// SenderChanged is called after that result has changed on this node.
+	// SenderChanged is called after the result of SendsProblemsSince has changed on this node.
 	SenderChanged func()
 }
 
@@ -90,11 +90,11 @@ type Watcher struct {
 	role      Role
 	since     time.Time // when the role last changed
 	settings  Settings
-	beat      time.Time // the newest one
+	beat      time.Time // when the last heartbeat was sent
 
-	everyNode    map[string]*scheduler.Job // by name: those with limits that other hosts may check too
+	everyNode    map[string]*scheduler.Job // by name: the jobs with limits that other hosts may check too
 	downHosts    map[string]*downHost      // by name
-	stoppedSince map[string]time.Time      // of lease nodes with an open problem, by name
+	stoppedSince map[string]time.Time      // when each lease node with an open problem was first seen stopped
 	inheritedAs  string                    // the name of this node for which inheritRecords has acted
 
 	problems    problemWatch
@@ -222,7 +222,7 @@ func (w *Watcher) evaluate(now time.Time) {
 	if s, _ := w.watching(); s.Cluster {
 		cluster = w.cfg.ClusterHealth()
 	}
-	wall := w.cfg.Clock.Now().UTC() // what is recorded is compared with what comes from other nodes
+	wall := w.cfg.Clock.Now().UTC() // recorded times are compared with the times of other nodes
 	var send []func()
 	w.mu.Lock()
 	reports := w.mayReport(role, now)
@@ -257,7 +257,7 @@ func (w *Watcher) evaluate(now time.Time) {
 	}
 	w.mu.Unlock()
 	for _, report := range send {
-		w.cfg.Store.AwaitStored() // or a crash would leave a problem without its recovery
+		w.cfg.Store.AwaitStored() // otherwise a crash could leave a problem without its recovery
 		report()
 	}
 }
@@ -276,7 +276,8 @@ func (w *Watcher) mayReport(s Role, now time.Time) bool {
 	return s.Reports && now.Sub(w.since) >= delay+s.wait() && now.Sub(w.began) >= startGrace
 }
 
-// scope returns the node that a job's checks are about, "" for all, and whether this one may report them. mu is held.
+// scope returns the node that a job's checks apply to, or "" if they apply to the whole cluster. It also returns
+// whether this node may report the results. mu is held.
 func (w *Watcher) scope(j *watchedJob, now time.Time, reports bool) (node string, mayReport bool) {
 	if j.shared {
 		return "", reports && !w.role.Drifted

@@ -20,7 +20,8 @@ type changeQuery struct {
 	after int64
 }
 
-// FirstChange returns the first version after a kept one that has changed a job, and whether there is one.
+// FirstChange returns the first version that has changed a job since the stored version with the number after. The
+// boolean is false if no such version is known.
 func (n *Node) FirstChange(job string, after int64) (api.JobChange, bool) {
 	kept := n.versions.history()
 	base := slices.IndexFunc(kept, func(v version) bool { return v.Version == after })
@@ -43,8 +44,8 @@ func (n *Node) FirstChange(job string, after int64) (api.JobChange, bool) {
 	return change, change.Version != 0
 }
 
-// searchChange compares a job in one version with the later ones, of which the newest is first. The result is zero
-// if it finds no change.
+// searchChange returns the oldest version in later in which a job differs from base, or zero if there is no such
+// version. later is ordered newest first.
 func (n *Node) searchChange(job string, base version, later []version) api.JobChange {
 	before, ok := n.definitionIn(base, job)
 	if !ok {

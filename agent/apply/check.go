@@ -20,12 +20,13 @@ const (
 	// clockTolerance is how far the signer's clock may be ahead.
 	clockTolerance = 5 * time.Minute
 
-	maxChecks   = 8    // at a time, on one node
-	maxProblems = 20   // of each severity in a Reply
+	maxChecks   = 8    // concurrent checks on one node
+	maxProblems = 20   // problems of each severity in a Reply
 	maxSums     = 1000 // jobs in a Reply
 )
 
-// checks holds the checks that other nodes have asked for. One can take longer than a request may.
+// checks holds the checks that other nodes have asked for. A check can take longer than the timeout of a request, so it
+// runs in the background.
 type checks struct {
 	mu      sync.Mutex
 	running map[string]*check // by the hash of the version
@@ -38,7 +39,7 @@ type check struct {
 	began time.Time
 }
 
-// admit checks what can be known of a new version without its files.
+// admit verifies the signature, the cluster and the deadline of a new version. It does not need the version's files.
 func (n *Node) admit(b api.Bundle) (version, error) {
 	s, err := bundle.ParseForCheck(b)
 	if err != nil {
@@ -51,7 +52,7 @@ func (n *Node) admit(b api.Bundle) (version, error) {
 	return v, checkDeadline(s)
 }
 
-// checkDeadline checks the deadline of a version.
+// checkDeadline returns an error if the signature of a version has expired or is dated in the future.
 func checkDeadline(s *bundle.Signed) error {
 	switch now := time.Now().UTC(); {
 	case now.After(s.Deadline):
@@ -133,7 +134,7 @@ func (n *Node) check(v version, from string) Reply {
 	return r
 }
 
-// archiveToCheck returns the archive of a version, which is here or on the node from.
+// archiveToCheck returns the archive of a version, from local storage or from the node named by from.
 func (n *Node) archiveToCheck(ctx context.Context, v version, from string) ([]byte, error) {
 	if !v.DryRun {
 		return n.store(ctx, v, []string{from})
@@ -154,8 +155,9 @@ func (n *Node) currentPassesTrial() bool {
 	return !diags.HasErrors()
 }
 
-// resolveUncommitted reads the head if no commit has followed a check. The node that committed may have crashed with the only
-// copy of the new head. After a majority has written the head again, that copy cannot take effect hours later.
+// resolveUncommitted reads the head if no commit has followed a check. The node that committed may have crashed with
+// the only copy of the new head. The read makes a majority write the head again, so that the crashed node's copy cannot
+// take effect hours later.
 func (n *Node) resolveUncommitted(v version) {
 	select {
 	case <-n.ctx.Done():
@@ -173,7 +175,8 @@ func (n *Node) resolveUncommitted(v version) {
 	})
 }
 
-// problems converts the first diagnostics of the files whose names have a prefix.
+// problems converts up to maxProblems diagnostics to API types. It includes only the files whose names start with
+// prefix.
 func problems(diags config.Diagnostics, prefix string) (list []api.Problem) {
 	for _, d := range diags {
 		if strings.HasPrefix(d.File, prefix) && len(list) < maxProblems {

@@ -23,12 +23,13 @@ const (
 	switchLimit = 10 * time.Second
 )
 
-// ErrUnconfirmed means that the cluster may or may not have taken a version.
+// ErrUnconfirmed means that the cluster may or may not have committed a version.
 var ErrUnconfirmed = errors.New("it is not known")
 
 // Apply checks a version on all reachable nodes, commits it, and waits until they have switched. A dry run ends after
-// the check. A failed check is no error. Errors include ErrDisabled, ErrWorker, ErrInvalid, ErrUntrusted, ErrConflict
-// and config.ErrProject. Only after ErrUnconfirmed may something have changed.
+// the check. A failed check is reported in the result, not as an error. Errors include ErrDisabled, ErrWorker,
+// ErrInvalid, ErrUntrusted, ErrConflict and config.ErrProject. ErrUnconfirmed is the only error after which the version
+// may still take effect.
 func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error) {
 	v, archive, err := n.receive(ctx, b)
 	if err != nil {
@@ -52,11 +53,12 @@ func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error)
 	return result, nil
 }
 
-// checkCluster has all reachable nodes check a version. It passes if they are a majority, and none rejects it.
+// checkCluster asks all reachable nodes to check a version. The check passes if those nodes form a majority and none of
+// them rejects the version.
 func (n *Node) checkCluster(ctx context.Context, v version) (api.ApplyResult, error) {
 	result := api.ApplyResult{Version: v.Version, Nodes: n.checkAll(ctx, v.Signed)}
 	if slices.ContainsFunc(result.Nodes, func(node api.ApplyNode) bool { return node.Error != "" }) {
-		if err := n.checkFollowsHead(ctx, v.Signed); errors.Is(err, ErrConflict) { // which is why a node has refused
+		if err := n.checkFollowsHead(ctx, v.Signed); errors.Is(err, ErrConflict) { // the conflict explains the rejection
 			return api.ApplyResult{}, err
 		}
 		return result, nil
@@ -71,7 +73,7 @@ func (n *Node) checkCluster(ctx context.Context, v version) (api.ApplyResult, er
 	return result, nil
 }
 
-// checkFollowsHead checks that a version is the next one.
+// checkFollowsHead returns an error unless a version directly follows the agreed head.
 func (n *Node) checkFollowsHead(ctx context.Context, s *bundle.Signed) error {
 	switch h, err := n.awaitHead(ctx, 0, readLimit); {
 	case err != nil:
@@ -102,7 +104,7 @@ func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []
 	}
 	archive = b.Content
 	if len(archive) == 0 {
-		archive, _ = n.versions.archive(v.Signed) // the hash shows that it is missing
+		archive, _ = n.versions.archive(v.Signed) // a missing archive fails the hash check in Unpack
 	}
 	if len(archive) > bundle.MaxArchive {
 		return v, nil, fmt.Errorf("%w: %w", ErrInvalid, config.ErrBundleSize)
@@ -117,8 +119,8 @@ func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []
 	return v, archive, n.checkSameProject(files)
 }
 
-// checkSameProject checks that some files are of the current version's project, if that has one. The command checks this
-// too, but another repository may use an older command.
+// checkSameProject returns an error if the current version names a project and next does not belong to that project.
+// The apply command checks this too, but a different repository may use an older command.
 func (n *Node) checkSameProject(next *config.Bundle) error {
 	current, _ := n.Files() // a damaged version must be replaceable
 	if current == nil {
@@ -127,7 +129,7 @@ func (n *Node) checkSameProject(next *config.Bundle) error {
 	return config.CheckProject(current.Project(), next)
 }
 
-// checkAll has each reachable node check a version, and returns the results, that of this node first.
+// checkAll asks each reachable node to check a version, and returns the results. This node's result comes first.
 func (n *Node) checkAll(ctx context.Context, s *bundle.Signed) []api.ApplyNode {
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
@@ -174,7 +176,7 @@ func (n *Node) checkHere(ctx context.Context, b api.Bundle) (r checkResult) {
 	return r
 }
 
-// checkOn asks a peer to check a version, until it has a result or is unreachable.
+// checkOn asks a peer to check a version. It repeats the request until the peer has a result or is unreachable.
 func (n *Node) checkOn(ctx context.Context, p Peer, q Request) (r checkResult) {
 	q.From = n.cfg.Name()
 	retry.Until(ctx, func() bool {
@@ -198,7 +200,7 @@ func differing(a, b config.JobSums) string {
 	maps.Copy(all, a)
 	maps.Copy(all, b)
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return a[name] == b[name] })
-	if len(names) == 0 || len(all) >= maxSums { // one of the nodes may have sent none
+	if len(names) == 0 || len(all) >= maxSums { // one of the nodes may have omitted its checksums
 		return ""
 	}
 	if len(names) > most {
@@ -207,7 +209,7 @@ func differing(a, b config.JobSums) string {
 	return " (in " + strings.Join(names, ", ") + ")"
 }
 
-// commit makes a checked version the agreed one. It goes on if the client disconnects.
+// commit makes a checked version the agreed one. It continues even if the client disconnects.
 func (n *Node) commit(s *bundle.Signed) error {
 	ctx, cancel := context.WithTimeout(n.ctx, commitLimit)
 	defer cancel()
@@ -217,7 +219,7 @@ func (n *Node) commit(s *bundle.Signed) error {
 		h, err = n.updateHead(ctx, s)
 		return err == nil
 	})
-	later, _ := n.versions.get(h.Hash) // may follow an attempt whose result was lost
+	later, _ := n.versions.get(h.Hash) // if the result of an attempt was lost, the head may already be the next version
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w whether version %d was applied; either all nodes will switch to it or none will: %w", ErrUnconfirmed, s.Version, err)
@@ -229,7 +231,8 @@ func (n *Node) commit(s *bundle.Signed) error {
 	return conflict(h)
 }
 
-// awaitSwitch waits until each reachable node runs the version or has failed to, and adds that to the result.
+// awaitSwitch waits until each reachable node runs the version or has failed to load it. It stores the states of the
+// nodes in result.
 func (n *Node) awaitSwitch(ctx context.Context, result *api.ApplyResult) {
 	nodes := n.awaitVersion(ctx, result.Version, switchLimit, Cluster.trusted)
 	if slices.ContainsFunc(result.Nodes, func(node api.ApplyNode) bool { return node.Confined }) {
@@ -245,7 +248,7 @@ func (n *Node) awaitSwitch(ctx context.Context, result *api.ApplyResult) {
 	result.Nodes = nodes
 }
 
-// awaitVersion surveys this node and some peers until none is still switching to a version, or limit has passed.
+// awaitVersion polls this node and the selected peers until none is still switching to a version, or limit has passed.
 func (n *Node) awaitVersion(ctx context.Context, version int64, limit time.Duration, peers func(Cluster) []Peer) (nodes []api.ApplyNode) {
 	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

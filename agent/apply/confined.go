@@ -16,7 +16,8 @@ const confinedWait = 500 * time.Millisecond
 // confinedSwitchLimit replaces confinedWait for the switch, because a worker learns of the commit with a heartbeat.
 const confinedSwitchLimit = 2 * time.Second
 
-// askEach calls ask for all peers concurrently. The context of a confined worker ends after confinedWait.
+// askEach calls ask for all peers concurrently. The context of a confined worker is cancelled confinedWait after all
+// other peers have finished.
 func askEach(ctx context.Context, peers []Peer, ask func(ctx context.Context, i int, p Peer)) {
 	brief, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -35,12 +36,12 @@ func askEach(ctx context.Context, peers []Peer, ask func(ctx context.Context, i 
 	confined.Wait()
 }
 
-// trusted returns the peers that are no confined workers.
+// trusted returns the peers that are not confined workers.
 func (c Cluster) trusted() []Peer {
 	return slices.DeleteFunc(slices.Clone(c.Peers), func(p Peer) bool { return p.Confined })
 }
 
-// ofConfined is ofWorker for a confined worker, all of whose findings are warnings.
+// ofConfined is like ofWorker, but turns all errors into warnings, because a confined worker cannot reject a version.
 func (r checkResult) ofConfined(name string, s *bundle.Signed) api.ApplyNode {
 	node := r.ofWorker(name, s)
 	if node.Error != "" {

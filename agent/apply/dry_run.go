@@ -8,7 +8,7 @@ import (
 )
 
 // dryRuns has the archives of the dry runs that this node coordinates, by the hash of their statement. Other nodes
-// fetch them from here. Only what a versionStore has can be committed, so they stay out of it.
+// fetch them from here. Any version in the versionStore can be committed, so dry runs must not be stored there.
 type dryRuns struct{ archives sync.Map }
 
 func (d *dryRuns) archive(hash string) ([]byte, bool) {
@@ -17,7 +17,7 @@ func (d *dryRuns) archive(hash string) ([]byte, bool) {
 	return archive, ok
 }
 
-// dryRun has all reachable nodes check a version that cannot be committed.
+// dryRun asks all reachable nodes to check a version that cannot be committed.
 func (n *Node) dryRun(ctx context.Context, v version, archive []byte) (api.ApplyResult, error) {
 	n.dryRuns.archives.Store(v.Hash, archive)
 	defer n.dryRuns.archives.Delete(v.Hash)

@@ -18,7 +18,7 @@ const (
 	fetchWait    = 30 * time.Second
 )
 
-// A version that could not be fetched or verified is tried again after a pause that grows between these.
+// A version that could not be fetched or verified is tried again after a pause that grows from retryMin to retryMax.
 const retryMin, retryMax = 250 * time.Millisecond, 10 * time.Second
 
 // CatchUp puts the agreed version into effect, before the first job starts. Without a majority it returns within
@@ -45,7 +45,7 @@ func (n *Node) CatchUp(ctx context.Context) {
 func (n *Node) Start() {
 	if current, _, _ := n.versions.newest(); n.enabled() && current.Signed != nil && current.Version != n.cfg.Current().Version {
 		n.mu.Lock()
-		n.changed = true // the agent has started without it, and the reload will tell why
+		n.changed = true // the agent started without the current version, and a reload will report why
 		n.mu.Unlock()
 	}
 	n.spawn(func() {
@@ -64,7 +64,7 @@ func (n *Node) Start() {
 			}
 			failed := n.sync(n.ctx) != nil
 			lacksHistory := !failed && !n.fetchHistory(n.ctx)
-			// No node may have an earlier version any more, so those are asked for a few times only.
+			// Earlier versions may no longer exist on any node, so they are requested only a few times.
 			if failed || lacksHistory && pause < retryMax {
 				again = time.After(pause)
 				pause = min(2*pause, retryMax)
@@ -98,7 +98,7 @@ func (n *Node) sync(ctx context.Context) error {
 	}
 	failure := n.cfg.Reload(context.WithoutCancel(ctx))
 	if diags, ok := errors.AsType[config.Diagnostics](failure); ok {
-		failure = diags[0] // the log has all
+		failure = diags[0] // the log contains the other diagnostics
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -108,7 +108,7 @@ func (n *Node) sync(ctx context.Context) error {
 	return err
 }
 
-// adopt makes the version that a head names the current one.
+// adopt fetches and verifies the version that h refers to, and makes it this node's current version.
 func (n *Node) adopt(ctx context.Context, h head) error {
 	if h.Version == 0 || n.versions.isCurrent(h.Hash) {
 		return nil
@@ -130,7 +130,8 @@ func (n *Node) adopt(ctx context.Context, h head) error {
 	return n.advance(v)
 }
 
-// advance makes a stored version the current one, unless that is the same or newer. The next sync reloads.
+// advance makes v, which must be stored, the current version. It never goes back to an older version. The next sync
+// reloads the configuration.
 func (n *Node) advance(v version) error {
 	n.advanceMu.Lock()
 	defer n.advanceMu.Unlock()
@@ -172,7 +173,8 @@ func (n *Node) find(ctx context.Context, hash string) (s *bundle.Signed, from []
 	return nil, nil, errNotFetched
 }
 
-// store puts a version in the versionStore, and returns its archive. Unless that is here, it tries some nodes for it.
+// store puts a version in the versionStore, and returns its archive. If the archive is not stored locally, it is
+// downloaded from one of the nodes in from.
 func (n *Node) store(ctx context.Context, v version, from []string) ([]byte, error) {
 	archive, err := n.versions.archive(v.Signed)
 	if _, stored := n.versions.get(v.Hash); err == nil && stored {
@@ -210,8 +212,9 @@ func (n *Node) download(ctx context.Context, node string, s *bundle.Signed) (arc
 	return archive, nil
 }
 
-// fetchHistory fetches the versions before the current one that this node has missed, until there is other work,
-// and reports whether it has all. The hash in the next version identifies each, so its signer may have been removed.
+// fetchHistory downloads the earlier versions that this node has missed, and reports whether the history is complete.
+// It stops early if a sync is pending. Each version is authenticated by the hash in its successor, so its signer does
+// not need to be trusted any more.
 func (n *Node) fetchHistory(ctx context.Context) bool {
 	for len(n.wake) == 0 {
 		list := n.versions.history()

@@ -13,7 +13,7 @@ import (
 
 const settingName = store.ApplySetting
 
-// head is the agreed value: it names the current version of the cluster. It is zero before the first.
+// head is the agreed value: it names the current version of the cluster. It is zero until the first version is applied.
 type head struct {
 	Cluster string `json:"cluster"`
 	Version int64  `json:"version"`
@@ -22,7 +22,7 @@ type head struct {
 
 func headOf(s *bundle.Signed) head { return head{s.Cluster, s.Version, s.Hash} }
 
-// decodeHead takes a value that cannot be read for none, so that it is replaced.
+// decodeHead decodes a stored head. It treats an unreadable value as the zero head, so that the value gets replaced.
 func decodeHead(value []byte) (h head) {
 	if json.Unmarshal(value, &h) != nil {
 		return head{}
@@ -52,8 +52,8 @@ func (k keeper) Newest(stored []byte) []byte {
 	return stored
 }
 
-// Agreed implements store.Keeper. A version that this node has checked becomes its current one at once, because
-// that is the commit of a single agent.
+// Agreed implements store.Keeper. A version that this node has checked becomes the current version immediately, because
+// on a single agent this step is the commit.
 func (k keeper) Agreed(value []byte) error {
 	h := decodeHead(value)
 	if v, ok := k.versions.get(h.Hash); ok && k.awaitsCommit(v) {
@@ -65,8 +65,8 @@ func (k keeper) Agreed(value []byte) error {
 	return nil
 }
 
-// awaitsCommit reports whether a stored version is a new one whose check still counts. So a signer that is removed
-// during the commit does not split the nodes.
+// awaitsCommit reports whether a stored version is new and can still be committed. It does not verify the signer again,
+// so that removing a signer during the commit does not leave the nodes on different versions.
 func (n *Node) awaitsCommit(v version) bool {
 	id, err := n.ClusterID()
 	if current, _, _ := n.versions.newest(); current.Signed != nil && current.Hash == v.Hash {
@@ -76,7 +76,7 @@ func (n *Node) awaitsCommit(v version) bool {
 	return isForThisCluster && time.Now().Before(v.Deadline) && n.checkFollowsCurrent(v.Signed) == nil
 }
 
-// learn notes the agreed head, and starts a sync if there is work for one.
+// learn records the agreed head. It starts a sync if the head has changed or a reload is pending.
 func (n *Node) learn(h head) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -93,7 +93,8 @@ func (n *Node) learn(h head) {
 // readHead returns the head that a majority has.
 func (n *Node) readHead(ctx context.Context) (head, error) { return n.updateHead(ctx, nil) }
 
-// awaitHead tries readHead until limit has passed. It gives up after connect if no majority is reachable.
+// awaitHead tries readHead until limit has passed. If no majority is reachable, it gives up as soon as the duration
+// connect has passed.
 func (n *Node) awaitHead(ctx context.Context, connect, limit time.Duration) (h head, err error) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -109,8 +110,8 @@ func (n *Node) awaitHead(ctx context.Context, connect, limit time.Duration) (h h
 	return h, err
 }
 
-// updateHead makes a checked version the head if it is the next one and in time, and returns the head after that.
-// With nil it only reads. A node without a vote has another do that.
+// updateHead makes the checked version s the head, if s directly follows the head and has not expired. It returns the
+// resulting head. If s is nil, updateHead only reads. A node without a vote forwards the request to a voter.
 func (n *Node) updateHead(ctx context.Context, s *bundle.Signed) (head, error) {
 	c := n.cfg.Cluster()
 	if !c.NoVote {

@@ -19,39 +19,40 @@ import (
 
 // Config holds the dependencies of a Node.
 type Config struct {
-	DataDir  string // "" only if no configuration has an apply section
+	DataDir  string // required if the configuration has an apply section
 	Logger   hclog.Logger
 	Settings *store.Settings
 	Name     func() string         // of this node
 	Current  func() *config.Config // the configuration in effect
 
-	// ClusterID returns an ID that the nodes share apart from any version, or "" on a single agent.
+	// ClusterID returns an ID that the nodes share independently of any version, or "" on a single agent.
 	ClusterID func() string
 	Cluster   func() Cluster
 	// Ask passes a request to Node.Answer of another node.
 	Ask func(ctx context.Context, node string, q Request) (Reply, error)
 
-	// Try loads the host's files with those of a version, which may be nil, without putting them into effect.
+	// Try loads the host's files together with the files of a version, without putting them into effect. The version
+	// may be nil.
 	Try func(*config.Bundle) (*config.Config, config.Diagnostics)
-	// Reload loads the host's files with those of Node.Files, and puts them into effect.
+	// Reload loads the host's files together with the result of Node.Files, and puts them into effect.
 	Reload func(context.Context) error
 }
 
 // Cluster is what a node knows of the others. It is the zero value on a single agent.
 type Cluster struct {
 	Peers  []Peer
-	Needed int  // how many peers with a vote make a majority, with this node if it has one
-	NoVote bool // this node has none, and so cannot write the head
+	Needed int  // the number of voting peers that this node needs for a majority
+	NoVote bool // this node has no vote, and so cannot write the head
 }
 
 // Peer is another node.
 type Peer struct {
 	Name      string // its address while the name is unknown
 	Vote      bool
-	Worker    bool // it is not to get a vote
-	Confined  bool // it is a worker whose answers only warn
+	Worker    bool // the peer is not eligible for a vote
+	Confined  bool // the peer is a confined worker, whose errors count only as warnings
 	Reachable bool
-	Assumed   bool // there is no standing connection, so it counts as Reachable until a request fails
+	Assumed   bool // there is no persistent connection, so the peer counts as Reachable until a request fails
 }
 
 // Node is one agent's part in applying versions. It is idle without an apply section. Its methods are safe for
@@ -72,8 +73,8 @@ type Node struct {
 	advanceMu sync.Mutex // held while the current version is replaced
 
 	mu      sync.Mutex
-	agreed  head  // the newest that is known
-	failure error // why that is not in effect
+	agreed  head  // the newest known head
+	failure error // why the agreed version is not in effect
 	changed bool  // the current version has changed since the last Reload
 }
 
@@ -107,7 +108,7 @@ func (n *Node) spawn(f func()) {
 	}
 }
 
-// Configured is called after a configuration was put into effect. It may have other signers.
+// Configured is called after a configuration was put into effect. The new configuration may have different signers.
 func (n *Node) Configured() {
 	if n.enabled() {
 		if cfg := n.cfg.Current(); !cfg.Incomplete {
@@ -122,7 +123,7 @@ func (n *Node) Configured() {
 
 func (n *Node) enabled() bool { return n.cfg.Current().Apply != nil }
 
-// Files returns the files of the current version, or nil before the first.
+// Files returns the files of the current version, or nil if no version has been applied.
 func (n *Node) Files() (*config.Bundle, error) {
 	_, files, err := n.versions.newest()
 	return files, err
@@ -135,7 +136,7 @@ func (n *Node) ClusterID() (string, error) {
 		configured = section.Cluster
 	}
 	if current, _, _ := n.versions.newest(); current.Signed != nil {
-		stored = current.Cluster // so the ID outlives a CA, and goes with a single agent into its cluster
+		stored = current.Cluster // keeps the ID when the CA changes, or a single agent becomes a cluster
 	}
 	if id := cmp.Or(configured, stored, n.cfg.ClusterID()); id != "" {
 		return id, nil

@@ -16,7 +16,7 @@ import (
 const (
 	// chunkSize is how many bytes of an archive fit into one reply.
 	chunkSize = 512 << 10
-	// answerLimit is how long a node works on a request before it replies. The other waits longer.
+	// answerLimit is how long a node works on a request before it replies. The requesting node has a longer timeout.
 	answerLimit = 2 * time.Second
 )
 
@@ -28,10 +28,10 @@ type Request struct {
 	DryRun *api.Bundle `json:"dry_run,omitempty"`
 
 	Fetch  string `json:"fetch,omitempty"`  // send the archive of the version with this hash
-	Offset int64  `json:"offset,omitempty"` // from this byte; negative: its statement instead
+	Offset int64  `json:"offset,omitempty"` // start at this byte; if negative, send the signed statement instead
 
 	Update bool   `json:"update,omitempty"` // send the head that a majority has, for a node without a vote
-	Commit string `json:"commit,omitempty"` // after committing the checked version with this hash
+	Commit string `json:"commit,omitempty"` // with Update: first commit the checked version with this hash
 }
 
 // Reply is the response to a Request.
@@ -82,7 +82,8 @@ func (n *Node) Answer(q Request) (r Reply, err error) {
 	return n.state(), nil
 }
 
-// state returns what this node runs and what it should.
+// state returns the version that this node runs, the agreed version, and the error that keeps the agreed version from
+// taking effect.
 func (n *Node) state() Reply {
 	r := Reply{Version: n.cfg.Current().Version}
 	n.mu.Lock()
@@ -121,7 +122,7 @@ func chunkOf(archive io.ReaderAt, offset int64) (Reply, error) {
 	return Reply{Chunk: chunk}, err
 }
 
-// reachable returns the names of those of some peers that can be asked.
+// reachable returns the names of the reachable peers.
 func reachable(peers []Peer) (names []string) {
 	for _, p := range peers {
 		if p.Reachable {
@@ -133,7 +134,7 @@ func reachable(peers []Peer) (names []string) {
 
 var errNoMajority = errors.New("this node does not reach a majority")
 
-// isMajority reports whether the peers with a vote for which ok holds are a majority, with this node.
+// isMajority reports whether the voting peers that satisfy ok form a majority. This node counts too if it has a vote.
 func (c Cluster) isMajority(ok func(Peer) bool) bool {
 	votes := 0
 	for _, p := range c.Peers {
@@ -144,7 +145,8 @@ func (c Cluster) isMajority(ok func(Peer) bool) bool {
 	return votes >= c.Needed
 }
 
-// collectStates returns the state of this node and then of some peers, and the newest head that this node or a voter knows.
+// collectStates returns the state of this node, followed by the states of peers. It also returns the newest head that
+// this node or a voter knows.
 func (n *Node) collectStates(ctx context.Context, peers []Peer) (nodes []api.ApplyNode, newest head) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
@@ -161,7 +163,7 @@ func (n *Node) collectStates(ctx context.Context, peers []Peer) (nodes []api.App
 	})
 	for i, r := range replies {
 		if i > 0 && !peers[i-1].Vote {
-			continue // It may have kept the head of another cluster.
+			continue // A node without a vote may have kept the head of a different cluster.
 		}
 		if r.Agreed.Version > newest.Version && (newest.Version == 0 || r.Agreed.Cluster == newest.Cluster) {
 			newest = r.Agreed

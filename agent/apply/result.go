@@ -15,7 +15,7 @@ type checkResult struct {
 	unreachable bool
 }
 
-// ofNode returns the result for the client. An Error in it rejects the version.
+// ofNode converts the result to the API type. If Error is set, the node has rejected the version.
 func (r checkResult) ofNode(name string) api.ApplyNode {
 	node := api.ApplyNode{
 		Node: name, Unreachable: r.unreachable, JobSetID: r.JobSetID,
@@ -30,8 +30,8 @@ func (r checkResult) ofNode(name string) api.ApplyNode {
 	return node
 }
 
-// ofWorker is ofNode for a worker, which can reject a version only for an error that the version brings. Any other
-// trouble of that host becomes a warning, because one of many hosts must not keep the others from changing their jobs.
+// ofWorker is like ofNode, but a worker can reject a version only for an error that the version causes. Any other
+// problem on the worker becomes a warning, because one of many hosts must not keep the others from changing their jobs.
 func (r checkResult) ofWorker(name string, s *bundle.Signed) api.ApplyNode {
 	if r.askErr != nil || r.Pending || r.isDisabled() {
 		return api.ApplyNode{Node: name, Unreachable: true}
@@ -46,7 +46,7 @@ func (r checkResult) ofWorker(name string, s *bundle.Signed) api.ApplyNode {
 	return api.ApplyNode{Node: name, Warnings: warnings}
 }
 
-// withoutHostSource returns problems without the source lines of the host's own files. Those lines can have the
+// withoutHostSource returns problems without the source lines of the host's own files. Those lines can contain the
 // command of a Local job, which other hosts must not see.
 func withoutHostSource(problems []api.Problem, s *bundle.Signed) []api.Problem {
 	problems = slices.Clone(problems)

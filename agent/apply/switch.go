@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// How long the job sets of a switch count as one: after the check if no commit follows, and after the commit.
+// How long the old and the new job set are treated as equal: after a check that no commit follows, and after a commit.
 const (
 	windowAfterCheck  = time.Minute
 	windowAfterCommit = 10 * time.Second
@@ -16,9 +16,10 @@ const (
 
 // window is the time in which the nodes switch from one job set to another.
 //
-// They cannot do so at the same instant, and the election takes nodes with different job sets for drifted. It would
-// move the jobs between them, and each node without a quorum would run PreferLeader jobs by itself. So within the
-// window the election does not see the difference: each job keeps its owner, which reloads like a single agent.
+// The nodes cannot switch at the same instant, and the election treats nodes with different job sets as drifted. The
+// election would move the jobs between them, and each node without a quorum would run PreferLeader jobs by itself. So
+// within the window the election does not see the difference: each job keeps its owner, which reloads like a single
+// agent.
 type window struct {
 	mu    sync.Mutex
 	sets  []string // job-set IDs
@@ -27,7 +28,7 @@ type window struct {
 	real, joined *election.View // the last argument and result of View
 }
 
-// open adds job sets to the window, or begins a new one.
+// open adds job sets to the window, or begins a new window if the previous window has ended.
 func (w *window) open(now time.Time, sets ...string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -48,7 +49,7 @@ func (w *window) close(now time.Time) {
 	}
 }
 
-// View returns the view by which the jobs are assigned to the nodes. Except during a switch, that is v.
+// View returns the view by which the jobs are assigned to the nodes. Except during a switch, the result is v.
 func (n *Node) View(v *election.View) *election.View { return n.window.view(time.Now(), v) }
 
 func (w *window) view(now time.Time, v *election.View) *election.View {
@@ -64,7 +65,7 @@ func (w *window) view(now time.Time, v *election.View) *election.View {
 	return w.joined
 }
 
-// joined returns a view as it would be if all nodes with one of some job sets had the same.
+// joined returns a copy of v in which all nodes whose job-set ID is in sets agree with each other.
 func joined(v *election.View, sets []string) *election.View {
 	s := v.State()
 	s.Peers = slices.Clone(s.Peers)

@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	// keptVersions is how many versions a node keeps, with the current one.
+	// keptVersions is how many versions a node keeps, including the current version.
 	keptVersions = 20
-	// keptCandidates is how long after its deadline a version is kept that may have been committed unnoticed.
+	// keptCandidates is how long a checked version is kept after its deadline. The version may have been committed
+	// without this node noticing.
 	keptCandidates = 24 * time.Hour
 )
 
@@ -53,13 +54,14 @@ type versionStore struct {
 
 	mu      sync.Mutex
 	byHash  map[string]version
-	current version        // the newest agreed one that is here; zero: none
+	current version        // the newest agreed version that is stored here; zero if there is none
 	files   *config.Bundle // of current
 	damage  error          // why current could not be read
 	loaded  string         // the content of loadedFile
 }
 
-// openVersionStore reads the versions in a data directory. It skips damaged ones, which other nodes can replace.
+// openVersionStore reads the versions in a data directory. It skips damaged versions, which can be fetched again from
+// other nodes.
 func openVersionStore(dataDir string) *versionStore {
 	s := &versionStore{dir: Dir(dataDir), byHash: map[string]version{}}
 	if dataDir == "" {
@@ -78,7 +80,7 @@ func openVersionStore(dataDir string) *versionStore {
 			s.byHash[signed.Hash] = version{signed, stored.Signer}
 		}
 	}
-	loaded, _ := os.ReadFile(s.path(loadedFile)) // without it there is no fallback
+	loaded, _ := os.ReadFile(s.path(loadedFile)) // without this file there is no fallback
 	s.loaded = strings.TrimSpace(string(loaded))
 	hash, err := os.ReadFile(s.path(currentFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -120,7 +122,7 @@ func StoredCluster(dataDir string) string {
 // Dir returns the directory with the versions in a data directory.
 func Dir(dataDir string) string { return filepath.Join(dataDir, "apply") }
 
-// LastLoaded is Stored for the last version that was in effect, which may be older than the current one.
+// LastLoaded is like Stored, but returns the last version that was in effect, which may be older than the current one.
 func LastLoaded(dataDir string) (*config.Bundle, error) {
 	s := openVersionStore(dataDir)
 	v, ok := s.get(s.loaded)
@@ -135,7 +137,7 @@ func LastLoaded(dataDir string) (*config.Bundle, error) {
 	return files, nil
 }
 
-// markLoaded durably notes that the version with a number is in effect.
+// markLoaded durably records that the version with the given number is in effect.
 func (s *versionStore) markLoaded(number int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -144,7 +146,7 @@ func (s *versionStore) markLoaded(number int64) error {
 			continue
 		}
 		if err := s.write(loadedFile, []byte(v.Hash+"\n")); err != nil {
-			return errors.Join(err, os.Remove(s.path(loadedFile))) // or a restart could go back a version
+			return errors.Join(err, os.Remove(s.path(loadedFile))) // otherwise a restart could load an older version
 		}
 		s.loaded = v.Hash
 	}
@@ -160,7 +162,8 @@ func (s *versionStore) write(name string, data []byte) error {
 	return pki.WriteFile(s.path(name), data, 0o600)
 }
 
-// newest returns the current version with its files, or why they cannot be read. All are zero before the first.
+// newest returns the current version with its files, or why they cannot be read. All results are zero if no version has
+// been applied.
 func (s *versionStore) newest() (version, *config.Bundle, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -181,7 +184,7 @@ func (s *versionStore) get(hash string) (version, bool) {
 	return v, ok
 }
 
-// archive returns the archive of a version, if this or another version has brought it.
+// archive reads and verifies the archive of a version. Versions with the same content share one archive.
 func (s *versionStore) archive(v *bundle.Signed) ([]byte, error) {
 	data, err := os.ReadFile(s.path(v.Content + archiveSuffix))
 	if err == nil && bundle.Hash(data) != v.Content {
@@ -234,7 +237,7 @@ func (s *versionStore) advance(v version, files *config.Bundle) error {
 	return nil
 }
 
-// history returns the current version and those before it, up to the first that is missing.
+// history returns the current version and its predecessors, newest first. The list ends at the first missing version.
 func (s *versionStore) history() []version {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -248,7 +251,8 @@ func (s *versionStore) chain() (list []version) {
 	return list
 }
 
-// prune removes the versions that are too old or can no longer be committed, and what a crash has left.
+// prune removes the versions that are too old or can no longer be committed, and the files that a crash has left
+// behind.
 func (s *versionStore) prune() {
 	keep := map[string]bool{currentFile: true, idFile: true, loadedFile: true, s.loaded + statementSuffix: true}
 	for _, v := range s.chain() {
@@ -263,7 +267,7 @@ func (s *versionStore) prune() {
 			delete(s.byHash, hash)
 		}
 	}
-	entries, _ := os.ReadDir(s.dir) // what is not removed now is removed the next time
+	entries, _ := os.ReadDir(s.dir) // after an error, the next call removes the files
 	for _, e := range entries {
 		if !keep[e.Name()] {
 			_ = os.Remove(s.path(e.Name()))

@@ -16,10 +16,10 @@ import (
 type absences struct {
 	mu       sync.Mutex
 	away     map[Key]time.Duration // only of workers that are not connected
-	observed time.Time             // zero if there was no quorum then
+	observed time.Time             // when observe was last called; zero if there was no quorum then
 }
 
-// observe takes in which workers are away now, and returns for how long.
+// observe records which workers are absent now, and returns how long each of them has been absent.
 func (a *absences) observe(absent []Key, quorate bool, now time.Time) map[Key]time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -43,14 +43,15 @@ func (a *absences) observe(absent []Key, quorate bool, now time.Time) map[Key]ti
 	return maps.Clone(away)
 }
 
-// restart begins the count for a worker again.
+// restart resets the measured absence of a worker.
 func (a *absences) restart(key Key) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.away, key)
 }
 
-// absent returns how long the workers have been away from this node, of those that may be removed for that.
+// absent returns how long each disconnected worker has been away from this node. It includes only the workers that can
+// be removed or replaced because of their absence.
 func (n *Node) absent() map[Key]time.Duration {
 	s := n.state.Load()
 	if !s.IsMember() || !s.own().Vote {
@@ -69,8 +70,8 @@ func (n *Node) absent() map[Key]time.Duration {
 
 var errVotersSilent = errors.New("too few voters are responding")
 
-// absentFromAll asks the other voters, and returns the shortest absence of each worker that all of them miss. It does
-// without a minority of voters that are down.
+// absentFromAll returns the workers that are disconnected from every voter, each with the shortest absence that a voter
+// has measured. It tolerates a minority of voters that are down.
 func (n *Node) absentFromAll(ctx context.Context) (map[Key]time.Duration, error) {
 	s, err := n.voter()
 	if err != nil {
@@ -80,7 +81,7 @@ func (n *Node) absentFromAll(ctx context.Context) (map[Key]time.Duration, error)
 	answers := make([]*message, len(others))
 	lists.Parallel(others, func(i int, name string) {
 		voter := *s.Roster.byName(name)
-		answers[i], _ = n.exchangeAt(ctx, voter, voter.Address) // an error is no answer
+		answers[i], _ = n.exchangeAt(ctx, voter, voter.Address) // after an error, the answer is nil
 	})
 
 	absent := n.absent()
@@ -110,7 +111,7 @@ func shortest(a, b map[Key]time.Duration) map[Key]time.Duration {
 	return common
 }
 
-// removeAbsent removes the workers that have been away for their RemoveAfter, if this node is the one that decides.
+// removeAbsent removes the workers that have been away for their RemoveAfter, if this node makes the automatic changes.
 func (n *Node) removeAbsent(ctx context.Context) {
 	absent := n.absent()
 	overdue := func(m Member) bool { return m.isWorker() && m.RemoveAfter > 0 && absent[m.Key] >= m.RemoveAfter }
@@ -126,7 +127,7 @@ func (n *Node) removeAbsent(ctx context.Context) {
 		return // The next round tries again.
 	}
 
-	removed := make(map[Key]Member) // over all attempts, because an unconfirmed one may have succeeded
+	removed := make(map[Key]Member) // over all attempts, because an unconfirmed attempt may have succeeded
 	err = n.change(ctx, func(r *Roster) error {
 		for _, m := range r.Members {
 			if overdue(m) {

@@ -16,19 +16,19 @@ const (
 	claimEvery = time.Second
 	// duplicateKept is how long a member reports a duplicate after its last request.
 	duplicateKept = 3 * exchangeEvery
-	// unknownPrefix begins the placeholder of a member whose address another one has taken. It sorts after real
-	// addresses, so a merge prefers it until the member itself moves.
+	// unknownPrefix starts the placeholder address of a member whose address a different member has taken. A
+	// placeholder sorts after real addresses, so a merge prefers it until the member sets a new address.
 	unknownPrefix = "~unknown-"
 )
 
 // addressClaim is what a process knows about its own entry in the roster.
 type addressClaim struct {
-	checked bool   // it has looked for another process with its key since it loaded that
-	claimed string // the address that it has loaded with the key, or has set since
-	former  string // the one before its last move; "" if it has not moved
+	checked bool   // the process has looked for a duplicate since it loaded its key
+	claimed string // the address that the process loaded with its key, or has set since
+	former  string // the address before the last move; "" if the process has not moved
 
-	duplicateAddress string // the address of another process that has its key and its place; "" if there is none
-	copied           bool   // that process was there first, so this one stays out
+	duplicateAddress string // the address of another process that acts as this member; "" if there is none
+	copied           bool   // the other process was running first, so this process stays out of the cluster
 }
 
 // release takes an address away from the member that has it. That member keeps its vote, and gets a placeholder,
@@ -41,7 +41,7 @@ func (r *Roster) release(address string) {
 	}
 }
 
-// move gives a member an address, also if another member had it.
+// move assigns an address to a member, even if a different member has that address.
 func (r *Roster) move(key Key, address string) {
 	r.release(address)
 	m := r.byKey(key)
@@ -66,7 +66,8 @@ func (s *state) displaced() bool {
 	return own.hasAddress() && own.Address != s.claimed && own.Address != s.Address
 }
 
-// mustMove reports whether the configured address is valid, and is not yet that of this node alone.
+// mustMove reports whether the configured address is valid, but the roster does not yet assign it exclusively to this
+// node.
 func (s *state) mustMove() bool {
 	return checkAddress(s.Address) == nil && (s.own().Address != s.Address || s.addressHolder() != nil)
 }
@@ -98,8 +99,8 @@ func (n *Node) keepAddress(ctx context.Context) {
 	}
 }
 
-// claimAddress puts the configured address into the roster, unless that would cut off a running process: one with
-// this node's key at the recorded address, or another member at the configured one.
+// claimAddress puts the configured address into the roster, unless that would cut off a running process. Such a process
+// is either a duplicate of this node at the recorded address, or a different member at the configured address.
 func (n *Node) claimAddress(ctx context.Context) {
 	before := n.state.Load()
 	if !before.IsMember() {
@@ -117,7 +118,7 @@ func (n *Node) claimAddress(ctx context.Context) {
 	if !unchanged || ctx.Err() != nil {
 		return
 	}
-	// A displaced node steps back even if the other process is gone. That discards its states, which are outdated.
+	// A displaced node withdraws even if the other process is gone. Withdrawing discards the node's outdated states.
 	newlyDisplaced := s.displaced() && s.claimed != ""
 	s.duplicateAddress = ""
 	r := s.Roster.clone()
@@ -135,7 +136,7 @@ func (n *Node) claimAddress(ctx context.Context) {
 	}
 	s.checked = true
 	n.state.Store(&s)
-	_ = n.replace(r, false) // Status reports it
+	_ = n.replace(r, false) // Status reports a failed write
 
 	if s.duplicateAddress != "" && before.duplicateAddress == "" {
 		n.log.Error(s.duplicateText())
@@ -147,8 +148,8 @@ func (n *Node) claimAddress(ctx context.Context) {
 	}
 }
 
-// answers reports whether a process other than this one has a member's key at its address. Each process signs its
-// own certificate, which tells them apart.
+// answers reports whether a different process answers with a member's key at the member's address. Each process signs
+// its own certificate, so the certificate distinguishes processes that have the same key.
 func (n *Node) answers(ctx context.Context, m Member) bool {
 	if !m.hasAddress() {
 		return false
@@ -165,7 +166,7 @@ func (n *Node) answers(ctx context.Context, m Member) bool {
 	return !bytes.Equal(conn.ConnectionState().PeerCertificates[0].Raw, own.Certificate[0])
 }
 
-// duplicateText says why a node with a twin takes no part, and what to do.
+// duplicateText explains why a duplicate node does not take part in the cluster, and how to fix the problem.
 func (s *state) duplicateText() string {
 	text := fmt.Sprintf("this node is a duplicate of %s at %s, which has the same key", s.Name, s.duplicateAddress)
 	if s.copied {

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// invitationFor returns the open invitation with a secret, if it is for the name.
+// invitationFor returns the open invitation that matches a secret, and reports whether the invitation is valid for
+// name.
 func (r *Roster) invitationFor(name, secret string, now time.Time) (Invitation, bool) {
 	for _, i := range r.open(now) {
 		if i.Hash == i.hashOf(secret) {
@@ -16,8 +17,8 @@ func (r *Roster) invitationFor(name, secret string, now time.Time) (Invitation, 
 	return Invitation{}, false
 }
 
-// admit adds a member without a vote, and uses up its invitation unless that is reusable. It does nothing if m is a
-// member.
+// admit adds a member without a vote, and uses up its invitation unless the invitation is reusable. It does nothing if
+// m is already a member.
 func (r *Roster) admit(m Member, secret string, now time.Time) error {
 	known := r.byKey(m.Key)
 	if known != nil && known.Name == m.Name {
@@ -47,7 +48,8 @@ func (r *Roster) admit(m Member, secret string, now time.Time) error {
 	return r.add(m)
 }
 
-// add appends a member. It takes its address from any other member, unless it is confined.
+// add appends a member. If a different member has the same address, that member loses it. A confined member has no
+// address.
 func (r *Roster) add(m Member) error {
 	if m.Confined {
 		if slices.Contains(r.Store.Nodes, m.Name) { // The store still counts the removed voter of that name.
@@ -61,11 +63,11 @@ func (r *Roster) add(m Member) error {
 	return m.validate()
 }
 
-// admit checks an application, and adds the member if it asks for that.
+// admit checks an application, and adds the member if application.Commit is set.
 func (n *Node) admit(ctx context.Context, key Key, request, answer *message) error {
 	s := n.state.Load()
 	trial := s.Roster.clone()
-	if err := n.addApplicant(trial, key, request); err != nil { // first, so that only an invited node can make this one connect
+	if err := n.addApplicant(trial, key, request); err != nil { // checked first, so that only an invited node can make this node connect
 		n.log.Warn("refused a node that wants to join", "error", err)
 		return err
 	}
@@ -89,7 +91,7 @@ func (n *Node) admit(ctx context.Context, key Key, request, answer *message) err
 	if err != nil {
 		return err
 	}
-	answer.Signers, _, _ = n.cfg.Signers() // the applicant notices that it is missing
+	answer.Signers, _, _ = n.cfg.Signers() // the applicant notices if the file is missing
 	answer.JobSet = s.JobSet
 	answer.Distribution = s.Distribution
 	answer.Roster = s.Roster
@@ -99,7 +101,8 @@ func (n *Node) admit(ctx context.Context, key Key, request, answer *message) err
 	return nil
 }
 
-// addApplicant is Roster.admit with the rules about older versions.
+// addApplicant calls Roster.admit, and also checks that the program versions of the applicant and the members are
+// compatible.
 func (n *Node) addApplicant(r *Roster, key Key, request *message) error {
 	a := request.Join
 	if err := r.admit(Member{Name: a.Name, Key: key, Address: a.Address}, a.Secret, n.cfg.Now()); err != nil {
@@ -111,7 +114,8 @@ func (n *Node) addApplicant(r *Roster, key Key, request *message) error {
 	return r.checkApplicantVersion(request, n.cfg.Now())
 }
 
-// commitJoin stores a new member. predecessor is the member whose name it takes with a reusable invitation, or nil.
+// commitJoin stores a new member. predecessor is the member whose name the new member takes over with a reusable
+// invitation, or nil.
 func (n *Node) commitJoin(ctx context.Context, m Member, predecessor *Member, request *message) error {
 	if m.AdmittedBy != "" && !n.reusableJoins.Allow() {
 		return errTooManyJoins

@@ -2,7 +2,8 @@ package roster
 
 import "github.com/yacron2/yacron2/election"
 
-// Away reports whether a peer with a status is absent, and will be removed if that lasts. That alone is no problem.
+// Away reports whether a peer is an absent worker that will be removed automatically if it stays absent. Such an
+// absence is not a problem.
 func (n *Node) Away(name string, status election.Status) bool {
 	s := n.state.Load()
 	absent := status == election.StatusUnreachable || status == election.StatusUnknown

@@ -13,7 +13,7 @@ import (
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
-// member returns the state of a node that is a member and no duplicate, or a Refusal.
+// member returns the state of this node. It returns a Refusal if the node is not a member, or is a duplicate.
 func (n *Node) member() (*state, error) {
 	switch s := n.state.Load(); {
 	case !s.usesRoster():
@@ -25,7 +25,7 @@ func (n *Node) member() (*state, error) {
 	}
 }
 
-// voter is member for a node that must have a vote.
+// voter is like member, but also returns a Refusal if the node has no vote.
 func (n *Node) voter() (*state, error) {
 	s, err := n.member()
 	if err == nil && !s.Roster.byKey(s.self).Vote {
@@ -46,7 +46,7 @@ func (n *Node) change(ctx context.Context, edit func(*Roster) error) error {
 	return err
 }
 
-// try is one attempt of change. edit gets only a roster that has this node.
+// try makes one attempt to change the roster. It calls edit only if the roster still lists this node.
 func (n *Node) try(ctx context.Context, edit func(*Roster) error) error {
 	s, err := n.voter()
 	if err != nil {
@@ -60,7 +60,7 @@ func (n *Node) try(ctx context.Context, edit func(*Roster) error) error {
 		}
 		removed = r.byKey(s.self) == nil
 		if removed {
-			return value, nil // without an error, so that this node learns it
+			return value, nil // no error, so that this node learns of its removal
 		}
 		if err := edit(r); err != nil {
 			return nil, err
@@ -76,7 +76,8 @@ func (n *Node) try(ctx context.Context, edit func(*Roster) error) error {
 	return err
 }
 
-// decides reports whether this node makes the changes that need no operator: it leads, or is the only voter.
+// decides reports whether this node makes the automatic changes to the roster, because it is the leader or the only
+// voter.
 func (s *state) decides(cluster Cluster) bool {
 	return s.IsMember() && (cluster.Leads || slices.Equal(s.Roster.voters(), []string{s.Name}))
 }
@@ -104,8 +105,8 @@ func (n *Node) advance(ctx context.Context) error {
 	return n.try(ctx, step)
 }
 
-// Remove takes a member out, and returns the names of those that do not have the new roster yet. force allows
-// that only one voter remains. See Invite for the errors.
+// Remove removes a member, and returns the names of the members that do not have the new roster yet. force allows a
+// removal that leaves only one voter. See Invite for the errors.
 func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []string, err error) {
 	s, err := n.voter()
 	if err != nil {
@@ -127,7 +128,8 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 		return nil, err
 	}
 	behind = slices.DeleteFunc(n.broadcast(ctx, reached), func(other string) bool { return other == name })
-	// Until the store has followed, the removed node counts as one that has failed. That node can't see the change.
+	// Wait until the store has dropped the removed node, which counts as failed until then. A node that has removed
+	// itself cannot observe this change, and does not wait.
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout/2)
 	defer cancel()
 	retry.Until(ctx, func() bool {
@@ -137,8 +139,8 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 	return behind, nil
 }
 
-// broadcast sends the roster to all members, and returns the names of those that do not answer. reached are those that
-// did before.
+// broadcast sends the roster to all members, and returns the names of the members that do not answer. reached is the
+// result of an earlier pollMembers; those members get more time to answer.
 func (n *Node) broadcast(ctx context.Context, reached map[string]string) (behind []string) {
 	synced := n.pollMembers(ctx, slices.Collect(maps.Keys(reached))...)
 	if s := n.state.Load(); s.Identity != nil {
@@ -151,9 +153,9 @@ func (n *Node) broadcast(ctx context.Context, reached map[string]string) (behind
 	return behind
 }
 
-// Recover continues with the members that answer, after a majority of the voters is lost. It returns the sorted
-// names of both kinds. Confined workers are in neither list, and stay members. It changes nothing if keep is empty;
-// otherwise keep must be the survivors. The error is a Refusal.
+// Recover continues with the members that answer, after a majority of the voters is lost. It returns the sorted names
+// of the surviving and the lost members. Confined workers are in neither list, and stay members. It changes nothing if
+// keep is empty; otherwise keep must be the survivors. The error is a Refusal.
 func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []string, err error) {
 	if _, err := n.member(); err != nil {
 		return nil, nil, err
@@ -195,7 +197,7 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 	r := s.Roster.clone()
 	r.recover(s.Name, survivors, n.cfg.Now())
 	n.log.Warn("recovering: continuing without a majority of the former members", "lost", strings.Join(lost, ","))
-	_ = n.adopt(r, false) // Status reports it
+	_ = n.adopt(r, false) // Status reports a failed write
 	n.broadcast(ctx, reached)
 	return survivors, lost, nil
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// This file has the voters' side of the exchange with a confined worker; extract.go has the worker's.
+// This file contains the voters' side of the exchange with a confined worker. The worker's side is in extract.go.
 
-// The rate of requests with the key of one confined worker. It makes one for each change that concerns it.
+// The rate limit for the requests of one confined worker. A worker makes one request for each change that concerns it.
 const confinedPerSecond, confinedBurst = 1, 20
 
 // IsConfined reports whether a member is a confined worker.
@@ -27,7 +27,7 @@ func (n *Node) IsConfined(name string) bool {
 // IsConfined reports whether the node is a confined worker. id may be nil.
 func (id *Identity) IsConfined() bool { return id.IsMember() && id.Roster.byName(id.Name).isConfined() }
 
-// isConfined is Confined for a member that may be nil.
+// isConfined reports whether the member is a confined worker. m may be nil.
 func (m *Member) isConfined() bool { return m != nil && m.Confined }
 
 // dialable returns the members that are not confined, and so have an address.
@@ -64,7 +64,8 @@ func (n *Node) serveConfined(ctx context.Context, conn io.Reader, from Member, a
 	return nil
 }
 
-// readConfined returns a request that is within the worker's limits, as Config.Admit has left it.
+// readConfined reads the request of a confined worker, enforces the size and rate limits, and filters the request
+// through Config.Admit.
 func (n *Node) readConfined(conn io.Reader, from Member) (*message, error) {
 	var raw json.RawMessage
 	if err := json.NewDecoder(io.LimitReader(conn, maxUntrustedMessage)).Decode(&raw); err != nil {
@@ -88,18 +89,18 @@ func (n *Node) readConfined(conn io.Reader, from Member) (*message, error) {
 	return readMessage(bytes.NewReader(raw), maxUntrustedMessage)
 }
 
-// rosterVersion is the version of a roster.
+// rosterVersion identifies one revision of a roster.
 type rosterVersion struct {
 	Epoch   uint32 `json:"epoch"`
 	Version uint64 `json:"version"`
 }
 
-// namedBy reports whether a certificate has the ID of the cluster, like that of a confined worker. That allows an
-// unknown key no more than to ask whether it was removed.
+// namedBy reports whether a certificate contains the ID of the cluster, as the certificate of a confined worker does.
+// The ID only allows an unknown key to ask whether it was removed.
 func (r *Roster) namedBy(leaf *x509.Certificate) bool { return leaf.Subject.SerialNumber == r.ID }
 
-// hasDropped reports whether a key that the roster lacks was removed, given a version that had it. If the roster is
-// not newer, this node may only have missed the join.
+// hasDropped reports whether a key that is missing from the roster was removed. listedIn is a roster version that
+// contained the key. Unless this roster is newer, this node may simply have missed the join.
 func (r *Roster) hasDropped(listedIn *rosterVersion) bool {
 	return listedIn != nil && r.compare(&Roster{Epoch: listedIn.Epoch, Version: listedIn.Version}) > 0
 }

@@ -16,13 +16,14 @@ import (
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
-// The timing of exchanges. Voters that agree in gossip, and workers that it connects, make them only after a change.
+// The timing of exchanges. Voters that agree in gossip, and workers that are connected by gossip, exchange rosters only
+// after a change.
 const (
 	exchangeEvery = 5 * time.Second
-	roundWait     = 500 * time.Millisecond // for the exchanges of a round; slower ones continue
+	roundWait     = 500 * time.Millisecond // how long a round waits; slower exchanges continue in the background
 )
 
-// result is what the newest exchange that this node began with a member has shown.
+// result is the outcome of the latest exchange that this node started with a member.
 type result struct {
 	err      error
 	roster   *Roster // nil after an error, and before the first exchange
@@ -32,13 +33,13 @@ type result struct {
 
 	reachesMajority bool // see message
 
-	synced bool // since the last change here
+	synced bool // an exchange has succeeded since the last change on this node
 	next   time.Time
 	pause  time.Duration // after a failure
 	busy   bool
 
-	hint     string        // on a confined worker: that of the voter before the exchange
-	requests *rate.Limiter // of a confined worker; nil before its first one
+	hint     string        // on a confined worker: the voter's hint before the exchange
+	requests *rate.Limiter // limits a confined worker; nil before its first request
 
 	duplicate   string // message.Duplicate of the newest request that had one
 	duplicateAt time.Time
@@ -49,7 +50,7 @@ type contacts struct {
 	mu             sync.Mutex
 	results        map[Key]result
 	changes        uint64   // counts the calls of reset
-	removalNotices []Member // removed, and not told yet
+	removalNotices []Member // removed members that have not been notified yet
 }
 
 // reset makes exchanges with all members due.
@@ -73,7 +74,7 @@ func (c *contacts) keepOnly(r *Roster) {
 	maps.DeleteFunc(c.results, func(key Key, _ result) bool { return r.byKey(key) == nil })
 }
 
-// update passes the result for a key to change, with mu held, and returns the new one.
+// update calls change with the result for a key while mu is held, and returns the changed result.
 func (c *contacts) update(key Key, change func(*result)) result {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -114,7 +115,7 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 				r.followHint(cluster.Hints[m.Name])
 			}
 			switch wait := time.Until(r.next); {
-			case m.Key == s.self && s.duplicateAddress == "": // a duplicate also tells its twin
+			case m.Key == s.self && s.duplicateAddress == "": // a duplicate also contacts the other process with its key
 			case r.busy, r.synced && watched:
 			case wait > 0:
 				pause = min(pause, wait)
@@ -153,19 +154,20 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 	return pause
 }
 
-// notifyRemoved tells a node that it was removed. If that fails, the node learns it when it next asks a member.
+// notifyRemoved tells a node that it was removed. If that fails, the node learns of its removal when it next asks a
+// member.
 func (n *Node) notifyRemoved(ctx context.Context, m Member) {
 	_, _ = n.cfg.Dial.call(ctx, n.state.Load().cert, m.contact(), &message{Removed: true}, n.cfg.Now)
 }
 
-// exchange sends the roster to a member and takes in its answer. It reports whether there was one.
+// exchange sends the roster to a member and applies the answer. It reports whether the member answered.
 func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 	var changes uint64
 	n.contacts.update(m.Key, func(*result) { changes = n.contacts.changes })
 	s := n.state.Load()
 	address := m.Address
 	if !m.hasAddress() {
-		address = s.former // the two may have swapped their addresses
+		address = s.former // this node and the member may have swapped their addresses
 	}
 	answer, err := n.exchangeAt(ctx, m, address)
 	// Another member may have that address now, and this may be the only way to reach it.
@@ -196,7 +198,7 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 	return err == nil
 }
 
-// exchangeAt makes the request of exchange at an address, which is "" if none is known.
+// exchangeAt exchanges rosters with a member at the given address, which is "" if the address is unknown.
 func (n *Node) exchangeAt(ctx context.Context, m Member, address string) (*message, error) {
 	if address == "" {
 		return nil, errors.New("another member has taken its address")
@@ -243,27 +245,27 @@ func (n *Node) describe(m *message, to *Member) {
 	}
 }
 
-// applyMessage applies what a member has told.
+// applyMessage applies the roster and the settings in a member's message, as far as the member is trusted.
 func (n *Node) applyMessage(ctx context.Context, from Key, m *message) {
 	n.noteProgram(from, m)
 	if s := n.state.Load(); n.distrusts(ctx, s, from, m) {
-		_ = n.adopt(s.Roster.withAddressOf(from, m.Roster), false) // Status reports it
+		_ = n.adopt(s.Roster.withAddressOf(from, m.Roster), false) // Status reports a failed write
 		return
 	}
-	_ = n.adopt(m.Roster, m.Removed) // Status reports it
+	_ = n.adopt(m.Roster, m.Removed) // Status reports a failed write
 	if n.state.Load().IsMember() && m.Settings != nil {
-		_ = n.cfg.Settings.Take(ctx, m.Settings) // the next exchange has them again
+		_ = n.cfg.Settings.Take(ctx, m.Settings) // the next exchange sends the settings again
 	}
 }
 
-// program is what a member runs.
+// program describes the version of yacron2 that a member runs.
 type program struct {
 	version  string
-	legacy   bool // it does not know workers
-	before05 bool // it does not know confined workers
+	legacy   bool // the version does not support workers
+	before05 bool // the version does not support confined workers
 }
 
-// noteProgram keeps what the sender of a message runs.
+// noteProgram records the program version of a message's sender.
 func (n *Node) noteProgram(from Key, m *message) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -272,7 +274,7 @@ func (n *Node) noteProgram(from Key, m *message) {
 		return
 	}
 	p := program{version: m.Program}
-	if !s.Roster.byKey(from).Confined { // Its word must not block a change.
+	if !s.Roster.byKey(from).Confined { // The claims of a confined worker must not block a change.
 		p.legacy = !m.KnowsWorkers
 		p.before05 = !m.KnowsConfined
 	}
@@ -288,8 +290,8 @@ func (n *Node) noteProgram(from Key, m *message) {
 	n.Changed()
 }
 
-// handleExchange takes in a member's request. If it has news of that member, this node asks back at once: only that shows
-// that the member can be reached.
+// handleExchange applies an exchange that a member has started. If the member has changed or was unreachable, this node
+// soon starts an exchange of its own, because only an outgoing exchange proves that the member is reachable.
 func (n *Node) handleExchange(ctx context.Context, from *Member, m *message) {
 	n.applyMessage(ctx, from.Key, m)
 	n.contacts.update(from.Key, func(r *result) {
@@ -304,9 +306,9 @@ func (n *Node) handleExchange(ctx context.Context, from *Member, m *message) {
 	})
 }
 
-// pollMembers makes exchanges with all members now, and returns the job-set IDs of those that answer, and this node's.
-// It leaves out confined workers.
-// Version 0.3 restarts its listener when it gets or loses its vote, so it asks those in expected again for a while.
+// pollMembers exchanges rosters with all members except confined workers. It returns the job-set IDs of this node and
+// of the members that answer, by name. The members in expected are retried for longer, because version 0.3 restarts its
+// listener when it gets or loses its vote.
 func (n *Node) pollMembers(ctx context.Context, expected ...string) (jobSets map[string]string) {
 	s := n.state.Load()
 	jobSets = map[string]string{s.Node: s.JobSet}

@@ -24,9 +24,9 @@
 //
 // # Votes
 //
-// A node joins without a vote, and works like a worker. The leader gives it a vote once it has the same jobs,
-// unless that would make two voters. The store follows the voters one node at a time (see package register), and
-// the next step waits for that. So one voter becomes three at once, and three become one in these steps:
+// A node joins without a vote, and works like a worker. The leader gives it a vote once it has the same jobs, unless
+// that would make two voters. The store follows the voters one node at a time (see package register), and the next step
+// waits until the store has caught up. So one voter becomes three at once, and three become one in these steps:
 //
 //	roster                  store
 //	a, b                    a b c → a b

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// extract returns what the confined worker with a key gets of the roster: the voters and itself.
+// extract returns the part of the roster that a confined worker may see: the voters and the worker's own entry.
 func (r *Roster) extract(key Key) *Roster {
 	part := &Roster{ID: r.ID, Epoch: r.Epoch, Version: r.Version, Store: r.Store}
 	for _, m := range r.Members {
@@ -37,7 +37,7 @@ func (r *result) followHint(hint string) {
 }
 
 // save stores an identity. A confined worker has no port that would keep "cluster join" from running beside its agent,
-// so it must not overwrite the key that this command has stored.
+// so the agent must not overwrite the key that this command has stored.
 func (n *Node) save(s *state) error {
 	if s.Confined {
 		if stored, err := Load(n.cfg.DataDir); err == nil && stored.key() != s.self {
@@ -47,8 +47,8 @@ func (n *Node) save(s *state) error {
 	return s.Save(n.cfg.DataDir)
 }
 
-// followFile takes in what "cluster join" has stored while this confined worker reaches no voter: a new key, or the
-// result of Token.FindVoters.
+// followFile applies the changes that "cluster join" has made to the identity file: a new key, or the result of
+// Token.FindVoters. It acts only on a confined worker that cannot reach any voter.
 func (n *Node) followFile(s *state) {
 	if !s.Confined || len(n.cfg.Cluster().Connected) > 0 {
 		return
@@ -58,12 +58,12 @@ func (n *Node) followFile(s *state) {
 	case stored.key() != s.self:
 		n.retire(s.self)
 	default:
-		_ = n.adopt(stored.Roster, false) // Status reports it
+		_ = n.adopt(stored.Roster, false) // Status reports a failed write
 	}
 }
 
-// FindVoters updates the roster of a confined worker from the token's contacts, and reports whether it did. Nobody can
-// tell such a worker if all voters that it knows are gone.
+// FindVoters updates the roster of a confined worker from the token's contacts, and reports whether it did. If all
+// voters that the worker knows are gone, the worker has no other way to learn of the new voters.
 func (t *Token) FindVoters(ctx context.Context, id *Identity) bool {
 	return id.IsConfined() && slices.ContainsFunc(t.Contacts, func(to contact) bool {
 		answer, err := id.greet(ctx, to)

@@ -33,7 +33,7 @@ func (k Key) validate() error {
 	return nil
 }
 
-// keyOf returns the key of a certificate; "" if it is of another type.
+// keyOf returns the public key of a certificate, or "" if the key is not an Ed25519 key.
 func keyOf(leaf *x509.Certificate) Key {
 	key, _ := leaf.PublicKey.(ed25519.PublicKey)
 	return encodeKey(key)
@@ -47,7 +47,7 @@ type Identity struct {
 	Roster  *Roster `json:"roster,omitempty"`  // nil until it has joined
 	Removed bool    `json:"removed,omitempty"` // the members refuse its key
 
-	WasWorker bool `json:"was_worker,omitempty"` // when it was removed
+	WasWorker bool `json:"was_worker,omitempty"` // the node was a worker when it was removed
 }
 
 func newIdentity(name string) *Identity {
@@ -56,7 +56,7 @@ func newIdentity(name string) *Identity {
 	return id
 }
 
-// Found returns the identity of the only member of a new cluster.
+// Found creates a new cluster, and returns the identity of its only member.
 func Found(name, address string) (*Identity, error) {
 	if err := checkNewName(name); err != nil {
 		return nil, err
@@ -115,7 +115,8 @@ func (id *Identity) key() Key {
 	return encodeKey(ed25519.NewKeyFromSeed(id.Seed).Public().(ed25519.PublicKey))
 }
 
-// certificate returns a new self-signed certificate of the key. Its last date is that of RFC 5280 for no expiry.
+// certificate returns a new self-signed certificate of the key. NotAfter is the date that RFC 5280 reserves for
+// certificates that do not expire.
 func (id *Identity) certificate() tls.Certificate {
 	key := ed25519.NewKeyFromSeed(id.Seed)
 	template := &x509.Certificate{

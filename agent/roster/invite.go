@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The longest life of an invitation, and the longest Terms.RemoveAfter.
+// The upper limits of Terms.TTL and Terms.RemoveAfter.
 const (
 	MaxTTL         = 30 * 24 * time.Hour
 	MaxRemoveAfter = 365 * 24 * time.Hour
@@ -19,7 +19,7 @@ type Invitation struct {
 	Name    string    `json:"name"` // a pattern if it is reusable
 	Hash    string    `json:"hash"` // see hashOf
 	Expires time.Time `json:"expires"`
-	Max     int       `json:"max,omitempty"` // members at a time; 0 unless it is reusable
+	Max     int       `json:"max,omitempty"` // the limit on members at one time; 0 unless the invitation is reusable
 
 	// The new Member gets these fields.
 	Replaces    bool          `json:"replaces,omitempty"`
@@ -30,7 +30,7 @@ type Invitation struct {
 }
 
 // hashOf returns what the invitation stores of a token's secret. Version 0.4 ignores Confined, and would admit a
-// trusted worker. With the prefix, it accepts no secret for such an invitation.
+// trusted worker. The prefix makes that version reject every secret for a confined invitation.
 func (i Invitation) hashOf(secret string) string {
 	if i.Confined {
 		return "confined:" + hash(secret)
@@ -38,7 +38,7 @@ func (i Invitation) hashOf(secret string) string {
 	return hash(secret)
 }
 
-// inherit keeps the role of the member that is replaced, and the settings that the operator has not given anew.
+// inherit keeps the role of the member that is replaced, and the settings that the operator has not specified again.
 func (i *Invitation) inherit(from Invitation) {
 	i.Worker = i.Worker || from.Worker
 	i.Confined = i.Confined || from.Confined
@@ -92,9 +92,9 @@ func (t Terms) invitation(name string, now time.Time) Invitation {
 	return i
 }
 
-// Invite returns a token with which a node of that name can join, until it expires. With Replace, the present
-// member of that name is removed, and the result names the members that do not have that yet. Errors are a Refusal,
-// or mean that the result is unknown.
+// Invite returns a token with which a node of that name can join, until it expires. With Replace, the present member of
+// that name is removed, and behind lists the members that have not learned of the removal yet. Errors are a Refusal, or
+// mean that the result is unknown.
 func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token string, made Invitation, behind []string, err error) {
 	s, err := n.voter()
 	if err != nil {
@@ -155,7 +155,7 @@ func (n *Node) newToken(name string) (*Token, error) {
 	return t, nil
 }
 
-// tokenContacts returns some voters, the inviting one first.
+// tokenContacts returns up to maxContacts voters, starting with the inviting node.
 func (r *Roster) tokenContacts(self string) []contact {
 	contacts := []contact{r.byName(self).contact()}
 	for _, voter := range r.voters() {
@@ -166,7 +166,8 @@ func (r *Roster) tokenContacts(self string) []contact {
 	return contacts
 }
 
-// removeReplaced removes the member that an invitation replaces, and passes its role on. reached is the result of survey.
+// removeReplaced removes the member that an invitation replaces, and copies the member's role to the invitation.
+// reached is the result of pollMembers.
 func (n *Node) removeReplaced(r *Roster, i *Invitation, reached map[string]string) error {
 	if m := r.byName(i.Name); m != nil {
 		keepsVote := !i.Worker
@@ -183,7 +184,7 @@ func (n *Node) removeReplaced(r *Roster, i *Invitation, reached map[string]strin
 	return nil
 }
 
-// Invitations returns those that are open, as far as this node knows. The error is a Refusal.
+// Invitations returns the open invitations, as far as this node knows. The error is a Refusal.
 func (n *Node) Invitations() ([]Invitation, error) {
 	s, err := n.member()
 	if err != nil {
@@ -212,7 +213,7 @@ func (r *Roster) open(now time.Time) []Invitation {
 	return slices.DeleteFunc(slices.Clone(r.Invitations), func(i Invitation) bool { return !now.Before(i.Expires) })
 }
 
-// revoke deletes the invitation for a name, and those that have expired. It returns the former.
+// revoke deletes and returns the invitation for a name. It also deletes all expired invitations.
 func (r *Roster) revoke(name string, now time.Time) (revoked Invitation, found bool) {
 	r.Invitations = r.open(now)
 	i := slices.IndexFunc(r.Invitations, func(i Invitation) bool { return i.Name == name })
@@ -223,7 +224,7 @@ func (r *Roster) revoke(name string, now time.Time) (revoked Invitation, found b
 	return revoked, i >= 0
 }
 
-// invite adds an invitation, instead of an earlier one for the name.
+// invite adds an invitation, which replaces any earlier invitation for the same name.
 func (r *Roster) invite(i Invitation, now time.Time) error {
 	if r.byName(i.Name) != nil {
 		return refuse("%s is already a member: to replace its machine or its key, use -replace", i.Name)

@@ -27,9 +27,9 @@ const retryPause = 100 * time.Millisecond
 // Applicant is a node that joins a cluster.
 type Applicant struct {
 	Token   *Token
-	Name    string       // "" is that of the token
-	Address string       // at which the members reach it; a confined worker has none, and no Port
-	Port    net.Listener // bound to that address, so that they can try; Join closes it
+	Name    string       // "" selects the name in the token
+	Address string       // where the members reach the node; a confined worker has neither Address nor Port
+	Port    net.Listener // listens on Address, so that the members can test it; Join closes it
 	// Earlier is the identity in the data directory; nil if there is none. If it is from an interrupted Join with
 	// the same token, its key is used again.
 	Earlier *Identity
@@ -41,7 +41,7 @@ type Applicant struct {
 // Admission is the result of Join.
 type Admission struct {
 	*Identity
-	Member       Member   // that has admitted the node
+	Member       Member   // the member that has admitted the node
 	JobSet       string   // of that member
 	Distribution string   // of the cluster
 	Unchecked    []string // the members that could not be asked to connect back
@@ -81,7 +81,8 @@ func (t *Token) Recognizes(ctx context.Context, id *Identity) Recognition {
 	return NoObjection
 }
 
-// Join makes the node a member without a vote. It changes nothing, here or there, before all checks have passed.
+// Join makes the node a member without a vote. It changes nothing on this node or in the cluster until all checks have
+// passed.
 func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	id := a.Earlier
 	name := cmp.Or(a.Name, a.Token.Name)
@@ -112,7 +113,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	}
 	contacts, unchecked, err := checkAll(ctx, answer.Roster, func(to contact) (*message, error) {
 		answer, err := ask(to, false)
-		if errors.Is(err, errToken) { // another member has accepted it, so it is worth asking again
+		if errors.Is(err, errToken) { // another member has accepted the token, so it is worth asking again
 			err = errors.New("it does not have the invitation")
 		}
 		return answer, err
@@ -123,7 +124,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	if a.Token.Signers != "" && signers.Load() == nil {
 		return nil, refuse("no member has the apply.signers file that the invitation refers to: if the file was edited after the invitation was created, invite this node again")
 	}
-	// The key comes first: once the token is used up, only the key lets this node repeat the request.
+	// The key is saved first: once the token is used up, only the key lets this node repeat the request.
 	if err := a.Save(id); err != nil {
 		return nil, err
 	}
@@ -131,7 +132,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	if err != nil {
 		return nil, err
 	}
-	closePort() // a running agent binds it as soon as it finds the roster
+	closePort() // a running agent binds the port as soon as it finds the roster
 	id.Roster = answer.Roster
 	via := cmp.Or(id.Roster.byKey(member.Key), new(Member))
 	admission := &Admission{Identity: id, Member: *via, JobSet: answer.JobSet, Distribution: answer.Distribution, Unchecked: unchecked}
@@ -141,7 +142,8 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	return admission, a.Save(id)
 }
 
-// apply sends an application. It waits while the member postpones it, because many hosts may start at once.
+// apply sends an application. It retries while the member postpones the application, because many hosts may start at
+// once.
 func (a *Applicant) apply(ctx context.Context, cert tls.Certificate, to contact, request application) (*message, error) {
 	const timeout, meanPause = 2 * time.Minute, 2 * time.Second
 	for began := time.Now(); ; {
@@ -155,8 +157,8 @@ func (a *Applicant) apply(ctx context.Context, cert tls.Certificate, to contact,
 	}
 }
 
-// askAny returns the first answer of one of the members. A member restarts its listener when it gets or loses its
-// vote, so it tries for a while.
+// askAny asks the members in turn, and returns the first answer. It retries for a while, because a member restarts its
+// listener when it gets or loses its vote.
 func askAny(ctx context.Context, members []contact, ask func(contact) (*message, error)) (by contact, answer *message, err error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
@@ -181,7 +183,8 @@ func askAny(ctx context.Context, members []contact, ask func(contact) (*message,
 	return by, answer, err
 }
 
-// checkAll lets each voter check the application. It returns those that have, and the names of the others.
+// checkAll asks each voter to check the application. It returns the voters that have accepted it, and the names of the
+// voters that could not check it.
 func checkAll(ctx context.Context, r *Roster, check func(contact) (*message, error)) (passed []contact, unchecked []string, err error) {
 	voters := r.voters()
 	errs := make([]error, len(voters))
@@ -209,7 +212,8 @@ func checkAll(ctx context.Context, r *Roster, check func(contact) (*message, err
 
 func (m *Member) contact() contact { return contact{m.Address, m.Key} }
 
-// answerProbes shows the certificate to all who connect, until stop is called. port may be nil.
+// answerProbes completes a TLS handshake with every client that connects to port, until stop is called. port may be
+// nil.
 func answerProbes(port net.Listener, cert tls.Certificate) (stop func()) {
 	if port == nil {
 		return func() {}

@@ -10,7 +10,7 @@ const departingText = "this node is leaving its cluster, and no longer starts th
 	"finish with `yacron2 cluster leave`, or restart the agent to remain a member"
 
 // BeginLeave makes this worker give up the shared jobs, until Leave fails or the agent restarts. It does nothing on a
-// worker that is out already. The error is a Refusal.
+// worker that has already been removed. The error is a Refusal.
 func (n *Node) BeginLeave() error {
 	if n.Identity().isRemovedWorker() {
 		return nil

@@ -27,7 +27,7 @@ func (n *Node) checkWorkersKnown(r *Roster) error {
 	return nil
 }
 
-// outside is Node.Outside for a node that is a member.
+// outside implements Node.Outside. This node must be a member.
 func (s *state) outside(m *Member) bool {
 	return s.programs[m.Key].legacy && (!m.Vote || !s.own().Vote)
 }
@@ -55,7 +55,8 @@ func (n *Node) Outsiders() (names []string) {
 	return names
 }
 
-// Ask sends body to a member, and returns what its Config.Answer makes of it. Each may have up to 4 MiB.
+// Ask sends body to a member, and returns the result of the member's Config.Answer. The request and the answer are each
+// limited to 4 MiB.
 func (n *Node) Ask(ctx context.Context, name string, body json.RawMessage) (json.RawMessage, error) {
 	s := n.state.Load()
 	if !s.IsMember() || s.Roster.byName(name) == nil {

@@ -28,39 +28,42 @@ const loadEvery = 500 * time.Millisecond
 
 // Config holds the dependencies of a Node.
 type Config struct {
-	DataDir  string // "": none, so the node cannot be a member
+	DataDir  string // if empty, the node cannot be a member
 	Logger   hclog.Logger
 	Now      func() time.Time
 	Dial     Dialer
 	Settings *store.Settings
 
-	// Cluster returns the state of gossip; the zero value while that does not run.
+	// Cluster returns the state of gossip; the zero value while gossip is not running.
 	Cluster func() Cluster
 	// Moved is called as soon as the Seat has changed, and Reseat when the other nodes have been told. Only
 	// Reseat may block.
 	Moved  func()
 	Reseat func(context.Context)
-	// Answer serves Node.Ask of the member from.
+	// Answer handles a request that the member named by from has sent with Node.Ask.
 	Answer func(from string, body json.RawMessage) (json.RawMessage, error)
 	// Signers returns the file of apply.signers and the cluster ID that they sign for, which is "" without an apply
 	// section.
 	Signers func() (file []byte, cluster string, err error)
 	// Joined is called on the node that has admitted a member. A confined worker has no address.
 	Joined func(name, address string)
-	// Left is called on the voter that has removed a worker at its request, and Expired for its absence.
+	// Left is called on the voter that has removed a worker at the worker's request. Expired is called on the voter
+	// that has removed a worker because of its absence.
 	Left    func(name string)
 	Expired func(name string, after time.Duration)
-	// Admit checks each request of a confined worker, and returns what is decoded of it. nil refuses all.
+	// Admit checks each request of a confined worker, and returns the filtered request. If Admit is nil, all such
+	// requests are refused.
 	Admit func(from string, request json.RawMessage) (json.RawMessage, error)
 }
 
 // Cluster is what gossip knows.
 type Cluster struct {
 	Leads     bool
-	Agreed    []string // the names of the voters that agree with this node, and say so too
+	Agreed    []string // the names of the voters that agree with this node, and confirm the agreement
 	Connected []string // the names of the peers that answer
 	Store     register.Members
-	// Hints has, on a confined worker, a text for each connected voter. It changes when the worker's extract may have.
+	// Hints is set on a confined worker, and contains a string for each connected voter. The string changes whenever
+	// the worker's extract of the roster may have changed.
 	Hints map[string]string
 }
 
@@ -71,7 +74,8 @@ type Options struct {
 	Confined     bool   // cluster.confined
 	JobSet       string
 	Distribution string
-	// AsWorker says that the jobs were loaded for a worker, so the node cannot run all that a voter may get.
+	// AsWorker says that the jobs were loaded for a worker, so the node cannot run every job that may be assigned to a
+	// voter.
 	AsWorker bool
 }
 
@@ -94,19 +98,19 @@ type Node struct {
 	contacts contacts
 
 	absences      absences
-	absencePolls  *rate.Limiter // of removeAbsent, while another voter still sees a worker
+	absencePolls  *rate.Limiter // limits removeAbsent while another voter still sees a worker
 	reusableJoins *rate.Limiter
 }
 
 // state is an immutable snapshot of a Node.
 type state struct {
 	Options
-	*Identity // nil: none
+	*Identity // nil if the node has no identity
 	self      Key
 	cert      tls.Certificate
 	problem   string          // why there is no identity
-	unsaved   error           // the file is older
-	programs  map[Key]program // of the members that were heard since the start
+	unsaved   error           // why the identity file is out of date
+	programs  map[Key]program // of the members that have sent a message to this process
 	departing bool            // see BeginLeave
 	addressClaim
 }
@@ -131,7 +135,7 @@ func (n *Node) Start() {
 	n.done.Go(func() { n.keepAddress(ctx) })
 }
 
-// Stop waits for all that Start has started.
+// Stop ends the background goroutines and waits for them.
 func (n *Node) Stop(context.Context) error {
 	if n.cancel != nil {
 		n.cancel()
@@ -202,7 +206,7 @@ func (n *Node) load(o Options) state {
 		return state{Options: o, problem: "cluster.confined is set, but this node did not join with a token from `yacron2 cluster invite -confined`"}
 	}
 	if s := n.state.Load(); s.Identity != nil && s.self == id.key() {
-		return state{Options: o, Identity: s.Identity, self: s.self, cert: s.cert, unsaved: s.unsaved} // the file may not have its removal
+		return state{Options: o, Identity: s.Identity, self: s.self, cert: s.cert, unsaved: s.unsaved} // the file may not record the removal yet
 	}
 	s := state{Options: o, Identity: id, self: id.key(), cert: id.certificate()}
 	if s.IsMember() {
@@ -223,16 +227,17 @@ func (n *Node) adopt(r *Roster, removed bool) error {
 	return n.replace(s.Roster.merge(r), removed)
 }
 
-// retire marks this node as removed, if it still has a key. A late answer may be about the key before a new join.
+// retire marks this node as removed, provided that key is still its key. A late answer may refer to the key that the
+// node had before it joined again.
 func (n *Node) retire(key Key) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if s := n.state.Load(); s.IsMember() && s.self == key {
-		_ = n.replace(s.Roster, true) // run stores it later
+		_ = n.replace(s.Roster, true) // run retries a failed write
 	}
 }
 
-// replace puts a roster into effect, also if it cannot be stored. mu is held.
+// replace puts a roster into effect, even if it cannot be stored. mu is held.
 func (n *Node) replace(r *Roster, removed bool) error {
 	before := n.state.Load()
 	s, id := *before, *before.Identity
@@ -266,8 +271,8 @@ func (n *Node) replace(r *Roster, removed bool) error {
 	return s.unsaved
 }
 
-// removalNoticesFor returns the members that this node tells of their removal when it takes the next roster. A confined
-// worker tells nobody: a member that leaves its extract may only have lost its vote.
+// removalNoticesFor returns the members that this node must notify of their removal when it adopts the roster next. A
+// confined worker notifies nobody, because a member that disappears from its extract may only have lost its vote.
 func (s *state) removalNoticesFor(next *Roster) []Member {
 	if s.Confined {
 		return nil
@@ -303,13 +308,15 @@ func (k keeper) Newest(stored []byte) []byte {
 	return stored
 }
 
-// Agreed returns no error: the change is in effect even if the file is older, and run stores it later.
+// Agreed implements store.Keeper. It never fails: the change takes effect even if the file cannot be written, and run
+// retries the write.
 func (k keeper) Agreed(value []byte) error {
 	_ = k.adopt(decode(value), false)
 	return nil
 }
 
-// run tells the other nodes of changes before gossip follows them, so that a removed node knows why it is cut off.
+// run is the main loop of the node. It sends each change to the other nodes before gossip applies the change, so that a
+// removed node knows why it is disconnected.
 func (n *Node) run(ctx context.Context) {
 	for {
 		var wait <-chan time.Time
@@ -321,7 +328,7 @@ func (n *Node) run(ctx context.Context) {
 			wait = time.After(loadEvery)
 		default:
 			if s.unsaved != nil {
-				_ = n.adopt(nil, false) // Status reports it
+				_ = n.adopt(nil, false) // Status reports a failed write
 			}
 			n.followFile(s)
 			pause := n.round(ctx)

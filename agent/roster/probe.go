@@ -40,7 +40,7 @@ func (id *Identity) AskVoters(ctx context.Context, dial Dialer) (status Membersh
 			if id.IsConfined() {
 				empty = &message{ListedIn: id.listedIn()}
 			}
-			answers[i], _ = dial.call(ctx, certificate, m.contact(), empty, time.Now) // an error is no answer
+			answers[i], _ = dial.call(ctx, certificate, m.contact(), empty, time.Now) // after an error, the answer is nil
 		}
 	})
 	for i, answer := range answers {
@@ -53,7 +53,7 @@ func (id *Identity) AskVoters(ctx context.Context, dial Dialer) (status Membersh
 	return status
 }
 
-// greet makes an exchange with a member without a running Node.
+// greet sends one request to a member. It does not need a running Node.
 func (id *Identity) greet(ctx context.Context, to contact) (*message, error) {
 	return Dialer(nil).call(ctx, id.certificate(), to, &message{ListedIn: id.listedIn()}, time.Now)
 }

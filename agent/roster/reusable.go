@@ -29,8 +29,8 @@ func (i Invitation) Fits(name string) bool { return nameMatches(name, i.Name, i.
 // Fits reports whether the token is for a node of that name.
 func (t *Token) Fits(name string) bool { return nameMatches(name, t.Name, t.Reusable) }
 
-// nameMatches compares a name with that of an invitation. A name that the applicant chooses appears in logs and reports,
-// so it must look like a host name.
+// nameMatches compares a name with the name or pattern of an invitation. A name that the applicant chooses appears in
+// logs and reports, so it must look like a host name.
 func nameMatches(name, invited string, isPattern bool) bool {
 	if !isPattern {
 		return name == invited
@@ -67,8 +67,8 @@ func nameInUse(name string) error {
 	return refuse("the name %s is in use: a reusable token can replace a member only if that member is disconnected and joined with the same token", name)
 }
 
-// makeRoom checks that a reusable invitation can admit a name, and removes the member that it has admitted under that
-// name. The caller checks that this member is disconnected.
+// makeRoom checks that a reusable invitation can admit a name, and removes the member that the same invitation admitted
+// earlier under that name. The caller checks that this member is disconnected.
 func (r *Roster) makeRoom(name string, invitation Invitation, now time.Time) error {
 	holder := r.byName(name)
 	if err := checkNewName(name); err != nil && holder == nil {

@@ -10,8 +10,8 @@ import (
 
 // Role is the part of the roster on which a node's jobs depend.
 type Role struct {
-	Worker bool     // it is not to get a vote
-	Left   bool     // it is a worker that was removed or is leaving, and so runs no shared job
+	Worker bool     // the node is not eligible for a vote
+	Left   bool     // the node is a worker that was removed or is leaving, and so runs no shared job
 	Tags   []string // see Member
 }
 
@@ -38,13 +38,13 @@ func (s *state) role() Role {
 	return role
 }
 
-// isWorker reports whether a member, which may be nil, has no vote and is not to get one.
+// isWorker reports whether a member has no vote and is not eligible for a vote. m may be nil.
 func (m *Member) isWorker() bool { return m != nil && m.Worker && !m.Vote }
 
-// IsWorker reports whether the node has no vote and is not to get one. id may be nil.
+// IsWorker reports whether the node has no vote and is not eligible for a vote. id may be nil.
 func (id *Identity) IsWorker() bool { return id.IsMember() && id.Roster.byName(id.Name).isWorker() }
 
-// IsWorker reports whether a member has no vote and is not to get one.
+// IsWorker reports whether a member has no vote and is not eligible for a vote.
 func (n *Node) IsWorker(name string) bool {
 	s := n.state.Load()
 	return s.IsMember() && s.Roster.byName(name).isWorker()
@@ -54,7 +54,8 @@ func (r *Roster) hasWorkers() bool {
 	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.Worker })
 }
 
-// demote makes a member a worker, under the rules of remove. A voter keeps answering until the store does without it.
+// demote makes a member a worker, under the rules of remove. A voter keeps answering until the store has removed it
+// from its own member list.
 func (r *Roster) demote(name string, force bool, store register.Members, jobSets map[string]string) error {
 	m := r.byName(name)
 	if m == nil {
@@ -70,7 +71,7 @@ func (r *Roster) demote(name string, force bool, store register.Members, jobSets
 	return nil
 }
 
-// promote lets a worker get a vote like a node that has just joined. jobSets has the members that answer.
+// promote lets a worker get a vote like a node that has just joined. jobSets lists the members that answer.
 func (r *Roster) promote(name string, jobSets map[string]string) error {
 	m := r.byName(name)
 	switch {
@@ -86,8 +87,8 @@ func (r *Roster) promote(name string, jobSets map[string]string) error {
 	return nil
 }
 
-// Demote makes a member a worker, and waits a few seconds until it has lost its vote. force allows that only one voter
-// remains. See Invite for the errors.
+// Demote makes a member a worker, and waits a few seconds until it has lost its vote. force allows a demotion that
+// leaves only one voter. See Invite for the errors.
 func (n *Node) Demote(ctx context.Context, name string, force bool) error {
 	if _, err := n.voter(); err != nil {
 		return err
@@ -120,15 +121,15 @@ func (n *Node) Promote(ctx context.Context, name string) error {
 	return nil
 }
 
-// awaitRole gives the leader time to complete a change. Status tells what a slower one waits for.
+// awaitRole gives the leader time to complete a change. If the change takes longer, Status shows the reason.
 func awaitRole(ctx context.Context, complete func() bool) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout/2)
 	defer cancel()
 	retry.Until(ctx, complete)
 }
 
-// distrusts reports whether this node takes nothing from a member's message but the member's address. A worker
-// follows the recovery of another worker, but only if its own voters are lost too.
+// distrusts reports whether this node must ignore everything in a member's message except the member's address. A
+// worker accepts a recovery from another worker only if it cannot reach a majority of the voters either.
 func (n *Node) distrusts(ctx context.Context, s *state, from Key, m *message) bool {
 	if !s.IsMember() || !s.Roster.byKey(from).isWorker() {
 		return false
@@ -149,8 +150,9 @@ func (n *Node) distrusts(ctx context.Context, s *state, from Key, m *message) bo
 	return s.Roster.hasMajority(s.AskVoters(ctx, n.cfg.Dial).Running)
 }
 
-// leavesToVoters reports whether this node is a worker that needs no exchange with another one, because voters tell both
-// of each change. Otherwise a change would cost a handshake for each pair of workers. They ask once for the version.
+// leavesToVoters reports whether this worker can skip the exchange with the worker m, because the voters send each
+// change to both workers. Otherwise a change would cost a handshake for each pair of workers. Connected workers still
+// make one exchange, to learn each other's program version.
 func (s *state) leavesToVoters(m Member, connected []string) bool {
 	if !m.isWorker() || !s.IsWorker() || m.Key == s.self {
 		return false
@@ -160,7 +162,7 @@ func (s *state) leavesToVoters(m Member, connected []string) bool {
 	return slices.ContainsFunc(s.Roster.voters(), isConnected) && (known || !isConnected(m.Name))
 }
 
-// withAddressOf returns a copy of the roster with the address that one member has in another, which may be nil.
+// withAddressOf returns a copy of the roster in which one member's address is updated from other, which may be nil.
 func (r *Roster) withAddressOf(key Key, other *Roster) *Roster {
 	if other == nil || other.byKey(key) == nil {
 		return r.clone()

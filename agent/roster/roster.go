@@ -21,7 +21,7 @@ const (
 	maxMembers     = 256
 	maxInvitations = 256
 	maxRemoved     = 1024 // older keys are refused like unknown ones
-	maxName        = 256  // characters, also of an address
+	maxName        = 256  // characters in a name or an address
 )
 
 // Roster is the list of members.
@@ -41,22 +41,25 @@ type Roster struct {
 type Member struct {
 	Name string `json:"name"`
 	Key  Key    `json:"key"`
-	// Address is set by the member itself, which counts the changes in Moves. It needs no majority, because the
-	// member may be needed for one.
+	// Address is set by the member itself, which counts the changes in Moves. A change of address does not need a
+	// majority, because there may be no majority without this member.
 	Address string `json:"address"`
 	Moves   uint64 `json:"moves,omitempty"`
 
 	Vote     bool `json:"vote,omitempty"`
-	Leaving  bool `json:"leaving,omitempty"`  // it loses its vote once the store does without it
-	Replaces bool `json:"replaces,omitempty"` // it took the name of a voter, and has no vote yet
-	// Worker says that an operator wants it to have no vote. Other members work like workers until they get theirs.
+	Leaving  bool `json:"leaving,omitempty"`  // the member loses its vote once the store has dropped it
+	Replaces bool `json:"replaces,omitempty"` // the member took the name of a voter, and has no vote yet
+	// Worker is set if an operator has decided that the member gets no vote. Other members act as workers until they
+	// get their vote.
 	Worker bool `json:"worker,omitempty"`
-	// Confined says that it is a worker which the others do not trust. It has no Address, so version 0.4 rejects the roster.
+	// Confined is set for a worker that the other members do not trust. Such a worker has no Address, so version 0.4
+	// rejects the roster.
 	Confined bool `json:"confined,omitempty"`
 
-	Tags        []string      `json:"tags,omitempty"`         // besides those of its configuration; the slice is never edited
+	Tags        []string      `json:"tags,omitempty"`         // in addition to the configured tags; the slice is never edited
 	RemoveAfter time.Duration `json:"remove_after,omitempty"` // the absence after which the voters remove a worker; 0: never
-	// AdmittedBy is the pattern of its invitation, if that was reusable. So a renewed token keeps the members.
+	// AdmittedBy is the name pattern of the reusable invitation that admitted the member, if any. A renewed token has
+	// the same pattern, and therefore keeps its members.
 	AdmittedBy string `json:"admitted_by,omitempty"`
 }
 
@@ -71,7 +74,7 @@ func (m Member) validate() error {
 	return err
 }
 
-// Refusal is the error of a request that must not be repeated as it is.
+// Refusal is the error of a request that must not be retried unchanged.
 type Refusal string
 
 func (r Refusal) Error() string { return string(r) }
@@ -156,8 +159,9 @@ func (r *Roster) compare(other *Roster) int {
 	return cmp.Or(cmp.Compare(r.Epoch, other.Epoch), cmp.Compare(r.Version, other.Version))
 }
 
-// merge returns a copy of the newer roster, with the newest address of each member. other may be nil, or of
-// another cluster. Two rosters have the same version only after the store has lost writes; one wins everywhere.
+// merge returns a copy of the newer roster, with the newest address of each member. other may be nil, or belong to a
+// different cluster. Two rosters have the same version only after the store has lost writes. In that case, all nodes
+// choose the same roster.
 func (r *Roster) merge(other *Roster) *Roster {
 	if other == nil || other.ID != r.ID {
 		return r.clone()
@@ -213,7 +217,7 @@ func (r *Roster) voters() (names []string) {
 	return names
 }
 
-// hasMajority reports whether some names include a majority of the voters.
+// hasMajority reports whether names includes a majority of the voters.
 func (r *Roster) hasMajority(names []string) bool {
 	return register.Members{Nodes: r.voters()}.Majority(func(name string) bool { return slices.Contains(names, name) })
 }
@@ -232,8 +236,8 @@ func (r *Roster) drop(match func(Member) bool) {
 // errBusy is not a Refusal: the change may be possible in a moment.
 var errBusy = errors.New("an earlier change of members has not finished: see yacron2 members")
 
-// remove takes out a member, unless the others could not continue. store is the store's present list, and jobSets
-// has the job-set ID of each member that answers.
+// remove removes a member, unless the other voters could not continue without it. store is the store's current member
+// list, and jobSets contains the job-set ID of each member that answers.
 func (r *Roster) remove(name string, force bool, store register.Members, jobSets map[string]string) error {
 	m := r.byName(name)
 	if m == nil {
@@ -248,7 +252,8 @@ func (r *Roster) remove(name string, force bool, store register.Members, jobSets
 	return nil
 }
 
-// checkWithout returns why the other voters could not continue without one. The arguments are those of remove.
+// checkWithout returns why the other voters could not continue without the named voter. The arguments are the same as
+// for remove.
 func (r *Roster) checkWithout(name string, force bool, store register.Members, jobSets map[string]string) error {
 	rest := register.Members{Nodes: slices.DeleteFunc(r.voters(), func(n string) bool { return n == name })}
 	agree := func(with string) bool {
@@ -276,7 +281,7 @@ func (r *Roster) awaitsReplacement(now time.Time) bool {
 		slices.ContainsFunc(r.Members, func(m Member) bool { return m.Replaces })
 }
 
-// advance takes the next step of a change, if the store has followed the last one. self is the leader, and ready
+// advance takes the next step of a change, if the store has completed the previous step. self is the leader, and ready
 // reports whether a member without a vote answers and has the leader's jobs.
 func (r *Roster) advance(self string, store register.Members, ready func(Member) bool, now time.Time) {
 	voters := r.voters()
@@ -319,6 +324,6 @@ func (r *Roster) recover(self string, survivors []string, now time.Time) {
 	r.Epoch++
 	r.Version++
 	r.Invitations = nil
-	// The version is above all that the lost nodes can have reached.
+	// The version is higher than any version that the lost nodes can have reached.
 	r.Store = register.Members{Version: uint64(r.Epoch) << 32, Nodes: r.voters(), Fence: core.Time(now.Add(election.ClockSkew).UnixMilli())}
 }

@@ -7,24 +7,25 @@ import (
 	"github.com/yacron2/yacron2/core/register"
 )
 
-// Seat is a node's place in gossip.
+// Seat is the gossip configuration that a node derives from the roster.
 type Seat struct {
 	Key         Key                 // "": the node is a duplicate or not a member, and does not listen
 	Certificate tls.Certificate     // of Key
 	Peers       map[string]string   // the names of the other members, by address
-	Voters      []string            // that the store is to have; nil without a Key
+	Voters      []string            // the intended members of the store; nil without a Key
 	Workers     map[string]bool     // the names of the members without a vote, which may include this node
-	Confined    map[string][]string // the tags of the confined ones among them, which are not in Peers
+	Confined    map[string][]string // the tags of the confined workers, which are not in Peers
 	Role        Role                // of this node
-	Barred      string              // why it runs no Leader or PreferLeader job; "" if it does
+	Barred      string              // why the node must not run Leader or PreferLeader jobs; "" if it may
 	Store       register.Members    // see Roster.Store
-	// Founds is set until the store has agreed on its first list. No earlier disk can have had a part of it.
+	// Founds is set until the store has agreed on its first member list. Until then, an empty disk cannot mean that the
+	// node has lost data of the store.
 	Founds bool
 
 	keys []Key // of Peers and Confined
 }
 
-// Continues reports whether gossip can take the next seat without a restart.
+// Continues reports whether gossip can switch to the seat next without a restart.
 func (s Seat) Continues(next Seat) bool {
 	return s.Key == next.Key && (s.Key != "" || s.Barred == next.Barred)
 }
@@ -38,7 +39,7 @@ func (s Seat) Equal(other Seat) bool {
 	return reflect.DeepEqual(s, other)
 }
 
-// Seat returns the node's present place.
+// Seat returns the node's current gossip configuration.
 func (n *Node) Seat() Seat { return n.state.Load().seat() }
 
 // Barred returns Seat.Barred.
@@ -84,7 +85,8 @@ func (s *state) seat() Seat {
 	return seat
 }
 
-// noSeat returns the Seat of a node that takes no part. A confined worker stays one, because it has no port.
+// noSeat returns the Seat of a node that does not take part in the cluster. A confined worker remains marked as
+// confined, because it has no port.
 func (s *state) noSeat(reason string) Seat {
 	seat := Seat{Barred: reason}
 	if s.Confined {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The rate of requests with unknown keys. A join makes three to one member.
+// The rate limit for requests with unknown keys. A join sends three requests to the same member.
 const unknownKeyRate, unknownKeyBurst = 5, 30
 
 // NameOf returns the member that has the key of a certificate; "" if there is none.
@@ -97,7 +97,7 @@ func (n *Node) serveMember(ctx context.Context, conn io.Reader, r *Roster, from 
 	answer.Received = n.cfg.Now()
 	switch {
 	case err != nil:
-	case !request.KnowsConfined && !request.Removed && r.hasConfined(): // A farewell has no version.
+	case !request.KnowsConfined && !request.Removed && r.hasConfined(): // A removal notice has no version.
 		n.noteProgram(from.Key, request)
 		err = errVersion04
 	case request.Join != nil:

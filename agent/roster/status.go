@@ -12,20 +12,20 @@ import (
 // Status is the roster as one node sees it. It is the zero value with empty Options.
 type Status struct {
 	ID       string // "" if the node is not a member
-	NoVote   string // why the node has none; "" if it has, or is a worker
+	NoVote   string // why the node has no vote; "" if it has a vote or is a worker
 	Members  []MemberStatus
-	Troubles []string // of this node, for an operator
+	Troubles []string // the problems of this node, worded for an operator
 }
 
 // MemberStatus is one member.
 type MemberStatus struct {
 	Member
 	JobSet  string // "" if it has not answered
-	Version string // of its program; "" if it has not been heard
+	Version string // the member's program version; "" if unknown
 	Note    string // why it has no vote, or that it is behind; "" if there is nothing to say
 }
 
-// Status returns what the newest exchanges have shown.
+// Status returns the state of the members according to the latest exchanges.
 func (n *Node) Status() (out Status) {
 	s := n.state.Load()
 	if !s.IsMember() {
@@ -58,7 +58,7 @@ func (n *Node) Status() (out Status) {
 		if m.Key == s.self {
 			r = result{roster: s.Roster, jobSet: s.JobSet, asWorker: s.AsWorker}
 		} else if m.isWorker() && s.IsWorker() {
-			r = result{} // It is outdated; see leavesToVoters.
+			r = result{} // The result is outdated; see leavesToVoters.
 		}
 		results[m.Key] = r
 		isRespondingVoter := m.Vote && r.roster != nil

@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// checkTags returns why a member cannot have some tags.
+// checkTags returns an error if the tags are too long, malformed or repeated.
 func checkTags(tags []string) error {
 	if !election.TagsFit(tags) {
 		return refuse("the tags have more than %d bytes in total", election.MaxTagsLength)
@@ -31,7 +31,7 @@ func (n *Node) Tag(ctx context.Context, name string, tags []string) error {
 	if err := checkTags(tags); err != nil {
 		return err
 	}
-	n.pollMembers(ctx) // for the versions of the members
+	n.pollMembers(ctx) // updates the program versions of the members
 	return n.change(ctx, func(r *Roster) error {
 		m := r.byName(name)
 		if m == nil {

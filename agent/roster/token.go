@@ -24,17 +24,17 @@ type Token struct {
 	Secret   string    `json:"s"`
 	Contacts []contact `json:"m"`
 
-	// These tell "cluster join" what to prepare. The voters go by the Invitation.
+	// These fields tell "cluster join" what to prepare. The voters rely only on the stored Invitation.
 	Confined bool `json:"f,omitempty"`
 	Reusable bool `json:"r,omitempty"` // Name is a pattern
 
 	// Signers is the hash of the inviting node's apply.signers, so that no other member can add a key to the copy of
-	// the new node. Cluster is the ID that they sign for. Both are "" without an apply section.
+	// the new node. Cluster is the ID that the signers sign for. Both are "" without an apply section.
 	Signers string `json:"h,omitempty"`
 	Cluster string `json:"c,omitempty"`
 }
 
-// contact is a member's address, with the fingerprint that it must show: its whole public key.
+// contact is a member's address, and the public key that the member must present.
 type contact struct {
 	Address string `json:"a"`
 	Key     Key    `json:"k"`
@@ -46,8 +46,8 @@ func (t *Token) encode() string {
 	return tokenPrefix + base64.RawURLEncoding.EncodeToString(data)
 }
 
-// ParseToken reads what "yacron2 cluster invite" has printed, also in UTF-16, in quotes, or wrapped over several
-// lines. The error does not quote it.
+// ParseToken parses the output of "yacron2 cluster invite". The token may be in UTF-16, in quotes, or wrapped over
+// several lines. Errors never contain the token.
 func ParseToken(text string) (*Token, error) {
 	text = strings.Join(strings.Fields(string(readfile.UTF8([]byte(text)))), "")
 	encoded, ok := strings.CutPrefix(strings.Trim(text, "\"'`“”‘’"), tokenPrefix)
@@ -68,7 +68,7 @@ func ParseToken(text string) (*Token, error) {
 	return &t, nil
 }
 
-// hash is what is stored of a secret. It needs no salt, because a secret has 128 random bits.
+// hash returns the form in which a secret is stored. It needs no salt, because a secret has 128 random bits.
 func hash(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:])

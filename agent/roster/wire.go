@@ -17,16 +17,16 @@ import (
 	"github.com/yacron2/yacron2/internal/version"
 )
 
-// Protocol is the name of the protocol in ALPN. Its messages have a version of their own, so that nodes can tell
-// why they do not fit.
+// Protocol is the name of the protocol in ALPN. Its messages have a version of their own, so that nodes can report why
+// they are incompatible.
 const Protocol = "yacron2-members"
 
 const protocolVersion = 1
 
 // The limits of one connection.
 const (
-	maxMessage          = 4 << 20 // bytes, of a member
-	maxUntrustedMessage = 8 << 10 // of an unknown key or a confined worker
+	maxMessage          = 4 << 20 // bytes in a message from a member
+	maxUntrustedMessage = 8 << 10 // bytes in a message from an unknown key or a confined worker
 	exchangeTimeout     = 3 * time.Second
 	changeTimeout       = 10 * time.Second // for a change, with all attempts
 	// lookupTimeout is the additional time for resolving a host name. By default, the resolver waits five seconds for
@@ -37,7 +37,7 @@ const (
 // message is a request or its answer.
 type message struct {
 	Protocol int    `json:"protocol"`
-	Program  string `json:"program,omitempty"` // its version
+	Program  string `json:"program,omitempty"` // the sender's version of yacron2
 	Removed  bool   `json:"removed,omitempty"` // the receiver is no longer a member
 
 	Roster   *Roster           `json:"roster,omitempty"`
@@ -72,11 +72,12 @@ type message struct {
 	Received time.Time `json:"received,omitzero"`
 	Answered time.Time `json:"answered,omitzero"`
 
-	// ahead is how far the clock of the answering node is certainly ahead, or behind if it is negative.
+	// ahead is a lower bound on how far the answering node's clock is ahead of this node's clock. It is negative if
+	// that clock is behind.
 	ahead time.Duration
 }
 
-// application is the request of a node that wants to join. Its key is that of the connection.
+// application is the request of a node that wants to join. The node's key is taken from the TLS connection.
 type application struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
@@ -134,17 +135,17 @@ func (p postponement) Error() string { return string(p) }
 
 const errTooManyJoins = postponement("too many requests to join")
 
-// wrongKeyError means that another node than the expected one has answered at an address.
+// wrongKeyError means that the node at an address has a different key than expected.
 type wrongKeyError struct{ found Key }
 
 func (wrongKeyError) Error() string {
 	return "the node at that address has a different key than expected"
 }
 
-// Dialer opens connections, like net.Dialer.DialContext. That is also what nil does.
+// Dialer opens connections, like net.Dialer.DialContext. A nil Dialer uses the real network.
 type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
-// dial connects to the node with a key. Nothing is sent to another.
+// dial connects to a node. The handshake fails unless the node presents the expected key.
 func (open Dialer) dial(ctx context.Context, own tls.Certificate, to contact) (*tls.Conn, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -193,7 +194,7 @@ func systemDialer(limit *time.Timer) Dialer {
 	return dialer.DialContext
 }
 
-// call sends a request and returns the answer. An answer with an error is returned as that.
+// call sends a request and returns the answer. If the answer contains an error, call returns that error instead.
 func (open Dialer) call(ctx context.Context, own tls.Certificate, to contact, request *message, now func() time.Time) (*message, error) {
 	conn, err := open.dial(ctx, own, to)
 	if err != nil {

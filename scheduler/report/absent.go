@@ -20,7 +20,7 @@ func (undefined) GetAttribute(string) (*exec.Value, bool) { return exec.AsValue(
 func (undefined) GetItem(any) (*exec.Value, bool)         { return exec.AsValue(undefined(nil)), true }
 func (undefined) MarshalJSON() ([]byte, error)            { return []byte("null"), nil }
 
-// variables are the attributes of a map by name; one that is missing is undefined.
+// variables exposes the entries of a map as template attributes. A missing entry is undefined.
 type variables map[string]string
 
 func (v variables) GetAttribute(name string) (*exec.Value, bool) {

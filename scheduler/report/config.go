@@ -42,7 +42,7 @@ type Mail struct {
 	Password       Secret
 	HTML           bool    // send Body as HTML; the default one is escaped
 	Subject        *string // template; nil is the default one
-	Body           *string // template; nil is the default one. Blank suppresses mails of successes
+	Body           *string // template; nil is the default one. If it renders blank, successes are not mailed
 }
 
 // Sentry sends one event.
@@ -53,7 +53,7 @@ type Sentry struct {
 	Level           string   // fatal, error, warning, info or debug
 	OwnLevel        bool     // Level was configured, so it also applies to the recoveries of OnProblem
 	Environment     string
-	Extra           []Extra // on top of what is always sent, in order of their keys
+	Extra           []Extra // added to the standard values; sorted by key
 	MaxStringLength int     // characters, > 0
 }
 
@@ -95,7 +95,7 @@ type Ntfy struct {
 type PagerDuty struct {
 	IntegrationKey Secret // of a service, for the Events API v2
 	Severity       string // critical, error, warning or info
-	URL            string // of the API: there is another one for accounts in the EU
+	URL            string // of the Events API; accounts in the EU use a different URL
 }
 
 // Header is one HTTP header. Its value may be a secret.

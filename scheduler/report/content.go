@@ -142,7 +142,7 @@ var defaults = map[string]func() (*compiledTemplate, error){
 // templateData renders the templates of one report with its variables.
 type templateData map[string]any
 
-// text renders a template, or the default one in its place.
+// text renders template, or the default template standard if template is nil.
 func (w templateData) text(template *string, standard string) (text string, err error) {
 	var compiled *compiledTemplate
 	if template != nil {

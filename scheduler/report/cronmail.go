@@ -17,20 +17,20 @@ import (
 // CronMail mails the output of a run as cron does: through the machine's own sendmail, and
 // only if there is output.
 type CronMail struct {
-	To          []string // accounts or addresses, checked: no options, no line ends
-	From        string   // "" is root; checked as To is
+	To          []string // accounts or addresses, validated to contain no options or line breaks
+	From        string   // "" is root; validated like To
 	ContentType string   // "" is plain text in UTF-8
 	Variables   []string // of the run, shown in the headers: NAME=value
 
 	// OnlyNonzeroExit is cronie's option -n. As in cronie, the exit code decides, regardless of the job's failsWhen.
 	OnlyNonzeroExit bool
 
-	// The account whose job it is, which also runs sendmail.
+	// The account that owns the job. sendmail runs as this account.
 	Login, Home string
 	UID, GID    *uint32 // nil: the agent's own
 	Groups      []uint32
 
-	Server *Mail // used where there is no sendmail; nil: nothing is mailed there
+	Server *Mail // the fallback if there is no sendmail; may be nil
 }
 
 // sendmailPaths are searched after the agent's PATH.
@@ -73,15 +73,15 @@ func (c *CronMail) prepare(o *outgoing) (sender, error) {
 	return server.transfer(o, subject, report.Stdout.Text)
 }
 
-// subject is cron's: the account, the host and the command.
+// subject returns the subject that cron uses, which names the account, the host and the command.
 func (c *CronMail) subject(report *Report) string {
 	host, _ := os.Hostname() // an empty name does no harm
 	host, _, _ = strings.Cut(host, ".")
 	return oneLine(fmt.Sprintf("Cron <%s@%s> %s", c.Login, host, report.Line))
 }
 
-// sendmail describes the run of sendmail with the message as its input. The recipients
-// are in the headers, so that nothing from a crontab is an argument but a checked sender.
+// sendmail describes the run of sendmail with the message as its input. The recipients are in the headers, so the
+// validated sender is the only argument that comes from a crontab.
 func (c *CronMail) sendmail(program string, report *Report, subject string) run.Spec {
 	spec := run.Spec{
 		Argv: []string{program, "-FCronDaemon", "-i", "-B8BITMIME", "-oem", "-t"},

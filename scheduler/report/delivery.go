@@ -8,13 +8,13 @@ import (
 // delivery is one reporter of one hook.
 type delivery struct {
 	kind     string // the reporter's name in the configuration
-	queueKey string // the queue key. It may contain secrets: do not log it
+	queueKey string // selects the queue. The key may contain secrets: do not log it
 	// group identifies the receivers for Hooks.Group; "" if reports to them are never grouped.
 	group       string
 	concurrency int // how many reports in the queue are sent concurrently; 0 is queueConcurrency
-	// persistent: retries follow limits.alertPauses, and later reports in the queue wait for them.
+	// persistent is set if retries follow limits.alertPauses. Later reports in the queue wait for these retries.
 	persistent bool
-	// inline: even a retry after a long pause is made by the goroutine of the first attempt.
+	// inline is set if the goroutine of the first attempt makes all retries, even after a long pause.
 	inline bool
 	// sources are resolved once per report into outgoing.secrets, and redacted from errors.
 	sources []Secret

@@ -10,15 +10,16 @@ import (
 // maxGroup is how many reports one list names.
 const maxGroup = 200
 
-// group holds the reports that follow another to the same receivers within Hooks.Group. They are sent as one
-// list at the end of that window.
+// group collects the reports that go to the same receivers within Hooks.Group after a first report. They are sent as
+// one list at the end of that window.
 type group struct {
 	reports []*Report
-	// The settings are those of the newest report: a group stays open as long as reports come, also over a reload.
+	// delivery comes from the newest report, because a group stays open as long as reports arrive, even across a
+	// reload.
 	delivery delivery
 }
 
-// addToGroup reports whether the report was held for batching. The first one only opens a group.
+// addToGroup reports whether the report was held for batching. The first report opens a group, but is not held.
 func (r *Reporter) addToGroup(d delivery, every time.Duration, report *Report) bool {
 	if d.group == "" || every <= 0 {
 		return false
@@ -70,7 +71,7 @@ func (r *Reporter) flushGroup(key string, every time.Duration) {
 			if len(g.reports) > 1 {
 				all = combine(g.reports)
 			}
-			g.delivery.inline = g.reports[0].Alarm != nil // the next list may have its recovery
+			g.delivery.inline = g.reports[0].Alarm != nil // the next list may contain the alarm's recovery
 			r.deliver(g.delivery, all)
 			all.Receipt.Release()
 		}
@@ -112,8 +113,8 @@ func (r *Report) recovered() bool {
 	return r.Alarm != nil && r.Alarm.Resolved && r.Hook != OnApproval
 }
 
-// sharedReceipt releases the receipts of all reports when the list is delivered or given up. It is nil
-// if none has one.
+// sharedReceipt returns a Receipt that releases the receipts of all reports once the list is delivered or abandoned. It
+// returns nil if no report has a receipt.
 func sharedReceipt(list []*Report) *Receipt {
 	if !slices.ContainsFunc(list, func(r *Report) bool { return r.Receipt != nil }) {
 		return nil

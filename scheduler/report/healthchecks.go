@@ -46,11 +46,11 @@ func preparePing(o *outgoing) (sender, error) {
 func pingAddress(check string, report *Report) (string, error) {
 	u, err := url.Parse(check)
 	if err != nil || u.Host == "" {
-		return "", errors.New("the url is not valid") // the error would show it
+		return "", errors.New("the url is not valid") // the original error would reveal the secret URL
 	}
 	switch {
 	case report.Sample:
-		u = u.JoinPath("log") // changes nothing
+		u = u.JoinPath("log") // does not change the state of the check
 	case report.Hook == OnStart:
 		u = u.JoinPath("start")
 	case !report.Success:

@@ -36,7 +36,7 @@ type httpRequest struct {
 	headers     []Header // override all others
 	body        string
 	timeout     time.Duration // 0 is httpTimeout
-	retryUnit   time.Duration // of a number in Retry-After; 0 is a second
+	retryUnit   time.Duration // the unit of a number in Retry-After; 0 is a second
 	noID        bool          // do not send the report's ID as Idempotency-Key
 	repeatable  bool          // a duplicate request does no harm
 }
@@ -50,7 +50,7 @@ func (o *outgoing) httpSender(q httpRequest) sender {
 		defer cancel()
 		req, err := o.newRequest(ctx, q)
 		if err != nil {
-			return "", errors.New("the url or the method is not valid") // the error would show it
+			return "", errors.New("the url or the method is not valid") // the original error would reveal the secret URL
 		}
 		resp, err := o.reporter.exchange(req, q.repeatable)
 		if err != nil {
@@ -139,9 +139,8 @@ func redirect(from *url.URL, resp *http.Response) *url.URL {
 	return to
 }
 
-// newTransport returns the transport of webhooks and Sentry. Connections are not kept:
-// reports are rare, and an idle connection that the server has closed meanwhile makes
-// a failure of unknown effect.
+// newTransport returns the transport of webhooks and Sentry. Connections are not kept: reports are rare, and an idle
+// connection that the server has closed meanwhile causes an error after which it is unknown whether the report arrived.
 func newTransport(cfg *Config) *http.Transport {
 	if cfg.Dial == nil {
 		cfg.Dial = (&net.Dialer{Timeout: 10 * time.Second}).DialContext
@@ -169,10 +168,10 @@ func (q *httpRequest) refusal(resp *http.Response, answer string) error {
 		after := retryAfter(resp.Header.Get("Retry-After"), cmp.Or(q.retryUnit, time.Second), time.Now())
 		return &temporary{err: err, after: after, rateLimited: code == http.StatusTooManyRequests, unanswered: code == http.StatusGatewayTimeout}
 	}
-	return err // after others, such as 504, the report may have arrived
+	return err // after other statuses, such as 504, the report may have arrived
 }
 
-// retryAfter reads the header of that name: a number of units, or a date.
+// retryAfter parses a Retry-After header, which contains a number of units or a date.
 func retryAfter(value string, unit time.Duration, now time.Time) time.Duration {
 	if n, err := strconv.ParseUint(value, 10, 31); err == nil {
 		return time.Duration(n) * unit

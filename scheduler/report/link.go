@@ -2,7 +2,7 @@ package report
 
 import "strings"
 
-// withLink appends the report's URL to a default text. Long texts lose their middle, so the URL stays.
+// withLink appends the report's URL to a default text. Long texts are shortened in the middle, so the URL is preserved.
 func (r *Report) withLink(text string) string {
 	if r.URL == "" {
 		return text

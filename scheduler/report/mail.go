@@ -21,7 +21,8 @@ func (m *Mail) host() string {
 
 func (m *Mail) address() string { return net.JoinHostPort(m.host(), strconv.Itoa(m.SMTPPort)) }
 
-// receiver is equal for the mails that can be combined. A list has only one template, which may not name its jobs.
+// receiver returns a key that is equal for mails that can be combined into a list. The key includes the templates,
+// because a list is rendered with a single template, which might not name the jobs.
 func (m *Mail) receiver() string {
 	return fmt.Sprintf("%s %q %q %q", m.address(), m.To, *cmp.Or(m.Subject, new("")), *cmp.Or(m.Body, new("")))
 }
@@ -41,7 +42,7 @@ func (m *Mail) prepare(o *outgoing) (sender, error) {
 	}
 	if o.report.Success && strings.TrimSpace(body) == "" {
 		if slices.ContainsFunc(o.report.Group, m.showsOutputOf) {
-			plain := *m // the template may only lack the output
+			plain := *m // the body may be blank only because a list omits the output
 			plain.Body = nil
 			return plain.prepare(o)
 		}
@@ -60,7 +61,7 @@ func (m *Mail) prepare(o *outgoing) (sender, error) {
 	return m.transfer(o, subject, body)
 }
 
-// showsOutputOf reports whether a custom body uses a stream of which a report in a list has lost some text.
+// showsOutputOf reports whether the custom body refers to output that was dropped when r was added to a list.
 func (m *Mail) showsOutputOf(r *Report) bool {
 	if m.Body == nil {
 		return false
@@ -87,7 +88,7 @@ func (m *Mail) transfer(o *outgoing, subject, body string) (sender, error) {
 	msg.SetDateWithValue(time.Now().UTC())
 	msg.SetMessageIDWithValue(o.report.ID() + "@yacron2")
 	msg.SetUserAgent(o.reporter.userAgent())
-	msg.SetGenHeader("Auto-Submitted", "auto-generated") // keeps mailboxes from answering
+	msg.SetGenHeader("Auto-Submitted", "auto-generated") // suppresses automatic replies
 	kind := gomail.TypeTextPlain
 	if m.HTML {
 		kind = gomail.TypeTextHTML

@@ -8,8 +8,8 @@ import (
 // maxBacklog is how many messages of one alarm wait for one receiver. Older ones are dropped.
 const maxBacklog = 16
 
-// alarmBacklog has the messages of alarms that wait for an earlier one to the same receiver, so that a recovery can't
-// overtake its problem. A key exists while a message is on its way.
+// alarmBacklog holds the alarm messages that wait for an earlier message to the same receiver, so that a recovery
+// cannot overtake its problem. A key exists as long as one of its messages is being delivered.
 type alarmBacklog struct {
 	mu    sync.Mutex
 	byKey map[string][]alarmMessage

@@ -71,7 +71,7 @@ type problemMessage struct {
 	err     error     // of the last attempt
 	refused bool      // an immediate retry would fail in the same way
 	retryAt time.Time // the earliest time of the next attempt
-	counted bool      // in Reporter.Failed
+	counted bool      // the failure has been counted in Reporter.Failed
 }
 
 // post adds a message to the outbox of its receiver.
@@ -285,7 +285,8 @@ func (m *problemMessage) scheduleRetry(err error) {
 	case isTemporary:
 		m.retryAt = time.Now().Add(min(t.after, maxRetryAfter))
 	}
-	// Alerts on the counter must not wait for a message that is never given up.
+	// The message may be retried forever, so a lasting failure is counted now. Otherwise monitoring of the failure
+	// counter would miss it.
 	isLasting := !isTemporary || m.failedAttempts >= alertAttempts || m.unanswered >= len(unansweredPauses)
 	if isLasting && !m.counted && r.ctx.Err() == nil {
 		m.counted = true

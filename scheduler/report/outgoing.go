@@ -9,7 +9,7 @@ import (
 const (
 	// attempts is the maximum number of delivery attempts.
 	attempts = 3
-	// alertAttempts replaces it for PagerDuty. They take half an hour.
+	// alertAttempts is the maximum number of attempts for PagerDuty. These attempts take about half an hour.
 	alertAttempts = 20
 
 	// maxRetryAfter is the longest Retry-After delay that is honoured, except with status 429.
@@ -43,7 +43,7 @@ type outgoing struct {
 
 	secrets        []string // the values of sources; "" for those that are not set
 	send           sender   // nil if there is nothing to send
-	failedAttempts int      // failed attempts
+	failedAttempts int
 
 	unanswered     int  // attempts of OnProblem whose request was sent completely, but not answered
 	lacksSecret    bool // a source could not be read
@@ -96,7 +96,7 @@ func (o *outgoing) logFields(err error) []any {
 // deliver sends one report, with a few attempts.
 func (r *Reporter) deliver(d delivery, report *Report) { r.deliverQueued(d, report, time.Now()) }
 
-// deliverQueued is deliver for a report that has waited in its queue since an instant.
+// deliverQueued is like deliver, for a report that was queued at the time since.
 func (r *Reporter) deliverQueued(d delivery, report *Report, since time.Time) {
 	o := &outgoing{delivery: d, reporter: r, report: report, queued: since, deadline: time.Now().Add(maxDelivery)}
 	if err := o.render(); err != nil {
@@ -180,8 +180,8 @@ type temporary struct {
 func (e *temporary) Error() string { return e.err.Error() }
 func (e *temporary) Unwrap() error { return e.err }
 
-// pause returns how long to wait after attempt number n failed; false if there is no other
-// attempt.
+// pause returns how long to wait after attempt number n has failed. The boolean is false if the report must not be
+// retried.
 func (r *Reporter) pause(err error, n int, persistent bool) (time.Duration, bool) {
 	t, ok := errors.AsType[*temporary](err)
 	if ok && persistent {

@@ -26,8 +26,8 @@ type Alert struct {
 	Delivered func()
 }
 
-// delivery returns the delivery of a job's events. They share a queue of concurrency 1, because a resolve that
-// overtakes its trigger is dropped. They are not grouped: PagerDuty does that itself.
+// delivery returns the delivery of a job's events. The events are sent one at a time, because PagerDuty drops a resolve
+// that overtakes its trigger. The events are not grouped: PagerDuty does that itself.
 func (p *PagerDuty) delivery(job string) delivery {
 	return delivery{
 		kind: "pagerduty", queueKey: fmt.Sprint(p.IntegrationKey.key(), " ", crc32.ChecksumIEEE([]byte(job))%queueConcurrency), concurrency: 1,

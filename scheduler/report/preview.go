@@ -5,10 +5,11 @@ type Preview struct {
 	Hook     Hook
 	Route    string // as in Problem
 	Reporter string // as the configuration calls it
-	Problem  string // why it could not be sent, without secrets; "" if only the receiver could tell
+	Problem  string // why the report cannot be sent, without secrets; "" if no problem was found
 }
 
-// Preview renders a report for each reporter of hooks, and sends nothing. It omits those with nothing to send.
+// Preview renders a report for each reporter of hooks, and sends nothing. It omits the reporters that have nothing to
+// send.
 func (r *Reporter) Preview(hooks *Hooks, report *Report) (previews []Preview) {
 	for _, d := range hooks.deliveries(report.Job) {
 		o := &outgoing{delivery: d, reporter: r, report: report}

@@ -15,7 +15,7 @@ type Problem struct {
 	Title    string // the default subject
 	Kind     string // such as failing or trouble
 	Code     string
-	Jobs     []string // that it holds up
+	Jobs     []string // the jobs that the problem affects
 	Repair   string
 	Reminder bool
 	Route    string  // the name of the route that receives the report; "" for onProblem.report

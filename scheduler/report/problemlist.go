@@ -68,8 +68,9 @@ func listTitle(reports []*Report) string {
 	return title
 }
 
-// alternateHosts orders problems so that every host has one before any host has a second. A host with many problems
-// therefore cannot push the others out of a shortened list. Troubles come first, because they often cause the rest.
+// alternateHosts orders problems so that every host appears once before any host appears twice. A host with many
+// problems therefore cannot push the others out of a shortened list. Problems of nodes and of the cluster come first,
+// because they often cause the rest.
 func alternateHosts(reports []*Report) []*Report {
 	ordered := slices.Clone(reports)
 	sort.SliceStable(ordered, func(i, j int) bool { return ordered[i].Job == "" && ordered[j].Job != "" })

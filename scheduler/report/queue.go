@@ -11,12 +11,12 @@ const (
 
 	// queueLength is the queue length that each destination can use.
 	queueLength = 256
-	// burstLength replaces it while a quarter of the bytes stays free for other destinations. It holds
-	// the start and the end of 10,000 runs.
+	// burstLength replaces queueLength as long as a quarter of maxBytes remains free for other destinations. It is
+	// large enough for the start and the end of 10,000 runs.
 	burstLength = 20_000
 )
 
-// queueSet queue work by destination, so that a slow server delays only its own reports. A queue has
+// queueSet holds one queue for each destination, so that a slow server delays only its own reports. A queue has
 // goroutines only while it has work.
 type queueSet struct {
 	maxBytes int          // of queued and active work
@@ -43,8 +43,8 @@ func newQueueSet(maxBytes int) *queueSet {
 	return &queueSet{maxBytes: maxBytes, byKey: make(map[string]*queue)}
 }
 
-// add queues work on the queue called key, which runs up to concurrency items concurrently, in order. It
-// returns false if the queue is full or closed.
+// add appends work to the queue named key. The queue starts its items in order, and runs up to concurrency items at a
+// time. add returns false if the queue is full or closed.
 func (s *queueSet) add(key string, concurrency int, w work) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -70,7 +70,8 @@ func (s *queueSet) add(key string, concurrency int, w work) bool {
 	return true
 }
 
-// start runs a function outside the queues, which wait also waits for. It returns false if the queues are closed.
+// start runs a function in a goroutine that belongs to no queue, but is included in wait. It returns false if the
+// queues are closed.
 func (s *queueSet) start(do func()) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,13 +10,13 @@ import (
 // maxDoublings limits how often the pause doubles for a receiver that sends no Retry-After.
 const maxDoublings = 4
 
-// rateLimits remembers until when each destination has asked to get no requests.
+// rateLimits records, for each destination, the time before which no request may be sent.
 type rateLimits struct {
 	mu    sync.Mutex
 	until map[destination]time.Time
 }
 
-// destination may contain secrets: do not log it.
+// destination identifies a receiver for rate limiting. It may contain secrets, so it must not be logged.
 type destination struct{ kind, queueKey string }
 
 // extend holds back the requests to a destination for at least pause.
@@ -40,8 +40,8 @@ func (l *rateLimits) remaining(to destination) time.Duration {
 }
 
 // sendWithinRateLimit makes one attempt, and repeats its request while the receiver answers 429. The wait occupies a
-// worker of the queue, which slows down the queue. The time in that queue counts towards maxDelivery: otherwise a receiver
-// that never relents would hold each report for an hour in turn.
+// worker, which slows down the queue. Time in the queue counts towards maxDelivery. Otherwise a receiver that always
+// answers 429 would hold each report for an hour in turn.
 func (r *Reporter) sendWithinRateLimit(o *outgoing) error {
 	to := destination{o.kind, o.queueKey}
 	for refusals := 0; ; refusals++ {

@@ -2,8 +2,8 @@ package report
 
 import "sync/atomic"
 
-// Receipt calls a function once all its reports have been delivered or abandoned. It does not call it
-// if a report was deferred to the next start of the agent.
+// Receipt calls a function once all its reports have been delivered or abandoned. The function is not called if a
+// report was deferred to the next start of the agent.
 type Receipt struct {
 	references atomic.Int32
 	kept       atomic.Bool

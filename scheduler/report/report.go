@@ -44,15 +44,15 @@ type Report struct {
 	Success    bool
 	Lost       bool   // how the run ended is not known; Success is false
 	FailReason string // "" on success; for a missed firing why it did not run
-	Cause      string // FailReason in words; "": that is in words already
+	Cause      string // a readable form of FailReason; "" if FailReason is already readable
 	ExitCode   *int   // nil if no process ran
 	Stdout     Output
 	Stderr     Output
 
 	RunID      string // "" for a missed firing
-	Grant      string // replaces RunID in ID, if another node may report the run without knowing that
+	Grant      string // replaces RunID in ID, if another node may report the run without knowing its RunID
 	URL        string // of the dashboard's page about the run, the job or the cluster; "": none
-	Node       string // that reports
+	Node       string // the node that sends the report
 	RanOn      string // the node of the run; "": Node
 	MissedOn   string // the node whose own firing was missed; "": any node could have run it
 	Trigger    string
@@ -65,7 +65,8 @@ type Report struct {
 	Problem *Problem // only for OnProblem
 	Alert   *Alert   // nil: PagerDuty gets the report in any case, under the name of the job
 
-	// Group has the reports that this one lists. Job has their names and FailReason a line for each.
+	// Group contains the reports that this report combines into a list. Job then contains their job names, and
+	// FailReason contains a line for each report.
 	Group []*Report
 
 	// Sample marks a test report, sent only to check delivery.
@@ -73,7 +74,7 @@ type Report struct {
 
 	Receipt *Receipt // may be nil
 
-	hadStdout, hadStderr bool // before it became part of a list
+	hadStdout, hadStderr bool // the report had output, which was dropped when it was added to a list
 }
 
 // Approval is the Alarm.Check of a round that waits for an approval.
@@ -82,15 +83,15 @@ const Approval = "approval"
 // Alarm describes an exceeded job limit or a cluster problem, the recovery from either, or a waiting round.
 type Alarm struct {
 	Check    string // such as lateAfter, or no-quorum; for OnProblem, the key of the problem
-	Node     string // that it is about; "" if it is about all
+	Node     string // the affected node; "" for the whole cluster
 	Problem  string // identifies the problem
-	Resolved bool   // it is over; Success is true then, too
+	Resolved bool   // the problem is resolved; Report.Success is then true as well
 
 	Round time.Time // of an Approval only
 
-	// Of limits only.
+	// The remaining fields are set only for limits.
 	Limit       time.Duration
-	Observed    time.Duration // what passed the limit; 0 once the problem is over
+	Observed    time.Duration // the value that exceeded the limit; 0 once the problem is over
 	LastSuccess time.Time     // end of the newest run that succeeded; zero: none is known
 	Run         string        // the ID of the run that causes the problem; "": none
 }

@@ -43,7 +43,7 @@ const (
 	// queueBytes bounds the output that waits to be reported.
 	queueBytes = 64 << 20
 
-	// dropEvery is how often dropped reports are logged at most.
+	// dropEvery is the shortest time between two log lines about dropped reports.
 	dropEvery = 10 * time.Second
 )
 
@@ -54,8 +54,7 @@ type Config struct {
 
 	// Environ is the environment of shell reporters; nil is this process's own.
 	Environ []string
-	// Stdout and Stderr receive the output of shell reporters; nil are those of
-	// this process.
+	// Stdout and Stderr receive the output of shell reporters. They default to the streams of this process.
 	Stdout, Stderr *os.File
 	// RootCAs are trusted in place of the system's.
 	RootCAs *x509.CertPool
@@ -76,14 +75,15 @@ type Reporter struct {
 	dialMail func(ctx context.Context, network, address string) (net.Conn, error)
 	lookupIP func(ctx context.Context, host string) ([]net.IPAddr, error)
 
-	groups       map[string]group // the open ones
+	groups       map[string]group // the open groups
 	groupsMu     sync.Mutex
 	alarmBacklog alarmBacklog
 	outboxes     outboxes
 
 	rateLimits rateLimits
 
-	// Stop ends running at once, which ends all pauses. It ends ctx, which aborts deliveries, last.
+	// Stop first cancels the context running, which ends all pauses. It cancels ctx last, which aborts the remaining
+	// deliveries.
 	running, ctx context.Context
 	stop, cancel context.CancelFunc
 
@@ -126,7 +126,7 @@ func (r *Reporter) Report(hooks *Hooks, report *Report) {
 	report.Receipt.hold() // until all are queued
 	defer report.Receipt.Release()
 	for _, d := range hooks.deliveries(report.Job) {
-		if report.Alarm != nil && !d.persistent { // those keep the order in their queue
+		if report.Alarm != nil && !d.persistent { // the queue of a persistent delivery already keeps the order
 			r.sendInOrder(alarmMessage{d, hooks.Group, report})
 		} else if !r.addToGroup(d, hooks.Group, report) {
 			r.queue(d, report)
@@ -150,8 +150,7 @@ func (r *Reporter) queue(d delivery, report *Report) {
 	}
 }
 
-// enqueue queues work for the destination of d; it returns false if there is no room. Work
-// of different stages does not wait for each other.
+// enqueue queues work for the destination of d; it returns false if there is no room. Each stage has a separate queue.
 func (r *Reporter) enqueue(d delivery, report *Report, concurrency int, stage string, do func()) bool {
 	report.Receipt.hold()
 	added := r.queues.add(d.kind+stage+" "+d.queueKey, concurrency, work{size: report.size(), do: func() {

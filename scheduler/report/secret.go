@@ -30,8 +30,8 @@ func (s Secret) IsSet() bool { return s != Secret{} }
 // Resolve reads the secret. Errors never contain its value.
 func (s Secret) Resolve() (string, error) { return s.resolveWith(os.Open) }
 
-// ResolveForReport is Resolve for the secret of a receiver. An account that owns its file must not have one of root's
-// files sent by means of a link.
+// ResolveForReport is like Resolve, for the secret of a receiver. It prevents the account that owns the secret's file
+// from using a link to make the agent send one of root's files.
 func (s Secret) ResolveForReport() (string, error) { return s.resolveWith(safefile.OpenReadable) }
 
 func (s Secret) resolveWith(open readfile.Opener) (string, error) {
@@ -127,8 +127,8 @@ func newRedactor(secrets ...string) *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-// Secrets returns the secrets of the receivers, as far as they can be read. Of a webhook's headers it has only
-// those that carry credentials: masking the others would hide texts such as application/json. h may be nil.
+// Secrets returns the secrets of the receivers, as far as they can be read. It includes only the webhook headers that
+// carry credentials, because masking the others would hide texts such as application/json. h may be nil.
 func (h *Hooks) Secrets() (values []string) {
 	for _, d := range h.deliveries("") {
 		if d.kind == "webhook" {

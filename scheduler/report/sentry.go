@@ -36,7 +36,7 @@ func parseDSN(dsn string) (endpoint, auth string, err error) {
 	isHTTP := u.Scheme == "http" || u.Scheme == "https"
 	isComplete := u.Hostname() != "" && u.User.Username() != "" && project != ""
 	if !isHTTP || !isComplete {
-		return "", "", errors.New("the dsn is not valid") // the error would show it
+		return "", "", errors.New("the dsn is not valid") // the original error would reveal the secret URL
 	}
 	auth = "Sentry sentry_version=7, sentry_client=yacron2, sentry_key=" + u.User.Username()
 	if secret, ok := u.User.Password(); ok {

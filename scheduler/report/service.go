@@ -17,7 +17,7 @@ const (
 	maxSlackHeader = 150
 	maxSlackText   = 3000
 	maxDiscord     = 2000 // UTF-16 code units, the strictest reading of Discord's limit
-	maxNtfy        = 4096 // bytes of a message. The JSON around it may have twice as many
+	maxNtfy        = 4096 // bytes of a message. The whole JSON request may be twice as large
 )
 
 // message is the content sent to a service. Its only control characters are line feeds and tabs.
@@ -32,7 +32,7 @@ func newMessage(o *outgoing) (*message, error) {
 	return &message{o, printable(subject), strings.TrimSpace(printable(body)), o.report.shownHost()}, err
 }
 
-// bodyWithin is the shortener of the body.
+// bodyWithin returns the body, shortened to about limit bytes.
 func (m *message) bodyWithin(limit int) string { return m.report.shortener("", m.body)(limit) }
 
 // service returns the delivery to a receiver with its own JSON format. The first key identifies the
@@ -50,7 +50,7 @@ func service(kind string, compose func(*message) (httpRequest, error), keys ...S
 	return delivery{kind: kind, queueKey: keys[0].key(), group: keys[0].key(), sources: keys, prepare: prepare}
 }
 
-// teamsMessage posts the same card to Microsoft Teams, whatever the host of the workflow.
+// teamsMessage posts a card to Microsoft Teams. Unlike a webhook, it does not choose the format by the host in the URL.
 func teamsMessage(m *message) (httpRequest, error) {
 	return httpRequest{url: m.secrets[0], body: fitChat(m.report.shortener(m.subject+"\n\n", m.body), m.report, true)}, nil
 }
@@ -97,7 +97,7 @@ func discordMessage(m *message) (httpRequest, error) {
 	body := encode(object{"content": content, "flags": noPreviews, "allowed_mentions": object{"parse": []string{}}})
 	hook, err := url.Parse(m.secrets[0])
 	if err != nil {
-		return httpRequest{}, errors.New("the url is not valid") // the error would show it
+		return httpRequest{}, errors.New("the url is not valid") // the original error would reveal the secret URL
 	}
 	query := hook.Query()
 	query.Set("wait", "true") // otherwise Discord also confirms messages that it does not save

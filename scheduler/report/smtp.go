@@ -42,7 +42,7 @@ type mailTransfer struct {
 	reached  func() // called when the server has accepted the message for a recipient
 
 	conn    *mailConn // of the current session
-	to      []string  // recipients that have neither got the message nor were refused
+	to      []string  // recipients that have neither received the message nor been refused
 	refused error     // the permanent refusals so far
 }
 
@@ -54,13 +54,13 @@ func (t *mailTransfer) send(ctx context.Context) (string, error) {
 	if err == nil {
 		err = t.transact(s)
 	}
-	if err != nil && ctx.Err() != nil { // the error is only that of a closed connection
+	if err != nil && ctx.Err() != nil { // err only says that the connection was closed
 		err = ctx.Err()
 	}
 	return "the server accepted the mail", joinErrors(t.refused, mailError(err))
 }
 
-// transact sends the message. One refused recipient does not keep it from the others.
+// transact sends the message. If the server refuses one recipient, the other recipients still get the message.
 func (t *mailTransfer) transact(s *smtp.Client) error {
 	if err := s.Mail(t.from); err != nil {
 		return fmt.Errorf("sender %s: %w", t.from, err)
@@ -207,8 +207,7 @@ func isConnectionFailure(err error) bool {
 	return op.Op == "dial" || op.Op == "read" && !op.Timeout()
 }
 
-// replyCode returns the code of the reply that err is about, 0 if it is about something
-// else.
+// replyCode returns the SMTP reply code in err, or 0 if err is not a reply from the server.
 func replyCode(err error) int {
 	if reply, ok := errors.AsType[*textproto.Error](err); ok {
 		return reply.Code
@@ -284,8 +283,8 @@ func (c *mailConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// helloName returns what to send in EHLO: the host name if it is a full one, else the local
-// address as a literal. Many servers reject anything else.
+// helloName returns what to send in EHLO: the host name if it is fully qualified, otherwise the local address as a
+// literal. Many servers reject anything else.
 func helloName(host string, local net.Addr) string {
 	const hostNameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-"
 	host = strings.TrimSuffix(host, ".")

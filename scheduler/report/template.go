@@ -25,7 +25,7 @@ var (
 // compiledTemplate is a compiled Jinja2 template. It is safe for concurrent use.
 type compiledTemplate struct {
 	compiled *exec.Template
-	names    []string // that it uses and that may not exist
+	names    []string // the variables that the template uses, which may be undefined
 }
 
 // CheckTemplate returns why text is not a template, or nil.
@@ -45,7 +45,7 @@ func compile(text string) (t *compiledTemplate, err error) {
 	compiled, err := exec.NewTemplate("template", gonja.New(), &source{text: text}, env)
 	if err != nil {
 		if inner := errors.Unwrap(err); inner != nil {
-			err = inner // what it is wrapped in repeats the whole text
+			err = inner // the outer error repeats the whole template
 		}
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func inspect(text string, env *exec.Environment) (names []string, err error) {
 	return names, nil
 }
 
-// source is the loader of one template text; there are no others. It can be read once, so it cannot include itself.
+// source is a loader that provides a single template. The template can be read only once, so it cannot include itself.
 type source struct {
 	text string
 	read bool

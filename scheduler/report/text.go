@@ -71,11 +71,11 @@ func lastBytes(text string, n int) string {
 	return text
 }
 
-// shortener returns a text in about limit bytes.
+// shortener returns a text that is shortened to about limit bytes.
 type shortener func(limit int) string
 
-// shortener returns the shortener of the report's default body, with head before it. A list of problems loses its
-// details, and any other text its middle.
+// shortener returns the shortener of the report's default body, with head before it. A list of problems is shortened by
+// omitting details, and any other text by removing its middle.
 func (r *Report) shortener(head, body string) shortener {
 	return func(limit int) string {
 		if r.Problem == nil || r.Group == nil {
@@ -86,7 +86,8 @@ func (r *Report) shortener(head, body string) shortener {
 	}
 }
 
-// fit composes a message with as much of a text as fits. It begins with limit bytes.
+// fit composes a message that contains as much of text as possible. It starts with limit bytes, and shortens the text
+// until fits accepts the message.
 func fit(text shortener, limit int, fits func(message string) bool, compose func(text string) string) string {
 	for ; ; limit = limit * 9 / 10 {
 		if message := compose(text(limit)); limit == 0 || fits(message) {

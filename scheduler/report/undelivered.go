@@ -27,13 +27,13 @@ type Undelivered struct {
 	unreadable []Secret
 }
 
-// undelivered has the newest such report of each receiver that has taken none since.
+// undelivered holds the newest undelivered report of each receiver that has not accepted any report since.
 type undelivered struct {
 	mu   sync.Mutex
 	list []Undelivered
 }
 
-// note takes the final result of a delivery.
+// note records the result of a delivery. A nil err clears the receiver's entry.
 func (u *undelivered) note(o *outgoing, err error) {
 	next := Undelivered{At: time.Now(), Job: o.report.Job, Hook: o.report.Hook, Route: o.report.route(), Reporter: o.kind, receiver: o.receiver()}
 	if o.lacksSecret && next.Hook == OnProblem {
@@ -56,8 +56,8 @@ func (u *Undelivered) replaces(old Undelivered) bool {
 	return old.Route == u.Route && (old.receiver == u.receiver || samePlace)
 }
 
-// Undelivered returns the newest report that each of up to 20 receivers did not take within the last day, unless it
-// has taken one since. The oldest comes first.
+// Undelivered returns the newest undelivered report of the last day for each of up to 20 receivers, oldest first. It
+// omits receivers that have accepted a report since.
 func (r *Reporter) Undelivered() []Undelivered {
 	r.undelivered.mu.Lock()
 	list := slices.Clone(r.undelivered.list)

@@ -67,10 +67,10 @@ func fitChat(text shortener, about *Report, card bool) string {
 	})
 }
 
-// encodeChat returns an object with the text, and for workflows of Teams also with a card that
-// shows it: they read nothing else, and Google Chat rejects fields that it does not know.
+// encodeChat returns a JSON object that contains the text. If card is set, the object also contains a card, which is
+// the only part that Teams workflows read. The card is optional because Google Chat rejects unknown fields.
 func encodeChat(text string, about *Report, card bool) string {
-	// Unlike a TextBlock, this one shows Markdown and line breaks as they are.
+	// Unlike a TextBlock, a RichTextBlock shows Markdown and line breaks as they are.
 	block := func(text string) object {
 		return object{"type": "RichTextBlock", "inlines": []object{{"type": "TextRun", "text": text}}}
 	}
