@@ -24,20 +24,23 @@ func checksum(data []byte) string { return fmt.Sprintf("%08x", crc32.ChecksumIEE
 // encode returns the line of the entry with some changes. The line also begins with a line break, so that it can be
 // found after a damaged one.
 func (e walEntry) encode(changes map[key]any) ([]byte, error) {
+	// change has the JSON form of dumped. Encoding each value separately would scan it twice.
+	type change struct {
+		Bucket string `json:"bucket"`
+		Name   []byte `json:"name"`
+		Value  any    `json:"value,omitempty"`
+	}
+	whole := struct {
+		walEntry
+		Changes []change `json:"changes,omitempty"`
+	}{e, make([]change, 0, len(changes))}
 	for k, value := range changes {
 		if err := k.validate(); err != nil { // The entry could never be applied.
 			return nil, err
 		}
-		change := dumped{Bucket: k.bucket, Name: []byte(k.name)}
-		if value != nil {
-			var err error
-			if change.Value, err = json.Marshal(value); err != nil {
-				return nil, err
-			}
-		}
-		e.Changes = append(e.Changes, change)
+		whole.Changes = append(whole.Changes, change{k.bucket, []byte(k.name), value})
 	}
-	data, err := json.Marshal(e)
+	data, err := json.Marshal(whole)
 	return fmt.Appendf(nil, "\n%s%s\n", checksum(data), data), err
 }
 

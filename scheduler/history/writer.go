@@ -19,6 +19,8 @@ const (
 	commitEvery = time.Hour
 	// retryEvery is how long to wait before a failed commit is tried again.
 	retryEvery = 3 * time.Second
+	// burstSize is how many jobs must be waiting for their start before a commit is postponed.
+	burstSize = 10
 )
 
 // writer makes the changes of a DB durable. It usually syncs the write-ahead log, and occasionally commits to the
@@ -216,6 +218,8 @@ func (w *writer) needsCommit(r *request) bool {
 		return time.Since(w.failedAt) >= retryEvery
 	case w.uncommitted.rewrite || w.wal.hasGap():
 		return true
+	case len(w.memory.starting) >= burstSize: // A commit would take CPU time from the jobs that are about to start.
+		return w.wal.size >= w.walLimit()/2
 	}
 	return w.wal.size >= w.cfg.WALSize || time.Since(w.committedAt) >= commitEvery
 }

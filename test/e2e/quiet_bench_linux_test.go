@@ -93,11 +93,13 @@ func BenchmarkQuietAgent(b *testing.B) {
 			n.WriteFile("problems.yaml", `onProblem: {report: {shell: {command: "true"}}}`)
 		})
 	}
-	asked := previousAndCurrent(b, "1000-healthy", watching(1000, 20, history.Success))
+	asked := slices.Concat(
+		previousAndCurrent(b, "1000-healthy", watching(1000, 20, history.Success)),
+		previousAndCurrent(b, "10000-healthy", watching(10_000, 1, history.Success)),
+	)
 	versions := slices.Concat(
 		asked,
 		previousAndCurrent(b, "10-jobs", singleAgent(b, idleJobs(10), func(*testcluster.Node) {})),
-		previousAndCurrent(b, "10000-healthy", watching(10_000, 1, history.Success)),
 		previousAndCurrent(b, "10000-failing", watching(10_000, 1, history.Failure)),
 	)
 	<-time.After(90 * time.Second) // The failures are reported first.
