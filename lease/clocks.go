@@ -41,9 +41,11 @@ type clockCheck struct {
 
 // noteQuestion notes whether a new heartbeat of another node asks for the time, or shows that it has enough answers.
 func (c *clockCheck) noteQuestion(before, b beat) {
-	hasAsked := before.AsksTime && before.Instance == b.Instance
+	isNewQuestion := !before.AsksTime || before.Instance != b.Instance
+	// Two nodes that both ask must not answer each other forever.
+	answersAgain := !b.WrongClock && !c.asks
 	switch {
-	case b.AsksTime && (!hasAsked || !b.WrongClock && !c.asks): // Two nodes that both ask must not answer each other forever.
+	case b.AsksTime && (isNewQuestion || answersAgain):
 		c.wasAsked = true
 	case b.WrongClock && !before.WrongClock:
 		c.wasAsked = false
@@ -60,7 +62,7 @@ func (m *Manager) clockWasSet() bool {
 
 // compareClocks fills in the fields of l that are about clocks. mu is held.
 func (m *Manager) compareClocks(l *election.Lease, heard map[core.Holder]string, now time.Duration) {
-	p, c := &m.presence, &m.presence.clock
+	c := &m.presence.clock
 	if m.clockWasSet() {
 		c.setAt = now
 		c.wasSet = true
@@ -71,49 +73,85 @@ func (m *Manager) compareClocks(l *election.Lease, heard map[core.Holder]string,
 		c.ledAt = now
 	}
 
-	var confirmed []time.Duration // the offsets of the live nodes that could take over
-	unanswered := 0               // nodes whose last known time differs
-	supporters := 0               // nodes whose last known time agrees
-	for node, b := range p.beats {
-		if node == m.cfg.Identity.NodeName || b.Phase != running || b.Time == 0 {
-			continue
-		}
-		offset := time.UnixMilli(b.Time).Add(-b.at).Sub(c.origin)
-		differs := !agrees(offset)
-		isLive := p.hasCurrentTime(&b, heard, now)
-		if differs && isLive {
-			l.ClockOffsets = append(l.ClockOffsets, election.ClockOffset{Node: node, Ahead: offset.Round(time.Second), Wrong: b.WrongClock})
-		}
-		if isLive && b.JobSetID == m.jobs.ID {
-			confirmed = append(confirmed, offset)
-		}
-		if !differs {
-			supporters++
-		} else if b.JobSetID == m.jobs.ID {
-			unanswered++
-		}
-	}
-	slices.SortFunc(l.ClockOffsets, func(a, b election.ClockOffset) int { return cmp.Compare(a.Node, b.Node) })
+	peers := m.readPeerClocks(heard, now)
+	l.ClockOffsets = peers.liveDiffering
 
-	wrong := isOutvoted(confirmed)
+	wrong := isOutvoted(peers.candidateOffsets)
 	if wrong && !c.wrong {
 		m.log.Warn("this node's clock differs from those of the other nodes, so it leaves the cluster's jobs to them")
 	} else if c.wrong && !wrong {
 		m.log.Info("this node's clock no longer keeps it from running the cluster's jobs")
 	}
-	onProbation := now-c.setAt < clockProbation && unanswered >= 2 && !slices.ContainsFunc(confirmed, agrees)
 	c.wrong = wrong
-	c.asks = onProbation || wrong || unanswered >= 2 && supporters == 0 || len(l.ClockOffsets) > supporters
+
+	recentlySet := now-c.setAt < clockProbation
+	mayBeWrong := peers.differing >= 2
+	confirmedRight := slices.ContainsFunc(peers.candidateOffsets, agrees)
+	onProbation := recentlySet && mayBeWrong && !confirmedRight
 	l.WrongClock = wrong || onProbation
+
+	unsupported := mayBeWrong && peers.agreeing == 0
+	outnumbered := len(peers.liveDiffering) > peers.agreeing
+	c.asks = l.WrongClock || unsupported || outnumbered
+}
+
+// peerClocks describes the clocks of the other running nodes, relative to this node's clock.
+type peerClocks struct {
+	liveDiffering    []election.ClockOffset // the live nodes whose clocks differ, sorted by name
+	candidateOffsets []time.Duration        // the offsets of the live nodes that have the same jobs, and so could take over
+
+	// The counts use the last known time of each node, even if the node is silent.
+	agreeing  int // nodes whose clocks agree
+	differing int // nodes with the same jobs whose clocks differ
+}
+
+// readPeerClocks compares the times in the other nodes' heartbeats with this node's clock. mu is held.
+func (m *Manager) readPeerClocks(heard map[core.Holder]string, now time.Duration) peerClocks {
+	p := &m.presence
+	var peers peerClocks
+	for node, b := range p.beats {
+		if node == m.cfg.Identity.NodeName || b.Phase != running || b.Time == 0 {
+			continue
+		}
+		offset := time.UnixMilli(b.Time).Add(-b.at).Sub(p.clock.origin)
+		hasSameJobs := b.JobSetID == m.jobs.ID
+		if agrees(offset) {
+			peers.agreeing++
+		} else if hasSameJobs {
+			peers.differing++
+		}
+
+		if !p.hasCurrentTime(&b, heard, now) {
+			continue
+		}
+		if !agrees(offset) {
+			peers.liveDiffering = append(peers.liveDiffering, election.ClockOffset{Node: node, Ahead: offset.Round(time.Second), Wrong: b.WrongClock})
+		}
+		if hasSameJobs {
+			peers.candidateOffsets = append(peers.candidateOffsets, offset)
+		}
+	}
+	slices.SortFunc(peers.liveDiffering, func(a, b election.ClockOffset) int { return cmp.Compare(a.Node, b.Node) })
+	return peers
 }
 
 // hasCurrentTime reports whether a heartbeat shows the time of a node that counts as alive. Idle nodes are silent, so a
 // confirmed difference stays valid without further heartbeats. But a node stops stepping aside if nobody takes the lease.
 func (p *presence) hasCurrentTime(b *seenBeat, heard map[core.Holder]string, now time.Duration) bool {
-	mayBeIdle := !b.Regular && now-b.at < 2*clockBeatPause
-	isAnswer := p.clock.asks && now-b.at < 2*p.window
+	if !b.timely {
+		return false
+	}
+	if heard[b.Holder] != "" {
+		return true
+	}
+	age := now - b.at
+	mayBeIdle := !b.Regular && age < 2*clockBeatPause
+	if !mayBeIdle {
+		return false
+	}
+	isAnswer := p.clock.asks && age < 2*p.window
 	othersLead := p.clock.wrong && now-p.clock.ledAt < 2*p.window
-	return b.timely && (heard[b.Holder] != "" || mayBeIdle && (isAnswer || othersLead || b.AsksTime))
+	return isAnswer || othersLead || b.AsksTime
 }
 
 func agrees(offset time.Duration) bool { return offset.Abs() <= maxClockOffset }
@@ -135,7 +173,8 @@ func isOutvoted(offsets []time.Duration) bool {
 // timeIsDue reports whether a node that tells its time must do so again. A question is repeated until it is settled.
 func (p *presence) timeIsDue(sinceLastBeat time.Duration) bool {
 	isUnsettled := p.clock.asks && !p.clock.wrong
-	return p.clock.wasAsked || sinceLastBeat >= clockBeatPause || isUnsettled && sinceLastBeat >= 2*p.window
+	mustAskAgain := isUnsettled && sinceLastBeat >= 2*p.window
+	return p.clock.wasAsked || sinceLastBeat >= clockBeatPause || mustAskAgain
 }
 
 // mustTellTime reports whether this node has to write heartbeats so that clocks can be compared. Only as many nodes
@@ -151,5 +190,6 @@ func (p *presence) mustTellTime(me string) bool {
 			answering++
 		}
 	}
-	return p.clock.asks || asking > 0 && answering <= asking
+	needsMoreAnswers := asking > 0 && answering <= asking
+	return p.clock.asks || needsMoreAnswers
 }

@@ -44,11 +44,13 @@ func (c *coalescer[Item, Result]) do(ctx context.Context, items []Item) ([]Resul
 
 // flush sends the items of first and of all waiting calls, and distributes the results.
 func (c *coalescer[Item, Result]) flush(ctx context.Context, first coalescedCall[Item, Result]) {
-	calls, items := []coalescedCall[Item, Result]{first}, slices.Clone(first.items)
+	calls := []coalescedCall[Item, Result]{first}
+	items := slices.Clone(first.items)
 	for more := true; more; {
 		select {
 		case call := <-c.waiting:
-			calls, items = append(calls, call), append(items, call.items...)
+			calls = append(calls, call)
+			items = append(items, call.items...)
 		default:
 			more = false
 		}

@@ -66,5 +66,6 @@ func (c Credentials) Load() (m Material, err error) {
 
 // Equal reports whether all files and the secret have the same content.
 func (m Material) Equal(other Material) bool {
-	return bytes.Equal(m.ca, other.ca) && bytes.Equal(m.cert, other.cert) && bytes.Equal(m.key, other.key) && m.Secret == other.Secret
+	sameFiles := bytes.Equal(m.ca, other.ca) && bytes.Equal(m.cert, other.cert) && bytes.Equal(m.key, other.key)
+	return sameFiles && m.Secret == other.Secret
 }

@@ -35,7 +35,12 @@ func (p *presence) others(me string) (nodes []election.Candidate) {
 // mustYield reports whether a node leaves the lease to others. Before its own first heartbeat, it may not have
 // read theirs.
 func (p *presence) mustYield(me string, others []election.Candidate, heard map[core.Holder]string, sentBeat bool) bool {
-	return slices.Contains(p.drained, me) && (!sentBeat || slices.ContainsFunc(others, func(c election.Candidate) bool {
-		return heard[p.beats[c.NodeName].Holder] != "" && !slices.Contains(p.drained, c.NodeName) && !c.WrongClock
-	}))
+	if !slices.Contains(p.drained, me) {
+		return false
+	}
+	canTakeOver := func(c election.Candidate) bool {
+		isAlive := heard[p.beats[c.NodeName].Holder] != ""
+		return isAlive && !slices.Contains(p.drained, c.NodeName) && !c.WrongClock
+	}
+	return !sentBeat || slices.ContainsFunc(others, canTakeOver)
 }

@@ -40,21 +40,33 @@ func (m *Manager) wrote(err error, states bool, sent time.Duration) {
 	if err == nil {
 		h.err = nil
 		if states {
-			h.streak, h.handovers = false, 0
+			h.streak = false
+			h.handovers = 0
 		}
 		return
 	}
-	if !h.streak || sent-h.last > t.Duration && !h.failing(sent, t) {
-		h.streak, h.first = true, now
+	previousIsOld := sent-h.last > t.Duration && !h.failing(sent, t)
+	if !h.streak || previousIsOld {
+		h.streak = true
+		h.first = now
 	}
-	h.err, h.last = err, now
-	wait := t.Duration / 3 << (2 * min(h.handovers, maxBackoff)) // the fault may be the same on all nodes
-	holds := m.hold != nil || m.snapshot.Record.Own              // an acquisition that times out can still extend the record
-	if !holds || m.releasing || m.failure != "" || errors.Is(err, ErrFull) || now-max(h.first, h.tried) < wait {
+	h.err = err
+	h.last = now
+
+	holds := m.hold != nil || m.snapshot.Record.Own // An acquisition that times out can still extend the record.
+	if !holds || m.releasing {
+		return
+	}
+	storeIsUnusable := m.failure != "" || errors.Is(err, ErrFull)
+	// The wait grows with each handover, because all nodes may have the same fault.
+	wait := t.Duration / 3 << (2 * min(h.handovers, maxBackoff))
+	if storeIsUnusable || now-max(h.first, h.tried) < wait {
 		return
 	}
 	m.log.Warn("handing over the lease, because this node cannot write the states of the jobs", "error", err)
-	h.handovers, h.handedOver, m.releasing = h.handovers+1, now, true
+	h.handovers = h.handovers + 1
+	h.handedOver = now
+	m.releasing = true
 	m.publish()
 	notify.Send(m.kick)
 }

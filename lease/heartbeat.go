@@ -30,7 +30,8 @@ func (h *heartbeat) current() beat {
 	m := h.m
 	b := beat{Holder: m.cfg.Holder, Instance: m.cfg.Identity.InstanceID, Tags: m.jobs.Tags, JobSetID: m.jobs.ID,
 		Phase: m.phase, Regular: m.jobs.Placed, Count: h.sent.Count}
-	b.AsksTime, b.WrongClock = m.presence.clock.asks, m.presence.clock.wrong
+	b.AsksTime = m.presence.clock.asks
+	b.WrongClock = m.presence.clock.wrong
 	if m.snapshot.Record.Own {
 		b.Hold = m.snapshot.Record.HoldID
 	}
@@ -52,20 +53,27 @@ func (h *heartbeat) run(ctx context.Context) {
 		case <-h.outdated:
 		}
 		m.mu.Lock()
-		p, w, now := &m.presence, m.watcher, m.clock()
-		if len(p.signs) > 0 || p.clock.asks || m.clockWasSet() {
+		now := m.clock()
+		viewMayChange := len(m.presence.signs) > 0 || m.presence.clock.asks || m.clockWasSet()
+		if viewMayChange {
 			m.publish()
 		}
-		own, stored := p.beats[m.cfg.Identity.NodeName]
-		owesTime := p.clock.wasSet || p.timeIsDue(now-h.sentAt) && p.mustTellTime(m.cfg.Identity.NodeName)
-		mayExpire := !stored || now-h.sentAt >= beatAge/2
-		// A heartbeat also finds out whether a failing store accepts writes again.
-		needed := m.unwritten || owesTime || own.Removed || mayExpire || !reflect.DeepEqual(h.current(), h.sent)
-		due, placed, fresh := now-h.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
-		differs := slices.Contains(m.view.Lease().Differing, m.cfg.Identity.NodeName) // the leader reports that
-		backsOff := now < retryAt && !m.leads(now)                                    // The leader starts no job until one of its writes succeeds.
+		// The leader does not back off, because it cannot start jobs until one of its writes succeeds.
+		backsOff := now < retryAt && !m.leads(now)
+		maySend := m.view.Quorate() && !backsOff
+		urgent := h.isUrgent(now)
+		due := now-h.sentAt >= pause
+		periodic := h.isNeededWhileIdle()
+		watcher := m.watcher
 		m.mu.Unlock()
-		mustSend := fresh && !backsOff && (needed || due && (placed || differs || w != nil && w.Busy()))
+
+		if !maySend {
+			continue
+		}
+		mustSend := urgent
+		if !urgent && due {
+			mustSend = periodic || (watcher != nil && watcher.Busy())
+		}
 		if mustSend && !h.send(ctx, false) {
 			// On a slow store, nodes that retry at once keep making each other's writes conflict.
 			failed := m.clock()
@@ -74,11 +82,38 @@ func (h *heartbeat) run(ctx context.Context) {
 	}
 }
 
+// isUrgent reports whether a heartbeat must be written now, regardless of the usual pause. mu is held.
+func (h *heartbeat) isUrgent(now time.Duration) bool {
+	p := &h.m.presence
+	me := h.m.cfg.Identity.NodeName
+	own, stored := p.beats[me]
+	age := now - h.sentAt
+	switch {
+	case h.m.unwritten: // The heartbeat tests whether the store accepts writes again.
+		return true
+	case !stored, own.Removed, age >= beatAge/2: // The other nodes consider this node gone, or eventually would.
+		return true
+	case p.clock.wasSet, p.timeIsDue(age) && p.mustTellTime(me):
+		return true
+	}
+	return !reflect.DeepEqual(h.current(), h.sent)
+}
+
+// isNeededWhileIdle reports whether this node must write periodic heartbeats even while it runs no job. mu is held.
+func (h *heartbeat) isNeededWhileIdle() bool {
+	m := h.m
+	// The leader reports a node with different jobs only while the node is known to be alive.
+	hasDifferentJobs := slices.Contains(m.view.Lease().Differing, m.cfg.Identity.NodeName)
+	return m.jobs.Placed || len(m.presence.drained) > 0 || hasDifferentJobs
+}
+
 // send writes this process's heartbeat, which is the last one if final is set. It reports whether that worked.
 func (h *heartbeat) send(ctx context.Context, final bool) bool {
 	m := h.m
 	m.mu.Lock()
-	p, b, now := &m.presence, h.current(), m.clock()
+	p := &m.presence
+	b := h.current()
+	now := m.clock()
 	b.Count++
 	p.clock.wasSet, p.clock.wasAsked = false, false // After a failure, m.unwritten causes the next attempt.
 	if final {
@@ -92,12 +127,14 @@ func (h *heartbeat) send(ctx context.Context, final bool) bool {
 		stored.Node = m.cfg.Identity.NodeName
 	}
 	value := JSON(stored)
-	if m.Update(ctx, []string{own}, func(string, store.Read) ([]byte, error) { return value, nil })[0] != nil {
+	errs := m.Update(ctx, []string{own}, func(string, store.Read) ([]byte, error) { return value, nil })
+	if errs[0] != nil {
 		return false // write has logged it
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	h.sent, h.sentAt = b, now
+	h.sent = b
+	h.sentAt = now
 	p.saw(own, value, now)
 	if p.yields {
 		m.publish()

@@ -147,7 +147,9 @@ func (m *Manager) responded(sent time.Duration) {
 		m.refollow() // its connection may be dead
 		m.publish()  // the time of the failure does not count as silence
 	}
-	m.read, m.wasRead, m.failure = sent, true, ""
+	m.read = sent
+	m.wasRead = true
+	m.failure = ""
 }
 
 // renew renews the hold if that is due. It returns the pause after a failure, else 0.
@@ -178,7 +180,8 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 	wait := m.failed(ctx, "renewing the lease", err, now)
 	if m.clock() >= m.renewed+hold.Duration {
 		// The next successful read shows who holds the record.
-		m.hold, m.stale = nil, true
+		m.hold = nil
+		m.stale = true
 		m.log.Warn("lease expired before it could be renewed")
 		m.publish()
 	}
@@ -203,7 +206,7 @@ func (m *Manager) lose(token uint64, why error) {
 func (m *Manager) observe(ctx context.Context) time.Duration {
 	for range maxAcquireAttempts {
 		now := m.clock()
-		if !m.stale && m.wasRead && (m.hold != nil || now < m.nextRead()) {
+		if !m.readIsDue(now) {
 			return 0
 		}
 		if err := m.readRecord(ctx); err != nil {
@@ -212,7 +215,7 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 			return m.failed(ctx, "reading the lease", err, now)
 		}
 		now = m.clock()
-		if !m.observation.free(now) || m.hold != nil || !m.candidate() || now < m.deferredUntil(now) {
+		if !m.mayAcquire(now) {
 			return 0
 		}
 		switch err := m.acquire(ctx); {
@@ -226,6 +229,20 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 		}
 	}
 	return m.cfg.Timing.Retry
+}
+
+// readIsDue reports whether the record must be read now. A holder does not poll, because its renewals check the record.
+func (m *Manager) readIsDue(now time.Duration) bool {
+	if m.stale || !m.wasRead {
+		return true
+	}
+	return m.hold == nil && now >= m.nextRead()
+}
+
+// mayAcquire reports whether this process should request the record now.
+func (m *Manager) mayAcquire(now time.Duration) bool {
+	wantsRecord := m.hold == nil && m.candidate()
+	return wantsRecord && m.observation.free(now) && now >= m.deferredUntil(now)
 }
 
 // nextRead returns when a process without a hold must read the record again: after the usual pause, or
@@ -268,7 +285,8 @@ func (m *Manager) readRecord(ctx context.Context) error {
 // acquire makes this process the holder, provided that the record is still as it was read.
 func (m *Manager) acquire(ctx context.Context) error {
 	m.stale = true // whatever the result, the next read shows who holds the record
-	sent, seen := m.clock(), m.snapshot.Record
+	sent := m.clock()
+	seen := m.snapshot.Record
 	var hold Hold
 	err := m.call(ctx, "acquire", func(ctx context.Context) (err error) {
 		hold, err = m.store.Acquire(ctx, seen)
@@ -278,10 +296,12 @@ func (m *Manager) acquire(ctx context.Context) error {
 		return err
 	}
 	m.cfg.count("acquired")
-	m.health.tried, m.health.err = m.clock(), nil
+	m.health.tried = m.clock()
+	m.health.err = nil
 	m.tenure.begin(&m.cfg, hold, sent)
 	m.responded(sent)
-	m.snapshot.Record.Holder, m.snapshot.Record.Own = m.cfg.Identity.NodeName, true
+	m.snapshot.Record.Holder = m.cfg.Identity.NodeName
+	m.snapshot.Record.Own = true
 	m.publish()
 	return nil
 }
@@ -299,8 +319,10 @@ func (m *Manager) release(ctx context.Context) time.Duration {
 			return m.failed(ctx, "releasing the lease", err, started)
 		}
 		r := &m.snapshot.Record
-		r.Own, r.Holder, r.HolderID, r.HoldID = false, "", "", ""
-		m.hold, m.stale = nil, true
+		r.Own = false
+		r.Holder, r.HolderID, r.HoldID = "", "", ""
+		m.hold = nil
+		m.stale = true
 		m.publish()
 	}
 	m.releasing = false

@@ -55,10 +55,12 @@ func parseOld(text string) core.Time {
 func (b *Buckets) readLegacyClaims(ctx context.Context, hold *Hold) error {
 	r := b.records
 	old := legacyClaims{holdID: r.holdID.Load(), read: time.Now()}
+	alreadyRead := old.holdID == b.legacy.holdID
 	if hold != nil {
 		old.token = hold.Token
+		alreadyRead = old.token == b.legacy.token
 	}
-	if hold != nil && old.token == b.legacy.token || hold == nil && old.holdID == b.legacy.holdID {
+	if alreadyRead {
 		return nil
 	}
 	keys, err := r.KV.Keys(ctx, r.Claims)
@@ -97,7 +99,9 @@ func (b *Buckets) raiseLegacyFloor(h *head) KeyWrite {
 func (b *Buckets) Tidy(ctx context.Context, hold Hold, now time.Time) error {
 	return b.inTurn(ctx, func() error {
 		r, old := b.records, &b.legacy
-		if old.token != hold.Token || old.tidied || now.Sub(old.read) < oldAge || min(b.head.fence, b.head.floor) < old.newest {
+		isDue := old.token == hold.Token && !old.tidied && now.Sub(old.read) >= oldAge
+		claimsAreCovered := min(b.head.fence, b.head.floor) >= old.newest
+		if !isDue || !claimsAreCovered {
 			return nil
 		}
 		for _, prefix := range []string{r.Claims, r.Running} {

@@ -94,7 +94,8 @@ func New(cfg Config) (*Manager, error) {
 	if cfg.Clock == nil {
 		cfg.Clock = bootClock()
 	}
-	if start := time.Now(); cfg.Clock == nil {
+	if cfg.Clock == nil {
+		start := time.Now()
 		cfg.Clock = func() time.Duration { return time.Since(start) }
 	}
 	m := &Manager{
@@ -217,7 +218,8 @@ func (m *Manager) View() *election.View {
 // catchUp recomputes the view if its time is over, because the process may have been frozen, or if the clock was set.
 // mu is held.
 func (m *Manager) catchUp() {
-	if m.expires != 0 && m.clock() >= m.expires || m.view != nil && m.clockWasSet() {
+	expired := m.expires != 0 && m.clock() >= m.expires
+	if expired || (m.view != nil && m.clockWasSet()) {
 		m.publish()
 	}
 }

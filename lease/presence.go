@@ -110,13 +110,43 @@ func (p *presence) saw(key string, value []byte, now time.Duration) {
 // listen works out who is heard, fills in the nodes of l, and reports whether the result of Heard has changed. mu is held.
 func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	p, me := &m.presence, m.cfg.Identity.NodeName
-	heard := map[core.Holder]string{m.cfg.Holder: me}
+	heard := m.liveHolders(l, now)
+	m.compareClocks(l, heard, now)
+	m.listCandidates(l, heard)
+	l.Others = p.others(me)
+	if !l.Full { // A full store does not accept heartbeats, so silence proves nothing.
+		l.Silent = p.silent(me, heard)
+	}
+	m.expireNodes(l, heard, now)
+
+	yields := l.WrongClock || p.mustYield(me, l.Others, heard, m.heartbeat.sent.Count > 0)
+	if yields != p.yields {
+		p.yields = yields
+		m.reread()
+	}
+
+	acceptsWrites := !l.Full && !m.unwritten
+	reachable := l.Fresh && acceptsWrites && m.phase != stopped
+	changed = reachable != p.reachable || !maps.Equal(heard, p.heard)
+	p.heard = heard
+	p.reachable = reachable
+	p.listened = now
+	return changed
+}
+
+// liveHolders returns the node names of this process and of the holders that have a recent heartbeat. It forgets all
+// other holders. mu is held.
+func (m *Manager) liveHolders(l *election.Lease, now time.Duration) map[core.Holder]string {
+	p := &m.presence
+	heard := map[core.Holder]string{m.cfg.Holder: m.cfg.Identity.NodeName}
 	for holder, s := range p.signs {
-		if !l.Fresh || m.failure != "" { // the others may be unable to write, or this process to read
+		if !l.Fresh || m.failure != "" { // During an outage, heartbeats may not be written or read.
 			s.until = max(s.until, now+p.window)
 			p.signs[holder] = s
 		}
-		if overdue := s.until - p.window/3; p.listened <= overdue && overdue < now && p.beats[s.node].Instance != m.cfg.Identity.InstanceID {
+		overdueAt := s.until - p.window/3
+		becameOverdue := p.listened <= overdueAt && overdueAt < now
+		if becameOverdue && p.beats[s.node].Instance != m.cfg.Identity.InstanceID {
 			m.refollow() // the cause may be a dead connection
 		}
 		if now < s.until {
@@ -125,12 +155,21 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 			delete(p.signs, holder)
 		}
 	}
-	m.compareClocks(l, heard, now)
-	beats, leader := map[string]beat{}, ""
-	for node, b := range p.beats {
+	return heard
+}
+
+// listCandidates fills in l.Candidates, l.Differing and l.Removed. It also adds the leader to heard, because the lease
+// shows that the leader is alive. mu is held.
+func (m *Manager) listCandidates(l *election.Lease, heard map[core.Holder]string) {
+	me := m.cfg.Identity.NodeName
+	beats := map[string]beat{}
+	leader := ""
+	for node, b := range m.presence.beats {
 		beats[node] = b.beat
-		if b.Hold != "" && b.Hold == l.HolderID && b.Phase != stopped && !l.Own {
-			heard[b.Holder], leader = node, node
+		holdsLease := b.Hold != "" && b.Hold == l.HolderID && b.Phase != stopped
+		if holdsLease && !l.Own {
+			heard[b.Holder] = node
+			leader = node
 		}
 	}
 	if leader != me {
@@ -139,34 +178,24 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	if l.Leading {
 		leader = me
 	}
+
+	leaderIsKnown := l.Fresh && leader != ""
 	for node, b := range beats {
+		isActive := node == leader || (heard[b.Holder] != "" && b.Phase == running)
 		switch {
 		case b.Removed:
 			l.Removed = append(l.Removed, node)
-		case !l.Fresh, leader == "", node != leader && (heard[b.Holder] == "" || b.Phase != running):
+		case !leaderIsKnown, !isActive: // The node is not listed.
 		case b.JobSetID != beats[leader].JobSetID:
 			l.Differing = append(l.Differing, node)
 		default:
-			wrongClock := b.WrongClock || node == me && l.WrongClock
+			wrongClock := b.WrongClock || (node == me && l.WrongClock)
 			l.Candidates = append(l.Candidates, election.Candidate{NodeName: node, Tags: b.Tags, Leads: node == leader, WrongClock: wrongClock})
 		}
 	}
 	slices.SortFunc(l.Candidates, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
 	slices.Sort(l.Differing)
 	slices.Sort(l.Removed)
-	l.Others = p.others(me)
-	if !l.Full { // otherwise no node can write a heartbeat
-		l.Silent = p.silent(me, heard)
-	}
-	m.expireNodes(l, heard, now)
-	if yields := l.WrongClock || p.mustYield(me, l.Others, heard, m.heartbeat.sent.Count > 0); yields != p.yields {
-		p.yields = yields
-		m.reread()
-	}
-	reachable := l.Fresh && !l.Full && !m.unwritten && m.phase != stopped
-	changed = reachable != p.reachable || !maps.Equal(heard, p.heard)
-	p.heard, p.reachable, p.listened = heard, reachable, now
-	return changed
 }
 
 // silent returns election.Lease.Silent.

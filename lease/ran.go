@@ -35,7 +35,8 @@ func (r RanRecord) Jobs(jobSetID string) map[string]string {
 // Add returns the record with jobs that the instance ran. Jobs that it already has keep their instance.
 // Only the four most recently changed job sets are kept.
 func (r RanRecord) Add(jobSetID, instance string, names ...string) RanRecord {
-	jobs, known := map[string]string{}, r.Jobs(jobSetID)
+	jobs := map[string]string{}
+	known := r.Jobs(jobSetID)
 	for _, name := range names {
 		jobs[name] = instance
 	}

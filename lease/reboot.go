@@ -69,7 +69,8 @@ func (o *oneShots) claim(ctx context.Context, jobs []string) (verdicts []electio
 	for i, job := range jobs {
 		delete(o.claimed, job)
 		if verdicts[i].Outcome == election.Granted {
-			granted, verdicts[i].Token = append(granted, job), hold.Token
+			granted = append(granted, job)
+			verdicts[i].Token = hold.Token
 		}
 	}
 	m.snapshot.Ran = m.snapshot.Ran.Add(jobSetID, m.cfg.Identity.InstanceID, granted...)
@@ -92,7 +93,8 @@ func (o *oneShots) RebootRan(job string) bool {
 	instance, ran := m.snapshot.Ran.Jobs(m.jobs.ID)[job]
 	// If the response to this process's own claim was lost, the job has not run yet and is
 	// claimed again.
-	return ran && !(instance == m.cfg.Identity.InstanceID && o.claimed[job])
+	claimIsUnconfirmed := instance == m.cfg.Identity.InstanceID && o.claimed[job]
+	return ran && !claimIsUnconfirmed
 }
 
 // MarkRebootRan records that the one-shot runs now.

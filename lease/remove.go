@@ -28,7 +28,8 @@ func (m *Manager) Remove(ctx context.Context, node string) error {
 	case heard:
 		return ErrNodeAnswers
 	}
-	b.Phase, b.Removed = stopped, true
+	b.Phase = stopped
+	b.Removed = true
 	value := JSON(b.beat)
 	if err := m.Update(ctx, []string{b.key}, func(_ string, read store.Read) ([]byte, error) {
 		if !bytes.Equal(read.Value, b.value) && !bytes.Equal(read.Value, value) {

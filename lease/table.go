@@ -84,7 +84,8 @@ type reader struct {
 
 func (r *reader) number() uint64 {
 	x, n := binary.Uvarint(r.data)
-	r.data, r.failed = r.data[max(n, 0):], r.failed || n <= 0
+	r.data = r.data[max(n, 0):]
+	r.failed = r.failed || n <= 0
 	return x
 }
 
@@ -92,7 +93,8 @@ func (r *reader) bytes() (b []byte) {
 	n := r.number()
 	r.failed = r.failed || n > uint64(len(r.data))
 	if !r.failed {
-		b, r.data = r.data[:n:n], r.data[n:]
+		b = r.data[:n:n]
+		r.data = r.data[n:]
 	}
 	return b
 }
@@ -130,7 +132,8 @@ func (t *table) put(index byte, b *bucket, changed func(key string)) {
 			changed(e.key)
 		}
 		t.places[e.key] = place{b, e.value, p.copies + 1}
-		b.size, b.live = b.size+e.size(), b.live+e.size()
+		b.size = b.size + e.size()
+		b.live = b.live + e.size()
 	}
 	old := t.buckets[index]
 	for _, e := range old.entries {
@@ -145,28 +148,38 @@ func (t *table) put(index byte, b *bucket, changed func(key string)) {
 			changed(e.key)
 		}
 	}
-	t.buckets[index], t.sum = b, t.sum^old.sum^b.sum
+	t.buckets[index] = b
+	t.sum = t.sum ^ old.sum ^ b.sum
 }
 
 // pack chooses the bucket that a batch replaces, and adds the entries that must be kept of it. That is the bucket
 // with the least to keep and the most to drop, so keys that change together stay in a bucket of their own. It returns
 // false if no bucket has room.
 func (t *table) pack(batch []entry) (index byte, entries []entry, ok bool) {
-	size, replaced, freed := 0, make(map[string]bool, len(batch)), map[*bucket]int{}
+	size := 0
+	replaced := make(map[string]bool, len(batch))
+	freed := map[*bucket]int{}
 	for _, e := range batch {
 		p := t.places[e.key]
-		size, replaced[e.key] = size+e.size(), true
+		size = size + e.size()
+		replaced[e.key] = true
 		freed[p.in] += entry{e.key, p.value}.size()
 	}
 	least := 0
 	for i, b := range t.buckets {
 		keep := b.live - freed[b]
-		if cost := 4*keep - (b.size - keep); keep+size <= maxBucket && (!ok || cost < least) {
+		drop := b.size - keep
+		cost := 4*keep - drop
+		hasRoom := keep+size <= maxBucket
+		if hasRoom && (!ok || cost < least) {
 			index, least, ok = byte(i), cost, true
 		}
 	}
 	for _, e := range t.buckets[index].entries {
-		if p := t.places[e.key]; p.in == t.buckets[index] && !replaced[e.key] && (len(e.value) > 0 || p.copies > 1) {
+		p := t.places[e.key]
+		isCurrent := p.in == t.buckets[index] && !replaced[e.key]
+		isNeeded := len(e.value) > 0 || p.copies > 1 // An empty value stays while it hides an older value.
+		if isCurrent && isNeeded {
 			batch = append(batch, e)
 		}
 	}

@@ -13,8 +13,10 @@ type tenure struct {
 // begin records a hold or a renewal that was requested at sent.
 func (x *tenure) begin(c *Config, hold Hold, sent time.Duration) {
 	t := c.Timing
-	x.hold, x.renewed = &hold, sent
-	x.next = sent + min(t.Renew, time.Duration(float64(t.Renew)*hold.Duration.Seconds()/t.Duration.Seconds()))
+	x.hold = &hold
+	x.renewed = sent
+	scaledInterval := time.Duration(float64(t.Renew) * hold.Duration.Seconds() / t.Duration.Seconds())
+	x.next = sent + min(t.Renew, scaledInterval)
 	// On Kubernetes, slow renewals without a break would hold up all other writes.
 	x.next = max(x.next, sent+min(2*(c.Clock()-sent), hold.Duration/3))
 	low := hold.Duration < t.Floor
@@ -56,5 +58,7 @@ func (o *observation) replace(s Snapshot, now time.Duration) {
 // free reports whether this process may request the record.
 func (o *observation) free(now time.Duration) bool {
 	r := o.snapshot.Record
-	return r.Holder == "" && now >= o.deletedHeldUntil || r.Own || r.TTL > 0 && now >= o.recordSince+r.TTL
+	vacant := r.Holder == "" && now >= o.deletedHeldUntil
+	expired := r.TTL > 0 && now >= o.recordSince+r.TTL
+	return vacant || r.Own || expired
 }

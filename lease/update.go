@@ -77,15 +77,18 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 	if m.leads(m.clock()) {
 		hold, token = m.hold, m.hold.Token
 	}
-	keys, index := make([]string, 0, len(updates)), make(map[string]int, len(updates))
-	changes, refusals := make([]store.Change, len(updates)), make([]error, len(updates))
+	keys := make([]string, 0, len(updates))
+	index := make(map[string]int, len(updates))
+	changes := make([]store.Change, len(updates))
+	refusals := make([]error, len(updates))
 	metric := "mark" // heartbeats
 	for _, u := range updates {
 		if !strings.HasPrefix(u.key, BeatPrefix) {
 			metric = "claim"
 		}
 		if _, again := index[u.key]; !again { // the earlier call was cancelled
-			index[u.key], keys = len(keys), append(keys, u.key)
+			index[u.key] = len(keys)
+			keys = append(keys, u.key)
 		}
 		changes[index[u.key]] = u.change
 	}
@@ -96,7 +99,8 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 		errs = m.store.Update(ctx, hold, keys, func(key string, read store.Read) (value []byte, err error) {
 			read.Token = token
 			value, err = changes[index[key]](key, read)
-			refusals[index[key]], planned = err, m.clock()
+			refusals[index[key]] = err
+			planned = m.clock()
 			return value, err
 		})
 		for i, err := range errs {
@@ -173,7 +177,10 @@ func (s *states) Watch(w store.Watcher) {
 // that the newest comes last.
 func (s *states) show(w store.Watcher, keys []string) {
 	for _, key := range keys {
-		for again := w != nil && !strings.HasPrefix(key, BeatPrefix); again; {
+		if w == nil || strings.HasPrefix(key, BeatPrefix) {
+			continue
+		}
+		for again := true; again; {
 			value := s.m.store.Peek(key)
 			w.Observe(key, value)
 			again = !bytes.Equal(value, s.m.store.Peek(key))

@@ -12,7 +12,10 @@ import (
 
 // leads reports whether this process may act as the leader. mu is held.
 func (m *Manager) leads(now time.Duration) bool {
-	return m.candidate() && m.hold != nil && m.hold.Duration >= m.cfg.Timing.Floor && now < m.leadsUntil()
+	if !m.candidate() || m.hold == nil {
+		return false
+	}
+	return m.hold.Duration >= m.cfg.Timing.Floor && now < m.leadsUntil()
 }
 
 // publish recomputes the view. mu is held.
@@ -41,9 +44,11 @@ func (m *Manager) publish() {
 	}
 	heard := m.listen(&l, now)
 	if l.Leading && m.presence.yields {
-		l.Leading, l.Expiry = false, time.Time{}
+		l.Leading = false
+		l.Expiry = time.Time{}
 	}
-	before, was := m.view, &election.Lease{Fresh: true}
+	before := m.view
+	was := &election.Lease{Fresh: true}
 	if before != nil {
 		was = before.Lease()
 	}
@@ -84,10 +89,20 @@ func (m *Manager) expire() {
 // each renewal, cannot.
 func differs(a, b *election.View) bool {
 	x, y := *a.Lease(), *b.Lease()
-	return a.JobSetID() != b.JobSetID() || a.Stopping() != b.Stopping() || !slices.Equal(a.State().Drained, b.State().Drained) ||
-		x.Fresh != y.Fresh || x.Leading != y.Leading || x.Own != y.Own || x.Full != y.Full || x.Holder != y.Holder || x.HolderID != y.HolderID ||
-		x.WrongClock != y.WrongClock || len(x.ClockOffsets) != len(y.ClockOffsets) ||
-		!reflect.DeepEqual(x.Candidates, y.Candidates) || !slices.Equal(x.Differing, y.Differing) || !slices.Equal(x.Removed, y.Removed) ||
+	return a.JobSetID() != b.JobSetID() ||
+		a.Stopping() != b.Stopping() ||
+		!slices.Equal(a.State().Drained, b.State().Drained) ||
+		x.Fresh != y.Fresh ||
+		x.Leading != y.Leading ||
+		x.Own != y.Own ||
+		x.Full != y.Full ||
+		x.Holder != y.Holder ||
+		x.HolderID != y.HolderID ||
+		x.WrongClock != y.WrongClock ||
+		len(x.ClockOffsets) != len(y.ClockOffsets) ||
+		!reflect.DeepEqual(x.Candidates, y.Candidates) ||
+		!slices.Equal(x.Differing, y.Differing) ||
+		!slices.Equal(x.Removed, y.Removed) ||
 		!slices.Equal(x.Expired, y.Expired)
 }
 

@@ -26,7 +26,10 @@ var mask = []rune("***")
 
 // showsValue reports whether a scalar that is written for the field may be quoted. f is nil for an unknown key.
 func (f *field) showsValue() bool {
-	return f != nil && f.kind != anyKind && !f.unquoted && !f.holdsSecret()
+	if f == nil || f.kind == anyKind {
+		return false
+	}
+	return !f.unquoted && !f.holdsSecret()
 }
 
 // showsNames reports whether unknown keys below the field may be quoted. Below a secret, such a key may be the secret
@@ -51,7 +54,8 @@ func (f *field) child(name string, d dialect) *field {
 		return dagOrTaskKeys
 	}
 	for _, k := range f.compound().keys {
-		if k.name == name || d == hclDialect && (k.hclName == name || k.block != "" && k.block == name) {
+		matchesInHCL := k.hclName == name || (k.block != "" && k.block == name)
+		if k.name == name || (d == hclDialect && matchesInHCL) {
 			return k
 		}
 	}
@@ -77,9 +81,11 @@ func credentialAt(value string) int {
 			return separator
 		}
 		before := strings.TrimRight(value[from:separator], `"' `)
-		name := strings.TrimLeft(before[strings.LastIndexAny(before, " \t{,\"'?&")+1:], "-")
+		lastWord := before[strings.LastIndexAny(before, " \t{,\"'?&")+1:]
+		name := strings.TrimLeft(lastWord, "-")
 		from = separator + 1
-		if plainKey(name) && sensitive.Header(name) || strings.EqualFold(name, "url") || strings.EqualFold(name, "value") {
+		isSensitive := plainKey(name) && sensitive.Header(name)
+		if isSensitive || strings.EqualFold(name, "url") || strings.EqualFold(name, "value") {
 			return len(value) - len(strings.TrimLeft(value[from:], " "))
 		}
 	}
@@ -91,9 +97,11 @@ type span struct{ from, to int }
 // hiddenFrom returns the hidden parts of a YAML or HCL file that end after an offset.
 func (s *source) hiddenFrom(offset int) []span {
 	if !s.scanned {
-		s.hidden, s.scanned = hiddenSpans(string(s.text), s.dialect), true
+		s.hidden = hiddenSpans(string(s.text), s.dialect)
+		s.scanned = true
 	}
-	return s.hidden[sort.Search(len(s.hidden), func(i int) bool { return s.hidden[i].to > offset }):]
+	first := sort.Search(len(s.hidden), func(i int) bool { return s.hidden[i].to > offset })
+	return s.hidden[first:]
 }
 
 // hides reports whether any text between two offsets of a YAML or HCL file may be a secret.
@@ -108,7 +116,8 @@ func (s *source) maskedLine(line, caret int) ([]rune, int) {
 	var spans []span
 	if s.dialect == crontabDialect {
 		if short := shownEntry(text); utf8.RuneCountInString(short) < utf8.RuneCountInString(text) {
-			text, caret = short, min(caret, utf8.RuneCountInString(short)-1)
+			text = short
+			caret = min(caret, utf8.RuneCountInString(short)-1)
 		}
 		if from := variableAt(text); from < len(text) {
 			spans = append(spans, span{from, len(text)})
@@ -132,18 +141,23 @@ func maskSpans(text string, spans []span, caret int) ([]rune, int) {
 	}
 	slices.SortStableFunc(spans, func(a, b span) int { return a.from - b.from })
 	var out []rune
-	done, read, moved := 0, 0, caret // done counts bytes of text, and read its characters
+	done := 0      // how many bytes of text have been processed
+	read := 0      // how many characters these bytes contain
+	moved := caret // the index of the caret in out
 	for _, sp := range spans {
 		if sp.from > done || done == 0 { // Otherwise it continues the previous span.
 			kept := []rune(text[done:sp.from])
-			out = append(append(out, kept...), mask...)
-			done, read = sp.from, read+len(kept)
+			out = append(out, kept...)
+			out = append(out, mask...)
+			done = sp.from
+			read = read + len(kept)
 		}
 		if caret >= read {
 			moved = len(out) - len(mask) // never point into a secret
 		}
 		end := max(done, sp.to)
-		done, read = end, read+utf8.RuneCountInString(text[done:end])
+		read += utf8.RuneCountInString(text[done:end])
+		done = end
 		if caret >= read {
 			moved = len(out) + caret - read
 		}
@@ -161,8 +175,10 @@ func variableAt(text string) int {
 	if i < 0 {
 		return len(text)
 	}
-	switch fields := strings.Fields(text[:i]); {
-	case len(fields) > 5, len(fields) > 1 && fields[0][0] == '@', len(fields) == 1 && fields[0] == "CRON_TZ":
+	fields := strings.Fields(text[:i])
+	isInCommand := len(fields) > 5 || (len(fields) > 1 && fields[0][0] == '@')
+	isTimeZone := len(fields) == 1 && fields[0] == "CRON_TZ"
+	if isInCommand || isTimeZone {
 		return len(text)
 	}
 	return len(text) - len(strings.TrimLeft(text[i+1:], " \t"))

@@ -63,7 +63,8 @@ func (s *maskScanner) nextLine() bool {
 	}
 	s.lineStart = s.lineEnd + 1
 	s.lineEnd = s.lineStart + indexOrEnd(s.text[s.lineStart:], "\r\n")
-	s.at, s.keyInLine = s.lineStart, false
+	s.at = s.lineStart
+	s.keyInLine = false
 	return true
 }
 
@@ -102,15 +103,15 @@ func (s *maskScanner) endEntry() {
 // token reads one comment, punctuation mark, key or value.
 func (s *maskScanner) token() {
 	rest := s.rest()
-	if rest[0] == '#' || s.dialect == hclDialect && strings.HasPrefix(rest, "//") {
+	isComment := rest[0] == '#' || (s.dialect == hclDialect && strings.HasPrefix(rest, "//"))
+	if isComment {
 		s.at = s.lineEnd - len(strings.TrimLeft(rest, "#/ "))
 		s.hide(s.lineEnd)
 		return
 	}
 	startsEntry := s.indented() && !s.keyInLine
 	dash := startsEntry && (rest == "-" || strings.HasPrefix(rest, "- "))
-	// The dashes of a list may be in the column of its key.
-	for startsEntry && (s.top().column > s.column() || s.top().column == s.column() && !dash) {
+	for startsEntry && s.leavesLevel(dash) {
 		s.pop()
 	}
 	switch c := rest[0]; {
@@ -138,6 +139,14 @@ func (s *maskScanner) token() {
 	case !s.key():
 		s.value()
 	}
+}
+
+// leavesLevel reports whether the indentation of the YAML entry that begins here closes the innermost level.
+func (s *maskScanner) leavesLevel(dash bool) bool {
+	if dash { // The dashes of a list may be in the same column as the list's key.
+		return s.column() < s.top().column
+	}
+	return s.column() <= s.top().column
 }
 
 // valueField returns the field of a value that begins here, or nil if no value is expected.
@@ -171,22 +180,39 @@ func (s *maskScanner) key() bool {
 	if length == 0 || after == "" {
 		return false
 	}
+
 	inHCL := s.dialect == hclDialect
-	block := inHCL && !quoted && (after[0] == '{' || after[0] == '"')
-	colon := after[0] == ':' && (quoted || len(after) == 1 || after[1] == ' ' || after[1] == '\t')
-	if !block && !colon && (!inHCL || after[0] != '=') {
+	opensBodyOrLabel := after[0] == '{' || after[0] == '"'
+	block := inHCL && !quoted && opensBodyOrLabel
+	spaceFollows := len(after) == 1 || after[1] == ' ' || after[1] == '\t'
+	colon := after[0] == ':' && (quoted || spaceFollows)
+	equals := inHCL && after[0] == '='
+	if !block && !colon && !equals {
 		return false
 	}
 
-	name, parent := strings.Trim(rest[:length], `"'`), s.top().field
-	f := parent.child(name, s.dialect)
-	s.top().filled, s.keyInLine = true, true
-	s.levels = append(s.levels, nesting{field: f, column: s.column(), labeled: block && f != nil && f.block == name && f.label != ""})
-	s.pass(s.at+length, f != nil || name == "<<" || schemaNames()[name] || parent.showsNames() && plainKey(name))
-	if s.skipSpace(); !block {
-		s.at++
+	s.enterKey(length, block)
+	s.skipSpace()
+	if !block {
+		s.at++ // Skip the separator.
 	}
 	return true
+}
+
+// enterKey reads the name of a key or an HCL block, which is length bytes long, and opens a level for its value.
+func (s *maskScanner) enterKey(length int, block bool) {
+	name := strings.Trim(s.rest()[:length], `"'`)
+	parent := s.top().field
+	f := parent.child(name, s.dialect)
+	s.top().filled = true
+	s.keyInLine = true
+
+	takesLabel := f != nil && f.block == name && f.label != ""
+	s.levels = append(s.levels, nesting{field: f, column: s.column(), labeled: block && takesLabel})
+
+	isKnown := f != nil || name == "<<" || schemaNames()[name]
+	shown := isKnown || (parent.showsNames() && plainKey(name))
+	s.pass(s.at+length, shown)
 }
 
 // value reads a scalar.
@@ -249,7 +275,8 @@ func (s *maskScanner) plainScalar(shown bool) {
 func (s *maskScanner) blockScalar(column int, shown bool) {
 	s.plainScalar(shown)
 	for s.nextLine() {
-		if s.skipSpace(); s.rest() != "" && s.column() <= column {
+		s.skipSpace()
+		if s.rest() != "" && s.column() <= column {
 			return
 		}
 		s.scalar(len(s.rest()), shown)
@@ -262,12 +289,14 @@ func (s *maskScanner) heredoc(marker string, shown bool) {
 	start, before := s.at, len(s.hidden)
 	for s.nextLine() {
 		last := strings.TrimSpace(s.rest()) == marker
-		if s.scalar(len(s.rest()), shown); last {
+		s.scalar(len(s.rest()), shown)
+		if last {
 			return
 		}
 	}
 	// The marker is missing, so some of these lines were meant as other keys.
-	s.at, s.hidden = start, s.hidden[:before]
+	s.at = start
+	s.hidden = s.hidden[:before]
 	s.hide(len(s.text))
 }
 

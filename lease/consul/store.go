@@ -162,7 +162,8 @@ func (s *Store) record(p api.KVPair) lease.Record {
 		return r
 	}
 	r.Holder = cmp.Or(v.Holder, "?") // an empty name would mean free
-	r.HolderID, r.Own = p.Session, s.own(p.Session)
+	r.HolderID = p.Session
+	r.Own = s.own(p.Session)
 	r.HoldID = r.Version // the key is not written while it is held
 	r.Detail["session"] = p.Session
 	return r
@@ -210,7 +211,8 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 }
 
 func (s *Store) acquired(session string, index uint64) lease.Hold {
-	s.spent, s.delayed = true, false
+	s.spent = true
+	s.delayed = false
 	return lease.Hold{Token: index, Duration: s.cfg.TTL, Opaque: session}
 }
 

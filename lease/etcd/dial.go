@@ -51,7 +51,8 @@ func (s *Store) connect() (*client, error) {
 	if len(s.cfg.Endpoints) > 1 {
 		patience = 0
 	}
-	if s.conn == nil || s.conn.ActiveConnection().GetState() == connectivity.Ready && s.health.silent(patience) {
+	hangs := s.conn != nil && s.conn.ActiveConnection().GetState() == connectivity.Ready && s.health.silent(patience)
+	if s.conn == nil || hangs {
 		if err := s.dial(); err != nil && s.conn == nil { // a silent connection may answer again
 			return nil, err
 		}
@@ -99,7 +100,8 @@ func (s *Store) dial() error {
 		return err
 	}
 	s.disconnect()
-	s.conn, s.used = c, m
+	s.conn = c
+	s.used = m
 	s.health.restart()
 	return nil
 }

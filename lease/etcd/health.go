@@ -39,14 +39,16 @@ func (h *health) note(start time.Time, err error) {
 	cause := connectionCause(err)
 	switch code := codeOf(err); {
 	case cause != "":
-		h.broken, h.unanswered = cause, time.Time{}
+		h.broken = cause
+		h.unanswered = time.Time{}
 	case code == codes.Canceled:
 	case code == codes.DeadlineExceeded, errors.Is(rpctypes.Error(err), rpctypes.ErrNoLeader):
 		if h.unanswered.IsZero() {
 			h.unanswered = start
 		}
 	default:
-		h.broken, h.unanswered = "", time.Time{}
+		h.broken = ""
+		h.unanswered = time.Time{}
 	}
 }
 

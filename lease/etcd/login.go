@@ -115,9 +115,11 @@ func needsLogin(err error) bool {
 func (l *login) current(cc *grpc.ClientConn, rejected *attempt) *attempt {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.last == nil || l.last == rejected || l.failed && !time.Now().Before(l.notBefore) {
+	retryIsDue := l.failed && !time.Now().Before(l.notBefore)
+	if l.last == nil || l.last == rejected || retryIsDue {
 		a := &attempt{done: make(chan struct{})}
-		l.last, l.failed = a, false
+		l.last = a
+		l.failed = false
 		go l.run(cc, a)
 	}
 	return l.last

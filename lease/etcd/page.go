@@ -30,7 +30,8 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	_, _ = name.Write([]byte(time.Now().UTC().Format(time.DateOnly) + key)) // never fails
 	id := int64(name.Sum64() & math.MaxInt64)
 	_, err := call(s, func(c *client) (any, error) {
-		value, bind := s.cfg.Identity.InstanceID+"\n"+string(page), clientv3.WithLease(clientv3.LeaseID(id))
+		value := s.cfg.Identity.InstanceID + "\n" + string(page)
+		bind := clientv3.WithLease(clientv3.LeaseID(id))
 		if _, err := c.Put(lease.Request(ctx), key, value, bind); !errors.Is(err, rpctypes.ErrLeaseNotFound) {
 			return nil, err
 		}

@@ -122,7 +122,10 @@ func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
 	if err != nil {
 		return lease.Snapshot{}, err
 	}
-	out, err := s.Snapshot(s.record(first(r.Responses[0]), first(r.Responses[1]) != nil), lease.KeyValue{Value: first(r.Responses[2]).GetValue()})
+	record := first(r.Responses[0])
+	released := first(r.Responses[1]) != nil
+	reboot := lease.KeyValue{Value: first(r.Responses[2]).GetValue()}
+	out, err := s.Snapshot(s.record(record, released), reboot)
 	if s.outOfSpace(ctx) {
 		out.Full = errFull
 	}
@@ -247,7 +250,8 @@ func (s *Store) createdAt(token uint64) []clientv3.Cmp {
 
 // Release implements lease.Store.
 func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
-	held, free := s.createdAt(hold.Token), clientv3.OpDelete(s.key)
+	held := s.createdAt(hold.Token)
+	free := clientv3.OpDelete(s.key)
 	r, err := s.txn(ctx, held, clientv3.OpPut(s.releasedKey(), strconv.FormatUint(hold.Token, 10)), free)
 	if errors.Is(err, lease.ErrFull) {
 		r, err = s.txn(ctx, held, free) // a deletion needs no space

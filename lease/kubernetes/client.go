@@ -45,12 +45,14 @@ func (c *client) server() string {
 
 // open sends a request, with l as its body unless that is nil.
 func (c *client) open(ctx context.Context, v verb, l *coordination.Lease) (*http.Response, error) {
-	method, u := http.MethodGet, c.credentials.base.JoinPath("apis/coordination.k8s.io/v1/namespaces", c.namespace, "leases")
+	method := http.MethodGet
+	u := c.credentials.base.JoinPath("apis/coordination.k8s.io/v1/namespaces", c.namespace, "leases")
 	switch v {
 	case get:
 		u = u.JoinPath(c.name)
 	case update:
-		method, u = http.MethodPut, u.JoinPath(c.name)
+		method = http.MethodPut
+		u = u.JoinPath(c.name)
 	case create:
 		method = http.MethodPost
 	case watch:

@@ -167,7 +167,8 @@ func (cr *credentials) inline(read *files) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.what, err)
 		}
-		*f.data, *f.path = data, ""
+		*f.data = data
+		*f.path = ""
 	}
 	if path := cr.config.BearerTokenFile; path != "" {
 		if _, err := read.read(path); err != nil {

@@ -44,7 +44,8 @@ func (c *client) newStatusError(v verb, got response) *statusError {
 	r := &statusError{verb: v, name: c.name, namespace: c.namespace, server: c.server(), code: got.code}
 	var status meta.Status
 	if json.Unmarshal(got.body, &status) == nil && status.Kind == "Status" {
-		r.reason, r.message = string(status.Reason), lease.OneLine(status.Message, maxMessage)
+		r.reason = string(status.Reason)
+		r.message = lease.OneLine(status.Message, maxMessage)
 		if d := status.Details; d != nil && d.RetryAfterSeconds > 0 {
 			r.retryAfter = time.Duration(d.RetryAfterSeconds) * time.Second
 		}
@@ -122,7 +123,11 @@ func code(err error) int {
 // isConflict reports whether another process changed, created or deleted the Lease before a write.
 func isConflict(err error) bool {
 	r, ok := errors.AsType[*statusError](err)
-	return ok && (r.code == http.StatusConflict || r.code == http.StatusNotFound && r.verb == update)
+	if !ok {
+		return false
+	}
+	wasDeleted := r.code == http.StatusNotFound && r.verb == update
+	return r.code == http.StatusConflict || wasDeleted
 }
 
 // ambiguous reports whether a failed request may have been applied.
@@ -169,5 +174,6 @@ func isTLSError(err error) bool {
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
 	op, ok := errors.AsType[*net.OpError](err)
-	return untrusted || notTLS || ok && op.Op == "remote error" // an alert, whose type is not exported
+	isAlert := ok && op.Op == "remote error" // The type of a TLS alert is not exported.
+	return untrusted || notTLS || isAlert
 }

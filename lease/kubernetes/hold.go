@@ -48,8 +48,10 @@ func (s *Store) take(l *coordination.Lease) {
 	if exists(l) && holderOf(l) != s.id {
 		transitions = (transitions + 1) & 0x7fffffff
 	}
-	l.Spec.HolderIdentity, l.Spec.LeaseTransitions = new(s.id), &transitions
-	l.Spec.AcquireTime, l.Spec.RenewTime = acquired, micro(now)
+	l.Spec.HolderIdentity = new(s.id)
+	l.Spec.LeaseTransitions = &transitions
+	l.Spec.AcquireTime = acquired
+	l.Spec.RenewTime = micro(now)
 	l.Spec.LeaseDurationSeconds = new(seconds(s.cfg.Duration))
 }
 
@@ -86,7 +88,8 @@ func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
 			return false, lost(next)
 		}
 		attempted = true
-		next.Spec.HolderIdentity, next.Spec.RenewTime = new(""), micro(s.cfg.WallClock())
+		next.Spec.HolderIdentity = new("")
+		next.Spec.RenewTime = micro(s.cfg.WallClock())
 		return true, nil
 	}})
 	return err

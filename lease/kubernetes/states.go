@@ -133,8 +133,11 @@ func (s *Store) plan(ctx context.Context, hold *lease.Hold, keys []string, updat
 	now, ahead := s.planningTime()
 	var writes []packed.Write
 	for i, key := range keys {
-		if ahead != nil && errs[i] == nil && decided(key, values[i]) > max(core.Time(now*1000), decided(key, table.Values[key])) {
-			errs[i] = ahead
+		if ahead != nil && errs[i] == nil {
+			limit := max(core.Time(now*1000), decided(key, table.Values[key]))
+			if decided(key, values[i]) > limit {
+				errs[i] = ahead
+			}
 		}
 		if errs[i] == nil {
 			writes = append(writes, packed.Write{Key: key, Value: values[i], Vital: strings.HasPrefix(key, lease.BeatPrefix)})

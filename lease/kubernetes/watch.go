@@ -62,7 +62,8 @@ func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
 		s.mu.Lock()
 		s.setLatest(l, false)
 		s.mu.Unlock()
-		if last != nil && exists(l) && holderOf(l) == holderOf(last) && holdIDOf(l) == holdIDOf(last) {
+		sameHold := last != nil && holderOf(l) == holderOf(last) && holdIDOf(l) == holdIDOf(last)
+		if sameHold && exists(l) {
 			continue // renewed, or only annotations are new
 		}
 		last = l

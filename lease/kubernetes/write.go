@@ -94,7 +94,8 @@ func (s *Store) setLatest(l *coordination.Lease, fresh bool) {
 	if !fresh && s.latest != nil && tokenOf(l) < tokenOf(s.latest) {
 		return
 	}
-	s.latest, s.copies = l, s.copies+1
+	s.latest = l
+	s.copies = s.copies + 1
 	s.setStates(l.Annotations[statesKey])
 	notify.Send(s.updated)
 }
@@ -128,7 +129,10 @@ func (s *Store) write(ctx context.Context, c change) (*coordination.Lease, error
 		case !isConflict(err):
 			return nil, err
 		}
-		if c.urgent && try == maxAttempts || timing.Sleep(ctx, pause/2+rand.N(pause/2)) != nil { //nolint:gosec // not used for security
+		if c.urgent && try == maxAttempts {
+			return nil, err
+		}
+		if timing.Sleep(ctx, pause/2+rand.N(pause/2)) != nil { //nolint:gosec // not used for security
 			return nil, err
 		}
 	}

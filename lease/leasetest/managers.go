@@ -189,7 +189,9 @@ func testHeartbeats(t *testing.T, s *Setup) {
 					want = leader
 				}
 				d := election.Decide(election.Leader, true, view.Among(election.Selector{"!" + first.NodeName}), "job")
-				if len(heard) != len(nodes) || heard[first.holder] != first.NodeName || d.Owner != want || (d.Action == election.Run) != (n.NodeName == want) {
+				heardAll := len(heard) == len(nodes) && heard[first.holder] == first.NodeName
+				onlyOwnerRuns := (d.Action == election.Run) == (n.NodeName == want)
+				if !heardAll || d.Owner != want || !onlyOwnerRuns {
 					return fmt.Errorf("%s hears %v and decides %+v", n.NodeName, heard, d)
 				}
 			}

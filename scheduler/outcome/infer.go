@@ -18,8 +18,11 @@ func inferRun(in *Input) Record {
 		return Record{} // Only the record of its start identifies it; see history.Replica.Lose.
 	}
 	cost := in.costOfLoss()
-	if known := in.Known.Attempt; known != nil && (known.Inferred || (in.ownNodeHasRecordedEnd() && cost == "")) {
-		return Record{}
+	if known := in.Known.Attempt; known != nil {
+		fullyReported := in.ownNodeHasRecordedEnd() && cost == ""
+		if known.Inferred || fullyReported {
+			return Record{}
+		}
 	}
 
 	run := in.inferredRun()

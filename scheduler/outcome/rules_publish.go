@@ -61,7 +61,8 @@ func noteReplaced(in *Input) Record {
 
 // isForOtherNodes implements "each node that matches an EveryNode job records its own firings".
 func isForOtherNodes(in *Input) bool {
-	return in.Agent.InCluster && in.Job.Excluded && in.lane() == core.Local && !in.isRetry()
+	excludesThisNode := in.Agent.InCluster && in.Job.Excluded
+	return excludesThisNode && in.lane() == core.Local && !in.isRetry()
 }
 
 func wasSkipped(in *Input) bool { return in.Result == core.Skipped || in.Result == core.Blocked }
@@ -76,8 +77,11 @@ func recordSkip(in *Input) Record {
 
 // wasAbandoned reports whether a retry is not made, or a step that would have been next in its round.
 func wasAbandoned(in *Input) bool {
+	if in.isRetry() {
+		return true
+	}
 	cannotRunHere := in.Cause == core.Changed && in.Job.DisabledReason != ""
-	return in.isRetry() || (in.Job.isStep() && (in.Cause == core.LastFailed || cannotRunHere))
+	return in.Job.isStep() && (in.Cause == core.LastFailed || cannotRunHere)
 }
 
 // recordAbandoned implements "an attempt that is given up is recorded as cancelled, and is a permanent failure".

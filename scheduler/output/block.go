@@ -63,7 +63,12 @@ type span struct {
 
 // takes reports whether a piece at a position can be added to the block, which ends at end.
 func (b *block) takes(end, at Position, piece Piece) bool {
-	return len(b.spans) == 0 || at == end && end.Offset == 0 && len(b.text)+len(piece.Text) < blockSize && len(b.spans) < maxSpans
+	if len(b.spans) == 0 {
+		return true
+	}
+	followsWholeLine := at == end && end.Offset == 0
+	hasRoom := len(b.text)+len(piece.Text) < blockSize && len(b.spans) < maxSpans
+	return followsWholeLine && hasRoom
 }
 
 // add appends a piece and returns its size in bytes.
@@ -92,7 +97,8 @@ func (b *block) pieces(yield func(Position, Piece) bool) {
 	at, rest := b.from, string(b.text)
 	for _, s := range b.spans {
 		for i := uint64(0); i < s.pieces && rest != ""; i++ {
-			piece, ended := Piece{Line: run.Line{Stream: run.StdoutName, At: s.at}}, false
+			piece := Piece{Line: run.Line{Stream: run.StdoutName, At: s.at}}
+			ended := false
 			piece.Text, rest, ended = strings.Cut(rest, "\n")
 			piece.Partial = !ended
 			if s.stderr {
@@ -136,15 +142,18 @@ var compressors = sync.Pool{New: func() any {
 func (b *block) encode(id string) []byte {
 	le := binary.LittleEndian
 	extra := append([]byte("Y2\x00\x00"), id...)
-	extra = le.AppendUint32(le.AppendUint32(extra, 0), uint32(len(b.text)))
-	extra = le.AppendUint64(le.AppendUint64(extra, b.from.Line), b.from.Offset)
+	extra = le.AppendUint32(extra, 0) // The member size is filled in below.
+	extra = le.AppendUint32(extra, uint32(len(b.text)))
+	extra = le.AppendUint64(extra, b.from.Line)
+	extra = le.AppendUint64(extra, b.from.Offset)
 	var at int64
 	for _, s := range b.spans {
 		count := 2 * s.pieces
 		if s.stderr {
 			count++
 		}
-		extra, at = binary.AppendVarint(binary.AppendUvarint(extra, count), s.at-at), s.at
+		extra = binary.AppendVarint(binary.AppendUvarint(extra, count), s.at-at)
+		at = s.at
 	}
 	le.PutUint16(extra[2:], uint16(len(extra)-4))
 
@@ -181,9 +190,15 @@ func readAnyHeader(file io.ReaderAt, at int64) (h header, id string, ok bool) {
 		return header{}, "", false
 	}
 	le := binary.LittleEndian
-	h = header{at, int64(le.Uint32(b[sizeAt:])), int64(le.Uint32(b[textSizeAt:])), Position{le.Uint64(b[fromAt:]), le.Uint64(b[fromAt+8:])}}
+	h = header{
+		at:   at,
+		size: int64(le.Uint32(b[sizeAt:])),
+		text: int64(le.Uint32(b[textSizeAt:])),
+		from: Position{Line: le.Uint64(b[fromAt:]), Offset: le.Uint64(b[fromAt+8:])},
+	}
 	id = string(b[idAt:sizeAt])
-	return h, id, validID(id) && h.size > headerSize && h.size <= maxMember && h.text <= blockSize
+	validSizes := h.size > headerSize && h.size <= maxMember && h.text <= blockSize
+	return h, id, validID(id) && validSizes
 }
 
 // decoder reads blocks. The zero value is ready to use.
@@ -206,7 +221,9 @@ func (d *decoder) decode(file io.ReaderAt, h header) (*block, error) {
 	if _, err := io.ReadFull(&d.z, b.text); err != nil {
 		return nil, err
 	}
-	if n, err := d.z.Read(make([]byte, 1)); n > 0 || !errors.Is(err, io.EOF) || len(d.z.Extra) < headerSize-extraAt {
+	n, err := d.z.Read(make([]byte, 1)) // gzip verifies the checksum at the end of the member.
+	endsCleanly := n == 0 && errors.Is(err, io.EOF)
+	if !endsCleanly || len(d.z.Extra) < headerSize-extraAt {
 		return nil, errDamaged
 	}
 	spans := bytes.NewReader(d.z.Extra[headerSize-extraAt:])

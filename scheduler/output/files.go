@@ -29,7 +29,8 @@ func (s *Store) Size() int64 {
 
 // List returns the files of the runs that have ended, as far as they can be read. It also corrects Size.
 func (s *Store) List() (files []File, err error) {
-	before, total := s.size.Load(), int64(0)
+	before := s.size.Load()
+	total := int64(0)
 	folders, err := os.ReadDir(s.cfg.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
@@ -90,7 +91,8 @@ func usage(path string) (size int64, at time.Time) {
 
 // Remove deletes a file that List has returned.
 func (s *Store) Remove(f File) (err error) {
-	p, suffixes := place{filepath.Join(s.cfg.Dir, f.Job), f.Run}, []string{""}
+	p := place{filepath.Join(s.cfg.Dir, f.Job), f.Run}
+	suffixes := []string{""}
 	if validID(f.Run) {
 		suffixes = []string{suffixParts, suffixTemp, suffixOther, suffixSuccess}
 	}

@@ -42,7 +42,9 @@ func (p *Page) Add(at Position, piece Piece) bool {
 	} else if at != p.Next.Position || p.size+size > pageBytes {
 		return false
 	}
-	p.Pieces, p.size, p.Next.Position = append(p.Pieces, piece), p.size+size, at.After(piece)
+	p.Pieces = append(p.Pieces, piece)
+	p.size = p.size + size
+	p.Next.Position = at.After(piece)
 	return true
 }
 
@@ -56,7 +58,8 @@ func (s *Store) Read(job, id string, c Cursor) (Page, error) {
 	if w := s.writer(id); w != nil {
 		w.flushIdle()
 	}
-	p, d := s.place(job, id), new(decoder)
+	p := s.place(job, id)
+	d := new(decoder)
 	for _, n := range p.parts() {
 		if n < c.Part {
 			continue
@@ -178,7 +181,8 @@ func (s *Store) Last(job, id string) (lines []run.Line) {
 	if s == nil || !validID(id) {
 		return nil
 	}
-	p, c := s.place(job, id), Cursor{}
+	p := s.place(job, id)
+	c := Cursor{}
 	for _, n := range p.parts() {
 		if f, err := p.open(n); err == nil {
 			for b := range new(decoder).blocks(f, id, Cursor{Position: Position{Line: math.MaxUint64}}) {
@@ -203,7 +207,8 @@ func (s *Store) Last(job, id string) (lines []run.Line) {
 			}
 			at = at.After(piece)
 		}
-		lines, c = history.LastOutput(lines), page.Next
+		lines = history.LastOutput(lines)
+		c = page.Next
 	}
 }
 

@@ -108,7 +108,8 @@ func (s *Store) flush() {
 func (s *Store) flushSoon(w *Writer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.active[w.id], s.dirty = w, append(s.dirty, w)
+	s.active[w.id] = w
+	s.dirty = append(s.dirty, w)
 	notify.Send(s.wake)
 }
 
@@ -137,7 +138,8 @@ type place struct{ folder, id string }
 // characters that a file name cannot have.
 func (s *Store) place(job, id string) place {
 	name := strings.Map(func(r rune) rune {
-		if r < 0x80 && (unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-') {
+		isAlphanumeric := r <= unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r))
+		if isAlphanumeric || r == '-' {
 			return r
 		}
 		return '_'
@@ -229,7 +231,8 @@ func (s *Store) append(path string, data []byte) error {
 	}
 	n, err := f.Write(data)
 	if end, errSeek := f.Seek(0, io.SeekCurrent); errSeek == nil && n > 0 {
-		if start := end - int64(n); err != nil {
+		start := end - int64(n)
+		if err != nil {
 			_ = os.Truncate(path, start) // the next block must follow a whole one
 		} else {
 			s.size.Add(onDisk(end) - onDisk(start))

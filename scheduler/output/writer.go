@@ -62,18 +62,23 @@ func (s *Store) Resume(job, id string) *Writer {
 	}
 	var d decoder
 	for _, n := range w.place().parts() {
-		p, path, whole := part{number: n}, w.place().part(n), int64(0)
+		p := part{number: n}
+		path := w.place().part(n)
+		whole := int64(0)
 		if f, err := os.Open(path); err == nil {
 			for b, h := range d.blocks(f, id, Cursor{}) {
 				for at, piece := range b.pieces {
 					w.end = at.After(piece)
 				}
-				p.text, p.blocks, whole = p.text+h.text, p.blocks+1, h.at+h.size
+				p.text = p.text + h.text
+				p.blocks = p.blocks + 1
+				whole = h.at + h.size
 			}
 			f.Close()
 			_ = os.Truncate(path, whole) // otherwise readers stop there
 		}
-		w.parts, w.text = append(w.parts, p), w.text+p.text
+		w.parts = append(w.parts, p)
+		w.text = w.text + p.text
 	}
 	s.flushSoon(w) // from now on List leaves it out
 	return w
@@ -108,7 +113,10 @@ func (w *Writer) Record(number uint64, line run.Line, partial bool) {
 	if len(w.parts) == 0 {
 		w.parts = make([]part, 1)
 	}
-	for longest := int(min(run.RecordedPiece, max(w.limit/2/tailParts-1, utf8.UTFMax))); len(line.Text) > longest; {
+	// A long line is split into pieces that each fit into one part.
+	partSize := w.limit / 2 / tailParts
+	longest := int(min(run.RecordedPiece, max(partSize-1, utf8.UTFMax)))
+	for len(line.Text) > longest {
 		cut := longest
 		for cut > 1 && !utf8.RuneStart(line.Text[cut]) {
 			cut--
@@ -125,7 +133,8 @@ func (w *Writer) Record(number uint64, line run.Line, partial bool) {
 
 // add appends a piece of a line, and removes the oldest parts after the first to keep the limit.
 func (w *Writer) add(number uint64, piece Piece) {
-	at, room := w.end, w.limit/2
+	at := w.end
+	room := w.limit / 2
 	if at.Line != number {
 		at = Position{Line: number}
 	}
@@ -142,7 +151,8 @@ func (w *Writer) add(number uint64, piece Piece) {
 	}
 	size := int64(w.block.add(at, piece))
 	w.last().text += size
-	w.text, w.end = w.text+size, at.After(piece)
+	w.text = w.text + size
+	w.end = at.After(piece)
 	for w.text > w.limit && len(w.parts) > 2 {
 		oldest := w.place().part(w.parts[1].number)
 		_ = w.store.write(func() error { return w.store.remove(oldest) }) // at the latest, it goes with the run
@@ -167,7 +177,8 @@ func (w *Writer) flush() {
 
 // appendBlock adds the block to a file, and reports whether that worked.
 func (w *Writer) appendBlock(path string) bool {
-	s, member := w.store, w.block.encode(w.id)
+	s := w.store
+	member := w.block.encode(w.id)
 	err := s.write(func() error { return s.append(path, member) })
 	w.stalled = w.stalled || errors.Is(err, stall.ErrStalled)
 	return err == nil
@@ -178,7 +189,8 @@ func (w *Writer) flushIdle() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.flush()
-	w.block, w.queued = block{}, false
+	w.block = block{}
+	w.queued = false
 }
 
 // finishPart completes the last part. A job that prints slowly leaves a block for each line, which is larger
@@ -186,7 +198,10 @@ func (w *Writer) flushIdle() {
 func (w *Writer) finishPart() {
 	w.flush()
 	if p := w.last(); p.blocks > 1+p.text/smallBlock {
-		s, at, number, blocks := w.store, w.place(), p.number, int64(0)
+		s := w.store
+		at := w.place()
+		number := p.number
+		blocks := int64(0)
 		err := s.write(func() (err error) {
 			blocks, err = s.compact(at, number)
 			return err
@@ -246,7 +261,9 @@ func (s *Store) merge(id, from, to string) (blocks int64, err error) {
 // Finish stores the rest of the output of a run that has ended.
 func (w *Writer) Finish(success bool) {
 	w.close(func() {
-		s, p, suffix := w.store, w.place(), suffixOther
+		s := w.store
+		p := w.place()
+		suffix := suffixOther
 		if success {
 			suffix = suffixSuccess
 		}
@@ -291,5 +308,6 @@ func (w *Writer) close(write func()) {
 		delete(w.store.active, w.id)
 		w.store.mu.Unlock()
 	}
-	w.block, w.closed = block{}, true
+	w.block = block{}
+	w.closed = true
 }

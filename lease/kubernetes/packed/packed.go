@@ -53,7 +53,8 @@ func (t Table) Pack() (string, bool) {
 		for shared < min(len(key), len(last)) && key[shared] == last[shared] {
 			shared++
 		}
-		plain, last = appendField(binary.AppendUvarint(plain, uint64(shared)), key[shared:]), key
+		plain = appendField(binary.AppendUvarint(plain, uint64(shared)), key[shared:])
+		last = key
 	}
 	names := len(plain)
 	for _, key := range keys {
@@ -77,11 +78,11 @@ func appendField[T string | []byte](b []byte, field T) []byte {
 // Unpack is the inverse of Pack. An empty text is an empty table. Any error but ErrFormat means that the text
 // is damaged.
 func Unpack(text string) (t Table, err error) {
-	body, known := strings.CutPrefix(text, format)
+	body := strings.TrimPrefix(text, format)
 	switch {
 	case text == "":
 		return Table{}, nil
-	case !known && len(text) > 1 && text[0] > '1' && text[0] <= '9' && text[1] == ':':
+	case hasLaterFormat(text):
 		return Table{}, ErrFormat
 	}
 	var plain []byte
@@ -94,9 +95,11 @@ func Unpack(text string) (t Table, err error) {
 	}
 	n, err := binary.Decode(plain, binary.BigEndian, &t.Header)
 	in := reader{data: plain[n:], failed: err != nil || len(plain) > maxPlain}
-	keys, last := make([]string, in.number(min(maxKeys, len(plain)))), ""
+	keys := make([]string, in.number(min(maxKeys, len(plain))))
+	last := ""
 	for i := range keys {
-		last = last[:in.number(len(last))] + string(in.field(store.MaxKey))
+		shared := in.number(len(last))
+		last = last[:shared] + string(in.field(store.MaxKey))
 		keys[i] = last
 		if len(last) > store.MaxKey {
 			in.failed = true
@@ -110,6 +113,14 @@ func Unpack(text string) (t Table, err error) {
 		return Table{}, errors.New("corrupt states: invalid lengths")
 	}
 	return t, nil
+}
+
+// hasLaterFormat reports whether text begins with a format from "2:" to "9:".
+func hasLaterFormat(text string) bool {
+	if len(text) < 2 || text[1] != ':' {
+		return false
+	}
+	return text[0] > '1' && text[0] <= '9'
 }
 
 // reader returns only zero values after its first failure.
@@ -132,7 +143,8 @@ func (r *reader) field(most int) (field []byte) {
 	n := r.number(most)
 	r.failed = r.failed || n > len(r.data)
 	if !r.failed {
-		field, r.data = r.data[:n:n], r.data[n:]
+		field = r.data[:n:n]
+		r.data = r.data[n:]
 	}
 	return field
 }

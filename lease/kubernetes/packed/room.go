@@ -49,8 +49,11 @@ type Write struct {
 	Value []byte
 	Vital bool // it may use the reserves in any case
 
-	growth, runs int  // what it adds to the value's length, and to the number of runs
-	ends, known  bool // it ends at least as many runs as it grants, and not none; the key has a value
+	// Apply sets the following fields.
+	growth int  // how many bytes the write adds to the value
+	runs   int  // how many runs the write adds
+	ends   bool // the write ends at least one run, and does not grant more runs than it ends
+	known  bool // the key already has a value
 }
 
 // Apply returns the table with as many of the writes as have room, and its text. Writes that end a run or do
@@ -66,7 +69,9 @@ func (t Table) Apply(writes []Write, room int) (next Table, text string, refused
 		w := &refused[i]
 		old := t.Values[w.Key]
 		before, after := runsOf(w.Key, old), runsOf(w.Key, w.Value)
-		w.growth, w.runs, w.known = len(w.Value)-len(old), len(after)-len(before), len(old) > 0
+		w.growth = len(w.Value) - len(old)
+		w.runs = len(after) - len(before)
+		w.known = len(old) > 0
 		w.ends = w.runs <= 0 && !slices.Equal(before, after)
 	}
 	slices.SortStableFunc(refused, byGrowth)
@@ -77,14 +82,22 @@ func (t Table) Apply(writes []Write, room int) (next Table, text string, refused
 	// Annotations of others may have taken the room. The table can still shrink then.
 	before, _ := t.Pack()
 	most := max(room, len(before))
-	d.admit(func(w Write) bool { return w.Vital || w.ends || w.growth <= 0 && w.runs <= 0 },
-		func(size, _ int) bool { return size <= most })
-	d.admit(func(w Write) bool { return w.known && w.runs > 0 }, leaves(room-grantReserve))
-	d.admit(func(w Write) bool { return w.growth <= 0 && w.runs > 0 },
-		func(size, runs int) bool { return size <= most && runs <= fewRuns })
+
+	// The most important writes are admitted first.
+	d.admit(Write.mayUseReserves, func(size, _ int) bool { return size <= most })
+	d.admit(Write.grantsForKnownKey, leaves(room-grantReserve))
+	d.admit(Write.grantsWithoutGrowth, func(size, runs int) bool { return size <= most && runs <= fewRuns })
 	d.admit(func(Write) bool { return true }, leaves(room-growthReserve))
 	return d.table, d.text, d.left
 }
+
+func (w Write) mayUseReserves() bool {
+	addsNothing := w.growth <= 0 && w.runs <= 0
+	return w.Vital || w.ends || addsNothing
+}
+
+func (w Write) grantsForKnownKey() bool   { return w.known && w.runs > 0 }
+func (w Write) grantsWithoutGrowth() bool { return w.growth <= 0 && w.runs > 0 }
 
 // runsOf returns the runs that a value holds. A value that is no state has none.
 func runsOf(key string, value []byte) (runs []core.Run) {
@@ -129,7 +142,8 @@ func (d *draft) admit(selected func(Write) bool, fits rule) {
 		}
 	}
 	base, runs, n := d.table, d.runs, len(batch)
-	switch try := func(n int) bool { return d.try(base, runs, batch[:n], fits) }; {
+	try := func(n int) bool { return d.try(base, runs, batch[:n], fits) }
+	switch {
 	case n == 0 || try(n):
 	case n == 1 || !try(1):
 		return
