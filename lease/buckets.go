@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// recentWrites is how far a process may be behind and still read only the buckets that have changed.
+	// recentWrites is how many writes a process may miss and still read only the buckets that have changed.
 	recentWrites = 8
 	// After maxStreak writes without a break, a process pauses for breakWrites times the duration of a write. Other
 	// processes need that long to read the changes and to write.
@@ -21,17 +21,19 @@ const (
 
 // Buckets implements States for key-value stores.
 //
-// The values are in up to 256 compressed buckets. A transaction replaces one bucket, and the head if that is
-// unchanged. A key moves to the bucket that its update writes, so the size of a write depends on the keys that change,
-// not on how many there are. That matters because etcd keeps every version until it is compacted.
+// The values are stored in up to 256 compressed buckets, and each process keeps a copy of them in memory. A
+// transaction replaces one bucket and the head key, provided that no other process has changed the head. An updated
+// key moves into the bucket that is being written, so the size of a write depends on the changed keys and not on the
+// total number of keys. Small writes matter because etcd keeps every version until compaction.
 type Buckets struct {
 	records *Records
 	prefix  string
 
-	// turn has an element during requests, so that their results are applied in order. It guards the next fields.
+	// turn is a lock that is held during requests, so that their results are applied in order. It is a channel so
+	// that waiting can be cancelled. It guards the fields in this group.
 	turn     chan struct{}
 	head     head
-	revision uint64          // of the head
+	revision uint64          // the revision of the head key
 	loaded   bool            // the buckets were read
 	lost     core.Time       // when this process last found that the store had lost writes
 	changed  map[string]bool // the keys that other processes have written since Changes returned
@@ -41,7 +43,7 @@ type Buckets struct {
 
 	following bool // the last call of Changes has succeeded; used only by Changes
 
-	mu    sync.Mutex // guards table, which changes only during a turn
+	mu    sync.Mutex // guards table; a writer must also hold turn
 	table *table
 }
 
@@ -82,7 +84,7 @@ func (b *Buckets) Update(ctx context.Context, hold *Hold, keys []string, change 
 	return errs
 }
 
-// bucketUpdate is what remains to be done of one call of Update.
+// bucketUpdate is the remaining work of one call of Update.
 type bucketUpdate struct {
 	hold   *Hold
 	change store.Change
@@ -132,7 +134,7 @@ func (b *Buckets) write(ctx context.Context, u *bucketUpdate, fresh bool) (done 
 	fence := max(b.head.fence, b.lost, b.legacy.newest)
 	batch, done := b.nextBatch(u, fence)
 	if len(batch) == 0 {
-		// Without a transaction, only a read shows that the changes were given current values.
+		// There is no transaction to validate the copy, so the results count only if the copy was just read.
 		if !fresh {
 			return 0, nil
 		}
@@ -146,7 +148,7 @@ func (b *Buckets) write(ctx context.Context, u *bucketUpdate, fresh bool) (done 
 	return done, nil
 }
 
-// pauseAfterStreak counts a write, and gives other processes time for theirs. See maxStreak.
+// pauseAfterStreak counts a write. After maxStreak writes in a row, it waits so that other processes can write.
 func (b *Buckets) pauseAfterStreak(ctx context.Context) {
 	wait := time.Until(b.rested)
 	if wait <= 0 {

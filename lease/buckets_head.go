@@ -9,11 +9,11 @@ import (
 
 // head is the key that each write of a bucket compares and swaps.
 type head struct {
-	number uint64    // of the newest write
+	number uint64    // the sequence number of the newest write
 	sum    uint32    // table.sum
 	fence  core.Time // see store.Read
 	floor  core.Time // see raiseLegacyFloor
-	recent []byte    // the buckets of the newest writes, the last one first
+	recent []byte    // the indexes of the most recently written buckets, newest first
 }
 
 func (h head) encode() []byte {
@@ -24,7 +24,7 @@ func (h head) encode() []byte {
 	return append(data, h.recent...)
 }
 
-// decodeHead is the inverse of encode. No data is the zero head.
+// decodeHead is the inverse of encode. It returns the zero head for empty data.
 func decodeHead(data []byte) (head, error) {
 	if len(data) == 0 {
 		return head{}, nil
@@ -37,9 +37,10 @@ func decodeHead(data []byte) (head, error) {
 	return h, nil
 }
 
-// bucketsSince returns the buckets that were written after an older head, or nil if h does not list all of those.
+// bucketsSince returns the indexes of the buckets that were written after an older head. It returns nil if h.recent
+// does not reach back that far.
 func (h head) bucketsSince(older head) []byte {
-	behind := h.number - older.number // very large if the store has gone back
+	behind := h.number - older.number // wraps around if the store was rolled back
 	if behind > uint64(len(h.recent)) {
 		return nil
 	}

@@ -59,7 +59,7 @@ func (b *Buckets) takeChanges(ctx context.Context) (keys []string, err error) {
 	return keys, err
 }
 
-// refresh brings the copy up to date. It reads all buckets only if those of the recent writes are not enough.
+// refresh brings the copy up to date. It first tries to read only the recently written buckets.
 func (b *Buckets) refresh(ctx context.Context) error {
 	if b.loaded {
 		if current, err := b.readRecent(ctx); current || err != nil {
@@ -75,7 +75,7 @@ func (b *Buckets) readRecent(ctx context.Context) (current bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	// A store that was restored from a backup can use a revision again, for another value.
+	// A store that was restored from a backup can reuse a revision for a different value.
 	sameValue := stored.Revision == 0 || bytes.Equal(stored.Value, b.head.encode())
 	if stored.Revision == b.revision && sameValue {
 		return true, nil
@@ -100,7 +100,7 @@ func (b *Buckets) readRecent(ctx context.Context) (current bool, err error) {
 		return false, err
 	}
 	if !b.continuesCopy(next) {
-		return false, nil // Another write may have come between the requests, so this proves no loss.
+		return false, nil // The cause may be a write between the requests, rather than data loss.
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -139,7 +139,7 @@ func (b *Buckets) readAll(ctx context.Context) error {
 // bucketSnapshot is the content of the store after a read. It shares the unchanged buckets with the copy.
 type bucketSnapshot struct {
 	head     head
-	revision uint64 // of the head
+	revision uint64 // the revision of the head key
 	buckets  [256]*bucket
 }
 
@@ -164,8 +164,8 @@ func (b *Buckets) decodeSnapshot(storedHead KeyValue, values map[byte][]byte) (*
 	return next, nil
 }
 
-// continuesCopy reports whether further writes explain a snapshot: each changed bucket is newer than the copy, and
-// the buckets together have the checksum that the head states.
+// continuesCopy reports whether a snapshot can be the result of further writes to the copy: each changed bucket is
+// newer than the copy, and the combined checksum of the buckets matches the head.
 func (b *Buckets) continuesCopy(next *bucketSnapshot) bool {
 	var sum uint32
 	for i, stored := range next.buckets {

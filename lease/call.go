@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// MaxRequests is the length of the longest usual sequence of requests to etcd or Consul: that of an acquisition, or of
-// the first write after it.
+// MaxRequests is the most requests that one call normally sends to etcd or Consul. The longest calls are an
+// acquisition and the first write after an acquisition.
 const MaxRequests = 5
 
 type requestLimitKey struct{}
 
-// WithRequests returns the context of a call that may take as long as n requests with the timeout.
+// WithRequests returns the context for a call that sends up to n requests, each with the timeout limit.
 func WithRequests(ctx context.Context, n int, limit time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithValue(ctx, requestLimitKey{}, limit), time.Duration(max(n, 1))*limit)
 }

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// bootClock returns a monotonic clock that advances while the machine is suspended, as the store's clock
-// does; nil if there is none.
+// bootClock returns a monotonic clock that advances while the machine is suspended, as the store's clock does. It
+// returns nil if the system does not provide such a clock.
 func bootClock() func() time.Duration {
 	if unix.ClockGettime(unix.CLOCK_BOOTTIME, new(unix.Timespec)) != nil {
 		return nil

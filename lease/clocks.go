@@ -10,15 +10,16 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// The store has no clock that all backends expose, so each node writes its time into its heartbeat and compares its own
-// clock with those of the others. A node whose clock is wrong would start Leader firings early or not at all, so it steps
-// aside. Idle nodes write no heartbeats. A node that needs to know their time therefore sets beat.AsksTime.
+// Not all backends expose the store's clock, so each node writes its time into its heartbeat and compares its own
+// clock with the times of the other nodes. A node whose clock is wrong would start Leader firings early or not at
+// all, so it leaves the lease to the other nodes. Idle nodes normally do not write heartbeats. A node that needs
+// their current time sets beat.AsksTime, and they answer by writing a heartbeat.
 
 const (
 	// maxClockOffset is how far apart two clocks may be and still agree.
 	maxClockOffset = 30 * time.Second
-	// clockProbation is how long a node waits for answers after it has started or its clock was set. Until then it
-	// relies on older heartbeats, because it must stop deciding at once.
+	// clockProbation is how long a node waits for answers after it has started or its clock was set. During this time
+	// the node judges its clock by older heartbeats, because a wrong clock must not start any firings.
 	clockProbation = 3 * time.Second
 	// clockBeatPause is the pause between the heartbeats that a node writes only because clocks differ.
 	clockBeatPause = 5 * time.Minute
@@ -29,17 +30,18 @@ const (
 // clockCheck is what this node knows about its own clock. The Manager's mu guards it.
 type clockCheck struct {
 	origin time.Time     // the wall time at which the monotonic clock showed zero; it moves when the clock is set
-	setAt  time.Duration // when it last moved
+	setAt  time.Duration // when origin last moved
 	ledAt  time.Duration // when the lease last had a holder
 
 	asks  bool // see beat.AsksTime
 	wrong bool // live nodes have confirmed that the clock is wrong
 
-	// These say what has happened since the last heartbeat.
+	// Since the last heartbeat, the wall clock was set, or another node has asked for the time.
 	wasSet, wasAsked bool
 }
 
-// noteQuestion notes whether a new heartbeat of another node asks for the time, or shows that it has enough answers.
+// noteQuestion updates wasAsked when another node's heartbeat changes from before to b. A node that has just
+// concluded that its clock is wrong does not need further answers.
 func (c *clockCheck) noteQuestion(before, b beat) {
 	isNewQuestion := !before.AsksTime || before.Instance != b.Instance
 	// Two nodes that both ask must not answer each other forever.
@@ -135,8 +137,9 @@ func (m *Manager) readPeerClocks(heard map[core.Holder]string, now time.Duration
 	return peers
 }
 
-// hasCurrentTime reports whether a heartbeat shows the time of a node that counts as alive. Idle nodes are silent, so a
-// confirmed difference stays valid without further heartbeats. But a node stops stepping aside if nobody takes the lease.
+// hasCurrentTime reports whether a heartbeat shows the time of a node that counts as alive. Idle nodes are silent, so
+// a confirmed clock difference stays valid without further heartbeats. However, if no other node takes the lease, the
+// old heartbeats stop counting, and this node becomes a candidate again.
 func (p *presence) hasCurrentTime(b *seenBeat, heard map[core.Holder]string, now time.Duration) bool {
 	if !b.timely {
 		return false
@@ -156,8 +159,9 @@ func (p *presence) hasCurrentTime(b *seenBeat, heard map[core.Holder]string, now
 
 func agrees(offset time.Duration) bool { return offset.Abs() <= maxClockOffset }
 
-// isOutvoted reports whether at least two nodes agree with each other but not with this node. They must also outnumber the
-// nodes that agree with this node, or else two halves of a cluster would both step aside.
+// isOutvoted reports whether the clocks of at least two nodes agree with each other but not with this node's clock.
+// These nodes must also outnumber the nodes on this node's side, or else both halves of an evenly divided cluster
+// would give up the lease.
 func isOutvoted(offsets []time.Duration) bool {
 	differing := slices.DeleteFunc(slices.Clone(offsets), agrees)
 	slices.Sort(differing)
@@ -170,15 +174,16 @@ func isOutvoted(offsets []time.Duration) bool {
 	return false
 }
 
-// timeIsDue reports whether a node that tells its time must do so again. A question is repeated until it is settled.
+// timeIsDue reports whether the next heartbeat for the clock comparison is due. A node repeats its request for the
+// time until it knows whether its clock is wrong.
 func (p *presence) timeIsDue(sinceLastBeat time.Duration) bool {
 	isUnsettled := p.clock.asks && !p.clock.wrong
 	mustAskAgain := isUnsettled && sinceLastBeat >= 2*p.window
 	return p.clock.wasAsked || sinceLastBeat >= clockBeatPause || mustAskAgain
 }
 
-// mustTellTime reports whether this node has to write heartbeats so that clocks can be compared. Only as many nodes
-// answer as are needed to outvote those that ask, because all writes compete for the store.
+// mustTellTime reports whether this node has to write heartbeats so that clocks can be compared. All writes compete
+// for the store, so only enough nodes answer to outnumber the asking nodes. They are chosen in order of name.
 func (p *presence) mustTellTime(me string) bool {
 	asking, answering := 0, 0
 	for node, b := range p.beats {

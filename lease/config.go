@@ -16,15 +16,16 @@ type Config struct {
 	// Backend is etcd, kubernetes or consul.
 	Backend  string
 	Identity Identity
-	// Holder is this node's journal.
+	// Holder identifies this node's journal.
 	Holder core.Holder
 	// JobSet can be replaced by SetJobSet.
 	JobSet JobSet
 	Timing Timing
 	Store  Store
 
-	// Received is called from one goroutine, first with all pages of other processes, even if there are none, and then with
-	// those that change. This includes earlier processes of this node. It may be nil.
+	// Received is called from one goroutine. The first call passes all pages of other processes, even if there are
+	// none, and later calls pass the changed pages. Earlier processes of this node count as other processes. Received
+	// may be nil.
 	Received func(pages []Page)
 
 	// Metrics receives, under yacron2.lease, the durations of successful calls in ms (read, renew, page,
@@ -34,16 +35,16 @@ type Config struct {
 
 	// Now reads the wall clock; nil means time.Now. No deadline depends on it.
 	Now func() time.Time
-	// Clock measures all deadlines. It must be monotonic and should advance while the machine is
-	// suspended. nil means the system's clock, which does that on Linux.
+	// Clock measures all deadlines. It must be monotonic and should advance while the machine is suspended. nil
+	// selects the system's clock, which includes suspended time on Linux.
 	Clock func() time.Duration
 }
 
-// JobSet is what a reload can change.
+// JobSet contains the settings that a reload can change.
 type JobSet struct {
 	ID     string   // the fingerprint of this node's jobs
-	Tags   []string // of this node
-	Placed bool     // a job needs certain nodes, or every node, so this one must be heard
+	Tags   []string // this node's tags
+	Placed bool     // a job runs on selected nodes or on every node, so this node must write periodic heartbeats
 }
 
 // Timing holds the intervals and timeouts of a Manager's calls to its store.
@@ -58,12 +59,12 @@ type Timing struct {
 	Renew time.Duration
 	// Observe is the pause between two reads while another node holds the lease.
 	Observe time.Duration
-	// Retry is the pause from the start of a call that failed to the next one.
+	// Retry is the time from the start of a failed call to the next attempt.
 	Retry time.Duration
-	// RenewCall is the timeout of a renewal, and Call that of any other call.
+	// RenewCall is the timeout of a renewal. Call is the timeout of all other calls.
 	Call, RenewCall time.Duration
-	// Requests is set for a Store that uses Request. The timeouts then apply to each request, and a call may take as
-	// long as this many.
+	// Requests is set for a Store that uses Request. The timeouts then apply to each request, and a whole call may
+	// take Requests times as long.
 	Requests int
 }
 

@@ -12,7 +12,7 @@ import (
 
 // Credentials locates the certificates and the secret of a store's client.
 type Credentials struct {
-	// CA, Cert and Key are PEM files; "" for none. Without a CA the system's are trusted.
+	// CA, Cert and Key are optional paths of PEM files. If CA is empty, the system's authorities are trusted.
 	CA, Cert, Key string
 	// Secret is read at each Load; nil for none. SecretName is its key in the
 	// configuration, for errors.
@@ -27,7 +27,7 @@ type Material struct {
 	TLS           *tls.Config // for connections to the store
 }
 
-// Load reads the files and the secret. An error names the one that is unreadable or invalid.
+// Load reads the files and the secret. An error says which of them is unreadable or invalid.
 func (c Credentials) Load() (m Material, err error) {
 	for _, f := range []struct {
 		path string

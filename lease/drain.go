@@ -8,7 +8,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// SetDrained replaces election.State.Drained. A drained node does not hold the lease while it hears one that is not.
+// SetDrained replaces election.State.Drained. A drained node does not hold the lease while an undrained node is
+// alive.
 func (m *Manager) SetDrained(nodes []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -32,8 +33,8 @@ func (p *presence) others(me string) (nodes []election.Candidate) {
 	return nodes
 }
 
-// mustYield reports whether a node leaves the lease to others. Before its own first heartbeat, it may not have
-// read theirs.
+// mustYield reports whether this node is drained and must leave the lease to another node. A drained node always
+// yields before its first heartbeat, because it may not have read the other nodes' heartbeats yet.
 func (p *presence) mustYield(me string, others []election.Candidate, heard map[core.Holder]string, sentBeat bool) bool {
 	if !slices.Contains(p.drained, me) {
 		return false

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// beatAge is how old a node's last heartbeat must be before the node is given up.
+	// beatAge is how old a node's last heartbeat must be before the node counts as permanently gone.
 	beatAge = 24 * time.Hour
 	// beatWatch is how long this process must also have seen that heartbeat stay unchanged. In that time, a live node
 	// writes a new heartbeat, whatever its clock says.

@@ -9,32 +9,35 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// A holder may be able to renew the lease, but not to write states: it lacks a permission, its writes are rate limited,
-// or they are too slow to start a job. It cannot know whether other nodes are better off, so it lets them try.
+// A holder may be able to renew the lease but unable to write states: it lacks a permission, or its writes are rate
+// limited or too slow to start a job. The holder cannot know whether the other nodes have the same problem, so it
+// hands over the lease and lets them try.
 
 // maxBackoff limits how often the wait before a handover is multiplied by four.
 const maxBackoff = 3
 
 // writeHealth tracks the writes that have failed or were too slow. The Manager's mu guards it.
 type writeHealth struct {
-	err error // of the newest write
+	err error // the error of the newest write
 
-	// The streak of bad writes. A heartbeat does not end it, because it may pass where states do not.
+	// streak is set during a series of bad writes, and first and last are the times of the oldest and the newest. A
+	// successful heartbeat does not end the series, because the store may accept heartbeats and still reject states.
 	streak      bool
 	first, last time.Duration
 
 	tried      time.Duration // when this process acquired the lease, or last failed to read or renew it
-	handovers  int           // since it last wrote a state
+	handovers  int           // the number of handovers since this process last wrote a state
 	handedOver time.Duration
 }
 
-// failing reports whether the newest write was bad. That is forgotten if no other follows: a slow node that kept
-// writing to find out would make the writes of the leader conflict.
+// failing reports whether the newest write was bad and is recent. The failure expires instead of being checked again,
+// because test writes from a slow node would conflict with the leader's writes.
 func (h *writeHealth) failing(now time.Duration, t Timing) bool {
 	return h.err != nil && now-h.last < 2*max(t.Duration, MaxRequests*updateLimit)
 }
 
-// wrote notes the result of a write that was sent at the instant, and hands over if that is due. mu is held.
+// wrote records the result of a write, and hands over the lease if writes have been bad for too long. states is set
+// if the write contained job states. mu is held.
 func (m *Manager) wrote(err error, states bool, sent time.Duration) {
 	h, now, t := &m.health, m.clock(), m.cfg.Timing
 	if err == nil {
@@ -71,8 +74,8 @@ func (m *Manager) wrote(err error, states bool, sent time.Duration) {
 	notify.Send(m.kick)
 }
 
-// deferredUntil returns when this process may request the record. After a handover, and until its writes succeed again,
-// that is when the other nodes have had time to read that it is free. mu is held.
+// deferredUntil returns the earliest time at which this process may request the record. After a handover, and until
+// its writes succeed again, the process first gives the other nodes time to see that the record is free. mu is held.
 func (m *Manager) deferredUntil(now time.Duration) time.Duration {
 	h, r, t := &m.health, m.snapshot.Record, m.cfg.Timing
 	switch {

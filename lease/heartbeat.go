@@ -9,23 +9,24 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// maxBeatPause is the longest pause between the heartbeats of a node that has to be heard.
+// maxBeatPause is the longest pause between periodic heartbeats.
 const maxBeatPause = 5 * time.Second
 
-// retryFactor is how many times as long as a failed heartbeat the pause after it can be.
+// retryFactor limits the pause after a failed heartbeat, as a multiple of the duration of the failed attempt.
 const retryFactor = 4
 
-// heartbeat writes this process's sign of life. presence reads those of all nodes.
+// heartbeat writes this process's heartbeats. The type presence tracks the heartbeats of all nodes.
 type heartbeat struct {
 	m        *Manager
 	outdated chan struct{} // signalled when the stored heartbeat may be outdated
 
 	// The Manager's mu guards these.
-	sent   beat // the last one that this process has stored
+	sent   beat // the last heartbeat that this process has stored
 	sentAt time.Duration
 }
 
-// current returns this process's heartbeat with the last count. mu is held.
+// current returns a heartbeat with this process's current state and the Count of the last stored heartbeat. mu is
+// held.
 func (h *heartbeat) current() beat {
 	m := h.m
 	b := beat{Holder: m.cfg.Holder, Instance: m.cfg.Identity.InstanceID, Tags: m.jobs.Tags, JobSetID: m.jobs.ID,
@@ -38,7 +39,7 @@ func (h *heartbeat) current() beat {
 	return b
 }
 
-// run writes this process's heartbeats, and notices when those of others end.
+// run writes this process's heartbeats. It also updates the view periodically, to detect nodes that have gone silent.
 func (h *heartbeat) run(ctx context.Context) {
 	m := h.m
 	pause := min(m.cfg.Timing.Duration/3, maxBeatPause)
@@ -107,7 +108,8 @@ func (h *heartbeat) isNeededWhileIdle() bool {
 	return m.jobs.Placed || len(m.presence.drained) > 0 || hasDifferentJobs
 }
 
-// send writes this process's heartbeat, which is the last one if final is set. It reports whether that worked.
+// send writes this process's heartbeat, and reports whether the write succeeded. If final is set, the heartbeat says
+// that the process has stopped.
 func (h *heartbeat) send(ctx context.Context, final bool) bool {
 	m := h.m
 	m.mu.Lock()
@@ -129,7 +131,7 @@ func (h *heartbeat) send(ctx context.Context, final bool) bool {
 	value := JSON(stored)
 	errs := m.Update(ctx, []string{own}, func(string, store.Read) ([]byte, error) { return value, nil })
 	if errs[0] != nil {
-		return false // write has logged it
+		return false // states.write has logged the error.
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

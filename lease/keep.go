@@ -21,7 +21,7 @@ const (
 	maintenanceInterval = time.Minute
 )
 
-// keep runs one pass after another. No other goroutine acquires, renews or releases.
+// keep calls pass repeatedly until ctx ends. No other goroutine acquires, renews or releases the lease.
 func (m *Manager) keep(ctx context.Context, pause time.Duration) {
 	for {
 		select {
@@ -60,7 +60,7 @@ func jitter(d time.Duration) time.Duration {
 func (m *Manager) pass(ctx context.Context) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.unlocked(func() { m.reloads.run(&m.cfg) }) // first, because the store may reject the current ones
+	m.unlocked(func() { m.reloads.run(&m.cfg) }) // This comes first, because the store may reject the old credentials.
 	if wait := m.release(ctx); wait > 0 {
 		return wait
 	}
@@ -77,10 +77,10 @@ func (m *Manager) pass(ctx context.Context) time.Duration {
 // reloads checks the store's credentials for changes. Only pass uses it.
 type reloads struct {
 	at      time.Duration
-	failure string // that was logged last
+	failure string // the last error that was logged
 }
 
-// run loads changed credentials, if that is due.
+// run loads changed credentials, at most once per maintenanceInterval.
 func (r *reloads) run(c *Config) {
 	now := c.Clock()
 	if now-r.at < maintenanceInterval {
@@ -96,14 +96,14 @@ func (r *reloads) run(c *Config) {
 	}
 }
 
-// maintain removes old data and checks the store's space, if that is due.
+// maintain removes old data and checks the store's space, at most once per maintenanceInterval.
 func (m *Manager) maintain(ctx context.Context) {
 	now := m.clock()
 	if now-m.maintainedAt < maintenanceInterval {
 		return
 	}
 	m.maintainedAt = now
-	m.stale = true // a holder does not read otherwise, and learns here that the store is full
+	m.stale = true // A holder does not poll, so it needs this read to learn that the store is full.
 	m.refollow()   // a watch on a store that was restored may stay silent
 	hold := m.hold
 	if hold == nil {
@@ -141,18 +141,18 @@ func (m *Manager) failed(ctx context.Context, doing string, err error, started t
 	return max(m.cfg.Timing.Retry-(m.clock()-started), minRetryPause) + rand.N(minRetryPause) //nolint:gosec // not used for security
 }
 
-// responded notes that the store has answered a request that was sent at the instant.
+// responded records that the store has answered a request. sent is when the request was sent.
 func (m *Manager) responded(sent time.Duration) {
 	if m.failure != "" {
-		m.refollow() // its connection may be dead
-		m.publish()  // the time of the failure does not count as silence
+		m.refollow() // The connection of the watch may be dead.
+		m.publish()  // The outage must not count as silence of the other nodes.
 	}
 	m.read = sent
 	m.wasRead = true
 	m.failure = ""
 }
 
-// renew renews the hold if that is due. It returns the pause after a failure, else 0.
+// renew renews the hold if a renewal is due. It returns the pause after a failure, and otherwise 0.
 func (m *Manager) renew(ctx context.Context) time.Duration {
 	now := m.clock()
 	if m.hold == nil || now < m.next {
@@ -188,7 +188,7 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 	return wait
 }
 
-// lose ends the current hold if it has the token.
+// lose ends the current hold, unless token belongs to a different hold.
 func (m *Manager) lose(token uint64, why error) {
 	m.stale = true
 	if m.hold == nil || m.hold.Token != token {
@@ -201,8 +201,8 @@ func (m *Manager) lose(token uint64, why error) {
 	m.publish()
 }
 
-// observe reads the record if that is due, and acquires it if it is free. It returns the
-// pause after a failure, else 0.
+// observe reads the record if a read is due, and acquires the record if it is free. It returns the pause after a
+// failure, and otherwise 0.
 func (m *Manager) observe(ctx context.Context) time.Duration {
 	for range maxAcquireAttempts {
 		now := m.clock()

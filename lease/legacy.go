@@ -1,8 +1,9 @@
 package lease
 
-// Versions before 0.3 claim each firing in a key whose name has its instant, and only while they hold the lease.
-// They claim nothing up to the instant in the floor key. This file keeps them and this version from granting the same
-// firing, in whatever order they lead: during a rolling upgrade, an old node can get the lease back.
+// Versions before 0.3 claim each firing by writing a key whose name contains the firing's time, and only while they
+// hold the lease. They never claim a firing at or before the time in the floor key. This file prevents an old version
+// and this version from granting the same firing. The versions may lead in any order, because an old node can get the
+// lease back during a rolling upgrade.
 
 import (
 	"context"
@@ -30,11 +31,11 @@ type LegacyKeys struct {
 	Floor   string // they claim no firing up to the instant in this key
 }
 
-// legacyClaims is what old versions had claimed after a change of the holder.
+// legacyClaims summarises the claims of old versions, as read after the last change of the holder.
 type legacyClaims struct {
-	token  uint64    // of this process's hold, or 0
+	token  uint64    // the token of this process's hold, or 0
 	holdID any       // Records.holdID
-	newest core.Time // 0: none
+	newest core.Time // the time of the newest claim, or 0
 	floor  core.Time
 	read   time.Time
 	tidied bool
@@ -50,8 +51,8 @@ func parseOld(text string) core.Time {
 	return core.Time(at.UnixMilli())
 }
 
-// readLegacyClaims is called before each write. It reads the claims once for each hold of this process. Without a hold, it
-// reads them after each change of the holder, because PreferLeader jobs are granted while there is none.
+// readLegacyClaims is called before each write. The leader reads the claims once per hold. Other processes read them
+// after each change of the holder, because PreferLeader jobs can be granted without a hold.
 func (b *Buckets) readLegacyClaims(ctx context.Context, hold *Hold) error {
 	r := b.records
 	old := legacyClaims{holdID: r.holdID.Load(), read: time.Now()}
@@ -77,7 +78,7 @@ func (b *Buckets) readLegacyClaims(ctx context.Context, hold *Hold) error {
 	}
 	old.floor = parseOld(string(floor.Value))
 	if old.floor > b.head.floor {
-		old.newest = old.floor // an old version has removed its claims up to there
+		old.newest = old.floor // An old version has raised the floor, and removed its claims up to that time.
 	}
 	for _, key := range keys {
 		old.newest = max(old.newest, parseOld(strings.TrimPrefix(key, r.Claims)))
@@ -86,7 +87,7 @@ func (b *Buckets) readLegacyClaims(ctx context.Context, hold *Hold) error {
 	return nil
 }
 
-// raiseLegacyFloor returns the write that moves the floor to the present, and notes that in the head.
+// raiseLegacyFloor raises h.floor to the current time, and returns the matching write of the floor key.
 func (b *Buckets) raiseLegacyFloor(h *head) KeyWrite {
 	h.floor = max(h.floor, b.legacy.floor, b.legacy.newest, core.Time(time.Now().UnixMilli()))
 	// Retries and steps are claimed a few nanoseconds after their firing.

@@ -16,7 +16,8 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// maxStartWait limits how long Start waits for a slow store, because jobs that need none wait too.
+// maxStartWait limits how long Start waits for a slow store, because the wait also delays jobs that do not need the
+// store.
 const maxStartWait = 5 * time.Second
 
 // phase is a stage in the life cycle of a Manager.
@@ -54,7 +55,7 @@ type Manager struct {
 	presence     presence
 	view         *election.View
 	expires      time.Duration // when view must be recomputed; 0: never
-	expiry       *time.Timer   // fires then
+	expiry       *time.Timer   // fires at expires
 
 	releasing bool // hold is being given up; a request to free it may have succeeded
 	tenure
@@ -66,7 +67,7 @@ type Manager struct {
 	stale   bool // the snapshot may be outdated, so the next pass reads
 
 	failure    string   // the last failure of a read or a renewal
-	failures   warnings // of reads and renewals
+	failures   warnings // limits the logging of failed reads and renewals
 	lastLeader string
 
 	maintainedAt time.Duration
@@ -132,7 +133,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	select {
 	case <-joined:
 	case <-ctx.Done():
-	case <-time.After(min(m.cfg.Timing.Call, maxStartWait) + time.Second): // one request can fail first, with its cause
+	case <-time.After(min(m.cfg.Timing.Call, maxStartWait) + time.Second): // long enough for one request to time out and report why
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -204,7 +205,7 @@ func (m *Manager) SetJobSet(jobs JobSet) {
 // Reload loads credentials and certificates whose files changed.
 func (m *Manager) Reload() error { return m.store.Reload() }
 
-// Updates is signalled, never blocking and coalesced, after the view has changed.
+// Updates returns a channel that is signalled after the view has changed. Several changes may share one signal.
 func (m *Manager) Updates() <-chan struct{} { return m.updates }
 
 // View returns the newest snapshot. It is nil before Start.
@@ -215,8 +216,8 @@ func (m *Manager) View() *election.View {
 	return m.view
 }
 
-// catchUp recomputes the view if its time is over, because the process may have been frozen, or if the clock was set.
-// mu is held.
+// catchUp recomputes the view if the view has expired or the wall clock was set. The expiry timer is not enough,
+// because the process may have been frozen. mu is held.
 func (m *Manager) catchUp() {
 	expired := m.expires != 0 && m.clock() >= m.expires
 	if expired || (m.view != nil && m.clockWasSet()) {

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// pagePause is the shortest time between two writes of this node's page, so that a node
-	// that runs many jobs does not fill the store with versions of it. It is below the delay between
-	// two pages of package replication, which have different records.
+	// pagePause is the shortest time between two writes of this node's page, so that a busy node does not fill the
+	// store with old versions. It is shorter than the interval at which package replication produces pages, because
+	// each of those pages contains different records.
 	pagePause = 300 * time.Millisecond
 	// pageRefresh is how often an unchanged page is written again, because stores remove
 	// pages that were not replaced for PageAge.
@@ -28,21 +28,21 @@ const (
 	PageAge = 30 * 24 * time.Hour
 )
 
-// Page is what a node keeps in the store for the other nodes to read. There is one page for
-// each node name. It outlives the process that wrote it.
+// Page is the history that a node keeps in the store for the other nodes to read. There is one page for each node
+// name. A page stays in the store after its writer has exited.
 type Page struct {
 	NodeName   string
-	InstanceID string // of the process that wrote it
+	InstanceID string // identifies the process that wrote the page
 	Data       []byte
 }
 
-// PagePacer is a Store in which the write of a page costs much more than its size.
+// PagePacer is implemented by a Store that must write much more data than the page itself to store a page.
 type PagePacer interface {
 	// PagePause returns how long this node should wait after it has written its page. It does not block.
 	PagePause() time.Duration
 }
 
-// PagePruner is a Store that has no room for the page of every node that has exited.
+// PagePruner is implemented by a Store that is too small to keep the page of every node that has exited.
 type PagePruner interface {
 	// PutLastPage is PutPage for a node that exits. The page passes on the essential records of the pages that
 	// the first call of Pages returned, so the store may remove those of nodes that had already exited.
@@ -55,16 +55,16 @@ type PagePruner interface {
 // pages exchanges the nodes' pages through the store.
 type pages struct {
 	cfg     *Config
-	own     atomic.Pointer[draft]  // as of the last Publish; nil: none
-	stored  atomic.Pointer[[]byte] // the last one that the store has accepted
-	dirty   chan struct{}          // has an element while the store lacks that
+	own     atomic.Pointer[draft]  // the page from the last call of Publish, or nil
+	stored  atomic.Pointer[[]byte] // the last page that the store has accepted
+	dirty   chan struct{}          // signalled while own still needs to be written
 	awaited atomic.Int32           // the calls of AwaitPage in progress
 	drafted atomic.Bool            // Publish has been called
 	exiting atomic.Bool            // see PrepareExit
 	leaving atomic.Bool            // a successor with this node's name may be running
 }
 
-// draft is a page with the argument of Publish.
+// draft holds the arguments of Publish.
 type draft struct {
 	data   []byte
 	stored func() // may be nil
@@ -93,7 +93,8 @@ func (p *pages) Publish(page []byte, stored func()) {
 	notify.Send(p.dirty)
 }
 
-// AwaitPage reports whether the store has accepted a page of this process for which wanted holds, before ctx ends.
+// AwaitPage waits until the store has accepted a page of this process that satisfies wanted. It returns false if ctx
+// ends first.
 func (p *pages) AwaitPage(ctx context.Context, wanted func(page []byte) bool) bool {
 	p.awaited.Add(1)
 	defer p.awaited.Add(-1)
@@ -105,7 +106,8 @@ func (p *pages) AwaitPage(ctx context.Context, wanted func(page []byte) bool) bo
 	return true
 }
 
-// run passes on changed pages of other processes. It starts to write only after the first read.
+// run passes the changed pages of other processes to Config.Received. It starts writing this node's page only after
+// the first successful read.
 func (p *pages) run(ctx context.Context) {
 	var sending sync.WaitGroup
 	defer sending.Wait()
@@ -138,8 +140,9 @@ func (p *pages) run(ctx context.Context) {
 	}
 }
 
-// sawOwn handles a page that another process wrote under this node's name. Every process writes a
-// page when it starts, after it has read that of its predecessor. So any later one is of a duplicate.
+// sawOwn handles a page that another process wrote under this node's name. In the first read, such a page comes from
+// this process's predecessor. In a later read, it shows that two running processes have the same name. Every process
+// writes a page when it starts, so an idle duplicate is detected too.
 func (p *pages) sawOwn(page Page, first bool, duplicates *warnings) {
 	if first {
 		p.own.CompareAndSwap(nil, &draft{data: page.Data}) // until Publish is called
@@ -165,7 +168,7 @@ func (p *pages) send(ctx context.Context) {
 				failures.warn(p.cfg.Logger, p.cfg.Clock(), "failed to store history page; retrying", err)
 			}
 			_ = timing.Sleep(ctx, max(pagePause, p.cfg.Timing.Retry)) // the loop checks ctx
-		} else if !first { // the first page may be that of a predecessor, so the second one does not wait
+		} else if !first { // The first write may only repeat a predecessor's page, so the second write is not delayed.
 			p.rest(ctx)
 		}
 	}
@@ -184,7 +187,7 @@ func (p *pages) rest(ctx context.Context) {
 	}
 }
 
-// flush writes this node's page if the store lacks it. run must have returned.
+// flush writes this node's page if it has not been stored yet. run must have returned.
 func (p *pages) flush(ctx context.Context) error {
 	if len(p.dirty) == 0 {
 		return nil

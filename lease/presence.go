@@ -18,7 +18,7 @@ import (
 
 // beat is the value of a node's heartbeat key.
 type beat struct {
-	Node     string      `json:"node,omitempty"` // if the key has only the hash of the name
+	Node     string      `json:"node,omitempty"` // set if the key contains only a hash of the name
 	Holder   core.Holder `json:"holder"`
 	Instance string      `json:"instance"`
 	Tags     []string    `json:"tags,omitempty"`
@@ -32,10 +32,11 @@ type beat struct {
 	// Time is the node's wall clock in Unix milliseconds. It is 0 before version 0.6.
 	Time       int64 `json:"time,omitempty"`
 	AsksTime   bool  `json:"asks_time,omitempty"`   // the other nodes should write heartbeats
-	WrongClock bool  `json:"wrong_clock,omitempty"` // the node has stepped aside
+	WrongClock bool  `json:"wrong_clock,omitempty"` // the node leaves the lease to others because of its clock
 }
 
-// beatKey returns the key of a node's heartbeat, and whether that has a hash instead of a name that is too long.
+// beatKey returns the key of a node's heartbeat. If the name is too long, the key contains its hash, and hashed is
+// true.
 func beatKey(node string) (key string, hashed bool) {
 	key = BeatPrefix + node
 	if len(key) <= store.MaxKey {
@@ -50,29 +51,30 @@ type seenBeat struct {
 	key   string
 	value []byte
 	at    time.Duration
-	// timely is set if the heartbeat was seen when it was written. One that was already in the store can have any age.
+	// timely is set if this process saw the heartbeat arrive. A heartbeat that was already in the store can have any
+	// age.
 	timely bool
-	// expired is set once the node has been given up; see expireNodes.
+	// expired is set once the node counts as permanently gone; see expireNodes.
 	expired bool
 }
 
-// sign is a sign of life of a holder.
+// sign records until when a holder counts as alive.
 type sign struct {
 	node  string
 	until time.Duration
 }
 
-// presence knows which nodes are running. The Manager's mu guards it.
+// presence tracks which nodes are running. The Manager's mu guards it.
 type presence struct {
 	instance string              // the ID of this process
-	window   time.Duration       // for how long a heartbeat counts
+	window   time.Duration       // how long a node counts as alive after a heartbeat
 	beats    map[string]seenBeat // by node name
 	signs    map[core.Holder]sign
 
-	heard     map[core.Holder]string // replaced, never changed
+	heard     map[core.Holder]string // the node names of the live holders; the map is replaced, never modified
 	reachable bool
 	yields    bool          // this node leaves the lease to the others
-	listened  time.Duration // when these were worked out
+	listened  time.Duration // when the three fields above were computed
 
 	drained    []string
 	lastOutage time.Duration // when the store was last unreadable or full
@@ -81,7 +83,7 @@ type presence struct {
 	clock     clockCheck
 }
 
-// saw takes the value of a heartbeat key.
+// saw records the current value of a heartbeat key. An empty or invalid value removes the heartbeat.
 func (p *presence) saw(key string, value []byte, now time.Duration) {
 	b := seenBeat{key: key, value: value, at: now, timely: p.following}
 	if json.Unmarshal(value, &b.beat) != nil {
@@ -96,10 +98,11 @@ func (p *presence) saw(key string, value []byte, now time.Duration) {
 	switch {
 	case bytes.Equal(value, before.value):
 		return
-	case b.Phase == stopped: // the sign of an earlier holder would make this one gone
+	case b.Phase == stopped: // If an earlier holder of this node still counted as alive, the stopped holder would appear replaced.
 		maps.DeleteFunc(p.signs, func(_ core.Holder, s sign) bool { return s.node == node })
 	case known && before.Holder != b.Holder:
-		// The earlier holder may be another running process with that name. If not, it is gone once this one is heard alone.
+		// The earlier holder may be another running process with the same name. Keep the new holder alive for longer,
+		// so that the earlier holder counts as replaced if it does not write another heartbeat.
 		p.signs[b.Holder] = sign{node, now + 2*p.window}
 	default:
 		p.signs[b.Holder] = sign{node, max(now+p.window, p.signs[b.Holder].until)}
@@ -107,7 +110,8 @@ func (p *presence) saw(key string, value []byte, now time.Duration) {
 	p.beats[node] = b
 }
 
-// listen works out who is heard, fills in the nodes of l, and reports whether the result of Heard has changed. mu is held.
+// listen determines which nodes are alive, and fills in the node lists of l. It reports whether the result of Heard
+// has changed. mu is held.
 func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	p, me := &m.presence, m.cfg.Identity.NodeName
 	heard := m.liveHolders(l, now)

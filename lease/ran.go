@@ -19,10 +19,11 @@ type RanRecord []ranSet
 
 type ranSet struct {
 	JobSetID string            `json:"jobSetId"`
-	Jobs     map[string]string `json:"jobs"` // by name: the instance id that ran it
+	Jobs     map[string]string `json:"jobs"` // maps each job's name to the ID of the instance that ran the job
 }
 
-// Jobs maps the one-shots that ran under the job-set ID to their instances. It must not be modified.
+// Jobs maps the @reboot jobs that ran under a job-set ID to the instances that ran them. The caller must not modify
+// the map.
 func (r RanRecord) Jobs(jobSetID string) map[string]string {
 	for _, set := range slices.Backward(r) {
 		if set.JobSetID == jobSetID {
@@ -32,8 +33,8 @@ func (r RanRecord) Jobs(jobSetID string) map[string]string {
 	return nil
 }
 
-// Add returns the record with jobs that the instance ran. Jobs that it already has keep their instance.
-// Only the four most recently changed job sets are kept.
+// Add returns a record that also lists the named jobs as run by instance. Jobs that are already listed keep their
+// instance. Only the four most recently changed job sets are kept.
 func (r RanRecord) Add(jobSetID, instance string, names ...string) RanRecord {
 	jobs := map[string]string{}
 	known := r.Jobs(jobSetID)
@@ -52,7 +53,7 @@ func (r RanRecord) Add(jobSetID, instance string, names ...string) RanRecord {
 // Encode returns the record as it is stored. An empty one is [], not null.
 func (r RanRecord) Encode() []byte { return JSON(append(RanRecord{}, r...)) }
 
-// DecodeRan is the inverse of Encode. No data is an empty record.
+// DecodeRan is the inverse of Encode. It returns an empty record for empty data.
 func DecodeRan(data []byte) (r RanRecord, err error) {
 	if err := json.Unmarshal(data, &r); err != nil && len(data) > 0 {
 		return nil, fmt.Errorf("record of @reboot jobs: %w", err)

@@ -31,15 +31,15 @@ type KV interface {
 	List(ctx context.Context, prefix string) ([]KeyValue, error)
 	// Keys returns the names of all keys with the prefix, in ascending order.
 	Keys(ctx context.Context, prefix string) ([]string, error)
-	// Commit applies all writes or none. It returns the revision of the keys that it has changed, which is 0 unless it
-	// has succeeded. It returns ErrLost if hold is not nil and has ended.
+	// Commit applies all writes or none. It returns the new revision of the changed keys, or 0 if the transaction did
+	// not succeed. It returns ErrLost if hold is not nil and has ended.
 	Commit(ctx context.Context, hold *Hold, writes []KeyWrite) (revision uint64, err error)
-	// Await passes each new revision of a key to done, until that returns true. It may skip revisions that were replaced,
-	// and those that an earlier call has passed. It is never called concurrently.
+	// Await passes each new revision of a key to done, until done returns true. It may skip revisions that are
+	// already outdated or that an earlier call has passed. It is never called concurrently.
 	Await(ctx context.Context, key string, done func(revision uint64) bool) error
 }
 
-// Records implements the part of Store that keeps one-shots, for key-value stores.
+// Records implements the methods of Store that record @reboot jobs, for key-value stores.
 type Records struct {
 	KV       KV
 	Identity Identity
@@ -89,7 +89,7 @@ func (r *Records) updateRan(ctx context.Context, hold *Hold, change func(RanReco
 	}
 }
 
-// Snapshot returns the result of a Read that found the record, and the key of the RanRecord.
+// Snapshot builds the result of Read from the leader record and the key that stores the RanRecord.
 func (r *Records) Snapshot(record Record, reboot KeyValue) (Snapshot, error) {
 	r.holdID.Store(record.HoldID)
 	ran, err := r.ran(reboot)

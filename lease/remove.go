@@ -8,14 +8,14 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// The refusals of Remove.
+// The errors with which Remove rejects a request.
 var (
 	ErrUnknownNode = errors.New("the store has no node of that name")
 	ErrNodeAnswers = errors.New("that node is still sending heartbeats: stop it, and wait until its heartbeat has expired")
 )
 
-// Remove declares a silent node gone, so that its runs count as lost and free their slots and chains. That ends with
-// the node's next heartbeat. The error is ErrUnknownNode, ErrNodeAnswers, or that of the store.
+// Remove declares a silent node gone, so that its runs count as lost and free their slots and chains. The node's next
+// heartbeat undoes the removal. The error is ErrUnknownNode, ErrNodeAnswers or an error from the store.
 func (m *Manager) Remove(ctx context.Context, node string) error {
 	m.mu.Lock()
 	m.catchUp()

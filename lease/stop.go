@@ -83,7 +83,7 @@ func extended(ctx context.Context, by time.Duration) (context.Context, context.C
 	}
 }
 
-// stopWorkers resigns and ends every goroutine. The error is that of Resign.
+// stopWorkers resigns and ends every goroutine. It returns the error from Resign.
 func (m *Manager) stopWorkers(ctx context.Context) error {
 	err := m.Resign(ctx)
 	m.cancel()

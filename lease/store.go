@@ -12,7 +12,7 @@ import (
 // ClockMargin is how much earlier than the store a holder considers its lease over.
 const ClockMargin = time.Second
 
-// Results of a Store that are not failures to reach it.
+// Errors that a Store returns when the server has given a definite answer.
 var (
 	// ErrHeld: another process was faster to acquire the record.
 	ErrHeld = errors.New("another node holds the lease")
@@ -34,12 +34,12 @@ type States interface {
 	// compare-and-swap until ctx ends. It sets Read.Value and Read.Fence, and calls change on the caller's
 	// goroutine. A result that equals the value need not be written, but the value must be confirmed as current.
 	//
-	// If hold is not nil, each write succeeds only while the hold lasts. The error of a key is that of change,
-	// ErrLost, ErrFull, store.ErrTooLarge or a failure.
+	// If hold is not nil, each write succeeds only while the hold lasts. The error for a key is the error from
+	// change, ErrLost, ErrFull, store.ErrTooLarge or the error of a failed request.
 	Update(ctx context.Context, hold *Hold, keys []string, change store.Change) []error
-	// Changes waits until other processes have written or removed values since the last successful call, and
-	// returns their keys, also if it was Update that noticed them. The first call reads the store, and returns all
-	// keys without waiting. It is never called concurrently.
+	// Changes waits until other processes have written or removed values since the last successful call, and returns
+	// their keys. The result includes changes that Update noticed first. The first call reads the store, and returns
+	// all keys without waiting. Changes is never called concurrently.
 	Changes(ctx context.Context) (keys []string, err error)
 	// Peek returns the newest value of a key that this process has read or written, without a request. It does
 	// not wait for Update or Changes, and the caller does not change the result.
@@ -52,7 +52,7 @@ type States interface {
 // store was unreachable, timed out or rejected the credentials. Errors are logged and shown to users, so
 // they must name the failure and the remedy and contain no secrets.
 //
-// A Store keeps no goroutine once its last call has returned, unless Close ends it.
+// Any goroutine that a Store keeps running between calls must end in Close.
 type Store interface {
 	States
 
@@ -74,9 +74,9 @@ type Store interface {
 	// takeovers faster; nothing relies on it.
 	Watch(ctx context.Context, changed func()) error
 
-	// ClaimReboot grants this process each @reboot one-shot that no other has run under the job-set id. The write is
-	// atomic with a check that the hold is valid, and it is the record that the job ran. Without an error, it returns
-	// one verdict for each job, Granted or Denied.
+	// ClaimReboot grants this process each @reboot job that no other process has run under the job-set ID. One atomic
+	// write checks that the hold is valid and records that the jobs ran. On success, ClaimReboot returns one verdict
+	// for each job, Granted or Denied.
 	ClaimReboot(ctx context.Context, hold Hold, jobSetID string, jobs []string) ([]election.Verdict, error)
 	// MarkRan records, without a hold, that one-shots ran under the job-set id.
 	MarkRan(ctx context.Context, jobSetID string, jobs ...string) error

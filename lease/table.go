@@ -13,10 +13,11 @@ import (
 const (
 	// maxValue is the size limit of one value on etcd and Consul, in bytes.
 	maxValue = 256 << 10
-	// maxBatch limits the entries that one transaction changes, and maxBucket all that it writes, in bytes before
-	// compression. Consul takes requests of 512 KiB, with the values in base64.
+	// maxBatch limits the size of the changed entries in one transaction, and maxBucket limits the size of the whole
+	// bucket. Both are in bytes before compression. Consul accepts requests of up to 512 KiB, with the values in
+	// base64.
 	maxBatch, maxBucket = maxValue + store.MaxKey + entryOverhead, 360 << 10
-	// entryOverhead bounds the two lengths of an encoded entry.
+	// entryOverhead is the most bytes that the two length prefixes of an encoded entry need.
 	entryOverhead = 5
 	// bucketFormat is the first byte of a bucket and of the head.
 	bucketFormat = 1
@@ -34,11 +35,11 @@ func (e entry) size() int { return len(e.key) + len(e.value) + entryOverhead }
 
 // bucket is the content of one key of the store. The zero value is a bucket that was never written.
 type bucket struct {
-	number  uint64 // of the write
+	number  uint64 // the sequence number of the write that stored the bucket
 	entries []entry
-	sum     uint32 // of the encoded bucket
-	size    int    // of the entries
-	live    int    // of those that no newer bucket replaces
+	sum     uint32 // the checksum of the encoded bucket
+	size    int    // the total size of the entries
+	live    int    // the size of the entries that no newer bucket has replaced
 }
 
 // encode returns the bucket as it is stored, and sets its sum. Keys and values are listed apart, which
@@ -55,7 +56,7 @@ func (b *bucket) encode() []byte {
 	return data
 }
 
-// decodeBucket is the inverse of encode. No data is the zero bucket.
+// decodeBucket is the inverse of encode. It returns the zero bucket for empty data.
 func decodeBucket(data []byte) (*bucket, error) {
 	b := &bucket{sum: checksum(data)}
 	if len(data) == 0 {
@@ -99,14 +100,14 @@ func (r *reader) bytes() (b []byte) {
 	return b
 }
 
-// table is a copy of all buckets. The value of a key is that in the newest bucket that has it.
+// table is a copy of all buckets. If a key is in several buckets, the newest bucket contains its current value.
 type table struct {
 	buckets [256]*bucket
-	sum     uint32 // the exclusive or of their sums
+	sum     uint32 // the XOR of the checksums of all buckets
 	places  map[string]place
 }
 
-// place is where the value of a key is.
+// place holds the current value of a key, and the bucket that contains this value.
 type place struct {
 	in     *bucket
 	value  []byte
@@ -152,9 +153,9 @@ func (t *table) put(index byte, b *bucket, changed func(key string)) {
 	t.sum = t.sum ^ old.sum ^ b.sum
 }
 
-// pack chooses the bucket that a batch replaces, and adds the entries that must be kept of it. That is the bucket
-// with the least to keep and the most to drop, so keys that change together stay in a bucket of their own. It returns
-// false if no bucket has room.
+// pack chooses the bucket that a batch replaces. It returns the batch together with the entries of that bucket that
+// are still needed. It prefers a bucket with little to keep and much to drop, so keys that change together stay in a
+// bucket of their own. ok is false if no bucket has room.
 func (t *table) pack(batch []entry) (index byte, entries []entry, ok bool) {
 	size := 0
 	replaced := make(map[string]bool, len(batch))

@@ -40,7 +40,7 @@ type observation struct {
 	deletedHeldUntil time.Duration
 }
 
-// replace takes the result of a read.
+// replace records the result of a read.
 func (o *observation) replace(s Snapshot, now time.Duration) {
 	before, after := o.snapshot.Record, s.Record
 	switch {

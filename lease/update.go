@@ -16,8 +16,8 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// updateLimit is the shortest timeout of the requests for a batch of updates. It is also how long a write may take for
-// the scheduler to use its grants, so it must equal core's grantLimit.
+// updateLimit is the minimum timeout of each request for a batch of updates. The scheduler does not use the grants of
+// a write that takes longer, so the value must equal core's grantLimit.
 const updateLimit = 3 * time.Second
 
 // states is the Manager's implementation of store.Store, apart from Heard.
@@ -27,7 +27,7 @@ type states struct {
 
 	// The Manager's mu guards these.
 	watcher   store.Watcher   // nil before Watch
-	keys      map[string]bool // all that have a value, without heartbeats
+	keys      map[string]bool // the keys that have a value, except heartbeats
 	unwritten bool            // the last batch has failed
 	unstored  warnings
 	refollow  context.CancelFunc // restarts the wait for changes
@@ -86,7 +86,7 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 		if !strings.HasPrefix(u.key, BeatPrefix) {
 			metric = "claim"
 		}
-		if _, again := index[u.key]; !again { // the earlier call was cancelled
+		if _, again := index[u.key]; !again { // A key appears twice only if the earlier call was cancelled.
 			index[u.key] = len(keys)
 			keys = append(keys, u.key)
 		}
@@ -138,7 +138,8 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 	return results
 }
 
-// writeFailed handles the error of a write that was sent at the instant, under the hold with the token. mu is held.
+// writeFailed handles a failed write. token identifies the hold of the write, and sent is when it was sent. mu is
+// held.
 func (s *states) writeFailed(err error, token uint64, sent time.Duration) {
 	m := s.m
 	if errors.Is(err, ErrLost) {
@@ -188,14 +189,14 @@ func (s *states) show(w store.Watcher, keys []string) {
 	}
 }
 
-// follow passes on what other processes write.
+// follow receives the writes of other processes until ctx ends.
 func (s *states) follow(ctx context.Context) {
 	for ctx.Err() == nil {
 		s.receive(ctx)
 	}
 }
 
-// receive waits for changes once.
+// receive waits for one set of changes, and passes heartbeats to presence and states to the Watcher.
 func (s *states) receive(ctx context.Context) {
 	m := s.m
 	ctx, cancel := context.WithCancel(ctx)

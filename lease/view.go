@@ -85,8 +85,8 @@ func (m *Manager) expire() {
 	}
 }
 
-// differs reports whether the change can affect a decision or Quorate. The expiry, which moves with
-// each renewal, cannot.
+// differs reports whether two views differ in a way that can affect a decision or Quorate. It ignores the expiry,
+// which moves with each renewal.
 func differs(a, b *election.View) bool {
 	x, y := *a.Lease(), *b.Lease()
 	return a.JobSetID() != b.JobSetID() ||

@@ -16,7 +16,7 @@ const (
 
 // warnings limits how often failures of one kind are logged. The zero value is ready.
 type warnings struct {
-	last    string // the newest one that was logged, without digits
+	last    string // the last error that was logged, without its digits
 	at      time.Duration
 	omitted int // failures since then
 }

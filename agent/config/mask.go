@@ -11,14 +11,16 @@ import (
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
-// Diagnostics quote lines of the configuration, and appear in logs and in the API. A quoted line shows a value only if
-// the schema has its key at that place and says that it is not secret. This file has the rules, and maskScanner applies them.
+// Diagnostics quote lines of the configuration, and appear in logs and in the API. A quoted line shows a value only
+// if the schema allows its key at that position and does not mark the key as secret. This file defines the rules, and
+// maskScanner applies them.
 
 var (
-	// setenv is a line of a crontab that other programs would take for a variable.
+	// setenv matches a crontab line that sets a variable in the syntax of a shell.
 	setenv = lazyregexp.New(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
-	// urlUserInfo matches up to the last @, because passwords are often not escaped. A slash ends it, unless it
-	// follows a colon and something that is not a port. Digits are a port only if a path ends at the @, or has a query.
+	// urlUserInfo matches the user and password of a URL. It matches up to the last @, because passwords are often
+	// not escaped. A slash normally ends the search, but not after a colon that begins a password. Digits between a
+	// colon and a slash count as a port only if the @ directly follows a slash or is part of a query.
 	urlUserInfo = lazyregexp.New(`://(?:[^/:\[\s"']+:\d*[^\d/\s"'][^\s"']*|[^/:\[\s"']+:\d+/[^\s"'?]*[^/\s"'?]|[^/\s"']+)@`)
 )
 
@@ -134,7 +136,8 @@ func (s *source) maskedLine(line, caret int) ([]rune, int) {
 	return maskSpans(text, spans, caret)
 }
 
-// maskSpans replaces some parts of a line, and the logins of URLs. It also returns the new index of the caret.
+// maskSpans masks the given spans of a line, and the user and password of each URL. It also returns the new index of
+// the caret.
 func maskSpans(text string, spans []span, caret int) ([]rune, int) {
 	for _, loc := range urlUserInfo().FindAllStringIndex(text, -1) {
 		spans = append(spans, span{loc[0] + len("://"), loc[1] - 1})
@@ -145,7 +148,7 @@ func maskSpans(text string, spans []span, caret int) ([]rune, int) {
 	read := 0      // how many characters these bytes contain
 	moved := caret // the index of the caret in out
 	for _, sp := range spans {
-		if sp.from > done || done == 0 { // Otherwise it continues the previous span.
+		if sp.from > done || done == 0 { // Adjacent and overlapping spans share one mask.
 			kept := []rune(text[done:sp.from])
 			out = append(out, kept...)
 			out = append(out, mask...)

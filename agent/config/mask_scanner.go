@@ -27,7 +27,7 @@ type maskScanner struct {
 // nesting is a key whose value is being read, or an open bracket.
 type nesting struct {
 	field   *field // nil if the schema does not have the key
-	column  int    // of the key, from 0
+	column  int    // the column of the key, counted from 0
 	bracket bool
 	filled  bool // the value is complete or is a mapping, so a further scalar does not belong to the field
 	labeled bool // the label of an HCL block comes next
@@ -77,7 +77,7 @@ func (s *maskScanner) skipSpace()    { s.at = s.lineEnd - len(strings.TrimLeft(s
 // indented reports whether indentation determines the structure here, as in YAML outside of brackets.
 func (s *maskScanner) indented() bool { return s.dialect == yamlDialect && s.brackets == 0 }
 
-// hide hides the text up to an offset, and moves there.
+// hide advances to an offset, and hides the skipped text.
 func (s *maskScanner) hide(to int) {
 	if to > s.at {
 		s.hidden = append(s.hidden, span{s.at, to})
@@ -85,7 +85,7 @@ func (s *maskScanner) hide(to int) {
 	s.at = to
 }
 
-// pass moves to an offset, and hides the text before it unless shown is true.
+// pass advances to an offset, and hides the skipped text unless shown is true.
 func (s *maskScanner) pass(to int, shown bool) {
 	if shown {
 		s.at = to
@@ -243,7 +243,7 @@ func (s *maskScanner) value() {
 	}
 }
 
-// scalar passes some bytes of a value. Even in a value that is shown, it hides an embedded credential.
+// scalar reads length bytes of a value. It hides an embedded credential even if shown is true.
 func (s *maskScanner) scalar(length int, shown bool) {
 	end := s.at + length
 	if shown {

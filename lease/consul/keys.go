@@ -16,7 +16,7 @@ import (
 // keys implements lease.KV.
 type keys struct{ *Store }
 
-// get reads a key. The result is zero if it does not exist.
+// get reads a key. It returns the zero KVPair if the key does not exist.
 func (s *Store) get(ctx context.Context, key string) (api.KVPair, error) {
 	pair, _, err := s.client.Load().KV().Get(key, consistent(ctx))
 	if pair == nil {

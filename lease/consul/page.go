@@ -32,7 +32,7 @@ func (s *Store) pageDataKey(node string) string {
 	return s.key + "-pages/data/" + node
 }
 
-// PageLimit implements lease.Store. A transaction takes 512 kB, with its values in base 64.
+// PageLimit implements lease.Store. Consul accepts transactions of up to 512 KiB, with the values in base64.
 func (s *Store) PageLimit() int { return 256 << 10 }
 
 // PutPage implements lease.Store.

@@ -32,10 +32,9 @@ type Config struct {
 	// Token returns the ACL token; nil if none is needed. It is called again on reload, so that a
 	// changed secret takes effect.
 	Token func() (string, error)
-	// Datacenter, Namespace and Partition are the agent's own if they are empty.
+	// Datacenter, Namespace and Partition default to the settings of the Consul agent.
 	Datacenter, Namespace, Partition string
-	// CA, Cert and Key are PEM files for an https address; without a CA the system's
-	// are trusted.
+	// CA, Cert and Key are PEM files for an https address. If CA is empty, the system's authorities are trusted.
 	CA, Cert, Key string
 	// ElectionKey is the key of the record. Empty segments, "." and ".." are resolved as in a path, because
 	// Consul redirects requests that have them.
@@ -216,7 +215,8 @@ func (s *Store) acquired(session string, index uint64) lease.Hold {
 	return lease.Hold{Token: index, Duration: s.cfg.TTL, Opaque: session}
 }
 
-// sessionOf returns the session of a hold. Every hold has its own, so it identifies the hold.
+// sessionOf returns the session of a hold. Sessions are never reused for a second hold, so the session identifies the
+// hold.
 func sessionOf(hold lease.Hold) string {
 	id, _ := hold.Opaque.(string)
 	return id

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// blocking is the wait time of a blocking query. Consul adds up to a sixteenth as jitter. The
-	// query times out grace after that.
+	// blocking is the wait time of a blocking query. Consul adds up to a sixteenth as jitter. grace is how much
+	// longer the client waits before the query times out.
 	blocking = time.Minute
 	grace    = 10 * time.Second
 
@@ -26,7 +26,7 @@ const (
 	pagesPause = 100 * time.Millisecond
 )
 
-// Watch reports the first state of the key and each change, unless this process holds it.
+// Watch reports the initial state of the election key and each change, except while this process holds the key.
 func (s *Store) Watch(ctx context.Context, changed func()) error {
 	var last *api.KVPair
 	query := newBlockingQuery(watchPause)
@@ -45,7 +45,7 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 
 // blockingQuery is a query that Consul answers once the result has changed.
 type blockingQuery struct {
-	index uint64 // of the newest answer; 0: answer at once
+	index uint64 // the index of the newest response; 0 requests an immediate response
 	limit *rate.Limiter
 }
 
@@ -53,7 +53,7 @@ func newBlockingQuery(pause time.Duration) *blockingQuery {
 	return &blockingQuery{limit: rate.NewLimiter(rate.Every(pause), watchBurst)}
 }
 
-// nextPair is next for one key. The pair is zero if that does not exist.
+// nextPair calls next for a single key. It returns the zero pair if the key does not exist.
 func (s *Store) nextPair(ctx context.Context, q *blockingQuery, key string) (pair *api.KVPair, err error) {
 	err = s.next(ctx, q, func(c *api.Client, o *api.QueryOptions) (meta *api.QueryMeta, err error) {
 		pair, meta, err = c.KV().Get(key, o)
@@ -62,8 +62,8 @@ func (s *Store) nextPair(ctx context.Context, q *blockingQuery, key string) (pai
 	return cmp.Or(pair, new(api.KVPair)), err
 }
 
-// next waits for the next result and stores its index for the following query. If the index
-// decreases, the servers were restored, and it is reset as Consul recommends.
+// next waits for the next result and stores its index for the following query. A lower index means that the servers
+// were restored, so next resets the index, as Consul recommends.
 func (s *Store) next(ctx context.Context, q *blockingQuery, ask func(*api.Client, *api.QueryOptions) (*api.QueryMeta, error)) error {
 	if err := timing.Sleep(ctx, q.limit.Reserve().Delay()); err != nil {
 		return err

@@ -38,9 +38,9 @@ type client struct {
 	login *login // nil without a user
 }
 
-// connect returns the connection without sending anything. It makes a new one at first use, after the
-// credentials have changed, and after a third of the TTL without a response, which is early enough to renew
-// the lease. With several endpoints, it tries the next one as soon as a call has had no response.
+// connect returns the connection without sending anything. It creates a new connection at first use, after the
+// credentials have changed, and after a third of the TTL without a response, which leaves time to renew the lease.
+// With several endpoints, it switches to the next endpoint as soon as one call goes unanswered.
 func (s *Store) connect() (*client, error) {
 	s.connMu.Lock()
 	defer s.connMu.Unlock()
@@ -93,7 +93,7 @@ func (s *Store) dial() error {
 		c.login = newLogin(&s.cfg)
 		cfg.DialOptions = append(cfg.DialOptions, grpc.WithChainUnaryInterceptor(c.login.unary), grpc.WithChainStreamInterceptor(c.login.stream))
 	}
-	// After the login, so that calls that wait for one do not count as unanswered.
+	// This interceptor comes after the login, so that a call that waits for a login does not count as unanswered.
 	cfg.DialOptions = append(cfg.DialOptions, grpc.WithChainUnaryInterceptor(s.health.unary))
 	c.Client, err = clientv3.New(cfg)
 	if err != nil {
@@ -118,8 +118,8 @@ func (s *Store) disconnect() {
 	s.conn = nil
 }
 
-// Reload closes the connection if the credentials have changed. Invalid ones are an error, and the
-// connection stays.
+// Reload closes the connection if the credentials have changed. If the new credentials are invalid, it returns an
+// error and keeps the connection.
 func (s *Store) Reload() error {
 	m, err := s.cfg.credentials().Load()
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 // health tracks the state of the connection from the results of calls.
 type health struct {
 	mu sync.Mutex
-	// unanswered is when the first call since the last response was sent that timed out or found no leader, or zero.
+	// unanswered is the start time of the first call since the last response that timed out or found no etcd leader.
+	// It is zero if there is no such call.
 	unanswered time.Time
 	// broken is why the newest attempt to connect failed, "" if a call was answered since.
 	broken string
@@ -73,7 +74,7 @@ func (h *health) cause() string {
 	return h.broken
 }
 
-// codeOf returns the code of a gRPC error or of a context's.
+// codeOf returns the gRPC code for a gRPC error or a context error.
 func codeOf(err error) codes.Code {
 	if code := status.Code(err); code != codes.Unknown {
 		return code

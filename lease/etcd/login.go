@@ -35,7 +35,7 @@ type login struct {
 
 	mu        sync.Mutex // guards the fields below
 	last      *attempt   // nil before the first one
-	failed    bool       // last has failed
+	failed    bool       // the last attempt has failed
 	notBefore time.Time  // earliest time of the next attempt
 	pause     time.Duration
 }
@@ -53,7 +53,7 @@ func newLogin(cfg *Config) *login {
 	return l
 }
 
-// unary adds the token to all calls but the login itself: the server would reject an expired one.
+// unary adds the token to all calls except the login itself, which the server would reject with an expired token.
 func (l *login) unary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	call := func(ctx context.Context) error { return invoke(ctx, method, req, reply, cc, opts...) }
 	if method == authenticate {
@@ -71,7 +71,7 @@ func (l *login) stream(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.Clie
 	return s, err
 }
 
-// do makes a call with the token. If the server rejects that, it logs in and makes the call once more.
+// do makes a call with the token. If the server rejects the token, do logs in and repeats the call once.
 func (l *login) do(ctx context.Context, cc *grpc.ClientConn, call func(context.Context) error) (err error) {
 	var a *attempt
 	for range 2 {
@@ -98,20 +98,21 @@ func withToken(ctx context.Context, token string) context.Context {
 	if token != "" {
 		md.Set(rpctypes.TokenFieldNameGRPC, token)
 	} else {
-		md.Delete(rpctypes.TokenFieldNameGRPC) // a watch that reconnects may have an earlier one
+		md.Delete(rpctypes.TokenFieldNameGRPC) // A watch that reconnects may carry an old token.
 	}
 	return metadata.NewOutgoingContext(ctx, md)
 }
 
-// needsLogin reports whether the token is missing or no longer valid. A watch is refused with only the text of the error.
+// needsLogin reports whether the token is missing or no longer valid. It compares texts, because a rejected watch
+// returns only the text of the error.
 func needsLogin(err error) bool {
 	return err != nil && slices.ContainsFunc([]error{rpctypes.ErrInvalidAuthToken, rpctypes.ErrAuthOldRevision, rpctypes.ErrUserEmpty},
 		func(cause error) bool { return strings.HasSuffix(err.Error(), cause.Error()) })
 }
 
-// current returns the newest attempt. It starts one if there is none, if the server has rejected its token,
-// or if it has failed and the pause is over. An attempt outlasts its caller, so that the next call can use it
-// on a slow server.
+// current returns the newest login attempt. It starts a new attempt on first use, after the server has rejected the
+// token, and when the pause after a failure is over. An attempt continues after its caller has timed out, so that the
+// next call can use the result on a slow server.
 func (l *login) current(cc *grpc.ClientConn, rejected *attempt) *attempt {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -18,7 +18,7 @@ import (
 
 func (s *Store) pagesPrefix() string { return s.key + "/pages/" }
 
-// PageLimit implements lease.Store. A server takes requests of 1.5 MiB.
+// PageLimit implements lease.Store. etcd accepts requests of up to 1.5 MiB.
 func (s *Store) PageLimit() int { return 256 << 10 }
 
 // PutPage implements lease.Store. The page is bound to a lease, so that etcd removes it when

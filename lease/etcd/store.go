@@ -33,15 +33,13 @@ type Config struct {
 	Endpoints []string
 	// ElectionName is the key of the record.
 	ElectionName string
-	// TTL is the time to live asked for, in whole seconds and at least MinTTL. The
-	// server may grant another.
+	// TTL is the requested time to live, in whole seconds and at least MinTTL. The server may grant a different TTL.
 	TTL time.Duration
 	// Username and Password are empty if the server has no users. Password is called at
 	// each login, so that a changed secret takes effect.
 	Username string
 	Password func() (string, error)
-	// CA, Cert and Key are PEM files for https endpoints; without a CA the system's
-	// are trusted.
+	// CA, Cert and Key are PEM files for https endpoints. If CA is empty, the system's authorities are trusted.
 	CA, Cert, Key string
 	// ConnectTimeout bounds a login.
 	ConnectTimeout time.Duration
@@ -86,7 +84,7 @@ type Store struct {
 	full          atomic.Bool // etcd rejects writes for lack of space
 	spaceCheck    rate.Sometimes
 
-	leaseID   atomic.Int64 // of this process; 0: none
+	leaseID   atomic.Int64 // this process's etcd lease, or 0
 	pagesRead int64        // the revision up to which Pages has read; used only by Pages
 }
 
@@ -243,7 +241,8 @@ func (s *Store) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) 
 	return hold, nil
 }
 
-// createdAt is the condition that the record is that of the hold with the token; with 0, that it is free.
+// createdAt returns the condition that the record belongs to the hold with the given token. For token 0, the
+// condition is that the record does not exist.
 func (s *Store) createdAt(token uint64) []clientv3.Cmp {
 	return []clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(s.key), "=", int64(token))}
 }
@@ -260,7 +259,7 @@ func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
 		return err
 	}
 	if id := clientv3.LeaseID(s.leaseID.Swap(0)); id != clientv3.NoLease {
-		// No key is bound to it any more. If this fails, it expires.
+		// No key is bound to the lease any more, so it can safely be left to expire if this request fails.
 		if _, err := call(s, func(c *client) (any, error) { return c.Revoke(lease.Request(ctx), id) }); err != nil {
 			s.Log.Debug("failed to revoke the lease", "error", err)
 		}
@@ -282,16 +281,17 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 	})
 }
 
-// watch passes each response of a watch to done, until that returns true or the watch fails.
+// watch passes each response of a watch to done, until done returns true or the watch fails.
 func (s *Store) watch(ctx context.Context, key string, done func(clientv3.WatchResponse) bool, options ...clientv3.OpOption) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	_, err := call(s, func(c *client) (any, error) {
 		return nil, c.authorized(ctx, func(ctx context.Context) error {
-			// Watches with equal metadata share a stream. etcd checks each against the token that opened it, and after a
-			// reconnect the library can lose one, whose channel it then never closes. So each gets its own.
+			// Unique metadata gives each watch its own stream. On a shared stream, etcd checks every watch against
+			// the token that opened the stream, and after a reconnect the library can lose a watch without closing
+			// its channel.
 			ctx = metadata.AppendToOutgoingContext(ctx, "watch", rand.Text())
-			// Without this a member that has lost etcd's leader would keep the watch open and silent.
+			// Without WithRequireLeader, a member that has lost etcd's leader would keep the watch open and silent.
 			responses := c.Watch(clientv3.WithRequireLeader(ctx), key, append(options, clientv3.WithCreatedNotify())...)
 			for {
 				select {

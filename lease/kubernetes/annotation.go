@@ -57,8 +57,8 @@ func setRan(l *coordination.Lease, ran lease.RanRecord) { annotate(l, ranKey, st
 // errNoRoom means that the Lease is too large and nothing more can be dropped.
 var errNoRoom = errors.New("it is full")
 
-// fit drops annotations until the Lease is below the size limit: pages, then job sets of one-shots but the
-// newest. The oldest go first.
+// fit drops data until the Lease is within the size limit. It first drops pages, and then the @reboot records of all
+// job sets except the newest. In both cases, the oldest data is dropped first.
 func fit(l *coordination.Lease) error {
 	for size := annotationSize(l, ""); size > packed.Limit; size = annotationSize(l, "") {
 		if pages := keysOf(l, pageKeys); len(pages) > 0 {
@@ -75,7 +75,8 @@ func fit(l *coordination.Lease) error {
 	return nil
 }
 
-// roomIn returns how large the states may be in a Lease with the given claims. What fit drops gives way to them.
+// roomIn returns how large the states may be in a Lease with the given claims. Data that fit can drop counts as free
+// space.
 func roomIn(l *coordination.Lease, claims string) int {
 	others := annotationSize(l, "") - annotationSize(l, pageKeys) - len(l.Annotations[statesKey]) - len(l.Annotations[claimsKey])
 	if ran, err := ranOf(l); err == nil && len(ran) > 1 {
@@ -104,6 +105,6 @@ func writtenAt(text string) int64 {
 	var a struct {
 		Written int64 `json:"written"`
 	}
-	_ = json.Unmarshal([]byte(text), &a) // invalid ones are dropped first
+	_ = json.Unmarshal([]byte(text), &a) // An invalid annotation counts as the oldest.
 	return a.Written
 }

@@ -23,8 +23,8 @@ import (
 // maxResponse limits a response body. An object has at most 1.5 MiB.
 const maxResponse = 4 << 20
 
-// maxRequests bounds the requests of a client whose credentials come from a plugin. One
-// that hangs cannot be interrupted.
+// maxRequests limits the concurrent requests of a client whose credentials come from a plugin, because a plugin that
+// hangs cannot be interrupted.
 const maxRequests = 4
 
 // client accesses one Lease on one API server with one set of credentials.
@@ -34,7 +34,7 @@ type client struct {
 	http            *http.Client
 	transport       *http.Transport
 
-	slots *semaphore.Weighted // of requests through a plugin, which may outlast their context
+	slots *semaphore.Weighted // limits requests that use a plugin, which may continue after their context ends
 }
 
 // server returns the address without credentials, for messages.
@@ -43,7 +43,7 @@ func (c *client) server() string {
 	return u.String()
 }
 
-// open sends a request, with l as its body unless that is nil.
+// open sends a request. If l is not nil, it is the body.
 func (c *client) open(ctx context.Context, v verb, l *coordination.Lease) (*http.Response, error) {
 	method := http.MethodGet
 	u := c.credentials.base.JoinPath("apis/coordination.k8s.io/v1/namespaces", c.namespace, "leases")

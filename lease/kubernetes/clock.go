@@ -15,7 +15,7 @@ const maxAhead = time.Minute
 
 // serverClock estimates the API server's time from Date headers.
 type serverClock struct {
-	date time.Time // of the newest response, in whole seconds; zero if there was none
+	date time.Time // the Date of the newest response, in whole seconds; zero before the first response
 	sent time.Time // when its request was sent
 }
 
@@ -48,8 +48,8 @@ func (c *serverClock) floor(wall time.Time) int64 {
 	return at.Add(time.Second - 1).Unix()
 }
 
-// planningTime returns this node's time in Unix seconds, but at most maxAhead after the API server's. If this
-// node is further ahead, ahead is the error for the states that it has decided beyond that.
+// planningTime returns this node's time in Unix seconds, limited to maxAhead after the API server's time. If the
+// limit applies, ahead is the error to return for each state that decides firings after now.
 func (s *Store) planningTime() (now int64, ahead error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -28,7 +28,7 @@ type Config struct {
 	HolderIdentity string
 
 	LeaseName string
-	// LeaseNamespace is, if empty, the pod's own, or that of the kubeconfig's context.
+	// LeaseNamespace defaults to the namespace of the pod or of the kubeconfig's context.
 	LeaseNamespace string
 
 	// Duration is the lifetime of the Lease without a renewal, in whole seconds. RenewDeadline is
@@ -50,7 +50,7 @@ type Config struct {
 	// time.Now.
 	WallClock func() time.Time
 
-	// podFiles replaces the folder of the pod's credentials, and environ os.Getenv.
+	// In tests, podFiles replaces the directory of the pod's credentials, and environ replaces os.Getenv.
 	podFiles string
 	environ  func(string) string
 }

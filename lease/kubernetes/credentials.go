@@ -32,8 +32,8 @@ const podFiles = "/var/run/secrets/kubernetes.io/serviceaccount"
 // credentials holds the address and credentials of an API server, as read at one time.
 type credentials struct {
 	config    *rest.Config
-	base      *url.URL // without a path of the API
-	namespace string   // "" if the files name none
+	base      *url.URL // the server's address, without an API path
+	namespace string   // "" if the files do not name a namespace
 	plugin    bool     // a program or a plugin gives the token or the certificate
 	secret    bool     // there is a token, password or plugin, so TLS is required
 	// digest detects changes of the files. It includes the token file, which the transport itself

@@ -12,8 +12,8 @@ import (
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 )
 
-// The annotation claimsKey has the floor, an instant up to which firings may have been granted. It outlasts a loss of
-// the states. Its text is base64 of the format and that instant.
+// The annotation claimsKey stores the floor: the time up to which firings may have been granted. The floor persists
+// even if the states are lost. The annotation is the base64 encoding of a format byte and the floor.
 const (
 	claimsFormat = 1
 	claimsHeader = 1 + instantSize
@@ -27,7 +27,7 @@ var (
 	errClaimsFormat = errors.New("the claim record was written by another version")
 )
 
-// encodeFloor returns the claims with a floor.
+// encodeFloor returns the text of the claims annotation for a floor.
 func encodeFloor(floor int64) string {
 	b := binary.BigEndian.AppendUint64(nil, uint64(floor))[8-claimsHeader:] //nolint:gosec // after 1970
 	b[0] = claimsFormat
@@ -57,11 +57,11 @@ func newestClaim(text string) (int64, error) {
 // decodeInstant reads the first instantSize bytes.
 func decodeInstant(b []byte) int64 { return int64(b[0])<<32 | int64(binary.BigEndian.Uint32(b[1:])) }
 
-// fence raises the fence of the states over all that was claimed or granted without a trace in them, and returns
-// the lowest floor that may replace the claims.
+// fence raises h.Fence to cover all claims and grants that the states do not record. It returns the lowest floor that
+// may replace the claims.
 //
-// The states remember the floor that was written with them. Any other floor was written without them, as in a
-// new Lease, or with states that were lost since.
+// h.Floor is the floor that was written together with the states. If the Lease has a different floor, that floor was
+// written either without states, as in a new Lease, or with states that have since been lost.
 func (s *Store) fence(l *coordination.Lease, h *packed.Header) (floor int64, err error) {
 	floor, err = newestClaim(l.Annotations[claimsKey])
 	if errors.Is(err, errClaimsFormat) {
@@ -75,7 +75,8 @@ func (s *Store) fence(l *coordination.Lease, h *packed.Header) (floor int64, err
 	return max(floor, h.Fence), nil
 }
 
-// ensureFloor replaces missing or corrupt claims with a floor. The result logs that, after the write.
+// ensureFloor replaces missing or corrupt claims with a floor. It returns a function that logs the replacement, to be
+// called after the write has succeeded.
 func (s *Store) ensureFloor(l *coordination.Lease) (log func()) {
 	_, err := newestClaim(l.Annotations[claimsKey])
 	if err == nil || errors.Is(err, errClaimsFormat) {

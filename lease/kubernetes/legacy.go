@@ -1,7 +1,8 @@
 package kubernetes
 
-// Versions before 0.3 keep claims instead of states: a floor, and one watermark for each job. They claim only
-// firings after both. So the floor keeps them from repeating a grant, and their watermarks raise the fence.
+// Versions before 0.3 store claims instead of states: a floor, and one watermark for each job. They claim only
+// firings that are later than both the floor and the watermark. The floor therefore prevents an old version from
+// repeating a grant. In the other direction, the watermarks raise this version's fence.
 
 import (
 	"context"
@@ -16,8 +17,8 @@ import (
 )
 
 const (
-	// runningKeys is the prefix of the marks that list a process's running jobs. statesKey has it too, so an old
-	// leader skips the states, and drops them if its claims need the room.
+	// runningKeys is the prefix of the marks that list a process's running jobs. statesKey has the same prefix, so an
+	// old leader ignores the states, and drops them if its claims need the space.
 	runningKeys = "yacron2/running."
 
 	// A watermark is the hash of a job's name, an instant, and the number of its owner.

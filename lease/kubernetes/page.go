@@ -43,8 +43,8 @@ type storedPage struct {
 	Last     bool   `json:"last,omitempty"` // the node has exited
 }
 
-// PageLimit implements lease.Store. It is small because the Lease is written whole with each
-// renewal. Pages give way to the states.
+// PageLimit implements lease.Store. The limit is small because each renewal writes the whole Lease. Pages are dropped
+// if the states need the space.
 func (s *Store) PageLimit() int { return 12 << 10 }
 
 // LastPageLimit implements lease.PagePruner. A last page replaces older pages, so it needs room for the last

@@ -10,8 +10,8 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// ClaimReboot adds the one-shots to those that ran. The record names the process: if the
-// response to a write is lost, the next read shows whether the write succeeded.
+// ClaimReboot records that the @reboot jobs have run. The record names this process, so if the response to the write
+// is lost, the next read shows whether the write succeeded.
 func (s *Store) ClaimReboot(ctx context.Context, hold lease.Hold, jobSetID string, jobs []string) ([]election.Verdict, error) {
 	var verdicts []election.Verdict
 	_, err := s.write(ctx, change{hold: &hold, edit: func(next *coordination.Lease) (bool, error) {
@@ -29,7 +29,7 @@ func (s *Store) ClaimReboot(ctx context.Context, hold lease.Hold, jobSetID strin
 	return verdicts, nil
 }
 
-// MarkRan adds one-shots to the annotation of those that ran.
+// MarkRan records that the @reboot jobs have run, without requiring a hold.
 func (s *Store) MarkRan(ctx context.Context, jobSetID string, jobs ...string) error {
 	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) {
 		ran, err := ranOf(next)

@@ -35,7 +35,7 @@ func nameOf(holder string) string {
 	return holder
 }
 
-// exists is false for the empty Lease that stands for a missing one.
+// exists reports whether l exists on the server. A missing Lease is represented by an empty Lease.
 func exists(l *coordination.Lease) bool { return l.ResourceVersion != "" }
 
 // holderOf returns the holder of a Lease, "" if it is free or there is none.
@@ -101,7 +101,7 @@ func seconds(d time.Duration) int32 {
 	return int32(min(max(math.Ceil(d.Seconds()), 1), math.MaxInt32))
 }
 
-// micro returns the instant with the six digits that a Lease keeps.
+// micro truncates a time to microseconds, which is the precision of a Lease.
 func micro(t time.Time) *meta.MicroTime {
 	return &meta.MicroTime{Time: t.UTC().Truncate(time.Microsecond)}
 }

@@ -20,15 +20,15 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// pausePerByte follows each write of the states, for each of their bytes. It keeps a busy leader below 500 kB a
-// second, which the API server keeps for minutes, and leaves the other nodes time for their writes.
+// pausePerByte is the pause after a write of the states, per byte written. It limits a busy leader to 500 kB a
+// second, because the API server keeps each version for minutes. The pause also gives the other nodes time to write.
 const pausePerByte = 2 * time.Microsecond
 
-// maxPlanAge is how long a write of the states may wait for other requests before it is computed again. The scheduler
-// starts no job whose grant is several seconds old, as all would be with a slow API server.
+// maxPlanAge is how long a write of the states may wait for other requests before it is computed again. Without this
+// limit, a slow API server would make every grant too old for the scheduler to use.
 const maxPlanAge = time.Second / 2
 
-// errReplaced means that the states or claims from which a write was computed are no longer those of the Lease.
+// errReplaced means that the Lease's states or claims have changed since a write was computed from them.
 var errReplaced = errors.New("other nodes keep changing the states in the Lease")
 
 // states is a decoded annotation. It does not change.
@@ -38,8 +38,9 @@ type states struct {
 	err  error // why the text cannot be read; the table is then empty
 }
 
-// Update implements lease.States. It calls change and packs the results without the write lock, so neither
-// delays a renewal, and neither is repeated after a conflict with one, unless maxPlanAge has passed.
+// Update implements lease.States. It calls change and packs the results before it takes the write lock, so that this
+// work does not delay a renewal. After a conflict with a renewal, the results are reused unless they are older than
+// maxPlanAge.
 func (s *Store) Update(ctx context.Context, hold *lease.Hold, keys []string, change store.Change) []error {
 	err := timing.Sleep(ctx, time.Until(s.nextUpdate))
 	if hold != nil && hold.Token == 0 {
@@ -63,8 +64,8 @@ func (s *Store) Update(ctx context.Context, hold *lease.Hold, keys []string, cha
 	}
 }
 
-// tryUpdate makes one write. It puts the errors of single keys into errs. again means that the write has lost against
-// another, and will never be stored.
+// tryUpdate makes one write, and stores the errors of individual keys in errs. again is true if a concurrent write
+// came first and this write was definitely not stored, so that a retry is safe.
 func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, update store.Change, errs []error) (again bool, err error) {
 	p, err := s.plan(ctx, hold, keys, update, errs)
 	if p == nil {
@@ -99,7 +100,7 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 	return !unknown && errors.Is(err, errReplaced), err
 }
 
-// plan is a write of the states.
+// plan is a write of the states that has been computed but not yet stored.
 type plan struct {
 	base      *coordination.Lease
 	old, next *states
@@ -119,7 +120,7 @@ func (s *Store) plan(ctx context.Context, hold *lease.Hold, keys []string, updat
 	}
 	table := old.Table
 	table.Nonce = rand.Uint64() //nolint:gosec // not used for security
-	if old.err != nil {         // the floor does not cover the grants of other nodes than the leader
+	if old.err != nil {         // The stored floor covers only the leader's grants.
 		table.Fence = s.firstFloor()
 	}
 	floor, err := s.fence(base, &table.Header)
@@ -167,7 +168,7 @@ func (s *Store) plan(ctx context.Context, hold *lease.Hold, keys []string, updat
 	return &plan{base, old, next, claims, time.Now()}, nil
 }
 
-// decided returns the instant up to which a value has decided firings; 0 if it is no state.
+// decided returns the time up to which a state has decided firings, or 0 if the value is not a state.
 func decided(key string, value []byte) core.Time {
 	if s, err := core.Decode(key, value); err == nil {
 		return s.Progress.Decided
@@ -205,7 +206,7 @@ func (s *Store) newest(ctx context.Context) (*coordination.Lease, *states, error
 	}
 }
 
-// setStates takes the annotation of the newest Lease, and notes the keys that others have changed. mu is held.
+// setStates decodes the states of the newest Lease, and records which keys other processes have changed. mu is held.
 func (s *Store) setStates(text string) {
 	old := s.states
 	if text == old.text {

@@ -25,10 +25,10 @@ type Store struct {
 
 	pagesRead     map[string]string // the annotations that Pages has returned; used only by Pages
 	pagesAtStart  map[string]string // pagesRead after the first call of Pages
-	updated       chan struct{}     // latest was replaced
+	updated       chan struct{}     // signalled when latest is replaced
 	nextUpdate    time.Time         // the end of the pause after a write; used only by Update
 	changesRead   bool              // Changes has returned all keys; used only by Changes
-	statesChanged chan struct{}     // changed has grown
+	statesChanged chan struct{}     // signalled when keys are added to changed
 
 	mu       sync.Mutex
 	retired  []*client // replaced by reloads
@@ -36,8 +36,8 @@ type Store struct {
 	stale    bool                // a write has failed, so the next one reads first
 	latest   *coordination.Lease // the newest copy
 	copies   uint64              // how often latest was replaced
-	states   *states             // of latest
-	proposed *states             // of this process's newest write
+	states   *states             // the states in latest
+	proposed *states             // the states in this process's newest write
 	changed  map[string]bool     // the keys that Changes has yet to return
 	server   serverClock
 	resume   time.Time // end of the server's Retry-After

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// maxAttempts limits the attempts of an urgent write that meets conflicts. Other writes go on until their
-	// deadline: a busy leader needs no read before its writes, and so wins most conflicts.
+	// maxAttempts limits the attempts of an urgent write after conflicts. Other writes retry until their deadline,
+	// because a busy leader writes without reading first and therefore wins most conflicts.
 	maxAttempts = 8
 	// maxLostRetries limits the retries of a write whose response was lost.
 	maxLostRetries = 2
@@ -70,7 +70,7 @@ func (s *Store) await(ctx context.Context, v verb) error {
 	return timing.Sleep(ctx, wait)
 }
 
-// read gets the Lease. One that does not exist is empty.
+// read gets the Lease. It returns an empty Lease if the Lease does not exist.
 func (s *Store) read(ctx context.Context) (*coordination.Lease, error) {
 	s.mu.Lock()
 	copies := s.copies
@@ -88,8 +88,8 @@ func (s *Store) read(ctx context.Context) (*coordination.Lease, error) {
 	return l, nil
 }
 
-// setLatest keeps a copy of the Lease unless a newer one has overtaken it. fresh means that no other copy has
-// arrived since this one was requested. Its version may then be lower, as after a restore. mu is held.
+// setLatest caches l, unless a newer copy is already cached. fresh means that no other copy has arrived since l was
+// requested. A fresh copy is accepted even if its version is lower, which happens after a restore. mu is held.
 func (s *Store) setLatest(l *coordination.Lease, fresh bool) {
 	if !fresh && s.latest != nil && tokenOf(l) < tokenOf(s.latest) {
 		return

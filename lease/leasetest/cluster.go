@@ -228,8 +228,8 @@ func (c *Cluster) eventually(what string, check func() error) {
 	testcluster.EventuallyWithin(c.t, testcluster.Patience+3*c.setup.Timing.Duration, what, check)
 }
 
-// AwaitLeader waits until one of these nodes leads, of all if none is named, and the
-// others of them see it. It returns that node and how long this took.
+// AwaitLeader waits until one of the given nodes leads and the others recognise it. Without arguments, it uses all
+// nodes. It returns the leader and the time that it waited.
 func (c *Cluster) AwaitLeader(among ...*Node) (*Node, time.Duration) {
 	c.t.Helper()
 	if len(among) == 0 {
@@ -310,7 +310,7 @@ func (l *ledger) newest() uint64 {
 }
 
 // give records a grant. newest is the highest token at the start of the update: an older holder must not
-// get a grant after that. A firing that was read as fenced is only recorded, so that may repeat another.
+// get a grant after that. A fenced firing is recorded but not started, so it may duplicate an earlier grant.
 func (l *ledger) give(f election.Firing, instance string, token, newest uint64, fenced bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -328,7 +328,7 @@ func (l *ledger) give(f election.Firing, instance string, token, newest uint64, 
 	l.tokens[token] = instance
 }
 
-// since counts the firings with instants after one.
+// since counts the firings after the given time.
 func (l *ledger) since(from time.Time) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// RunFaults breaks the store under a running cluster. Each Setup of own has a separate
-// store, which is killed and paused; those of shared only lose their records.
+// RunFaults breaks the store under a running cluster. Each Setup from own must have a separate store, because the
+// tests kill and pause it. With a Setup from shared, the tests only remove the record.
 func RunFaults(t *testing.T, own, shared New) {
 	t.Helper()
 	own.runParallel(t, []test{
@@ -35,7 +35,7 @@ func testKilled(t *testing.T, s *Setup) {
 	testOutages(t, s, repeated(o))
 }
 
-// The same with a frozen store, whose requests hang.
+// A frozen store, whose requests hang, has the same effect as any other outage.
 func testPaused(t *testing.T, s *Setup) {
 	testOutages(t, s, repeated(Outage{Begin: s.Pause, End: s.Resume}))
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// RunManagers checks leadership with a healthy Store, on many records in parallel. On a busy machine a lease of
-// brief can expire at any time, so the tests that rely on one leader use lasting.
+// RunManagers checks leadership with a healthy Store, on many records in parallel. brief creates short leases, which
+// can expire at any time on a busy machine. Tests that need a stable leader use the long leases from lasting.
 func RunManagers(t *testing.T, brief, lasting New) {
 	t.Helper()
 	lasting.runParallel(t, []test{
@@ -107,7 +107,7 @@ func isolateLeader(lose func(*Node)) func(*testing.T, *Setup) {
 	}
 }
 
-// Others returns the nodes without one.
+// Others returns all nodes except the given node.
 func (c *Cluster) Others(but *Node) []*Node {
 	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return n == but })
 }

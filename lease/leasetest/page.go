@@ -12,8 +12,8 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// testPages checks that every process reads the newest page of every other one, also of one
-// that is gone.
+// testPages checks that every process reads the newest page of every other process, including a process that has
+// exited.
 func testPages(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	put := func(c *client, page []byte) {
@@ -22,7 +22,7 @@ func testPages(t *testing.T, s *Setup) {
 			t.Fatalf("%s writes a page of %d bytes: %v", c.NodeName, len(page), err)
 		}
 	}
-	// expect reads until the pages are there; names are those of instances.
+	// expect reads until the expected pages have arrived. Pages are identified by instance ID.
 	expect := func(c *client, want map[string]string) {
 		t.Helper()
 		got := map[string]string{}

@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// A one-shot runs once under a job-set id, and again under another.
+// An @reboot job runs once per job-set ID.
 func testReboot(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	claim := func(c *client, hold lease.Hold, set string, jobs ...string) []election.Verdict {

@@ -41,8 +41,7 @@ func testAcquire(t *testing.T, s *Setup) {
 	}
 }
 
-// Five processes that all see the record free: one gets it, and each time with a higher
-// token.
+// When five processes compete for a free record, exactly one acquires it. The token grows with each acquisition.
 func testContend(t *testing.T, s *Setup) {
 	all := s.openAll(t, 5)
 	var token uint64
@@ -195,7 +194,8 @@ func testRelease(t *testing.T, s *Setup) {
 func testWatch(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	w := StartWatch(t, b.Store)
-	// The start of a watch is not observable, so change the record until an event arrives. None does without support.
+	// The start of a watch is not observable, so change the record until an event arrives. A store that cannot watch
+	// never sends an event.
 	for start := time.Now(); w.Heard.Load() == 0 && time.Since(start) < 8*time.Second; {
 		a.release(a.acquire())
 		if err := w.ended.Load(); err != nil {

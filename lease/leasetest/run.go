@@ -57,8 +57,8 @@ func (n New) runParallel(t *testing.T, tests []test) {
 	}
 }
 
-// Run checks a Store with sequential calls. Two tests wait for the whole duration of a lease of brief, which must still
-// outlast a few calls on a busy machine. The leases of lasting must outlast a test.
+// Run checks a Store with sequential calls. brief creates the short leases for two tests that wait for a whole lease
+// duration. Such a lease must still allow a few calls on a busy machine. A lease from lasting must last for a whole test.
 func Run(t *testing.T, brief, lasting New) {
 	t.Helper()
 	brief.runParallel(t, []test{

@@ -199,7 +199,7 @@ func (c *client) loses(hold lease.Hold) {
 	want("releases", c.Release(c.ctx(), hold))
 }
 
-// outcomes checks verdicts against a word of one letter each: Granted, Denied, Pending.
+// outcomes checks verdicts against a string with one letter per verdict: G (granted), D (denied) or P (pending).
 func outcomes(t *testing.T, what string, verdicts []election.Verdict, want string) {
 	t.Helper()
 	got := ""

@@ -66,7 +66,7 @@ func StartWatch(tb testing.TB, s lease.Store) *Watch {
 	return w
 }
 
-// AwaitHeard waits until exactly that many changes were reported. what names the last one.
+// AwaitHeard waits until exactly the given number of changes has been reported. what describes the last change.
 func (w *Watch) AwaitHeard(what string, want int32) {
 	w.tb.Helper()
 	testcluster.Eventually(w.tb, what+" is told", func() error { return testcluster.Expect("the number of changes", w.Heard.Load(), want) })

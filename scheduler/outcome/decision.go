@@ -23,7 +23,7 @@ const (
 // The outcomes of a decided firing.
 const (
 	DecidedRun       = "run"       // it was started, or handed to a launcher
-	DecidedSkipped   = "skipped"   // not here, or nothing was started
+	DecidedSkipped   = "skipped"   // this node did not start it
 	DecidedPending   = "pending"   // its claim is not settled
 	DecidedDenied    = "denied"    // another process holds it
 	DecidedMissed    = "missed"    // it did not run, and is recorded as missed
@@ -38,13 +38,13 @@ const (
 	CodeDenied           = "denied"            // another process runs the @reboot job
 	CodeUnsettled        = "unsettled"         // the cluster's store did not answer
 	CodeLate             = "late"              // past the starting deadline
-	CodeUnclaimed        = "unclaimed"         // another node's to run, and no node claimed it
+	CodeUnclaimed        = "unclaimed"         // another node should have run it, but no node claimed it
 	CodeFenced           = "fenced"            // it may have run under a state that was lost
 	CodeSuperseded       = "superseded"        // a newer firing of the job was due as well
 	CodeRunning          = "running"           // an instance runs, and the job forbids another
 	CodeRunningElsewhere = "running-elsewhere" // a run is still active on another node
 	CodeReplaced         = "replaced"          // replaced by a newer run before it started
-	CodeAlreadyClaimed   = "already-claimed"   // the clock was set back over a firing that was claimed
+	CodeAlreadyClaimed   = "already-claimed"   // the clock was set back to before a firing that was already claimed
 	CodeRemoved          = "removed"           // the job is gone or disabled
 	CodeDisabled         = "disabled"          // this machine cannot run the job, see Job.DisabledReason
 	CodeDown             = "down"              // no agent was running when it was due
@@ -54,24 +54,24 @@ const (
 	CodeAfter            = "after"             // the jobs before it have ended
 	CodeUpstream         = "upstream-failed"   // a job before it did not succeed
 	CodeLastFailed       = "last-failed"       // the newest run of the job did not succeed
-	CodeManual           = "manual"            // a person has started it, which may count as the boot run, or cancelled its retry
+	CodeManual           = "manual"            // a user started the job, possibly in place of its boot run, or cancelled its retry
 	CodePaused           = "paused"            // a pause prevented the start
 	CodeBootRan          = "boot-ran"          // it has run since the machine booted
 )
 
-// Decided is the outcome of one firing, or of several in a row with the same outcome. The scheduler
-// fills in At, and First and Count for one firing.
+// Decided is the outcome of one firing, or of consecutive firings with the same outcome. The scheduler fills in At.
+// For a single firing, it also fills in First and Count.
 type Decided struct {
-	Firing  time.Time // scheduled instant (the newest of a row); zero for @reboot
-	First   time.Time // the oldest of a row
-	Count   int       // how many firings the row has
+	Firing  time.Time // the scheduled time of the newest firing; zero for @reboot
+	First   time.Time // the scheduled time of the oldest firing
+	Count   int       // the number of firings
 	At      time.Time // when it was decided
 	Trigger Trigger
 	Outcome string // one of the Decided constants
 	Code    string // short and stable
 	Reason  string // human-readable
 	Owner   string // node that runs it, as far as known
-	Node    string // that decided; "": this one
+	Node    string // the node that decided; "" for this node
 }
 
 // DecisionOn returns a decision on a run, without an outcome.

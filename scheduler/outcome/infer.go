@@ -12,10 +12,11 @@ import (
 // CancelledText is the reason in the inferred record of a cancelled run.
 const CancelledText = "it was cancelled or replaced, and its node has not shared which"
 
-// inferRun records the end of a run in place of its node. A loss is also reported, because that node has not seen it.
+// inferRun records the end of a run on behalf of the run's node. A lost run is also reported, because its node has
+// not seen the loss.
 func inferRun(in *Input) Record {
 	if in.Firing == 0 {
-		return Record{} // Only the record of its start identifies it; see history.Replica.Lose.
+		return Record{} // A run without a firing is identified only by its start record; see history.Replica.Lose.
 	}
 	cost := in.costOfLoss()
 	if known := in.Known.Attempt; known != nil {
@@ -26,7 +27,7 @@ func inferRun(in *Input) Record {
 	}
 
 	run := in.inferredRun()
-	if cost != "" { // This is only for the report. The history keeps the better record that it has.
+	if cost != "" { // These changes affect only the report. In the history, the existing record takes precedence.
 		run.FailReason = "its result arrived after it counted as lost, so " + cost
 		run.ExitCode = nil
 		run.RetryAt = time.Time{}
@@ -41,13 +42,14 @@ func inferRun(in *Input) Record {
 	}
 	run.FinishedAt = in.Agent.Now
 	if in.lane() == core.Shared && !in.HolderIsLegacy {
-		run.Holder = cmp.Or(run.Holder, uint64(in.Holder)) // All nodes derive the ID of the report from this.
+		run.Holder = cmp.Or(run.Holder, uint64(in.Holder)) // All nodes derive the ID of the report from the holder.
 	}
 	return Record{Record: history.Record{Run: run}, Report: true}
 }
 
-// ownNodeHasRecordedEnd reports whether the known record is final and was reported. Each node marks the runs of a lost
-// journal as lost by itself, and does not report them.
+// ownNodeHasRecordedEnd reports whether the run's own node has recorded and reported the end of the run. A record
+// that says Lost does not prove this, because every node marks the runs of a lost journal as lost without reporting
+// them.
 func (in *Input) ownNodeHasRecordedEnd() bool {
 	if in.Known.Attempt.Outcome == history.Lost {
 		return in.wasHeldHere() && in.Result == core.Lost
@@ -55,7 +57,7 @@ func (in *Input) ownNodeHasRecordedEnd() bool {
 	return in.Known.Attempt.Outcome != ""
 }
 
-// inferredRun returns the result of the outcome, with the ID and the start of the run if those are known.
+// inferredRun builds a run record from the outcome. It keeps the run's ID and start time if they are known.
 func (in *Input) inferredRun() *history.Run {
 	run := in.newRun(DecisionOn(in.Run).Trigger)
 	run.Node = in.HolderNode
@@ -91,8 +93,8 @@ func (in *Input) inferredResult(run *history.Run) (_ history.Outcome, reason str
 	return history.Lost, "the agent ended while the job was running"
 }
 
-// costOfLoss names the work that was dropped because a run counted as lost before its record arrived; "": none. The
-// node of the run has not reported that.
+// costOfLoss describes the retry or step that was dropped because a run counted as lost before its record arrived.
+// The run's node does not report such work. The result is "" if nothing was dropped.
 func (in *Input) costOfLoss() string {
 	known := in.Known.Attempt
 	lostForGood := in.Cause == core.NoTrace && in.Final && !in.WasRepeated
@@ -107,8 +109,8 @@ func (in *Input) costOfLoss() string {
 	return ""
 }
 
-// earliestEnd dates a run whose end has no known time, after the scheduled runs before it. The present time could hide
-// a newer failure, or that the job is overdue.
+// earliestEnd estimates the unknown end time of a run: as early as possible, but after the runs of earlier firings.
+// Using the current time instead could hide a newer failure or an overdue job.
 func (in *Input) earliestEnd(run *history.Run) time.Time {
 	end := timing.Later(run.Firing, timing.Later(run.Repeat, run.StartedAt))
 	for _, other := range in.Known.Recent {

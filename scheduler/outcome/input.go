@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// Input is an outcome with all that its record depends on.
+// Input is an outcome together with everything that is needed to build its record.
 type Input struct {
 	core.Outcome
 	Job   Job
@@ -16,21 +16,23 @@ type Input struct {
 
 	// HolderNode is the node to which the work was granted; "" if that is not known.
 	HolderNode string
-	// HolderAnswers says that the agent with that journal is heard, and NodeAnswers that any agent of its node is.
+	// HolderAnswers is set if the agent that received the grant is reachable. NodeAnswers is set if any agent with
+	// the same node name is reachable.
 	HolderAnswers, NodeAnswers bool
-	// HolderIsLegacy says that a version before 0.3 has started the run. Its end came from its record.
+	// HolderIsLegacy is set if a version before 0.3 started the run. The outcome was then derived from the run's
+	// record.
 	HolderIsLegacy bool
 
-	// NewID is for a record that needs an ID.
+	// NewID is the ID to use if a new run record is created.
 	NewID string
 
-	// Each of these is needed for one cause only.
+	// Each of the following fields is needed only for the cause named in its comment.
 
 	Pause        string            // core.Paused: describes the pause, if it still applies
 	StillRunning election.Decision // core.Running: where the job runs
 	Obstacle     string            // core.Upstream: says which of several jobs has stopped the step; may be ""
-	NewestFiring time.Time         // core.ClockJump: that of the job's schedule up to now
-	WasRepeated  bool              // core.NoTrace: a person has repeated the job in its round since
+	NewestFiring time.Time         // core.ClockJump: the newest firing of the job's schedule up to now
+	WasRepeated  bool              // core.NoTrace: a user has since repeated the job in the same round
 	BlockedStep  string            // core.NoTrace: a step after the job that is blocked in its round; may be ""
 }
 
@@ -43,10 +45,10 @@ type Agent struct {
 	InCluster    bool
 }
 
-// Job has what records depend on of a job's last known definition.
+// Job contains the parts of a job's last known definition that affect its records.
 type Job struct {
 	Name string
-	// Chain is the name of its chain. It is "" if the job is no longer configured.
+	// Chain is the name of the job's chain, or "" if the job is no longer configured.
 	Chain string
 	// Scope is "" if one node runs the job for the cluster, and otherwise the name of this node.
 	Scope   string
@@ -54,24 +56,26 @@ type Job struct {
 	EntryID string // as in history.Run
 
 	Enabled        bool
-	DisabledReason string // why this machine cannot run it
-	Retired        bool   // it is a removed step that open rounds still need
+	DisabledReason string // why this machine cannot run the job
+	Retired        bool   // the job is a removed step that open rounds still need
 	Nodes          election.Selector
 	Excluded       bool // this node does not match Nodes
 
 	After         []string
-	SharesBacklog bool // its chain has several first jobs
-	Replaces      bool // its concurrencyPolicy is Replace
-	RunsOnce      bool // its onMissed is run-once
-	// Queues says that its firings can wait beyond their deadline. QueuedUntil is until when an earlier definition let them.
+	SharesBacklog bool // the job's chain has several first jobs
+	Replaces      bool // concurrencyPolicy is Replace
+	RunsOnce      bool // onMissed is run-once
+	// Queues is set if the job's firings can wait beyond their starting deadline. QueuedUntil is the time until which
+	// an earlier definition of the job allowed such waiting.
 	Queues      bool
 	QueuedUntil core.Time
 
 	StartingDeadline, MissedWithin, RetryDelay time.Duration
 
-	// MayRunUnseen says that a node whose records do not arrive may run the job without a majority.
+	// MayRunUnseen is set if an unreachable node may run the job without a majority, so that the run's record is
+	// missing here.
 	MayRunUnseen bool
-	// Decisions has what this node has noted about its recent firings, oldest first.
+	// Decisions lists this node's decisions about the job's recent firings, oldest first.
 	Decisions []Decided
 }
 

@@ -7,15 +7,16 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Known is what the history of a node has about an outcome.
+// Known contains the records in a node's history that relate to an outcome.
 type Known struct {
-	// Attempt is the record of that very attempt, and Newest that of the newest one for its firing. Either may be nil.
+	// Attempt is the record of the outcome's own attempt. Newest is the record of the newest attempt for the same
+	// firing. Either may be nil.
 	Attempt, Newest *history.Run
-	// Recent has the job's ended runs, oldest first. It is left out if Attempt has the final word.
+	// Recent lists the job's finished runs, oldest first. It is omitted if Attempt already has a definite result.
 	Recent []history.Run
 }
 
-// LookUp collects what a history has about an outcome. node is the name of its node, and scope is Job.Scope.
+// LookUp collects the records that relate to an outcome. node is the name of this node, and scope is Job.Scope.
 func LookUp(h *history.DB, o core.Outcome, node, scope string) Known {
 	if core.LaneOf(o.Chain) == core.Shared {
 		node = ""
@@ -29,12 +30,13 @@ func LookUp(h *history.DB, o core.Outcome, node, scope string) Known {
 	case node == "":
 		known.Recent = h.ClusterRuns(o.Job, history.DefaultLimits().RunsPerJob)
 	default:
-		known.Recent = h.Runs(o.Job) // The runs of other nodes do not displace these.
+		known.Recent = h.Runs(o.Job) // This node's own runs, which the runs of other nodes cannot displace.
 	}
 	return known
 }
 
-// hasDroppedRunOf reports whether newer runs have displaced that of a firing.
+// hasDroppedRunOf reports whether Recent is full of newer runs, so that the record for a firing would have been
+// dropped.
 func (k Known) hasDroppedRunOf(firing time.Time) bool {
 	return len(k.Recent) == history.DefaultLimits().RunsPerJob && k.Recent[0].Firing.After(firing)
 }

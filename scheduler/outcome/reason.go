@@ -25,7 +25,7 @@ const (
 
 const jumpedText = "the clock was set forward over it"
 
-// OwedLimit is how many firings of a job wait at most. Older ones are recorded as missed.
+// OwedLimit is the maximum number of firings in a job's backlog. Older firings are recorded as missed.
 const OwedLimit = 1000
 
 func explained(code, reason string) election.Decision {
@@ -45,8 +45,8 @@ func TooLate(by, deadline time.Duration) string {
 	return fmt.Sprintf("%s late, the starting deadline is %s", by.Round(time.Millisecond), deadline)
 }
 
-// ownCause returns why a job has missed firings by its own settings. The backlog of a chain gives all first jobs
-// the same cause.
+// ownCause adjusts the cause of a miss to the job's own settings. All first jobs of a chain share one backlog, and so
+// get the same cause even if their settings differ.
 func (in *Input) ownCause() core.Cause {
 	cause := in.Cause
 	if cause == core.NoNode && len(in.Job.Nodes) == 0 {
@@ -71,7 +71,7 @@ func (in *Input) whyMissed(cause core.Cause) election.Decision {
 	case core.Fenced:
 		return explained(CodeFenced, FencedReason(in.lane() == core.Local))
 	case core.Down:
-		if in.lane() == core.Shared { // Others may have been up, without a majority or the store.
+		if in.lane() == core.Shared { // Other agents may have been running, but without a majority or access to the store.
 			return explained(CodeDown, "no agent that could start it was running when it was due")
 		}
 		return explained(CodeDown, "no agent was running when it was due")
@@ -110,7 +110,7 @@ func (in *Input) whyChanged() election.Decision {
 	return explained(CodeRemoved, "it was pending when the job was changed, disabled or removed")
 }
 
-// whyLate explains a firing that has passed its deadline, or given way to a newer one.
+// whyLate explains a firing that has passed its deadline or was superseded by a newer firing.
 func (in *Input) whyLate(cause core.Cause) election.Decision {
 	job := &in.Job
 	late := in.Agent.Now.Sub(in.Firing.UTC())
@@ -123,7 +123,7 @@ func (in *Input) whyLate(cause core.Cause) election.Decision {
 		return explained(CodeCovered, "the run of a newer firing replaces it (onMissed: run-once)")
 	case superseded:
 		return explained(CodeSuperseded, fmt.Sprintf("noticed %s late, when a newer firing was also due", late.Round(time.Millisecond)))
-	case job.Queues && job.MissedWithin > 0: // Otherwise its round began before a reload.
+	case job.Queues && job.MissedWithin > 0: // If MissedWithin is 0, the deadline came from the settings before a reload.
 		return explained(CodeLate, fmt.Sprintf("no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", job.MissedWithin))
 	}
 	if why, known := job.obstacleWhenDue(in.Firing.UTC()); known {
@@ -132,10 +132,10 @@ func (in *Input) whyLate(cause core.Cause) election.Decision {
 	return explained(CodeLate, TooLate(late, job.StartingDeadline))
 }
 
-// obstacleWhenDue returns what kept this node from starting a firing, if it still remembers that.
+// obstacleWhenDue returns what kept this node from starting a firing, if j.Decisions still contains the reason.
 func (j *Job) obstacleWhenDue(at time.Time) (why election.Decision, known bool) {
 	for _, v := range slices.Backward(j.Decisions) {
-		// A write that is pending also holds up the firings after its own.
+		// A pending write also delays all later firings.
 		reachesIt := v.Outcome == DecidedPending || (v.Outcome == DecidedSkipped && !at.After(v.Firing))
 		if at.Before(v.First) || !reachesIt {
 			continue
@@ -168,7 +168,7 @@ func (in *Input) whySkipped() election.Decision {
 	}
 }
 
-// whyUpstream names the job before a step that has kept it from running.
+// whyUpstream says which upstream job prevented a step from running.
 func (in *Input) whyUpstream() string {
 	switch before := in.Job.After; {
 	case len(before) != 1:
@@ -180,7 +180,7 @@ func (in *Input) whyUpstream() string {
 	}
 }
 
-// whyAbandoned explains why a retry or a step is not made.
+// whyAbandoned explains why a retry or a step will not run.
 func (in *Input) whyAbandoned() string {
 	switch {
 	case in.Cause == core.LastFailed:

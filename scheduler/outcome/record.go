@@ -7,15 +7,15 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Record is what to write. The zero value is nothing.
+// Record describes what the caller must store and report. The zero value means that there is nothing to do.
 type Record struct {
-	// Record is for the history. It is empty for a skip that stands for no firing.
+	// Record is added to the history. It is empty for a skipped retry, and for skipped work without a firing.
 	history.Record
-	// Decision is for the job's recent decisions, which "why" shows. It may be nil.
+	// Decision is added to the job's recent decisions, which the command "why" shows. It may be nil.
 	Decision *Decided
-	// Report says that people are to be notified, because no node that has run the job will do that.
+	// Report is set if the caller must send the notifications, because no node that ran the job will send them.
 	Report bool
-	// Failed is the attempt before a retry that was given up, if it is known.
+	// Failed is the failed attempt that preceded an abandoned retry, if known.
 	Failed *history.Run
 }
 
@@ -40,7 +40,7 @@ func Miss(job Job, by Agent, v Decided) Record {
 	return record
 }
 
-// newRun returns the fields that all records of the outcome's attempt have.
+// newRun returns a run record with only the fields that identify the outcome's attempt.
 func (in *Input) newRun(trigger Trigger) *history.Run {
 	var repeat time.Time
 	if in.Firing != 0 {

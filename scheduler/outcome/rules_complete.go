@@ -12,12 +12,12 @@ type Action uint8
 
 // The actions.
 const (
-	Release Action = iota // let the outcome leave the state, once other nodes have what this one has written
-	Wait                  // ask again later
-	Write                 // write a record, and release the outcome once other nodes have that
+	Release Action = iota // remove the outcome from the state, once this node's records are replicated
+	Wait                  // call Complete again later
+	Write                 // write a record, and release the outcome once the record is replicated
 )
 
-// RecordWait is how long the record of a run is awaited from a node that is alive.
+// RecordWait is how long the owner waits for a live node to send the record of a run.
 const RecordWait = 30 * time.Second
 
 // pending is an outcome of the shared state that was published some time ago.
@@ -26,7 +26,8 @@ type pending struct {
 	waited time.Duration
 }
 
-// completeRules say whether such an outcome still lacks the record of its run. The first one that applies decides.
+// completeRules decide what to do about a pending outcome whose run record may be missing. The first matching rule
+// applies.
 var completeRules = []struct {
 	name    string
 	applies func(pending) bool
@@ -52,11 +53,12 @@ func Complete(in *Input, waited time.Duration) (Action, Record) {
 	return Write, inferRun(in)
 }
 
-// AwaitsRecord reports whether another agent should have recorded a run or a decision for an outcome. Otherwise a caller need
-// not collect an Input. An earlier agent of this node counts as another one, because a power failure may have taken its records.
+// AwaitsRecord reports whether another agent should have recorded a run or a decision for an outcome. If not, the
+// caller need not collect an Input. An earlier process on this node counts as another agent, because its records may
+// have been lost in a power failure.
 func AwaitsRecord(o core.Outcome, by Agent) bool {
 	ranUnderThisAgent := o.Holder == by.Holder && o.Firing > core.TimeOf(by.Started)
-	if o.Firing == 0 || ranUnderThisAgent { // Without a firing, only its own record identifies a run.
+	if o.Firing == 0 || ranUnderThisAgent { // A run without a firing cannot be matched to a record.
 		return false
 	}
 	switch o.Result {
@@ -69,7 +71,7 @@ func AwaitsRecord(o core.Outcome, by Agent) bool {
 	}
 }
 
-// endIsRecorded reports whether the history says at least as much as the outcome, or has dropped that record already.
+// endIsRecorded reports whether the history already shows the end of the run, or has dropped the record as too old.
 func endIsRecorded(p pending) bool {
 	switch known := p.Known.Attempt; {
 	case known == nil:
@@ -81,12 +83,14 @@ func endIsRecorded(p pending) bool {
 	}
 }
 
-// leavesNoRecord implements "a replaced run has only a note". It gets a record only in place of a wrong loss.
+// leavesNoRecord implements "a replaced run has only a note". The exception is a run that was wrongly recorded as
+// lost, whose record must be corrected.
 func leavesNoRecord(p pending) bool {
 	return p.Result == core.Cancelled && wasReplaced(p.Input) && p.Known.Attempt == nil
 }
 
-// cancelIsUnexplained waits for the node of a cancelled run, until that says whether the run leaves a record or is gone.
+// cancelIsUnexplained reports whether the history still shows a cancelled run as in progress. The owner then waits
+// until the run's node says how the run ended, or until that node is gone.
 func cancelIsUnexplained(p pending) bool {
 	return p.Result == core.Cancelled && p.Known.Attempt != nil && p.Known.Attempt.Outcome == ""
 }
@@ -97,7 +101,8 @@ func recordMayArrive(p pending) bool {
 	return authorMayBeAlive && p.waited < RecordWait
 }
 
-// wasReplacedWithoutMark is for version 0.4, which neither marks a replaced run in the state nor writes its note.
+// wasReplacedWithoutMark detects a run that version 0.4 replaced. That version neither marks such a run in the state
+// nor writes a note.
 func wasReplacedWithoutMark(p pending) bool {
 	return p.Result == core.Cancelled && p.Job.Replaces && p.Known.Attempt == nil
 }

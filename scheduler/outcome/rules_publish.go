@@ -6,7 +6,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// publishRules say what the owner records when an outcome is stored. The first one that applies decides.
+// publishRules decide what the owner records when an outcome is stored. The first matching rule applies.
 var publishRules = []struct {
 	name    string
 	applies func(*Input) bool
@@ -33,8 +33,8 @@ func Publish(in *Input) Record {
 
 func nothing(*Input) Record { return Record{} }
 
-// HasOtherAuthor implements "the node of a run, or of a request, writes its record". That covers most outcomes, and a
-// caller need not collect an Input for them.
+// HasOtherAuthor reports whether the record is written by the node that ran the job or handled the request, instead
+// of by the owner. This is true for most outcomes, and the caller need not collect an Input for them.
 func HasOtherAuthor(o core.Outcome) bool {
 	if o.Holder != 0 {
 		isReplaced := o.Result == core.Cancelled && o.Cause == core.Superseded
@@ -43,7 +43,8 @@ func HasOtherAuthor(o core.Outcome) bool {
 	return o.Result == core.Succeeded || o.Cause == core.Rejected || o.Cause == core.Resolved
 }
 
-// isLost implements "a run whose end no node will report is lost". So is a retry that a lost state may have started.
+// isLost implements "a run whose end no node will report is lost". A retry also counts as lost if it may have started
+// before the job's state was lost.
 func isLost(in *Input) bool {
 	return in.Cause == core.NoTrace || (in.isRetry() && in.Result == core.Unknown)
 }
@@ -51,7 +52,8 @@ func isLost(in *Input) bool {
 // wasReplaced reports whether the state proves that a newer run has cancelled this one.
 func wasReplaced(in *Input) bool { return in.wasGranted() && in.Cause == core.Superseded }
 
-// noteReplaced repeats the note of the run's node, which may be lost. A person may have cancelled the run first.
+// noteReplaced writes the same note as the replaced run's node, in case that node's note is lost. It writes nothing
+// if the run already has a result, for example because a user cancelled the run first.
 func noteReplaced(in *Input) Record {
 	if known := in.Known.Attempt; known != nil && known.Outcome != "" {
 		return Record{}
@@ -75,7 +77,7 @@ func recordSkip(in *Input) Record {
 	return record
 }
 
-// wasAbandoned reports whether a retry is not made, or a step that would have been next in its round.
+// wasAbandoned reports whether the outcome gives up a retry, or a step that would have run next in its round.
 func wasAbandoned(in *Input) bool {
 	if in.isRetry() {
 		return true

@@ -11,24 +11,25 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// SkipKind is the history.Note.Kind of firings that were not to start. Such a note is at the newest of them.
+// SkipKind is the history.Note.Kind of notes about skipped firings. The time of such a note is the time of the newest
+// firing that it covers.
 const SkipKind = history.SkipKind
 
-// Skip is the data of such a note.
+// Skip is the data of a note of SkipKind.
 type Skip struct {
 	First  time.Time `json:"first,omitzero"`  // the oldest firing, if there are several
-	Count  int64     `json:"count,omitzero"`  // how many they are then; 0: not known
+	Count  int64     `json:"count,omitzero"`  // the number of firings, if there are several; 0 if unknown
 	Repeat time.Time `json:"repeat,omitzero"` // as in history.Run
 	Code   string    `json:"code"`
-	// Blocked: a job before it did not succeed. That job may be gone from the chain.
+	// Blocked is set if an upstream job did not succeed. That job may have left the chain since.
 	Blocked bool `json:"blocked,omitzero"`
 
-	// ReadSkips takes these from the note.
+	// ReadSkips copies these fields from the enclosing note.
 	Firing time.Time `json:"-"`
 	Node   string    `json:"-"`
 }
 
-// Covers reports whether the skip is about a firing, perhaps among others.
+// Covers reports whether a firing is among the skipped firings.
 func (s Skip) Covers(firing time.Time) bool {
 	return !firing.Before(cmp.Or(s.First, s.Firing)) && !firing.After(s.Firing)
 }
@@ -62,7 +63,8 @@ func Replaced(job Job, by Agent, run core.Run, asked core.Time) Record {
 	return skipRecord(job, by, core.Outcome{Run: run, First: run.Firing, Asked: asked}, CodeReplaced)
 }
 
-// skipRecord returns the note of a skip. Only firings get one, and the firing of a retry has its record already.
+// skipRecord returns the note for a skip. Work without a firing does not get a note. Neither does a retry, because
+// the first attempt has already left a record for the firing.
 func skipRecord(job Job, by Agent, o core.Outcome, code string) Record {
 	if o.Firing == 0 || o.Attempt != 1 {
 		return Record{}
@@ -72,7 +74,7 @@ func skipRecord(job Job, by Agent, o core.Outcome, code string) Record {
 		skip.First = o.First.UTC()
 		skip.Count = o.Count
 	}
-	data, _ := json.Marshal(skip) // it has only times, a number and text
+	data, _ := json.Marshal(skip) // Encoding a Skip cannot fail.
 
 	// All nodes that write this note give it the same ID.
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s%q%q", data, job.Name, job.Scope))

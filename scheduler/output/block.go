@@ -47,7 +47,7 @@ func (p Position) After(piece Piece) Position {
 	return Position{Line: p.Line + 1}
 }
 
-// block holds consecutive pieces. Only the last one can be partial.
+// block holds consecutive pieces. Only the last piece can be partial.
 type block struct {
 	from  Position
 	text  []byte // as it was printed
@@ -61,7 +61,8 @@ type span struct {
 	at     int64
 }
 
-// takes reports whether a piece at a position can be added to the block, which ends at end.
+// takes reports whether a piece can be appended to the block. end is where the block ends, and at is where the piece
+// begins.
 func (b *block) takes(end, at Position, piece Piece) bool {
 	if len(b.spans) == 0 {
 		return true
@@ -116,7 +117,7 @@ func (b *block) pieces(yield func(Position, Piece) bool) {
 //
 //	"Y2" | its length (2) | run ID (32) | member size (4) | text size (4) | line (8) | offset (8) | spans
 //
-// Numbers are little-endian. A span is two varints: 2*pieces+stderr, and the change of the time.
+// Numbers are little-endian. A span is two varints: 2*pieces+stderr, and the time since the previous span.
 const (
 	idLength = 32
 
@@ -170,20 +171,20 @@ func (b *block) encode(id string) []byte {
 
 // header describes a stored block.
 type header struct {
-	at, size int64 // of the member in its file
-	text     int64 // bytes
+	at, size int64 // the offset and length of the gzip member in its file
+	text     int64 // the size of the uncompressed text
 	from     Position
 }
 
 var errDamaged = errors.New("the block is damaged")
 
-// readHeader reads the header at an offset; false if no block of the run begins there.
+// readHeader reads the header at an offset. It returns false if no block of the given run begins there.
 func readHeader(file io.ReaderAt, at int64, id string) (header, bool) {
 	h, owner, ok := readAnyHeader(file, at)
 	return h, ok && owner == id
 }
 
-// readAnyHeader reads the header at an offset, and the ID of its run; false if no block begins there.
+// readAnyHeader reads the header and the run ID at an offset. It returns false if no block begins there.
 func readAnyHeader(file io.ReaderAt, at int64) (h header, id string, ok bool) {
 	var b [headerSize]byte
 	if _, err := file.ReadAt(b[:], at); err != nil || string(b[:2]) != "\x1f\x8b" {

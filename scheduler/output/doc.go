@@ -17,7 +17,7 @@
 //
 // # Blocks
 //
-// A member is a block of at most blockSize bytes of text. Its header has the run, the Position of its first
-// byte, and the streams and times of its lines. Readers skip blocks without decompressing them, and find
+// Each gzip member is a block of at most blockSize bytes of text. Its header contains the run ID, the Position of the
+// first byte, and the streams and times of the lines. Readers skip blocks without decompressing them, and detect
 // missing output by comparing positions.
 package output

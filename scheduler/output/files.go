@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// File is what can be removed at once: the output of one run, or the short outputs of one day.
+// File is the unit in which output is removed: the output of one run, or a job's short outputs of one day.
 type File struct {
-	Job    string    // the name of its folder
+	Job    string    // the name of the job's folder
 	Run    string    // a run ID, or the name of a day's file
-	At     time.Time // of the last write
+	At     time.Time // the time of the last write
 	Size   int64     // bytes on disk
 	Failed bool      // its runs have not succeeded, or their outcome is unknown
 }
@@ -21,13 +21,13 @@ type File struct {
 // onDisk rounds the size of a file up to the block size of common file systems.
 func onDisk(size int64) int64 { return (size + 4095) &^ 4095 }
 
-// Size returns the bytes on disk of all output, also that of runs in progress. The first call reads all folders.
+// Size returns the disk usage of all output in bytes, including runs in progress. The first call reads all folders.
 func (s *Store) Size() int64 {
-	s.scanned.Do(func() { _, _ = s.List() }) // what cannot be read is not counted
+	s.scanned.Do(func() { _, _ = s.List() }) // Unreadable files are not counted.
 	return s.size.Load()
 }
 
-// List returns the files of the runs that have ended, as far as they can be read. It also corrects Size.
+// List returns the readable files of the runs that have ended. It also recalculates Size.
 func (s *Store) List() (files []File, err error) {
 	before := s.size.Load()
 	total := int64(0)
@@ -53,7 +53,7 @@ func (s *Store) List() (files []File, err error) {
 
 func (s *Store) listJob(folder string) (files []File) {
 	entries, _ := os.ReadDir(filepath.Join(s.cfg.Dir, folder)) // the other folders must be pruned regardless
-	for _, e := range entries {                                // sorted, so those of a run are together
+	for _, e := range entries {                                // The entries are sorted, so the files of a run are adjacent.
 		name := e.Name()
 		if id, _, _ := strings.Cut(name, "."); validID(id) {
 			name = id

@@ -17,24 +17,25 @@ import (
 // Cursor is where a reader continues. The zero value is the beginning. Its JSON form is sent to other nodes.
 type Cursor struct {
 	Position
-	// Part and Block say where the search for Position may begin. Wrong values are harmless.
+	// Part and Block are hints that speed up the search for Position. Wrong values are harmless.
 	Part  int   `json:"part,omitempty"`
 	Block int64 `json:"block,omitempty"`
 }
 
 // Page is consecutive output. Its JSON form is sent to other nodes.
 type Page struct {
-	From   Position `json:"from"` // of the first piece; after the cursor if output is missing there
+	From   Position `json:"from"` // where the first piece begins; later than the cursor if output is missing
 	Pieces []Piece  `json:"pieces,omitempty"`
 	Next   Cursor   `json:"next"`
 
-	size int // of the JSON, at most
+	size int // an upper bound for the size of the JSON
 }
 
 // pageBytes bounds the JSON of a page, so that it fits into one message between nodes.
 const pageBytes = 700 << 10
 
-// Add appends a piece at a position. It returns false if the page is full, or the piece does not follow its last one.
+// Add appends a piece at a position. It returns false if the page is full, or if the piece does not directly follow
+// the previous piece.
 func (p *Page) Add(at Position, piece Piece) bool {
 	size := 6*len(piece.Text) + 64 // with every byte escaped
 	if len(p.Pieces) == 0 {
@@ -48,8 +49,8 @@ func (p *Page) Add(at Position, piece Piece) bool {
 	return true
 }
 
-// Read returns the next output of a run from a cursor on. The page has no pieces if no more is stored yet.
-// Damaged blocks are left out.
+// Read returns a page of a run's output, starting at a cursor. The page is empty if no further output is stored yet.
+// Damaged blocks are skipped.
 func (s *Store) Read(job, id string, c Cursor) (Page, error) {
 	page := Page{From: c.Position, Next: c}
 	if s == nil || !validID(id) {
@@ -79,7 +80,7 @@ func (s *Store) Read(job, id string, c Cursor) (Page, error) {
 	return page, nil
 }
 
-// fill adds the pieces of a part from a position on, and reports whether the page takes more.
+// fill adds the pieces of a part, starting at the position from. It reports whether the page can accept more pieces.
 func (p *Page) fill(blocks iter.Seq2[*block, header], part int, from Position) bool {
 	for b, h := range blocks {
 		for at, piece := range b.pieces {
@@ -95,13 +96,13 @@ func (p *Page) fill(blocks iter.Seq2[*block, header], part int, from Position) b
 	return true
 }
 
-// partFile is a file that has one part, or a section of the file of a day.
+// partFile reads one part, which is either a whole file or a section of a daily file.
 type partFile struct {
 	io.ReaderAt
 	io.Closer
 }
 
-// open opens a part.
+// open opens part n. When a run ends, part 0 may be renamed or moved into a daily file, so open also looks there.
 func (p place) open(n int) (partFile, error) {
 	f, err := os.Open(p.part(n))
 	if n == 0 && errors.Is(err, fs.ErrNotExist) {
@@ -125,8 +126,8 @@ func (p place) open(n int) (partFile, error) {
 	return partFile{}, fs.ErrNotExist
 }
 
-// find returns the block of a run in the file of a day. It searches for the ID, so that it also finds the blocks
-// after a damaged one.
+// find returns the header of a run's block in a daily file. It searches for the ID instead of following the headers,
+// so that a damaged block does not hide later blocks.
 func find(file io.ReaderAt, id string) (header, bool) {
 	buffer := make([]byte, 64<<10)
 	for at := int64(0); ; {
@@ -144,7 +145,7 @@ func find(file io.ReaderAt, id string) (header, bool) {
 	}
 }
 
-// blocks yields the blocks of a file, beginning with the one that has the position of the cursor.
+// blocks yields the blocks of a file, starting with the block that contains the cursor's position.
 func (d *decoder) blocks(file io.ReaderAt, id string, c Cursor) iter.Seq2[*block, header] {
 	return func(yield func(*block, header) bool) {
 		h, ok := readHeader(file, c.Block, id)
@@ -163,7 +164,8 @@ func (d *decoder) blocks(file io.ReaderAt, id string, c Cursor) iter.Seq2[*block
 	}
 }
 
-// Lines yields the stored lines of a run, and of a long one only the end. What cannot be read is left out.
+// Lines yields the stored lines of a run. For a line that was split into pieces, it yields only the last piece.
+// Unreadable output is skipped.
 func (s *Store) Lines(job, id string) iter.Seq[run.Line] {
 	return func(yield func(run.Line) bool) {
 		for page, _ := s.Read(job, id, Cursor{}); len(page.Pieces) > 0; page, _ = s.Read(job, id, page.Next) {
@@ -176,7 +178,7 @@ func (s *Store) Lines(job, id string) iter.Seq[run.Line] {
 	}
 }
 
-// Last returns the last stored lines of a run, within the limits of the history. What cannot be read is left out.
+// Last returns the last stored lines of a run, within the limits of the history. Unreadable output is skipped.
 func (s *Store) Last(job, id string) (lines []run.Line) {
 	if s == nil || !validID(id) {
 		return nil
@@ -201,7 +203,7 @@ func (s *Store) Last(job, id string) (lines []run.Line) {
 		}
 		at := page.From
 		for _, piece := range page.Pieces {
-			if !piece.Partial { // of a long line, only the end
+			if !piece.Partial { // Only the last piece of a long line is kept.
 				piece.Shortened = at.Offset > 0
 				lines = append(lines, piece.Line)
 			}

@@ -22,10 +22,10 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run/stall"
 )
 
-// flushDelay is how long lines wait in memory for more to be compressed with them.
+// flushDelay is how long lines are buffered in memory, so that several lines can be compressed together.
 const flushDelay = 100 * time.Millisecond
 
-// The ends of file names.
+// The suffixes of file names.
 const (
 	suffixOther   = ".gz"
 	suffixSuccess = ".ok.gz"
@@ -36,28 +36,28 @@ const (
 // Config is what a Store needs. All fields are required.
 type Config struct {
 	Dir     string       // created with the first output
-	Limit   func() int64 // bytes of output to keep of a run, before compression
-	HasRoom func() bool  // if not, output is dropped
+	Limit   func() int64 // how many bytes of output to keep per run, before compression
+	HasRoom func() bool  // output is dropped while HasRoom returns false
 	Logger  hclog.Logger
 }
 
-// Store has the output of the runs of one node. It is safe for concurrent use. A nil Store keeps nothing.
+// Store keeps the output of one node's runs. It is safe for concurrent use. A nil Store keeps nothing.
 type Store struct {
 	cfg     Config
 	size    atomic.Int64
 	scanned sync.Once
-	failure atomic.Pointer[failure] // the newest one; may be nil
+	failure atomic.Pointer[failure] // the newest failed write, or nil
 	warning rate.Sometimes
-	disk    stall.Gate // for all that a Writer does, so that a disk that hangs holds up no run
+	disk    stall.Gate // limits how long a Writer waits, so that a hung disk does not block runs
 
-	replacing sync.RWMutex // locked while the file of a day is replaced, and for reading by each append
+	replacing sync.RWMutex // write-locked while a daily file is replaced; read-locked by each append
 
 	wake, stop chan struct{}
 	flusher    sync.WaitGroup
 
-	mu     sync.Mutex         // taken after that of a Writer; guards what follows
-	active map[string]*Writer // by run
-	dirty  []*Writer          // have lines in memory
+	mu     sync.Mutex         // guards the fields below; locked after Writer.mu
+	active map[string]*Writer // by run ID
+	dirty  []*Writer          // the Writers that have buffered lines
 }
 
 // Open returns a Store that works until Close. It does not touch the disk.
@@ -120,7 +120,8 @@ func (s *Store) writer(id string) *Writer {
 	return s.active[id]
 }
 
-// validID reports whether a text is a run ID: 32 hex digits, of which 12 are the milliseconds of its start.
+// validID reports whether id is a run ID: 32 hex digits, of which the first 12 are the start time in Unix
+// milliseconds.
 func validID(id string) bool {
 	return len(id) == idLength && strings.Trim(id, "0123456789abcdef") == ""
 }
@@ -170,20 +171,22 @@ func (p place) parts() []int {
 	return numbers
 }
 
-// day returns the file that has the output if it is short.
+// day returns the path of the daily file, which collects the short outputs of the job's runs that started on the same
+// day.
 func (p place) day(suffix string) string {
 	return filepath.Join(p.folder, startOf(p.id).UTC().Format(time.DateOnly)+suffix)
 }
 
 var errNoRoom = errors.New("the disk is nearly full, or history.maxSize is used up")
 
-// write changes files, and logs a failure. After stall.ErrStalled, change may still be running, so it must not
-// use the fields of a Writer.
+// write calls change to modify files, and logs any failure. change must not use the fields of a Writer, because it
+// may still be running after write has returned stall.ErrStalled.
 func (s *Store) write(change func() error) error {
 	err := s.disk.Do(change)
 	if err != nil {
 		s.warning.Do(func() { s.cfg.Logger.Warn("output of jobs is not stored", "error", err) })
-		if !errors.Is(err, errNoRoom) && !errors.Is(err, stall.ErrStalled) { // A full or slow disk is reported separately, and history.maxSize is the user's choice.
+		// A full or slow disk is reported separately, and history.maxSize is the user's choice.
+		if !errors.Is(err, errNoRoom) && !errors.Is(err, stall.ErrStalled) {
 			s.failure.Store(&failure{err, time.Now()})
 		}
 	}
@@ -196,8 +199,8 @@ type failure struct {
 	at  time.Time
 }
 
-// failureShown is how long Err reports a failure. A later write does not end it, because a disk without free inodes
-// still accepts writes to existing files.
+// failureShown is how long Err reports a failure. A successful write does not clear the failure, because a disk
+// without free inodes still accepts writes to existing files.
 const failureShown = 10 * time.Minute
 
 // Err returns why output could not be stored recently, or nil. s may be nil.
@@ -233,7 +236,7 @@ func (s *Store) append(path string, data []byte) error {
 	if end, errSeek := f.Seek(0, io.SeekCurrent); errSeek == nil && n > 0 {
 		start := end - int64(n)
 		if err != nil {
-			_ = os.Truncate(path, start) // the next block must follow a whole one
+			_ = os.Truncate(path, start) // Remove the partial block, so that later blocks stay readable.
 		} else {
 			s.size.Add(onDisk(end) - onDisk(start))
 		}

@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// The file of a day and those of a run in progress keep growing, so they cannot wait to be removed as a whole.
-// They lose their oldest blocks instead.
+// Daily files and the files of runs in progress keep growing, so retention cannot wait until a whole file is old
+// enough to be removed. The functions below remove the oldest blocks of these files instead.
 
-// Expire removes what was printed before a time from the runs in progress and from the files of days.
+// Expire removes output that was printed before the given time from runs in progress and from daily files.
 func (s *Store) Expire(before time.Time) (err error) {
 	for _, w := range s.writers() {
 		if startOf(w.id).Before(before) {
@@ -32,7 +32,7 @@ func (s *Store) Expire(before time.Time) (err error) {
 	return err
 }
 
-// Shrink frees about a number of bytes on disk. The runs in progress that take the most lose their oldest output.
+// Shrink frees about excess bytes on disk. It removes the oldest output of the largest runs in progress.
 func (s *Store) Shrink(excess int64) (err error) {
 	sizes := make(map[*Writer]int64)
 	for _, w := range s.writers() {
@@ -49,7 +49,8 @@ func (s *Store) Shrink(excess int64) (err error) {
 	return err
 }
 
-// fairShare returns the size to which the largest of some ascending sizes must be cut to free excess bytes.
+// fairShare returns a size limit such that cutting all larger sizes down to the limit frees excess bytes. sizes must
+// be in ascending order.
 func fairShare(sizes []int64, excess int64) int64 {
 	var sum int64
 	for i, size := range slices.Backward(sizes) {
@@ -62,17 +63,18 @@ func fairShare(sizes []int64, excess int64) int64 {
 	return 0
 }
 
-// writers returns those of the runs in progress that have printed something.
+// writers returns the Writers of the runs in progress that have printed something.
 func (s *Store) writers() []*Writer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Collect(maps.Values(s.active))
 }
 
-// selector reports whether a block is to be removed. It is called for the oldest blocks, until it returns false.
+// selector reports whether a block should be removed. It is called for each block, oldest first, until it returns
+// false.
 type selector func(file io.ReaderAt, h header) bool
 
-// printedBefore selects the blocks whose last line is older than a time, and damaged ones.
+// printedBefore selects damaged blocks, and blocks whose last line is older than limit.
 func printedBefore(limit time.Time) selector {
 	var d decoder
 	return func(file io.ReaderAt, h header) bool {
@@ -81,7 +83,7 @@ func printedBefore(limit time.Time) selector {
 	}
 }
 
-// firstBytes selects blocks until they have at least n bytes.
+// firstBytes selects blocks until their total size is at least n bytes.
 func firstBytes(n int64) selector {
 	return func(_ io.ReaderAt, h header) bool {
 		selected := n > 0
@@ -121,7 +123,7 @@ func (w *Writer) trim(selects selector) error {
 	return nil
 }
 
-// trimDay removes the oldest blocks from the file of a day.
+// trimDay removes the oldest blocks from a daily file.
 func (s *Store) trimDay(path string, selects selector) error {
 	s.replacing.Lock()
 	defer s.replacing.Unlock()
@@ -135,8 +137,8 @@ type prefix struct {
 	blocks     int64
 }
 
-// trimFile replaces a file by a copy without the selected blocks, or removes it if none are left. Nothing may
-// append to it meanwhile.
+// trimFile replaces a file with a copy that omits the selected blocks, or removes the file if no blocks remain. The
+// caller must prevent concurrent appends.
 func (s *Store) trimFile(path, temp string, selects selector) (prefix, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -170,7 +172,7 @@ func (s *Store) trimFile(path, temp string, selects selector) (prefix, error) {
 	return removed, nil
 }
 
-// selectPrefix returns what precedes the first block that is not selected.
+// selectPrefix measures the part of a file before the first block that is not selected.
 func selectPrefix(file io.ReaderAt, size int64, selects selector) (p prefix) {
 	for p.size < size {
 		h, _, ok := readAnyHeader(file, p.size)
@@ -188,7 +190,7 @@ func selectPrefix(file io.ReaderAt, size int64, selects selector) (p prefix) {
 	return p
 }
 
-// writeCopy creates a file with the time of the original, by which it is pruned.
+// writeCopy creates a file with the original's modification time, because pruning depends on that time.
 func writeCopy(path string, content io.Reader, written time.Time) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {

@@ -12,23 +12,23 @@ import (
 )
 
 const (
-	// shortOutput is the most text that goes into the file of a day, in bytes.
+	// shortOutput is the size limit for an output that is stored in a daily file, in bytes.
 	shortOutput = 32 << 10
 	// smallBlock is the average size of blocks below which a finished part is compressed again.
 	smallBlock = 8 << 10
-	// tailParts is into how many parts the second half of the limit is divided.
+	// tailParts is the number of parts that store the end of a long output. Together they use half of the limit.
 	tailParts = 4
 )
 
-// Writer stores the output of one run. It is safe for concurrent use, and never fails: what cannot be written is
-// missing for readers. Finish and Close accept a nil Writer.
+// Writer stores the output of one run. It is safe for concurrent use. It never returns an error: output that cannot
+// be written leaves a gap. Finish and Close accept a nil Writer.
 type Writer struct {
 	store   *Store
 	job, id string
 	limit   int64
 
 	mu      sync.Mutex // guards what follows
-	parts   []part     // the beginning, then the newest; empty until the run prints
+	parts   []part     // the first part, followed by the newest parts; empty until the run prints
 	text    int64      // bytes in all parts
 	block   block      // belongs to the last part, and is not written yet
 	end     Position
@@ -46,7 +46,7 @@ type part struct {
 	blocks int64 // in the file
 }
 
-// Create returns the Writer of a new run; nil if its output cannot be stored.
+// Create returns the Writer for a new run, or nil if the run's output cannot be stored.
 func (s *Store) Create(job, id string) *Writer {
 	if s == nil || !validID(id) {
 		return nil
@@ -54,7 +54,8 @@ func (s *Store) Create(job, id string) *Writer {
 	return &Writer{store: s, job: job, id: id, limit: s.cfg.Limit()}
 }
 
-// Resume is Create for a run of an earlier agent. It removes a last block that is incomplete.
+// Resume is like Create, but continues the output of a run that an earlier agent started. It removes an incomplete
+// last block.
 func (s *Store) Resume(job, id string) *Writer {
 	w := s.Create(job, id)
 	if w == nil {
@@ -75,12 +76,12 @@ func (s *Store) Resume(job, id string) *Writer {
 				whole = h.at + h.size
 			}
 			f.Close()
-			_ = os.Truncate(path, whole) // otherwise readers stop there
+			_ = os.Truncate(path, whole) // Readers would stop at an incomplete block.
 		}
 		w.parts = append(w.parts, p)
 		w.text = w.text + p.text
 	}
-	s.flushSoon(w) // from now on List leaves it out
+	s.flushSoon(w) // This marks the run as active, so that List omits it.
 	return w
 }
 
@@ -131,7 +132,7 @@ func (w *Writer) Record(number uint64, line run.Line, partial bool) {
 	}
 }
 
-// add appends a piece of a line, and removes the oldest parts after the first to keep the limit.
+// add appends a piece of a line. To stay within the limit, it removes the oldest parts, but never the first part.
 func (w *Writer) add(number uint64, piece Piece) {
 	at := w.end
 	room := w.limit / 2
@@ -143,7 +144,7 @@ func (w *Writer) add(number uint64, piece Piece) {
 	}
 	if w.last().text+int64(len(piece.Text)) >= room {
 		w.finishPart()
-		if w.last().text > 0 { // otherwise none of it could be written, and the part is used again
+		if w.last().text > 0 { // A part that is empty because all its writes failed is reused.
 			w.parts = append(w.parts, part{number: w.last().number + 1})
 		}
 	} else if !w.block.takes(w.end, at, piece) {
@@ -155,13 +156,13 @@ func (w *Writer) add(number uint64, piece Piece) {
 	w.end = at.After(piece)
 	for w.text > w.limit && len(w.parts) > 2 {
 		oldest := w.place().part(w.parts[1].number)
-		_ = w.store.write(func() error { return w.store.remove(oldest) }) // at the latest, it goes with the run
+		_ = w.store.write(func() error { return w.store.remove(oldest) }) // On failure, the part is removed later with the run.
 		w.text -= w.parts[1].text
 		w.parts = slices.Delete(w.parts, 1, 2)
 	}
 }
 
-// flush writes the block to the last part, or drops it.
+// flush writes the buffered block to the last part. If the write fails, the block is dropped.
 func (w *Writer) flush() {
 	if len(w.block.spans) == 0 {
 		return
@@ -184,7 +185,7 @@ func (w *Writer) appendBlock(path string) bool {
 	return err == nil
 }
 
-// flushIdle is flush for other goroutines than the run's. It frees the buffers, since the run may stay silent.
+// flushIdle locks the Writer and flushes it. It also frees the buffers, because the run may not print again.
 func (w *Writer) flushIdle() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -193,8 +194,8 @@ func (w *Writer) flushIdle() {
 	w.queued = false
 }
 
-// finishPart completes the last part. A job that prints slowly leaves a block for each line, which is larger
-// than the line. Such blocks are merged.
+// finishPart completes the last part, and merges its blocks if they are small. A job that prints slowly produces one
+// block per line, and such a block is larger than the line itself.
 func (w *Writer) finishPart() {
 	w.flush()
 	if p := w.last(); p.blocks > 1+p.text/smallBlock {
@@ -212,7 +213,7 @@ func (w *Writer) finishPart() {
 	}
 }
 
-// compact replaces a part by one with as few blocks as possible, and returns their number.
+// compact rewrites a part with as few blocks as possible, and returns the number of blocks.
 func (s *Store) compact(p place, number int) (blocks int64, err error) {
 	path, temp := p.part(number), p.file(suffixTemp)
 	if err := s.remove(temp); err != nil {
@@ -285,17 +286,17 @@ func (w *Writer) Finish(success bool) {
 				}
 			}
 			if success {
-				_ = os.Rename(p.part(0), p.file(suffix)) // otherwise it is only pruned later
+				_ = os.Rename(p.part(0), p.file(suffix)) // On failure, the file is kept as if the run had failed.
 			}
 			return nil
 		})
 	})
 }
 
-// Close stores the output so far of a run that the next agent resumes.
+// Close writes the buffered output of an unfinished run, so that the next agent can resume the run.
 func (w *Writer) Close() { w.close(w.flush) }
 
-// close calls write, unless the run has printed nothing.
+// close marks the Writer as closed. It first calls write, unless the run has printed nothing.
 func (w *Writer) close(write func()) {
 	if w == nil {
 		return

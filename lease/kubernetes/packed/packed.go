@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	// format begins the text. The rest is ASCII85 of a zlib stream: the header, the keys in order, each without
-	// the prefix that it shares with the one before, and then their values.
+	// format is the prefix of the text. The rest is a zlib stream in ASCII85, which contains the header, the sorted
+	// keys and then their values. Each key omits the prefix that it shares with the previous key.
 	format = "1:"
-	// maxPlain and maxKeys bound the memory that a text can ask for.
+	// maxPlain and maxKeys limit the memory that Unpack allocates.
 	maxPlain = 32 << 20
 	maxKeys  = 100_000
 )
@@ -38,10 +38,10 @@ type Header struct {
 // Table is the content of the annotation.
 type Table struct {
 	Header
-	Values map[string][]byte // none is empty
+	Values map[string][]byte // never contains an empty value
 }
 
-// Pack returns the text of a table, or false if Unpack would reject that as too large.
+// Pack encodes a table as text. It returns false if Unpack would reject the text as too large.
 func (t Table) Pack() (string, bool) {
 	keys := slices.Sorted(maps.Keys(t.Values))
 	plain, _ := binary.Append(nil, binary.BigEndian, t.Header) // fails only for types without a fixed size

@@ -12,12 +12,13 @@ import (
 
 // Sizes in bytes of text.
 const (
-	// Limit is the size of all annotations of an object, with their names.
+	// Limit is the maximum total size of an object's annotations, including their names.
 	Limit = 256 << 10
-	// endCost is kept free for each run. The dearest end is a failure with a retry at a random time.
+	// endCost is reserved for each run, so that its end can be recorded. A failure with a retry at a random time
+	// needs the most space.
 	endCost = 11
-	// Grants leave grantReserve free in addition. New keys and other growth leave growthReserve, so that they
-	// cannot stop the jobs that have a state.
+	// A grant must also leave grantReserve free. New keys and other growth must leave the larger growthReserve, so
+	// that they cannot stop the jobs that already have a state.
 	grantReserve, growthReserve = 4 << 10, 16 << 10
 )
 
@@ -25,9 +26,9 @@ const (
 // free their room only by running.
 const fewRuns = 64
 
-// Estimate returns the room that jobs need while few of them run, from their keys and the number of different
-// schedules. before has a job of the same chain for each step. The result includes the reserves, and is to be compared
-// with Limit.
+// Estimate returns the space that jobs need while few of them run, given their keys and the number of distinct
+// schedules. before maps each step to another job of the same chain. The result includes the reserves, so it can be
+// compared directly with Limit.
 func Estimate(keys []string, before map[string]string, schedules int) int {
 	t := Table{Values: make(map[string][]byte, len(keys))}
 	for _, key := range keys {
@@ -47,7 +48,7 @@ func Estimate(keys []string, before map[string]string, schedules int) int {
 type Write struct {
 	Key   string
 	Value []byte
-	Vital bool // it may use the reserves in any case
+	Vital bool // the write may always use the reserves
 
 	// Apply sets the following fields.
 	growth int  // how many bytes the write adds to the value
@@ -79,7 +80,8 @@ func (t Table) Apply(writes []Write, room int) (next Table, text string, refused
 	if d.try(t, runs, refused, leaves(room-growthReserve)) {
 		return d.table, d.text, nil
 	}
-	// Annotations of others may have taken the room. The table can still shrink then.
+	// Other annotations may have left less room than the table already uses. Writes that do not enlarge the table
+	// must still succeed.
 	before, _ := t.Pack()
 	most := max(room, len(before))
 
@@ -99,7 +101,7 @@ func (w Write) mayUseReserves() bool {
 func (w Write) grantsForKnownKey() bool   { return w.known && w.runs > 0 }
 func (w Write) grantsWithoutGrowth() bool { return w.growth <= 0 && w.runs > 0 }
 
-// runsOf returns the runs that a value holds. A value that is no state has none.
+// runsOf returns the granted runs in a value, or nil if the value is not a state.
 func runsOf(key string, value []byte) (runs []core.Run) {
 	s, err := core.Decode(key, value)
 	if err != nil {
@@ -118,7 +120,7 @@ func runsOf(key string, value []byte) (runs []core.Run) {
 // rule reports whether a table with a size and a number of runs may be written.
 type rule func(size, runs int) bool
 
-// leaves is the rule that the table still fits when all its runs have ended.
+// leaves returns the rule that the table must still fit into room after all its runs have ended.
 func leaves(room int) rule {
 	return func(size, runs int) bool { return size+endCost*runs <= room }
 }
@@ -128,10 +130,11 @@ type draft struct {
 	table Table
 	text  string
 	runs  int
-	left  []Write // smallest first
+	left  []Write // the writes not yet admitted, in order of growth
 }
 
-// admit applies as many of the selected writes as the rule allows. Only packing shows a size, so it bisects.
+// admit applies as many of the selected writes as the rule allows. It uses a binary search, because the size of a
+// table is known only after compression.
 func (d *draft) admit(selected func(Write) bool, fits rule) {
 	var batch, others []Write
 	for _, w := range d.left {
@@ -147,7 +150,7 @@ func (d *draft) admit(selected func(Write) bool, fits rule) {
 	case n == 0 || try(n):
 	case n == 1 || !try(1):
 		return
-	default: // the last success of the search is the longest
+	default: // The last successful try has the most writes, so it leaves the right result in d.
 		n = 1 + sort.Search(n-2, func(i int) bool { return !try(i + 2) })
 	}
 	d.left = append(others, batch[n:]...)
@@ -156,7 +159,7 @@ func (d *draft) admit(selected func(Write) bool, fits rule) {
 
 func byGrowth(a, b Write) int { return cmp.Compare(a.growth, b.growth) }
 
-// try makes base with the writes the draft, if the rule allows that.
+// try applies writes to a copy of base. If the result satisfies the rule, try stores it in d and returns true.
 func (d *draft) try(base Table, runs int, writes []Write, fits rule) bool {
 	t := Table{base.Header, make(map[string][]byte, len(base.Values))}
 	maps.Copy(t.Values, base.Values)
