@@ -31,15 +31,15 @@ type Buckets struct {
 
 	// turn is a lock that is held during requests, so that their results are applied in order. It is a channel so
 	// that waiting can be cancelled. It guards the fields in this group.
-	turn     chan struct{}
-	head     head
-	revision uint64          // the revision of the head key
-	loaded   bool            // the buckets were read
-	lost     core.Time       // when this process last found that the store had lost writes
-	changed  map[string]bool // the keys that other processes have written since Changes returned
-	legacy   legacyClaims
-	streak   int       // writes without a break
-	rested   time.Time // when the break after the last write is over
+	turn        chan struct{}
+	head        head
+	revision    uint64          // the revision of the head key
+	loaded      bool            // the buckets were read
+	lost        core.Time       // when this process last found that the store had lost writes
+	changed     map[string]bool // the keys that other processes have written since Changes returned
+	legacy      legacyClaims
+	streak      int       // writes without a break
+	breakEndsAt time.Time // when the break after the last write is over
 
 	following bool // the last call of Changes has succeeded; used only by Changes
 
@@ -150,7 +150,7 @@ func (b *Buckets) write(ctx context.Context, u *bucketUpdate, fresh bool) (done 
 
 // pauseAfterStreak counts a write. After maxStreak writes in a row, it waits so that other processes can write.
 func (b *Buckets) pauseAfterStreak(ctx context.Context) {
-	wait := time.Until(b.rested)
+	wait := time.Until(b.breakEndsAt)
 	if wait <= 0 {
 		b.streak = 0
 		return
@@ -214,7 +214,7 @@ func (b *Buckets) commit(ctx context.Context, hold *Hold, batch []entry, fence c
 	}
 	b.head = next
 	b.revision = revision
-	b.rested = time.Now().Add(breakWrites * time.Since(sent))
+	b.breakEndsAt = time.Now().Add(breakWrites * time.Since(sent))
 
 	b.mu.Lock()
 	defer b.mu.Unlock()

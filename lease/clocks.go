@@ -40,14 +40,14 @@ type clockCheck struct {
 	wasSet, wasAsked bool
 }
 
-// noteQuestion updates wasAsked when another node's heartbeat changes from before to b. A node that has just
+// noteTimeRequest updates wasAsked when another node's heartbeat changes from before to b. A node that has just
 // concluded that its clock is wrong does not need further answers.
-func (c *clockCheck) noteQuestion(before, b beat) {
-	isNewQuestion := !before.AsksTime || before.Instance != b.Instance
+func (c *clockCheck) noteTimeRequest(before, b beat) {
+	isNewRequest := !before.AsksTime || before.Instance != b.Instance
 	// Two nodes that both ask must not answer each other forever.
 	answersAgain := !b.WrongClock && !c.asks
 	switch {
-	case b.AsksTime && (isNewQuestion || answersAgain):
+	case b.AsksTime && (isNewRequest || answersAgain):
 		c.wasAsked = true
 	case b.WrongClock && !before.WrongClock:
 		c.wasAsked = false
@@ -78,7 +78,7 @@ func (m *Manager) compareClocks(l *election.Lease, heard map[core.Holder]string,
 	peers := m.readPeerClocks(heard, now)
 	l.ClockOffsets = peers.liveDiffering
 
-	wrong := isOutvoted(peers.candidateOffsets)
+	wrong := isOutlier(peers.candidateOffsets)
 	if wrong && !c.wrong {
 		m.log.Warn("this node's clock differs from those of the other nodes, so it leaves the cluster's jobs to them")
 	} else if c.wrong && !wrong {
@@ -141,7 +141,7 @@ func (m *Manager) readPeerClocks(heard map[core.Holder]string, now time.Duration
 // a confirmed clock difference stays valid without further heartbeats. However, if no other node takes the lease, the
 // old heartbeats stop counting, and this node becomes a candidate again.
 func (p *presence) hasCurrentTime(b *seenBeat, heard map[core.Holder]string, now time.Duration) bool {
-	if !b.timely {
+	if !b.seenOnArrival {
 		return false
 	}
 	if heard[b.Holder] != "" {
@@ -159,10 +159,10 @@ func (p *presence) hasCurrentTime(b *seenBeat, heard map[core.Holder]string, now
 
 func agrees(offset time.Duration) bool { return offset.Abs() <= maxClockOffset }
 
-// isOutvoted reports whether the clocks of at least two nodes agree with each other but not with this node's clock.
+// isOutlier reports whether the clocks of at least two nodes agree with each other but not with this node's clock.
 // These nodes must also outnumber the nodes on this node's side, or else both halves of an evenly divided cluster
 // would give up the lease.
-func isOutvoted(offsets []time.Duration) bool {
+func isOutlier(offsets []time.Duration) bool {
 	differing := slices.DeleteFunc(slices.Clone(offsets), agrees)
 	slices.Sort(differing)
 	agreeing := 1 + len(offsets) - len(differing)
@@ -182,13 +182,13 @@ func (p *presence) timeIsDue(sinceLastBeat time.Duration) bool {
 	return p.clock.wasAsked || sinceLastBeat >= clockBeatPause || mustAskAgain
 }
 
-// mustTellTime reports whether this node has to write heartbeats so that clocks can be compared. All writes compete
+// mustPublishTime reports whether this node has to write heartbeats so that clocks can be compared. All writes compete
 // for the store, so only enough nodes answer to outnumber the asking nodes. They are chosen in order of name.
-func (p *presence) mustTellTime(me string) bool {
+func (p *presence) mustPublishTime(me string) bool {
 	asking, answering := 0, 0
 	for node, b := range p.beats {
 		switch {
-		case b.Phase != running || !p.hasCurrentTime(&b, p.heard, p.listened):
+		case b.Phase != running || !p.hasCurrentTime(&b, p.heard, p.updatedAt):
 		case b.AsksTime:
 			asking++
 		case node < me && b.Time != 0:

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestIsOutvoted(t *testing.T) {
+func TestIsOutlier(t *testing.T) {
 	const s = time.Second
 	for name, c := range map[string]struct {
 		offsets []time.Duration
@@ -19,7 +19,7 @@ func TestIsOutvoted(t *testing.T) {
 		"three against two":   {[]time.Duration{0, 600 * s, 600 * s, 610 * s}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := isOutvoted(c.offsets); got != c.want {
+			if got := isOutlier(c.offsets); got != c.want {
 				t.Errorf("got %t", got)
 			}
 		})

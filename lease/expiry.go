@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// beatAge is how old a node's last heartbeat must be before the node counts as permanently gone.
-	beatAge = 24 * time.Hour
+	// beatExpiry is how old a node's last heartbeat must be before the node counts as permanently gone.
+	beatExpiry = 24 * time.Hour
 	// beatWatch is how long this process must also have seen that heartbeat stay unchanged. In that time, a live node
 	// writes a new heartbeat, whatever its clock says.
 	beatWatch = time.Minute
@@ -32,10 +32,10 @@ func (m *Manager) sinceExpiry(b *seenBeat, now time.Duration) time.Duration {
 	// Each deployment replaces the processes that saw the heartbeat arrive. Their successors have to use its stored time.
 	written := time.UnixMilli(b.Time)
 	clocksAreTrusted := !wallclock.NeverSet(written) && !b.WrongClock && !m.presence.clock.wrong
-	if !b.timely && clocksAreTrusted {
+	if !b.seenOnArrival && clocksAreTrusted {
 		age = max(age, m.cfg.Now().Sub(written))
 	}
-	return min(age-beatAge, now-b.at-beatWatch)
+	return min(age-beatExpiry, now-b.at-beatWatch)
 }
 
 // expireNodes fills in l.Expired, and removes these nodes from the other lists. mu is held.
@@ -81,6 +81,6 @@ func (m *Manager) dropBeats(ctx context.Context) {
 		})
 	})
 	for key := range silent {
-		m.presence.saw(key, m.store.Peek(key), m.clock())
+		m.presence.recordBeat(key, m.store.Peek(key), m.clock())
 	}
 }

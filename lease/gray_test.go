@@ -208,7 +208,7 @@ func TestHolderKeepsTheLease(t *testing.T) {
 }
 
 // The reason for which a store cannot be used may be a rejected credential, not only silence.
-func TestUnusableStoreIsTrouble(t *testing.T) {
+func TestUnusableStoreIsReported(t *testing.T) {
 	inWorld(t, func(t *testing.T, world *memory) {
 		a := join(t, world, 0)
 		defer a.stop(t)
@@ -226,7 +226,7 @@ func TestUnusableStoreIsTrouble(t *testing.T) {
 }
 
 // A node that may read the record but not acquire it reports why there is no leader.
-func TestFailingAcquisitionIsTrouble(t *testing.T) {
+func TestFailingAcquisitionIsReported(t *testing.T) {
 	inWorld(t, func(t *testing.T, world *memory) {
 		var allowed atomic.Bool
 		m, _ := manage(t, &stubStore{memoryStore: world.open(0), acquire: func() error {

@@ -36,9 +36,9 @@ func (h *writeHealth) failing(now time.Duration, t Timing) bool {
 	return h.err != nil && now-h.last < 2*max(t.Duration, MaxRequests*updateLimit)
 }
 
-// wrote records the result of a write, and hands over the lease if writes have been bad for too long. states is set
+// recordWrite records the result of a write, and hands over the lease if writes have been bad for too long. states is set
 // if the write contained job states. mu is held.
-func (m *Manager) wrote(err error, states bool, sent time.Duration) {
+func (m *Manager) recordWrite(err error, states bool, sent time.Duration) {
 	h, now, t := &m.health, m.clock(), m.cfg.Timing
 	if err == nil {
 		h.err = nil
@@ -91,7 +91,7 @@ func (m *Manager) deferredUntil(now time.Duration) time.Duration {
 func (m *Manager) StoreOutage(d time.Duration) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.catchUp()
+	m.refreshView()
 	if !m.health.failing(m.clock(), m.cfg.Timing) || m.clock()-m.health.first < d || !m.view.Quorate() {
 		return nil
 	}

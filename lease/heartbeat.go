@@ -55,7 +55,7 @@ func (h *heartbeat) run(ctx context.Context) {
 		}
 		m.mu.Lock()
 		now := m.clock()
-		viewMayChange := len(m.presence.signs) > 0 || m.presence.clock.asks || m.clockWasSet()
+		viewMayChange := len(m.presence.alive) > 0 || m.presence.clock.asks || m.clockWasSet()
 		if viewMayChange {
 			m.publish()
 		}
@@ -90,11 +90,11 @@ func (h *heartbeat) isUrgent(now time.Duration) bool {
 	own, stored := p.beats[me]
 	age := now - h.sentAt
 	switch {
-	case h.m.unwritten: // The heartbeat tests whether the store accepts writes again.
+	case h.m.lastWriteFailed: // The heartbeat tests whether the store accepts writes again.
 		return true
-	case !stored, own.Removed, age >= beatAge/2: // The other nodes consider this node gone, or eventually would.
+	case !stored, own.Removed, age >= beatExpiry/2: // The other nodes consider this node gone, or eventually would.
 		return true
-	case p.clock.wasSet, p.timeIsDue(age) && p.mustTellTime(me):
+	case p.clock.wasSet, p.timeIsDue(age) && p.mustPublishTime(me):
 		return true
 	}
 	return !reflect.DeepEqual(h.current(), h.sent)
@@ -117,7 +117,7 @@ func (h *heartbeat) send(ctx context.Context, final bool) bool {
 	b := h.current()
 	now := m.clock()
 	b.Count++
-	p.clock.wasSet, p.clock.wasAsked = false, false // After a failure, m.unwritten causes the next attempt.
+	p.clock.wasSet, p.clock.wasAsked = false, false // After a failure, m.lastWriteFailed causes the next attempt.
 	if final {
 		b.Phase = stopped
 	}
@@ -137,7 +137,7 @@ func (h *heartbeat) send(ctx context.Context, final bool) bool {
 	defer m.mu.Unlock()
 	h.sent = b
 	h.sentAt = now
-	p.saw(own, value, now)
+	p.recordBeat(own, value, now)
 	if p.yields {
 		m.publish()
 	}

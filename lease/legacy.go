@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// oldInstant is the layout of the floor, and of the instant in the key of a claim.
-	oldInstant = "20060102T150405.000000000Z"
-	// oldAge is how long a hold lasts before it removes the claims and running marks of old versions.
-	oldAge = 10 * time.Minute
+	// legacyTimeLayout is the layout of the floor, and of the instant in the key of a claim.
+	legacyTimeLayout = "20060102T150405.000000000Z"
+	// legacyRetention is how long a hold lasts before it removes the claims and running marks of old versions.
+	legacyRetention = 10 * time.Minute
 	// maxDeletes is how many keys one transaction removes. Consul allows 64 operations.
 	maxDeletes = 60
 )
@@ -41,10 +41,10 @@ type legacyClaims struct {
 	tidied bool
 }
 
-// parseOld returns the instant at the start of a text, or 0 if there is none.
-func parseOld(text string) core.Time {
+// parseLegacyTime returns the instant at the start of a text, or 0 if there is none.
+func parseLegacyTime(text string) core.Time {
 	text, _, _ = strings.Cut(text, "/")
-	at, err := time.Parse(oldInstant, text)
+	at, err := time.Parse(legacyTimeLayout, text)
 	if err != nil {
 		return 0
 	}
@@ -76,12 +76,12 @@ func (b *Buckets) readLegacyClaims(ctx context.Context, hold *Hold) error {
 	if err := b.refresh(ctx); err != nil {
 		return err
 	}
-	old.floor = parseOld(string(floor.Value))
+	old.floor = parseLegacyTime(string(floor.Value))
 	if old.floor > b.head.floor {
 		old.newest = old.floor // An old version has raised the floor, and removed its claims up to that time.
 	}
 	for _, key := range keys {
-		old.newest = max(old.newest, parseOld(strings.TrimPrefix(key, r.Claims)))
+		old.newest = max(old.newest, parseLegacyTime(strings.TrimPrefix(key, r.Claims)))
 	}
 	b.legacy = old
 	return nil
@@ -92,7 +92,7 @@ func (b *Buckets) raiseLegacyFloor(h *head) KeyWrite {
 	h.floor = max(h.floor, b.legacy.floor, b.legacy.newest, core.Time(time.Now().UnixMilli()))
 	// Retries and steps are claimed a few nanoseconds after their firing.
 	at := time.UnixMilli(int64(h.floor)).Add(time.Millisecond - 1)
-	return KeyWrite{Key: b.records.Floor, Value: []byte(at.UTC().Format(oldInstant))}
+	return KeyWrite{Key: b.records.Floor, Value: []byte(at.UTC().Format(legacyTimeLayout))}
 }
 
 // Tidy implements Store. It removes the claims and running marks of old versions once for each hold, when the
@@ -100,7 +100,7 @@ func (b *Buckets) raiseLegacyFloor(h *head) KeyWrite {
 func (b *Buckets) Tidy(ctx context.Context, hold Hold, now time.Time) error {
 	return b.inTurn(ctx, func() error {
 		r, old := b.records, &b.legacy
-		isDue := old.token == hold.Token && !old.tidied && now.Sub(old.read) >= oldAge
+		isDue := old.token == hold.Token && !old.tidied && now.Sub(old.read) >= legacyRetention
 		claimsAreCovered := min(b.head.fence, b.head.floor) >= old.newest
 		if !isDue || !claimsAreCovered {
 			return nil

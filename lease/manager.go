@@ -107,8 +107,8 @@ func New(cfg Config) (*Manager, error) {
 	m.oneShots = oneShots{m: m, claims: newCoalescer(m.claim), claimed: map[string]bool{}}
 	m.recorder = m.newRecorder(cfg.JobSet.ID)
 	m.heartbeat = heartbeat{m: m, outdated: make(chan struct{}, 1)}
-	m.states = states{m: m, batches: newCoalescer(m.write), keys: map[string]bool{}, refollow: func() {}}
-	m.presence = presence{instance: cfg.Identity.InstanceID, window: cfg.Timing.Duration, beats: map[string]seenBeat{}, signs: map[core.Holder]sign{}}
+	m.states = states{m: m, batches: newCoalescer(m.write), keys: map[string]bool{}, restartStateWatch: func() {}}
+	m.presence = presence{instance: cfg.Identity.InstanceID, window: cfg.Timing.Duration, beats: map[string]seenBeat{}, alive: map[core.Holder]liveness{}}
 	m.pages = pages{cfg: &m.cfg, dirty: make(chan struct{}, 1)}
 	return m, nil
 }
@@ -146,7 +146,7 @@ func (m *Manager) Start(ctx context.Context) error {
 // join makes the first requests, and starts the other goroutines.
 func (m *Manager) join(ctx context.Context) {
 	pause := m.pass(ctx)
-	m.workers.Go(func() { m.keep(ctx, pause) })
+	m.workers.Go(func() { m.runElection(ctx, pause) })
 	m.workers.Go(func() { m.follow(ctx) })
 	if m.View().Quorate() {
 		m.heartbeat.send(ctx, false)
@@ -212,13 +212,13 @@ func (m *Manager) Updates() <-chan struct{} { return m.updates }
 func (m *Manager) View() *election.View {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.catchUp()
+	m.refreshView()
 	return m.view
 }
 
-// catchUp recomputes the view if the view has expired or the wall clock was set. The expiry timer is not enough,
+// refreshView recomputes the view if the view has expired or the wall clock was set. The expiry timer is not enough,
 // because the process may have been frozen. mu is held.
-func (m *Manager) catchUp() {
+func (m *Manager) refreshView() {
 	expired := m.expires != 0 && m.clock() >= m.expires
 	if expired || (m.view != nil && m.clockWasSet()) {
 		m.publish()

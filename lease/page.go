@@ -126,7 +126,7 @@ func (p *pages) run(ctx context.Context) {
 			}
 		}
 		if own := slices.IndexFunc(pages, func(page Page) bool { return page.NodeName == p.cfg.Identity.NodeName }); own >= 0 {
-			p.sawOwn(pages[own], first, &duplicates)
+			p.handleOwnName(pages[own], first, &duplicates)
 		}
 		pages = slices.DeleteFunc(pages, func(p Page) bool { return len(p.Data) == 0 })
 		if len(pages) > 0 || first {
@@ -140,10 +140,10 @@ func (p *pages) run(ctx context.Context) {
 	}
 }
 
-// sawOwn handles a page that another process wrote under this node's name. In the first read, such a page comes from
+// handleOwnName handles a page that another process wrote under this node's name. In the first read, such a page comes from
 // this process's predecessor. In a later read, it shows that two running processes have the same name. Every process
 // writes a page when it starts, so an idle duplicate is detected too.
-func (p *pages) sawOwn(page Page, first bool, duplicates *warnings) {
+func (p *pages) handleOwnName(page Page, first bool, duplicates *warnings) {
 	if first {
 		p.own.CompareAndSwap(nil, &draft{data: page.Data}) // until Publish is called
 	} else if !p.leaving.Load() {
@@ -169,13 +169,13 @@ func (p *pages) send(ctx context.Context) {
 			}
 			_ = timing.Sleep(ctx, max(pagePause, p.cfg.Timing.Retry)) // the loop checks ctx
 		} else if !first { // The first write may only repeat a predecessor's page, so the second write is not delayed.
-			p.rest(ctx)
+			p.pauseAfterWrite(ctx)
 		}
 	}
 }
 
-// rest waits after a write: for pagePause, and then for as long as the store asks, unless a caller awaits a page.
-func (p *pages) rest(ctx context.Context) {
+// pauseAfterWrite waits after a write: for pagePause, and then for as long as the store asks, unless a caller awaits a page.
+func (p *pages) pauseAfterWrite(ctx context.Context) {
 	end := time.Now()
 	if pacer, ok := p.cfg.Store.(PagePacer); ok {
 		end = end.Add(pacer.PagePause())

@@ -139,7 +139,7 @@ func TestPagesKeepThePauseOfTheStore(t *testing.T) {
 		p := &pages{cfg: &Config{Store: pacedStore{}}}
 		rest := func() time.Duration {
 			start := time.Now()
-			p.rest(t.Context())
+			p.pauseAfterWrite(t.Context())
 			return time.Since(start)
 		}
 		if got := rest(); got != time.Minute {

@@ -51,15 +51,15 @@ type seenBeat struct {
 	key   string
 	value []byte
 	at    time.Duration
-	// timely is set if this process saw the heartbeat arrive. A heartbeat that was already in the store can have any
+	// seenOnArrival is set if this process saw the heartbeat arrive. A heartbeat that was already in the store can have any
 	// age.
-	timely bool
+	seenOnArrival bool
 	// expired is set once the node counts as permanently gone; see expireNodes.
 	expired bool
 }
 
-// sign records until when a holder counts as alive.
-type sign struct {
+// liveness records until when a holder counts as alive.
+type liveness struct {
 	node  string
 	until time.Duration
 }
@@ -69,12 +69,12 @@ type presence struct {
 	instance string              // the ID of this process
 	window   time.Duration       // how long a node counts as alive after a heartbeat
 	beats    map[string]seenBeat // by node name
-	signs    map[core.Holder]sign
+	alive    map[core.Holder]liveness
 
 	heard     map[core.Holder]string // the node names of the live holders; the map is replaced, never modified
 	reachable bool
 	yields    bool          // this node leaves the lease to the others
-	listened  time.Duration // when the three fields above were computed
+	updatedAt time.Duration // when the three fields above were computed
 
 	drained    []string
 	lastOutage time.Duration // when the store was last unreadable or full
@@ -83,36 +83,36 @@ type presence struct {
 	clock     clockCheck
 }
 
-// saw records the current value of a heartbeat key. An empty or invalid value removes the heartbeat.
-func (p *presence) saw(key string, value []byte, now time.Duration) {
-	b := seenBeat{key: key, value: value, at: now, timely: p.following}
+// recordBeat records the current value of a heartbeat key. An empty or invalid value removes the heartbeat.
+func (p *presence) recordBeat(key string, value []byte, now time.Duration) {
+	b := seenBeat{key: key, value: value, at: now, seenOnArrival: p.following}
 	if json.Unmarshal(value, &b.beat) != nil {
 		maps.DeleteFunc(p.beats, func(_ string, old seenBeat) bool { return old.key == key })
 		return
 	}
 	node := cmp.Or(b.Node, strings.TrimPrefix(key, BeatPrefix))
 	before, known := p.beats[node]
-	if b.timely && b.Instance != p.instance {
-		p.clock.noteQuestion(before.beat, b.beat)
+	if b.seenOnArrival && b.Instance != p.instance {
+		p.clock.noteTimeRequest(before.beat, b.beat)
 	}
 	switch {
 	case bytes.Equal(value, before.value):
 		return
 	case b.Phase == stopped: // If an earlier holder of this node still counted as alive, the stopped holder would appear replaced.
-		maps.DeleteFunc(p.signs, func(_ core.Holder, s sign) bool { return s.node == node })
+		maps.DeleteFunc(p.alive, func(_ core.Holder, s liveness) bool { return s.node == node })
 	case known && before.Holder != b.Holder:
 		// The earlier holder may be another running process with the same name. Keep the new holder alive for longer,
 		// so that the earlier holder counts as replaced if it does not write another heartbeat.
-		p.signs[b.Holder] = sign{node, now + 2*p.window}
+		p.alive[b.Holder] = liveness{node, now + 2*p.window}
 	default:
-		p.signs[b.Holder] = sign{node, max(now+p.window, p.signs[b.Holder].until)}
+		p.alive[b.Holder] = liveness{node, max(now+p.window, p.alive[b.Holder].until)}
 	}
 	p.beats[node] = b
 }
 
-// listen determines which nodes are alive, and fills in the node lists of l. It reports whether the result of Heard
+// updatePresence determines which nodes are alive, and fills in the node lists of l. It reports whether the result of Heard
 // has changed. mu is held.
-func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
+func (m *Manager) updatePresence(l *election.Lease, now time.Duration) (changed bool) {
 	p, me := &m.presence, m.cfg.Identity.NodeName
 	heard := m.liveHolders(l, now)
 	m.compareClocks(l, heard, now)
@@ -129,12 +129,12 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 		m.reread()
 	}
 
-	acceptsWrites := !l.Full && !m.unwritten
+	acceptsWrites := !l.Full && !m.lastWriteFailed
 	reachable := l.Fresh && acceptsWrites && m.phase != stopped
 	changed = reachable != p.reachable || !maps.Equal(heard, p.heard)
 	p.heard = heard
 	p.reachable = reachable
-	p.listened = now
+	p.updatedAt = now
 	return changed
 }
 
@@ -143,20 +143,20 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 func (m *Manager) liveHolders(l *election.Lease, now time.Duration) map[core.Holder]string {
 	p := &m.presence
 	heard := map[core.Holder]string{m.cfg.Holder: m.cfg.Identity.NodeName}
-	for holder, s := range p.signs {
+	for holder, s := range p.alive {
 		if !l.Fresh || m.failure != "" { // During an outage, heartbeats may not be written or read.
 			s.until = max(s.until, now+p.window)
-			p.signs[holder] = s
+			p.alive[holder] = s
 		}
 		overdueAt := s.until - p.window/3
-		becameOverdue := p.listened <= overdueAt && overdueAt < now
+		becameOverdue := p.updatedAt <= overdueAt && overdueAt < now
 		if becameOverdue && p.beats[s.node].Instance != m.cfg.Identity.InstanceID {
-			m.refollow() // the cause may be a dead connection
+			m.restartStateWatch() // the cause may be a dead connection
 		}
 		if now < s.until {
 			heard[holder] = s.node
 		} else {
-			delete(p.signs, holder)
+			delete(p.alive, holder)
 		}
 	}
 	return heard
@@ -219,6 +219,6 @@ func (p *presence) silent(me string, heard map[core.Holder]string) (nodes []elec
 func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.catchUp()
+	m.refreshView()
 	return m.presence.heard, m.presence.reachable
 }

@@ -107,7 +107,7 @@ func TestHeartbeats(t *testing.T) {
 }
 
 // The time in which a process cannot reach the store is not the silence of others.
-func TestOutageIsNoSilence(t *testing.T) {
+func TestStoreOutageMarksNoPeerDead(t *testing.T) {
 	inWorld(t, func(t *testing.T, world *memory) {
 		a, b := join(t, world, 0), join(t, world, 1)
 		defer a.stop(t)
@@ -179,7 +179,7 @@ func TestSilentHeartbeatsAreRemoved(t *testing.T) {
 		join(t, world, 1).stop(t)
 		for _, kept := range []bool{true, false} {
 			pass(time.Second)
-			skipped.Add(int64(beatAge * 2 / 3))
+			skipped.Add(int64(beatExpiry * 2 / 3))
 			pass(2 * maintenanceInterval)
 			if own, other := s.Peek(BeatPrefix+"node-a"), s.Peek(BeatPrefix+"node-b"); len(own) == 0 || len(other) > 0 != kept {
 				t.Errorf("after %v the heartbeats are %q and %q", time.Duration(skipped.Load()), own, other)
@@ -192,7 +192,7 @@ func TestNewNodeExpiresOldHeartbeats(t *testing.T) {
 	inWorld(t, func(t *testing.T, world *memory) {
 		a := join(t, world, 0)
 		written := map[string]time.Time{
-			"dead": time.Now().Add(-beatAge), "recent": time.Now().Add(-beatAge / 2), "clock-never-set": time.Unix(60, 0),
+			"dead": time.Now().Add(-beatExpiry), "recent": time.Now().Add(-beatExpiry / 2), "clock-never-set": time.Unix(60, 0),
 		}
 		holder := core.Holder(100)
 		for node, at := range written {

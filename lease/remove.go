@@ -18,7 +18,7 @@ var (
 // heartbeat undoes the removal. The error is ErrUnknownNode, ErrNodeAnswers or an error from the store.
 func (m *Manager) Remove(ctx context.Context, node string) error {
 	m.mu.Lock()
-	m.catchUp()
+	m.refreshView()
 	b, known := m.presence.beats[node]
 	heard := m.presence.heard[b.Holder] != ""
 	m.mu.Unlock()
@@ -41,7 +41,7 @@ func (m *Manager) Remove(ctx context.Context, node string) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.presence.saw(b.key, m.store.Peek(b.key), m.clock())
+	m.presence.recordBeat(b.key, m.store.Peek(b.key), m.clock())
 	m.publish()
 	return nil
 }

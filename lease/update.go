@@ -26,11 +26,11 @@ type states struct {
 	batches *coalescer[update, error]
 
 	// The Manager's mu guards these.
-	watcher   store.Watcher   // nil before Watch
-	keys      map[string]bool // the keys that have a value, except heartbeats
-	unwritten bool            // the last batch has failed
-	unstored  warnings
-	refollow  context.CancelFunc // restarts the wait for changes
+	watcher           store.Watcher   // nil before Watch
+	keys              map[string]bool // the keys that have a value, except heartbeats
+	lastWriteFailed   bool            // the last batch has failed
+	writeWarnings     warnings
+	restartStateWatch context.CancelFunc // restarts the wait for changes
 }
 
 var _ store.Store = (*Manager)(nil)
@@ -117,7 +117,7 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 		case results[i] == nil:
 			s.note(u.key)
 		case errors.Is(results[i], store.ErrTooLarge):
-			s.unstored.warn(m.log, m.clock(), "failed to store a state", results[i], "key", u.key)
+			s.writeWarnings.warn(m.log, m.clock(), "failed to store a state", results[i], "key", u.key)
 		}
 	}
 	switch {
@@ -127,11 +127,11 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 	case slices.Contains(errs, nil):
 		if took := m.clock() - planned; took > updateLimit {
 			failure = fmt.Errorf("a write took %s, and a job starts only within %s: check the store's load and the network", took.Round(100*time.Millisecond), updateLimit)
-			s.unstored.warn(m.log, m.clock(), "the lease store is too slow", failure)
+			s.writeWarnings.warn(m.log, m.clock(), "the lease store is too slow", failure)
 		}
-		m.wrote(failure, metric == "claim", sent)
-		if s.unwritten {
-			s.unwritten = false
+		m.recordWrite(failure, metric == "claim", sent)
+		if s.lastWriteFailed {
+			s.lastWriteFailed = false
 			m.publish()
 		}
 	}
@@ -150,9 +150,9 @@ func (s *states) writeFailed(err error, token uint64, sent time.Duration) {
 	if errors.Is(err, ErrFull) && m.snapshot.Full == nil {
 		m.reread()
 	}
-	s.unstored.warn(m.log, m.clock(), "failed to write to the lease store", err)
-	s.unwritten = true
-	m.wrote(err, false, sent)
+	s.writeWarnings.warn(m.log, m.clock(), "failed to write to the lease store", err)
+	s.lastWriteFailed = true
+	m.recordWrite(err, false, sent)
 	m.publish()
 }
 
@@ -171,12 +171,12 @@ func (s *states) Watch(w store.Watcher) {
 	s.watcher = w
 	keys := slices.Collect(maps.Keys(s.keys))
 	s.m.mu.Unlock()
-	s.show(w, keys)
+	s.notifyWatcher(w, keys)
 }
 
-// show passes values to a Watcher, which may be nil. It passes a value again if it was replaced meanwhile, so
+// notifyWatcher passes values to a Watcher, which may be nil. It passes a value again if it was replaced meanwhile, so
 // that the newest comes last.
-func (s *states) show(w store.Watcher, keys []string) {
+func (s *states) notifyWatcher(w store.Watcher, keys []string) {
 	for _, key := range keys {
 		if w == nil || strings.HasPrefix(key, BeatPrefix) {
 			continue
@@ -202,7 +202,7 @@ func (s *states) receive(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	m.mu.Lock()
-	s.refollow = cancel
+	s.restartStateWatch = cancel
 	m.mu.Unlock()
 	keys, err := m.store.Changes(ctx)
 	if err != nil {
@@ -217,7 +217,7 @@ func (s *states) receive(ctx context.Context) {
 	for _, key := range keys {
 		s.note(key)
 		if strings.HasPrefix(key, BeatPrefix) {
-			m.presence.saw(key, m.store.Peek(key), m.clock())
+			m.presence.recordBeat(key, m.store.Peek(key), m.clock())
 			beats = true
 		}
 	}
@@ -227,5 +227,5 @@ func (s *states) receive(ctx context.Context) {
 	}
 	w := s.watcher
 	m.mu.Unlock()
-	s.show(w, keys)
+	s.notifyWatcher(w, keys)
 }

@@ -21,12 +21,12 @@ func (m *Manager) leads(now time.Duration) bool {
 // publish recomputes the view. mu is held.
 func (m *Manager) publish() {
 	now := m.clock()
-	fresh := m.read + m.cfg.Timing.Duration // when the newest read becomes too old to decide by
+	freshUntil := m.read + m.cfg.Timing.Duration // when the newest read becomes too old to decide by
 	if m.hold != nil {
-		fresh = m.read + max(m.hold.Duration, time.Nanosecond)
+		freshUntil = m.read + max(m.hold.Duration, time.Nanosecond)
 	}
 	l := election.Lease{
-		Fresh:    m.wasRead && now < fresh,
+		Fresh:    m.wasRead && now < freshUntil,
 		Leading:  m.leads(now),
 		Own:      m.hold != nil || m.snapshot.Record.Own,
 		Holder:   m.snapshot.Record.Holder,
@@ -39,10 +39,10 @@ func (m *Manager) publish() {
 		m.expires = m.leadsUntil()
 		l.Expiry = m.cfg.Now().Add(m.expires - now)
 	}
-	if l.Fresh && (m.expires == 0 || fresh < m.expires) {
-		m.expires = fresh
+	if l.Fresh && (m.expires == 0 || freshUntil < m.expires) {
+		m.expires = freshUntil
 	}
-	heard := m.listen(&l, now)
+	presenceChanged := m.updatePresence(&l, now)
 	if l.Leading && m.presence.yields {
 		l.Leading = false
 		l.Expiry = time.Time{}
@@ -70,7 +70,7 @@ func (m *Manager) publish() {
 	if m.expires != 0 && m.phase != stopped {
 		m.expiry = time.AfterFunc(m.expires-now, m.expire)
 	}
-	if before == nil || heard || differs(before, m.view) {
+	if before == nil || presenceChanged || differs(before, m.view) {
 		notify.Send(m.updates)
 		notify.Send(m.heartbeat.outdated)
 	}
@@ -136,7 +136,7 @@ func (m *Manager) report(was, l *election.Lease) {
 			m.log.Info("this node no longer leads: its clock differs from those of the other nodes")
 		case m.presence.yields:
 			m.log.Info("this node no longer leads: it is drained")
-		case m.releasing: // wrote has logged the reason
+		case m.releasing: // recordWrite has logged the reason
 		default:
 			m.log.Warn("this node no longer leads", "holder", l.Holder)
 		}

@@ -100,7 +100,7 @@ func TestNodeOfTheSession(t *testing.T) {
 }
 
 // Rejections have clear messages and are not treated as a lost hold.
-func TestRefusalsInWords(t *testing.T) {
+func TestErrorMessages(t *testing.T) {
 	t.Parallel()
 	// Consul 1.7 has no rate limits, and the other answers come from proxies.
 	answer := func(status int, kind, text string) func(*testing.T, *server) {
@@ -239,7 +239,7 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 		t.Errorf("%v after it was granted for %v, %q holds it", time.Since(sent), hold.Duration, held)
 	}
 	// An expired session cannot be recovered.
-	s.spent = false
+	s.sessionUsed = false
 	d.Destroy(session)
 	if hold, err := s.Acquire(leasetest.Context(t), seen.Record); !errors.Is(err, lease.ErrHeld) {
 		t.Errorf("acquiring with a session that is gone: %+v, %v", hold, err)

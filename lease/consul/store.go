@@ -79,8 +79,8 @@ type Store struct {
 
 	session atomic.Value // the ID of this process's session; unset or "": none
 	// Used only by Acquire and Release, which are not called concurrently.
-	spent   bool // the session has held the record, so the next hold needs a new one
-	delayed bool // the lock delay was logged
+	sessionUsed bool // the session has held the record, so the next hold needs a new one
+	delayed     bool // the lock delay was logged
 
 	// Used only by Pages: the query for changes, and the indexes of the pages that were read.
 	pageQuery *blockingQuery
@@ -170,8 +170,8 @@ func (s *Store) record(p api.KVPair) lease.Record {
 
 // Acquire implements lease.Store.
 func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, error) {
-	unconfirmed := seen.Own && !s.spent // the response to an earlier write was lost
-	if seen.Own && s.spent {
+	unconfirmed := seen.Own && !s.sessionUsed // the response to an earlier write was lost
+	if seen.Own && s.sessionUsed {
 		// The hold is past its local deadline. End it and start a new one. Unlocking first avoids
 		// the lock delay.
 		if _, err := s.unlock(ctx, seen.HolderID, false); err != nil {
@@ -210,7 +210,7 @@ func (s *Store) Acquire(ctx context.Context, seen lease.Record) (lease.Hold, err
 }
 
 func (s *Store) acquired(session string, index uint64) lease.Hold {
-	s.spent = true
+	s.sessionUsed = true
 	s.delayed = false
 	return lease.Hold{Token: index, Duration: s.cfg.TTL, Opaque: session}
 }
@@ -226,7 +226,7 @@ func sessionOf(hold lease.Hold) string {
 // creates a new one.
 func (s *Store) openSession(ctx context.Context) (string, error) {
 	id, _ := s.session.Load().(string)
-	if id != "" && s.spent {
+	if id != "" && s.sessionUsed {
 		if err := s.destroy(ctx, id); err != nil {
 			return "", err
 		}
@@ -245,7 +245,7 @@ func (s *Store) openSession(ctx context.Context) (string, error) {
 		return "", s.failure(err)
 	}
 	s.session.Store(id)
-	s.spent = false
+	s.sessionUsed = false
 	return id, nil
 }
 

@@ -57,7 +57,7 @@ func TestWatchDoesNotSpin(t *testing.T) {
 }
 
 // Only changes of the election key are reported, also after a deletion or a restore.
-func TestWatchTells(t *testing.T) {
+func TestWatchReportsChanges(t *testing.T) {
 	t.Parallel()
 	d := newServer(t)
 	s := d.open(t, nil)

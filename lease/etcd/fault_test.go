@@ -96,7 +96,7 @@ func TestStreamsEnd(t *testing.T) {
 
 // Tokens end between two calls, and all at once when etcd restarts. Leadership stays in
 // the first case, and comes back in the second.
-func TestTokensEnd(t *testing.T) {
+func TestTokensExpire(t *testing.T) {
 	testutil.Long(t, "it waits for a whole lease and a restart")
 	onFlavours(t, func(t *testing.T, flavour realstore.Flavour) {
 		e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, TLS: true, TokenTTL: time.Second,
@@ -146,7 +146,7 @@ func TestWrongPassword(t *testing.T) {
 }
 
 // Missing permissions and a missing user give clear errors.
-func TestRefusalsInWords(t *testing.T) {
+func TestErrorMessages(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{Users: []realstore.EtcdUser{user()}})
 	closed := "127.0.0.1:" + strconv.Itoa(testcluster.FreePorts(t, 1)[0])

@@ -62,7 +62,7 @@ func TestUnexpectedResponses(t *testing.T) {
 	}
 }
 
-func TestNamespaceThatIsNone(t *testing.T) {
+func TestNamespaceWithoutRole(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	r.Name = "default" // where the account has no rights
 	n := r.connect(t, "node-a", nil)

@@ -79,7 +79,7 @@ func TestLostResponses(t *testing.T) {
 	a.release(hold)
 }
 
-func TestChangesAreThoseOfOthers(t *testing.T) {
+func TestChangesOmitsOwnWrites(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	a, b := r.connect(t, "node-a", longTimes), r.connect(t, "node-b", longTimes)
 	changes := func(want ...string) {

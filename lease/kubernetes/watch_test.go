@@ -31,7 +31,7 @@ func watched(n *atomic.Int32, f realstore.Fault) realstore.Fault {
 }
 
 // A watch reports other holders, but not renewals, states or this process's own holds.
-func TestWatchTellsOfHolders(t *testing.T) {
+func TestWatchReportsNewHolders(t *testing.T) {
 	r := newRecordFor(t, kube.Get(t), realstore.WatcherRules(leaseName))
 	a, b := r.connect(t, "node-a", longTimes), r.connect(t, "node-b", longTimes) // a repeated acquisition is another hold
 	w := leasetest.StartWatch(t, b)

@@ -16,7 +16,7 @@ import (
 )
 
 // The holder writes no states where versions are no numbers: no later holder's would be higher.
-func TestVersionsThatAreNoNumbers(t *testing.T) {
+func TestNonNumericResourceVersions(t *testing.T) {
 	version := 0
 	var stored *coordination.Lease
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {

@@ -18,17 +18,17 @@ func inferRun(in *Input) Record {
 	if in.Firing == 0 {
 		return Record{} // A run without a firing is identified only by its start record; see history.Replica.Lose.
 	}
-	cost := in.costOfLoss()
+	dropped := in.droppedWork()
 	if known := in.Known.Attempt; known != nil {
-		fullyReported := in.ownNodeHasRecordedEnd() && cost == ""
+		fullyReported := in.ownNodeHasRecordedEnd() && dropped == ""
 		if known.Inferred || fullyReported {
 			return Record{}
 		}
 	}
 
 	run := in.inferredRun()
-	if cost != "" { // These changes affect only the report. In the history, the existing record takes precedence.
-		run.FailReason = "its result arrived after it counted as lost, so " + cost
+	if dropped != "" { // These changes affect only the report. In the history, the existing record takes precedence.
+		run.FailReason = "its result arrived after it counted as lost, so " + dropped
 		run.ExitCode = nil
 		run.RetryAt = time.Time{}
 	}
@@ -93,9 +93,9 @@ func (in *Input) inferredResult(run *history.Run) (_ history.Outcome, reason str
 	return history.Lost, "the agent ended while the job was running"
 }
 
-// costOfLoss describes the retry or step that was dropped because a run counted as lost before its record arrived.
+// droppedWork describes the retry or step that was dropped because a run counted as lost before its record arrived.
 // The run's node does not report such work. The result is "" if nothing was dropped.
-func (in *Input) costOfLoss() string {
+func (in *Input) droppedWork() string {
 	known := in.Known.Attempt
 	lostForGood := in.Cause == core.NoTrace && in.Final && !in.WasRepeated
 	switch {

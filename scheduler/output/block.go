@@ -61,9 +61,9 @@ type span struct {
 	at     int64
 }
 
-// takes reports whether a piece can be appended to the block. end is where the block ends, and at is where the piece
+// canAppend reports whether a piece can be appended to the block. end is where the block ends, and at is where the piece
 // begins.
-func (b *block) takes(end, at Position, piece Piece) bool {
+func (b *block) canAppend(end, at Position, piece Piece) bool {
 	if len(b.spans) == 0 {
 		return true
 	}

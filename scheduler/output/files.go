@@ -91,7 +91,7 @@ func usage(path string) (size int64, at time.Time) {
 
 // Remove deletes a file that List has returned.
 func (s *Store) Remove(f File) (err error) {
-	p := place{filepath.Join(s.cfg.Dir, f.Job), f.Run}
+	p := runPaths{filepath.Join(s.cfg.Dir, f.Job), f.Run}
 	suffixes := []string{""}
 	if validID(f.Run) {
 		suffixes = []string{suffixParts, suffixTemp, suffixOther, suffixSuccess}

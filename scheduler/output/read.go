@@ -59,7 +59,7 @@ func (s *Store) Read(job, id string, c Cursor) (Page, error) {
 	if w := s.writer(id); w != nil {
 		w.flushIdle()
 	}
-	p := s.place(job, id)
+	p := s.paths(job, id)
 	d := new(decoder)
 	for _, n := range p.parts() {
 		if n < c.Part {
@@ -103,7 +103,7 @@ type partFile struct {
 }
 
 // open opens part n. When a run ends, part 0 may be renamed or moved into a daily file, so open also looks there.
-func (p place) open(n int) (partFile, error) {
+func (p runPaths) open(n int) (partFile, error) {
 	f, err := os.Open(p.part(n))
 	if n == 0 && errors.Is(err, fs.ErrNotExist) {
 		f, err = os.Open(p.file(suffixSuccess))
@@ -112,7 +112,7 @@ func (p place) open(n int) (partFile, error) {
 		return partFile{f, f}, err
 	}
 	for _, suffix := range []string{suffixOther, suffixSuccess} {
-		f, err = os.Open(p.day(suffix))
+		f, err = os.Open(p.dailyFile(suffix))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
@@ -183,7 +183,7 @@ func (s *Store) Last(job, id string) (lines []run.Line) {
 	if s == nil || !validID(id) {
 		return nil
 	}
-	p := s.place(job, id)
+	p := s.paths(job, id)
 	c := Cursor{}
 	for _, n := range p.parts() {
 		if f, err := p.open(n); err == nil {
@@ -219,7 +219,7 @@ func (s *Store) Has(job, id string) bool {
 	if s == nil || !validID(id) {
 		return false
 	}
-	p := s.place(job, id)
+	p := s.paths(job, id)
 	return slices.ContainsFunc(p.parts(), func(n int) bool {
 		f, err := p.open(n)
 		return err == nil && f.Close() == nil

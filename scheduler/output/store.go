@@ -132,12 +132,12 @@ func startOf(id string) time.Time {
 	return time.UnixMilli(started)
 }
 
-// place names the files of one run.
-type place struct{ folder, id string }
+// runPaths names the files of one run.
+type runPaths struct{ folder, id string }
 
-// place returns where the output of a run is. The hash separates jobs whose names differ only in case, or in
+// paths returns where the output of a run is. The hash separates jobs whose names differ only in case, or in
 // characters that a file name cannot have.
-func (s *Store) place(job, id string) place {
+func (s *Store) paths(job, id string) runPaths {
 	name := strings.Map(func(r rune) rune {
 		isAlphanumeric := r <= unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r))
 		if isAlphanumeric || r == '-' {
@@ -146,13 +146,13 @@ func (s *Store) place(job, id string) place {
 		return '_'
 	}, job)
 	sum := sha256.Sum256([]byte(job))
-	return place{filepath.Join(s.cfg.Dir, fmt.Sprintf("%.48s-%x", name, sum[:8])), id}
+	return runPaths{filepath.Join(s.cfg.Dir, fmt.Sprintf("%.48s-%x", name, sum[:8])), id}
 }
 
-func (p place) file(suffix string) string { return filepath.Join(p.folder, p.id+suffix) }
+func (p runPaths) file(suffix string) string { return filepath.Join(p.folder, p.id+suffix) }
 
 // part returns the file of a part of a run in progress. Part 0 is the beginning.
-func (p place) part(n int) string {
+func (p runPaths) part(n int) string {
 	if n == 0 {
 		return p.file(suffixOther)
 	}
@@ -160,7 +160,7 @@ func (p place) part(n int) string {
 }
 
 // parts lists the numbers of the parts that may exist, in order.
-func (p place) parts() []int {
+func (p runPaths) parts() []int {
 	numbers := []int{0}
 	entries, _ := os.ReadDir(p.file(suffixParts)) // most runs have none
 	for _, e := range entries {
@@ -171,9 +171,9 @@ func (p place) parts() []int {
 	return numbers
 }
 
-// day returns the path of the daily file, which collects the short outputs of the job's runs that started on the same
+// dailyFile returns the path of the daily file, which collects the short outputs of the job's runs that started on the same
 // day.
-func (p place) day(suffix string) string {
+func (p runPaths) dailyFile(suffix string) string {
 	return filepath.Join(p.folder, startOf(p.id).UTC().Format(time.DateOnly)+suffix)
 }
 

@@ -36,8 +36,8 @@ func (s *Store) Expire(before time.Time) (err error) {
 func (s *Store) Shrink(excess int64) (err error) {
 	sizes := make(map[*Writer]int64)
 	for _, w := range s.writers() {
-		first, _ := usage(w.place().part(0))
-		rest, _ := usage(w.place().file(suffixParts))
+		first, _ := usage(w.paths().part(0))
+		rest, _ := usage(w.paths().file(suffixParts))
 		sizes[w] = first + rest
 	}
 	keep := fairShare(slices.Sorted(maps.Values(sizes)), excess)
@@ -101,7 +101,7 @@ func (w *Writer) trim(selects selector) error {
 	}
 	for i := range w.parts {
 		p := &w.parts[i]
-		path, temp := w.place().part(p.number), w.place().file(suffixTemp)
+		path, temp := w.paths().part(p.number), w.paths().file(suffixTemp)
 		var removed prefix
 		err := w.store.disk.Do(func() (err error) {
 			removed, err = w.store.trimFile(path, temp, selects)

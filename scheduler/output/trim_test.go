@@ -23,7 +23,7 @@ func TestExpireTrimsFilesThatStillGrow(t *testing.T) {
 		short.Record(0, line, false)
 		short.Finish(true)
 	}
-	day := long.place().day(suffixSuccess)
+	day := long.paths().dailyFile(suffixSuccess)
 	data, _ := os.ReadFile(day)
 	testutil.Must(t, os.WriteFile(day, data[20:], 0o600)) // damages the first block
 

@@ -62,9 +62,9 @@ func (s *Store) Resume(job, id string) *Writer {
 		return nil
 	}
 	var d decoder
-	for _, n := range w.place().parts() {
+	for _, n := range w.paths().parts() {
 		p := part{number: n}
-		path := w.place().part(n)
+		path := w.paths().part(n)
 		whole := int64(0)
 		if f, err := os.Open(path); err == nil {
 			for b, h := range d.blocks(f, id, Cursor{}) {
@@ -85,7 +85,7 @@ func (s *Store) Resume(job, id string) *Writer {
 	return w
 }
 
-func (w *Writer) place() place { return w.store.place(w.job, w.id) }
+func (w *Writer) paths() runPaths { return w.store.paths(w.job, w.id) }
 
 func (w *Writer) last() *part { return &w.parts[len(w.parts)-1] }
 
@@ -147,7 +147,7 @@ func (w *Writer) add(number uint64, piece Piece) {
 		if w.last().text > 0 { // A part that is empty because all its writes failed is reused.
 			w.parts = append(w.parts, part{number: w.last().number + 1})
 		}
-	} else if !w.block.takes(w.end, at, piece) {
+	} else if !w.block.canAppend(w.end, at, piece) {
 		w.flush()
 	}
 	size := int64(w.block.add(at, piece))
@@ -155,7 +155,7 @@ func (w *Writer) add(number uint64, piece Piece) {
 	w.text = w.text + size
 	w.end = at.After(piece)
 	for w.text > w.limit && len(w.parts) > 2 {
-		oldest := w.place().part(w.parts[1].number)
+		oldest := w.paths().part(w.parts[1].number)
 		_ = w.store.write(func() error { return w.store.remove(oldest) }) // On failure, the part is removed later with the run.
 		w.text -= w.parts[1].text
 		w.parts = slices.Delete(w.parts, 1, 2)
@@ -167,7 +167,7 @@ func (w *Writer) flush() {
 	if len(w.block.spans) == 0 {
 		return
 	}
-	if p := w.last(); w.appendBlock(w.place().part(p.number)) {
+	if p := w.last(); w.appendBlock(w.paths().part(p.number)) {
 		p.blocks++
 	} else {
 		p.text -= int64(len(w.block.text))
@@ -200,7 +200,7 @@ func (w *Writer) finishPart() {
 	w.flush()
 	if p := w.last(); p.blocks > 1+p.text/smallBlock {
 		s := w.store
-		at := w.place()
+		at := w.paths()
 		number := p.number
 		blocks := int64(0)
 		err := s.write(func() (err error) {
@@ -214,7 +214,7 @@ func (w *Writer) finishPart() {
 }
 
 // compact rewrites a part with as few blocks as possible, and returns the number of blocks.
-func (s *Store) compact(p place, number int) (blocks int64, err error) {
+func (s *Store) compact(p runPaths, number int) (blocks int64, err error) {
 	path, temp := p.part(number), p.file(suffixTemp)
 	if err := s.remove(temp); err != nil {
 		return 0, err
@@ -242,7 +242,7 @@ func (s *Store) merge(id, from, to string) (blocks int64, err error) {
 	var end Position
 	for b := range new(decoder).blocks(f, id, Cursor{}) {
 		for at, piece := range b.pieces {
-			if !merged.takes(end, at, piece) {
+			if !merged.canAppend(end, at, piece) {
 				if err := s.append(to, merged.encode(id)); err != nil {
 					return 0, err
 				}
@@ -263,7 +263,7 @@ func (s *Store) merge(id, from, to string) (blocks int64, err error) {
 func (w *Writer) Finish(success bool) {
 	w.close(func() {
 		s := w.store
-		p := w.place()
+		p := w.paths()
 		suffix := suffixOther
 		if success {
 			suffix = suffixSuccess
@@ -271,7 +271,7 @@ func (w *Writer) Finish(success bool) {
 		short := len(w.parts) == 1 && w.text <= shortOutput && !w.stalled
 		if short && w.last().blocks == 0 {
 			if len(w.block.spans) > 0 {
-				w.appendBlock(p.day(suffix))
+				w.appendBlock(p.dailyFile(suffix))
 			}
 			return
 		}
@@ -281,7 +281,7 @@ func (w *Writer) Finish(success bool) {
 			// Readers look for the files in the order in which they are replaced here.
 			if single {
 				member, err := os.ReadFile(p.part(0))
-				if err == nil && s.append(p.day(suffix), member) == nil && s.remove(p.part(0)) == nil {
+				if err == nil && s.append(p.dailyFile(suffix), member) == nil && s.remove(p.part(0)) == nil {
 					return nil
 				}
 			}

@@ -77,7 +77,7 @@ func (t Table) Apply(writes []Write, room int) (next Table, text string, refused
 	}
 	slices.SortStableFunc(refused, byGrowth)
 	d := draft{table: t, runs: runs, left: refused}
-	if d.try(t, runs, refused, leaves(room-growthReserve)) {
+	if d.try(t, runs, refused, fitsAfterRunsEnd(room-growthReserve)) {
 		return d.table, d.text, nil
 	}
 	// Other annotations may have left less room than the table already uses. Writes that do not enlarge the table
@@ -87,9 +87,9 @@ func (t Table) Apply(writes []Write, room int) (next Table, text string, refused
 
 	// The most important writes are admitted first.
 	d.admit(Write.mayUseReserves, func(size, _ int) bool { return size <= most })
-	d.admit(Write.grantsForKnownKey, leaves(room-grantReserve))
+	d.admit(Write.grantsForKnownKey, fitsAfterRunsEnd(room-grantReserve))
 	d.admit(Write.grantsWithoutGrowth, func(size, runs int) bool { return size <= most && runs <= fewRuns })
-	d.admit(func(Write) bool { return true }, leaves(room-growthReserve))
+	d.admit(func(Write) bool { return true }, fitsAfterRunsEnd(room-growthReserve))
 	return d.table, d.text, d.left
 }
 
@@ -120,8 +120,8 @@ func runsOf(key string, value []byte) (runs []core.Run) {
 // rule reports whether a table with a size and a number of runs may be written.
 type rule func(size, runs int) bool
 
-// leaves returns the rule that the table must still fit into room after all its runs have ended.
-func leaves(room int) rule {
+// fitsAfterRunsEnd returns the rule that the table must still fit into room after all its runs have ended.
+func fitsAfterRunsEnd(room int) rule {
 	return func(size, runs int) bool { return size+endCost*runs <= room }
 }
 

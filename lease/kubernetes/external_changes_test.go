@@ -106,7 +106,7 @@ func TestForeignAnnotations(t *testing.T) {
 
 // A proxy responds with a page, a redirect or another object. No node leads or skips a PreferLeader
 // job, and one node leads afterwards.
-func TestAnswersOfSomethingElse(t *testing.T) {
+func TestResponsesThatAreNotTheLease(t *testing.T) {
 	t.Parallel()
 	all := func(*http.Request) bool { return true }
 	status, err := json.Marshal(map[string]any{"kind": "Status", "apiVersion": "v1", "status": "Success"})

@@ -21,8 +21,8 @@ const (
 	maintenanceInterval = time.Minute
 )
 
-// keep calls pass repeatedly until ctx ends. No other goroutine acquires, renews or releases the lease.
-func (m *Manager) keep(ctx context.Context, pause time.Duration) {
+// runElection calls pass repeatedly until ctx ends. No other goroutine acquires, renews or releases the lease.
+func (m *Manager) runElection(ctx context.Context, pause time.Duration) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -103,8 +103,8 @@ func (m *Manager) maintain(ctx context.Context) {
 		return
 	}
 	m.maintainedAt = now
-	m.stale = true // A holder does not poll, so it needs this read to learn that the store is full.
-	m.refollow()   // a watch on a store that was restored may stay silent
+	m.stale = true        // A holder does not poll, so it needs this read to learn that the store is full.
+	m.restartStateWatch() // a watch on a store that was restored may stay silent
 	hold := m.hold
 	if hold == nil {
 		return
@@ -144,8 +144,8 @@ func (m *Manager) failed(ctx context.Context, doing string, err error, started t
 // responded records that the store has answered a request. sent is when the request was sent.
 func (m *Manager) responded(sent time.Duration) {
 	if m.failure != "" {
-		m.refollow() // The connection of the watch may be dead.
-		m.publish()  // The outage must not count as silence of the other nodes.
+		m.restartStateWatch() // The connection of the watch may be dead.
+		m.publish()           // The outage must not count as silence of the other nodes.
 	}
 	m.read = sent
 	m.wasRead = true
@@ -224,7 +224,7 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 		case errors.Is(err, ErrLockDelay):
 			return m.cfg.Timing.Retry
 		case !errors.Is(err, ErrHeld):
-			m.wrote(err, false, now)
+			m.recordWrite(err, false, now)
 			return m.failed(ctx, "acquiring the lease", err, now)
 		}
 	}
