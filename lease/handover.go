@@ -67,7 +67,7 @@ func (m *Manager) recordWrite(err error, states bool, sent time.Duration) {
 		return
 	}
 	m.log.Warn("handing over the lease, because this node cannot write the states of the jobs", "error", err)
-	h.handovers = h.handovers + 1
+	h.handovers++
 	h.handedOver = now
 	m.releasing = true
 	m.publish()

@@ -133,8 +133,8 @@ func (t *table) put(index byte, b *bucket, changed func(key string)) {
 			changed(e.key)
 		}
 		t.places[e.key] = place{b, e.value, p.copies + 1}
-		b.size = b.size + e.size()
-		b.live = b.live + e.size()
+		b.size += e.size()
+		b.live += e.size()
 	}
 	old := t.buckets[index]
 	for _, e := range old.entries {
@@ -150,7 +150,7 @@ func (t *table) put(index byte, b *bucket, changed func(key string)) {
 		}
 	}
 	t.buckets[index] = b
-	t.sum = t.sum ^ old.sum ^ b.sum
+	t.sum ^= old.sum ^ b.sum
 }
 
 // pack chooses the bucket that a batch replaces. It returns the batch together with the entries of that bucket that
@@ -162,7 +162,7 @@ func (t *table) pack(batch []entry) (index byte, entries []entry, ok bool) {
 	freed := map[*bucket]int{}
 	for _, e := range batch {
 		p := t.places[e.key]
-		size = size + e.size()
+		size += e.size()
 		replaced[e.key] = true
 		freed[p.in] += entry{e.key, p.value}.size()
 	}

@@ -153,7 +153,7 @@ func maskSpans(text string, spans []span, caret int) ([]rune, int) {
 			out = append(out, kept...)
 			out = append(out, mask...)
 			done = sp.from
-			read = read + len(kept)
+			read += len(kept)
 		}
 		if caret >= read {
 			moved = len(out) - len(mask) // never point into a secret

@@ -95,7 +95,7 @@ func (s *Store) setLatest(l *coordination.Lease, fresh bool) {
 		return
 	}
 	s.latest = l
-	s.copies = s.copies + 1
+	s.copies++
 	s.setStates(l.Annotations[statesKey])
 	notify.Send(s.updated)
 }

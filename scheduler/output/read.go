@@ -44,7 +44,7 @@ func (p *Page) Add(at Position, piece Piece) bool {
 		return false
 	}
 	p.Pieces = append(p.Pieces, piece)
-	p.size = p.size + size
+	p.size += size
 	p.Next.Position = at.After(piece)
 	return true
 }

@@ -71,15 +71,15 @@ func (s *Store) Resume(job, id string) *Writer {
 				for at, piece := range b.pieces {
 					w.end = at.After(piece)
 				}
-				p.text = p.text + h.text
-				p.blocks = p.blocks + 1
+				p.text += h.text
+				p.blocks++
 				whole = h.at + h.size
 			}
 			f.Close()
 			_ = os.Truncate(path, whole) // Readers would stop at an incomplete block.
 		}
 		w.parts = append(w.parts, p)
-		w.text = w.text + p.text
+		w.text += p.text
 	}
 	s.flushSoon(w) // This marks the run as active, so that List omits it.
 	return w
@@ -152,7 +152,7 @@ func (w *Writer) add(number uint64, piece Piece) {
 	}
 	size := int64(w.block.add(at, piece))
 	w.last().text += size
-	w.text = w.text + size
+	w.text += size
 	w.end = at.After(piece)
 	for w.text > w.limit && len(w.parts) > 2 {
 		oldest := w.paths().part(w.parts[1].number)
