@@ -69,7 +69,7 @@ func (f *fleet) startsOf(command string) (count int) {
 }
 
 func TestPauseStaysWithItsCommandDuringARollout(t *testing.T) {
-	const added, backup, billing = "+101", "+102", "+103" // without a sign, they would look like a time field
+	const added, backup, billing = "1_001", "1_002", "1_003" // plain numbers would look like time fields
 	inPlaces(t, "single voter lease", func(f *fleet) {
 		for _, n := range f.hosts {
 			n.writeSharedCrontab(everyMinute, backup, billing)
@@ -94,6 +94,32 @@ func TestPauseStaysWithItsCommandDuringARollout(t *testing.T) {
 		if got := f.startsOf(billing); got != 1 {
 			f.t.Errorf("the resumed command ran %d times in a minute", got)
 		}
+	})
+}
+
+func TestMovedLinesPassNoProblemToADifferentCommand(t *testing.T) {
+	const hourly = "3 * * * *"
+	inPlaces(t, "single lease", func(f *fleet) {
+		setCrontab := func(commands ...string) {
+			for _, n := range f.hosts {
+				n.writeSharedCrontab(hourly, commands...)
+			}
+			f.setOnlyJob(object{"schedule": notDue, "command": "0"})
+		}
+		pause := func(job string) {
+			f.victim.mustPost("/jobs/"+job+"/pause?scope=cluster", api.PauseRequest{Seconds: new(day.Seconds())})
+		}
+		const failing, paused, neverRun = "1_000 1", "1_001", "1_002"
+		setCrontab(failing, paused, neverRun)
+		sleep(10 * time.Second)
+		pause("crontab:3")
+		f.expectOpen(2*time.Minute, "failure "+f.victim.name+" crontab:1")
+		pause("crontab:2")
+		sleep(130 * time.Minute)
+
+		setCrontab("1_003", "1_004", "1_005", failing, paused, neverRun)
+		f.expectOpen(10 * time.Minute)
+		f.expectOpen(45*time.Minute, "failure "+f.victim.name+" crontab:4")
 	})
 }
 
