@@ -38,7 +38,7 @@ const recordWait = 5 * time.Second
 func (a *Auditor) Audit(ctx context.Context, from, to time.Time, selected func(job string) bool) (api.Audit, error) {
 	a.turn.Lock()
 	defer a.turn.Unlock()
-	timeline, now, err := a.timeline()
+	timeline, now, err := a.timeline(a.View() == nil)
 	if err != nil {
 		return api.Audit{}, err
 	}

@@ -56,7 +56,7 @@ func TestLoadsOfAConfinedWorkerAffectOnlyItself(t *testing.T) {
 	s.noteStart(t, "b", lastDay(1), "set", "gossip", "backup")
 	s.noteOf("b", loadKind, lastDay(20), audit.Load{Origin: "origin", Set: "set"})
 	auditBackup := func() (api.JobAudit, []string) {
-		timeline, now, err := s.timeline()
+		timeline, now, err := s.timeline(false)
 		testutil.Must(t, err)
 		skipped := func(at time.Time) audit.Record { return audit.Record{Kind: audit.Skipped, First: at, Last: at} }
 		return timeline.Audit("backup", audit.Evidence{

@@ -130,8 +130,8 @@ func (s *Schedules) load(event string, now time.Time) audit.Load {
 	return audit.Load{Node: s.Node(), At: now, Origin: origin, Set: s.id, Event: event, NoVote: s.noVote}
 }
 
-// timeline returns the schedules of all nodes up to now.
-func (s *Schedules) timeline() (_ *audit.Timeline, now time.Time, err error) {
+// timeline returns the schedules of all nodes up to now. isSingle is set if no cluster is running.
+func (s *Schedules) timeline(isSingle bool) (_ *audit.Timeline, now time.Time, err error) {
 	s.mu.Lock()
 	now = time.Now()
 	loads := []audit.Load{s.load("", now)}
@@ -163,6 +163,9 @@ func (s *Schedules) timeline() (_ *audit.Timeline, now time.Time, err error) {
 			parts[p.Set] = make(map[int][]byte)
 		}
 		parts[p.Set][p.Index] = p.Data
+	}
+	if isSingle {
+		audit.JoinFormerNames(loads)
 	}
 	sets := unpackSets(loads, parts)
 	removals, err := s.removals()

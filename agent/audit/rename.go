@@ -1,0 +1,31 @@
+package audit
+
+import "slices"
+
+// JoinFormerNames makes the earlier host names of a single agent count as one node. The loads are newest first, and the
+// first load is the agent's own.
+//
+// A data directory gets a new origin when an agent opens it under a new name, as after the deployment of a container.
+// The oldest load of that origin is then an ordinary start instead of a fresh one, and directly follows the last load of
+// the former name.
+func JoinFormerNames(loads []Load) {
+	own := loads[0].Origin
+	former := make(map[string]bool)
+	for i := 1; i < len(loads); i++ {
+		newer := loads[i-1]
+		if loads[i].Origin == newer.Origin {
+			continue
+		}
+		// The loads of a cluster to which this node once belonged are interleaved.
+		interleaved := slices.ContainsFunc(loads[i:], func(l Load) bool { return l.Origin == newer.Origin })
+		if newer.Event != Started || interleaved {
+			break
+		}
+		former[loads[i].Origin] = true
+	}
+	for i := range loads {
+		if former[loads[i].Origin] {
+			loads[i].Origin = own
+		}
+	}
+}
