@@ -98,13 +98,12 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 		if err != nil {
 			return
 		}
-		if r.setup.single() { // Its runs have the name of the host.
-			for i := range answer.Runs {
-				answer.Runs[i].Node = n.NodeName
-			}
+		for i, record := range answer.Runs {
+			answer.Runs[i].Node = r.setup.nodeOf(record.Node)
 		}
-		if r.setup.single() || n.Confined { // A node's own misses do not name it.
-			for i := range answer.Missed {
+		for i, record := range answer.Missed {
+			answer.Missed[i].Node = r.setup.nodeOf(record.Node)
+			if n.Confined { // A node's own misses do not name it.
 				answer.Missed[i].Node = n.NodeName
 			}
 		}
@@ -152,9 +151,7 @@ func (r *run) collectDisplaced(n *testcluster.Node) {
 		}
 		if record, err := n.Client.RunRecord(ctx, p.Job, p.ID); err == nil && record.Run != nil {
 			r.t.Logf("run %s of %s is only in the archive", p.ID, p.Job)
-			if r.setup.single() { // it has the name of the host
-				record.Run.Node = n.NodeName
-			}
+			record.Run.Node = r.setup.nodeOf(record.Run.Node)
 			r.note(func(e *judge.Evidence) {
 				e.Shown[p.Job] = judge.Records{Runs: append(e.Shown[p.Job].Runs, *record.Run), Missed: e.Shown[p.Job].Missed}
 			})

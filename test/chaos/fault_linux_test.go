@@ -8,14 +8,12 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // perform sends a request, or injects a fault and schedules its end.
@@ -32,6 +30,10 @@ func (r *run) perform(s step) {
 		r.changeRole(s)
 		return
 	}
+	if s.waits && len(r.up(s.nodes)) == 0 {
+		r.schedule(now().Add(time.Second), func() { r.perform(s) })
+		return
+	}
 	if s.atLeader {
 		s.nodes = []string{r.lastTick().Node}
 	}
@@ -46,6 +48,8 @@ func (r *run) perform(s step) {
 		r.breakClock(s)
 	case judge.Stuck:
 		r.stick(s)
+	case judge.LongRun:
+		r.hangOneRun(s)
 	case judge.NoSecret:
 		r.removeSecret(s)
 	case judge.WebhookError:
@@ -59,12 +63,14 @@ func (r *run) perform(s step) {
 		}
 	default:
 		for _, n := range r.up(s.nodes) {
+			s.nodes = []string{n.NodeName}
 			switch {
 			case !r.expectRunning(n):
+			case s.deploys:
+				r.deploy(n, s)
 			case r.setup.Joins && s.fault == judge.Wipe:
 				r.leave(n, s)
 			default:
-				s.nodes = []string{n.NodeName}
 				r.during(s, func() func() { return r.halt(n, s.fault) })
 			}
 		}
@@ -82,24 +88,6 @@ func (r *run) during(s step, inject func() (undo func())) {
 			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, Shift: s.shift, From: from, Undoing: undoing, To: now()})
 		})
 	})
-}
-
-// breakDisk injects the fault of a disk. That ends by a timer, because the start or the end of an agent may wait for it.
-func (r *run) breakDisk(s step) {
-	r.mendDisk()
-	inject, from := testutil.FreezeDisk, now()
-	if s.fault == judge.DiskFull {
-		inject = testutil.FillDisk
-	}
-	undo := inject(r.t, filepath.Dir(r.cluster.Node(s.nodes[0]).DataDir))
-	r.mendDisk = sync.OnceFunc(func() {
-		undo()
-		r.note(func(e *judge.Evidence) {
-			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, From: from, To: now()})
-		})
-	})
-	time.AfterFunc(s.length, r.mendDisk)
-	r.schedule(now().Add(s.length), r.mendDisk)
 }
 
 // reload makes or undoes an edit on one node after the other. Agents notice changed files themselves.
@@ -121,6 +109,8 @@ func (r *run) halt(n *testcluster.Node, kind judge.Kind) (undo func()) {
 	case judge.Freeze:
 		n.Pause()
 		return func() { n.Resume(); r.setHalted(n, false) }
+	case judge.Handover:
+		return r.handOver(n)
 	case judge.Stop:
 		unmark = r.mark(stoppingFile + n.NodeName)
 		n.Terminate()
@@ -136,8 +126,9 @@ func (r *run) halt(n *testcluster.Node, kind judge.Kind) (undo func()) {
 		r.must(os.RemoveAll(n.DataDir))
 	}
 	return func() {
-		if n.Await(); kind == judge.Stop && n.ExitCode() != 0 && !(r.setup.disk && strings.HasSuffix(strings.TrimSpace(n.Log()), syscall.ENOSPC.Error())) {
-			r.problem("%s exited with %d after SIGTERM", n.NodeName, n.ExitCode())
+		n.Await()
+		if kind == judge.Stop {
+			r.checkExitCode(n)
 		}
 		if kind == judge.PowerOff && r.setup.Store != "" {
 			r.declareGone(n)
@@ -145,6 +136,14 @@ func (r *run) halt(n *testcluster.Node, kind judge.Kind) (undo func()) {
 		unmark()
 		r.start(n)
 		r.setHalted(n, false)
+	}
+}
+
+// checkExitCode checks an agent that has exited after SIGTERM. Only a full disk excuses an error.
+func (r *run) checkExitCode(n *testcluster.Node) {
+	lackedSpace := r.setup.hasDisks() && strings.HasSuffix(strings.TrimSpace(n.Log()), syscall.ENOSPC.Error())
+	if n.ExitCode() != 0 && !lackedSpace {
+		r.problem("%s exited with %d after SIGTERM", n.NodeName, n.ExitCode())
 	}
 }
 
@@ -157,7 +156,7 @@ func (r *run) declareGone(n *testcluster.Node) {
 	if others := r.up(r.setup.Nodes); len(others) > 0 {
 		ctx, cancel := context.WithTimeout(r.ctx, time.Second)
 		defer cancel()
-		_, err := others[0].Client.Remove(ctx, api.RemoveRequest{Name: n.NodeName})
+		_, err := others[0].Client.Remove(ctx, api.RemoveRequest{Name: r.agentName(n.NodeName)})
 		r.t.Logf("cluster remove %s: %v", n.NodeName, err)
 	}
 }
@@ -166,6 +165,10 @@ func (r *run) declareGone(n *testcluster.Node) {
 func (r *run) start(n *testcluster.Node) {
 	n.Start()
 	r.pids.Store(n.NodeName, n.PID())
+	r.awaitAPI(n)
+}
+
+func (r *run) awaitAPI(n *testcluster.Node) {
 	if err := testcluster.Poll(testcluster.Patience, 20*time.Millisecond, func() error { _, err := n.Cluster(); return err }); err != nil {
 		r.problem("%s does not answer after its start: %v", n.NodeName, err)
 	}

@@ -20,6 +20,8 @@ type step struct {
 	nodes []string
 	// atLeader replaces the only node with the one that ran the newest Leader firing.
 	atLeader bool
+	// waits postpones the fault until its node is up. Otherwise a node that is down is spared.
+	waits bool
 	// A cut separates the nodes from all others, or only from each other if oneLink is set. It resets
 	// connections if reset is set, and otherwise holds their data back.
 	// With +join, reset makes a wipe remove its node while that still runs.
@@ -32,6 +34,7 @@ type step struct {
 	kilobits int  // it only limits what its node sends in a second
 
 	upgrade bool // the node returns from its stop with the current version
+	deploys bool // the node returns under a new name
 
 	changesRole bool // of the first of the nodes that has the other role
 
@@ -59,7 +62,7 @@ func plan(s setup, seed uint64, duration time.Duration) []step {
 	}
 	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration), p.edits(duration),
 		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.disks(duration), p.upgrades(duration), p.roleChanges(duration),
-		p.problemFaults(duration))
+		p.problemFaults(duration), p.fullDisks(duration), p.longRuns(duration), p.deployments(duration))
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	return steps
 }
@@ -139,6 +142,9 @@ func (p planner) deck() []step {
 	if p.setup.wipe {
 		deck = append(deck, one(judge.Wipe), one(judge.Wipe), one(judge.Wipe))
 	}
+	if p.setup.hang {
+		deck = slices.DeleteFunc(deck, step.endsJobs)
+	}
 	for i := range deck {
 		// Some faults end before the cluster notices them, and others outlast a failover and a deadline.
 		if deck[i].length = p.between(0.2, 3); p.IntN(3) > 0 && deck[i].fault != judge.Reload {
@@ -181,17 +187,6 @@ func (p planner) leaves(duration time.Duration) []step {
 	var steps []step
 	for at := p.between(1, 5); p.setup.Joins && p.setup.wipe && at < duration; at += p.between(5, 12) {
 		steps = append(steps, step{at: at, length: p.between(0.2, 3), fault: judge.Wipe, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0, reset: p.IntN(2) == 0})
-	}
-	return steps
-}
-
-// disks returns faults of one disk at a time, independent of the other faults so that they overlap.
-func (p planner) disks(duration time.Duration) []step {
-	var steps []step
-	for at := p.between(1, 5); p.setup.disk && at < duration; at += p.between(3, 15) {
-		kind, length := []judge.Kind{judge.DiskHang, judge.DiskFull}[p.IntN(2)], min(p.between(1, 15), max(duration-at, time.Second))
-		steps = append(steps, step{at: at, length: length, fault: kind, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0})
-		at += length
 	}
 	return steps
 }

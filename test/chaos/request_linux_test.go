@@ -37,13 +37,13 @@ func (r *run) send(n *testcluster.Node, q judge.Request) error {
 	var err error
 	switch q.Action {
 	case judge.Pause:
-		_, err = n.Client.PauseAll(ctx, q.Job, api.PauseRequest{Seconds: new(q.Length.Seconds())})
+		err = r.pauseError(n.Client.PauseAll(ctx, q.Job, api.PauseRequest{Seconds: new(q.Length.Seconds())}))
 	case judge.Resume:
-		_, err = n.Client.ResumeAll(ctx, q.Job)
+		err = r.pauseError(n.Client.ResumeAll(ctx, q.Job))
 	case judge.Drain:
-		_, err = n.Client.Drain(ctx, q.Target, true)
+		_, err = n.Client.Drain(ctx, r.agentName(q.Target), true)
 	case judge.Undrain:
-		_, err = n.Client.Undrain(ctx, q.Target)
+		_, err = n.Client.Undrain(ctx, r.agentName(q.Target))
 	case judge.CancelRetries:
 		err = n.Client.CancelRetries(ctx, q.Job)
 	case judge.Start:
@@ -58,6 +58,15 @@ func (r *run) send(n *testcluster.Node, q judge.Request) error {
 		q.Error = err.Error()
 	}
 	r.note(func(e *judge.Evidence) { e.Requests[index] = q })
+	return err
+}
+
+// pauseError returns the error of a pause or a resume. Without the log's reserve, the agent may warn that it could not
+// store the change. The warning counts as an error, because the change may or may not last.
+func (r *run) pauseError(answer api.ClusterPause, err error) error {
+	if r.setup.NoReserve && answer.Warning != "" {
+		return errors.New(answer.Warning)
+	}
 	return err
 }
 
@@ -95,7 +104,7 @@ func (r *run) decide(round time.Time) {
 			}
 			err := r.send(nodes[try%len(nodes)], q)
 			rival.Wait()
-			if err == nil && !r.setup.wipe {
+			if err == nil && !r.setup.losesDisks() {
 				return
 			}
 			// A decision that was lost with its node must be replaced.

@@ -63,6 +63,7 @@ type run struct {
 	halted   map[string]bool // nodes that are down or frozen, or have a wrong clock
 	// listedProblems has the nodes that have answered collectProblems.
 	listedProblems map[string]bool
+	deployments    map[string]int // by node
 }
 
 // newRun starts a cluster of agents, and waits until it runs jobs.
@@ -71,12 +72,16 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	r.evidence = judge.Evidence{Setup: s.Setup, Shown: map[string]judge.Records{}, Final: map[string]map[string]judge.Records{}, Audits: map[string]api.Audit{}}
 	r.roles.workers = slices.Clone(s.Workers)
 	r.listedProblems = map[string]bool{}
+	r.deployments = map[string]int{}
 	r.evidence.StillOpen = map[string][]api.OpenProblem{}
 	r.evidence.Delays = map[string]time.Duration{}
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
 	}
 	r.evidence.Limits, r.evidence.Blocked = map[string]int{limit: 1}, map[string][]time.Time{}
+	if s.deploy && s.single() {
+		testutil.Namespaces(t)
+	}
 	if s.Store != "" {
 		r.store, r.lease = startStore(t, s.Store)
 	}
@@ -123,9 +128,8 @@ func newRun(t *testing.T, s setup, binary string) *run {
 
 // configure writes the files of a node.
 func (r *run) configure(n *testcluster.Node) {
-	if r.setup.disk {
-		testutil.MountDisk(r.t, n.DataDir)
-		n.DataDir = filepath.Join(n.DataDir, "agent") // a wipe can't remove the mount point
+	if r.setup.hasDisks() {
+		r.mountDisk(n)
 	}
 	n.Confined = r.setup.IsConfined(n.NodeName)
 	r.connect(n)
@@ -144,6 +148,9 @@ func (r *run) configure(n *testcluster.Node) {
 	n.Prepare = func(cmd *exec.Cmd) {
 		cmd.Dir = dir
 		cmd.Env = append(cmd.Environ(), dirVariable+"="+r.cluster.Dir, nodeVariable+"="+n.NodeName, hookVariable+"="+webhook)
+		if r.setup.deploy {
+			r.nameAgent(cmd, n.NodeName)
+		}
 	}
 	n.WriteConfig()
 	r.writeJobs(n)
@@ -249,6 +256,11 @@ func (r *run) snapshot() *judge.Evidence {
 	r.note(func(e *judge.Evidence) { data = toJSON(e) })
 	e := new(judge.Evidence)
 	r.must(json.Unmarshal([]byte(data), e))
+	for _, m := range e.Messages {
+		for i, p := range m.Problems {
+			m.Problems[i].Node = r.setup.nodeOf(p.Node)
+		}
+	}
 	// The journal is read last, so that it has the runs of all records and reports.
 	var err error
 	e.Runs, err = readJournal(r.file(journalFile))

@@ -19,6 +19,9 @@ type setup struct {
 	edit         bool // further reloads change the chain
 	slow         bool // links are also delayed
 	disk         bool // disks also hang or are full; it needs root
+	full         bool // disks are full while their agents stop, crash or are upgraded in place; it needs root
+	deploy       bool // nodes also return under new names; a single agent needs root for that
+	hang         bool // one run hangs while later runs succeed, and no fault ends jobs
 	clock        bool // the wall clock of one node at a time is wrong
 	burst        bool // many jobs are due at once
 	upgrade      bool // its nodes begin on the previous version
@@ -64,6 +67,14 @@ func parseSetup(name string) (setup, error) {
 			s.slow = true
 		case option == "disk" && !s.single():
 			s.disk = true
+		case option == "full":
+			s.full = true
+		case option == "tiny":
+			s.full, s.NoReserve = true, true
+		case option == "deploy" && !s.gossip():
+			s.deploy = true
+		case options == "hang":
+			s.hang = true
 		case option == "clock" && !s.single():
 			s.clock = true
 		case option == "burst":
@@ -88,8 +99,11 @@ func parseSetup(name string) (setup, error) {
 	if s.hasWorkers() && (s.wipe || s.apply || s.packets || s.Volatile) {
 		return s, fmt.Errorf("setup %q: +workers and +confined do not fit +wipe, +join, +apply, +packets or +volatile", name)
 	}
-	if s.clock && (s.upgrade || s.Joins || s.disk) {
-		return s, fmt.Errorf("setup %q: +clock needs the other nodes to be healthy, so it excludes +upgrade, +join, +workers, +confined and +disk", name)
+	if s.clock && (s.upgrade || s.Joins || s.hasDisks()) {
+		return s, fmt.Errorf("setup %q: +clock needs the other nodes to be healthy, so it excludes +upgrade, +join, +workers, +confined, +disk, +full and +tiny", name)
+	}
+	if s.upgrade && (s.hasDisks() || s.deploy) {
+		return s, fmt.Errorf("setup %q: the previous version does not pass +disk, +full, +tiny or +deploy", name)
 	}
 	if s.apply && s.wipe {
 		return s, fmt.Errorf("setup %q: the rules expect a wiped node to keep its jobs, which it does not with +apply", name)
@@ -100,8 +114,8 @@ func parseSetup(name string) (setup, error) {
 	if s.packets && (s.Joins || s.slow) {
 		return s, fmt.Errorf("setup %q: +join and +slow need the proxies that +packets replaces", name)
 	}
-	if s.Volatile && (s.wipe || s.disk || s.apply) {
-		return s, fmt.Errorf("setup %q: +wipe, +join, +disk and +apply need a dataDir", name)
+	if s.Volatile && (s.wipe || s.hasDisks() || s.apply) {
+		return s, fmt.Errorf("setup %q: +wipe, +join, +disk, +full, +tiny and +apply need a dataDir", name)
 	}
 	return s, nil
 }

@@ -1,9 +1,11 @@
 package chaos
 
 import (
+	"syscall"
 	"time"
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 // upgrades returns a restart of each node with the current version. They divide the time evenly, so that each mix of
@@ -32,4 +34,17 @@ func (r *run) upgrade(s step) {
 	r.t.Logf("%s: %s is upgraded", now().Format(time.TimeOnly), s.nodes[0])
 	s.upgrade = false
 	r.perform(s)
+}
+
+// handOver begins an upgrade in place to the same binary, and returns a function that waits for the new agent.
+func (r *run) handOver(n *testcluster.Node) (await func()) {
+	tookOver := n.LoggedAfter(len(n.Log()), "took over from the previous agent")
+	n.Signal(syscall.SIGUSR2)
+	return func() {
+		if err := testcluster.Poll(testcluster.Patience, 100*time.Millisecond, tookOver); err != nil {
+			r.problem("the upgrade in place has failed: %v", err)
+		}
+		r.awaitAPI(n)
+		r.setHalted(n, false)
+	}
 }

@@ -16,7 +16,7 @@ func TestLeaderWithAHungDisk(t *testing.T) {
 	netcluster.Require(t, "mkfs.ext4", "fsfreeze")
 	c := netcluster.NewCluster(t, testcluster.Options{Jobs: ticks, Durable: true})
 	leader, next := c.Nodes[0], c.Nodes[1]
-	testutil.MountDisk(t, leader.DataDir)
+	testutil.MountDisk(t, leader.DataDir, testutil.LargeDisk)
 	c.Start()
 	mustLeadAgain(t, c)
 

@@ -6,16 +6,24 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"syscall"
 	"testing"
 )
 
-// MountDisk puts a new file system of 256 MiB on a directory, until the test ends. It needs root.
-func MountDisk(t *testing.T, dir string) {
+// Sizes for MountDisk, in bytes.
+const (
+	LargeDisk = 256 << 20
+	// TinyDisk has less free space than the 8 MiB that the write-ahead log reserves.
+	TinyDisk = 9 << 20
+)
+
+// MountDisk puts a new file system on a directory, until the test ends. It needs root.
+func MountDisk(t *testing.T, dir string, size int) {
 	t.Helper()
-	script := `mkdir -p "$2" && truncate -s 256M "$1" && mkfs.ext4 -q "$1" && mount -o loop "$1" "$2"`
-	if out, err := exec.Command("sh", "-c", script, "sh", filepath.Join(t.TempDir(), "disk"), dir).CombinedOutput(); err != nil {
+	script := `mkdir -p "$2" && truncate -s "$3" "$1" && mkfs.ext4 -q -m 0 "$1" && mount -o loop "$1" "$2"`
+	if out, err := exec.Command("sh", "-c", script, "sh", filepath.Join(t.TempDir(), "disk"), dir, strconv.Itoa(size)).CombinedOutput(); err != nil {
 		Missing(t, fmt.Sprintf("a loop device with ext4 (%v: %s)", err, out))
 	}
 	t.Cleanup(func() { Must(t, exec.Command("umount", "--lazy", dir).Run()) })
@@ -49,7 +57,7 @@ func FillDisk(t *testing.T, dir string) (free func()) {
 	f, err := os.Create(filepath.Join(dir, "filler"))
 	Must(t, err)
 	Must(t, os.Remove(f.Name()))
-	for size, step := int64(0), int64(64<<20); step > 0 && size < 256<<20; {
+	for size, step := int64(0), int64(64<<20); step > 0 && size < LargeDisk; {
 		if syscall.Fallocate(int(f.Fd()), 0, size, step) == nil {
 			size += step
 		} else {

@@ -23,6 +23,10 @@ func auditFails(e *Evidence) []Finding {
 				}
 				fs.add(a.Name, f.First.Time, node, f.First.Time, "the audit finds %d %s, up to %s %s %v", f.Count, f.Kind, f.Last.Time, f.Node, f.Runs)
 			}
+			namesNode := func(p api.AuditPeriod) bool { return p.Node != "" }
+			if len(e.Setup.Nodes) == 1 && slices.ContainsFunc(a.NotJudged, namesNode) {
+				fs.add(a.Name, time.Time{}, node, e.To, "the audit takes the host names of a single agent for different nodes")
+			}
 			j := e.job(a.Name)
 			// A process can be killed before it has described itself.
 			if ran := len(e.runsOf(a.Name)); j.Name != "" && !j.Approval && int(a.Ran) > ran+len(e.Faults) {

@@ -115,12 +115,14 @@ func (e *Evidence) openSteps(firstJobs []Job, round time.Time) (open []Job) {
 	ended := map[string]bool{}
 	succeeded := map[string]bool{}
 	for _, j := range firstJobs {
-		succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
+		succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess) && !e.mayBeForgotten(j, round)
 		ended[j.Name] = succeeded[j.Name]
 	}
 
 	pending := func(name string) bool { return !ended[name] }
-	failed := func(name string) bool { return !succeeded[name] || e.lostByRemoval(name, round) }
+	failed := func(name string) bool {
+		return !succeeded[name] || e.lostByRemoval(name, round) || e.mayBeForgotten(e.job(name), round)
+	}
 	for _, j := range e.steps() {
 		if slices.ContainsFunc(j.After, pending) {
 			continue

@@ -56,6 +56,8 @@ type Setup struct {
 	Confined []string
 	// Volatile: the nodes have no dataDir.
 	Volatile bool
+	// NoReserve is set if the disks are too small for the space that the write-ahead log reserves.
+	NoReserve bool
 	// MinGrace is health.minGrace. It is 0 if the nodes do not have onProblem.
 	MinGrace time.Duration
 	// Rules names the rules that apply; nil for all.
@@ -104,6 +106,7 @@ type Job struct {
 
 	MaxSinceSuccess time.Duration // of its sla; 0 for none
 	Broken          bool          // it fails until that has been reported to onLate
+	Locks           bool          // its runs succeed at once while an earlier one hangs
 	Lasts           time.Duration // the least duration of a run
 }
 
@@ -146,6 +149,8 @@ const (
 	PowerOff  Kind = "power-off"  // SIGKILL for the agent and its jobs
 	Wipe      Kind = "wipe"       // the same, and the node returns with an empty dataDir
 	Stop      Kind = "stop"       // SIGTERM
+	Retire    Kind = "retire"     // the same, and a node with a new name and an empty dataDir takes its place
+	Handover  Kind = "handover"   // SIGUSR2, which upgrades the agent in place
 	Freeze    Kind = "freeze"     // SIGSTOP for the agent
 	Cut       Kind = "cut"        // the nodes lose some of their links to other nodes or the store
 	StoreDown Kind = "store-down" // SIGSTOP for the store
@@ -160,6 +165,7 @@ const (
 // These faults do not affect the cluster, so they excuse nothing that happens to other jobs.
 const (
 	Stuck        Kind = "stuck"         // the runs of one job hang, or fail if it retries Forever
+	LongRun      Kind = "long-run"      // one run of the job that Locks hangs
 	WebhookError Kind = "webhook-error" // the receiver of onProblem answers with errors, or not at all
 	NoSecret     Kind = "no-secret"     // the file with the URL of that receiver is missing
 )

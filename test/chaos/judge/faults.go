@@ -13,15 +13,17 @@ var (
 	// crashes end the agent without notice.
 	crashes = []Kind{Kill, Crash, PowerOff, Wipe}
 	// downs end the agent.
-	downs = []Kind{Kill, Crash, PowerOff, Wipe, Stop}
+	downs = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Retire, Handover}
+	// wipes delete the dataDir.
+	wipes = []Kind{Wipe, Retire}
 	// halts keep the agent from acting.
-	halts = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Freeze, Stall}
+	halts = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Retire, Handover, Freeze, Stall}
 	// partitions keep a running agent from hearing the others. A frozen agent looks the same to them.
 	partitions = []Kind{Cut, StoreDown, Freeze, Stall, WrongClock}
 	// silences keep a node from telling the others what it does.
 	silences = []Kind{Kill, Crash, PowerOff, Wipe, Cut, StoreDown, Freeze, Stall, DiskHang, WrongClock}
 	// outages are all faults of the cluster but reloads.
-	outages = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Cut, StoreDown, Freeze, Stall, DiskHang, DiskFull, WrongClock}
+	outages = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Retire, Handover, Cut, StoreDown, Freeze, Stall, DiskHang, DiskFull, WrongClock}
 	// allKinds are the outages and reloads.
 	allKinds = append([]Kind{Reload}, outages...)
 )
@@ -77,15 +79,7 @@ func (e *Evidence) steady(from, to time.Time) bool {
 }
 
 // wipedAfter reports whether a node lost its dataDir after t.
-func (e *Evidence) wipedAfter(node string, t time.Time) bool { return e.hit(node, t, e.To, Wipe) }
-
-// unstored reports whether a node's records of a period were only in memory when its agent ended, because its disk was
-// full or hung.
-func (e *Evidence) unstored(node string, from, to time.Time) bool {
-	return slices.ContainsFunc(e.faults(node, from.Add(-slack), to.Add(slack), DiskFull, DiskHang), func(f Fault) bool {
-		return e.hit(node, from, f.To.Add(slack), downs...)
-	})
-}
+func (e *Evidence) wipedAfter(node string, t time.Time) bool { return e.hit(node, t, e.To, wipes...) }
 
 // noticed returns when the agent of a node has certainly seen something that happened there at t.
 func (e *Evidence) noticed(node string, t time.Time, kinds ...Kind) time.Time {

@@ -98,7 +98,7 @@ func (e *Evidence) missMayBeWiped(j Job, firing time.Time, node string) bool {
 		return true
 	}
 	return slices.ContainsFunc(e.Reports, func(r Report) bool {
-		reportsMiss := r.Hook == onMiss && r.Job == j.Name && r.Firing.Equal(firing)
+		reportsMiss := r.Hook == onMiss && r.Job == j.Name && within(firing, r.firstMissed(), r.Firing)
 		return reportsMiss && e.wipedAfter(r.Sender, r.At)
 	})
 }

@@ -91,6 +91,7 @@ var rules = []rule{
 	{"missing-alarm", true, missingAlarm},
 	{"problem-stays", true, problemStays},
 	{"unreported-gap", false, unreportedGap},
+	{"unreported-long-run", false, unreportedLongRun},
 	{"no-recovery", true, noRecovery},
 	{"wrong-route", false, wrongRoute},
 	{"sent-while-silenced", false, sentWhileSilenced},

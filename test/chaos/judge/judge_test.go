@@ -120,6 +120,12 @@ func (w *world) fault(kind Kind, from, to float64, nodes ...string) *world {
 	return w
 }
 
+// withoutReserve kills node a on a full disk that is too small for the log's reserve.
+func (w *world) withoutReserve() *world {
+	w.Setup.NoReserve = true
+	return w.fault(DiskFull, 50, 70, "a").fault(Kill, 68, 70, "a")
+}
+
 func (w *world) pause(job string) *world {
 	w.Requests = append(w.Requests, Request{Action: Pause, Job: job, Node: "b", Sent: at(50), Done: at(50), Length: 20 * time.Second})
 	return w
@@ -189,6 +195,10 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"drained-start", func(w *world) {
 			w.Requests = append(w.Requests, Request{Action: Drain, Target: "a", Sent: at(50), Done: at(50)})
 		}},
+		{"unreported-long-run", func(w *world) { w.longRun() }},
+		{"ran-twice", func(w *world) { w.withoutReserve().run("tick", "a", 60, 1, 71, 0); w.Jobs[0].Policy = EveryNode }},
+		{"unrecorded-run", func(w *world) { delete(w.fault(DiskFull, 50, 70, "a").fault(Kill, 68, 70, "a").Shown, "tick") }},
+		{"unrecorded-run", func(w *world) { delete(w.fault(Retire, 68, 70, "a").Shown, "tick") }},
 		{"unready-start", func(w *world) { w.unready() }},
 		{"problem-stays", func(w *world) { w.stillOpen("") }},
 		{"problem-stays", func(w *world) { w.stillOpen("tick").run("tick", "a", 120, 1, 120, 0) }},
@@ -319,6 +329,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"PreferLeader without a store": func(w *world) { w.fault(Wipe, 50, 59, "b", "c").run("prefer", "b", 60, 1, 60, 0) },
 		"an end behind a cut":          func(w *world) { w.lose("tick").fault(Cut, 61.5, 66, "a").fault(Wipe, 65, 70, "a") },
 		"an end that was not shared":   func(w *world) { w.lose("tick").fault(Wipe, 62.5, 70, "a") },
+		"a record without the reserve": func(w *world) { delete(w.withoutReserve().Shown, "tick") },
 		"a pause skips":                func(w *world) { w.erase("all").pause("all") },
 		"a pause does not cross a cut": func(w *world) { w.pause("prefer").fault(Cut, 45, 70, "b") },
 		"Forbid skips":                 func(w *world) { w.erase("forbid").run("forbid", "b", 0, 1, 59.5, 0) },

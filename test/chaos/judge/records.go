@@ -46,7 +46,7 @@ func (e *Evidence) contradictsMiss(j Job, r Run, m api.Missed) bool {
 	if r.Attempt != 1 || !covers(m, j, r.Firing, r.Node) {
 		return false
 	}
-	if j.Policy == EveryNode && e.unstored(r.Node, r.Start, r.Start) {
+	if j.Policy == EveryNode && e.endedOnHungDisk(r.Node, r.Start, r.Start) {
 		return false
 	}
 	if !uncertain(m) {
@@ -176,7 +176,7 @@ func unrecordedRun(e *Evidence) []Finding {
 		if !judged || e.hasRecord(r) {
 			continue
 		}
-		recordLost := e.wipedAfter(r.Node, r.Start) || e.unstored(r.Node, r.Start, r.Start)
+		recordLost := e.hit(r.Node, r.Start, e.To, Wipe) || e.unstored(r.Node, r.Start, r.Start)
 		endSeen := e.noticed(r.Node, e.mayLiveUntil(r), halts...)
 		if !recordLost && !e.replaceable(r, endSeen) {
 			fs.run(r, "is in no node's history")
@@ -238,6 +238,13 @@ func (e *Evidence) lacksRun(history Records, s api.Run, since time.Time) bool {
 func (e *Evidence) lacksMiss(j Job, history Records, m api.Missed, since time.Time) bool {
 	mayBeDropped := len(history.Missed) >= Retained
 	if mayBeDropped || !within(m.Firing.Time, since, e.To) || e.unstored(m.Node, m.At.Time, m.At.Time) {
+		return false
+	}
+	// A node that has lost the record of its run says "may have run", which the others know better.
+	isLostRun := func(r api.Run) bool {
+		return covers(m, j, r.Firing.Time, r.Node) && e.unstored(m.Node, r.StartedAt.Time, r.StartedAt.Time)
+	}
+	if uncertain(m) && slices.ContainsFunc(history.Runs, isLostRun) {
 		return false
 	}
 	return !slices.ContainsFunc(history.Missed, func(own api.Missed) bool { return covers(own, j, m.Firing.Time, m.Node) })

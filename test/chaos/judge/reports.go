@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -15,6 +16,16 @@ const (
 	onLate    = "onLate"
 	onTrouble = "onTrouble"
 )
+
+// firstMissed returns the oldest firing that a message to onMiss covers. Firing is the newest.
+func (m Report) firstMissed() time.Time {
+	_, rest, _ := strings.Cut(m.Reason, " firings from ")
+	text, _, _ := strings.Cut(rest, " ")
+	if first, err := time.Parse(time.RFC3339, text); err == nil {
+		return first
+	}
+	return m.Firing
+}
 
 // falseReport checks reports of runs and missed firings against what the processes wrote.
 func falseReport(e *Evidence) []Finding {
@@ -84,7 +95,7 @@ func (e *Evidence) mayBothReportMiss(first, second Report) bool {
 	}
 	return e.job(second.Job).Policy == EveryNode ||
 		e.hit(first.Sender, second.Firing, second.At, outages...) ||
-		e.hit(second.Sender, second.Firing, second.At, Stop, Cut, StoreDown)
+		e.hit(second.Sender, second.Firing, second.At, Stop, Retire, Handover, Cut, StoreDown)
 }
 
 // outcomeHooks has the hook for each outcome that is reported.
@@ -100,7 +111,7 @@ func missingReport(e *Evidence) []Finding {
 	for _, j := range filter(e.Jobs, func(j Job) bool { return !j.Approval }) {
 		reports := filter(e.Reports, func(m Report) bool { return m.Job == j.Name })
 		for _, s := range e.Shown[j.Name].Runs {
-			reported := slices.ContainsFunc(reports, func(m Report) bool { return m.RunID == s.ID })
+			reported := slices.ContainsFunc(reports, func(m Report) bool { return m.RunID == s.ID || e.reportsLossWithoutID(m, s) })
 			if !reported && e.runNeedsReport(j, s) {
 				fs.add(j.Name, s.Firing.Time, s.Node, s.StartedAt.Time,
 					"(run %s) is recorded as %s, but there was no %s", s.ID, s.Outcome, outcomeHooks[s.Outcome])
@@ -117,6 +128,13 @@ func missingReport(e *Evidence) []Finding {
 		}
 	}
 	return fs
+}
+
+// reportsLossWithoutID reports whether a message is about a lost run whose ID the sender could not know, because the
+// record of the start was lost with a dataDir.
+func (e *Evidence) reportsLossWithoutID(m Report, s api.Run) bool {
+	sameLoss := m.Lost && s.Outcome == api.OutcomeLost && !m.Firing.IsZero() && m.Firing.Equal(s.Firing.Time)
+	return sameLoss && e.hit(s.Node, s.StartedAt.Time, m.At, Wipe)
 }
 
 func (e *Evidence) runNeedsReport(j Job, s api.Run) bool {

@@ -23,7 +23,7 @@ func (e *Evidence) repeats(j Job) iter.Seq2[Run, Run] {
 // ranTwice checks that no attempt of a Leader job runs twice, and none of an EveryNode job twice on a node.
 func ranTwice(e *Evidence) []Finding {
 	var fs findings
-	dataLosses := []Kind{Wipe}
+	dataLosses := wipes
 	if e.Setup.Volatile {
 		dataLosses = downs
 	}
@@ -32,7 +32,7 @@ func ranTwice(e *Evidence) []Finding {
 			wiped := e.hit(first.Node, first.Start, second.Start, dataLosses...)
 			switch {
 			case j.Policy == PreferLeader && len(e.Setup.Nodes) > 1:
-			case j.Policy == EveryNode && (wiped || e.unstored(first.Node, first.Start, first.Start)):
+			case j.Policy == EveryNode && (wiped || e.endedOnHungDisk(first.Node, first.Start, first.Start)):
 			default:
 				fs.run(second, "had already started on %s at %s", first.Node, first.Start)
 			}
