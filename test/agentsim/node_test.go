@@ -102,7 +102,7 @@ const token = "token-of-the-simulation"
 func (n *node) section() object {
 	section := object{"connectTimeout": 4 + n.timeout, "onTrouble": hook()}
 	if n.leases {
-		section["backend"], section["etcd"] = "etcd", object{"endpoints": []string{"http://127.0.0.1:1"}, "ttl": ttl.Seconds()} // see Connect
+		section["backend"], section["etcd"] = "etcd", object{"endpoints": []string{"http://127.0.0.1:1"}, "ttl": n.leaseTTL().Seconds()} // see Connect
 		return section
 	}
 	if n.spread {

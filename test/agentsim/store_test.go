@@ -16,6 +16,14 @@ import (
 
 const ttl = 6 * time.Second
 
+// leaseTTL returns the duration of the lease. Simulating days is much cheaper with fewer heartbeats.
+func (s setup) leaseTTL() time.Duration {
+	if s.longLease {
+		return 30 * time.Second
+	}
+	return ttl
+}
+
 // store is a model of etcd or Consul, below the code that those two backends share.
 type store struct {
 	node *node // its end of the wires
@@ -125,14 +133,14 @@ func (c *session) Acquire(ctx context.Context, _ lease.Record) (hold lease.Hold,
 		} else if c.s.holder != c.Identity {
 			return lease.ErrHeld
 		}
-		hold, c.s.until = lease.Hold{Token: c.s.token, Duration: ttl}, time.Now().Add(ttl)
+		hold, c.s.until = lease.Hold{Token: c.s.token, Duration: c.on.leaseTTL()}, time.Now().Add(c.on.leaseTTL())
 		return nil
 	})
 	return hold, err
 }
 
 func (c *session) Renew(ctx context.Context, hold lease.Hold) (lease.Hold, error) {
-	return hold, c.holding(ctx, &hold, func() { c.s.until = time.Now().Add(ttl) })
+	return hold, c.holding(ctx, &hold, func() { c.s.until = time.Now().Add(c.on.leaseTTL()) })
 }
 
 func (c *session) Release(ctx context.Context, hold lease.Hold) error {

@@ -44,6 +44,7 @@ type setup struct {
 	applies  bool // the jobs come by apply
 	joins    bool // the members come from a roster; without wipes, some are removed while they run
 
+	longLease  bool // see leaseTTL
 	maintained bool // there are no faults, only planned changes, one at a time
 	scripted   bool // the plan gives the nodes their jobs and starts them; its mistakes may be logged as errors
 }
