@@ -45,6 +45,7 @@ type problemWatch struct {
 	suspended map[string]time.Time   // see suspendedAlerts
 	routes    map[string]*routeState // by name
 	transfers map[messageID]*transfer
+	steady    steadyState
 	inherited progress // from the previous process
 }
 
@@ -106,12 +107,20 @@ func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (not
 	if now.Sub(w.began) < startGrace && (list.Partial || !w.role.Majority) { // another node may be the sender
 		return nil, false
 	}
+	current, before := w.inputsOf(list, position), w.problems.steady
+	if current == before.inputs && w.cfg.Clock.Now().Before(before.until) {
+		return nil, false
+	}
 	w.updateAlerts(list, now)
 	changes := w.dueChanges(position == 0, now)
 	for _, route := range w.settings.Problems.allRoutes() {
 		w.recordChanges(route, changes[route.Name], now)
 	}
 	w.saveProgress(now)
+	w.problems.steady = steadyState{inputs: current}
+	if current == before.inputs && len(changes) == 0 {
+		w.problems.steady.until = w.steadyUntil(now)
+	}
 	takenOver = w.wasTakenOver(now)
 	return w.startTransfers(position, now), takenOver
 }

@@ -2,6 +2,7 @@ package alarm
 
 import (
 	"context"
+	"hash/maphash"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -75,6 +76,7 @@ type Settings struct {
 // Watcher reports overdue jobs and cluster problems. It is safe for concurrent use.
 type Watcher struct {
 	cfg    Config
+	seed   maphash.Seed
 	began  time.Time
 	wake   chan struct{}
 	cancel context.CancelFunc
@@ -106,7 +108,7 @@ type Watcher struct {
 
 // New returns a Watcher that watches nothing yet.
 func New(cfg Config) *Watcher {
-	return &Watcher{cfg: cfg, wake: make(chan struct{}, 1), retired: make(map[retiredKey]*watchedJob),
+	return &Watcher{cfg: cfg, seed: maphash.MakeSeed(), wake: make(chan struct{}, 1), retired: make(map[retiredKey]*watchedJob),
 		overrides: make(map[alarmKey]override), sending: make(map[alarmKey]sending)}
 }
 
@@ -137,6 +139,7 @@ func (w *Watcher) Apply(s Settings) {
 	if s.Problems == nil {
 		w.problems = problemWatch{}
 	}
+	w.problems.steady = steadyState{}
 	w.restartTransfers()
 	before := w.byName
 	w.jobs = nil

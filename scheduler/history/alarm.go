@@ -87,8 +87,16 @@ const endedPerNode = 100
 // Alarms holds the newest state of each check.
 type Alarms struct {
 	*changes
-	limit int                     // the size of byKey at which new checks from other nodes are ignored
-	byKey map[string]*storedAlarm // the values never change
+	limit   int                     // the size of byKey at which new checks from other nodes are ignored
+	byKey   map[string]*storedAlarm // the values never change
+	version uint64
+}
+
+// Version returns a number that differs after each change to any record.
+func (s *Alarms) Version() uint64 {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.version
 }
 
 // Set replaces the state of a check on all nodes. Revision and At are filled in.
@@ -117,6 +125,7 @@ func (s *Alarms) set(a Alarm) {
 func (s *Alarms) put(k *storedAlarm) {
 	k.arrival = s.nextArrival()
 	s.byKey[k.key()] = k
+	s.version++
 	s.writer.put(clusterKey(kindAlarm, k.key()), k)
 }
 
@@ -159,6 +168,7 @@ func (s *Alarms) expire(old func(*Alarm) bool) {
 	for key, k := range s.byKey {
 		if old(&k.Alarm) {
 			delete(s.byKey, key)
+			s.version++
 			s.writer.delete(clusterKey(kindAlarm, key))
 		}
 	}

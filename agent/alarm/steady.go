@@ -1,0 +1,77 @@
+package alarm
+
+import (
+	"hash/maphash"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Comparing thousands of open problems with their records every few seconds would be most of an idle agent's work. Once
+// all problems have been notified, the comparison is skipped until one of its inputs changes or a reminder is due.
+
+// maxSteady is how long the comparison is skipped at most.
+const maxSteady = 5 * time.Minute
+
+// inputs identifies everything except the time and the settings that can make a message due.
+type inputs struct {
+	problems uint64 // a hash of the listed problems
+	records  uint64 // history.Alarms.Version
+	position int
+	majority bool
+	clockSet time.Time
+}
+
+// steadyState says until when no message can become due, as long as the inputs stay the same.
+type steadyState struct {
+	inputs
+	until time.Time // by the wall clock
+}
+
+// inputsOf returns the current inputs. mu is held.
+func (w *Watcher) inputsOf(list health.List, position int) inputs {
+	in := inputs{
+		records:  w.cfg.Store.Alarms.Version(),
+		position: position, majority: w.role.Majority, clockSet: w.cfg.Clock.LastSet(),
+	}
+	type relevant struct {
+		key             string
+		quiet, silenced bool
+	}
+	for i := range list.Problems {
+		p := &list.Problems[i]
+		in.problems += maphash.Comparable(w.seed, relevant{p.Key, p.Quiet(), p.Silenced})
+	}
+	return in
+}
+
+// steadyUntil returns when the next reminder can be due, or the zero time if any alert is still pending. mu is held.
+func (w *Watcher) steadyUntil(now time.Time) time.Time {
+	if now.Sub(w.began) < shortUptime || len(w.problems.suspended) > 0 {
+		return time.Time{}
+	}
+	isUnsettled := func(r *history.Alarm) bool {
+		id, ok := recordIDOf(r)
+		mayBeResolved := r.Open() && w.problems.alerts[id.key].problem == nil
+		return ok && (mayBeResolved || !r.Notified)
+	}
+	if len(w.cfg.Store.Alarms.Select(isUnsettled)) > 0 {
+		return time.Time{}
+	}
+	settings, until := w.settings.Problems, w.cfg.Clock.Now().Add(maxSteady)
+	for _, a := range w.problems.alerts {
+		if a.problem == nil || !settings.sends(a.problem) {
+			continue
+		}
+		record := w.currentRecord(a.problem)
+		if !record.Open() || !record.SuspendedAt.IsZero() {
+			return time.Time{}
+		}
+		if settings.RemindAfter > 0 {
+			until = timing.Earlier(until, w.cfg.Clock.Adjust(record.At).Add(settings.RemindAfter))
+		}
+	}
+	return until
+}
