@@ -115,6 +115,8 @@ func seedHistory(b *testing.B, n *testcluster.Node, jobs []testcluster.Job, runs
 		testutil.Must(b, db.AddRun(*run))
 	}
 	testutil.Must(b, db.Close())
+	// The kernel caches these large writes in large pages, and would count a whole page for each small write of the agent.
+	testutil.Must(b, os.Remove(file.Path+".wal"))
 }
 
 // runsEachMinute yields a successful run of each job for some minutes.
