@@ -71,6 +71,7 @@ func parseSetup(name string) (setup, error) {
 			s.full = true
 		case option == "tiny":
 			s.full, s.NoReserve = true, true
+			s.Rules = judge.RulesWithoutReserve()
 		case option == "deploy" && !s.gossip():
 			s.deploy = true
 		case options == "hang":

@@ -8,6 +8,15 @@ import (
 // writesResume is the time within which an agent writes normally again after space was freed.
 const writesResume = 10 * time.Second
 
+// RulesWithoutReserve returns the rules that still apply when an agent can store only its marker. The next agent then
+// does not know which processes are running, how runs have ended, or which messages were sent.
+func RulesWithoutReserve() []string {
+	return []string{
+		AgentFailed, RanTwice, "wrong-start", "ran-in-pause", UnrecordedFiring, "not-run", "no-catch-up",
+		"false-miss", "false-record", "unrecorded-run", "nodes-disagree", "audit", "chain-stalled", "false-report", "problem-stays",
+	}
+}
+
 // unstored reports whether a node's records of a period may have been only in memory when its agent ended. A full disk
 // has that effect only if the write-ahead log lacks its reserve.
 func (e *Evidence) unstored(node string, from, to time.Time) bool {

@@ -42,7 +42,7 @@ func ranTwice(e *Evidence) []Finding {
 }
 
 // preferLeaderTwice checks that a PreferLeader firing runs twice only while nodes are not connected or no majority
-// has its data, or if its node crashed before it could announce the start.
+// has its data and free space, or if its node crashed before it could announce the start.
 func preferLeaderTwice(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Policy == PreferLeader && len(e.Setup.Nodes) > 1 }) {
@@ -51,8 +51,9 @@ func preferLeaderTwice(e *Evidence) []Finding {
 			connecting := from.Before(e.From)
 			partitioned := e.unsettled(anyNode, from, to, partitions...)
 			withoutData := e.unsettled(anyNode, from, to, Wipe) && (e.Setup.Joins || !e.quorate(from, to))
+			withoutSpace := e.unsettled(anyNode, from, to, DiskFull) && !e.quorate(from, to)
 			unannounced := e.hit(first.Node, from, first.Start.Add(slack), crashes...)
-			if !connecting && !partitioned && !withoutData && !unannounced {
+			if !connecting && !partitioned && !withoutData && !withoutSpace && !unannounced {
 				fs.run(second, "had already started on %s at %s, without a partition or a crash", first.Node, first.Start)
 			}
 		}
