@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -30,6 +32,7 @@ type cache struct {
 	setting setting
 	filled  time.Time // by the monotonic clock
 	jobs    []cachedJob
+	next    time.Time    // no verdict can change by itself before this time
 	all     *health.List // of all jobs; it is replaced, and never changed
 }
 
@@ -62,18 +65,24 @@ func (s *snapshot) cachedJobProblems() *health.List {
 	expired := time.Since(c.filled) >= cacheLife
 	if expired || changed[history.AllJobs] || setting.settling || !reflect.DeepEqual(setting, c.setting) {
 		c.setting, c.filled = setting, time.Now()
-		c.jobs = s.evaluateAll()
+		c.jobs, c.next = s.evaluateAll(), s.now
 		c.all = listOf(c.jobs)
 		return c.all
 	}
 
+	if len(changed) == 0 && s.now.Before(c.next) {
+		return c.all
+	}
 	differs := false
+	c.next = s.now.Add(cacheLife)
 	for i := range c.jobs {
 		old := &c.jobs[i]
 		isCurrent := old.next.IsZero() || s.now.Before(old.next)
 		if isCurrent && !changed[old.name] {
+			c.next = timing.Earlier(c.next, cmp.Or(old.next, c.next))
 			continue
 		}
+		c.next = s.now
 		if status, ok := s.statusOf(old.hostJob); ok {
 			next := s.evaluateOne(status)
 			differs = differs || !reflect.DeepEqual(next.checks, old.checks)
