@@ -43,6 +43,9 @@ func (a *Agent) wireNode(cfg *config.Config) (err error) {
 	if err != nil {
 		return err
 	}
+	if cfg.Cluster == nil {
+		a.history.Silences().MoveTo(a.node())
+	}
 	a.coordination = newCoordination(a.logger("cluster"), a.useBackend, a.awaitClaims)
 	a.membership, err = openMembership(a.base, cfg, membershipConfig{
 		storage: a.storage, backend: a.coordination.running,

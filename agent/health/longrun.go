@@ -60,22 +60,25 @@ func (e *evaluator) addSlowRuns() {
 	if e.Exempt || len(e.Entry.RunningOn) == 0 {
 		return
 	}
-	allowed := max(e.MinGrace, e.runTimesOf(e.Runs).allowance())
+	usual := e.runTimesOf(e.Runs).allowance()
 	for _, run := range e.Entry.RunningOn {
-		if e.since(run.StartedAt.Time) <= allowed {
+		lasted := e.since(run.StartedAt.Time)
+		if lasted <= max(e.MinGrace, timeLimitOf(e.Definition)) {
 			continue
 		}
-		isLaterSuccess := func(other *history.Run) bool {
-			return succeeded(other) && other.FinishedAt.After(run.StartedAt.Time) && e.replaces(run.Node, other)
+		overtaken := slices.ContainsFunc(e.Runs, func(other *history.Run) bool {
+			return succeeded(other) && other.StartedAt.After(run.StartedAt.Time) && e.replaces(run.Node, other)
+		})
+		if overtaken || lasted > usual { // A later slow success lengthens the usual time, but does not end a hang.
+			e.results.Slow = append(e.results.Slow, SlowRun{Node: run.Node, Overtaken: overtaken})
 		}
-		e.results.Slow = append(e.results.Slow, SlowRun{Node: run.Node, Overtaken: slices.ContainsFunc(e.Runs, isLaterSuccess)})
 	}
 }
 
 // SlowRun is a run in progress that may hang.
 type SlowRun struct {
 	Node      string
-	Overtaken bool // another run has succeeded since it started
+	Overtaken bool // a later run has succeeded
 }
 
 // addLongRuns applies the rule to the job as a whole, and to each host that runs its own firings.

@@ -21,7 +21,7 @@ type Results struct {
 	Unrecorded  []api.RunningRun // the runs of which only the grant is known
 	ServiceIsUp bool             // no run has ended, but a run has stayed up for long enough to resolve any earlier problem
 	Slow        []SlowRun
-	Reassigned  bool // the newest run belongs to a different crontab entry that had the job's name
+	Reassigned  bool // an edit has given the job's name to a different crontab entry, which has not run since
 	Misses      []Miss
 	Misdated    bool // the newest run is dated in the future, and was ignored
 
@@ -47,6 +47,9 @@ const (
 // evaluateResults finds the unsuccessful runs and the missed firings that still count.
 func (e *evaluator) evaluateResults() {
 	e.ignoreFutureRuns()
+	if n := len(e.Runs); n > 0 {
+		e.results.Reassigned = e.isOfOtherEntry(e.Runs[n-1].EntryID) || e.Runs[n-1].Job != e.Entry.Name
+	}
 	e.addRuns()
 	e.addReportedFailures()
 	e.addMisses()
@@ -117,7 +120,6 @@ func (e *evaluator) addRuns() {
 			break
 		}
 		if e.isOfOtherEntry(run.EntryID) {
-			e.results.Reassigned = i == len(e.Runs)-1
 			break
 		}
 		if !succeeded(run) && e.counts(run.Node) {

@@ -58,10 +58,12 @@ type outage struct {
 	at     time.Time // the start of the run, or the firing
 	killed bool      // the agent killed the run at shutdown
 	missed bool
+	took   time.Duration
 }
 
 func outageOf(run *history.Run) outage {
-	return outage{node: run.Node, at: timing.Later(run.StartedAt, run.Firing), killed: run.KilledAtShutdown()}
+	took, _ := run.Duration()
+	return outage{took: took, node: run.Node, at: timing.Later(run.StartedAt, run.Firing), killed: run.KilledAtShutdown()}
 }
 
 // uptime returns for how long a process has been up after the outage. A process that was already running counts only
@@ -98,13 +100,17 @@ func (e *evaluator) recoversByStayingUp(o outage) bool {
 	case o.killed:
 		return !e.hasSucceeded() || e.isFrequent()
 	}
-	return e.looksLikeService() && e.isFrequent()
+	timedOut := e.Definition.ExecutionTimeout > 0 && o.took >= e.Definition.ExecutionTimeout // The job is expected to end.
+	return !timedOut && e.looksLikeService() && e.isFrequent()
 }
 
 // wasStoppedService reports whether a run proves that a job with any schedule is kept alive: the run was still up at the
 // next firing, and ended only because it was cancelled.
 func (e *evaluator) wasStoppedService(run *history.Run) bool {
-	return run.Outcome == history.Cancelled && e.looksLikeService() && e.nextFiring(run.StartedAt).Before(run.FinishedAt)
+	if run.Outcome != history.Cancelled || !e.looksLikeService() || !e.nextFiring(run.StartedAt).Before(run.FinishedAt) {
+		return false
+	}
+	return run.KilledAtShutdown() || !e.isRare() // A user who cancels a rare job has probably ended a hang.
 }
 
 // serviceAdvice returns ifService if a run of the job has been up for long enough to be a service, and otherwise "".

@@ -5,9 +5,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -22,10 +20,8 @@ func (in *Inspector) IsSilenced(p *health.Problem) bool {
 	if len(silences.Active) == 0 {
 		return false
 	}
-	isShared := in.local.Elects() && slices.ContainsFunc(in.local.Config().Jobs, func(job *scheduler.Job) bool {
-		return job.Name == p.Job && job.ClusterPolicy != election.EveryNode
-	})
-	return silences.CoverRecorded(p, !isShared)
+	progress := in.cfg.Dispatcher.Progress(p.Job)
+	return silences.CoverRecorded(p, progress == nil || !progress.Shared)
 }
 
 // APISilence converts a stored silence.

@@ -33,6 +33,7 @@ type snapshot struct {
 	// Only jobs with problems need these.
 	drains      func() map[string]health.Drains
 	busyPeriods func() map[string][]history.Span
+	entries     func() map[string]history.EntryRecords
 	membership  func() health.Membership
 	followers   func() map[hostJob][]string
 }
@@ -46,6 +47,7 @@ func (in *Inspector) snapshot() *snapshot {
 	}
 	s.clockOffsets = s.view.ClockOffsets()
 	s.busyPeriods = sync.OnceValue(s.findBusyPeriods)
+	s.entries = sync.OnceValue(in.cfg.History.RecordsByEntry)
 	s.drains = sync.OnceValue(s.findDrains)
 	s.membership = sync.OnceValue(s.findMembership)
 	s.followers = sync.OnceValue(s.findFollowers)

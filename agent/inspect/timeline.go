@@ -26,6 +26,7 @@ func (s *snapshot) evaluateJob(entry *api.Job, status *scheduler.JobStatus) heal
 	}
 	isOwn := s.runs.alone || s.runs.HostOf(*status) == s.runs.Node
 	s.addRecords(&t, s.runs.Of(*status), isOwn)
+	s.addMovedRecords(&t)
 	verdict := s.evaluate(t)
 	s.completeEntry(&t, verdict.Results())
 	return verdict
@@ -71,6 +72,19 @@ func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 			t.Departed = append(t.Departed, node)
 		}
 	}
+}
+
+// addMovedRecords adds the records that a crontab entry has under earlier names, until it has run under its present name.
+// Otherwise a new line at the top of a crontab would resolve all failures below it.
+func (s *snapshot) addMovedRecords(t *health.Timeline) {
+	id := t.Status.Job.EntryID
+	hasOwnResult := len(t.Runs) > 0 && !history.IsOtherEntry(t.Runs[len(t.Runs)-1].EntryID, id)
+	if id == "" || hasOwnResult {
+		return
+	}
+	moved := s.entries()[id]
+	t.Runs = append(t.Runs, moved.Runs...)
+	t.Misses = append(t.Misses, moved.Missed...)
 }
 
 // nodesWithProblems returns the nodes that have a missed firing or an unsuccessful run in a timeline.

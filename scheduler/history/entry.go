@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"maps"
+	"slices"
 )
 
 // The entries of a crontab among the configuration files are named after their line numbers, so an edit can give a name
@@ -92,4 +93,32 @@ func (s *Pauses) moveClusterPauses() {
 			s.apply(p)
 		}
 	}
+}
+
+// EntryRecords holds the recent records of one entry under all names that it has had, oldest first. They must not be changed.
+type EntryRecords struct {
+	Runs   []*Run
+	Missed []Missed
+}
+
+// RecordsByEntry returns the records of all entries, by entry ID.
+func (h *DB) RecordsByEntry() map[string]EntryRecords {
+	byEntry := make(map[string]EntryRecords)
+	for _, r := range h.Records() {
+		switch {
+		case r.Run != nil && r.Run.EntryID != "":
+			records := byEntry[r.Run.EntryID]
+			records.Runs = append(records.Runs, r.Run)
+			byEntry[r.Run.EntryID] = records
+		case r.Missed != nil && r.Missed.EntryID != "":
+			records := byEntry[r.Missed.EntryID]
+			records.Missed = append(records.Missed, *r.Missed)
+			byEntry[r.Missed.EntryID] = records
+		}
+	}
+	for _, records := range byEntry {
+		slices.SortFunc(records.Runs, compareRuns)
+		slices.SortFunc(records.Missed, func(a, b Missed) int { return compareMissed(&a, &b) })
+	}
+	return byEntry
 }

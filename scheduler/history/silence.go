@@ -20,6 +20,8 @@ type Silence struct {
 	Until time.Time `json:"until,omitzero"` // zero if the decision ends the silence
 	Note  string    `json:"note,omitempty"`
 	By    string    `json:"by,omitempty"`
+	// EntryID is set if Match was the name of a crontab entry. The silence then follows the entry when its name changes.
+	EntryID string `json:"entry,omitempty"`
 
 	// Revision orders the decisions, like ClusterPause.Revision.
 	Revision uint64 `json:"revision"`
@@ -36,7 +38,7 @@ func (s Silence) Active(now time.Time) bool {
 
 // SameSubject reports whether two decisions are about the same silence.
 func (s Silence) SameSubject(other Silence) bool {
-	return s.Match == other.Match && s.Node == other.Node
+	return cmp.Or(s.EntryID, s.Match) == cmp.Or(other.EntryID, other.Match) && s.Node == other.Node
 }
 
 // compare orders decisions in the same way on all nodes, the oldest first.
@@ -64,10 +66,13 @@ const (
 )
 
 // Silences stores the decisions of all nodes on silences.
-type Silences struct{ values *Values }
+type Silences struct {
+	values  *Values
+	entries *entryNames // guarded by values.mu
+}
 
 // Silences returns the part of the DB that stores silences.
-func (h *DB) Silences() Silences { return Silences{h.Values} }
+func (h *DB) Silences() Silences { return Silences{h.Values, &h.Pauses.entries} }
 
 // All returns the decisions that other nodes need: first the silences in effect, and then the ended silences. Each
 // group begins with its newest decision.
@@ -78,12 +83,46 @@ func (s Silences) All() []Silence {
 // Active returns the silences that are in effect, the newest first.
 func (s Silences) Active() []Silence {
 	now := s.values.now()
-	return slices.DeleteFunc(s.All(), func(silence Silence) bool { return !silence.Active(now) })
+	var active []Silence
+	for _, silence := range s.All() {
+		isConfigured := true
+		if silence.EntryID != "" {
+			silence.Match, isConfigured = s.entryNames().nameOf[silence.EntryID]
+		}
+		if isConfigured && silence.Active(now) {
+			active = append(active, silence)
+		}
+	}
+	return active
+}
+
+func (s Silences) entryNames() entryNames {
+	s.values.mu.RLock()
+	defer s.values.mu.RUnlock()
+	return *s.entries
+}
+
+// MoveTo applies all silences that name a node to the given node. A single agent calls it, because its host name may
+// have changed.
+func (s Silences) MoveTo(node string) {
+	if len(s.All()) == 0 {
+		return
+	}
+	_ = s.update(func(list []Silence) (moved []Silence) { // fails only after Close
+		for _, silence := range list {
+			if silence.Node != "" {
+				silence.Node = node
+			}
+			moved = withSilence(moved, silence)
+		}
+		return moved
+	})
 }
 
 // Set applies a decision of this node, and returns the decision as the other nodes must receive it. Set waits for the
 // disk. After a write error the decision is in effect, but may not survive a restart.
 func (s Silences) Set(decision Silence) (Silence, error) {
+	decision.EntryID = s.entryNames().idOf[decision.Match]
 	decision.Revision = uint64(max(0, decision.Since.UnixMilli()))
 	err := s.update(func(list []Silence) []Silence {
 		if i := slices.IndexFunc(list, decision.SameSubject); i >= 0 {

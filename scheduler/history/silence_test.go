@@ -59,3 +59,22 @@ func TestSilenceFromTheFutureIsNotActive(t *testing.T) {
 		t.Error("a silence of one hour would last for a year")
 	}
 }
+
+func TestSilenceFollowsItsEntryAndItsHost(t *testing.T) {
+	h, now := NewMemory(), time.Now()
+	h.Pauses.SetEntries(map[string]string{"crontab:1": "backup", "crontab:2": "invoices"})
+	_, err := h.Silences().Set(Silence{Match: "crontab:2", Node: "old", Since: now, Until: now.Add(time.Hour)})
+	must(t, err)
+
+	h.Pauses.SetEntries(map[string]string{"crontab:2": "backup", "crontab:3": "invoices"})
+	h.Silences().MoveTo("new")
+	if active := h.Silences().Active(); len(active) != 1 || active[0].Match != "crontab:3" || active[0].Node != "new" {
+		t.Errorf("after the edit and the deployment: %+v", active)
+	}
+
+	_, err = h.Silences().Set(Silence{Match: "crontab:3", Node: "new", Since: now})
+	must(t, err)
+	if active := h.Silences().Active(); len(active) > 0 {
+		t.Errorf("after the end: %+v", active)
+	}
+}

@@ -118,7 +118,7 @@ func TestMovedLinesPassNoProblemToADifferentCommand(t *testing.T) {
 		sleep(130 * time.Minute)
 
 		setCrontab("1_003", "1_004", "1_005", failing, paused, neverRun)
-		f.expectOpen(10 * time.Minute)
+		f.expectOpen(10*time.Minute, "failure "+f.victim.name+" crontab:4")
 		f.expectOpen(45*time.Minute, "failure "+f.victim.name+" crontab:4")
 	})
 }

@@ -115,5 +115,5 @@ func (r *Replicator) mergeSilences(theirs []history.Silence) {
 }
 
 func malformedSilence(s history.Silence) bool {
-	return !election.Printable(s.Match+s.Node, 2*maxName) || len(s.Note)+len(s.By) > maxText
+	return !election.Printable(s.Match+s.Node, 2*maxName) || len(s.Note)+len(s.By)+len(s.EntryID) > maxText
 }
