@@ -43,9 +43,15 @@ var healthyJobs = map[string]healthyJob{
 	"export":  {keys: object{"schedule": "0 16-20 * * *", "concurrencyPolicy": "Forbid"}, lasts: 90 * time.Minute, fromDay: 10},
 	"worker":  {keys: object{"schedule": "*/10 * * * *", "concurrencyPolicy": "Forbid"}, lasts: 5 * week},
 
+	// These services are restarted after each reboot. The consumer also exits with 0 every few hours, and is in health.except.
+	"tunnel":   {keys: object{"schedule": "@reboot", "clusterPolicy": everyNode}, lasts: 5 * week},
+	"consumer": {keys: object{"schedule": "*/10 * * * *", "concurrencyPolicy": "Forbid"}, lasts: 5 * time.Hour},
+
 	"backup": {keys: object{"schedule": "0 2 * * *", "uses": []string{limit}}, lasts: 10 * time.Minute, onSunday: 4 * time.Hour},
 	"verify": {keys: object{"after": []string{"backup"}}, lasts: 5 * time.Minute, onSunday: time.Hour},
 	"vacuum": {keys: object{"schedule": "30 2 * * *", "uses": []string{limit}}, lasts: 15 * time.Minute},
+	// This job waits behind the backup and the vacuum for much longer than its interval.
+	"reindex": {keys: object{"schedule": "*/10 * * * *", "uses": []string{limit}, "concurrencyPolicy": "Forbid"}, lasts: 30 * time.Second},
 	// This backup takes longer than its interval once a week.
 	"snapshot": {keys: object{"schedule": "0 0-6 * * *", "concurrencyPolicy": "Forbid"}, lasts: 3 * time.Minute, onSunday: 150 * time.Minute},
 
@@ -96,7 +102,7 @@ func playHealthyJobs(t *testing.T, s setup, from, to time.Duration) {
 		}
 		sleep(time.Minute) // No firing is due while the nodes connect.
 		for _, n := range w.nodes {
-			n.write("problems.yaml", object{"onProblem": hook()})
+			n.write("problems.yaml", object{"onProblem": hook(), "health": object{"except": []string{"consumer"}}})
 			n.writeHealthyJobs()
 			n.start()
 		}
@@ -144,7 +150,7 @@ func (w *world) followRoutine() {
 	}
 }
 
-// reboot stops the agent like a service manager, which ends the job "worker", and starts it two minutes later.
+// reboot stops the agent like a service manager, which ends the services, and starts it two minutes later.
 func (n *node) reboot() {
 	ctx, cancel := context.WithTimeout(n.over, 30*time.Second)
 	defer cancel()
