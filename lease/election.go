@@ -15,7 +15,7 @@ const (
 	minRetryPause = 100 * time.Millisecond
 	// minWatchPause and maxWatchPause bound the pause before a watch is restarted.
 	minWatchPause, maxWatchPause = 200 * time.Millisecond, 10 * time.Second
-	// maxAcquireAttempts limits how often in a row a free record is requested.
+	// maxAcquireAttempts limits how many times one pass tries to acquire a free lease.
 	maxAcquireAttempts = 3
 	// maintenanceInterval is how often old data is removed and the credentials are checked.
 	maintenanceInterval = time.Minute
@@ -39,7 +39,7 @@ func watchRecord(ctx context.Context, c *Config, changed func()) {
 	for pause := minWatchPause; ; pause = min(2*pause, maxWatchPause) {
 		start := c.Clock()
 		err := c.Store.Watch(ctx, changed)
-		if c.Clock()-start > maxWatchPause { // a watch that ends at once keeps the longer pause
+		if c.Clock()-start > maxWatchPause { // reset the backoff only after a long-lived watch
 			pause = minWatchPause
 		}
 		if timing.Sleep(ctx, jitter(pause)) != nil {
@@ -55,8 +55,8 @@ func jitter(d time.Duration) time.Duration {
 	return d/2 + rand.N(d/2+1) //nolint:gosec // not used for security
 }
 
-// pass does everything that is due and returns the pause until the next pass. It and all functions
-// that it calls hold mu.
+// pass does everything that is due and returns the pause until the next pass. It holds mu, but releases it during
+// calls to the store.
 func (m *Manager) pass(ctx context.Context) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -103,7 +103,7 @@ func (m *Manager) maintain(ctx context.Context) {
 		return
 	}
 	m.maintainedAt = now
-	m.stale = true        // A holder does not poll, so it needs this read to learn that the store is full.
+	m.stale = true        // Force a read: a holder does not poll, and must learn if the store is full.
 	m.restartStateWatch() // a watch on a store that was restored may stay silent
 	hold := m.hold
 	if hold == nil {
@@ -169,7 +169,7 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 	case err == nil:
 		m.tenure.begin(&m.cfg, renewed, now)
 		m.responded(now)                            // like a read, a renewal proves that this process holds the record
-		m.stale = m.stale || m.snapshot.Full != nil // to learn when there is space again
+		m.stale = m.stale || m.snapshot.Full != nil // keep reading a full store, to learn when it has space again
 		m.publish()
 		return 0
 	case errors.Is(err, ErrLost):

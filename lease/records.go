@@ -34,8 +34,8 @@ type KV interface {
 	// Commit applies all writes or none. It returns the new revision of the changed keys, or 0 if the transaction did
 	// not succeed. It returns ErrLost if hold is not nil and has ended.
 	Commit(ctx context.Context, hold *Hold, writes []KeyWrite) (revision uint64, err error)
-	// Await passes each new revision of a key to done, until done returns true. It may skip revisions that are
-	// already outdated or that an earlier call has passed. It is never called concurrently.
+	// Await calls done with each new revision of a key, until done returns true. It may skip revisions that are
+	// outdated or that an earlier Await has already reported. Await is never called concurrently.
 	Await(ctx context.Context, key string, done func(revision uint64) bool) error
 }
 
@@ -70,8 +70,8 @@ func (r *Records) MarkRan(ctx context.Context, jobSetID string, jobs ...string) 
 	})
 }
 
-// updateRan changes the record of one-shots, and tries again if another process has changed
-// it in the meantime.
+// updateRan changes the record of the @reboot jobs that have run. It tries again if another process has changed the
+// record in the meantime.
 func (r *Records) updateRan(ctx context.Context, hold *Hold, change func(RanRecord) RanRecord) error {
 	for {
 		kv, err := r.KV.Get(ctx, r.Reboot)

@@ -25,7 +25,7 @@ type Config struct {
 	Name     func() string         // of this node
 	Current  func() *config.Config // the configuration in effect
 
-	// ClusterID returns an ID that the nodes share independently of any version, or "" on a single agent.
+	// ClusterID returns the ID that comes from the cluster's CA or member list, or "" on a single agent.
 	ClusterID func() string
 	Cluster   func() Cluster
 	// Ask passes a request to Node.Answer of another node.
@@ -42,7 +42,7 @@ type Config struct {
 type Cluster struct {
 	Peers  []Peer
 	Needed int  // the number of voting peers that this node needs for a majority
-	NoVote bool // this node has no vote, and so cannot write the head
+	NoVote bool // this node has no vote, so it cannot change the agreed version
 }
 
 // Peer is another node.
@@ -129,7 +129,8 @@ func (n *Node) Files() (*config.Bundle, error) {
 	return files, err
 }
 
-// ClusterID returns the ID that a version must name. It never comes from another node's version.
+// ClusterID returns the ID of the cluster for which a version must be signed. The ID is never taken from a version
+// that another node offers.
 func (n *Node) ClusterID() (string, error) {
 	var configured, stored string
 	if section := n.cfg.Current().Apply; section != nil {
@@ -144,8 +145,8 @@ func (n *Node) ClusterID() (string, error) {
 	return n.versions.id()
 }
 
-// Signers returns what a node that joins needs for its apply section: the file of signers, and the cluster's ID. Both
-// are empty if this node has no such section.
+// Signers returns the contents of the signers file and the cluster's ID, which a joining node needs for its apply
+// section. Both are empty if this node has no apply section.
 func (n *Node) Signers() (file []byte, cluster string, err error) {
 	section := n.cfg.Current().Apply
 	if section == nil {

@@ -14,17 +14,18 @@ import (
 const (
 	// claimEvery is the shortest time between two attempts of a node to put its address into the roster.
 	claimEvery = time.Second
-	// duplicateKept is how long a member reports a duplicate after its last request.
+	// duplicateKept is how long a duplicate stays in this node's status after the duplicate's last request.
 	duplicateKept = 3 * exchangeEvery
-	// unknownPrefix starts the placeholder address of a member whose address a different member has taken. A
-	// placeholder sorts after real addresses, so a merge prefers it until the member sets a new address.
+	// unknownPrefix is the prefix of placeholder addresses. A member gets a placeholder when another member takes its
+	// address. Placeholders sort after real addresses, so a merge keeps the placeholder until the member sets a new
+	// address.
 	unknownPrefix = "~unknown-"
 )
 
 // addressClaim is what a process knows about its own entry in the roster.
 type addressClaim struct {
 	checked bool   // the process has looked for a duplicate since it loaded its key
-	claimed string // the address that the process loaded with its key, or has set since
+	claimed string // this node's roster address, as last loaded or set by this process; "" after it withdraws
 	former  string // the address before the last move; "" if the process has not moved
 
 	duplicateAddress string // the address of another process that acts as this member; "" if there is none

@@ -14,8 +14,8 @@ import (
 	"github.com/yacron2/yacron2/lease"
 )
 
-// pageInfo is the small key beside each page. Nodes wait for changes of these keys and then
-// read only the pages that have changed: a blocking query returns everything below its prefix.
+// pageInfo is the value of a small key that is written with each page. A blocking query returns everything below its
+// prefix, so nodes watch these small keys and then read only the pages that have changed.
 type pageInfo struct {
 	Instance string    `json:"instance"`
 	Written  time.Time `json:"written"`

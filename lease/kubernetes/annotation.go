@@ -30,8 +30,8 @@ const (
 // annotationName is what may follow the slash in the name of an annotation.
 var annotationName = lazyregexp.New(`^[A-Za-z0-9]([-A-Za-z0-9_.]{0,50}[A-Za-z0-9])?$`)
 
-// pageKey returns the name of the annotation with a node's page. A name that Kubernetes does not allow there is
-// replaced by its hash.
+// pageKey returns the name of the annotation that holds a node's page. If the node's name is not valid in an
+// annotation name, its hash is used instead.
 func pageKey(name string) string {
 	if !annotationName().MatchString(name) {
 		sum := sha256.Sum256([]byte(name))

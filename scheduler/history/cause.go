@@ -8,7 +8,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// TimeoutNote begins the first note of a run that has exceeded its executionTimeout. The timeout follows.
+// TimeoutNote is the prefix of the first note of a run that has exceeded its executionTimeout. The rest of the note is
+// the timeout, such as "1m30s".
 const TimeoutNote = "ended by its executionTimeout of "
 
 // ShutdownText is the FailReason of a run that the agent cancelled because it was stopping.

@@ -18,7 +18,7 @@ const maxAgingRate = 10
 // retentionClock follows the wall clock, but at no more than maxAgingRate, and never backwards.
 type retentionClock struct {
 	mu      sync.Mutex
-	reached time.Time // it is stored as keyAged
+	reached time.Time // the current time of this clock; stored under keyAged
 	readAt  time.Time // monotonic
 }
 

@@ -74,8 +74,8 @@ func lastBytes(text string, n int) string {
 // shortener returns a text that is shortened to about limit bytes.
 type shortener func(limit int) string
 
-// shortener returns the shortener of the report's default body, with head before it. A list of problems is shortened by
-// omitting details, and any other text by removing its middle.
+// shortener returns a function that shortens head+body, where body is the report's default body. A list of problems is
+// shortened by omitting details, and any other text by removing its middle.
 func (r *Report) shortener(head, body string) shortener {
 	return func(limit int) string {
 		if r.Problem == nil || r.Group == nil {
