@@ -17,7 +17,7 @@ func (h *jobRoutes) archivedRuns(job scheduler.JobStatus, scope inspect.Runs) (r
 		Job: name, Allow: func(other string) bool { return other == name }, Node: scope.HostOf(job),
 		Status: []string{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCancelled, api.OutcomeLost},
 	}
-	if !scope.Cluster && !h.isSingleAgent() {
+	if !scope.Cluster {
 		q.Node = scope.Node
 	}
 	records, _, _ := h.archive.Page(q, "", inspect.ShownRuns) // RecordsFrom covers a file that cannot be read
