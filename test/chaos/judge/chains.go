@@ -129,7 +129,7 @@ func (e *Evidence) openSteps(firstJobs []Job, round time.Time) (open []Job) {
 		}
 		blocked := !j.AllDone && slices.ContainsFunc(j.After, failed)
 		succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
-		ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round)
+		ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round) || e.endedWithoutRecord(j, round)
 		if !ended[j.Name] {
 			open = append(open, j)
 		}
@@ -145,9 +145,10 @@ func (e *Evidence) lostByRemoval(job string, round time.Time) bool {
 		return false
 	}
 	last := attempts[len(attempts)-1]
-	endUnshared := e.hit(last.Node, last.Start, e.noticed(last.Node, last.End, silences...), PowerOff)
+	endUnshared := e.hit(last.Node, last.Start, e.noticed(last.Node, last.End, silences...), PowerOff, Wipe)
 	return endUnshared && slices.ContainsFunc(e.Reports, func(r Report) bool {
-		return r.Hook == onFailure && r.Job == job && r.Firing.Equal(round) && r.At.After(last.End) && r.Sender != last.Node
+		byOtherAgent := r.Sender != last.Node || e.hit(last.Node, last.End, r.At, Wipe)
+		return r.Hook == onFailure && r.Job == job && r.Firing.Equal(round) && r.At.After(last.End) && byOtherAgent
 	})
 }
 

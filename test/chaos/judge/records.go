@@ -176,7 +176,7 @@ func unrecordedRun(e *Evidence) []Finding {
 		if !judged || e.hasRecord(r) {
 			continue
 		}
-		recordLost := e.hit(r.Node, r.Start, e.To, Wipe) || e.unstored(r.Node, r.Start, r.Start)
+		recordLost := e.hit(r.Node, r.Start, e.To, Wipe) || e.recordMayBeDeleted(r.Node, e.aliveUntil(r)) || e.unstored(r.Node, r.Start, r.Start)
 		endSeen := e.noticed(r.Node, e.mayLiveUntil(r), halts...)
 		if !recordLost && !e.replaceable(r, endSeen) {
 			fs.run(r, "is in no node's history")

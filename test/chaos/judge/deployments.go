@@ -1,0 +1,28 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// recordMayBeDeleted reports whether the only copy of a record may have been deleted with a dataDir. A lease store holds
+// only the newest records of a node, so even a graceful deployment can lose what the other nodes could not read in time.
+func (e *Evidence) recordMayBeDeleted(node string, made time.Time) bool {
+	others := filter(e.Setup.Nodes, func(n string) bool { return n != node })
+	read := e.sharedBy(made).Add(slack)
+	allCouldRead := len(e.healthy(others, made, read)) == len(others) && !e.unsettled(node, made, read, silences...)
+	return e.hit(node, made, e.To, Wipe) || e.hit(node, made, e.To, Retire) && !allCouldRead
+}
+
+// endedWithoutRecord reports whether a step has made its last attempt or got its decision in a round, on a node of a
+// lease backend whose record of that may have been deleted.
+func (e *Evidence) endedWithoutRecord(j Job, round time.Time) bool {
+	ran := slices.ContainsFunc(e.attempts(j, round, anyNode), func(r Run) bool {
+		isLast := r.succeeded() || r.Attempt > j.Retries
+		return isLast && !r.End.IsZero() && e.recordMayBeDeleted(r.Node, r.End)
+	})
+	decided := slices.ContainsFunc(e.Requests, func(q Request) bool {
+		return q.Job == j.Name && q.Firing.Equal(round) && q.Error == "" && e.recordMayBeDeleted(q.Node, q.Done)
+	})
+	return e.Setup.Store != "" && (ran || decided)
+}
