@@ -40,12 +40,16 @@ type SelfReporter struct {
 
 	cancel context.CancelFunc
 	loop   sync.WaitGroup
+	// isFirst forces the first note after Start. The other nodes may have a note that the previous agent could not store,
+	// such as the one about its full disk.
+	isFirst bool
 }
 
 // Start begins the updates.
 func (r *SelfReporter) Start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.cancel = cancel
+	r.isFirst = true
 	r.loop.Go(func() {
 		for timing.Sleep(ctx, reportEvery) == nil {
 			if r.Clustered() {
@@ -88,9 +92,10 @@ func (r *SelfReporter) publish() {
 	default:
 		wait = renewAfter
 	}
-	if age < wait {
+	if age < wait && !r.isFirst {
 		return
 	}
+	r.isFirst = false
 	if err := r.History.SetNote(history.Note{Kind: history.SelfReportKind, Node: r.Node(), Data: data}); err != nil {
 		r.Logger.Warn("cannot publish this node's problems to the other nodes", "error", err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestWrongClockNeitherFloodsNorHidesSelfReports(t *testing.T) {
@@ -36,6 +37,25 @@ func TestWrongClockNeitherFloodsNorHidesSelfReports(t *testing.T) {
 		}
 		if _, written := db.Origin(); written != 2+24 {
 			t.Errorf("%d notes were written, want two for a and one every five minutes for b", written)
+		}
+	})
+}
+
+// The stored report is unchanged, but the other nodes may have a newer one that was lost with a full disk.
+func TestEachAgentPublishesItsFirstReport(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db := history.NewMemoryWith(history.DefaultLimits(), time.Now)
+		for range 2 {
+			r := SelfReporter{
+				Node: func() string { return "a" }, Clustered: func() bool { return true }, UsesLease: func() bool { return false },
+				Report: func() health.SelfReport { return health.SelfReport{} }, History: db, Logger: hclog.NewNullLogger(),
+			}
+			r.Start()
+			<-time.After(time.Minute)
+			testutil.Must(t, r.Stop(t.Context()))
+		}
+		if _, written := db.Origin(); written != 2 {
+			t.Errorf("%d notes were written, want one for each agent", written)
 		}
 	})
 }
