@@ -147,7 +147,7 @@ func (m *Manager) responded(sent time.Duration) {
 		m.restartStateWatch() // The connection of the watch may be dead.
 		m.publish()           // The outage must not count as silence of the other nodes.
 	}
-	m.read = sent
+	m.readAt = sent
 	m.wasRead = true
 	m.failure = ""
 }
@@ -248,8 +248,8 @@ func (m *Manager) mayAcquire(now time.Duration) bool {
 // nextRead returns when a process without a hold must read the record again: after the usual pause, or
 // when it may take over an unchanged record.
 func (m *Manager) nextRead() time.Duration {
-	at := m.read + m.cfg.Timing.Observe
-	if deferred := m.deferredUntil(m.read); deferred > m.read {
+	at := m.readAt + m.cfg.Timing.Observe
+	if deferred := m.deferredUntil(m.readAt); deferred > m.readAt {
 		return min(at, deferred)
 	}
 	if r := m.snapshot.Record; m.candidate() && r.TTL > 0 && r.Holder != "" {

@@ -62,7 +62,7 @@ type Manager struct {
 	health writeHealth
 
 	observation
-	read    time.Duration // when the newest successful read was sent
+	readAt  time.Duration // when the newest successful read was sent
 	wasRead bool
 	stale   bool // the snapshot may be outdated, so the next pass reads
 

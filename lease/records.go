@@ -83,7 +83,7 @@ func (r *Records) updateRan(ctx context.Context, hold *Hold, change func(RanReco
 			return err
 		}
 		writes := []KeyWrite{{Key: r.Reboot, Value: change(ran).Encode(), If: &kv.Revision}}
-		if done, err := r.KV.Commit(ctx, hold, writes); err != nil || done != 0 {
+		if revision, err := r.KV.Commit(ctx, hold, writes); err != nil || revision != 0 {
 			return err
 		}
 	}

@@ -21,9 +21,9 @@ func (m *Manager) leads(now time.Duration) bool {
 // publish recomputes the view. mu is held.
 func (m *Manager) publish() {
 	now := m.clock()
-	freshUntil := m.read + m.cfg.Timing.Duration // when the newest read becomes too old to decide by
+	freshUntil := m.readAt + m.cfg.Timing.Duration // when the newest read becomes too old to decide by
 	if m.hold != nil {
-		freshUntil = m.read + max(m.hold.Duration, time.Nanosecond)
+		freshUntil = m.readAt + max(m.hold.Duration, time.Nanosecond)
 	}
 	l := election.Lease{
 		Fresh:    m.wasRead && now < freshUntil,

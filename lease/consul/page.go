@@ -39,8 +39,8 @@ func (s *Store) PageLimit() int { return 256 << 10 }
 func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	info := lease.JSON(pageInfo{Instance: s.cfg.Identity.InstanceID, Written: time.Now().UTC()})
 	node := s.cfg.Identity.NodeName
-	done, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataKey(node), Value: page}, {Key: s.pageInfoPrefix() + node, Value: info}})
-	if err == nil && done == 0 {
+	revision, err := s.KV.Commit(ctx, nil, []lease.KeyWrite{{Key: s.pageDataKey(node), Value: page}, {Key: s.pageInfoPrefix() + node, Value: info}})
+	if err == nil && revision == 0 {
 		err = errors.New("consul rejected this node's history page")
 	}
 	return err

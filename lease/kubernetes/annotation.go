@@ -21,10 +21,10 @@ import (
 
 // The annotations that this package writes.
 const (
-	statesKey = "yacron2/running.states"
-	claimsKey = "yacron2/claims"
-	ranKey    = "yacron2/ran"
-	pageKeys  = "yacron2/page." // prefix, followed by the node name
+	statesKey     = "yacron2/running.states"
+	claimsKey     = "yacron2/claims"
+	ranKey        = "yacron2/ran"
+	pageKeyPrefix = "yacron2/page." // prefix, followed by the node name
 )
 
 // annotationName is what may follow the slash in the name of an annotation.
@@ -37,7 +37,7 @@ func pageKey(name string) string {
 		sum := sha256.Sum256([]byte(name))
 		name = hex.EncodeToString(sum[:16])
 	}
-	return pageKeys + name
+	return pageKeyPrefix + name
 }
 
 func annotate(l *coordination.Lease, key, text string) {
@@ -61,7 +61,7 @@ var errNoRoom = errors.New("it is full")
 // job sets except the newest. In both cases, the oldest data is dropped first.
 func fit(l *coordination.Lease) error {
 	for size := annotationSize(l, ""); size > packed.Limit; size = annotationSize(l, "") {
-		if pages := keysOf(l, pageKeys); len(pages) > 0 {
+		if pages := keysOf(l, pageKeyPrefix); len(pages) > 0 {
 			delete(l.Annotations, slices.MinFunc(pages, func(a, b string) int {
 				return cmp.Compare(writtenAt(l.Annotations[a]), writtenAt(l.Annotations[b]))
 			}))
@@ -78,7 +78,7 @@ func fit(l *coordination.Lease) error {
 // roomIn returns how large the states may be in a Lease with the given claims. Data that fit can drop counts as free
 // space.
 func roomIn(l *coordination.Lease, claims string) int {
-	others := annotationSize(l, "") - annotationSize(l, pageKeys) - len(l.Annotations[statesKey]) - len(l.Annotations[claimsKey])
+	others := annotationSize(l, "") - annotationSize(l, pageKeyPrefix) - len(l.Annotations[statesKey]) - len(l.Annotations[claimsKey])
 	if ran, err := ranOf(l); err == nil && len(ran) > 1 {
 		others -= len(l.Annotations[ranKey]) - len(ran[len(ran)-1:].Encode())
 	}

@@ -52,7 +52,7 @@ func TestFitDropsLeastImportantFirst(t *testing.T) {
 		}
 		err := fit(l)
 		ran, _ := ranOf(l)
-		if got := fmt.Sprintf("%v, %d job sets", keysOf(l, pageKeys), len(ran)); got != c.want || len(ran.Jobs("v1:2")) == 0 || err != nil {
+		if got := fmt.Sprintf("%v, %d job sets", keysOf(l, pageKeyPrefix), len(ran)); got != c.want || len(ran.Jobs("v1:2")) == 0 || err != nil {
 			t.Errorf("beside %d KiB of notes: %s, %v; want %s with the newest", c.notes, got, err, c.want)
 		}
 	}
@@ -67,7 +67,7 @@ func TestPageKeysAreNames(t *testing.T) {
 	for _, node := range []string{"yacron2-7d9f-0b6e", "a/b", "", "-", "é", strings.Repeat("x", 300), strings.Repeat("x", 301)} {
 		key := pageKey(node)
 		name := strings.TrimPrefix(key, "yacron2/")
-		if len(name) > 63 || !annotationName().MatchString(strings.TrimPrefix(key, pageKeys)) {
+		if len(name) > 63 || !annotationName().MatchString(strings.TrimPrefix(key, pageKeyPrefix)) {
 			t.Errorf("%q is no name of an annotation", key)
 		}
 		if seen[key] {

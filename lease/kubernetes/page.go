@@ -66,7 +66,7 @@ func (s *Store) putPage(ctx context.Context, page []byte, last bool) error {
 	text := lease.JSON(storedPage{Node: s.cfg.Identity.NodeName, Instance: s.cfg.Identity.InstanceID, Written: now.Unix(), Data: page, Last: last})
 	return s.annotateOnly(ctx, func(next *coordination.Lease) (bool, error) {
 		maps.DeleteFunc(next.Annotations, func(key, text string) bool {
-			return strings.HasPrefix(key, pageKeys) && writtenAt(text) < now.Add(-pageAge).Unix()
+			return strings.HasPrefix(key, pageKeyPrefix) && writtenAt(text) < now.Add(-pageAge).Unix()
 		})
 		if last {
 			dropLastPages(next, s.pagesAtStart)
@@ -80,7 +80,7 @@ func (s *Store) putPage(ctx context.Context, page []byte, last bool) error {
 // passedOn. The page of a node that was killed stays, because it shows which runs were in progress.
 func dropLastPages(l *coordination.Lease, passedOn map[string]string) {
 	written := make(map[string]int64)
-	for _, key := range keysOf(l, pageKeys) {
+	for _, key := range keysOf(l, pageKeyPrefix) {
 		var p storedPage
 		if json.Unmarshal([]byte(l.Annotations[key]), &p) == nil && p.Last {
 			written[key] = p.Written
@@ -104,7 +104,7 @@ func (s *Store) PagePause() time.Duration {
 	}
 	since := s.cfg.WallClock().Add(-writerAge).Unix()
 	writers := 0
-	for _, key := range keysOf(l, pageKeys) {
+	for _, key := range keysOf(l, pageKeyPrefix) {
 		if writtenAt(l.Annotations[key]) >= since {
 			writers++
 		}
@@ -141,7 +141,7 @@ func (s *Store) newPages(l *coordination.Lease) []lease.Page {
 	before := s.pagesRead
 	s.pagesRead = make(map[string]string)
 	var pages []lease.Page
-	for _, key := range keysOf(l, pageKeys) {
+	for _, key := range keysOf(l, pageKeyPrefix) {
 		text := l.Annotations[key]
 		s.pagesRead[key] = text
 		var p storedPage

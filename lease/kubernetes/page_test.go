@@ -41,6 +41,6 @@ func TestOnlyOldLastPagesThatWerePassedOnAreDropped(t *testing.T) {
 	delete(want, pageKey("old"))
 	dropLastPages(l, passedOn)
 	if !maps.Equal(l.Annotations, want) {
-		t.Errorf("the Lease keeps %q", keysOf(l, pageKeys))
+		t.Errorf("the Lease keeps %q", keysOf(l, pageKeyPrefix))
 	}
 }

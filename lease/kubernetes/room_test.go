@@ -179,7 +179,7 @@ func TestOnlyTheKeyWithoutRoomFails(t *testing.T) {
 		t.Errorf("the errors are %v", errs)
 	}
 	testutil.Must(t, n.MarkRan(n.ctx(), "v1:a", strings.Repeat("x", 5000)))
-	if l := r.stored(t); len(keysOf(l, pageKeys)) > 0 || len(l.Annotations[statesKey]) < sizes["large"] {
+	if l := r.stored(t); len(keysOf(l, pageKeyPrefix)) > 0 || len(l.Annotations[statesKey]) < sizes["large"] {
 		t.Errorf("the page has not given way: %q", keysOf(l, ""))
 	}
 }
