@@ -32,7 +32,7 @@ var parts = []part{
 	{title: "cluster.etcd", path: "cluster.etcd", plain: []string{"tls"}},
 	{title: "cluster.consul", path: "cluster.consul", plain: []string{"tls"}},
 	{title: "crontabs", path: "crontabs",
-		skip:  map[string]string{"overrides": "Each override lists names under `jobs`, in which `*` matches any text, and sets any of the " +
+		skip: map[string]string{"overrides": "Each override lists names under `jobs`, in which `*` matches any text, and sets any of the " +
 			"[job keys](#jobs) `description`, `concurrencyPolicy`, `executionTimeout`, `failsWhen` and `sla`"},
 		intro: "This section makes the agent run the machine's crontabs [in place](from-cron.md#replace-cron-in-place)."},
 	{title: "logging", path: "logging",
