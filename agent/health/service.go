@@ -84,11 +84,23 @@ func (e *evaluator) hasStayedUp(o outage) bool {
 			return true
 		}
 	}
+	if e.Definition.ConcurrencyPolicy == scheduler.Replace && e.wasUpUntilReplaced(o) {
+		return e.recoversByStayingUp(o)
+	}
 	o.at = e.Clock.Adjust(o.at)
 	isUp := func(run api.RunningRun) bool {
 		return !run.Unreachable && e.runsForHost(o.node, &run) && o.uptime(e.Clock.Adjust(run.StartedAt.Time), e.now) >= e.MinGrace
 	}
 	return slices.ContainsFunc(e.Entry.RunningOn, isUp) && e.recoversByStayingUp(o)
+}
+
+// wasUpUntilReplaced reports whether a run after the outage lasted for minGrace before the next firing replaced it. Such a
+// run leaves only a skip.
+func (e *evaluator) wasUpUntilReplaced(o outage) bool {
+	return e.hasDetails() && slices.ContainsFunc(e.Details.SkipsOfAllHosts, func(skip scheduler.Skip) bool {
+		isLaterRun := skip.Code == scheduler.CodeReplaced && skip.Firing.After(o.at) && e.runsForHost(o.node, &api.RunningRun{Node: skip.Node})
+		return isLaterRun && e.nextFiring(skip.Firing).Sub(skip.Firing) >= e.MinGrace
+	})
 }
 
 // recoversByStayingUp reports whether a later run need not succeed to resolve an outage. That would be wrong for an

@@ -92,7 +92,8 @@ type Details struct {
 	Skips  []scheduler.Skip
 	Misses []history.Missed
 
-	Drains map[string]Drains // by node; nil without a cluster
+	SkipsOfAllHosts []scheduler.Skip  // has the scope of Timeline.Runs
+	Drains          map[string]Drains // by node; nil without a cluster
 	// SlotsBusy has the BusyPeriods of the shared limits that the job uses.
 	SlotsBusy []history.Span
 	// LongestSuccess is the longest successful run within RunTimeWindow, according to the archive.

@@ -261,7 +261,7 @@ func (s *script) evaluate(now time.Time) health.Verdict {
 		switch verdict := health.Evaluate(s.policy(), t, now); verdict.Needs {
 		case health.NeedsDetails:
 			t.Details = new(s.details)
-			t.Details.Misses = s.misses
+			t.Details.Misses, t.Details.SkipsOfAllHosts = s.misses, s.details.Skips
 			if len(s.status.Job.Uses) > 0 {
 				t.Details.SlotsBusy = s.slotsBusy(now)
 			}

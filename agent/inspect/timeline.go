@@ -158,13 +158,18 @@ func (s *snapshot) details(t *health.Timeline) *health.Details {
 	job, all := t.Status.Job, s.cfg.History
 	records, scope := s.scopeOf(job)
 	runner := cmp.Or(scope, job.Decide(s.elect, s.view).Owner)
-	return &health.Details{
+	details := &health.Details{
 		Pauses:    append(all.Pauses.Periods(job.Name), all.NodePausePeriods(job.Name, runner, s.runs.Node)...),
 		Skips:     outcome.ReadSkips(scope, records.Notes(scheduler.SkipKind, job.Name)),
 		Misses:    records.ClusterMissed(job.Name, ShownMissed),
 		Drains:    s.drains(),
 		SlotsBusy: s.slotsBusy(job),
 	}
+	details.SkipsOfAllHosts = details.Skips
+	if host := s.runs.HostOf(*t.Status); !s.runs.alone && host != scope {
+		details.SkipsOfAllHosts = outcome.ReadSkips(host, s.runs.Of(*t.Status).Notes(scheduler.SkipKind, job.Name))
+	}
+	return details
 }
 
 // findDrains returns the drains of all nodes that have any.

@@ -24,6 +24,23 @@ func TestServiceRecoversAfterAReboot(t *testing.T) {
 	})
 }
 
+func TestReplacedServiceStaysRecovered(t *testing.T) {
+	inPlaces(t, "single worker", func(f *fleet) {
+		f.setFile("health.yaml", object{"health": object{"minGrace": "90s"}})
+		job := object{"schedule": "*/2 * * * *", "command": failsSoon, "clusterPolicy": everyNode, "concurrencyPolicy": "Replace"}
+		if f.spare != nil {
+			job["nodes"] = []string{ownTag}
+		}
+		f.setOnlyJob(job)
+		f.expectOpen(3*time.Minute, "failure a j")
+		f.setOnlyJob(edited(job, object{"command": hangs}))
+		sleep(4 * time.Minute)
+		for range 4 {
+			f.expectOpen(30 * time.Second)
+		}
+	})
+}
+
 func TestLaterSuccessesDoNotHideAHangingRun(t *testing.T) {
 	for _, policy := range []string{leader, everyNode} {
 		t.Run(policy, func(t *testing.T) {
