@@ -97,8 +97,7 @@ func (r *run) deploy(n *testcluster.Node, s step) {
 	})
 }
 
-// endPod ends the agent and the jobs of a node, deletes its dataDir, and then calls next. Other faults begin and end
-// meanwhile, because a stopping agent may wait for its store.
+// endPod ends the agent and the jobs of a node, deletes its dataDir, and then calls next.
 func (r *run) endPod(n *testcluster.Node, kind judge.Kind, next func()) {
 	r.setHalted(n, true)
 	unmark := func() {}
@@ -109,8 +108,7 @@ func (r *run) endPod(n *testcluster.Node, kind judge.Kind, next func()) {
 		n.Kill()
 		r.killJobs(n.NodeName)
 	}
-	exited := func() error { return testcluster.Expect("running", n.Running(), false) }
-	r.until("the exit of "+n.NodeName, exited, func() {
+	r.afterExit(n, func() {
 		if kind == judge.Retire {
 			r.checkExitCode(n)
 		}

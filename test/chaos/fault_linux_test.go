@@ -81,13 +81,26 @@ func (r *run) perform(s step) {
 func (r *run) during(s step, inject func() (undo func())) {
 	from := now()
 	undo := inject()
-	r.schedule(now().Add(s.length), func() {
+	end := func() {
 		undoing := now()
 		undo()
 		r.note(func(e *judge.Evidence) {
 			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, Shift: s.shift, From: from, Undoing: undoing, To: now()})
 		})
+	}
+	r.schedule(now().Add(s.length), func() {
+		if s.fault == judge.Stop && r.setup.Store != "" {
+			r.afterExit(r.cluster.Node(s.nodes[0]), end)
+		} else {
+			end()
+		}
 	})
+}
+
+// afterExit calls next once an agent has exited. Other faults begin and end meanwhile, because a stopping agent may wait
+// for its store.
+func (r *run) afterExit(n *testcluster.Node, next func()) {
+	r.until("the exit of "+n.NodeName, func() error { return testcluster.Expect("running", n.Running(), false) }, next)
 }
 
 // reload makes or undoes an edit on one node after the other. Agents notice changed files themselves.
