@@ -66,7 +66,8 @@ SIM_RUNS    ?= 200
 AGENT_RUNS  ?= 10
 # The clusters that the outside checker runs, and the duration and seed of their faults.
 # Seed 0 draws a new one and prints it.
-CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe gossip5+join gossip3+workers gossip3+confined gossip3+apply gossip3+edit etcd consul kubernetes
+CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe gossip5+join gossip3+workers gossip3+confined gossip3+apply gossip3+edit etcd consul kubernetes \
+	single+full single+tiny gossip3+full gossip3+tiny single+deploy etcd+deploy kubernetes+deploy single+hang gossip3+hang
 CHAOS_TIME  ?= 3m
 CHAOS_SEED  ?= 0
 # How many of them run at once. The checker excuses what a node misses while it gets no CPU time, so more would prove less.
