@@ -23,7 +23,7 @@ import (
 const storeWait = 18 * time.Second
 
 // losesDisks reports whether a node can return with an empty dataDir.
-func (s setup) losesDisks() bool { return s.wipe || s.deploy && !s.single() }
+func (s setup) losesDisks() bool { return s.wipe || s.Deploys && !s.single() }
 
 // deployments returns graceful and killed deployments, independent of the other faults so that they overlap.
 func (p planner) deployments(duration time.Duration) []step {
@@ -32,7 +32,7 @@ func (p planner) deployments(duration time.Duration) []step {
 		graceful, killed = judge.Stop, judge.PowerOff
 	}
 	var steps []step
-	for at := p.between(1, 10); p.setup.deploy && at < duration; at += p.between(5, 25) {
+	for at := p.between(1, 10); p.setup.Deploys && at < duration; at += p.between(5, 25) {
 		kind := []judge.Kind{graceful, killed}[len(steps)%2]
 		steps = append(steps, step{at: at, length: p.between(0.2, 3), fault: kind, deploys: true, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0})
 	}

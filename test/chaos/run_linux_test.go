@@ -79,7 +79,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
 	}
 	r.evidence.Limits, r.evidence.Blocked = map[string]int{limit: 1}, map[string][]time.Time{}
-	if s.deploy && s.single() {
+	if s.Deploys && s.single() {
 		testutil.Namespaces(t)
 	}
 	if s.Store != "" {
@@ -148,7 +148,7 @@ func (r *run) configure(n *testcluster.Node) {
 	n.Prepare = func(cmd *exec.Cmd) {
 		cmd.Dir = dir
 		cmd.Env = append(cmd.Environ(), dirVariable+"="+r.cluster.Dir, nodeVariable+"="+n.NodeName, hookVariable+"="+webhook)
-		if r.setup.deploy {
+		if r.setup.Deploys {
 			r.nameAgent(cmd, n.NodeName)
 		}
 	}

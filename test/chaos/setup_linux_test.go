@@ -20,7 +20,6 @@ type setup struct {
 	slow         bool // links are also delayed
 	disk         bool // disks also hang or are full; it needs root
 	full         bool // disks are full while their agents stop, crash or are upgraded in place; it needs root
-	deploy       bool // nodes also return under new names; a single agent needs root for that
 	hang         bool // one run hangs while later runs succeed, and no fault ends jobs
 	clock        bool // the wall clock of one node at a time is wrong
 	burst        bool // many jobs are due at once
@@ -73,7 +72,7 @@ func parseSetup(name string) (setup, error) {
 			s.full, s.NoReserve = true, true
 			s.Rules = judge.RulesWithoutReserve()
 		case option == "deploy" && !s.gossip():
-			s.deploy = true
+			s.Deploys = true
 		case options == "hang":
 			s.hang = true
 		case option == "clock" && !s.single():
@@ -103,7 +102,7 @@ func parseSetup(name string) (setup, error) {
 	if s.clock && (s.upgrade || s.Joins || s.hasDisks()) {
 		return s, fmt.Errorf("setup %q: +clock needs the other nodes to be healthy, so it excludes +upgrade, +join, +workers, +confined, +disk, +full and +tiny", name)
 	}
-	if s.upgrade && (s.hasDisks() || s.deploy) {
+	if s.upgrade && (s.hasDisks() || s.Deploys) {
 		return s, fmt.Errorf("setup %q: the previous version does not pass +disk, +full, +tiny or +deploy", name)
 	}
 	if s.apply && s.wipe {

@@ -145,9 +145,10 @@ func (e *Evidence) lostByRemoval(job string, round time.Time) bool {
 		return false
 	}
 	last := attempts[len(attempts)-1]
-	endUnshared := e.hit(last.Node, last.Start, e.noticed(last.Node, last.End, silences...), PowerOff, Wipe)
+	shared := e.noticed(last.Node, last.End, silences...)
+	endUnshared := e.hit(last.Node, last.Start, shared, PowerOff) || e.killedByDeployment(last.Node, last.Start, shared)
 	return endUnshared && slices.ContainsFunc(e.Reports, func(r Report) bool {
-		byOtherAgent := r.Sender != last.Node || e.hit(last.Node, last.End, r.At, Wipe)
+		byOtherAgent := r.Sender != last.Node || e.killedByDeployment(last.Node, last.End, r.At)
 		return r.Hook == onFailure && r.Job == job && r.Firing.Equal(round) && r.At.After(last.End) && byOtherAgent
 	})
 }

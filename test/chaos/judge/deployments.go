@@ -5,6 +5,11 @@ import (
 	"time"
 )
 
+// killedByDeployment reports whether a node was killed and replaced between from and to, without its name and dataDir.
+func (e *Evidence) killedByDeployment(node string, from, to time.Time) bool {
+	return e.Setup.Deploys && e.hit(node, from, to, Wipe)
+}
+
 // recordMayBeDeleted reports whether the only copy of a record may have been deleted with a dataDir. A lease store holds
 // only the newest records of a node, so even a graceful deployment can lose what the other nodes could not read in time.
 func (e *Evidence) recordMayBeDeleted(node string, made time.Time) bool {
@@ -24,5 +29,5 @@ func (e *Evidence) endedWithoutRecord(j Job, round time.Time) bool {
 	decided := slices.ContainsFunc(e.Requests, func(q Request) bool {
 		return q.Job == j.Name && q.Firing.Equal(round) && q.Error == "" && e.recordMayBeDeleted(q.Node, q.Done)
 	})
-	return e.Setup.Store != "" && (ran || decided)
+	return e.Setup.Deploys && e.Setup.Store != "" && (ran || decided)
 }

@@ -50,6 +50,8 @@ type Setup struct {
 	Store string // etcd, consul or kubernetes; "" for gossip and for a single agent
 	// Joins: a node that is wiped leaves and joins with commands. All nodes reconnect each time.
 	Joins bool
+	// Deploys is set if nodes also return under new names. A single agent needs root for that.
+	Deploys bool
 	// Workers are those of the Nodes that begin without a vote.
 	Workers []string
 	// Confined are those of the Nodes that are confined workers. They are not among the Workers.

@@ -134,7 +134,7 @@ func missingReport(e *Evidence) []Finding {
 // record of the start was lost with a dataDir.
 func (e *Evidence) reportsLossWithoutID(m Report, s api.Run) bool {
 	sameLoss := m.Lost && s.Outcome == api.OutcomeLost && !m.Firing.IsZero() && m.Firing.Equal(s.Firing.Time)
-	return sameLoss && e.hit(s.Node, s.StartedAt.Time, m.At, Wipe)
+	return sameLoss && e.killedByDeployment(s.Node, s.StartedAt.Time, m.At)
 }
 
 func (e *Evidence) runNeedsReport(j Job, s api.Run) bool {

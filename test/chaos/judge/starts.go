@@ -145,7 +145,8 @@ func limitExceeded(e *Evidence) []Finding {
 // tell of the start. That record has another ID.
 func (e *Evidence) lostWithDisk(r Run) bool {
 	announced := e.noticed(r.Node, e.sharedBy(r.Start), partitions...)
-	return e.hit(r.Node, r.Start, announced, Wipe) && slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool {
+	wiped := e.hit(r.Node, r.Start, r.Start.Add(slack), Wipe) || e.killedByDeployment(r.Node, r.Start, announced)
+	return wiped && slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool {
 		return s.Outcome == api.OutcomeLost && s.Node == r.Node && s.Firing.Equal(r.Firing) && s.Attempt == r.Attempt
 	})
 }
