@@ -386,7 +386,7 @@ func prepareDowngradeAfterCrash(t *testing.T, a *alone) {
 	useVersion(testcluster.BinaryOf050(t), a.Node)
 	a.Start()
 	a.Await()
-	if a.ExitCode() == 0 || !strings.Contains(a.Log(), "start yacron2 0.7 or later and stop it cleanly") {
+	if a.ExitCode() == 0 || !strings.Contains(a.Log(), "start yacron2 0.7 or later with free disk space and stop it cleanly") {
 		t.Errorf("version 0.5.0 has exited with %d, and must refuse the data with advice", a.ExitCode())
 	}
 	useVersion("", a.Node)
