@@ -192,8 +192,8 @@ func TestPageOfAHangingEntryOfAnotherHost(t *testing.T) {
 	command(t, b, "job", "run", entry)
 
 	p := open(t, a, browser.Options{})
-	p.SeeText(".row.trouble", "An earlier run has been running on yacron-b since")
-	p.Click(".row.trouble")
+	p.SeeText(anyRow+".trouble", "An earlier run has been running on yacron-b since")
+	p.Click(anyRow + ".trouble")
 	p.SeeText(browser.TestID("about"), "run this on yacron-b: yacron2 job show")
 	p.Click(browser.TestID("tab-why"))
 	p.SeeText(".verdict", "it would run on yacron-b")
