@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -169,7 +168,7 @@ func (r *run) declareGone(n *testcluster.Node) {
 	if others := r.up(r.setup.Nodes); len(others) > 0 {
 		ctx, cancel := context.WithTimeout(r.ctx, time.Second)
 		defer cancel()
-		_, err := others[0].Client.Remove(ctx, api.RemoveRequest{Name: r.agentName(n.NodeName)})
+		err := r.sendContext(ctx, others[0], judge.Request{Action: judge.Remove, Target: n.NodeName})
 		r.t.Logf("cluster remove %s: %v", n.NodeName, err)
 	}
 }

@@ -26,6 +26,11 @@ func (r *run) request(s step) {
 func (r *run) send(n *testcluster.Node, q judge.Request) error {
 	ctx, cancel := context.WithTimeout(r.ctx, time.Minute)
 	defer cancel()
+	return r.sendContext(ctx, n, q)
+}
+
+// sendContext is like send, but waits for the answer only until ctx ends.
+func (r *run) sendContext(ctx context.Context, n *testcluster.Node, q judge.Request) error {
 	q.Node, q.Sent = n.NodeName, now()
 	// It is recorded first, because its effect can be in the evidence before its answer.
 	var index int
@@ -44,6 +49,8 @@ func (r *run) send(n *testcluster.Node, q judge.Request) error {
 		_, err = n.Client.Drain(ctx, r.agentName(q.Target), true)
 	case judge.Undrain:
 		_, err = n.Client.Undrain(ctx, r.agentName(q.Target))
+	case judge.Remove:
+		_, err = n.Client.Remove(ctx, api.RemoveRequest{Name: r.agentName(q.Target)})
 	case judge.CancelRetries:
 		err = n.Client.CancelRetries(ctx, q.Job)
 	case judge.Start:

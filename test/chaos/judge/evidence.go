@@ -191,6 +191,7 @@ const (
 	CancelRetries = "cancel-retries"
 	Drain         = "drain"
 	Undrain       = "undrain"
+	Remove        = "remove" // a node of a lease backend
 )
 
 // Request is a call of a node's API. One with an Error may still have had its effect.
@@ -200,7 +201,7 @@ type Request struct {
 	Error             string        `json:",omitempty"`
 	Length            time.Duration `json:",omitempty"` // of a pause
 	Firing            time.Time     `json:",omitzero"`  // of the round that is decided
-	Target            string        `json:",omitempty"` // the node that is drained
+	Target            string        `json:",omitempty"` // the node that is drained or removed
 	Again             bool          `json:",omitempty"` // the decision may replace another one
 	RunID             string        `json:",omitempty"` // of a manual start that has started
 }

@@ -371,3 +371,27 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		}
 	}
 }
+
+func TestRetryOfASuccessNeedsARemovalBeforeTheResultWasShared(t *testing.T) {
+	for name, c := range map[string]struct {
+		powerOff float64
+		removal  Request
+		allowed  bool
+	}{
+		"removed with the result": {63.1, Request{Target: "b", Sent: at(80)}, true},
+		"the result was shared":   {70, Request{Target: "b", Sent: at(80)}, false},
+		"the removal was refused": {63.1, Request{Target: "b", Sent: at(80), Error: "it still answers"}, false},
+		"a different node":        {63.1, Request{Target: "c", Sent: at(80)}, false},
+		"removed after the retry": {63.1, Request{Target: "b", Sent: at(85)}, false},
+	} {
+		w := healthy().fault(PowerOff, c.powerOff, 86, "b")
+		w.Jobs = append(w.Jobs, Job{Name: "load", After: []string{"first"}, Retries: 1})
+		w.run("load", "b", 60, 1, 62, 0)
+		w.run("load", "a", 60, 2, 82, 0)
+		c.removal.Action = Remove
+		w.Requests = append(w.Requests, c.removal)
+		if found := wrongRetry(&w.Evidence); (len(found) == 0) != c.allowed {
+			t.Errorf("%s: findings %v, want allowed = %t", name, found, c.allowed)
+		}
+	}
+}

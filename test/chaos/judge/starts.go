@@ -151,6 +151,15 @@ func (e *Evidence) lostWithDisk(r Run) bool {
 	})
 }
 
+// removedWithResult reports whether the node of an attempt was removed before the retry, and before it could share the
+// attempt's result. The attempt then counts as lost. If the node returns at once, no record ever shows that.
+func (e *Evidence) removedWithResult(attempt, retry Run) bool {
+	unshared := e.hit(attempt.Node, attempt.Start, attempt.End.Add(slack), silences...)
+	return unshared && slices.ContainsFunc(e.requests(Remove, ""), func(q Request) bool {
+		return q.Target == attempt.Node && q.Error == "" && within(q.Sent, attempt.Start, retry.Start)
+	})
+}
+
 // wrongRetry checks that retries are bounded, follow a failure after the delay, and end with a success.
 func wrongRetry(e *Evidence) []Finding {
 	var fs findings
@@ -168,6 +177,7 @@ func wrongRetry(e *Evidence) []Finding {
 				fs.run(r, "has no attempt before it")
 			}
 		case e.inChain(j) && (e.lost(before[0]) || e.lostWithDisk(before[0])):
+		case e.inChain(j) && e.removedWithResult(before[0], r):
 		case before[0].End.IsZero() || before[0].succeeded():
 			fs.run(r, "follows an attempt that did not fail")
 		case before[0].Exit == j.FinalCode:
