@@ -35,6 +35,9 @@ const (
 	kindTimeout    = 5 * time.Second
 )
 
+// minCloseTimeout is the least time that a peer gets to read a stream after this node has closed it.
+const minCloseTimeout = 5 * time.Second
+
 // sessionConfig holds the parameters of startSession.
 type sessionConfig struct {
 	conn       net.Conn    // after the hello
@@ -87,7 +90,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	config.EnableKeepAlive = false
 	config.ConnectionWriteTimeout = 10 * c.timeouts.pong // also for pings; keepAlives usually ends the session before
 	config.StreamOpenTimeout = 5 * time.Second
-	config.StreamCloseTimeout = max(c.exchangeTimeout, 5*time.Second) // memberlist half-closes a stream while its data is still in transit
+	config.StreamCloseTimeout = max(c.exchangeTimeout, minCloseTimeout) // memberlist half-closes a stream while its data is still in transit
 	config.LogOutput, config.Logger = nil, traceLogger(c.log)
 
 	s := &session{

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/yamux"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -20,7 +21,7 @@ func quietSession(t *testing.T, conn net.Conn, outgoing bool, keepAlive, timeout
 	t.Helper()
 	s, err := startSession(t.Context(), sessionConfig{
 		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: func() time.Duration { return keepAlive },
-		timeouts: allTimeouts(timeout), log: hclog.NewNullLogger(),
+		timeouts: allTimeouts(timeout), exchangeTimeout: timeout, log: hclog.NewNullLogger(),
 		onPacket: func(string, []byte) {},
 		onStream: func(_ byte, stream *muxStream) {
 			_, _ = io.Copy(io.Discard, stream)
@@ -97,6 +98,33 @@ func TestSessionEndsWithoutReaders(t *testing.T) {
 				t.Errorf("a stream %v of a session that is over", s)
 			}
 		})
+	}
+}
+
+// memberlist closes a stream as soon as it has written a message. On a slow link, the peer needs longer to read it.
+// The test uses real time, because yamux shares its timers between sessions, which synctest does not allow.
+func TestClosedStreamLastsForTheExchangeTimeout(t *testing.T) {
+	testutil.Long(t, "it waits for the timeout")
+	const timeout = minCloseTimeout + time.Second
+	one, other := net.Pipe()
+	peer, err := yamux.Server(other, nil) // It never closes a stream.
+	testutil.Must(t, err)
+	defer peer.Close()
+	s := quietSession(t, one, true, time.Second, timeout)
+	defer s.wait()
+	defer s.close(errStopped)
+
+	stream, err := s.open(kindMemberlist)
+	testutil.Must(t, err)
+	for range 2 { // that stream and the packet stream
+		_, err = peer.Accept()
+		testutil.Must(t, err)
+	}
+	closed := time.Now()
+	testutil.Must(t, stream.Close())
+	_, err = stream.Read(make([]byte, 1))
+	if lasted := time.Since(closed); lasted < timeout {
+		t.Errorf("the stream ended after %v with %v, want at least %v", lasted, err, timeout)
 	}
 }
 
