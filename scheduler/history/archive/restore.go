@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -141,7 +142,7 @@ func (r *restorer) addWithin(t *txn, free int64, entries []spooled, running []hi
 		switch {
 		case record.Time().Before(oldest) && !standing:
 			r.count.TooOld++
-		case t.lookUp(seriesOf(record), positionOf(record)) != nil:
+		case t.lookUp(seriesOf(record), positionOf(record)) != nil, t.hasEqualNote(record):
 		case t.conflicts(record, running):
 			r.count.Conflicting++
 		case record.Time().After(newest):
@@ -211,6 +212,14 @@ func textsDiffer(whole, short history.Record) bool {
 		return whole.Run.FailReason != short.Run.FailReason || whole.Run.By != short.Run.By || !slices.Equal(whole.Run.Notes, short.Run.Notes)
 	}
 	return whole.Missed != nil && whole.Missed.Reason != short.Missed.Reason
+}
+
+// hasEqualNote reports whether r is a note that is already stored with the same data, though perhaps by a different node
+// or at a different time. For example, all agents with the same schedules write the same daily note about them.
+func (t *txn) hasEqualNote(r history.Record) bool {
+	return r.Note != nil && slices.ContainsFunc(t.related(r, linksOf(r)), func(other stored) bool {
+		return r.IsAboutSameEvent(other.Record) && bytes.Equal(r.Note.Data, other.Note.Data)
+	})
 }
 
 // conflicts reports whether a record is about the same event as a stored one, or as a run in progress.

@@ -36,6 +36,7 @@ func TestRestoreReplacesNothing(t *testing.T) {
 
 	edited := *action.Note
 	edited.At = edited.At.Add(-time.Second)
+	edited.Data = []byte(`"edited"`)
 	n := restore(t, a, history.Record{Note: &edited}, ran("a", 2, history.Success), ran("a", 3, history.Success),
 		with(failed, func(r *history.Run) { r.Outcome, r.FinishedAt = history.Success, r.FinishedAt.Add(time.Second) }),
 		with(ran("a", 4, history.Success), func(r *history.Run) { r.Firing = today.Add(24 * time.Hour) }))
@@ -44,6 +45,20 @@ func TestRestoreReplacesNothing(t *testing.T) {
 	}
 	wantRecords(t, all(t, a, Query{}), failed, missed("a", 2))
 	wantRecords(t, all(t, a, Query{Kind: "action"}), action)
+}
+
+func TestRestoreFindsNoConflictInAnEqualNote(t *testing.T) {
+	a := openOld(t)
+	own := note("schedules", "", 5, false)
+	fill(t, a, own)
+
+	saved := *own.Note
+	saved.At = saved.At.Add(-time.Minute)
+	saved.Node = "lost"
+	if n := restore(t, a, history.Record{Note: &saved}); n != (Restored{Records: 1}) {
+		t.Errorf("got %+v", n)
+	}
+	wantRecords(t, all(t, a, Query{Kind: "schedules"}), own)
 }
 
 func TestRestoreShortensRecords(t *testing.T) {
