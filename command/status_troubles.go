@@ -87,7 +87,8 @@ func (s *overall) addMaskedTroubles(problems []api.OpenProblem) {
 
 // addFailedReloads omits silenced nodes, because their own reports describe the failure too.
 func (s *overall) addFailedReloads(nodes []string) {
-	if nodes = slices.DeleteFunc(nodes, s.isSilenced); len(nodes) > 0 {
+	nodes = slices.DeleteFunc(nodes, s.isSilenced)
+	if len(nodes) > 0 {
 		s.trouble("", "The last reload failed on "+strings.Join(nodes, ", ")+". Run `yacron2 reload` there to see the errors.")
 	}
 }

@@ -41,8 +41,7 @@ func (e *evaluator) outstanding() *Outstanding {
 
 	suspensions := e.suspensions()
 	since = e.skipSuspensions(since, suspensions)
-	o := e.measure(since, suspensions, e.now)
-	if o == nil {
+	if e.measure(since, suspensions, e.now) == nil {
 		return nil
 	}
 	// Cancelling a run excuses its firing, unless the job was already overdue.
@@ -52,7 +51,8 @@ func (e *evaluator) outstanding() *Outstanding {
 			since = e.latest(since, run.FinishedAt)
 		}
 	}
-	if o = e.measure(since, suspensions, e.now); o != nil {
+	o := e.measure(since, suspensions, e.now)
+	if o != nil {
 		o.Cause = e.cause(o.Firing)
 	}
 	return o

@@ -56,7 +56,11 @@ func (v *Verdict) addOverdueOn(node string, o *Outstanding) {
 		detail += ": " + o.Cause
 	}
 
-	explains := func(f condition) bool { return !f.hidden && (node == "" || s.Alone || f.Node == "" || f.Node == node) }
+	anyNodeCounts := node == "" || s.Alone
+	explains := func(c condition) bool {
+		concernsNode := anyNodeCounts || c.Node == "" || c.Node == node
+		return concernsNode && !c.hidden
+	}
 	i := slices.IndexFunc(v.conditions, explains)
 	if i < 0 {
 		v.add(s.noSuccess(node, o, detail))

@@ -120,8 +120,11 @@ func remoteEvent(n *history.Entry) (api.Event, bool) {
 			Trigger: r.Trigger, Firing: api.At(r.Firing), Attempt: r.Attempt, By: r.By,
 		}
 		if r.Outcome != "" {
-			event.Kind, event.At, event.Run = api.EventRunFinished, api.At(r.FinishedAt), new(apirecord.Run(*r))
-			event.RetryAt, event.Permanent = api.At(r.RetryAt), r.Outcome == history.Failure && r.RetryAt.IsZero()
+			event.Kind = api.EventRunFinished
+			event.At = api.At(r.FinishedAt)
+			event.Run = new(apirecord.Run(*r))
+			event.RetryAt = api.At(r.RetryAt)
+			event.Permanent = r.Outcome == history.Failure && r.RetryAt.IsZero()
 		}
 		return event, true
 	}

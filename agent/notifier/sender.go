@@ -202,7 +202,10 @@ func (r Sender) Alarm(job *scheduler.Job, what report.Alarm, reason string, done
 	} else if job != nil {
 		out, hooks = r.about(report.OnLate, job), job.OnLate
 	}
-	out.Alarm, out.Success, out.FailReason, out.FinishedAt = &what, what.Resolved, reason, time.Now()
+	out.Alarm = &what
+	out.Success = what.Resolved
+	out.FailReason = reason
+	out.FinishedAt = time.Now()
 	if what.Run != "" && !what.Resolved {
 		r.addCausingRun(out, job, what.Run)
 	}

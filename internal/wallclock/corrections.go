@@ -68,7 +68,8 @@ func (c Corrections) NextDue(event time.Time, next func(time.Time) time.Time) (f
 	if shift == 0 || firing.IsZero() {
 		return firing, firing
 	}
-	if due = firing.Add(shift); !due.After(c.LastSet()) {
+	due = firing.Add(shift)
+	if !due.After(c.LastSet()) {
 		return firing, due
 	}
 	firing = next(c.LastSet())

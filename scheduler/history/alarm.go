@@ -156,7 +156,10 @@ func (s *Alarms) merge(k *storedAlarm) bool {
 	// as resolved. Reopen that problem, so that its recovery is reported too.
 	if k.Problem == "" || own.At.After(cmp.Or(k.ResolvedAt, k.At)) {
 		again := k.Alarm // At is kept, so that the problem is reopened only once even if the clocks differ.
-		again.Problem, again.Resolved, again.By, again.Notified = own.Problem, false, own.By, own.Notified
+		again.Problem = own.Problem
+		again.Resolved = false
+		again.By = own.By
+		again.Notified = own.Notified
 		again.Revision += 1000 // More records of the other nodes may be in transit.
 		s.set(again)
 	}

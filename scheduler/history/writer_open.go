@@ -9,7 +9,8 @@ import (
 
 // open loads the file. If only the commit of the result fails, as on a full disk, loop tries again.
 func (w *writer) open() (err error) {
-	if w.marker, err = openMarker(w.cfg.Path); err != nil {
+	w.marker, err = openMarker(w.cfg.Path)
+	if err != nil {
 		return err
 	}
 	var b *batch
@@ -36,7 +37,8 @@ func (w *writer) load(tx *bolt.Tx) (_ *batch, err error) {
 	if err = prepare(tx); err != nil {
 		return nil, err
 	}
-	if w.recovered, err = readWAL(tx, walPath(w.cfg.Path)); err != nil {
+	w.recovered, err = readWAL(tx, walPath(w.cfg.Path))
+	if err != nil {
 		return nil, err
 	}
 	if w.recovered.canContinue() {
