@@ -16,7 +16,7 @@ import (
 const (
 	RunningText    = "the job is still running and concurrencyPolicy is Forbid"
 	LastFailedText = "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"
-	FencedText     = "it was due before the cluster had a state for this job, or that was lost, so whether another node ran it is not known"
+	FencedText     = "it is not known whether this firing has run, because the job's stored state was lost or did not exist yet"
 	MovedText      = "it was pending when the job was moved to another chain, which may have run it"
 	PausedText     = "the job was paused when it was due"
 	BlockedText    = "a job before it did not succeed"
