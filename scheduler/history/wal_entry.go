@@ -19,7 +19,12 @@ type walEntry struct {
 
 const checksumLen = 8
 
-func checksum(data []byte) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE(data)) }
+func checksum(data []byte) string { return fmt.Sprintf("%08x", crc32.Checksum(data, &portableIEEE)) }
+
+// portableIEEE is a copy of the IEEE table. A copy gives the same checksums, but package crc32 computes them without the
+// instruction PCLMULQDQ. On some Xeons, each use of that instruction slows down the whole core for a while, which delays
+// a burst of starts far more than the slower checksum does. make peers shows the difference.
+var portableIEEE = *crc32.IEEETable
 
 // encode returns the line of the entry with some changes. The line also begins with a line break, so that it can be
 // found after a damaged one.
