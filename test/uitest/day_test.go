@@ -1,6 +1,7 @@
 package uitest
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 	"github.com/yacron2/yacron2/test/browser"
@@ -103,6 +105,11 @@ func TestDayOfACluster(t *testing.T) {
 	}
 	c.Start()
 	c.AwaitAgreement("cron1")
+	testcluster.Eventually(t, "the new cluster can store job states", func() error {
+		troubles, err := c.Nodes[0].Client.Problems(t.Context(), api.KindTrouble)
+		lacksQuorum := slices.ContainsFunc(troubles, func(p api.OpenProblem) bool { return p.Code == "no-quorum" })
+		return errors.Join(err, testcluster.Expect("no-quorum is listed", lacksQuorum, false))
+	})
 	command(t, c.Node("web2"), "job", "run", "sync-stock") // nodes pass on only the output that they have in memory
 
 	p := open(t, c.Nodes[0], browser.Options{})
