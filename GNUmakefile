@@ -21,7 +21,7 @@ TARGET      ?=
 SKIP        ?=
 DIST        ?= dist
 # The commit of the latest release, with which make apidiff compares package api.
-PREVIOUS_RELEASE ?= 998aeafa
+PREVIOUS_RELEASE ?= a6b83405
 # What make vuln does if it cannot reach its database: fail or warn.
 VULN_OFFLINE ?= fail
 
