@@ -7,7 +7,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
@@ -52,12 +51,9 @@ func openPipe(session int, inode uint64) (fd int, err error) {
 	if fd >= 0 {
 		return fd, nil
 	}
-	all, _ := procfs.AllProcs()
-	for _, p := range all {
-		if sid, err := unix.Getsid(p.PID); err != nil || sid != session || p.PID == session {
-			continue
-		}
-		if fd, otherErr := openPipeOf(p.PID, inode); fd >= 0 {
+	pids, _ := sessions.processesOf(session)
+	for _, pid := range pids {
+		if fd, otherErr := openPipeOf(pid, inode); fd >= 0 {
 			return fd, nil
 		} else if otherErr != nil {
 			err = otherErr

@@ -19,6 +19,7 @@ type child struct {
 
 	after, before time.Duration // see Identity
 	adopted       *Identity     // set if an earlier agent started the process
+	members       members
 
 	mu       sync.Mutex // guards what follows, and reaping against signals by PID
 	pidfd    *os.File   // nil: none
@@ -101,6 +102,7 @@ func (c *child) wait() (e exit, ok bool) {
 	}
 	c.await()
 	ended := time.Now()
+	c.members.seenAt(sinceBoot())
 	if c.adopted != nil {
 		e := c.adoptedExit()
 		e.at = ended
@@ -166,21 +168,6 @@ func (c *child) block() {
 			return
 		}
 	}
-}
-
-// signal sends a signal to the process group.
-func (c *child) signal(sig syscall.Signal) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.pidfd != nil {
-		err := unix.PidfdSendSignal(int(c.pidfd.Fd()), sig, nil, unix.PIDFD_SIGNAL_PROCESS_GROUP)
-		// Before Linux 6.9, or under seccomp, fall back to the PID. It is not
-		// reused while its group has members or its process is unreaped.
-		if !errors.Is(err, syscall.EINVAL) && !errors.Is(err, syscall.ENOSYS) && !errors.Is(err, syscall.EPERM) {
-			return err
-		}
-	}
-	return syscall.Kill(-c.pid, sig)
 }
 
 // release closes the pidfd.

@@ -14,9 +14,9 @@
 // written later is discarded on Linux; elsewhere the pipe is closed, and writing to it
 // raises SIGPIPE.
 //
-// Cancel and ExecutionTimeout send SIGTERM (and SIGCONT, for stopped processes) to the whole group, then
-// SIGKILL after KillTimeout. A cancelled run ends only when its group is empty or was sent SIGKILL, even
-// if the first process exits earlier. Processes that started their own session are not signalled.
+// Cancel and ExecutionTimeout send SIGTERM to the run's group, and SIGKILL after KillTimeout. The group is the whole
+// session on Linux, the process group on other Unix systems, and a job object on Windows. Such a run waits until its
+// group is empty, even if the first process exits earlier. Processes that started their own session are not signalled.
 //
 // # What a run costs
 //

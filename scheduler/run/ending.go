@@ -80,17 +80,36 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// awaitGroup waits until the group is empty or was killed, if it was signalled to end.
-// Otherwise its processes may outlive the run.
+// awaitGroup waits until the group is empty, if it was signalled to end. Otherwise its processes may outlive the run.
 func (p *Process) awaitGroup() {
-	for pause := groupPollMin; isClosed(p.ending) && p.child.groupLives(); pause = min(2*pause, groupPollMax) {
+	if !isClosed(p.ending) || p.awaited {
+		return
+	}
+	p.awaited = true
+	for pause := groupPollMin; p.child.groupLives(); pause = min(2*pause, groupPollMax) {
 		select {
 		case <-p.killed:
+			p.awaitKilled()
 			return
 		case <-time.After(pause):
 		}
 	}
 }
+
+// awaitKilled waits up to killedWait for the group to exit. It repeats SIGKILL for processes that were being forked.
+func (p *Process) awaitKilled() {
+	deadline := time.Now().Add(killedWait)
+	for pause := groupPollMin; p.child.groupLives(); pause = min(2*pause, groupPollMax) {
+		if time.Now().After(deadline) {
+			p.hasSurvivors = true
+			return
+		}
+		_ = p.child.killGroup() // a refusal leads to survivorNote
+		<-time.After(pause)
+	}
+}
+
+const survivorNote = "some of the run's processes survived SIGKILL: they wait for a device, or the agent is not permitted to signal them"
 
 // drain waits up to DrainWait for the streams, and then cuts them. It returns a note for each cut stream.
 func (p *Process) drain() (notes []string) {

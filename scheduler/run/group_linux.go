@@ -2,58 +2,78 @@ package run
 
 import (
 	"errors"
-	"os"
 	"slices"
-	"sync"
 	"syscall"
-	"time"
 
-	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
-// groupsAge is how long the list of groups is used.
-const groupsAge = 10 * time.Millisecond
-
-// groups lists the process groups with living members. For the kernel, a group of zombies still
-// exists until an init process reaps them, and a cancelled run should not wait for that. The
-// list is shared, so that cancelling a thousand runs does not read /proc for each of them.
-var groups groupTable
-
-type groupTable struct {
-	mu     sync.Mutex    // guards what follows; held while reading /proc
-	taken  time.Duration // since the boot
-	living map[int]bool  // by group; nil: unknown
-}
-
-// lives reports whether a group that exists has a member that is not a zombie. created is its
-// Identity.Before: an older list does not have it.
-func (g *groupTable) lives(pgid int, created time.Duration) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if now := sinceBoot(); now-g.taken > groupsAge || g.taken <= created {
-		g.living = livingGroups()
-		g.taken = now
+// signal sends signals to all processes of the run's session. It returns the result for the first process group.
+func (c *child) signal(signals ...syscall.Signal) (err error) {
+	for _, sig := range signals {
+		err = c.signalFirstGroup(sig)
 	}
-	return g.living == nil || g.living[pgid]
-}
-
-// livingGroups reads /proc; nil if that does not show all processes.
-func livingGroups() map[int]bool {
-	all, _ := procfs.AllProcs()
-	if !slices.ContainsFunc(all, func(p procfs.Proc) bool { return p.PID == os.Getpid() }) {
-		return nil // the /proc of another PID namespace, or none
-	}
-	living := make(map[int]bool)
-	for _, p := range all {
-		if pgid, err := unix.Getpgid(p.PID); err == nil && !living[pgid] {
-			_, living[pgid] = startTime(p.PID)
+	list, _ := c.listMembers()
+	for _, m := range list {
+		if group, _ := unix.Getpgid(m.pid); group != c.pid {
+			m.signal(signals)
 		}
 	}
-	return living
+	return err
 }
 
-// groupLives reports whether the group has members that are not zombies.
+// signalFirstGroup signals the group of the first process. This needs no /proc, and a concurrent fork cannot escape it.
+func (c *child) signalFirstGroup(sig syscall.Signal) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.pidfd != nil {
+		err := unix.PidfdSendSignal(int(c.pidfd.Fd()), sig, nil, unix.PIDFD_SIGNAL_PROCESS_GROUP) // since Linux 6.9
+		if !isUnsupported(err) {
+			return err
+		}
+	}
+	if c.members.leaderEnded() {
+		if list, known := c.listMembers(); known && len(list) == 0 {
+			return syscall.ESRCH
+		}
+	}
+	return syscall.Kill(-c.pid, sig)
+}
+
+// signal sends signals to the process. It checks the process after opening the pidfd, so a reused PID is not signalled.
+func (m member) signal(signals []syscall.Signal) {
+	pidfd := openPidfd(m.pid)
+	if pidfd >= 0 {
+		defer syscall.Close(pidfd)
+	}
+	if exists, _ := m.state(); !exists {
+		return
+	}
+	for _, sig := range signals {
+		if pidfd < 0 || isUnsupported(unix.PidfdSendSignal(pidfd, sig, nil, 0)) {
+			_ = syscall.Kill(m.pid, sig) // awaitGroup notices a process that survives
+		}
+	}
+}
+
+// isUnsupported reports whether an old kernel or a seccomp filter may have rejected a system call.
+func isUnsupported(err error) bool {
+	return errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.EPERM)
+}
+
+// groupLives reports whether any process of the run is still running after the first process has ended.
 func (c *child) groupLives() bool {
-	return !errors.Is(c.signal(0), syscall.ESRCH) && groups.lives(c.pid, c.before)
+	if c.members.stillRunning() {
+		return true
+	}
+	for range 2 { // One list can miss the child of a process that forks and exits meanwhile.
+		list, known := c.listMembers()
+		if !known {
+			return !errors.Is(c.signalFirstGroup(0), syscall.ESRCH)
+		}
+		if slices.ContainsFunc(list, member.isRunning) {
+			return true
+		}
+	}
+	return false
 }

@@ -19,8 +19,13 @@ func exitOfState(state *os.ProcessState, floor int64) exit {
 	return exitOf(state.Sys().(syscall.WaitStatus), state.SysUsage().(*syscall.Rusage), floor)
 }
 
-// signal sends a signal to the process group.
-func (c *child) signal(sig syscall.Signal) error { return syscall.Kill(-c.pid, sig) }
+// signal sends signals to the process group.
+func (c *child) signal(signals ...syscall.Signal) (err error) {
+	for _, sig := range signals {
+		err = syscall.Kill(-c.pid, sig)
+	}
+	return err
+}
 
 // groupLives reports whether the group has members; here zombies count, too.
 func (c *child) groupLives() bool { return !errors.Is(c.signal(0), syscall.ESRCH) }

@@ -18,11 +18,12 @@ type Handover struct {
 	PIDFD int   `json:"pidfd,omitempty"`
 	Floor int64 `json:"floor,omitempty"` // see exitOf
 
-	Exit      *handedExit   `json:"exit,omitempty"` // nil: the process was not reaped
-	TimedOut  bool          `json:"timed_out,omitempty"`
-	Cancelled bool          `json:"cancelled,omitempty"`
-	KillIn    time.Duration `json:"kill_in,omitempty"` // time left until SIGKILL, if one of the two is set
-	Notes     []string      `json:"notes,omitempty"`
+	Exit       *handedExit   `json:"exit,omitempty"` // nil: the process was not reaped
+	TimedOut   bool          `json:"timed_out,omitempty"`
+	Cancelled  bool          `json:"cancelled,omitempty"`
+	KillIn     time.Duration `json:"kill_in,omitempty"`     // time left until SIGKILL, if one of the two is set
+	DetachedAt time.Duration `json:"detached_at,omitempty"` // since the boot; 0 before version 0.8
+	Notes      []string      `json:"notes,omitempty"`
 
 	Streams [2]*handedStream `json:"streams"` // by tag; nil: not captured
 	Log     []Line           `json:"log,omitempty"`

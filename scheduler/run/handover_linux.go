@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strings"
@@ -41,7 +42,7 @@ func (p *Process) Detach() *Handover {
 	p.over, p.detached = true, true
 	h := &Handover{
 		Identity: p.Identity(), Settings: p.settings, Child: c.adopted == nil, PIDFD: duplicate(c.pidfd), Floor: c.floor,
-		TimedOut: p.timedOut, Cancelled: p.cancelled, Notes: p.result.Notes,
+		TimedOut: p.timedOut, Cancelled: p.cancelled, Notes: p.result.Notes, DetachedAt: sinceBoot(),
 	}
 	if !p.killAt.IsZero() {
 		h.KillIn = time.Until(p.killAt)
@@ -186,6 +187,15 @@ func Resume(spec Spec, h *Handover) *Process {
 	}
 	// Check after opening the pidfd: the PID may have been reused.
 	gone := !h.Child && h.PIDFD == 0 && (h.Exit != nil || !id.Alive())
+	if gone || h.Exit != nil {
+		c.members.seenAt(h.lastSeen())
+	}
+	if gone {
+		c.release()
+		c.reaped = cmp.Or(c.reaped, &exit{code: ExitUnknown, at: time.Now()})
+		wasBeingEnded := (h.TimedOut || h.Cancelled) && id.Boot == bootID()
+		gone = !wasBeingEnded || !c.hasMembers()
+	}
 	p.child = c
 	var err error
 	p.cgroup, err = cgroup.Open(id.cgroup(), spec.cgroupLimits())
@@ -215,14 +225,10 @@ func Resume(spec Spec, h *Handover) *Process {
 		})
 	}
 	if gone {
-		e := exit{code: ExitUnknown, at: time.Now()}
-		if c.reaped != nil {
-			e = *c.reaped
-		}
-		p.finish(e, nil)
+		p.finish(*c.reaped, nil)
 		return p
 	}
-	p.exited = h.Exit != nil
+	p.exited = c.reaped != nil
 	if h.TimedOut || h.Cancelled {
 		close(p.ending)
 		p.mu.Lock()
@@ -233,6 +239,14 @@ func Resume(spec Spec, h *Handover) *Process {
 	}
 	p.watch()
 	return p
+}
+
+// lastSeen returns the latest time since the boot at which the run's session is known to have existed.
+func (h *Handover) lastSeen() time.Duration {
+	if h.DetachedAt == 0 && h.Child { // An older version has just executed this one.
+		return sinceBoot()
+	}
+	return max(h.DetachedAt, h.Identity.Before)
 }
 
 // restore fills a new log with the last lines of a run, which has had count lines so far.

@@ -43,11 +43,12 @@ func startTime(pid int) (started time.Duration, alive bool) {
 	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	// The name in parentheses may contain anything. The state follows it, and the start time 19 fields later.
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-	if len(fields) < 20 || fields[0][0] == 'Z' || fields[0][0] == 'X' {
+	if len(fields) < 20 {
 		return 0, false
 	}
 	ticks, err := strconv.ParseInt(string(fields[19]), 10, 64)
-	return time.Duration(ticks) * clockTick, err == nil
+	isZombie := fields[0][0] == 'Z' || fields[0][0] == 'X'
+	return time.Duration(ticks) * clockTick, err == nil && !isZombie
 }
 
 // identity describes the process, which was started with the pipes of streams.

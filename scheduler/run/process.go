@@ -19,7 +19,10 @@ const (
 	// unless a write to the shared output blocks.
 	stuckWait = time.Second
 
-	// Polling intervals for the process group of a cancelled run after its first process has exited.
+	// killedWait is how long a run waits for its remaining processes after SIGKILL. A process on a dead mount may never exit.
+	killedWait = 10 * time.Second
+
+	// Polling intervals for the group of a cancelled run after its first process has exited.
 	groupPollMin = 5 * time.Millisecond
 	groupPollMax = 100 * time.Millisecond
 )
@@ -36,6 +39,10 @@ type Process struct {
 	blocked  atomic.Bool // see Blocked
 
 	unkillable atomic.Bool // see Unkillable
+
+	// Only the goroutine that waits for the process uses these two fields.
+	awaited      bool // awaitGroup has waited
+	hasSurvivors bool // see survivorNote
 
 	ending chan struct{} // closed when the group is signalled to end
 	killed chan struct{} // closed when the group was sent SIGKILL
@@ -222,6 +229,8 @@ func (p *Process) finish(e exit, notes []string) {
 	}
 	if p.Unkillable() {
 		notes = append(notes, unkillableNote)
+	} else if p.hasSurvivors {
+		notes = append(notes, survivorNote)
 	}
 	r.Notes = append(r.Notes, notes...)
 	p.log.end()

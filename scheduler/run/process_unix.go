@@ -87,9 +87,9 @@ func SignalName(number int) string {
 	return "unknown"
 }
 
+// terminateGroup also sends SIGCONT, because a stopped process does not handle SIGTERM.
 func (c *child) terminateGroup() {
-	_ = c.signal(syscall.SIGTERM) // the group may be empty
-	_ = c.signal(syscall.SIGCONT) // a stopped process does not handle SIGTERM
+	_ = c.signal(syscall.SIGTERM, syscall.SIGCONT) // the group may be empty
 }
 
 func (c *child) killGroup() error { return c.signal(syscall.SIGKILL) }
