@@ -149,6 +149,8 @@ func failReason(fails FailsWhen, result run.Result) string {
 		return ""
 	case fails.NonzeroReturn && result.ExitCode != 0 && result.ExitCode != run.ExitUnknown:
 		return fmt.Sprintf("failsWhen=nonzeroReturn and retcode=%d", result.ExitCode)
+	case fails.NonzeroReturn && result.OutOfMemory: // A pipeline or a script can hide the killed process's exit code.
+		return "failsWhen=nonzeroReturn and a process was killed"
 	case result.Refused: // failsWhen is about the command, which the agent has not even tried to start.
 		return notStartedNote + result.StartError
 	case fails.ProducesStdout && result.Stdout.Captured && !result.Stdout.Empty():
