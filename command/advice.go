@@ -189,6 +189,8 @@ func adviceOnError(text string) string {
 		return "The name does not resolve: check DNS, /etc/hosts and cluster.peers."
 	case has("does not look like a TLS handshake"):
 		return "Another service is listening on that port: cluster.peers must use the peer's cluster.listen port, not its API port."
+	case has("handshake stalled"):
+		return "The network may be dropping large packets: check the MTU of any VPN or tunnel on the path. Otherwise the link is full, or the agent is frozen."
 	case has("timed out", "timeout", "no route to host", "unreachable"):
 		return "Check the machine, the network and any firewall."
 	case has("closed the session", "closed the connection", "connection reset", "broken pipe"):

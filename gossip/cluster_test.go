@@ -282,7 +282,7 @@ func realTimeouts(c *Config) {
 	c.ConnectTimeout, c.stallTimeout, c.timeouts = 5*time.Second, 0, timeouts{}
 }
 
-func allTimeouts(d time.Duration) timeouts { return timeouts{d, d, d, d} }
+func allTimeouts(d time.Duration) timeouts { return timeouts{d, d, d, d, d} }
 
 // InstanceID returns the ID of the node's current manager.
 func (n *testNode) InstanceID() string { return n.cfg.InstanceID }

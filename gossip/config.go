@@ -109,7 +109,7 @@ type Config struct {
 }
 
 // timeouts holds the time limits for a peer's responses. The defaults are pongTimeout and similar constants.
-type timeouts struct{ pong, request, sync, bind time.Duration }
+type timeouts struct{ ack, pong, request, sync, bind time.Duration }
 
 func (c *Config) setDefaults() {
 	c.InstanceID = cmp.Or(c.InstanceID, NewInstanceID())
@@ -117,9 +117,9 @@ func (c *Config) setDefaults() {
 		c.InstanceID = BindInstanceID(c.InstanceID, c.NodeName)
 	}
 	c.Logger = cmp.Or(c.Logger, hclog.NewNullLogger())
-	c.stallTimeout = cmp.Or(c.stallTimeout, 5*time.Second)
+	c.stallTimeout = cmp.Or(c.stallTimeout, 10*time.Second)
 	c.inboundKeepAlive = cmp.Or(c.inboundKeepAlive, 10*time.Second)
-	c.timeouts = cmp.Or(c.timeouts, timeouts{pong: pongTimeout, request: requestTimeout, sync: syncTimeout, bind: bindTimeout})
+	c.timeouts = cmp.Or(c.timeouts, timeouts{ack: ackTimeout, pong: pongTimeout, request: requestTimeout, sync: syncTimeout, bind: bindTimeout})
 	if c.Metrics == nil {
 		c.Metrics = &metrics.BlackholeSink{}
 	}

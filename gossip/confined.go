@@ -101,8 +101,8 @@ func (m *Manager) clientName(conn *tls.Conn) string {
 
 // arrival is a connection of a confined worker, after the hello.
 type arrival struct {
-	conn     *tls.Conn
-	instance string
+	conn  *tls.Conn
+	hello hello
 }
 
 // serveConfined passes the connection of a confined worker to its link. A link has one session at a time, so the
@@ -113,16 +113,20 @@ func (l *listener) serveConfined(ctx context.Context, conn *tls.Conn) error {
 	if link == nil {
 		return errors.New("this node does not have that confined worker in its list of peers")
 	}
-	instance, err := l.greet(conn)
+	theirs, err := l.greet(conn, link.hello())
 	if err != nil {
 		return err
 	}
+	instance := theirs.Instance
 	if instance != BindInstanceID(instance, name) {
 		return &trustError{name + " claims the instance ID of another node"}
 	}
 
+	if abandoned := l.m.registry.route(instance); abandoned != nil && theirs.TimedOut {
+		abandoned.close(errUnanswered)
+	}
 	select {
-	case link.arrivals <- arrival{conn, instance}:
+	case link.arrivals <- arrival{conn, theirs}:
 		return nil
 	case <-ctx.Done():
 		if instance != link.instance() {
@@ -163,7 +167,7 @@ func (l *link) awaitArrivals(ctx context.Context) {
 
 // serveArrival runs a session on the connection of a confined worker, and returns why the session ended.
 func (l *link) serveArrival(ctx context.Context, a arrival) error {
-	s, err := l.newSession(a.conn, a.instance)
+	s, err := l.newSession(a.conn, a.hello)
 	if err != nil {
 		return err
 	}

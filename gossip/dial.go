@@ -6,17 +6,31 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"io"
 	"net"
+	"net/netip"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // errSelf means that the configured host is this process.
 var errSelf = errors.New("this node's own address")
 
-// connect resolves and dials the peer, authenticates it and replaces the link's session. If DNS fails, it
+// errStalled means that TCP has connected, but the peer's first large packets have not arrived.
+var errStalled = errors.New("timed out: connected, but the TLS handshake stalled")
+
+const (
+	// lookupHeadStart is how long a link waits for a connection by name before it also dials the last known address.
+	lookupHeadStart = 250 * time.Millisecond
+	// A handshake that the peer closes after stalledAfter has run into the peer's timeout. Refusals are much faster.
+	stalledAfter = 4 * time.Second
+)
+
+// connect resolves and dials the peer, authenticates it and replaces the link's session. If DNS is slow or fails, it
 // tries the peer's known addresses.
 func (l *link) connect(ctx context.Context) error {
 	slot := l.slots().dials.acquire(ctx.Done(), slotConnect)
@@ -26,11 +40,8 @@ func (l *link) connect(ctx context.Context) error {
 	defer slot.release()
 	l.dialled = time.Now()
 	l.m.count("session", "dialled")
-	err := l.connectTo(ctx, slot, l.host)
-	switch {
-	case err == nil:
-		l.lastAddress = l.session.remote
-	case errors.As(err, new(*net.DNSError)):
+	err := l.connectByName(ctx, slot)
+	if errors.As(err, new(*net.DNSError)) {
 		ctx, cancel := context.WithTimeout(ctx, l.m.cfg.ConnectTimeout/2) // a round waits for the outcome
 		defer cancel()
 		for _, address := range l.fallbackAddresses() {
@@ -65,6 +76,52 @@ func (l *link) fallbackAddresses() []string {
 	return found
 }
 
+// connectByName connects to the configured host, or to its last known address if that address answers first.
+func (l *link) connectByName(ctx context.Context, slot *slot) error {
+	if _, err := netip.ParseAddrPort(l.host); err == nil || l.lastAddress == "" {
+		return l.connectTo(ctx, slot, l.host)
+	}
+	attempt, cancel := context.WithTimeout(ctx, l.m.cfg.ConnectTimeout)
+	defer cancel()
+	raw, resolved, err := l.dialBoth(attempt)
+	if err != nil {
+		return err
+	}
+	err = l.establish(attempt, slot, raw, resolved)
+	if err != nil && !resolved {
+		return l.connectTo(ctx, slot, l.host) // The address may now belong to a different machine.
+	}
+	return err
+}
+
+// dialBoth dials the configured host and, after lookupHeadStart, its last known address. It returns the first
+// connection, or the error of the configured host.
+func (l *link) dialBoth(ctx context.Context) (conn net.Conn, resolved bool, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	fallback := make(chan net.Conn, 1)
+	go func() {
+		defer close(fallback)
+		if timing.Sleep(ctx, lookupHeadStart) != nil {
+			return
+		}
+		if conn, err := l.m.cfg.Dial(ctx, "tcp", l.lastAddress); err == nil {
+			fallback <- conn
+			cancel()
+		}
+	}()
+
+	conn, err = l.m.cfg.Dial(ctx, "tcp", l.host)
+	cancel()
+	if other := <-fallback; other != nil {
+		if err != nil {
+			return other, false, nil
+		}
+		other.Close()
+	}
+	return conn, true, err
+}
+
 // connectTo is connect for one address.
 func (l *link) connectTo(ctx context.Context, slot *slot, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, l.m.cfg.ConnectTimeout)
@@ -73,27 +130,44 @@ func (l *link) connectTo(ctx context.Context, slot *slot, address string) error 
 	if err != nil {
 		return err
 	}
+	return l.establish(ctx, slot, raw, address == l.host)
+}
+
+// establish authenticates a new connection, and makes it the link's session. See admit for resolved.
+func (l *link) establish(ctx context.Context, slot *slot, raw net.Conn, resolved bool) error {
 	slot.extend(slotHandshake)
 	conn := tls.Client(raw, l.m.creds.clientConfig(l.host))
-	instance, err := l.handshake(ctx, conn)
+	began := time.Now()
+	theirs, err := l.handshake(ctx, conn)
 	if err == nil {
-		err = l.admit(instance, conn.ConnectionState().PeerCertificates[0], address == l.host)
+		err = l.admit(theirs.Instance, conn.ConnectionState().PeerCertificates[0], resolved)
+	} else if hasStalled(err, time.Since(began)) {
+		err = errStalled
 	}
 	if err != nil {
 		conn.Close()
 		return err
 	}
-	s, err := l.newSession(conn, instance)
+	s, err := l.newSession(conn, theirs)
 	if err == nil {
 		slot.release() // closing the previous session can take seconds
 		l.replaceSession(s, errReplaced)
+		l.lastAddress = s.remote
 	}
 	return err
 }
 
+// hasStalled reports whether a handshake has failed because either end gave up waiting.
+func hasStalled(err error, took time.Duration) bool {
+	closed := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
+	return isTimeout(err) || closed && took >= stalledAfter
+}
+
 // newSession starts a session of the link after the hello.
-func (l *link) newSession(conn *tls.Conn, instance string) (*session, error) {
-	c := l.m.sessionConfig(conn, instance, l.host)
+func (l *link) newSession(conn *tls.Conn, theirs hello) (*session, error) {
+	l.outages.sessionOpened(theirs.Instance, theirs.TimedOut, time.Now())
+	c := l.m.sessionConfig(conn, theirs.Instance, l.host)
+	c.patient = l.outages.patient
 	if l.duplex() {
 		c.duplex = true
 		c.checkpoint = l.checkpoint
@@ -102,20 +176,20 @@ func (l *link) newSession(conn *tls.Conn, instance string) (*session, error) {
 	return startSession(l.ctx, c)
 }
 
-// handshake runs the TLS handshake, exchanges hellos and returns the peer's instance ID.
-func (l *link) handshake(ctx context.Context, conn *tls.Conn) (string, error) {
+// handshake runs the TLS handshake, exchanges hellos and returns the peer's hello.
+func (l *link) handshake(ctx context.Context, conn *tls.Conn) (hello, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
-		return "", err
+		return hello{}, err
 	}
 	if conn.ConnectionState().NegotiatedProtocol != protoGossip {
-		return "", errors.New("the server does not speak the gossip protocol")
+		return hello{}, errors.New("the server does not speak the gossip protocol")
 	}
 	stop := interruptAfter(ctx, conn)
-	instance, err := exchangeHellos(conn, l.m.hello(), true)
+	theirs, err := exchangeHellos(conn, l.hello(), true)
 	if !stop() {
-		return "", ctx.Err()
+		return hello{}, ctx.Err()
 	}
-	return instance, err
+	return theirs, err
 }
 
 // admit returns an error if the instance and certificate cannot belong to the peer. Counting one host under

@@ -113,6 +113,8 @@
 //	listener.go               incoming connections
 //	hello.go, session.go      the start of a session, and its streams
 //	keepalive*.go             detecting a failed network or a frozen peer
+//	outages.go                past timeouts, and longer timeouts after a false alarm
+//	transfer.go               sending large requests and answers over a slow link
 //	frameguard.go             limiting pings, and combining small writes
 //	registry.go               the open sessions, and the instance of each host
 //	credentials.go, trust.go  certificates signed by a CA, and their error messages

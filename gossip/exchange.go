@@ -30,6 +30,7 @@ func (l *link) exchange() error {
 	}
 	l.m.count("exchange", "done")
 	l.failed = 0
+	l.outages.exchanged()
 	known := l.known
 	if l.m.isWorker(l.name) || l.m.isWorker(l.m.cfg.NodeName) {
 		known.report.JobSetID = l.m.table.translate(known.report.JobSetID, known.appliedID)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -39,7 +40,8 @@ var errPingFlood = errors.New("the peer exceeded the ping rate limit")
 // record instead of three costs less and shortens round trips.
 type frameGuard struct {
 	net.Conn
-	broken func(error) // called after each failure, before yamux sees it
+	broken func(error)   // called after each failure, before yamux sees it
+	reads  atomic.Uint64 // changes whenever data arrives
 
 	out    *bytes.Buffer // the bytes that wait for the rest of their frame; nil if there are none
 	inBody bool          // out ends with a header whose body follows
@@ -57,6 +59,7 @@ func newFrameGuard(c net.Conn, broken func(error)) *frameGuard {
 // Read is called only by yamux's receiving goroutine.
 func (g *frameGuard) Read(b []byte) (int, error) {
 	n, err := g.Conn.Read(b)
+	g.reads.Add(1)
 	if flood := g.scan(b[:n]); flood != nil {
 		n, err = 0, flood
 	}

@@ -19,7 +19,7 @@ import (
 
 func FuzzHello(f *testing.F) {
 	var b bytes.Buffer
-	if err := writeHello(&b, hello{1, 1, NewInstanceID()}); err != nil {
+	if err := writeHello(&b, hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()}); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(b.Bytes())

@@ -42,6 +42,9 @@ type hello struct {
 	ProtocolMin int    `json:"protocol_min"`
 	ProtocolMax int    `json:"protocol_max"`
 	Instance    string `json:"instance_id"`
+	// TimedOut is set if the sender's previous session has timed out. A confined worker and a voter share one session,
+	// so the other end may have seen only that the session was closed.
+	TimedOut bool `json:"timed_out,omitempty"`
 }
 
 // hello returns this node's hello. A cluster with confined workers refuses older versions, which would trust those
@@ -51,6 +54,13 @@ func (m *Manager) hello() hello {
 	if p := m.creds.pinned.Load(); p != nil && len(p.Confined) > 0 {
 		h.ProtocolMin = protocolConfined
 	}
+	return h
+}
+
+// hello returns this node's hello for a session of the link.
+func (l *link) hello() hello {
+	h := l.m.hello()
+	h.TimedOut = l.duplex() && l.outages.timedOut()
 	return h
 }
 
@@ -96,25 +106,25 @@ func negotiate(ours, theirs hello) (int, error) {
 	return version, nil
 }
 
-// exchangeHellos returns the instance ID of the other end. The accepting end writes first: if the
+// exchangeHellos returns the hello of the other end. The accepting end writes first: if the
 // dialling end did, the alert that rejects its certificate could be lost.
-func exchangeHellos(conn io.ReadWriter, ours hello, outgoing bool) (string, error) {
+func exchangeHellos(conn io.ReadWriter, ours hello, outgoing bool) (hello, error) {
 	if !outgoing {
 		if err := writeHello(conn, ours); err != nil {
-			return "", fmt.Errorf("hello: %w", err)
+			return hello{}, fmt.Errorf("hello: %w", err)
 		}
 	}
 	theirs, err := readHello(conn)
 	if err != nil {
-		return "", fmt.Errorf("read hello: %w", err)
+		return hello{}, fmt.Errorf("read hello: %w", err)
 	}
 	if outgoing {
 		if err := writeHello(conn, ours); err != nil {
-			return "", fmt.Errorf("hello: %w", err)
+			return hello{}, fmt.Errorf("hello: %w", err)
 		}
 	}
 	_, err = negotiate(ours, theirs)
-	return theirs.Instance, err
+	return theirs, err
 }
 
 // appendFrame appends body after its length, a big-endian N. The length must fit into an N.

@@ -21,7 +21,35 @@ const (
 	recheckAfter   = 50 * time.Millisecond
 )
 
-var errUnacknowledged = errors.New("session timed out: the peer's machine does not acknowledge packets")
+// The timeouts of a patient session; see session.limits.
+const (
+	patientAck     = 7 * time.Second // After an outage of five seconds on a LAN, TCP retransmits at about 6.6 seconds.
+	patientPong    = 10 * time.Second
+	patientRequest = 15 * time.Second
+
+	// A session counts as congested for congestionKept after a ping that took longer than slowPong.
+	slowPong       = 700 * time.Millisecond
+	congestionKept = 10 * time.Second
+)
+
+var (
+	errUnacknowledged = errors.New("session timed out: the peer's machine does not acknowledge packets")
+	errUnanswered     = errors.New("session timed out: keep-alives were not answered")
+)
+
+// limits returns the session's current timeouts. They are longer while the session is patient or congested.
+func (s *session) limits() timeouts {
+	now := time.Now()
+	slow := s.lastSlowPong.Load()
+	congested := slow != nil && now.Sub(*slow) < congestionKept
+	t := s.timeouts
+	if congested || s.patient(now) {
+		t.ack = max(t.ack, patientAck)
+		t.pong = max(t.pong, patientPong)
+		t.request = max(t.request, patientRequest)
+	}
+	return t
+}
 
 // untilPing returns the time until the next multiple of an interval. Most of an idle node's CPU time goes into waking
 // up, so all sessions send their pings at the same moment, at which memberlist's tickers fire too.
@@ -39,26 +67,37 @@ func (s *session) keepAlives() {
 		s.wg.Add(1)
 		late := time.AfterFunc(first, func() {
 			defer s.wg.Done()
-			s.awaitAnswer(&answered, began, s.timeouts.pong-first)
+			s.awaitAnswer(&answered, began, first)
 		})
 		if _, err := s.mux.Ping(); err != nil {
 			s.fail(yamux.ErrKeepAliveTimeout)
 		}
 		answered.Store(true)
+		if time.Since(began) > slowPong {
+			s.lastSlowPong.Store(new(time.Now()))
+		}
 		if late.Stop() {
 			s.wg.Done()
 		}
 	}
 }
 
-// awaitAnswer ends the session if the packets of a ping are lost, or if no answer arrives in the remaining time. It
-// counts only the time that it sleeps, not the time that it waits for a processor. An overloaded or frozen process must
-// not blame its peers, because new sessions would overload it further.
-func (s *session) awaitAnswer(answered *atomic.Bool, began time.Time, left time.Duration) {
-	for ; !answered.Load() && !s.over(); left -= recheckAfter {
-		if silence, roundTrip := unacknowledged(s.conn); min(silence, time.Since(began)) >= ackTimeout+2*roundTrip {
+// awaitAnswer ends the session if the packets of a ping are lost, or if nothing arrives for too long. Any data shows
+// that the peer is alive, because the answer may be queued behind that data.
+//
+// It counts only the time that it sleeps, not the time that it waits for a processor. An overloaded or frozen process
+// must not blame its peers, because new sessions would overload it further.
+func (s *session) awaitAnswer(answered *atomic.Bool, began time.Time, waited time.Duration) {
+	limits := s.limits()
+	reads := s.frames.reads.Load()
+	for ; !answered.Load() && !s.over(); waited += recheckAfter {
+		if latest := s.frames.reads.Load(); latest != reads {
+			reads = latest
+			waited = 0
+		}
+		if silence, roundTrip := unacknowledged(s.conn); min(silence, time.Since(began)) >= limits.ack+2*roundTrip {
 			s.close(errUnacknowledged)
-		} else if left < 0 {
+		} else if waited > limits.pong {
 			s.fail(yamux.ErrKeepAliveTimeout)
 		}
 		_ = timing.Sleep(s.ctx, recheckAfter)

@@ -50,6 +50,7 @@ type link struct {
 	arrivals   chan arrival
 
 	duplicate duplicateWatch
+	outages   outages
 
 	// Used only by the link's goroutine.
 	pace        *rate.Limiter // of extra exchanges
@@ -168,6 +169,8 @@ func (l *link) replaceSession(next *session, reason error) {
 		l.bind(next.instance, pki.ExpiryOf(next.chain[0]))
 		l.m.registry.add(next)
 		l.m.count("session", "opened")
+	} else if old != nil {
+		l.outages.sessionEnded(old.instance, reason, time.Now())
 	}
 	if old != nil {
 		old.close(reason)

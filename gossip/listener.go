@@ -124,12 +124,13 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 func (l *listener) serveSession(conn *tls.Conn, authenticated func()) {
 	m := l.m
 	defer conn.Close()
-	instance, err := l.greet(conn)
+	theirs, err := l.greet(conn, m.hello())
 	if err != nil {
 		m.log.Debug("hello exchange failed", "from", conn.RemoteAddr().String(), "error", sanitize(err.Error()))
 		return
 	}
 	authenticated()
+	instance := theirs.Instance
 	if instance == m.cfg.InstanceID {
 		return // this node dialled itself; the dialling end detects that too
 	}
@@ -151,12 +152,12 @@ func (l *listener) serveSession(conn *tls.Conn, authenticated func()) {
 	m.registry.remove(s)
 }
 
-// greet exchanges hellos with a client, and returns its instance ID.
-func (l *listener) greet(conn *tls.Conn) (string, error) {
+// greet exchanges hellos with a client, and returns the client's hello.
+func (l *listener) greet(conn *tls.Conn, ours hello) (hello, error) {
 	_ = conn.SetDeadline(time.Now().Add(l.m.cfg.stallTimeout))
-	instance, err := exchangeHellos(conn, l.m.hello(), false)
+	theirs, err := exchangeHellos(conn, ours, false)
 	_ = conn.SetDeadline(time.Time{})
-	return instance, err
+	return theirs, err
 }
 
 // refuse logs why a client was rejected, with a rate limit.

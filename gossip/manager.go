@@ -166,6 +166,7 @@ func (m *Manager) sessionConfig(conn *tls.Conn, instance, host string) sessionCo
 		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
 		keepAlive: func() time.Duration { return m.untilPing(pingInterval(m.pingedPeers(host), keepAlive)) },
 		timeouts:  m.cfg.timeouts,
+		patient:   func(time.Time) bool { return true }, // Failover depends only on the sessions of links.
 		log:       m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
 		exchangeTimeout: m.cfg.ConnectTimeout,
 	}

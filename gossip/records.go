@@ -64,7 +64,10 @@ func (m *Manager) Reachable() []Member {
 }
 
 // Ask sends body to the process with the given instance ID, and returns the answer of its Config.Serve. The error is
-// ErrUnsupported or ErrUnreachable, or comes from Serve, the connection or ctx. A request times out after five seconds.
+// ErrUnsupported or ErrUnreachable, or comes from Serve, the connection or ctx.
+//
+// A request times out after five seconds without progress, or later on a busy link. A slow peer can make a request last
+// for minutes, so a caller that cannot wait must set a deadline.
 func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage) (json.RawMessage, error) {
 	if len(body) > MaxBody {
 		return nil, fmt.Errorf("a request of %d bytes: at most %d are allowed", len(body), MaxBody)
@@ -73,7 +76,7 @@ func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage
 		return nil, ErrUnreachable
 	}
 	defer m.leave()
-	ctx, cancel := context.WithTimeout(ctx, m.cfg.timeouts.request)
+	ctx, cancel := context.WithTimeout(ctx, maxTransfer)
 	defer cancel()
 	for began := time.Now(); ; {
 		s := m.registry.route(instance)

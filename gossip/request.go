@@ -15,9 +15,9 @@ import (
 
 // The bounds of a request.
 const (
-	maxRequest     = 1 << 20 // bytes, and of an answer too
-	maxRequests    = 4       // at a time, of one session
-	requestTimeout = 5 * time.Second
+	maxRequest     = 1 << 20         // bytes, and of an answer too
+	maxRequests    = 4               // at a time, of one session
+	requestTimeout = 5 * time.Second // without progress; see transfer
 )
 
 // request is one question to a peer, on a stream of its own.
@@ -66,25 +66,23 @@ func writeMessage(w io.Writer, v any) error {
 // readMessage reads the body of a message.
 func readMessage(r io.Reader) ([]byte, error) { return readFrame[uint32](r, "a message", maxRequest) }
 
-// ask sends one request and waits for the answer, at most for requestTimeout.
+// ask sends one request and waits for the answer.
 func (s *session) ask(ctx context.Context, q *request) (*response, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.timeouts.request)
-	defer cancel()
 	stream, err := s.begin(kindRequest)
 	if err != nil {
 		return nil, err
 	}
 	defer stream.Close()
-	stream.budget = maxRequest + 4
-	defer interruptAfter(ctx, stream)()
-	if err := writeMessage(stream, q); err != nil {
-		return nil, cmp.Or(ctx.Err(), s.explain(err))
+	t, release := newTransfer(ctx, stream)
+	defer release()
+	if err := writeMessage(t, q); err != nil {
+		return nil, cmp.Or(context.Cause(t.ctx), s.explain(err))
 	}
-	body, err := readMessage(stream)
+	body, err := readMessage(t)
 	if err != nil {
-		return nil, cmp.Or(ctx.Err(), s.explain(err))
+		return nil, cmp.Or(context.Cause(t.ctx), s.explain(err))
 	}
-	body, err = s.checkpoint.admit(ctx, body, Guard.Response)
+	body, err = s.checkpoint.admit(t.ctx, body, Guard.Response)
 	if err != nil {
 		return nil, err
 	}
@@ -102,27 +100,24 @@ func (s *session) ask(ctx context.Context, q *request) (*response, error) {
 }
 
 // serveRequest answers the request on a stream that the peer opened.
-func serveRequest(stream *muxStream, answer func(*session, *muxStream) *response) {
+func serveRequest(stream *muxStream, answer func(*session, io.Reader) *response) {
 	defer stream.Close()
 	s := stream.session
-	timeout := s.timeouts.request
-	ctx, cancel := context.WithTimeout(s.ctx, timeout)
-	defer cancel()
-	if s.requests.Acquire(ctx, 1) != nil {
+	t, release := newTransfer(s.ctx, stream)
+	defer release()
+	if s.requests.Acquire(t.ctx, 1) != nil {
 		return
 	}
 	defer s.requests.Release(1)
-	stream.budget = maxRequest + 4
-	_ = stream.SetDeadline(time.Now().Add(timeout))
-	r := answer(s, stream)
+	r := answer(s, t)
 	s.checkpoint.charge(r)
-	if err := writeMessage(stream, r); err != nil {
+	if err := writeMessage(t, r); err != nil {
 		s.log.Debug("cannot send response", "instance", s.instance, "error", sanitize(err.Error()))
 	}
 }
 
 // answer handles one request. It refuses sessions that do not belong to a configured host.
-func (m *Manager) answer(s *session, stream *muxStream) *response {
+func (m *Manager) answer(s *session, stream io.Reader) *response {
 	if !s.duplex && !m.registry.authentic(s) {
 		return &response{Answer: &election.Answer{Refusal: election.RefusedUnbound}}
 	}

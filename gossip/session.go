@@ -49,6 +49,7 @@ type sessionConfig struct {
 	chain      []*x509.Certificate
 	keepAlive  func() time.Duration // until the next ping
 	timeouts   timeouts
+	patient    func(now time.Time) bool // whether the longer timeouts apply
 	log        hclog.Logger
 
 	exchangeTimeout time.Duration // Config.ConnectTimeout
@@ -66,6 +67,8 @@ type session struct {
 	sessionConfig
 	remote  string
 	mux     *yamux.Session
+	frames  *frameGuard
+	pacer   *pacer
 	packets chan *[]byte // pointers, because the queue is allocated in full
 
 	ctx   context.Context    // ends with the session; its cause is the reason
@@ -80,6 +83,8 @@ type session struct {
 	paired    atomic.Bool // the packet stream has been opened; only one is allowed
 	storing   atomic.Bool // the store's stream has been opened; only one is allowed
 	comparing atomic.Bool // the peer's clock is being measured
+
+	lastSlowPong atomic.Pointer[time.Time]
 }
 
 // startSession starts a session on an authenticated connection, which it then owns. The session ends with
@@ -89,20 +94,21 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	config.AcceptBacklog = 2 * maxStreams
 	config.EnableKeepAlive = false
 	config.ConnectionWriteTimeout = 10 * c.timeouts.pong // also for pings; keepAlives usually ends the session before
-	config.StreamOpenTimeout = 5 * time.Second
+	config.StreamOpenTimeout = config.ConnectionWriteTimeout
 	config.StreamCloseTimeout = max(c.exchangeTimeout, minCloseTimeout) // memberlist half-closes a stream while its data is still in transit
 	config.LogOutput, config.Logger = nil, traceLogger(c.log)
 
 	s := &session{
 		sessionConfig: c,
 		remote:        c.conn.RemoteAddr().String(),
+		pacer:         newPacer(),
 		packets:       make(chan *[]byte, packetQueue),
 		slots:         make(chan struct{}, maxStreams),
 		requests:      semaphore.NewWeighted(maxRequests),
 		asks:          semaphore.NewWeighted(maxAsks),
 	}
 	s.ctx, s.close = context.WithCancelCause(ctx)
-	guard := newFrameGuard(c.conn, func(err error) {
+	s.frames = newFrameGuard(c.conn, func(err error) {
 		s.close(endReason(err))
 		s.interrupt()
 	})
@@ -111,7 +117,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 		newMux = yamux.Client
 	}
 	var err error
-	s.mux, err = newMux(guard, config)
+	s.mux, err = newMux(s.frames, config)
 	if err != nil {
 		s.close(err)
 		return nil, errors.Join(err, c.conn.Close())
@@ -170,7 +176,7 @@ func endReason(err error) error {
 	case errors.Is(err, io.EOF):
 		return errors.New("the peer closed the session")
 	case errors.Is(err, yamux.ErrKeepAliveTimeout), errors.Is(err, yamux.ErrConnectionWriteTimeout):
-		return errors.New("session timed out: keep-alives were not answered")
+		return errUnanswered
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Err != nil && op.Op != "remote error" {
 		err = op.Err // without the addresses, of which one is a random port

@@ -22,6 +22,7 @@ func quietSession(t *testing.T, conn net.Conn, outgoing bool, keepAlive, timeout
 	s, err := startSession(t.Context(), sessionConfig{
 		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: func() time.Duration { return keepAlive },
 		timeouts: allTimeouts(timeout), exchangeTimeout: timeout, log: hclog.NewNullLogger(),
+		patient:  new(outages).patient,
 		onPacket: func(string, []byte) {},
 		onStream: func(_ byte, stream *muxStream) {
 			_, _ = io.Copy(io.Discard, stream)
