@@ -35,7 +35,7 @@ func (p *planner) activityOf(job string) *activity {
 		switch {
 		case w.isHeldBy(p.in.Agent.Holder):
 			a.runsHere = true
-		case w.Phase == Granted && p.isAlive(w.Holder):
+		case w.Phase == Granted && p.isAlive(w):
 			a.runsElsewhere = true
 		case w.Phase == Granted:
 			a.runsOnSilentNode = true
@@ -64,11 +64,19 @@ func (p *planner) conflictsOutsideState(job string) bool {
 	return p.chain.lane() == Shared && p.in.Facts[job].hasUnsharedManualRun()
 }
 
-func (p *planner) isAlive(h Holder) bool { return p.in.Presence[h] == Alive }
+// isAlive reports whether the holder of granted work counts as alive. Forbid needs more evidence than the other
+// policies before it ignores a run, because a mistake causes the overlap that the user has forbidden.
+func (p *planner) isAlive(w *Work) bool {
+	presence := p.in.Presence[w.Holder]
+	if j := p.chain.job(w.Job); presence == Suspect && j != nil {
+		return j.Concurrency == Forbid
+	}
+	return presence == Alive
+}
 
 // isRunning reports whether w is granted to this node, or to another node that is alive.
 func (p *planner) isRunning(w *Work) bool {
-	return w.Phase == Granted && (w.Holder == p.in.Agent.Holder || p.isAlive(w.Holder))
+	return w.Phase == Granted && (w.Holder == p.in.Agent.Holder || p.isAlive(w))
 }
 
 // isGone reports whether h belongs to another node that will never report how its runs ended.

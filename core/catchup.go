@@ -47,7 +47,7 @@ func (p *planner) isCatchingUp(w *Work) bool {
 	if w.Origin != CatchUp {
 		return false
 	}
-	return w.Phase == Waiting || w.Phase == Granted && p.isAlive(w.Holder)
+	return w.Phase == Waiting || w.Phase == Granted && p.isAlive(w)
 }
 
 // olderFiringIsInBacklog reports whether the backlog contains a firing that is older than this round and that

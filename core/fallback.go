@@ -30,6 +30,27 @@ func (f Fallback) Active() bool { return f.active }
 // is also safe for Leader jobs.
 func (f *Fallback) Open() { f.used = true }
 
+// FallbackDelay is the longest time that a node waits for the shared store before it uses the Alone lane. A busy
+// link looks like a partition at first, and the node would repeat the firings that the other nodes start.
+const FallbackDelay Time = 10_000
+
+// Delay returns how much longer a shared chain waits before Begin, if the store has been unavailable for the given
+// time. The wait uses at most half of a firing's deadline, so it never causes a miss. That includes the firings
+// that became due before this node noticed the outage.
+func (f Fallback) Delay(l *Loop, shared *Chain, outage, now Time) Time {
+	deadline := shared.Jobs[0].Deadline
+	for _, j := range shared.firstJobs() {
+		deadline = min(deadline, j.Deadline)
+	}
+	left := min(FallbackDelay, deadline/2) - outage
+
+	handled := max(l.State(shared.Key).Progress.Decided, shared.Loaded, f.until, now-deadline)
+	if oldest := shared.Timetable.Next(handled); oldest != 0 {
+		left = min(left, oldest+deadline/2-now)
+	}
+	return max(left, 0)
+}
+
 // Begin moves a shared chain's future firings to the Alone lane, together with past firings that are still
 // within their deadline. After Begin or End, the caller must pass the result of [Fallback.Chain] to the Loop.
 func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {

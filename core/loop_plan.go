@@ -162,7 +162,7 @@ func (l *Loop) act(t *trackedChain) {
 }
 
 // grantLimit is the longest time that a write may take before its grants are discarded. After a longer delay,
-// other nodes may consider this node silent, and Forbid would ignore the run.
+// other nodes may no longer count this node as alive, and would then ignore the run.
 const grantLimit Time = 3000
 
 // mayUseGrant reports whether a grant is still valid when its write has finished.

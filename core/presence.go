@@ -7,11 +7,15 @@ import "maps"
 type Presence uint8
 
 const (
-	// Alive means that the holder was heard from within PresenceTracker.SilentAfter, which is 3 seconds in the
+	// Alive means that the holder was heard from within PresenceTracker.SuspectAfter, which is 3 seconds in the
 	// agent.
 	Alive Presence = iota
-	// Silent means that the holder is not responding, but its jobs may still be running. These runs keep their
-	// slots and block the steps that depend on them, but Forbid ignores them.
+	// Suspect means that the holder is not responding, but that a busy link may be the cause. It differs from
+	// Silent only in that Forbid still counts the holder's runs.
+	Suspect
+	// Silent means that the holder has not responded for PresenceTracker.SilentAfter, which is 15 seconds in the
+	// agent. Its jobs may still be running. These runs keep their slots and block the steps that depend on them,
+	// but the concurrency policies ignore them.
 	Silent
 	// Gone means that the holder's node was removed, has lost its disk, or has been silent for a day. Its runs
 	// are lost.
@@ -21,7 +25,7 @@ const (
 // PresenceTracker derives each holder's Presence from signs of life. The gossip backend uses connections as
 // signs of life, and lease backends use heartbeats.
 type PresenceTracker struct {
-	SilentAfter, GoneAfter Time // durations of silence; must be positive
+	SuspectAfter, SilentAfter, GoneAfter Time // durations of silence; positive, and in ascending order
 	// Node looks up the node name of a holder that was never heard from, and returns "" if the name is
 	// unknown. It may be nil.
 	Node func(Holder) string
@@ -40,6 +44,8 @@ func (t *PresenceTracker) Presence(h Holder) Presence {
 		return Gone
 	case silence >= t.SilentAfter:
 		return Silent
+	case silence >= t.SuspectAfter:
+		return Suspect
 	}
 	return Alive
 }
@@ -52,6 +58,16 @@ func (t *PresenceTracker) Heard(h Holder) {
 
 // LastName returns the node name under which a holder was last known, or "".
 func (t *PresenceTracker) LastName(h Holder) string { return t.nodes[h] }
+
+// HeardRecently reports whether the named node has a holder that is Alive or Suspect.
+func (t *PresenceTracker) HeardRecently(node string) bool {
+	for h, name := range t.nodes {
+		if name == node && t.silence[h] < t.SilentAfter {
+			return true
+		}
+	}
+	return false
+}
 
 func (t *PresenceTracker) track(h Holder) {
 	if t.silence == nil {
@@ -86,7 +102,7 @@ func (t *PresenceTracker) Tick(elapsed Time, heard map[Holder]string, majority b
 			t.silence[h] += elapsed
 			// A node that answers with a different holder ID has lost its disk. Declare h gone only if h is
 			// also silent, because h may be the newer of the two IDs.
-			if answering[t.nodes[h]] && t.silence[h] >= t.SilentAfter {
+			if answering[t.nodes[h]] && t.silence[h] >= t.SuspectAfter {
 				t.silence[h] = t.GoneAfter
 			}
 		}
@@ -103,7 +119,7 @@ func (t *PresenceTracker) wasRemoved(node string) bool {
 	return node != "" && t.Removed != nil && t.Removed(node)
 }
 
-// Waits reports whether any holder has stopped responding but still counts as Alive. If so, Tick must be
+// Waits reports whether any holder has stopped responding but does not count as Silent yet. If so, Tick must be
 // called frequently.
 func (t *PresenceTracker) Waits(heard map[Holder]string) bool {
 	for h, silence := range t.silence {

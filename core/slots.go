@@ -69,7 +69,7 @@ func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, presen
 // staysInQueue reports whether the ticket of another node still counts. A silent node keeps its slots, because
 // its processes may be running, but loses its place in the waiting queue.
 func (t Ticket) staysInQueue(holder Presence) bool {
-	return holder == Alive || holder == Silent && t.Held
+	return holder == Alive || holder != Gone && t.Held
 }
 
 // slotsOf returns the slots that a holder can rely on. After data loss, the holder has no slots until it has

@@ -48,7 +48,7 @@ func (n *node) wipe() {
 
 func (n *node) boot() {
 	n.testAgent = testAgent{
-		PresenceTracker: PresenceTracker{SilentAfter: 3000, GoneAfter: 24 * hour},
+		PresenceTracker: PresenceTracker{SuspectAfter: 3000, SilentAfter: 15_000, GoneAfter: 24 * hour},
 		loop:            NewLoop(n.holder, n, slices.Collect(maps.Values(n.journal)), n.clock()),
 		fallbacks:       make(map[string]Fallback), memory: make(map[string][]byte),
 	}

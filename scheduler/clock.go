@@ -86,6 +86,11 @@ func millis(t time.Time) core.Time { return core.TimeOf(t) }
 
 func timeOf(t core.Time) time.Time { return t.UTC() }
 
+// lengthOf converts a duration for the core, and durationOf converts it back.
+func lengthOf(d time.Duration) core.Time { return core.Time(d.Milliseconds()) }
+
+func durationOf(t core.Time) time.Duration { return time.Duration(t) * time.Millisecond }
+
 // ClockWatch signals when the wall clock was set, or jumped ahead because the machine slept. Timers run
 // on the monotonic clock and notice neither.
 type ClockWatch struct {

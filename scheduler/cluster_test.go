@@ -198,7 +198,7 @@ func TestStalledStore(t *testing.T) {
 		co.stall(false)
 		wait(time.Minute)
 		equal(t, "leader", h.firings("leader"), []string{"00:02/1", "00:03/1"})
-		equal(t, "prefer", h.runner.of("prefer"), []string{"00:01:01", "00:02:00", "00:03:00"})
+		equal(t, "prefer", h.runner.of("prefer"), []string{"00:01:10", "00:02:00", "00:03:00"})
 		equal(t, "manual", h.runner.of("manual"), []string{"00:01:10"})
 		equal(t, "missed", append(h.history.missedOf("leader"), h.history.missedOf("prefer")...), []string{"00:01:00 unsettled"})
 		if co.writes > 500 {
@@ -723,26 +723,6 @@ func TestWipedOwnerAwaitsTheStartOfALostRun(t *testing.T) {
 			t.Errorf("records of %s: %+v", started, runs)
 		}
 	})
-}
-
-// On gossip, the election has its majority a moment before the store. The previous leader may have run the firing.
-func TestPreferLeaderWaitsAMomentForTheStore(t *testing.T) {
-	for connects, alone := range map[time.Duration]bool{storeWait / 2: false, 2 * storeWait: true} {
-		bubble(t, func(t *testing.T, h *harness) {
-			co := newFakeCoordinator(following())
-			h.begin(true, co, testJob(t, "j", "1 * * * *", func(j *Job) { j.ClusterPolicy = election.PreferLeader }))
-			wait(time.Minute)
-			for _, behind := range []bool{true, false} {
-				co.locked(func() { co.behind = behind })
-				co.set(leading())
-				wait(connects)
-			}
-			wait(time.Minute)
-			if runs := h.history.Runs("j"); len(runs) != 1 || runs[0].AloneSince.IsZero() == alone {
-				t.Errorf("with a store after %v: %+v", connects, runs)
-			}
-		})
-	}
 }
 
 // It has no majority for a moment, and another node has run the firing.

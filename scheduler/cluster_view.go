@@ -33,7 +33,7 @@ type clusterView struct {
 func newClusterView(agent *self, h *history.DB, loop *core.Loop) *clusterView {
 	r := &clusterView{self: agent, history: h, loop: loop}
 	r.presence = core.PresenceTracker{
-		SilentAfter: core.Time(silentAfter.Milliseconds()), GoneAfter: core.Time(goneAfter.Milliseconds()),
+		SuspectAfter: lengthOf(suspectAfter), SilentAfter: lengthOf(silentAfter), GoneAfter: lengthOf(goneAfter),
 		Node:    func(holder core.Holder) string { return h.Replica.NodeOf(OriginOf(holder)) },
 		Removed: func(node string) bool { return GivenUp(r.view, node) },
 	}
@@ -41,9 +41,11 @@ func newClusterView(agent *self, h *history.DB, loop *core.Loop) *clusterView {
 }
 
 const (
-	// silentAfter is how long a node's runs still count as running after the node stops responding. It is long
+	// suspectAfter is how long a node's runs still count as running after the node stops responding. It is long
 	// enough for an agent restart.
-	silentAfter = 3 * time.Second
+	suspectAfter = 3 * time.Second
+	// silentAfter replaces suspectAfter for Forbid. It is long enough for a stalled link to reconnect.
+	silentAfter = 15 * time.Second
 	// goneAfter is how long the runs of a silent node keep their slots and block their chains.
 	goneAfter = 24 * time.Hour
 )
@@ -78,7 +80,7 @@ func (r *clusterView) countSilence(heard map[core.Holder]string) {
 	} else if r.presence.Waits(r.heard) { // a silence begins now
 		elapsed = 0
 	}
-	if r.presence.Tick(core.Time(elapsed.Milliseconds()), r.heard, r.reachable) {
+	if r.presence.Tick(lengthOf(elapsed), r.heard, r.reachable) {
 		r.loop.ClusterChanged()
 	}
 	r.counted, r.waits = time.Now(), r.reachable && r.presence.Waits(r.heard)

@@ -39,21 +39,24 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 			facts.Ended = append(facts.Ended, record)
 			return
 		}
-		record.Node, record.Contact = run.Node, r.contactWith(run.Node)
+		record.Node, record.Contact = run.Node, r.contactWith(run.Node, e.lastJob)
 		record.FormerState = run.Local || run.StartedAt.Before(e.moved)
 		facts.Running = append(facts.Running, record)
 	})
 	return facts
 }
 
-func (r *roles) contactWith(node string) core.Contact {
-	switch {
-	case node == r.node() || !r.hears(node):
+// contactWith returns core.Record.Contact for a run of a job on a node.
+func (r *roles) contactWith(node string, job *Job) core.Contact {
+	switch heard := r.hears(node); {
+	case node == r.node():
 		return core.NoContact
-	case r.connected(node):
+	case heard && r.connected(node):
 		return core.DirectContact
+	case heard, job.ConcurrencyPolicy == Forbid && r.reachable && r.presence.HeardRecently(node):
+		return core.Heard
 	}
-	return core.Heard
+	return core.NoContact
 }
 
 // haltedByFailure reports whether onlyIfLastSucceeded keeps a configured job from starting.
@@ -118,7 +121,7 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 }
 
 // RecordDelay implements core.Cluster.
-func (r *roles) RecordDelay() core.Time { return core.Time(r.recordDelay().Milliseconds()) }
+func (r *roles) RecordDelay() core.Time { return lengthOf(r.recordDelay()) }
 
 func (r *roles) recordDelay() time.Duration {
 	if r.view != nil && r.view.Lease() != nil {

@@ -84,7 +84,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	d.reboots.review(ran)
 	d.manual.reroute()
 	d.outcomes.deliver()
-	sleep = min(sleep, d.carryOut(), d.stores.watchStall(), d.outcomes.sleep())
+	sleep = min(sleep, d.carryOut(), d.stores.watchStall(), d.roles.untilFallback(), d.outcomes.sleep())
 	if d.phase == phaseRunning {
 		d.ticker.tick(now)
 		if next := d.ticker.next; !next.IsZero() {
@@ -125,7 +125,7 @@ func (d *Dispatcher) carryOut() time.Duration {
 		updated := d.stores.update(e.Update)
 
 		if mayHaveMore := updated || len(e.Publish) > 0 || len(e.Start) > 0; !mayHaveMore {
-			return cmp.Or(time.Duration(e.Sleep)*time.Millisecond, forever)
+			return cmp.Or(durationOf(e.Sleep), forever)
 		}
 	}
 }

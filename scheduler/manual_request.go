@@ -111,7 +111,7 @@ func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 		// Only the cluster has slots.
 	case forbid && s.roles.reachable:
 		// A slow store still knows what is running.
-	case forbid && q.Action == core.StartJob && time.Since(s.roles.lost) < silentAfter:
+	case forbid && q.Action == core.StartJob && time.Since(s.roles.lost) < durationOf(core.FallbackDelay):
 		// The store may be back soon. If not, reroute moves the start.
 	case onlyIfNotRun:
 		return &NotStartedError{Reason: "it is not known whether another node has run this firing: " + s.roles.store.trouble() + "; -again runs it anyway"}

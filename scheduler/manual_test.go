@@ -110,14 +110,14 @@ func TestForbidWaitsOutAGapInTheMajority(t *testing.T) {
 		wait(61 * time.Minute)
 		c.cut(c.b)
 		wait(time.Millisecond)
-		time.AfterFunc(time.Second, func() { c.cut() })
+		time.AfterFunc(5*time.Second, func() { c.cut() })
 		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on a") {
 			t.Errorf("in a gap: %v", err)
 		}
 		c.cut(c.b)
 		wait(time.Millisecond)
 		asked := time.Now()
-		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err != nil || time.Since(asked) > silentAfter+time.Second {
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err != nil || time.Since(asked) > 11*time.Second {
 			t.Errorf("in a partition, after %v: %v", time.Since(asked), err)
 		}
 	})

@@ -24,6 +24,9 @@ type roles struct {
 	storeDue   time.Time // when storeWait ends; zero if the store is reachable or there is no majority
 	connecting bool      // storeDue is in the future
 
+	outageBegan time.Time // since when the shared store is unreachable or stalled; zero if it works
+	fallbackDue time.Time // when the next chain stops waiting for the store; zero if no chain waits
+
 	// returned is when this node started, woke up or regained a majority. It is cleared when the wait for the
 	// other nodes' records ends.
 	returned time.Time
@@ -124,7 +127,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 
 	sleep = min(r.continueAwaitingOthers(synced), r.awaitStore())
 	r.countSilence(heard)
-	if r.stale {
+	if r.stale || r.untilFallback() <= 0 {
 		r.assign()
 	}
 	return min(sleep, r.findShutOut())
@@ -149,6 +152,8 @@ func (r *roles) assign() {
 	canStore := r.reachable && r.view != nil && r.view.Quorate()
 	r.plan.keepUnstored(canStore || r.view.Outvoted())
 	r.electOwners()
+	r.trackOutage()
+	r.fallbackDue = time.Time{}
 	for _, c := range r.plan.chains {
 		r.assignChain(c)
 	}
@@ -184,9 +189,10 @@ func (r *roles) electOwners() {
 
 // assignChain computes this node's role for each job of a chain, and chooses the lane for new firings.
 func (r *roles) assignChain(c *jobChain) {
+	mayFallBack := r.mayFallBack(c)
 	needsFallback, needsPlan := false, false
 	for _, e := range c.members {
-		role, cutOff := r.sharedRole(e)
+		role, cutOff := r.sharedRole(e, mayFallBack)
 		held := r.holds(e.job)
 		changed := e.role != role || e.held != held
 		e.role, e.held = role, held
@@ -194,8 +200,7 @@ func (r *roles) assignChain(c *jobChain) {
 			needsPlan = true
 		}
 		if e.name == c.name {
-			awaitsStore := r.connecting && !c.inFallback()
-			needsFallback = cutOff && !held && !awaitsStore && c.needsNoMajority()
+			needsFallback = cutOff && !held && mayFallBack
 		} else if changed { // it may have had a state of its own
 			r.loop.Touch(sharedLane.Key(e.name))
 			r.loop.Touch(localLane.Key(e.name))
@@ -210,8 +215,8 @@ func (r *roles) assignChain(c *jobChain) {
 }
 
 // sharedRole returns this node's role in the shared state of a job. The result cutOff is true if this node
-// would run the job, but can't use that state.
-func (r *roles) sharedRole(e *trackedJob) (role core.Role, cutOff bool) {
+// would run the job, but can't use that state. A job that may not fall back keeps trying to use a slow store.
+func (r *roles) sharedRole(e *trackedJob, mayFallBack bool) (role core.Role, cutOff bool) {
 	v, job := r.view, e.job
 	aboutToOwn := e.owner.Code == election.CodeHold && e.owner.Owner == r.node()
 	converging := job.ClusterPolicy == election.PreferLeader && aboutToOwn && v.Quorate()
@@ -222,7 +227,7 @@ func (r *roles) sharedRole(e *trackedJob) (role core.Role, cutOff bool) {
 		return core.Recorder, false
 	case e.owner.Action != election.Run && !converging:
 		return core.Bystander, false
-	case !r.reachable, job.ClusterPolicy == election.PreferLeader && r.store.stalled:
+	case !r.reachable, mayFallBack && r.store.stalled:
 		return core.Bystander, !converging
 	case r.unconfirmed:
 		return core.Bystander, false
@@ -237,21 +242,4 @@ func (r *roles) sharedRole(e *trackedJob) (role core.Role, cutOff bool) {
 		return core.Bystander, false
 	}
 	return core.Owner, false
-}
-
-// needsNoMajority reports whether no job of a chain needs a majority.
-func (c *jobChain) needsNoMajority() bool {
-	return !slices.ContainsFunc(c.members, func(e *trackedJob) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.limited() })
-}
-
-// switchLane moves the new firings of a chain to the fallback lane, or back.
-func (r *roles) switchLane(c *jobChain) {
-	now := millis(r.now())
-	if c.inFallback() {
-		c.fallback.End(r.loop, c.name, now)
-	} else {
-		c.fallback.Begin(r.loop, r.plan.chainIn(c, sharedLane), now)
-	}
-	r.loop.Set(r.plan.chainIn(c, fallbackLane))
-	r.plan.touch(c)
 }

@@ -15,9 +15,6 @@ const (
 	shortPausesWait = pausesWait / 4
 	// pausesPoll is how often a waiting node checks whether it has caught up.
 	pausesPoll = pausesWait / 100
-	// storeWait is how long PreferLeader jobs wait for the store while the election has a majority. On gossip,
-	// the store connects a moment after the election. The wait is shorter than the minimum starting deadline.
-	storeWait = time.Second / 2
 )
 
 // awaitOthers begins the wait for the pauses and records of the other nodes.
@@ -61,21 +58,4 @@ func (r *roles) woke() {
 		r.woken = time.Now()
 		r.awaitOthers()
 	}
-}
-
-// awaitStore updates r.connecting, and returns how much of storeWait remains.
-func (r *roles) awaitStore() time.Duration {
-	if r.reachable || r.view == nil || !r.view.Quorate() {
-		r.storeDue = time.Time{}
-	} else if r.storeDue.IsZero() {
-		r.storeDue = time.Now().Add(storeWait)
-	}
-	left := time.Until(r.storeDue)
-	if connecting := left > 0; connecting != r.connecting {
-		r.connecting, r.stale = connecting, true
-	}
-	if !r.connecting {
-		return forever
-	}
-	return left
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// stallLimit is how long writes to the shared store may fail before PreferLeader jobs and manual starts switch
-// to the fallback lane.
+// stallLimit is how long writes to the shared store may fail before that counts as an outage. Manual starts then
+// switch to the fallback lane, and PreferLeader jobs follow after core.FallbackDelay.
 const stallLimit = time.Second
 
 // The lanes select the store of a state: the cluster's, this node's disk, or memory while there is no majority.

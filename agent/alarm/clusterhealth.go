@@ -169,7 +169,7 @@ func leaderJobsProblem(node string, view *election.View) *ClusterProblem {
 			return &ClusterProblem{Check: Conflict, Grace: conflictGrace, Reason: "Leader jobs do not run because of a conflict. Node " + node + " reports: " + view.Conflicts().String()}
 		}
 	case !view.Quorate():
-		return &ClusterProblem{Check: NoQuorum, Reason: fmt.Sprintf(
+		return &ClusterProblem{Check: NoQuorum, Grace: store.OutageGrace, Reason: fmt.Sprintf(
 			"there is no majority: %d of %d nodes agree with node %s, %d are needed; Leader jobs do not run on the nodes that it reaches",
 			view.Agreeing(), view.Size(), node, view.Quorum())}
 	}

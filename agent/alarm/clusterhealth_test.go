@@ -143,7 +143,7 @@ func TestExpiringCA(t *testing.T) {
 func TestUpgradeIsGivenTime(t *testing.T) {
 	for older, want := range map[bool]map[string]time.Duration{
 		true:  {NoQuorum: holderGrace, JobsDiffer: upgradeGrace, MemberMissing: memberGrace},
-		false: {NoQuorum: 0, JobsDiffer: 0, MemberMissing: memberGrace},
+		false: {NoQuorum: 10 * time.Second, JobsDiffer: 0, MemberMissing: memberGrace},
 	} {
 		got := make(map[string]time.Duration)
 		for _, problem := range ClusterHealthOf("a", election.NewView(election.State{NodeName: "a", ElectLeader: true, Peers: []election.Peer{

@@ -300,7 +300,7 @@ func (w *world) checkOverlap(p *process, j *job) {
 	others := func(long Time, match func(*process) bool) (n int) {
 		for _, o := range w.processes {
 			stateLost := w.store == gossip && !w.rolling && (w.wiped != 0 || w.deaths > w.size/2) &&
-				w.fenced(o.Run, 0) && long == silentAfter
+				w.fenced(o.Run, 0) && long < goneAfter
 			if o.result == 0 && match(o) && !stateLost && !w.absent(o.Run, o.holder, long) && !w.absent(p.Run, p.holder, long) {
 				n++
 			}
@@ -317,7 +317,11 @@ func (w *world) checkOverlap(p *process, j *job) {
 			q := w.requests[granted.Request]
 			return o.Job == p.Job && (j.Concurrency == core.Forbid || q == nil || q.Job != j.Name || o.holder == p.holder)
 		}
-		w.check(others(silentAfter, excludes) == 0, "overlap", p.Run)
+		counted := Time(suspectAfter)
+		if j.Concurrency == core.Forbid {
+			counted = silentAfter
+		}
+		w.check(others(counted, excludes) == 0, "overlap", p.Run)
 	}
 	for _, limit := range p.Uses {
 		uses := func(o *process) bool {

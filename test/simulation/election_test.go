@@ -8,9 +8,10 @@ import (
 )
 
 const (
-	electEvery  = 200
-	silentAfter = 3000
-	goneAfter   = 12_000
+	electEvery   = 200
+	suspectAfter = 3000
+	silentAfter  = 6000
+	goneAfter    = 12_000
 )
 
 // hears reports whether a node gets signs of life from another one.

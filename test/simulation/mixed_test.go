@@ -125,7 +125,7 @@ func (w *world) checkSequence(j *job) {
 			}
 			firing := lastFiring[core.Name(p.Chain)]
 			if !j.step() && j.Concurrency != core.Allow && p.Firing < firing && w.repeats(p.Chain, firing) == 0 {
-				returned := w.claims(func(c claim) bool { return c.Run == p.Run && w.absent(c.Run, c.holder, silentAfter) }) > 0
+				returned := w.claims(func(c claim) bool { return c.Run == p.Run && w.absent(c.Run, c.holder, suspectAfter) }) > 0
 				w.check(returned && (j.OnMissed == core.RunAll || j.Concurrency == core.Forbid), "not the oldest first", p.Run)
 			}
 			lastFiring[core.Name(p.Chain)] = p.Firing

@@ -151,7 +151,7 @@ func (n *node) boot() {
 	}
 	a := &agent{node: n, booted: n.time, lacks: n.missing, planned: make(map[string]plan), watched: make(map[string]int),
 		fallbacks: make(map[string]core.Fallback), memory: make(map[string][]byte),
-		roster: core.PresenceTracker{SilentAfter: silentAfter, GoneAfter: goneAfter}}
+		roster: core.PresenceTracker{SuspectAfter: suspectAfter, SilentAfter: silentAfter, GoneAfter: goneAfter}}
 	n.agent, a.loop = a, core.NewLoop(n.disk.holder, a, n.disk.journal, a.clock())
 	a.loop.Configure(n.configuration(), sizes[n.edition], a.clock())
 	for _, e := range n.disk.journal {

@@ -74,7 +74,7 @@ func (w *world) checkOutcome(run core.Run, o core.Outcome) {
 	case o.Result == core.Unknown:
 		w.check(w.fenced(run, 0) || o.First <= w.fence[run.Chain], "unknown without cause", o)
 	case o.Result == core.Lost:
-		w.check(w.mayBeLost(run) || w.repeats(run.Chain, run.Firing) > 0 && w.absent(run, o.Holder, silentAfter), "lost without cause", o)
+		w.check(w.mayBeLost(run) || w.repeats(run.Chain, run.Firing) > 0 && w.absent(run, o.Holder, suspectAfter), "lost without cause", o)
 	case o.Holder != 0:
 		w.check(p != nil && p.result == o.Result, "false record", o)
 	case j.Approval && o.Result == core.Succeeded:
