@@ -44,6 +44,8 @@ type InviteRequest struct {
 	TTL  float64 `json:"ttl,omitempty"` // in seconds, from 1 second to 30 days; 0 means one hour
 	// Replace removes the member of that name first, and revokes its key.
 	Replace bool `json:"replace,omitempty"`
+	// IfNeeded makes the request succeed without a change if the node is already a member; see Invitation.Member.
+	IfNeeded bool `json:"if_needed,omitempty"`
 	// Worker gives the node the role RoleWorker.
 	Worker bool `json:"worker,omitempty"`
 
@@ -64,6 +66,9 @@ type Invitation struct {
 	Expires Instant `json:"expires"`
 	// Token is for "yacron2 cluster join". Only Client.Invite returns it: the cluster stores a hash.
 	Token string `json:"token,omitempty"`
+	// Member says that no invitation was created, because the node is already a member. Token then works only on
+	// that member, regardless of Expires.
+	Member bool `json:"member,omitempty"`
 	// Behind names the members that still accept the replaced member's key, because they did not answer.
 	Behind []string `json:"behind,omitempty"`
 

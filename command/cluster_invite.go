@@ -54,6 +54,7 @@ func (c *command) inviteFlags() func() api.InviteRequest {
 	ttl := time.Hour
 	c.flags.lifetime(&ttl, roster.MaxTTL, "ttl", "`DURATION` after which the token expires, such as 10m or 2d. The default is 1h.")
 	c.flags.BoolVar(&q.Replace, "replace", false, "Replace the member NAME, after its machine or dataDir was lost or its key was stolen. Its old key is refused from now on.")
+	c.flags.BoolVar(&q.IfNeeded, "if-needed", false, "If NAME is already a member, change nothing, and print a token with which \"cluster join\" succeeds only on that member.")
 	c.flags.BoolVar(&q.Worker, "worker", false, "Add the node as a worker, which does not vote. A worker runs a Leader or PreferLeader job only if the job's nodes setting selects it.")
 	c.flags.BoolVar(&q.Confined, "confined", false, "Add a confined worker: a less trusted node that can affect only the jobs assigned to it. It needs no open port. Jobs can select it only by the tags given in -tags.")
 	c.flags.commas("tags", "`TAGS` of the node in the member list, separated by commas.", func(tag string) error {
@@ -70,9 +71,10 @@ func (c *command) inviteFlags() func() api.InviteRequest {
 	}
 }
 
-// firstTerm returns the name of the first option set in q that describes the new member, or "" if none is set.
+// firstTerm returns the name of the first option set in q that describes a new invitation, or "" if none is set.
 func firstTerm(q api.InviteRequest) string {
 	return cmp.Or(
+		textIf(q.IfNeeded, "-if-needed"),
 		textIf(q.Worker, "-worker"),
 		textIf(q.Confined, "-confined"),
 		textIf(len(q.Tags) > 0, "-tags"),
@@ -84,6 +86,8 @@ func firstTerm(q api.InviteRequest) string {
 
 func (c *command) invite(ctx context.Context, q api.InviteRequest) error {
 	switch {
+	case q.IfNeeded && (q.Replace || q.Reusable):
+		return usagef("-if-needed cannot be combined with -replace or -reusable")
 	case q.Reusable && !q.Confined:
 		return usagef("-reusable needs -confined")
 	case c.flags.given("max") && (!q.Reusable || q.Max < 1):
@@ -97,6 +101,10 @@ func (c *command) invite(ctx context.Context, q api.InviteRequest) error {
 		warnBehind(c.Env, i.Behind, i.Name)
 		if isPipe(c.Stdout) {
 			return // The token goes to a program, usually "cluster join" itself.
+		}
+		if i.Member {
+			c.notef("%s is already a member. Nothing was changed.", i.Name)
+			return
 		}
 		if i.Reusable {
 			c.notef("On each new node, before %s: yacron2 cluster join -if-needed TOKEN", instantText(i.Expires))

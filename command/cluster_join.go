@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -99,9 +100,12 @@ func (s *nodeSetup) checkMembership(ctx context.Context, c *command, token *rost
 
 	configured := s.cfg.Cluster != nil
 	unconfirmed := len(standing.Running) == 0
+	sharedVoter := token.SharedVoter(id.Roster)
 	switch {
 	case recognition == roster.OtherCluster && unconfirmed && !id.IsOnlyVoter():
 		return false, s.lostCluster()
+	case recognition == roster.OtherCluster && sharedVoter != "":
+		return false, secondCluster(sharedVoter)
 	case configured && unconfirmed && token.FindVoters(ctx, id):
 		c.printf("This node is still a member, and has updated its list of voters: %s.\n", plain(id.Roster.String()))
 		return true, s.save(id)
@@ -128,6 +132,12 @@ func (s *nodeSetup) lostCluster() error {
 	return failf("the token is for a different cluster, and no voter of this node's own cluster answers (members: %s)", s.identity.Roster).
 		withHint("if the cluster was rebuilt, stop the agent, move the dataDir %s aside, %sand run this command again",
 			s.dataDir, textIf(s.cfg.Apply != nil, "remove the apply section from the configuration, "))
+}
+
+// secondCluster is the error for a token from a different cluster that has the name or the address of a voter.
+func secondCluster(voter string) error {
+	return failf("the token is for a different cluster that uses the name or the address of the voter %s: both clusters may be running the same jobs", voter).
+		withHint("%s", health.SecondClusterRepair(voter))
 }
 
 // checkCopiedName looks for a nodeName that came with a machine image. With a reusable token, the host would replace
@@ -171,6 +181,9 @@ func (s *nodeSetup) checkToken(token *roster.Token) error {
 	case !token.Fits(s.name):
 		return failf("the token is for the node %s, but this node is named %s", token.Name, s.name).
 			withHint("if this is the right machine, use -name %s", shellJoin(token.Name))
+	case token.Member != "" && !token.Resumes(s.identity):
+		return failf("the cluster already has a member named %s, but this host does not have that member's key", s.name).
+			withHint("%s", s.howToRejoin())
 	case hasSection && token.Confined && !s.cfg.Confined:
 		return failf("the token is for a confined worker, but the cluster section sets advertise").
 			withHint("replace advertise and listen with confined: true, and join again")

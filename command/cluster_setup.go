@@ -3,7 +3,6 @@ package command
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -295,47 +294,8 @@ func (s *nodeSetup) alreadyMember() error {
 			shellJoin(s.identity.Name), filepath.Join(s.dataDir, roster.FileName))
 }
 
-func clusterInitCommand(c *command) action {
-	c.describe("Make this node the first of a new cluster", "[options]", `
-Creates a key and a member list in dataDir, and writes a cluster section into the
-configuration directory. A running agent loads it, and keeps its jobs and its
-history. Then add nodes with "yacron2 cluster invite".`)
-	s := c.nodeSetupFlags()
-	var signers []string
-	c.flags.list(&signers, "signer", "`FILE` with an SSH public key that is allowed to sign jobs for \"yacron2 apply\". Nodes that join later accept the key too. May be repeated.")
-	return func(context.Context) error {
-		if err := s.prepare(c); err != nil {
-			return err
-		}
-		switch id := s.identity; {
-		case id.IsMember() && s.cfg.Cluster != nil && s.ifNeeded:
-			c.printf(nothingNeeded)
-			return nil
-		case id.IsMember() && (s.cfg.Cluster != nil || id.Roster.Version > 1): // otherwise an init was interrupted
-			return s.alreadyMember()
-		case s.cfg.Cluster != nil:
-			return failf("the configuration already has a cluster section").
-				withHint("to return to that cluster, use yacron2 cluster join; to make a new one, remove the section first")
-		}
-		if err := s.readSigners(signers); err != nil {
-			return err
-		}
-		port, err := s.bind()
-		if err != nil {
-			return err
-		}
-		id, err := roster.Found(s.name, s.advertise)
-		if err = errors.Join(err, port.Close()); err == nil {
-			s.applyID, err = id.Roster.ID, s.save(id)
-		}
-		if err != nil {
-			return err
-		}
-		c.printf("Created a cluster with the node %s at %s.\n", plain(s.name), plain(s.advertise))
-		if err := s.finish(c, ""); err != nil {
-			return err
-		}
-		c.printf("Then run yacron2 cluster invite NAME here for each additional node. A cluster of three nodes tolerates the loss of one node.\n")
-		return nil
-	}
+// howToRejoin is the advice for a member that has lost its data directory.
+func (s *nodeSetup) howToRejoin() string {
+	return "if this host was reinstalled, run yacron2 cluster invite -replace " + shellJoin(s.name) +
+		" on a voter, and pass the token to yacron2 cluster join here"
 }

@@ -25,7 +25,7 @@ func TestClusterInit(t *testing.T) {
 		}
 	}
 	initWith := func(options ...string) result {
-		return run(t, nil, append([]string{"cluster", "init", "-config-dir", dir, "-name", `a "1"`, "-advertise", "a.example.org", "-listen", address}, options...)...)
+		return run(t, nil, append([]string{"cluster", "init", "-force", "-config-dir", dir, "-name", `a "1"`, "-advertise", "a.example.org", "-listen", address}, options...)...)
 	}
 	write("cluster: {backend: etcd}")
 	initWith("-data-dir", data).expect(t, exitFailed, nil, []string{"already has a cluster section"})
@@ -106,7 +106,7 @@ func TestClusterChanges(t *testing.T) {
 	run(t, env, "cluster", "recover").expect(t, exitFailed, nil, []string{"too old"})
 	for _, args := range []string{"invite", "invite -list b", "invite -revoke -replace b", "invite -ttl 0 b", "invite -ttl soon b", "remove",
 		"invite -reusable b*", "invite -confined b*", "invite -max 3 b", "invite -confined -reusable -max 0 b*", "invite -list -tags a",
-		"invite -remove-after 0 b", "tag b", "tag b web eu", "leave b"} {
+		"invite -remove-after 0 b", "invite -if-needed -replace b", "invite -if-needed -list", "tag b", "tag b web eu", "leave b"} {
 		run(t, env, strings.Fields("cluster "+args)...).expect(t, exitMisuse, nil, []string{"error: "})
 	}
 }

@@ -16,7 +16,7 @@
 // job_run.go. A large command continues in files with the same prefix, and small subcommands share
 // the file of their group, such as job.go. These are the exceptions:
 //
-//	cluster_setup.go   "cluster init", and the setup code that "cluster join" also uses
+//	cluster_setup.go   the code that "cluster init" and "cluster join" share
 //	cluster_change.go  "cluster remove", "cluster leave" and "cluster recover"
 //	cluster_role.go    "cluster promote", "cluster demote" and "cluster tag"
 //	job_pause.go       "job pause" and "job resume"

@@ -129,6 +129,8 @@ func hostTroubleText(p api.OpenProblem, connected string) string {
 		return "While " + p.Node + " does not answer, no other node takes over: " + namesText(p.Jobs, listedHosts) + ". " + p.Repair
 	case p.Code == health.CodeNoQuorum && len(p.Jobs) > 0:
 		return "Stopped without a majority: " + namesText(p.Jobs, listedHosts) + ". " + p.Repair
+	case p.Code == health.CodeSecondCluster:
+		return p.Cause + ". " + p.Repair
 	case p.SelfReported && (p.Node != connected || p.Code == health.CodeSignal):
 		return join(" ", "On "+p.Node+":", strings.TrimSuffix(p.Cause, ".")+".", p.Repair)
 	}

@@ -709,6 +709,7 @@
  * @property {string} name
  * @property {Instant} expires
  * @property {string} [token]
+ * @property {boolean} [member]
  * @property {Array<string>} [behind]
  * @property {boolean} [worker]
  * @property {boolean} [confined]

@@ -94,7 +94,7 @@ func ownTrouble(reported *Problem, node string) (p Problem, ok bool) {
 	own := []string{api.KindTrouble, reported.Code, node}
 	parts := strings.Split(reported.Key, keySeparator)
 	hasOwnKey := len(parts) >= len(own) && slices.Equal(parts[:len(own)], own)
-	onlyOthersFindIt := reported.Code == api.CodeMemberMissing || reported.Code == api.CodeMemberRemoved
+	onlyOthersFindIt := reported.Code == api.CodeMemberMissing || reported.Code == api.CodeMemberRemoved || reported.Code == CodeSecondCluster
 	if !hasOwnKey || onlyOthersFindIt || !election.Printable(reported.Code, maxCode) {
 		return p, false
 	}

@@ -56,6 +56,15 @@ func (h *memberRoutes) invite(r *http.Request, q api.InviteRequest) (any, api.Ac
 	if h.local.Config().Cluster == nil {
 		_ = h.reload(r.Context()) // the file of "cluster init" may be a moment old; Invite reports a missing one
 	}
+	if q.IfNeeded {
+		if q.Replace || q.Reusable {
+			return nil, api.Action{}, roster.Refusal("-if-needed cannot be combined with -replace or -reusable")
+		}
+		token, err := h.local.Members.MemberToken(q.Name)
+		if token != "" || err != nil {
+			return api.Invitation{Name: q.Name, Expires: api.At(time.Now()), Token: token, Member: true}, api.Action{}, err
+		}
+	}
 	terms := roster.Terms{
 		TTL:         clampedSeconds(cmp.Or(q.TTL, time.Hour.Seconds()), roster.MaxTTL),
 		RemoveAfter: clampedSeconds(q.RemoveAfter, roster.MaxRemoveAfter),

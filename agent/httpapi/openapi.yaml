@@ -1376,6 +1376,7 @@ paths:
                 name: {type: string}
                 ttl: {type: number, description: "Seconds, up to 30 days. The default is an hour."}
                 replace: {type: boolean, description: Remove the member of that name first.}
+                if_needed: {type: boolean, description: Succeed without a change if the node is already a member.}
                 worker: {type: boolean, description: The node gets no vote.}
                 confined: {type: boolean, description: "A worker that is not trusted, and has no address."}
                 tags: {type: array, description: Those of the member list., items: {type: string}}
@@ -2766,6 +2767,7 @@ components:
         name: {type: string}
         expires: {$ref: "#/components/schemas/Instant"}
         token: {type: string, description: Only when it is created.}
+        member: {type: boolean, description: "With if_needed: the node is already a member. The token only confirms that, and does not admit a new node."}
         behind: {type: array, description: The members that still accept a replaced key., items: {type: string}}
         worker: {type: boolean}
         confined: {type: boolean, description: "A worker that is not trusted, and has no address."}

@@ -79,7 +79,7 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/cluster", handler: cluster.cluster, limited: filters},
 		{method: http.MethodGet, pattern: "/cluster/differences", handler: cluster.differences, limited: filters, wholeCluster: true},
 		{method: http.MethodGet, pattern: "/cluster/invitations", handler: members.invitations, scope: scopeAdmin},
-		{method: http.MethodPost, pattern: "/cluster/invite", handler: changeOfMembers(members, "name, ttl, replace, worker, confined, tags, remove_after, reusable and max", members.invite), scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/invite", handler: changeOfMembers(members, "name, ttl, replace, if_needed, worker, confined, tags, remove_after, reusable and max", members.invite), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/revoke", handler: changeOfMembers(members, "name", members.revoke), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/remove", handler: changeOfMembers(members, "name and force", members.remove), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/demote", handler: changeOfMembers(members, "name and force", members.demote), scope: scopeAdmin},

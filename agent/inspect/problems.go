@@ -44,6 +44,7 @@ func (s *snapshot) addUnknown(list *health.List) {
 	if s.justStarted() {
 		list.AddChecks(health.UnknownCheck(api.ConditionOverdue), health.UnknownCheck(api.ConditionLongRunning))
 		list.AddChecks(health.UnknownCheck(api.KindTrouble, api.CodeMemberMissing))
+		list.AddChecks(health.UnknownCheck(api.KindTrouble, health.CodeSecondCluster))
 	}
 	if !s.knowsMembers() {
 		list.AddChecks(health.UnknownCheck(api.ConditionStopped))
@@ -106,6 +107,12 @@ func (s *snapshot) addMissingHosts(list *health.List) {
 		isNeeded := s.view.Lease() == nil || len(jobs[host.Name]) > 0 // a lease needs no majority of the nodes
 		if host.Down && !host.Away && isNeeded {
 			list.Add(health.MissingHost(&host, jobs[host.Name], s.membership()))
+		}
+	}
+	for _, m := range s.local.Members.Status().Members {
+		isMissing := func(h health.Host) bool { return h.Name == m.Name && h.Down && !h.Away }
+		if m.Foreign && slices.ContainsFunc(s.hosts, isMissing) {
+			list.Add(health.SecondCluster(m.Name, m.Address))
 		}
 	}
 }

@@ -79,7 +79,7 @@ func (n *Node) admit(ctx context.Context, key Key, request, answer *message) err
 		err = n.commitJoin(ctx, m, s.Roster.byName(m.Name), request)
 	case request.Join.Commit:
 	case !m.Confined:
-		err = n.dialBack(ctx, s, contact{request.Join.Address, key})
+		err = n.dialBack(ctx, s, contact{Address: request.Join.Address, Key: key})
 	case isNew && m.AdmittedBy != "" && slices.Contains(n.cfg.Cluster().Connected, m.Name):
 		err = nameInUse(m.Name) // commitJoin asks the other voters too.
 	}

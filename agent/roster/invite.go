@@ -142,6 +142,27 @@ func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token stri
 	return t.encode(), made, behind, nil
 }
 
+// MemberToken returns a token that only confirms the membership of the named node, or "" if that node is not a member.
+// It changes nothing. The error is a Refusal.
+func (n *Node) MemberToken(name string) (string, error) {
+	s, err := n.voter()
+	if err != nil {
+		return "", err
+	}
+	m := s.Roster.byName(name)
+	if m == nil {
+		return "", nil
+	}
+	t, err := n.newToken(name)
+	if err != nil {
+		return "", err
+	}
+	t.Member = m.Key
+	t.Confined = m.Confined
+	t.Contacts = s.Roster.tokenContacts(s.Name)
+	return t.encode(), nil
+}
+
 // newToken returns a token without contacts.
 func (n *Node) newToken(name string) (*Token, error) {
 	file, cluster, err := n.cfg.Signers()

@@ -48,9 +48,12 @@ type Admission struct {
 	Signers      []byte   // the file that Token.Signers names
 }
 
-// Resumes reports whether id is from an earlier Join with the token. id may be nil.
+// Resumes reports whether id is from an earlier Join with the token, or is the member that the token confirms. id may be nil.
 func (t *Token) Resumes(id *Identity) bool {
-	return id != nil && !id.Removed && id.Token == hash(t.Secret)
+	if id == nil || id.Removed {
+		return false
+	}
+	return id.Token == hash(t.Secret) || id.key() == t.Member
 }
 
 // Recognition is what the cluster of a token says about a node's key.
@@ -210,7 +213,7 @@ func checkAll(ctx context.Context, r *Roster, check func(contact) (*message, err
 	return passed, unchecked, nil
 }
 
-func (m *Member) contact() contact { return contact{m.Address, m.Key} }
+func (m *Member) contact() contact { return contact{Name: m.Name, Address: m.Address, Key: m.Key} }
 
 // answerProbes completes a TLS handshake with every client that connects to port, until stop is called. port may be
 // nil.
@@ -218,8 +221,13 @@ func answerProbes(port net.Listener, cert tls.Certificate) (stop func()) {
 	if port == nil {
 		return func() {}
 	}
+	return serveHandshakes(port, serverConfig(cert, func(*x509.Certificate) error { return nil }))
+}
+
+// serveHandshakes attempts a TLS handshake with every client of port, and then disconnects the client. The function
+// stop closes port, and waits for the handshakes to end.
+func serveHandshakes(port net.Listener, config *tls.Config) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
-	config := serverConfig(cert, func(*x509.Certificate) error { return nil })
 	var served sync.WaitGroup
 	served.Go(func() {
 		for {

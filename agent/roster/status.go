@@ -23,6 +23,7 @@ type MemberStatus struct {
 	JobSet  string // "" if it has not answered
 	Version string // the member's program version; "" if unknown
 	Note    string // why it has no vote, or that it is behind; "" if there is nothing to say
+	Foreign bool   // an agent of a different cluster answers at the member's address
 }
 
 // Status returns the state of the members according to the latest exchanges.
@@ -71,6 +72,7 @@ func (n *Node) Status() (out Status) {
 	for _, m := range s.Roster.Members {
 		r := results[m.Key]
 		status := MemberStatus{Member: m, Note: s.note(m, r, jobSet), Version: s.programs[m.Key].version}
+		status.Foreign = s.Roster.isForeignAgent(r.err)
 		if m.Key == s.self {
 			status.Version = version.Version
 		}

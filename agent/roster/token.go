@@ -28,6 +28,10 @@ type Token struct {
 	Confined bool `json:"f,omitempty"`
 	Reusable bool `json:"r,omitempty"` // Name is a pattern
 
+	// Member is set if the named node was already a member, and is that member's key. Such a token has no Invitation, so
+	// it cannot admit any other key.
+	Member Key `json:"k,omitempty"`
+
 	// Signers is the hash of the inviting node's apply.signers, so that no other member can add a key to the copy of
 	// the new node. Cluster is the ID that the signers sign for. Both are "" without an apply section.
 	Signers string `json:"h,omitempty"`
@@ -36,6 +40,7 @@ type Token struct {
 
 // contact is a member's address, and the public key that the member must present.
 type contact struct {
+	Name    string `json:"n,omitempty"` // set from version 0.8 on
 	Address string `json:"a"`
 	Key     Key    `json:"k"`
 }

@@ -55,7 +55,7 @@ func TestDialWaitsForASlowNameServer(t *testing.T) {
 	useSlowNameServer(t, exchangeTimeout+time.Second/2)
 
 	address := strings.Replace(port.Addr().String(), "127.0.0.1", "voter.test.", 1)
-	conn, err := Dialer(nil).dial(t.Context(), newIdentity("b").certificate(), contact{address, voter.key()})
+	conn, err := Dialer(nil).dial(t.Context(), newIdentity("b").certificate(), contact{Address: address, Key: voter.key()})
 	testutil.Must(t, err)
 	conn.Close()
 }

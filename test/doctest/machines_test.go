@@ -31,6 +31,9 @@ scp() { cp $(echo "$*" | sed "s|\([a-z-]*\):|$ROOT/\1/|"); }
 systemctl() { echo "${PWD##*/} $*" >&3; read -r _; }
 yacron2() {
 	case "$1 $2" in "cluster init" | "cluster join") set -- "$@" -config-dir etc/yacron2.d -name "${PWD##*/}" ;; esac
+	if [ "$1 $2" = "cluster init" ] && usr/bin/yacron2 help cluster init | grep -e -force >/dev/null; then
+		set -- "$@" -force # saves the wait for an existing cluster
+	fi
 	YACRON2_HTTP_ADDR="unix://$PWD/run/yacron2/api.sock" usr/bin/yacron2 "$@"
 }
 `

@@ -380,7 +380,7 @@ func TestApplyInAClusterThatNodesJoin(t *testing.T) {
 	t.Parallel()
 	c := applyCluster{testcluster.New(t, testcluster.Options{Joined: true, Durable: true}), t, testutil.SSHKey(t, "ann")}
 	a, b, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]
-	a.MustCommand(a.SetupArgs("init", "-signer", c.key+".pub")...)
+	a.Init("-signer", c.key+".pub")
 	a.Start()
 	a.AwaitAPI()
 	c.mustApply(a, 1, c.files(1, ""))

@@ -25,7 +25,7 @@ func TestVoterReportsTheCopyOfAConfinedWorker(t *testing.T) {
 
 func TestJoinWithTheTokenOfARebuiltCluster(t *testing.T) {
 	t.Parallel()
-	old, rebuilt := newWebCluster(t, "a", "web1"), newWebCluster(t, "a")
+	old, rebuilt := newWebCluster(t, "a", "web1"), newWebCluster(t, "b")
 	web := old.Nodes[1]
 	oldToken, newToken := inviteWebHosts(old.Nodes[0]), inviteWebHosts(rebuilt.Nodes[0])
 	joinIfNeeded(t, web, oldToken, "Joined")

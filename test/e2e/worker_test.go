@@ -85,7 +85,7 @@ func TestWorkerAgreesByAppliedVersion(t *testing.T) {
 	t.Parallel()
 	c := applyCluster{testcluster.New(t, testcluster.Options{Names: []string{"a", "w"}, Joined: true}), t, testutil.SSHKey(t, "ann")}
 	a, w := c.Nodes[0], c.Nodes[1]
-	a.MustCommand(a.SetupArgs("init", "-signer", c.key+".pub")...)
+	a.Init("-signer", c.key+".pub")
 	a.Start()
 	addWorker(a, w)
 	w.AwaitAPI()

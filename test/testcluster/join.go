@@ -25,8 +25,15 @@ func (n *Node) MustCommand(args ...string) string {
 	return stdout
 }
 
-// Init makes the node the first of a new cluster.
-func (n *Node) Init() { n.tb.Helper(); n.MustCommand(n.SetupArgs("init")...) }
+// Init makes the node the first of a new cluster, without the seconds in which the command looks for an existing cluster.
+func (n *Node) Init(options ...string) {
+	n.tb.Helper()
+	args := n.SetupArgs("init", options...)
+	if strings.Contains(n.MustCommand("help", "cluster", "init"), "-force") { // Versions before 0.8 do not wait.
+		args = append(args, "-force")
+	}
+	n.MustCommand(args...)
+}
 
 // Invite returns a token for another node.
 func (n *Node) Invite(other *Node, options ...string) string {

@@ -60,7 +60,7 @@ func (d *demo) enrol(ctx context.Context, node int, out *lineWriter) (err error)
 	options := []string{"-config-dir", filepath.Join(d.dir, names[node], "config"), "-name", names[node], "-advertise", address, "-listen", address}
 	if node == 0 {
 		out.printf("-- %s: yacron2 cluster init", names[0])
-		_, err = d.command(ctx, "", append([]string{"cluster", "init"}, options...)...)
+		_, err = d.command(ctx, "", append([]string{"cluster", "init", "-force"}, options...)...)
 		return err
 	}
 	invite := []string{"cluster", "invite", names[node]}

@@ -1,0 +1,77 @@
+package command
+
+import (
+	"context"
+
+	"github.com/yacron2/yacron2/agent/roster"
+)
+
+func clusterInitCommand(c *command) action {
+	c.describe("Make this node the first of a new cluster", "[options]", `
+Creates a key and a member list in dataDir, and writes a cluster section into the
+configuration directory. A running agent loads it, and keeps its jobs and its
+history. Then add nodes with "yacron2 cluster invite".
+
+The command first listens for a few seconds, and fails if an existing cluster
+tries to reach a member at this address, as it does after a reinstallation.`)
+	s := c.nodeSetupFlags()
+	var signers []string
+	c.flags.list(&signers, "signer", "`FILE` with an SSH public key that is allowed to sign jobs for \"yacron2 apply\". Nodes that join later accept the key too. May be repeated.")
+	force := c.flags.Bool("force", false, "Skip the check for an existing cluster. If this host belongs to a cluster, jobs can run twice.")
+	return func(ctx context.Context) error {
+		if err := s.prepare(c); err != nil {
+			return err
+		}
+		switch id := s.identity; {
+		case id.IsMember() && s.cfg.Cluster != nil && s.ifNeeded:
+			c.printf(nothingNeeded)
+			return nil
+		case id.IsMember() && (s.cfg.Cluster != nil || id.Roster.Version > 1): // otherwise an init was interrupted
+			return s.alreadyMember()
+		case s.cfg.Cluster != nil:
+			return failf("the configuration already has a cluster section").
+				withHint("to return to that cluster, use yacron2 cluster join; to make a new one, remove the section first")
+		}
+		if err := s.readSigners(signers); err != nil {
+			return err
+		}
+		if err := s.checkPort(ctx, c, *force); err != nil {
+			return err
+		}
+		id, err := roster.Found(s.name, s.advertise)
+		if err != nil {
+			return err
+		}
+		if err := s.save(id); err != nil {
+			return err
+		}
+		s.applyID = id.Roster.ID
+		c.printf("Created a cluster with the node %s at %s.\n", plain(s.name), plain(s.advertise))
+		if err := s.finish(c, ""); err != nil {
+			return err
+		}
+		c.printf("Then run yacron2 cluster invite NAME here for each additional node. A cluster of three nodes tolerates the loss of one node.\n")
+		return nil
+	}
+}
+
+// checkPort checks that the node can listen for other nodes. Unless force is set, it also checks that no existing
+// cluster expects a member at this address.
+func (s *nodeSetup) checkPort(ctx context.Context, c *command, force bool) error {
+	port, err := s.bind()
+	if err != nil {
+		return err
+	}
+	if force {
+		return port.Close()
+	}
+	if c.Terminal(c.Stderr) {
+		c.notef("Listening for %v, to check that this host does not belong to an existing cluster.", roster.CallerWait)
+	}
+	caller, err := roster.AwaitCaller(ctx, port)
+	if caller == "" {
+		return err
+	}
+	return failf("the agent at %s expects a member of its cluster at this address: a second cluster would run every job twice", caller).
+		withHint("%s; to create a new cluster anyway, use -force", s.howToRejoin())
+}
