@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/pam"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -66,7 +67,9 @@ func (m *machineCrontabs) path(n *node, key string, kind crontabKind) {
 	root := filepath.Clean(n.text)
 	m.disk.watch(root)
 	m.cfg.Crontabs = append(m.cfg.Crontabs, root)
-	switch info, err := os.Stat(root); {
+	switch info, err := m.disk.stat(root); {
+	case errors.Is(err, readfile.ErrTimeout):
+		m.ignore(root, "these crontabs are not used: "+reason(err), "")
 	case err != nil:
 		m.warn(n.pos, key, "cannot read "+root+": "+reason(err), "")
 	case info.IsDir():
@@ -86,7 +89,7 @@ var packageName = lazyregexp.New(`^[A-Za-z0-9_-]+$`)
 var leftover = lazyregexp.New(`^[.#]|~$|.\.rpm(?:save|orig|new)$`)
 
 func (m *machineCrontabs) readDir(root string, kind crontabKind) {
-	entries, err := os.ReadDir(root)
+	entries, err := readfile.Dir(root)
 	if err != nil {
 		m.ignore(root, "cannot read this directory: "+reason(err), "")
 	}
@@ -118,7 +121,7 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 		}
 		owner = as.UID
 	}
-	text, err := m.readOwned(path, owner)
+	text, err := readfile.Within(path, func() ([]byte, error) { return m.readOwned(path, owner) })
 	if err != nil {
 		d, ok := errors.AsType[Diagnostic](err)
 		if !ok {

@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
+
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // disk reads the files of one load. It records their paths, and warns about their permissions.
@@ -20,7 +21,7 @@ type disk struct {
 	stats     memo[string, fs.FileInfo]
 }
 
-func (d *disk) stat(path string) (fs.FileInfo, error) { return d.stats.get(path, os.Stat) }
+func (d *disk) stat(path string) (fs.FileInfo, error) { return d.stats.get(path, readfile.Stat) }
 
 // watch records a path that the result depends on. It must precede the first read.
 func (d *disk) watch(path string) {

@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -117,7 +116,7 @@ func isConfigName(name string) bool {
 
 // named reads a file given on the command line, which may be a pipe from another program.
 func (r *fileReader) named(name string) *file {
-	if info, err := os.Stat(name); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
+	if info, err := readfile.Stat(name); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
 		r.warn(inFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
 	}
 	return r.open(name, readfile.Any, nil)

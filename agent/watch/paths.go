@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // dirRole says which files of a watched directory are loaded without being named.
@@ -35,7 +36,7 @@ func newWatchPaths(cfg *config.Config) watchPaths {
 	for _, path := range cfg.Files {
 		p.addDir(filepath.Dir(path), parentDir)
 		p.addElements(path, visited)
-		switch info, err := os.Stat(path); {
+		switch info, err := readfile.Stat(path); {
 		case err != nil || !info.IsDir():
 		case slices.Contains(cfg.Crontabs, path):
 			p.addDir(path, crontabDir)
@@ -48,7 +49,7 @@ func newWatchPaths(cfg *config.Config) watchPaths {
 
 // addDir adds a directory and returns its resolved path.
 func (p watchPaths) addDir(dir string, role dirRole) string {
-	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+	if resolved, err := evalSymlinks(dir); err == nil {
 		dir = resolved
 	}
 	p.dirs[dir] = max(p.dirs[dir], role)
@@ -60,7 +61,7 @@ func (p watchPaths) addElements(path string, visited map[string]bool) {
 	for ; !visited[path]; path = filepath.Dir(path) {
 		visited[path] = true
 		p.names[strings.ToLower(filepath.Base(path))] = true
-		if target, err := os.Readlink(path); err == nil {
+		if target, err := readLink(path); err == nil {
 			if dir := p.addDir(filepath.Dir(path), parentDir); !filepath.IsAbs(target) {
 				target = filepath.Join(dir, target)
 			}
@@ -73,4 +74,13 @@ func (p watchPaths) addElements(path string, visited map[string]bool) {
 func (p watchPaths) match(path string) bool {
 	name, role := filepath.Base(path), p.dirs[filepath.Dir(path)]
 	return p.names[strings.ToLower(name)] || role == crontabDir || role == configDir && (config.Loads(name) || filepath.Ext(name) == ".conf")
+}
+
+// evalSymlinks and readLink have a time limit, because a configuration may refer to files on a mount that hangs.
+func evalSymlinks(path string) (string, error) {
+	return readfile.Within(path, func() (string, error) { return filepath.EvalSymlinks(path) })
+}
+
+func readLink(path string) (string, error) {
+	return readfile.Within(path, func() (string, error) { return os.Readlink(path) })
 }

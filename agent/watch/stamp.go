@@ -5,8 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
@@ -32,16 +30,22 @@ type fileState struct {
 // It first waits up to writerWait for a process that is still writing the file.
 func (s Stamps) Add(path string) {
 	state := stateOf(path)
-	if state.mode.IsRegular() && time.Since(state.modified).Abs() < writerWait && hasWriter(path) {
+	if state.mode.IsRegular() && time.Since(state.modified).Abs() < writerWait && isBeingWritten(path) {
 		ctx, cancel := context.WithTimeout(context.Background(), writerWait)
 		defer cancel()
-		retry.Until(ctx, func() bool { return !hasWriter(path) })
+		retry.Until(ctx, func() bool { return !isBeingWritten(path) })
 		state = stateOf(path)
 	}
 	s[path] = state
 }
 
 const writerWait = 10 * time.Second
+
+// isBeingWritten is hasWriter with a time limit.
+func isBeingWritten(path string) bool {
+	written, _ := readfile.Within(path, func() (bool, error) { return hasWriter(path), nil }) // the read reports a timeout
+	return written
+}
 
 // Changed reports whether any file differs from its fingerprint.
 func (s Stamps) Changed() bool {
@@ -61,14 +65,14 @@ func stateOf(name string) (state fileState) {
 	if err == nil {
 		state.sum = sha256.Sum256(text)
 	}
-	info, err := os.Stat(name)
+	info, err := readfile.Stat(name)
 	state.exists = !errors.Is(err, fs.ErrNotExist)
 	if err == nil {
 		state.mode = info.Mode()
 		if info.IsDir() || state.mode.IsRegular() { // a pipe changes by being used
 			state.modified, state.size = info.ModTime(), info.Size()
 		}
-		state.target, _ = filepath.EvalSymlinks(name) // after an error, the other fields detect changes
+		state.target, _ = evalSymlinks(name) // after an error, the other fields detect changes
 		state.owner, _ = config.FileOwner(info)
 	}
 	return state

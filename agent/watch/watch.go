@@ -17,6 +17,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 const (
@@ -70,10 +71,14 @@ func (w *Watcher) Watch(cfg *config.Config) {
 	w.paths = newWatchPaths(cfg)
 	before := w.dirs
 	w.dirs = map[string]fs.FileInfo{}
-	for dir := range w.paths.dirs {
-		w.dirs[dir], _ = os.Stat(dir) // nil if it is missing
-	}
 	wanted := maps.Clone(w.paths.dirs)
+	for dir := range w.paths.dirs {
+		info, err := readfile.Stat(dir)
+		w.dirs[dir] = info // nil if it is missing
+		if errors.Is(err, readfile.ErrTimeout) {
+			delete(wanted, dir) // Adding a watch would hang too. Polling notices when the mount responds again.
+		}
+	}
 	for _, have := range w.notify.WatchList() {
 		// A watch stays with its directory when one above it is renamed.
 		if os.SameFile(before[have], w.dirs[have]) {

@@ -1,5 +1,5 @@
 // Package readfile reads the files that a configuration refers to. Such a file may be a pipe without a writer or a
-// device that never ends, or it may be on an unresponsive network mount. Every call therefore returns within Timeout
+// device that never ends, or it may be on an unresponsive network mount. Every call therefore has a time limit,
 // and reads a limited number of bytes. Start with [Regular], or with [Credential] for secrets and certificates.
 package readfile
 
@@ -10,7 +10,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"sync"
 	"time"
 )
 
@@ -33,7 +32,7 @@ type Opener func(path string) (*os.File, error)
 
 // RegularWith is Regular with another way to open the file.
 func RegularWith(open Opener, path string, limit int64) ([]byte, error) {
-	return within(Timeout, path, func() ([]byte, error) {
+	return Within(path, func() ([]byte, error) {
 		info, err := os.Stat(path)
 		switch {
 		case err != nil:
@@ -47,12 +46,17 @@ func RegularWith(open Opener, path string, limit int64) ([]byte, error) {
 
 // Any is Regular for files of every kind but directories. It reads pipes up to their end.
 func Any(path string, limit int64) ([]byte, error) {
-	return within(Timeout, path, func() ([]byte, error) { return read(os.Open, path, limit) })
+	return Within(path, func() ([]byte, error) { return read(os.Open, path, limit) })
 }
 
 // Dir lists a directory by name.
 func Dir(path string) ([]os.DirEntry, error) {
-	return within(Timeout, path, func() ([]os.DirEntry, error) { return os.ReadDir(path) })
+	return Within(path, func() ([]os.DirEntry, error) { return os.ReadDir(path) })
+}
+
+// Stat is os.Stat with a time limit.
+func Stat(path string) (fs.FileInfo, error) {
+	return Within(path, func() (fs.FileInfo, error) { return os.Stat(path) })
 }
 
 func read(open Opener, path string, limit int64) ([]byte, error) {
@@ -84,39 +88,4 @@ func read(open Opener, path string, limit int64) ([]byte, error) {
 		return fail(tooLarge)
 	}
 	return text.Bytes(), nil
-}
-
-// blocked holds, by path, the channels of calls that have timed out. Nothing can end a
-// system call that waits for a dead mount; this keeps retries from adding a thread each.
-var blocked sync.Map
-
-// within returns the result of f, or ErrTimeout after the limit. f then continues in the
-// background, and calls for the same path fail immediately until it has returned.
-func within[T any](limit time.Duration, path string, f func() (T, error)) (T, error) {
-	var none T
-	timeout := &fs.PathError{Op: "read", Path: path, Err: ErrTimeout}
-	if ended, ok := blocked.Load(path); ok {
-		select {
-		case <-ended.(chan struct{}):
-			blocked.Delete(path)
-		default:
-			return none, timeout
-		}
-	}
-	var value T
-	var err error
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		value, err = f()
-	}()
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	select {
-	case <-ended:
-		return value, err
-	case <-timer.C:
-		blocked.Store(path, ended)
-		return none, timeout
-	}
 }
