@@ -88,9 +88,8 @@ func (a applyAdapter) try(files *config.Bundle) (*config.Config, config.Diagnost
 	if err := a.loaded.Load().Failure; err != nil && !errors.As(err, new(config.Diagnostics)) {
 		return nil, config.Diagnostics{{Severity: config.Error, Message: "its last reload has failed: " + err.Error()}}
 	}
-	s := sources(a.opts)
+	s := a.reloadSources(a.members)
 	s.Applied, s.Trial = func(string) (*config.Bundle, error) { return files, nil }, true
-	s.Role = roleIn(a.members)
 	return config.Load(s)
 }
 

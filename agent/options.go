@@ -116,13 +116,21 @@ func LoadForJob(opts Options, job string) (*config.Config, config.Diagnostics) {
 // sources returns the sources that the options name.
 func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName, DataDir: opts.DataDir, Retain: true, Applied: storedFiles,
-		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Role: storedRole}
+		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Role: storedRole, CrontabAccounts: storedCrontabAccounts}
 	if opts.Machine != nil {
 		s.Host = opts.Machine.Host()
 	}
 	if opts.Dev {
 		s.Inline = append(s.Inline, config.Inline{Name: "dev.yaml", Text: devConfig})
 	}
+	return s
+}
+
+// reloadSources is sources for a running agent.
+func (b *base) reloadSources(members *roster.Node) config.Sources {
+	s := sources(b.opts)
+	s.Role = roleIn(members)
+	s.Previous = b.config.Load()
 	return s
 }
 

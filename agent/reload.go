@@ -99,7 +99,7 @@ func (a *Agent) fileMatters(path string) bool {
 }
 
 // reloadIfChanged reloads if a file has changed since it was read. The periodic check also retries a failed
-// reload, whose cause may lie outside the files. It reloads, too, if a job's missing account has appeared or
+// reload, whose cause may lie outside the files. It reloads, too, if a job's account has changed or
 // the status of a former cluster has changed.
 func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	a.change.Lock()
@@ -113,7 +113,7 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	due := seen.Changed()
 	if periodic {
 		trigger = TriggerCheck
-		due = due || failed || config.AccountsReturned(cfg) || left.review(ctx, a.opts) != left
+		due = due || failed || config.AccountsChanged(ctx, cfg, config.System{}) || left.review(ctx, a.opts) != left
 	}
 	if due {
 		_ = a.reloadFor(ctx, trigger) // it logs its errors
@@ -126,9 +126,8 @@ var errCluster = errors.New("cluster")
 // reload reads the files, and puts them into effect.
 func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	a.seen = watch.Stamps{}
-	s := sources(a.opts)
+	s := a.reloadSources(a.membership.roster)
 	s.Applied, s.Reading = func(string) (*config.Bundle, error) { return a.applied.Files() }, a.seen.Add
-	s.Role = roleIn(a.membership.roster)
 	cfg, diags := config.Load(s)
 	if diags.HasErrors() {
 		diags = append(diags, a.reloadHostSettings(ctx)...)
@@ -160,9 +159,8 @@ func (a *Agent) reloadHostSettings(ctx context.Context) config.Diagnostics {
 	if old.Apply == nil {
 		return nil
 	}
-	s := sources(a.opts)
+	s := a.reloadSources(a.membership.roster)
 	s.Applied = nil
-	s.Role = roleIn(a.membership.roster)
 	host, _ := config.Load(s)
 	if host == nil { // the caller has these errors too
 		return nil
@@ -249,6 +247,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	notify.Send(a.reloaded)
 	a.applied.Configured()
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
+	a.storeCrontabAccounts(cfg)
 }
 
 // applyMembership passes a change of the roster on to gossip. It does not reload the configuration files,

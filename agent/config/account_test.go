@@ -65,7 +65,8 @@ func TestAccountsReturned(t *testing.T) {
 	job := func(reason, user string) *Config {
 		return &Config{Jobs: []*scheduler.Job{{DisabledReason: reason, User: identityOf(user)}}}
 	}
-	if AccountsReturned(job("missing", "y2-nobody")) || !AccountsReturned(job("missing", "root")) || AccountsReturned(job("", "root")) {
+	returned := newHostCache(System{}).accountsReturned
+	if returned(job("missing", "y2-nobody")) || !returned(job("missing", "root")) || returned(job("", "root")) {
 		t.Error("wrong answer")
 	}
 }

@@ -30,6 +30,8 @@ type Config struct {
 	Crontabs []string // absolute paths of the machine's crontabs, as configured
 	// AbsentAccounts are named in crontabs but do not exist on this machine.
 	AbsentAccounts []string
+	// CrontabAccounts has the user IDs, by name, of the accounts in crontabs that exist or have existed.
+	CrontabAccounts map[string]uint32
 
 	Web     *Web     // nil: no HTTP API is configured
 	Cluster *Cluster // nil: standalone
@@ -55,6 +57,7 @@ type Config struct {
 	Explanation *Explanation
 
 	origin      origin
+	lookups     lookups
 	overrides   map[string][]Setting // what crontabs.overrides sets, by job name
 	lackingFile []*scheduler.Job     // disabled because of a file, not of an account; see Sources.Starting
 }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -30,11 +31,13 @@ type machineCrontabs struct {
 	sessions memo[string, run.Session] // by account
 	kind     crontabKind               // of the file being read
 	jobs     []rawJob
+
+	formerAccounts map[string]uint32 // Config.CrontabAccounts of the previous load
 }
 
 // crontabs reads the section, adds its jobs to the configuration and returns them. defaults are
 // those of the file with the section.
-func (jr *jobReader) crontabs(s *entry, defaults *node) []rawJob {
+func (jr *jobReader) crontabs(s *entry, defaults *node, formerAccounts map[string]uint32) []rawJob {
 	if runtime.GOOS == "windows" {
 		jr.fail(s.pos, "crontabs", "crontabs cannot be used on Windows", "write the jobs in a YAML or HCL file")
 		return nil
@@ -42,7 +45,8 @@ func (jr *jobReader) crontabs(s *entry, defaults *node) []rawJob {
 	if jr.host.CronRuns() {
 		jr.warn(s.pos, "crontabs", "cron is running on this machine: both cron and the agent will start the jobs in these files", howToStopCron())
 	}
-	m := &machineCrontabs{jobReader: jr}
+	m := &machineCrontabs{jobReader: jr, formerAccounts: formerAccounts}
+	m.cfg.CrontabAccounts = map[string]uint32{}
 	m.mailer, m.session, m.pam = m.defaultMail(defaults), m.sessionVariables(), m.readPAM()
 	m.session = append(m.session, textEntry("PATH", pos{}, m.defaultPath()))
 	for _, item := range s.value.get("system").elements() {
@@ -114,8 +118,13 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 	account := filepath.Base(path)
 	var owner *uint32
 	if kind == userCrontab {
-		as, ok := m.account(account)
-		if !ok {
+		as, err := m.account(account)
+		switch {
+		case as.UID != nil:
+		case errors.Is(err, ErrNoAnswer):
+			m.ignore(path, "this crontab is not used: the account "+quote(account)+" cannot be looked up: "+err.Error(), "")
+			return
+		default:
 			m.warn(inFile(path), "", "this crontab is not used: there is no account "+quote(account)+" on this machine", "remove the file, or create the account")
 			return
 		}
@@ -178,14 +187,32 @@ func (m *machineCrontabs) ignore(path, message, hint string) {
 	m.add(inFile(path), Diagnostic{Severity: Warning, Message: message, Hint: hint, Ignored: true})
 }
 
-// account looks up a user. It records a missing one, so that its crontab is loaded once it exists.
-func (m *machineCrontabs) account(name string) (scheduler.RunAs, bool) {
+// account looks up a user. It records a missing one, so that its crontab is loaded once it exists. If the account has
+// existed before, the result has its former ID despite the error. Its entries then become disabled jobs, and are reported.
+func (m *machineCrontabs) account(name string) (Account, error) {
 	as, err := m.host.lookupUser(&scheduler.Identity{Name: name})
 	if err != nil && !slices.Contains(m.cfg.AbsentAccounts, name) {
 		m.disk.watch(passwdFile)
 		m.cfg.AbsentAccounts = append(m.cfg.AbsentAccounts, name)
 	}
-	return as, err == nil
+	if uid, existed := m.formerAccounts[name]; existed && as.UID == nil {
+		as = Account{UID: &uid, Login: name}
+	}
+	if as.UID != nil {
+		m.cfg.CrontabAccounts[name] = *as.UID
+	}
+	return as, err
+}
+
+// formerCrontabAccounts returns Config.CrontabAccounts of the previous load, which may be that of an earlier process.
+func (l *loader) formerCrontabAccounts() map[string]uint32 {
+	switch s := l.sources; {
+	case s.Previous != nil:
+		return s.Previous.CrontabAccounts
+	case s.CrontabAccounts != nil:
+		return s.CrontabAccounts(cmp.Or(s.DataDir, l.cfg.DataDir))
+	}
+	return nil
 }
 
 // Limits of one crontab, so that an account cannot fill the agent's memory. Debian's cron

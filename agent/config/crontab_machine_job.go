@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -22,8 +23,8 @@ const crontabOutputLines = 100_000
 // user column.
 func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	user := cmp.Or(e.user, &node{pos: e.commandAt, text: owner})
-	as, ok := m.account(user.text)
-	if !ok {
+	as, lookupErr := m.account(user.text)
+	if as.UID == nil && !errors.Is(lookupErr, ErrNoAnswer) {
 		m.fail(user.pos, "user", "there is no account "+quote(user.text)+" on this machine", "")
 		return rawJob{}
 	}
@@ -47,7 +48,9 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 		job.UTC, job.Timezone, job.Location = false, "", time.Local
 	}
 	job.Crontab = &scheduler.Crontab{Root: root, Input: e.input}
-	m.addSession(job.Crontab, as, user)
+	if lookupErr == nil { // Otherwise build has disabled the job.
+		m.addSession(job.Crontab, as, user)
+	}
 	if job.RunAs != nil {
 		job.OnFailure = m.mailHooks(e, vars, job.RunAs)
 		job.OnSuccess = job.OnFailure

@@ -54,8 +54,10 @@ type hostCache struct {
 	zones      memo[string, *time.Location]
 	knownZones memo[string, bool]
 	zoneHints  memo[string, string]
-	users      memo[string, Account]
-	groups     memo[string, uint32]
+
+	lookups
+	last       lookups // of the previous load
+	unanswered int     // the number of lookups that have failed with ErrNoAnswer
 }
 
 func newHostCache(host Host) *hostCache {

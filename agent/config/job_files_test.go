@@ -30,7 +30,7 @@ func TestUnusableFileDisablesOnlyItsJobsAtTheStart(t *testing.T) {
 		if !slices.ContainsFunc(diags, func(d Diagnostic) bool { return d.Ignored }) {
 			t.Errorf("%s: status would not show it: %v", keys, diags)
 		}
-		if AccountsReturned(cfg) {
+		if newHostCache(System{}).accountsReturned(cfg) {
 			t.Errorf("%s: it counts as an account that has returned", keys)
 		}
 	}

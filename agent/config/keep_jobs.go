@@ -15,6 +15,8 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out.Incomplete = old.Incomplete
 	out.Crontabs = old.Crontabs
 	out.AbsentAccounts = old.AbsentAccounts
+	out.CrontabAccounts = old.CrontabAccounts
+	out.lookups = old.lookups
 	out.StartingDeadline = old.StartingDeadline
 	out.lackingFile = old.lackingFile
 	out.origin = old.origin

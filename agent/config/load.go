@@ -36,6 +36,12 @@ type Sources struct {
 	// Role returns what the member list in a data directory says about this node. It may be nil.
 	Role func(dataDir string) Role
 
+	// Previous is the configuration in effect, or nil. Its accounts are used if the name service does not answer.
+	Previous *Config
+	// CrontabAccounts returns Config.CrontabAccounts of the last agent that used a data directory. It may be nil, and
+	// is called only without Previous.
+	CrontabAccounts func(dataDir string) map[string]uint32
+
 	// OnlyJob names the one job that is to run here, whatever its nodes say. The other jobs then need no account or
 	// env_file on this machine. It is "" for an agent.
 	OnlyJob string
@@ -118,6 +124,9 @@ func newLoader(sources Sources) *loader {
 		limits: sharedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
 			byNode: map[*node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
+	}
+	if sources.Previous != nil {
+		host.last = sources.Previous.lookups
 	}
 	jobs.onlyJob = sources.OnlyJob
 	d.decode(nil, jobKeys, "", &jobs.defaultJob)
@@ -209,7 +218,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.checkDataDir(all)
 	l.checkLogFile(all.get("logging"))
 	if e := all.find("crontabs"); e != nil && e.value.kind == mapping {
-		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults)...)
+		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults, l.formerCrontabAccounts())...)
 		noteCrontabDefaults(l.collector, crontabDefaults, cfg.OnProblem != nil)
 	}
 	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
@@ -219,6 +228,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	if l.sources.CheckPaths {
 		l.checkPaths(all, jobs)
 	}
+	cfg.lookups = l.host.lookups
 	cfg.JobSetID = jobSetID(cfg.Jobs)
 	cfg.AppliedID = cfg.appliedID()
 	if l.sources.Retain {

@@ -28,6 +28,9 @@ func (m *machine) awaitThaw() {
 // Host implements agent.Machine.
 func (m *machine) Host() config.Host { return host{node: m.node} }
 
+// outageFile makes all lookups of accounts time out while it exists in the directory of a node.
+const outageFile = "etc/outage"
+
 // host has an account for each file in the node's directory "accounts". They all have the IDs of the test.
 type host struct {
 	config.System
@@ -40,6 +43,9 @@ func (host) CronRuns() bool { return false }
 func (host) ReadFile(string) ([]byte, error) { return nil, fs.ErrNotExist }
 
 func (h host) LookupUser(name string) (config.Account, error) {
+	if _, err := os.Stat(h.node.file(outageFile)); err == nil {
+		return config.Account{}, config.ErrNoAnswer
+	}
 	if _, err := os.Stat(h.node.file("accounts/" + name)); err != nil {
 		return config.Account{}, errors.New("no such account")
 	}

@@ -21,6 +21,8 @@ type mistake struct {
 var mistakes = []mistake{
 	{name: "tag", make: (*fleet).misspellTags, clusterOnly: true},
 	{name: "account", make: (*fleet).removeAccount},
+	{name: "ldap-timeout", make: (*fleet).reloadDuringOutage},
+	{name: "ldap-down-at-start", make: (*fleet).restartWithoutCrontabOwner},
 	{name: "secret", make: removeFile(secretFile)},
 	{name: "program", make: removeFile(programFile)},
 	{name: "directory", make: removeFile(workDir)},
