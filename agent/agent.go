@@ -92,6 +92,7 @@ func New(opts Options) (*Agent, error) {
 		return nil, err
 	}
 	diags = append(diags, left.diagnostics(cfg)...)
+	diags = append(diags, lostApplySection(cfg, dataDir, seen)...)
 	cfg = left.restrict(cfg, seen)
 
 	b, err := newBase(opts, cfg, dataDir)

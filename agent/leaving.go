@@ -34,8 +34,8 @@ func checkLeaving(ctx context.Context, opts Options, cfg *config.Config, member 
 	if len(status.Running) == 0 {
 		return status, nil
 	}
-	return status, fmt.Errorf("%w (%s): restore cluster.yaml, or stop the other members first, or run yacron2 cluster remove %s",
-		errOthersRun, strings.Join(status.Running, ", "), member.Name)
+	return status, fmt.Errorf("%w (%s): restore %s, or stop the other members first, or run yacron2 cluster remove %s",
+		errOthersRun, strings.Join(status.Running, ", "), filesToRestore(cfg, opts.dataDir(cfg)), member.Name)
 }
 
 // leftover describes a member list that remains in the data directory after the cluster section was removed,

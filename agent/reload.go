@@ -144,6 +144,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	}
 	a.leftover = left
 	diags = append(diags, left.diagnostics(cfg)...)
+	diags = append(diags, lostApplySection(cfg, a.dataInUse, a.seen)...)
 	diags = append(diags, a.unpaused.warnings(a.clock.Now())...)
 	logWarnings(a.log, diags)
 	a.log.Info("configuration loaded", "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID,
@@ -185,7 +186,7 @@ func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
 		return fmt.Errorf("cluster.nodeName: the name cannot change from %q to %q while the agent is in a cluster: a restart is required", a.node(), node)
 	}
 	if _, err := checkLeaving(ctx, a.opts, cfg, a.membership.roster.Identity()); err != nil {
-		return err
+		return withDeletedFiles(err, old)
 	}
 	web, err := httpapi.NewSettings(cfg.Web, node)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"slices"
 
 	"github.com/yacron2/yacron2/internal/readfile"
 )
@@ -123,4 +124,17 @@ func (d *disk) resolve(n *node, key string) error {
 	d.warnIfPublic(n, key, s.FromFile, false)
 	_, err := s.Resolve()
 	return err
+}
+
+// DeletedFiles returns the top-level configuration files and the file of signers that no longer exist. It needs
+// Sources.Retain.
+func (c *Config) DeletedFiles() []string {
+	paths := slices.Clone(c.origin.names)
+	if c.Apply != nil {
+		paths = append(paths, c.Apply.Signers)
+	}
+	return slices.DeleteFunc(paths, func(path string) bool {
+		_, err := readfile.Stat(path)
+		return !errors.Is(err, fs.ErrNotExist)
+	})
 }

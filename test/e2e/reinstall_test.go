@@ -64,3 +64,19 @@ func TestInviteIfNeeded(t *testing.T) {
 	testutil.Must(t, os.Remove(generatedSection(b)))
 	join("Wrote " + generatedSection(b))
 }
+
+func TestRefusedReloadNamesAllDeletedFiles(t *testing.T) {
+	t.Parallel()
+	cluster := newJoined(t, "a", "b")
+	a, b := cluster.Nodes[0], cluster.Nodes[1]
+	a.Init("-signer", testutil.SSHKey(t, "deploy")+".pub")
+	a.Start()
+	b.Join(a.Invite(b))
+	b.Start()
+	b.AwaitAPI()
+	files := []string{generatedSection(b), filepath.Join(b.ConfigDir(), "apply.yaml"), filepath.Join(b.ConfigDir(), "signers")}
+	for _, file := range files {
+		testutil.Must(t, os.Remove(file))
+	}
+	testutil.Must(t, says(b, "reload", files...)())
+}
