@@ -23,6 +23,8 @@ type Options struct {
 	// ConfigDirs and ConfigFiles are read in this order and form one configuration.
 	ConfigDirs  []string
 	ConfigFiles []string
+	// Staged adds or replaces one file, for Validate.
+	Staged config.Staged
 	// Dev runs a built-in single-node configuration instead of files.
 	Dev bool
 
@@ -117,6 +119,7 @@ func LoadForJob(opts Options, job string) (*config.Config, config.Diagnostics) {
 func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName, DataDir: opts.DataDir, Retain: true, Applied: storedFiles,
 		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Role: storedRole, CrontabAccounts: storedCrontabAccounts}
+	s.Staged = opts.Staged
 	if opts.Machine != nil {
 		s.Host = opts.Machine.Host()
 	}

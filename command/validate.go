@@ -3,11 +3,14 @@ package command
 import (
 	"cmp"
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // validation is the JSON output of validate.
@@ -36,6 +39,7 @@ Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
 	idOnly := c.flags.Bool("job-set-id", false, "Print only the job-set ID, for scripts that compare nodes.")
 	strict := c.flags.Bool("strict", false, "Treat warnings as errors. Notes, such as for a missing log directory, do not count.")
 	listen := c.flags.Bool("check-listen", false, "Also test the addresses and tokens of the web section. Fails if a running agent already uses an address.")
+	as := c.flags.String("as", "", "Check one file as if it were at `PATH`, together with the other files in that directory, or with -config-dir and -config-file.")
 	c.formatFlag()
 	return func(context.Context) error {
 		var result validation
@@ -43,6 +47,10 @@ Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
 		switch {
 		case *bundle && (*idOnly || *listen):
 			err = usagef("-bundle cannot be combined with -job-set-id or -check-listen, which depend on the node")
+		case *bundle && c.flags.given("as"):
+			err = usagef("-bundle cannot be combined with -as")
+		case c.flags.given("as"):
+			result, err = c.validateAs(source, *as, *listen)
 		case *bundle:
 			result, err = c.validateBundle(source)
 		default:
@@ -87,6 +95,25 @@ func (c *command) validateHost(s *source, listen bool) (validation, error) {
 		result.Jobs, result.JobSetID = len(cfg.Jobs), api.NullString(cfg.JobSetID)
 	}
 	return result, nil
+}
+
+// validateAs is validateHost for the configuration that results from copying the command's argument to destination.
+func (c *command) validateAs(s *source, destination string, listen bool) (validation, error) {
+	if len(c.args) != 1 || destination == "" {
+		return validation{}, usagef("-as requires a destination and exactly one file")
+	}
+	if info, err := os.Stat(destination); err == nil && info.IsDir() {
+		return validation{}, usagef("-as: %s is a directory: add the name of the file", destination)
+	}
+	if _, err := readfile.Regular(c.args[0], config.MaxFileSize); err != nil {
+		return validation{}, err
+	}
+	s.Staged = config.Staged{File: c.args[0], Destination: destination}
+	c.args = nil
+	if !s.given() {
+		s.ConfigDirs = []string{filepath.Dir(destination)}
+	}
+	return c.validateHost(s, listen)
 }
 
 // validateBundle checks a directory for apply.

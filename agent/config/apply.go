@@ -71,7 +71,7 @@ func (l *loader) apply(e *entry) *Apply {
 	}
 	a.Signers = absolute(n.path())
 	l.disk.watch(a.Signers)
-	text, err := readfile.Regular(a.Signers, MaxSignersSize)
+	text, err := readfile.Regular(l.disk.locate(a.Signers), MaxSignersSize)
 	if err != nil {
 		l.warn(n.pos, "apply.signers", "cannot read "+quote(n.text)+", so no signing key is accepted: "+reason(err), "the path is relative to this file's directory")
 		a.Unusable = a.Signers + ": " + reason(err)

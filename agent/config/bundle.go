@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // Limits of a Bundle.
@@ -115,12 +117,13 @@ func (b *Bundle) add(name string) ([]byte, error) {
 }
 
 // readDir lists a directory on the disk. Any other file has no entries.
-func (b *Bundle) readDir(name string) ([]fs.DirEntry, error) {
+func (b *Bundle) readDir(name string) ([]string, error) {
 	info, err := b.disk.Stat(name) // opening a pipe would block
 	if err != nil || !info.IsDir() {
 		return nil, err
 	}
-	return fs.ReadDir(b.disk.FS(), name)
+	entries, err := fs.ReadDir(b.disk.FS(), name)
+	return lists.Map(entries, fs.DirEntry.Name), err
 }
 
 // bundle reads the files at the top of a Bundle, by name.

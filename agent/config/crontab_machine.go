@@ -93,12 +93,12 @@ var packageName = lazyregexp.New(`^[A-Za-z0-9_-]+$`)
 var leftover = lazyregexp.New(`^[.#]|~$|.\.rpm(?:save|orig|new)$`)
 
 func (m *machineCrontabs) readDir(root string, kind crontabKind) {
-	entries, err := readfile.Dir(root)
+	names, err := m.disk.names(root)
 	if err != nil {
 		m.ignore(root, "cannot read this directory: "+reason(err), "")
 	}
-	for _, e := range entries {
-		switch name, path := e.Name(), filepath.Join(root, e.Name()); {
+	for _, name := range names {
+		switch path := filepath.Join(root, name); {
 		case name == ".placeholder": // Debian's, to keep the directory
 		case kind == userCrontab && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "tmp.")): // temporary files of crontab -e
 		case kind == systemCrontab && !m.host.Debian() && leftover().MatchString(name):
@@ -130,7 +130,7 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 		}
 		owner = as.UID
 	}
-	text, err := readfile.Within(path, func() ([]byte, error) { return m.readOwned(path, owner) })
+	text, err := readfile.Within(path, func() ([]byte, error) { return m.readOwned(m.disk.locate(path), owner) })
 	if err != nil {
 		d, ok := errors.AsType[Diagnostic](err)
 		if !ok {

@@ -19,10 +19,13 @@ type disk struct {
 	watched   map[string]bool   // becomes Config.Files
 	reading   func(path string) // Sources.Reading
 	safePaths map[string]bool   // see checkWriters
+	staged    Staged
 	stats     memo[string, fs.FileInfo]
 }
 
-func (d *disk) stat(path string) (fs.FileInfo, error) { return d.stats.get(path, readfile.Stat) }
+func (d *disk) stat(path string) (fs.FileInfo, error) {
+	return d.stats.get(d.locate(path), readfile.Stat)
+}
 
 // watch records a path that the result depends on. It must precede the first read.
 func (d *disk) watch(path string) {
@@ -42,7 +45,7 @@ func absolute(path string) string {
 // content reads a file from the disk and keeps it for Config.Definitions, or else takes it from there.
 func (d *disk) content(path string, read func(path string, limit int64) ([]byte, error), limit int64) ([]byte, error) {
 	if !d.replay {
-		text, err := read(path, limit)
+		text, err := read(d.locate(path), limit)
 		d.texts[absolute(path)] = text
 		return text, err
 	}

@@ -145,11 +145,11 @@ func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 // loadEnvFile reads the file that n names, and adds the warnings that are given once per file.
 func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 	b.disk.watch(path)
-	f, err := readEnvFile(path)
+	f, err := readEnvFile(b.disk.locate(path))
 	if errors.Is(err, os.ErrNotExist) && !filepath.IsAbs(n.text) {
 		path = n.text
 		b.disk.watch(path)
-		f, err = readEnvFile(path)
+		f, err = readEnvFile(b.disk.locate(path))
 		f.outside = true
 	}
 	if err != nil {

@@ -59,14 +59,14 @@ type rawJob struct {
 func (r *fileReader) directory(dir string, b *Bundle) []*file {
 	r.disk.watch(dir)
 	r.disk.checkWriters(absolute(dir), true)
-	entries, err := readfile.Dir(dir)
+	names, err := r.disk.names(dir)
 	if err != nil {
 		r.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
 		return nil
 	}
 	var files []*file
-	for _, e := range entries { // sorted by ReadDir
-		name, path := e.Name(), filepath.Join(dir, e.Name())
+	for _, name := range names {
+		path := filepath.Join(dir, name)
 		switch {
 		case isIncludeOnly(name):
 		case isConfigName(name):

@@ -10,9 +10,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-
-	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // maxMatches bounds each level of a pattern. Links to parent directories would multiply the paths.
@@ -64,11 +61,11 @@ func matchesElement(element, name string) bool {
 
 // namesIn returns the sorted names in the directory that a value refers to; none if that is no directory.
 func (r *fileReader) namesIn(dir *node) ([]string, error) {
-	var entries []fs.DirEntry
+	var names []string
 	var err error
 	switch b := dir.src.bundle; {
 	case b != nil && b.disk != nil:
-		entries, err = b.readDir(within(r.collector, dir, "include"))
+		names, err = b.readDir(within(r.collector, dir, "include"))
 	case b != nil:
 		return r.listingOf(b, b.Files).names(within(r.collector, dir, "include")), nil
 	case r.disk.replay:
@@ -76,12 +73,12 @@ func (r *fileReader) namesIn(dir *node) ([]string, error) {
 	default:
 		r.disk.watch(dir.path())
 		r.disk.checkWriters(absolute(dir.path()), true)
-		entries, err = readfile.Dir(dir.path())
+		names, err = r.disk.names(dir.path())
 	}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil, nil
 	}
-	return lists.Map(entries, fs.DirEntry.Name), err
+	return names, err
 }
 
 // listing has the names in each directory of some files in memory.

@@ -15,6 +15,8 @@ type Sources struct {
 	Dirs  []string
 	// Inline configurations are read before all files.
 	Inline []Inline
+	// Staged adds or replaces one file.
+	Staged Staged
 
 	// NodeName is the name of this node if it is not the configured one.
 	NodeName string
@@ -118,6 +120,7 @@ type loader struct {
 func newLoader(sources Sources) *loader {
 	out, host, cfg := newCollector(), newHostCache(cmp.Or[Host](sources.Host, System{})), &Config{}
 	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}}
+	disk.staged = sources.Staged
 	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, values: map[*node]any{}}
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial, starting: sources.Starting,
@@ -221,6 +224,7 @@ func (l *loader) assemble(roots []*file) *Config {
 		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults, l.formerCrontabAccounts())...)
 		noteCrontabDefaults(l.collector, crontabDefaults, cfg.OnProblem != nil)
 	}
+	l.checkStagedIsRead()
 	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
 	if l.errors > 0 {
 		return nil
