@@ -14,12 +14,14 @@ func chainListCommand(c *command) action {
 	c.describe("List the chains and their state", "[options]", `
 Lists each chain by its first job, with the jobs that follow, and the state of
 its latest round.`)
+	c.formatFlag()
 	return func(ctx context.Context) error {
 		jobs, err := c.client.Jobs(ctx)
 		if err != nil {
 			return err
 		}
 		listed := map[string]bool{}
+		chains := []api.Chain{} // never null in JSON
 		var rows [][]string
 		for _, j := range jobs {
 			if len(j.After) == 0 && j.DAG == "" || listed[j.Name] {
@@ -29,14 +31,16 @@ its latest round.`)
 			if err != nil {
 				return err
 			}
+			chains = append(chains, chain)
 			var names []string
 			for _, s := range chain.Steps {
 				names, listed[s.Name] = append(names, s.Name), true
 			}
 			rows = append(rows, []string{cmp.Or(chain.DAG, chain.Name), instantText(chain.Firing), chainText(&chain), strings.Join(names, ", ")})
 		}
-		c.printTable([]string{"CHAIN", "ROUND", "STATE", "JOBS"}, rows, "No chains are configured.")
-		return nil
+		return c.show(chains, nil, func() {
+			c.printTable([]string{"CHAIN", "ROUND", "STATE", "JOBS"}, rows, "No chains are configured.")
+		})
 	}
 }
 

@@ -22,6 +22,7 @@ type jobRun struct {
 	several     bool              // node is "all" or a tag
 	giveUp      time.Time         // when -from stops waiting for Forbid; zero: nothing was refused since the last start
 	output      sync.Mutex        // held while runs are followed and something is printed
+	results     []startResult     // for -format=json
 }
 
 func jobRunCommand(c *command) action {
@@ -36,6 +37,10 @@ is that whole day in the job's time zone.
 
 The command waits for the result only with -wait or -from. With -wait, Ctrl-C
 asks whether to cancel the job.
+
+-format=json prints one object, or a list with -from and with -node all or a tag.
+If the command has waited, the key "run" contains the result, and the job's
+output goes to standard error.
 
 Exit codes:
   0    started or queued; with -from, all firings succeeded or had already run
@@ -52,7 +57,13 @@ With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing
 	j.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
 	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`. Give a node name, 'owner' for the node that is scheduled to run the job, 'all' for all eligible nodes, or a tag for the eligible nodes with that tag.")
 	c.flags.BoolVar(&j.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
-	return j.execute
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		if c.format == formatJSON {
+			return j.executeAsJSON(ctx)
+		}
+		return j.execute(ctx)
+	}
 }
 
 func (c *jobRun) execute(ctx context.Context) error {
@@ -89,9 +100,12 @@ func (c *jobRun) execute(ctx context.Context) error {
 	case from:
 		return c.backfill(ctx)
 	}
-	switch start, err := c.start(ctx, *c.at); {
-	case err != nil:
+	start, err := c.start(ctx, *c.at)
+	if err != nil {
 		return err
+	}
+	c.recordStart(c.node, *c.at, start, nil)
+	switch {
 	case start.Code == api.StartExcluded:
 		refusal := failf("%s did not start: %s", c.job, start.Reason)
 		if c.node == api.OwnerNode {
@@ -208,6 +222,7 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 			start, err = c.start(ctx, at)
 		}
 	}
+	c.recordStart(c.node, at, start, err)
 	switch {
 	case api.CodeOf(err) == api.CodeRan, legacyHasRun(err):
 		return "has run", true

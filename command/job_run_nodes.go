@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -37,6 +38,7 @@ func (c *jobRun) runOnAll(ctx context.Context, tagged []string) error {
 	code := exitOK
 	var running []api.Start
 	for i, start := range starts {
+		c.recordStart(nodes[i], time.Time{}, start, errs[i])
 		switch {
 		case errs[i] != nil:
 			code = c.report(errs[i])

@@ -179,6 +179,7 @@ func (c *jobRun) waitForRun(ctx context.Context, start api.Start, take func(api.
 			return nil, err
 		}
 		if i := slices.IndexFunc(runs.Runs, func(r api.Run) bool { return r.ID == start.RunID }); i >= 0 {
+			c.recordEnd(&runs.Runs[i])
 			return &runs.Runs[i], nil
 		}
 		if err := timing.Sleep(ctx, 50*time.Millisecond); err != nil {
