@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -102,6 +103,7 @@ func (r *Reporter) exchange(req *http.Request, repeatable bool) (*http.Response,
 		}
 		resp, err := r.http.RoundTrip(req.WithContext(httptrace.WithClientTrace(req.Context(), trace)))
 		if err != nil {
+			err = withAuthorityHint(err)
 			_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 			if repeatable || !connected && !untrusted { // a retry cannot cause a duplicate
 				err = &temporary{err: err, unanswered: written.Load()}
@@ -117,6 +119,14 @@ func (r *Reporter) exchange(req *http.Request, repeatable bool) (*http.Response,
 		req.URL = next
 		req.Body, _ = req.GetBody() // the body is a string
 	}
+}
+
+// withAuthorityHint adds the remedy to an error about an unknown CA. A process loads the system's CAs only once.
+func withAuthorityHint(err error) error {
+	if !errors.As(err, new(x509.UnknownAuthorityError)) {
+		return err
+	}
+	return fmt.Errorf("%w (install the CA on this machine, and restart the agent: a reload does not load new CAs)", err)
 }
 
 // redirect returns where to send the request again, or nil. Other hosts and ports must not

@@ -125,14 +125,14 @@ func TestMailOverTLS(t *testing.T) {
 		want   string // of the failure; "" is delivered
 		login  bool
 	}{
-		"starttls, self-signed refused": {&smtptest.Server{}, func(m *Mail) { m.StartTLS = true }, false, "certificate", false},
+		"starttls, self-signed refused": {&smtptest.Server{}, func(m *Mail) { m.StartTLS = true }, false, "unknown authority (install the CA", false},
 		"starttls, self-signed allowed": {&smtptest.Server{}, func(m *Mail) { m.StartTLS, m.ValidateCerts = true, false }, false, "", true},
 		"starttls, trusted":             {&smtptest.Server{}, func(m *Mail) { m.StartTLS = true }, true, "", true},
 		"starttls, trusted, by LOGIN":   {&smtptest.Server{Auth: "LOGIN"}, func(m *Mail) { m.StartTLS = true }, true, "", true},
 		"starttls, wrong name":          {&smtptest.Server{}, func(m *Mail) { m.StartTLS = true }, true, "127.0.0.1", false},
 		"offered and taken":             {&smtptest.Server{}, func(m *Mail) {}, true, "", true},
-		"offered, self-signed refused":  {&smtptest.Server{}, func(m *Mail) {}, false, "certificate", false},
-		"implicit, self-signed refused": {&smtptest.Server{Implicit: true}, func(m *Mail) { m.TLS = true }, false, "certificate", false},
+		"offered, self-signed refused":  {&smtptest.Server{}, func(m *Mail) {}, false, "unknown authority (install the CA", false},
+		"implicit, self-signed refused": {&smtptest.Server{Implicit: true}, func(m *Mail) { m.TLS = true }, false, "unknown authority (install the CA", false},
 		"implicit, self-signed allowed": {&smtptest.Server{Implicit: true}, func(m *Mail) { m.TLS, m.ValidateCerts = true, false }, false, "", true},
 		"implicit, trusted":             {&smtptest.Server{Implicit: true}, func(m *Mail) { m.TLS = true }, true, "", true},
 		"wrong password":                {&smtptest.Server{Users: map[string]string{"u": "other"}}, func(m *Mail) { m.StartTLS = true }, true, "535", true},

@@ -147,7 +147,7 @@ func (t *mailTransfer) open(ctx context.Context, upgrade bool) (*smtp.Client, er
 	}
 	s, err := smtp.NewClient(conn, t.host())
 	if err != nil {
-		return nil, fmt.Errorf("greeting: %w", err)
+		return nil, fmt.Errorf("greeting: %w", withAuthorityHint(err))
 	}
 	name, _ := os.Hostname()
 	if err := s.Hello(helloName(name, tcp.LocalAddr())); err != nil {
@@ -165,7 +165,7 @@ func (t *mailTransfer) open(ctx context.Context, upgrade bool) (*smtp.Client, er
 	if !t.verify() && !t.StartTLS && t.password == "" {
 		return t.open(ctx, false) // encryption was optional
 	}
-	return nil, fmt.Errorf("STARTTLS: %w", err)
+	return nil, fmt.Errorf("STARTTLS: %w", withAuthorityHint(err))
 }
 
 // verify reports whether the server's certificate is checked. Without a login, a

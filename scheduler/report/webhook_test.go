@@ -232,7 +232,7 @@ func TestWebhookConnections(t *testing.T) {
 		want  []string
 	}{
 		"closed":       {fmt.Sprint("http://127.0.0.1:", closedPort), false, []string{"refused", "attempts=3"}},
-		"self-signed":  {secure.URL, false, []string{"certificate"}},
+		"self-signed":  {secure.URL, false, []string{"certificate", "restart the agent"}},
 		"trusted":      {secure.URL, true, nil},
 		"no address":   {"://", false, []string{"not valid"}},
 		"other scheme": {"gopher://127.0.0.1", false, []string{"unsupported protocol scheme"}},
