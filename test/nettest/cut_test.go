@@ -257,7 +257,9 @@ func BenchmarkCutOff(b *testing.B) {
 				testcluster.SleepUntil(time.Now().Add(rand.N(time.Second)))
 				t, d := cutOff(b, c)
 				took, worst, down = took+t, max(worst, t), down+d
+				c.Nodes[0].Kill() // If the same process returned, the next cut would meet longer timeouts.
 				c.Net.Heal()
+				c.Nodes[0].Restore()
 				mustLeadAgain(b, c)
 			}
 			b.ReportMetric(took.Seconds()/float64(b.N), "s-to-new-leader")

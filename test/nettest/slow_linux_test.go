@@ -42,7 +42,7 @@ func TestDelayedLink(t *testing.T) {
 	c := start(t, testcluster.Options{})
 	leader := c.Nodes[0]
 	mustKeepLeader(t, c, func() {
-		c.Net.Delay(leader.NodeName, delay)
+		c.Net.Line(leader.NodeName).Delay(delay)
 		testcluster.SleepUntil(time.Now().Add(20 * time.Second))
 	})
 	took, _ := cutOff(t, c)
