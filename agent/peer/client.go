@@ -19,6 +19,9 @@ import (
 // ErrAskVoter is the error of a request that a confined worker may not make.
 var ErrAskVoter = errors.New("this node is a confined worker, and has data only about its own host: ask a voter")
 
+// askTimeout limits the requests that carry little data. The other requests last as long as they make progress.
+const askTimeout = 5 * time.Second
+
 // Client sends requests to other nodes. It answers those for output from this node too, so that callers need not
 // know where a job ran.
 type Client struct {
@@ -30,6 +33,11 @@ type Client struct {
 func (c *Client) ask(ctx context.Context, node string, q request) (reply, error) {
 	if err := c.checkConfinement(node, q); err != nil {
 		return reply{}, err
+	}
+	if carriesMuch := q.Archive != nil || q.Apply != nil || q.Output != nil || q.Tail != nil; !carriesMuch {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, askTimeout)
+		defer cancel()
 	}
 	data, err := c.send(ctx, node, q)
 	if err != nil {

@@ -11,6 +11,9 @@ import (
 // confinedTurn is how long one page of a confined worker's log may take. The other nodes wait meanwhile.
 const confinedTurn = 15 * time.Second
 
+// confinedReply is the size of a worker's replies in bytes. Several of them fit into one turn even on a slow link.
+const confinedReply = 32 << 10
+
 // A failed request to a worker is retried after confinedPause, which lets the worker's quota refill. The number of
 // attempts is limited, because the worker may have left permanently.
 const (
@@ -71,12 +74,13 @@ func (p *puller) pullPage(node string) (more bool, err error) {
 		return false, err
 	}
 
-	r, err := p.cfg.Ask(ctx, node, Request{Cursor: at})
+	r, err := p.cfg.Ask(ctx, node, Request{Cursor: at, Room: confinedReply})
 	if err != nil || len(r.Offers) == 0 {
 		return false, err
 	}
-	if err := p.fetch(ctx, node, r.Offers); err != nil {
-		return false, err
+	if received, err := p.fetch(ctx, node, r.Offers, confinedReply); err != nil {
+		onlySlow := received > 0 && ctx.Err() != nil // The next turn continues with the rest of the page.
+		return onlySlow, err
 	}
 	p.setCursor(node, r.Cursor)
 	return r.More, nil

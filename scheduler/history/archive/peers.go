@@ -27,6 +27,7 @@ type Request struct {
 	Cursor cursor   `json:"cursor,omitzero"`
 	Want   []uint64 `json:"want,omitempty"`  // asks for the records with these numbers
 	Marks  *string  `json:"marks,omitempty"` // asks for the coverage of the jobs whose names sort after this name
+	Room   int      `json:"room,omitempty"`  // replaces maxReply if it is smaller; versions before 0.8 ignore it
 }
 
 // cursor is a place in the log of an archive.
@@ -79,6 +80,9 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 		return r, nil
 	}
 	room := maxReply
+	if q.Room > 0 {
+		room = min(room, q.Room)
+	}
 	fits := func(value any) bool {
 		r.More = room <= 0
 		if !r.More {
@@ -224,7 +228,7 @@ func (p *puller) pull(node string) error {
 		if r.More {
 			p.behind.Store(true)
 		}
-		err = p.fetch(p.ctx, node, r.Offers)
+		_, err = p.fetch(p.ctx, node, r.Offers, maxReply)
 		if err == nil && len(r.Offers) > 0 {
 			at = r.Cursor
 			p.setCursor(node, at)
@@ -249,17 +253,18 @@ func (p *puller) pull(node string) error {
 	return err
 }
 
-// fetch requests and stores the offered records that this node lacks and has not pruned.
-func (p *puller) fetch(ctx context.Context, node string, offers []offerList) error {
+// fetch requests and stores the offered records that this node lacks and has not pruned, in replies of about
+// room bytes. It returns how many records have arrived, also after an error.
+func (p *puller) fetch(ctx context.Context, node string, offers []offerList, room int) (received int, err error) {
 	if len(offers) == 0 {
-		return nil
+		return 0, nil
 	}
 	var unwritten map[position]bool
 	if p.writeError() == nil { // While writes fail, the pending records may be dropped.
 		unwritten = p.unwritten()
 	}
 	var want []uint64
-	err := p.readForPeer(func(t *txn) error {
+	err = p.readForPeer(func(t *txn) error {
 		oldest := p.oldest(t)
 		for _, o := range offers {
 			if len(o.Packed)%packedSize != 0 {
@@ -278,21 +283,22 @@ func (p *puller) fetch(ctx context.Context, node string, offers []offerList) err
 	})
 	for err == nil && len(want) > 0 {
 		if p.pruner.diskFull.Load() {
-			return ErrDiskFull
+			return received, ErrDiskFull
 		}
 		var r Reply
-		r, err = p.cfg.Ask(ctx, node, Request{Want: want})
+		r, err = p.cfg.Ask(ctx, node, Request{Want: want, Room: room})
 		if err != nil {
-			return err
+			return received, err
 		}
 		done := slices.Index(want, r.Cursor.After)
 		if done < 0 {
-			return errMalformed
+			return received, errMalformed
 		}
 		_, err = p.store(r.Records)
 		want = want[done+1:]
+		received += len(r.Records)
 	}
-	return err
+	return received, err
 }
 
 // pullCoverage adopts a peer's coverage for the periods in which this node did not receive records.

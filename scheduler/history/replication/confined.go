@@ -152,10 +152,11 @@ func (r *Replicator) pausesArrived(news []history.ClusterPause) {
 	}
 }
 
-// checkOverflow requests the archive of a confined worker that sends so many changes at once that its recent history may
-// have evicted some records.
-func (r *Replicator) checkOverflow(process string, changes *history.Batch) {
-	if len(changes.Entries) < history.DefaultLimits().RunsPerJob {
+// checkOverflow requests the archive of a confined worker whose backlog is so large that its recent history may have
+// evicted some records. This node has the worker's changes up to the number has.
+func (r *Replicator) checkOverflow(process string, changes *history.Batch, has uint64) {
+	backlog := uint64(len(changes.Entries)) + max(changes.Upto, has) - has
+	if backlog < uint64(history.DefaultLimits().RunsPerJob) { //nolint:gosec // a positive constant
 		return
 	}
 	if other, found := r.find(process); found && other.Confined {

@@ -16,6 +16,8 @@ type message struct {
 	// Marks says up to which number the sender has the changes of each origin. The reply contains the later changes.
 	Marks  map[string]uint64      `json:"marks,omitempty"`
 	Pauses []history.ClusterPause `json:"pauses,omitempty"`
+	// Room limits the changes in the reply to Marks. Versions before 0.8 neither send nor read it.
+	Room batchSize `json:"room,omitempty"`
 	// Silences are ignored by versions before 0.7.
 	Silences []history.Silence `json:"silences,omitempty"`
 	// Seen is the sender's information about itself.
@@ -87,7 +89,7 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 			r.Met(process) // asks for what is missing
 		}
 		out.Has = store.Replica.Marks()[m.Changes.Origin]
-		r.checkOverflow(process, m.Changes)
+		r.checkOverflow(process, m.Changes, out.Has)
 	}
 	if m.Excerpt != nil {
 		r.serveExcerpt(process, &m, &out)
@@ -100,7 +102,8 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 	out.MergedSilences = len(m.Silences) > 0
 	if m.Marks != nil {
 		out.Pauses, out.Silences, out.Seen = r.state()
-		out.Changes, out.More = r.missingChanges(m.Marks, max(maxBody-size(out), minChanges))
+		room := min(m.Room.bytes(), maxBody-size(out))
+		out.Changes, out.More = r.missingChanges(m.Marks, max(room, minChanges))
 	}
 	if m.Output != nil {
 		out.Output, err = r.cfg.Output(m.Output.Job, m.Output.Run)

@@ -21,6 +21,9 @@ type network struct {
 	mu    sync.Mutex // guards what follows
 	nodes []*node
 	asked map[string]int // messages by receiver
+
+	perByte time.Duration // how long a message takes
+	largest int           // bytes of a request and its answer
 }
 
 // node is one process with its records.
@@ -109,6 +112,8 @@ func (n *node) Ask(ctx context.Context, process string, body json.RawMessage) (j
 	answers := other.answers
 	n.net.mu.Unlock()
 	if answers != nil {
+		ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // like a request of gossip that makes no progress
+		defer cancel()
 		if err := answers(ctx); err != nil {
 			return nil, err
 		}
@@ -118,6 +123,11 @@ func (n *node) Ask(ctx context.Context, process string, body json.RawMessage) (j
 		return nil, errors.New("the request is too large")
 	}
 	answer, err := other.Serve(n.name, body)
+	n.net.mu.Lock()
+	n.net.largest = max(n.net.largest, len(body)+len(answer))
+	takes := time.Duration(len(body)+len(answer)) * n.net.perByte
+	n.net.mu.Unlock()
+	wait(takes)
 	if len(answer) > limit {
 		return nil, errors.New("the answer is too large")
 	}

@@ -28,6 +28,8 @@ type peer struct {
 
 	follows   atomic.Pointer[map[string]uint64] // the newest ExcerptQuery.From of a confined worker
 	positions map[string]uint64                 // this node's next ExcerptQuery.From; used only by exchange
+
+	sending, receiving batchSize // used only by exchange
 }
 
 // notify makes the peer's goroutine send what is new.
@@ -126,11 +128,14 @@ func (r *Replicator) update(ctx context.Context, p *peer, other Peer) error {
 		if p.acked.Load() >= newest {
 			return nil
 		}
-		body, upto, err := r.changes(p.acked.Load())
+		body, upto, err := r.changes(p.acked.Load(), p.sending.bytes())
 		if err != nil {
 			return err
 		}
-		if _, err := r.send(ctx, p.process, body); err != nil {
+		began := time.Now()
+		_, err = r.send(ctx, p.process, body)
+		p.sending.adapt(time.Since(began), err == nil && upto < newest)
+		if err != nil {
 			return err
 		}
 		p.acked.Store(upto)
@@ -144,10 +149,12 @@ func (r *Replicator) fetch(ctx context.Context, p *peer) error {
 	store := r.cfg.Store
 	for {
 		pauses, silences, seen := r.state()
+		began := time.Now()
 		out, err := r.ask(ctx, p.process, message{
-			Changes: r.noChanges(),
-			Marks:   store.Replica.Marks(), Pauses: pauses, Silences: silences, Seen: seen,
+			Changes: r.noChanges(), Room: p.receiving,
+			Marks: store.Replica.Marks(), Pauses: pauses, Silences: silences, Seen: seen,
 		})
+		p.receiving.adapt(time.Since(began), out.More)
 		if err != nil {
 			return err
 		}
@@ -176,18 +183,20 @@ func (r *Replicator) noChanges() *history.Batch {
 	return &history.Batch{Origin: origin, Node: r.cfg.Node(), After: number, Upto: number}
 }
 
-// changes returns a message with this node's changes after a number. There must be at least one such change.
-func (r *Replicator) changes(after uint64) (body json.RawMessage, upto uint64, err error) {
+// changes returns a message with this node's changes after a number, in about room bytes. There must be at least one
+// such change.
+func (r *Replicator) changes(after uint64, room int) (body json.RawMessage, upto uint64, err error) {
 	origin, _ := r.cfg.Store.Origin()
 	c := &r.cached
 	c.Lock()
 	defer c.Unlock()
-	if c.body == nil || c.after != after {
-		b, data, err := r.batch(origin, after, maxBody)
+	if c.body == nil || c.after != after || c.room != room {
+		b, data, err := r.batch(origin, after, room)
 		if err != nil {
 			return nil, 0, err
 		}
 		c.after = after
+		c.room = room
 		c.upto = b.Upto
 		c.body = slices.Concat([]byte(`{"changes":`), data, []byte("}"))
 	}
@@ -225,6 +234,8 @@ func (r *Replicator) Pause(ctx context.Context, pause history.Pause, over bool, 
 	}
 	r.cfg.Paused([]history.ClusterPause{p})
 	r.page.hurry() // With a lease backend, the next page carries the decision.
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
 	var mu sync.Mutex
 	lists.Parallel(r.reachable(), func(_ int, other Peer) {
 		if _, err := r.ask(ctx, other.Process, message{Pauses: []history.ClusterPause{p}}); err == nil {

@@ -17,7 +17,7 @@ import (
 
 // The timing of messages.
 const (
-	askTimeout   = 5 * time.Second
+	askTimeout   = 5 * time.Second        // of a pause or silence; the Network ends other messages that make no progress
 	pushGap      = 100 * time.Millisecond // between two bursts of messages with changes to one node
 	pushBurst    = 3                      // messages, if the changes do not fit into one
 	busyChanges  = 50                     // the number of changes per pushGap at which a node is busy; see throttle
@@ -38,7 +38,7 @@ type Peer struct {
 type Network interface {
 	// Reachable lists the nodes that can be asked now.
 	Reachable() []Peer
-	// Ask sends a message to the process and returns the answer.
+	// Ask sends a message to the process and returns the answer. It fails if the transfer stops making progress.
 	Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error)
 }
 
@@ -97,6 +97,7 @@ type Replicator struct {
 	cached struct {
 		sync.Mutex  // separate from mu, because the store may wait for its disk
 		after, upto uint64
+		room        int
 		body        json.RawMessage
 	}
 }
@@ -352,8 +353,6 @@ func (r *Replicator) send(ctx context.Context, process string, body json.RawMess
 	if n == nil {
 		return reply{}, errors.New("this node is not connected to the others")
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
 	answer, err := n.Ask(ctx, process, body)
 	if err == nil {
 		err = json.Unmarshal(answer, &out)

@@ -48,6 +48,8 @@ func (r *Replicator) Silence(ctx context.Context, decision history.Silence, owns
 		return shared, err
 	}
 	r.page.hurry()
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
 	var mu sync.Mutex
 	lists.Parallel(r.reachable(), func(_ int, other Peer) {
 		out, err := r.ask(ctx, other.Process, message{Silences: []history.Silence{shared.Decision}})

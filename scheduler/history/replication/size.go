@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -16,6 +17,29 @@ const (
 	minChanges = 20_000  // the minimum room for changes in addition to that state
 	maxEntry   = 150_000 // also fits beside that state, and exceeds a run with the longest texts and output
 )
+
+// A backlog travels in batches that start small, and grow while the link is fast. A broken connection then loses
+// little work, and other requests do not wait for long.
+const (
+	firstBatch  = 32_000 // bytes
+	batchGrowth = 5
+	batchTime   = time.Second // how long a batch should take
+)
+
+// batchSize is the size of the next batch in one direction. The zero value means firstBatch.
+type batchSize int
+
+func (s *batchSize) bytes() int { return min(max(int(*s), firstBatch), maxBody) }
+
+// adapt sets the size from the time that the last batch took. more is false at the end of a backlog and after a failure.
+func (s *batchSize) adapt(took time.Duration, more bool) {
+	if !more {
+		*s = 0
+		return
+	}
+	factor := min(float64(batchTime)/float64(max(took, 1)), batchGrowth)
+	*s = batchSize(factor * float64(s.bytes()))
+}
 
 // maxListed is the number of IDs in history.Batch.Running that take about half of maxBody.
 const maxListed = 12_000

@@ -260,3 +260,27 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 		}
 	}
 }
+
+func TestBacklogCrossesSlowLinkInSmallBatches(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const jobs = 1000
+		net := newNetwork(t)
+		net.perByte = time.Second / 32_000
+		a := net.start(t, "a")
+		for _, job := range names("job", jobs) {
+			a.store.AddRun(history.Run{ID: job, Job: job, Node: "a", StartedAt: time.Now(), FinishedAt: time.Now(), Outcome: history.Success})
+		}
+		b := net.start(t, "b")
+		wait(time.Minute)
+		for _, job := range names("job", jobs) {
+			if len(b.store.ClusterRuns(job, 1)) == 0 {
+				t.Fatalf("the run of %s has not arrived", job)
+			}
+		}
+		net.mu.Lock()
+		defer net.mu.Unlock()
+		if net.largest > 2*firstBatch {
+			t.Errorf("a message has %d bytes, want at most %d", net.largest, 2*firstBatch)
+		}
+	})
+}
