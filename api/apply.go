@@ -84,7 +84,11 @@ func (c *Client) ApplyStatus(ctx context.Context) (ApplyStatus, error) {
 // has the status 409 if another version was applied meanwhile; after 503 or a connection failure, ApplyStatus
 // shows whether the version was applied. A Statement with "dry_run": true is only checked.
 func (c *Client) Apply(ctx context.Context, b Bundle) (ApplyResult, error) {
-	return call[ApplyResult](ctx, c, http.MethodPost, "/apply", b, http.StatusUnprocessableEntity)
+	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
+	defer cancel()
+	patient := c.withoutTimeout()
+	defer patient.Close()
+	return call[ApplyResult](ctx, patient, http.MethodPost, "/apply", b, http.StatusUnprocessableEntity)
 }
 
 // Bundle returns a stored version with its files. It needs the scope admin.

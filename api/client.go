@@ -25,8 +25,9 @@ const CommandLine = "yacron2/"
 
 const (
 	dialTimeout     = 5 * time.Second
-	responseTimeout = time.Minute // for the response headers; an agent may be frozen
-	maxResponseSize = 256 << 20   // far more than ten thousand jobs need
+	responseTimeout = time.Minute      // for the response headers; an agent may be frozen
+	applyTimeout    = 11 * time.Minute // a node on a slow link may download a version until its signature expires
+	maxResponseSize = 256 << 20        // far more than ten thousand jobs need
 	maxErrorSize    = 64 << 10
 )
 
@@ -226,4 +227,15 @@ func (c *Client) scoped(path string) string {
 		return path + "&scope=" + ScopeCluster
 	}
 	return path + "?scope=" + ScopeCluster
+}
+
+// withoutTimeout returns a client that waits for a response as long as the context allows. The caller must close it.
+func (c *Client) withoutTimeout() *Client {
+	transport := c.http.Transport.(*http.Transport).Clone()
+	transport.ResponseHeaderTimeout = 0
+	httpClient := *c.http
+	httpClient.Transport = transport
+	patient := *c
+	patient.http = &httpClient
+	return &patient
 }

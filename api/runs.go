@@ -142,11 +142,9 @@ const snapshotType = "application/gzip"
 // Restore adds the records of a snapshot to the agent's history. It waits for as long as ctx allows, because a
 // large snapshot takes minutes. Status 400 means that nothing was changed.
 func (c *Client) Restore(ctx context.Context, snapshot io.Reader) (Restored, error) {
-	patient, transport := *c, c.http.Transport.(*http.Transport).Clone()
-	transport.ResponseHeaderTimeout = 0
-	patient.http = &http.Client{Transport: transport}
+	patient := c.withoutTimeout()
 	defer patient.Close()
-	return post[Restored](ctx, &patient, "/snapshot/restore", upload{snapshot})
+	return post[Restored](ctx, patient, "/snapshot/restore", upload{snapshot})
 }
 
 // upload is a snapshot as the content of a request.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/bundle"
@@ -15,7 +16,7 @@ import (
 )
 
 const (
-	// checkLimit is how long the check on all nodes may take.
+	// checkLimit is how long the check on all nodes may take, unless a node is still downloading the archive.
 	checkLimit = 25 * time.Second
 	// clockTolerance is how far the signer's clock may be ahead.
 	clockTolerance = 5 * time.Minute
@@ -34,9 +35,15 @@ type checks struct {
 }
 
 type check struct {
-	done  chan struct{}
-	reply Reply
-	began time.Time
+	done    chan struct{}
+	reply   Reply
+	fetched atomic.Pointer[time.Time] // when the download ended; nil until then
+}
+
+// expired reports whether nobody waits for the result any more.
+func (c *check) expired() bool {
+	fetched := c.fetched.Load()
+	return fetched != nil && time.Since(*fetched) > checkLimit
 }
 
 // admit verifies the signature, the cluster and the deadline of a new version. It does not need the version's files.
@@ -74,14 +81,20 @@ func (n *Node) awaitCheck(ctx context.Context, b api.Bundle, from string) Reply 
 	}
 	all := &n.checks
 	all.mu.Lock()
-	maps.DeleteFunc(all.running, func(_ string, c *check) bool { return time.Since(c.began) > checkLimit })
+	maps.DeleteFunc(all.running, func(_ string, c *check) bool { return c.expired() })
 	c := all.running[v.Hash]
 	if c == nil && len(all.running) < maxChecks {
-		c = &check{done: make(chan struct{}), began: time.Now()}
+		c = &check{done: make(chan struct{})}
 		all.running[v.Hash] = c
 		n.spawn(func() {
 			defer close(c.done)
-			c.reply = n.check(v, from)
+			archive, err := n.archiveToCheck(v, from)
+			c.fetched.Store(new(time.Now()))
+			if err != nil {
+				c.reply.Error = err.Error()
+				return
+			}
+			c.reply = n.check(v, archive, from)
 		})
 	}
 	all.mu.Unlock()
@@ -90,7 +103,7 @@ func (n *Node) awaitCheck(ctx context.Context, b api.Bundle, from string) Reply 
 	}
 	select {
 	case <-ctx.Done():
-		return Reply{Pending: true}
+		return Reply{Pending: true, Fetching: c.fetched.Load() == nil}
 	case <-c.done:
 	}
 	all.mu.Lock()
@@ -99,14 +112,8 @@ func (n *Node) awaitCheck(ctx context.Context, b api.Bundle, from string) Reply 
 	return c.reply
 }
 
-// check loads a trusted version on trial. Unless it is a dry run, it also stores the version and prepares for its commit.
-func (n *Node) check(v version, from string) Reply {
-	ctx, cancel := context.WithTimeout(n.ctx, checkLimit)
-	defer cancel()
-	archive, err := n.archiveToCheck(ctx, v, from)
-	if err != nil {
-		return Reply{Error: err.Error()}
-	}
+// check loads a trusted version on trial. Unless it is a dry run, it also prepares for the commit.
+func (n *Node) check(v version, archive []byte, from string) Reply {
 	n.checks.trial.Lock()
 	defer n.checks.trial.Unlock()
 	files, err := v.Unpack(archive)
@@ -134,8 +141,11 @@ func (n *Node) check(v version, from string) Reply {
 	return r
 }
 
-// archiveToCheck returns the archive of a version, from local storage or from the node named by from.
-func (n *Node) archiveToCheck(ctx context.Context, v version, from string) ([]byte, error) {
+// archiveToCheck returns the archive of a version, from local storage or from the node named by from. Unless
+// the version is a dry run, it also stores the version.
+func (n *Node) archiveToCheck(v version, from string) ([]byte, error) {
+	ctx, cancel := context.WithDeadline(n.ctx, v.Deadline)
+	defer cancel()
 	if !v.DryRun {
 		return n.store(ctx, v, []string{from})
 	}

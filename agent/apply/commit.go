@@ -16,11 +16,18 @@ import (
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
-// How long the steps of Apply may take, besides checkLimit. Clients wait for a minute.
+// How long the steps of Apply may take, besides checkLimit.
 const (
 	readLimit   = 5 * time.Second
 	commitLimit = 10 * time.Second
 	switchLimit = 10 * time.Second
+)
+
+// A worker that is still downloading a committed version cannot start its shared jobs, so the check waits for the
+// download. The wait depends only on the size of the archive, because one of many hosts must not hold up the others.
+const (
+	slowestWorker     = 16_000 // bytes per second
+	maxWorkerDownload = 2 * time.Minute
 )
 
 // ErrUnconfirmed means that the cluster may or may not have committed a version.
@@ -41,7 +48,7 @@ func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error)
 	if err := n.versions.put(v, archive); err != nil {
 		return api.ApplyResult{}, fmt.Errorf("nothing has changed: %w", err)
 	}
-	result, err := n.checkCluster(ctx, v)
+	result, err := n.checkCluster(ctx, v, len(archive))
 	if !result.Passed {
 		return result, err
 	}
@@ -55,8 +62,8 @@ func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error)
 
 // checkCluster asks all reachable nodes to check a version. The check passes if those nodes form a majority and none of
 // them rejects the version.
-func (n *Node) checkCluster(ctx context.Context, v version) (api.ApplyResult, error) {
-	result := api.ApplyResult{Version: v.Version, Nodes: n.checkAll(ctx, v.Signed)}
+func (n *Node) checkCluster(ctx context.Context, v version, archiveSize int) (api.ApplyResult, error) {
+	result := api.ApplyResult{Version: v.Version, Nodes: n.checkAll(ctx, v.Signed, archiveSize)}
 	if slices.ContainsFunc(result.Nodes, func(node api.ApplyNode) bool { return node.Error != "" }) {
 		if err := n.checkFollowsHead(ctx, v.Signed); errors.Is(err, ErrConflict) { // the conflict explains the rejection
 			return api.ApplyResult{}, err
@@ -130,21 +137,14 @@ func (n *Node) checkSameProject(next *config.Bundle) error {
 }
 
 // checkAll asks each reachable node to check a version, and returns the results. This node's result comes first.
-func (n *Node) checkAll(ctx context.Context, s *bundle.Signed) []api.ApplyNode {
-	ctx, cancel := context.WithTimeout(ctx, checkLimit)
-	defer cancel()
+func (n *Node) checkAll(ctx context.Context, s *bundle.Signed, archiveSize int) []api.ApplyNode {
 	peers := append([]Peer{{Name: n.cfg.Name(), Reachable: true}}, n.cfg.Cluster().Peers...)
 	results := make([]checkResult, len(peers))
-	askEach(ctx, peers, func(ctx context.Context, i int, p Peer) {
-		switch {
-		case i == 0:
-			results[i] = n.checkHere(ctx, s.Wire)
-		case s.DryRun:
-			results[i] = n.dryRunOn(ctx, p, s.Wire)
-		default:
-			results[i] = n.checkOn(ctx, p, Request{Check: &s.Wire})
-		}
-	})
+	workersUntil := time.Now().Add(min(time.Duration(archiveSize/slowestWorker)*time.Second, maxWorkerDownload))
+	n.checkEach(ctx, s, peers, results, workersUntil)
+	for awaitsDownload(peers, results, workersUntil) && ctx.Err() == nil && checkDeadline(s) == nil {
+		n.checkEach(ctx, s, peers, results, workersUntil)
+	}
 
 	own := results[0]
 	nodes := make([]api.ApplyNode, len(peers))
@@ -165,6 +165,35 @@ func (n *Node) checkAll(ctx context.Context, s *bundle.Signed) []api.ApplyNode {
 		}
 	}
 	return nodes
+}
+
+// checkEach asks the peers for up to checkLimit, and updates their results. The first peer is this node. Nodes that have
+// already passed are asked again, which keeps their windows open. A dry run has no window.
+func (n *Node) checkEach(ctx context.Context, s *bundle.Signed, peers []Peer, results []checkResult, workersUntil time.Time) {
+	ctx, cancel := context.WithTimeout(ctx, checkLimit)
+	defer cancel()
+	askEach(ctx, peers, max(confinedWait, time.Until(workersUntil)), func(ctx context.Context, i int, p Peer) {
+		switch {
+		case i == 0:
+			results[i] = n.checkHere(ctx, s.Wire)
+		case !s.DryRun:
+			results[i] = n.checkOn(ctx, p, Request{Check: &s.Wire})
+		case results[i].Pending || !results[i].DryRun:
+			results[i] = n.dryRunOn(ctx, p, s.Wire)
+		}
+	})
+}
+
+// awaitsDownload reports whether a node needs more time because of its link. A download that stops making progress
+// fails by itself.
+func awaitsDownload(peers []Peer, results []checkResult, workersUntil time.Time) bool {
+	for i, r := range results {
+		hasTime := !peers[i].Worker || time.Now().Before(workersUntil)
+		if r.slow && hasTime {
+			return true
+		}
+	}
+	return false
 }
 
 // checkHere checks a version on this node.
@@ -188,7 +217,9 @@ func (n *Node) checkOn(ctx context.Context, p Peer, q Request) (r checkResult) {
 		if r.askErr != nil && p.Assumed {
 			r = checkResult{unreachable: true}
 		}
-		return r.askErr == nil && !r.Pending
+		finished := r.askErr == nil && !r.Pending
+		r.slow = !finished && (r.slow || r.Fetching)
+		return finished
 	})
 	return r
 }

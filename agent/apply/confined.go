@@ -16,9 +16,9 @@ const confinedWait = 500 * time.Millisecond
 // confinedSwitchLimit replaces confinedWait for the switch, because a worker learns of the commit with a heartbeat.
 const confinedSwitchLimit = 2 * time.Second
 
-// askEach calls ask for all peers concurrently. The context of a confined worker is cancelled confinedWait after all
-// other peers have finished.
-func askEach(ctx context.Context, peers []Peer, ask func(ctx context.Context, i int, p Peer)) {
+// askEach calls ask for all peers concurrently. The context of a confined worker is cancelled once all other
+// peers have finished and the time in wait has passed.
+func askEach(ctx context.Context, peers []Peer, wait time.Duration, ask func(ctx context.Context, i int, p Peer)) {
 	brief, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var trusted, confined sync.WaitGroup
@@ -31,7 +31,7 @@ func askEach(ctx context.Context, peers []Peer, ask func(ctx context.Context, i 
 	}
 	trusted.Wait()
 
-	timer := time.AfterFunc(confinedWait, cancel)
+	timer := time.AfterFunc(wait, cancel)
 	defer timer.Stop()
 	confined.Wait()
 }

@@ -21,7 +21,7 @@ func (d *dryRuns) archive(hash string) ([]byte, bool) {
 func (n *Node) dryRun(ctx context.Context, v version, archive []byte) (api.ApplyResult, error) {
 	n.dryRuns.archives.Store(v.Hash, archive)
 	defer n.dryRuns.archives.Delete(v.Hash)
-	return n.checkCluster(ctx, v)
+	return n.checkCluster(ctx, v, len(archive))
 }
 
 // dryRunOn is checkOn for a dry run.

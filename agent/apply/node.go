@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/crypto/ssh"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
@@ -58,13 +59,14 @@ type Peer struct {
 // Node is one agent's part in applying versions. It is idle without an apply section. Its methods are safe for
 // concurrent use.
 type Node struct {
-	cfg      Config
-	versions *versionStore
-	setting  func() *store.Setting
-	checks   checks
-	dryRuns  dryRuns
-	changes  changes
-	window   window
+	cfg       Config
+	versions  *versionStore
+	setting   func() *store.Setting
+	checks    checks
+	dryRuns   dryRuns
+	downloads singleflight.Group // by the hash of the version
+	changes   changes
+	window    window
 
 	ctx       context.Context
 	cancel    context.CancelFunc

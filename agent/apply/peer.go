@@ -44,7 +44,8 @@ type Reply struct {
 	AlreadyInvalid bool `json:"already_invalid,omitempty"` // the worker's current version fails the check too
 	DryRun         bool `json:"dry_run,omitempty"`         // the node has understood Request.DryRun
 
-	Pending  bool           `json:"pending,omitempty"` // the check is not finished: ask again
+	Pending  bool           `json:"pending,omitempty"`  // the check is not finished: ask again
+	Fetching bool           `json:"fetching,omitempty"` // with Pending: the node is still downloading the archive
 	JobSetID string         `json:"job_set_id,omitempty"`
 	Sums     config.JobSums `json:"sums,omitempty"` // absent if there are too many
 	Errors   []api.Problem  `json:"errors,omitempty"`
@@ -154,7 +155,7 @@ func (n *Node) collectStates(ctx context.Context, peers []Peer) (nodes []api.App
 	replies := make([]Reply, 1+len(peers))
 	nodes[0].Node = n.cfg.Name()
 	replies[0] = n.state()
-	askEach(ctx, peers, func(ctx context.Context, i int, p Peer) {
+	askEach(ctx, peers, confinedWait, func(ctx context.Context, i int, p Peer) {
 		var err error
 		if p.Reachable {
 			replies[i+1], err = n.cfg.Ask(ctx, p.Name, Request{})

@@ -13,6 +13,7 @@ type checkResult struct {
 	Reply
 	askErr      error // of the last request
 	unreachable bool
+	slow        bool // time ran out, and the node has spent some of that time on the download
 }
 
 // ofNode converts the result to the API type. If Error is set, the node has rejected the version.
