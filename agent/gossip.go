@@ -212,7 +212,7 @@ func (z *summarizer) summaries() map[string]api.JobSummary {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	if cfg := z.config(); cfg != z.of {
-		z.of, z.names = cfg, gossip.Summarized(jobNames(cfg))
+		z.of, z.names = cfg, gossip.Summarized(summarizedJobs(cfg))
 	}
 	now := time.Now()
 	out := make(map[string]api.JobSummary, len(z.names))
@@ -234,6 +234,19 @@ func (z *summarizer) summaries() map[string]api.JobSummary {
 		out[s.Job.Name] = j
 	}
 	return out
+}
+
+// summarizedJobs is like jobNames, but omits the jobs that a confined worker does not get.
+func summarizedJobs(cfg *config.Config) (names []string) {
+	if cfg == nil || !cfg.Confined {
+		return jobNames(cfg)
+	}
+	for _, job := range cfg.Jobs {
+		if !job.Excluded {
+			names = append(names, job.Name)
+		}
+	}
+	return names
 }
 
 // jobNames returns the names of the configured jobs. The result is nil only if cfg is nil.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -57,7 +58,7 @@ func (m *Manager) briefingFor(worker string) briefing {
 // answerState answers a request of typeState.
 func (m *Manager) answerState(s *session) *response {
 	if s.checkpoint == nil {
-		return &response{State: m.publisher.stateJSON(false)}
+		return &response{State: m.publisher.stateJSON(false, inlineLimit(s))}
 	}
 	b, hasOtherKeys := m.fetchBriefing(s.checkpoint)
 	if r := m.replica; r != nil && hasOtherKeys {
@@ -68,6 +69,21 @@ func (m *Manager) answerState(s *session) *response {
 		return &response{Error: err.Error()}
 	}
 	return &response{State: state, Brief: &b.brief}
+}
+
+// stateSum returns a checksum of an answer to a request of typeState.
+func (r *response) stateSum() string {
+	data, _ := json.Marshal(r) // State is valid JSON.
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:8])
+}
+
+// unlessKnown shortens an answer that the peer already has.
+func (r *response) unlessKnown(sum string) *response {
+	if sum == r.stateSum() {
+		return &response{Unchanged: true}
+	}
+	return r
 }
 
 // fetchBriefing returns the current briefing for a worker, and records it as sent.
@@ -81,16 +97,19 @@ func (m *Manager) fetchBriefing(c *checkpoint) (b briefing, hasOtherKeys bool) {
 
 // askState requests the peer's state on a duplex link, where memberlist does not run.
 func (l *link) askState() (state, error) {
-	r, err := l.session.ask(l.ctx, &request{Type: typeState})
+	r, err := l.session.ask(l.ctx, &request{Type: typeState, Known: l.lastState.stateSum()})
 	if err != nil {
 		return state{}, err
 	}
-	s, err := decodeState(r.State)
+	if !r.Unchanged {
+		l.lastState = response{State: r.State, Brief: r.Brief}
+	}
+	s, err := decodeState(l.lastState.State)
 	if err != nil {
 		return state{}, err
 	}
 	if !l.toConfined() {
-		s.brief = r.Brief
+		s.brief = l.lastState.Brief
 		return s, nil
 	}
 

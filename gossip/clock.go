@@ -13,6 +13,8 @@ import (
 const (
 	clockTries = 4                    // round trips, at most
 	clockGood  = 2 * time.Millisecond // an error that is small enough to end the tries
+	// clockClose ends the tries on the link of a confined worker, if the offset is certainly smaller. This saves traffic.
+	clockClose = election.ClockSkew / 8
 	// clockMinChange is the smallest change in offset that triggers a new view.
 	clockMinChange = 100 * time.Millisecond
 )
@@ -99,7 +101,8 @@ func (l *link) measureClock(s *session) (best *election.Skew) {
 		if ok && (best == nil || maxError < best.Error) {
 			best = &election.Skew{Ahead: ahead, Error: maxError}
 		}
-		if best != nil && best.Error <= clockGood {
+		closeEnough := ok && s.duplex && ahead.Abs() <= clockClose-maxError
+		if closeEnough || best != nil && best.Error <= clockGood {
 			return best
 		}
 	}

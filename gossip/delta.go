@@ -27,6 +27,7 @@ type delta struct {
 	// Summaries is absent unless the digest asked for them, and null if the node does not report any.
 	Summaries          json.RawMessage `json:"job_summaries,omitempty"`
 	SummariesTruncated bool            `json:"job_summaries_truncated,omitempty"`
+	SummariesOmitted   bool            `json:"job_summaries_omitted,omitempty"` // see maxInlineSummaries
 }
 
 // wireChanges is a state in which the three lists have only new and changed entries. Job
@@ -46,6 +47,7 @@ func (s *state) applyDelta(payload []byte) error {
 	if json.Unmarshal(payload, &d) != nil || !d.Unchanged && !s.apply(d.Changes) {
 		return errInvalidDelta
 	}
+	s.summariesOmitted = d.SummariesOmitted
 	s.partial = d.Summaries == nil
 	if !s.partial {
 		s.summaries, s.truncated = d.Summaries, d.SummariesTruncated

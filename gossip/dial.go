@@ -166,10 +166,11 @@ func hasStalled(err error, took time.Duration) bool {
 // newSession starts a session of the link after the hello.
 func (l *link) newSession(conn *tls.Conn, theirs hello) (*session, error) {
 	l.outages.sessionOpened(theirs.Instance, theirs.TimedOut, time.Now())
-	c := l.m.sessionConfig(conn, theirs.Instance, l.host)
+	c := l.m.sessionConfig(conn, theirs, l.host)
 	c.patient = l.outages.patient
 	if l.duplex() {
 		c.duplex = true
+		c.keepAlive = l.untilDuplexPing
 		c.checkpoint = l.checkpoint
 		c.onPacket = func(string, []byte) { notify.Send(l.want) } // Without memberlist, each packet is an announcement.
 	}

@@ -34,7 +34,7 @@
 // prevents one member from impersonating another. memberStream explains how the delegate identifies the stream.
 //
 // memberlist's indirect probes would hide a broken connection between two nodes, so each outgoing session sends its own
-// keep-alive every second. When memberlist declares a member dead, that only triggers an exchange.
+// keep-alives. When memberlist declares a member dead, that only triggers an exchange.
 //
 // # Connections
 //
@@ -105,6 +105,7 @@
 //	exchange.go, publisher.go the requesting and the answering side of an exchange
 //	payload.go, delta.go      the format and validation of a full state, and of its changes
 //	summary.go, readiness.go  job summaries, and the jobs that a node cannot start
+//	summary_changes.go        sending only the summaries that have changed
 //	table.go                  the rows, and the view that is computed from them
 //
 // Connections:

@@ -44,6 +44,9 @@ func (l *link) exchange() error {
 			s.wg.Go(func() { l.m.sendStates(s) })
 		}
 	}
+	if known.summariesOmitted {
+		l.fetchSummaries(s)
+	}
 	hasOtherJobs := briefBefore != nil && known.brief != nil && !slices.Equal(briefBefore.Keys, known.brief.Keys)
 	if first || hasOtherJobs {
 		l.m.cfg.Met(s.instance)

@@ -40,8 +40,8 @@ var errPingFlood = errors.New("the peer exceeded the ping rate limit")
 // record instead of three costs less and shortens round trips.
 type frameGuard struct {
 	net.Conn
-	broken func(error)   // called after each failure, before yamux sees it
-	reads  atomic.Uint64 // changes whenever data arrives
+	broken   func(error)               // called after each failure, before yamux sees it
+	lastRead atomic.Pointer[time.Time] // never nil
 
 	out    *bytes.Buffer // the bytes that wait for the rest of their frame; nil if there are none
 	inBody bool          // out ends with a header whose body follows
@@ -53,13 +53,15 @@ type frameGuard struct {
 }
 
 func newFrameGuard(c net.Conn, broken func(error)) *frameGuard {
-	return &frameGuard{Conn: c, broken: broken, pings: rate.NewLimiter(rate.Every(pingEvery), pingBurst)}
+	g := &frameGuard{Conn: c, broken: broken, pings: rate.NewLimiter(rate.Every(pingEvery), pingBurst)}
+	g.lastRead.Store(new(time.Now()))
+	return g
 }
 
 // Read is called only by yamux's receiving goroutine.
 func (g *frameGuard) Read(b []byte) (int, error) {
 	n, err := g.Conn.Read(b)
-	g.reads.Add(1)
+	g.lastRead.Store(new(time.Now()))
 	if flood := g.scan(b[:n]); flood != nil {
 		n, err = 0, flood
 	}

@@ -45,12 +45,14 @@ type hello struct {
 	// TimedOut is set if the sender's previous session has timed out. A confined worker and a voter share one session,
 	// so the other end may have seen only that the session was closed.
 	TimedOut bool `json:"timed_out,omitempty"`
+	// FetchesSummaries is set from version 0.8 on; see maxInlineSummaries.
+	FetchesSummaries bool `json:"fetches_summaries,omitempty"`
 }
 
 // hello returns this node's hello. A cluster with confined workers refuses older versions, which would trust those
 // workers fully.
 func (m *Manager) hello() hello {
-	h := hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: m.cfg.InstanceID}
+	h := hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: m.cfg.InstanceID, FetchesSummaries: true}
 	if p := m.creds.pinned.Load(); p != nil && len(p.Confined) > 0 {
 		h.ProtocolMin = protocolConfined
 	}

@@ -614,7 +614,7 @@ func TestNoCallbackAfterStop(t *testing.T) {
 	d.LocalState(true)
 	d.NotifyMsg(appendAnnouncement(nil, NewInstanceID(), 1))
 	d.NotifyLeave(&memberlist.Node{Name: NewInstanceID()})
-	a.publisher.stateJSON(false)
+	a.publisher.stateJSON(false, maxSummaries)
 	a.Fleet()
 	a.Claim(context.Background(), []election.Firing{{Job: "job"}})
 	a.SetJobSet(JobSet{ID: "v1:late"})

@@ -21,6 +21,13 @@ const (
 	recheckAfter   = 50 * time.Millisecond
 )
 
+// Confined workers often have metered links, so voters ping them less often. The worker sends its own ping only after
+// it has received nothing for confinedSilence.
+const (
+	confinedPingEvery = 4500 * time.Millisecond
+	confinedSilence   = 5 * time.Second
+)
+
 // The timeouts of a patient session; see session.limits.
 const (
 	patientAck     = 7 * time.Second // After an outage of five seconds on a LAN, TCP retransmits at about 6.6 seconds.
@@ -57,11 +64,31 @@ func (m *Manager) untilPing(interval time.Duration) time.Duration {
 	return interval - time.Since(m.tickOrigin)%interval
 }
 
+// untilDuplexPing returns the pause before the next ping between a voter and a confined worker.
+func (l *link) untilDuplexPing() time.Duration {
+	if l.toConfined() {
+		return l.m.untilPing(max(confinedPingEvery, pingInterval(len(l.m.links()), keepAliveEvery)))
+	}
+	return confinedSilence
+}
+
+// awaitPing waits until the next ping is due. It returns false if the session ends first.
+func (s *session) awaitPing() bool {
+	onConfinedWorker := s.duplex && s.dialled()
+	for pause := s.keepAlive(); timing.Sleep(s.ctx, pause) == nil; {
+		pause = confinedSilence - time.Since(*s.frames.lastRead.Load())
+		if !onConfinedWorker || pause <= 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // keepAlives pings the peer until the session ends.
 func (s *session) keepAlives() {
 	// Even a stopped timer can wake the process, so the first check coincides with a tick of memberlist.
 	first := min(gossipEvery, s.timeouts.pong)
-	for timing.Sleep(s.ctx, s.keepAlive()) == nil {
+	for s.awaitPing() {
 		var answered atomic.Bool
 		began := time.Now()
 		s.wg.Add(1)
@@ -89,10 +116,10 @@ func (s *session) keepAlives() {
 // must not blame its peers, because new sessions would overload it further.
 func (s *session) awaitAnswer(answered *atomic.Bool, began time.Time, waited time.Duration) {
 	limits := s.limits()
-	reads := s.frames.reads.Load()
+	heard := s.frames.lastRead.Load()
 	for ; !answered.Load() && !s.over(); waited += recheckAfter {
-		if latest := s.frames.reads.Load(); latest != reads {
-			reads = latest
+		if latest := s.frames.lastRead.Load(); latest != heard {
+			heard = latest
 			waited = 0
 		}
 		if silence, roundTrip := unacknowledged(s.conn); min(silence, time.Since(began)) >= limits.ack+2*roundTrip {

@@ -28,7 +28,7 @@ func TestOlderPeer(t *testing.T) {
 		t.Errorf("answered its claim with %q", answer)
 	}
 	for forPeople, want := range map[bool]string{true: `"v1:same","scheme_version":"v1"`, false: `"0.3-v1:same","scheme_version":"0.3-v1"`} {
-		if state := string(a.publisher.stateJSON(forPeople)); !strings.Contains(state, want) {
+		if state := string(a.publisher.stateJSON(forPeople, maxSummaries)); !strings.Contains(state, want) {
 			t.Errorf("no %s in %s", want, state)
 		}
 	}

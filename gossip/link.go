@@ -57,7 +57,8 @@ type link struct {
 	round       *roundCall    // taken from rounds, not yet completed
 	failed      int           // failures since the last successful exchange
 	dialled     time.Time
-	lastAddress string // resolved address of the latest session
+	lastAddress string   // resolved address of the latest session
+	lastState   response // the latest full answer to askState
 
 	// Reset with each session.
 	session *session

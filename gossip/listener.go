@@ -134,7 +134,7 @@ func (l *listener) serveSession(conn *tls.Conn, authenticated func()) {
 	if instance == m.cfg.InstanceID {
 		return // this node dialled itself; the dialling end detects that too
 	}
-	s, err := startSession(m.ctx, m.sessionConfig(conn, instance, ""))
+	s, err := startSession(m.ctx, m.sessionConfig(conn, theirs, ""))
 	if err != nil {
 		m.log.Warn("cannot start a session", "error", err)
 		return
@@ -240,8 +240,8 @@ func (l *listener) peerServer() *http.Server {
 	mux.HandleFunc("GET /peer", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
-		w.Header().Set("Connection", "close")         // only a handshake checks that the client is still a member
-		_, _ = w.Write(l.m.publisher.stateJSON(true)) // the client is gone if this fails
+		w.Header().Set("Connection", "close")                       // only a handshake checks that the client is still a member
+		_, _ = w.Write(l.m.publisher.stateJSON(true, maxSummaries)) // the client is gone if this fails
 	})
 	return &http.Server{
 		Handler:           http.MaxBytesHandler(mux, 1<<10),

@@ -157,18 +157,19 @@ func (m *Manager) Start(ctx context.Context) error {
 
 // sessionConfig returns the parameters of a session after the hello. host is the configured peer, or "" for an inbound
 // session.
-func (m *Manager) sessionConfig(conn *tls.Conn, instance, host string) sessionConfig {
+func (m *Manager) sessionConfig(conn *tls.Conn, theirs hello, host string) sessionConfig {
 	keepAlive := keepAliveEvery
 	if host == "" {
 		keepAlive = m.cfg.inboundKeepAlive
 	}
 	return sessionConfig{
-		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
+		conn: conn, instance: theirs.Instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
 		keepAlive: func() time.Duration { return m.untilPing(pingInterval(m.pingedPeers(host), keepAlive)) },
 		timeouts:  m.cfg.timeouts,
 		patient:   func(time.Time) bool { return true }, // Failover depends only on the sessions of links.
 		log:       m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
-		exchangeTimeout: m.cfg.ConnectTimeout,
+		fetchesSummaries: theirs.FetchesSummaries,
+		exchangeTimeout:  m.cfg.ConnectTimeout,
 	}
 }
 

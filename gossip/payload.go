@@ -45,6 +45,7 @@ type wireState struct {
 	Version            uint64                    `json:"version"`
 	Summaries          map[string]api.JobSummary `json:"job_summaries,omitempty"`
 	SummariesTruncated bool                      `json:"job_summaries_truncated"`
+	SummariesOmitted   bool                      `json:"job_summaries_omitted,omitempty"` // see maxInlineSummaries
 }
 
 type wireMember struct {
@@ -144,6 +145,8 @@ type state struct {
 	truncated bool
 	partial   bool   // the summaries are older than the rest
 	brief     *brief // nil unless this node is a confined worker
+
+	summariesOmitted bool // the summaries need a separate request
 }
 
 // decodeState reads a peer's state. It must be a JSON object with a node name; other invalid fields count
@@ -193,7 +196,10 @@ func (w *receivedState) decode(data []byte) (state, error) {
 		r.Policy = d
 	}
 	r.RebootHolders = holdersOf(r.RanRebootJobs, w.RebootHolders)
-	return state{report: r, appliedID: text(w.AppliedID, maxNameLen), version: w.Version, summaries: w.Summaries, truncated: w.SummariesTruncated}, nil
+	return state{
+		report: r, appliedID: text(w.AppliedID, maxNameLen), version: w.Version,
+		summaries: w.Summaries, truncated: w.SummariesTruncated, summariesOmitted: w.SummariesOmitted,
+	}, nil
 }
 
 // decodeObject decodes a JSON object into v, skipping values of the wrong type. It returns false if data

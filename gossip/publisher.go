@@ -40,6 +40,7 @@ func (p *publisher) cachedSummaries() *snapshot {
 		done := p.summarizing.DoChan("", func() (any, error) {
 			if own := p.ownSummaries(); own.jobs != nil {
 				own.jobs = validSummaries(own.jobs)
+				own.compareWith(p.summaries.Load())
 				p.summaries.Store(&own)
 			}
 			return nil, nil
@@ -53,11 +54,14 @@ func (p *publisher) cachedSummaries() *snapshot {
 }
 
 // stateJSON returns the advertised state, or nil if it is too large. If forPeople is set, the job-set ID does not have
-// its wire prefix.
-func (p *publisher) stateJSON(forPeople bool) []byte {
+// its wire prefix. The summaries are omitted if there are more than inline.
+func (p *publisher) stateJSON(forPeople bool, inline int) []byte {
 	own := p.cachedSummaries()
 	w, _ := p.table.reportSince(0)
-	w.Summaries, w.SummariesTruncated = own.jobs, own.truncated
+	w.SummariesOmitted = len(own.jobs) > inline
+	if !w.SummariesOmitted {
+		w.Summaries, w.SummariesTruncated = own.jobs, own.truncated
+	}
 	if forPeople {
 		w.JobSetID, _ = decodeJobSet(w.JobSetID)
 		w.SchemeVersion = election.Scheme(w.JobSetID)
@@ -69,8 +73,8 @@ func (p *publisher) stateJSON(forPeople bool) []byte {
 	return data
 }
 
-// deltaJSON returns the encoded delta that answers an encoded digest.
-func (p *publisher) deltaJSON(digestJSON []byte) (_ []byte, err error) {
+// deltaJSON returns the encoded delta that answers an encoded digest. See stateJSON for inline.
+func (p *publisher) deltaJSON(digestJSON []byte, inline int) (_ []byte, err error) {
 	var known digest
 	if err := json.Unmarshal(digestJSON, &known); err != nil {
 		return nil, err
@@ -79,7 +83,9 @@ func (p *publisher) deltaJSON(digestJSON []byte) (_ []byte, err error) {
 	if known.WantSummaries {
 		own := p.cachedSummaries()
 		d.SummariesTruncated = own.truncated
-		if d.Summaries, err = json.Marshal(own.jobs); err != nil {
+		if len(own.jobs) > inline {
+			d.SummariesOmitted = true
+		} else if d.Summaries, err = json.Marshal(own.jobs); err != nil {
 			return nil, err
 		}
 	}

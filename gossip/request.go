@@ -24,7 +24,8 @@ const (
 type request struct {
 	Type    string           `json:"type"`
 	Ballot  *election.Ballot `json:"ballot,omitempty"`
-	Version uint64           `json:"version,omitempty"` // for typeSync
+	Version uint64           `json:"version,omitempty"` // for typeSync and typeSummaries
+	Known   string           `json:"known,omitempty"`   // for typeState: the stateSum of the previous answer
 	Records json.RawMessage  `json:"records,omitempty"`
 }
 
@@ -35,6 +36,9 @@ type response struct {
 	State   json.RawMessage   `json:"state,omitempty"`
 	Brief   *brief            `json:"brief,omitempty"`
 	Records json.RawMessage   `json:"records,omitempty"`
+
+	Unchanged bool            `json:"unchanged,omitempty"` // replaces State and Brief if they match request.Known
+	Summaries *summaryChanges `json:"summaries,omitempty"`
 }
 
 // The types of requests.
@@ -43,6 +47,8 @@ const (
 	typeSync    = "sync"    // exchange with me until you have this version, then answer
 	typeRecords = "records" // see Manager.Ask
 	typeState   = "state"   // what is your state? It takes the place of memberlist on a duplex session.
+
+	typeSummaries = "summaries" // which job summaries have changed since this version?
 )
 
 // unknownType is the response.Error that all versions send for other types.
@@ -139,7 +145,9 @@ func (m *Manager) answer(s *session, stream io.Reader) *response {
 	case typeSync:
 		return m.announcer.answerSync(s, q.Version)
 	case typeState:
-		return m.answerState(s)
+		return m.answerState(s).unlessKnown(q.Known)
+	case typeSummaries:
+		return &response{Summaries: m.publisher.cachedSummaries().changesSince(q.Version)}
 	case typeRecords:
 		return answerRecords(m.cfg.Serve, s.instance, q.Records)
 	}

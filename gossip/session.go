@@ -52,7 +52,8 @@ type sessionConfig struct {
 	patient    func(now time.Time) bool // whether the longer timeouts apply
 	log        hclog.Logger
 
-	exchangeTimeout time.Duration // Config.ConnectTimeout
+	exchangeTimeout  time.Duration // Config.ConnectTimeout
+	fetchesSummaries bool          // from the peer's hello
 
 	onPacket func(instance string, packet []byte)
 	// onStream serves a stream of any kind but packets, and must make sure that it is closed.
@@ -85,6 +86,9 @@ type session struct {
 	comparing atomic.Bool // the peer's clock is being measured
 
 	lastSlowPong atomic.Pointer[time.Time]
+
+	summarizing      atomic.Bool // the peer's summaries are being fetched
+	summariesVersion uint64      // guarded by summarizing
 }
 
 // startSession starts a session on an authenticated connection, which it then owns. The session ends with

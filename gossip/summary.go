@@ -29,6 +29,11 @@ type snapshot struct {
 	at        time.Time
 	jobs      map[string]api.JobSummary // nil: not reported
 	truncated bool
+
+	// compareWith sets these fields.
+	version   uint64
+	changedIn map[string]uint64 // the version in which each job last changed
+	removedIn uint64            // the version in which a job was last removed
 }
 
 // FleetNode holds the job summaries of one node.
@@ -55,10 +60,10 @@ func (m *Manager) Fleet() []FleetNode {
 			continue
 		}
 		seen[p.InstanceID] = true
-		r := m.table.read(l.row)
+		known := m.table.read(l.row).summaries
 		nodes = append(nodes, FleetNode{
-			NodeName: p.NodeName, Host: p.Host, Status: p.Status, AsOf: r.summariesAt,
-			Jobs: aged(decodeSummaries(r.summaries), time.Since(r.summariesAt)), Truncated: r.truncated,
+			NodeName: p.NodeName, Host: p.Host, Status: p.Status, AsOf: known.confirmed,
+			Jobs: known.at(time.Now()), Truncated: known.truncated,
 		})
 	}
 	return nodes

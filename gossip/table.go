@@ -2,7 +2,6 @@ package gossip
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -53,11 +52,7 @@ type row struct {
 	version    uint64         // of the newest state
 	announced  uint64         // the newest version announced since then
 	brief      *brief         // as in state
-
-	// The peer's job summaries, as in state.
-	summaries   json.RawMessage
-	truncated   bool
-	summariesAt time.Time
+	summaries  peerSummaries
 }
 
 // newTable returns a table that has no view until setRows is called.
@@ -230,8 +225,8 @@ func (t *table) succeed(r *row, instance string, s state, scheduled bool) {
 		r.synced = t.own.JobSetID
 	}
 	r.version, r.announced = s.version, 0 // any member can have sent the announcement, so it may be wrong
-	if !s.partial {
-		r.summaries, r.truncated, r.summariesAt = s.summaries, s.truncated, now
+	if !s.partial && !s.summariesOmitted {
+		r.summaries = peerSummaries{jobs: s.summaries, truncated: s.truncated, encoded: now, confirmed: now}
 	}
 	sameReport := version != 0 && version == r.version && before.JobSetID == r.peer.JobSetID && reflect.DeepEqual(r.brief, s.brief)
 	r.brief = s.brief

@@ -48,6 +48,7 @@ var (
 	request = section{
 		"type":    allowIf(typed((*sender).knownRequestType)),
 		"version": allow,
+		"known":   allow,
 		"ballot":  allowIf(typed((*sender).ownOneShots)),
 		"records": allowParts(recordsMessage),
 	}
@@ -56,11 +57,14 @@ var (
 		"sync":    allow,
 		"reboot":  allow,
 		"records": allow,
+
+		"summaries": refuse,
 	}
 	recordsMessage = section{
 		"changes":    allowIf(typed((*sender).ownChanges)),
 		"excerpt":    allowIf(typed((*sender).excerptOfOwnJobs)),
 		"question":   allowParts(question),
+		"room":       ignore,
 		"marks":      refuse,
 		"pauses":     refuse,
 		"silences":   refuse,
@@ -136,6 +140,9 @@ var (
 		"answer":  ignore,
 		"votes":   ignore,
 		"brief":   ignore,
+
+		"unchanged": allow,
+		"summaries": allow,
 	}
 	recordsReply = section{
 		"output":  allow, // It is asked only about its own runs.
@@ -177,6 +184,7 @@ var (
 		"job_set_id":      allow,
 		"errors":          allow,
 		"warnings":        allow,
+		"fetching":        allow, // It delays an apply only by a limited time.
 		"sums":            ignore,
 		"agreed":          ignore,
 		"bundle":          ignore,

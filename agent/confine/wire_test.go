@@ -191,7 +191,7 @@ func TestRogueSendsEachRequest(t *testing.T) {
 	for _, kind := range slices.AppendSeq([]string{"news", "changes"}, maps.Keys(requestTypes)) { // 0.5 had the first two
 		response := r.ask(t, fmt.Sprintf(`{"type":%q,"ballot":{"jobs":["sitemap"]}}`, kind))
 		refused := strings.Contains(response, ErrRefused.Error())
-		if refused != (kind == "news" || kind == "changes") || strings.Contains(response, "backup") {
+		if refused != (kind == "news" || kind == "changes" || kind == "summaries") || strings.Contains(response, "backup") {
 			t.Errorf("%s: %s", kind, response)
 		}
 	}
