@@ -279,19 +279,6 @@ func (a *Agent) shutdown(ctx context.Context) error {
 	}
 }
 
-// awaitJobs waits for the running jobs, and cancels them when ctx or the shutdownTimeout ends.
-func (a *Agent) awaitJobs(ctx context.Context) {
-	if limit := a.config.Load().ShutdownTimeout; limit > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, limit)
-		defer cancel()
-	}
-	if err := a.dispatcher.Drain(ctx); err != nil {
-		a.log.Warn("shutdown wait ended: cancelling the remaining jobs", "reason", err)
-		a.dispatcher.CancelAll()
-	}
-}
-
 // ready returns the reason why the agent is not ready, or nil.
 func (a *Agent) ready() error {
 	if a.quiescing.Load() {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/agent/tlscheck"
@@ -45,6 +46,9 @@ type Options struct {
 	// start.
 	Handover io.Reader
 
+	// ShowStatus receives a line for the service manager that says what Stop is waiting for. It may be nil.
+	ShowStatus func(text string)
+
 	// Machine replaces the host in a simulation; nil otherwise.
 	Machine Machine
 
@@ -73,12 +77,28 @@ func (o Options) obstacle(spec run.Spec) string {
 	return o.Machine.Obstacle(spec)
 }
 
+// bootID calls boot.ID, or its replacement in a simulation.
+func (o Options) bootID() string {
+	if o.Machine == nil {
+		return boot.ID()
+	}
+	return o.Machine.BootID()
+}
+
+func (o Options) showStatus(text string) {
+	if o.ShowStatus != nil {
+		o.ShowStatus(text)
+	}
+}
+
 // Machine provides the processes, accounts and network of an agent that runs in simulated time. Such an agent
 // watches neither its files nor the clock.
 type Machine interface {
 	scheduler.Runner
 	// Now reads the machine's wall clock.
 	Now() time.Time
+	// BootID replaces boot.ID for the runs that outlive the agent.
+	BootID() string
 	// Obstacle replaces run.Obstacle.
 	Obstacle(run.Spec) string
 	// Host supplies config.Sources.Host.

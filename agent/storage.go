@@ -66,6 +66,7 @@ func openHistory(b *base, previous *handover) (*history.DB, error) {
 	file.Now = b.clock.Now
 	file.Node = b.node()
 	file.HandedOver = previous.runIDs()
+	file.Boot = b.opts.bootID()
 	if m := b.opts.Machine; m != nil {
 		file.WrapWAL = m.WrapWAL
 	}

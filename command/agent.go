@@ -105,7 +105,8 @@ func runAgent(ctx context.Context, e Env, options agent.Options) error {
 	}
 	defer signal.Stop(signals)
 
-	p := &agentProcess{options: options, signals: signals, warn: e.warnf}
+	p := &agentProcess{options: options, signals: signals, systemd: &notifier{}, warn: e.warnf}
+	options.ShowStatus = func(text string) { p.systemd.status(text) }
 	state := p.inherit()
 	if state != nil {
 		options.Handover = state

@@ -82,14 +82,19 @@ func (d *Dispatcher) HandOver() *Handover {
 // handedOver waits until an instance has ended or was passed to the next agent, and reports whether it was
 // passed on. mu is not held.
 func (s *supervisor) handedOver(inst *instance) bool {
-	process, ok := inst.process.(*run.Process)
-	if !ok {
+	if inst.process == nil {
 		return false
 	}
 	select {
-	case <-process.Done():
+	case <-inst.process.Done():
 		return false
+	case <-s.leave:
+		return s.leaveIfService(inst)
 	case <-s.detach:
+	}
+	process, ok := inst.process.(*run.Process)
+	if !ok {
+		return false
 	}
 	r := HandedRun{Record: inst.record, Parameters: inst.parameters, Process: process.Detach()}
 	if r.Process == nil {
@@ -153,6 +158,7 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 	}
 	inst := s.add(e, e.lastJob, r.Record)
 	inst.parameters, inst.run, inst.bootSum = r.Parameters, s.left[r.Record.ID].Run, s.left[r.Record.ID].BootSum
+	s.reclaim(inst, s.left[r.Record.ID].Left)
 	delete(s.left, r.Record.ID)
 	if inst.run.Chain == "" { // no state tracks the run, but it may hold slots
 		inst.run = core.Run{Chain: fallbackLane.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}

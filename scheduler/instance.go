@@ -41,6 +41,9 @@ type supervisor struct {
 
 	detach             chan struct{} // closed by HandOver
 	incoming, outgoing *Handover     // from the previous agent and for the next agent; may be nil
+
+	leave    chan struct{} // closed by LeaveServices
+	services *Services     // set before leave is closed
 }
 
 // cancellation is a request to cancel a firing that has not been granted yet.
@@ -69,6 +72,9 @@ type instance struct {
 	output  *output.Writer // set before process; nil: the output is not stored
 	begun   chan struct{}  // closed when process is set or will never be
 	done    chan struct{}  // closed when it is recorded and gone
+
+	leftRunning  *history.LeftRunning // set for a service that outlives this agent
+	cannotBeLeft bool                 // set for a service that has to end with this agent
 
 	// cancel ends the instance early. The first cause is recorded as the reason.
 	ctx    context.Context

@@ -60,7 +60,7 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 		Run: inst.run, Asked: millis(inst.record.Repeat), Uses: limitNames(inst.record.Uses),
 		Result: result, EndedAt: at, NoRetry: inst.noRetry,
 	}
-	run := history.JournalRun{ID: inst.record.ID, Cancelled: inst.cancelled()}
+	run := history.JournalRun{ID: inst.record.ID, Cancelled: inst.cancelled(), Left: inst.leftRunning}
 	value, _ = json.Marshal(journaled{entry, run, inst.bootSum}) // cannot fail for numbers and text
 	return journalName(inst.run), value
 }

@@ -60,7 +60,7 @@ func (d *Dispatcher) buildStarting(logs *finishedLogs) {
 		plan: d.plan, outcomes: d.outcomes, logs: logs,
 		byRun: make(map[core.Run]*instance), asked: make(map[uint64]*instance),
 		unwanted: make(map[string]cancellation), left: make(map[string]journaled),
-		width: max(4, runtime.GOMAXPROCS(0)), patience: slowStart, detach: make(chan struct{}),
+		width: max(4, runtime.GOMAXPROCS(0)), patience: slowStart, detach: make(chan struct{}), leave: make(chan struct{}),
 	}
 	d.manual = &manualStarts{
 		self: d.self, mu: &d.mu, history: d.history, loop: d.loop,

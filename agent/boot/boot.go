@@ -31,7 +31,7 @@ type record struct {
 // The record is in the data directory or, without one, in the runtime directory, which is cleared at boot.
 // If it cannot be written, that is tried again until stop is called.
 func Ran(log hclog.Logger, dataDir string, roots []string) (done map[string]bool, stop func()) {
-	r := record{boot: bootID()}
+	r := record{boot: ID()}
 	switch runtimeDir := os.Getenv("XDG_RUNTIME_DIR"); {
 	case dataDir != "":
 		r.path = filepath.Join(dataDir, "reboot")

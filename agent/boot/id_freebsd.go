@@ -8,9 +8,9 @@ import (
 
 const systemRuntimeDir = "/var/run"
 
-// bootID identifies the boot of the machine. It returns "" if the kernel does not tell, and in a jail, which starts
+// ID identifies the boot of the machine. It returns "" if the kernel does not tell, and in a jail, which starts
 // independently of the kernel.
-func bootID() string {
+func ID() string {
 	if jailed, _ := unix.SysctlUint32("security.jail.jailed"); jailed != 0 {
 		return ""
 	}

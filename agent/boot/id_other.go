@@ -10,9 +10,9 @@ import (
 
 const systemRuntimeDir = "/run"
 
-// bootID identifies the boot of the machine. A container starts at other times than the kernel that it
-// shares. If it runs systemd, the start of that counts as its boot. In other containers bootID returns "".
-func bootID() string {
+// ID identifies the boot of the machine. A container starts at other times than the kernel that it
+// shares. If it runs systemd, the start of that counts as its boot. In other containers ID returns "".
+func ID() string {
 	text, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // only Linux has it
 	id := strings.TrimSpace(string(text))
 	switch {

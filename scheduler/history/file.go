@@ -46,6 +46,8 @@ type FileConfig struct {
 	// HandedOver has the IDs of the runs that the previous agent handed over. They are in progress, even
 	// if their process has ended since.
 	HandedOver map[string]bool
+	// Boot identifies the current boot of the machine; see LeftRunning.
+	Boot string
 }
 
 // DefaultFileConfig returns the usual configuration for a file at path.

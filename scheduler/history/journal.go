@@ -3,6 +3,8 @@ package history
 import (
 	"encoding/json"
 	"strings"
+
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // JournalPrefix begins the names of the values in which the scheduler keeps its journal of granted runs.
@@ -15,16 +17,33 @@ const ReplacedText = "replaced by a newer run"
 // record the same outcome for the run.
 type JournalRun struct {
 	ID        string
-	Cancelled string `json:",omitempty"` // the reason, if the run is being ended
+	Cancelled string       `json:",omitempty"` // the reason, if the run is being ended
+	Left      *LeftRunning `json:",omitempty"`
 }
 
-// cancelsInJournal returns why runs were being cancelled, by their IDs; mu is held.
-func (v *Values) cancelsInJournal() map[string]string {
+// LeftRunning marks a run that an agent has deliberately left running when it stopped.
+type LeftRunning struct {
+	Boot    string         // the boot of the machine at that time; "" if every start of the agent counts as a boot
+	Readers []run.Identity `json:",omitempty"` // the processes that discard the run's output
+}
+
+// endedWithMachine reports whether the machine has rebooted since the run was left. The receiver may be nil.
+func (l *LeftRunning) endedWithMachine(boot string) bool {
+	return l != nil && (l.Boot != boot || boot == "")
+}
+
+// cancelsInJournal returns why runs were being cancelled, by their IDs. An orderly reboot counts as a cancellation of
+// the runs that were left running. mu is held.
+func (v *Values) cancelsInJournal(boot string) map[string]string {
 	reasons := make(map[string]string)
 	for name, value := range v.byName {
-		var run JournalRun
-		if strings.HasPrefix(name, JournalPrefix) && json.Unmarshal(value, &run) == nil {
-			reasons[run.ID] = run.Cancelled
+		var entry JournalRun
+		if !strings.HasPrefix(name, JournalPrefix) || json.Unmarshal(value, &entry) != nil {
+			continue
+		}
+		reasons[entry.ID] = entry.Cancelled
+		if entry.Left.endedWithMachine(boot) {
+			reasons[entry.ID] = ShutdownText
 		}
 	}
 	return reasons

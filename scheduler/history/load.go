@@ -106,7 +106,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 	log := h.writer.cfg.Logger
 	lost := 0
 	processes := sync.OnceValue(run.Find)
-	cancels := h.Values.cancelsInJournal()
+	cancels := h.Values.cancelsInJournal(h.writer.cfg.Boot)
 	for _, id := range slices.Sorted(maps.Keys(started)) {
 		run := started[id]
 		if run.Outcome != "" { // version 0.3 stored results here while it started many jobs

@@ -3,6 +3,7 @@ package run
 import (
 	"os"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -127,8 +128,9 @@ func (t *sessionTable) processesOf(session int) (pids []int, known bool) {
 
 // readSessions returns nil if /proc is missing or belongs to a different PID namespace.
 func readSessions() map[int][]int {
-	all, _ := procfs.AllProcs()
-	if !slices.ContainsFunc(all, func(p procfs.Proc) bool { return p.PID == os.Getpid() }) {
+	self, _ := os.Readlink("/proc/self")
+	all, err := procfs.AllProcs()
+	if err != nil || self != strconv.Itoa(os.Getpid()) {
 		return nil
 	}
 	pids := make(map[int][]int)

@@ -57,6 +57,9 @@ func (c *child) identity([2]*stream) Identity { return Identity{PID: c.pid} }
 // Alive reports false: processes are found again on Linux only.
 func (id *Identity) Alive() bool { return false }
 
+// Kill does nothing: processes are found again on Linux only.
+func (id *Identity) Kill() {}
+
 // Find returns nothing: processes are found again on Linux only.
 func Find() map[string]*Identity { return nil }
 

@@ -46,6 +46,7 @@ type machine struct {
 	*node
 	agent    *agent.Agent
 	since    time.Time
+	boot     string
 	loaded   time.Time // of its last reload; guarded by mu
 	handler  http.Handler
 	wal      *wal            // nil without a dataDir
@@ -71,6 +72,9 @@ func (m *machine) AwaitDisk() {
 
 // Now implements agent.Machine.
 func (m *machine) Now() time.Time { return time.Now().Round(0).Add(time.Duration(m.ahead.Load())) }
+
+// BootID implements agent.Machine.
+func (m *machine) BootID() string { return m.boot }
 
 // Serve implements agent.Machine.
 func (m *machine) Serve(h http.Handler) { m.handler = h }
@@ -155,7 +159,7 @@ func (n *node) start() {
 		n.during(fault{nodes: []*node{n}, from: time.Now(), kind: "stop"}, time.Second, n.start)
 		return
 	}
-	m := &machine{node: n, since: time.Now()}
+	m := &machine{node: n, since: time.Now(), boot: fmt.Sprint(n.lives)}
 	m.alive, m.kill = context.WithCancel(n.over)
 	options := agent.Options{ConfigDirs: []string{n.dir}, NodeName: n.name, Stdout: m, Stderr: m, Machine: m}
 	if !n.volatile {

@@ -1,0 +1,126 @@
+package scheduler
+
+import (
+	"context"
+	"slices"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// People start servers from the machine's crontabs, and cron does not wait for them when it stops. Neither does the
+// agent, if the entry is declared to be a service. The run stays in the journal, from which the next agent adopts it.
+
+// Services describes the runs that a stopping agent does not wait for.
+type Services struct {
+	Patterns []string // the names of the entries that are services in addition to the @reboot entries
+	Boot     string   // see history.LeftRunning
+}
+
+// includes reports whether the instance is a service. The receiver may be nil.
+func (s *Services) includes(inst *instance) bool {
+	job := inst.job
+	switch {
+	case s == nil:
+		return false
+	case job.OnFailure == UnknownHooks: // The adopted run's entry has been edited or removed.
+		return inst.bootSum != 0
+	case job.Crontab == nil:
+		return false
+	}
+	matches := func(pattern string) bool { return history.Match(pattern, job.Name) }
+	return job.Schedule.Reboot() || slices.ContainsFunc(s.Patterns, matches)
+}
+
+// LeaveServices stops watching the services, whose processes continue. A service that cannot outlive the agent remains
+// a running instance, which the caller must cancel. LeaveServices is called at most once, after Quiesce.
+func (d *Dispatcher) LeaveServices(services Services) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.runs.services = &services
+	close(d.runs.leave)
+}
+
+// AwaitJobs is like Drain, but does not wait for the end of services. It calls waitingFor, without any lock held,
+// whenever the sorted names of the other running jobs change.
+func (d *Dispatcher) AwaitJobs(ctx context.Context, waitingFor func(jobs []string)) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	isOver := func() bool { return d.busy+d.stores.granting == d.runs.servicesNotLeft() }
+	for !isOver() {
+		jobs := d.runs.awaitedJobs()
+		if len(jobs) > 0 {
+			d.mu.unlocked(func() { waitingFor(jobs) })
+		}
+		hasChanged := func() bool { return isOver() || !slices.Equal(jobs, d.runs.awaitedJobs()) }
+		if err := d.mu.await(ctx, hasChanged); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *supervisor) awaitedJobs() (names []string) {
+	for _, inst := range s.byRun {
+		if !s.services.includes(inst) {
+			names = append(names, inst.job.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func (s *supervisor) servicesNotLeft() (count int) {
+	for _, inst := range s.byRun {
+		if inst.cannotBeLeft {
+			count++
+		}
+	}
+	return count
+}
+
+// leaver is a Process that can outlive the agent; see run.Process.Leave.
+type leaver interface {
+	Leave() (readers []run.Identity, ok bool)
+}
+
+// leaveIfService reports whether it has left the instance's process running. mu is not held.
+func (s *supervisor) leaveIfService(inst *instance) (left bool) {
+	if !s.services.includes(inst) {
+		return false
+	}
+	var readers []run.Identity
+	if process, ok := inst.process.(leaver); ok && inst.ctx.Err() == nil {
+		readers, left = process.Leave()
+	}
+	if left {
+		inst.output.Close()
+		s.log.Info("leaving a service running", "job", inst.job.Name, "run", inst.record.ID, "pid", inst.process.GivenPID())
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !left {
+		inst.cannotBeLeft = inst.process.PID() != 0 // Otherwise the run has a result, which is worth the wait.
+		s.mu.announce()
+		return false
+	}
+	inst.leftRunning = &history.LeftRunning{Boot: s.services.Boot, Readers: readers}
+	s.rewrite(inst, 0, 0)
+	if !s.durable { // No agent will adopt the run, and other nodes must not declare it lost.
+		s.outcomes.logHistoryError(inst.job, s.history.DropStarted(inst.record.ID))
+	}
+	s.remove(inst)
+	return true
+}
+
+// reclaim undoes leaveIfService for an adopted instance. left is nil if the previous agent has not left the run.
+func (s *supervisor) reclaim(inst *instance, left *history.LeftRunning) {
+	if left == nil {
+		return
+	}
+	for _, reader := range left.Readers {
+		reader.Kill()
+	}
+	s.rewrite(inst, 0, 0) // From now on, a power failure loses the run again.
+}
