@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strconv"
@@ -81,6 +82,8 @@ func (c *child) listMembers() (list []member, known bool) {
 			list = append(list, member{pid: pid, session: c.pid, started: started})
 		}
 	}
+	// Parents come first, so that a shell is signalled before it can react to the end of its child.
+	slices.SortFunc(list, func(a, b member) int { return cmp.Or(cmp.Compare(a.started, b.started), cmp.Compare(a.pid, b.pid)) })
 
 	m := &c.members
 	m.mu.Lock()
