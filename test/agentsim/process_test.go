@@ -28,6 +28,9 @@ type process struct {
 	killed      bool       // by a power failure
 }
 
+// memoryOfARun is what each run needs. Under a lower limit, the run loses a process but keeps its exit code.
+const memoryOfARun = 64 << 20
+
 // attempt is what must start only once.
 type attempt struct {
 	job    string
@@ -48,6 +51,7 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	}
 	p := &process{id: env["YACRON2_RUN_ID"], on: m, done: make(chan struct{}), result: run.Result{PID: 1, StartedAt: time.Now()}}
 	p.job = spec.JobName
+	p.result.OutOfMemory = spec.Limits.Memory > 0 && spec.Limits.Memory < memoryOfARun
 	p.ahead = time.Duration(m.ahead.Load())
 	p.firing, _ = time.Parse(time.RFC3339, env["YACRON2_FIRING"])
 	p.number, _ = strconv.Atoi(env["YACRON2_ATTEMPT"])

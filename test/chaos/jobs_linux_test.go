@@ -21,6 +21,7 @@ type job struct {
 	prologue string // the first lines of its command
 	script   string // further commands
 	tag      string // that selects its Nodes; "" is that of the tagged nodes
+	ownGroup bool   // its script runs under timeout(1), which creates a process group that 0.7.0 did not signal
 	more     object // further keys
 }
 
@@ -60,7 +61,7 @@ func workload(s setup) []job {
 		{Job: spec{Name: "every", Period: 5 * second, Policy: judge.EveryNode}},
 		{Job: spec{Name: "flaky", Period: 6 * second, Retries: 2}, fails: "a <= s / 6 % 4"},
 		{Job: spec{Name: "forbid", Period: 3 * second, Forbid: true, Retries: 1, Lasts: 3 * second / 2}, fails: "s % 4 == 1 && a == 1"},
-		{Job: spec{Name: replaceJob, Period: 3 * second, Replace: true}},
+		{Job: spec{Name: replaceJob, Period: 3 * second, Replace: true}, ownGroup: !s.upgrade},
 		{Job: spec{Name: carefulJob, Period: 3 * second, OnlyIfLastSucceeded: true}, fails: "s % 12 == 6"},
 		{Job: spec{Name: pausedJobs[0], Period: 2 * second, OnMissed: judge.RunAll}},
 		{Job: spec{Name: pausedJobs[1], Period: 5 * second, OnMissed: judge.RunAll, Policy: judge.EveryNode}},
@@ -160,6 +161,9 @@ code=$((` + cmp.Or(j.fails, "0") + `))
 [ $((s %% 12)) != 0 ] || { sleep %g & wait; }
 trap "" TERM
 `, judge.Terminated, end, judge.Hang.Seconds())
+	}
+	if j.ownGroup { // Without the redirection, the open pipes would make the agent wait for the script.
+		return "timeout 1h sh -c '" + strings.ReplaceAll(script+end, "'", `'\''`) + "' >/dev/null 2>&1; exit $?"
 	}
 	return script + end
 }
