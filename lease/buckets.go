@@ -17,6 +17,8 @@ const (
 	// After maxStreak writes without a break, a process pauses for breakWrites times the duration of a write. Other
 	// processes need that long to read the changes and to write.
 	maxStreak, breakWrites = 16, 6
+	// slowCommit is the duration of a transaction above which the link to the store counts as slow.
+	slowCommit = 500 * time.Millisecond
 )
 
 // Buckets implements States for key-value stores.
@@ -40,6 +42,7 @@ type Buckets struct {
 	legacy      legacyClaims
 	streak      int       // writes without a break
 	breakEndsAt time.Time // when the break after the last write is over
+	slow        bool      // the last transaction took longer than slowCommit
 
 	following bool // the last call of Changes has succeeded; used only by Changes
 
@@ -209,6 +212,7 @@ func (b *Buckets) commit(ctx context.Context, hold *Hold, batch []entry, fence c
 
 	sent := time.Now()
 	revision, err := b.records.KV.Commit(ctx, hold, writes)
+	b.slow = time.Since(sent) > slowCommit
 	if revision == 0 {
 		return false, err
 	}

@@ -59,9 +59,10 @@ func (b *Buckets) takeChanges(ctx context.Context) (keys []string, err error) {
 	return keys, err
 }
 
-// refresh brings the copy up to date. It first tries to read only the recently written buckets.
+// refresh brings the copy up to date. It first tries to read only the recently written buckets. On a slow link,
+// those requests would last until the next heartbeat of another node, so every write of this process would be refused.
 func (b *Buckets) refresh(ctx context.Context) error {
-	if b.loaded {
+	if b.loaded && !b.slow {
 		if current, err := b.readRecent(ctx); current || err != nil {
 			return err
 		}
