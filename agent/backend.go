@@ -43,6 +43,8 @@ type backendHealth interface {
 	StoreOutage(d time.Duration) error
 	// DiskFailure returns why this node's part of the store cannot be written, or nil.
 	DiskFailure() error
+	// Timeouts returns when the connections to other nodes have recently timed out, by node name.
+	Timeouts() map[string][]time.Time
 	// CertificateExpiry returns when the certificates between nodes expire.
 	CertificateExpiry() (own, authority pki.Expiry)
 }

@@ -46,7 +46,7 @@ func (d *diagnosis) clusterHealth() alarm.ClusterHealth {
 		err = cmp.Or(err, b.StoreOutage(0))
 		disk = b.DiskFailure()
 	}
-	err = cmp.Or(err, d.dispatcher.FailingWrites(time.Second))
+	err = cmp.Or(err, d.dispatcher.FailingWrites(store.OutageGrace))
 	f := alarm.ClusterHealthOf(d.node(), view, err, d.away)
 	f.Problems = append(f.Problems, certificateTroubles(d.node(), d.certificates(), d.clock.Now())...)
 	if err := cmp.Or(disk, d.archive.Usage().Err); err != nil {
@@ -76,9 +76,26 @@ func (d *diagnosis) Problems() (list health.List) {
 		list.AddChecks(health.UnknownCheck(api.KindTrouble, check))
 	}
 	view := d.coordination.View()
+	list.AddChecks(health.NetworkChecks(d.node(), d.links(view), time.Now())...)
 	lacksStore := view != nil && view.Lease() != nil && !view.Quorate()
 	list.Partial = view == nil || lacksStore || !view.Settled() || view.WrongClock() || !d.replicator.Synced()
 	return list
+}
+
+// links returns a voter's connections to the members that should always be connected. The view may be nil.
+func (d *diagnosis) links(view *election.View) (links []health.Link) {
+	b := d.coordination.running()
+	if b == nil || view == nil || view.Worker() {
+		return nil
+	}
+	timeouts := b.Timeouts()
+	for _, p := range view.Peers() {
+		mayBeAway := d.away(p.NodeName, election.StatusUnreachable)
+		if p.Status != election.StatusSelf && !mayBeAway {
+			links = append(links, health.Link{Node: p.NodeName, Voter: !p.Worker, Down: !p.Status.Fresh(), Timeouts: timeouts[p.NodeName]})
+		}
+	}
+	return links
 }
 
 // OwnTroubles returns this node's problems that other nodes cannot detect.

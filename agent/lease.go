@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -73,6 +74,7 @@ func (*leaseBackend) CheckBarred()                                   {}
 func (*leaseBackend) DiskFailure() error                             { return nil }
 func (*leaseBackend) CertificateExpiry() (own, authority pki.Expiry) { return own, authority }
 func (*leaseBackend) Fleet() []gossip.FleetNode                      { return nil }
+func (*leaseBackend) Timeouts() map[string][]time.Time               { return nil }
 func (*leaseBackend) PrepareHandover()                               {}
 
 // runningLease returns the running backend if it is a lease backend, or nil.

@@ -48,6 +48,10 @@ const (
 	CodeLongRun       = "long-run"       // a run is still in progress one grace period after its start
 	CodeMemberMissing = "member-missing" // a node is not responding; used with KindTrouble
 	CodeMemberRemoved = "member-removed" // only in onProblem: the voters have removed a worker with jobs of its own
+
+	// CodeUnstableNetwork means that the connections to a node keep timing out. It is used with KindTrouble, but does not
+	// change the exit code of "yacron2 status".
+	CodeUnstableNetwork = "unstable-network"
 )
 
 // Condition is something that an operator should know about a job.

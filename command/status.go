@@ -26,8 +26,8 @@ Shows the quorum, the nodes, the jobs that are stopped, failing, missed or
 overdue on any node, pauses, waiting approvals and certificates, and the command
 that repairs each problem. It also shows what each node says about itself: its
 disk, lost reports, and files or settings that are not in effect.
-Pauses, approvals and drained nodes are not problems. Silenced problems and
-runs that last too long are shown, but do not change the exit code.
+Pauses, approvals and drained nodes are not problems. Silenced problems, long
+runs and unstable networks are shown, but do not change the exit code.
 
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, 2 invalid usage.`)
@@ -131,7 +131,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		return nil, err
 	}
 	s.addJobs(jobs, e.Now())
-	s.Notes = expiringTokens(ctx, client, &cluster, e.Now())
+	s.Notes = append(s.Notes, expiringTokens(ctx, client, &cluster, e.Now())...)
 	switch {
 	case len(s.Troubles) > 0:
 		s.State = stateTrouble

@@ -26,6 +26,7 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 		s.Node = &node
 	}
 
+	problems = s.noteUnstableNetworks(problems)
 	s.addClusterTroubles(stuckNodes(problems))
 	if len(s.Troubles) > 0 {
 		differences, _ := client.Differences(ctx) // the other advice is of use without it
@@ -47,6 +48,18 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 	}
 	s.addMaskedTroubles(problems)
 	return nil
+}
+
+// noteUnstableNetworks shows unstable networks as notes, which do not affect the exit code. It returns the other problems.
+func (s *overall) noteUnstableNetworks(problems []api.OpenProblem) (others []api.OpenProblem) {
+	for _, p := range problems {
+		if p.Code == api.CodeUnstableNetwork {
+			s.Notes = append(s.Notes, join(" ", p.Cause, p.Repair)+textIf(p.Silenced, silencedMark))
+		} else {
+			others = append(others, p)
+		}
+	}
+	return others
 }
 
 // unlessTooOld ignores the error with which an older agent answers an unknown route.

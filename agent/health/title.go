@@ -59,6 +59,8 @@ var troubleTitles = map[string]titles{
 	CodeClock:             {"The clock of HOST differs from the cluster's", "The clock of HOST agrees with the cluster's again"},
 	codeSettings:          {"Node HOST has different cluster settings", "Node HOST has the same cluster settings again"},
 	codeMore:              {"Node HOST has more problems than it can list", "Node HOST can list all its problems again"},
+
+	api.CodeUnstableNetwork: {"Node HOST keeps losing its network connection", "Node HOST no longer loses its network connection"},
 }
 
 // Title names the job or host of an open problem and says what has happened.

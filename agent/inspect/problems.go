@@ -3,6 +3,7 @@ package inspect
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/hostjobs"
@@ -45,6 +46,9 @@ func (s *snapshot) addUnknown(list *health.List) {
 		list.AddChecks(health.UnknownCheck(api.ConditionOverdue), health.UnknownCheck(api.ConditionLongRunning))
 		list.AddChecks(health.UnknownCheck(api.KindTrouble, api.CodeMemberMissing))
 		list.AddChecks(health.UnknownCheck(api.KindTrouble, health.CodeSecondCluster))
+	}
+	if time.Since(s.started) < health.StableAfter {
+		list.AddChecks(health.UnknownCheck(api.KindTrouble, api.CodeUnstableNetwork))
 	}
 	if !s.knowsMembers() {
 		list.AddChecks(health.UnknownCheck(api.ConditionStopped))

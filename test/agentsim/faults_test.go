@@ -12,7 +12,7 @@ func (w *world) fault() {
 	n := pick(w, w.nodes[0], pick(w, w.nodes...)) // the first one leads
 	f := fault{nodes: []*node{n}, from: time.Now(), kind: pick(w, "crash", "power", "outage", "stop", "cut", "split", "link", "section")}
 	if w.slow {
-		f.kind = pick(w, f.kind, "crash", "slow", map[bool]string{true: "pages", false: "disk"}[w.leases])
+		f.kind = pick(w, f.kind, "crash", "slow", "stall", "full link", map[bool]string{true: "pages", false: "disk"}[w.leases])
 	}
 	length, undo := w.upTo(pick(w, time.Second, 6*time.Second, 25*time.Second)), n.start
 	switch f.kind {
@@ -59,6 +59,10 @@ func (w *world) fault() {
 		by := w.upTo(pick(w, 300*time.Millisecond, time.Second, 4*time.Second))
 		w.note("the delay is %v", by)
 		undo = w.net.slow(pick(w, []*delay{{from: n, by: by}}, []*delay{{to: n, by: by}}, []*delay{{from: n, by: by}, {to: n, by: by}})...)
+	case "stall":
+		length, undo = w.upTo(longestStall), n.disconnect()
+	case "full link":
+		undo = n.fillLink()
 	case "disk":
 		if m := n.running; m != nil {
 			m.disk.Store(int64(w.upTo(pick(w, 200*time.Millisecond, 3*time.Second, time.Hour))))
@@ -75,6 +79,19 @@ func (w *world) fault() {
 		n.load()
 	}
 	w.during(f, length, undo)
+}
+
+// A busy link may stall for longestStall, and its queue may hold longestQueue.
+const longestStall, longestQueue = 5 * time.Second, 2 * time.Second
+
+// disconnect holds back all data between the node and the other nodes or the store.
+func (n *node) disconnect() (heal func()) {
+	return n.net.cut([]*node{n}, append(n.others(n), n.store.node))
+}
+
+// fillLink delays the data that the node sends, as an upload does.
+func (n *node) fillLink() (heal func()) {
+	return n.net.slow(&delay{from: n, by: longestQueue, isQueue: true})
 }
 
 // declareGone removes a node of a lease backend if it is down. It returns soon all the same.

@@ -92,27 +92,34 @@ type fleet struct {
 	victim *node   // has the lowest name and starts first, so it gets all jobs that it may
 	spare  *node   // nil beside a single agent
 	absent *node   // a member that the others cannot reach; nil: none
+
+	jobs []object // unless it is nil, these jobs replace the kinds
 }
 
 // playFleet runs a script on a fleet whose jobs have succeeded, in the middle of a minute.
 func playFleet(t *testing.T, p place, script func(*fleet)) {
 	p.scripted = true
 	play(t, p.setup, 1, func(w *world) {
-		f := &fleet{world: w, hosts: slices.Clone(w.nodes[:max(1, p.size-1)]), victim: w.nodes[0]}
-		f.victim.worker = p.worker
-		f.victim.confined = p.untrusted
-		f.victim.removeAfter = p.removeAfter
-		if p.size > 1 {
-			f.spare = w.nodes[1]
-		}
-		if p.size > 1 && !p.joins && !p.leases { // static peers would miss a node that is left over
-			f.hosts = slices.Clone(w.nodes)
-		}
+		f := newFleet(w, p)
 		f.form()
 		sleep(time.Until(w.began.Add(2*time.Minute + 20*time.Second)))
 		f.expectAllWell("at the start")
 		script(f)
 	})
+}
+
+func newFleet(w *world, p place) *fleet {
+	f := &fleet{world: w, hosts: slices.Clone(w.nodes[:max(1, p.size-1)]), victim: w.nodes[0]}
+	f.victim.worker = p.worker
+	f.victim.confined = p.untrusted
+	f.victim.removeAfter = p.removeAfter
+	if p.size > 1 {
+		f.spare = w.nodes[1]
+	}
+	if p.size > 1 && !p.joins && !p.leases { // static peers would miss a node that is left over
+		f.hosts = slices.Clone(w.nodes)
+	}
+	return f
 }
 
 func (f *fleet) form() {
@@ -187,6 +194,10 @@ func (f *fleet) tagVictim(tags ...string) {
 }
 
 func (f *fleet) writeJobs(n *node) {
+	if f.jobs != nil {
+		n.write("jobs.yaml", object{"jobs": f.jobs, "limits": object{limit: 1}})
+		return
+	}
 	safe := object{"name": safeJob, "schedule": "* * * * *", "command": "0"}
 	if f.spare != nil {
 		safe["nodes"] = []string{safeTag}

@@ -28,6 +28,18 @@ type network struct {
 type delay struct {
 	from, to *node // one is nil
 	by       time.Duration
+	isQueue  bool // by is the capacity of a queue that a TCP upload keeps filling
+}
+
+// current returns the delay of data that is sent now. An upload backs off when its queue overflows, and then fills the
+// queue again.
+func (d *delay) current() time.Duration {
+	const steps = 10 // one each second
+	if !d.isQueue {
+		return d.by
+	}
+	backOff := d.by * 3 / 10
+	return d.by - backOff + backOff*time.Duration(1+time.Now().Unix()%steps)/steps
 }
 
 // slow adds delays.
@@ -49,7 +61,7 @@ func (n *network) takes(from, to *node) time.Duration {
 	sum := n.latency
 	for _, d := range n.delays {
 		if d.from == from || d.to == to {
-			sum += d.by
+			sum += d.current()
 		}
 	}
 	return sum
