@@ -119,7 +119,8 @@ func (b *Buckets) writeAll(ctx context.Context, u *bucketUpdate) error {
 		}
 
 		refusals++
-		if refusals > 1 { // several processes compete
+		slowLeader := b.slow && u.hold != nil // Its requests leave enough time for the others, and its jobs are waiting.
+		if refusals > 1 && !slowLeader {      // several processes compete
 			_ = timing.Sleep(ctx, jitter(time.Since(start))) // the next request fails if ctx has ended
 		}
 	}
