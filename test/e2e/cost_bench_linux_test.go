@@ -29,6 +29,7 @@ func recentVersions(b *testing.B, o testcluster.Options) (versions []*version) {
 	add("0.3.0", testcluster.BinaryOf030(b))
 	add("0.4.0", testcluster.BinaryOf040(b))
 	add("0.5.0", testcluster.BinaryOf050(b))
+	add("0.6.0", testcluster.BinaryOf060(b))
 	add(testcluster.PreviousVersion, testcluster.PreviousBinary(b))
 	add("current", testcluster.Binary(b))
 	return versions

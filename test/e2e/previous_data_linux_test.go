@@ -69,16 +69,25 @@ func stopWithAnyCode(n *testcluster.Node) {
 func TestDataOfThePreviousVersionOpens(t *testing.T) {
 	testutil.Long(t, "builds the previous version")
 	t.Parallel()
-	for name, end := range map[string]func(*testcluster.Node){"stop": (*testcluster.Node).Stop, "crash": (*testcluster.Node).Kill} {
+	stop, kill := (*testcluster.Node).Stop, (*testcluster.Node).Kill
+	for name, c := range map[string]struct {
+		binary func(testing.TB) string
+		end    func(*testcluster.Node)
+	}{
+		"stop":           {testcluster.PreviousBinary, stop},
+		"crash":          {testcluster.PreviousBinary, kill},
+		"stop of 0.6.0":  {testcluster.BinaryOf060, stop},
+		"crash of 0.6.0": {testcluster.BinaryOf060, kill},
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			a := newCatchingUp(t)
-			a.UseBinary(testcluster.PreviousBinary(t))
+			a.UseBinary(c.binary(t))
 			a.begin()
 			runs := a.awaitRuns("tick", 3)
 			mustSucceed(t, a.Node, "job", "pause", "paused") // This also waits until the runs are stored.
 			paused := testcluster.NextSecond()
-			end(a.Node)
+			c.end(a.Node)
 			down := testcluster.NextSecond()
 			testcluster.SleepUntil(down.Add(time.Second))
 
@@ -166,9 +175,9 @@ func startOnFullDisk(t *testing.T, a *alone) (free func()) {
 	return free
 }
 
-// upgradeOnFullDisk leaves the agent with only the marker, because the previous version reserves no space for the log.
+// upgradeOnFullDisk leaves the agent with only the marker, because version 0.6.0 reserves no space for the log.
 func upgradeOnFullDisk(t *testing.T, a *alone) (free func()) {
-	a.UseBinary(testcluster.PreviousBinary(t))
+	a.UseBinary(testcluster.BinaryOf060(t))
 	free = startOnFullDisk(t, a)
 	testcluster.Eventually(t, "a failed commit", a.Logged("failed to write history"))
 	return free

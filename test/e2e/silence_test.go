@@ -11,9 +11,9 @@ import (
 
 // Version 0.6.0 neither pauses the jobs of a silence, nor rejects a dataDir that contains one.
 func TestOlderVersionIgnoresSilences(t *testing.T) {
-	testutil.Long(t, "builds the previous version")
+	testutil.Long(t, "builds version 0.6.0")
 	t.Parallel()
-	previous := testcluster.PreviousBinary(t)
+	previous := testcluster.BinaryOf060(t)
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: reported})
 	current, old := c.Nodes[0], c.Nodes[2]
 	old.UseBinary(previous)
