@@ -1,5 +1,7 @@
 package core
 
+import "slices"
+
 // activity summarizes the running and waiting work of one job across all open rounds.
 type activity struct {
 	runsHere         bool // granted to this node
@@ -31,11 +33,11 @@ func (p *planner) activityOf(job string) *activity {
 		if w == nil {
 			continue
 		}
-		a.catchingUp = a.catchingUp || p.isCatchingUp(w)
+		a.catchingUp = a.catchingUp || p.isCatchingUp(r, w)
 		switch {
 		case w.isHeldBy(p.in.Agent.Holder):
 			a.runsHere = true
-		case w.Phase == Granted && p.isAlive(w):
+		case w.Phase == Granted && p.isAlive(r, w):
 			a.runsElsewhere = true
 		case w.Phase == Granted:
 			a.runsOnSilentNode = true
@@ -64,10 +66,20 @@ func (p *planner) conflictsOutsideState(job string) bool {
 	return p.chain.lane() == Shared && p.in.Facts[job].hasUnsharedManualRun()
 }
 
+// presenceOf returns the presence of the holder of granted work.
+func (p *planner) presenceOf(r *Round, w *Work) Presence {
+	limit := p.chain.jobOf(r, w).contactLimit()
+	hasEnded := slices.Contains(p.in.Facts[w.Job].ShutOut, w.Holder)
+	if limit.isSet() && !hasEnded {
+		return limit.presence(p.in.Silence[w.Holder])
+	}
+	return p.in.Presence[w.Holder]
+}
+
 // isAlive reports whether the holder of granted work counts as alive. Forbid needs more evidence than the other
 // policies before it ignores a run, because a mistake causes the overlap that the user has forbidden.
-func (p *planner) isAlive(w *Work) bool {
-	presence := p.in.Presence[w.Holder]
+func (p *planner) isAlive(r *Round, w *Work) bool {
+	presence := p.presenceOf(r, w)
 	if j := p.chain.job(w.Job); presence == Suspect && j != nil {
 		return j.Concurrency == Forbid
 	}
@@ -75,9 +87,11 @@ func (p *planner) isAlive(w *Work) bool {
 }
 
 // isRunning reports whether w is granted to this node, or to another node that is alive.
-func (p *planner) isRunning(w *Work) bool {
-	return w.Phase == Granted && (w.Holder == p.in.Agent.Holder || p.isAlive(w))
+func (p *planner) isRunning(r *Round, w *Work) bool {
+	return w.Phase == Granted && (w.Holder == p.in.Agent.Holder || p.isAlive(r, w))
 }
 
-// isGone reports whether h belongs to another node that will never report how its runs ended.
-func (p *planner) isGone(h Holder) bool { return h != p.in.Agent.Holder && p.in.Presence[h] == Gone }
+// isGone reports whether w was granted to another node whose report is no longer awaited.
+func (p *planner) isGone(r *Round, w *Work) bool {
+	return w.Holder != p.in.Agent.Holder && p.presenceOf(r, w) == Gone
+}

@@ -43,11 +43,11 @@ func (c *candidate) catchUpIfDelayed() {
 }
 
 // isCatchingUp reports whether w is unfinished catch-up work that newer firings must wait for.
-func (p *planner) isCatchingUp(w *Work) bool {
+func (p *planner) isCatchingUp(r *Round, w *Work) bool {
 	if w.Origin != CatchUp {
 		return false
 	}
-	return w.Phase == Waiting || w.Phase == Granted && p.isAlive(w)
+	return w.Phase == Waiting || w.Phase == Granted && p.isAlive(r, w)
 }
 
 // olderFiringIsInBacklog reports whether the backlog contains a firing that is older than this round and that

@@ -97,14 +97,15 @@ func (c *Chain) run(r *Round, w *Work) Run {
 }
 
 // jobOf returns the definition that applies to w, or nil if its job has left the chain.
-func (c *Chain) jobOf(r *Round, w *Work) *Job {
+func (c *Chain) jobOf(r *Round, w *Work) *Job { return c.jobOfRun(c.run(r, w)) }
+
+func (c *Chain) jobOfRun(run Run) *Job {
 	if len(c.Kept) == 0 {
-		return c.job(w.Job)
+		return c.job(run.Job)
 	}
-	run := c.run(r, w)
 	anyAttempt := run
 	anyAttempt.Attempt = 0
-	return cmp.Or(c.Kept[run], c.Kept[anyAttempt], c.job(w.Job))
+	return cmp.Or(c.Kept[run], c.Kept[anyAttempt], c.job(run.Job))
 }
 
 // firstJobs returns the jobs that begin a round.

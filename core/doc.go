@@ -39,6 +39,7 @@
 //
 //	upstream.go, catchup.go, retry.go, last_failure.go   after, onMissed, retries, onlyIfLastSucceeded
 //	activity.go, presence.go                             whether a job counts as running
+//	loop_contact.go, loop_silence.go                     lostAfter
 //	replace.go                                           how a newer run cancels an older one
 //	request*.go, never_started.go                        manual starts, backfills and approvals
 //	slots.go, loop_slots.go                              shared limits
@@ -47,6 +48,27 @@
 //	fence.go, lost_state.go, clocks.go                   lost data and wrong clocks
 //	codec.go, coder.go                                   the stored format
 //	plausible.go                                         states from nodes that are not trusted
+//
+// # Why a run with lostAfter ends before it is given up
+//
+// Let L be lostAfter and K be killTimeout. Both sides measure elapsed time, so their clocks need not agree.
+//
+//  1. The run's node R asks for an acknowledgement every few seconds. The run continues for L after R sent the
+//     latest message that a majority acknowledged, and is killed K later. At first, the time counts from when R
+//     planned the grant. An acknowledgement that arrives after L has passed does not save the run.
+//  2. Each voter notes the time before it acknowledges a message. An observer O that has seen the grant waits until
+//     R has been silent for L + K + lossMargin. O then asks the voters for their notes, and proceeds only if no member
+//     of some majority has acknowledged a message of R in that whole period.
+//  3. O records the run as lost.
+//
+// Any two majorities share a voter. So each message that was acknowledged by the end of O's period was sent before
+// the period began, and the grant was planned before that too. R has therefore sent SIGKILL at least lossMargin
+// before step 3. One-way links do not change this. If R's messages arrive and the answers do not, R ends the run
+// while O still waits. If only O cannot hear R, the shared voter contradicts O. A voter that has restarted
+// vouches only for the time since its start.
+//
+// On a lease backend, the store takes the place of the majority, and the messages are heartbeats. The argument
+// assumes that an agent supervises the run, and that R and O use the same L and K.
 //
 // # What the history tells the core
 //

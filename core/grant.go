@@ -100,7 +100,7 @@ func (p *planner) grant(r *Round, w *Work, j *Job) {
 	p.state.Token = p.nextToken(r, w)
 	w.GrantTo(p.in.Agent.Holder, p.state.Token)
 	p.out.Starts = append(p.out.Starts, Start{
-		Entry:  Entry{Run: p.chain.run(r, w), Asked: w.Asked, Token: w.Token, Uses: j.Uses},
+		Entry:  Entry{Run: p.chain.run(r, w), Asked: w.Asked, Token: w.Token, Uses: j.Uses, ContactLimit: j.ContactLimit},
 		Origin: w.Origin, NotAfter: w.NotAfter,
 	})
 	if j.needsSlots() {
@@ -114,8 +114,7 @@ func (p *planner) grant(r *Round, w *Work, j *Job) {
 // supersedeOlderRetries implements "a newer firing ends the retries of the one before". It reports whether it
 // cancelled a waiting retry. The rule does not apply to steps, where a newer round waits for the older round.
 func (c *candidate) supersedeOlderRetries() bool {
-	byPerson := c.work.Origin == Manual || c.work.Origin == Repeated
-	if byPerson || c.work.isRetry() || c.job.isStep() {
+	if c.work.isStartedByPerson() || c.work.isRetry() || c.job.isStep() {
 		return false
 	}
 	return c.state.Rounds.endOtherRetries(c.round, c.work, Superseded)

@@ -162,19 +162,20 @@ func (p *planner) newerFiringRanInOtherLane(job string, firing Time) bool {
 	return false
 }
 
-// recordedEnd returns the history record that shows w as succeeded or failed, or nil if there is none.
-func (p *planner) recordedEnd(round *Round, w *Work) *Record {
+// recordedEnd returns the history record that shows w as succeeded, as failed, or as not to be retried. It returns the zero
+// Record if there is none.
+func (p *planner) recordedEnd(round *Round, w *Work) Record {
 	if round.Firing == 0 || p.chain.lane() != Shared {
-		return nil
+		return Record{}
 	}
 	for r := range p.in.Facts[w.Job].all {
 		sameAttempt := r.Firing == round.Firing && r.Asked == w.Asked && r.Attempt == w.Attempt
-		resultIsKnown := r.Result == Succeeded || r.Result == Failed
+		resultIsKnown := r.Result == Succeeded || r.Result == Failed || r.NoRetry
 		if sameAttempt && resultIsKnown && r.AloneSince == 0 {
-			return r
+			return *r
 		}
 	}
-	return nil
+	return Record{}
 }
 
 // retryResolvedAt returns when a manual run in another lane last made a firing's retry unnecessary, or 0.

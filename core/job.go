@@ -18,7 +18,8 @@ type Job struct {
 	CatchUpDelay        Time // the delay between agent startup and the first catch-up run
 	OnlyIfLastSucceeded bool
 	Retry               Retry
-	Uses                []string // shared limits
+	Uses                []string     // shared limits
+	ContactLimit        ContactLimit // set only for Leader jobs in the shared lane
 }
 
 // Concurrency says what happens when a job is due while it is still running.
@@ -44,6 +45,14 @@ const (
 func (j *Job) isStep() bool     { return len(j.After) > 0 }
 func (j *Job) needsSlots() bool { return len(j.Uses) > 0 }
 func (j *Job) catchesUp() bool  { return j.OnMissed != Skip && !j.isStep() }
+
+// contactLimit returns no limit for a removed job, for which j is nil.
+func (j *Job) contactLimit() ContactLimit {
+	if j == nil {
+		return ContactLimit{}
+	}
+	return j.ContactLimit
+}
 
 // queues reports whether a firing may wait beyond its deadline, either in the catch-up queue or for a slot.
 func (j *Job) queues() bool { return j.catchesUp() || j.needsSlots() }

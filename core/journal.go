@@ -15,8 +15,10 @@ type Entry struct {
 	Uses    []string // the shared limits in which the run holds a slot
 	Result  Result   // 0 while its process may exist
 	EndedAt Time
-	// NoRetry is set if the run failed in a way that makes a retry pointless.
+	// NoRetry is set if the run failed in a way that makes a retry pointless, or if a person has cancelled the run.
 	NoRetry bool `json:",omitempty"`
+	// ContactLimit is from the definition with which the run has started.
+	ContactLimit ContactLimit `json:",omitzero"`
 }
 
 // reportOwnRuns copies the results of this node's runs from its journal into the state. Each node does this
@@ -29,12 +31,12 @@ func (p *planner) reportOwnRuns() {
 		entry := p.in.Journal[p.chain.run(r, w)]
 		switch {
 		case entry != nil && entry.Result == 0:
-			// The process is still running.
+			w.NoRetry = w.NoRetry || entry.NoRetry // The process is still running.
 		case entry != nil:
 			w.Finish(entry.Result, entry.EndedAt)
 			w.NoRetry = w.NoRetry || entry.NoRetry
 		case p.mayReturnGrant(r, w):
-			p.returnGrant(w)
+			p.returnGrant(r, w)
 		default:
 			// An earlier agent process on this node received the grant and then died. The journal is not
 			// synced before a start, so the process may have started. The work must not be granted again.
@@ -53,8 +55,11 @@ func (p *planner) mayReturnGrant(r *Round, w *Work) bool {
 
 // returnGrant moves granted work back to the Waiting phase. A manual start is cancelled if its request no
 // longer exists, because only the request contains the parameter values.
-func (p *planner) returnGrant(w *Work) {
+func (p *planner) returnGrant(r *Round, w *Work) {
 	w.returnGrant()
+	if p.chain.jobOf(r, w).contactLimit().isSet() {
+		w.NotBefore = p.in.Now // The other nodes must notice a new grant; see foreignGrant.
+	}
 	stillRequested := slices.ContainsFunc(p.in.Requests, func(q Request) bool { return q.ID == w.Request })
 	if w.Origin == Manual && !stillRequested {
 		w.end(Cancelled, Resolved)

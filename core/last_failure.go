@@ -71,7 +71,7 @@ func (p *planner) updateLastFailure(r *Round, w *Work) {
 		return // Another lane or version 0.4 may have replaced the run without setting its Cause.
 	}
 	at := w.EndedAt
-	if w.Result == Lost || p.isGone(w.Holder) {
+	if w.Result == Lost || p.isGone(r, w) {
 		at = r.earliestGrant(w)
 	}
 	known := p.state.LastFailure.Of(w.Job)

@@ -16,6 +16,9 @@ type Loop struct {
 	ordered []*trackedChain // by key
 	slots   trackedSlots
 
+	contactTimers map[Run]*contactTimer
+	silences      silences
+
 	// Ready reviews only the chains marked as touched, unless a timer has expired.
 	touched    []*trackedChain
 	touchedAll bool
@@ -35,13 +38,15 @@ type Clock struct {
 
 // Effects are the actions that a Loop asks its caller to perform. They must be carried out in this order.
 type Effects struct {
-	Answers []Answer
-	Publish []Outcome // add to the history if missing, then call Loop.Delivered
-	Start   []Start   // add to the journal, then start the processes
-	Cancel  []Run
-	Forget  []Run    // remove from the journal; this needs no sync
-	Update  []string // update these keys in their stores; see Loop.Change
-	Sleep   Time     // the longest time until Ready must be called again; 0 means wait for an event
+	Answers   []Answer
+	Publish   []Outcome // add to the history if missing, then call Loop.Delivered
+	Start     []Start   // add to the journal, then start the processes
+	Cancel    []Run
+	Interrupt []Interruption
+	Confirm   []Holder // ask a majority how long these holders have been silent, then call Loop.SilenceConfirmed
+	Forget    []Run    // remove from the journal; this needs no sync
+	Update    []string // update these keys in their stores; see Loop.Change
+	Sleep     Time     // the longest time until Ready must be called again; 0 means wait for an event
 }
 
 // trackedChain holds a chain, this node's copy of its state, and the local changes that are not stored yet.
@@ -131,14 +136,15 @@ func (l *Loop) Ready(now Clock) Effects {
 	l.touched = nil
 	l.forwardAssignmentRequests()
 	l.review(&l.slots.trackedKey, l.slotsNeedUpdate)
+	nextTimer := sooner(l.retryAt, sooner(l.interruptRunsOutOfContact(), l.askToConfirmSilences()))
 
 	out := l.out
 	l.out = Effects{}
 	if l.wake != 0 {
 		out.Sleep = max(1, l.wake-now.Wall)
 	}
-	if l.retryAt != 0 {
-		out.Sleep = sooner(out.Sleep, l.retryAt-now.Uptime)
+	if nextTimer != 0 {
+		out.Sleep = sooner(out.Sleep, nextTimer-now.Uptime)
 	}
 	return out
 }

@@ -84,6 +84,9 @@ func (l *Loop) Adopt(e Entry) {
 	if len(e.Uses) > 0 && e.Result == 0 {
 		l.slots.keepWhileRunning(e)
 	}
+	if e.ContactLimit.isSet() && e.Result == 0 {
+		put(&l.contactTimers, e.Run, &contactTimer{ContactLimit: e.ContactLimit})
+	}
 }
 
 // put adds to a map that may be nil. Most chains are idle, so their maps are made only when needed.
@@ -98,10 +101,13 @@ func put[K comparable, V any](m *map[K]V, key K, value V) {
 // The delay batches many results into one write.
 const endsEvery Time = 500
 
-// PreventRetry implements onFailure.retry.exceptCodes. It is called before Ended.
+// PreventRetry sets Entry.NoRetry. It is called before Ended. The state gets the mark at once, in case the run is
+// lost.
 func (l *Loop) PreventRetry(run Run) {
-	if e := l.touch(run.Chain).journal[run]; e != nil {
+	t := l.touch(run.Chain)
+	if e := t.journal[run]; e != nil {
 		e.NoRetry = true
+		t.changed = true
 	}
 }
 
@@ -114,6 +120,7 @@ func (l *Loop) Ended(run Run, result Result, at Time) {
 		return
 	}
 	e.Result, e.EndedAt = result, at
+	delete(l.contactTimers, run)
 	if len(e.Uses) > 0 {
 		l.releaseSlots(t, run)
 	}

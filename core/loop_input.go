@@ -38,9 +38,14 @@ func (l *Loop) input(t *trackedChain, s *State) Input {
 	if t.chain.lane() == Shared {
 		in.OutvotedUntil = l.cluster.OutvotedUntil()
 	}
-	for _, w := range s.Rounds.all() {
+	for r, w := range s.Rounds.all() {
+		if w.Holder == 0 || w.Holder == l.agent.Holder {
+			continue
+		}
+		if limit := t.chain.jobOf(r, w).contactLimit(); limit.isSet() {
+			put(&in.Silence, w.Holder, l.confirmedSilence(w.Holder, limit))
+		}
 		switch {
-		case w.Holder == 0, w.Holder == l.agent.Holder:
 		case slices.Contains(in.Facts[w.Job].ShutOut, w.Holder):
 			put(&in.Presence, w.Holder, Gone)
 		case in.Presence[w.Holder] != Gone:
@@ -111,7 +116,8 @@ func (s *State) mayGetFirings(c *Chain, now Time) bool {
 // of the state may show the same run with a different holder.
 type foreignGrant struct {
 	Run
-	holder Holder
+	holder    Holder
+	notBefore Time // changes if a run with a ContactLimit is granted to the same holder again
 }
 
 // hearNewHolders treats each new grant to another node as a sign of life.
@@ -122,10 +128,10 @@ func (l *Loop) hearNewHolders(t *trackedChain, s *State) {
 		if w.Phase != Granted || w.Holder == l.agent.Holder {
 			continue
 		}
-		grant := foreignGrant{t.chain.run(r, w), w.Holder}
+		grant := foreignGrant{t.chain.run(r, w), w.Holder, w.NotBefore}
 		t.foreignGrants = append(t.foreignGrants, grant)
 		if !slices.Contains(known, grant) {
-			l.cluster.Heard(w.Holder)
+			l.heardOf(w.Holder)
 		}
 	}
 }

@@ -30,6 +30,9 @@ func (l *Loop) needsUpdate(t *trackedChain) bool {
 	if t.isWorthWriting(before, d.State, l.clock.Wall) {
 		return true
 	}
+	if len(l.givenUpRuns(t, &d.State)) > 0 { // Only a stored state can prove that.
+		return true
+	}
 	// A cancellation in an unconfirmed copy may never have been committed. Acting on it could cancel a run
 	// without starting its replacement.
 	return len(d.Cancels) > 0 && !t.confirmed
@@ -131,6 +134,12 @@ func (l *Loop) act(t *trackedChain) {
 	l.updateBorrowed(t)
 	t.decision, t.outboxBefore, t.unusedGrants = nil, nil, nil
 
+	for _, run := range l.givenUpRuns(t, &d.State) {
+		l.kill(run)
+	}
+	if slices.ContainsFunc(d.Starts, l.hasStaleSlots) {
+		l.Rewrite(SlotsKey)
+	}
 	for _, start := range d.Starts {
 		switch {
 		case !l.mayUseGrant(t, start):
@@ -145,6 +154,9 @@ func (l *Loop) act(t *trackedChain) {
 			l.Ended(start.Run, Skipped, l.clock.Wall)
 		default:
 			l.Adopt(start.Entry)
+			if timer := l.contactTimers[start.Run]; timer != nil {
+				timer.restart(t.proposedAt) // No other node can have seen the grant earlier.
+			}
 			l.out.Start = append(l.out.Start, start)
 		}
 	}
@@ -172,7 +184,7 @@ func (l *Loop) mayUseGrant(t *trackedChain, s Start) bool {
 		return false
 	case s.NotAfter != 0 && l.clock.Wall > s.NotAfter:
 		return false
-	case len(s.Uses) > 0 && !l.slots.held.cover(s.Run, s.Uses):
+	case len(s.Uses) > 0 && !l.slots.held.cover(s.Run, s.Uses), l.hasStaleSlots(s):
 		return false
 	case s.Origin == Manual && t.request(s.Request) == nil: // It was withdrawn.
 		return false

@@ -11,10 +11,11 @@ import (
 // afterwards.
 type trackedSlots struct {
 	trackedKey
-	sizes map[string]int
-	held  Slots          // slots confirmed by the store that no later write has tried to release
-	seen  map[Run]Holder // the held tickets in the value that was planned last
-	next  Queue          // the result of that plan
+	sizes  map[string]int
+	held   Slots          // slots confirmed by the store that no later write has tried to release
+	heldAt Time           // the uptime at which the confirmed write was planned
+	seen   map[Run]Holder // the held tickets in the value that was planned last
+	next   Queue          // the result of that plan
 
 	running Slots               // the limits that this node's running jobs use
 	waiting map[string][]Ticket // the tickets of this node's chains, by limit, in queue order
@@ -105,14 +106,22 @@ func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
 	if fence != 0 {
 		q = append(q, l.ticketsOfLostState(fence)...)
 	}
-	presence := make(map[Holder]Presence)
+	presence := make(map[Claim]Presence)
 	for _, t := range q {
 		if t.Holder != l.agent.Holder {
-			presence[t.Holder] = l.cluster.Presence(t.Holder)
+			presence[t.claim()] = l.presenceOfTicket(t)
 		}
 	}
 	l.slots.next = PlanSlots(q, l.ownTickets(), l.slots.sizes, l.agent.Holder, presence)
 	return l.slots.next.encode(), nil
+}
+
+// presenceOfTicket returns the presence of the holder of another node's ticket.
+func (l *Loop) presenceOfTicket(t Ticket) Presence {
+	if limit := l.contactLimitOf(t.Run); limit.isSet() && t.Held {
+		return limit.presence(l.confirmedSilence(t.Holder, limit))
+	}
+	return l.cluster.Presence(t.Holder)
 }
 
 // hearNewSlotHolders treats each newly acquired slot as a sign that its node is alive.
@@ -125,7 +134,7 @@ func (l *Loop) hearNewSlotHolders(q Queue) {
 		}
 		put(&l.slots.seen, t.Run, t.Holder)
 		if known[t.Run] != t.Holder {
-			l.cluster.Heard(t.Holder)
+			l.heardOf(t.Holder)
 		}
 	}
 }
@@ -157,6 +166,7 @@ func (l *Loop) changeSlots(value []byte, fence Time) ([]byte, error) {
 func (l *Loop) slotsStored() {
 	l.slots.changed = true
 	l.slots.held = l.slots.next.slotsOf(l.agent.Holder)
+	l.slots.heldAt = l.slots.proposedAt
 	for run := range l.slots.held {
 		l.touch(run.Chain).changed = true
 	}

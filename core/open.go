@@ -67,7 +67,7 @@ func (p *planner) roundsBeforeBacklog() (waits, catchesUp bool) {
 		}
 		if w.isScheduled() && !p.state.Backlog.hasOlderThan(r.Firing) {
 			waits = waits || w.IsWaitingFirstAttempt()
-			catchesUp = catchesUp || p.isCatchingUp(w)
+			catchesUp = catchesUp || p.isCatchingUp(r, w)
 		}
 	}
 	return waits, catchesUp

@@ -10,9 +10,12 @@ func (w *Work) isBeingReplaced() bool { return w.Phase == Granted && w.Cause == 
 
 // replaceOwnRuns marks the runs of a job on this node as being replaced, and returns their work.
 func (p *planner) replaceOwnRuns(job string) (replaced []*Work) {
-	for _, w := range p.state.Rounds.all() {
+	for r, w := range p.state.Rounds.all() {
 		if w.Job == job && w.isHeldBy(p.in.Agent.Holder) {
 			w.Cause = Superseded
+			if j := p.chain.jobOf(r, w); j != nil && j.Retry.Interrupted {
+				w.NoRetry = true // The run could be lost before it has ended.
+			}
 			replaced = append(replaced, w)
 		}
 	}

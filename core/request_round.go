@@ -10,7 +10,7 @@ import (
 func (p *planner) addRequestedWork(q Request) *Round {
 	asked := p.in.Now
 	for _, w := range p.workToRepeat(q) {
-		if p.isRunning(w) {
+		if p.isRunning(p.state.Rounds.At(q.Firing), w) {
 			return nil
 		}
 		asked = max(asked, w.Asked+1) // Asked orders the repeats, so it must increase even if clocks differ.

@@ -44,7 +44,7 @@ func (p *planner) replaceForRequest(q Request, j *Job) Reply {
 	}
 	for _, w := range p.workToRepeat(q) {
 		isReplaced := w.Job == j.Name && w.isHeldBy(p.in.Agent.Holder)
-		if p.isRunning(w) && !isReplaced {
+		if p.isRunning(p.state.Rounds.At(q.Firing), w) && !isReplaced {
 			return StillRunning
 		}
 	}

@@ -11,6 +11,7 @@ type Retry struct {
 	InitialDelay, MaximumDelay Time
 	Multiplier                 float64
 	Jitter                     float64 // the fraction of the delay that varies between runs, from 0 to 1
+	Interrupted                bool    // the job is safe to repeat, so a lost run counts as a failed attempt
 }
 
 // allowsAnotherAfter implements maximumRetries.
@@ -32,13 +33,14 @@ func (r Retry) delay(job string, firing Time, attempt int) Time {
 }
 
 // isRetried reports whether w is retried if it ends with the given result. A lost run may in fact have
-// completed, so it is retried only if its round contains other jobs, which would otherwise be blocked. For a
-// removed job, j is nil.
+// completed, so it is retried only if the job allows that, or if its round contains other jobs, which would
+// otherwise be blocked. For a removed job, j is nil.
 func isRetried(r *Round, w *Work, j *Job, result Result) bool {
 	if j == nil || j.Disabled || w.NoRetry {
 		return false
 	}
-	failed := result == Failed || result == Lost && len(r.Work) > 1
+	repeatsLostRun := len(r.Work) > 1 || j.Retry.Interrupted && !w.isStartedByPerson()
+	failed := result == Failed || result == Lost && repeatsLostRun
 	return failed && j.Retry.allowsAnotherAfter(w.Attempt)
 }
 

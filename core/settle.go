@@ -5,7 +5,7 @@ import "slices"
 // settle turns ended work into outcomes and retries, and closes the rounds that are over.
 func (p *planner) settle() {
 	for r, w := range p.state.Rounds.all() {
-		if w.Phase == Granted && p.isGone(w.Holder) {
+		if w.Phase == Granted && p.isGone(r, w) {
 			p.endRunOfGoneHolder(r, w)
 		}
 		if w.IsWaitingRetry() && p.chain.lane() == Shared {
@@ -24,11 +24,12 @@ func (p *planner) settle() {
 }
 
 // endRunOfGoneHolder implements "if a node comes back without its data, is removed, or stays away for 24 hours, its run
-// is lost, unless its end was recorded".
+// is lost, unless its end was recorded". It is also the last step of lostAfter.
 func (p *planner) endRunOfGoneHolder(r *Round, w *Work) {
-	if record := p.recordedEnd(r, w); record != nil {
+	record := p.recordedEnd(r, w)
+	w.NoRetry = w.NoRetry || record.NoRetry
+	if record.Result == Succeeded || record.Result == Failed {
 		w.Finish(record.Result, p.in.Now)
-		w.NoRetry = w.NoRetry || record.NoRetry
 	} else {
 		w.lose(p.in.Now)
 	}

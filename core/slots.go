@@ -21,6 +21,14 @@ type Ticket struct {
 // Its holder may be using any slot until it writes its tickets again.
 func (t Ticket) standsForLostTickets() bool { return len(t.Uses) == 0 }
 
+// Claim identifies a ticket.
+type Claim struct {
+	Run
+	Holder Holder
+}
+
+func (t Ticket) claim() Claim { return Claim{t.Run, t.Holder} }
+
 // Queue is the state of all shared limits.
 type Queue []Ticket
 
@@ -37,10 +45,10 @@ func (s Slots) cover(run Run, uses []string) bool { return slices.Equal(s[run], 
 // A node acquires slots only for itself, so that a slot is never given to a dead node. It writes only to join
 // the queue, to acquire slots and to leave. If waiting nodes polled by writing, their writes could conflict
 // forever.
-func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, presence map[Holder]Presence) Queue {
+func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, presence map[Claim]Presence) Queue {
 	var next Queue
 	for _, t := range q {
-		if t.Holder != me && t.staysInQueue(presence[t.Holder]) {
+		if t.Holder != me && t.staysInQueue(presence[t.claim()]) {
 			next = append(next, t)
 		}
 	}

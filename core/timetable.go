@@ -23,8 +23,8 @@ func (t Time) UTC() time.Time {
 
 // sooner returns the lower of two times. If a is 0 (not set), it returns b.
 func sooner(a, b Time) Time {
-	if a == 0 {
-		return b
+	if a == 0 || b == 0 {
+		return a + b
 	}
 	return min(a, b)
 }

@@ -42,6 +42,8 @@ func (w *world) command(name string, args []string) {
 	case "pause":
 		w.pauses[args[0]] = append(w.pauses[args[0]], Span{w.now, w.parseTime(args[2]) - 1})
 		w.clusterChanged()
+	case "cancel":
+		w.cancel(args[0])
 	case "backup":
 		w.backUp()
 	case "lose-writes":
@@ -69,6 +71,7 @@ var faults = map[string]func(*node){
 	"thaw":                 func(n *node) { n.frozen = false },
 	"cut":                  func(n *node) { n.setCutOff(true) },
 	"reconnect":            func(n *node) { n.setCutOff(false) },
+	"hide":                 func(n *node) { n.hidden = true },
 	"delay-writes":         func(n *node) { n.delaysWrites = true },
 	"clock-back-and-forth": func(n *node) { n.loop.setClock(Clock{Uptime: n.loop.clock.Uptime}) }, // until the next reading
 	"finish-writes": func(n *node) {
@@ -128,7 +131,11 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 			j.MissedWithin = w.parseDuration(value)
 		case "retryAfter":
 			delay := w.parseDuration(value)
-			j.Retry = Retry{Maximum: 3, InitialDelay: delay, MaximumDelay: delay, Multiplier: 1}
+			j.Retry = Retry{Maximum: 3, InitialDelay: delay, MaximumDelay: delay, Multiplier: 1, Interrupted: j.Retry.Interrupted}
+		case "interrupted":
+			j.Retry.Interrupted = true
+		case "lostAfter":
+			j.ContactLimit = ContactLimit{LostAfter: w.parseDuration(value), KillTimeout: 30_000}
 		case "uses":
 			j.Uses = []string{value}
 		case "maxWaiting":

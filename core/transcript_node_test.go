@@ -11,6 +11,7 @@ type node struct {
 	*world
 	name           string
 	frozen, cutOff bool
+	hidden         bool
 	holder         Holder
 	journal        map[Run]Entry
 	testAgent
@@ -163,6 +164,7 @@ func (n *node) step() (busy bool) {
 		}
 	}
 	ended := n.endRuns()
+	n.keepContact()
 	e := n.loop.Ready(n.clock())
 	n.sleep = e.Sleep
 	for _, a := range e.Answers {
@@ -182,6 +184,12 @@ func (n *node) step() (busy bool) {
 			r.endsAt, r.result = n.uptime, Cancelled
 		}
 	}
+	for _, i := range e.Interrupt {
+		n.interrupt(i)
+	}
+	for _, h := range e.Confirm {
+		n.loop.SilenceConfirmed(h, n.uptime, n.uptime-n.acknowledged[h])
+	}
 	for _, run := range e.Forget {
 		delete(n.journal, run)
 	}
@@ -193,7 +201,28 @@ func (n *node) step() (busy bool) {
 			n.loop.Rewrite(o.Chain)
 		}
 	}
-	return ended || len(e.Publish)+len(e.Start)+len(e.Cancel)+len(e.Update) > 0
+	return ended || len(e.Publish)+len(e.Start)+len(e.Cancel)+len(e.Interrupt)+len(e.Confirm)+len(e.Update) > 0
+}
+
+func (n *node) keepContact() {
+	n.loop.Hears(n.heard(), !n.cutOff, n.clock())
+	if !n.cutOff && n.loop.NeedsContact() {
+		n.acknowledged[n.holder] = n.uptime
+		n.loop.InContact(n.uptime, n.clock())
+	}
+}
+
+func (n *node) interrupt(i Interruption) {
+	if !i.Kill {
+		n.print(n, "terminate", formatRun(i.Run, i.Firing))
+		return
+	}
+	n.print(n, "kill", formatRun(i.Run, i.Firing))
+	for _, r := range n.runs {
+		if r.run == i.Run {
+			r.endsAt, r.result = n.uptime, Lost
+		}
+	}
 }
 
 func (n *node) start(s Start) {

@@ -27,6 +27,7 @@ type world struct {
 
 	store, backup map[string][]byte
 	fence         Time
+	acknowledged  map[Holder]Time // the uptime of each node's last contact with the store
 }
 
 // testJob is a Job with what the scheduler knows about it, and with what its processes do.
@@ -51,6 +52,7 @@ type testRun struct {
 
 func newWorld(t *testing.T) *world {
 	w := &world{t: t, now: midnight + hour/2, owners: []string{"a"}, pauses: make(map[string][]Span), store: make(map[string][]byte)}
+	w.acknowledged = make(map[Holder]Time)
 	for _, name := range []string{"a", "b"} {
 		n := &node{world: w, name: name}
 		n.wipe()
@@ -148,15 +150,27 @@ func (w *world) passTime(until Time) {
 	}
 }
 
-func (w *world) countSilence(elapsed Time) {
+func (w *world) cancel(job string) {
+	for _, r := range w.runs {
+		if r.run.Job == job && r.Result == 0 {
+			r.node.loop.PreventRetry(r.run)
+		}
+	}
+}
+
+func (w *world) heard() map[Holder]string {
 	heard := make(map[Holder]string)
 	for _, n := range w.nodes {
-		if n.reachable() {
+		if n.reachable() && !n.hidden {
 			heard[n.holder] = n.name
 		}
 	}
+	return heard
+}
+
+func (w *world) countSilence(elapsed Time) {
 	for _, n := range w.nodes {
-		if n.reachable() && n.Tick(elapsed, heard, true) {
+		if n.reachable() && n.Tick(elapsed, w.heard(), true) {
 			n.loop.ClusterChanged()
 		}
 	}

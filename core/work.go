@@ -82,6 +82,8 @@ const (
 // isScheduled reports whether the work comes from the schedule rather than from a request.
 func (w *Work) isScheduled() bool { return w.Origin == Scheduled || w.Origin == CatchUp }
 
+func (w *Work) isStartedByPerson() bool { return w.Origin == Manual || w.Origin == Repeated }
+
 func (w *Work) isRetry() bool { return w.Attempt > 1 }
 
 // isScheduledFirstAttempt reports whether the work is the first attempt of a scheduled firing.

@@ -49,6 +49,7 @@
 //	    'm'            a stream of memberlist: push/pull, digest and delta, or fallback ping
 //	    'r'            one request and its answer, u32 length before each
 //	    't'            one-byte requests for the time, each answered with 16 bytes
+//	    'c'            one question for lostAfter and its answer, 8 bytes each
 //	    's'            messages of the store, u32 length before each; one per session
 //
 // Every size, count and rate that a peer controls has a limit. Invalid fields of a state, and text that is not printable,
@@ -128,6 +129,7 @@
 //	replica.go, disk.go       the event loop, and writes to the file of package states
 //	update.go                 Update and Read, as a client of the register
 //	neighbours.go, stream.go  routing and sending the register's messages
+//	contact.go                acknowledgements by a majority, for lostAfter
 //	claim.go, ballots.go      collecting and casting votes on one-shots
 //	voter.go                  remembering those votes
 //

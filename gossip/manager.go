@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/memberlist"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip/states"
@@ -37,6 +38,7 @@ type Manager struct {
 	ballots   *ballots
 	rounds    *rounds
 	views     *watcher
+	contacts  contacts
 	replica   *Replica // nil without an election
 
 	// storeMembers is used with Config.Pinned.
@@ -134,6 +136,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	}
 	ctx, m.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	m.ctx = ctx
+	m.contacts = contacts{since: time.Now(), last: make(map[core.Holder]time.Time)}
 	if m.replica != nil {
 		m.replica.attach(m)
 		m.wg.Go(func() { m.replica.run(ctx) })
@@ -182,6 +185,8 @@ func (m *Manager) serveStream(kind byte, stream *muxStream) {
 		serveRequest(stream, m.answer)
 	case kindClock:
 		serveClock(stream, m.cfg.Now, m.cfg.stallTimeout)
+	case kindContact:
+		m.serveContact(stream)
 	case kindStates:
 		m.receiveStates(stream)
 	default:

@@ -24,6 +24,7 @@ const (
 	kindRequest    = 'r'
 	kindClock      = 't'
 	kindStates     = 's'
+	kindContact    = 'c'
 )
 
 // The limits of one session.

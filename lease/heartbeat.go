@@ -21,8 +21,9 @@ type heartbeat struct {
 	outdated chan struct{} // signalled when the stored heartbeat may be outdated
 
 	// The Manager's mu guards these.
-	sent   beat // the last heartbeat that this process has stored
-	sentAt time.Duration
+	sent    beat // the last heartbeat that this process has stored
+	sentAt  time.Duration
+	awaited chan struct{} // closed when the next heartbeat is stored; nil unless await has asked for one
 }
 
 // current returns a heartbeat with this process's current state and the Count of the last stored heartbeat. mu is
@@ -59,8 +60,9 @@ func (h *heartbeat) run(ctx context.Context) {
 		if viewMayChange {
 			m.publish()
 		}
-		// The leader does not back off, because it cannot start jobs until one of its writes succeeds.
-		backsOff := now < retryAt && !m.leads(now)
+		// The leader does not back off, because it cannot start jobs until one of its writes succeeds. Nor does a
+		// node whose runs depend on the heartbeat.
+		backsOff := now < retryAt && !m.leads(now) && h.awaited == nil
 		maySend := m.view.Quorate() && !backsOff
 		urgent := h.isUrgent(now)
 		due := now-h.sentAt >= pause
@@ -91,6 +93,8 @@ func (h *heartbeat) isUrgent(now time.Duration) bool {
 	age := now - h.sentAt
 	switch {
 	case h.m.lastWriteFailed: // The heartbeat tests whether the store accepts writes again.
+		return true
+	case h.awaited != nil:
 		return true
 	case !stored, own.Removed, age >= beatExpiry/2: // The other nodes consider this node gone, or eventually would.
 		return true
@@ -137,6 +141,10 @@ func (h *heartbeat) send(ctx context.Context, final bool) bool {
 	defer m.mu.Unlock()
 	h.sent = b
 	h.sentAt = now
+	if h.awaited != nil {
+		close(h.awaited)
+		h.awaited = nil
+	}
 	p.recordBeat(own, value, now)
 	if p.yields {
 		m.publish()

@@ -67,6 +67,7 @@ type liveness struct {
 // presence tracks which nodes are running. The Manager's mu guards it.
 type presence struct {
 	instance string              // the ID of this process
+	since    time.Duration       // when this process began to track the nodes
 	window   time.Duration       // how long a node counts as alive after a heartbeat
 	beats    map[string]seenBeat // by node name
 	alive    map[core.Holder]liveness

@@ -89,11 +89,13 @@ func (cs Chains) NextAttempt(r *history.Run) time.Time {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	e := cs.plan.configured(r.Job)
-	inRound := e != nil && e.chained() && !r.Firing.IsZero()
-	if inRound && r.Outcome == history.Lost && !r.Inferred { // For a lost run, RetryAt is set only in an inferred record.
-		if retry := e.job.Retry; retry.Maximum < 0 || r.Attempt <= retry.Maximum {
-			return r.FinishedAt.Add(retry.InitialDelay)
-		}
+	if e == nil || r.Outcome != history.Lost || r.Inferred { // For a lost run, RetryAt is certain only in an inferred record.
+		return r.RetryAt
+	}
+	retry := e.job.Retry
+	roundRetries := e.chained() && !r.Firing.IsZero() && retry.allowsAnotherAfter(r.Attempt)
+	if roundRetries || r.WasInterrupted() && retry.FollowsInterruption(r.Trigger, r.Attempt) {
+		return r.FinishedAt.Add(retry.InitialDelay)
 	}
 	return r.RetryAt
 }

@@ -49,6 +49,7 @@ func (nothing) PID() int                 { return 0 }
 func (nothing) GivenPID() int            { return 0 }
 func (nothing) Done() <-chan struct{}    { return ended }
 func (nothing) Result() run.Result       { return run.Result{} }
+func (nothing) Kill()                    {}
 func (nothing) Cancel()                  {}
 func (nothing) Log() *run.Log            { return nil }
 

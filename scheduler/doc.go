@@ -20,6 +20,7 @@
 //	manualStarts  checks manual starts and backfills                      manual*.go, evidence.go
 //	reboots       which node runs an @reboot job                          reboot.go
 //	stores        connects the loop to the store of each core.Lane        stores*.go
+//	contact       asks the cluster the loop's questions for lostAfter     contact.go
 //
 // Begin with loop.go, which calls the loop and passes its effects to these parts.
 //

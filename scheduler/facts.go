@@ -35,7 +35,7 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 			Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
 		}
 		if run.Outcome != "" {
-			record.NoRetry = e.lastJob.failedForGood(run)
+			record.NoRetry = e.lastJob.isFinal(run, e.chained())
 			facts.Ended = append(facts.Ended, record)
 			return
 		}

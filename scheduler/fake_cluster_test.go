@@ -87,6 +87,19 @@ func (c *fakeCoordinator) Heard() (heard map[core.Holder]string, reachable bool)
 	return heard, reachable
 }
 
+func (c *fakeCoordinator) MakeContact(context.Context) (time.Duration, error) {
+	if _, reachable := c.Heard(); !reachable {
+		return 0, errNoAnswer
+	}
+	return 0, nil
+}
+
+// Silence agrees with the node that asks, because the links between fake coordinators work in both directions or not at all.
+func (c *fakeCoordinator) Silence(ctx context.Context, _ core.Holder) (time.Duration, error) {
+	_, err := c.MakeContact(ctx)
+	return 48 * time.Hour, err
+}
+
 func (c *fakeCoordinator) set(v *election.View) {
 	c.locked(func() {
 		if c.view = v; c.woken != nil {

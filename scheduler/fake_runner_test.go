@@ -140,6 +140,7 @@ func (p *fakeProcess) GivenPID() int         { return 1 }
 func (p *fakeProcess) Done() <-chan struct{} { return p.done }
 func (p *fakeProcess) Result() run.Result    { <-p.done; return p.result }
 func (p *fakeProcess) Log() *run.Log         { return nil }
+func (p *fakeProcess) Kill()                 { p.finish(-9) }
 func (p *fakeProcess) Cancel() {
 	p.mu.Lock()
 	p.cancelled = true

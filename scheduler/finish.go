@@ -40,9 +40,8 @@ func (s *supervisor) finish(inst *instance) {
 		s.outcomes.replacedHere(inst.run, millis(inst.record.Repeat))
 	} else {
 		event.Kind, ending = RunFinished, outcome.ResultOf(record.Outcome)
-		inst.noRetry = inst.job.failedForGood(record)
-		if inst.noRetry {
-			s.loop.PreventRetry(inst.run)
+		if inst.noRetry.Load() || inst.job.isFinal(record, event.Chained) {
+			s.preventRetry(inst)
 		} else {
 			record.RetryAt = timeOf(s.loop.NextAttempt(inst.run, ending, millis(event.At)))
 		}
@@ -58,11 +57,6 @@ func (s *supervisor) finish(inst *instance) {
 	s.events.add(event)
 	s.mu.Unlock()
 	inst.logEnd(s.log, record)
-}
-
-// failedForGood reports whether a run has failed with an exit code that is not retried.
-func (j *Job) failedForGood(r *history.Run) bool {
-	return r.Outcome == history.Failure && r.ExitCode != nil && j.IsFinalExit(*r.ExitCode)
 }
 
 // ended tells the journal and the loop how a run has ended.
@@ -104,6 +98,10 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	}
 	record.Notes = append(record.Notes, inst.parameterNotes()...)
 	switch {
+	case errors.Is(cancelled, errOutOfContact):
+		record.Outcome, record.FailReason = history.Lost, history.OutOfContactText
+	case errors.Is(cancelled, errShutdown) && inst.failsAtShutdown():
+		record.Outcome, record.FailReason = history.Failure, interruptedText
 	case cancelled != nil:
 		record.Outcome, record.FailReason = history.Cancelled, cancelled.Error()
 	case reason != "" && result.OutOfMemory:
@@ -113,7 +111,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		record.Outcome, record.FailReason = history.Failure, reason
 	case result.ExitCode == run.ExitUnknown:
 		// The run may have succeeded, so it is retried only in a chain.
-		record.Outcome, record.FailReason = history.Lost, "the exit code is not known, because the process outlived the agent that started it"
+		record.Outcome, record.FailReason = history.Lost, history.ExitUnknownText
 	default:
 		record.Outcome, record.Holder = history.Success, 0
 	}

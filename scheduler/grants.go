@@ -14,12 +14,14 @@ type Grant struct {
 	Attempt int
 	Node    string // empty if the name is not known
 	Silent  bool   // the node does not answer
+	// LostAt is when lostAfter makes the cluster give the run up, if its node stays silent. It is zero otherwise.
+	LostAt time.Time
 }
 
 // grantsOfOtherNodes returns the grants in the open rounds of a chain, by job.
-func (r *clusterView) grantsOfOtherNodes(rounds core.Rounds) map[string][]Grant {
+func (r *clusterView) grantsOfOtherNodes(open *openRounds) map[string][]Grant {
 	var grants map[string][]Grant
-	for _, round := range rounds {
+	for _, round := range open.Rounds {
 		for _, w := range round.Work {
 			if w.Phase != core.Granted || w.Holder == r.me {
 				continue
@@ -27,9 +29,11 @@ func (r *clusterView) grantsOfOtherNodes(rounds core.Rounds) map[string][]Grant 
 			if grants == nil {
 				grants = make(map[string][]Grant)
 			}
+			run := core.Run{Chain: sharedLane.Key(open.chain.name), Job: w.Job, Firing: round.Firing, Request: w.Request, Attempt: w.Attempt}
 			grants[w.Job] = append(grants[w.Job], Grant{
 				Firing: timeOf(round.Firing), Asked: timeOf(w.Asked), Attempt: w.Attempt,
 				Node: r.nodeOf(w.Holder), Silent: r.Presence(w.Holder) != core.Alive,
+				LostAt: timeOf(r.loop.GivenUpAt(run, w.Holder)),
 			})
 		}
 	}

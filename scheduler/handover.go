@@ -159,6 +159,8 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 	inst := s.add(e, e.lastJob, r.Record)
 	inst.parameters, inst.run, inst.bootSum = r.Parameters, s.left[r.Record.ID].Run, s.left[r.Record.ID].BootSum
 	s.reclaim(inst, s.left[r.Record.ID].Left)
+	inst.limit = s.left[r.Record.ID].ContactLimit
+	inst.noRetry.Store(s.left[r.Record.ID].NoRetry)
 	delete(s.left, r.Record.ID)
 	if inst.run.Chain == "" { // no state tracks the run, but it may hold slots
 		inst.run = core.Run{Chain: fallbackLane.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
@@ -169,6 +171,11 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 	case "":
 	case errReplaced.Error():
 		inst.cancel(errReplaced)
+	case errShutdown.Error():
+		inst.cancel(errShutdown)
+	case errOutOfContact.Error(): // A second killTimeout could last until the retry has started.
+		inst.cancel(errOutOfContact)
+		s.kill(inst)
 	default:
 		inst.cancel(errors.New(r.Cancelled))
 	}

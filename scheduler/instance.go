@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -61,12 +62,13 @@ type instance struct {
 	parameters  []EnvVar
 	startedWith []string // the environment of an adopted process or of a Trial, used to find secrets to mask
 
-	request *core.Request // the request of a manual start, until it is answered
-	refusal error         // why the request was not accepted
-	awaited bool          // its caller waits for the answer, and has not been told the ID yet
-	run     core.Run      // zero unless it is in the journal
-	noRetry bool          // see core.Entry
-	until   core.Time     // see core.Start
+	request *core.Request     // the request of a manual start, until it is answered
+	refusal error             // why the request was not accepted
+	awaited bool              // its caller waits for the answer, and has not been told the ID yet
+	run     core.Run          // zero unless it is in the journal
+	noRetry atomic.Bool       // see core.Entry
+	limit   core.ContactLimit // see core.Entry
+	until   core.Time         // see core.Start
 
 	process Process        // nil until it was started
 	output  *output.Writer // set before process; nil: the output is not stored
@@ -83,8 +85,9 @@ type instance struct {
 
 // Causes for cancelling an instance.
 var (
-	errReplaced = errors.New(history.ReplacedText) // leaves no record
-	errShutdown = errors.New(history.ShutdownText)
+	errReplaced     = errors.New(history.ReplacedText) // leaves no record
+	errShutdown     = errors.New(history.ShutdownText)
+	errOutOfContact = errors.New(history.OutOfContactText)
 )
 
 // cancelled returns why the instance is being ended; "" if it is not.
@@ -196,6 +199,9 @@ func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	for _, inst := range instances {
 		if errors.Is(context.Cause(inst.ctx), errReplaced) {
 			d.runs.cancelSuccessor(inst, cause)
+		}
+		if inst.job.Retry.Interrupted {
+			d.runs.preventRetry(inst)
 		}
 		d.runs.stop(inst, cause)
 	}

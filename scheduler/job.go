@@ -83,6 +83,7 @@ type Retry struct {
 	Multiplier   float64
 	Jitter       float64 // the fraction of the delay that is random, from 0 to 1
 	ExceptCodes  []int   // exit codes after which a failure is not retried; sorted
+	Interrupted  bool    // a run that is lost, or cancelled at shutdown, counts as a failed attempt
 }
 
 // TotalDelay returns an upper bound of the sum of the delays before all retries. It is 0 if the retries are endless.
@@ -218,6 +219,7 @@ type Job struct {
 	FailsWhen           FailsWhen
 	ExecutionTimeout    time.Duration // 0 means no limit
 	KillTimeout         time.Duration // from SIGTERM to SIGKILL
+	LostAfter           time.Duration // how long the node of a Leader run may be out of contact; 0, or MinLostAfter to MaxLostAfter
 	Retry               Retry
 
 	SLA SLA

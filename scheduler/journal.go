@@ -35,12 +35,17 @@ type journaled struct {
 	core.Entry
 	history.JournalRun
 	BootSum uint32 `json:",omitempty"`
+	// FailsAtShutdown is the result of instance.failsAtShutdown.
+	FailsAtShutdown bool `json:",omitempty"`
 }
 
 // ending returns the result for the state. A lost run that was being cancelled counts as cancelled, so that
-// its chain does not retry it.
+// its chain does not retry it, unless the cause was an interruption.
 func (j journaled) ending(result core.Result) core.Result {
-	if result == core.Lost && j.Cancelled != "" {
+	switch {
+	case j.Cancelled == history.ShutdownText && j.FailsAtShutdown && result != core.Succeeded:
+		return core.Failed
+	case result == core.Lost && j.Cancelled != "" && j.Cancelled != history.OutOfContactText:
 		return core.Cancelled
 	}
 	return result
@@ -58,10 +63,10 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 	}
 	entry := core.Entry{
 		Run: inst.run, Asked: millis(inst.record.Repeat), Uses: limitNames(inst.record.Uses),
-		Result: result, EndedAt: at, NoRetry: inst.noRetry,
+		Result: result, EndedAt: at, NoRetry: inst.noRetry.Load(), ContactLimit: inst.limit,
 	}
 	run := history.JournalRun{ID: inst.record.ID, Cancelled: inst.cancelled(), Left: inst.leftRunning}
-	value, _ = json.Marshal(journaled{entry, run, inst.bootSum}) // cannot fail for numbers and text
+	value, _ = json.Marshal(journaled{entry, run, inst.bootSum, inst.failsAtShutdown()}) // cannot fail for numbers and text
 	return journalName(inst.run), value
 }
 

@@ -58,6 +58,7 @@ func (s *supervisor) granted(g core.Start) {
 	r := &inst.record
 	r.Firing, r.Attempt, r.Uses, r.Owed = timeOf(g.Firing), g.Attempt, job.Uses, g.Origin == core.CatchUp
 	inst.run, inst.until = g.Run, g.NotAfter
+	inst.limit = g.ContactLimit
 	if g.Firing != 0 {
 		r.Repeat = timeOf(g.Asked)
 	}

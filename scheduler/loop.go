@@ -80,6 +80,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 		d.clockStepped(step, now)
 	}
 	sleep = min(d.stores.watchStall(), d.roles.update(view, heard, reachable, synced))
+	d.loop.Hears(d.roles.heard, reachable, d.clock.reading())
 	sleep = min(sleep, d.upgrade.review())
 	d.reboots.review(ran)
 	d.manual.reroute()
@@ -121,6 +122,9 @@ func (d *Dispatcher) carryOut() time.Duration {
 			d.manual.answer(a)
 		}
 		d.runs.cancelReplaced(e.Cancel)
+		d.runs.interrupt(e.Interrupt)
+		d.contact.confirm(e.Confirm)
+		d.contact.maintain()
 		d.runs.forget(e.Forget)
 		updated := d.stores.update(e.Update)
 

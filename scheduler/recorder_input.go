@@ -18,6 +18,9 @@ func (s *recorder) input(e *trackedJob, o core.Outcome) *outcome.Input {
 		Known:      outcome.LookUp(s.history, o, s.node(), s.plan.scope(e.lastJob)),
 		HolderNode: s.roles.nodeOf(o.Holder), HolderAnswers: s.roles.heard[o.Holder] != "", HolderIsLegacy: o.Holder == legacyHolder,
 	}
+	if in.WasGivenUp() && o.Firing == 0 {
+		in.Known.Attempt = outcome.StartWithoutFiring(s.history, o)
+	}
 	if known := in.Known.Attempt; known != nil {
 		in.NodeAnswers = s.roles.hears(known.Node)
 	}
@@ -44,6 +47,7 @@ func (s *recorder) describeJob(e *trackedJob) outcome.Job {
 	}
 	if e.chain != nil {
 		described.Chain = e.chain.name
+		described.HasLostAfter = job.contactLimit(e.chain.lane).LostAfter != 0
 		described.SharesBacklog = len(e.chain.firsts) > 1
 	}
 	return described

@@ -25,6 +25,7 @@ type Process interface {
 	Done() <-chan struct{} // closed when Result is final
 	Result() run.Result    // valid after Done
 	Cancel()               // ends the process group, returning at once
+	Kill()                 // like Cancel, but does not wait for the killTimeout
 	Log() *run.Log         // the last lines; may be kept when the Process is gone
 }
 

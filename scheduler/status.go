@@ -97,7 +97,7 @@ func (d *Dispatcher) appendStatuses(list []JobStatus, jobs ...*trackedJob) []Job
 		if open == nil || open.chain != e.chain {
 			open = d.plan.openRounds(e.chain)
 			shown = nil
-			grants = d.roles.grantsOfOtherNodes(open.Rounds)
+			grants = d.roles.grantsOfOtherNodes(open)
 		}
 		s := d.inspector.status(open, e)
 		s.Grants = grants[e.name]

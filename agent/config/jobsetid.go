@@ -113,6 +113,7 @@ type canonical struct {
 	OnApproval          *canonicalHooks       `json:"onApproval,omitempty"`
 	SuccessCodes        []int                 `json:"failsWhen.exceptCodes,omitempty"`
 	Splay               time.Duration         `json:"splay,omitempty,string"`
+	LostAfter           time.Duration         `json:"lostAfter,omitempty,string"`
 }
 
 type canonicalParameter struct {
@@ -127,6 +128,7 @@ type canonicalRetry struct {
 	Multiplier   string        `json:"backoffMultiplier"`
 	Jitter       string        `json:"jitter"`
 	ExceptCodes  []int         `json:"exceptCodes,omitempty"`
+	Interrupted  bool          `json:"interrupted,omitempty"`
 }
 
 // variableNames returns the sorted names in a job's environment. The result is never nil.
@@ -159,6 +161,7 @@ func canonicalJob(j *scheduler.Job, variables []string) canonical {
 		WorkingDirectory: j.WorkingDirectory,
 		ExecutionTimeout: j.ExecutionTimeout,
 		KillTimeout:      j.KillTimeout,
+		LostAfter:        j.LostAfter,
 		FailsWhen:        [4]bool{j.FailsWhen.ProducesStdout, j.FailsWhen.ProducesStderr, j.FailsWhen.NonzeroReturn, j.FailsWhen.Always},
 		SuccessCodes:     j.FailsWhen.ExceptCodes,
 		Retry: canonicalRetry{
@@ -168,6 +171,7 @@ func canonicalJob(j *scheduler.Job, variables []string) canonical {
 			Multiplier:   number(j.Retry.Multiplier),
 			Jitter:       number(j.Retry.Jitter),
 			ExceptCodes:  j.Retry.ExceptCodes,
+			Interrupted:  j.Retry.Interrupted,
 		},
 	}
 	if j.Version != 0 && len(j.Nodes) > 0 {

@@ -21,6 +21,7 @@ var keyValues = map[string][]string{
 	"timezone":             {`"Europe/Paris"`, `"Asia/Tokyo"`},
 	"env_file":             {`"A.env"`, `"B.env"`},
 	"workingDirectory":     {`"/srv"`, `"/tmp"`},
+	"lostAfter":            {`"1m"`, `"2m"`},
 	"memoryLimit":          {`"1G"`, `"2G"`},
 	"parameters.name":      {`"A"`, `"B"`},
 	"parameters.pattern":   {`"1"`, `"1+"`},

@@ -1,6 +1,9 @@
 package config
 
-import "github.com/yacron2/yacron2/scheduler/run/cgroup"
+import (
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/run/cgroup"
+)
 
 // This table drives validation, defaults, `config show`, secret masking, HCL and the reference
 // page. decode stores each value in the struct field of the same name. See CONTRIBUTING.md for
@@ -123,6 +126,7 @@ var jobKeys = object("job",
 	boolean("onlyIfLastSucceeded").or("false").doc("skips a firing unless the newest run of the job succeeded"),
 	duration("executionTimeout").knownAs("timeout", "maxRuntime").positive().absent("none").doc("time after which a run is terminated"),
 	duration("killTimeout").or("30").from(0).doc("time between SIGTERM and SIGKILL"),
+	duration("lostAfter").between(scheduler.MinLostAfter.Seconds(), scheduler.MaxLostAfter.Seconds()).absent("none").doc("how long the node of a `Leader` run may be [out of contact](jobs.md#finish-a-job-whose-host-dies) before the run is ended"),
 	object("failsWhen",
 		boolean("producesStdout").or("false").doc("any line on the standard output, if it is captured"),
 		boolean("producesStderr").or("true").doc("any line on the standard error, if it is captured"),
@@ -138,6 +142,7 @@ var jobKeys = object("job",
 			float("backoffMultiplier").to("Multiplier").or("2").positive().doc("factor by which the delay grows after each retry"),
 			float("jitter").or("0").between(0, 1).doc("fraction of the delay that is random"),
 			exceptCodes().doc("[exit codes](jobs.md#exit-codes) for which a failed run is not retried"),
+			boolean("interrupted").or("false").doc("also retries a run that is [lost, or cancelled at shutdown](jobs.md#finish-a-job-whose-host-dies)"),
 		).always().doc("retries a failed run"),
 		reportKeys,
 	).always().doc("actions after every failed attempt, whether it is retried or final"),

@@ -38,6 +38,7 @@ var (
 		"r": allow,  // see request
 		"s": allow,  // see storeMessage
 		"t": allow,  // It asks for the time.
+		"c": allow,  // It makes contact for itself, or asks how long a holder has been silent.
 		"p": allow,  // A packet only makes the voter ask for the worker's state.
 		"m": refuse, // The messages of memberlist name no sender.
 	}

@@ -43,11 +43,12 @@ func (s subject) failure(run *api.Run) condition {
 	if !run.RetryAt.IsZero() {
 		f.Detail += "; retry at " + instantText(run.RetryAt)
 	}
+	f.retryAhead = slices.Contains(s.Retrying, run.ID)
 	if run.Outcome == api.OutcomeLost {
 		f.loss = lossID(run.ID, run.Firing, run.Attempt)
 		return f
 	}
-	f.retryAhead = s.retryAhead(run)
+	f.retryAhead = f.retryAhead || s.retryAhead(run)
 	f.tolerated = s.Definition.SLA.MaxConsecutiveFailures > 0 && !s.Blocked && !slices.Contains(s.overdueOn(run.Node), FailuresLimit)
 	return f
 }

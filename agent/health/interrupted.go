@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -13,6 +15,14 @@ import (
 // addInterrupted finds the runs whose nodes do not answer. A node that has replaced a killed pod may have no record of
 // the pod's run, and knows only the grant in the cluster's state.
 func (e *evaluator) addInterrupted() {
+	for _, grant := range e.Status.Grants {
+		if !grant.LostAt.IsZero() {
+			if e.results.GivenUpAt == nil {
+				e.results.GivenUpAt = make(map[string]time.Time)
+			}
+			e.results.GivenUpAt[grant.Node] = grant.LostAt
+		}
+	}
 	for _, run := range e.Entry.RunningOn {
 		if run.Unreachable && slices.Contains(e.Placement.Silent, run.Node) {
 			e.results.Interrupted = append(e.results.Interrupted, run)
@@ -53,14 +63,52 @@ func lossIDOf(run *api.RunningRun) string {
 // interrupted finds the runs whose node does not answer. Later runs do not end that.
 func (s subject) interrupted() (found []condition) {
 	for _, run := range s.Interrupted {
-		advice, command := s.Membership.ifGone(run.Node)
-		found = append(found, condition{since: run.StartedAt, loss: lossIDOf(&run), Condition: api.Condition{
+		f := condition{since: run.StartedAt, loss: lossIDOf(&run), Condition: api.Condition{
 			Kind: api.ConditionFailing, Code: api.CodeInterrupted, Node: run.Node, RunID: run.ID,
 			Detail: failureText(run.Node, "the node stopped answering during the run that began at "+instantText(run.StartedAt)),
-			Advice: advice, Command: command,
-		}})
+		}}
+		f.Advice, f.Command = s.Membership.ifGone(run.Node)
+		if at := s.GivenUpAt[run.Node]; !at.IsZero() {
+			f.Detail += "; the run will be given up at " + instantText(api.At(at))
+			f.Advice, f.Command = "To check the node", members
+		}
+		if s.hasLostAfter() {
+			f.retryAhead = s.Definition.Retry.FollowsInterruption(run.Trigger, run.Attempt)
+		} else if s.Chained || len(s.Definition.Uses) > 0 {
+			f.Advice = lostAfterAdvice + f.Advice
+		}
+		found = append(found, f)
 	}
 	return found
+}
+
+// lostAfterAdvice precedes the advice about a silent node whose run blocks other work.
+const lostAfterAdvice = "A Leader job with lostAfter releases its chain and its slots automatically. "
+
+func (p *Policy) hasLostAfter() bool {
+	return p.Definition.LostAfter > 0 && p.Definition.ClusterPolicy == election.Leader && !p.PerHost
+}
+
+// retryFollows reports whether retry.interrupted has started another attempt after a run, or is about to. The record of
+// a run that died with its agent does not say that.
+func (e *evaluator) retryFollows(run *history.Run) bool {
+	retry := e.Definition.Retry
+	if !run.WasInterrupted() || !retry.FollowsInterruption(run.Trigger, run.Attempt) {
+		return false
+	}
+	isRunning := slices.ContainsFunc(e.Entry.RunningOn, func(r api.RunningRun) bool { return r.Firing.Equal(run.Firing) && r.Attempt > run.Attempt })
+	isGranted := slices.ContainsFunc(e.Status.Grants, func(g scheduler.Grant) bool { return g.Firing.Equal(run.Firing) })
+	isWaiting := e.Status.Retries > 0 || e.Entry.Remote && e.since(run.FinishedAt) < DefaultGrace
+	cannotTell := e.Placement.NoQuorum && !e.PerHost
+	return isRunning || isGranted || isWaiting || cannotTell
+}
+
+// wasRetried reports whether retry.interrupted has made up for a run with one of the later runs.
+func (e *evaluator) wasRetried(run *history.Run, later []*history.Run) bool {
+	isRetry := func(next *history.Run) bool {
+		return next.Firing.Equal(run.Firing) && next.Attempt > run.Attempt && !next.IsDroppedRetry()
+	}
+	return e.Definition.Retry.Interrupted && slices.ContainsFunc(later, isRetry)
 }
 
 // wasInterrupted reports whether the run of a firing of the cluster is on a node that does not answer.

@@ -168,6 +168,8 @@ func (s subject) problemOf(f *condition) Problem {
 	p.PerHost = s.PerHost
 	p.Hosts = []string{s.affectedHost(f.Node)}
 	switch {
+	case f.Code == api.CodeInterrupted && s.Definition.Retry.Interrupted && !s.hasLostAfter():
+		p.Grace = DefaultGrace // The run is retried if its machine returns from a reboot.
 	case f.Code == api.CodeInterrupted:
 		p.Grace = interruptedGrace
 	case f.isResult():

@@ -13,13 +13,15 @@ import (
 // Results holds what the rules have concluded from a timeline. If each host decides its own firings, Latest and Misses
 // have an element for each affected host, the newest first.
 type Results struct {
-	Latest      []api.Run        // the unsuccessful runs that no later run has replaced
-	FailedAgain []string         // the IDs of the runs in Latest that follow a permanent failure, with no success in between
-	Killed      []string         // the IDs of the runs in Latest that are a problem because the agent killed them at shutdown
-	JustLost    []api.Run        // the lost runs that left Latest less than LossKept ago
-	Interrupted []api.RunningRun // the runs on nodes that do not answer
-	Unrecorded  []api.RunningRun // the runs of which only the grant is known
-	ServiceIsUp bool             // no run has ended, but a run has stayed up for long enough to resolve any earlier problem
+	Latest      []api.Run            // the unsuccessful runs that no later run has replaced
+	FailedAgain []string             // the IDs of the runs in Latest that follow a permanent failure, with no success in between
+	Killed      []string             // the IDs of the runs in Latest that are a problem because the agent killed them at shutdown
+	JustLost    []api.Run            // the lost runs that left Latest less than LossKept ago
+	Interrupted []api.RunningRun     // the runs on nodes that do not answer
+	Unrecorded  []api.RunningRun     // the runs of which only the grant is known
+	GivenUpAt   map[string]time.Time // by node: when lostAfter ends the wait for its runs
+	Retrying    []string             // the IDs of the runs in Latest and JustLost that retry.interrupted is repeating
+	ServiceIsUp bool                 // no run has ended, but a run has stayed up for long enough to resolve any earlier problem
 	Slow        []SlowRun
 	Reassigned  bool // an edit has given the job's name to a different crontab entry, which has not run since
 	Misses      []Miss
@@ -131,8 +133,11 @@ func (e *evaluator) addRuns() {
 // addRun classifies an unsuccessful run, given the runs before and after it.
 func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*history.Run) {
 	found := &e.results
+	if e.retryFollows(run) {
+		found.Retrying = append(found.Retrying, run.ID)
+	}
 	addIfJustLost := func(resolvedAt time.Time) {
-		if run.Outcome == history.Lost && e.now.Sub(resolvedAt) < LossKept {
+		if run.Outcome == history.Lost && e.now.Sub(resolvedAt) < LossKept && !e.wasRetried(run, later) {
 			found.JustLost = append(found.JustLost, apirecord.Run(*run))
 		}
 	}

@@ -135,7 +135,10 @@ func (s *script) apply(words []string) {
 	case "skipped":
 		s.details.Skips = append(s.details.Skips, scheduler.Skip{Firing: period.First, Code: options["code"]})
 	case "granted":
-		s.status.Grants = []scheduler.Grant{{Firing: period.First, Attempt: 1, Node: node}}
+		s.status.Grants = []scheduler.Grant{{Firing: period.First, Attempt: 1, Node: node, LostAt: s.time(options["lostAt"])}}
+	case "retry-waits":
+		s.status.Grants = nil
+		s.status.Retries = 1
 	case "undecided":
 		s.progress.Pending = []history.Span{{First: period.First, Last: period.First}}
 	case "ready":
@@ -196,6 +199,7 @@ func (s *script) addRun(event string, period history.Span, node string, options 
 	}
 	if run.Job == "j" {
 		s.status.Waiting = ""
+		s.status.Retries = 0
 	}
 	s.runs = append(slices.DeleteFunc(s.runs, func(r *history.Run) bool { return r.ID == run.ID }), run)
 }

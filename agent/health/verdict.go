@@ -164,7 +164,7 @@ func (s subject) stranded() []condition {
 	advice, command := s.Membership.ifGone(s.WaitsFor[0])
 	return []condition{{inhibited: len(s.Interrupted) > 0, Condition: api.Condition{
 		Kind: api.ConditionOverdue, Code: api.CodeStranded, Node: s.WaitsFor[0], Detail: detail,
-		Advice: advice, Command: command,
+		Advice: lostAfterAdvice + advice, Command: command,
 	}}}
 }
 

@@ -34,7 +34,7 @@ var derivedKeys = []string{"name", "clusterPolicy", "schedule", "dayMatch", "exc
 // hostOnlyKeys are not sent to the other nodes.
 var hostOnlyKeys = []string{
 	"command", "shell", "environment", "env_file", "parameters", "user", "group", "workingDirectory",
-	"nodes", "uses", "nice", "memoryLimit", "cpuLimit", "executionTimeout", "killTimeout", "failsWhen",
+	"nodes", "uses", "nice", "memoryLimit", "cpuLimit", "executionTimeout", "killTimeout", "lostAfter", "failsWhen",
 	"saveLimit", "maxLineLength", "maskSecrets", "streamPrefix", "triggerRule", "onReject",
 	"startingDeadline", "onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "onlyIfLastSucceeded",
 	"onFailure", "onPermanentFailure", "onSuccess", "onMiss", "onLate", "onApproval", "statsd", "healthchecks",

@@ -108,8 +108,11 @@ func (s *snapshot) addMissingHosts(list *health.List) {
 	}
 	jobs := s.jobsOfMissingHosts()
 	for _, host := range s.hosts {
+		if !host.Down || host.Away {
+			continue
+		}
 		isNeeded := s.view.Lease() == nil || len(jobs[host.Name]) > 0 // a lease needs no majority of the nodes
-		if host.Down && !host.Away && isNeeded {
+		if isNeeded || s.wentDownDuringRetriedRun(host.Name) {
 			list.Add(health.MissingHost(&host, jobs[host.Name], s.membership()))
 		}
 	}
@@ -119,6 +122,19 @@ func (s *snapshot) addMissingHosts(list *health.List) {
 			list.Add(health.SecondCluster(m.Name, m.Address))
 		}
 	}
+}
+
+// wentDownDuringRetriedRun reports whether a host's last run of a job with retry.interrupted has no result. No problem
+// of the job mentions the host if the retry succeeds.
+func (s *snapshot) wentDownDuringRetriedRun(host string) bool {
+	records := s.cfg.History.Host(host)
+	return slices.ContainsFunc(s.local.Config().Jobs, func(job *scheduler.Job) bool {
+		if !job.Retry.Interrupted {
+			return false
+		}
+		last := records.ClusterRuns(job.Name, 1)
+		return len(records.Running(job.Name)) > 0 || len(last) > 0 && last[0].WasInterrupted()
+	})
 }
 
 // removalListed is how long an automatic removal waits for a sender of onProblem. The history knows the jobs of a

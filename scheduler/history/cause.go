@@ -15,6 +15,17 @@ const TimeoutNote = "ended by its executionTimeout of "
 // ShutdownText is the FailReason of a run that the agent cancelled because it was stopping.
 const ShutdownText = "cancelled: the agent was stopped"
 
+// These are the FailReason of a lost run whose end an agent has seen.
+const (
+	OutOfContactText = "its node ended it after losing contact with the cluster (lostAfter)"
+	ExitUnknownText  = "the exit code is not known, because the process outlived the agent that started it"
+)
+
+// WasInterrupted reports whether the run was killed at shutdown, or is lost and is not known to have ended by itself.
+func (r *Run) WasInterrupted() bool {
+	return r.KilledAtShutdown() || r.Outcome == Lost && r.FailReason != ExitUnknownText
+}
+
 // KilledAtShutdown reports whether the agent cancelled the run because it was stopping. A manual start that was still
 // waiting does not count.
 func (r *Run) KilledAtShutdown() bool {

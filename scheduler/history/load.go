@@ -129,7 +129,9 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 		run.markLost()
 		// An end after the start distinguishes this record from the guesses of other nodes; see Certainty.
 		run.FinishedAt = timing.Later(alive, run.StartedAt.Add(time.Nanosecond))
-		if reason := cancels[id]; reason != "" {
+		if reason := cancels[id]; reason == OutOfContactText {
+			run.FailReason = reason
+		} else if reason != "" {
 			run.Outcome, run.FailReason = Cancelled, reason
 		}
 		if h.endRun(run, nil) == nil || run.Outcome != Lost {

@@ -15,7 +15,7 @@ const CancelledText = "it was cancelled or replaced, and its node has not shared
 // inferRun records the end of a run on behalf of the run's node. A lost run is also reported, because its node has
 // not seen the loss.
 func inferRun(in *Input) Record {
-	if in.Firing == 0 {
+	if startIsKnown := in.WasGivenUp() && in.Known.Attempt != nil; in.Firing == 0 && !startIsKnown {
 		return Record{} // A run without a firing is identified only by its start record; see history.Replica.Lose.
 	}
 	dropped := in.droppedWork()
@@ -45,6 +45,11 @@ func inferRun(in *Input) Record {
 		run.Holder = cmp.Or(run.Holder, uint64(in.Holder)) // All nodes derive the ID of the report from the holder.
 	}
 	return Record{Record: history.Record{Run: run}, Report: true}
+}
+
+// WasGivenUp reports whether the outcome is the loss of another node's run after lostAfter.
+func (in *Input) WasGivenUp() bool {
+	return in.Cause == core.NoTrace && in.Job.HasLostAfter && !in.wasHeldHere()
 }
 
 // ownNodeHasRecordedEnd reports whether the run's own node has recorded and reported the end of the run. A record
@@ -87,6 +92,8 @@ func (in *Input) inferredResult(run *history.Run) (_ history.Outcome, reason str
 		return history.Lost, FencedReason(in.lane() == core.Local)
 	case run.StartedAt.IsZero():
 		return history.Lost, "it was granted to node " + cmp.Or(run.Node, "unknown") + ", and there is no record of a start"
+	case in.WasGivenUp() && !in.NodeAnswers:
+		return history.Lost, "its node has not answered for longer than lostAfter"
 	case run.Node != in.Agent.Node && !in.NodeAnswers:
 		return history.Lost, "its node does not answer, so the job may still be running there"
 	}

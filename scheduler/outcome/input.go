@@ -75,6 +75,7 @@ type Job struct {
 	// MayRunUnseen is set if an unreachable node may run the job without a majority, so that the run's record is
 	// missing here.
 	MayRunUnseen bool
+	HasLostAfter bool // the job sets lostAfter, and the key applies
 	// Decisions lists this node's decisions about the job's recent firings, oldest first.
 	Decisions []Decided
 }

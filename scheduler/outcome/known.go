@@ -35,6 +35,17 @@ func LookUp(h *history.DB, o core.Outcome, node, scope string) Known {
 	return known
 }
 
+// StartWithoutFiring returns the start record of a run without a firing that the outcome's holder has in progress, or nil.
+// lostAfter gives up all such runs of a job together, so it does not matter which record belongs to which outcome.
+func StartWithoutFiring(h *history.DB, o core.Outcome) *history.Run {
+	for _, run := range h.Running(o.Job) {
+		if run.Firing.IsZero() && run.Holder == uint64(o.Holder) && run.Attempt == o.Attempt {
+			return &run
+		}
+	}
+	return nil
+}
+
 // hasDroppedRunOf reports whether Recent is full of newer runs, so that the record for a firing would have been
 // dropped.
 func (k Known) hasDroppedRunOf(firing time.Time) bool {

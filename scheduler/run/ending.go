@@ -18,6 +18,14 @@ func (p *Process) Cancel() {
 	p.endGroup()
 }
 
+// Kill is like Cancel, but sends SIGKILL at once.
+func (p *Process) Kill() {
+	p.Cancel()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.killGroup()
+}
+
 func (p *Process) timeout() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -53,9 +61,9 @@ func (p *Process) killAfter(delay time.Duration) {
 	})
 }
 
-// killGroup sends SIGKILL to the group unless the run is over; p.mu is held.
+// killGroup sends SIGKILL to the group once, unless the run is over; p.mu is held.
 func (p *Process) killGroup() {
-	if p.over {
+	if p.over || isClosed(p.killed) {
 		return
 	}
 	// Some systems give the same error for a group in which only zombies are left.

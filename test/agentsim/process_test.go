@@ -22,6 +22,7 @@ type process struct {
 	ahead       time.Duration // the error of the wall clock at its start
 	loaded      time.Time     // of the last reload before it
 	cancel      context.CancelFunc
+	kill        context.CancelFunc
 	cancelled   atomic.Bool // by the agent
 	done        chan struct{}
 	result      run.Result // with the start at once, and the rest after done
@@ -30,6 +31,9 @@ type process struct {
 
 // memoryOfARun is what each run needs. Under a lower limit, the run loses a process but keeps its exit code.
 const memoryOfARun = 64 << 20
+
+// stubborn begins the names of the jobs that ignore SIGTERM.
+const stubborn = "stubborn"
 
 // attempt is what must start only once.
 type attempt struct {
@@ -64,11 +68,16 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	if m.behave != nil {
 		lasts, fails = m.behave(p.attempt)
 	}
-	ctx, cancel := context.WithCancel(m.alive)
-	p.cancel = cancel
+	living, kill := context.WithCancel(m.alive)
+	ctx, cancel := context.WithCancel(living)
+	p.cancel, p.kill = cancel, kill
+	exitsAfter := time.Second / 5
+	if strings.HasPrefix(p.job, stubborn) {
+		exitsAfter = spec.KillTimeout
+	}
 	if reason := m.Obstacle(spec); reason != "" {
 		p.result = run.Result{StartedAt: time.Now(), FinishedAt: time.Now(), StartError: reason, ExitCode: run.ExitNotFound}
-		cancel()
+		kill()
 		close(p.done)
 		return p
 	}
@@ -78,7 +87,7 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	}
 	go func() {
 		defer close(p.done)
-		defer cancel()
+		defer kill()
 		select {
 		case <-time.After(time.Duration(lasts) * time.Millisecond):
 			if fails > 0 && crc32.ChecksumIEEE(fmt.Append(nil, m.seed, p.job, clock(p.firing), p.number))%fails == 0 {
@@ -86,8 +95,8 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 			}
 		case <-ctx.Done():
 			select {
-			case <-time.After(time.Second / 5):
-			case <-m.alive.Done():
+			case <-time.After(exitsAfter):
+			case <-living.Done():
 			}
 			p.result.ExitCode, p.result.Cancelled, p.killed = -15, true, m.alive.Err() != nil
 		}
@@ -101,6 +110,7 @@ func (p *process) PID() int              { return 1 }
 func (p *process) GivenPID() int         { return 1 }
 func (p *process) Done() <-chan struct{} { return p.done }
 func (p *process) Cancel()               { p.cancelled.Store(true); p.cancel() }
+func (p *process) Kill()                 { p.kill() }
 func (p *process) Log() *run.Log         { return nil }
 
 // Result returns the times by the machine's clock. p.result has the true times.
