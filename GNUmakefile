@@ -58,7 +58,7 @@ BENCHCOUNT  ?= 1
 TABLE       ?= markdown
 # Benchmarks that mostly wait: for leases, or while they count bytes or idle time. make figures runs them side by side.
 WAITING     := KilledLeader/etcd KilledLeader/consul KilledLeader/kubernetes StoppedLeader/kubernetes \
-	RestartedStore LoadOnStore Growth/together Growth/spread Versions/idle DiskWrites BytesPerRun QuietAgent QuietCluster
+	PowerCut RestartedStore LoadOnStore Growth/together Growth/spread Versions/idle DiskWrites BytesPerRun QuietAgent QuietCluster
 # How many random histories each property of the election is checked with.
 SIM_CHECKS  ?= 20000
 # How many seeds each scenario of the core is run with, and each setup of whole agents.
@@ -67,7 +67,8 @@ AGENT_RUNS  ?= 10
 # The clusters that the outside checker runs, and the duration and seed of their faults.
 # Seed 0 draws a new one and prints it.
 CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe gossip5+join gossip3+workers gossip3+confined gossip3+apply gossip3+edit etcd consul kubernetes \
-	single+full single+tiny gossip3+full gossip3+tiny single+deploy etcd+deploy kubernetes+deploy single+hang gossip3+hang
+	single+full single+tiny gossip3+full gossip3+tiny single+deploy etcd+deploy kubernetes+deploy single+hang gossip3+hang \
+	single+finish gossip3+finish etcd+finish consul+finish kubernetes+finish
 CHAOS_TIME  ?= 3m
 CHAOS_SEED  ?= 0
 # How many of them run at once. The checker excuses what a node misses while it gets no CPU time, so more would prove less.
@@ -147,8 +148,8 @@ test-gossip: ## Run the long tests of gossip and the agent, with clusters in one
 MISTAKES = voter-(program|env-file|dead|replaced)|worker-(tag|account|secret|crontab|cut-off|behind)|confined-(tag|dead)|lease-(ahead|directory|job-file|frozen)
 
 .PHONY: test-problems
-test-problems: ## Check in simulated time that no job stops silently after MISTAKES, and that maintenance sends no message
-	GOGC=400 $(GOTEST) -run '^TestNoJobStopsSilently$$/($(MISTAKES))|^TestMaintenanceSendsNoMessage$$' ./test/agentsim
+test-problems: ## Check in simulated time that no job stops silently after MISTAKES, that maintenance sends no message, and that interrupted jobs finish
+	GOGC=400 $(GOTEST) -run '^TestNoJobStopsSilently$$/($(MISTAKES))|^TestMaintenanceSendsNoMessage$$|^TestInterruptedJobsFinish$$' ./test/agentsim
 
 .PHONY: test-stores
 test-stores: stores ## Test against the real etcd, Consul and Kubernetes, without older versions of the agent

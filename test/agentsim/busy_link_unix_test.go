@@ -25,8 +25,9 @@ func playJobs(t *testing.T, p place, jobs []object, script func(*fleet)) {
 }
 
 // processesOf returns the processes of a job.
-func (w *world) processesOf(job string) []*process {
-	return slices.DeleteFunc(w.startsSince(0), func(p *process) bool { return p.job != job })
+func (w *world) processesOf(job string) (list []*process) {
+	w.locked(func() { list = slices.Clone(w.processes) })
+	return slices.DeleteFunc(list, func(p *process) bool { return p.job != job })
 }
 
 // flap interrupts the node's link several times.

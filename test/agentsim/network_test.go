@@ -9,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 const port = 7946
@@ -143,7 +145,8 @@ func (m *machine) Dial(ctx context.Context, _, address string) (net.Conn, error)
 		return m.receive(), nil
 	}
 	target := m.nodeAt(netip.MustParseAddrPort(address))
-	if sleep(m.net.takes(m.node, target) + m.net.takes(target, m.node)); !m.net.pass(m.node, target, ctx.Done()) {
+	roundTrip := m.net.takes(m.node, target) + m.net.takes(target, m.node)
+	if timing.Sleep(ctx, roundTrip) != nil || !m.net.pass(m.node, target, ctx.Done()) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}
 	}
 	m.net.mu.Lock()

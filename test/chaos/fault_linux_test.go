@@ -36,6 +36,9 @@ func (r *run) perform(s step) {
 	if s.atLeader {
 		s.nodes = []string{r.lastTick().Node}
 	}
+	if s.atBackup {
+		s.nodes = []string{r.backupNode()}
+	}
 	switch s.fault {
 	case judge.Cut:
 		r.during(s, func() func() { return r.cut(s) })

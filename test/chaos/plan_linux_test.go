@@ -20,6 +20,8 @@ type step struct {
 	nodes []string
 	// atLeader replaces the only node with the one that ran the newest Leader firing.
 	atLeader bool
+	// atBackup replaces it with the one that runs judge.BackupJob.
+	atBackup bool
 	// waits postpones the fault until its node is up. Otherwise a node that is down is spared.
 	waits bool
 	// A cut separates the nodes from all others, or only from each other if oneLink is set. It resets
@@ -64,6 +66,9 @@ func plan(s setup, seed uint64, duration time.Duration) []step {
 		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.disks(duration), p.upgrades(duration), p.roleChanges(duration),
 		p.problemFaults(duration), p.fullDisks(duration), p.longRuns(duration), p.deployments(duration))
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
+	if s.finish {
+		return p.withInterruptions(steps)
+	}
 	return steps
 }
 

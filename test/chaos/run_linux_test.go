@@ -96,6 +96,9 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	for _, n := range r.cluster.Nodes {
 		r.configure(n)
 	}
+	if s.finish {
+		r.configureBackup()
+	}
 	var cancel context.CancelFunc
 	r.ctx, cancel = context.WithCancel(context.Background())
 	t.Cleanup(func() {
@@ -200,6 +203,9 @@ func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 		r.awaitFirstSuccesses()
 		r.silenceRetryingStep()
 	}
+	if r.setup.finish {
+		r.t.Logf("the backup has started on %s", r.backupNode())
+	}
 	beat, _ := r.setup.beat()
 	start := now().Truncate(beat).Add(beat)
 	for _, s := range steps {
@@ -211,6 +217,7 @@ func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 		testcluster.SleepUntil(next.at)
 		next.do()
 	}
+	r.mark(backupEndFile)
 	healed := now()
 	to := healed.Add(r.setup.Failover + calmTime)
 	r.note(func(e *judge.Evidence) { e.Healed, e.To = healed, to })
@@ -265,6 +272,9 @@ func (r *run) snapshot() *judge.Evidence {
 	var err error
 	e.Runs, err = readJournal(r.file(journalFile))
 	r.must(err)
+	if r.setup.finish {
+		e.Backups = r.backups()
+	}
 	// Requests are read after it, so that they explain all runs.
 	r.note(func(live *judge.Evidence) { e.Requests = slices.Clone(live.Requests) })
 	return e

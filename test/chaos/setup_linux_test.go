@@ -21,6 +21,7 @@ type setup struct {
 	disk         bool // disks also hang or are full; it needs root
 	full         bool // disks are full while their agents stop, crash or are upgraded in place; it needs root
 	hang         bool // one run hangs while later runs succeed, and no fault ends jobs
+	finish       bool // one run with lostAfter is interrupted by long faults
 	clock        bool // the wall clock of one node at a time is wrong
 	burst        bool // many jobs are due at once
 	upgrade      bool // its nodes begin on the previous version
@@ -75,6 +76,8 @@ func parseSetup(name string) (setup, error) {
 			s.Deploys = true
 		case options == "hang":
 			s.hang = true
+		case options == "finish":
+			s.finish = true
 		case option == "clock" && !s.single():
 			s.clock = true
 		case option == "burst":

@@ -23,11 +23,11 @@ import (
 
 // stage is a directory in which jobs and the test signal each other with files.
 type stage struct {
-	t   *testing.T
+	t   testing.TB
 	dir string
 }
 
-func newStage(t *testing.T) stage { return stage{t, t.TempDir()} }
+func newStage(t testing.TB) stage { return stage{t, t.TempDir()} }
 
 // script returns a command that runs in the directory. Its function await waits for a file, and gives up
 // when the test is over.
@@ -188,7 +188,7 @@ func (s stage) installAs(n *testcluster.Node) string {
 	return link
 }
 
-func install(t *testing.T, link, program string) {
+func install(t testing.TB, link, program string) {
 	t.Helper()
 	_ = os.Remove(link)
 	if err := os.Symlink(program, link); err != nil {

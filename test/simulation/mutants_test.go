@@ -110,6 +110,17 @@ func TestMutantsAreCaught(t *testing.T) {
 	}
 }
 
+// If a node that is out of contact did not end its own runs, their retries would overlap them.
+func TestMutantsOfLostAfter(t *testing.T) {
+	testutil.Long(t, "it builds and runs the simulation of whole agents")
+	m := mutant{function: "interruptRunsOutOfContact", instead: "return 0"}
+	cmd := exec.Command(buildMutants(t, "../agentsim", []mutant{m}, "../../core"), "-test.failfast", "-test.run", "^TestInterruptedJobsFinish$/^voter")
+	cmd.Env = append(os.Environ(), "YACRON2_MUTANT="+m.function, "YACRON2_SIM_SEED=0", "YACRON2_SIM_RUNS=10")
+	if out, _ := cmd.CombinedOutput(); !bytes.Contains(out, []byte("attempts overlap")) {
+		t.Errorf("the simulation has found no overlap:\n%s", out)
+	}
+}
+
 const registerDir = "../../core/register"
 
 // registerMutants remove the safety rules of the register. Their scenarios are those of its exhaustive check.

@@ -17,6 +17,7 @@ type Evidence struct {
 	From, Healed, To time.Time
 
 	Runs     []Run // by start time
+	Backups  []Run // the attempts of BackupJob, which is not among the Jobs; End is the last sign of life
 	Faults   []Fault
 	Roles    []RoleChange // oldest first
 	Requests []Request

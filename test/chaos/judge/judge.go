@@ -67,11 +67,13 @@ var rules = []rule{
 	{"ran-after-failure", true, ranAfterFailure},
 	{"limit-exceeded", false, limitExceeded},
 	{"wrong-retry", true, wrongRetry},
+	{"attempts-overlap", false, attemptsOverlap},
 
 	{UnrecordedFiring, true, unrecordedFiring},
 	{"not-run", true, notRun},
 	{"no-catch-up", true, noCatchUp},
 	{"no-retry", true, noRetry},
+	{"unfinished-firing", true, unfinishedFiring},
 
 	{"false-miss", false, falseMiss},
 	{"false-record", true, falseRecord},
