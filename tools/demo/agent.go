@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// stopLimit is how long the agents may take to stop; their jobs last less than a second.
+// stopLimit is how long the agents may take to stop. It exceeds their shutdownTimeout.
 const stopLimit = 10 * time.Second
 
 // agent is one running agent. Its log goes to a file, and the output of its jobs to the terminal.

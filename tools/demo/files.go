@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// jobs are the same on all nodes: one job of each cluster policy, and one for the worker.
+// jobs are the same on all nodes: one job of each cluster policy, one for the worker, and one that outlives its node.
 const jobs = `defaults:
   streamPrefix: ""
 jobs: # seven fields in a schedule: the first one is the second
@@ -29,6 +29,20 @@ jobs: # seven fields in a schedule: the first one is the second
     schedule: "*/5 * * * * * *"
     nodes: [yacron-w]
     command: echo "$YACRON2_JOB_NAME, ${YACRON2_FIRING:+the firing of }${YACRON2_FIRING:-started by hand}"
+  - name: backup
+    schedule: "* * * * *"
+    concurrencyPolicy: Forbid
+    lostAfter: 20s
+    killTimeout: 1s
+    onFailure:
+      retry: {maximumRetries: 3, interrupted: true}
+    command: |
+      for percent in $(seq 0 2 98); do
+        kill -0 $PPID || exit 1 # The job dies with its agent, as it would with its machine.
+        [ $((percent % 20)) != 0 ] || echo "backup, attempt $YACRON2_ATTEMPT: $percent%"
+        sleep 1
+      done
+      echo "backup, attempt $YACRON2_ATTEMPT: done"
 `
 
 // writeFiles makes the configuration directories, without a cluster.
@@ -39,6 +53,7 @@ func (d *demo) writeFiles() error {
 			return err
 		}
 		settings := fmt.Sprintf(`dataDir: %q
+shutdownTimeout: 2s
 history: {keepStdout: true}
 web:
   listen: [%q]
@@ -82,7 +97,7 @@ func (d *demo) guide(leader string, agents []*agent) string {
 	return fmt.Sprintf(`
 Three voters and a worker run, and %[1]s leads them. Four jobs fire every five seconds:
 tick-leader-only and tick-prefer-leader on the leader, tick-on-worker on yacron-w, and
-tick-every-node on all nodes.
+tick-every-node on all nodes. A backup starts each minute, and takes 50 seconds.
 Their output appears here; the agents' logs are %[5]s/yacron-?/log.
 
 Open the dashboard at %[2]s
@@ -97,12 +112,14 @@ Try these in another terminal:%[8]s
   %[4]s why -address %[2]s tick-leader-only
   %[4]s job run -address %[2]s tick-leader-only
 
-Kill the leader, query another node, and restart the leader:
+Kill the leader during a backup, and query another node:
   kill -9 %[6]d
   %[4]s leader -address %[3]s
   %[4]s members -address %[3]s
+  %[4]s why -address %[3]s backup
+The new leader takes over at once, and no firing runs twice. After about 40 seconds, it gives
+up the interrupted backup and starts attempt 2. Then restart the old leader:
   %[4]s agent -config-dir %[5]s/yacron-a/config
-The new leader takes over both jobs, and no firing runs twice.
 
 Change a job in %[5]s/yacron-c/config/jobs.yaml. That agent reloads it and then
 differs from the other two voters, which keep the majority:
