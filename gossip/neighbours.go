@@ -137,7 +137,12 @@ func (r *Replica) send(m register.Message) {
 		m.Beat.Configured = nil // an incomplete list changes with every new peer, and cannot be agreed anyway
 	}
 	if m.To != r.cfg.NodeName {
-		if o := r.outletTo(m.To); o != nil && o.send(m) && m.Beat != nil && !quiet(m.Beat) {
+		o := r.outletTo(m.To)
+		if o == nil {
+			return
+		}
+		o.send(m)
+		if m.Beat != nil && !quiet(m.Beat) {
 			r.beatWithin(beatLater)
 		}
 	} else if len(m.Requests)+len(m.Replies) > 0 || m.Beat != nil && m.Beat.Process != 0 {

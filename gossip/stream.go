@@ -5,11 +5,13 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
 
 	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // The messages of the store go one way, over one stream of the sender's outgoing session. Each frame is a 32-bit length
@@ -23,13 +25,22 @@ const (
 // quiet reports whether a beat neither offers nor requests any values. An unchanged quiet beat is not sent again.
 func quiet(b *register.Beat) bool { return len(b.Copies)+len(b.Fetch) == 0 }
 
-// outlet is the sending end of a stream. Only the Replica uses it.
+// largeBeat is the number of keys from which a beat counts as large.
+const largeBeat = 32
+
+func isLarge(b *register.Beat) bool { return b != nil && len(b.Copies)+len(b.Fetch) >= largeBeat }
+
+// outlet is the sending end of a stream. Only the Replica uses it, except for queue and busy.
 type outlet struct {
 	checkpoint *checkpoint // of the session
 	instance   string
 	queue      chan *register.Message
 	beat       *register.Beat // the last queued beat, if it was quiet
 	version    uint64         // of the members in the newest message that was queued
+
+	// busy is set while a large beat is on its way. The register repeats a beat until the peer confirms it, so on a slow
+	// link the repetitions would pile up and delay that confirmation.
+	busy atomic.Bool
 }
 
 // send queues a message. It returns false if the message contains nothing new or the queue is full.
@@ -41,14 +52,19 @@ func (o *outlet) send(m register.Message) bool {
 		a.SeenProcess == b.SeenProcess && a.SeenUpto == b.SeenUpto && slices.Equal(a.Configured, b.Configured) {
 		m.Beat = nil
 	}
+	if isLarge(m.Beat) && o.busy.Load() {
+		m.Beat = nil
+	}
 	if m.Beat == nil && len(m.Requests)+len(m.Replies) == 0 && m.Members.Version == o.version {
 		return false
 	}
-	select {
-	case o.queue <- new(m):
-	default:
+	if len(o.queue) == cap(o.queue) {
 		return false
 	}
+	if isLarge(m.Beat) {
+		o.busy.Store(true)
+	}
+	o.queue <- new(m) // This is the only sender.
 	o.version = m.Members.Version
 	if m.Beat != nil {
 		o.beat = m.Beat
@@ -57,6 +73,17 @@ func (o *outlet) send(m register.Message) bool {
 		}
 	}
 	return true
+}
+
+// awaitDelivery clears busy after the data that was written has arrived, and the peer has had as long again to answer.
+func (o *outlet) awaitDelivery(s *session) {
+	defer o.busy.Store(false)
+	if s.pacer.pings.Wait(s.ctx) != nil {
+		return
+	}
+	if took, err := s.mux.Ping(); err == nil {
+		_ = timing.Sleep(s.ctx, took)
+	}
 }
 
 // sendStates sends the store's messages over an outgoing session until the session ends.
@@ -96,6 +123,9 @@ func (m *Manager) sendStates(s *session) {
 					s.fail(err)
 					return
 				}
+			}
+			if isLarge(message.Beat) {
+				s.wg.Go(func() { o.awaitDelivery(s) })
 			}
 		}
 	}

@@ -17,3 +17,18 @@ func TestUnchangedBeatIsSentOncePerListOfMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestLargeBeatsDoNotPileUp(t *testing.T) {
+	o := &outlet{queue: make(chan *register.Message, outletQueue)}
+	m := register.Message{Beat: &register.Beat{Copies: make([]register.Copy, largeBeat)}}
+	if !o.send(m) {
+		t.Fatal("the first beat was not queued")
+	}
+	if o.send(m) {
+		t.Error("the beat was repeated before it had arrived")
+	}
+	m.Requests = make([]register.Request, 1)
+	if !o.send(m) {
+		t.Error("a request was dropped together with the beat")
+	}
+}
