@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -155,4 +157,21 @@ func TestGapsBetweenPages(t *testing.T) {
 	if c := must(open(t, Config{Dir: unwritten, Recent: a.cfg.Recent, Now: clock}).Coverage()); len(c.Gaps) != 1 {
 		t.Errorf("gaps after a crash before the archive was written: %v", c.Gaps)
 	}
+}
+
+func TestSlowWorkerSendsItsArchiveInSeveralTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const perByte = time.Second / 6000
+		worker, voter := openOld(t), open(t, Config{})
+		want := runs("a", 0, 500, history.Success)
+		fill(t, worker, want...)
+		voter.cfg.Ask = func(ctx context.Context, _ string, q Request) (Reply, error) {
+			r := must(worker.Answer(q))
+			return r, timing.Sleep(ctx, time.Duration(sizeOf(r))*perByte)
+		}
+		for more := true; more; {
+			more, _ = voter.puller.pullPage("worker")
+		}
+		wantRecords(t, all(t, voter, Query{}), want...)
+	})
 }

@@ -146,35 +146,56 @@ func (r *Replicator) update(ctx context.Context, p *peer, other Peer) error {
 
 // fetch asks the peer for everything that this node lacks, and learns what the peer has.
 func (r *Replicator) fetch(ctx context.Context, p *peer) error {
-	store := r.cfg.Store
-	for {
-		pauses, silences, seen := r.state()
-		began := time.Now()
-		out, err := r.ask(ctx, p.process, message{
-			Changes: r.noChanges(), Room: p.receiving,
-			Marks: store.Replica.Marks(), Pauses: pauses, Silences: silences, Seen: seen,
-		})
-		p.receiving.adapt(time.Since(began), out.More)
-		if err != nil {
-			return err
-		}
-		for i := range out.Changes {
-			if _, err := r.merge(&out.Changes[i]); err != nil {
-				return err
-			}
-		}
-		r.pauses.merge(out.Pauses)
-		r.mergeSilences(out.Silences)
-		r.storeSeen(p.process, out.Seen)
-		p.acked.Store(out.Has)
-		store.Replica.Resume(out.Has)
-		if !out.More {
-			r.markSynced(out.Node, out.Origin)
-			p.known.Store(true)
-			r.cfg.Compared(out.Node)
-			return nil
+	more, err := r.fetchBatch(ctx, p)
+	for more {
+		release := r.awaitTurn(ctx)
+		more, err = r.fetchBatch(ctx, p)
+		release()
+	}
+	return err
+}
+
+// awaitTurn waits while a different peer sends a batch of a backlog, because both peers would send the same records.
+// The wait is limited, because that peer may have the slower link.
+func (r *Replicator) awaitTurn(ctx context.Context) (release func()) {
+	select {
+	case r.turn <- struct{}{}:
+		return func() { <-r.turn }
+	case <-ctx.Done():
+	case <-time.After(turnWait):
+	}
+	return func() {}
+}
+
+// fetchBatch sends one request of fetch, and reports whether the peer has more changes.
+func (r *Replicator) fetchBatch(ctx context.Context, p *peer) (more bool, err error) {
+	replica := r.cfg.Store.Replica
+	pauses, silences, seen := r.state()
+	began := time.Now()
+	out, err := r.ask(ctx, p.process, message{
+		Changes: r.noChanges(), Room: p.receiving,
+		Marks: replica.Marks(), Pauses: pauses, Silences: silences, Seen: seen,
+	})
+	p.receiving.adapt(time.Since(began), out.More)
+	if err != nil {
+		return false, err
+	}
+	for i := range out.Changes {
+		if _, err := r.merge(&out.Changes[i]); err != nil {
+			return false, err
 		}
 	}
+	r.pauses.merge(out.Pauses)
+	r.mergeSilences(out.Silences)
+	r.storeSeen(p.process, out.Seen)
+	p.acked.Store(out.Has)
+	replica.Resume(out.Has)
+	if !out.More {
+		r.markSynced(out.Node, out.Origin)
+		p.known.Store(true)
+		r.cfg.Compared(out.Node)
+	}
+	return out.More, nil
 }
 
 // noChanges returns an empty batch of this node, which asks for reply.Has.

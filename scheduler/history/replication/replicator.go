@@ -23,6 +23,7 @@ const (
 	busyChanges  = 50                     // the number of changes per pushGap at which a node is busy; see throttle
 	busyGap      = 700 * time.Millisecond
 	compareEvery = 10 * time.Second
+	turnWait     = 10 * time.Second
 	retryMax     = 30 * time.Second
 )
 
@@ -82,7 +83,8 @@ type Replicator struct {
 
 	changed chan struct{} // this node has recorded something
 	began   time.Time
-	synced  sync.Map // origin → when its records were last complete
+	turn    chan struct{} // holds a value while a batch of a backlog is fetched; see awaitTurn
+	synced  sync.Map      // origin → when its records were last complete
 	pauses  *pauses
 	page    *pageWriter
 
@@ -106,7 +108,7 @@ type Replicator struct {
 func New(cfg Config) *Replicator {
 	r := &Replicator{
 		cfg: cfg, log: cfg.Logger.Named("replication"), changed: make(chan struct{}, 1), began: time.Now(),
-		seen: map[string]history.Seen{}, peers: map[string]*peer{},
+		seen: map[string]history.Seen{}, peers: map[string]*peer{}, turn: make(chan struct{}, 1),
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.pauses = &pauses{store: cfg.Store.Pauses, onNews: r.pausesArrived, changed: r.changed}
