@@ -1,6 +1,6 @@
 // Package cgroup limits the memory and processor time of a run with Linux control groups, version 2 or 1. Each
-// run gets a child of the cgroup in which the agent was started. For a run with a nice level, a separate
-// systemd scope may be the parent instead. Start with [Create], which applies [Limits] and returns a [Group].
+// run gets a child of the cgroup in which the agent was started. Under systemd, a separate
+// scope may be the parent instead. Start with [Create], which applies [Limits] and returns a [Group].
 //
 // In version 2, a cgroup whose children have limits cannot contain processes. So the first run
 // with limits moves the agent and its other processes to a child of their own.

@@ -37,15 +37,16 @@ func (id ID) dir(p parent) string {
 // applies: the caller must close the Group after an error too.
 func Create(id ID, limits Limits) (g Group, failed error) {
 	parents := limits.parents()
-	if limits.Nice != 0 && UsesScopes() {
+	if UsesScopes() {
 		weight := limits.weight(normalWeight)
 		scope := parent{dir: scopeDir(strconv.Itoa(weight)), v2: true}
-		failed = holdScope(scope.dir, weight)
-		if failed == nil {
+		if err := holdScope(scope.dir, weight); err == nil {
 			for i := range parents {
 				parents[i].dir, parents[i].v2 = scope.dir, true
 			}
 			parents = append(parents, scope)
+		} else if limits.Nice != 0 { // The other limits also work in the service.
+			failed = err
 		}
 	}
 	for _, p := range parents {

@@ -16,6 +16,8 @@ import (
 // A weight counts only among siblings. So no cgroup below the agent's service can make a run yield to
 // another service, and a lower weight for the whole service would slow down the agent and all other
 // runs. A run with a nice level therefore goes to a systemd scope next to the service, one for each weight.
+//
+// A run with limits goes to such a scope too, because the unit has to lift the limits below the service at each restart.
 
 const (
 	// systemdTimeout is how long a start waits for systemd.
@@ -52,7 +54,7 @@ var scopes struct {
 	holders  map[string]*os.File // by the directory of the scope; closing the file ends the holder
 }
 
-// UsesScopes reports whether Create moves a run with a nice level out of the agent's systemd service.
+// UsesScopes reports whether Create moves runs out of the agent's systemd service.
 // It does so only if the run escapes no restriction of the service.
 func UsesScopes() bool {
 	if service() == "" {
@@ -129,7 +131,7 @@ func startHolder(dir string, weight int) error {
 		unit := filepath.Base(service())
 		argv = []string{
 			"systemd-run", "--scope", "--quiet", "--collect", "--unit=" + filepath.Base(dir), "--slice=" + filepath.Base(filepath.Dir(dir)),
-			"--description=Jobs of " + unit + " with a nice level", "--property=Delegate=cpu memory",
+			"--description=Jobs of " + unit + " with limits or a nice level", "--property=Delegate=cpu memory",
 			"--property=CPUWeight=" + strconv.Itoa(weight), "--property=TasksMax=" + scopes.tasksMax,
 			"--property=Before=" + unit, // at shutdown, the agent first waits for its runs
 			"/bin/sh",
