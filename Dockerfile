@@ -18,8 +18,10 @@ COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o /yacron2 . \
 	&& CGO_ENABLED=0 go run -trimpath ./tools/release -notices /THIRD_PARTY_LICENSES.txt
 
+# Without buildx, Docker also builds unused stages, so this stage must work while bin/ is missing.
+# The wildcards make the files optional, and LICENSE is there because COPY needs at least one file.
 FROM scratch AS bin
-COPY bin/yacron2 bin/THIRD_PARTY_LICENSES.txt /
+COPY LICENSE bin/yacron2* bin/THIRD_PARTY_LICENSES.txt* /
 
 FROM ${PROGRAM} AS program
 
