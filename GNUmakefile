@@ -182,13 +182,20 @@ test-wine: ## Run the smoke test with the Windows binary; needs Wine and the lin
 	GOOS=windows GOARCH=amd64 YACRON2_E2E_BINARY='Z:$(abspath $(BIN)).exe' \
 		$(GOTEST) -count=1 -exec 'sh "$(CURDIR)/scripts/wine"' ./test/smoke
 
+.PHONY: test-arm
+test-arm: ## Run the smoke test with the arm64 binary; needs Linux and qemu-user
+	GOARCH=arm64 $(GO) build -ldflags '-s -w' -o $(BIN)-arm64 .
+	printf '#!/bin/sh\nexec qemu-aarch64 "%s" "$$@"\n' '$(abspath $(BIN))-arm64' >$(BIN)-emulated
+	chmod +x $(BIN)-emulated
+	YACRON2_E2E_BINARY='$(abspath $(BIN))-emulated' $(GOTEST) -count=1 ./test/smoke
+
 PODMAN = $(shell command -v podman)
 
 # All parts are goals of one make, so that --keep-going runs the others after a failure.
 .PHONY: test-full
 test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in test/README.md
 	$(MAKE) -j 1 CHAOS_TIME=2m SOAK=2m FUZZTIME=1s ENGINE=podman \
-		test-short ui test-wine modelcheck test-long race race-long netns systemd test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
+		test-short ui test-wine test-arm modelcheck test-long race race-long netns systemd test-guest test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
 	$(if $(PODMAN),,@echo 'there is no podman: the image is not tested here')
 
 .PHONY: test-long
@@ -289,6 +296,10 @@ site: ## Build the documentation as a static website into site/
 .PHONY: systemd
 systemd: ## Test the packages under a real systemd; needs Linux, root, debootstrap and goreleaser
 	YACRON2_SYSTEMD=1 $(GO) test -count=1 -parallel 3 -timeout 30m ./test/hosttest
+
+.PHONY: test-guest
+test-guest: ## Test limits, a reboot and Docker in an emulated Debian; needs amd64, qemu and what make systemd needs
+	YACRON2_GUEST=1 $(GO) test -count=1 -v -timeout 60m -run '^TestGuest$$' ./test/hosttest
 
 comma := ,
 SKIPPED = $(subst $(comma), ,$(SKIP))

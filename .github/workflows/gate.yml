@@ -43,6 +43,12 @@ jobs:
       - run: .ci/run ${{ matrix.part }}
 
   quickstart:
+    strategy:
+      fail-fast: false
+      matrix:
+        buildkit: ["1", "0"] # 0 selects the builder that Docker uses without buildx
+    env:
+      DOCKER_BUILDKIT: ${{ matrix.buildkit }}
     runs-on: ubuntu-24.04 # has Docker and Compose
     timeout-minutes: 20
     steps:
@@ -55,7 +61,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [macos-latest, windows-latest]
+        os: [macos-latest, windows-latest, ubuntu-24.04-arm]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
     env:

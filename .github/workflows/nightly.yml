@@ -28,3 +28,23 @@ jobs:
       - uses: ./.github/actions/prepare
       - run: .ci/install full
       - run: make --keep-going vuln test-full
+
+  # The gate uses conda-forge's Consul, which is old.
+  consul:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    services:
+      consul:
+        image: hashicorp/consul:latest # runs a development server by default
+        ports: ["8500:8500"]
+        options: --health-cmd "consul operator raft list-peers" --health-interval 2s --health-retries 30
+    env:
+      YACRON2_TEST_CONSUL_ADDR: http://127.0.0.1:8500
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - run: go test -count=1 -timeout 25m -run '^Test(Managers|States|LargestStates)$|^TestConformance$/^late$' ./lease/consul

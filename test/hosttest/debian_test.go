@@ -30,13 +30,16 @@ done
 `
 
 // debianRoot returns the directory of a minimal Debian. It is created on first use, in about a minute.
-var debianRoot = sync.OnceValues(func() (string, error) {
+var debianRoot = sync.OnceValues(func() (string, error) { return cachedBuild(bootstrap) })
+
+// cachedBuild returns the directory that a bootstrap script creates. The script runs again only when its text changes.
+func cachedBuild(script string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		cache = work
 	}
 	cache = filepath.Join(cache, "yacron2-hosttest")
-	root := filepath.Join(cache, fmt.Sprintf("debian-%.6x", sha256.Sum256([]byte(bootstrap))))
+	root := filepath.Join(cache, fmt.Sprintf("debian-%.6x", sha256.Sum256([]byte(script))))
 	if exists(root) {
 		return root, nil
 	}
@@ -50,7 +53,7 @@ var debianRoot = sync.OnceValues(func() (string, error) {
 	defer os.RemoveAll(partial)
 	built := filepath.Join(partial, "root")
 	// The namespaces ensure that debootstrap leaves no mount and no process behind.
-	cmd := exec.Command("unshare", "--mount", "--pid", "--kill-child", "sh", "-ec", bootstrap, "sh", built, mirror())
+	cmd := exec.Command("unshare", "--mount", "--pid", "--kill-child", "sh", "-ec", script, "sh", built, mirror())
 	if text, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("debootstrap: %w\n%s", err, text[max(0, len(text)-2000):])
 	}
@@ -58,7 +61,7 @@ var debianRoot = sync.OnceValues(func() (string, error) {
 		return "", err
 	}
 	return root, nil
-})
+}
 
 // mirror returns the Debian mirror that APT uses on this machine, or "" for debootstrap's default.
 func mirror() string {

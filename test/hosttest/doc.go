@@ -3,4 +3,7 @@
 //
 // Each test boots its own machine: systemd as PID 1 in new namespaces, without a network, on a copy of
 // the Debian root that is discarded afterwards. The root is kept in the user's cache directory.
+//
+// TestGuest covers what needs a separate kernel: limits on cgroup v2, a reboot, and Docker. "make test-guest"
+// runs it in a guest that qemu emulates.
 package hosttest

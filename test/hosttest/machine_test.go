@@ -55,15 +55,41 @@ var environment = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "
 
 // machine is a running Debian. Its methods take bash scripts, which run there as root with "set -e".
 type machine struct {
-	t   *testing.T
-	pid int // of its systemd, outside
+	t        *testing.T
+	shell    shell
+	patience time.Duration
+}
+
+// shell runs a script with a standard input, and returns its combined output.
+type shell func(input, script string) ([]byte, error)
+
+// newMachine returns a machine whose journal is logged if the test fails.
+func newMachine(t *testing.T, shell shell, patience time.Duration) *machine {
+	m := &machine{t: t, shell: shell, patience: patience}
+	t.Cleanup(func() {
+		if t.Failed() {
+			journal, _ := m.try("journalctl --lines 80 --output short-precise | cut -c 1-300")
+			t.Logf("journal:\n%s", journal)
+		}
+	})
+	return m
+}
+
+func shellInNamespacesOf(pid int) shell {
+	return func(input, script string) ([]byte, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		defer cancel()
+		cmd := exec.CommandContext(ctx, "nsenter", "--all", "--target", strconv.Itoa(pid), "bash", "-ec", script)
+		cmd.Env, cmd.Stdin, cmd.WaitDelay = environment, strings.NewReader(input), patience
+		return cmd.CombinedOutput()
+	}
 }
 
 // boot starts a machine on which neither cron nor the agent runs. The package of this source tree is
 // /root/yacron2.deb, and is not installed. The machine ends with the test.
 func boot(t *testing.T) *machine {
 	t.Helper()
-	require(t)
+	require(t, systemdEnabled, "findmnt", "nsenter")
 	go packages() // the call below waits for it and gets its error
 	root, err := debianRoot()
 	_, buildErr := packages()
@@ -90,13 +116,7 @@ func boot(t *testing.T) *machine {
 	})
 	// Before this line, a script would run in the file system of the host.
 	testutil.Await(t, "the machine has its root", func() bool { return strings.Contains(console.String(), "mounted\n") })
-	m := &machine{t, cmd.Process.Pid}
-	t.Cleanup(func() {
-		if t.Failed() {
-			journal, _ := m.try("journalctl --lines 80 --output short-precise | cut -c 1-300")
-			t.Logf("journal:\n%s", journal)
-		}
-	})
+	m := newMachine(t, shellInNamespacesOf(cmd.Process.Pid), patience)
 	m.await("systemctl is-active multi-user.target")
 	m.copyPackage("deb")
 	return m
@@ -150,11 +170,7 @@ func (m *machine) try(script string) (string, error) { return m.feed("", script)
 
 // feed is try with a standard input.
 func (m *machine) feed(input, script string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, "nsenter", "--all", "--target", strconv.Itoa(m.pid), "bash", "-ec", script)
-	cmd.Env, cmd.Stdin, cmd.WaitDelay = environment, strings.NewReader(input), patience
-	out, err := cmd.CombinedOutput()
+	out, err := m.shell(input, script)
 	if err != nil {
 		err = fmt.Errorf("%s: %w\n%s", script, err, out)
 	}
@@ -182,13 +198,14 @@ func (m *machine) expect(script, want string) {
 // await repeats a script until it succeeds, and returns its output.
 func (m *machine) await(script string) string {
 	m.t.Helper()
-	for deadline := time.Now().Add(patience); ; <-time.After(200 * time.Millisecond) {
+	pause := m.patience / 600 // Frequent attempts would slow an emulated machine down further.
+	for deadline := time.Now().Add(m.patience); ; <-time.After(pause) {
 		out, err := m.try(script)
 		if err == nil {
 			return out
 		}
 		if time.Now().After(deadline) {
-			m.t.Fatalf("not within %v: %v", patience, err)
+			m.t.Fatalf("not within %v: %v", m.patience, err)
 		}
 	}
 }

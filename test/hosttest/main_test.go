@@ -14,9 +14,11 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// enabled is the environment variable that enables these tests. They download Debian packages, so
-// "go test ./..." skips them.
-const enabled = "YACRON2_SYSTEMD"
+// These environment variables enable the tests. The tests download Debian packages, so "go test ./..." skips them.
+const (
+	systemdEnabled = "YACRON2_SYSTEMD" // make systemd
+	guestEnabled   = "YACRON2_GUEST"   // make test-guest
+)
 
 const sourceTree = "../.."
 
@@ -33,13 +35,13 @@ func TestMain(m *testing.M) {
 }
 
 // require skips a test that cannot boot a machine here. In CI the test fails instead.
-func require(t *testing.T) {
+func require(t *testing.T, enabled string, programs ...string) {
 	t.Helper()
 	if os.Getenv(enabled) != "1" {
-		t.Skipf("only with %s=1, as make systemd sets it", enabled)
+		t.Skipf("only with %s=1; see the package comment", enabled)
 	}
 	testutil.Root(t)
-	for _, program := range []string{"debootstrap", "findmnt", "nsenter", "unshare", "goreleaser"} {
+	for _, program := range append(programs, "debootstrap", "unshare", "goreleaser") {
 		if _, err := exec.LookPath(program); err != nil {
 			testutil.Missing(t, "the program "+program)
 		}
@@ -59,10 +61,16 @@ var packages = sync.OnceValues(func() (string, error) {
 // copyPackage copies the package of this source tree in a format, such as deb, to /root/yacron2.FORMAT.
 func (m *machine) copyPackage(format string) {
 	m.t.Helper()
+	m.copy(builtPackage(m.t, format), "/root/yacron2."+format)
+}
+
+// builtPackage returns the path of this source tree's package in a format.
+func builtPackage(t *testing.T, format string) string {
+	t.Helper()
 	dist, err := packages()
 	built, _ := filepath.Glob(filepath.Join(dist, "*."+format))
 	if err != nil || len(built) != 1 {
-		m.t.Fatalf("the release has the packages %q, want one: %v", built, err)
+		t.Fatalf("the release has the packages %q, want one: %v", built, err)
 	}
-	m.copy(built[0], "/root/yacron2."+format)
+	return built[0]
 }
