@@ -58,6 +58,7 @@ type machine struct {
 	t        *testing.T
 	shell    shell
 	patience time.Duration
+	pid      int // of its systemd, outside; 0 for a guest
 }
 
 // shell runs a script with a standard input, and returns its combined output.
@@ -117,6 +118,7 @@ func boot(t *testing.T) *machine {
 	// Before this line, a script would run in the file system of the host.
 	testutil.Await(t, "the machine has its root", func() bool { return strings.Contains(console.String(), "mounted\n") })
 	m := newMachine(t, shellInNamespacesOf(cmd.Process.Pid), patience)
+	m.pid = cmd.Process.Pid
 	m.await("systemctl is-active multi-user.target")
 	m.copyPackage("deb")
 	return m
