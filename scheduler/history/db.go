@@ -51,6 +51,7 @@ type DB struct {
 	notes      notes
 	starting   map[string]*Run // by ID; see AddStarting
 	unreported map[string]any  // bucketUnreported; the records of an earlier agent are json.RawMessage
+	replayed   []Record        // the records of the previous agent's log, until Feed
 	aged       retentionClock
 	swept      time.Time // when records were last checked for their age
 }

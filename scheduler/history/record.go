@@ -121,12 +121,17 @@ type Sink interface {
 	SetGap(Gap)
 }
 
-// Feed registers sink to receive all future records. It also passes the known gaps to sink again, because a crash may
-// have prevented sink from storing them.
+// Feed registers sink to receive all future records. It also passes the known gaps and the records of the replayed log
+// to sink again, because a crash or a full disk may have prevented sink from storing them.
 func (h *DB) Feed(sink Sink) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sink = sink
+	for _, r := range h.replayed {
+		sink.Keep(r)
+		sink.Evicted(r) // The log is about to be overwritten, so this may be the only copy.
+	}
+	h.replayed = nil
 	for _, mark := range h.Replica.marks {
 		for _, h := range mark.Holes {
 			sink.SetGap(h.Gap)

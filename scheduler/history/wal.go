@@ -101,6 +101,7 @@ func (w *writer) openWAL() {
 	if err != nil {
 		return
 	}
+	disableCopyOnWrite(file)
 	if boltfile.SyncDir(filepath.Dir(w.cfg.Path)) != nil {
 		file.Close()
 		return

@@ -3,6 +3,8 @@ package history
 import (
 	"os"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // dataFile is a file whose Sync does not store the time of the last change. That saves a write to the file system's journal.
@@ -18,4 +20,13 @@ func allocate(file *os.File, size int64) error {
 		return nil
 	}
 	return appendZeros(file.Name(), size) // Some file systems do not support fallocate.
+}
+
+// disableCopyOnWrite makes btrfs overwrite a file in place, because otherwise each write would need free space despite the
+// reserve. It has no effect on other file systems, or on a file that already has data.
+func disableCopyOnWrite(file *os.File) {
+	const noCopyOnWrite = 0x00800000 // FS_NOCOW_FL
+	if flags, err := unix.IoctlGetUint32(int(file.Fd()), unix.FS_IOC_GETFLAGS); err == nil {
+		_ = unix.IoctlSetPointerInt(int(file.Fd()), unix.FS_IOC_SETFLAGS, int(flags|noCopyOnWrite))
+	}
 }

@@ -3,6 +3,7 @@ package history
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
@@ -119,4 +120,34 @@ func (d dumped) write(tx *bolt.Tx) error {
 func (d dumped) isPause() bool {
 	isClusterPause := d.Bucket == bucketCluster && d.Name[0] == kindPause
 	return isClusterPause || d.Bucket == bucketPauses || d.Bucket == bucketEndedPauses
+}
+
+// records returns the ended runs, missed firings and notes that the entries have added, including those that later
+// entries have removed.
+func (l *recoveredWAL) records() (records []Record) {
+	for _, e := range l.entries {
+		for _, change := range e.Changes {
+			if r, ok := change.record(); ok {
+				records = append(records, r)
+			}
+		}
+	}
+	return records
+}
+
+// record decodes a change that adds a record for the Sink.
+func (d dumped) record() (r Record, ok bool) {
+	isOfOtherNode := func(kind byte) bool { return d.Bucket == bucketCluster && d.Name[0] == kind }
+	switch {
+	case d.Bucket == bucketRuns, isOfOtherNode(kindRun):
+		r.Run = new(Run)
+		ok = json.Unmarshal(d.Value, r.Run) == nil && r.Run.Outcome != ""
+	case d.Bucket == bucketMissed, isOfOtherNode(kindMissed):
+		r.Missed = new(Missed)
+		ok = json.Unmarshal(d.Value, r.Missed) == nil
+	case d.Bucket == bucketNotes:
+		r.Note = new(Note)
+		ok = json.Unmarshal(d.Value, r.Note) == nil && r.Note.Kind != SelfReportKind
+	}
+	return r, ok
 }

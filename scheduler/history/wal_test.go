@@ -220,3 +220,32 @@ func TestOnlyACompleteDatabaseHasTheOldFormat(t *testing.T) {
 		t.Errorf("the format is %q while the file is in use, and %q afterwards", inUse, closed)
 	}
 }
+
+// runSink collects the IDs of the runs that it receives.
+type runSink map[string]bool
+
+func (s runSink) Keep(r Record) { s[r.Run.ID] = true }
+func (runSink) Evicted(Record)  {}
+func (runSink) SetGap(Gap)      {}
+
+// On a full disk, the log has the only copy of the runs that are no longer among the most recent.
+func TestSinkGetsTheRecordsOfAReplayedLog(t *testing.T) {
+	const runs = 70
+	d := newDisk(t)
+	h := d.open(1 << 20)
+	defer h.Close()
+	for n := range runs {
+		must(t, h.AddRun(finished("j", n)))
+		<-h.writer.appended()
+	}
+	crashed := newDisk(t)
+	must(t, os.CopyFS(filepath.Dir(crashed.path), os.DirFS(filepath.Dir(d.path))))
+
+	next := crashed.open(1 << 20)
+	defer next.Close()
+	sink := runSink{}
+	next.Feed(sink)
+	if len(sink) != runs {
+		t.Errorf("the sink has got %d runs, want %d", len(sink), runs)
+	}
+}

@@ -50,6 +50,7 @@ func (w *writer) load(tx *bolt.Tx) (_ *batch, err error) {
 	if err = w.memory.load(tx); err != nil {
 		return nil, err
 	}
+	w.memory.replayed = w.recovered.records()
 	w.fenceLostGrants(w.recovered, readTime(tx, keyAlive))
 	w.openWAL()
 	w.reserveWAL()
