@@ -23,15 +23,15 @@ func (r *roles) pauseText(name string) string {
 	return ""
 }
 
-// entryIDs returns the EntryID of each job that has one, by job name.
-func entryIDs(jobs []*Job) map[string]string {
-	ids := make(map[string]string)
+// crontabEntries returns the Entry of each job that has one.
+func crontabEntries(jobs []*Job) []history.CrontabEntry {
+	entries := []history.CrontabEntry{}
 	for _, job := range jobs {
-		if job.EntryID != "" {
-			ids[job.Name] = job.EntryID
+		if job.Entry != nil {
+			entries = append(entries, *job.Entry)
 		}
 	}
-	return ids
+	return entries
 }
 
 // PauseJob pauses a job on this node, replacing any earlier pause, and waits until the pause is stored. A

@@ -66,7 +66,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 		}
 		d.loop.ResetShared()
 	}
-	d.history.Pauses.SetEntries(entryIDs(plan.Jobs)) // under mu, so that jobs and pauses change their names together
+	d.history.SetEntries(crontabEntries(plan.Jobs)) // under mu, so that jobs and pauses change their names together
 	d.plan.load(plan)
 	d.roles.assign()
 	d.ticker.restart(d.now())

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"strconv"
+
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// assignEntryIDs sets scheduler.Job.EntryID for the entries of the crontabs among the configuration files. An entry is
+// assignEntryIDs sets scheduler.Job.EntryID and Entry for the crontabs among the configuration files. An entry is
 // identified by its file, account and command. Entries that share all three are distinguished by their schedules, and
 // then by their order.
 func assignEntryIDs(jobs []rawJob) {
@@ -18,18 +20,25 @@ func assignEntryIDs(jobs []rawJob) {
 			byCommand[id] = append(byCommand[id], r)
 		}
 	}
-	for id, entries := range byCommand {
-		if len(entries) == 1 {
-			entries[0].job.EntryID = id
-			continue
-		}
+	for command, entries := range byCommand {
 		repeats := map[string]int{}
 		for _, r := range entries {
 			schedule := r.own.str("schedule")
 			repeats[schedule]++
-			r.job.EntryID = entryID(r, schedule, strconv.Itoa(repeats[schedule]))
+			exact := entryID(r, schedule, strconv.Itoa(repeats[schedule]))
+			r.job.EntryID = exact
+			if len(entries) == 1 {
+				r.job.EntryID = command
+			}
+			r.job.Entry = &history.CrontabEntry{Name: r.job.Name, ID: r.job.EntryID, Command: command, Exact: exact, Position: entryPosition(r)}
 		}
 	}
+}
+
+// entryPosition returns history.CrontabEntry.Position. The job's name consists of the file and the line number.
+func entryPosition(r rawJob) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", []string{r.job.Name, r.own.str("user"), r.own.str("schedule"), programOf(r.own.str("command"))}))
+	return fmt.Sprintf("%x", sum[:6])
 }
 
 // entryID returns the name of an entry's file, followed by a checksum of its account, its command and further details.

@@ -14,22 +14,23 @@ import (
 
 // IsOtherEntry reports whether a record was made for a different command than the job with the same name has now. The
 // arguments are entry IDs. Records of versions before 0.7 have none.
-func IsOtherEntry(ofRecord, ofJob string) bool { return ofRecord != "" && ofRecord != ofJob }
-
-// entryNames maps the names of the configured entries to their IDs, and back.
-type entryNames struct {
-	idOf, nameOf map[string]string
+func IsOtherEntry(ofRecord string, ofJob ...string) bool {
+	return ofRecord != "" && !slices.Contains(ofJob, ofRecord)
 }
 
-// resolve returns a pause with the ID and the present name of its entry. If the entry is not configured, the ID takes
-// the place of the name, so that the pause applies to no job until the entry returns.
-func (e entryNames) resolve(p Pause) Pause {
+// resolve returns a pause with the present ID and name of its entry, or of the line that has replaced the entry. If
+// neither is configured, the ID takes the place of the name, so that the pause applies to no job until the entry returns.
+func (x entryIndex) resolve(p Pause) Pause {
+	entry := x.byName[p.Job]
+	if p.EntryID != "" {
+		entry = cmp.Or(x.byID[p.EntryID], x.byPosition[p.Position])
+	}
 	switch {
 	case p.Pattern:
-	case p.EntryID == "":
-		p.EntryID = e.idOf[p.Job]
-	default:
-		p.Job = cmp.Or(e.nameOf[p.EntryID], p.EntryID)
+	case entry != nil:
+		p.Job, p.EntryID, p.Position = entry.Name, entry.ID, entry.Position
+	case p.EntryID != "":
+		p.Job = p.EntryID
 	}
 	return p
 }
@@ -37,7 +38,7 @@ func (e entryNames) resolve(p Pause) Pause {
 // resolveReceived is resolve for a decision from another node; mu is held. Versions before 0.7 drop the entry ID when
 // they pass a decision on, so the ID is taken from this node's copy of the decision.
 func (s *Pauses) resolveReceived(p ClusterPause) Pause {
-	if p.EntryID == "" && s.entries.idOf[p.Job] != "" {
+	if p.EntryID == "" && s.entries.byName[p.Job] != nil {
 		for _, known := range s.cluster {
 			if known.compare(p) == 0 {
 				p.EntryID = known.EntryID
@@ -47,12 +48,13 @@ func (s *Pauses) resolveReceived(p ClusterPause) Pause {
 	return s.entries.resolve(p.Pause)
 }
 
-// SetEntries sets the IDs of the configured entries by job name, and moves each pause to the new name of its entry.
-func (s *Pauses) SetEntries(ids map[string]string) {
-	entries := entryNames{idOf: ids, nameOf: make(map[string]string, len(ids))}
-	for name, id := range ids {
-		entries.nameOf[id] = name
-	}
+func (s *Pauses) configuredEntries() entryIndex {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.entries
+}
+
+func (s *Pauses) setEntries(entries entryIndex) {
 	_ = s.change(func() { // fails only after Close
 		s.entries = entries
 		s.moveOwnPauses()
@@ -65,7 +67,9 @@ func (s *Pauses) moveOwnPauses() {
 	moved := map[string]Pause{}
 	for name, old := range s.own {
 		if p := s.entries.resolve(old); p != old {
-			moved[p.Job] = p
+			if other, taken := moved[p.Job]; !taken || p.endsAfter(other) {
+				moved[p.Job] = p
+			}
 			delete(s.own, name)
 			s.writer.delete(key{bucketPauses, name})
 		}
@@ -101,19 +105,22 @@ type EntryRecords struct {
 	Missed []Missed
 }
 
-// RecordsByEntry returns the records of all entries, by entry ID.
+// RecordsByEntry returns the records of all entries, by their present IDs.
 func (h *DB) RecordsByEntry() map[string]EntryRecords {
 	byEntry := make(map[string]EntryRecords)
+	entries := h.Pauses.configuredEntries()
 	for _, r := range h.Records() {
 		switch {
 		case r.Run != nil && r.Run.EntryID != "":
-			records := byEntry[r.Run.EntryID]
+			id := entries.currentID(r.Run.EntryID)
+			records := byEntry[id]
 			records.Runs = append(records.Runs, r.Run)
-			byEntry[r.Run.EntryID] = records
+			byEntry[id] = records
 		case r.Missed != nil && r.Missed.EntryID != "":
-			records := byEntry[r.Missed.EntryID]
+			id := entries.currentID(r.Missed.EntryID)
+			records := byEntry[id]
 			records.Missed = append(records.Missed, *r.Missed)
-			byEntry[r.Missed.EntryID] = records
+			byEntry[id] = records
 		}
 	}
 	for _, records := range byEntry {

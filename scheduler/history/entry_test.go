@@ -25,11 +25,16 @@ func (n *crontabNode) nameOf(entry rune) string {
 
 func (n *crontabNode) load(lines string) {
 	n.lines = lines
-	ids := map[string]string{}
+	var entries []CrontabEntry
 	for _, entry := range lines {
-		ids[n.nameOf(entry)] = string(entry)
+		entries = append(entries, uniqueEntry(n.nameOf(entry), string(entry)))
 	}
-	n.Pauses.SetEntries(ids)
+	n.SetEntries(entries)
+}
+
+// uniqueEntry returns an entry whose program no other entry has.
+func uniqueEntry(name, program string) CrontabEntry {
+	return CrontabEntry{Name: name, ID: program, Command: program, Exact: program + " daily", Position: name + program}
 }
 
 func (n *crontabNode) expectPaused(t *testing.T, entries string) {

@@ -32,8 +32,9 @@ type Pause struct {
 	Everywhere bool `json:"everywhere,omitempty"`
 	// Pattern is set if Job is a pattern. The pause then applies to all matching jobs; see Match.
 	Pattern bool `json:"pattern,omitempty"`
-	// EntryID is set by Pauses for an entry of a crontab among the configuration files. See SetEntries.
-	EntryID string `json:"entry,omitempty"`
+	// Pauses sets these for an entry of a crontab among the configuration files. They are as in CrontabEntry.
+	EntryID  string `json:"entry,omitempty"`
+	Position string `json:"position,omitempty"`
 }
 
 // key distinguishes the job "a*" from the pattern "a*".
@@ -66,6 +67,11 @@ func Match(pattern, name string) bool {
 	return false
 }
 
+// MatchAny reports whether a job name matches one of the patterns.
+func MatchAny(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool { return Match(pattern, name) })
+}
+
 // Active reports whether the pause is in force.
 func (p Pause) Active(now time.Time) bool {
 	return p.Job != "" && (p.Until.IsZero() || now.Before(p.Until))
@@ -88,7 +94,7 @@ type Pauses struct {
 	patterns []ClusterPause          // the entries of cluster that are patterns
 	jobs     []string                // sorted, from the last Prune
 	prunedTo time.Time               // zero before the first Prune
-	entries  entryNames              // see SetEntries
+	entries  entryIndex              // see SetEntries
 }
 
 // pauseKept is how long the ended pauses of a removed job are kept. It equals the maximum length of a pause, so a

@@ -68,11 +68,11 @@ const (
 // Silences stores the decisions of all nodes on silences.
 type Silences struct {
 	values  *Values
-	entries *entryNames // guarded by values.mu
+	entries func() entryIndex
 }
 
 // Silences returns the part of the DB that stores silences.
-func (h *DB) Silences() Silences { return Silences{h.Values, &h.Pauses.entries} }
+func (h *DB) Silences() Silences { return Silences{h.Values, h.Pauses.configuredEntries} }
 
 // All returns the decisions that other nodes need: first the silences in effect, and then the ended silences. Each
 // group begins with its newest decision.
@@ -85,10 +85,11 @@ func (s Silences) Active() []Silence {
 	now := s.values.now()
 	var active []Silence
 	for _, silence := range s.All() {
-		isConfigured := true
-		if silence.EntryID != "" {
-			silence.Match, isConfigured = s.entryNames().nameOf[silence.EntryID]
+		entry := s.entries().byID[silence.EntryID]
+		if entry != nil {
+			silence.Match = entry.Name
 		}
+		isConfigured := silence.EntryID == "" || entry != nil
 		if isConfigured && silence.Active(now) {
 			active = append(active, silence)
 		}
@@ -96,10 +97,19 @@ func (s Silences) Active() []Silence {
 	return active
 }
 
-func (s Silences) entryNames() entryNames {
-	s.values.mu.RLock()
-	defer s.values.mu.RUnlock()
-	return *s.entries
+// entryIDOf returns the EntryID for a new decision, or "". The decision must replace a silence that is in effect, even if
+// the ID of the entry has changed since.
+func (s Silences) entryIDOf(decision Silence) string {
+	entry := s.entries().byName[decision.Match]
+	if entry == nil {
+		return ""
+	}
+	for _, active := range s.Active() {
+		if active.Node == decision.Node && slices.Contains(entry.FormerIDs, active.EntryID) {
+			return active.EntryID
+		}
+	}
+	return entry.ID
 }
 
 // MoveTo applies all silences that name a node to the given node. A single agent calls it, because its host name may
@@ -122,7 +132,7 @@ func (s Silences) MoveTo(node string) {
 // Set applies a decision of this node, and returns the decision as the other nodes must receive it. Set waits for the
 // disk. After a write error the decision is in effect, but may not survive a restart.
 func (s Silences) Set(decision Silence) (Silence, error) {
-	decision.EntryID = s.entryNames().idOf[decision.Match]
+	decision.EntryID = s.entryIDOf(decision)
 	decision.Revision = uint64(max(0, decision.Since.UnixMilli()))
 	err := s.update(func(list []Silence) []Silence {
 		if i := slices.IndexFunc(list, decision.SameSubject); i >= 0 {

@@ -62,11 +62,11 @@ func TestSilenceFromTheFutureIsNotActive(t *testing.T) {
 
 func TestSilenceFollowsItsEntryAndItsHost(t *testing.T) {
 	h, now := NewMemory(), time.Now()
-	h.Pauses.SetEntries(map[string]string{"crontab:1": "backup", "crontab:2": "invoices"})
+	h.SetEntries([]CrontabEntry{uniqueEntry("crontab:1", "backup"), uniqueEntry("crontab:2", "invoices")})
 	_, err := h.Silences().Set(Silence{Match: "crontab:2", Node: "old", Since: now, Until: now.Add(time.Hour)})
 	must(t, err)
 
-	h.Pauses.SetEntries(map[string]string{"crontab:2": "backup", "crontab:3": "invoices"})
+	h.SetEntries([]CrontabEntry{uniqueEntry("crontab:2", "backup"), uniqueEntry("crontab:3", "invoices")})
 	h.Silences().MoveTo("new")
 	if active := h.Silences().Active(); len(active) != 1 || active[0].Match != "crontab:3" || active[0].Node != "new" {
 		t.Errorf("after the edit and the deployment: %+v", active)
