@@ -170,7 +170,7 @@ var testsMayImport = map[string][]string{
 	"test/e2e":          {"test/testcluster", "test/netcluster", "test/smtptest", "api", "election", "scheduler/history"},
 	"agent/audit/trail": {"scheduler/schedule"},
 	"test/chaos":        {"api", "test/chaos/judge", "test/testcluster", "test/netcluster", "test/realstore"},
-	"test/agentsim":     {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "lease", "scheduler", "scheduler/history", "scheduler/run", "test/chaos/judge"},
+	"test/agentsim":     {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "internal/timing", "lease", "scheduler", "scheduler/history", "scheduler/run", "test/chaos/judge"},
 	"test/storetest":    {"test/testcluster", "test/realstore", "api"},
 	"test/nettest":      {"test/testcluster", "test/netcluster", "api", "election"},
 	"test/simulation":   {"agent/confine", "core/...", "election", "scheduler/history", "scheduler/outcome"},
@@ -286,7 +286,7 @@ func TestRequiredLibraries(t *testing.T) {
 
 func TestImportsOfPurePackages(t *testing.T) {
 	for _, p := range listPackages(t) {
-		if covers([]string{"election", "core/..."}, p.path()) {
+		if covers([]string{"election", "core/...", "agent/health"}, p.path()) {
 			checkPure(t, p)
 		}
 	}

@@ -219,6 +219,7 @@ func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
 	forget := pauseMover{a.log, a.history, a.dispatcher}.move(old.Jobs, cfg.Jobs)
 	a.install(ctx, cfg, plan, web)
 	forget()
+	a.unpaused = a.unpaused.withoutInherited(a.history)
 	return nil
 }
 
@@ -241,7 +242,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.schedules.Apply(followedJobs(cfg), jobs.Backend)
 	if cfg.Cluster != nil {
 		a.dispatcher.ShowPauses(jobNames(cfg)...) // the published pauses may be outdated or missing
-		a.hostJobs.Apply(cfg.Jobs)
+		a.hostJobs.Apply(cfg.Jobs, cfg.Health.Except...)
 	}
 	a.coordination.Apply(ctx, plan, jobSetOf(cfg))
 	a.membership.commitVoting(cfg)

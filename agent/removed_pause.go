@@ -36,6 +36,15 @@ func inheritsPause(job, old *scheduler.Job, pause history.Pause) bool {
 	return job.Name == old.Name || bothInMachineCrontabs && job.Command.Line == old.Command.Line && entryOf(job) == entryOf(old)
 }
 
+// withoutInherited drops the pauses that edited crontab entries have taken over. It must be called after the new jobs were
+// put into effect.
+func (r removedPauses) withoutInherited(db *history.DB) removedPauses {
+	return slices.DeleteFunc(r, func(pause history.Pause) bool {
+		unused, _ := db.Pause(pause.EntryID) // A pause without an entry is stored under the entry's ID.
+		return unused.EntryID != pause.EntryID
+	})
+}
+
 // sameIdentities reports whether two lists have the same job names, and the same crontab entries under these names.
 func sameIdentities(before, after []*scheduler.Job) bool {
 	return slices.EqualFunc(before, after, func(a, b *scheduler.Job) bool { return a.Name == b.Name && a.EntryID == b.EntryID })

@@ -25,6 +25,7 @@ const (
 	ConditionApproval  = "approval"   // a round waits for a decision
 	ConditionPaused    = "paused"     // a pause keeps the job from running
 	ConditionNodePause = "node-pause" // some nodes have paused the job, and another one runs it
+	ConditionBlocked   = "blocked"    // a step does not run, because an earlier job has a problem
 
 	// ConditionLongRunning is a problem, but does not change the exit code of "yacron2 status": the run may be a service.
 	ConditionLongRunning = "long-running"
@@ -64,16 +65,19 @@ type Condition struct {
 	Advice  string `json:"advice"`
 	Command string `json:"command"`
 
-	// The remaining fields are set only for problems. Agents before 0.5 do not send them.
+	// These fields are set only for problems. Agents before 0.5 do not send them.
 	Code   string   `json:"code,omitempty"`
 	Node   string   `json:"node,omitempty"`   // the affected node; Detail names any others
 	RunID  string   `json:"run_id,omitempty"` // the run that caused the problem
 	Blocks []string `json:"blocks,omitempty"` // the nearest 20 steps that need the job's success
 
 	Silenced bool `json:"silenced,omitempty"` // silences cover the problem on all affected nodes
+
+	// BlockedBy names the earlier job for ConditionBlocked, unless the token may not see that job.
+	BlockedBy string `json:"blocked_by,omitempty"`
 }
 
-// IsProblem reports whether something is wrong with the job. Pauses and approvals are not problems.
+// IsProblem reports whether something is wrong with the job. Pauses, approvals and blocked steps are not problems.
 func (c *Condition) IsProblem() bool {
 	switch c.Kind {
 	case ConditionStopped, ConditionFailing, ConditionMissed, ConditionOverdue, ConditionLongRunning:

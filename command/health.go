@@ -13,6 +13,7 @@ import (
 var conditionLabels = map[string]string{
 	api.ConditionStopped: "Stopped", api.ConditionFailing: "Failing", api.ConditionMissed: "Missed", api.ConditionOverdue: "Overdue",
 	api.ConditionLongRunning: "Long run", api.ConditionApproval: "To approve", api.ConditionPaused: "Paused", api.ConditionNodePause: "Node pause",
+	api.ConditionBlocked: "Blocked",
 }
 
 // silencedMark follows the name or the description of a silenced problem.
@@ -61,13 +62,14 @@ func conditionRows(h *api.JobHealth, now time.Time) (rows [][2]string) {
 	return rows
 }
 
-// problemsText names the problems of a job. h may be nil.
+// problemsText names the problems of a job, and says whether the job is blocked. h may be nil.
 func problemsText(h *api.JobHealth) string {
 	kinds := []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue, api.ConditionLongRunning}
 	kinds = slices.DeleteFunc(kinds, func(kind string) bool { return h.Condition(kind) == nil })
 	isUnsilenced := func(c api.Condition) bool { return c.IsProblem() && !c.Silenced }
 	allSilenced := len(kinds) > 0 && !slices.ContainsFunc(h.Conditions, isUnsilenced)
-	return strings.Join(kinds, ", ") + textIf(allSilenced, silencedMark)
+	problems := strings.Join(kinds, ", ") + textIf(allSilenced, silencedMark)
+	return join(", ", problems, textIf(h.Condition(api.ConditionBlocked) != nil, api.ConditionBlocked))
 }
 
 // pauseOf returns the pause that keeps a job from running, or nil.

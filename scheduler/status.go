@@ -35,6 +35,8 @@ type JobStatus struct {
 	Delay time.Duration
 	// Host names the node that the job belongs to, if it is a Local job of another node.
 	Host string
+	// ExemptOnHost is set if that node lists the job in health.except.
+	ExemptOnHost bool
 
 	Chain      string // the name of its chain's first job, or its own
 	Retries    int    // the number of pending retries, on any node

@@ -24,6 +24,8 @@ type Notice struct {
 	Route    string // the name of the route whose receivers get the notice; "" for onProblem.report
 	Reminder bool
 	Ending   health.Ending
+	// StillSilenced is set for a recovery if a silence would cover the problem again.
+	StillSilenced bool
 	// List is equal for the notices that were first sent together. Repeating them as one list preserves its report ID.
 	List    int64
 	Tracker report.Tracker
@@ -126,6 +128,7 @@ func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice)
 					Alarm:   report.Alarm{Check: about.Key, Problem: m.Problem, Resolved: m.Resolved},
 					Route:   w.settings.Problems.destination(r),
 					Problem: about, Reminder: m.Reminder, Ending: m.Ending, List: m.List, Tracker: t, Done: t.done,
+					StillSilenced: m.Resolved && !m.Ending.JobIsGone() && w.isSilenced(r),
 				})
 			case t.state == finished && position == 0:
 				t.removeMessage()

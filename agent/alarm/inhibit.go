@@ -1,6 +1,9 @@
 package alarm
 
-import "github.com/yacron2/yacron2/scheduler/history"
+import (
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
 
 // deliverableMessages returns the unsent messages of a record that are not inhibited. A silence or a move to a
 // different route inhibits new problems and reminders. Inhibited messages stay in the record while the problem is open.
@@ -34,6 +37,11 @@ func expectedRecoveries(unsent []message) (recoveries []message) {
 
 // isSilenced reports whether a silence covers the problem of a record. mu is held.
 func (w *Watcher) isSilenced(r history.Alarm) bool { return w.cfg.Silenced(new(w.problemOf(r))) }
+
+// isMuted reports whether a silence or onProblem.except covers a problem. mu is held.
+func (w *Watcher) isMuted(p *health.Problem) bool {
+	return matchesAny(w.settings.Problems.Except, p.Job) || w.cfg.Silenced(p)
+}
 
 // markSilenced records that a problem was silenced after it had been sent. Whichever node is the sender when the
 // silence ends then sends a reminder. mu is held.

@@ -107,6 +107,9 @@ func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (not
 	if now.Sub(w.began) < startGrace && (list.Partial || !w.role.Majority) { // another node may be the sender
 		return nil, false
 	}
+	if len(w.settings.Problems.Routes) > 0 {
+		list.AddBlockedSteps(health.Routing{RouteOf: w.settings.Problems.RouteOf, IsMuted: w.isMuted})
+	}
 	current, before := w.inputsOf(list, position), w.problems.steady
 	if current == before.inputs && w.cfg.Clock.Now().Before(before.until) {
 		return nil, false

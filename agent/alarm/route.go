@@ -29,7 +29,7 @@ func (s *ProblemSettings) RouteOf(job string) string {
 }
 
 func matchesAny(patterns []string, job string) bool {
-	return job != "" && slices.ContainsFunc(patterns, func(pattern string) bool { return history.Match(pattern, job) })
+	return job != "" && history.MatchAny(patterns, job)
 }
 
 // allRoutes returns the configured routes and the default route.

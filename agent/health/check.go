@@ -18,7 +18,7 @@ const (
 	Unknown
 )
 
-// Check is the state of one possible problem. A check that is not listed is passing.
+// Check is the state of one possible problem. A check that is not listed is passing, unless an unknown check covers it.
 type Check struct {
 	// Key is the key of the problem. An unknown check may have only the first parts of a key, and then applies to all
 	// problems whose keys begin with these parts.
@@ -42,9 +42,10 @@ func UnknownOnHost(job, host string) (checks []Check) {
 type JobChecks struct {
 	Checks []Check
 	status jobStatus
+	link   *chainLink // nil unless the job is part of a chain
 }
 
-// Checks returns the checks of the job that are failing or unknown.
+// Checks returns the checks of the job. It omits most of the passing ones.
 func (v Verdict) Checks() JobChecks {
 	s := v.subject
 	var checks []Check
@@ -56,7 +57,7 @@ func (v Verdict) Checks() JobChecks {
 	if !s.SwitchedOff {
 		checks = append(checks, s.undecidable()...)
 	}
-	return JobChecks{Checks: checks, status: s.status()}
+	return JobChecks{Checks: checks, status: s.status(), link: v.chainLink(checks)}
 }
 
 func (v Verdict) checkOf(c *condition) Check {
@@ -95,13 +96,18 @@ func (s subject) inhibitedBy(c *condition) (checks []Check) {
 	return append(checks, s.unknown(api.ConditionOverdue, c.Node, api.CodeNoSuccess))
 }
 
-// undecidable returns the checks whose problems could still exist without this node seeing them.
+// undecidable returns the checks whose problems could still exist without this node seeing them, and the passing
+// checks that are exceptions to those.
 func (s subject) undecidable() (checks []Check) {
 	if s.LastRun == nil && !s.ServiceIsUp || s.Misdated { // The node may lack the records.
 		checks = append(checks, s.unknown(api.ConditionFailing, s.Host), s.unknown(api.ConditionMissed, s.Host))
 	}
-	for _, run := range s.RunningOn { // After a restart, it takes some time to find that the run's node is still silent.
-		checks = append(checks, s.unknown(api.ConditionFailing, run.Node, lossIDOf(&run)))
+	for _, run := range s.RunningOn {
+		contact := s.unknown(api.ConditionFailing, run.Node, lossIDOf(&run))
+		if !run.Unreachable && !s.PresumesContact {
+			contact.State = Passing
+		}
+		checks = append(checks, contact)
 	}
 	for _, run := range s.Unrecorded {
 		if run.Firing.IsZero() { // Other nodes identify the run by an ID that this node does not know.

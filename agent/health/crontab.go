@@ -1,24 +1,58 @@
 package health
 
 import (
+	"slices"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // isOfOtherEntry reports whether a record belongs to a different crontab entry, which had the job's name before an edit.
 func (e *evaluator) isOfOtherEntry(entryID string) bool {
-	return !e.Entry.Remote && history.IsOtherEntry(entryID, e.Definition.EntryID)
+	return !e.Entry.Remote && history.IsOtherEntry(entryID, e.EntryIDs...)
+}
+
+// mayBeReassigned reports whether a problem that was reported under the job's name may have belonged to a different
+// crontab entry. A success then says nothing about that problem.
+func (e *evaluator) mayBeReassigned() bool {
+	for _, run := range slices.Backward(e.Runs) {
+		if e.isOfOtherEntry(run.EntryID) || run.Job != e.Entry.Name {
+			return true
+		}
+		if !succeeded(run) || len(e.EntryIDs) == 0 {
+			return false
+		}
+	}
+	return len(e.EntryIDs) > 0
+}
+
+// overlapsEarlierRun reports whether a run started while an earlier run was in progress on the same host.
+func (e *evaluator) overlapsEarlierRun(run *history.Run) bool {
+	isRunning := func(other api.RunningRun) bool {
+		return other.Node == run.Node && other.StartedAt.Before(run.StartedAt)
+	}
+	wasRunning := func(other *history.Run) bool {
+		return other.Node == run.Node && other.StartedAt.Before(run.StartedAt) && other.FinishedAt.After(run.StartedAt)
+	}
+	return slices.ContainsFunc(e.Entry.RunningOn, isRunning) || slices.ContainsFunc(e.Runs, wasRunning)
 }
 
 // failureAdvice returns the advice for a failed run. Cron ignores exit codes, so many healthy crontab entries exit with 1
 // and print nothing, for example after a test or a grep. The advice for such a run says how to accept the exit code.
+// flock -n also exits with 1, but accepting that code would hide the crashes of the program behind the lock.
 func (s subject) failureAdvice(run *api.Run) string {
 	const ifNormal = "If exit code 1 is normal for this entry, "
+	const ifLocked = "An earlier run was still in progress. If that run held a lock, "
+	mayBeLocked := slices.Contains(s.Overlapping, run.ID)
 	silentExit := run.Outcome == api.OutcomeFailure && run.ExitCode != nil && *run.ExitCode == 1 && run.OutputLines == 0
 	switch {
-	case silentExit && s.Definition.Crontab != nil:
+	case mayBeLocked && s.Definition.InMachineCrontab:
+		return ifLocked + "set concurrencyPolicy: Forbid in crontabs.overrides. " + afterFix
+	case mayBeLocked && len(s.EntryIDs) > 0:
+		return ifLocked + "turn the entry into a job with concurrencyPolicy: Forbid. " + afterFix
+	case silentExit && s.Definition.InMachineCrontab:
 		return ifNormal + "add it to failsWhen.exceptCodes in crontabs.overrides. " + afterFix
-	case silentExit && s.Definition.EntryID != "":
+	case silentExit && len(s.EntryIDs) > 0:
 		return ifNormal + "append `|| [ $? = 1 ]` to its command. " + afterFix
 	}
 	return afterFix

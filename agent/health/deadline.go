@@ -60,9 +60,9 @@ func (e *evaluator) outstanding() *Outstanding {
 
 // hasDeadlines reports whether the job is expected to succeed after each firing.
 func (e *evaluator) hasDeadlines() bool {
-	job := e.Definition
+	job := &e.Definition
 	hasOwnLimit := job.SLA.MaxTimeSinceSuccess > 0
-	isNeverDue := job.SwitchedOff() || job.Schedule.Reboot()
+	isNeverDue := job.SwitchedOff || job.Schedule.Reboot()
 	return !hasOwnLimit && !isNeverDue && !job.Approval
 }
 
@@ -153,10 +153,10 @@ func (e *evaluator) firstDue(since time.Time) (firing, due time.Time) {
 // endOfSlotWait returns when a firing started, or when startingDeadlineSeconds stops it from waiting for a slot of a
 // shared limit, whichever is earlier. If the user has not allowed such a wait, it returns due.
 func (e *evaluator) endOfSlotWait(due time.Time) time.Time {
-	if len(e.Definition.Uses) == 0 || e.Definition.MissedWithin == 0 {
+	if e.Firings.SlotWait == 0 {
 		return due
 	}
-	end := due.Add(e.Definition.MissedWithin)
+	end := due.Add(e.Firings.SlotWait)
 	for run := range e.Firings.allRuns {
 		if started := e.Clock.Adjust(run.StartedAt); !started.Before(due) {
 			end = timing.Earlier(end, started)
@@ -184,9 +184,9 @@ func (e *evaluator) nextUnfinished(after time.Time) time.Time {
 func (e *evaluator) catchUpStart(since time.Time) time.Time {
 	hasTried := len(e.Firings.Ended) > 0 && e.Firings.Ended[len(e.Firings.Ended)-1].FinishedAt.After(since)
 	switch {
-	case !e.Definition.CatchesUp() || hasTried:
+	case !e.Firings.CatchesUp || hasTried:
 	case len(e.Firings.Running) == 0:
-		return e.Clock.Adjust(e.Firings.AgentStarted).Add(e.Definition.CatchupJitter)
+		return e.Clock.Adjust(e.Firings.AgentStarted).Add(e.Firings.CatchupJitter)
 	case e.Firings.Running[0].Owed:
 		return e.Clock.Adjust(e.Firings.Running[0].StartedAt)
 	}

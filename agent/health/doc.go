@@ -11,6 +11,7 @@
 //	unaccounted.go                 whether a firing has no record
 //	sla*.go                        the limits of the job's sla
 //	verdict.go                     the conditions that follow, with their causes and advice
+//	blocked.go                     which steps of a chain an earlier job blocks
 //	check.go                       which problems are open, resolved or unknown
 //
 // The commands and the dashboard show [Verdict.Health]. /problems, the metrics and onProblem report the failing checks of

@@ -46,7 +46,7 @@ func Evaluate(policy Policy, timeline Timeline, now time.Time) Verdict {
 		if e.needs != NeedsNothing {
 			return Verdict{Needs: e.needs}
 		}
-		e.results.SwitchedOff = e.Definition.SwitchedOff() && !e.isDisabledByHost()
+		e.results.SwitchedOff = e.Definition.SwitchedOff && !e.isDisabledByHost()
 		v = explain(subject{e.Entry, &e.Policy, &e.Placement, &e.results, now})
 		e.wakeForSchedule()
 	}
@@ -121,7 +121,11 @@ func (e *evaluator) wakeAt(at time.Time) {
 
 // wakeForSchedule notes when the next firing becomes due, when the previous firing must have a record, and when a pause ends.
 func (e *evaluator) wakeForSchedule() {
-	for _, lag := range []time.Duration{e.Splay, e.recordDeadline()} {
+	lags := []time.Duration{e.Splay}
+	if e.Firings != nil {
+		lags = append(lags, e.recordDeadline())
+	}
+	for _, lag := range lags {
 		if firing := e.nextFiring(e.now.Add(-lag)); !firing.IsZero() {
 			e.wakeAt(firing.Add(lag))
 		}

@@ -44,7 +44,9 @@ func (s subject) failure(run *api.Run) condition {
 		f.Detail += "; retry at " + instantText(run.RetryAt)
 	}
 	f.retryAhead = slices.Contains(s.Retrying, run.ID)
+	f.manual = run.Firing.IsZero() && !slices.Contains(s.FailedAgain, run.ID)
 	if run.Outcome == api.OutcomeLost {
+		f.mayHaveRun = !s.Definition.Retry.Interrupted
 		f.loss = lossID(run.ID, run.Firing, run.Attempt)
 		return f
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -55,14 +54,9 @@ func (e *evaluator) graceOf(firing time.Time) GraceInput {
 	return g
 }
 
-// timeLimitOf returns the longest time that the user expects one attempt to take, or 0.
-func timeLimitOf(job *scheduler.Job) time.Duration {
-	return max(job.ExecutionTimeout, job.SLA.MaxRuntime)
-}
-
 // runTimesOf returns the input of a grace period without the interval.
 func (e *evaluator) runTimesOf(ended []*history.Run) GraceInput {
-	g := GraceInput{Limit: timeLimitOf(e.Definition), RetryDelays: e.Definition.Retry.TotalDelay()}
+	g := GraceInput{Limit: e.Definition.timeLimit(), RetryDelays: e.Definition.Retry.TotalDelay()}
 	g.Retries = max(0, e.Definition.Retry.Maximum)
 	if e.Definition.Sensor { // Each poll counts as a result, so only the delay before the next poll matters.
 		g.Retries, g.RetryDelays = 1, 2*e.Definition.Retry.MaximumDelay

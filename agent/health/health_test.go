@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
 )
 
 var noon = api.At(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
@@ -33,7 +32,7 @@ type Facts struct {
 func judge(job api.Job, f Facts) Verdict {
 	job.Name = "j"
 	job.Command = "true"
-	policy := &Policy{Definition: new(scheduler.Job), PerHost: f.PerHost, Chained: f.Chained}
+	policy := &Policy{PerHost: f.PerHost, Chained: f.Chained}
 	if f.ToleratesFailures {
 		policy.Definition.SLA.MaxConsecutiveFailures = 3
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -74,7 +73,7 @@ func (s subject) interrupted() (found []condition) {
 		}
 		if s.hasLostAfter() {
 			f.retryAhead = s.Definition.Retry.FollowsInterruption(run.Trigger, run.Attempt)
-		} else if s.Chained || len(s.Definition.Uses) > 0 {
+		} else if s.Chained || s.Definition.HoldsSlots {
 			f.Advice = lostAfterAdvice + f.Advice
 		}
 		found = append(found, f)
@@ -86,7 +85,7 @@ func (s subject) interrupted() (found []condition) {
 const lostAfterAdvice = "A Leader job with lostAfter releases its chain and its slots automatically. "
 
 func (p *Policy) hasLostAfter() bool {
-	return p.Definition.LostAfter > 0 && p.Definition.ClusterPolicy == election.Leader && !p.PerHost
+	return p.Definition.HasLostAfter && !p.PerHost
 }
 
 // retryFollows reports whether retry.interrupted has started another attempt after a run, or is about to. The record of

@@ -20,6 +20,6 @@ func VerdictOfEntry(job *api.Job, chained bool) Verdict {
 		results.Misses = []Miss{{Missed: *job.Missed}}
 		results.SwitchedOff = results.SwitchedOff && job.Missed.Code != scheduler.CodeDisabled
 	}
-	policy := &Policy{Definition: new(scheduler.Job), Chained: chained, PerHost: len(job.FailingOn) > 0}
+	policy := &Policy{Chained: chained, PerHost: len(job.FailingOn) > 0}
 	return explain(subject{Job: job, Policy: policy, Placement: &Placement{Pause: job.Paused}, Results: results})
 }

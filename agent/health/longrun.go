@@ -46,7 +46,8 @@ func (e *evaluator) firingOf(run *history.Run) time.Time {
 func (e *evaluator) isExpectedToEnd(run *history.Run) bool {
 	// Versions before 0.7 do not set FollowsSuccess.
 	isEarlierSuccess := func(other *history.Run) bool {
-		return succeeded(other) && other.FinishedAt.Before(run.StartedAt) && other.EntryID == run.EntryID
+		isSameEntry := other.EntryID == run.EntryID || slices.Contains(e.EntryIDs, other.EntryID)
+		return succeeded(other) && other.FinishedAt.Before(run.StartedAt) && isSameEntry
 	}
 	if run.FollowsSuccess || slices.ContainsFunc(e.Firings.Ended, isEarlierSuccess) {
 		return true
@@ -63,22 +64,36 @@ func (e *evaluator) addSlowRuns() {
 	usual := e.runTimesOf(e.Runs).allowance()
 	for _, run := range e.Entry.RunningOn {
 		lasted := e.since(run.StartedAt.Time)
-		if lasted <= max(e.MinGrace, timeLimitOf(e.Definition)) {
+		if lasted <= max(e.MinGrace, e.Definition.timeLimit()) {
 			continue
 		}
 		overtaken := slices.ContainsFunc(e.Runs, func(other *history.Run) bool {
 			return succeeded(other) && other.StartedAt.After(run.StartedAt.Time) && e.replaces(run.Node, other)
 		})
 		if overtaken || lasted > usual { // A later slow success lengthens the usual time, but does not end a hang.
-			e.results.Slow = append(e.results.Slow, SlowRun{Node: run.Node, Overtaken: overtaken})
+			e.results.Slow = append(e.results.Slow, SlowRun{RunningRun: run, Overtaken: overtaken})
 		}
 	}
 }
 
 // SlowRun is a run in progress that may hang.
 type SlowRun struct {
-	Node      string
+	api.RunningRun
 	Overtaken bool // a later run has succeeded
+}
+
+// slowRunsElsewhere returns the runs of a cluster's job that may hang on reachable hosts other than the given one. A
+// problem of that host must not stand for them, because a silence may cover only that host.
+func (s subject) slowRunsElsewhere(node string) (runs []api.RunningRun) {
+	if s.PerHost || node == "" {
+		return nil
+	}
+	for _, run := range s.Slow {
+		if run.Node != node && !run.Unreachable {
+			runs = append(runs, run.RunningRun)
+		}
+	}
+	return runs
 }
 
 // addLongRuns applies the rule to the job as a whole, and to each host that runs its own firings.
@@ -106,13 +121,21 @@ func (v *Verdict) addLongRun(long *Outstanding, host string) {
 	if i < 0 || s.RunningOn[i].Unreachable || isOverdue {
 		return
 	}
-	run := s.RunningOn[i]
-	detail := inProgressText(run.StartedAt.Time) +
-		", which is longer than the grace period of " + durationText(max(long.Grace, s.MinGrace))
-	v.add(condition{since: run.StartedAt, inhibited: s.NoQuorum && !s.PerHost, Condition: api.Condition{
+	grace := max(long.Grace, s.MinGrace)
+	v.add(s.longRunning(s.RunningOn[i], grace))
+	for _, run := range s.slowRunsElsewhere(s.RunningOn[i].Node) {
+		if s.Now.Sub(run.StartedAt.Time) > grace {
+			v.add(s.longRunning(run, grace))
+		}
+	}
+}
+
+func (s subject) longRunning(run api.RunningRun, grace time.Duration) condition {
+	detail := inProgressText(run.StartedAt.Time) + ", which is longer than the grace period of " + durationText(grace)
+	return condition{since: run.StartedAt, inhibited: s.NoQuorum && !s.PerHost, Condition: api.Condition{
 		Kind: api.ConditionLongRunning, Code: api.CodeLongRun, Node: run.Node, RunID: run.ID, Detail: failureText(run.Node, detail),
 		Advice: s.hangAdvice(), Command: s.cancelOn(run.Node),
-	}})
+	}}
 }
 
 // hangAdvice precedes the command that cancels a run.

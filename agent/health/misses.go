@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/apirecord"
@@ -122,6 +123,7 @@ func (s subject) missed() (found []condition) {
 		if f.Node != "" && !s.Alone && s.Host == "" { // otherwise the host goes without saying
 			f.Detail += " on " + f.Node
 		}
+		f.mayHaveRun = m.Code == scheduler.CodeFenced || strings.Contains(m.Reason, "may have run")
 		f.Detail += ": " + m.Reason + s.clockCause()
 		switch {
 		case m.Rerun:

@@ -63,14 +63,17 @@ func (v *Verdict) addOverdueOn(node string, o *Outstanding) {
 	}
 	i := slices.IndexFunc(v.conditions, explains)
 	if i < 0 {
+		i = len(v.conditions)
 		v.add(s.noSuccess(node, o, detail))
-		return
 	}
 	known := &v.conditions[i]
 	known.overdue = true
 	if known.isQuiet() {
 		known.retryAhead, known.tolerated, known.drained = false, false, false
 		known.Detail += "; the job is overdue, because " + detail
+	}
+	for _, run := range s.slowRunsElsewhere(known.Node) {
+		v.add(s.noSuccess(run.Node, o, detail))
 	}
 }
 

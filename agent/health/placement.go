@@ -11,6 +11,8 @@ type Placement struct {
 	Alone    bool   // no cluster is configured
 	Pods     bool   // each rollout gives the nodes new names
 	NoQuorum bool
+	// PresumesContact is set while this node may not have noticed yet that other nodes are silent.
+	PresumesContact bool
 
 	// Pause applies wherever the job runs. The pauses of single nodes of a cluster are in api.Job.PausedOn.
 	Pause *api.Pause

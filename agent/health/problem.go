@@ -43,9 +43,10 @@ type List struct {
 
 	index         map[string]int         // of Problems, by key
 	jobs          map[string][]jobStatus // by name
-	unknown       map[string]bool        // the keys of the unknown checks
+	unknown       map[string]bool        // by key; false for a check that is known to pass
 	unknownOfJobs map[string]bool        // further keys; see SetJobs
-	hosts         []Host                 // see SetHosts
+	chains        chainGraph
+	hosts         []Host // see SetHosts
 }
 
 // Add appends problems. Of those with one key, it keeps the first that is not Quiet.
@@ -68,24 +69,25 @@ func (l *List) Add(problems ...Problem) {
 	}
 }
 
-// AddChecks adds the problems of failing checks, and notes the unknown checks.
+// AddChecks adds the problems of failing checks, and notes the other checks.
 func (l *List) AddChecks(checks ...Check) {
 	for _, check := range checks {
-		switch check.State {
-		case Failing:
+		if check.State == Failing {
 			l.Add(*check.Problem)
-		case Unknown:
-			if l.unknown == nil {
-				l.unknown = make(map[string]bool)
-			}
-			l.unknown[check.Key] = true
-		case Passing:
+			continue
 		}
+		if l.unknown == nil {
+			l.unknown = make(map[string]bool)
+		}
+		l.unknown[check.Key] = l.unknown[check.Key] || check.State == Unknown
 	}
 }
 
 // IsResolved reports whether the check of a problem that is not among Problems is passing.
 func (l *List) IsResolved(key string) bool {
+	if isUnknown, isListed := l.unknownOfJobs[key]; isListed && !isUnknown {
+		return !l.Partial
+	}
 	parts := strings.Split(key, keySeparator)
 	for i := range parts {
 		if prefix := Key(parts[:i+1]...); l.unknown[prefix] || l.unknownOfJobs[prefix] {
@@ -118,12 +120,15 @@ func (l *List) AddJob(job JobChecks) {
 		l.jobs = make(map[string][]jobStatus)
 	}
 	l.jobs[job.status.name] = append(l.jobs[job.status.name], job.status)
+	if job.link != nil {
+		l.chains.add(job.link)
+	}
 }
 
 // SetJobs adds a list that was built with AddJob, without changing it. It is called once.
 func (l *List) SetJobs(jobs *List) {
 	l.Problems = append(l.Problems, jobs.Problems...)
-	l.jobs, l.unknownOfJobs = jobs.jobs, jobs.unknown
+	l.jobs, l.unknownOfJobs, l.chains = jobs.jobs, jobs.unknown, jobs.chains
 }
 
 // isResult reports whether a condition is about a run or a firing, so that waiting would not change it.

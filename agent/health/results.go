@@ -16,6 +16,7 @@ type Results struct {
 	Latest      []api.Run            // the unsuccessful runs that no later run has replaced
 	FailedAgain []string             // the IDs of the runs in Latest that follow a permanent failure, with no success in between
 	Killed      []string             // the IDs of the runs in Latest that are a problem because the agent killed them at shutdown
+	Overlapping []string             // the IDs of the failures in Latest that started during an earlier run
 	JustLost    []api.Run            // the lost runs that left Latest less than LossKept ago
 	Interrupted []api.RunningRun     // the runs on nodes that do not answer
 	Unrecorded  []api.RunningRun     // the runs of which only the grant is known
@@ -23,7 +24,7 @@ type Results struct {
 	Retrying    []string             // the IDs of the runs in Latest and JustLost that retry.interrupted is repeating
 	ServiceIsUp bool                 // no run has ended, but a run has stayed up for long enough to resolve any earlier problem
 	Slow        []SlowRun
-	Reassigned  bool // an edit has given the job's name to a different crontab entry, which has not run since
+	Reassigned  bool // see mayBeReassigned
 	Misses      []Miss
 	Misdated    bool // the newest run is dated in the future, and was ignored
 
@@ -49,9 +50,7 @@ const (
 // evaluateResults finds the unsuccessful runs and the missed firings that still count.
 func (e *evaluator) evaluateResults() {
 	e.ignoreFutureRuns()
-	if n := len(e.Runs); n > 0 {
-		e.results.Reassigned = e.isOfOtherEntry(e.Runs[n-1].EntryID) || e.Runs[n-1].Job != e.Entry.Name
-	}
+	e.results.Reassigned = e.mayBeReassigned()
 	e.addRuns()
 	e.addReportedFailures()
 	e.addMisses()
@@ -152,6 +151,9 @@ func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*his
 	found.Latest = append(found.Latest, apirecord.Run(*run))
 	if retryIsLate := run.RetryAt.Add(DefaultGrace); retryIsLate.After(e.now) {
 		e.wakeAt(retryIsLate)
+	}
+	if run.Outcome == history.Failure && e.overlapsEarlierRun(run) {
+		found.Overlapping = append(found.Overlapping, run.ID)
 	}
 	if e.wasKilled(run) {
 		found.Killed = append(found.Killed, run.ID)

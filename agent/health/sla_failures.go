@@ -41,7 +41,7 @@ func isRetried(r *history.Run, runs []*history.Run) bool {
 func (s *limitEvaluator) keepsFailing(_ time.Duration, r history.Alarm) (history.Alarm, *Breach) {
 	r.Failures, r.Since = streak(s.outcomes, r.Failures, r.Since)
 	limit := s.Definition.SLA.MaxConsecutiveFailures
-	if r.Failures <= limit || s.Definition.SwitchedOff() {
+	if r.Failures <= limit || s.Definition.SwitchedOff {
 		return r, nil
 	}
 	return r, &Breach{ProblemID: r.Since.UTC().Format(time.RFC3339Nano), RunID: s.failureID,

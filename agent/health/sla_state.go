@@ -64,7 +64,7 @@ func (s *limitEvaluator) updateState() {
 	switch {
 	case in.Pause != nil && in.Pause.Active(s.now):
 		s.suspendedAt, s.resumedAt = in.Pause.Since, time.Time{}
-	case s.Definition.SwitchedOff():
+	case s.Definition.SwitchedOff:
 		s.suspendedAt, s.resumedAt = s.now, time.Time{}
 	case s.IsSuspended():
 		s.suspendedAt, s.resumedAt = time.Time{}, s.now

@@ -47,7 +47,7 @@ func evaluate(t *testing.T, name string, s state, r history.Alarm, from, to int,
 		if !s.held.IsZero() {
 			limits.Pause = &history.Pause{Job: "j", Since: s.held}
 		}
-		verdict := Evaluate(Policy{Definition: s.job, Splay: s.delay}, Timeline{Limits: limits}, at(minute))
+		verdict := Evaluate(Policy{Definition: DefinitionOf(s.job), Splay: s.delay}, Timeline{Limits: limits}, at(minute))
 		check := verdict.Limits[0]
 		switch check.State {
 		case before:

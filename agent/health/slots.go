@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -20,7 +19,7 @@ const (
 
 // SlotUser is a job that uses a shared limit.
 type SlotUser struct {
-	Definition     *scheduler.Job
+	Definition     Definition
 	LongestSuccess time.Duration  // 0 if there is none
 	runs           []history.Span // by the present setting of the clock; a run in progress ends now
 }
@@ -44,7 +43,7 @@ func BusyPeriods(slots int, users []SlotUser) (periods []history.Span) {
 	}
 	var changes []change
 	for _, user := range users {
-		allowed := max(timeLimitOf(user.Definition), slowFactor*user.LongestSuccess)
+		allowed := max(user.Definition.timeLimit(), slowFactor*user.LongestSuccess)
 		for _, run := range user.runs {
 			changes = append(changes,
 				change{at: run.First, taken: 1, healthy: 1},

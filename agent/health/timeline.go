@@ -11,14 +11,17 @@ import (
 
 // Policy holds the settings that apply to a job.
 type Policy struct {
-	Definition *scheduler.Job
+	Definition Definition
 	Splay      time.Duration // how long after a firing the job starts
 	Chained    bool          // the job is part of a chain
 	PerHost    bool          // each of its hosts decides and runs its own firings
 
-	// These come from the health section of the evaluating node.
-	MinGrace time.Duration
-	Exempt   bool // the job matches health.except
+	// EntryIDs is set for an entry of a crontab among this node's configuration files. It lists the IDs under which the
+	// entry's records may be stored.
+	EntryIDs []string
+
+	MinGrace time.Duration // health.minGrace of the evaluating node
+	Exempt   bool          // the job matches health.except on the evaluating node, or on the host that owns the job
 }
 
 // Timeline is what a node knows about a job, on all hosts or on one. Evaluate skips the rules whose part is nil.
@@ -53,6 +56,7 @@ type Timeline struct {
 // Firings describes the firings that a node follows. If each host decides its own firings, these are the firings of this
 // host. Otherwise they are the cluster's.
 type Firings struct {
+	Lateness
 	Progress *scheduler.Progress
 	Ended    []*history.Run // oldest first
 	Running  []history.Run  // oldest first

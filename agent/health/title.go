@@ -16,6 +16,7 @@ var jobTitles = map[string]titles{
 	api.ConditionFailing:     {"failed", "is no longer listed as failing"},
 	api.ConditionMissed:      {"missed a firing", "no longer misses firings"},
 	api.ConditionOverdue:     {"is overdue", "is no longer overdue"},
+	api.ConditionBlocked:     {"is blocked by an earlier job", "is no longer blocked"},
 	api.ConditionLongRunning: {"has a run that lasts too long", "no longer has a run that lasts too long"},
 }
 

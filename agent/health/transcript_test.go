@@ -64,8 +64,9 @@ type script struct {
 	details  health.Details
 	archived time.Duration
 
-	limits health.Limits
-	open   map[string]string // the codes of the open problems, by key
+	silences []api.Silence
+	limits   health.Limits
+	open     map[string]string // the codes of the open problems, by key
 }
 
 func newScript(t *testing.T, d *datadriven.TestData) *script {
@@ -131,7 +132,7 @@ func (s *script) apply(words []string) {
 	case "running", "success", "failure", "lost", "cancelled", "killed":
 		s.addRun(event, period, node, options)
 	case "missed":
-		s.misses = append(s.misses, history.Missed{Firing: period.First, At: period.First, Node: node, Code: "down", Reason: "no agent was running"})
+		s.misses = append(s.misses, history.Missed{Firing: period.First, At: period.First, Node: node, Code: cmp.Or(options["code"], "down"), Reason: "no agent was running"})
 	case "skipped":
 		s.details.Skips = append(s.details.Skips, scheduler.Skip{Firing: period.First, Code: options["code"]})
 	case "granted":
@@ -173,6 +174,10 @@ func (s *script) applySetting(event string, options map[string]string) {
 		s.places = []health.Place{{Name: "b", Down: true, Away: true}}
 	case "sensor":
 		s.status.Job.Sensor = true
+	case "machine-crontab":
+		s.status.Job.Crontab = new(scheduler.Crontab)
+	case "silence":
+		s.silences = append(s.silences, api.Silence{Match: "j", Node: options["on"]})
 	case "entry":
 		s.status.Job.EntryID = options["id"]
 	default:
@@ -207,8 +212,8 @@ func (s *script) addRun(event string, period history.Span, node string, options 
 func (s *script) policy() health.Policy {
 	job := s.status.Job
 	return health.Policy{
-		Definition: job, Splay: job.Splay, Chained: len(job.After) > 0, PerHost: len(s.places) == 1 || job.ClusterPolicy == election.EveryNode,
-		MinGrace: s.config.Health.MinGrace, Exempt: slices.Contains(s.config.Health.Except, "j"),
+		Definition: health.DefinitionOf(job), Splay: job.Splay, Chained: len(job.After) > 0, PerHost: len(s.places) == 1 || job.ClusterPolicy == election.EveryNode,
+		MinGrace: s.config.Health.MinGrace, Exempt: slices.Contains(s.config.Health.Except, "j"), EntryIDs: strings.Fields(job.EntryID),
 	}
 }
 
@@ -218,7 +223,9 @@ func (s *script) timeline() health.Timeline {
 		Entry:  &api.Job{Name: "j", Command: "true", Host: s.status.Host, Overdue: s.status.Late},
 		Status: &s.status, Misses: s.misses, Grants: s.status.Grants,
 		Placement: health.Placement{Self: "a", Alone: len(s.places) == 1, Places: s.places, Silent: []string{"b"}},
-		Firings:   &health.Firings{Progress: &s.progress, Upstream: s.upstream, AgentStarted: s.started, JobsLoaded: s.started},
+		Firings: &health.Firings{
+			Lateness: health.LatenessOf(s.status.Job), Progress: &s.progress, Upstream: s.upstream, AgentStarted: s.started, JobsLoaded: s.started,
+		},
 	}
 	for i := range t.Grants {
 		t.Grants[i].Silent = bIsSilent
@@ -249,7 +256,7 @@ func (s *script) timeline() health.Timeline {
 func (s *script) slotsBusy(now time.Time) []history.Span {
 	var users []health.SlotUser
 	for _, job := range s.config.Jobs {
-		user := health.SlotUser{Definition: job}
+		user := health.SlotUser{Definition: health.DefinitionOf(job)}
 		for _, run := range slices.DeleteFunc(slices.Clone(s.runs), func(r *history.Run) bool { return r.Job != job.Name }) {
 			user.Add(run, func(at time.Time) time.Time { return at }, now)
 		}
@@ -305,6 +312,7 @@ func (s *script) report(now time.Time, d *datadriven.TestData) string {
 	}
 	var list health.List
 	list.AddJob(verdict.Checks())
+	health.Silences{Active: s.silences, Match: history.Match}.Mark(list.Problems)
 
 	var lines []string
 	before := s.open

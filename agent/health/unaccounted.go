@@ -16,7 +16,7 @@ const RecordDelay = 45 * time.Second
 
 // recordDeadline returns how long after its scheduled time a firing must have a record.
 func (e *evaluator) recordDeadline() time.Duration {
-	return e.Splay + e.Definition.StartingDeadline + RecordDelay
+	return e.Splay + e.Firings.StartingDeadline + RecordDelay
 }
 
 // unaccountedFiring returns the newest firing that is past its deadline, if there is no evidence of what happened to it.
@@ -50,7 +50,7 @@ func (e *evaluator) pendingFiring(limit time.Time) time.Time {
 // hasReasonToWait reports whether a setting or a pause keeps the job from starting.
 func (e *evaluator) hasReasonToWait() bool {
 	s := e.Status
-	backlogWaits := s.Owed != nil && (e.Chained || e.Definition.CatchupJitter > 0)
+	backlogWaits := s.Owed != nil && (e.Chained || e.Firings.CatchupJitter > 0)
 	isQueued := s.Waiting != "" || s.Retry != nil || backlogWaits
 	needsUser := s.Pause != nil || s.Blocked || len(s.Awaiting) > 0
 	isOwnersPause := func(p api.Pause) bool { return !e.PerHost && slices.Contains(e.Placement.Runners, p.Node) }

@@ -25,9 +25,11 @@ type condition struct {
 	since api.Instant
 	loss  string // see lossID
 
-	hidden    bool // it does not describe the job's present state, so it is not among the conditions
-	inhibited bool // another problem already reports the cause
-	overdue   bool // the job has not succeeded within its grace period
+	hidden     bool // it does not describe the job's present state, so it is not among the conditions
+	inhibited  bool // another problem already reports the cause
+	overdue    bool // the job has not succeeded within its grace period
+	mayHaveRun bool // the work may have been done, so a new start could repeat it
+	manual     bool // only a manual run has failed, so no round of the chain is affected
 
 	retryAhead, tolerated, drained bool // as in api.OpenProblem
 }
@@ -67,6 +69,9 @@ func explain(s subject) Verdict {
 // add completes a condition and appends it.
 func (v *Verdict) add(f condition) {
 	f.Condition = v.subject.onHost(f.Condition)
+	if f.mayHaveRun && startsJob(&f.Condition) {
+		f.Advice = "Check first whether the work was done. " + f.Advice
+	}
 	blocksSteps := f.Kind != api.ConditionOverdue || f.Code == api.CodeNoSuccess
 	if blocksSteps && v.subject.Steps != nil {
 		f.Blocks = v.subject.Steps()

@@ -29,13 +29,16 @@ type Publisher struct {
 
 	mu      sync.Mutex
 	own     map[string]bool // the names of the jobs
-	timer   *time.Timer     // nil before Apply
+	exempt  []string
+	timer   *time.Timer // nil before Apply
 	stopped bool
 }
 
-// Apply publishes the host's own jobs among those that have just been put into effect, until Stop.
-func (p *Publisher) Apply(jobs []*scheduler.Job) {
+// Apply publishes the host's own jobs among those that have just been put into effect, until Stop. exempt has the
+// patterns of health.except.
+func (p *Publisher) Apply(jobs []*scheduler.Job, exempt ...string) {
 	p.mu.Lock()
+	p.exempt = exempt
 	p.own = make(map[string]bool)
 	for _, j := range jobs {
 		if j.Local {
@@ -69,6 +72,7 @@ func (p *Publisher) publish() {
 	now := time.Now()
 	for name := range p.own {
 		if status, ok := p.Status(name); ok {
+			status.ExemptOnHost = history.MatchAny(p.exempt, name)
 			data, _ := json.Marshal(summaryOf(status, now)) // it has only text, numbers and times
 			p.write(name, data)
 		}

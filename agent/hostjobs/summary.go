@@ -50,6 +50,14 @@ type Summary struct {
 
 	MaxFailures int `json:"max_failures,omitempty"` // sla.maxConsecutiveFailures
 
+	// These complete health.Definition. Versions before 0.8 do not publish them.
+	Timeout time.Duration   `json:"timeout,omitempty"`
+	SLA     scheduler.SLA   `json:"sla,omitzero"`
+	Retry   scheduler.Retry `json:"retry,omitzero"` // zero for a job without retries
+	Sensor  bool            `json:"sensor,omitempty"`
+	AllDone bool            `json:"all_done,omitempty"`
+	Exempt  bool            `json:"exempt,omitempty"` // the job matches the host's health.except
+
 	// These are as in scheduler.JobStatus. The other records do not show them.
 	Late     []string            `json:"late,omitempty"`
 	Blocked  bool                `json:"blocked,omitempty"`
@@ -65,6 +73,10 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 		Chained: status.Chained, Approval: j.Approval, Crontab: j.Crontab != nil,
 		CaptureStdout: j.CaptureStdout, CaptureStderr: j.CaptureStderr, KeepStdout: j.KeepStdout,
 		Late: status.Late, Blocked: status.Blocked, Awaiting: status.Awaiting[:min(1, len(status.Awaiting))],
+		Timeout: j.ExecutionTimeout, SLA: j.SLA, Sensor: j.Sensor, AllDone: j.TriggerRule == scheduler.AllDone, Exempt: status.ExemptOnHost,
+	}
+	if j.Retry.Maximum != 0 {
+		s.Retry = j.Retry
 	}
 	s.MaxFailures = j.SLA.MaxConsecutiveFailures
 	if len(s.Description) > maxDescription {
@@ -93,6 +105,7 @@ func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, b
 	job := s.job(name)
 	status := scheduler.JobStatus{
 		Job: job, Host: host.Node(), Delay: s.Delay, Chained: s.Chained, Late: s.Late, Blocked: s.Blocked, Awaiting: s.Awaiting,
+		ExemptOnHost: s.Exempt,
 	}
 	if len(s.After) == 0 {
 		status.NextAt = timing.Later(job.Schedule.Next(now.Add(-s.Delay), job.Location), s.Resumes)
@@ -106,6 +119,10 @@ func (s Summary) job(name string) *scheduler.Job {
 		Name: name, Local: true, ClusterPolicy: election.EveryNode, Enabled: !s.Disabled, Description: s.Description,
 		ScheduleText: s.Text, Timezone: s.Zone, UTC: s.Zone == "UTC", After: s.After, Approval: s.Approval,
 		ConcurrencyPolicy: s.Concurrency, CaptureStdout: s.CaptureStdout, CaptureStderr: s.CaptureStderr, KeepStdout: s.KeepStdout,
+		ExecutionTimeout: s.Timeout, SLA: s.SLA, Retry: s.Retry, Sensor: s.Sensor,
+	}
+	if s.AllDone {
+		j.TriggerRule = scheduler.AllDone
 	}
 	j.SLA.MaxConsecutiveFailures = s.MaxFailures
 	if s.Crontab {

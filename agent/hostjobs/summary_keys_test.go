@@ -2,6 +2,7 @@ package hostjobs
 
 import (
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -24,20 +27,22 @@ var sharedKeys = map[string]any{
 	"concurrencyPolicy": scheduler.ConcurrencyPolicy("Forbid"),
 	"captureStdout":     true,
 	"captureStderr":     true,
+	"executionTimeout":  time.Hour,
+	"triggerRule":       scheduler.AllDone,
 	"timezone":          "UTC",
 	"sla":               scheduler.SLA{MaxConsecutiveFailures: 2},
 }
 
 // derivedKeys reach the other nodes in a different form, such as a parsed schedule.
-var derivedKeys = []string{"name", "clusterPolicy", "schedule", "dayMatch", "except", "utc", "splay"}
+var derivedKeys = []string{"name", "clusterPolicy", "schedule", "dayMatch", "except", "utc", "splay", "onFailure"}
 
 // hostOnlyKeys are not sent to the other nodes.
 var hostOnlyKeys = []string{
 	"command", "shell", "environment", "env_file", "parameters", "user", "group", "workingDirectory",
-	"nodes", "uses", "nice", "memoryLimit", "cpuLimit", "executionTimeout", "killTimeout", "lostAfter", "failsWhen",
-	"saveLimit", "maxLineLength", "maskSecrets", "streamPrefix", "triggerRule", "onReject",
+	"nodes", "uses", "nice", "memoryLimit", "cpuLimit", "killTimeout", "lostAfter", "failsWhen",
+	"saveLimit", "maxLineLength", "maskSecrets", "streamPrefix", "onReject",
 	"startingDeadline", "onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "onlyIfLastSucceeded",
-	"onFailure", "onPermanentFailure", "onSuccess", "onMiss", "onLate", "onApproval", "statsd", "healthchecks",
+	"onPermanentFailure", "onSuccess", "onMiss", "onLate", "onApproval", "statsd", "healthchecks",
 }
 
 // A new key must not be missing from the jobs of other hosts by accident.
@@ -59,15 +64,41 @@ func TestSharedKeysReachOtherNodes(t *testing.T) {
 		job := &scheduler.Job{Schedule: daily, Location: time.UTC}
 		fieldOf(job, key).Set(reflect.ValueOf(want))
 
-		note, err := json.Marshal(summaryOf(scheduler.JobStatus{Job: job}, time.Now()))
-		testutil.Must(t, err)
-		var received Summary
-		testutil.Must(t, json.Unmarshal(note, &received))
-
-		if got := fieldOf(received.job("backup"), key).Interface(); !reflect.DeepEqual(got, want) {
+		if got := fieldOf(published(t, job), key).Interface(); !reflect.DeepEqual(got, want) {
 			t.Errorf("other nodes see %s as %#v, want %#v: check Summary, summaryOf and Summary.job", key, got, want)
 		}
 	}
+}
+
+// A voter reaches the same verdict as the host only if it gets every key that the rules of health read.
+func TestHealthDefinitionReachesOtherNodes(t *testing.T) {
+	daily, err := schedule.Parse("@daily", schedule.DayMatchAnd)
+	testutil.Must(t, err)
+	job := &scheduler.Job{
+		Schedule: daily, Timezone: "UTC", Location: time.UTC, ClusterPolicy: election.EveryNode, Crontab: new(scheduler.Crontab),
+		After: []string{"dump"}, Approval: true, Sensor: true, TriggerRule: scheduler.AllDone,
+		ConcurrencyPolicy: scheduler.Forbid, ExecutionTimeout: time.Hour, SLA: scheduler.SLA{MaxRuntime: time.Minute},
+		Retry: scheduler.Retry{Maximum: 2, InitialDelay: time.Second, Interrupted: true},
+	}
+	onlyForLeaderJobs := []string{"HasLostAfter", "HoldsSlots"}
+	onVoter := reflect.ValueOf(health.DefinitionOf(published(t, job)))
+	for field, want := range reflect.ValueOf(health.DefinitionOf(job)).Fields() {
+		if want.IsZero() && !slices.Contains(onlyForLeaderJobs, field.Name) {
+			t.Errorf("the sample job must set %s", field.Name)
+		}
+		if got := onVoter.FieldByName(field.Name); fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("other nodes see %s as %v, want %v: add it to Summary", field.Name, got, want)
+		}
+	}
+}
+
+// published returns a job as the other nodes see it.
+func published(t *testing.T, job *scheduler.Job) *scheduler.Job {
+	note, err := json.Marshal(summaryOf(scheduler.JobStatus{Job: job}, time.Now()))
+	testutil.Must(t, err)
+	var received Summary
+	testutil.Must(t, json.Unmarshal(note, &received))
+	return received.job("backup")
 }
 
 func fieldOf(job *scheduler.Job, key string) reflect.Value {

@@ -2012,7 +2012,8 @@ components:
             required: [kind, detail, advice, command]
             additionalProperties: false
             properties:
-              kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, approval, paused, node-pause]}
+              kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, approval, paused, node-pause, blocked]}
+              blocked_by: {type: string, description: "For the kind `blocked`: the earlier job that has a problem, unless the token may not see that job."}
               silenced: {type: boolean, description: Silences cover the problem on all affected nodes.}
               detail: {type: string}
               at: {$ref: "#/components/schemas/Instant"}

@@ -52,7 +52,7 @@ func (h *jobRoutes) describer(r *http.Request) func(scheduler.JobStatus) api.Job
 	entryOf := h.catalog.ClusterDescriber(r.Context())
 	return func(status scheduler.JobStatus) api.Job {
 		job := entryOf(status)
-		hideSteps(r, job.Health)
+		hideOtherJobs(r, &job)
 		return job
 	}
 }
@@ -67,15 +67,19 @@ func (h *jobRoutes) overview(w response, r *http.Request) error {
 	return h.answers.json(w, r, func() any {
 		overview := h.catalog.Overview(r.Context(), append(h.visibleStatus(r), h.visibleOfOtherHosts(r)...))
 		for _, job := range overview.Notable {
-			hideSteps(r, job.Health)
+			hideOtherJobs(r, &job)
 		}
 		return overview
 	})
 }
 
-// hideSteps removes the blocked steps that the token of a request may not see.
-func hideSteps(r *http.Request, verdict *api.JobHealth) {
-	for i, c := range verdict.Conditions {
-		verdict.Conditions[i].Blocks = visibleNames(r, c.Blocks)
+// hideOtherJobs removes from a job's conditions the names of the jobs that the token of a request may not see.
+func hideOtherJobs(r *http.Request, job *api.Job) {
+	conditions := job.Health.Conditions
+	for i, c := range conditions {
+		conditions[i].Blocks = visibleNames(r, c.Blocks)
+		if c.BlockedBy != "" && !tokenOf(r).sees(c.BlockedBy) {
+			conditions[i] = health.BlockedCondition(job.Name, job.Host, "")
+		}
 	}
 }

@@ -76,10 +76,10 @@ func (in *Inspector) Describer() func(scheduler.JobStatus) api.Job {
 // ClusterDescriber is like Describer, but the entries cover all nodes and include the verdict.
 func (in *Inspector) ClusterDescriber(ctx context.Context) func(scheduler.JobStatus) api.Job {
 	s := in.clusterSnapshot(ctx)
-	silences := in.Silences()
+	reader := s.healthReader()
 	return func(status scheduler.JobStatus) api.Job {
 		job := apiJob(status, s.now, s.elect, s.view, s.runs)
-		job.Health = silences.HealthOf(s.evaluateJob(&job, &status))
+		reader.addHealth(&job, &status)
 		return job
 	}
 }
@@ -94,11 +94,11 @@ func (s *snapshot) briefJob(status scheduler.JobStatus) api.Job {
 // Overview judges some jobs, and returns the entries of only those that have a condition.
 func (in *Inspector) Overview(ctx context.Context, jobs []scheduler.JobStatus) api.Overview {
 	s := in.clusterSnapshot(ctx)
-	silences := in.Silences()
+	reader := s.healthReader()
 	overview := api.Overview{Jobs: len(jobs)}
 	for _, status := range jobs {
 		job := s.briefJob(status)
-		job.Health = silences.HealthOf(s.evaluateJob(&job, &status))
+		reader.addHealth(&job, &status)
 		if job.Running {
 			overview.Running++
 		}

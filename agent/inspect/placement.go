@@ -19,6 +19,7 @@ func (s *snapshot) addPlacement(t *health.Timeline) (follows bool) {
 		NoQuorum: s.view == nil || !s.view.Quorate(),
 	}
 	placement := &t.Placement
+	placement.PresumesContact = s.justStarted() || placement.NoQuorum && !placement.Alone
 	if status.Chained {
 		placement.Steps = func() []string { return s.stepsAfter(status) }
 	}

@@ -44,6 +44,7 @@ func (in *Inspector) Troubles(ctx context.Context) health.List {
 func (s *snapshot) addUnknown(list *health.List) {
 	if s.justStarted() {
 		list.AddChecks(health.UnknownCheck(api.ConditionOverdue), health.UnknownCheck(api.ConditionLongRunning))
+		list.AddChecks(health.UnknownCheck(api.ConditionBlocked))
 		list.AddChecks(health.UnknownCheck(api.KindTrouble, api.CodeMemberMissing))
 		list.AddChecks(health.UnknownCheck(api.KindTrouble, health.CodeSecondCluster))
 	}

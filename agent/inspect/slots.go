@@ -34,7 +34,7 @@ func (s *snapshot) findBusyPeriods() map[string][]history.Span {
 }
 
 func (s *snapshot) slotUser(job *scheduler.Job) health.SlotUser {
-	user := health.SlotUser{Definition: job}
+	user := health.SlotUser{Definition: health.DefinitionOf(job)}
 	running := s.cfg.History.Running(job.Name)
 	runs := s.endedRuns(job.Name, "")
 	for i := range running {

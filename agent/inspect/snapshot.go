@@ -197,10 +197,8 @@ func (s *snapshot) allJobs() []scheduler.JobStatus {
 func (s *snapshot) findFollowers() map[hostJob][]string {
 	followers := make(map[hostJob][]string)
 	for _, step := range s.allJobs() {
-		if step.Job.TriggerRule == scheduler.AllDone || step.Job.SwitchedOff() {
-			continue
-		}
-		for _, before := range step.Job.After {
+		definition := health.DefinitionOf(step.Job)
+		for _, before := range definition.Prerequisites() {
 			key := hostJob{step.Host, before}
 			followers[key] = append(followers[key], step.Job.Name)
 		}

@@ -36,8 +36,9 @@ func (s *snapshot) evaluateJob(entry *api.Job, status *scheduler.JobStatus) heal
 func (s *snapshot) evaluate(t health.Timeline) health.Verdict {
 	job, settings := t.Status.Job, &s.local.Config().Health
 	policy := health.Policy{
-		Definition: job, Splay: t.Status.Delay, Chained: t.Status.Chained, PerHost: s.perHost(job), MinGrace: settings.MinGrace,
-		Exempt: slices.ContainsFunc(settings.Except, func(pattern string) bool { return history.Match(pattern, job.Name) }),
+		Definition: health.DefinitionOf(job), Splay: t.Status.Delay, Chained: t.Status.Chained, PerHost: s.perHost(job),
+		MinGrace: settings.MinGrace, Exempt: t.Status.ExemptOnHost || history.MatchAny(settings.Except, job.Name),
+		EntryIDs: s.cfg.History.EntryIDs(job.EntryID),
 	}
 	t.Clock = s.clock.Corrections(t.Timestamps)
 	for {
@@ -78,8 +79,10 @@ func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 // Otherwise a new line at the top of a crontab would resolve all failures below it.
 func (s *snapshot) addMovedRecords(t *health.Timeline) {
 	id := t.Status.Job.EntryID
-	hasOwnResult := len(t.Runs) > 0 && !history.IsOtherEntry(t.Runs[len(t.Runs)-1].EntryID, id)
-	if id == "" || hasOwnResult {
+	if id == "" {
+		return
+	}
+	if n := len(t.Runs); n > 0 && !history.IsOtherEntry(t.Runs[n-1].EntryID, s.cfg.History.EntryIDs(id)...) {
 		return
 	}
 	moved := s.entries()[id]
@@ -124,6 +127,7 @@ func (s *snapshot) firings(job *scheduler.Job) *health.Firings {
 	}
 	records, scope := s.scopeOf(job)
 	f := &health.Firings{Progress: progress, AgentStarted: s.startedAt, JobsLoaded: s.cfg.Loaded().LoadedAt, JustStarted: s.justStarted()}
+	f.Lateness = health.LatenessOf(job)
 	f.Running = records.Running(job.Name) // These are read first, so that a run that ends now is in one of the lists.
 	f.Ended = s.endedRuns(job.Name, scope)
 	s.noteForeignTimes(f.Ended)

@@ -82,7 +82,7 @@ func (r Sender) aboutProblem(n alarm.Notice, job *scheduler.Job) *report.Report 
 		Stderr: report.Output{Captured: len(p.LastLines) > 0, Text: strings.Join(p.LastLines, "\n")},
 		Problem: &report.Problem{
 			Title: report.SingleLine(problemTitle(n)), Kind: p.Kind, Code: p.Code, Jobs: p.Jobs, Repair: report.SingleLine(p.Repair),
-			Reminder: n.Reminder, Route: n.Route, ListURL: r.link(), Tracker: n.Tracker,
+			Reminder: n.Reminder, StillSilenced: n.StillSilenced, Route: n.Route, ListURL: r.link(), Tracker: n.Tracker,
 		},
 	}
 	if p.HostJob && p.Node != r.Node() && r.Config().Cluster != nil {

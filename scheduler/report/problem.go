@@ -21,6 +21,8 @@ type Problem struct {
 	Route    string  // the name of the route that receives the report; "" for onProblem.report
 	ListURL  string  // replaces Report.URL in a list
 	Tracker  Tracker // required by ReportProblems
+
+	StillSilenced bool // the problem is over, but its silence is not
 }
 
 // ReportProblems queues reports of OnProblem as one list. Receivers that do their own grouping get each report. The
@@ -56,7 +58,11 @@ func (r *Report) shownHost() string {
 
 // problemLine describes a problem in one line.
 func (r *Report) problemLine() string {
-	return oneLine(r.Problem.Title + ": " + first(r.cause(), maxTitle))
+	title := r.Problem.Title
+	if r.Problem.StillSilenced {
+		title += " (still silenced)"
+	}
+	return oneLine(title + ": " + first(r.cause(), maxTitle))
 }
 
 // problemText returns the default body of a problem, or that of a list in at most limit bytes.
@@ -70,7 +76,11 @@ func (r *Report) problemText(limit int) string {
 // problemDetails returns the cause, the last error lines and the repair of one problem.
 func (r *Report) problemDetails() string {
 	if r.recovered() {
-		return "The cause was: " + r.cause()
+		text := "The cause was: " + r.cause()
+		if r.Problem.StillSilenced {
+			text += "\nIt is still silenced, so a new problem will not be sent. yacron2 status lists the silence, and yacron2 unsilence ends it."
+		}
+		return text
 	}
 	lines := []string{"Cause: " + r.cause()}
 	if jobs := r.Problem.Jobs; len(jobs) > 0 {

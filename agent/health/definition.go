@@ -1,0 +1,64 @@
+package health
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/schedule"
+)
+
+// Definition holds the keys of a job that the rules read on every node. A host publishes these keys for its own jobs
+// in hostjobs.Summary, so that the voters reach the same verdict as the host.
+type Definition struct {
+	Schedule *schedule.Schedule
+	Location *time.Location
+	After    []string
+
+	SwitchedOff      bool // disabled by its configuration
+	Approval         bool
+	Sensor           bool
+	RunsAfterFailure bool // a step with the triggerRule all_done
+	InMachineCrontab bool
+
+	ConcurrencyPolicy scheduler.ConcurrencyPolicy
+	ExecutionTimeout  time.Duration
+	SLA               scheduler.SLA
+	Retry             scheduler.Retry
+
+	// These are set only for Leader jobs.
+	HasLostAfter bool
+	HoldsSlots   bool
+}
+
+// DefinitionOf returns the Definition of a job.
+func DefinitionOf(job *scheduler.Job) Definition {
+	isLeader := job.ClusterPolicy == election.Leader
+	return Definition{
+		Schedule: job.Schedule, Location: job.Location, After: job.After,
+		SwitchedOff: job.SwitchedOff(), Approval: job.Approval, Sensor: job.Sensor,
+		RunsAfterFailure: job.TriggerRule == scheduler.AllDone, InMachineCrontab: job.Crontab != nil,
+		ConcurrencyPolicy: job.ConcurrencyPolicy, ExecutionTimeout: job.ExecutionTimeout, SLA: job.SLA, Retry: job.Retry,
+		HasLostAfter: isLeader && job.LostAfter > 0, HoldsSlots: isLeader && len(job.Uses) > 0,
+	}
+}
+
+// timeLimit returns the longest time that the user expects one attempt to take, or 0.
+func (d *Definition) timeLimit() time.Duration { return max(d.ExecutionTimeout, d.SLA.MaxRuntime) }
+
+// Lateness holds the keys that let a firing start late. Only a node that follows the job's firings needs them.
+type Lateness struct {
+	StartingDeadline time.Duration
+	SlotWait         time.Duration // how long a firing may wait for a slot; 0 if the user has set no such limit
+	CatchesUp        bool
+	CatchupJitter    time.Duration
+}
+
+// LatenessOf returns the Lateness of a job.
+func LatenessOf(job *scheduler.Job) Lateness {
+	l := Lateness{StartingDeadline: job.StartingDeadline, CatchesUp: job.CatchesUp(), CatchupJitter: job.CatchupJitter}
+	if len(job.Uses) > 0 {
+		l.SlotWait = job.MissedWithin
+	}
+	return l
+}
