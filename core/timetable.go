@@ -1,6 +1,9 @@
 package core
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Time is an instant in Unix milliseconds, or a duration in milliseconds. An instant of 0 means "not set".
 type Time int64
@@ -21,12 +24,9 @@ func (t Time) UTC() time.Time {
 	return time.UnixMilli(int64(t)).UTC()
 }
 
-// sooner returns the lower of two times. If a is 0 (not set), it returns b.
+// sooner returns the lower of two times. A time of 0 is not set, and is ignored.
 func sooner(a, b Time) Time {
-	if a == 0 || b == 0 {
-		return a + b
-	}
-	return min(a, b)
+	return min(cmp.Or(a, b), cmp.Or(b, a))
 }
 
 // Schedule enumerates firings. Its methods are pure functions.

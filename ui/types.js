@@ -832,7 +832,8 @@
 
 /**
  * @typedef {object} Condition
- * @property {"stopped"|"failing"|"missed"|"overdue"|"long-running"|"approval"|"paused"|"node-pause"} kind
+ * @property {"stopped"|"failing"|"missed"|"overdue"|"long-running"|"approval"|"paused"|"node-pause"|"blocked"} kind
+ * @property {string} [blocked_by]
  * @property {boolean} [silenced]
  * @property {string} detail
  * @property {Instant} [at]

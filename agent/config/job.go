@@ -185,7 +185,7 @@ func (b *jobBuilder) partialRetry(n *node) {
 	case n.get("maximumRetries") == nil:
 		b.note(n.pos, "onFailure.retry", "the job is not retried, because "+spell(n, "maximumRetries")+" is 0 by default", "set it to the number of retries")
 	case r.Interrupted && r.Maximum == 0:
-		b.note(n.get("interrupted").pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+spell(n, "maximumRetries")+" is 0", "set it to the number of retries")
+		b.note(n.get("maximumRetries").pos, "onFailure.retry.interrupted", "an interrupted run is not retried, because "+spell(n, "maximumRetries")+" is 0", "set it to the number of retries")
 	case n.get("maximumDelay") == nil && r.InitialDelay > r.MaximumDelay:
 		b.note(n.get("initialDelay").pos, "onFailure.retry", "no delay is longer than "+spell(n, "maximumDelay")+", which is "+number(r.MaximumDelay.Seconds())+" seconds by default", "set that too")
 	}

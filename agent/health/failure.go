@@ -43,7 +43,7 @@ func (s subject) failure(run *api.Run) condition {
 	if !run.RetryAt.IsZero() {
 		f.Detail += "; retry at " + instantText(run.RetryAt)
 	}
-	f.retryAhead = slices.Contains(s.Retrying, run.ID)
+	f.retryAhead = slices.Contains(s.Retrying, run.ID) && !slices.Contains(s.FailedAgain, run.ID)
 	f.manual = run.Firing.IsZero() && !slices.Contains(s.FailedAgain, run.ID)
 	if run.Outcome == api.OutcomeLost {
 		f.mayHaveRun = !s.Definition.Retry.Interrupted

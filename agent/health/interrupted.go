@@ -67,13 +67,16 @@ func (s subject) interrupted() (found []condition) {
 			Detail: failureText(run.Node, "the node stopped answering during the run that began at "+instantText(run.StartedAt)),
 		}}
 		f.Advice, f.Command = s.Membership.ifGone(run.Node)
-		if at := s.GivenUpAt[run.Node]; !at.IsZero() {
+		at, willBeGivenUp := s.GivenUpAt[run.Node]
+		if willBeGivenUp {
 			f.Detail += "; the run will be given up at " + instantText(api.At(at))
 			f.Advice, f.Command = "To check the node", members
 		}
-		if s.hasLostAfter() {
+		// The job may have got lostAfter during the run. A node without a majority cannot tell.
+		if willBeGivenUp || s.hasLostAfter() && s.NoQuorum {
 			f.retryAhead = s.Definition.Retry.FollowsInterruption(run.Trigger, run.Attempt)
-		} else if s.Chained || s.Definition.HoldsSlots {
+		}
+		if blocksOthers := s.Chained || s.Definition.HoldsSlots; blocksOthers && !s.hasLostAfter() {
 			f.Advice = lostAfterAdvice + f.Advice
 		}
 		found = append(found, f)
@@ -98,6 +101,9 @@ func (e *evaluator) retryFollows(run *history.Run) bool {
 	isRunning := slices.ContainsFunc(e.Entry.RunningOn, func(r api.RunningRun) bool { return r.Firing.Equal(run.Firing) && r.Attempt > run.Attempt })
 	isGranted := slices.ContainsFunc(e.Status.Grants, func(g scheduler.Grant) bool { return g.Firing.Equal(run.Firing) })
 	isWaiting := e.Status.Retries > 0 || e.Entry.Remote && e.since(run.FinishedAt) < DefaultGrace
+	if !run.RetryAt.IsZero() && e.since(run.RetryAt) > DefaultGrace { // The retry is long overdue.
+		isWaiting = isWaiting && (e.Status.Waiting != "" || e.Placement.Pause != nil)
+	}
 	cannotTell := e.Placement.NoQuorum && !e.PerHost
 	return isRunning || isGranted || isWaiting || cannotTell
 }

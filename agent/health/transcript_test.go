@@ -310,8 +310,9 @@ func (s *script) report(now time.Time, d *datadriven.TestData) string {
 	if justBefore := verdict.Next.Add(-1); justBefore.After(now) && !reflect.DeepEqual(s.evaluate(justBefore).Checks(), verdict.Checks()) {
 		d.Fatalf(s.t, "the checks change before %v", verdict.Next)
 	}
-	var list health.List
-	list.AddJob(verdict.Checks())
+	var jobs, list health.List
+	jobs.AddJob(verdict.Checks())
+	list.SetJobs(&jobs)
 	health.Silences{Active: s.silences, Match: history.Match}.Mark(list.Problems)
 
 	var lines []string

@@ -167,9 +167,12 @@ func (s subject) stranded() []condition {
 		detail = "exceeded its " + list(s.Overdue) + "; " + detail
 	}
 	advice, command := s.Membership.ifGone(s.WaitsFor[0])
+	if !s.hasLostAfter() {
+		advice = lostAfterAdvice + advice
+	}
 	return []condition{{inhibited: len(s.Interrupted) > 0, Condition: api.Condition{
 		Kind: api.ConditionOverdue, Code: api.CodeStranded, Node: s.WaitsFor[0], Detail: detail,
-		Advice: lostAfterAdvice + advice, Command: command,
+		Advice: advice, Command: command,
 	}}}
 }
 
