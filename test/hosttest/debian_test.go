@@ -13,15 +13,17 @@ import (
 )
 
 // bootstrap creates a Debian root in $1 from the mirror $2. dma is a small sendmail that delivers to /var/mail.
+// Ansible needs python3-cffi-backend through a virtual package, which debootstrap cannot resolve.
 const bootstrap = `
-debootstrap --variant=minbase --include=systemd,systemd-sysv,cron,dma,procps,rpm trixie "$1" $2
+debootstrap --variant=minbase --include=systemd,systemd-sysv,cron,dma,procps,rpm,ansible-core,openssh-server,python3-apt,python3-cffi-backend,xz-utils trixie "$1" $2
 cd "$1"
 rm -r var/cache/apt/archives/*.deb var/lib/apt/lists/*
 echo machine | tee etc/hostname >etc/mailname
 echo 127.0.0.1 localhost machine >etc/hosts
 : >etc/resolv.conf
-# Each test decides whether cron runs.
+# Each test decides whether cron and sshd run.
 rm etc/systemd/system/multi-user.target.wants/cron.service
+rm etc/systemd/system/multi-user.target.wants/ssh.service
 # These units would change the shared kernel, or work in the background.
 for unit in console-getty.service getty@.service getty-static.service systemd-binfmt.service \
 	systemd-modules-load.service systemd-pstore.service systemd-sysctl.service timers.target; do

@@ -76,7 +76,7 @@ func newMachine(t *testing.T, shell shell, patience time.Duration) *machine {
 	return m
 }
 
-func shellInNamespacesOf(pid int) shell {
+func shellInNamespacesOf(pid int, patience time.Duration) shell {
 	return func(input, script string) ([]byte, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
@@ -117,7 +117,7 @@ func boot(t *testing.T) *machine {
 	})
 	// Before this line, a script would run in the file system of the host.
 	testutil.Await(t, "the machine has its root", func() bool { return strings.Contains(console.String(), "mounted\n") })
-	m := newMachine(t, shellInNamespacesOf(cmd.Process.Pid), patience)
+	m := newMachine(t, shellInNamespacesOf(cmd.Process.Pid, patience), patience)
 	m.pid = cmd.Process.Pid
 	m.await("systemctl is-active multi-user.target")
 	m.copyPackage("deb")

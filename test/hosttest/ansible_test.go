@@ -1,0 +1,118 @@
+//go:build linux
+
+package hosttest
+
+import (
+	"fmt"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// inventory has the hosts of example/ansible/inventory.ini.
+var inventory = []string{"yacron-a", "yacron-b", "yacron-c", "web1"}
+
+// ansibleConfig suits machines without terminals, whose host keys are unknown.
+const ansibleConfig = `[defaults]
+host_key_checking = false
+interpreter_python = /usr/bin/python3
+[ssh_connection]
+pipelining = true
+usetty = false
+`
+
+// controller is the machine that runs Ansible. Its bridge connects the hosts to each other, and to nothing else.
+type controller struct{ *machine }
+
+func bootController(t *testing.T) controller {
+	c := controller{boot(t)}
+	c.shell = shellInNamespacesOf(c.pid, 10*time.Minute) // for a whole run of the playbook
+	c.ip("link add lan up type bridge")
+	c.ip("address add 192.0.2.100/24 dev lan")
+	c.addHostNames()
+	c.write("/etc/ansible/ansible.cfg", ansibleConfig)
+	c.run("ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519")
+	for _, name := range []string{"playbook.yml", "inventory.ini", "jobs.yaml"} {
+		c.copy(sourceTree+"/example/ansible/"+name, "/root/"+name)
+	}
+	return c
+}
+
+// ip configures the network of the machine.
+func (m *machine) ip(format string, values ...any) {
+	m.t.Helper()
+	args := []string{"--net", "--target", strconv.Itoa(m.pid), testutil.Program(m.t, "ip", "iproute2")}
+	args = append(args, strings.Fields(fmt.Sprintf(format, values...))...)
+	if out, err := exec.Command("nsenter", args...).CombinedOutput(); err != nil {
+		m.t.Fatalf("%q: %v\n%s", args, err, out)
+	}
+}
+
+func (m *machine) addHostNames() {
+	for i, name := range inventory {
+		m.run(fmt.Sprintf("echo 192.0.2.%d %s >>/etc/hosts", i+1, name))
+	}
+}
+
+// bootHost connects a fresh machine as a host of the inventory.
+func (c controller) bootHost(index int) *machine {
+	m := boot(c.t)
+	c.ip("link add %s up master lan type veth peer name eth0 address 02:00:00:00:00:%02x netns %d", inventory[index], index+1, m.pid)
+	m.ip("address add 192.0.2.%d/24 dev eth0", index+1)
+	m.ip("link set eth0 up")
+	m.addHostNames()
+	m.write("/root/.ssh/authorized_keys", c.run("cat /root/.ssh/id_ed25519.pub"))
+	m.run("systemctl start ssh")
+	return m
+}
+
+// play runs the playbook, and returns its output.
+func (c controller) play(options string, wantSuccess bool) string {
+	c.t.Helper()
+	script := "cd /root; rm -rf .ansible/cp; ansible-playbook -i inventory.ini playbook.yml -e yacron2_package=yacron2.deb " + options
+	out, err := c.try(script)
+	if (err == nil) != wantSuccess {
+		c.t.Fatalf("the playbook with the options %q: want success to be %v:\n%s", options, wantSuccess, out)
+	}
+	return out
+}
+
+func TestAnsiblePlaybook(t *testing.T) {
+	const healthy = "yacron2 members | grep '3 of 3 voters' && yacron2 status"
+	c := bootController(t)
+	var hosts []*machine
+	for i := range inventory {
+		hosts = append(hosts, c.bootHost(i))
+	}
+	survivor := hosts[1]
+	c.play("", true)
+	survivor.await(healthy)
+	survivor.await(`yacron2 job run sitemap -node owner -wait -format=json | grep '"node": "web1"'`)
+
+	if out := c.play("", true); strings.Count(out, "changed=0") != len(inventory) {
+		t.Errorf("the second run has changed something:\n%s", out)
+	}
+
+	hosts[0].run("systemctl stop yacron2")
+	c.ip("link delete %s", inventory[0])
+	rebuilt := c.bootHost(0)
+	for _, options := range []string{"--limit yacron-a", ""} { // The first run fails in init, and the second in join.
+		if out := c.play(options, false); !strings.Contains(out, "invite -replace yacron-a") {
+			t.Errorf("the error does not explain how the rebuilt voter returns:\n%s", out)
+		}
+		rebuilt.expect("ls /etc/yacron2.d", "agent.yaml")
+	}
+
+	pid := survivor.agentPID()
+	c.run("sed -i s/invoices/reminders/ /root/jobs.yaml")
+	c.play("-e yacron2_replace=yacron-a", true)
+	rebuilt.await(healthy)
+	survivor.run("yacron2 job show reminders")
+	if survivor.agentPID() != pid {
+		t.Error("a change of the jobs has restarted the agent")
+	}
+}
