@@ -56,6 +56,7 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 		Removed: func(node string) bool {
 			return scheduler.GivenUp(c.view(), node) && !c.members.Outside(node)
 		},
+		GivenUpAfter: func(run *history.Run) time.Duration { return c.dispatcher.GivenUpAfter(run) },
 		Seen: func() *history.Seen {
 			return &history.Seen{
 				Volatile: !b.durable(), SendsProblems: c.alarms.SendsProblemsSince(),

@@ -1,9 +1,12 @@
 package scheduler
 
 import (
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // Grant is a run of another node that the cluster's state shows as in progress. A node that has started after the run may
@@ -38,4 +41,25 @@ func (r *clusterView) grantsOfOtherNodes(open *openRounds) map[string][]Grant {
 		}
 	}
 	return grants
+}
+
+// GivenUpAfter returns the job's lostAfter if a run is on a silent node, and the cluster's state no longer grants it.
+// Otherwise it returns 0. The job's owner usually records the loss, but a confined worker may not end the record of a
+// different node, so the voters must do that.
+func (d *Dispatcher) GivenUpAfter(run *history.Run) time.Duration {
+	if run.Local || run.HostJob || d.Reaches(run.Node) {
+		return 0
+	}
+	d.mu.Lock()
+	view := d.roles.view
+	d.mu.Unlock()
+	followsStates := view != nil && view.Quorate() && !view.Worker()
+	status, isConfigured := d.Job(run.Job)
+	if !followsStates || !isConfigured || status.Job.ClusterPolicy != election.Leader {
+		return 0
+	}
+	if slices.ContainsFunc(status.Grants, func(g Grant) bool { return g.Firing.Equal(run.Firing) && g.Attempt == run.Attempt }) {
+		return 0
+	}
+	return status.Job.LostAfter
 }

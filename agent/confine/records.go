@@ -220,25 +220,10 @@ func (s *sender) inferredRun(run *history.Run) bool {
 	if !isInferredEnd || !mayOwnJob || ofOtherJob {
 		return false
 	}
-	if known == nil && run.Outcome == history.Lost {
-		run.ID = s.idOfStart(run)
-	}
 	run.Notes = []string{fmt.Sprintf("recorded by the confined worker %s for the node %.256q", s.name, run.Node)}
 	run.Node = ""
 	run.StartedAt = time.Time{}
 	return scheduler.IsRunID(run.ID)
-}
-
-// idOfStart returns the ID under which a lost run is still recorded as in progress, or else the run's own ID. A confined
-// worker does not always receive the starts of other nodes.
-func (s *sender) idOfStart(lost *history.Run) string {
-	for _, start := range s.cfg.History.Running(lost.Job) {
-		isSameAttempt := start.Firing.Equal(lost.Firing) && start.Repeat.Equal(lost.Repeat) && start.Attempt == lost.Attempt
-		if isSameAttempt && !lost.Firing.IsZero() && !start.Local {
-			return start.ID
-		}
-	}
-	return lost.ID
 }
 
 func (s *sender) ownMiss(m *history.Missed) bool {

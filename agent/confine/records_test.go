@@ -108,27 +108,6 @@ func TestInferredRunLosesTheNameOfItsNode(t *testing.T) {
 	}
 }
 
-// Otherwise the voters would show the run of a dead worker as in progress after a different worker has repeated it.
-func TestInferredLossEndsTheRecordOfItsStart(t *testing.T) {
-	v, firing := newVoter(t), time.Now().Truncate(time.Minute)
-	db := v.cfg.History
-	start := &history.Run{ID: runID(1), Job: "sitemap", Node: "web2", Firing: firing, Attempt: 1, StartedAt: firing}
-	db.Replica.MergeEssentials([]history.Essential{{Origin: "web2", Entry: history.Entry{Number: 1, Run: start}}})
-
-	lost := &history.Run{ID: runID(2), Job: "sitemap", Firing: firing, Attempt: 1, Inferred: true, Outcome: history.Lost, FinishedAt: time.Now()}
-	accepted, err := v.submit(history.Entry{Run: lost})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := accepted[0].Run.ID; got != start.ID {
-		t.Errorf("the loss has the ID %s, want that of the start, %s", got, start.ID)
-	}
-	db.Replica.MergeEssentials([]history.Essential{{Origin: "web1", Entry: accepted[0]}})
-	if running := db.Running("sitemap"); len(running) > 0 {
-		t.Errorf("the history shows %+v, want no run in progress", running)
-	}
-}
-
 func TestRecordsOfANewJobWaitForTheReload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v := newVoter(t)

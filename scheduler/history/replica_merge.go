@@ -89,9 +89,14 @@ func (r *Replica) mergeEntry(origin string, e Entry) bool {
 // Lose marks the active runs of other nodes as lost if over reports that their store is gone. It returns
 // those runs.
 func (r *Replica) Lose(over func(node, origin string) bool) (lost []Run) {
+	return r.LoseRuns(func(run *Run, origin string) bool { return over(run.Node, origin) })
+}
+
+// LoseRuns is like Lose, but asks about each run.
+func (r *Replica) LoseRuns(isLost func(run *Run, origin string) bool) (lost []Run) {
 	_ = r.change(func() {
 		for _, k := range slices.Collect(maps.Values(r.records.others.started.byID)) {
-			if !over(k.value.Node, k.origin) {
+			if !isLost(&k.value, k.origin) {
 				continue
 			}
 			run := k.value

@@ -131,6 +131,31 @@ func TestJobOutlivesItsHost(t *testing.T) {
 	}
 }
 
+// A confined worker may not end the record of a different node's run, so the voters must record the loss themselves.
+func TestConfinedWorkerFinishesTheRunOfAnother(t *testing.T) {
+	term := newTerminal(t)
+	playBackup(t, places[3], func(f *fleet) {
+		second := f.nodes[len(f.nodes)-1]
+		second.worker, second.confined, second.tags = true, true, []string{sharedTag}
+		f.equip(second)
+		f.enter(second, f.spare)
+		f.spare.writeTags(safeTag)
+		testutil.Must(f.t, f.spare.reload())
+		sleep(20 * time.Second)
+
+		f.victim.disconnect()
+		sleep(5 * time.Minute)
+		f.expectAttempts("1 on a", "2 on e")
+		f.expectQuietSuccess()
+		for _, n := range f.voters() {
+			if running := get[api.Job](n, "/jobs/"+backupJob+"?scope=cluster").RunningOn; len(running) > 0 {
+				f.t.Errorf("%s shows %+v, want no run in progress", n, running)
+			}
+		}
+		term.expect(f.spare, "audit", 0)
+	})
+}
+
 func TestNodeInContactKeepsItsRun(t *testing.T) {
 	events := map[string]func(*fleet){
 		"different jobs": func(f *fleet) {

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -65,6 +66,8 @@ type Config struct {
 	Overflowed func(node string)
 	// Removed reports whether a node is no longer a member, so that its runs are lost.
 	Removed func(node string) bool
+	// GivenUpAfter returns a shorter silence than a day after which a run counts as lost, or 0. It may be nil.
+	GivenUpAfter func(*history.Run) time.Duration
 	// Distant returns the origins of the running nodes whose records arrive only through other nodes, by node name.
 	Distant func() map[string]string
 	// Paused is called with new decisions on cluster-wide pauses.
@@ -203,18 +206,18 @@ func (r *Replicator) markSynced(node, origin string) {
 	}
 	own, _ := r.cfg.Store.Origin()
 	orphans := r.page.orphansByNode()
-	r.markLost(func(runNode, runOrigin string) bool {
-		replaced := runNode == node && runOrigin != origin
-		if replaced && !orphans[runNode].awaits(runOrigin) {
+	r.markLost(func(run *history.Run, runOrigin string) bool {
+		replaced := run.Node == node && runOrigin != origin
+		if replaced && !orphans[run.Node].awaits(runOrigin) {
 			return true
 		}
-		return runNode == r.cfg.Node() && runOrigin != own
+		return run.Node == r.cfg.Node() && runOrigin != own
 	})
 }
 
-// markLost records active runs as lost if over reports that their store is gone.
-func (r *Replicator) markLost(over func(node, origin string) bool) {
-	if lost := r.cfg.Store.Replica.Lose(over); len(lost) > 0 {
+// markLost records some active runs of other stores as lost.
+func (r *Replicator) markLost(isLost func(run *history.Run, origin string) bool) {
+	if lost := r.cfg.Store.Replica.LoseRuns(isLost); len(lost) > 0 {
 		news := make([]history.Entry, len(lost))
 		for i := range lost {
 			news[i].Run = &lost[i]
@@ -224,29 +227,33 @@ func (r *Replicator) markLost(over func(node, origin string) bool) {
 	}
 }
 
-// expire marks the active runs of permanently departed nodes as lost.
+// expire marks the active runs of permanently departed nodes as lost, and also the runs that the cluster has given up.
 func (r *Replicator) expire() {
 	if r.cfg.Distant != nil {
 		for node, origin := range r.cfg.Distant() {
 			r.markSynced(node, origin)
 		}
 	}
-	removed := make(map[string]bool) // Config.Removed must not be called under the store's lock.
+	removed := make(map[string]bool)                // The callbacks must not be called under the store's lock.
+	silenceLimits := make(map[string]time.Duration) // by run ID
 	for _, run := range r.cfg.Store.ClusterStarted() {
+		if r.cfg.GivenUpAfter != nil {
+			silenceLimits[run.ID] = r.cfg.GivenUpAfter(&run)
+		}
 		if _, asked := removed[run.Node]; !asked {
 			removed[run.Node] = r.cfg.Removed(run.Node)
 		}
 	}
 	orphans := r.page.orphansByNode()
-	r.markLost(func(node, origin string) bool {
-		if o := orphans[node]; o.Origin == origin {
+	r.markLost(func(run *history.Run, origin string) bool {
+		if o := orphans[run.Node]; o.Origin == origin {
 			return !o.awaits(origin)
 		}
 		last := r.began
 		if at, ok := r.synced.Load(origin); ok {
 			last = at.(time.Time)
 		}
-		return removed[node] || time.Since(last) > goneAfter
+		return removed[run.Node] || time.Since(last) > cmp.Or(silenceLimits[run.ID], goneAfter)
 	})
 }
 
