@@ -50,9 +50,10 @@ export const overlaps = (job, node) =>
  * it, except for an overlap under Forbid.
  * @param {Job} job
  * @param {string} node
+ * @param {boolean} [ask] asks for a confirmation even if there is nothing to warn about
  * @returns {Promise<boolean>}
  */
-export async function confirmStart(job, node) {
+export async function confirmStart(job, node, ask = false) {
   if (overlaps(job, node)) {
     return confirmed(
       'The job is already running',
@@ -71,22 +72,24 @@ export async function confirmStart(job, node) {
     );
   }
   const round = await stoppedRound(job);
-  return (
-    !round ||
-    confirmed(
-      'The chain will not continue',
-      'alone-dialog',
-      [
-        h(
-          'p',
-          {},
-          'This starts only ',
-          isolated(job.name, 'name'),
-          `. The round of ${when(round.firing ?? '', store.now(), true)} stays stopped, even if the run succeeds. To continue the round, use "Retry from here".`,
-        ),
-      ],
-      'Run only this job',
-    )
+  if (!round) {
+    return (
+      !ask || confirmed(`Run ${job.name} now?`, 'run-dialog', [h('p', {}, 'This starts one extra run.')], 'Run now')
+    );
+  }
+  return confirmed(
+    'The chain will not continue',
+    'alone-dialog',
+    [
+      h(
+        'p',
+        {},
+        'This starts only ',
+        isolated(job.name, 'name'),
+        `. The round of ${when(round.firing ?? '', store.now(), true)} stays stopped, even if the run succeeds. To continue the round, use "Retry from here".`,
+      ),
+    ],
+    'Run only this job',
   );
 }
 
@@ -104,12 +107,16 @@ async function actOnJob(name, verb, act) {
   return done;
 }
 
-/** Starts a job on this node, or opens the form if it has parameters or cannot run here. @param {string} name */
-export async function run(name) {
+/**
+ * Starts a job on this node, or opens the form if it has parameters or cannot run here.
+ * @param {string} name
+ * @param {{ask?: boolean}} [options] as for confirmStart
+ */
+export async function run(name, { ask } = {}) {
   const job = store.entries.get(name)?.job;
   if (!job || job.parameters || !store.allows(job, store.node)) {
     location.hash = startAddress(name);
-  } else if (await confirmStart(job, store.node)) {
+  } else if (await confirmStart(job, store.node, ask)) {
     await actOnJob(name, 'started', () => api.start(name, ''));
   }
 }
@@ -138,6 +145,20 @@ export function cancel(name, shown) {
   return job?.retry && !job.running
     ? actOnJob(name, 'stopped', () => api.cancelRetries(name))
     : actOnJob(name, node && store.nodes.length > 1 ? `stopped on ${node}` : 'stopped', () => sendCancel(name, node));
+}
+
+/** Like cancel, but asks first. @param {string} name @param {string} [shown] */
+export async function askCancel(name, shown) {
+  const job = store.entries.get(name)?.job;
+  if (!job?.running && !job?.retry) {
+    toast(`${name} is not running`, 'bad');
+    return;
+  }
+  const node = nodeToStop(name, shown);
+  const effect = job.running ? `This ends its runs${node && ` on ${node}`}.` : 'This drops its pending retry.';
+  if (await confirmed(`Stop ${name}?`, 'stop-dialog', [h('p', {}, isolated(effect))], 'Stop')) {
+    await cancel(name, node);
+  }
 }
 
 /** Starts a round and shows it. @param {string} name */

@@ -1,4 +1,4 @@
-// Banners at the top of the page, the most severe first.
+// Banners at the top of the page. The most urgent one is shown, and the others are folded into one line.
 
 /** @import {Cluster, Problem} from './types.js' */
 import * as actions from './actions.js';
@@ -7,10 +7,9 @@ import * as format from './format.js';
 import { reloadView } from './links.js';
 import { standbys } from './members.js';
 import { isMissing } from './node-problems.js';
-import { noteAndAuthor, showSilences, silenceTitle } from './silences.js';
 import { ignoreClickAfterMove } from './steady.js';
 import { store } from './store.js';
-import { ignored, needsAttention, pausedWords, pauses, unsilencedTroubles } from './verdict.js';
+import { ignored, unsilencedTroubles } from './verdict.js';
 
 /**
  * @typedef {object} Alert
@@ -233,33 +232,18 @@ function hostAlerts() {
   return silenced ? list.map((alert) => ({ ...alert, kind: 'note', title: `${alert.title} (silenced)` })) : list;
 }
 
-/**
- * Nodes that do not answer. Jobs with problems are counted while there is a pause, which must not look like the most
- * important news.
- * @returns {Alert[]}
- */
+/** Nodes that do not answer. @returns {Alert[]} */
 function problemAlerts() {
   const nodes = unsilencedTroubles()
     .filter(isMissing)
     .map(({ node = '' }) => node);
-  const jobs =
-    pauses().length > 0
-      ? store
-          .list()
-          .filter(needsAttention)
-          .map((entry) => entry.job.name)
-      : [];
-  const [title, text = ''] = [
-    nodes.length > 0 && `${format.listed(nodes)} ${nodes.length > 1 ? 'are' : 'is'} not responding.`,
-    jobs.length > 0 && `${format.count(jobs.length, 'job needs', 'jobs need')} attention.`,
-  ].filter((words) => words !== false);
-  return title
+  return nodes.length > 0
     ? [
         {
           id: 'problem-banner',
           kind: 'bad',
-          title,
-          text,
+          title: `${format.listed(nodes)} ${nodes.length > 1 ? 'are' : 'is'} not responding.`,
+          text: '',
           acts: [
             [
               'Show',
@@ -291,51 +275,19 @@ function standbyAlerts() {
     : [];
 }
 
-/** What is paused on all nodes. @returns {Alert[]} */
-function pauseAlerts() {
-  const list = pauses();
-  const [first] = list;
-  if (!first) {
-    return [];
-  }
-  const { until } = first.pause;
-  const words = `${pausedWords(first)} ${first.jobs === 1 ? 'is' : 'are'} paused${until ? ` until ${format.when(until, store.now())}` : ''}`;
-  return [
-    {
-      id: 'maintenance-banner',
-      kind: 'note',
-      title: words,
-      text: [noteAndAuthor(first.pause), list.length > 1 && `${format.count(list.length - 1, 'more pause')}.`]
-        .filter(Boolean)
-        .join(' '),
-      acts: [
-        [
-          store.may('operate') ? 'Change' : 'Show',
-          () => {
-            location.hash = '#pause';
-          },
-        ],
-      ],
-    },
-  ];
-}
-
-/** @returns {Alert[]} */
-function silenceAlerts() {
-  const [newest, ...older] = store.silences;
-  if (!newest) {
-    return [];
-  }
-  const more = older.length > 0 ? `${format.count(older.length, 'more silence')}.` : '';
-  return [
-    {
-      id: 'silence-banner',
-      kind: 'note',
-      title: silenceTitle(newest),
-      text: more,
-      acts: [['Show', showSilences]],
-    },
-  ];
+/** All alerts, the most urgent first. */
+function currentAlerts() {
+  /** @type {Record<Alert['kind'], number>} */
+  const weight = { alarm: 0, bad: 1, warning: 2, note: 3 };
+  const reported = [
+    ...(store.cluster ? clusterAlerts(store.cluster) : []),
+    ...agentAlerts(),
+    ...hostAlerts(),
+    ...problemAlerts(),
+    ...standbyAlerts(),
+  ].sort((a, b) => weight[a.kind] - weight[b.kind]);
+  // Without a connection, all other alerts may be out of date.
+  return [...connectionAlerts(), ...reported];
 }
 
 class AlertBar extends HTMLElement {
@@ -344,8 +296,13 @@ class AlertBar extends HTMLElement {
   #json = '';
   #height = 0;
   #movedAt = -Infinity;
+  #first = h('div');
+  #others = h('div');
+  #summary = h('summary');
+  #fold = h('details', { hidden: true, 'data-testid': 'more-banners' }, this.#summary, this.#others);
 
   connectedCallback() {
+    this.append(this.#first, this.#fold);
     for (const part of [this, find(document, 'main', HTMLElement)]) {
       part.addEventListener('click', (event) => ignoreClickAfterMove(event, this.#movedAt), { capture: true });
     }
@@ -355,18 +312,7 @@ class AlertBar extends HTMLElement {
   }
 
   #draw() {
-    /** @type {Record<Alert['kind'], number>} */
-    const weight = { alarm: 0, bad: 1, warning: 2, note: 3 };
-    const alerts = [
-      ...connectionAlerts(),
-      ...(store.cluster ? clusterAlerts(store.cluster) : []),
-      ...agentAlerts(),
-      ...hostAlerts(),
-      ...problemAlerts(),
-      ...standbyAlerts(),
-      ...pauseAlerts(),
-      ...silenceAlerts(),
-    ].sort((a, b) => weight[a.kind] - weight[b.kind]);
+    const alerts = currentAlerts();
     document.body.classList.toggle(
       'stale',
       alerts.some((alert) => alert.id === 'stale-banner'),
@@ -377,7 +323,11 @@ class AlertBar extends HTMLElement {
         this.#shown.delete(id);
       }
     }
-    alerts.forEach((alert, i) => this.#put(alert, i));
+    const [first, ...others] = alerts;
+    if (first) {
+      this.#put(first, this.#first, 0);
+    }
+    this.#drawFold(others);
     const json = JSON.stringify(alerts);
     if (this.#json !== json) {
       this.#json = json;
@@ -390,12 +340,25 @@ class AlertBar extends HTMLElement {
     }
   }
 
+  /** @param {Alert[]} alerts */
+  #drawFold(alerts) {
+    this.#fold.hidden = alerts.length === 0;
+    if (this.#fold.hidden) {
+      this.#fold.open = false;
+      return;
+    }
+    this.#summary.className = `alert ${alerts[0].kind}`;
+    setText(this.#summary, `${alerts.length} more: ${alerts.map(({ title }) => title).join(' · ')}`);
+    alerts.forEach((alert, i) => this.#put(alert, this.#others, i));
+  }
+
   /**
    * Creates an alert, or updates it in place to keep the focus.
    * @param {Alert} alert
-   * @param {number} i its position
+   * @param {HTMLElement} parent
+   * @param {number} i its position in parent
    */
-  #put(alert, i) {
+  #put(alert, parent, i) {
     const key = JSON.stringify([alert.problems, (alert.acts ?? []).map(([label]) => label)]);
     let shown = this.#shown.get(alert.id);
     if (!shown) {
@@ -406,7 +369,7 @@ class AlertBar extends HTMLElement {
           h('strong', {}, isolated('')),
           h('span', { class: 'what' }, isolated('')),
           h('span', { class: 'acts' }),
-          h('ul', { class: 'problems', hidden: true }),
+          h('ul', { class: 'problems', tabindex: '0', hidden: true }),
         ),
         problems: '',
       };
@@ -414,8 +377,8 @@ class AlertBar extends HTMLElement {
       this.#shown.set(alert.id, shown);
     }
     const { element } = shown;
-    if (this.children[i] !== element) {
-      this.insertBefore(element, this.children[i] ?? null);
+    if (parent.children[i] !== element) {
+      parent.insertBefore(element, parent.children[i] ?? null);
     }
     element.className = `alert ${alert.kind}`;
     const [title, what, acts, problems] = /** @type {HTMLElement[]} */ ([...element.children]);

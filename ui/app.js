@@ -174,8 +174,8 @@ startKeys({
   k: move(-1),
   ArrowUp: move(-1),
   Enter: onSubject((name) => go(jobAddress(name))),
-  r: operate((name) => void actions.run(name)),
-  x: operate((name) => (page.job === name ? page.stop() : void actions.cancel(name))),
+  r: operate((name) => void actions.run(name, { ask: true })),
+  x: operate((name) => void actions.askCancel(name, page.job === name ? page.shownNode() : undefined)),
   p: operate((name) =>
     store.entries.get(name)?.paused ? void actions.resume({ job: name }) : go(`#pause/${encodeURIComponent(name)}`),
   ),

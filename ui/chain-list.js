@@ -62,6 +62,7 @@ class ChainList extends HTMLElement {
         const entry =
           entries.find(needsAttention) ??
           entries.find(hasProblem) ??
+          entries.find(({ health }) => health === 'blocked') ??
           entries.find(({ job }) => job.awaiting) ??
           entries.find(({ job }) => job.running) ??
           entries[entries.length - 1];
@@ -71,7 +72,7 @@ class ChainList extends HTMLElement {
           label: entries[0].job.dag ?? names[0],
           size: names.length,
           problem: needsAttention(entry),
-          unfinished: stop !== undefined || hasProblem(entry) || entry.health === 'approval',
+          unfinished: stop !== undefined || hasProblem(entry) || ['blocked', 'approval'].includes(entry.health),
           look: stop ? /** @type {const} */ ('cancelled') : entry.health,
           text: stop ? `Stopped at ${stop}.` : `${entry.job.name}: ${sentence(entry.job, store.now())}`,
         };

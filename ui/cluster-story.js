@@ -1,6 +1,7 @@
 // Recent events, the newest first: changes of the cluster, and who did what manually.
 
 /** @import {AgentEvent, Role} from './types.js' */
+import { embedded } from './direction.js';
 import { h, isolated, replace, tableHead } from './dom.js';
 import * as format from './format.js';
 import { statuses } from './members.js';
@@ -14,7 +15,7 @@ const limit = 100;
  * @returns {[string, string, string]|null}
  */
 function words({ kind, node, role, member, reload, job, trigger, by, run, pause }) {
-  const who = (/** @type {string|null|undefined} */ name) => (name ? ` by ${name}` : '');
+  const who = (/** @type {string|null|undefined} */ name) => (name ? ` by ${embedded(name)}` : '');
   if (kind === 'run-started' && trigger === 'manual') {
     return ['', node, `${job} started${who(by)}`];
   }
@@ -25,7 +26,7 @@ function words({ kind, node, role, member, reload, job, trigger, by, run, pause 
     return [
       '',
       node,
-      `${job ?? `jobs matching ${pause.match}`} ${kind}${who(pause.by)}${pause.note ? `: ${pause.note}` : ''}`,
+      `${job ?? `jobs matching ${pause.match}`} ${kind}${who(pause.by)}${pause.note ? `: ${embedded(pause.note)}` : ''}`,
     ];
   }
   if (kind === 'role' && role) {

@@ -1,6 +1,8 @@
 // DOM helpers. None accepts markup: API data goes only into text nodes and attributes, which
 // prevents injection.
 
+import { withoutOverrides } from './direction.js';
+
 /** @typedef {Node|string|number|null|undefined|false} Child */
 /** @typedef {Record<string, unknown>} Props */
 
@@ -107,12 +109,13 @@ export function replace(el, ...children) {
 }
 
 /**
- * Wraps untrusted text in <bdi>, so that its direction marks do not affect the text around it.
+ * Wraps untrusted text in <bdi>, so that its direction marks do not affect the text around it. Overrides are
+ * removed, because the agent's own sentences can quote a user's note.
  * @param {string} text
  * @param {string} [className]
  */
 export function isolated(text, className) {
-  return h('bdi', { class: className, text });
+  return h('bdi', { class: className, text: withoutOverrides(text) });
 }
 
 /**

@@ -4,6 +4,7 @@ import { token } from './api.js';
 import { button, h, isolated, setAttribute, setText } from './dom.js';
 import { age, coarse, count, time, utc } from './format.js';
 import { openHelp } from './help-sheet.js';
+import { indicators } from './indicators.js';
 import { menu } from './menu.js';
 import { openPalette } from './palette.js';
 import { openSettings } from './settings-dialog.js';
@@ -57,7 +58,7 @@ class HeaderBar extends HTMLElement {
     this.append(
       h('a', { class: 'brand', href: '#jobs' }, this.#node, h('span', { class: 'product' }, 'yacron2')),
       h('nav', { class: 'views', 'aria-label': 'Pages' }, ...this.#views),
-      h('div', { class: 'state' }, this.#user, this.#scope, this.#light, this.#clock),
+      h('div', { class: 'state' }, indicators(), this.#user, this.#scope, this.#light, this.#clock),
       ...menu(
         h('a', { href: '#upcoming', 'data-testid': 'view-upcoming' }, 'Upcoming firings'),
         h('a', { href: '#actions', 'data-testid': 'view-actions' }, 'Action log'),

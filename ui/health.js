@@ -2,7 +2,7 @@
 
 /** @import {Condition, HistoryEntry, Job, JobHealth} from './types.js' */
 
-/** @typedef {'failed'|'missed'|'overdue'|'lost'|'approval'|'running'|'waiting'|'paused'|'cancelled'|'over'|'pending'|'ok'|'disabled'} Health */
+/** @typedef {'failed'|'missed'|'overdue'|'lost'|'blocked'|'approval'|'running'|'waiting'|'paused'|'cancelled'|'over'|'pending'|'ok'|'disabled'} Health */
 
 /**
  * Display names, the most severe first.
@@ -13,6 +13,7 @@ export const healths = {
   missed: 'Missed',
   overdue: 'Overdue',
   lost: 'Lost',
+  blocked: 'Blocked',
   approval: 'Needs approval',
   running: 'Running',
   waiting: 'Waiting',
@@ -104,6 +105,13 @@ export function isSilenced(job) {
   return problems.length > 0 && problems.every(({ silenced }) => silenced);
 }
 
+/**
+ * Whether the problem of an earlier job keeps a step from running. The unrelated field job.blocked is about
+ * onlyIfLastSucceeded.
+ * @param {Job} job
+ */
+export const isBlocked = (job) => condition(job, 'blocked') !== undefined;
+
 /** The host that does not answer, if that is all that is wrong with a job. @param {Job} job */
 export function missingHost(job) {
   const problems = problemsOf(job);
@@ -165,6 +173,9 @@ export function healthOf(job) {
   }
   if (condition(job, 'overdue') || condition(job, 'long-running')) {
     return 'overdue';
+  }
+  if (isBlocked(job)) {
+    return 'blocked';
   }
   if (job.running && !job.waits_for) {
     return job.waiting && activeRuns(job).length === 0 ? 'waiting' : 'running';

@@ -13,7 +13,7 @@ import { heldUp } from './node-problems.js';
  */
 export function conditionLines(job, conditions, shownRun) {
   // The head of the page describes a single problem.
-  const several = conditions.filter(({ kind }) => kind in problemLooks).length > 1;
+  const several = conditions.filter(({ kind }) => kind in problemLooks || kind === 'blocked').length > 1;
   return conditions.map(({ kind, detail, node, run_id: run, blocks, advice, command, silenced }) => {
     const finding = several
       ? `${kind[0].toUpperCase()}${kind.slice(1)}${silenced ? ' (silenced)' : ''}: ${detail}.`

@@ -24,7 +24,7 @@ import { agreement, hasProblem, headline, nodesToCheck, silencedNodes } from './
 
 /** @typedef {{text: string, show: string, node: string, sort: string}} Query */
 /** @typedef {JobRow|NodeRow|TitleRow|FoldRow} Row */
-/** @typedef {'problems'|'stranded'|'silenced'|'approval'|'other'|'crontabs'|'disabled'} Group */
+/** @typedef {'problems'|'stranded'|'blocked'|'silenced'|'approval'|'other'|'crontabs'|'disabled'} Group */
 
 /** @param {Entry} entry @param {Condition['kind']} kind */
 const hasCondition = ({ job }, kind) => condition(job, kind) !== undefined;
@@ -43,6 +43,7 @@ const shows = {
 const groups = [
   ['problems', ''],
   ['stranded', 'Jobs on hosts that are not responding'],
+  ['blocked', 'Blocked steps'],
   ['silenced', 'Silenced'],
   ['approval', 'Waiting for approval'],
   ['other', 'Other jobs'],
@@ -292,7 +293,7 @@ export class JobList extends HTMLElement {
     if (hasProblem(entry)) {
       return folds && missingHost(entry.job) ? 'stranded' : 'problems';
     }
-    if (entry.health === 'disabled' || entry.health === 'approval') {
+    if (entry.health === 'blocked' || entry.health === 'disabled' || entry.health === 'approval') {
       return entry.health;
     }
     return folds && entry.job.crontab && !entry.paused ? 'crontabs' : 'other';
@@ -332,7 +333,7 @@ export class JobList extends HTMLElement {
       if (troubled && !this.query.sort) {
         entries.sort((a, b) => severities.indexOf(a.health) - severities.indexOf(b.health));
       }
-      const height = troubled || group === 'stranded' ? tall : low;
+      const height = troubled || group === 'stranded' || group === 'blocked' ? tall : low;
       const folded = group === 'crontabs' || group === 'stranded';
       items = items.concat(nodes, folded ? this.#foldItems(group, entries, low, height) : jobItems(entries, height));
     }

@@ -18,7 +18,7 @@ import { linkTo } from './links.js';
 import { mark } from './marks.js';
 import { MonthPlot } from './month-plot.js';
 import { askRetry, chained, stoppedRound } from './repair.js';
-import { askSilence } from './silences.js';
+import { askSilence, drawSilencesOf } from './silences.js';
 import { store } from './store.js';
 import { splitURLs } from './urls.js';
 
@@ -68,13 +68,17 @@ export class JobPage extends HTMLElement {
     'The chain has stopped here. "Run now" starts only this job, without continuing the chain.',
   );
   #commands = h('div', { class: 'dim repair', 'data-testid': 'repair-commands' });
+  #silences = h('ul', { class: 'paused', 'aria-label': 'Silences', hidden: true, 'data-testid': 'job-silences' });
   // Buttons keep their position in every state, so that none moves under the pointer.
   #start = actionButton('Run now', () => void actions.run(this.job), {
     class: 'primary operates',
     'data-testid': 'run-button',
   });
   #pause = actionButton('Pause', () => this.pauseOrResume(), { class: 'operates', 'data-testid': 'pause-button' });
-  #stop = button('Stop', () => this.stop(), { class: 'danger apart operates', 'data-testid': 'cancel-button' });
+  #stop = button('Stop', () => void actions.cancel(this.job, this.shownNode()), {
+    class: 'danger apart operates',
+    'data-testid': 'cancel-button',
+  });
   #form = button(
     'Run on …',
     () => {
@@ -129,6 +133,7 @@ export class JobPage extends HTMLElement {
         button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')),
         this.#stop,
       ),
+      this.#silences,
       this.#repair,
       this.#commands,
       this.#about,
@@ -184,8 +189,9 @@ export class JobPage extends HTMLElement {
     void actions.copy(linkTo(id ? runAddress(this.job, id) : location.hash), 'the link');
   }
 
-  stop() {
-    void actions.cancel(this.job, this.#shown(store.entries.get(this.job)?.job)?.node);
+  /** The node of the run that is shown, if any. */
+  shownNode() {
+    return this.#shown(store.entries.get(this.job)?.job)?.node;
   }
 
   pauseOrResume() {
@@ -304,6 +310,7 @@ export class JobPage extends HTMLElement {
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : job.awaiting?.[0]);
     this.#retry.hidden = this.#repair.hidden = !this.#round;
+    drawSilencesOf(this.#silences, job);
     const conditions = job.health?.conditions ?? [];
     redraw(this.#commands, [conditions, run?.run_id], () => conditionLines(job.name, conditions, run?.run_id));
     this.#start.classList.toggle('primary', !this.#round);

@@ -6,7 +6,7 @@ import { jobAddress } from './addresses.js';
 import { plain } from './ansi.js';
 import { h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
 import { coarse, count, listed, when } from './format.js';
-import { pauseOf, runsNowhere } from './health.js';
+import { isBlocked, pauseOf, runsNowhere } from './health.js';
 import { split } from './hosts.js';
 import { detail, scheduleText, sentence } from './job-words.js';
 import { mark } from './marks.js';
@@ -133,10 +133,11 @@ export class JobRow {
       this.#health = look;
       replace(this.#sign, mark(look));
     }
-    this.element.classList.toggle('trouble', hasProblem(entry));
+    const troubled = hasProblem(entry) || isBlocked(job);
+    this.element.classList.toggle('trouble', troubled);
     const message = plain(detail(job));
     setText(/** @type {Element} */ (this.#detail.firstElementChild), message);
-    this.#detail.hidden = message === '' || !hasProblem(entry);
+    this.#detail.hidden = message === '' || !troubled;
     const ranOn = store.everywhere(job)
       ? store.nodes.filter((node) => entry.nodes.includes(node) || job.ran_on?.includes(node))
       : entry.nodes;

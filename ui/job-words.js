@@ -1,6 +1,7 @@
 // Describes the state of a job in a sentence.
 
 /** @import {Condition, Job, Run} from './types.js' */
+import { embedded } from './direction.js';
 import { count, coarse, duration, listed, span, when } from './format.js';
 import {
   activeRuns,
@@ -53,7 +54,7 @@ function failure(job, last, now) {
     : `Failed at ${when(last.finished_at, now)}.`;
 }
 
-const blocked = 'Skipped until a manual run succeeds.';
+const needsManualRun = 'Skipped until a manual run succeeds.';
 
 /** What comes after a failure. @param {Job} job @param {Run} last @param {number} now */
 function follows(job, last, now) {
@@ -67,7 +68,7 @@ function follows(job, last, now) {
   }
   const due = job.retry?.at ?? last.retry_at; // only the record shows another node's retry of an EveryNode job
   if (!due) {
-    return job.blocked ? blocked : '';
+    return job.blocked ? needsManualRun : '';
   }
   if (job.retry?.waits && !pauseOf(job)) {
     return `Retrying later: ${job.retry.waits}.`;
@@ -126,8 +127,14 @@ const problemWords = {
 /**
  * @param {Job} job
  * @param {Condition} problem
+ * @param {number} now
  */
-function problemSentence(job, { kind, code = '', node }) {
+function problemSentence(job, { kind, code = '', node, detail: text }, now) {
+  // The deadline of lostAfter is at the end of the detail, which a row of the list cuts off.
+  const deadline = code === 'interrupted' && /given up at ([\d-]+) ([\d:]+Z)/.exec(text);
+  if (deadline) {
+    return `Its run will be given up at ${when(`${deadline[1]}T${deadline[2]}`, now, true)}.`;
+  }
   const everywhere = kind === 'stopped' && runsNowhere(job);
   const where = node && !everywhere ? ` on ${node}` : '';
   return `${problemWords[code] ?? problemWords[kind]}${where}.`;
@@ -166,7 +173,7 @@ function problemOrState(job, now) {
   const problem = problemWithoutRecord(job);
   if (problem) {
     const hangs = ['overdue', 'long-running'].includes(problem.kind) && activeRuns(job).length > 0;
-    return `${problemSentence(job, problem)} ${hangs ? runningSentence(job, now) : missedSentence(job, now)}`.trimEnd();
+    return `${problemSentence(job, problem, now)} ${hangs ? runningSentence(job, now) : missedSentence(job, now)}`.trimEnd();
   }
   const runsOn = job.health?.runs_on ? `, still runs on ${listed(job.health.runs_on)}` : '';
   return `${state(job, now)}${condition(job, 'node-pause') ? ` Paused${pausedOn(job)}${runsOn}.` : ''}`;
@@ -190,6 +197,26 @@ function runningSentence(job, now) {
 }
 
 /** @param {Job} job @param {number} now */
+function pausedSentence(job, now) {
+  const pause = pauseOf(job);
+  const until = pause?.until ? ` until ${when(pause.until, now)}` : '';
+  const note = pause?.note ? `: ${embedded(trimPeriod(pause.note))}` : '';
+  return `Paused${pausedOn(job)}${until}${note}.`;
+}
+
+/** @param {Job} job @param {number} now */
+function blockedSentence(job, now) {
+  return [
+    `Blocked by ${condition(job, 'blocked')?.blocked_by ?? 'an earlier job'}.`,
+    activeRuns(job).length > 0 && runningSentence(job, now),
+    pauseOf(job) && pausedSentence(job, now),
+    job.awaiting && 'Needs approval.',
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+/** @param {Job} job @param {number} now */
 function state(job, now) {
   const last = job.last_run;
   if (last && failing(job)) {
@@ -205,7 +232,7 @@ function state(job, now) {
 
   switch (healthOf(job)) {
     case 'failed':
-      return blocked; // this node has no record of the failure
+      return needsManualRun; // this node has no record of the failure
     case 'missed':
       return missedSentence(job, now);
     case 'overdue':
@@ -219,16 +246,16 @@ function state(job, now) {
       return job.waiting
         ? `Waiting for a slot: ${job.waiting}.`
         : `${count(job.owed?.count ?? 1, 'firing')} waiting to run since ${when(job.owed?.first ?? now, now)}.`;
+    case 'blocked':
+      return blockedSentence(job, now);
     case 'approval':
       return `Needs approval for the round of ${when(job.awaiting?.[0] ?? now, now)}.`;
     case 'over':
       return `No open problem. Its last run, on ${last?.node}, did not succeed.`;
     case 'running':
       return runningSentence(job, now);
-    case 'paused': {
-      const pause = pauseOf(job);
-      return `Paused${pausedOn(job)}${pause?.until ? ` until ${when(pause.until, now)}` : ''}${pause?.note ? `: ${trimPeriod(pause.note)}` : ''}.`;
-    }
+    case 'paused':
+      return pausedSentence(job, now);
     case 'disabled':
       return 'Disabled in the configuration.';
     case 'pending':
@@ -267,7 +294,7 @@ export function explanation(run, job) {
 }
 
 /**
- * Why a job fails, or why a firing was missed or is waiting.
+ * Why a job fails or is blocked, or why a firing was missed or is waiting.
  * @param {Job} job
  */
 export function detail(job) {
@@ -281,7 +308,11 @@ export function detail(job) {
       ? explanation(last, job)
       : (job.last_error ?? condition(job, 'failing')?.detail ?? ''); // it failed on another node
   }
-  return job.missed?.reason ?? (pauseOf(job) || job.awaiting ? '' : (job.owed?.waits ?? ''));
+  return (
+    job.missed?.reason ??
+    condition(job, 'blocked')?.detail ??
+    (pauseOf(job) || job.awaiting ? '' : (job.owed?.waits ?? ''))
+  );
 }
 
 /** @type {Record<string, string>} */

@@ -28,7 +28,7 @@ export function startKeys(keys) {
       return;
     }
     // Buttons, links and scrollable regions handle these keys themselves.
-    const own = target.closest('a, button, [role="log"], [tabindex="0"]');
+    const own = target.closest('a, button, summary, [role="log"], [tabindex="0"]');
     if (
       own &&
       (event.key === 'Enter' || event.key === ' ' || (event.key.startsWith('Arrow') && !target.closest('.rows')))
@@ -38,7 +38,7 @@ export function startKeys(keys) {
     const act = Object.hasOwn(keys, event.key) ? keys[event.key] : undefined;
     if (act) {
       event.preventDefault();
-      // Holding a key may move through the list, but must not start a job many times.
+      // Holding a key may move through the list, but must not open many dialogs.
       if (!event.repeat || event.key !== 'r') {
         act();
       }

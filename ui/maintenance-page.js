@@ -2,11 +2,12 @@
 
 import * as actions from './actions.js';
 import { segments } from './addresses.js';
+import { withoutOverrides } from './direction.js';
 import { button, h, isolated, replace, setText } from './dom.js';
 import { count, shellWord, when } from './format.js';
 import { mark } from './marks.js';
 import { matches } from './patterns.js';
-import { askSilence } from './silences.js';
+import { askSilence, noteAndAuthor } from './silences.js';
 import { store } from './store.js';
 import { pausedWords, pauses } from './verdict.js';
 
@@ -77,7 +78,7 @@ class MaintenancePage extends HTMLElement {
       this.#names,
       h('label', {}, 'Duration', this.#ends),
       this.#until,
-      h('label', {}, 'Reason', this.#note, h('span', { class: 'dim' }, 'Shown at the top of every page.')),
+      h('label', {}, 'Reason', this.#note, h('span', { class: 'dim' }, 'Shown next to each paused job.')),
       h('div', { class: 'acts' }, this.#send),
     );
     form.addEventListener('submit', (event) => {
@@ -195,7 +196,8 @@ class MaintenancePage extends HTMLElement {
             'span',
             {},
             isolated(pausedWords(pause), 'name'),
-            `${pause.pause.until ? ` until ${when(pause.pause.until, now)}` : ''}${pause.pause.note ? `: ${pause.pause.note}` : ''}${pause.pause.by ? ` (${pause.pause.by})` : ''}`,
+            pause.pause.until && ` until ${when(pause.pause.until, now)}`,
+            h('div', { class: 'dim' }, noteAndAuthor(pause.pause)),
           ),
           button(
             'Resume',
@@ -205,6 +207,7 @@ class MaintenancePage extends HTMLElement {
         ),
       ),
     );
+    const note = withoutOverrides(this.#note.value.trim());
     if (match === '') {
       replace(
         this.#preview,
@@ -251,7 +254,7 @@ class MaintenancePage extends HTMLElement {
       h(
         'code',
         { class: 'command' },
-        `yacron2 job pause -for=${length}${this.#note.value.trim() ? ` -note=${shellWord(this.#note.value.trim())}` : ''} ${what}`,
+        `yacron2 job pause -for=${length}${note ? ` -note=${shellWord(note)}` : ''} ${what}`,
       ),
     );
   }

@@ -18,6 +18,10 @@ const shapes = {
   ],
   overdue: [['path', { d: 'M3 2h10L8 8l5 6H3l5-6z' }]],
   lost: [['path', { class: 'ring', d: 'M4.5 5.5a3.5 3.5 0 1 1 3.5 4v1.2M8 13v1.6' }]],
+  blocked: [
+    ['circle', { class: 'ring', cx: 8, cy: 8, r: 6 }],
+    ['path', { class: 'ring', d: 'M4 4l8 8' }],
+  ],
   approval: [
     ['circle', { cx: 8, cy: 4.5, r: 3 }],
     ['path', { d: 'M2 14.5a6 6 0 0 1 12 0z' }],
@@ -53,3 +57,12 @@ export function mark(health, quiet = false) {
 /** An icon with its label. @param {Health} health @param {string} [label] */
 export const labelled = (health, label = healths[health]) =>
   h('span', { class: 'labelled' }, mark(health, true), ' ', label);
+
+/** A muted loudspeaker. It needs a label next to it. */
+export const silenceMark = () =>
+  svg(
+    'svg',
+    { class: 'mark', viewBox: '0 0 16 16', 'aria-hidden': 'true' },
+    svg('path', { d: 'M1 5.5h3L8 2v12l-4-3.5H1z' }),
+    svg('path', { class: 'ring', d: 'M10.5 6l4 4m0-4l-4 4' }),
+  );

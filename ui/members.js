@@ -2,6 +2,7 @@
 // Everything is pure.
 
 /** @import {Cluster, Peer, PeerStatus} from './types.js' */
+import { embedded } from './direction.js';
 import { listed, when } from './format.js';
 
 /**
@@ -133,7 +134,7 @@ export function standbys(cluster, now) {
     ...(cluster?.drained ?? []).map(({ node, since, by, done, running }) => ({
       name: node,
       label: done ? 'drained' : 'draining',
-      words: `${node} has been ${done ? 'drained' : 'draining'} since ${when(since, now)}${by ? ` (${by})` : ''}${running ? `, and is waiting for ${listed(running)}` : ''}.`,
+      words: `${node} has been ${done ? 'drained' : 'draining'} since ${when(since, now)}${by ? ` (${embedded(by)})` : ''}${running ? `, and is waiting for ${listed(running)}` : ''}.`,
     })),
     ...(cluster?.roster ?? [])
       .filter((member) => !member.vote && member.role !== 'worker')

@@ -9,6 +9,7 @@ import { openMitigation } from './mitigation.js';
 import { openTail } from './multi-tail.js';
 import { pref, setPref } from './prefs.js';
 import { openSettings } from './settings-dialog.js';
+import { askSilence, showSilences } from './silences.js';
 import { themes } from './theme.js';
 import { store } from './store.js';
 
@@ -92,6 +93,7 @@ function commands() {
     ...themes.map(([theme, label]) => ({ label: `Theme: ${label}`, hint: 't', act: () => setPref('theme', theme) })),
     ...views.map(([view, hint, name]) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),
     { label: 'Try a schedule', hint: 's', act: () => go('#sandbox') },
+    { label: 'Show the silences', hint: '', act: showSilences },
     { label: 'Settings', hint: '', act: openSettings },
     { label: 'Keyboard shortcuts', hint: '?', act: openHelp },
     ...[
@@ -146,6 +148,7 @@ function jobCommands() {
       });
     }
     list.push(
+      { label: 'Silence', hint: '', job: name, operates: true, act: () => askSilence(name) },
       { label: 'History of', hint: '', job: name, act: go('history') },
       { label: 'Schedule of', hint: '', job: name, act: go('schedule') },
       { label: 'Why', hint: '', job: name, act: go('why') },

@@ -1,9 +1,10 @@
-// The dialogs that create, list and end silences.
+// Creates, lists and ends silences.
 
-/** @import {Silence} from './types.js' */
+/** @import {Job, Silence} from './types.js' */
 import * as actions from './actions.js';
-import { open } from './dialog.js';
-import { button, h, isolated, redraw, setText } from './dom.js';
+import { confirmed, open } from './dialog.js';
+import { embedded } from './direction.js';
+import { actionButton, h, isolated, redraw, setText } from './dom.js';
 import { count, when } from './format.js';
 import { split } from './hosts.js';
 import { matches } from './patterns.js';
@@ -26,7 +27,7 @@ const lengths = {
 };
 
 /** Says what a silence covers, and until when. @param {Silence} silence */
-export function silenceTitle({ match, node, until }) {
+function silenceTitle({ match, node, until }) {
   const jobs = match === '*' ? 'Every job' : match;
   const subject = jobs ? jobs + (node ? ` on ${node}` : '') : `Node ${node}`;
   return `${subject} is silenced until ${when(until, store.now())}`;
@@ -34,7 +35,7 @@ export function silenceTitle({ match, node, until }) {
 
 /** The note and the author of a silence or a pause. @param {{note?: string|null, by?: string|null}} record */
 export const noteAndAuthor = ({ note, by }) =>
-  [note?.replace(/[^.?!]$/, '$&.'), by && `Set by ${by}.`].filter(Boolean).join(' ');
+  [note && embedded(note.replace(/[^.?!]$/, '$&.')), by && `Set by ${embedded(by)}.`].filter(Boolean).join(' ');
 
 /** Says what a new silence would cover. @param {string} match @param {string} node */
 function coverage(match, node) {
@@ -99,18 +100,13 @@ export function askSilence(name, node = store.entries.get(name)?.job.host ?? '')
   update();
 }
 
-/** @param {Silence} silence */
-function silenceItem(silence) {
+/** @param {Silence} silence @param {(silence: Silence) => Promise<unknown>} end */
+function silenceItem(silence, end) {
   return h(
     'li',
     {},
-    h(
-      'span',
-      {},
-      isolated(silenceTitle(silence), 'name'),
-      h('div', { class: 'dim' }, isolated(noteAndAuthor(silence))),
-    ),
-    button('End', () => void actions.unsilence(silence), { class: 'operates' }),
+    h('span', {}, isolated(silenceTitle(silence), 'name'), h('div', { class: 'dim' }, noteAndAuthor(silence))),
+    actionButton('Unsilence', () => void end(silence), { class: 'operates' }),
   );
 }
 
@@ -119,9 +115,37 @@ export function showSilences() {
   const list = h('ul', { class: 'paused', tabindex: '-1', autofocus: true });
   const draw = () =>
     redraw(list, store.silences, () =>
-      store.silences.length === 0 ? [h('li', {}, 'Nothing is silenced.')] : store.silences.map(silenceItem),
+      store.silences.length === 0
+        ? [h('li', {}, 'Nothing is silenced.')]
+        : store.silences.map((silence) => silenceItem(silence, actions.unsilence)),
     );
   draw();
   const unsubscribe = store.on('cluster', draw);
   open('Silences', 'silences-dialog', [list]).addEventListener('close', unsubscribe);
+}
+
+/** Whether a silence covers the problems of a job on at least one host. @param {Silence} silence @param {Job} job */
+function covers({ match, node }, job) {
+  const mayRunThere = !node || (job.host ? job.host === node : store.allows(job, node));
+  const runsPerHost = Boolean(job.host) || store.everywhere(job) || !store.cluster?.elect_leader;
+  return mayRunThere && (match ? matches(match, split(job.name).name) : runsPerHost);
+}
+
+/** Ends a silence from the page of a job. Asks first if the silence covers more than the job. @param {Silence} silence @param {Job} job */
+async function endForJob(silence, job) {
+  const namesJob = silence.match === split(job.name).name;
+  const scope = h('p', {}, isolated(`${silenceTitle(silence)}. ${coverage(silence.match ?? '', silence.node ?? '')}`));
+  if (namesJob || (await confirmed('End the whole silence?', 'unsilence-dialog', [scope], 'Unsilence'))) {
+    await actions.unsilence(silence);
+  }
+}
+
+/** Fills a list with the silences that cover a job. @param {HTMLElement} list @param {Job} job */
+export function drawSilencesOf(list, job) {
+  const silences = store.silences.filter((silence) => covers(silence, job));
+  list.hidden = silences.length === 0;
+  // A title changes at midnight, when "tomorrow" becomes today.
+  redraw(list, [job.name, silences, silences.map(silenceTitle)], () =>
+    silences.map((silence) => silenceItem(silence, () => endForJob(silence, job))),
+  );
 }

@@ -520,10 +520,15 @@ class Store {
   #flush() {
     this.#batchTimer = undefined;
     // The state of a step changes with that of the jobs before it, without an event of its own.
-    const steps = this.list()
-      .filter(({ job }) => job.after?.some((name) => this.#dirty.has(name)))
-      .map(({ job }) => job.name);
-    const names = [...new Set([...this.#dirty, ...steps])];
+    const steps = this.list().filter(({ job }) => job.after);
+    for (const name of this.#dirty) {
+      if (this.#dirty.size > maxSingle) {
+        break;
+      }
+      // The loop also visits the added names, and so reaches the end of the chain.
+      steps.filter(({ job }) => job.after?.includes(name)).forEach(({ job }) => this.#dirty.add(job.name));
+    }
+    const names = [...this.#dirty];
     this.#dirty.clear();
     if (names.length > maxSingle || this.#fullBusy) {
       void this.#fetchJobs();

@@ -4,7 +4,7 @@
 /** @import {Entry} from './store.js' */
 /** @import {Pause} from './types.js' */
 import { count, time, when } from './format.js';
-import { anyPause, problemsOf } from './health.js';
+import { anyPause, isBlocked, problemsOf } from './health.js';
 import { pausedOn } from './job-words.js';
 import { roleOf } from './members.js';
 import { stopsCluster, troubledNodes } from './node-problems.js';
@@ -69,11 +69,15 @@ export function agreement() {
 /** The crontabs and settings that are not in effect. */
 export const ignored = () => store.config?.warnings.filter((warning) => warning.ignored) ?? [];
 
+/** The number of steps that cannot run because of an earlier job. */
+const blockedSteps = () => store.list().filter(({ job }) => isBlocked(job)).length;
+
 /** Whether nothing needs attention. */
 export function allHealthy() {
   const known = store.problemsKnown && !store.trouble.cluster && !store.notReady;
   const allPaused = pauses().some((pause) => pause.match === '*');
-  return known && !allPaused && unsilencedTroubles().length === 0 && !store.list().some(needsAttention);
+  const jobsAreHealthy = !store.list().some(needsAttention) && blockedSteps() === 0;
+  return known && !allPaused && unsilencedTroubles().length === 0 && jobsAreHealthy;
 }
 
 /**
@@ -134,6 +138,10 @@ export function headline() {
   const all = pauses().find((pause) => pause.match === '*');
   if (all) {
     return `Everything is paused${all.pause.until ? ` until ${when(all.pause.until, store.now())}` : ''}`;
+  }
+  const blocked = blockedSteps();
+  if (blocked > 0) {
+    return `${count(blocked, 'job is', 'jobs are')} blocked`;
   }
   return store.entries.size === 0 ? 'No jobs are configured' : 'All is well';
 }

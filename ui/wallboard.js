@@ -4,7 +4,7 @@
 /** @import {Entry} from './store.js' */
 import { h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
-import { healths, pauseOf } from './health.js';
+import { healths, isSilenced, pauseOf } from './health.js';
 import { sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { pref } from './prefs.js';
@@ -36,25 +36,27 @@ function fit(n, width, height) {
   }
 }
 
-/** The sort key of a tile. @param {Entry} entry */
-function weight({ health }) {
-  const first = {
-    failed: 0,
-    missed: 1,
-    overdue: 2,
-    lost: 3,
-    approval: 3,
-    running: 4,
-    waiting: 4,
-    cancelled: 5,
-    over: 6,
-    pending: 6,
-    ok: 6,
-    paused: 7,
-    disabled: 8,
-  };
-  return first[health];
-}
+/** The order of the tiles, by their looks. */
+const weights = {
+  failed: 0,
+  missed: 1,
+  overdue: 2,
+  lost: 3,
+  blocked: 4,
+  approval: 4,
+  silenced: 5,
+  running: 6,
+  waiting: 6,
+  cancelled: 7,
+  over: 8,
+  pending: 8,
+  ok: 8,
+  paused: 9,
+  disabled: 10,
+};
+
+/** @param {Entry} entry */
+const weight = ({ job, health }) => weights[isSilenced(job) ? 'silenced' : health];
 
 /** Closes the wallboard if it is open. */
 export const closeWallboard = () => shown?.close();
@@ -167,7 +169,7 @@ function tile(entry, now) {
   const { job, health, nextAt } = entry;
 
   const words =
-    hasProblem(entry) || health === 'paused' || health === 'approval'
+    hasProblem(entry) || ['blocked', 'paused', 'approval'].includes(health)
       ? sentence(job, now)
       : job.running
         ? 'running'
@@ -176,7 +178,7 @@ function tile(entry, now) {
           : format.countdown(nextAt - now);
   return h(
     'div',
-    { class: `wall-tile is-${health}`, 'data-job': job.name },
+    { class: isSilenced(job) ? 'wall-tile silenced' : `wall-tile is-${health}`, 'data-job': job.name },
     h('span', { class: 'sign' }, mark(health, true)),
     isolated(job.name, 'name'),
     h('span', { class: 'words', text: words }),

@@ -61,7 +61,7 @@ func TestTableOfHosts(t *testing.T) {
 	examineEverywhere(t, p, "hosts")
 
 	command(t, c.Nodes[0], "job", "pause", "-cluster", "rotate-logs") // so that the rows stand still
-	p.See(banner("maintenance"))
+	p.See(pauseIndicator)
 	p.SeeText(hostTable, "1 failing, 2 succeeded")
 	p.ClickButton(hostTable, "Show all 33")
 	seeCount(p, hostTable+" tbody tr", 33)

@@ -227,14 +227,15 @@ func TestPauseAndResume(t *testing.T) {
 	p.Type(browser.TestID("pause-note"), "the disk is <full>")
 	p.Click(browser.TestID("pause-submit"))
 	paused("pausing", "the disk is <full>")
-	p.SeeText(banner("maintenance"), "pausing is paused until", "the disk is <full>")
+	p.SeeText(pauseIndicator, "1 job paused")
+	p.SeeText(browser.TestID("pauses"), "pausing until", "the disk is <full>")
 	p.Press("1")
 	p.SeeText(row("pausing"), "paused until", "the disk is <full>")
 	p.Click(row("pausing"))
 	p.Click(button(jobPage, "pause-button"))
 	paused("pausing", "-")
 	p.SeeText(jobPage, "has not run yet")
-	p.Gone(banner("maintenance"))
+	p.Gone(pauseIndicator)
 
 	there := open(t, other, browser.Options{})
 	p.Press("3")
@@ -244,11 +245,12 @@ func TestPauseAndResume(t *testing.T) {
 	p.SeeText(form, "2 jobs would have run", "yacron2 job pause -for=168h -match='backup-*'", "Pause 2 jobs until")
 	p.Click(browser.TestID("pause-submit"))
 	paused("backup-mail", "")
-	there.SeeText(banner("maintenance"), "backup-*: 2 jobs are paused until")
+	there.Click(pauseIndicator)
+	there.SeeText(browser.TestID("pauses"), "backup-*: 2 jobs until")
 	p.ClickButton(browser.TestID("pauses"), "Resume")
 	paused("backup-mail", "-")
-	there.Gone(banner("maintenance"))
-	p.Gone(banner("maintenance")) // until then, the key p would resume
+	there.Gone(pauseIndicator)
+	p.Gone(pauseIndicator) // until then, the key p would resume
 	// The key p fills in the selected job, also when the form was used before.
 	p.Press("1")
 	p.Click(row("backup-disk"))
@@ -261,6 +263,7 @@ func TestPauseAndResume(t *testing.T) {
 	browser.Eval[string](p, "one('[data-testid=pause-until]').value = new Date(Date.now() + 3 * 864e5).toISOString().slice(0, 11) + '12:34'")
 	p.SeeText(form, "Pause 3 jobs until 12:3")
 	p.Click(browser.TestID("pause-submit"))
+	there.Press("1")
 	there.SeeText(headline, "Everything is paused until 12:3")
 }
 

@@ -26,9 +26,17 @@ func TestKeyboard(t *testing.T) {
 	on("one")
 	p.Press("j")
 	on("two")
+	p.Press("x")
+	p.SeeText(toast, "two is not running")
 	p.Press("r")
+	p.SeeText("dialog", "Run two now?")
+	examineEverywhere(t, p, "run-question")
+	p.Press(kb.Tab + kb.Enter)
 	p.SeeText(row("two"), "running")
 	p.Press("x")
+	p.SeeText("dialog", "Stop two?")
+	examineEverywhere(t, p, "stop-question")
+	p.Press(kb.Tab + kb.Enter)
 	testcluster.Eventually(t, "the end", lastOutcome(n, "two", "cancelled"))
 	p.SeeText(row("two"), "cancelled")
 	on("two") // wherever its row has moved
@@ -40,6 +48,13 @@ func TestKeyboard(t *testing.T) {
 	p.Await("the focus is in the page of the job", "inside(focused(), one("+browser.Quote(jobPage)+"))")
 	p.Press(kb.Escape)
 	p.Gone(jobPage)
+	on("one")
+
+	// Enter alone declines, so that a word typed outside the search field cannot start a job.
+	p.Press("r")
+	p.SeeText("dialog", "Run one now?")
+	p.Press(kb.Enter)
+	p.Gone("dialog")
 	on("one")
 
 	p.Press("?")
@@ -56,7 +71,7 @@ func TestKeyboard(t *testing.T) {
 	p.Gone(palette)
 	on("one")
 	if j, err := n.Job("one"); err != nil || j.Running || j.LastRun != nil {
-		t.Errorf("a letter for the palette started the job: %+v, %v", j, err)
+		t.Errorf("a declined question or a letter for the palette started the job: %+v, %v", j, err)
 	}
 
 	// In a field the same keys are letters.

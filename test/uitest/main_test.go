@@ -32,10 +32,17 @@ var (
 	toast      = browser.TestID("toast")
 	tokenBox   = browser.TestID("token-dialog")
 	tokenInput = browser.TestID("token-input")
+
+	moreBanners      = browser.TestID("more-banners") + " summary"
+	pauseIndicator   = browser.TestID("pause-indicator")
+	silenceIndicator = browser.TestID("silence-indicator")
 )
 
 // row is the row of a job in the table.
 func row(job string) string { return browser.TestID("job-row", "data-job", job) }
+
+// tile is the tile of a job on the wallboard.
+func tile(job string) string { return ".wall-tile[data-job=" + job + "]" }
 
 // member is a node in the cluster panel.
 func member(node string) string { return browser.TestID("member-node", "data-node", node) }

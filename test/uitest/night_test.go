@@ -39,8 +39,8 @@ func TestBadNight(t *testing.T) {
 
 	p := open(t, a, browser.Options{})
 	p.SeeText(headline, "1 node and 2 jobs need attention")
-	p.SeeText("alert-bar > :first-child", "yacron-c is not responding", "2 jobs need attention")
-	p.SeeText("alert-bar > :last-child", "10 jobs are paused")
+	p.SeeText(banner("problem"), "yacron-c is not responding")
+	p.SeeText(pauseIndicator, "10 jobs paused")
 	p.SeeText(".rows > :first-child", "yacron-c")
 	p.SeeText(row(longName), "timed out after 1 s")
 	p.SeeText(browser.TestID("legend"), "Failing", "Paused", "Not run yet", "Succeeded")
@@ -73,7 +73,7 @@ func TestBadNight(t *testing.T) {
 	// A pause of everything does not hide the problems.
 	command(t, a, "job", "pause", "-all", "-for", "1h")
 	p.Press("1")
-	p.SeeText(banner("maintenance"), "All ")
+	p.SeeText(pauseIndicator, "60 jobs paused")
 	p.SeeText(headline, "1 node and", "need attention")
 }
 

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/browser"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -75,4 +77,39 @@ func TestFirstProblemIsOnTheFirstScreenOfAPhone(t *testing.T) {
 	p.Await("the first problem is in sight", "all('.row.trouble').some((row) => row.getBoundingClientRect().bottom <= innerHeight)")
 	p.Click(row("backup"))
 	p.SeeText(browser.TestID("repair-commands"), "yacron2 job run backup")
+}
+
+func TestOnlyTheMostUrgentBannerIsShown(t *testing.T) {
+	t.Parallel()
+	c := three(t, testcluster.Job{Name: "backup", Schedule: never, Command: "true"})
+	n := c.Nodes[0]
+	command(t, n, "job", "pause", "-cluster", "-for", "1h", "backup")
+	command(t, n, "silence", "-for", "1h", "backup")
+	p := open(t, n, browser.Options{Size: browser.Phone})
+	p.See(pauseIndicator)
+	p.See(silenceIndicator)
+	p.Gone(".alert")
+
+	const small = "one('alert-bar').offsetHeight < innerHeight / 4"
+	n.WriteFile("more.yaml", "jobs: [{comand: x}]")
+	n.Reload()
+	c.Nodes[2].Kill()
+	p.See(banner("reload"))
+	p.SeeText(moreBanners, "1 more", "yacron-c is not responding")
+	examine(t, p, "phone-banner-with-errors", "light")
+	p.Await("the banners take less than a quarter of the screen", small)
+
+	c.Nodes[1].Kill()
+	p.See(banner("quorum"))
+	p.SeeText(moreBanners, "RELOAD FAILED")
+	p.Gone(banner("reload"))
+	p.Await("the banners take less than a quarter of the screen", small)
+	p.Resize(browser.Desktop)
+	examineEverywhere(t, p, "banners")
+
+	p.Press("j") // Enter must unfold the banners, and not open the selected job.
+	browser.Eval[bool](p, "one("+browser.Quote(moreBanners)+").focus(), true")
+	p.Press(kb.Enter)
+	p.SeeText(banner("reload"), "more.yaml", "comand")
+	examineEverywhere(t, p, "banners-unfolded")
 }

@@ -126,3 +126,27 @@ func TestStopActsOnTheNodeOfTheShownRun(t *testing.T) {
 	g.open(t)
 	testcluster.Eventually(t, "the end here", lastOutcome(a, "each", "success"))
 }
+
+func TestDeadlineOfARunOnASilentNode(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	c := start(t, testcluster.Options{Interval: 1, Durable: true},
+		testcluster.Job{Name: "backup", Schedule: "@every 2s", Policy: "Leader", Command: g.wait(),
+			More: "concurrencyPolicy: Forbid\nlostAfter: 10m\nonFailure: {retry: {maximumRetries: 3, interrupted: true}}"})
+	c.AwaitAgreement("yacron-a")
+	p := open(t, c.Nodes[1], browser.Options{})
+	p.SeeText(browser.TestID("show-running"), "Running 1")
+	p.SeeText(row("backup")+" .nodes", "yacron-a")
+	c.Nodes[0].Kill()
+	sentence := row("backup") + " .text"
+	p.SeeText(sentence, "will be given up at")
+	for _, size := range []browser.Size{browser.Phone, browser.Desktop} {
+		p.Resize(size)
+		p.Await("the time is not cut off", "all("+browser.Quote(sentence)+").every((e) => e.scrollWidth <= e.clientWidth)")
+	}
+	examineEverywhere(t, p, "lost-after-list")
+	p.Expect(`/logs: status 503|status of 503.*/logs`) // The output is on the dead node.
+	p.Click(row("backup"))
+	p.SeeText(jobPage+" .lead", "will be given up at")
+	examineEverywhere(t, p, "lost-after-job")
+}

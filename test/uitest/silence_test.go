@@ -8,6 +8,7 @@ import (
 )
 
 var (
+	jobSilences = browser.TestID("job-silences")
 	silenceForm = browser.TestID("silence-dialog")
 	silenceList = browser.TestID("silences-dialog")
 )
@@ -35,6 +36,7 @@ func TestSilenceOfAJob(t *testing.T) {
 			check("silence-form")
 			p.ClickButton(silenceForm, "Silence")
 			p.SeeText(jobPage, "Silenced. Failed at")
+			p.SeeText(jobSilences, "invoice is silenced until", note, "Unsilence")
 			check("silenced-job")
 			command(t, n, "status")
 
@@ -46,10 +48,16 @@ func TestSilenceOfAJob(t *testing.T) {
 			seeInOrder(p, anyRow+" .name", "mirror", "invoice")
 			check("silenced-list")
 
-			p.ClickButton(banner("silence"), "Show")
+			p.Press("w")
+			seeInOrder(p, ".wall-tile .name", "mirror", "invoice")
+			p.See(tile("invoice") + ".silenced")
+			check("silenced-wallboard")
+			p.ClickButton(browser.TestID("wallboard"), "Close")
+
+			p.Click(silenceIndicator)
 			p.SeeText(silenceList, "invoice is silenced until", note)
 			check("silences")
-			p.ClickButton(silenceList, "End")
+			p.ClickButton(silenceList, "Unsilence")
 			p.SeeText(silenceList, "Nothing is silenced")
 			p.SeeText(headline, "2 jobs need attention")
 		})
@@ -81,4 +89,57 @@ func TestSilenceOfAHost(t *testing.T) {
 	examineEverywhere(t, p, "pause-and-alerts")
 	p.ClickButton(browser.TestID("maintenance"), "Silence")
 	p.SeeText(silenceForm, "Enter a job or a pattern")
+}
+
+func TestUnsilenceOnThePageOfAJob(t *testing.T) {
+	t.Parallel()
+	n := start(t, testcluster.Options{Names: []string{"solo"}, Durable: true},
+		testcluster.Job{Name: "db-dump", Schedule: never, Command: "true"},
+		testcluster.Job{Name: "db-check", Schedule: never, Command: "true"},
+		testcluster.Job{Name: "mirror", Schedule: never, Command: "true"}).Nodes[0]
+	command(t, n, "silence", "-for", "1h", "db-*")
+	command(t, n, "silence", "-for", "1h", "mirror")
+	p := openAt(t, n, "/#job/mirror", browser.Options{})
+	seeCount(p, jobSilences+" li", 1)
+	p.ClickButton(jobSilences, "Unsilence")
+	p.Gone(jobSilences)
+
+	p.Visit(n.API() + "/#job/db-dump")
+	p.ClickButton(jobSilences, "Unsilence")
+	p.SeeText("dialog", "End the whole silence?", "Covers 2 jobs")
+	p.ClickButton("dialog", "Unsilence")
+	p.Gone(silenceIndicator)
+}
+
+// seeLeftToRight checks where the browser draws the letters of some words, which must be on one line.
+func seeLeftToRight(p *browser.Page, selector, words string) {
+	p.SeeText(selector, words)
+	p.Await(words+" reads from left to right", `((root, words) => {
+		const texts = document.createTreeWalker(root, NodeFilter.SHOW_TEXT);
+		while (texts.nextNode() && !texts.currentNode.data.includes(words));
+		const text = texts.currentNode;
+		const lefts = [...words].map((_, i) => {
+			const letter = new Range();
+			letter.setStart(text, text.data.indexOf(words) + i);
+			letter.setEnd(text, letter.startOffset + 1);
+			return letter.getBoundingClientRect().left;
+		});
+		return lefts.every((left, i) => i === 0 || left > lefts[i - 1]);
+	})(one(`+browser.Quote(selector)+`), `+browser.Quote(words)+`)`)
+}
+
+func TestDirectionMarksInANote(t *testing.T) {
+	t.Parallel()
+	const note = "שלום \u2069\u202e disks"
+	n := start(t, testcluster.Options{Names: []string{"solo"}, Durable: true},
+		testcluster.Job{Name: "backup", Schedule: never, Command: "true"}).Nodes[0]
+	command(t, n, "silence", "-for", "1h", "-by", "ops", "-note", note, "backup")
+	command(t, n, "job", "pause", "-for", "1h", "-by", "ops", "-note", note, "backup")
+	p := openAt(t, n, "/#job/backup", browser.Options{})
+	seeLeftToRight(p, jobSilences, "Set by")
+	p.Click(browser.TestID("tab-why"))
+	seeLeftToRight(p, "job-why .verdict", "disks")
+	examine(t, p, "direction-marks", "light")
+	p.Click(pauseIndicator)
+	seeLeftToRight(p, browser.TestID("pauses"), "Set by")
 }

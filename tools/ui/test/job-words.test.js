@@ -132,3 +132,17 @@ test("days are in the reader's zone, also across clock changes", () => {
   assert.equal(when('2026-10-25T00:30:00Z', Date.parse('2026-10-24T21:59:00Z')), '02:30 tomorrow');
   assert.equal(when('2026-10-13T06:41:07Z', now, true), '08:41:07');
 });
+
+const withCondition = (condition) => ({ ...job(run('success', '02:09')), health: { conditions: [condition] } });
+
+test('a blocked step is not described by its last success', () => {
+  const step = withCondition({ kind: 'blocked', detail: 'dump fails' });
+  assert.equal(sentence(step, now), 'Blocked by an earlier job.');
+  assert.equal(detail(step), 'dump fails');
+});
+
+test('the deadline of lostAfter is in local time', () => {
+  const text = 'the run that began at 2026-10-13 06:40:00Z; the run will be given up at 2026-10-13 06:43:15Z';
+  const backup = withCondition({ kind: 'failing', code: 'interrupted', run_id: 'r', detail: text });
+  assert.equal(sentence(backup, now), 'Its run will be given up at 08:43:15.');
+});
