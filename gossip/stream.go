@@ -11,26 +11,30 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // The messages of the store go one way, over one stream of the sender's outgoing session. Each frame is a 32-bit length
 // and a register.Message. Members.Nodes is omitted if the previous frame had the same Members.Version.
 const (
-	frameTarget = 256 << 10 // bytes of requests or replies
-	maxFrame    = 32 << 20  // bytes; a beat can list all jobs. It also limits the bytes queued for the Replica.
-	outletQueue = 256       // messages
+	frameTarget = 16 << 10 // bytes of requests or replies; small, so that the first ones cross a slow link in time
+	maxFrame    = 32 << 20 // bytes; a beat can list all jobs. It also limits the bytes queued for the Replica.
+	outletQueue = 256      // messages
 )
 
 // quiet reports whether a beat neither offers nor requests any values. An unchanged quiet beat is not sent again.
 func quiet(b *register.Beat) bool { return len(b.Copies)+len(b.Fetch) == 0 }
 
-// largeBeat is the number of keys from which a beat counts as large.
-const largeBeat = 32
+// manyKeys is the number of keys from which a beat or a batch of requests counts as large.
+const manyKeys = 32
 
-func isLarge(b *register.Beat) bool { return b != nil && len(b.Copies)+len(b.Fetch) >= largeBeat }
+// cloggedAfter is how long requests may be on their way before the stream counts as clogged.
+const cloggedAfter = 3 * roundTripLimit
 
-// outlet is the sending end of a stream. Only the Replica uses it, except for queue and busy.
+func isLarge(b *register.Beat) bool { return b != nil && len(b.Copies)+len(b.Fetch) >= manyKeys }
+
+// outlet is the sending end of a stream. Only the Replica uses it, except for the queue and the flags.
 type outlet struct {
 	checkpoint *checkpoint // of the session
 	instance   string
@@ -41,6 +45,9 @@ type outlet struct {
 	// busy is set while a large beat is on its way. The register repeats a beat until the peer confirms it, so on a slow
 	// link the repetitions would pile up and delay that confirmation.
 	busy atomic.Bool
+	// clogged is set while large batches of requests are dropped. The peer ignores requests that arrive late, and the
+	// register repeats them, so the stream would otherwise never drain.
+	clogged atomic.Bool
 }
 
 // send queues a message. It returns false if the message contains nothing new or the queue is full.
@@ -54,6 +61,9 @@ func (o *outlet) send(m register.Message) bool {
 	}
 	if isLarge(m.Beat) && o.busy.Load() {
 		m.Beat = nil
+	}
+	if len(m.Requests) >= manyKeys && o.clogged.Load() {
+		m.Requests = nil
 	}
 	if m.Beat == nil && len(m.Requests)+len(m.Replies) == 0 && m.Members.Version == o.version {
 		return false
@@ -86,6 +96,27 @@ func (o *outlet) awaitDelivery(s *session) {
 	}
 }
 
+// watchRequests updates clogged until the session ends. written is signalled after each large batch of requests.
+func (o *outlet) watchRequests(s *session, written <-chan struct{}) {
+	for s.pacer.pings.Wait(s.ctx) == nil {
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-written:
+		}
+		answered := s.startPing()
+		select {
+		case <-answered:
+		case <-time.After(cloggedAfter):
+			o.clogged.Store(true)
+			<-answered
+		}
+		if len(written) == 0 {
+			o.clogged.Store(false)
+		}
+	}
+}
+
 // sendStates sends the store's messages over an outgoing session until the session ends.
 func (m *Manager) sendStates(s *session) {
 	stream, err := s.open(kindStates)
@@ -107,6 +138,8 @@ func (m *Manager) sendStates(s *session) {
 			r.beatWithin(beatLater)
 		}
 	})
+	written := make(chan struct{}, 1)
+	s.wg.Go(func() { o.watchRequests(s, written) })
 	for version := uint64(0); ; {
 		select {
 		case <-s.ctx.Done():
@@ -123,6 +156,9 @@ func (m *Manager) sendStates(s *session) {
 					s.fail(err)
 					return
 				}
+			}
+			if len(message.Requests) >= manyKeys {
+				notify.Send(written)
 			}
 			if isLarge(message.Beat) {
 				s.wg.Go(func() { o.awaitDelivery(s) })

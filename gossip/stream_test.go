@@ -20,7 +20,7 @@ func TestUnchangedBeatIsSentOncePerListOfMembers(t *testing.T) {
 
 func TestLargeBeatsDoNotPileUp(t *testing.T) {
 	o := &outlet{queue: make(chan *register.Message, outletQueue)}
-	m := register.Message{Beat: &register.Beat{Copies: make([]register.Copy, largeBeat)}}
+	m := register.Message{Beat: &register.Beat{Copies: make([]register.Copy, manyKeys)}}
 	if !o.send(m) {
 		t.Fatal("the first beat was not queued")
 	}
@@ -30,5 +30,16 @@ func TestLargeBeatsDoNotPileUp(t *testing.T) {
 	m.Requests = make([]register.Request, 1)
 	if !o.send(m) {
 		t.Error("a request was dropped together with the beat")
+	}
+}
+
+func TestCloggedStreamDropsOnlyLargeBatches(t *testing.T) {
+	o := &outlet{queue: make(chan *register.Message, outletQueue)}
+	o.clogged.Store(true)
+	if o.send(register.Message{Requests: make([]register.Request, manyKeys)}) {
+		t.Error("a large batch was queued")
+	}
+	if !o.send(register.Message{Requests: make([]register.Request, 1)}) {
+		t.Error("a single request was dropped")
 	}
 }

@@ -126,16 +126,21 @@ func (t *transfer) deliver(piece []byte) error {
 	if _, err := t.stream.Write(piece); err != nil {
 		return err
 	}
-	answered := make(chan error, 1)
-	go func() { // A ping cannot be cancelled, but it ends with the session.
-		_, err := s.mux.Ping()
-		answered <- err
-	}()
 	select {
 	case <-t.ctx.Done():
 		return context.Cause(t.ctx)
-	case err := <-answered:
+	case err := <-s.startPing():
 		s.pacer.delivered(len(piece), time.Since(began), time.Now())
 		return err
 	}
+}
+
+// startPing sends a ping in the background. The ping cannot be cancelled, but it ends with the session.
+func (s *session) startPing() <-chan error {
+	answered := make(chan error, 1)
+	go func() {
+		_, err := s.mux.Ping()
+		answered <- err
+	}()
+	return answered
 }
