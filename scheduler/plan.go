@@ -47,7 +47,7 @@ type jobTable struct {
 	byName map[string]*trackedJob
 	chains []*jobChain
 	// kept holds the old job definitions of rounds that were open during a reload, by state key; see
-	// core.Chain.Kept.
+	// core.Chain.Kept. They are not stored on disk, because they can contain secrets.
 	kept map[string]map[core.Run]*Job
 }
 

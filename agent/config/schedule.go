@@ -197,7 +197,7 @@ func ResolveHashed(text, job string) string {
 		ranges = ranges[1:] // the line begins with minutes
 	}
 	for i, field := range fields {
-		h := fnv.New32a()
+		h := fnv.New32a()                                                  // The hash and its input must never change, because existing jobs would move to other times.
 		_, _ = h.Write([]byte(job + "\x00" + strconv.Itoa(i-len(fields)))) // never fails
 		elements := strings.Split(field, ",")
 		for k, element := range elements {
