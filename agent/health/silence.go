@@ -81,6 +81,11 @@ func (s Silences) HealthOf(v Verdict) *api.JobHealth {
 	return health
 }
 
+// CoverWholeJob reports whether a job is silenced wherever it runs.
+func (s Silences) CoverWholeJob(v Verdict) bool {
+	return s.coverJob(v.subject.Name, v.subject.affectedHost(""), v.subject.PerHost)
+}
+
 // affectedHost returns the host whose silences apply to a condition that names a node or "".
 func (s subject) affectedHost(node string) string {
 	if s.Alone { // A run may have been recorded under an earlier name of the host.

@@ -80,6 +80,7 @@ func hideOtherJobs(r *http.Request, job *api.Job) {
 		conditions[i].Blocks = visibleNames(r, c.Blocks)
 		if c.BlockedBy != "" && !tokenOf(r).sees(c.BlockedBy) {
 			conditions[i] = health.BlockedCondition(job.Name, job.Host, "")
+			conditions[i].Silenced = c.Silenced
 		}
 	}
 }

@@ -30,7 +30,9 @@ func (r *healthReader) addHealth(entry *api.Job, status *scheduler.JobStatus) {
 	r.causes[id] = "" // The jobs that a host publishes could form a cycle.
 	cause := r.blockerOf(status)
 	if cause != "" {
-		entry.Health.Conditions = append(entry.Health.Conditions, health.BlockedCondition(entry.Name, entry.Host, cause))
+		blocked := health.BlockedCondition(entry.Name, entry.Host, cause)
+		blocked.Silenced = r.silences.CoverWholeJob(verdict)
+		entry.Health.Conditions = append(entry.Health.Conditions, blocked)
 	}
 	if verdict.BlocksSteps() {
 		cause = entry.Name

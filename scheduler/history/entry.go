@@ -21,9 +21,13 @@ func IsOtherEntry(ofRecord string, ofJob ...string) bool {
 // resolve returns a pause with the present ID and name of its entry, or of the line that has replaced the entry. If
 // neither is configured, the ID takes the place of the name, so that the pause applies to no job until the entry returns.
 func (x entryIndex) resolve(p Pause) Pause {
+	// The position serves the nodes that have not seen the edit. A line that has merely moved there inherits nothing.
+	if occupant := x.byPosition[p.Position]; occupant != nil && occupant.Moved {
+		p.Position = ""
+	}
 	entry := x.byName[p.Job]
 	if p.EntryID != "" {
-		entry = cmp.Or(x.byID[p.EntryID], x.byPosition[p.Position])
+		entry = cmp.Or(x.byID[p.EntryID], x.byReplaced[p.EntryID], x.byPosition[p.Position])
 	}
 	switch {
 	case p.Pattern:

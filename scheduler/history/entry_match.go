@@ -27,7 +27,8 @@ type CrontabEntry struct {
 
 	// SetEntries sets these.
 	FormerIDs []string `json:"former,omitempty"`
-	Moved     bool     `json:"moved,omitempty"` // the entry has had a different Position
+	Moved     bool     `json:"moved,omitempty"`    // the entry, or a line before it at this Position, came from elsewhere
+	Replaced  string   `json:"replaced,omitempty"` // the ID of the line that vanished from its Position when it appeared
 }
 
 // SetEntries sets the configured entries, and moves each pause to the new name of its entry. It keeps the slice.
@@ -52,7 +53,9 @@ func matchEntries(before, after []CrontabEntry) {
 	}
 	remaining := make(map[string][]CrontabEntry)
 	isKnown := make(map[string]bool) // by command
+	byPosition := make(map[string]CrontabEntry, len(before))
 	for _, old := range before {
+		byPosition[old.Position] = old
 		isKnown[old.Command] = true
 		if e := unmatched[old.Exact]; e != nil {
 			e.follow(old)
@@ -68,15 +71,27 @@ func matchEntries(before, after []CrontabEntry) {
 		case len(candidates) > 0:
 			e.follow(candidates[0])
 			remaining[e.Command] = candidates[1:]
-		case !isKnown[e.Command]: // An older version or another node may have recorded the entry under either ID.
-			e.addFormerIDs(e.Command, e.Exact)
+		default:
+			e.Moved, e.Replaced = byPosition[e.Position].Moved, byPosition[e.Position].ID
+			if !isKnown[e.Command] { // An older version or another node may have recorded the entry under either ID.
+				e.addFormerIDs(e.Command, e.Exact)
+			}
 			isKnown[e.Command] = true
+		}
+	}
+
+	// A line that has only made room for a new line was not replaced.
+	index := indexEntries(after)
+	for i := range after {
+		if index.byID[after[i].Replaced] != nil {
+			after[i].Replaced = ""
 		}
 	}
 }
 
 func (e *CrontabEntry) follow(old CrontabEntry) {
 	e.Moved = old.Moved || old.Position != e.Position
+	e.Replaced = old.Replaced
 	e.addFormerIDs(append(old.FormerIDs, old.ID)...)
 }
 
@@ -90,21 +105,23 @@ func (e *CrontabEntry) addFormerIDs(ids ...string) {
 
 // entryIndex finds the configured entries. It is never changed.
 type entryIndex struct {
-	byName map[string]*CrontabEntry
-	byID   map[string]*CrontabEntry // also by the former IDs that no other entry has now
-	// byPosition omits the entries that have moved. Each of the others has replaced any earlier line at its position.
+	byName     map[string]*CrontabEntry
+	byID       map[string]*CrontabEntry // also by the former IDs that no other entry has now
 	byPosition map[string]*CrontabEntry
+	byReplaced map[string]*CrontabEntry
 }
 
 func indexEntries(entries []CrontabEntry) entryIndex {
-	index := entryIndex{byName: map[string]*CrontabEntry{}, byID: map[string]*CrontabEntry{}, byPosition: map[string]*CrontabEntry{}}
+	index := entryIndex{
+		byName: map[string]*CrontabEntry{}, byID: map[string]*CrontabEntry{},
+		byPosition: map[string]*CrontabEntry{}, byReplaced: map[string]*CrontabEntry{},
+	}
 	for i := range entries {
 		e := &entries[i]
 		index.byName[e.Name] = e
 		index.byID[e.ID] = e
-		if !e.Moved && e.Position != "" {
-			index.byPosition[e.Position] = e
-		}
+		index.byPosition[e.Position] = e
+		index.byReplaced[e.Replaced] = e
 	}
 	for i := range entries {
 		e := &entries[i]

@@ -88,3 +88,16 @@ func TestPauseFromAnOlderNodeIsNotGivenToANewEntry(t *testing.T) {
 	n.Pauses.Merge(returned)
 	n.expectPaused(t, "b")
 }
+
+// A new pod has never seen the line that was paused.
+func TestNewNodeGivesAPauseToTheLineAtItsPosition(t *testing.T) {
+	old, fresh := newCrontabNode("a"), newCrontabNode("")
+	decide(t, old.DB, "crontab:1", 1, 60)
+	edited := uniqueEntry("crontab:1", "a")
+	edited.ID, edited.Command, edited.Exact = "a -v", "a -v", "a -v daily"
+	fresh.SetEntries([]CrontabEntry{edited})
+	fresh.Pauses.Merge(old.Pauses.Cluster())
+	if _, paused := fresh.Pause("crontab:1"); !paused {
+		t.Error("the edited line runs, want it to be paused")
+	}
+}

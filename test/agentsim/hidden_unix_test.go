@@ -36,6 +36,9 @@ func TestBlockedStepsReachTheirOwnRouteOnce(t *testing.T) {
 		term.expect(f.victim, "job list", 0, "blocked")
 		term.expect(f.victim, "job show billing-store", 0, "the earlier job db-dump has not succeeded")
 
+		term.expect(f.victim, "silence billing-store", 0)
+		term.expect(f.victim, "job show billing-store", 0, "has not succeeded (silenced)")
+
 		f.restartSender()
 		f.expectTitles(3 * time.Minute)
 		term.expect(f.victim, "unsilence db-dump", 0)
@@ -105,16 +108,19 @@ func TestPauseSurvivesEditsOfItsCrontab(t *testing.T) {
 		versions [][]string
 		paused   string
 	}{
-		"new arguments":                {[][]string{{a, b}, {a, edit}}, "crontab:2"},
-		"new arguments and a move":     {[][]string{{a, b}, {a, edit}, {edit, a}}, "crontab:1"},
-		"a new program":                {[][]string{{a, b}, {a, "0 3 * * * load b"}}, ""},
-		"new arguments and a new time": {[][]string{{a, b}, {a, "0 4 * * * dump -v b"}}, ""},
-		"a similar line moves up":      {[][]string{{a, b, c}, {a, c}}, ""},
-		"a similar line is inserted":   {[][]string{{a, b}, {a, c, b}}, "crontab:3"},
-		"a twin is added":              {[][]string{{a, b}, {a, bAtNoon, b}}, "crontab:3"},
-		"a twin is removed":            {[][]string{{bAtNoon, b}, {b}}, "crontab:1"},
-		"only the twin remains":        {[][]string{{a, b, bAtNoon}, {a, bAtNoon}}, ""},
-		"a new time beside a twin":     {[][]string{{bAtNoon, b}, {bAtNight, bAtNoon}}, "crontab:1"},
+		"new arguments":                 {[][]string{{a, b}, {a, edit}}, "crontab:2"},
+		"new arguments and a move":      {[][]string{{a, b}, {a, edit}, {edit, a}}, "crontab:1"},
+		"a new program":                 {[][]string{{a, b}, {a, "0 3 * * * load b"}}, ""},
+		"new arguments and a new time":  {[][]string{{a, b}, {a, "0 4 * * * dump -v b"}}, ""},
+		"a similar line moves up":       {[][]string{{a, b, c}, {a, c}}, ""},
+		"a similar line is inserted":    {[][]string{{a, b}, {a, c, b}}, "crontab:3"},
+		"it moves up and is edited":     {[][]string{{a, b, c}, {a, c}, {a, edit}}, ""},
+		"a move and then new arguments": {[][]string{{a, b}, {b}, {edit}}, "crontab:1"},
+		"an empty file in between":      {[][]string{{a, b}, {}, {a, edit}}, "crontab:2"},
+		"a twin is added":               {[][]string{{a, b}, {a, bAtNoon, b}}, "crontab:3"},
+		"a twin is removed":             {[][]string{{bAtNoon, b}, {b}}, "crontab:1"},
+		"only the twin remains":         {[][]string{{a, b, bAtNoon}, {a, bAtNoon}}, ""},
+		"a new time beside a twin":      {[][]string{{bAtNoon, b}, {bAtNight, bAtNoon}}, "crontab:1"},
 	} {
 		for _, scope := range []string{"", "?scope=cluster"} {
 			t.Run(name+scope, func(t *testing.T) {
