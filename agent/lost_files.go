@@ -2,6 +2,8 @@ package agent
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,6 +14,21 @@ import (
 
 // Configuration management often deletes the files that it does not know, including the files that "cluster init" and
 // "cluster join" have written. See also leaving.go.
+
+// applyMarker is an empty file in the data directory that says that the node relies on its applied jobs. Without the
+// marker, the operator may have stopped using apply long ago.
+const applyMarker = "apply.in-use"
+
+func markApplyInUse(cfg *config.Config, dataDir string) {
+	if cfg.Apply != nil && dataDir != "" && !reliesOnApply(dataDir) {
+		_ = os.WriteFile(filepath.Join(dataDir, applyMarker), nil, 0o600) // The next load tries again.
+	}
+}
+
+func reliesOnApply(dataDir string) bool {
+	_, err := os.Stat(filepath.Join(dataDir, applyMarker))
+	return err == nil
+}
 
 // lostApplySection warns if the data directory has applied jobs that do not run because cfg has no apply section. An
 // operator who stops using apply deliberately has switched to a lease backend, or has put the jobs into the host's files.
@@ -32,12 +49,13 @@ func lostApplySection(cfg *config.Config, dataDir string, seen watch.Stamps) con
 	jobs, _ := files.Define(config.Sources{}) // they were valid when they were applied
 	takenOver := slices.ContainsFunc(jobs, func(d config.Definition) bool { return configured[d.Job.Name] })
 	if len(jobs) == 0 || takenOver {
+		_ = os.Remove(filepath.Join(dataDir, applyMarker)) // The next load tries again.
 		return nil
 	}
 	dir := apply.Dir(dataDir)
 	seen.Add(dir)
 	return config.Diagnostics{{
-		Severity: config.Warning, File: dir, Key: "apply", Ignored: true,
+		Severity: config.Warning, File: dir, Key: "apply", Ignored: reliesOnApply(dataDir),
 		Message: fmt.Sprintf("the jobs of the applied version %d, such as %q, do not run here, because the apply section is missing", files.Version, jobs[0].Job.Name),
 		Hint:    "restore apply.yaml and signers; or, to stop using apply, copy the job files to this node or delete " + dir,
 	}}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
@@ -12,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
@@ -113,11 +115,20 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	due := seen.Changed()
 	if periodic {
 		trigger = TriggerCheck
-		due = due || failed || config.AccountsChanged(ctx, cfg, config.System{}) || left.review(ctx, a.opts) != left
+		due = due || failed || accountsChanged(ctx, cfg) || left.review(ctx, a.opts) != left
 	}
 	if due {
 		_ = a.reloadFor(ctx, trigger) // it logs its errors
 	}
+}
+
+// accountsChanged checks twice, because a name service that is restarting says that no account exists.
+func accountsChanged(ctx context.Context, cfg *config.Config) bool {
+	const restartTime = 5 * time.Second
+	if !config.AccountsChanged(ctx, cfg, config.System{}) || timing.Sleep(ctx, restartTime) != nil {
+		return false
+	}
+	return config.AccountsChanged(ctx, cfg, config.System{})
 }
 
 // errCluster marks errors that mean that the backend cannot start with the new cluster section.
@@ -248,6 +259,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.membership.commitVoting(cfg)
 	notify.Send(a.reloaded)
 	a.applied.Configured()
+	markApplyInUse(cfg, a.dataInUse)
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 	a.storeCrontabAccounts(cfg)
 }

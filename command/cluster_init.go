@@ -73,5 +73,5 @@ func (s *nodeSetup) checkPort(ctx context.Context, c *command, force bool) error
 		return err
 	}
 	return failf("the agent at %s expects a member of its cluster at this address: a second cluster would run every job twice", caller).
-		withHint("%s; to create a new cluster anyway, use -force", s.howToRejoin())
+		withHint("%s; if all voters are lost, stop the remaining workers first; to create a new cluster anyway, use -force", s.howToRejoin())
 }

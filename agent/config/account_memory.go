@@ -45,6 +45,9 @@ func answerOrLast[V any](h *hostCache, previous memo[string, V], key string, loo
 		return value, err
 	}
 	h.unanswered++
+	if _, isSystem := h.Host.(System); isSystem && h.unanswered >= maxUnanswered { // A start has no previous results.
+		h.Host = System{directoryIsDown: true}
+	}
 	isNewLocalAccount := last.err != nil && errors.Is(err, errOnlyLocalGroups)
 	if !known || isNewLocalAccount {
 		return value, err

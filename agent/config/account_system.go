@@ -53,7 +53,10 @@ func outputFields(limit time.Duration, sep string, program ...string) ([]string,
 }
 
 // getent returns the fields of an entry of the database passwd or group.
-func getent(database, key string, fields int) ([]string, error) {
+func (s System) getent(database, key string, fields int) ([]string, error) {
+	if s.directoryIsDown {
+		return nil, ErrNoAnswer
+	}
 	if key == "" || key[0] == '-' || strings.ContainsAny(key, ":\n\x00") {
 		return nil, errNoEntry
 	}
@@ -66,7 +69,7 @@ func getent(database, key string, fields int) ([]string, error) {
 
 // LookupUser finds an account by name or number. If only its groups cannot be listed, it returns the
 // account with the error.
-func (System) LookupUser(key string) (Account, error) {
+func (s System) LookupUser(key string) (Account, error) {
 	lookup := user.Lookup
 	if identityOf(key).IsID {
 		lookup = user.LookupId
@@ -74,7 +77,7 @@ func (System) LookupUser(key string) (Account, error) {
 	u, err := lookup(key)
 	shell := ""
 	if err != nil {
-		e, err := getent("passwd", key, 7)
+		e, err := s.getent("passwd", key, 7)
 		if err != nil {
 			return Account{}, err
 		}
@@ -86,9 +89,9 @@ func (System) LookupUser(key string) (Account, error) {
 	listGroups := groupsFromID
 	if local, ok := localShell(u.Username); ok {
 		shell = local
-		listGroups = groupsOfLocalAccount
+		listGroups = s.groupsOfLocalAccount
 	} else if err == nil { // On macOS and with cgo, package user also finds accounts that are not in /etc/passwd.
-		shell = directoryShell(u.Username)
+		shell = s.directoryShell(u.Username)
 	}
 	groups, err := listGroups(u)
 	as := Account{UID: &uid, GID: &gid, Login: u.Username, Home: u.HomeDir, Shell: shell}
@@ -115,8 +118,8 @@ func localShell(name string) (shell string, found bool) {
 }
 
 // directoryShell returns the login shell of any other account, or "" if the shell is unknown.
-func directoryShell(name string) string {
-	e, err := getent("passwd", name, 7)
+func (s System) directoryShell(name string) string {
+	e, err := s.getent("passwd", name, 7)
 	if err != nil {
 		return ""
 	}
@@ -133,10 +136,13 @@ func groupsFromID(u *user.User) ([]string, error) {
 }
 
 // groupsOfLocalAccount starts a program only on a machine with a directory.
-func groupsOfLocalAccount(u *user.User) ([]string, error) {
+func (s System) groupsOfLocalAccount(u *user.User) ([]string, error) {
 	local, err := u.GroupIds()
-	if err != nil || !usesDirectory(System{}) {
+	if err != nil || !usesDirectory(s) {
 		return local, err
+	}
+	if s.directoryIsDown {
+		return local, errOnlyLocalGroups
 	}
 	all, err := groupsFromID(u)
 	if err != nil {
@@ -183,11 +189,11 @@ func includesNIS(host Host, file string) bool {
 }
 
 // LookupGroup finds a group by name.
-func (System) LookupGroup(name string) (uint32, error) {
+func (s System) LookupGroup(name string) (uint32, error) {
 	if g, err := user.LookupGroup(name); err == nil {
 		return parseID(g.Gid)
 	}
-	e, err := getent("group", name, 3)
+	e, err := s.getent("group", name, 3)
 	if err != nil {
 		return 0, err
 	}

@@ -68,7 +68,9 @@ func newHostCache(host Host) *hostCache {
 type Account = scheduler.RunAs
 
 // System is the Host for the local machine.
-type System struct{}
+type System struct {
+	directoryIsDown bool // look up accounts and groups only in the local files
+}
 
 // Hostname returns the host name that the kernel knows.
 func (System) Hostname() (string, error) { return os.Hostname() }

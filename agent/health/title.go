@@ -44,7 +44,7 @@ var troubleTitles = map[string]titles{
 	"certificate":         {"A certificate of HOST needs to be renewed", "The certificates of HOST no longer need to be renewed"},
 	api.CodeMemberMissing: {"Node HOST does not answer", "Node HOST is no longer listed as missing"},
 	api.CodeMemberRemoved: {"Node HOST was removed", "Node HOST was removed"},
-	CodeSecondCluster:     {"A second cluster may be running on HOST", "A second cluster no longer answers on HOST"},
+	CodeSecondCluster:     {"A second cluster may be running on HOST", "Node HOST is no longer listed as a second cluster"},
 	CodeReload:            {"The configuration of HOST failed to load", "The configuration of HOST loads again"},
 	CodeApply:             {"The applied jobs are not in effect on HOST", "The applied jobs are in effect on HOST"},
 	CodeCluster:           {"Node HOST cannot work with the cluster", "Node HOST works with the cluster again"},

@@ -21,7 +21,12 @@ func TestLostApplySectionIsReported(t *testing.T) {
 	for name, repair := range map[string]func(*node){
 		"restored":   (*node).enableApply,
 		"taken-over": func(n *node) { n.writeText("invoices.yaml", jobs) },
-		"discarded":  func(n *node) { testutil.Must(n.t, os.RemoveAll(n.dataDir()+"/apply")) },
+		"renamed-later": func(n *node) { // Versions before 0.8 leave the same files.
+			n.writeText("invoices.yaml", jobs)
+			testutil.Must(n.t, n.reload())
+			n.writeText("invoices.yaml", strings.Replace(jobs, "invoices", "bills", 1))
+		},
+		"discarded": func(n *node) { testutil.Must(n.t, os.RemoveAll(n.dataDir()+"/apply")) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			playFleet(t, places[0], func(f *fleet) {
