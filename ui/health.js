@@ -99,9 +99,9 @@ export const problemLooks = {
 /** What is wrong with a job, the worst first. @param {Job} job */
 export const problemsOf = ({ health }) => (health?.conditions ?? []).filter(({ kind }) => kind in problemLooks);
 
-/** Whether a job has problems, and all of them are silenced. @param {Job} job */
+/** Whether a job has problems or is blocked, and all of that is silenced. @param {Job} job */
 export function isSilenced(job) {
-  const problems = problemsOf(job);
+  const problems = problemsOf(job).concat(condition(job, 'blocked') ?? []);
   return problems.length > 0 && problems.every(({ silenced }) => silenced);
 }
 

@@ -4,7 +4,7 @@
 /** @import {Entry} from './store.js' */
 /** @import {Pause} from './types.js' */
 import { count, time, when } from './format.js';
-import { anyPause, isBlocked, problemsOf } from './health.js';
+import { anyPause, isBlocked, isSilenced, problemsOf } from './health.js';
 import { pausedOn } from './job-words.js';
 import { roleOf } from './members.js';
 import { stopsCluster, troubledNodes } from './node-problems.js';
@@ -69,8 +69,8 @@ export function agreement() {
 /** The crontabs and settings that are not in effect. */
 export const ignored = () => store.config?.warnings.filter((warning) => warning.ignored) ?? [];
 
-/** The number of steps that cannot run because of an earlier job. */
-const blockedSteps = () => store.list().filter(({ job }) => isBlocked(job)).length;
+/** The number of unsilenced steps that cannot run because of an earlier job. */
+const blockedSteps = () => store.list().filter(({ job }) => isBlocked(job) && !isSilenced(job)).length;
 
 /** Whether nothing needs attention. */
 export function allHealthy() {

@@ -52,6 +52,8 @@ func TestBlockedSteps(t *testing.T) {
 	billing.SeeText(tile("invoice-send")+".is-blocked", "Blocked")
 	examine(t, billing, "blocked-wallboard", "light")
 	billing.Close()
+	command(t, n, "silence", "-token", "ops", "-for", "1h", "invoice-build")
+	ops.SeeText(headline, "1 job is blocked")
 
 	fixed.open(t)
 	runChain()
