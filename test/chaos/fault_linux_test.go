@@ -29,15 +29,15 @@ func (r *run) perform(s step) {
 		r.changeRole(s)
 		return
 	}
+	if s.atBackup {
+		s.nodes = []string{r.backupNode()}
+	}
 	if s.waits && len(r.up(s.nodes)) == 0 {
 		r.schedule(now().Add(time.Second), func() { r.perform(s) })
 		return
 	}
 	if s.atLeader {
 		s.nodes = []string{r.lastTick().Node}
-	}
-	if s.atBackup {
-		s.nodes = []string{r.backupNode()}
 	}
 	switch s.fault {
 	case judge.Cut:

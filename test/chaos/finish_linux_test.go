@@ -67,7 +67,7 @@ func (p planner) withInterruptions(plan []step) (steps []step) {
 	beat, _ := p.setup.beat()
 	var at time.Duration
 	for _, i := range p.Perm(len(kinds)) {
-		steps = append(steps, step{at: at, length: length, fault: kinds[i], atBackup: true})
+		steps = append(steps, step{at: at, length: length, fault: kinds[i], atBackup: true, waits: true})
 		at += (length + p.setup.Failover).Truncate(beat) + 2*beat
 	}
 	for _, s := range plan {
