@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/yamux"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/yacron2/yacron2/core/register"
@@ -105,11 +106,15 @@ func (o *outlet) watchRequests(s *session, written <-chan struct{}) {
 		case <-written:
 		}
 		answered := s.startPing()
+		var err error
 		select {
-		case <-answered:
+		case err = <-answered:
 		case <-time.After(cloggedAfter):
 			o.clogged.Store(true)
-			<-answered
+			err = <-answered
+		}
+		if err != nil {
+			s.fail(yamux.ErrKeepAliveTimeout)
 		}
 		if len(written) == 0 {
 			o.clogged.Store(false)
