@@ -170,6 +170,7 @@ var testsMayImport = map[string][]string{
 	"test/e2e":          {"test/testcluster", "test/netcluster", "test/smtptest", "api", "election", "scheduler/history"},
 	"agent/audit/trail": {"scheduler/schedule"},
 	"test/chaos":        {"api", "test/chaos/judge", "test/testcluster", "test/netcluster", "test/realstore"},
+	"agent/apply":       {"internal/timing"},
 	"test/agentsim":     {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "internal/timing", "lease", "scheduler", "scheduler/history", "scheduler/run", "test/chaos/judge"},
 	"test/storetest":    {"test/testcluster", "test/realstore", "api"},
 	"test/nettest":      {"test/testcluster", "test/netcluster", "api", "election"},

@@ -37,7 +37,7 @@ func TestAdvice(t *testing.T) {
 		{"no way to a name server", unreachable("dial tcp: lookup c.example on 10.0.0.53:53: connect: network is unreachable"), []string{"does not resolve: check DNS"}},
 		{"another port", unreachable("tls: first record does not look like a TLS handshake"), []string{"must use the peer's cluster.listen port"}},
 		{"firewall", unreachable("timed out: context deadline exceeded"), []string{"any firewall"}},
-		{"MTU", unreachable("timed out: connected, but the TLS handshake stalled"), []string{"network", "MTU"}},
+		{"MTU", unreachable("timed out: connected, but the TLS handshake stalled"), []string{"The network may be dropping large packets: check the MTU"}},
 		{"restarts", unreachable("the peer closed the session"), []string{"see its log"}},
 		{"something else", unreachable(""), []string{"unknown error. Check the logs of both agents"}},
 		{"never seen", func(_ *api.Cluster, p *api.Peer) {

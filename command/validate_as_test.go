@@ -22,7 +22,7 @@ func TestValidateAs(t *testing.T) {
 		want          string
 	}{
 		{"-as new.hcl", "job \"b\" {\n after = [\"dump\"]\n command = \"x\"\n}\n", exitOK, "3 jobs"},
-		{"-as new.hcl", "log_levle = \"info\"\n", exitFailed, "new.hcl:1:1"},
+		{"-as new.hcl", "log_volume = \"info\"\n", exitFailed, "new.hcl:1:1"},
 		{"-as dump.yaml", job, exitOK, "2 jobs"},
 		{"-as dump.yaml", "jobs: []", exitFailed, "main.yaml:2"},
 		{"-as copy.yaml", job, exitFailed, "duplicate"},
@@ -30,7 +30,7 @@ func TestValidateAs(t *testing.T) {
 		{"-as teams/shop/a.yaml -config-dir .", "jobs: [{name: b, after: [dump], command: x}]", exitOK, "3 jobs"},
 		{"-as env", "no assignment", exitFailed, "line 1"},
 		{"-as _shared.yaml", "defaults: {utc: true}", exitOK, "no file includes"},
-		{"-as _shared.yaml", "defautls: {}", exitFailed, "defautls"},
+		{"-as _shared.yaml", "presets: {}", exitFailed, "presets"},
 		{"-as dump.txt", job, exitFailed, "would not read"},
 		{"-as .", job, exitMisuse, "is a directory"},
 		{"-as a.yaml dump.yaml", job, exitMisuse, "exactly one file"},

@@ -21,25 +21,25 @@ func TestEnvironment(t *testing.T) {
 		"YACRON2_FIRING=old", "YACRON2_FENCING_TOKEN=9", "YACRON2_HTTP_TOKEN=kept"})
 	for name, c := range map[string]struct {
 		job  Job
-		inst instance
+		inst *instance
 		want []string
 	}{
-		"manual": {Job{Name: "j"}, instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"manual": {Job{Name: "j"}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
 		"everything": {Job{Name: "j", RunAs: &RunAs{UID: &uid, Login: "joe", Home: "/home/joe", Shell: "/bin/zsh"},
 			Environment: []EnvVar{{Key: "B", Value: "5"}, {Key: "C", Value: "x=y"}, {Key: "HOME", Value: "/srv"}, {Key: "YACRON2_NODE", Value: "forged"}}},
-			instance{record: history.Run{ID: "r1", Attempt: 3, Token: 12, Firing: at}}, []string{
+			&instance{record: history.Run{ID: "r1", Attempt: 3, Token: 12, Firing: at}}, []string{
 				"A=3", "B=5", "HOME=/srv", "LOGNAME=joe", "SHELL=/bin/zsh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "USER=joe",
 				"C=x=y", "YACRON2_NODE=b", "YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=3", "YACRON2_RUN_ID=r1",
 				"YACRON2_FIRING=2031-02-03T04:05:06Z", "YACRON2_FENCING_TOKEN=12"}},
-		"no account": {Job{Name: "j", RunAs: &RunAs{UID: &uid}}, instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"no account": {Job{Name: "j", RunAs: &RunAs{UID: &uid}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
-		"secrets of the agent": {Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"secrets of the agent": {Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
-		"a secret that the job lists": {Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []EnvVar{{Key: "A", Value: "9"}}}, instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"a secret that the job lists": {Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []EnvVar{{Key: "A", Value: "9"}}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "A=9",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
 	} {

@@ -11,7 +11,10 @@ import (
 // This file ends runs for lostAfter, and says which runs retry.interrupted repeats.
 
 // The range of Job.LostAfter. The runs of all other jobs are given up after the maximum.
-const MinLostAfter, MaxLostAfter = 20 * time.Second, goneAfter
+const (
+	MinLostAfter = 20 * time.Second
+	MaxLostAfter = goneAfter
+)
 
 // interruptedText is the reason of a run that counts as failed because the agent has cancelled it at shutdown.
 const interruptedText = "interrupted: the agent was stopped"
