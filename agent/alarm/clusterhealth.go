@@ -51,6 +51,10 @@ type ClusterHealth struct {
 	Unknown []string
 }
 
+// failingWritesGrace begins when writes have already failed for store.OutageGrace. On a full link, they can fail for
+// 25 seconds without a missed firing.
+const failingWritesGrace = 20 * time.Second
+
 // ClusterHealthOf derives the cluster problems from a node's view. If view is nil, err says why the cluster is not
 // running. Otherwise a non-nil err says why the job states cannot be stored although there is a majority.
 func ClusterHealthOf(node string, view *election.View, err error, away Away) ClusterHealth {
@@ -76,7 +80,7 @@ func ClusterHealthOf(node string, view *election.View, err error, away Away) Clu
 		allowForLegacyPeers(blocker, view)
 		result.Problems = append(result.Problems, *blocker)
 	} else if err != nil {
-		result.Problems = append(result.Problems, ClusterProblem{Check: NoQuorum, Grace: store.OutageGrace, Reason: clockSkewAdvice(node, view) + err.Error()})
+		result.Problems = append(result.Problems, ClusterProblem{Check: NoQuorum, Grace: failingWritesGrace, Reason: clockSkewAdvice(node, view) + err.Error()})
 	}
 	var others, older []string
 	for _, p := range view.Peers() {
