@@ -37,7 +37,7 @@ var mayImport = map[string][]string{
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "core", "election", "gossip/...", "lease/...", "scheduler/...", "store",
-		"internal/notify", "internal/pki", "internal/readfile", "internal/retry", "internal/timetext", "internal/version", "internal/lists", "internal/safefile", "internal/wallclock"},
+		"internal/notify", "internal/pki", "internal/readfile", "internal/retry", "internal/timetext", "internal/version", "internal/lists", "internal/safefile", "internal/wallclock", "internal/timing"},
 	"agent/inspect": {"agent/apirecord", "agent/audit/trail", "agent/config", "agent/describe", "agent/health", "agent/hostjobs", "agent/peer", "agent/roster",
 		"api", "election", "gossip", "scheduler/...", "internal/lists", "internal/timing", "internal/wallclock"},
 	"agent/httpapi": {"agent/apirecord", "agent/describe", "agent/inspect", "agent/ownertoken",
@@ -47,7 +47,7 @@ var mayImport = map[string][]string{
 	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "internal/timing"},
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/schedule"},
 	"agent/alarm":       {"agent/health", "api", "election", "scheduler", "scheduler/history", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
-	"agent/health":      {"agent/apirecord", "api", "election", "scheduler", "scheduler/history", "internal/lists", "internal/shell", "internal/timing", "internal/wallclock"},
+	"agent/health":      {"agent/apirecord", "api", "election", "scheduler", "scheduler/history", "scheduler/schedule", "internal/lists", "internal/shell", "internal/timing", "internal/wallclock"},
 	"agent/apirecord":   {"api", "scheduler/history"},
 	"agent/hostjobs":    {"agent/health", "election", "scheduler", "scheduler/history", "scheduler/schedule", "internal/timing", "internal/wallclock"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "internal/safefile"},

@@ -174,7 +174,7 @@ func TestMigration(t *testing.T) {
 // Every example is covered by a test.
 func TestEveryExampleIsTested(t *testing.T) {
 	tested := []string{"acme-platform", "cluster", "consul", "crontab", "docker", "etcd", "kubernetes", "migrate-from-yacron2", "systemd",
-		"ci", "monitoring", "team.d"} // the last three by other packages
+		"ansible", "ci", "monitoring", "team.d"} // the last four by other packages
 	entries, err := fs.ReadDir(os.DirFS(filepath.Join(root, "example")), ".")
 	if err != nil {
 		t.Fatal(err)
