@@ -53,15 +53,15 @@ func TestServiceOfACrontabOutlivesAStop(t *testing.T) {
 
 	a.Signal(syscall.SIGTERM)
 	testcluster.Eventually(t, "the name of the awaited job", a.Logged("waiting for running jobs: jobs=backup"))
-	write(t, filepath.Join(dir, "finish"), "", 0o600)
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "finish"), nil, 0o600))
 	a.AwaitExit()
 
-	write(t, filepath.Join(dir, "flood"), "", 0o600)
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "flood"), nil, 0o600))
 	awaitServerFile(t, dir, "flooded") // The output exceeds the capacity of a pipe.
 
 	a.Start()
 	a.AwaitAPI()
-	write(t, filepath.Join(dir, "greet"), "", 0o600)
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "greet"), nil, 0o600))
 	testcluster.Eventually(t, "the output after the adoption", func() error {
 		output := a.MustCommand("job", "logs", "crontab:server")
 		return testcluster.Expect("greetings", strings.Count(output, "hello"), 100)
