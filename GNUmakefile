@@ -38,7 +38,7 @@ UNRACED_PKGS += ./agent/config
 UNRACED_PKGS += ./test/agentsim
 # These tests drive other processes, or read files. make race-long runs ./test/e2e with the detector in the agents.
 UNRACED_PKGS += ./test/browser ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/hosttest ./test/monitoring \
-	./test/netcluster ./test/nettest ./test/realstore ./test/smoke ./test/storetest ./test/testcluster ./test/uitest
+	./test/netcluster ./test/nettest ./test/realstore ./test/smoke ./test/backends ./test/testcluster ./test/uitest
 # Generators and other programs for developers, which no release contains.
 UNRACED_PKGS += ./tools/...
 RACED       ?= $(filter-out $(shell $(GO) list $(UNRACED_PKGS)),$(shell $(GO) list $(PKGS)))
@@ -153,7 +153,7 @@ test-problems: ## Check in simulated time that no job stops silently after MISTA
 
 .PHONY: test-stores
 test-stores: stores ## Test against the real etcd, Consul and Kubernetes, without older versions of the agent
-	$(GOTEST) -p 2 -skip '^TestUpgrade' ./test/storetest ./lease/...
+	$(GOTEST) -p 2 -skip '^TestUpgrade' ./test/backends ./lease/...
 
 .PHONY: test-examples
 test-examples: stores ## Install the Helm chart into a real API server, and run the recipes that need no container
@@ -221,7 +221,7 @@ figures: ## Like bench, but faster: the benchmarks that mostly wait run side by 
 		$(MAKE) -s -j --output-sync $(WAITING:%=waiting/%); } | $(GO) run ./tools/benchtable -$(TABLE)
 
 $(WAITING:%=waiting/%): waiting/%:
-	@$(GOBENCH) -bench '$*' $(if $(filter Versions/% DiskWrites BytesPerRun Quiet%,$*),./test/e2e,./test/storetest)
+	@$(GOBENCH) -bench '$*' $(if $(filter Versions/% DiskWrites BytesPerRun Quiet%,$*),./test/e2e,./test/backends)
 
 .PHONY: scale
 scale: ## Measure what a node costs in clusters of SCALE nodes, all in one process

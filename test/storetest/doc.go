@@ -1,3 +1,0 @@
-// Package storetest tests real agents that coordinate through real stores, while agents and stores are
-// stopped, frozen or partitioned.
-package storetest
