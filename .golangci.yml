@@ -21,6 +21,7 @@ linters:
     - nolintlint
     - reassign
     - revive
+    - testifylint
   settings:
     depguard:
       # imports_test.go checks all import rules. These repeat the two strictest ones, so that
@@ -82,6 +83,10 @@ linters:
     staticcheck:
       # Omit stylistic quick fixes, and the naming and comment rules that revive covers.
       checks: ["all", "-QF*", "-ST1000", "-ST1003", "-ST1016", "-ST1020", "-ST1021", "-ST1022"]
+    testifylint:
+      # The checks that find mistakes, or calls with a less helpful failure message.
+      disable-all: true
+      enable: [bool-compare, contains, error-is-as, error-nil, formatter, go-require, len, nil-compare, useless-assert]
   exclusions:
     # Unchecked errors of Close, Flush and printing to a terminal.
     presets: [std-error-handling]

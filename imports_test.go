@@ -17,6 +17,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 const module = "github.com/yacron2/yacron2"
@@ -282,6 +285,14 @@ func TestRequiredLibraries(t *testing.T) {
 		if !slices.Contains(deps, "github.com/"+library) {
 			t.Errorf("the program does not use %s", library)
 		}
+	}
+}
+
+func TestProgramLinksNoAssertionLibrary(t *testing.T) {
+	deps := findPackage(t, ".").Deps
+	require.NotEmpty(t, deps, "dependencies of the program")
+	for _, dep := range deps {
+		assert.NotContains(t, dep, "testify", "dependency of the program")
 	}
 }
 
