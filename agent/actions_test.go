@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -20,8 +23,10 @@ func actionLines(t *testing.T, c *api.Client, q api.ActionQuery) (lines []string
 	t.Helper()
 	for q.Limit = 2; ; {
 		page, err := c.Actions(t.Context(), q)
-		if err != nil || len(page.Actions) > 2 || len(page.Actions) == 0 && q.Cursor != "" {
-			t.Fatalf("%+v, %v", page, err)
+		require.NoError(t, err)
+		require.LessOrEqual(t, len(page.Actions), q.Limit, "actions on one page")
+		if q.Cursor != "" {
+			require.NotEmpty(t, page.Actions, "actions after the cursor %q", q.Cursor)
 		}
 		for _, a := range page.Actions {
 			names := strings.NewReplacer("[]", "").Replace(fmt.Sprint(a.Added, a.Changed, a.Removed))
@@ -122,7 +127,10 @@ func TestActionWithManyJobs(t *testing.T) {
 	a := startAgent(t, scopeJobs, "")
 	a.actions.Add(api.Action{Action: "reload", Added: slices.Repeat([]string{strings.Repeat("<", 128)}, 10_000), Removed: []string{"one"}})
 	page, err := a.client.Actions(t.Context(), api.ActionQuery{})
-	if err != nil || len(page.Actions) != 1 || len(page.Actions[0].Added) == 0 || len(page.Actions[0].Removed) != 1 || !strings.Contains(page.Actions[0].Detail, "10000 added") {
-		t.Errorf("%+v, %v", page, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, page.Actions, 1, "actions")
+	reload := page.Actions[0]
+	assert.NotEmpty(t, reload.Added, "added jobs")
+	assert.Len(t, reload.Removed, 1, "removed jobs")
+	assert.Contains(t, reload.Detail, "10000 added", "detail")
 }

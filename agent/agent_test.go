@@ -15,6 +15,9 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -159,6 +162,14 @@ func (a *testAgent) request(method, path string, header http.Header) (*http.Resp
 	return resp, body.String()
 }
 
+// wantStatus sends a request, checks the status of the response, and returns the body.
+func (a *testAgent) wantStatus(method, path string, status int) string {
+	a.t.Helper()
+	resp, body := a.request(method, path, nil)
+	assert.Equal(a.t, status, resp.StatusCode, "status of %s %s, with the body %.300q", method, path, body)
+	return body
+}
+
 // open sends a request over the socket and leaves the answer's body open.
 func (a *testAgent) open(ctx context.Context, path string) *http.Response {
 	a.t.Helper()
@@ -214,12 +225,18 @@ func TestAPIShowsAndRunsJobs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(jobs) != 6 || jobs[0].Name != "daily job" || jobs[0].Command != "echo a b c" || jobs[0].Schedule != "@daily" ||
-		jobs[0].ScheduledIn == nil || *jobs[0].ScheduledIn > 86400 || jobs[0].Timezone != "UTC" || jobs[0].ClusterPolicy != "" {
-		t.Fatalf("unexpected jobs: %+v", jobs)
-	}
-	if jobs[1].Enabled || jobs[1].ScheduledIn != nil || jobs[2].ScheduledIn != nil || jobs[3].ScheduledIn != nil {
-		t.Errorf("jobs without a next firing have one: %+v", jobs[1:4])
+	require.Len(t, jobs, 6, "jobs")
+	daily := jobs[0]
+	require.Equal(t, "daily job", daily.Name, "first job")
+	require.Equal(t, "echo a b c", daily.Command, "command")
+	require.Equal(t, "@daily", daily.Schedule, "schedule")
+	require.NotNil(t, daily.ScheduledIn, "seconds until the next firing")
+	require.LessOrEqual(t, *daily.ScheduledIn, 86400.0, "seconds until the next firing")
+	require.Equal(t, api.NullString("UTC"), daily.Timezone, "time zone")
+	require.Empty(t, daily.ClusterPolicy, "cluster policy without a cluster")
+	assert.False(t, jobs[1].Enabled, "job %q should be disabled", jobs[1].Name)
+	for _, job := range jobs[1:4] {
+		assert.Nil(t, job.ScheduledIn, "next firing of job %q", job.Name)
 	}
 	testutil.Await(t, "the @reboot job ran once", func() bool {
 		runs, err := a.client.Runs(ctx, "boot")
@@ -267,9 +284,9 @@ func TestAPICancelsJobs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if runs.Stats.Cancelled != 1 || *runs.Runs[0].ExitCode != -15 || runs.Runs[0].FailReason != "cancelled via HTTP API" {
-		t.Errorf("after cancel: %+v", runs)
-	}
+	require.Equal(t, 1, runs.Stats.Cancelled, "cancelled runs")
+	assert.Equal(t, -15, *runs.Runs[0].ExitCode, "exit code")
+	assert.Equal(t, api.NullString("cancelled via HTTP API"), runs.Runs[0].FailReason, "reason")
 	resp, body := a.request("POST", "/jobs/long/cancel", nil)
 	if resp.StatusCode != 409 || body != "job 'long' is not running" {
 		t.Errorf("cancel of an idle job: %d %q", resp.StatusCode, body)
@@ -283,9 +300,8 @@ func TestAPICancelsJobs(t *testing.T) {
 		t.Errorf("start of a disabled job, as JSON: %d %q", resp.StatusCode, body)
 	}
 	for _, path := range []string{"/jobs/nobody/start", "/jobs/nobody/cancel"} {
-		if resp, body := a.request("POST", path, nil); resp.StatusCode != 404 || body != "404: Not Found" {
-			t.Errorf("%s: %d %q", path, resp.StatusCode, body)
-		}
+		body := a.wantStatus("POST", path, 404)
+		assert.Equal(t, "404: Not Found", body, "body of %s", path)
 	}
 }
 
@@ -302,9 +318,10 @@ func TestAPIWithoutACluster(t *testing.T) {
 		t.Error("the extra headers are on a 404")
 	}
 	id, err := a.client.JobSetID(t.Context())
-	if err != nil || id.Jobs != 6 || !strings.HasPrefix(id.JobSetID, "v1:") || len(id.JobSetID) != 67 {
-		t.Errorf("job-set id: %+v, %v", id, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, 6, id.Jobs, "jobs in the job set")
+	assert.Regexp(t, `^v1:`, id.JobSetID, "job-set ID")
+	assert.Len(t, id.JobSetID, 67, "job-set ID")
 	if _, text := a.request("GET", "/job-set-id", http.Header{"Accept": {"*/*"}}); text != id.JobSetID {
 		t.Errorf("as text: %q", text)
 	}

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -69,9 +71,10 @@ func TestDifferingNodeIsReportedOnce(t *testing.T) {
 				test.set(last, peers, i == 0)
 				last.change(nil)
 				testutil.Await(t, "a message", func() bool { return len(messages()) > i })
-				if got := messages(); len(got) != i+1 || !strings.HasPrefix(got[i], want) || !strings.Contains(got[0], test.text) {
-					t.Fatalf("messages %q", got)
-				}
+				got := messages()
+				require.Len(t, got, i+1, "messages")
+				require.True(t, strings.HasPrefix(got[i], want), "message %q should start with %q", got[i], want)
+				require.Contains(t, got[0], test.text, "first message")
 			}
 		})
 	}

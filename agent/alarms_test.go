@@ -11,6 +11,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -105,7 +108,7 @@ jobs:
 	testutil.Await(t, "somebody is told that it is over", func() bool { return len(messages()) > 1 })
 	testutil.Await(t, "that is known, too", func() bool { return other.history.Alarms.Get("stuck", "maxRuntime", "").Resolved })
 	all := messages()
-	if len(all) != 2 || strings.HasPrefix(all[1], leader.node()) || !strings.HasSuffix(all[1], " stuck maxRuntime 1 True the run has ended") {
-		t.Errorf("messages %q", all)
-	}
+	require.Len(t, all, 2, "messages")
+	assert.NotRegexp(t, "^"+leader.node(), all[1], "the former leader should not send the second message")
+	assert.Regexp(t, ` stuck maxRuntime 1 True the run has ended$`, all[1], "second message")
 }

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -82,9 +85,9 @@ func withoutRun(t *testing.T, snapshot io.Reader, id string) io.Reader {
 	})
 	var out bytes.Buffer
 	w := gzip.NewWriter(&out)
-	if _, err := io.WriteString(w, strings.Join(lines, "")); err != nil || w.Close() != nil {
-		t.Fatal(err)
-	}
+	_, err = io.WriteString(w, strings.Join(lines, ""))
+	require.NoError(t, err)
+	require.NoError(t, w.Close())
 	return &out
 }
 
@@ -115,9 +118,11 @@ func TestAuditOfOneAgent(t *testing.T) {
 	if err := a.history.AddRun(double); err != nil {
 		t.Fatal(err)
 	}
-	if got := a.audit()["tick"]; got.Twice != 1 || got.Unaccounted != 0 || !slices.Equal(got.Findings[0].Runs, []string{runs[1].ID, double.ID}) {
-		t.Errorf("a doubled record: %+v", got)
-	}
+	tick := a.audit()["tick"]
+	assert.Equal(t, int64(1), tick.Twice, "firings that ran twice")
+	assert.Zero(t, tick.Unaccounted, "unaccounted firings")
+	require.NotEmpty(t, tick.Findings, "findings")
+	assert.Equal(t, []string{runs[1].ID, double.ID}, tick.Findings[0].Runs, "runs of the duplicate firing")
 }
 
 // A round that a person starts is not due, for any of its steps.
@@ -130,9 +135,9 @@ func TestAuditLeavesOutManualRounds(t *testing.T) {
 		t.Fatal(err)
 	}
 	testutil.Await(t, "the step is skipped", func() bool { return len(a.dispatcher.Decisions("step")) > 0 })
-	if jobs := a.audit(); jobs["first"].Due+jobs["step"].Due != 0 {
-		t.Errorf("%+v", jobs)
-	}
+	jobs := a.audit()
+	assert.Zero(t, jobs["first"].Due, "due firings of the first job")
+	assert.Zero(t, jobs["step"].Due, "due firings of the step")
 }
 
 // The records of an agent are audited on its successor, which has them from a snapshot that lacks one.
@@ -155,9 +160,11 @@ func TestAuditFindsRemovedRecord(t *testing.T) {
 	if _, err := next.archive.Restore(t.Context(), withoutRun(t, &snapshot, removed.ID), func(int) {}); err != nil {
 		t.Fatal(err)
 	}
-	if got := next.audit()["tick"]; got.Unaccounted != 1 || got.Twice != 0 || !got.Findings[0].First.Equal(removed.Firing) {
-		t.Errorf("%+v", got)
-	}
+	tick := next.audit()["tick"]
+	assert.Equal(t, int64(1), tick.Unaccounted, "unaccounted firings")
+	assert.Zero(t, tick.Twice, "firings that ran twice")
+	require.NotEmpty(t, tick.Findings, "findings")
+	assert.WithinDuration(t, removed.Firing, tick.Findings[0].First.Time, 0, "time of the unaccounted firing")
 }
 
 // A follower accounts for all nodes, also after the leader has left. These nodes have no dataDir.

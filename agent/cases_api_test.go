@@ -17,6 +17,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/exposition"
 	"github.com/yacron2/yacron2/scheduler"
@@ -192,9 +195,10 @@ func TestCaseLogsThroughAProxy(t *testing.T) {
 			t.Fatal(err)
 		}
 		h := resp.Header
-		if resp.StatusCode != 200 || h.Get("Content-Type") != "text/event-stream" || h.Get("Cache-Control") != "no-cache" || h.Get("Content-Length") != "" {
-			t.Fatalf("%d %v", resp.StatusCode, h)
-		}
+		require.Equal(t, 200, resp.StatusCode, "status")
+		require.Equal(t, "text/event-stream", h.Get("Content-Type"), "Content-Type")
+		require.Equal(t, "no-cache", h.Get("Cache-Control"), "Cache-Control")
+		require.Empty(t, h.Get("Content-Length"), "Content-Length")
 		if e := h.Get("Content-Encoding"); e != "identity" {
 			t.Fatalf("nginx encodes the stream as %q, and holds it back for that", e)
 		}
@@ -266,8 +270,14 @@ func TestCaseThousandsOfJobs(t *testing.T) {
 				if ctx.Err() != nil {
 					return
 				}
-				if err != nil || len(list) != jobs+1 || list[0].Name != "ticking" || list[jobs].Name != "job-01999" {
-					t.Errorf("%d jobs, %v", len(list), err)
+				assert.NoError(t, err)
+				if len(list) != jobs+1 {
+					t.Errorf("got %d jobs, want %d", len(list), jobs+1)
+					return
+				}
+				assert.Equal(t, "ticking", list[0].Name, "first job")
+				assert.Equal(t, "job-01999", list[jobs].Name, "last job")
+				if t.Failed() {
 					return
 				}
 				mu.Lock()

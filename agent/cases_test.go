@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -75,10 +78,13 @@ func TestCaseBrokenReload(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if status.State != api.ConfigFailed || len(status.Errors) != 1 || status.Errors[0].Job != "keep-me" || status.Errors[0].Key != "schedule" ||
-		!strings.HasSuffix(status.Errors[0].File, "jobs.yaml") || status.Errors[0].Line != 2 {
-		t.Errorf("status: %+v", status)
-	}
+	assert.Equal(t, api.ConfigFailed, status.State, "state with the broken file")
+	require.Len(t, status.Errors, 1, "errors")
+	problem := status.Errors[0]
+	assert.Equal(t, "keep-me", problem.Job, "job of the error")
+	assert.Equal(t, "schedule", problem.Key, "key of the error")
+	assert.Regexp(t, `jobs\.yaml$`, problem.File, "file of the error")
+	assert.Equal(t, 2, problem.Line, "line of the error")
 	for _, want := range []string{"[ERROR]", "jobs.yaml:2:71", "job=keep-me", "key=schedule"} {
 		if !strings.Contains(a.log.String(), want) {
 			t.Errorf("%s is not in the log:\n%s", want, a.log)
@@ -91,17 +97,18 @@ func TestCaseBrokenReload(t *testing.T) {
 		t.Errorf("with a broken file: %q", got)
 	}
 	job, err := a.client.Job(ctx, "keep-me")
-	if err != nil || job.ScheduledIn == nil || job.Schedule != "@yearly" {
-		t.Errorf("is no longer scheduled: %+v, %v", job, err)
-	}
+	require.NoError(t, err)
+	assert.NotNil(t, job.ScheduledIn, "the job should still be scheduled")
+	assert.Equal(t, "@yearly", job.Schedule, "schedule after the failed reload")
 	if _, err := a.client.Job(ctx, "new-one"); api.StatusOf(err) != 404 {
 		t.Errorf("a part of the broken file is in effect: %v", err)
 	}
 
 	a.write("jobs.yaml", yearly(caseText(t, "CONF-09-3-fixed.yaml", false)))
-	if status, err := a.client.Reload(ctx); err != nil || status.State != api.ConfigLoaded || status.Jobs != 2 {
-		t.Fatalf("status %+v, %v", status, err)
-	}
+	status, err = a.client.Reload(ctx)
+	require.NoError(t, err)
+	require.Equal(t, api.ConfigLoaded, status.State, "state with the fixed file; errors: %v", status.Errors)
+	require.Equal(t, 2, status.Jobs, "jobs in the fixed file")
 	if v3, added := a.runNow("keep-me"), a.runNow("new-one"); v3 != "v3\n" || added != "new\n" {
 		t.Errorf("after it was put right: %q, %q", v3, added)
 	}
@@ -141,9 +148,9 @@ func TestCaseReloadUnderALongJob(t *testing.T) {
 	}
 	testutil.Await(t, "the long job is recorded", func() bool { return len(a.runs("long")) > 0 })
 	runs := a.runs("long")
-	if got := a.output("long"); len(runs) != 1 || runs[0].Outcome != history.Success || got != "begin\nend\n" {
-		t.Errorf("runs %+v, output %q", runs, got)
-	}
+	require.Len(t, runs, 1, "runs of the removed job")
+	assert.Equal(t, history.Success, runs[0].Outcome, "outcome")
+	assert.Equal(t, "begin\nend\n", a.output("long"), "output")
 	seen := map[time.Time]bool{}
 	for _, run := range a.runs("minutely") {
 		if seen[run.Firing] {
@@ -187,16 +194,17 @@ func TestCaseNoRunAtStart(t *testing.T) {
 	}
 	for at, n := range j.counts(t, "every-minute") {
 		firing, err := time.Parse(time.RFC3339, at)
-		if err != nil || !firing.After(began.Truncate(time.Second)) || n != 1 {
-			t.Errorf("the firing %s ran %d times; the first start was at %s", at, n, began)
-		}
+		require.NoError(t, err)
+		assert.Greater(t, firing, began.Truncate(time.Second), "only firings after the first start should run")
+		assert.Equal(t, 1, n, "runs of the firing at %s", at)
 	}
 	if n := j.counts(t, "at-boot")["boot"]; n != restarts {
 		t.Errorf("the boot job ran %d times at %d starts", n, restarts)
 	}
 	for at := range j.counts(t, "every-ten") {
-		if firing, err := time.Parse(time.RFC3339, at); err != nil || firing.Minute()%10 != 0 || firing.Before(began) {
-			t.Errorf("the job of every ten minutes ran at %s", at)
-		}
+		firing, err := time.Parse(time.RFC3339, at)
+		require.NoError(t, err)
+		assert.Zero(t, firing.Minute()%10, "the firing at %s should be at a multiple of ten minutes", at)
+		assert.GreaterOrEqual(t, firing, began, "no firing before the first start should run")
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -102,9 +104,10 @@ func TestExpiriesWithoutACluster(t *testing.T) {
 	a := startCluster(t, 1, someJobs, "")[0]
 	testutil.Await(t, "the cluster runs", func() bool { return a.coordination.running() != nil })
 	before := a.diagnosis.certificates()
-	if len(before) != 2 || before[0].Use != "cluster" || before[1].Use != "cluster_ca" || !before[0].Expires.After(time.Now()) {
-		t.Fatalf("got %+v", before)
-	}
+	require.Len(t, before, 2, "certificates")
+	require.Equal(t, "cluster", before[0].Use, "use of the first certificate")
+	require.Equal(t, "cluster_ca", before[1].Use, "use of the second certificate")
+	require.Greater(t, before[0].Expires.Time, time.Now(), "expiry of the node's certificate")
 	if err := a.coordination.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -65,9 +67,9 @@ jobs:
 
 	// It does not give up its jobs for a cluster that it cannot take part in.
 	a.writeCluster(map[string]string{"tls": "{ca: " + a.tls + "/ca.pem, cert: " + a.tls + "/none.pem, key: " + a.tls + "/node-key.pem}"})
-	if err := a.Reload(t.Context()); err == nil || a.config.Load().Cluster != nil || a.node() != host {
-		t.Errorf("joined without a certificate, as %s: %v", a.node(), err)
-	}
+	assert.Error(t, a.Reload(t.Context()), "joining without a certificate")
+	assert.Nil(t, a.config.Load().Cluster, "cluster section after the failed reload")
+	assert.Equal(t, host, a.node(), "node name after the failed reload")
 	a.writeCluster(nil)
 	if err := a.Reload(t.Context()); err != nil {
 		t.Fatalf("with a cluster section again: %v", err)

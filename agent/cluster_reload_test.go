@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -115,9 +117,7 @@ jobs:
 	} {
 		c.writeCluster(map[string]string{bad.key: bad.value})
 		c.write("more.yaml", "jobs: [{name: more, schedule: '@daily', command: 'true'}]\n")
-		if err := c.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), bad.want) {
-			t.Errorf("%s: %v", bad.key, err)
-		}
+		assert.ErrorContains(t, c.Reload(t.Context()), bad.want, "reload with %s: %s", bad.key, bad.value)
 		if err := c.CheckCluster(t.Context()); (err != nil) != (bad.key == "listen" || bad.key == "tls") { // Check finds the others
 			t.Errorf("%s: before an upgrade in place: %v", bad.key, err)
 		}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/election"
@@ -99,9 +101,10 @@ func TestCoordinationTriesUntilTheBackendStarts(t *testing.T) {
 		if got, n := c.newest(); n != 1 || got != backend(good) {
 			t.Fatalf("installed %d times, newest %v", n, got)
 		}
-		if v, err := c.State(); v == nil || v.JobSetID() != "v1:x" || err != nil {
-			t.Errorf("view %v, error %v", v, err)
-		}
+		view, err := c.State()
+		require.NoError(t, err)
+		require.NotNil(t, view, "view of the started backend")
+		assert.Equal(t, "v1:x", view.JobSetID(), "job-set ID")
 		if attempts != 4 {
 			t.Errorf("%d attempts", attempts)
 		}
@@ -135,9 +138,10 @@ func TestCoordinationKeepsABackendThatSuits(t *testing.T) {
 		}
 		c.Apply(t.Context(), next, jobSet{id: "two"})
 		synctest.Wait()
-		if len(built) != 1 || built[0].set.id != "two" || built[0].cluster != next.cluster || built[0].stopped {
-			t.Fatalf("a section that the backend can adopt was rebuilt: %d backends", len(built))
-		}
+		require.Len(t, built, 1, "backends after a change that the backend can adopt")
+		require.Equal(t, "two", built[0].set.id, "adopted job set")
+		require.Same(t, next.cluster, built[0].cluster, "adopted cluster section")
+		require.False(t, built[0].stopped, "the backend should keep running")
 		if err := c.Check(plan("b", 2)); err == nil || err.Error() != "not in place of a" {
 			t.Errorf("a section that cannot start in the place of one that runs: %v", err)
 		}
@@ -146,9 +150,9 @@ func TestCoordinationKeepsABackendThatSuits(t *testing.T) {
 		}
 		c.Apply(t.Context(), plan("b", 2), jobSet{id: "three"})
 		synctest.Wait()
-		if len(built) != 2 || !built[0].stopped || built[1].set.id != "three" {
-			t.Fatalf("a changed section was not rebuilt: %d backends", len(built))
-		}
+		require.Len(t, built, 2, "backends after a change that needs a new backend")
+		require.True(t, built[0].stopped, "the old backend should be stopped")
+		require.Equal(t, "three", built[1].set.id, "job set of the new backend")
 		c.Apply(t.Context(), nil, jobSet{id: "four"})
 		synctest.Wait()
 		if !built[1].stopped || c.View() != nil {

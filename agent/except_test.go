@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -24,13 +26,16 @@ jobs:
   - {name: first, command: "true", schedule: ["*/2 * * * * * *", "1/2 * * * * * *"], except: '`+file+`'}
   - {name: second, command: "true", after: [first]}
 `, "")
-	if why, err := a.client.Why(t.Context(), "first", time.Time{}); err != nil || why.Now.Code != "except" || len(why.Runs) > 0 {
-		t.Fatalf("now: %+v, %v", why, err)
-	}
-	why, err := a.client.Why(t.Context(), "second", time.Date(2020, 5, 1, 0, 0, 0, 0, time.UTC))
-	if err != nil || len(why.Decisions) != 1 || why.Decisions[0].Code != "except" {
-		t.Fatalf("of one instant: %+v, %v", why, err)
-	}
+	why, err := a.client.Why(t.Context(), "first", time.Time{})
+	require.NoError(t, err)
+	require.Equal(t, "except", why.Now.Code, "code for a firing that is due now")
+	require.Empty(t, why.Runs, "runs on an excepted day")
+
+	why, err = a.client.Why(t.Context(), "second", time.Date(2020, 5, 1, 0, 0, 0, 0, time.UTC))
+	require.NoError(t, err)
+	require.Len(t, why.Decisions, 1, "decisions about a past firing")
+	require.Equal(t, "except", why.Decisions[0].Code, "code for a past firing")
+
 	write("2098-12-31\n")
 	testutil.Await(t, "the chain has run", func() bool {
 		why, err := a.client.Why(t.Context(), "second", time.Time{})

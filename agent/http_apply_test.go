@@ -14,6 +14,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -147,9 +149,10 @@ func replaceTokenAndSigner(t *testing.T, ownJobs string) {
 	}
 	applyWith("old-token", http.StatusUnauthorized)
 	applyWith("new-token", http.StatusForbidden)
-	if after := a.config.Load(); after.Version != 1 || after.JobSetID != before.JobSetID || !slices.Equal(after.Jobs, before.Jobs) {
-		t.Errorf("version %d with %d jobs is in effect, want the jobs from before", after.Version, len(after.Jobs))
-	}
+	after := a.config.Load()
+	assert.Equal(t, int64(1), after.Version, "version in effect")
+	assert.Equal(t, before.JobSetID, after.JobSetID, "job-set ID")
+	assert.True(t, slices.Equal(after.Jobs, before.Jobs), "the agent should keep the same job objects")
 
 	a.write("app.env", "A=c\n")
 	testutil.Must(t, a.Reload(t.Context()))

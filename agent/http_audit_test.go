@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -35,18 +38,17 @@ jobs:
 		{"pause", "alice", pause(a.client)},
 		{"resume", "bob", bob.Resume(ctx, "long")},
 	} {
-		if c.err != nil {
-			t.Fatalf("%s: %v", c.action, c.err)
-		}
+		require.NoError(t, c.err, "action %s", c.action)
 		want := `API request: action=` + c.action + ` job=long via="HTTP API with token '` + c.token + `'"`
 		if n := strings.Count(a.log.String(), want); n != 1 {
 			t.Errorf("%d events like %s", n, want)
 		}
 	}
 	runs, err := a.client.Runs(ctx, "long")
-	if err != nil || len(runs.Runs) != 1 || runs.Runs[0].By != "HTTP API with token 'alice'" || runs.Runs[0].FailReason != "cancelled via HTTP API with token 'bob'" {
-		t.Errorf("the run has %+v, %v", runs.Runs, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, runs.Runs, 1, "runs")
+	assert.Equal(t, "HTTP API with token 'alice'", runs.Runs[0].By, "who started the run")
+	assert.Equal(t, api.NullString("cancelled via HTTP API with token 'bob'"), runs.Runs[0].FailReason, "reason")
 	if status, err := bob.Reload(ctx); err != nil || status.By != "HTTP API with token 'bob'" {
 		t.Errorf("the reload has %+v, %v", status, err)
 	}

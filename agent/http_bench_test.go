@@ -197,8 +197,12 @@ func askFor(b *testing.B, socket, path string, left *atomic.Int64) (took []time.
 			return took
 		}
 		resp, err := http.ReadResponse(r, nil)
-		if err != nil || resp.StatusCode != http.StatusOK {
-			b.Errorf("%s: %v, %v", path, resp, err)
+		if err != nil {
+			b.Errorf("GET %s: %v", path, err)
+			return took
+		}
+		if resp.StatusCode != http.StatusOK {
+			b.Errorf("GET %s: got status %d, want 200", path, resp.StatusCode)
 			return took
 		}
 		if _, err := io.Copy(io.Discard, resp.Body); err != nil {

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -49,9 +51,10 @@ func TestClusterTellsOfLinksAndCertificates(t *testing.T) {
 	for _, certificate := range c.Certificates {
 		uses[certificate.Use] = certificate.Expires.Time
 	}
-	if len(uses) != 2 || uses["cluster"].IsZero() || uses["cluster"].After(soon) || !uses["cluster_ca"].After(soon) {
-		t.Errorf("the certificates of the agent: %v", uses)
-	}
+	assert.Len(t, uses, 2, "certificates of the agent")
+	assert.False(t, uses["cluster"].IsZero(), "the node's certificate should have an expiry")
+	assert.LessOrEqual(t, uses["cluster"], soon, "expiry of the node's certificate")
+	assert.Greater(t, uses["cluster_ca"], soon, "expiry of the CA")
 
 	// The report of an unreachable peer is not shown.
 	if err := agents[2].Stop(t.Context()); err != nil {

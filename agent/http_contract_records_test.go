@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -18,9 +20,7 @@ func (x *contractRun) withRecords() {
 	testutil.Await(t, "the run has ended", func() bool { return len(a.history.Runs("fail")) == 1 })
 	ask := func(a *testAgent, method, path, body string, status int) string {
 		got := x.exchange(a.transport(), method, path, nil, body)
-		if got.status != status {
-			t.Errorf("%s %s: %d %s", method, path, got.status, got.body)
-		}
+		assert.Equal(t, status, got.status, "status of %s %s, with the body %q", method, path, got.body)
 		return got.body
 	}
 	for path, status := range map[string]int{

@@ -15,6 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/openapi"
@@ -49,19 +52,17 @@ func (x *contractRun) exchange(transport *http.Transport, method, path string, h
 		req.Header[name] = values
 	}
 	resp, err := transport.RoundTrip(req)
-	if err != nil {
-		x.t.Fatalf("%s %s: %v", method, path, err)
-	}
+	require.NoError(x.t, err, "sending %s %s", method, path)
 	defer func() { _ = resp.Body.Close() }()
 	var body bytes.Buffer
 	if resp.StatusCode != http.StatusOK || !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream") || strings.Contains(path, "follow=false") {
-		if _, err := body.ReadFrom(resp.Body); err != nil {
-			x.t.Fatalf("%s %s: %v", method, path, err)
-		}
+		_, err := body.ReadFrom(resp.Body)
+		require.NoError(x.t, err, "reading the response to %s %s", method, path)
 	}
 	escaped := req.URL.EscapedPath()
-	if err := x.c.Check(method, escaped, resp.StatusCode, resp.Header, body.Bytes()); err != nil && method != http.MethodHead {
-		x.t.Errorf("%s %s: %v", method, path, err)
+	err = x.c.Check(method, escaped, resp.StatusCode, resp.Header, body.Bytes())
+	if method != http.MethodHead {
+		assert.NoError(x.t, err, "the response to %s %s should match openapi.yaml", method, path)
 	}
 	if op := x.c.Find(method, escaped); op != nil {
 		x.seen[op.String()+" "+strconv.Itoa(resp.StatusCode)] = true
@@ -349,9 +350,10 @@ func (x *contractRun) answers() {
 		{"PUT", "/jobs/off/start", asJSON, "", 405, mediaJSON, `{"error":"Method Not Allowed"}`},
 	} {
 		got := x.exchange(transport, step.method, step.path, step.header, step.content)
-		if got.status != step.status || got.header.Get("Content-Type") != step.media || !strings.HasPrefix(got.body, step.body) {
-			t.Errorf("%s %s: %d %s %.200q, want %d %s %q", step.method, step.path, got.status, got.header.Get("Content-Type"), got.body, step.status, step.media, step.body)
-		}
+		request := step.method + " " + step.path
+		assert.Equal(t, step.status, got.status, "status of %s, with the body %.200q", request, got.body)
+		assert.Equal(t, step.media, got.header.Get("Content-Type"), "Content-Type of %s", request)
+		assert.True(t, strings.HasPrefix(got.body, step.body), "%s: body %.200q should start with %q", request, got.body, step.body)
 		// The configured headers are on what succeeds, and on what is refused with a
 		// reason of its own.
 		extra := got.header.Get("X-Extra") == "yes"
@@ -359,19 +361,20 @@ func (x *contractRun) answers() {
 			t.Errorf("%s %s: %d, X-Extra %v", step.method, step.path, step.status, extra)
 		}
 		// What a request has named may come back: no browser is to take it for a page.
-		if got.body != "" && step.media != "text/event-stream" && got.header.Get("X-Content-Type-Options") != "nosniff" {
-			t.Errorf("%s %s: %d may be sniffed", step.method, step.path, step.status)
+		if got.body != "" && step.media != "text/event-stream" {
+			assert.Equal(t, "nosniff", got.header.Get("X-Content-Type-Options"), "X-Content-Type-Options of %s", request)
 		}
-		if step.status == 200 && step.method == "POST" && step.body == "" && got.header.Get("Content-Length") != "0" {
-			t.Errorf("%s %s: Content-Length %q", step.method, step.path, got.header.Get("Content-Length"))
+		successfulPost := step.status == 200 && step.method == "POST"
+		if successfulPost && step.body == "" {
+			assert.Equal(t, "0", got.header.Get("Content-Length"), "Content-Length of %s", request)
 		}
 		if step.method != "GET" || step.media == "text/event-stream" && !strings.Contains(step.path, "follow=") {
 			continue
 		}
 		head := x.exchange(transport, "HEAD", step.path, step.header, "")
-		if head.status != step.status || head.header.Get("Content-Type") != step.media || head.body != "" {
-			t.Errorf("HEAD %s: %d %s %q", step.path, head.status, head.header.Get("Content-Type"), head.body)
-		}
+		assert.Equal(t, step.status, head.status, "status of HEAD %s", step.path)
+		assert.Equal(t, step.media, head.header.Get("Content-Type"), "Content-Type of HEAD %s", step.path)
+		assert.Empty(t, head.body, "body of HEAD %s", step.path)
 	}
 	testutil.Await(t, "a pending retry", func() bool { return x.exchange(transport, "POST", "/jobs/boot/retries/cancel", nil, "").status == 200 })
 	testutil.Await(t, "a job that waits for an approval", func() bool {
@@ -435,9 +438,10 @@ func (x *contractRun) withTokens() {
 				t.Errorf("%s with a token of the scope operate: %d", op, got.status)
 			}
 		}
-		if got := x.exchange(unix, op.Method, path, header, ""); got.status != 401 || got.body != "401: Unauthorized" || got.header.Get("WWW-Authenticate") != "" {
-			t.Errorf("%s without a token: %d %q %v", op, got.status, got.body, got.header)
-		}
+		anonymous := x.exchange(unix, op.Method, path, header, "")
+		assert.Equal(t, 401, anonymous.status, "status of %s without a token", op)
+		assert.Equal(t, "401: Unauthorized", anonymous.body, "body of %s without a token", op)
+		assert.Empty(t, anonymous.header.Get("WWW-Authenticate"), "WWW-Authenticate of %s without a token", op)
 		testutil.Await(t, op.String()+" is refused for a while", func() bool {
 			got := x.exchange(tcp, op.Method, path, bearer("wrong"), "")
 			return got.status == 429 && got.header.Get("Retry-After") != ""
@@ -463,9 +467,10 @@ func (x *contractRun) withTokens() {
 			t.Errorf("%s from another site: %d", op, got.status)
 		}
 	}
-	if job, err := a.client.Job(t.Context(), "long"); err != nil || job.Running || job.Paused != nil {
-		t.Errorf("something was done all the same: %+v, %v", job, err)
-	}
+	job, err := a.client.Job(t.Context(), "long")
+	require.NoError(t, err)
+	assert.False(t, job.Running, "a refused request should not start the job")
+	assert.Nil(t, job.Paused, "a refused request should not pause the job")
 	if got := x.exchange(unix, "POST", "/nowhere?token=secret", nil, ""); got.status != 401 {
 		t.Errorf("a token in the query: %d", got.status)
 	}
@@ -484,13 +489,15 @@ func (x *contractRun) byAnotherName() {
 			want = 200
 		}
 		got := x.exchange(tcp, op.Method, operationPath(op), asJSON, "")
-		if got.status != want || want == 421 && !strings.Contains(got.body, "does not accept the host name 'agent'") {
-			x.t.Errorf("%s by another name: %d %s", op, got.status, got.body)
+		assert.Equal(x.t, want, got.status, "status of %s with an unknown host name", op)
+		if want == 421 {
+			assert.Contains(x.t, got.body, "does not accept the host name 'agent'", "body of %s", op)
 		}
 	}
-	if job, err := a.client.Job(x.t.Context(), "long"); err != nil || job.Running || job.Paused != nil {
-		x.t.Errorf("something was done all the same: %+v, %v", job, err)
-	}
+	job, err := a.client.Job(x.t.Context(), "long")
+	require.NoError(x.t, err)
+	assert.False(x.t, job.Running, "a refused request should not start the job")
+	assert.Nil(x.t, job.Paused, "a refused request should not pause the job")
 }
 
 // withTooManyPauses pauses a job when other pauses already fill a message between nodes.
@@ -561,9 +568,8 @@ func (x *contractRun) whileStopping() {
 		})
 	}
 	for _, path := range []string{"/jobs/d.task/decision", "/jobs/d.task/retries/cancel", "/dags/d/runs/2026-01-01T00:00:00Z/tasks/task/decision"} {
-		if got := x.exchange(transport, "POST", path, asJSON, `{"decision": "approve"}`); got.status != 503 {
-			t.Errorf("%s: %d", path, got.status)
-		}
+		got := x.exchange(transport, "POST", path, asJSON, `{"decision": "approve"}`)
+		assert.Equal(t, 503, got.status, "status of POST %s while the agent stops", path)
 	}
 	if got := x.exchange(transport, "GET", "/jobs", nil, ""); got.status != 200 {
 		t.Errorf("looking at an agent that stops: %d", got.status)
@@ -645,15 +651,13 @@ func TestOddNames(t *testing.T) {
 	a := startAgent(t, text.String(), "")
 	for _, name := range names {
 		job, err := a.client.Job(t.Context(), name)
-		if err != nil || job.Name != name {
-			t.Errorf("%q: %q, %v", name, job.Name, err)
-		}
-		if runs, err := a.client.Runs(t.Context(), name); err != nil || runs.Name != name {
-			t.Errorf("%q: %q, %v", name, runs.Name, err)
-		}
-		if _, err := a.client.Pause(t.Context(), name, api.PauseRequest{}); err != nil {
-			t.Errorf("%q: %v", name, err)
-		}
+		assert.NoError(t, err, "getting job %q", name)
+		assert.Equal(t, name, job.Name, "name of the job")
+		runs, err := a.client.Runs(t.Context(), name)
+		assert.NoError(t, err, "listing the runs of %q", name)
+		assert.Equal(t, name, runs.Name, "name in the list of runs")
+		_, err = a.client.Pause(t.Context(), name, api.PauseRequest{})
+		assert.NoError(t, err, "pausing %q", name)
 	}
 	fleet := map[string]bool{}
 	for name := range (&summarizer{config: a.config.Load, status: a.dispatcher.Job}).summaries() {

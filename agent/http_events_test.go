@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -74,21 +77,29 @@ func TestEventsTellOfRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	started := a.await(all, api.EventRunStarted)
-	if started.Job != "daily job" || started.Node != "node-a" || started.RunID == "" || started.PID == 0 || started.Trigger != "manual" || started.Attempt != 1 || started.At.IsZero() {
-		t.Errorf("started: %+v", started)
-	}
+	assert.Equal(t, "daily job", started.Job, "started job")
+	assert.Equal(t, "node-a", started.Node, "node")
+	assert.NotEmpty(t, started.RunID, "run ID")
+	assert.NotZero(t, started.PID, "PID")
+	assert.Equal(t, "manual", started.Trigger, "trigger")
+	assert.Equal(t, 1, started.Attempt, "attempt")
+	assert.False(t, started.At.IsZero(), "the event should have a time")
+
 	finished := a.await(all, api.EventRunFinished)
-	if finished.RunID != started.RunID || finished.Run == nil || finished.Run.Outcome != api.OutcomeSuccess || finished.Permanent {
-		t.Errorf("finished: %+v", finished)
-	}
+	assert.Equal(t, started.RunID, finished.RunID, "ID of the finished run")
+	require.NotNil(t, finished.Run, "finished run")
+	assert.Equal(t, api.OutcomeSuccess, finished.Run.Outcome, "outcome")
+	assert.False(t, finished.Permanent, "a success should not be marked as a permanent failure")
+
 	if err := a.client.Start(ctx, "no/such program"); err != nil {
 		t.Fatal(err)
 	}
 	for _, f := range []*follower{all, ofOne} {
 		e := a.await(f, api.EventRunFinished)
-		if e.Job != "no/such program" || !e.Permanent || e.Run.Outcome != api.OutcomeFailure || *e.Run.ExitCode != 127 {
-			t.Errorf("finished: %+v", e)
-		}
+		assert.Equal(t, "no/such program", e.Job, "finished job")
+		assert.True(t, e.Permanent, "the failure should be permanent")
+		require.Equal(t, api.OutcomeFailure, e.Run.Outcome, "outcome of a missing program")
+		assert.Equal(t, 127, *e.Run.ExitCode, "exit code of a missing program")
 	}
 
 	// A reader that was away gets what it missed, and only that.
@@ -120,16 +131,19 @@ func TestEventsTellOfReloadsAndMisses(t *testing.T) {
 	if err := a.Reload(t.Context()); err == nil {
 		t.Fatal("a broken file was taken")
 	}
-	if r := asked(); r.State != api.ConfigFailed || r.Errors == 0 || r.Jobs != 6 {
-		t.Errorf("a failed reload: %+v", r)
-	}
+	failed := asked()
+	assert.Equal(t, api.ConfigFailed, failed.State, "state with a broken file")
+	assert.NotZero(t, failed.Errors, "errors in the broken file")
+	assert.Equal(t, 6, failed.Jobs, "jobs that stay in effect")
+
 	a.write("jobs.yaml", "jobs:\n  - name: only\n    command: 'true'\n    schedule: '@daily'\n")
 	if err := a.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if r := asked(); r.State != api.ConfigLoaded || r.Jobs != 1 || !strings.HasPrefix(r.JobSetID, "v1:") {
-		t.Errorf("a reload: %+v", r)
-	}
+	loaded := asked()
+	assert.Equal(t, api.ConfigLoaded, loaded.State, "state with a valid file")
+	assert.Equal(t, 1, loaded.Jobs, "jobs in the valid file")
+	assert.Regexp(t, `^v1:`, loaded.JobSetID, "job-set ID")
 }
 
 func TestEventsTellOfTheCluster(t *testing.T) {
@@ -176,13 +190,13 @@ func TestEventsTellOfTheCluster(t *testing.T) {
 func TestEventsRefuse(t *testing.T) {
 	a := startAgent(t, someJobs, "")
 	for _, query := range []string{"kind=nonsense", "kind=", "kind=role,", "kind=role&kind=x"} {
-		if resp, body := a.request("GET", "/events?"+query, nil); resp.StatusCode != 400 || !strings.Contains(body, "must be one of run-started") {
-			t.Errorf("%s: %d %q", query, resp.StatusCode, body)
-		}
+		body := a.wantStatus("GET", "/events?"+query, 400)
+		assert.Contains(t, body, "must be one of run-started", "error for %s", query)
 	}
-	if resp, body := a.request("HEAD", "/events", nil); resp.StatusCode != 200 || body != "" || resp.Header.Get("Content-Type") != "text/event-stream" {
-		t.Errorf("HEAD: %d %v", resp.StatusCode, resp.Header)
-	}
+	resp, body := a.request("HEAD", "/events", nil)
+	assert.Equal(t, 200, resp.StatusCode, "status of HEAD")
+	assert.Empty(t, body, "body of HEAD")
+	assert.Equal(t, "text/event-stream", resp.Header.Get("Content-Type"), "Content-Type of HEAD")
 	testutil.Await(t, "its place is free again", func() bool { return a.streams.Load() == 0 })
 }
 
@@ -228,9 +242,9 @@ func TestStreamsAreBounded(t *testing.T) {
 	}
 	for _, path := range []string{"/events", "/jobs/long/logs"} {
 		resp, body := a.request("GET", path, nil)
-		if resp.StatusCode != http.StatusServiceUnavailable || body != "too many event streams are open" || resp.Header.Get("Retry-After") == "" {
-			t.Errorf("%s: %d %q", path, resp.StatusCode, body)
-		}
+		assert.Equal(t, http.StatusServiceUnavailable, resp.StatusCode, "status of %s", path)
+		assert.Equal(t, "too many event streams are open", body, "body of %s", path)
+		assert.NotEmpty(t, resp.Header.Get("Retry-After"), "Retry-After of %s", path)
 	}
 	if _, err := a.client.Jobs(t.Context()); err != nil {
 		t.Error(err)
@@ -306,9 +320,11 @@ func TestEventStreamOnTheWire(t *testing.T) {
 	for len(lines) < 4 && scanner.Scan() {
 		lines = append(lines, scanner.Text())
 	}
-	if len(lines) < 4 || !strings.HasPrefix(lines[0], "id: ") || lines[1] != "event: run-started" || !strings.HasPrefix(lines[2], `data: {"kind":"run-started","at":"`) || lines[3] != "" {
-		t.Errorf("got %q, %v", lines, scanner.Err())
-	}
+	require.Len(t, lines, 4, "lines of the event; read error: %v", scanner.Err())
+	assert.Regexp(t, `^id: `, lines[0], "first line")
+	assert.Equal(t, "event: run-started", lines[1], "second line")
+	assert.Regexp(t, `^data: \{"kind":"run-started","at":"`, lines[2], "third line")
+	assert.Empty(t, lines[3], "line that ends the event")
 }
 
 // A reload keeps open streams, unless it changes the tokens: streams with an old token are then

@@ -77,7 +77,7 @@ func FuzzRequest(f *testing.F) {
 		w := httptest.NewRecorder()
 		a.web.ServeHTTP(w, r)
 		if err := c.Check(method, u.EscapedPath(), w.Code, w.Header(), w.Body.Bytes()); err != nil {
-			t.Errorf("%s %s?%s: %v", method, path, query, err)
+			t.Errorf("the response to %s %s?%s does not match openapi.yaml: %v", method, path, query, err)
 		}
 	})
 }

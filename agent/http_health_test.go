@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -80,9 +83,8 @@ func TestChainSaysThatItLacksRecords(t *testing.T) {
 	chain, err := a.client.ChainWithArchive(t.Context(), "dump", round)
 	testutil.Must(t, err)
 	for _, step := range chain.Steps[:2] {
-		if step.State != "" || !strings.Contains(step.Reason, "lacks records") {
-			t.Errorf("%+v", step)
-		}
+		assert.Empty(t, step.State, "state of step %s", step.Name)
+		assert.Contains(t, step.Reason, "lacks records", "reason of step %s", step.Name)
 	}
 }
 
@@ -109,9 +111,9 @@ func TestWhyFindsRestoredRuns(t *testing.T) {
 	_, err = restored.client.Restore(t.Context(), snapshot)
 	testutil.Must(t, err)
 	why, err := restored.client.AllNodes().Why(t.Context(), "j", time.Time{})
-	if err != nil || len(why.Runs) != 3 || why.Runs[2].ID != "run-1" {
-		t.Errorf("%+v, %v", why.Runs, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, why.Runs, 3, "restored runs")
+	assert.Equal(t, "run-1", why.Runs[2].ID, "last run")
 }
 
 func TestWhatANodeKnowsAboutItselfReachesTheOthers(t *testing.T) {

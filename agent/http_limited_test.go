@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -69,17 +72,16 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 	testutil.Await(t, "both have run", func() bool {
 		return len(a.history.Runs("hidden-job")) == 1 && len(a.history.Runs("mine-job")) == 1
 	})
-	if resp, body := a.request("POST", "/pause?match=hidden-*", http.Header{"Authorization": {"Bearer secret"}}); resp.StatusCode != 200 {
-		t.Fatal(body)
-	}
+	resp, body := a.request("POST", "/pause?match=hidden-*", http.Header{"Authorization": {"Bearer secret"}})
+	require.Equal(t, 200, resp.StatusCode, "status of the pause, with the body %q", body)
 	for _, pattern := range []string{"hidden-*", "*"} {
 		_, err := a.client.Silence(ctx, api.SilenceRequest{Match: pattern, Note: "hidden-job is known to fail"})
 		testutil.Must(t, err)
 	}
 	a.write("broken.yaml", "jobs: [{name: hidden-broken}]")
-	if status, err := a.client.Reload(ctx); err != nil || status.State != api.ConfigFailed {
-		t.Fatalf("%+v, %v", status, err)
-	}
+	reload, err := a.client.Reload(ctx)
+	require.NoError(t, err)
+	require.Equal(t, api.ConfigFailed, reload.State, "state with a broken file")
 
 	queries := map[string]string{
 		"/output": "text=output", "/schedule/next": "schedule=@daily", "/events": "last=100", "/pause": "match=*", "/resume": "match=hidden-*",
@@ -99,8 +101,9 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 			if strings.Contains(body, "hidden") {
 				t.Errorf("%s %s shows another job: %s", op.Method, path, body)
 			}
-			if refused := status == 403 || status == 404; !own && !refused && (named || op.Method != "GET") {
-				t.Errorf("%s %s: %d %s", op.Method, path, status, body)
+			needsAccess := named || op.Method != "GET"
+			if needsAccess && !own {
+				assert.Contains(t, []int{403, 404}, status, "status of %s %s, with the body %q", op.Method, path, body)
 			}
 		}
 	}
@@ -132,13 +135,15 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 		{"POST", "/resume?match=mine-j*", 200, ""},
 		{"POST", "/pause?match=mi*", 403, "limited to some jobs"},
 	} {
-		if status, body := a.limitedRequest(c.method, c.path); status != c.status || !strings.Contains(body, c.has) {
-			t.Errorf("%s %s: %d %s", c.method, c.path, status, body)
-		}
+		status, body := a.limitedRequest(c.method, c.path)
+		assert.Equal(t, c.status, status, "status of %s %s, with the body %q", c.method, c.path, body)
+		assert.Contains(t, body, c.has, "body of %s %s", c.method, c.path)
 	}
-	if jobs, err := a.client.Jobs(ctx); err != nil || len(jobs) != 8 || jobs[0].Paused == nil || len(jobs[0].History) != 1 {
-		t.Errorf("the token for all jobs sees %+v, %v", jobs, err)
-	}
+	jobs, err := a.client.Jobs(ctx)
+	require.NoError(t, err)
+	require.Len(t, jobs, 8, "jobs that the unlimited token sees")
+	assert.NotNil(t, jobs[0].Paused, "%s should still be paused", jobs[0].Name)
+	assert.Len(t, jobs[0].History, 1, "runs of %s", jobs[0].Name)
 }
 
 func TestLimitedTokenGetsNoValuesOfReports(t *testing.T) {
@@ -168,9 +173,8 @@ func TestLimitedTokenEvents(t *testing.T) {
 	if err := here.Reload(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if resp, body := here.request("POST", "/pause?match=hidden-*", http.Header{"Authorization": {"Bearer secret"}}); resp.StatusCode != 200 {
-		t.Fatal(body)
-	}
+	resp, body := here.request("POST", "/pause?match=hidden-*", http.Header{"Authorization": {"Bearer secret"}})
+	require.Equal(t, 200, resp.StatusCode, "status of the pause, with the body %q", body)
 	for _, job := range []string{"hidden-job", "mine-job"} {
 		if err := there.client.Start(ctx, job); err != nil {
 			t.Fatal(err)
@@ -192,9 +196,7 @@ func TestLimitedTokenEvents(t *testing.T) {
 		}
 		return nil
 	})
-	if !errors.Is(err, seen) {
-		t.Error(err)
-	}
+	assert.ErrorIs(t, err, seen, "the stream should report the run of the token's own job")
 	there.write("more.yaml", `jobs: [{name: hidden-new, command: "true", schedule: "@daily"}, {name: mine-new, command: "true", schedule: "@daily"}]`)
 	for _, path := range []string{"/fleet", "/cluster/differences"} {
 		testutil.Await(t, path+" has the new job", func() bool {
@@ -213,8 +215,7 @@ func TestOrderOfALimitedTokenStartsNoOtherStep(t *testing.T) {
 	a := startAgent(t, limitedJobs, "")
 	for only, want := range map[peer.JobPatterns]string{"mine-*": api.StartFailed, "mine-*\nhidden-step": api.StartStarted} {
 		order := peer.RunRequest{Job: "mine-first", Firing: time.Now().Truncate(time.Second), NewRound: true, Only: only}
-		if got := order.Execute(t.Context(), a.dispatcher); got.State != want {
-			t.Errorf("%q: %+v", only, got)
-		}
+		got := order.Execute(t.Context(), a.dispatcher)
+		assert.Equal(t, want, got.State, "state of a start that is limited to %q: %+v", only, got)
 	}
 }

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -106,8 +109,8 @@ func (a *testAgent) lines(job, after string, take func(api.LogLine) error) []api
 		}
 		return take(l)
 	})
-	if err != nil && !errors.Is(err, errEnough) {
-		a.t.Fatal(err)
+	if !errors.Is(err, errEnough) {
+		require.NoError(a.t, err, "reading the output of %s", job)
 	}
 	return got
 }
@@ -149,9 +152,10 @@ jobs:
 			runs, err := a.client.Runs(t.Context(), "counter")
 			return err == nil && runs.Stats.Total == round+1
 		})
-		if newest, err := a.client.Job(t.Context(), "counter"); err != nil || newest.LastRun == nil || last != newest.LastRun.ID+"-500" {
-			t.Errorf("the last line has the id %q: %+v, %v", last, newest.LastRun, err)
-		}
+		newest, err := a.client.Job(t.Context(), "counter")
+		require.NoError(t, err)
+		require.NotNil(t, newest.LastRun, "last run in round %d", round)
+		assert.Equal(t, newest.LastRun.ID+"-500", last, "ID of the last line in round %d", round)
 		if rest := a.lines("counter", last, nil); len(rest) != 0 {
 			t.Errorf("after the last line come %d", len(rest))
 		}
@@ -220,9 +224,7 @@ func TestLogsEndWithTheirAddress(t *testing.T) {
 	stopped := make(chan error, 1)
 	go func() { stopped <- a.web.Stop(context.Background()) }()
 	for i := range readers {
-		if err := <-ended; err == nil {
-			t.Error("stream " + strconv.Itoa(i) + " ended as if the run had")
-		}
+		assert.Error(t, <-ended, "stream %d should not end as if the run had finished", i)
 	}
 	if err := <-stopped; err != nil {
 		t.Fatal(err)
@@ -265,8 +267,11 @@ jobs:
 	a.web.ServeHTTP(w, r)
 	body := w.Body.String()
 	sent := strings.Count(body, "event: line\n")
-	if sent == 0 || sent == total || !strings.Contains(body, "id: "+id+"-"+strconv.Itoa(sent)+"\nevent: end\n") {
-		t.Errorf("%d of %d lines were sent, and the stream ends with %q", sent, total, body[max(0, len(body)-200):])
+	assert.NotZero(t, sent, "lines sent")
+	assert.NotEqual(t, total, sent, "the stream should end before all lines are sent")
+	wantEnd := "id: " + id + "-" + strconv.Itoa(sent) + "\nevent: end\n"
+	if !strings.Contains(body, wantEnd) {
+		t.Errorf("the stream ends with %q, want the event %q", body[max(0, len(body)-200):], wantEnd)
 	}
 }
 
@@ -316,8 +321,6 @@ jobs:
 	if _, body := a.request("GET", "/jobs/talker/logs", nil); !strings.HasSuffix(body, "id: "+job.LastRun.ID+"-3\nevent: end\ndata: {}\n\n") {
 		t.Errorf("the stream ends with %q", body)
 	}
-	resp, body := a.request("GET", "/jobs/talker/logs?follow=maybe", nil)
-	if resp.StatusCode != 400 || !strings.Contains(body, "follow must be true or false") {
-		t.Errorf("%s: %s", resp.Status, body)
-	}
+	body := a.wantStatus("GET", "/jobs/talker/logs?follow=maybe", 400)
+	assert.Contains(t, body, "follow must be true or false", "error for an invalid value")
 }

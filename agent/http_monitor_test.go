@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -101,10 +104,13 @@ func TestMonitorLevels(t *testing.T) {
 	log.Warn("loud", "hex", []byte{1})
 
 	line := trace.await(t, "quiet")
-	if line.Level != "trace" || line.Component != "part" || line.At.IsZero() || line.ID == "" || line.Lost != nil ||
-		line.Fields["node"] != "a" || line.Fields["error"] != "failed: ü" || line.Fields["n"] != "3" || line.Fields["EXTRA_VALUE_AT_END"] != "odd" {
-		t.Errorf("got %+v", line)
-	}
+	assert.Equal(t, "trace", line.Level, "level")
+	assert.Equal(t, "part", line.Component, "component")
+	assert.False(t, line.At.IsZero(), "the line should have a time")
+	assert.NotEmpty(t, line.ID, "ID of the line")
+	assert.Nil(t, line.Lost, "lost lines")
+	wantFields := map[string]string{"node": "a", "error": "failed: ü", "n": "3", "EXTRA_VALUE_AT_END": "odd"}
+	assert.Subset(t, line.Fields, wantFields, "fields")
 	trace.await(t, "loud")
 	if line := <-warn.taken; line.Message != "loud" {
 		t.Errorf("the reader of warnings got %+v", line)
@@ -148,9 +154,10 @@ func TestMonitorGoesOn(t *testing.T) {
 	// The size of the gap is unknown for a reader of an earlier process, or of lines that were not
 	// recorded.
 	for _, filter := range []api.MonitorFilter{{After: "01234567-1"}, {Level: "trace", After: one.ID}} {
-		if line := <-a.monitored(filter).taken; line.Lost == nil || *line.Lost != 0 || line.Message != "lines may be missing here" {
-			t.Errorf("%+v: %+v", filter, line)
-		}
+		line := <-a.monitored(filter).taken
+		require.NotNil(t, line.Lost, "the first line for %+v should mark a gap", filter)
+		assert.Zero(t, *line.Lost, "size of the gap for %+v", filter)
+		assert.Equal(t, "lines may be missing here", line.Message, "message for %+v", filter)
 	}
 }
 
@@ -174,9 +181,9 @@ func TestMonitorSlowReader(t *testing.T) {
 		}
 		return lost > 0
 	})
-	if err != nil || lost <= 0 || lost > n {
-		t.Errorf("%d lost of %d: %v", lost, n, err)
-	}
+	require.NoError(t, err)
+	assert.Positive(t, lost, "lost lines")
+	assert.LessOrEqual(t, lost, n, "lost lines")
 	_ = resp.Body.Close()
 	// What is kept of such lines is cut.
 	got := 0

@@ -4,11 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -39,32 +41,40 @@ func TestNextListsFirings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if next.Name != "nightly" || !next.Enabled || next.Schedule != "30 2 * * *" || next.Timezone != "Europe/Berlin" || len(next.Firings) != 3 {
-		t.Fatalf("got %+v", next)
-	}
+	require.Equal(t, "nightly", next.Name, "name")
+	require.True(t, next.Enabled, "the job should be enabled")
+	require.Equal(t, "30 2 * * *", next.Schedule, "schedule")
+	require.Equal(t, api.NullString("Europe/Berlin"), next.Timezone, "time zone")
+	require.Len(t, next.Firings, 3, "firings")
 	for i, want := range []string{"2026-03-28T02:30:00+01:00", "2026-03-29T03:00:00+02:00", "2026-03-30T02:30:00+02:00"} {
 		f := next.Firings[i]
-		if f.Local != want || f.At.Format(time.RFC3339) != mustUTC(t, want) || (f.Note != "") != (i == 1) {
-			t.Errorf("firing %d: %+v", i, f)
+		assert.Equal(t, want, f.Local, "local time of firing %d", i)
+		assert.Equal(t, mustUTC(t, want), f.At.Format(time.RFC3339), "UTC time of firing %d", i)
+		if i == 1 {
+			assert.NotEmpty(t, f.Note, "note on the firing that the clock change moves")
+		} else {
+			assert.Empty(t, f.Note, "note on firing %d", i)
 		}
 	}
 	before := time.Now()
-	if next, err := a.client.Next(ctx, "off", 1, time.Time{}); err != nil || next.Enabled || len(next.Firings) != 1 || !next.Firings[0].At.After(before) {
-		t.Errorf("a disabled job: %+v, %v", next, err)
-	}
-	for _, job := range []string{"boot", "never"} {
-		if _, body := a.request("GET", "/jobs/"+job+"/next", nil); body != `{"name":"`+job+`","enabled":true,"schedule":"`+
-			map[string]string{"boot": "@reboot", "never": "0 0 30 2 *"}[job]+`","timezone":"UTC","firings":[],"concurrencyPolicy":"Allow","dayMatch":"and"}` {
-			t.Errorf("%s: %s", job, body)
-		}
+	off, err := a.client.Next(ctx, "off", 1, time.Time{})
+	require.NoError(t, err)
+	assert.False(t, off.Enabled, "the job should be disabled")
+	require.Len(t, off.Firings, 1, "firings of the disabled job")
+	assert.Greater(t, off.Firings[0].At.Time, before, "next firing of the disabled job")
+
+	for job, schedule := range map[string]string{"boot": "@reboot", "never": "0 0 30 2 *"} {
+		_, body := a.request("GET", "/jobs/"+job+"/next", nil)
+		want := `{"name":"` + job + `","enabled":true,"schedule":"` + schedule +
+			`","timezone":"UTC","firings":[],"concurrencyPolicy":"Allow","dayMatch":"and"}`
+		assert.Equal(t, want, body, "response for a job without firings")
 	}
 	if next, err := a.client.Next(ctx, "nightly", 1000, time.Time{}); err != nil || len(next.Firings) != 1000 {
 		t.Errorf("%d firings, %v", len(next.Firings), err)
 	}
 	for _, query := range []string{"n=0", "n=1001", "n=-1", "n=x", "n=1e3", "from=now", "n=5&from=2026-01-01"} {
-		if resp, body := a.request("GET", "/jobs/nightly/next?"+query, nil); resp.StatusCode != 400 || body == "" {
-			t.Errorf("%s: %d %q", query, resp.StatusCode, body)
-		}
+		body := a.wantStatus("GET", "/jobs/nightly/next?"+query, 400)
+		assert.NotEmpty(t, body, "error for %s", query)
 	}
 	if resp, _ := a.request("GET", "/jobs/nobody/next", nil); resp.StatusCode != 404 {
 		t.Errorf("an unknown job: %d", resp.StatusCode)
@@ -113,8 +123,11 @@ func TestPreview(t *testing.T) {
 			for _, f := range got.Firings {
 				local = append(local, f.Local)
 			}
-			if !slices.Equal(local, c.local) || string(got.Timezone) != c.zone || got.JobsTotal != len(c.jobs) || !slices.Equal(got.Jobs, c.jobs) && len(c.jobs) > 0 {
-				t.Errorf("got %+v", got)
+			assert.Equal(t, c.local, local, "local times of the firings")
+			assert.Equal(t, c.zone, string(got.Timezone), "time zone")
+			assert.Equal(t, len(c.jobs), got.JobsTotal, "number of jobs with this schedule")
+			if len(c.jobs) > 0 {
+				assert.Equal(t, c.jobs, got.Jobs, "jobs with this schedule")
 			}
 			for i, want := range c.warnings {
 				if len(got.Warnings) != len(c.warnings) || !strings.Contains(got.Warnings[i].Message, want) {
@@ -130,9 +143,10 @@ func TestPreview(t *testing.T) {
 		t.Errorf("%d firings, %v", len(got.Firings), err)
 	}
 	before := time.Now()
-	if got, err := a.client.SchedulePreview(t.Context(), url.Values{"schedule": {"@hourly"}}); err != nil || len(got.Firings) != 10 || !got.Firings[0].At.After(before) {
-		t.Errorf("%d firings, %v", len(got.Firings), err)
-	}
+	hourly, err := a.client.SchedulePreview(t.Context(), url.Values{"schedule": {"@hourly"}})
+	require.NoError(t, err)
+	require.Len(t, hourly.Firings, 10, "default number of firings")
+	assert.Greater(t, hourly.Firings[0].At.Time, before, "the preview should start now by default")
 }
 
 // A schedule that no job could have is refused with the key, the place and the remedy.
@@ -140,9 +154,8 @@ func TestPreviewRefuses(t *testing.T) {
 	a := startAgent(t, zonedJobs, "")
 	resp, body := a.request("GET", "/schedule/next?schedule=0+61+*+*+*&timezone=Europe/Berln", asJSON)
 	var got api.ScheduleError
-	if err := json.Unmarshal([]byte(body), &got); err != nil || resp.StatusCode != 400 {
-		t.Fatalf("%d %s: %v", resp.StatusCode, body, err)
-	}
+	require.Equal(t, 400, resp.StatusCode, "status, with the body %q", body)
+	require.NoError(t, json.Unmarshal([]byte(body), &got), "decoding %q", body)
 	want := []api.Problem{
 		{Key: "timezone", Column: 1, Message: `unknown time zone "Europe/Berln"`, Hint: "did you mean Europe/Berlin?"},
 		{Key: "schedule", Column: 3, Message: `the schedule "0 61 * * *" cannot be read: hour "61": out of range, values are 0 to 23`},
@@ -151,9 +164,9 @@ func TestPreviewRefuses(t *testing.T) {
 		t.Fatalf("got %+v", got)
 	}
 	for _, p := range want {
-		if !slices.Contains(got.Problems, p) || !strings.Contains(got.Error, p.Message) || !strings.Contains(got.Error, p.Hint) {
-			t.Errorf("got %+v, want %+v", got, p)
-		}
+		assert.Contains(t, got.Problems, p, "problems")
+		assert.Contains(t, got.Error, p.Message, "the error should include each message")
+		assert.Contains(t, got.Error, p.Hint, "the error should include each hint")
 	}
 	for query, want := range map[string]string{
 		"":                                  "no schedule is given",
@@ -189,9 +202,10 @@ func TestOneJobIsItsEntryOfAll(t *testing.T) {
 	}
 	for _, want := range all {
 		one, err := a.client.Job(t.Context(), want.Name)
-		if err != nil || one.Name != want.Name || one.Command != want.Command || one.Enabled != want.Enabled {
-			t.Errorf("%s: %+v, %v", want.Name, one, err)
-		}
+		require.NoError(t, err, "getting job %q", want.Name)
+		assert.Equal(t, want.Name, one.Name, "name")
+		assert.Equal(t, want.Command, one.Command, "command of %q", want.Name)
+		assert.Equal(t, want.Enabled, one.Enabled, "whether %q is enabled", want.Name)
 	}
 	if resp, body := a.request("GET", "/jobs/nobody", nil); resp.StatusCode != 404 || body != "404: Not Found" {
 		t.Errorf("an unknown job: %d %q", resp.StatusCode, body)

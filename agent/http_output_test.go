@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -116,8 +119,10 @@ func TestWholeOutputOnAnyNode(t *testing.T) {
 		}
 		return nil
 	})
-	if err != nil || end != (api.LogEnd{}) || followed.String() != sequence(1, 20000) {
-		t.Errorf("followed %d bytes: %+v, %v", followed.Len(), end, err)
+	require.NoError(t, err)
+	assert.Zero(t, end, "end of the followed stream")
+	if want := sequence(1, 20000); followed.String() != want {
+		t.Errorf("the followed output (%d bytes) differs from the whole output (%d bytes)", followed.Len(), len(want))
 	}
 
 	if err := runner.Stop(t.Context()); err != nil {
@@ -139,9 +144,10 @@ func TestTailReadsStoredLines(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, "node-a", outputJobs, "", nil, func(o *Options) { o.DataDir, o.Stdout = t.TempDir(), &testutil.Buffer{} })
 	got, _ := a.peers.Tail(t.Context(), a.node(), peer.Tail{Job: "many", Run: a.finishedRun("many"), After: 5})
-	if got.After != 5 || got.Ended || got.Lines[0].Text != "6" {
-		t.Errorf("got %q after line %d", got.Lines[0].Text, got.After)
-	}
+	assert.Equal(t, uint64(5), got.After, "lines before the returned part")
+	assert.False(t, got.Ended, "more lines should follow")
+	require.NotEmpty(t, got.Lines, "returned lines")
+	assert.Equal(t, "6", got.Lines[0].Text, "first returned line")
 }
 
 // The output outlives the job, the agent, and the name of the node.
@@ -159,9 +165,12 @@ func TestMaxOutputKeepsBothEnds(t *testing.T) {
 	}
 	_, _ = fmt.Sscan(strings.Join(m[1:], " "), &before, &left, &after)
 	head, tail := sequence(1, before), sequence(after, 20000)
-	if left != after-before-1 || !strings.HasPrefix(text, head) || !strings.HasSuffix(text, tail) || len(head)+len(tail) > 64<<10 || min(len(head), len(tail)) < 24<<10 {
-		t.Errorf("%q between %d and %d bytes", m[0], len(head), len(tail))
-	}
+	assert.Equal(t, after-before-1, left, "omitted lines in the note %q", m[0])
+	assert.True(t, strings.HasPrefix(text, head), "the output should start with lines 1 to %d", before)
+	assert.True(t, strings.HasSuffix(text, tail), "the output should end with lines %d to 20000", after)
+	assert.LessOrEqual(t, len(head)+len(tail), 64<<10, "bytes kept")
+	assert.GreaterOrEqual(t, len(head), 24<<10, "bytes kept at the start")
+	assert.GreaterOrEqual(t, len(tail), 24<<10, "bytes kept at the end")
 	if err := a.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -177,9 +186,7 @@ func TestWholeOutputWithoutDataDir(t *testing.T) {
 	for path, status := range map[string]int{
 		"/jobs/few/runs/" + newer + "/output.txt": 404, "/jobs/none/runs/1/output.txt?node=node-a": 404, "/jobs/many/runs/" + newer + "/logs?all=1": 400,
 	} {
-		if resp, body := a.request("GET", path, nil); resp.StatusCode != status {
-			t.Errorf("%s: %d %s", path, resp.StatusCode, body)
-		}
+		a.wantStatus("GET", path, status)
 	}
 }
 
@@ -192,7 +199,8 @@ func TestWholeOutputOnALeaseBackend(t *testing.T) {
 	}
 	id := nodes[0].finishedRun("many", nodes[1])
 	nodes[0].wantWhole("many", id, sequence(1, 20000))
-	if text, end := nodes[1].whole("many", id); !strings.Contains(end.Error, "on node node-a; ask the agent there") || !strings.HasSuffix(text, " ...]\n"+sequence(19901, 20000)) {
-		t.Errorf("%+v: %.300q", end, text)
-	}
+	text, end := nodes[1].whole("many", id)
+	assert.Contains(t, end.Error, "on node node-a; ask the agent there", "error on the other node")
+	wantTail := " ...]\n" + sequence(19901, 20000)
+	assert.True(t, strings.HasSuffix(text, wantTail), "the other node should show a note and the last 100 lines: %.300q", text)
 }

@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -29,18 +32,20 @@ jobs:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if pause.By != "alice" || pause.Note != "the disk is full" || pause.Until.Sub(pause.Since.Time) != time.Hour || time.Since(pause.Since.Time) > time.Minute {
-		t.Errorf("got %+v", pause)
-	}
+	assert.Equal(t, api.NullString("alice"), pause.By, "who paused the job")
+	assert.Equal(t, api.NullString("the disk is full"), pause.Note, "note")
+	assert.Equal(t, time.Hour, pause.Until.Sub(pause.Since.Time), "default length of a pause")
+	assert.LessOrEqual(t, time.Since(pause.Since.Time), time.Minute, "age of the pause")
 	job, err := a.client.Job(ctx, "ticking")
-	if err != nil || job.Paused == nil || *job.Paused != pause {
-		t.Errorf("the job shows %+v, %v", job.Paused, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, &pause, job.Paused, "pause that the job shows")
 	testutil.Await(t, "firings are skipped with that reason", func() bool {
 		why, err := a.client.Why(ctx, "ticking", time.Time{})
-		if err != nil || why.Now == nil || why.Now.Action != "skip" || why.Now.Code != "paused" || !strings.Contains(why.Now.Reason, "the disk is full") {
-			t.Fatalf("why: %+v, %v", why.Now, err)
-		}
+		require.NoError(t, err)
+		require.NotNil(t, why.Now, "decision about a firing that is due now")
+		require.Equal(t, "skip", why.Now.Action, "action")
+		require.Equal(t, "paused", why.Now.Code, "code")
+		require.Contains(t, why.Now.Reason, "the disk is full", "reason")
 		last := why.Decisions[len(why.Decisions)-1]
 		return last.Outcome == "skipped" && last.Code == "paused"
 	})
@@ -48,9 +53,10 @@ jobs:
 		t.Errorf("a manual start while paused: %v", err)
 	}
 	longer, err := a.client.Pause(ctx, "ticking", api.PauseRequest{Seconds: new(30 * 86400.0), By: "bob"})
-	if err != nil || longer.By != "bob" || longer.Note != "" || longer.Until.Sub(longer.Since.Time) != 30*24*time.Hour {
-		t.Errorf("a second pause: %+v, %v", longer, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, api.NullString("bob"), longer.By, "who paused the job again")
+	assert.Empty(t, longer.Note, "note of the second pause")
+	assert.Equal(t, 30*24*time.Hour, longer.Until.Sub(longer.Since.Time), "length of the second pause")
 	if err := a.client.Resume(ctx, "ticking"); err != nil {
 		t.Fatal(err)
 	}

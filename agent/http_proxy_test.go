@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -63,7 +66,7 @@ func TestSignInThroughProxy(t *testing.T) {
 		}
 	}
 	page, err := a.client.Actions(t.Context(), api.ActionQuery{Action: "pause", Who: "ada"})
-	if err != nil || len(page.Actions) != 1 || page.Actions[0].Auth != "proxy" {
-		t.Errorf("actions: %+v, %v", page, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, page.Actions, 1, "pauses by ada")
+	assert.Equal(t, "proxy", page.Actions[0].Auth, "authentication method")
 }

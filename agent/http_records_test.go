@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -51,15 +54,14 @@ func TestRunsOfAllJobs(t *testing.T) {
 			var got []api.RunRecord
 			for q := (api.RunQuery{Limit: 7}); len(got) == 0 || q.Cursor != ""; {
 				page, err := a.client.QueryRuns(t.Context(), q)
-				if err != nil || len(page.Runs) == 0 {
-					t.Fatal(page, err)
-				}
+				require.NoError(t, err)
+				require.NotEmpty(t, page.Runs, "page after %d records", len(got))
 				got, q.Cursor = append(got, page.Runs...), page.NextCursor
 			}
 			oldest := fmt.Sprint("run-", c.kept)
-			if len(got) != c.kept+6 || got[0].Missed == nil || got[len(got)-1].Run.ID != oldest {
-				t.Fatalf("%d records, from %+v to %+v", len(got), got[0], got[len(got)-1])
-			}
+			require.Len(t, got, c.kept+6, "records on all pages")
+			require.NotNil(t, got[0].Missed, "the newest record should be the missed firing")
+			require.Equal(t, oldest, got[len(got)-1].Run.ID, "oldest record")
 			if r, err := a.client.RunRecord(t.Context(), "a*", oldest); err != nil || r.Status != "failure" {
 				t.Errorf("the oldest run: %+v, %v", r, err)
 			}
@@ -74,17 +76,16 @@ func TestRunsOfAllJobs(t *testing.T) {
 			}
 			var sum api.RunSummary
 			_, body := a.request("GET", "/runs/summary?name=a*&from=55m&to=15m&buckets=2", nil)
-			if json.Unmarshal([]byte(body), &sum) != nil || len(sum.Buckets) != 2 || sum.Buckets[1].Failure != 2 || *sum.Buckets[1].AvgDuration != 1 {
-				t.Errorf("summary: %s", body)
-			}
+			require.NoError(t, json.Unmarshal([]byte(body), &sum), "decoding %q", body)
+			require.Len(t, sum.Buckets, 2, "buckets")
+			require.Equal(t, int64(2), sum.Buckets[1].Failure, "failures in the second bucket")
+			assert.Equal(t, 1.0, *sum.Buckets[1].AvgDuration, "average duration in the second bucket")
 			for path, want := range map[string]int{
 				"/runs?status=ok": 400, "/runs?trigger=x": 400, "/runs?from=x": 400, "/runs?from=1h&to=2h": 400, "/runs?limit=1001": 400, "/runs?cursor=zz": 400,
 				"/runs?job=a&name=a": 400, "/runs?job=" + strings.Repeat("*", 257): 400, "/runs/summary?buckets=0": 400, "/runs/summary?from=2200-01-01": 400,
 				"/jobs/ab/runs/" + oldest: 404,
 			} {
-				if resp, body := a.request("GET", path, nil); resp.StatusCode != want {
-					t.Errorf("%s: %d %s", path, resp.StatusCode, body)
-				}
+				a.wantStatus("GET", path, want)
 			}
 		})
 	}

@@ -1,9 +1,11 @@
 package agent
 
 import (
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
@@ -54,13 +56,12 @@ func wantNoStartsThrough(t *testing.T, open, protected *testAgent) {
 		return err == nil && start.Together
 	})
 	start, err := open.client.RepeatJobs(t.Context(), round.AddDate(1, 0, 0), "left", "right")
-	if err != nil || start.State != api.StartStarted || start.Together {
-		t.Errorf("repeat: %+v, %v", start, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, api.StartStarted, start.State, "state of the repeat; reason: %s", start.Reason)
+	assert.False(t, start.Together, "the open node should not repeat both jobs together")
 
 	start, err = open.client.StartChain(t.Context(), "pair")
-	roundOpened := !start.Firing.IsZero()
-	if err != nil || roundOpened || !strings.Contains(start.Reason, "web.remoteStart") {
-		t.Errorf("new round: %+v, %v", start, err)
-	}
+	require.NoError(t, err)
+	assert.True(t, start.Firing.IsZero(), "the open node should not start a round, but started %v", start.Firing)
+	assert.Contains(t, start.Reason, "web.remoteStart", "reason for refusing the round")
 }

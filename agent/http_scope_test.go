@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -48,9 +50,13 @@ func TestScopeCluster(t *testing.T) {
 		}
 		return jobs[0].LastRun != nil && len(jobs[1].RunningOn) == 1
 	})
-	if last := jobs[0].LastRun; last.Node != "node-b" || last.Outcome != api.OutcomeFailure || len(jobs[0].History) != 1 || jobs[0].Running || jobs[0].LastError != "gone wrong" {
-		t.Errorf("the job that failed: %+v", jobs[0])
-	}
+	failed, running := jobs[0], jobs[1]
+	assert.Equal(t, "node-b", failed.LastRun.Node, "node of the failed job")
+	assert.Equal(t, api.OutcomeFailure, failed.LastRun.Outcome, "outcome of the failed job")
+	assert.Len(t, failed.History, 1, "history of the failed job")
+	assert.False(t, failed.Running, "the failed job should not be running")
+	assert.Equal(t, "gone wrong", failed.LastError, "last error of the failed job")
+
 	seen := errors.New("seen")
 	if err := all.Events(ctx, api.EventFilter{Job: "fail", Last: 9}, func(e api.Event) error {
 		if e.Kind == api.EventRunFinished && e.Node == "node-b" && e.Permanent && e.RunID == jobs[0].LastRun.ID {
@@ -71,19 +77,31 @@ func TestScopeCluster(t *testing.T) {
 	}); !errors.Is(err, seen) {
 		t.Errorf("events of this node: %v", err)
 	}
-	if on := jobs[1].RunningOn[0]; on.Node != "node-b" || on.Trigger != "manual" || !jobs[1].Running || jobs[1].ScheduledIn != nil {
-		t.Errorf("the job that runs: %+v", jobs[1])
-	}
-	if why, err := all.Why(ctx, "long", time.Time{}); err != nil || why.Node != "node-a" || len(why.Running) != 1 {
-		t.Errorf("why: %+v, %v", why, err)
-	}
-	output, err := here.client.Output(ctx, "fail", jobs[0].LastRun.ID)
-	if err != nil || output.Node != "node-b" || len(output.Lines) != 1 || output.Lines[0].Line != "gone wrong" || time.Since(output.Lines[0].At.Time) > time.Minute {
-		t.Errorf("output: %+v, %v", output, err)
-	}
-	if found, err := here.client.Search(ctx, "GONE wrong"); err != nil || len(found) != 1 || found[0].Line != "gone wrong" || found[0].Node != "node-b" || found[0].RunID != jobs[0].LastRun.ID {
-		t.Errorf("search: %+v, %v", found, err)
-	}
+
+	assert.Equal(t, "node-b", running.RunningOn[0].Node, "node of the long job")
+	assert.Equal(t, "manual", running.RunningOn[0].Trigger, "trigger of the long job")
+	assert.True(t, running.Running, "the long job should be running")
+	assert.Nil(t, running.ScheduledIn, "next firing of the long job")
+
+	why, err := all.Why(ctx, "long", time.Time{})
+	require.NoError(t, err)
+	assert.Equal(t, "node-a", why.Node, "responding node")
+	assert.Len(t, why.Running, 1, "runs in progress")
+
+	output, err := here.client.Output(ctx, "fail", failed.LastRun.ID)
+	require.NoError(t, err)
+	assert.Equal(t, "node-b", output.Node, "node of the output")
+	require.Len(t, output.Lines, 1, "lines of output")
+	assert.Equal(t, "gone wrong", output.Lines[0].Line, "output")
+	assert.LessOrEqual(t, time.Since(output.Lines[0].At.Time), time.Minute, "age of the output")
+
+	found, err := here.client.Search(ctx, "GONE wrong")
+	require.NoError(t, err)
+	require.Len(t, found, 1, "search results")
+	assert.Equal(t, "gone wrong", found[0].Line, "line of the search result")
+	assert.Equal(t, "node-b", found[0].Node, "node of the search result")
+	assert.Equal(t, failed.LastRun.ID, found[0].RunID, "run of the search result")
+
 	testutil.Await(t, "what goes on at the other node can be read", func() bool {
 		var text string
 		end, err := all.Logs(ctx, "long", func(line api.LogLine) error { text += line.Line; return nil })
@@ -101,9 +119,10 @@ func TestScopeCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, job := range own {
-		if job.LastRun != nil || job.Running || job.RunningOn != nil || len(job.History) > 0 {
-			t.Errorf("runs of another node show without scope: %+v", job)
-		}
+		assert.Nil(t, job.LastRun, "last run of %q without a scope", job.Name)
+		assert.False(t, job.Running, "%q should not be shown as running without a scope", job.Name)
+		assert.Nil(t, job.RunningOn, "nodes that run %q, without a scope", job.Name)
+		assert.Empty(t, job.History, "history of %q without a scope", job.Name)
 	}
 	if runs, err := here.client.Runs(ctx, "fail"); err != nil || runs.Stats.Total != 0 {
 		t.Errorf("runs without scope: %+v, %v", runs, err)
@@ -123,9 +142,12 @@ func TestRunsOfUnreachableNodes(t *testing.T) {
 		{Number: 1, Run: &history.Run{ID: "going", Job: "long", Node: "node-b", Trigger: "schedule", Attempt: 1, StartedAt: time.Now()}},
 	}})
 	jobs, err := a.client.AllNodes().Jobs(t.Context())
-	if err != nil || jobs[1].Running || jobs[1].ScheduledIn == nil || len(jobs[1].RunningOn) != 1 || !jobs[1].RunningOn[0].Unreachable {
-		t.Errorf("got %+v, %v", jobs, err)
-	}
+	require.NoError(t, err)
+	long := jobs[1]
+	assert.False(t, long.Running, "a run on an unreachable node should not count as running")
+	assert.NotNil(t, long.ScheduledIn, "next firing")
+	require.Len(t, long.RunningOn, 1, "unfinished runs")
+	assert.True(t, long.RunningOn[0].Unreachable, "the run should be marked as unreachable")
 }
 
 // The entry of a job has what went wrong on any node, as long as it is not over.
@@ -152,18 +174,21 @@ func TestTroublesOfAllNodes(t *testing.T) {
 		history.Entry{Number: 2, Run: ran("c1", "node-c", history.Success, 2*time.Minute)},
 		history.Entry{Number: 3, Missed: missed("no-quorum", 2*time.Minute)},
 		history.Entry{Number: 4, Missed: missed("running", time.Minute)})
-	if !slices.Equal(fail.FailingOn, []string{"node-b"}) || fail.LastError != "no space left" || fail.LastRun.Outcome != api.OutcomeSuccess || !fail.LastRun.RetryAt.Equal(now.Add(time.Hour)) {
-		t.Errorf("it fails on one of two nodes: %+v", fail)
-	}
-	if long.Missed == nil || long.Missed.Code != "no-quorum" || long.Missed.Node != "node-b" {
-		t.Errorf("it missed a firing: %+v", long.Missed)
-	}
+	assert.Equal(t, []string{"node-b"}, fail.FailingOn, "nodes on which the job fails")
+	assert.Equal(t, "no space left", fail.LastError, "last error")
+	require.NotNil(t, fail.LastRun, "last run")
+	assert.Equal(t, api.OutcomeSuccess, fail.LastRun.Outcome, "outcome of the last run")
+	assert.WithinDuration(t, now.Add(time.Hour), fail.LastRun.RetryAt.Time, 0, "time of the retry")
+	require.NotNil(t, long.Missed, "missed firing")
+	assert.Equal(t, "no-quorum", long.Missed.Code, "code of the missed firing")
+	assert.Equal(t, "node-b", long.Missed.Node, "node of the missed firing")
+
 	again := ran("b3", "node-b", history.Success, time.Minute)
 	again.Job = "long"
 	fail, long = merge(history.Entry{Number: 5, Run: ran("b2", "node-b", history.Success, time.Minute)}, history.Entry{Number: 6, Run: again})
-	if fail.FailingOn != nil || fail.LastError != "" || long.Missed != nil {
-		t.Errorf("all is well again: %+v, %+v", fail, long)
-	}
+	assert.Nil(t, fail.FailingOn, "failing nodes after a success")
+	assert.Empty(t, fail.LastError, "last error after a success")
+	assert.Nil(t, long.Missed, "missed firing after a success")
 }
 
 // A pause of all nodes ends on all of them, and is not ended by one.
@@ -176,21 +201,22 @@ func TestPauseOnAllNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	answer, err := here.PauseAll(ctx, "fail", api.PauseRequest{Note: "the disk is full"})
-	if err != nil || len(answer.Unreached) > 0 || !answer.Pause.Everywhere {
-		t.Fatalf("pause: %+v, %v", answer, err)
-	}
+	require.NoError(t, err)
+	require.Empty(t, answer.Unreached, "nodes that the pause did not reach")
+	require.True(t, answer.Pause.Everywhere, "the pause should apply to all nodes")
 	for range 2 { // the first one ends the node's own pause
 		if err := there.Resume(ctx, "fail"); api.StatusOf(err) != 409 || !strings.Contains(err.Error(), "paused on all nodes: resume it on all of them, with scope=cluster or yacron2 job resume -cluster") {
 			t.Errorf("resume on one node: %v", err)
 		}
 	}
 	job, err := there.Job(ctx, "fail")
-	if err != nil || job.Paused == nil || *job.Paused != *answer.Pause {
-		t.Errorf("the other node shows %+v, %v", job.Paused, err)
-	}
-	if answer, err := there.ResumeAll(ctx, "fail"); err != nil || len(answer.Unreached) > 0 || answer.Pause != nil {
-		t.Fatalf("resume: %+v, %v", answer, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, answer.Pause, job.Paused, "pause that the other node shows")
+
+	resumed, err := there.ResumeAll(ctx, "fail")
+	require.NoError(t, err)
+	require.Empty(t, resumed.Unreached, "nodes that the resume did not reach")
+	require.Nil(t, resumed.Pause, "pause after the resume")
 	for _, client := range []*api.Client{here, there} {
 		if job, err := client.Job(ctx, "fail"); err != nil || job.Paused != nil {
 			t.Errorf("after the resume: %+v, %v", job.Paused, err)
@@ -206,28 +232,27 @@ func TestPauseOfManyJobs(t *testing.T) {
 	awaitLeader(t, agents)
 	ctx, here, there := t.Context(), agents[0].client, agents[1].client
 	answer, err := here.PauseMatching(ctx, "*", api.PauseRequest{Note: "new disks", By: "ops"})
-	if err != nil || len(answer.Unreached) > 0 || answer.Pause.Match != "*" || !answer.Pause.Everywhere {
-		t.Fatalf("pause: %+v, %v", answer, err)
-	}
+	require.NoError(t, err)
+	require.Empty(t, answer.Unreached, "nodes that the pause did not reach")
+	require.Equal(t, "*", answer.Pause.Match, "pattern of the pause")
+	require.True(t, answer.Pause.Everywhere, "the pause should apply to all nodes")
 	if _, err := there.ResumeAll(ctx, "long"); err != nil {
 		t.Fatal(err)
 	}
 	jobs, err := agents[2].client.Jobs(ctx)
-	if err != nil || jobs[0].Paused == nil || *jobs[0].Paused != *answer.Pause || jobs[1].Paused != nil {
-		t.Errorf("another node shows %+v, %v", jobs, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, answer.Pause, jobs[0].Paused, "pause that the third node shows")
+	assert.Nil(t, jobs[1].Paused, "pause of the resumed job on the third node")
 	if why, err := there.Why(ctx, "fail", time.Time{}); err != nil || !strings.HasPrefix(why.Now.Reason, "all jobs are paused until ") {
 		t.Errorf("why: %+v, %v", why.Now, err)
 	}
 	seen := errors.New("seen")
-	if err := there.Events(ctx, api.EventFilter{Kinds: []string{api.EventPaused}, Last: 1}, func(e api.Event) error {
-		if e.Job != "" || *e.Pause != *answer.Pause {
-			t.Errorf("the event is %+v", e)
-		}
+	err = there.Events(ctx, api.EventFilter{Kinds: []string{api.EventPaused}, Last: 1}, func(e api.Event) error {
+		assert.Empty(t, e.Job, "job of the event")
+		assert.Equal(t, answer.Pause, e.Pause, "pause of the event")
 		return seen
-	}); !errors.Is(err, seen) {
-		t.Error(err)
-	}
+	})
+	assert.ErrorIs(t, err, seen, "the stream should report the pause")
 	if _, err := there.ResumeMatching(ctx, "*"); err != nil {
 		t.Fatal(err)
 	}
@@ -306,9 +331,9 @@ func TestJobsAreCompressed(t *testing.T) {
 	a := startAgent(t, jobs.String(), "")
 	_, plain := a.request("GET", "/jobs?scope=cluster", http.Header{"Accept-Encoding": {"identity"}})
 	resp, packed := a.request("GET", "/jobs?scope=cluster", http.Header{"Accept-Encoding": {"gzip"}})
-	if resp.Header.Get("Content-Encoding") != "gzip" || resp.Header.Get("Vary") != "Accept-Encoding" || 8*len(packed) > len(plain) {
-		t.Fatalf("%d bytes, %d compressed, headers %v", len(plain), len(packed), resp.Header)
-	}
+	require.Equal(t, "gzip", resp.Header.Get("Content-Encoding"), "Content-Encoding")
+	require.Equal(t, "Accept-Encoding", resp.Header.Get("Vary"), "Vary")
+	require.LessOrEqual(t, len(packed), len(plain)/8, "compressed size of %d bytes", len(plain))
 	z, err := gzip.NewReader(strings.NewReader(packed))
 	if err != nil {
 		t.Fatal(err)

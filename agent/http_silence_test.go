@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -21,13 +24,13 @@ func TestSilencedProblemIsListedButDoesNotAlert(t *testing.T) {
 	}
 	awaitNotify("true")
 	result, err := a.client.Silence(t.Context(), api.SilenceRequest{Match: "inv*"})
-	if err != nil || !strings.Contains(result.Warning, "no dataDir") {
-		t.Errorf("%+v, %v", result, err)
-	}
+	require.NoError(t, err)
+	assert.Contains(t, result.Warning, "no dataDir", "warning")
 	awaitNotify("false")
-	if problems, err := a.client.Problems(t.Context()); err != nil || len(problems) != 1 || !problems[0].Silenced {
-		t.Errorf("%+v, %v", problems, err)
-	}
+	problems, err := a.client.Problems(t.Context())
+	require.NoError(t, err)
+	require.Len(t, problems, 1, "problems")
+	assert.True(t, problems[0].Silenced, "the problem should be marked as silenced")
 	_, err = a.client.Unsilence(t.Context(), "inv*", "")
 	testutil.Must(t, err)
 	awaitNotify("true")
@@ -42,8 +45,10 @@ func TestLimitedTokenSilencesOnlyItsJobs(t *testing.T) {
 		_, silenceErr := a.client.Silence(t.Context(), request)
 		_, endErr := a.client.Unsilence(t.Context(), request.Match, request.Node)
 		for _, err := range []error{silenceErr, endErr} {
-			if allowed && err != nil || !allowed && api.StatusOf(err) != http.StatusForbidden {
-				t.Errorf("%+v: %v", request, err)
+			if allowed {
+				assert.NoError(t, err, "request %+v", request)
+			} else {
+				assert.Equal(t, http.StatusForbidden, api.StatusOf(err), "status of request %+v: %v", request, err)
 			}
 		}
 	}

@@ -1,11 +1,15 @@
 package agent
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -24,24 +28,31 @@ func TestStartSaysWhatCameOfIt(t *testing.T) {
 	a := startAgent(t, startJobs, "")
 	ctx := t.Context()
 	first, err := a.client.StartRun(ctx, "held")
-	if err != nil || first.State != api.StartStarted || len(first.RunID) != 32 || first.Reason != "" {
-		t.Fatalf("%+v: %v", first, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, api.StartStarted, first.State, "state of the first start; reason: %s", first.Reason)
+	require.Len(t, first.RunID, 32, "run ID of the first start")
+	require.Empty(t, first.Reason, "reason of the first start")
+
 	second, err := a.client.StartRun(ctx, "held")
-	if err != nil || second.State != api.StartFailed || second.RunID != "" || !strings.Contains(second.Reason, "concurrencyPolicy is Forbid") {
-		t.Errorf("%+v: %v", second, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, api.StartFailed, second.State, "state of the second start")
+	assert.Empty(t, second.RunID, "run ID of the second start")
+	assert.Contains(t, second.Reason, "concurrencyPolicy is Forbid", "reason of the second start")
+
 	why, err := a.client.Why(ctx, "held", time.Time{})
-	if err != nil || len(why.Missed) != 1 || why.Missed[0].Code != "running" {
-		t.Errorf("the attempt is not recorded: %+v: %v", why, err)
-	}
-	if why.Now == nil || why.Now.Action != "skip" || why.Now.Code != "running" {
-		t.Errorf("a firing due now: %+v", why.Now)
-	}
+	require.NoError(t, err)
+	require.Len(t, why.Missed, 1, "records of the refused start")
+	assert.Equal(t, "running", why.Missed[0].Code, "code of the refused start")
+	require.NotNil(t, why.Now, "decision about a firing that is due now")
+	assert.Equal(t, "skip", why.Now.Action, "action for a firing that is due now")
+	assert.Equal(t, "running", why.Now.Code, "code for a firing that is due now")
+
 	missing, err := a.client.StartRun(ctx, "missing")
-	if err != nil || missing.State != api.StartFailed || missing.RunID == "" || !strings.Contains(missing.Reason, "/no/such/program") {
-		t.Errorf("%+v: %v", missing, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, api.StartFailed, missing.State, "state with a missing program")
+	assert.NotEmpty(t, missing.RunID, "run ID with a missing program")
+	assert.Contains(t, missing.Reason, "/no/such/program", "reason with a missing program")
+
 	if err := a.client.Start(ctx, "held"); err != nil {
 		t.Errorf("clients that do not ask for JSON get status 200 in any case: %v", err)
 	}
@@ -83,9 +94,10 @@ func TestJobsNamedByDots(t *testing.T) {
 		if err := a.client.Cancel(ctx, name); err != nil {
 			t.Errorf("cancel %q: %v", name, err)
 		}
-		if runs, err := a.client.Runs(ctx, name); err != nil || runs.Name != name || len(runs.Runs) != 1 {
-			t.Errorf("runs of %q: %+v, %v", name, runs, err)
-		}
+		runs, err := a.client.Runs(ctx, name)
+		require.NoError(t, err, "listing the runs of %q", name)
+		assert.Equal(t, name, runs.Name, "name in the list of runs")
+		assert.Len(t, runs.Runs, 1, "runs of %q", name)
 	}
 }
 
@@ -116,8 +128,12 @@ func TestParametersAreLimited(t *testing.T) {
 		{"", strings.Repeat("x", 2e6), "", "at most 64 KiB"},
 	} {
 		start, err := a.client.StartWith(t.Context(), "j", c.node, map[string]string{"A": c.a, "B": c.b})
-		if c.refusal == "" && start.State != api.StartStarted || c.refusal != "" && (api.StatusOf(err) != 400 || !strings.Contains(err.Error(), c.refusal)) {
-			t.Errorf("%d and %d bytes: %+v, %.200v", len(c.a), len(c.b), start, err)
+		sizes := fmt.Sprintf("parameters of %d and %d bytes", len(c.a), len(c.b))
+		if c.refusal == "" {
+			assert.Equal(t, api.StartStarted, start.State, "state with %s: %+v, %.200v", sizes, start, err)
+		} else {
+			assert.Equal(t, 400, api.StatusOf(err), "status with %s", sizes)
+			assert.ErrorContains(t, err, c.refusal, "error with %s", sizes)
 		}
 	}
 }
@@ -144,22 +160,22 @@ func TestZeroTimeIsRefused(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if answer.Body.Close(); answer.StatusCode != http.StatusBadRequest {
-				t.Errorf("%s %s: %s", method, path, answer.Status)
-			}
+			answer.Body.Close()
+			assert.Equal(t, http.StatusBadRequest, answer.StatusCode, "status of %s %s", method, path)
 		}
 	}
-	if chain, err := a.client.Chain(t.Context(), "d.ask", time.Time{}.Add(time.Millisecond)); err != nil || chain.Firing.Year() != 1 || chain.Firing.IsZero() {
-		t.Errorf("asked for a round just after the zero time: %+v, %v", chain, err)
-	}
+	chain, err := a.client.Chain(t.Context(), "d.ask", time.Time{}.Add(time.Millisecond))
+	require.NoError(t, err, "asking for a round just after the zero time")
+	assert.Equal(t, 1, chain.Firing.Year(), "year of the round")
+	assert.False(t, chain.Firing.IsZero(), "the round should not be at the zero time")
 }
 
 func TestScriptWithAMissingProgramHasStarted(t *testing.T) {
 	t.Parallel()
 	a := startAgent(t, `jobs: [{name: script, command: "echo done; /no/such/program", schedule: manual}]`, "")
-	if start, err := a.client.StartRun(t.Context(), "script"); err != nil || start.State != api.StartStarted {
-		t.Errorf("%+v: %v", start, err)
-	}
+	start, err := a.client.StartRun(t.Context(), "script")
+	require.NoError(t, err)
+	assert.Equal(t, api.StartStarted, start.State, "state of the start; reason: %s", start.Reason)
 }
 
 // The state of the new chain can't tell what its jobs did before.
@@ -176,16 +192,18 @@ func TestBackfillDoesNotClaimThatAnUnknownFiringHasRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	for at, want := range map[time.Time]string{day: "has run", day.AddDate(0, 0, 1): "it is not known whether"} {
-		if _, err := a.client.StartFiring(t.Context(), "daily", at, false); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: %v", at, err)
-		}
+		_, err := a.client.StartFiring(t.Context(), "daily", at, false)
+		assert.ErrorContains(t, err, want, "starting the firing at %v", at)
 	}
 }
 
 func TestStatusOfAStepHasItsNextRound(t *testing.T) {
 	t.Parallel()
 	a := startAgent(t, `jobs: [{name: dump, command: "true", schedule: "@yearly"}, {name: step, command: "true", after: dump}]`, "")
-	if list, err := a.client.Status(t.Context()); err != nil || len(list) != 2 || list[1].ScheduledIn == nil || *list[1].ScheduledIn != *list[0].ScheduledIn {
-		t.Errorf("%+v: %v", list, err)
-	}
+	list, err := a.client.Status(t.Context())
+	require.NoError(t, err)
+	require.Len(t, list, 2, "jobs")
+	dump, step := list[0], list[1]
+	require.NotNil(t, step.ScheduledIn, "seconds until the step's next round")
+	assert.Equal(t, *dump.ScheduledIn, *step.ScheduledIn, "seconds until the step's next round")
 }

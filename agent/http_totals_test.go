@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -18,9 +21,9 @@ func TestTotalsNameTheJobsWithOmittedRuns(t *testing.T) {
 	testutil.Must(t, a.history.AddRun(formerlyLocal))
 	for node, wantOmitted := range map[string]int{"": 1, a.node(): 0} {
 		got, err := a.client.RunTotals(t.Context(), api.RunQuery{Node: node}, api.TotalsByJob)
-		if err != nil || len(got.Omitted) != wantOmitted || len(got.Totals) != 1-wantOmitted {
-			t.Errorf("node %q: %+v, %v", node, got, err)
-		}
+		require.NoError(t, err, "totals for node %q", node)
+		assert.Len(t, got.Omitted, wantOmitted, "omitted jobs for node %q", node)
+		assert.Len(t, got.Totals, 1-wantOmitted, "totals for node %q", node)
 	}
 }
 
@@ -37,24 +40,24 @@ func TestTotalsAndTimeline(t *testing.T) {
 
 			jobs, err := a.client.RunTotals(t.Context(), lastHalfHour, api.TotalsByJob)
 			testutil.Must(t, err)
-			if len(jobs.Totals) != 2 {
-				t.Fatalf("by job: %+v", jobs)
-			}
-			if got := jobs.Totals[0]; got.Runs != 30 || got.Failure != 3 || *got.MedianDuration != 1 || got.LastRun.ID != "run-1" {
-				t.Errorf("the first job: %+v", got)
-			}
+			require.Len(t, jobs.Totals, 2, "totals by job")
+			first := jobs.Totals[0]
+			require.Equal(t, int64(30), first.Runs, "runs of the first job")
+			assert.Equal(t, int64(3), first.Failure, "failures of the first job")
+			assert.Equal(t, 1.0, *first.MedianDuration, "median duration of the first job")
+			assert.Equal(t, "run-1", first.LastRun.ID, "last run of the first job")
 
 			nodes, err := a.client.RunTotals(t.Context(), api.RunQuery{Status: []string{"success"}}, api.TotalsByNode)
 			testutil.Must(t, err)
-			if len(nodes.Totals) != 1 || nodes.Totals[0].Name != "node-a" || nodes.Totals[0].Runs != 32 {
-				t.Errorf("the successes by node: %+v", nodes)
-			}
+			require.Len(t, nodes.Totals, 1, "totals by node")
+			assert.Equal(t, "node-a", nodes.Totals[0].Name, "node")
+			assert.Equal(t, int64(32), nodes.Totals[0].Runs, "successful runs on the node")
 
 			timeline, err := a.client.RunTimeline(t.Context(), api.RunQuery{Limit: 1})
 			testutil.Must(t, err)
-			if timeline.Jobs != 2 || timeline.Runs != 35 || timeline.Failure != 3 {
-				t.Errorf("the counts of the timeline: %+v", timeline)
-			}
+			assert.Equal(t, 2, timeline.Jobs, "jobs in the timeline")
+			assert.Equal(t, int64(35), timeline.Runs, "runs in the timeline")
+			assert.Equal(t, int64(3), timeline.Failure, "failures in the timeline")
 			if len(timeline.Lanes) != 1 || len(timeline.Lanes[0].Spans) != 4 {
 				t.Errorf("want one span of successes and three of failures: %+v", timeline.Lanes)
 			}

@@ -2,8 +2,9 @@ package agent
 
 import (
 	"net/http"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/ui"
 )
@@ -15,15 +16,12 @@ var dashboardPaths = []string{"/", "/ui/index.html", "/ui/app.js", "/ui/app.css"
 func TestDashboardNeedsNoToken(t *testing.T) {
 	a := startAgent(t, someJobs, "  authToken: {value: secret}\n")
 	for _, path := range dashboardPaths {
-		resp, body := a.request("GET", path, nil)
-		if resp.StatusCode != http.StatusOK || body == "" {
-			t.Errorf("%s: %d %.50q", path, resp.StatusCode, body)
-		}
+		body := a.wantStatus("GET", path, http.StatusOK)
+		assert.NotEmpty(t, body, "body of %s", path)
 	}
 	for _, path := range []string{"/ui/", "/ui/none.js", "/ui/..", "/ui/%2e%2e/jobs", "/ui/../jobs", "//", "/index.html", "/ui/app%2Ejs", "/jobs", "/version"} {
-		if resp, body := a.request("GET", path, nil); resp.StatusCode != http.StatusUnauthorized || body != "401: Unauthorized" {
-			t.Errorf("%s: %d %.50q", path, resp.StatusCode, body)
-		}
+		body := a.wantStatus("GET", path, http.StatusUnauthorized)
+		assert.Equal(t, "401: Unauthorized", body, "body of %s", path)
 	}
 	if resp, _ := a.request("POST", "/", nil); resp.StatusCode != http.StatusUnauthorized && resp.StatusCode != http.StatusMethodNotAllowed {
 		t.Errorf("POST /: %d", resp.StatusCode)
@@ -48,12 +46,10 @@ func TestDashboardHeaders(t *testing.T) {
 	a := startAgent(t, someJobs, "  headers: {x-frame-options: SAMEORIGIN, content-type: text/plain, X-Extra: 'yes'}\n")
 	resp, _ := a.request("GET", "/", nil)
 	h := resp.Header
-	if got := h.Values("X-Frame-Options"); len(got) != 1 || got[0] != "SAMEORIGIN" {
-		t.Errorf("X-Frame-Options %q", got)
-	}
-	if h.Get("X-Extra") != "yes" || h.Get("Content-Type") != "text/html; charset=utf-8" || !strings.Contains(h.Get("Content-Security-Policy"), "default-src 'none'") {
-		t.Errorf("headers %v", h)
-	}
+	assert.Equal(t, []string{"SAMEORIGIN"}, h.Values("X-Frame-Options"), "X-Frame-Options")
+	assert.Equal(t, "yes", h.Get("X-Extra"), "X-Extra")
+	assert.Equal(t, "text/html; charset=utf-8", h.Get("Content-Type"), "Content-Type")
+	assert.Contains(t, h.Get("Content-Security-Policy"), "default-src 'none'", "Content-Security-Policy")
 }
 
 // A reload that turns the dashboard on or off has effect at once.

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -38,21 +41,22 @@ jobs:
 		if d.Count < 3 || !slices.ContainsFunc(why.Runs, func(r api.Run) bool { return r.Firing.Equal(firing) }) {
 			return false
 		}
-		if d.Outcome != "run" || d.Reason == "" || d.Trigger != "schedule" {
-			t.Fatalf("decision: %+v", d)
-		}
-		if why.Now == nil || why.Now.Action != "run" || why.Node != "node-a" {
-			t.Fatalf("now: %+v on %q", why.Now, why.Node)
-		}
+		require.Equal(t, "run", d.Outcome, "outcome of the last decision")
+		require.NotEmpty(t, d.Reason, "reason of the last decision")
+		require.Equal(t, "schedule", d.Trigger, "trigger of the last decision")
+		require.NotNil(t, why.Now, "decision about a firing that is due now")
+		require.Equal(t, "run", why.Now.Action, "action for a firing that is due now")
+		require.Equal(t, "node-a", why.Node, "responding node")
 		return true
 	})
 	why, err := a.client.Why(ctx, "ticking", firing)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(why.Runs) != 1 || !why.Runs[0].Firing.Equal(firing) || len(why.Decisions) != 1 || why.Now != nil {
-		t.Errorf("of one firing: %+v", why)
-	}
+	require.Len(t, why.Runs, 1, "runs of one firing")
+	assert.WithinDuration(t, firing, why.Runs[0].Firing.Time, 0, "firing of the run")
+	assert.Len(t, why.Decisions, 1, "decisions about one firing")
+	assert.Nil(t, why.Now, "the answer about a past firing should not describe the present")
 	if none, err := a.client.Why(ctx, "ticking", firing.Add(-time.Hour)); err != nil || len(none.Runs)+len(none.Decisions)+len(none.Missed) != 0 {
 		t.Errorf("of a firing before the start: %+v, %v", none, err)
 	}
@@ -74,12 +78,15 @@ func TestWhyFindsOldFiringsInTheArchive(t *testing.T) {
 		}
 	}
 	for _, client := range []*api.Client{a.client, a.client.AllNodes()} {
-		if why, err := client.Why(t.Context(), "j", first); err != nil || len(why.Runs) != 1 || !why.Runs[0].Firing.Equal(first) {
-			t.Errorf("%+v: %v", why.Runs, err)
-		}
-		if why, err := client.Why(t.Context(), "j", first.Add(-time.Hour)); err != nil || len(why.Decisions) != 1 || why.Decisions[0].Code != "paused" {
-			t.Errorf("%+v: %v", why.Decisions, err)
-		}
+		ran, err := client.Why(t.Context(), "j", first)
+		require.NoError(t, err)
+		require.Len(t, ran.Runs, 1, "runs of the archived firing")
+		assert.WithinDuration(t, first, ran.Runs[0].Firing.Time, 0, "firing of the archived run")
+
+		skipped, err := client.Why(t.Context(), "j", first.Add(-time.Hour))
+		require.NoError(t, err)
+		require.Len(t, skipped.Decisions, 1, "decisions about the skipped firing")
+		assert.Equal(t, "paused", skipped.Decisions[0].Code, "code of the skipped firing")
 	}
 }
 
@@ -104,11 +111,14 @@ func TestWhyKnowsSkipsAfterARestart(t *testing.T) {
 	a.startAgain()
 	for _, at := range []time.Time{firing, {}} {
 		why, err := a.client.Why(t.Context(), "j", at)
+		require.NoError(t, err, "asking about %v", at)
 		skipped := func(d api.Decision) bool { // the next agent may add later firings to the row
 			return !d.First.After(firing) && !d.Firing.Before(firing) && d.Code == "last-failed"
 		}
-		if err != nil || !slices.ContainsFunc(why.Decisions, skipped) || at.IsZero() && why.Now.Code != "last-failed" {
-			t.Errorf("at %v: %+v, now %+v: %v", at, why.Decisions, why.Now, err)
+		assert.True(t, slices.ContainsFunc(why.Decisions, skipped),
+			"the decisions at %v should include the skip of %v: %+v", at, firing, why.Decisions)
+		if at.IsZero() {
+			assert.Equal(t, "last-failed", why.Now.Code, "code for a firing that is due now")
 		}
 	}
 }
@@ -139,9 +149,10 @@ func TestSplayOfTheSelectedNode(t *testing.T) {
 		job, err := a.client.OnNode(node).Job(t.Context(), "update")
 		testutil.Must(t, err)
 		earliest := time.Until(due.Add(delay)).Seconds()
-		if job.Delay != delay.Seconds() || job.DelayNode != node || *job.ScheduledIn < earliest || *job.ScheduledIn > latest {
-			t.Errorf("job on %q: delay %v on %q, starts in %v; want %v", node, job.Delay, job.DelayNode, *job.ScheduledIn, delay)
-		}
+		assert.Equal(t, delay.Seconds(), job.Delay, "delay on node %q", node)
+		assert.Equal(t, node, job.DelayNode, "node of the delay")
+		assert.GreaterOrEqual(t, *job.ScheduledIn, earliest, "seconds until the start on node %q", node)
+		assert.LessOrEqual(t, *job.ScheduledIn, latest, "seconds until the start on node %q", node)
 		why, err := a.client.OnNode(node).Why(t.Context(), "update", time.Time{})
 		testutil.Must(t, err)
 		if why.Delay != delay.Seconds() || why.DelayNode != node {

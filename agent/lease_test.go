@@ -4,6 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -38,13 +42,22 @@ func TestLeaseOverTheAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !c.IsLeader || c.Leader != "node-l" || !c.Quorate || c.ClusterSize != 1 || c.Quorum != 1 || len(c.Peers) != 0 || c.Conflict || !c.ElectLeader || c.Backend != "consul" {
-		t.Errorf("cluster: %+v", c)
-	}
-	if c.Lease == nil || c.Lease.Identity != "node-l" || c.Lease.Holder != "node-l" || c.Lease.Expiry.IsZero() ||
-		c.Lease.Detail["key"] != "yacron2/leader" || c.Lease.Detail["session"] == nil {
-		t.Errorf("lease: %+v", c.Lease)
-	}
+	assert.Equal(t, "consul", c.Backend, "backend")
+	assert.True(t, c.ElectLeader, "the cluster should elect a leader")
+	assert.True(t, c.IsLeader, "the node should be the leader")
+	assert.Equal(t, api.NullString("node-l"), c.Leader, "leader")
+	assert.True(t, c.Quorate, "the cluster should have a quorum")
+	assert.Equal(t, 1, c.ClusterSize, "cluster size")
+	assert.Equal(t, 1, c.Quorum, "quorum")
+	assert.Empty(t, c.Peers, "peers")
+	assert.False(t, c.Conflict, "the cluster should not have a conflict")
+
+	require.NotNil(t, c.Lease, "lease")
+	assert.Equal(t, "node-l", c.Lease.Identity, "identity of the node")
+	assert.Equal(t, api.NullString("node-l"), c.Lease.Holder, "holder of the lease")
+	assert.False(t, c.Lease.Expiry.IsZero(), "the lease should have an expiry")
+	assert.Equal(t, "yacron2/leader", c.Lease.Detail["key"], "key of the lease")
+	assert.NotNil(t, c.Lease.Detail["session"], "session of the lease")
 	if fleet, err := a.client.Fleet(t.Context()); err != nil || fleet.Enabled {
 		t.Errorf("fleet: %+v, %v", fleet, err)
 	}

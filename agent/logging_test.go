@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -80,10 +83,11 @@ func TestReloadChangesTheLog(t *testing.T) {
 		t.Fatalf("a log that cannot be opened: %v", err)
 	}
 	status, err := a.client.ConfigStatus(t.Context())
-	if err != nil || status.State != api.ConfigFailed || status.Jobs != 1 || len(status.Errors) != 1 ||
-		!strings.Contains(status.Errors[0].Message, "log file: ") {
-		t.Errorf("status %+v, %v", status, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, api.ConfigFailed, status.State, "state with a log file that cannot be opened")
+	assert.Equal(t, 1, status.Jobs, "jobs that stay in effect")
+	require.Len(t, status.Errors, 1, "errors")
+	assert.Contains(t, status.Errors[0].Message, "log file: ", "error message")
 	if text := readLog(t, file); !strings.Contains(text, "reload failed") {
 		t.Errorf("not in the log:\n%s", text)
 	}
@@ -138,9 +142,8 @@ func TestAgentDoesNotStartWithoutItsLog(t *testing.T) {
 	}
 	for _, opts := range []Options{{LogLevel: "loud"}, {LogFormat: "xml"}} {
 		opts.Dev = true
-		if _, err := New(opts); err == nil || !strings.Contains(err.Error(), "unknown log") {
-			t.Errorf("%+v: %v", opts, err)
-		}
+		_, err := New(opts)
+		assert.ErrorContains(t, err, "unknown log", "level %q and format %q", opts.LogLevel, opts.LogFormat)
 	}
 }
 
@@ -178,18 +181,20 @@ func TestTemplatesAreCheckedAtLoad(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg, diags := Load(Options{ConfigFiles: []string{file}})
-	if cfg != nil || len(diags) != 1 || diags[0].Severity != config.Error || diags[0].Job != "only" ||
-		diags[0].Key != "onFailure.report.webhook.body" || diags[0].Line != 5 {
-		t.Errorf("%+v", diags)
-	}
+	assert.Nil(t, cfg, "configuration with a broken template")
+	require.Len(t, diags, 1, "diagnostics")
+	assert.Equal(t, config.Error, diags[0].Severity, "severity")
+	assert.Equal(t, "only", diags[0].Job, "job of the error")
+	assert.Equal(t, "onFailure.report.webhook.body", diags[0].Key, "key of the error")
+	assert.Equal(t, 5, diags[0].Line, "line of the error")
 }
 
 // readLog returns what is in a file, "" if there is none.
 func readLog(t *testing.T, path string) string {
 	t.Helper()
 	data, err := os.ReadFile(path)
-	if err != nil && !os.IsNotExist(err) {
-		t.Fatal(err)
+	if !os.IsNotExist(err) {
+		require.NoError(t, err, "reading the log")
 	}
 	return string(data)
 }

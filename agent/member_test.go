@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -143,9 +145,7 @@ func (m *member) change(keys map[string]string) {
 		m.keys[key] = value
 	}
 	m.writeCluster(nil)
-	if err := m.Reload(m.t.Context()); err != nil {
-		m.t.Fatalf("%s: %v", m.name, err)
-	}
+	require.NoError(m.t, m.Reload(m.t.Context()), "reloading %s", m.name)
 }
 
 // backendNow returns what coordinates this member now.
@@ -178,8 +178,8 @@ func (j journal) command() string {
 func (j journal) counts(t *testing.T, job string) map[string]int {
 	t.Helper()
 	data, err := os.ReadFile(string(j))
-	if err != nil && !os.IsNotExist(err) {
-		t.Fatal(err)
+	if !os.IsNotExist(err) {
+		require.NoError(t, err, "reading the journal")
 	}
 	counts := map[string]int{}
 	for line := range strings.Lines(string(data)) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -311,9 +312,10 @@ func TestMetricsAccess(t *testing.T) {
 		}
 	}
 	a := startAgent(t, someJobs, "  headers: {X-Extra: yes, content-type: text/evil}\n")
-	if resp, _ := a.request("GET", "/metrics", nil); resp.Header.Get("X-Extra") != "yes" || len(resp.Header.Values("Content-Type")) != 1 || resp.Header.Get("Content-Type") == "text/evil" {
-		t.Errorf("headers: %v", resp.Header)
-	}
+	resp, _ := a.request("GET", "/metrics", nil)
+	assert.Equal(t, "yes", resp.Header.Get("X-Extra"), "X-Extra")
+	assert.Len(t, resp.Header.Values("Content-Type"), 1, "Content-Type")
+	assert.NotEqual(t, "text/evil", resp.Header.Get("Content-Type"), "web.headers should not replace the Content-Type")
 }
 
 func TestMetricsSurviveReloadsAndForgetJobs(t *testing.T) {

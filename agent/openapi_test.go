@@ -42,11 +42,11 @@ func (a *testAgent) conforming(next http.Handler) http.Handler {
 				body, err = io.ReadAll(z)
 			}
 			if err != nil {
-				a.t.Errorf("%s %s: %v", method, path, err)
+				a.t.Errorf("decompressing the response to %s %s: %v", method, path, err)
 			}
 		}
 		if err := d.Check(method, path, watched.status, w.Header(), body); err != nil {
-			a.t.Errorf("%s %s: %v", method, path, err)
+			a.t.Errorf("the response to %s %s does not match openapi.yaml: %v", method, path, err)
 		}
 	})
 }

@@ -72,6 +72,6 @@ func BenchmarkReload10000(b *testing.B) {
 	}
 	b.ReportMetric(float64((cpuTime(b)-before).Milliseconds())/float64(b.N), "cpu-ms/op")
 	if n := len(a.config.Load().Jobs); n != 10_000 {
-		b.Fatal(n)
+		b.Fatalf("got %d jobs, want 10000", n)
 	}
 }

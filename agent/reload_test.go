@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -35,10 +38,13 @@ func TestReloadOverTheAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if status.State != api.ConfigLoaded || status.Trigger != "start" || status.Jobs != 6 || len(status.Errors) != 0 ||
-		status.Reloads != 0 || status.At.IsZero() || status.At != status.LoadedAt {
-		t.Fatalf("after the start: %+v", status)
-	}
+	require.Equal(t, api.ConfigLoaded, status.State, "initial state")
+	require.Equal(t, "start", status.Trigger, "initial trigger")
+	require.Equal(t, 6, status.Jobs, "initial jobs")
+	require.Empty(t, status.Errors, "initial errors")
+	require.Zero(t, status.Reloads, "initial number of reloads")
+	require.False(t, status.At.IsZero(), "the status should have a time")
+	require.Equal(t, status.At, status.LoadedAt, "initial load time")
 
 	// The file watch may be faster than the request; what is asked for here is the
 	// state after both.
@@ -47,13 +53,15 @@ func TestReloadOverTheAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if failed.State != api.ConfigFailed || failed.JobSetID != status.JobSetID || failed.LoadedAt != status.LoadedAt || failed.Failures == 0 {
-		t.Fatalf("after broken files: %+v", failed)
-	}
-	if len(failed.Errors) != 1 || failed.Errors[0].Line != 5 || !strings.HasSuffix(failed.Errors[0].File, "jobs.yaml") ||
-		!strings.Contains(failed.Errors[0].Key+failed.Errors[0].Message, "colour") {
-		t.Errorf("errors: %+v", failed.Errors)
-	}
+	require.Equal(t, api.ConfigFailed, failed.State, "state with a broken file")
+	require.Equal(t, status.JobSetID, failed.JobSetID, "job-set ID after the failed reload")
+	require.Equal(t, status.LoadedAt, failed.LoadedAt, "load time after the failed reload")
+	require.NotZero(t, failed.Failures, "failed reloads")
+	require.Len(t, failed.Errors, 1, "errors in the broken file")
+	problem := failed.Errors[0]
+	assert.Equal(t, 5, problem.Line, "line of the error")
+	assert.Regexp(t, `jobs\.yaml$`, problem.File, "file of the error")
+	assert.Contains(t, problem.Key+problem.Message, "colour", "the error should name the unknown key")
 	if resp, _ := a.request("POST", "/reload", nil); resp.StatusCode != http.StatusUnprocessableEntity {
 		t.Errorf("status code %d", resp.StatusCode)
 	}
@@ -63,9 +71,11 @@ func TestReloadOverTheAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if loaded.State != api.ConfigLoaded || loaded.Jobs != 1 || len(loaded.Errors) != 0 || loaded.Reloads == 0 || loaded.LoadedAt == status.LoadedAt {
-		t.Errorf("after good files: %+v", loaded)
-	}
+	assert.Equal(t, api.ConfigLoaded, loaded.State, "state with a valid file")
+	assert.Equal(t, 1, loaded.Jobs, "jobs in the valid file")
+	assert.Empty(t, loaded.Errors, "errors in the valid file")
+	assert.NotZero(t, loaded.Reloads, "reloads")
+	assert.NotEqual(t, status.LoadedAt, loaded.LoadedAt, "load time after the successful reload")
 }
 
 func TestChangedFilesAreNoticed(t *testing.T) {
@@ -149,7 +159,7 @@ func TestNotesAreLoggedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := out.String()
-	if n := strings.Count(text, " note="); n != 1 || !strings.Contains(text, "job=job-0 ") || !strings.Contains(text, "more=49") {
-		t.Errorf("%d notes:\n%s", n, text)
-	}
+	assert.Equal(t, 1, strings.Count(text, " note="), "notes in the log:\n%s", text)
+	assert.Contains(t, text, "job=job-0 ", "the note should name the first job")
+	assert.Contains(t, text, "more=49", "the note should count the other jobs")
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/gossip/states"
@@ -26,9 +28,9 @@ func TestVotingIsPreparedOnce(t *testing.T) {
 	for what, cfg := range map[string]*config.Config{
 		"no cluster": {}, "another backend": {Cluster: &config.Cluster{ElectLeader: true}}, "no election": gossiping(false),
 	} {
-		if err := v.prepare(cfg, a); err != nil || v.replica != nil || hasStates(a.DataDir) {
-			t.Errorf("%s: replica %v, error %v; want none", what, v.replica, err)
-		}
+		assert.NoError(t, v.prepare(cfg, a), "preparing with %s", what)
+		assert.Nil(t, v.replica, "replica with %s", what)
+		assert.False(t, hasStates(a.DataDir), "states should not be stored with %s", what)
 	}
 	if err := v.prepare(gossiping(true), a); err != nil || v.replica == nil {
 		t.Fatalf("replica %v, error %v", v.replica, err)
@@ -59,12 +61,12 @@ func TestStatesEndWithTheElection(t *testing.T) {
 			t.Fatal(err)
 		}
 		if node != "b" { // whose reload fails
-			if err := v.commit(gossiping(true), dir); err != nil || v.replica == nil || !hasStates(dir) {
-				t.Errorf("%s has no replica; error %v", node, err)
-			}
+			assert.NoError(t, v.commit(gossiping(true), dir), "enabling the election on node %s", node)
+			assert.NotNil(t, v.replica, "replica of node %s with an election", node)
+			assert.True(t, hasStates(dir), "node %s should store states", node)
 		}
-		if err := v.commit(gossiping(false), dir); err != nil || v.replica != nil || hasStates(dir) {
-			t.Errorf("the replica of %s is still there; error %v", node, err)
-		}
+		assert.NoError(t, v.commit(gossiping(false), dir), "disabling the election on node %s", node)
+		assert.Nil(t, v.replica, "replica of node %s without an election", node)
+		assert.False(t, hasStates(dir), "the states of node %s should be removed", node)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/agent/peer"
 )
 
@@ -38,9 +40,9 @@ jobs:
   - {name: other, schedule: "@yearly", command: "true", healthchecks: {url: {fromEnvVar: OTHER_HOOK}}}
 `, "")
 	for _, path := range []string{"/jobs", "/config/jobs"} {
-		if _, body := a.request("GET", path, nil); !strings.Contains(body, "API_TOKEN") || strings.Contains(body, "default-value") {
-			t.Errorf("%s: %s", path, body)
-		}
+		_, body := a.request("GET", path, nil)
+		assert.Contains(t, body, "API_TOKEN", "%s should show the name of the variable", path)
+		assert.NotContains(t, body, "default-value", "%s should hide the secret", path)
 	}
 	const public = " 1234567 light-green application/json\n"
 	for job, want := range map[string]string{

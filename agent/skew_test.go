@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -66,9 +68,10 @@ func TestClocksOfPeers(t *testing.T) {
 		}
 	}
 	ahead.Store(int64(time.Minute))
-	if m := until(true); m.Host != host || m.Status != api.PeerAgreed || !about(m.Clock, 60) {
-		t.Errorf("event: %+v, clock %+v", m, m.Clock)
-	}
+	skewed := until(true)
+	assert.Equal(t, host, skewed.Host, "host of the peer")
+	assert.Equal(t, api.PeerAgreed, skewed.Status, "status of the peer")
+	assert.True(t, about(skewed.Clock, 60), "the peer's clock should be about 60 seconds ahead: %+v", skewed.Clock)
 	testutil.Await(t, "the clock is known as exactly as before", func() bool { return near("node-b", 60) })
 	if !peer("node-b").Clock.Excessive || peer("node-c").Clock.Excessive {
 		t.Errorf("clocks: %+v, %+v", peer("node-b").Clock, peer("node-c").Clock)

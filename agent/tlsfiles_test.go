@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/internal/pki"
@@ -92,14 +95,12 @@ func TestCheckTLS(t *testing.T) {
 		}
 		files := config.TLSFiles{CA: path(test.ca), Cert: path(test.cert), Key: path(test.key)}
 		problems := tlscheck.Check(test.use, files, f.epoch.AddDate(0, 0, test.days))
+		if !assert.Len(t, problems, len(test.want), "%s: want the problems %q", test.name, test.want) {
+			continue
+		}
 		for i, p := range problems {
 			got := p.Key + ": " + strings.ReplaceAll(p.Message, f.dir+string(filepath.Separator), "")
-			if i >= len(test.want) || !strings.HasPrefix(got, test.want[i]) {
-				t.Errorf("%s: %s", test.name, got)
-			}
-		}
-		if len(problems) != len(test.want) {
-			t.Errorf("%s: %d problems, want %q", test.name, len(problems), test.want)
+			assert.True(t, strings.HasPrefix(got, test.want[i]), "%s: problem %q should start with %q", test.name, got, test.want[i])
 		}
 	}
 }
@@ -120,16 +121,15 @@ func TestLoadWarnsOfTLSFiles(t *testing.T) {
 		file := f.path("config.yaml")
 		f.write("config.yaml", []byte(text))
 		cfg, diags := Load(Options{ConfigFiles: []string{file}})
-		if cfg == nil {
-			t.Fatalf("%s: %v", key, diags)
-		}
+		require.NotNil(t, cfg, "the configuration with %s should load: %v", key, diags)
 		found := map[string]int{}
 		for _, d := range diags.Warnings() {
 			found[d.Key] = d.Line
 		}
 		last := strings.Count(text, "\n")
-		if found[key+".key"] != last || key == "cluster.tls" && found[key+".cert"] != last-1 {
-			t.Errorf("%s: warnings at %v", key, found)
+		assert.Equal(t, last, found[key+".key"], "line of the warning about %s.key, among %v", key, found)
+		if key == "cluster.tls" {
+			assert.Equal(t, last-1, found[key+".cert"], "line of the warning about %s.cert, among %v", key, found)
 		}
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -74,9 +76,11 @@ func TestValidateWarnsOnlyOfPathsThatExist(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, diags := Validate(configIn(t, dir, test.text))
 			got := diags.Warnings().Error()
-			unexpected := test.warning == "" && got != ""
-			if diags.HasErrors() || unexpected || !strings.Contains(got, test.warning) {
-				t.Errorf("got %q, want the warning %q", diags.Error(), test.warning)
+			assert.False(t, diags.HasErrors(), "the configuration should be valid: %v", diags)
+			if test.warning == "" {
+				assert.Empty(t, got, "warnings")
+			} else {
+				assert.Contains(t, got, test.warning, "warnings")
 			}
 		})
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -59,8 +61,9 @@ func TestSeriesAreDocumented(t *testing.T) {
 	}
 	for _, cell := range strings.Split(page, "`") {
 		name, _, _ := strings.Cut(cell, "{")
-		if strings.HasPrefix(name, "yacron2_") && !strings.ContainsAny(name, " \n") && !shown[name] {
-			t.Errorf("%s is on the page and not shown", name)
+		isSeries := strings.HasPrefix(name, "yacron2_") && !strings.ContainsAny(name, " \n")
+		if isSeries {
+			assert.True(t, shown[name], "the agent should export the documented series %s", name)
 		}
 	}
 }
