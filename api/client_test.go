@@ -16,6 +16,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // serve starts a server for h and returns a client for it.
@@ -102,9 +105,9 @@ func TestClientReads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(got.Runs) != 1 || !got.Runs[0].StartedAt.Equal(noon) || got.Name != "a" {
-		t.Errorf("got %+v", got)
-	}
+	assert.Equal(t, "a", got.Name, "job")
+	require.Len(t, got.Runs, 1, "runs")
+	assert.WithinDuration(t, noon, got.Runs[0].StartedAt.Time, 0, "start of the run")
 	if version, err := serve(t, answer("1.2.3\n"), "").Version(t.Context()); err != nil || version != "1.2.3" {
 		t.Errorf("version %q (%v)", version, err)
 	}
@@ -132,9 +135,9 @@ func TestClientAnswersWithError(t *testing.T) {
 		if !errors.As(err, &answer) {
 			t.Fatalf("%d gave %v", test.code, err)
 		}
-		if answer.StatusCode != test.code || answer.Message() != test.message || StatusOf(err) != test.code {
-			t.Errorf("%d %.40q gave %d %.40q", test.code, test.body, answer.StatusCode, answer.Message())
-		}
+		assert.Equal(t, test.code, answer.StatusCode, "StatusCode for the body %.40q", test.body)
+		assert.Equal(t, test.code, StatusOf(err), "StatusOf for the body %.40q", test.body)
+		assert.Equal(t, test.message, answer.Message(), "message for status %d and the body %.40q", test.code, test.body)
 		if text := err.Error(); !strings.HasPrefix(text, "POST /jobs/a/start: ") {
 			t.Errorf("the error reads %.80q", text)
 		}
@@ -151,22 +154,26 @@ func TestClientReloadRefused(t *testing.T) {
 		w.WriteHeader(code)
 		_, _ = io.WriteString(w, text)
 	}), "")
-	if s, err := c.Reload(t.Context()); err != nil || s.State != ConfigFailed || len(s.Errors) != 1 || s.Errors[0].Message != "no" {
-		t.Errorf("got %+v, %v", s, err)
-	}
+	status, err := c.Reload(t.Context())
+	require.NoError(t, err)
+	assert.Equal(t, ConfigFailed, status.State, "state")
+	require.Len(t, status.Errors, 1, "errors")
+	assert.Equal(t, "no", status.Errors[0].Message, "error message")
+
 	long := strings.Repeat("x", 2*maxErrorSize)
 	text = `{"state": "failed", "errors": [{"message": "` + long + `"}]}`
-	if s, err := c.Reload(t.Context()); err != nil || len(s.Errors) != 1 || s.Errors[0].Message != long {
-		t.Errorf("a long list of errors: %v", err)
-	}
+	status, err = c.Reload(t.Context())
+	require.NoError(t, err)
+	require.Len(t, status.Errors, 1, "errors in a long response")
+	assert.Equal(t, long, status.Errors[0].Message, "a long message should not be truncated")
+
 	text = "no JSON"
-	if s, err := c.Reload(t.Context()); !errors.Is(err, ErrNotAgent) {
-		t.Errorf("got %+v, %v", s, err)
-	}
+	_, err = c.Reload(t.Context())
+	assert.ErrorIs(t, err, ErrNotAgent, "response that is not JSON")
+
 	code, text = http.StatusServiceUnavailable, "stopping"
-	if s, err := c.Reload(t.Context()); StatusOf(err) != code {
-		t.Errorf("got %+v, %v", s, err)
-	}
+	_, err = c.Reload(t.Context())
+	assert.Equal(t, code, StatusOf(err), "status of the error %v", err)
 }
 
 func TestClientAnswersOfOthers(t *testing.T) {
@@ -180,9 +187,7 @@ func TestClientAnswersOfOthers(t *testing.T) {
 	for name, err := range map[string]error{
 		"Start": c.Start(ctx, "a"), "Cancel": c.Cancel(ctx, "a"), "Resume": c.Resume(ctx, "a"), "Decide": c.Decide(ctx, "a", DecisionRequest{}),
 	} {
-		if !errors.Is(err, ErrNotAgent) {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.ErrorIs(t, err, ErrNotAgent, "%s with a login page as the response", name)
 	}
 }
 

@@ -6,6 +6,9 @@ import (
 	"net/http"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestClientEvents(t *testing.T) {
@@ -24,18 +27,23 @@ func TestClientEvents(t *testing.T) {
 		}
 		return nil
 	})
-	if !errors.Is(err, enough) || asked != "/events?job=a+b&kind=role%2Clost" || after != "x-0" {
-		t.Errorf("asked %s after %q: %v", asked, after, err)
-	}
-	if len(got) != 2 || got[0].ID != "x-1" || got[0].Role.Leader != "b" || got[1].ID != "x-1" || *got[1].Lost != 3 {
-		t.Errorf("got %+v", got)
-	}
+	assert.ErrorIs(t, err, enough, "Events should return the callback's error")
+	assert.Equal(t, "/events?job=a+b&kind=role%2Clost", asked, "URL")
+	assert.Equal(t, "x-0", after, "Last-Event-ID")
+	require.Len(t, got, 2, "events")
+	assert.Equal(t, "x-1", got[0].ID, "ID of the first event")
+	assert.Equal(t, NullString("b"), got[0].Role.Leader, "leader")
+	assert.Equal(t, "x-1", got[1].ID, "ID of the second event")
+	assert.Equal(t, 3, *got[1].Lost, "lost events")
+
 	// An agent that goes away is an error.
 	err = c.Events(t.Context(), EventFilter{}, func(Event) error { return nil })
 	var gone *UnreachableError
-	if !errors.Is(err, io.ErrUnexpectedEOF) || !errors.As(err, &gone) || !gone.Began || asked != "/events" || after != "" {
-		t.Errorf("asked %s after %q: %v", asked, after, err)
-	}
+	assert.ErrorIs(t, err, io.ErrUnexpectedEOF, "end of the stream")
+	require.ErrorAs(t, err, &gone, "end of the stream")
+	assert.True(t, gone.Began, "the error should say that the stream had begun")
+	assert.Equal(t, "/events", asked, "URL without a filter")
+	assert.Empty(t, after, "Last-Event-ID without a filter")
 }
 
 func TestEventKindsAreWhole(t *testing.T) {

@@ -6,15 +6,17 @@ import (
 	"io"
 	"net/http"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // serveEvents answers every request with an event stream.
 func serveEvents(t *testing.T, text string) *Client {
 	t.Helper()
 	return serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.EscapedPath() != "/jobs/a%20b/logs" || r.Header.Get("Authorization") != "Bearer t" || r.Header.Get("Accept") != "text/event-stream" {
-			t.Errorf("asked %s with %v", r.URL.EscapedPath(), r.Header)
-		}
+		assert.Equal(t, "/jobs/a%20b/logs", r.URL.EscapedPath(), "requested path")
+		assert.Equal(t, "Bearer t", r.Header.Get("Authorization"), "Authorization")
+		assert.Equal(t, "text/event-stream", r.Header.Get("Accept"), "Accept")
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, text)
 	}), "t")
@@ -39,9 +41,8 @@ func TestClientLogs(t *testing.T) {
 		if err != nil || end.Reason != want {
 			t.Errorf("%q ended with %+v, %v", text, end, err)
 		}
-		if len(got) != 2 || got[0] != (LogLine{Stream: "stdout", Line: "one"}) || got[1] != (LogLine{ID: "7", Stream: "stderr", Line: "twö"}) {
-			t.Errorf("got %+v", got)
-		}
+		wantLines := []LogLine{{Stream: "stdout", Line: "one"}, {ID: "7", Stream: "stderr", Line: "twö"}}
+		assert.Equal(t, wantLines, got, "lines of the stream with %q", text)
 	}
 }
 

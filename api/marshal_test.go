@@ -70,7 +70,7 @@ func FuzzMarshal(f *testing.F) {
 			t.Fatal(err)
 		}
 		if err := json.Unmarshal(escaped, &b); err != nil {
-			t.Fatalf("%s: %v", escaped, err)
+			t.Fatalf("decoding the escaped text %s: %v", escaped, err)
 		}
 		if a != b {
 			t.Fatalf("%q became %q", a, b)

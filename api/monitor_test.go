@@ -5,6 +5,9 @@ import (
 	"io"
 	"net/http"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestClientMonitor(t *testing.T) {
@@ -23,15 +26,23 @@ func TestClientMonitor(t *testing.T) {
 		}
 		return nil
 	}
-	if err := c.Monitor(t.Context(), MonitorFilter{Level: "debug", Last: 5}, take); !errors.Is(err, enough) || asked != "/monitor?last=5&level=debug" || after != "" {
-		t.Errorf("asked %s after %q: %v", asked, after, err)
-	}
-	if len(got) != 2 || got[0].ID != "x-1" || got[0].Message != "m" || got[0].Fields["a"] != "b" || got[0].Lost != nil || got[1].ID != "x-1" || *got[1].Lost != 3 {
-		t.Errorf("got %+v", got)
-	}
-	if err := c.Monitor(t.Context(), MonitorFilter{Last: 5, After: "x-0"}, func(AgentLine) error { return enough }); !errors.Is(err, enough) || asked != "/monitor" || after != "x-0" {
-		t.Errorf("asked %s after %q: %v", asked, after, err)
-	}
+	err := c.Monitor(t.Context(), MonitorFilter{Level: "debug", Last: 5}, take)
+	assert.ErrorIs(t, err, enough, "Monitor should return the callback's error")
+	assert.Equal(t, "/monitor?last=5&level=debug", asked, "URL")
+	assert.Empty(t, after, "Last-Event-ID")
+	require.Len(t, got, 2, "lines")
+	line, gap := got[0], got[1]
+	assert.Equal(t, "x-1", line.ID, "ID of the line")
+	assert.Equal(t, "m", line.Message, "message")
+	assert.Equal(t, "b", line.Fields["a"], "field a")
+	assert.Nil(t, line.Lost, "an ordinary line should not mark a gap")
+	assert.Equal(t, "x-1", gap.ID, "ID of the gap")
+	assert.Equal(t, 3, *gap.Lost, "lost lines")
+
+	err = c.Monitor(t.Context(), MonitorFilter{Last: 5, After: "x-0"}, func(AgentLine) error { return enough })
+	assert.ErrorIs(t, err, enough, "Monitor should return the callback's error")
+	assert.Equal(t, "/monitor", asked, "URL of a resumed stream")
+	assert.Equal(t, "x-0", after, "Last-Event-ID of a resumed stream")
 }
 
 // A client that resumes with the ID of the last line must not lose its position if that line only reports a gap.
