@@ -1,11 +1,12 @@
 package boltfile
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -20,15 +21,13 @@ func TestPublish(t *testing.T) {
 func testPublish(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "file")
-	for _, content := range []string{"first", "second"} {
+	publishText := func(content string) error {
 		temp := filepath.Join(dir, content)
-		if err := os.WriteFile(temp, []byte(content), 0o600); err != nil {
-			t.Error(err)
-		}
-		if err := publish(temp, path); content == "first" && err != nil || content == "second" && !errors.Is(err, fs.ErrExist) {
-			t.Errorf("publishing the %s file: %v", content, err)
-		}
+		assert.NoError(t, os.WriteFile(temp, []byte(content), 0o600))
+		return publish(temp, path)
 	}
+	assert.NoError(t, publishText("first"), "publishing a new file")
+	assert.ErrorIs(t, publishText("second"), fs.ErrExist, "publishing over an existing file")
 	if got, err := os.ReadFile(path); err != nil || string(got) != "first" {
 		t.Errorf("the file has %q, %v", got, err)
 	}
