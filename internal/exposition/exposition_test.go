@@ -9,6 +9,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -198,8 +200,18 @@ func FuzzText(f *testing.F) {
 		if got := out["a"].GetHelp(); got != blanks.ReplaceAllString(help, "") {
 			t.Fatalf("help %q became %q", help, got)
 		}
-		if h := b.GetHistogram(); h.GetSampleCount() != n || !same(h.GetSampleSum(), v) || len(h.GetBucket()) != 2 || h.GetBucket()[0].GetCumulativeCount() != n {
-			t.Fatalf("became %v", b)
+		h := b.GetHistogram()
+		if got := h.GetSampleCount(); got != n {
+			t.Fatalf("got sample count %d, want %d", got, n)
+		}
+		if got := h.GetSampleSum(); !same(got, v) {
+			t.Fatalf("got sample sum %v, want %v", got, v)
+		}
+		if got := len(h.GetBucket()); got != 2 {
+			t.Fatalf("got %d buckets, want 2", got)
+		}
+		if got := h.GetBucket()[0].GetCumulativeCount(); got != n {
+			t.Fatalf("got %d samples in the first bucket, want %d", got, n)
 		}
 	})
 }
@@ -219,9 +231,8 @@ bytes_total 2
 runs_total 3
 # EOF
 `
-	if err != nil || got != want {
-		t.Errorf("%v\n%s", err, got)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, want, got, "OpenMetrics text")
 }
 
 // Samples of several families can alternate, and a name from a peer need not be UTF-8.
