@@ -11,6 +11,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func keyPEM(t testing.TB, p *Pair) []byte {
@@ -30,9 +32,9 @@ func TestParseBundle(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(b.Certificates) != 2 || len(b.Keys) != 1 || !b.Leaf().Equal(leaf.Certificate) {
-		t.Fatalf("got %d certificates, %d keys, leaf %v", len(b.Certificates), len(b.Keys), b.Leaf())
-	}
+	require.Len(t, b.Certificates, 2, "certificates")
+	require.Len(t, b.Keys, 1, "keys")
+	require.True(t, b.Leaf().Equal(leaf.Certificate), "Leaf should return the issued certificate")
 	if !SameKey(b.Keys[0].Public(), leaf.Certificate.PublicKey) || SameKey(b.Keys[0].Public(), ca.Certificate.PublicKey) {
 		t.Error("keys are not told apart")
 	}
@@ -64,9 +66,8 @@ func TestParseBundleKeys(t *testing.T) {
 		"RSA": pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(rsaKey)}),
 	} {
 		b, err := ParseBundle(text)
-		if err != nil || len(b.Keys) != 1 {
-			t.Fatalf("%s: %v", name, err)
-		}
+		require.NoError(t, err, "parsing the %s key", name)
+		require.Len(t, b.Keys, 1, "keys in the %s bundle", name)
 		if public := b.Keys[0].Public(); !SameKey(public, ec.Public()) && !SameKey(public, rsaKey.Public()) {
 			t.Errorf("%s: another key", name)
 		}
