@@ -3,7 +3,6 @@
 package readfile
 
 import (
-	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -11,6 +10,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestRegular(t *testing.T) {
@@ -50,8 +52,11 @@ func TestRegular(t *testing.T) {
 		{"/dev/zero", "", "not a regular file"},
 	} {
 		text, err := Regular(tt.path, 8)
-		if string(text) != tt.text || (err == nil) != (tt.err == "") || err != nil && !strings.Contains(err.Error(), tt.err) {
-			t.Errorf("%s: %q, %v", tt.path, text, err)
+		assert.Equal(t, tt.text, string(text), "content of %s", tt.path)
+		if tt.err == "" {
+			assert.NoError(t, err, "reading %s", tt.path)
+		} else {
+			assert.ErrorContains(t, err, tt.err, "reading %s", tt.path)
 		}
 	}
 	if _, err := Any("/dev/zero", 8); err == nil || !strings.Contains(err.Error(), "larger than the limit") {
@@ -68,9 +73,8 @@ func TestTimeout(t *testing.T) {
 	calls := 0
 	open := func() ([]byte, error) { calls++; return read(os.Open, pipe, 8) }
 	for range 3 {
-		if _, err := within(time.Millisecond, pipe, open); !errors.Is(err, ErrTimeout) {
-			t.Fatal(err)
-		}
+		_, err := within(time.Millisecond, pipe, open)
+		require.ErrorIs(t, err, ErrTimeout, "reading a pipe without a writer")
 	}
 	ended, _ := blocked.Load(pipe)
 	if err := os.WriteFile(pipe, []byte("text"), 0o600); err != nil { // waits for the reader

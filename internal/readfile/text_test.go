@@ -1,10 +1,11 @@
 package readfile
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestCredentialAsEditorsSaveIt(t *testing.T) {
@@ -14,8 +15,8 @@ func TestCredentialAsEditorsSaveIt(t *testing.T) {
 			t.Fatal(err)
 		}
 		text, err := Credential(path)
-		if err != nil || !bytes.HasPrefix(text, []byte("ab")) || Value([]byte(saved)) != "ab" {
-			t.Errorf("%q: %q, %v", saved, text, err)
-		}
+		assert.NoError(t, err, "reading %q", saved)
+		assert.Regexp(t, `^ab`, string(text), "credential saved as %q", saved)
+		assert.Equal(t, "ab", Value([]byte(saved)), "value of %q", saved)
 	}
 }
