@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -68,8 +70,10 @@ func TestOpenWithoutLinks(t *testing.T) {
 	for path, opens := range map[string]bool{"real/new": true, "file": false, "dir/../new": false} {
 		file, err := openWithoutLinks(path)
 		file.Close()
-		if (err == nil) != opens {
-			t.Errorf("%s: %v", path, err)
+		if opens {
+			assert.NoError(t, err, "opening %s", path)
+		} else {
+			assert.Error(t, err, "opening %s through a link", path)
 		}
 	}
 }
