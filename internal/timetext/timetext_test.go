@@ -79,8 +79,15 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if d, err := ParseDuration(text); err == nil {
-			if again, err := ParseDuration(FormatDuration(d)); d < 0 || again != d || err != nil {
-				t.Errorf("%q is %v, and %v, %v after formatting", text, d, again, err)
+			if d < 0 {
+				t.Errorf("%q was parsed as the negative duration %v", text, d)
+			}
+			again, err := ParseDuration(FormatDuration(d))
+			if err != nil {
+				t.Fatalf("parsing %q again after formatting: %v", text, err)
+			}
+			if again != d {
+				t.Errorf("%q after formatting: got %v, want %v", text, again, d)
 			}
 		}
 		if at, err := ParseTime(text, time.Unix(1e9, 0)); err == nil && !time.Unix(0, at.UnixNano()).Equal(at) {
