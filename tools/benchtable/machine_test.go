@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestLimits(t *testing.T) {
@@ -17,32 +20,27 @@ func TestLimits(t *testing.T) {
 	if err := table.addLimits(all); err != nil {
 		t.Fatal(err)
 	}
-	if len(table.rows) != len(all)+1 || table.units[0] != "ns/op" {
-		t.Fatalf("%+v", table)
-	}
+	require.Len(t, table.rows, len(all)+1, "rows")
+	require.Equal(t, "ns/op", table.units[0], "first unit")
 	for _, r := range table.rows[:len(all)] {
-		if v, ok := r.median("ns/op"); r.pkg != "machine" || !ok || v <= 0 {
-			t.Errorf("%+v", r)
-		}
+		assert.Equal(t, "machine", r.pkg, "package of row %+v", r)
+		median, ok := r.median("ns/op")
+		assert.True(t, ok, "row %+v should have a median", r)
+		assert.Positive(t, median, "median of row %+v", r)
 	}
 	var out bytes.Buffer
-	if err := table.writeColumns(&out); err != nil || !strings.HasPrefix(strings.Split(out.String(), "\n")[1], "machine  start and await a process") {
-		t.Errorf("%v:\n%s", err, &out)
-	}
+	require.NoError(t, table.writeColumns(&out))
+	lines := strings.Split(out.String(), "\n")
+	assert.Regexp(t, `^machine  start and await a process`, lines[1], "first row of:\n%s", &out)
 
 	broken := limit{"broken", 1, func(int) ([]time.Duration, error) { return nil, errors.New("no disk") }}
-	if err := table.addLimits([]limit{broken}); err == nil || err.Error() != "broken: no disk" {
-		t.Errorf("%v", err)
-	}
+	assert.EqualError(t, table.addLimits([]limit{broken}), "broken: no disk", "error of a failed measurement")
 }
 
 func TestDescribe(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	got := describe(at, strings.NewReader("processor\t: 0\nmodel name\t: Some CPU @ 3 GHz\n"))
-	if !strings.HasPrefix(got, "2026-03-01, ") || !strings.Contains(got, " processors, Some CPU @ 3 GHz, go") {
-		t.Errorf("%q", got)
-	}
-	if got := describe(at, strings.NewReader("")); strings.Contains(got, ", ,") {
-		t.Errorf("%q", got)
-	}
+	assert.Regexp(t, `^2026-03-01, `, got, "the description should start with the date")
+	assert.Contains(t, got, " processors, Some CPU @ 3 GHz, go", "the description should name the CPU model")
+	assert.NotContains(t, describe(at, strings.NewReader("")), ", ,", "description without a CPU model")
 }
