@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
@@ -96,9 +98,7 @@ func (s snippet) installed() snippet {
 func (s snippet) asHCL(t *testing.T) snippet {
 	t.Helper()
 	text, err := hclform.FromYAML(s.text)
-	if err != nil {
-		t.Errorf("%s:%d: %v", s.page, s.line, err)
-	}
+	assert.NoError(t, err, "converting %s:%d to HCL", s.page, s.line)
 	s.language, s.text, s.file = "hcl", text, hclform.Name(s.file)
 	return s
 }
@@ -184,8 +184,9 @@ func load(t *testing.T, sources config.Sources) *config.Config {
 	for _, d := range ds {
 		missing := strings.Contains(d.Message, "cannot be read") || strings.Contains(d.Message, "is not set") || strings.Contains(d.Message, "no such file") ||
 			d.Key == "nodes" // its tags
-		if d.Severity == config.Error || d.Severity == config.Warning && !missing {
-			t.Error(d)
+		assert.NotEqual(t, config.Error, d.Severity, "the example should load: %v", d)
+		if !missing {
+			assert.NotEqual(t, config.Warning, d.Severity, "the example should not cause a warning: %v", d)
 		}
 	}
 	return cfg
