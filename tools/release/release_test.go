@@ -17,6 +17,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -40,9 +43,7 @@ func sh(t *testing.T, dir, script string, args ...string) string {
 	cmd := exec.Command("bash", append([]string{"-eo", "pipefail", "-c", script}, args...)...)
 	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s: %v\n%s", script, err, out)
-	}
+	require.NoError(t, err, "running %s:\n%s", script, out)
 	return string(out)
 }
 
@@ -106,9 +107,10 @@ func checkArchive(t *testing.T, content []byte) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if !h.ModTime.Equal(noon) || h.Uid != 0 || h.Gid != 0 || h.Uname != "root" {
-			t.Errorf("%s: %v of %d %q", h.Name, h.ModTime, h.Uid, h.Uname)
-		}
+		assert.WithinDuration(t, noon, h.ModTime, 0, "modification time of %s", h.Name)
+		assert.Zero(t, h.Uid, "user ID of %s", h.Name)
+		assert.Zero(t, h.Gid, "group ID of %s", h.Name)
+		assert.Equal(t, "root", h.Uname, "owner of %s", h.Name)
 		name, inside := strings.CutPrefix(h.Name, "yacron2_9.8.7_linux_amd64/")
 		if !inside {
 			t.Errorf("%s is not in the folder", h.Name)
