@@ -7,10 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/net/html"
 )
 
@@ -24,9 +24,9 @@ func TestSite(t *testing.T) {
 	if err := s.check(); err != nil {
 		t.Errorf("links that lead nowhere:\n%v", err)
 	}
-	if len(s.pages) < 20 || s.pages["index.html"] == nil || s.pages["example/index.html"] == nil {
-		t.Errorf("pages: %v", slices.Sorted(maps.Keys(s.pages)))
-	}
+	assert.GreaterOrEqual(t, len(s.pages), 20, "pages")
+	assert.NotNil(t, s.pages["index.html"], "home page")
+	assert.NotNil(t, s.pages["example/index.html"], "index of the examples")
 	for name := range s.pages {
 		checkPage(t, s, name)
 	}
@@ -82,15 +82,16 @@ func checkPage(t *testing.T, s *site, name string) {
 		}
 		for key, value := range e.attr {
 			if key == "style" || strings.HasPrefix(key, "on") {
-				t.Errorf("%s: <%s %s>", name, e.name, key)
+				t.Errorf("%s has an inline style or event handler: <%s %s>", name, e.name, key)
 			}
 			outside := strings.Contains(value, "://") || strings.HasPrefix(value, "//")
-			if (key == "src" || key == "srcset" || key == "href" && e.name != "a") && outside {
+			loadsResource := key == "src" || key == "srcset" || key == "href" && e.name != "a"
+			if loadsResource && outside {
 				t.Errorf("%s asks another host: %s", name, value)
 			}
 			if key == "href" && !outside || key == "src" {
 				if err := s.follow(p, value); err != nil {
-					t.Errorf("%s: %v", name, err)
+					t.Errorf("%s has a broken link: %v", name, err)
 				}
 			}
 		}
@@ -125,8 +126,8 @@ func checkPage(t *testing.T, s *site, name string) {
 			}
 		}
 	}
-	if count["h1"] != 1 || count["main"] != 1 || count["title"] != 1 {
-		t.Errorf("%s has %d h1, %d main and %d title", name, count["h1"], count["main"], count["title"])
+	for _, element := range []string{"h1", "main", "title"} {
+		assert.Equal(t, 1, count[element], "<%s> elements in %s", element, name)
 	}
 	for _, h := range regexp.MustCompile(`<h([1-6])[ >]`).FindAllSubmatch([]byte(p.body), -1) {
 		next := int(h[1][0] - '0')
@@ -179,9 +180,8 @@ func TestLinksOfTheTree(t *testing.T) {
 			if strings.Contains(m[1], "://") {
 				continue
 			}
-			if _, err := os.Stat(filepath.Join(root, filepath.Dir(name), m[1])); err != nil {
-				t.Errorf("%s: %v", name, err)
-			}
+			_, err := os.Stat(filepath.Join(root, filepath.Dir(name), m[1]))
+			assert.NoError(t, err, "target of a link in %s", name)
 		}
 	}
 }
@@ -216,9 +216,9 @@ func TestTabs(t *testing.T) {
 		t.Fatal(err)
 	}
 	body := string(p.body)
-	if strings.Count(body, "<fieldset") != 1 || strings.Count(body, "<pre") != 4 || strings.Count(body, `type="radio"`) != 2 {
-		t.Errorf("not two tabs and two blocks:\n%s", body)
-	}
+	assert.Equal(t, 1, strings.Count(body, "<fieldset"), "groups of tabs in:\n%s", body)
+	assert.Equal(t, 4, strings.Count(body, "<pre"), "code blocks in:\n%s", body)
+	assert.Equal(t, 2, strings.Count(body, `type="radio"`), "tabs in:\n%s", body)
 	for _, want := range []string{"<b>a</b>: 1 <i># one</i>", "<b>a</b> = 1", "<b>b</b>: &lt;2&gt;", ">YAML</label>"} {
 		if !strings.Contains(body, want) {
 			t.Errorf("no %q in\n%s", want, body)
