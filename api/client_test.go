@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -16,9 +17,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 )
 
 // serve starts a server for h and returns a client for it.
@@ -105,9 +103,13 @@ func TestClientReads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	assert.Equal(t, "a", got.Name, "job")
-	require.Len(t, got.Runs, 1, "runs")
-	assert.WithinDuration(t, noon, got.Runs[0].StartedAt.Time, 0, "start of the run")
+	wantEqual(t, "job", got.Name, "a")
+	if len(got.Runs) != 1 {
+		t.Fatalf("got %d runs, want 1", len(got.Runs))
+	}
+	if started := got.Runs[0].StartedAt; !started.Equal(noon) {
+		t.Errorf("start of the run: got %v, want %v", started, noon)
+	}
 	if version, err := serve(t, answer("1.2.3\n"), "").Version(t.Context()); err != nil || version != "1.2.3" {
 		t.Errorf("version %q (%v)", version, err)
 	}
@@ -135,9 +137,10 @@ func TestClientAnswersWithError(t *testing.T) {
 		if !errors.As(err, &answer) {
 			t.Fatalf("%d gave %v", test.code, err)
 		}
-		assert.Equal(t, test.code, answer.StatusCode, "StatusCode for the body %.40q", test.body)
-		assert.Equal(t, test.code, StatusOf(err), "StatusOf for the body %.40q", test.body)
-		assert.Equal(t, test.message, answer.Message(), "message for status %d and the body %.40q", test.code, test.body)
+		response := fmt.Sprintf("the response %d %.40q", test.code, test.body)
+		wantEqual(t, "StatusCode for "+response, answer.StatusCode, test.code)
+		wantEqual(t, "StatusOf for "+response, StatusOf(err), test.code)
+		wantEqual(t, "message for "+response, answer.Message(), test.message)
 		if text := err.Error(); !strings.HasPrefix(text, "POST /jobs/a/start: ") {
 			t.Errorf("the error reads %.80q", text)
 		}
@@ -155,25 +158,37 @@ func TestClientReloadRefused(t *testing.T) {
 		_, _ = io.WriteString(w, text)
 	}), "")
 	status, err := c.Reload(t.Context())
-	require.NoError(t, err)
-	assert.Equal(t, ConfigFailed, status.State, "state")
-	require.Len(t, status.Errors, 1, "errors")
-	assert.Equal(t, "no", status.Errors[0].Message, "error message")
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantEqual(t, "state", status.State, ConfigFailed)
+	if len(status.Errors) != 1 {
+		t.Fatalf("got %d errors, want 1", len(status.Errors))
+	}
+	wantEqual(t, "error message", status.Errors[0].Message, "no")
 
 	long := strings.Repeat("x", 2*maxErrorSize)
 	text = `{"state": "failed", "errors": [{"message": "` + long + `"}]}`
 	status, err = c.Reload(t.Context())
-	require.NoError(t, err)
-	require.Len(t, status.Errors, 1, "errors in a long response")
-	assert.Equal(t, long, status.Errors[0].Message, "a long message should not be truncated")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(status.Errors) != 1 {
+		t.Fatalf("got %d errors in a long response, want 1", len(status.Errors))
+	}
+	if got := status.Errors[0].Message; got != long {
+		t.Errorf("got a message of %d bytes, want the original of %d bytes", len(got), len(long))
+	}
 
 	text = "no JSON"
 	_, err = c.Reload(t.Context())
-	assert.ErrorIs(t, err, ErrNotAgent, "response that is not JSON")
+	wantError(t, "response that is not JSON", err, ErrNotAgent)
 
 	code, text = http.StatusServiceUnavailable, "stopping"
 	_, err = c.Reload(t.Context())
-	assert.Equal(t, code, StatusOf(err), "status of the error %v", err)
+	if StatusOf(err) != code {
+		t.Errorf("got error %v, want status %d", err, code)
+	}
 }
 
 func TestClientAnswersOfOthers(t *testing.T) {
@@ -187,7 +202,7 @@ func TestClientAnswersOfOthers(t *testing.T) {
 	for name, err := range map[string]error{
 		"Start": c.Start(ctx, "a"), "Cancel": c.Cancel(ctx, "a"), "Resume": c.Resume(ctx, "a"), "Decide": c.Decide(ctx, "a", DecisionRequest{}),
 	} {
-		assert.ErrorIs(t, err, ErrNotAgent, "%s with a login page as the response", name)
+		wantError(t, name+" with a login page as the response", err, ErrNotAgent)
 	}
 }
 

@@ -6,9 +6,6 @@ import (
 	"net/http"
 	"slices"
 	"testing"
-
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 )
 
 func TestClientEvents(t *testing.T) {
@@ -27,23 +24,29 @@ func TestClientEvents(t *testing.T) {
 		}
 		return nil
 	})
-	assert.ErrorIs(t, err, enough, "Events should return the callback's error")
-	assert.Equal(t, "/events?job=a+b&kind=role%2Clost", asked, "URL")
-	assert.Equal(t, "x-0", after, "Last-Event-ID")
-	require.Len(t, got, 2, "events")
-	assert.Equal(t, "x-1", got[0].ID, "ID of the first event")
-	assert.Equal(t, NullString("b"), got[0].Role.Leader, "leader")
-	assert.Equal(t, "x-1", got[1].ID, "ID of the second event")
-	assert.Equal(t, 3, *got[1].Lost, "lost events")
+	wantError(t, "stream that the callback ends", err, enough)
+	wantEqual(t, "URL", asked, "/events?job=a+b&kind=role%2Clost")
+	wantEqual(t, "Last-Event-ID", after, "x-0")
+	if len(got) != 2 {
+		t.Fatalf("got %d events, want 2", len(got))
+	}
+	wantEqual(t, "ID of the first event", got[0].ID, "x-1")
+	wantEqual(t, "leader", got[0].Role.Leader, "b")
+	wantEqual(t, "ID of the second event", got[1].ID, "x-1")
+	wantEqual(t, "lost events", *got[1].Lost, 3)
 
 	// An agent that goes away is an error.
 	err = c.Events(t.Context(), EventFilter{}, func(Event) error { return nil })
 	var gone *UnreachableError
-	assert.ErrorIs(t, err, io.ErrUnexpectedEOF, "end of the stream")
-	require.ErrorAs(t, err, &gone, "end of the stream")
-	assert.True(t, gone.Began, "the error should say that the stream had begun")
-	assert.Equal(t, "/events", asked, "URL without a filter")
-	assert.Empty(t, after, "Last-Event-ID without a filter")
+	wantError(t, "end of the stream", err, io.ErrUnexpectedEOF)
+	if !errors.As(err, &gone) {
+		t.Fatalf("got error %v, want an UnreachableError", err)
+	}
+	if !gone.Began {
+		t.Error("the error should say that the stream had begun")
+	}
+	wantEqual(t, "URL without a filter", asked, "/events")
+	wantEqual(t, "Last-Event-ID without a filter", after, "")
 }
 
 func TestEventKindsAreWhole(t *testing.T) {

@@ -5,18 +5,17 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"testing"
-
-	"github.com/stretchr/testify/assert"
 )
 
 // serveEvents answers every request with an event stream.
 func serveEvents(t *testing.T, text string) *Client {
 	t.Helper()
 	return serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		assert.Equal(t, "/jobs/a%20b/logs", r.URL.EscapedPath(), "requested path")
-		assert.Equal(t, "Bearer t", r.Header.Get("Authorization"), "Authorization")
-		assert.Equal(t, "text/event-stream", r.Header.Get("Accept"), "Accept")
+		wantEqual(t, "requested path", r.URL.EscapedPath(), "/jobs/a%20b/logs")
+		wantEqual(t, "Authorization", r.Header.Get("Authorization"), "Bearer t")
+		wantEqual(t, "Accept", r.Header.Get("Accept"), "text/event-stream")
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, text)
 	}), "t")
@@ -42,7 +41,9 @@ func TestClientLogs(t *testing.T) {
 			t.Errorf("%q ended with %+v, %v", text, end, err)
 		}
 		wantLines := []LogLine{{Stream: "stdout", Line: "one"}, {ID: "7", Stream: "stderr", Line: "twö"}}
-		assert.Equal(t, wantLines, got, "lines of the stream with %q", text)
+		if !slices.Equal(got, wantLines) {
+			t.Errorf("stream with %q: got lines %+v, want %+v", text, got, wantLines)
+		}
 	}
 }
 

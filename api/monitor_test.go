@@ -5,9 +5,6 @@ import (
 	"io"
 	"net/http"
 	"testing"
-
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 )
 
 func TestClientMonitor(t *testing.T) {
@@ -27,22 +24,26 @@ func TestClientMonitor(t *testing.T) {
 		return nil
 	}
 	err := c.Monitor(t.Context(), MonitorFilter{Level: "debug", Last: 5}, take)
-	assert.ErrorIs(t, err, enough, "Monitor should return the callback's error")
-	assert.Equal(t, "/monitor?last=5&level=debug", asked, "URL")
-	assert.Empty(t, after, "Last-Event-ID")
-	require.Len(t, got, 2, "lines")
+	wantError(t, "stream that the callback ends", err, enough)
+	wantEqual(t, "URL", asked, "/monitor?last=5&level=debug")
+	wantEqual(t, "Last-Event-ID", after, "")
+	if len(got) != 2 {
+		t.Fatalf("got %d lines, want 2", len(got))
+	}
 	line, gap := got[0], got[1]
-	assert.Equal(t, "x-1", line.ID, "ID of the line")
-	assert.Equal(t, "m", line.Message, "message")
-	assert.Equal(t, "b", line.Fields["a"], "field a")
-	assert.Nil(t, line.Lost, "an ordinary line should not mark a gap")
-	assert.Equal(t, "x-1", gap.ID, "ID of the gap")
-	assert.Equal(t, 3, *gap.Lost, "lost lines")
+	wantEqual(t, "ID of the line", line.ID, "x-1")
+	wantEqual(t, "message", line.Message, "m")
+	wantEqual(t, "field a", line.Fields["a"], "b")
+	if line.Lost != nil {
+		t.Error("an ordinary line should not mark a gap")
+	}
+	wantEqual(t, "ID of the gap", gap.ID, "x-1")
+	wantEqual(t, "lost lines", *gap.Lost, 3)
 
 	err = c.Monitor(t.Context(), MonitorFilter{Last: 5, After: "x-0"}, func(AgentLine) error { return enough })
-	assert.ErrorIs(t, err, enough, "Monitor should return the callback's error")
-	assert.Equal(t, "/monitor", asked, "URL of a resumed stream")
-	assert.Equal(t, "x-0", after, "Last-Event-ID of a resumed stream")
+	wantError(t, "stream that the callback ends", err, enough)
+	wantEqual(t, "URL of a resumed stream", asked, "/monitor")
+	wantEqual(t, "Last-Event-ID of a resumed stream", after, "x-0")
 }
 
 // A client that resumes with the ID of the last line must not lose its position if that line only reports a gap.
