@@ -12,6 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -36,9 +39,10 @@ func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 		next := openPath(t, path)
 		defer next.Close()
 		got := next.Started()
-		if len(got) != 1 || got[0].ID != "1" || got[0].Attempt != 2 || got[0].Token != 7 || *got[0].Process != id {
-			t.Errorf("%s: started %+v", what, got)
-		}
+		require.Equal(t, []string{"1"}, ids(got), "%s: runs in progress", what)
+		assert.Equal(t, 2, got[0].Attempt, "%s: attempt", what)
+		assert.Equal(t, uint64(7), got[0].Token, "%s: token", what)
+		assert.Equal(t, &id, got[0].Process, "%s: process", what)
 		if runs := next.Runs("long"); len(runs) != 0 {
 			t.Errorf("%s: runs %+v", what, runs)
 		}
@@ -54,9 +58,10 @@ func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 	for _, path := range []string{unwritten, written} {
 		next := openPath(t, path)
 		runs := next.Runs("long")
-		if len(next.Started()) != 0 || len(runs) != 1 || runs[0].Outcome != Lost || runs[0].Process != nil {
-			t.Errorf("the process has ended: runs %+v", runs)
-		}
+		assert.Empty(t, next.Started(), "runs in progress after the process has ended")
+		require.Len(t, runs, 1, "finished runs")
+		assert.Equal(t, Lost, runs[0].Outcome, "outcome")
+		assert.Nil(t, runs[0].Process, "process of the lost run")
 		must(t, next.Close())
 	}
 }
@@ -83,9 +88,9 @@ func endIsKnownAtOnce(t *testing.T) {
 	for range 2 {
 		next := openPath(t, left)
 		runs := next.Runs("j")
-		if len(runs) != 2 || runs[0].ID != "succeeded" || runs[1].ID != "short" || runs[0].Outcome != Success || runs[1].Outcome != Success {
-			t.Errorf("runs %+v", runs)
-		}
+		require.Equal(t, []string{"succeeded", "short"}, ids(runs), "recovered runs")
+		assert.Equal(t, Success, runs[0].Outcome, "outcome of the first run")
+		assert.Equal(t, Success, runs[1].Outcome, "outcome of the second run")
 		must(t, next.Close())
 	}
 }
@@ -169,15 +174,15 @@ func startingRunsSurviveACrash(t *testing.T, sync, failed bool) {
 
 	next := openPath(t, crashed(t, path))
 	defer next.Close()
-	if got := next.Started(); len(got) != 1 || got[0].ID != id("alive") || got[0].Process.PID != sleep.PID() {
-		t.Errorf("started: %+v", got)
-	}
+	running := next.Started()
+	require.Equal(t, []string{id("alive")}, ids(running), "runs in progress")
+	assert.Equal(t, sleep.PID(), running[0].Process.PID, "process ID")
 	if got := string(next.Values.All()["grant"]); got != "value" {
 		t.Errorf("value: %q", got)
 	}
-	if got := next.Runs("j"); len(got) != 1 || got[0].ID != id("gone") || got[0].Outcome != Lost {
-		t.Errorf("ended: %+v", got)
-	}
+	ended := next.Runs("j")
+	require.Equal(t, []string{id("gone")}, ids(ended), "finished runs")
+	assert.Equal(t, Lost, ended[0].Outcome, "outcome of the run without a process")
 }
 
 func TestAcceptedClusterPauseSurvivesACrash(t *testing.T) {
@@ -227,9 +232,10 @@ func TestOutdatedLogIsIgnored(t *testing.T) {
 
 	next := openPath(t, copied)
 	defer next.Close()
-	if last, _ := next.LastRun("j"); last.ID != finished("j", DefaultLimits().RunsPerJob).ID || len(next.Runs("long")) > 0 || len(next.Values.All()) > 0 {
-		t.Errorf("last run %s, lost %+v, values %q", last.ID, next.Runs("long"), next.Values.All())
-	}
+	last, _ := next.LastRun("j")
+	assert.Equal(t, finished("j", DefaultLimits().RunsPerJob).ID, last.ID, "last run")
+	assert.Empty(t, next.Runs("long"), "runs from the outdated log")
+	assert.Empty(t, next.Values.All(), "values from the outdated log")
 }
 
 // Version 0.3 leaves such results if it crashes while it starts many jobs.

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/yacron2/yacron2/test/testutil"
@@ -114,10 +116,13 @@ func TestSurvivesSIGKILL(t *testing.T) {
 		if len(lost) != round+1 {
 			t.Fatalf("%d lost runs after %d kills", len(lost), round+1)
 		}
-		if r := lost[round]; r.Outcome != Lost || r.ID != fmt.Sprint("going-on-", cmd.Process.Pid) || r.ExitCode != nil || r.FailReason == "" ||
-			r.StartedAt.Before(before) || r.FinishedAt.Before(r.StartedAt) || r.FinishedAt.After(after) {
-			t.Errorf("lost run %+v", r)
-		}
+		killed := lost[round]
+		assert.Equal(t, fmt.Sprint("going-on-", cmd.Process.Pid), killed.ID, "ID of the killed run")
+		assert.Equal(t, Lost, killed.Outcome, "outcome")
+		assert.Nil(t, killed.ExitCode, "exit code")
+		assert.NotEmpty(t, killed.FailReason, "reason")
+		assert.GreaterOrEqual(t, killed.StartedAt, before, "start time")
+		assert.WithinRange(t, killed.FinishedAt, killed.StartedAt, after, "end time")
 		must(t, f.Close())
 	}
 	f := openPath(t, path)
@@ -317,9 +322,10 @@ func TestTooManyChangesAtOnce(t *testing.T) {
 	if got := f.Pauses.own; len(got) != 3 {
 		t.Errorf("pauses %v", got)
 	}
-	if got, err := f.Output("j", "j-42"); err != nil || len(got) != 1 || got[0].Text != "output 42" {
-		t.Errorf("output %v, %v", got, err)
-	}
+	lines, err := f.Output("j", "j-42")
+	require.NoError(t, err)
+	require.Len(t, lines, 1, "output")
+	assert.Equal(t, "output 42", lines[0].Text, "output")
 	if got, err := f.Output("j", "j-5"); err != nil || len(got) != 0 {
 		t.Errorf("output of a forgotten run %v, %v", got, err)
 	}
@@ -430,9 +436,9 @@ func TestOutputCommitsOnlyForUnwrittenLines(t *testing.T) {
 		must(t, f.AddRun(run))
 		for range 3 {
 			lines, err := f.Output("j", run.ID)
-			if commits := transaction() - opened; err != nil || len(lines) != n || commits != n {
-				t.Fatalf("%d lines after %d commits, want %d of each: %v", len(lines), commits, n, err)
-			}
+			require.NoError(t, err)
+			require.Len(t, lines, n, "output")
+			require.Equal(t, n, transaction()-opened, "commits")
 		}
 	}
 }

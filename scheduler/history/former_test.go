@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // released holds the history file of an agent of commit 18c2ff9 that was killed during a run, and the
@@ -62,9 +64,9 @@ func TestLogsOfVersion05AreRecovered(t *testing.T) {
 	must(t, os.CopyFS(dir, os.DirFS("testdata/8c36d9a4")))
 	for range 2 {
 		h := openPath(t, filepath.Join(dir, "history.db"))
-		if own, copied := h.Runs("own"), h.ClusterRuns("j", 9); len(own) != 1 || len(copied) != 1 || string(h.Values.Get("grant")) != "x" {
-			t.Errorf("own runs %+v, copies %+v, values %q", own, copied, h.Values.All())
-		}
+		assert.Len(t, h.Runs("own"), 1, "own runs")
+		assert.Len(t, h.ClusterRuns("j", 9), 1, "copied runs")
+		assert.Equal(t, "x", string(h.Values.Get("grant")), "stored value")
 		must(t, h.Close())
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // inOwnProcess runs the calling test in a child process, and reports whether this process is that child.
@@ -16,9 +18,8 @@ func inOwnProcess(t *testing.T) bool {
 	}
 	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	child.Env = append(os.Environ(), inChild+"=1")
-	if output, err := child.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, output)
-	}
+	output, err := child.CombinedOutput()
+	require.NoError(t, err, "the test failed in the child process:\n%s", output)
 	return false
 }
 

@@ -3,10 +3,10 @@ package history
 import (
 	"cmp"
 	"path/filepath"
-	"reflect"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	bolt "go.etcd.io/bbolt"
 )
 
@@ -54,9 +54,9 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 		useAsOldVersion(t, path, until)
 		for range 2 {
 			f = openNode(t, path, "a")
-			if got := f.Values.Legacy(); !reflect.DeepEqual(got, oldLegacy(until)) || f.Values.All()["state"] != nil || len(f.Runs("j")) != 1 {
-				t.Errorf("upgrade %d: legacy %+v, values %q, runs %v", round, got, f.Values.All(), ids(f.Runs("j")))
-			}
+			assert.Equal(t, oldLegacy(until), f.Values.Legacy(), "upgrade %d: progress of the old version", round)
+			assert.Nil(t, f.Values.All()["state"], "upgrade %d: outdated state", round)
+			assert.Len(t, f.Runs("j"), 1, "upgrade %d: runs", round)
 			must(t, f.Close())
 		}
 		f = openNode(t, path, "a")

@@ -118,8 +118,11 @@ func TestRestoredRecordsReplaceNoOriginal(t *testing.T) {
 		for _, r := range restored {
 			r.Restored = true
 			for _, original := range originals {
-				if r.Replaces(original) || original.IsAboutSameEvent(r) && !original.Replaces(r) {
-					t.Fatalf("%+v is kept beside or instead of %+v", r.value(), original.value())
+				if r.Replaces(original) {
+					t.Fatalf("the restored record %+v replaces the original %+v", r.value(), original.value())
+				}
+				if original.IsAboutSameEvent(r) && !original.Replaces(r) {
+					t.Fatalf("the restored record %+v is kept beside the original %+v", r.value(), original.value())
 				}
 			}
 		}

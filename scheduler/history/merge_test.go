@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
@@ -54,9 +55,10 @@ func TestInferredRecords(t *testing.T) {
 				h.Replica.Merge(b)
 			}
 			got := h.ClusterRuns("j", 10)
-			if len(got) != 1 || got[0].Outcome != want || got[0].Inferred != inferredSaysMore || len(h.Running("j")) > 0 {
-				t.Fatalf("node %d has %+v, running %+v; want one %s", i, got, h.Running("j"), want)
-			}
+			require.Len(t, got, 1, "runs on node %d", i)
+			require.Equal(t, want, got[0].Outcome, "outcome on node %d", i)
+			require.Equal(t, inferredSaysMore, got[0].Inferred, "whether node %d keeps the inferred record", i)
+			require.Empty(t, h.Running("j"), "runs in progress on node %d", i)
 			ids[got[0].ID] = true
 			if len(ids) > 1 {
 				t.Fatalf("the nodes keep different records: %v", ids)

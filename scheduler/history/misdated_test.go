@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestStoredRunFromTheYear10000IsRepairedOnce(t *testing.T) {
@@ -39,7 +41,7 @@ func TestEndedProblemsOfOneNodeLeaveRoomForOthers(t *testing.T) {
 	}
 	h.swept = time.Time{}
 	must(t, h.change(h.sweep))
-	if n := len(h.Alarms.byKey); n != endedPerNode+2 || h.Alarms.Of("open") == nil || h.Alarms.Of("other") == nil {
-		t.Errorf("%d alarms are left, or the wrong ones", n)
-	}
+	assert.Len(t, h.Alarms.byKey, endedPerNode+2, "remaining alarms")
+	assert.NotNil(t, h.Alarms.Of("open"), "the open alarm should be kept")
+	assert.NotNil(t, h.Alarms.Of("other"), "the other node's alarm should be kept")
 }

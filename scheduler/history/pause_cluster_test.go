@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
@@ -34,9 +36,9 @@ func TestNewerPauseOutranksDecisionsThatItsNodeMissed(t *testing.T) {
 		store *DB
 		job   string
 	}{{away, "everywhere"}, {others, "everywhere"}, {away, "here"}} {
-		if p, ok := c.store.Pause(c.job); !ok || !p.Since.Equal(minute(3)) {
-			t.Errorf("%s: %+v, %v", c.job, p, ok)
-		}
+		p, ok := c.store.Pause(c.job)
+		require.True(t, ok, "job %q should be paused", c.job)
+		assert.WithinDuration(t, minute(3), p.Since, 0, "start of the pause of job %q", c.job)
 	}
 
 	decide(t, others, "everywhere", 0, 0) // by a clock that is behind

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestMatch(t *testing.T) {
@@ -49,8 +51,10 @@ func TestPauseOfManyJobs(t *testing.T) {
 	expect := func(when, job, by string) {
 		t.Helper()
 		p, ok := m.Pause(job)
-		if got := ok && p.Active(now); got != (by != "") || got && p.Job != by {
-			t.Errorf("%s: %s is paused by %+v, want %q", when, job, p, by)
+		paused := ok && p.Active(now)
+		assert.Equal(t, by != "", paused, "%s: whether %s is paused", when, job)
+		if paused {
+			assert.Equal(t, by, p.Job, "%s: the pause that applies to %s", when, job)
 		}
 	}
 	decide("backup-db", false, false, time.Minute)

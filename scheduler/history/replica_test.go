@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // Node c has one more change of the dead node a than b has, and is the first to mark its run as lost.
@@ -71,9 +73,10 @@ func TestEachRelayAnswersOnce(t *testing.T) {
 			reader.Replica.Merge(b)
 			of, ok = relay.Replica.Relayable(reader.Replica.Request(lost.origin))
 		}
-		runs, running := reader.ClusterRuns("j", 9), reader.ClusterStarted()
-		if answers == 0 || answers == 10 || len(runs) != 5 || len(running) > 0 || !reader.Replica.Request(lost.origin).Settled {
-			t.Errorf("after %d answers: runs %v, running %v", answers, ids(runs), ids(running))
-		}
+		assert.NotZero(t, answers, "answers of the relay")
+		assert.Less(t, answers, 10, "answers of the relay")
+		assert.Len(t, reader.ClusterRuns("j", 9), 5, "finished runs")
+		assert.Empty(t, reader.ClusterStarted(), "runs in progress")
+		assert.True(t, reader.Replica.Request(lost.origin).Settled, "the request should be settled")
 	}
 }

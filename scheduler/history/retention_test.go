@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func failed(job string, n int) Run {
@@ -38,9 +40,7 @@ func TestOldRecordsExpireExceptTheNewestAndTheNewestSuccess(t *testing.T) {
 				s = o.open(t)
 			}
 			defer s.Close()
-			if runs := s.Runs("old"); len(runs) != 2 || runs[0].ID != finished("old", 3).ID || runs[1].ID != failed("old", 5).ID {
-				t.Errorf("old runs: %+v", runs)
-			}
+			assert.Equal(t, []string{finished("old", 3).ID, failed("old", 5).ID}, ids(s.Runs("old")), "remaining old runs")
 			if missed, young := len(s.Missed("missed", 9)), len(s.Runs("young")); missed != 1 || young != 2 {
 				t.Errorf("%d old misses and %d young runs are left, want 1 and 2", missed, young)
 			}

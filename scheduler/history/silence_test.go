@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -68,9 +71,10 @@ func TestSilenceFollowsItsEntryAndItsHost(t *testing.T) {
 
 	h.SetEntries([]CrontabEntry{uniqueEntry("crontab:2", "backup"), uniqueEntry("crontab:3", "invoices")})
 	h.Silences().MoveTo("new")
-	if active := h.Silences().Active(); len(active) != 1 || active[0].Match != "crontab:3" || active[0].Node != "new" {
-		t.Errorf("after the edit and the deployment: %+v", active)
-	}
+	moved := h.Silences().Active()
+	require.Len(t, moved, 1, "active silences")
+	assert.Equal(t, "crontab:3", moved[0].Match, "entry after the edit")
+	assert.Equal(t, "new", moved[0].Node, "node after the deployment")
 
 	_, err = h.Silences().Set(Silence{Match: "crontab:3", Node: "new", Since: now})
 	must(t, err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -61,9 +62,9 @@ func TestNothingKeepsWaitingForADiskThatHangs(t *testing.T) {
 		}
 
 		<-time.After(time.Minute)
-		if h.Stalled() || log.Count("the disk hangs") != 1 || log.Count("in time again") != 1 {
-			t.Errorf("afterwards: stalled %t, log:\n%s", h.Stalled(), log.String())
-		}
+		assert.False(t, h.Stalled(), "the stall should have ended")
+		assert.Equal(t, 1, log.Count("the disk hangs"), "messages about the stall in:\n%s", log.String())
+		assert.Equal(t, 1, log.Count("in time again"), "messages about the recovery in:\n%s", log.String())
 		again := openPath(t, crashed(t, cfg.Path))
 		defer again.Close()
 		if _, paused := again.Pause("j"); !paused {

@@ -10,6 +10,9 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // epoch is an instant on a whole second, as firings are.
@@ -136,8 +139,8 @@ func TestRuns(t *testing.T) {
 				t.Errorf("last run %+v", got)
 			}
 			other := s.Runs("other")
-			if len(other) != 2 || !equalRuns(other[0], finished("other", 0)) || !equalRuns(other[1], abandoned) {
-				t.Errorf("runs %+v", other)
+			if want := []Run{finished("other", 0), abandoned}; !slices.EqualFunc(other, want, equalRuns) {
+				t.Errorf("runs of the other job: got %+v, want %+v", other, want)
 			}
 			s = reopen()
 		}
@@ -167,9 +170,11 @@ func TestMissedFirings(t *testing.T) {
 		}
 		for range 2 {
 			got := s.Missed("j", 3)
-			if len(got) != 3 || !got[0].Firing.Equal(epoch.Add(5*time.Second)) || got[2].Code != "no-quorum" || got[2].Reason != "2 of 3 nodes are away" || !got[2].At.Equal(epoch.Add(30*time.Second)) {
-				t.Errorf("missed %+v", got)
-			}
+			require.Len(t, got, 3, "missed firings")
+			assert.WithinDuration(t, epoch.Add(5*time.Second), got[0].Firing, 0, "oldest firing")
+			assert.Equal(t, "no-quorum", got[2].Code, "code")
+			assert.Equal(t, "2 of 3 nodes are away", got[2].Reason, "reason")
+			assert.WithinDuration(t, epoch.Add(30*time.Second), got[2].At, 0, "time of the record")
 			if n := len(s.Missed("j", 100)); n != 5 {
 				t.Errorf("%d missed firings kept", n)
 			}
@@ -257,12 +262,16 @@ func TestOutput(t *testing.T) {
 			if got, err := s.Output("j", "no-such-run"); err != nil || len(got) != 0 {
 				t.Errorf("output of no run: %v, %v", got, err)
 			}
-			durable := s.writer != nil
-			if got, err := s.Output("j", "j-3"); durable && (err != nil || len(got) != OutputLines || got[OutputLines-1] != (Line{Stream: "stdout", Text: "run 3 line 149"})) {
-				t.Errorf("output %v, %v", got, err)
-			}
-			if got, err := s.Output("j", "j-4"); durable && (err != nil || len(got) != 2 || got[1] != (Line{Stream: "stderr", Text: "end"})) {
-				t.Errorf("output of %d lines, %v", len(got), err)
+			if durable := s.writer != nil; durable {
+				got, err := s.Output("j", "j-3")
+				require.NoError(t, err)
+				require.Len(t, got, OutputLines, "output of j-3")
+				assert.Equal(t, Line{Stream: "stdout", Text: "run 3 line 149"}, got[OutputLines-1], "last line of j-3")
+
+				got, err = s.Output("j", "j-4")
+				require.NoError(t, err)
+				require.Len(t, got, 2, "output of j-4")
+				assert.Equal(t, Line{Stream: "stderr", Text: "end"}, got[1], "last line of j-4")
 			}
 			s = reopen()
 		}
@@ -308,16 +317,22 @@ func TestPauses(t *testing.T) {
 		}
 		for range 2 {
 			all := s.Pauses.own
-			if len(all) != 3 || all["a"].Job != "a" || all["b"].Job != "b" || all["c"].Note != "second" {
-				t.Errorf("pauses %+v", all)
-			}
-			if c, d := s.Pauses.Ended("c"), s.Pauses.Ended("d"); len(c) != 1 || len(d) != 1 || !c[0].Last.Equal(epoch.Add(time.Minute)) {
-				t.Errorf("ended pauses %v, %v", c, d)
-			}
+			assert.Len(t, all, 3, "pauses")
+			assert.Equal(t, "a", all["a"].Job, "job of pause a")
+			assert.Equal(t, "b", all["b"].Job, "job of pause b")
+			assert.Equal(t, "second", all["c"].Note, "note of pause c")
+
+			ended := s.Pauses.Ended("c")
+			require.Len(t, ended, 1, "ended pauses of c")
+			assert.WithinDuration(t, epoch.Add(time.Minute), ended[0].Last, 0, "end of the first pause of c")
+			assert.Len(t, s.Pauses.Ended("d"), 1, "ended pauses of d")
+
 			p, ok := s.Pause("b")
-			if !ok || p.Note != "upgrade" || p.By != "ops" || !p.Since.Equal(epoch) || !p.Until.Equal(epoch.Add(time.Hour)) {
-				t.Errorf("pause %+v", p)
-			}
+			require.True(t, ok, "b should be paused")
+			assert.Equal(t, "upgrade", p.Note, "note")
+			assert.Equal(t, "ops", p.By, "author")
+			assert.WithinDuration(t, epoch, p.Since, 0, "start of the pause")
+			assert.WithinDuration(t, epoch.Add(time.Hour), p.Until, 0, "end of the pause")
 			if !p.Active(epoch.Add(time.Hour-1)) || p.Active(epoch.Add(time.Hour)) {
 				t.Error("a pause ends at another instant than its own")
 			}

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // receiver is a store with a file, which receives the runs of another node. It needs a synctest bubble.
@@ -46,9 +48,9 @@ func (r receiver) wantAfterCrash(log []byte, runs int) {
 	defer next.Close()
 	origin, _ := r.sender.Origin()
 	mark := next.Replica.Marks()[origin]
-	if len(next.Records()) != runs || mark != uint64(2*runs) || len(next.ClusterStarted()) > 0 {
-		r.t.Errorf("got %d runs up to change %d and %d in progress, want %d runs", len(next.Records()), mark, len(next.ClusterStarted()), runs)
-	}
+	assert.Len(r.t, next.Records(), runs, "recovered runs")
+	assert.Equal(r.t, uint64(2*runs), mark, "number of the last recovered change")
+	assert.Empty(r.t, next.ClusterStarted(), "runs in progress")
 }
 
 func TestCopiesSurviveACrashWithoutASync(t *testing.T) {
