@@ -14,6 +14,9 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -149,9 +152,10 @@ func TestFormat(t *testing.T) {
 			"000000003b9aca006081984a812e7d5b", "\x0f" + `j","firing":"1970-01-01T00:00:01Z","at":"1970-01-01T00:00:01Z` + "\x11late\x12\"}}"},
 	} {
 		packed := must(pack(c.Record))
-		if got := CursorAfter(c.Record); got != c.position || string(packed) != c.packed || string(unpack(packed)) != string(must(marshal(c.Record))) {
-			t.Errorf("%s %q", got, packed)
-		}
+		text := string(must(marshal(c.Record)))
+		assert.Equal(t, c.position, CursorAfter(c.Record), "position of %s", text)
+		assert.Equal(t, c.packed, string(packed), "packed record")
+		assert.Equal(t, text, string(unpack(packed)), "unpacked record")
 	}
 }
 
@@ -209,9 +213,9 @@ func TestPagesAgreeWithFilter(t *testing.T) {
 			for page, cursor := 0, ""; page == 0 || cursor != "" && page < 3; page++ {
 				got, next, err := a.Page(q, cursor, limit)
 				n := min(limit, len(want))
-				if err != nil || !slices.Equal(texts(got), texts(want[:n])) || (next == "") != (n == len(want)) {
-					r.Fatalf("page %d has %d of %d records, the cursor %q and the error %v", page, len(got), len(want), next, err)
-				}
+				require.NoError(r, err, "page %d", page)
+				require.Equal(r, texts(want[:n]), texts(got), "records of page %d", page)
+				require.Equal(r, n == len(want), next == "", "whether page %d is the last", page)
 				cursor, want = next, want[n:]
 			}
 		}

@@ -73,8 +73,11 @@ func BenchmarkMillion(b *testing.B) {
 				full.file.release()
 				records, _, err := full.Page(c.Query, "", 100)
 				must(full.Coverage())
-				if err != nil || len(records) == 0 {
-					b.Fatal(len(records), err)
+				if err != nil {
+					b.Fatal(err)
+				}
+				if len(records) == 0 {
+					b.Fatal("got an empty page, want records")
 				}
 			}
 			b.ReportMetric((cpuTime()-began).Seconds()*1000/float64(b.N), "cpu-ms")

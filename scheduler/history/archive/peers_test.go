@@ -11,6 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -53,9 +56,11 @@ func TestNewNodeCatchesUp(t *testing.T) {
 	}
 	wantRecords(t, all(t, fresh, Query{}), want...)
 	wantRecords(t, all(t, fresh, Query{Kind: "action"}), note("action", "", 1, false))
-	if c := must(fresh.Coverage()); !c.Since("a").Before(epoch) || len(c.Pruned) != 6000 || !c.Since("pruned-999").Equal(minute(7)) || len(c.Gaps) != 1 {
-		t.Errorf("began %v, with %d marks and the gaps %v", c.Began, len(c.Pruned), c.Gaps)
-	}
+	coverage := must(fresh.Coverage())
+	assert.Less(t, coverage.Since("a"), epoch, "start of the coverage of job a")
+	assert.Len(t, coverage.Pruned, 6000, "pruning marks")
+	assert.WithinDuration(t, minute(7), coverage.Since("pruned-999"), 0, "start of the coverage of a pruned job")
+	assert.Len(t, coverage.Gaps, 1, "gaps")
 	if back, again := pull(t, old, fresh), pull(t, fresh, old); back+again != 0 {
 		t.Errorf("%d and %d records were sent again", back, again)
 	}
@@ -91,9 +96,10 @@ func TestRecordsWithLongTextsAreShortened(t *testing.T) {
 	a, b := openOld(t), openOld(t)
 	fill(t, a, with(ran("a", 1, history.Failure), func(r *history.Run) { r.FailReason = strings.Repeat("x", 1<<20) }))
 	pull(t, b, a)
-	if got := all(t, b, Query{}); len(got) != 1 || len(got[0].Run.FailReason) > history.MaxText || pull(t, a, b) != 0 {
-		t.Errorf("got %.200s", texts(got))
-	}
+	got := all(t, b, Query{})
+	require.Len(t, got, 1, "copied records")
+	assert.LessOrEqual(t, len(got[0].Run.FailReason), history.MaxText, "length of the reason")
+	assert.Zero(t, pull(t, a, b), "records that were sent back")
 }
 
 // On a lease backend, a node has only the pages of the others.

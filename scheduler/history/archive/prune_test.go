@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -56,9 +58,11 @@ func TestPruneBySizeInOrder(t *testing.T) {
 	size := fileSize(a) * 3 / 4
 	limit(t, a, Limits{MaxAge: year, MaxSize: size})
 	noisy := count("noisy")
-	if noisy > 7000 || noisy < 1000 || count("rare") != 200 || count("failing") != 4000 || fileSize(a) > size {
-		t.Fatalf("%d noisy, %d rare and %d failed runs in %d of %d bytes", noisy, count("rare"), count("failing"), fileSize(a), size)
-	}
+	require.LessOrEqual(t, noisy, 7000, "runs of the noisy job")
+	require.GreaterOrEqual(t, noisy, 1000, "runs of the noisy job")
+	require.Equal(t, 200, count("rare"), "runs of the rare job")
+	require.Equal(t, 4000, count("failing"), "runs of the failing job")
+	require.LessOrEqual(t, fileSize(a), size, "file size")
 	first := 9000 - (noisy - 1)
 	wantRecords(t, all(t, a, Query{Job: "noisy"}), append(runs("noisy", first, 9000, history.Success), ran("noisy", 0, history.Success))...)
 	if c := must(a.Coverage()); !c.Since("noisy").Equal(ran("noisy", first-1, history.Success).Time()) || !c.Since("rare").Before(epoch) {
@@ -66,9 +70,13 @@ func TestPruneBySizeInOrder(t *testing.T) {
 	}
 
 	limit(t, a, Limits{MaxAge: year, MaxSize: 1 << 20})
-	if n := count("failing"); count("noisy") != 1 || count("rare") != 0 || n == 4000 || n < 500 || count("rarely-failing") != 100 || fileSize(a) > 1<<20 {
-		t.Fatalf("%d noisy, %d rare and %d failed runs in %d bytes", count("noisy"), count("rare"), n, fileSize(a))
-	}
+	failing := count("failing")
+	require.Equal(t, 1, count("noisy"), "runs of the noisy job")
+	require.Zero(t, count("rare"), "runs of the rare job")
+	require.Less(t, failing, 4000, "runs of the failing job")
+	require.GreaterOrEqual(t, failing, 500, "runs of the failing job")
+	require.Equal(t, 100, count("rarely-failing"), "runs of the job that rarely fails")
+	require.LessOrEqual(t, fileSize(a), int64(1<<20), "file size")
 	wantRecords(t, all(t, a, Query{Kind: "action"}), note("action", "", 0, false))
 }
 

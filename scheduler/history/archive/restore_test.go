@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -79,9 +81,9 @@ func TestRestoreStopsBeforeItCausesPruning(t *testing.T) {
 	began := must(a.Coverage()).Began
 	n := restore(t, a, runs("a", 0, 5000, history.Success)...)
 	kept := len(all(t, a, Query{}))
-	if kept == 0 || n.NoRoom == 0 || n != (Restored{Records: 5000, Added: kept, NoRoom: 5000 - kept}) {
-		t.Errorf("got %+v, and %d are kept", n, kept)
-	}
+	assert.NotZero(t, kept, "kept records")
+	assert.NotZero(t, n.NoRoom, "records that did not fit")
+	assert.Equal(t, Restored{Records: 5000, Added: kept, NoRoom: 5000 - kept}, n, "result of the restore")
 	if used, _ := a.file.usage(); used > limit/100*pruneAbove {
 		t.Errorf("%d of %d bytes are used", used, limit)
 	}

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -46,9 +49,11 @@ func TestSnapshotIsMerged(t *testing.T) {
 	merged := asRestored(want...)
 	merged[4000] = want[4000]
 	wantRecords(t, all(t, b, Query{}), append(merged[10:], ran("c", 20, history.Failure))...)
-	if c := must(b.Coverage()); !c.Began.Equal(minute(10)) || len(c.Gaps) != 1 || !c.Gaps[0].From.Equal(today) || !c.Gaps[0].To.Equal(tomorrow) {
-		t.Errorf("coverage: %+v", c)
-	}
+	coverage := must(b.Coverage())
+	assert.WithinDuration(t, minute(10), coverage.Began, 0, "start of the coverage")
+	require.Len(t, coverage.Gaps, 1, "gaps")
+	assert.WithinDuration(t, today, coverage.Gaps[0].From, 0, "start of the gap")
+	assert.WithinDuration(t, tomorrow, coverage.Gaps[0].To, 0, "end of the gap")
 	if n := must(b.Restore(t.Context(), bytes.NewReader(snapshot), func(int) {})); n.Added != 0 {
 		t.Errorf("the second time: %+v", n)
 	}
@@ -98,8 +103,8 @@ func FuzzRestore(f *testing.F) {
 	fill(f, a, ran("a", 1, history.Success), missed("a", 2), note("action", "", 3, true))
 	f.Add(unzipped(saved(f, a)))
 	f.Fuzz(func(t *testing.T, text string) {
-		if _, err := a.Restore(t.Context(), bytes.NewReader(zipped(text)), func(int) {}); err != nil && !errors.Is(err, ErrSnapshot) {
-			t.Fatal(err)
+		if _, err := a.Restore(t.Context(), bytes.NewReader(zipped(text)), func(int) {}); err != nil {
+			require.ErrorIs(t, err, ErrSnapshot)
 		}
 		_, _, err := a.Page(Query{}, "", 20)
 		check(t, err)

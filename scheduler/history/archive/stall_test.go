@@ -1,9 +1,10 @@
 package archive
 
 import (
-	"errors"
 	"sync"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -24,9 +25,10 @@ func TestWriteThatHangs(t *testing.T) {
 		return len(a.pending) == 0
 	})
 
-	if gaps := must(a.Coverage()).Gaps; len(gaps) != 1 || gaps[0].From.After(minute(2)) || !errors.Is(a.Usage().Err, history.ErrStalled) {
-		t.Errorf("gaps %v, usage %+v", gaps, a.Usage())
+	if gaps := must(a.Coverage()).Gaps; assert.Len(t, gaps, 1, "gaps") {
+		assert.LessOrEqual(t, gaps[0].From, minute(2), "start of the gap")
 	}
+	assert.ErrorIs(t, a.Usage().Err, history.ErrStalled)
 	record := ran("j", 5, history.Success)
 	for range 3 * maxPending {
 		a.Keep(record)

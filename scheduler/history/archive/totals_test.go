@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -105,8 +107,8 @@ func TestHostJobIsNotCountedUnderASharedJob(t *testing.T) {
 	for node, want := range map[string]time.Duration{"": time.Minute, "web": 50 * time.Minute} {
 		q := Query{Node: node, From: epoch, Shared: func(string) bool { return true }}
 		total, sum := must(a.Totals(q, history.Record.Job))[0], must(a.Summary(q, time.Hour, 1))[0]
-		if longest := a.LongestSuccess("backup", node, epoch); total.Median != want || sum.Total != want || longest != want {
-			t.Errorf("node %q: got %+v, %+v and %v", node, total, sum, longest)
-		}
+		assert.Equal(t, want, total.Median, "median duration on node %q", node)
+		assert.Equal(t, want, sum.Total, "total duration on node %q", node)
+		assert.Equal(t, want, a.LongestSuccess("backup", node, epoch), "longest success on node %q", node)
 	}
 }
