@@ -5,6 +5,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -35,9 +38,14 @@ func TestLegacy(t *testing.T) {
 				net.mu.Unlock()
 				wait(2 * compareEvery)
 				got := net.nodes[0].Legacy()
-				if (got == nil) != c.want.IsZero() || got != nil && (!got.Until.Equal(c.want) || len(got.Owed) != 1 || got.Owed[0].Schedule != 7) {
-					t.Errorf("got %+v, want the progress of %v", got, c.want)
+				if c.want.IsZero() {
+					assert.Nil(t, got, "progress")
+					return
 				}
+				require.NotNil(t, got, "progress")
+				assert.WithinDuration(t, c.want, got.Until, 0, "time of the progress")
+				require.Len(t, got.Owed, 1, "owed firings")
+				assert.Equal(t, uint64(7), got.Owed[0].Schedule, "schedule of the owed firings")
 			})
 		})
 	}

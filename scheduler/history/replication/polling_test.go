@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -154,8 +156,12 @@ func playPages(t *testing.T, seed uint64) {
 		got := p.outcomes()
 		for i, known := range before {
 			for id, was := range known {
-				if ended := was == history.Success || was == history.Failure; ended && got[id] != was || got[id] == "" && !over[id] {
-					t.Fatalf("run %s is %q on %s, and was %q on %s", id, got[id], p.name, was, all[i].name)
+				ended := was == history.Success || was == history.Failure
+				if ended && got[id] != was {
+					t.Fatalf("run %s is %q on %s, want %q as on %s", id, got[id], p.name, was, all[i].name)
+				}
+				if got[id] == "" && !over[id] {
+					t.Fatalf("the unfinished run %s is missing on %s, and was %q on %s", id, p.name, was, all[i].name)
 				}
 			}
 		}
@@ -359,8 +365,10 @@ func TestNoteArrivesOrLeavesAGap(t *testing.T) {
 				all.poll(t, time.Second, 2*time.Minute)
 				reader.knows(t, ids...)
 				arrived := len(reader.store.Notes("action", "")) == 1
-				if arrived == (len(gaps) > 0) || !arrived && (pauses < 100 || bytes < 2000) {
-					t.Errorf("%d bytes beside %d pauses: arrived %t, gaps %v", bytes, pauses, arrived, gaps)
+				note := fmt.Sprintf("a note of %d bytes beside %d pauses", bytes, pauses)
+				assert.Equal(t, !arrived, len(gaps) > 0, "%s should either arrive or leave a gap; gaps: %v", note, gaps)
+				if pauses < 100 || bytes < 2000 {
+					assert.True(t, arrived, "%s should arrive", note)
 				}
 				if all.poll(t, time.Second, time.Minute) > 0 {
 					t.Error("the writes do not stop")

@@ -7,6 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -28,9 +31,10 @@ func TestCatchUp(t *testing.T) {
 		net.set(a, true) // for good
 		net.set(c, false)
 		c.knows(t, "1", "2", "3")
-		if lines, err := c.Output(t.Context(), history.Run{ID: "2", Job: "j", Node: "a"}); err != nil || len(lines) != 1 || lines[0].Text != "output of 2" {
-			t.Errorf("the output of a run whose node is gone: %v, %v", lines, err)
-		}
+		output, err := c.Output(t.Context(), history.Run{ID: "2", Job: "j", Node: "a"})
+		require.NoError(t, err)
+		require.Len(t, output, 1, "output of a run whose node is gone")
+		assert.Equal(t, "output of 2", output[0].Text, "output of a run whose node is gone")
 
 		b.store.AddRun(history.Run{ID: "4", Job: "k", Node: "former", FinishedAt: time.Now(), Outcome: history.Success, Output: []history.Line{{Text: "x"}}})
 		if lines, err := c.Output(t.Context(), history.Run{ID: "4", Job: "k", Node: "former", Outcome: history.Success}); err != nil || len(lines) != 1 {
@@ -270,8 +274,11 @@ func TestOldOriginsAreForgotten(t *testing.T) {
 		for _, n := range net.nodes {
 			n.knows(t, "a", "b")
 			for i, origin := range names("origin", history.MarksKept+100) {
-				if known := n.store.Replica.NodeOf(origin) != ""; known && i < 100 || !known && i > 102 {
-					t.Fatalf("%s knows %s: %v", n.name, origin, known)
+				switch node := n.store.Replica.NodeOf(origin); {
+				case i < 100:
+					require.Empty(t, node, "%s should have forgotten %s", n.name, origin)
+				case i > 102:
+					require.NotEmpty(t, node, "%s should remember %s", n.name, origin)
 				}
 			}
 		}

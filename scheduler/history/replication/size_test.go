@@ -1,13 +1,15 @@
 package replication
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -88,9 +90,9 @@ func TestPagesFit(t *testing.T) {
 				}
 				reader.receive(t, <-b.pages)
 				_, paused := reader.store.Pause("paused")
-				if ended, active := reader.store.ClusterRuns("j", 1), reader.store.Running("k"); len(ended) != 1 || len(active) != 1 || !paused {
-					t.Errorf("ended: %v, active: %v, paused: %v", ended, active, paused)
-				}
+				assert.True(t, paused, "the pause should arrive")
+				assert.Len(t, reader.store.ClusterRuns("j", 1), 1, "finished runs")
+				assert.Len(t, reader.store.Running("k"), 1, "runs in progress")
 			})
 		})
 	}
@@ -104,12 +106,12 @@ func TestPausesBeyondAPageAreRefused(t *testing.T) {
 		writer.post(b)
 		var accepted []string
 		for _, job := range names("job-", 200) {
-			switch _, err := writer.Pause(t.Context(), history.Pause{Job: job, Since: time.Now(), Until: time.Now().Add(time.Hour)}, false, nil); {
-			case err == nil:
-				accepted = append(accepted, job)
-			case !errors.Is(err, history.ErrTooManyPauses):
-				t.Fatal(err)
+			_, err := writer.Pause(t.Context(), history.Pause{Job: job, Since: time.Now(), Until: time.Now().Add(time.Hour)}, false, nil)
+			if err != nil {
+				require.ErrorIs(t, err, history.ErrTooManyPauses)
+				continue
 			}
+			accepted = append(accepted, job)
 		}
 		t.Log(len(accepted), "accepted")
 		if len(accepted) < 30 || len(accepted) == 200 {
@@ -252,8 +254,10 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 					wait(compareEvery)
 					a.run("3")
 					b.knows(t, "1", "2", "3")
-					if _, paused := b.store.Pause("paused"); !paused || c.arrived != nil && !c.arrived(b.store) {
-						t.Errorf("the record or the other pause (%t) has not arrived", paused)
+					_, paused := b.store.Pause("paused")
+					assert.True(t, paused, "the other pause should arrive")
+					if c.arrived != nil {
+						assert.True(t, c.arrived(b.store), "the record should arrive")
 					}
 				})
 			})
