@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/store"
@@ -52,9 +53,10 @@ func TestRestart(t *testing.T) {
 	a.kill()
 	for _, h := range []string{"b", "c"} {
 		p := c.nodes[h].sees("a", election.StatusUnreachable)
-		if p.InstanceID != old || p.NodeName != "a" || p.LastSeen.IsZero() || p.LastError == "" {
-			t.Errorf("%s forgot who the dead peer was: %+v", h, p)
-		}
+		assert.Equal(t, old, p.InstanceID, "instance ID of the dead peer on %s", h)
+		assert.Equal(t, "a", p.NodeName, "name of the dead peer on %s", h)
+		assert.False(t, p.LastSeen.IsZero(), "%s should remember when it last saw the dead peer", h)
+		assert.NotEmpty(t, p.LastError, "error of the dead peer on %s", h)
 		if p.Members != nil || p.MutualAgreeing != nil {
 			t.Errorf("%s keeps what the dead peer told: %+v", h, p)
 		}
@@ -256,12 +258,13 @@ func TestSelfListed(t *testing.T) {
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
 	p := a.sees("a", election.StatusSelf)
-	if p.MismatchStreak != 0 || p.NodeName != "a" || p.LastError != "" {
-		t.Errorf("own row: %+v", p)
-	}
-	if v := a.View(); v.Size() != 3 || v.ClaimSize() != 3 || v.Conflict() {
-		t.Errorf("size %d, for claims %d, conflict %v", v.Size(), v.ClaimSize(), v.Conflict())
-	}
+	assert.Zero(t, p.MismatchStreak, "mismatches in the node's own row")
+	assert.Equal(t, "a", p.NodeName, "name in the node's own row")
+	assert.Empty(t, p.LastError, "error in the node's own row")
+	view := a.View()
+	assert.Equal(t, 3, view.Size(), "cluster size")
+	assert.Equal(t, 3, view.ClaimSize(), "cluster size for claims")
+	assert.False(t, view.Conflict(), "a node that lists itself should not cause a conflict")
 	rounds := a.View().State().Rounds
 	testutil.Await(t, "more rounds", func() bool { return a.View().State().Rounds > rounds+2 })
 	c.wires.set("a", "a", cutRefuse)

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -36,9 +39,8 @@ func TestReboot(t *testing.T) {
 	if a.RebootRan("boot") {
 		t.Error("ran before it was claimed")
 	}
-	if v := claim(a); v.Outcome != election.Granted {
-		t.Fatalf("%+v", v)
-	}
+	first := claim(a)
+	require.Equal(t, election.Granted, first.Outcome, "outcome of the first claim: %+v", first)
 	if a.RebootRan("boot") {
 		t.Error("the grant itself counts as having run elsewhere")
 	}
@@ -117,9 +119,10 @@ func TestClaimOnce(t *testing.T) {
 	if len(verdicts) != len(firings) || slices.ContainsFunc(verdicts, func(v election.Verdict) bool { return v.Outcome != election.Granted }) {
 		t.Fatalf("%d verdicts, the first %+v", len(verdicts), verdicts[0])
 	}
-	if v := c.nodes["c"].Claim(t.Context(), firings)[2*maxBallot]; v.Outcome != election.Denied || v.Holder != "b" || v.Reason == "" {
-		t.Fatalf("claimed again by another: %+v", v)
-	}
+	second := c.nodes["c"].Claim(t.Context(), firings)[2*maxBallot]
+	require.Equal(t, election.Denied, second.Outcome, "outcome of a second node's claim: %+v", second)
+	require.Equal(t, "b", second.Holder, "holder that the denial names")
+	require.NotEmpty(t, second.Reason, "reason for the denial")
 }
 
 func TestCompetingClaims(t *testing.T) {
@@ -160,9 +163,9 @@ func TestClaimSlowPeer(t *testing.T) {
 	defer slow.mu.Unlock()
 	ctx, cancel := context.WithTimeout(t.Context(), longTimeout-time.Second)
 	defer cancel()
-	if v := c.nodes["a"].Claim(ctx, oneShotsOf("job-", 1))[0]; v.Outcome != election.Granted || ctx.Err() != nil {
-		t.Errorf("%+v, %v", v, ctx.Err())
-	}
+	verdict := c.nodes["a"].Claim(ctx, oneShotsOf("job-", 1))[0]
+	assert.Equal(t, election.Granted, verdict.Outcome, "outcome of the claim: %+v", verdict)
+	assert.NoError(t, ctx.Err(), "the claim should not wait for the slow peer")
 }
 
 // A voter shared by successive managers remembers.

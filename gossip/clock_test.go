@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/yamux"
+	"github.com/stretchr/testify/assert"
 	"pgregory.net/rapid"
 
 	"github.com/yacron2/yacron2/election"
@@ -61,9 +62,8 @@ func TestSkewOfALie(t *testing.T) {
 		{"a local clock that ran backwards", 0, 0, -1, false},
 	} {
 		r := parseClockAnswer((*[clockAnswerLen]byte)(appendClockAnswer(nil, sent.Add(time.Duration(test.received)), sent.Add(time.Duration(test.answered)))), sent, test.took)
-		if _, _, ok := r.skew(); ok != test.ok {
-			t.Errorf("%s: %v", test.name, ok)
-		}
+		_, _, ok := r.skew()
+		assert.Equal(t, test.ok, ok, "%s: whether the measurement is usable", test.name)
 	}
 }
 
@@ -118,9 +118,8 @@ func TestClockSkew(t *testing.T) {
 	rounds(5)
 
 	// Clocks do not affect the election, so a node with a wrong clock remains a member.
-	if p := a.row("b"); p.Status != election.StatusAgreed {
-		t.Errorf("%+v", p)
-	}
+	skewed := a.row("b")
+	assert.Equal(t, election.StatusAgreed, skewed.Status, "status of the peer with a wrong clock: %+v", skewed)
 	ahead.Store(int64(1900 * time.Millisecond))
 	testutil.Await(t, "the new difference", func() bool { return near(a.row("b"), 1900*time.Millisecond) })
 	if !a.row("b").Skew.Excessive {
@@ -262,12 +261,15 @@ func FuzzClockAnswer(f *testing.F) {
 		if !ok {
 			return
 		}
-		if took < 0 || maxError < 0 || maxError > time.Duration(took)/2+2 {
-			t.Errorf("within %v after %v", maxError, time.Duration(took))
+		if took < 0 {
+			t.Errorf("accepted a round trip of %v, want negative durations to be rejected", time.Duration(took))
+		}
+		if limit := time.Duration(took)/2 + 2; maxError < 0 || maxError > limit {
+			t.Errorf("got an error bound of %v, want 0 to %v", maxError, limit)
 		}
 		s := election.Compare(nil, ahead, maxError)
-		if s.Excessive && ahead > -election.ClockSkew && ahead < election.ClockSkew {
-			t.Errorf("%+v", s)
+		if s.Excessive && ahead.Abs() < election.ClockSkew {
+			t.Errorf("got %+v, want an offset below %v not to be excessive", s, election.ClockSkew)
 		}
 		if again := appendClockAnswer(nil, r.received, r.answered); !bytes.Equal(again, data) {
 			t.Errorf("%x is told as %x", data, again)

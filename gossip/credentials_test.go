@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -126,9 +128,7 @@ func TestExpiryEndsSession(t *testing.T) {
 		CommonName: "b", DNSNames: []string{"b"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(usable)})
 	c.startAll()
 	c.settled(2, "a", "a", "b")
-	if p := a.sees("b", election.StatusUntrusted); !strings.Contains(p.LastError, "expired at") {
-		t.Errorf("%+v", p)
-	}
+	assert.Contains(t, a.sees("b", election.StatusUntrusted).LastError, "expired at", "reason why b is untrusted")
 	testutil.Await(t, "b is told that its certificate is not let in", func() bool {
 		p := b.row("a")
 		return p.Status == election.StatusUntrusted && strings.Contains(p.LastError, "refused this node's certificate")
@@ -245,9 +245,9 @@ func TestHalfWritten(t *testing.T) {
 		{"huge", creds.caFile, make([]byte, readfile.MaxCredential+1), "larger than the limit"},
 	} {
 		writeFile(t, test.file, test.content)
-		if changed, err := creds.refresh(); changed || err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: changed %v, %v", test.name, changed, err)
-		}
+		changed, err := creds.refresh()
+		assert.False(t, changed, "%s: the credentials should not change", test.name)
+		assert.ErrorContains(t, err, test.want, "%s: first refresh", test.name)
 		if changed, err := creds.refresh(); changed || err != nil {
 			t.Errorf("%s, looked at again: changed %v, %v", test.name, changed, err)
 		}
@@ -275,9 +275,10 @@ func TestHalfWritten(t *testing.T) {
 	}
 	// As a mounted secret changes: by one symbolic link.
 	c.issue(c.ca, "a", pki.CertOptions{CommonName: "a", DNSNames: []string{"a"}})
-	if changed, err := creds.refresh(); !changed || err != nil || creds.get() == good {
-		t.Errorf("renewed: changed %v, %v", changed, err)
-	}
+	changed, err := creds.refresh()
+	assert.NoError(t, err, "refresh after the renewal")
+	assert.True(t, changed, "the renewal should be reported as a change")
+	assert.NotSame(t, good, creds.get(), "credentials after the renewal")
 	for _, missing := range []*credentials{
 		{caFile: "nowhere", certFile: creds.certFile, keyFile: creds.keyFile},
 		{caFile: creds.caFile, certFile: creds.keyFile, keyFile: creds.keyFile},
@@ -293,8 +294,7 @@ func TestCommentedAuthority(t *testing.T) {
 	ca := string(newTestCA(t, "CA").CertPEM())
 	commented := "# " + strings.ReplaceAll(ca, "\n", "\n# ") + "\n"
 	for _, file := range []string{commented + ca, ca + commented} {
-		if _, _, err := parsePool([]byte(file)); err != nil {
-			t.Errorf("%v:\n%s", err, file)
-		}
+		_, _, err := parsePool([]byte(file))
+		assert.NoError(t, err, "parsing the CA file:\n%s", file)
 	}
 }

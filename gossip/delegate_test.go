@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/memberlist"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -54,9 +55,10 @@ func TestNoAgreementWithoutTheDelegate(t *testing.T) {
 					return n.View().Peers()[i].LastError == errNoState.Error()
 				})
 			}
-			if v := n.View(); v.Quorate() || v.Leader() != "" || len(v.MutualAgreeing()) > 0 {
-				t.Errorf("%s agrees with %q and sees %q lead", n.host, v.MutualAgreeing(), v.Leader())
-			}
+			v := n.View()
+			assert.False(t, v.Quorate(), "%s should not have a quorum", n.host)
+			assert.Empty(t, v.Leader(), "leader according to %s", n.host)
+			assert.Empty(t, v.MutualAgreeing(), "nodes that agree with %s", n.host)
 		}
 	}
 
@@ -65,9 +67,10 @@ func TestNoAgreementWithoutTheDelegate(t *testing.T) {
 	awaitIsolation()
 	for _, n := range nodes {
 		for _, p := range n.View().Peers() {
-			if p.JobSetID != "" || p.InstanceID != "" || len(p.Members)+len(p.QuorateVouched) > 0 {
-				t.Errorf("%s has learned %+v", n.host, p)
-			}
+			assert.Empty(t, p.JobSetID, "job-set ID that %s has learned from %s", n.host, p.Host)
+			assert.Empty(t, p.InstanceID, "instance ID that %s has learned from %s", n.host, p.Host)
+			assert.Empty(t, p.Members, "members that %s has learned from %s", n.host, p.Host)
+			assert.Empty(t, p.QuorateVouched, "quorate nodes that %s has learned from %s", n.host, p.Host)
 		}
 	}
 

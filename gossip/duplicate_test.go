@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestDuplicateWatch(t *testing.T) {
@@ -23,9 +25,8 @@ func TestDuplicateWatch(t *testing.T) {
 		for _, at := range c.refusals {
 			w.refused(&net.TCPAddr{IP: net.IPv4(192, 0, 2, 7), Port: 1}, time.Unix(at, 0))
 		}
-		if got := w.trouble("web1", time.Unix(c.now, 0)); strings.Contains(got, "192.0.2.7") != c.reported {
-			t.Errorf("%s: %q", name, got)
-		}
+		got := w.trouble("web1", time.Unix(c.now, 0))
+		assert.Equal(t, c.reported, strings.Contains(got, "192.0.2.7"), "%s: whether the trouble %q names the duplicate", name, got)
 		w.reset()
 		if got := w.trouble("web1", time.Unix(c.now, 0)); got != "" {
 			t.Errorf("%s, after the session has ended: %q", name, got)

@@ -11,6 +11,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -56,12 +58,21 @@ func TestChanges(t *testing.T) {
 		}
 		got, want := decode(t, then), decode(t, now)
 		got.summaries = []byte(`{"job": {"running": true}}`)
-		if !got.apply(changes) || !got.partial || !decodeSummaries(got.summaries)["job"].Running {
-			t.Fatalf("%s: %+v", changes, got)
+		if !got.apply(changes) {
+			t.Fatalf("the changes %s were rejected", changes)
+		}
+		if !got.partial {
+			t.Fatalf("the state is not marked as partial after the changes %s", changes)
+		}
+		if !decodeSummaries(got.summaries)["job"].Running {
+			t.Fatalf("after the changes %s: got the summaries %s, want the job to be running", changes, got.summaries)
 		}
 		slices.SortFunc(got.report.Members, func(a, b election.Member) int { return strings.Compare(a.InstanceID, b.InstanceID) })
-		if !reflect.DeepEqual(got.report, want.report) || got.version != 2 { // nil lists mean not reported
-			t.Errorf("%s\n%+v\n%+v", changes, got.report, want.report)
+		if !reflect.DeepEqual(got.report, want.report) { // nil lists mean not reported
+			t.Errorf("report after the changes %s:\ngot  %+v\nwant %+v", changes, got.report, want.report)
+		}
+		if got.version != 2 {
+			t.Errorf("after the changes %s: got version %d, want 2", changes, got.version)
 		}
 		before := got
 		for _, odd := range []string{"", "null", "[]", `{"version":3}`} {
@@ -97,9 +108,10 @@ func TestScheduledDeltas(t *testing.T) {
 	running.Store(true)
 	testutil.Await(t, "what runs on b", func() bool { return a.Fleet()[1].Jobs["on-b"].Running })
 	testutil.Await(t, "more deltas", func() bool { return sink.count("spared") > spared })
-	if p := a.row("b"); !p.LastSeen.After(seen) || p.Status != election.StatusAgreed || len(p.MutualAgreeing) != 2 {
-		t.Errorf("%+v", p)
-	}
+	peer := a.row("b")
+	assert.Greater(t, peer.LastSeen, seen, "time of the last contact with b after deltas")
+	assert.Equal(t, election.StatusAgreed, peer.Status, "status of b after deltas")
+	assert.Len(t, peer.MutualAgreeing, 2, "nodes that agree with b after deltas")
 	if now := c.nodes["b"].table.reportNow().Version; now != version {
 		t.Errorf("the summaries made version %d of version %d", now, version)
 	}
@@ -109,9 +121,9 @@ func TestScheduledDeltas(t *testing.T) {
 	a.sees("b", election.StatusDrifted)
 	spared = sink.count("spared")
 	testutil.Await(t, "deltas of a drifted peer", func() bool { return sink.count("spared") > spared+5 })
-	if p := a.row("b"); p.Status != election.StatusDrifted || p.JobSetID != "v1:other" {
-		t.Errorf("%+v", p)
-	}
+	peer = a.row("b")
+	assert.Equal(t, election.StatusDrifted, peer.Status, "status of the drifted peer after deltas")
+	assert.Equal(t, "v1:other", peer.JobSetID, "job-set ID of the drifted peer after deltas")
 	c.nodes["b"].SetJobSet(JobSet{ID: "v1:same"})
 	a.sees("b", election.StatusAgreed)
 }
@@ -158,9 +170,8 @@ func TestDeltasOfOddPeers(t *testing.T) {
 					t.Errorf("whole %v: spared %v", whole, spared)
 				}
 			}
-			if p := a.row("c"); p.Status != election.StatusAgreed {
-				t.Errorf("%+v", p)
-			}
+			p := a.row("c")
+			assert.Equal(t, election.StatusAgreed, p.Status, "status of the peer: %+v", p)
 			if sink.count("failed") > 0 {
 				t.Error("an exchange failed")
 			}

@@ -30,12 +30,19 @@ func FuzzHello(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if !validInstance(h.Instance) || h.ProtocolMin < 1 || h.ProtocolMax < h.ProtocolMin {
-			t.Errorf("let through: %+v", h)
+		if !validInstance(h.Instance) {
+			t.Errorf("accepted the invalid instance ID %q", h.Instance)
 		}
-		if v, err := negotiate(hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax}, h); err == nil &&
-			(v < protocolMin || v > protocolMax || v < h.ProtocolMin || v > h.ProtocolMax) {
-			t.Errorf("version %d is not common", v)
+		if h.ProtocolMin < 1 || h.ProtocolMax < h.ProtocolMin {
+			t.Errorf("accepted the invalid version range %d to %d", h.ProtocolMin, h.ProtocolMax)
+		}
+		v, err := negotiate(hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax}, h)
+		if err != nil {
+			return
+		}
+		lowest, highest := max(protocolMin, h.ProtocolMin), min(protocolMax, h.ProtocolMax)
+		if v < lowest || v > highest {
+			t.Errorf("negotiated version %d, want %d to %d", v, lowest, highest)
 		}
 	})
 }
@@ -83,8 +90,14 @@ func FuzzPayload(f *testing.F) {
 		if !reflect.DeepEqual(back.report.Members, s.report.Members) && len(s.report.Members) > 0 {
 			t.Errorf("members changed: %v, %v", s.report.Members, back.report.Members)
 		}
-		if back.version != s.version || back.report.NodeName != s.report.NodeName || back.report.Size != s.report.Size {
-			t.Errorf("changed: %+v, %+v", s, back)
+		if back.version != s.version {
+			t.Errorf("got version %d after a round trip, want %d", back.version, s.version)
+		}
+		if back.report.NodeName != s.report.NodeName {
+			t.Errorf("got the name %q after a round trip, want %q", back.report.NodeName, s.report.NodeName)
+		}
+		if back.report.Size != s.report.Size {
+			t.Errorf("got the size %d after a round trip, want %d", back.report.Size, s.report.Size)
 		}
 	})
 }
@@ -93,8 +106,11 @@ func FuzzPayload(f *testing.F) {
 func checkState(t *testing.T, s state) {
 	t.Helper()
 	ok := func(text string, most int) {
-		if text != "" && (!election.Printable(text, most) || utf8.RuneCountInString(text) > most) {
-			t.Errorf("let through: %q", text)
+		if text != "" && !election.Printable(text, most) {
+			t.Errorf("accepted %q, want printable text", text)
+		}
+		if utf8.RuneCountInString(text) > most {
+			t.Errorf("accepted %q, want at most %d characters", text, most)
 		}
 	}
 	r := s.report
@@ -118,16 +134,30 @@ func checkState(t *testing.T, s state) {
 		ok(m.NodeName, maxNameLen)
 		ok(m.InstanceID, maxNameLen)
 	}
-	if r.Size < 0 || (r.Policy != "" && r.Policy != election.SingleLeader && r.Policy != election.Spread) {
-		t.Errorf("size %d, policy %q", r.Size, r.Policy)
+	if r.Size < 0 {
+		t.Errorf("accepted the negative size %d", r.Size)
+	}
+	switch r.Policy {
+	case "", election.SingleLeader, election.Spread:
+	default:
+		t.Errorf("accepted the unknown policy %q", r.Policy)
 	}
 	if len(decodeSummaries(s.summaries)) > maxSummaries {
 		t.Errorf("%d summaries", len(decodeSummaries(s.summaries)))
 	}
 	for name, j := range decodeSummaries(s.summaries) {
 		ok(name, maxJobLen)
-		if finite(j.ScheduledIn) != j.ScheduledIn || (j.Last != nil && (!knownOutcome(string(j.Last.Outcome)) || finite(j.Last.Duration) != j.Last.Duration)) {
-			t.Errorf("summary %+v", j)
+		if finite(j.ScheduledIn) != j.ScheduledIn {
+			t.Errorf("job %q: accepted the invalid countdown %v", name, *j.ScheduledIn)
+		}
+		if j.Last == nil {
+			continue
+		}
+		if !knownOutcome(string(j.Last.Outcome)) {
+			t.Errorf("job %q: accepted the unknown outcome %q", name, j.Last.Outcome)
+		}
+		if finite(j.Last.Duration) != j.Last.Duration {
+			t.Errorf("job %q: accepted the invalid duration %v", name, *j.Last.Duration)
 		}
 	}
 }
@@ -141,8 +171,10 @@ func FuzzPacket(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		list := messages(data)
 		for _, m := range list {
-			if len(m) == 0 || m[0] == msgCompound || m[0] == msgPushPull {
-				t.Errorf("%x has %x", data, m)
+			if len(m) == 0 {
+				t.Errorf("the packet %x yields an empty message", data)
+			} else if m[0] == msgCompound || m[0] == msgPushPull {
+				t.Errorf("the packet %x yields the message %x, whose type is not allowed", data, m)
 			}
 		}
 		if instance, version, ok := parseAnnouncement(data); ok {
@@ -150,8 +182,10 @@ func FuzzPacket(f *testing.F) {
 				t.Errorf("%x became %x", data, again)
 			}
 		}
-		if p, err := readFrame[uint16](bytes.NewReader(data), "a packet", maxPacket); err == nil && (len(p) == 0 || len(p) > maxPacket) {
-			t.Errorf("a packet of %d bytes", len(p))
+		if p, err := readFrame[uint16](bytes.NewReader(data), "a packet", maxPacket); err == nil {
+			if len(p) == 0 || len(p) > maxPacket {
+				t.Errorf("accepted a packet of %d bytes, want 1 to %d", len(p), maxPacket)
+			}
 		}
 		if h, err := readStreamHeader(bytes.NewReader(data)); err == nil && max(h.UserStateLen-trailerLen, h.UserMsgLen) > maxStateBytes {
 			t.Errorf("accepted the header %+v", h)
@@ -211,8 +245,17 @@ func FuzzBallot(f *testing.F) {
 		}
 		r := m.ballots.answer(NewInstanceID(), q.Ballot)
 		for i, a := range r.Votes {
-			if b := q.Ballot; a.Granted && (b.Size != 1 || b.JobSetID != "v1:same" || !election.Printable(b.Jobs[i], maxJobLen)) {
-				t.Errorf("granted %+v", b)
+			if !a.Granted {
+				continue
+			}
+			if q.Ballot.Size != 1 {
+				t.Errorf("granted a ballot for the cluster size %d, want 1", q.Ballot.Size)
+			}
+			if q.Ballot.JobSetID != "v1:same" {
+				t.Errorf("granted a ballot for the job set %q, want v1:same", q.Ballot.JobSetID)
+			}
+			if job := q.Ballot.Jobs[i]; !election.Printable(job, maxJobLen) {
+				t.Errorf("granted a ballot for the invalid job name %q", job)
 			}
 		}
 		if r.Error == "" && len(r.Votes) != len(q.Ballot.Jobs) {

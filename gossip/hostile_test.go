@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/core/register"
@@ -91,8 +93,9 @@ func TestImpersonation(t *testing.T) {
 		if err := json.Unmarshal(closed(t, r.stream(kindRequest, frame(q)))[4:], &got); err != nil {
 			t.Fatal(err)
 		}
-		if instance != c.nodes["c"].InstanceID() && (got.Answer == nil || got.Answer.Refusal != election.RefusedUnbound) {
-			t.Errorf("a claim in the name of %s: %+v", instance, got)
+		if instance != c.nodes["c"].InstanceID() {
+			require.NotNil(t, got.Answer, "refusal of a claim in the name of %s: %+v", instance, got)
+			assert.Equal(t, election.RefusedUnbound, got.Answer.Refusal, "refusal of a claim in the name of %s", instance)
 		}
 	}
 	if after := told(); !reflect.DeepEqual(after, before) {
@@ -102,8 +105,10 @@ func TestImpersonation(t *testing.T) {
 		t.Errorf("members: %v", names)
 	}
 	for _, m := range a.members.Members() {
-		if m.Name == b.InstanceID() && (m.PMin != 1 || len(m.Meta) > 0 || !m.Addr.Equal(labelIP(m.Name))) {
-			t.Errorf("memberlist took the lie: %+v", m)
+		if m.Name == b.InstanceID() {
+			assert.Equal(t, uint8(1), m.PMin, "lowest protocol version of b in memberlist")
+			assert.Empty(t, m.Meta, "metadata of b in memberlist")
+			assert.Equal(t, labelIP(m.Name).String(), m.Addr.String(), "address of b in memberlist")
 		}
 	}
 	c.settled(3, "a", "a", "b", "c")
@@ -214,9 +219,8 @@ func TestHostileInput(t *testing.T) {
 			"other version": append([]byte{0, 82}, fmt.Sprintf(`{"protocol_min":7,"protocol_max":9,"instance_id":"%s"}`, strings.Repeat("0", 32))...),
 		} {
 			conn := dialTLS(t, c, a, "c", protoGossip)
-			if _, err := readHello(conn); err != nil {
-				t.Fatalf("%s: %v", name, err)
-			}
+			_, err := readHello(conn)
+			require.NoError(t, err, "%s: reading the node's hello", name)
 			_, _ = conn.Write(raw)
 			if rest := closed(t, conn); len(rest) > 0 {
 				t.Errorf("%s: answered with %d bytes", name, len(rest))
@@ -559,11 +563,15 @@ func TestPeerPage(t *testing.T) {
 	if err := json.Unmarshal(body, &state); err != nil {
 		t.Fatal(err)
 	}
-	if res.StatusCode != http.StatusOK || !res.Close || res.Header.Get("Content-Type") != "application/json" ||
-		state.NodeName != "a" || state.InstanceID != a.InstanceID() || state.ClusterSize != 3 ||
-		len(state.Members) != 3 || !slices.Equal(state.MutualAgreeing, []string{"b", "c"}) || state.SchemeVersion != "v1" {
-		t.Errorf("%d %s", res.StatusCode, body)
-	}
+	assert.Equal(t, http.StatusOK, res.StatusCode, "status")
+	assert.True(t, res.Close, "the server should close the connection")
+	assert.Equal(t, "application/json", res.Header.Get("Content-Type"), "content type")
+	assert.Equal(t, "a", state.NodeName, "node name")
+	assert.Equal(t, a.InstanceID(), state.InstanceID, "instance ID")
+	assert.Equal(t, 3, state.ClusterSize, "cluster size")
+	assert.Len(t, state.Members, 3, "members")
+	assert.Equal(t, []string{"b", "c"}, state.MutualAgreeing, "agreeing nodes")
+	assert.Equal(t, "v1", state.SchemeVersion, "scheme version")
 	if _, err := decodeState(body); err != nil {
 		t.Errorf("the page is not what peers read: %v", err)
 	}

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -17,9 +19,10 @@ func TestOlderPeer(t *testing.T) {
 	})
 	c.startAll("a")
 	a := c.nodes["a"]
-	if p := a.sees("c", election.StatusDrifted); !p.Older || p.JobSetID != "v1:same" || !strings.Contains(p.LastError, "being upgraded") {
-		t.Errorf("%+v", p)
-	}
+	peer := a.sees("c", election.StatusDrifted)
+	assert.True(t, peer.Older, "the peer should be marked as an older version")
+	assert.Equal(t, "v1:same", peer.JobSetID, "job-set ID of the older peer")
+	assert.Contains(t, peer.LastError, "being upgraded", "error of the older peer")
 	if !a.RebootRan("boot") {
 		t.Error("its @reboot job would run again")
 	}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -35,9 +37,9 @@ func TestStartFailsAndRecovers(t *testing.T) {
 	}
 	writeFile(t, a.config.KeyFile, []byte("garbage"))
 	a.prepare()
-	if v := a.View(); v == nil || v.Quorate() || a.running {
-		t.Error("before its start a node knows something")
-	}
+	require.NotNil(t, a.View(), "view before the start")
+	assert.False(t, a.View().Quorate(), "the node should not have a quorum before its start")
+	assert.False(t, a.running, "the node should not be running before its start")
 	if err := a.Start(context.Background()); err == nil || !strings.Contains(err.Error(), "certificates") {
 		t.Errorf("with a bad key: %v", err)
 	}
@@ -118,9 +120,9 @@ func TestLog(t *testing.T) {
 	line("[WARN]", "even number of nodes")
 	line("[WARN]", "certificate expires soon")
 	own, authority := a.CertificateExpiry()
-	if end := time.Until(own.At); end <= 0 || end > time.Hour || time.Until(authority.At) <= 0 {
-		t.Errorf("the certificate of the test ends in %v, its authority at %v", end, authority)
-	}
+	assert.Positive(t, time.Until(own.At), "remaining lifetime of the node's certificate")
+	assert.LessOrEqual(t, time.Until(own.At), time.Hour, "remaining lifetime of the node's certificate")
+	assert.Positive(t, time.Until(authority.At), "remaining lifetime of the CA")
 	line("[INFO]", "this node itself", "peer=a:8443")
 	line("[INFO]", "quorum reached")
 	line("[INFO]", "this node leads now")
@@ -177,15 +179,24 @@ func TestFleet(t *testing.T) {
 	c.startAll()
 	node := func(i int) FleetNode { return a.Fleet()[i] }
 	testutil.Await(t, "the fleet is known", func() bool { f := a.Fleet(); return len(f) == 4 && f[1].Jobs != nil && f[2].Jobs != nil })
-	if n := node(0); n.NodeName != "a" || !n.Self || n.Host != "" || n.Status != election.StatusSelf || !n.Jobs["on-a"].Running || *n.Jobs["on-a"].ScheduledIn != in {
-		t.Errorf("this node: %+v", n)
-	}
-	if n := node(2); n.NodeName != "c" || n.Host != "c"+testPort || !n.Truncated || n.Self {
-		t.Errorf("c: %+v", n)
-	}
-	if n := node(3); n.NodeName != "" || n.Jobs != nil || !n.AsOf.IsZero() {
-		t.Errorf("a peer that was never reached: %+v", n)
-	}
+	self := node(0)
+	assert.Equal(t, "a", self.NodeName, "name of this node")
+	assert.True(t, self.Self, "the first entry should be marked as this node")
+	assert.Empty(t, self.Host, "host of this node")
+	assert.Equal(t, election.StatusSelf, self.Status, "status of this node")
+	assert.True(t, self.Jobs["on-a"].Running, "this node's job should be running")
+	assert.Equal(t, &in, self.Jobs["on-a"].ScheduledIn, "countdown of this node's job")
+
+	peer := node(2)
+	assert.Equal(t, "c", peer.NodeName, "name of the third node")
+	assert.Equal(t, "c"+testPort, peer.Host, "host of c")
+	assert.True(t, peer.Truncated, "the jobs of c should be truncated")
+	assert.False(t, peer.Self, "c should not be marked as this node")
+
+	unreached := node(3)
+	assert.Empty(t, unreached.NodeName, "name of a peer that was never reached")
+	assert.Nil(t, unreached.Jobs, "jobs of a peer that was never reached")
+	assert.Zero(t, unreached.AsOf, "report time of a peer that was never reached")
 	c.nodes["b"].kill()
 	a.sees("b", election.StatusUnreachable)
 	before := node(1)
@@ -194,9 +205,9 @@ func TestFleet(t *testing.T) {
 		return n.Status == election.StatusUnreachable && n.AsOf.Equal(before.AsOf) && *n.Jobs["on-b"].ScheduledIn < *before.Jobs["on-b"].ScheduledIn
 	})
 	zero, past := aged(map[string]api.JobSummary{"x": {ScheduledIn: &in}}, 2*time.Hour), aged(nil, time.Hour)
-	if *zero["x"].ScheduledIn != 0 || past != nil || in != 3600 {
-		t.Errorf("%v, %v, %v", *zero["x"].ScheduledIn, past, in)
-	}
+	assert.Zero(t, *zero["x"].ScheduledIn, "countdown that has run out")
+	assert.Nil(t, past, "result of ageing nil summaries")
+	assert.Equal(t, 3600.0, in, "ageing should not change the original countdown")
 }
 
 // Summaries that take their time hold up neither agreement nor a hand-over.

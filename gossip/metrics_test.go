@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-metrics"
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -43,14 +45,17 @@ func TestMetrics(t *testing.T) {
 	stored(t, a, "job")
 	read(func(m *metrics.IntervalMetrics) {
 		for _, name := range []string{"session.dialled", "session.opened", "session.accepted", "exchange.done"} {
-			if v := m.Counters["yacron2.gossip."+name]; v.AggregateSample == nil || v.Count < 2 {
-				t.Errorf("%s: %+v", name, v)
+			v := m.Counters["yacron2.gossip."+name]
+			if assert.NotNil(t, v.AggregateSample, "counter %s", name) {
+				assert.GreaterOrEqual(t, v.Count, 2, "counter %s", name)
 			}
 		}
 		for name, least := range map[string]int{"round": rounds + 2, "claim": 1} {
 			v := m.Samples["yacron2.gossip."+name]
-			if v.AggregateSample == nil || v.Count < least || v.Min <= 0 || v.Max > float64(patience.Milliseconds()) {
-				t.Errorf("%s: %+v", name, v)
+			if assert.NotNil(t, v.AggregateSample, "samples of %s", name) {
+				assert.GreaterOrEqual(t, v.Count, least, "number of samples of %s", name)
+				assert.Positive(t, v.Min, "shortest %s", name)
+				assert.LessOrEqual(t, v.Max, float64(patience.Milliseconds()), "longest %s", name)
 			}
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/time/rate"
 )
 
@@ -14,16 +15,18 @@ import (
 func TestPace(t *testing.T) {
 	for _, peers := range []int{1, 2, pacePeers, pacePeers + 1, 24, 100, MaxPeers} {
 		p := newPace(peers)
-		if peers <= pacePeers && (paceGap(peers) != 2*time.Millisecond || p.Limit() != rate.Every(paceEvery) || p.Burst() != paceBurst) {
-			t.Errorf("%d peers: gap %v, %v a second, burst %d", peers, paceGap(peers), p.Limit(), p.Burst())
+		if peers <= pacePeers {
+			assert.Equal(t, 2*time.Millisecond, paceGap(peers), "gap with %d peers", peers)
+			assert.Equal(t, rate.Every(paceEvery), p.Limit(), "rate with %d peers", peers)
+			assert.Equal(t, paceBurst, p.Burst(), "burst with %d peers", peers)
 		}
 		if all := float64(peers) * float64(p.Limit()); all > pacePeers/paceEvery.Seconds()*1.001 {
 			t.Errorf("%v exchanges a second with %d peers", all, peers)
 		}
 		for _, now := range []time.Time{time.Now(), time.Now().Add(time.Minute)} {
-			if !p.AllowN(now, p.Burst()) || p.AllowN(now, 1) || p.Burst() < 4 {
-				t.Errorf("%d peers: the burst of %d is not the limit", peers, p.Burst())
-			}
+			assert.True(t, p.AllowN(now, p.Burst()), "%d peers: a whole burst should be allowed", peers)
+			assert.False(t, p.AllowN(now, 1), "%d peers: an exchange beyond the burst should wait", peers)
+			assert.GreaterOrEqual(t, p.Burst(), 4, "burst with %d peers", peers)
 		}
 	}
 }

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 )
@@ -89,8 +92,7 @@ func TestStateDegrades(t *testing.T) {
 			}
 			continue
 		}
-		if err != nil {
-			t.Errorf("%.60s: %v", test.field, err)
+		if !assert.NoError(t, err, "decoding a state with %.60s", test.field) {
 			continue
 		}
 		if got := test.get(s); !reflect.DeepEqual(got, test.want) {
@@ -117,9 +119,10 @@ func TestStateTooLong(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s, err := decodeState(data); err != nil || len(decodeSummaries(s.summaries)) != maxSummaries || s.truncated {
-		t.Errorf("%d of %d summaries at the caps fit into %d bytes: %v", len(decodeSummaries(s.summaries)), maxSummaries, len(data), err)
-	}
+	s, err := decodeState(data)
+	require.NoError(t, err)
+	assert.Len(t, decodeSummaries(s.summaries), maxSummaries, "summaries of the maximum size in a state of %d bytes", len(data))
+	assert.False(t, s.truncated, "a state without members should not be truncated")
 	for i := range 400 {
 		w.Members = append(w.Members, wireMember{NodeName: strings.Repeat("m", 256), InstanceID: fmt.Sprint(i)})
 	}
@@ -127,9 +130,11 @@ func TestStateTooLong(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s, err := decodeState(data); err != nil || decodeSummaries(s.summaries) != nil || !s.truncated || len(s.report.Members) != 400 {
-		t.Errorf("%d bytes, %v, truncated %v", len(data), err, s.truncated)
-	}
+	s, err = decodeState(data)
+	require.NoError(t, err)
+	assert.Nil(t, decodeSummaries(s.summaries), "summaries in a state with many members")
+	assert.True(t, s.truncated, "a state with many members should be truncated")
+	assert.Len(t, s.report.Members, 400, "members in the truncated state")
 	for i := range 600 {
 		w.Members = append(w.Members, wireMember{NodeName: strings.Repeat("m", 256), InstanceID: fmt.Sprint(i)})
 	}
@@ -141,22 +146,23 @@ func TestStateTooLong(t *testing.T) {
 func TestCapSummaries(t *testing.T) {
 	jobs := map[string]api.JobSummary{"": {}, "bad\n": {}, strings.Repeat("x", maxJobLen+1): {}, "good": {Enabled: true}}
 	out, truncated := capSummaries(jobs)
-	if len(out) != 1 || !out["good"].Enabled || !truncated {
-		t.Errorf("%v, truncated %v", out, truncated)
-	}
+	assert.Equal(t, map[string]api.JobSummary{"good": {Enabled: true}}, out, "summaries with valid names")
+	assert.True(t, truncated, "dropping invalid names should count as truncation")
 	many := make(map[string]api.JobSummary)
 	for i := range maxSummaries + 1 {
 		many[fmt.Sprintf("%04d", i)] = api.JobSummary{}
 	}
 	out, truncated = capSummaries(many)
-	if _, last := out[fmt.Sprintf("%04d", maxSummaries)]; len(out) != maxSummaries || last || !truncated {
-		t.Errorf("%d summaries, the last by name among them: %v", len(out), last)
-	}
+	assert.Len(t, out, maxSummaries, "summaries of too many jobs")
+	assert.NotContains(t, out, fmt.Sprintf("%04d", maxSummaries), "the last job by name should be dropped")
+	assert.True(t, truncated, "dropping a job should count as truncation")
 	bad := math.Inf(1)
 	w := validSummaries(map[string]api.JobSummary{"x": {ScheduledIn: &bad, Last: &api.LastSummary{Outcome: "success", FinishedAt: "\x00", Duration: &bad}}, "y": {Last: &api.LastSummary{Outcome: "odd"}}})
-	if data, err := json.Marshal(w); err != nil || strings.Contains(string(data), "Inf") || w["y"].Last != nil || w["x"].Last.FinishedAt != "" {
-		t.Errorf("%s, %v", data, err)
-	}
+	data, err := json.Marshal(w)
+	require.NoError(t, err)
+	assert.NotContains(t, string(data), "Inf", "encoded summaries")
+	assert.Nil(t, w["y"].Last, "last run with an unknown outcome")
+	assert.Empty(t, w["x"].Last.FinishedAt, "unprintable end time")
 }
 
 // Unknown values are sent as null, as released versions do.
@@ -176,8 +182,11 @@ func TestStateWithManyLongOneShotsCanBeSent(t *testing.T) {
 			r.RebootHolders[f.Job] = NewInstanceID()
 		}
 		w := wireReport(r)
-		if _, err := w.encode(); err != nil || len(w.RanRebootJobs) == 0 || letter == "x" && len(w.RanRebootJobs) != maxRanJobs {
-			t.Errorf("%s: %d jobs, %v", letter, len(w.RanRebootJobs), err)
+		_, err := w.encode()
+		assert.NoError(t, err, "encoding job names made of %q", letter)
+		assert.NotEmpty(t, w.RanRebootJobs, "jobs with names made of %q", letter)
+		if letter == "x" {
+			assert.Len(t, w.RanRebootJobs, maxRanJobs, "jobs with plain names")
 		}
 	}
 }

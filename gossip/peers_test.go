@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -37,9 +39,13 @@ func TestSetPeersKeepsTheSessionsThatStay(t *testing.T) {
 		c.settled(5, "a", five...)
 		dropped, rounds := a.registry.route(c.nodes["d"].InstanceID()), a.View().State().Rounds
 		configure(three)
-		if v := a.View(); !v.Quorate() && !v.Conflict() || len(v.Peers()) != 2 || len(a.Fleet()) != 3 || len(a.Reachable()) != 2 {
-			t.Errorf("peers %+v, reachable %v", v.Peers(), a.Reachable())
+		v := a.View()
+		if !v.Conflict() {
+			assert.True(t, v.Quorate(), "without a conflict, the node should keep its quorum: %+v", v.Peers())
 		}
+		assert.Len(t, v.Peers(), 2, "peers after shrinking")
+		assert.Len(t, a.Fleet(), 3, "fleet after shrinking")
+		assert.Len(t, a.Reachable(), 2, "reachable peers after shrinking")
 		c.settled(3, "a", three...)
 		testutil.Await(t, "the session with d ends", dropped.over)
 		testutil.Await(t, "the rounds go on", func() bool { return a.View().State().Rounds > rounds+1 })

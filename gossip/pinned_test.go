@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
@@ -76,9 +78,8 @@ func TestPinnedPeerWithAnOlderList(t *testing.T) {
 	nodes[1].config.Pinned.Names["gone"+testPort] = "gone"
 	cluster.startAll()
 	cluster.settled(3, "a", "a", "b", "c")
-	if v := nodes[0].View(); v.Conflict() {
-		t.Error(v.Conflicts().String())
-	}
+	v := nodes[0].View()
+	assert.False(t, v.Conflict(), "an older member list should not cause a conflict: %s", v.Conflicts().String())
 }
 
 // The first node must write the states of its jobs before others join, or those take them for lost.

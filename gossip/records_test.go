@@ -9,6 +9,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -52,9 +55,9 @@ func TestAsk(t *testing.T) {
 	testutil.Await(t, "each node has asked both others", func() bool { return greeted.Load() >= 6 })
 	a, b := c.nodes["a"], c.nodes["b"]
 	members := a.Reachable()
-	if len(members) != 2 || members[0] != (Member{InstanceID: b.InstanceID(), NodeName: "b"}) || members[1].NodeName != "c" {
-		t.Fatalf("reachable: %+v", members)
-	}
+	require.Len(t, members, 2, "reachable members")
+	require.Equal(t, Member{InstanceID: b.InstanceID(), NodeName: "b"}, members[0], "first reachable member")
+	require.Equal(t, "c", members[1].NodeName, "second reachable member")
 	ask := func(body string) (string, error) {
 		got, err := a.Ask(context.Background(), b.InstanceID(), json.RawMessage(body))
 		return string(got), err
@@ -105,9 +108,8 @@ func TestAskRefused(t *testing.T) {
 	a.sees("c", election.StatusAgreed)
 	b.sees("a", election.StatusAgreed)
 	for _, instance := range []string{released, b.InstanceID()} {
-		if _, err := a.Ask(context.Background(), instance, nil); !errors.Is(err, ErrUnsupported) {
-			t.Errorf("%v", err)
-		}
+		_, err := a.Ask(context.Background(), instance, nil)
+		assert.ErrorIs(t, err, ErrUnsupported, "request to instance %s", instance)
 	}
 
 	// A member that takes the name of another process gets no answer.
@@ -116,9 +118,9 @@ func TestAskRefused(t *testing.T) {
 	if err := json.Unmarshal(closed(t, r.stream(kindRequest, frame([]byte(`{"type":"records","records":1}`))))[4:], &got); err != nil {
 		t.Fatal(err)
 	}
-	if got.Records != nil || got.Answer == nil || got.Answer.Refusal != election.RefusedUnbound {
-		t.Errorf("a wrong instance ID: %+v", got)
-	}
+	assert.Nil(t, got.Records, "records for a wrong instance ID")
+	require.NotNil(t, got.Answer, "refusal of a wrong instance ID")
+	assert.Equal(t, election.RefusedUnbound, got.Answer.Refusal, "refusal of a wrong instance ID")
 
 	// b cannot connect to a, so it does not know who a is.
 	b.config.Serve = served

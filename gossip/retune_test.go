@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -60,9 +62,8 @@ func TestSetTags(t *testing.T) {
 	c.node("c", rarely, func(c *Config) { c.Tags = []string{"gpu"} })
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
-	if p := a.row("c"); !slices.Equal(p.Tags, []string{"gpu"}) || a.row("b").Tags != nil {
-		t.Errorf("%+v", p)
-	}
+	assert.Equal(t, []string{"gpu"}, a.row("c").Tags, "initial tags of c")
+	assert.Nil(t, a.row("b").Tags, "initial tags of b")
 	b.SetTags([]string{"db", "ssd"})
 	testutil.Await(t, "the new tags", func() bool { return slices.Equal(a.row("b").Tags, []string{"db", "ssd"}) })
 	testutil.Await(t, "the new tags, from another node", func() bool {

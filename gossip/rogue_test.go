@@ -90,7 +90,7 @@ func (r *rogue) stream(kind byte, data []byte) *yamux.Stream {
 	}
 	_ = s.SetDeadline(time.Now().Add(patience))
 	if _, err := s.Write(append([]byte{kind}, data...)); err != nil && !r.mux.IsClosed() { // the data may end the session
-		r.t.Fatal(err)
+		r.t.Fatalf("cannot write to a stream of an open session: %v", err)
 	}
 	return s
 }

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
@@ -166,8 +168,8 @@ func (n *storeNode) swap(old, value string) (fence core.Time) {
 	testutil.Await(t, n.host+" writes "+value, func() bool {
 		read, err := n.try(value)
 		fence = max(fence, read.Fence)
-		if got := string(read.Value); err == nil && got != old && got != value {
-			t.Fatalf("%s read %q, want %q", n.host, got, old)
+		if err == nil {
+			require.Contains(t, []string{old, value}, string(read.Value), "%s should read the old or the new value", n.host)
 		}
 		return err == nil
 	})

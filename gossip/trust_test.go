@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -54,9 +56,10 @@ func TestUntrusted(t *testing.T) {
 			for _, n := range []*testNode{a, third} {
 				p := n.sees("b", election.StatusUntrusted)
 				testutil.Await(t, "the reason is shown", func() bool { p = n.row("b"); return strings.Contains(p.LastError, test.want) })
-				if p.NodeName != "" || p.JobSetID != "" || !p.LastSeen.IsZero() || p.InstanceID != "" {
-					t.Errorf("something of an untrusted peer counts: %+v", p)
-				}
+				assert.Empty(t, p.NodeName, "name of the untrusted peer on %s", n.host)
+				assert.Empty(t, p.JobSetID, "job-set ID of the untrusted peer on %s", n.host)
+				assert.Zero(t, p.LastSeen, "last contact with the untrusted peer on %s", n.host)
+				assert.Empty(t, p.InstanceID, "instance ID of the untrusted peer on %s", n.host)
 			}
 			if test.wantLink {
 				// b trusts a; it is a that does not accept b's word.

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
@@ -76,9 +78,8 @@ func TestNegotiate(t *testing.T) {
 	}
 	// A hello of a later version says more than this one knows.
 	h, err := readHello(bytes.NewReader(appendFrame[uint16](nil, []byte(`{"protocol_min":1,"protocol_max":4,"instance_id":"`+strings.Repeat("a", 32)+`","clock":"x","more":{"a":[1]}}`))))
-	if err != nil || h.ProtocolMax != 4 {
-		t.Errorf("%+v, %v", h, err)
-	}
+	require.NoError(t, err, "reading a hello with unknown fields")
+	assert.Equal(t, 4, h.ProtocolMax, "highest version in a hello with unknown fields")
 }
 
 func TestBackoff(t *testing.T) {
@@ -166,8 +167,8 @@ func TestGate(t *testing.T) {
 		conns = append(conns, c)
 		leave = append(leave, g.enter(c))
 	}
-	if conns[0].closed != 1 || conns[1].closed != 1 || conns[2].closed != 0 || conns[3].closed != 0 {
-		t.Errorf("closed %d %d %d %d, want the oldest", conns[0].closed, conns[1].closed, conns[2].closed, conns[3].closed)
+	for i, want := range []int{1, 1, 0, 0} {
+		assert.Equal(t, want, conns[i].closed, "how often connection %d was closed; only the two oldest should be", i)
 	}
 	for _, f := range leave {
 		f()
@@ -221,9 +222,9 @@ func TestTransportNeverDials(t *testing.T) {
 	_, anonymous := tr.DialTimeout(to.Addr, time.Second)
 	for _, err := range []error{packet, nameless, stream, anonymous} {
 		var op *net.OpError
-		if !errors.As(err, &op) || op.Op != "write" || op.Net != "tcp" {
-			t.Errorf("%v is not what memberlist looks for", err)
-		}
+		require.ErrorAs(t, err, &op, "memberlist expects a network error")
+		assert.Equal(t, "write", op.Op, "operation of the error %v", err)
+		assert.Equal(t, "tcp", op.Net, "network of the error %v", err)
 	}
 	if _, err := tr.WriteToAddress(make([]byte, maxPacket+1), to); err == nil {
 		t.Error("a packet that no peer takes was accepted")
@@ -234,8 +235,11 @@ func TestLabels(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		id := rapid.StringMatching(`[0-9a-f]{32}`).Draw(t, "id")
 		ip := labelIP(id)
-		if !validInstance(id) || len(ip) != net.IPv6len || !ip.IsPrivate() {
-			t.Fatalf("%s has the label %v", id, ip)
+		if !validInstance(id) {
+			t.Fatalf("the valid instance ID %s was rejected", id)
+		}
+		if len(ip) != net.IPv6len || !ip.IsPrivate() {
+			t.Fatalf("%s has the label %v, want a private IPv6 address", id, ip)
 		}
 		if _, _, err := net.SplitHostPort(labelAddr(id).String()); err != nil {
 			t.Fatal(err)
@@ -292,9 +296,10 @@ func TestSummarizedJobsGiveTheSameSummaries(t *testing.T) {
 				some[name] = true
 			}
 			want, cut := capSummaries(all)
-			if got, truncated := capSummaries(some); !maps.Equal(got, want) || truncated != cut || len(some) > maxSummaries+1 {
-				t.Errorf("%d jobs and %q: %d summaries of %d, truncated %v", n, odd, len(got), len(some), truncated)
-			}
+			got, truncated := capSummaries(some)
+			assert.Equal(t, want, got, "summaries of %d jobs and %q", n, odd)
+			assert.Equal(t, cut, truncated, "whether %d jobs and %q are truncated", n, odd)
+			assert.LessOrEqual(t, len(some), maxSummaries+1, "jobs selected from %d jobs and %q", n, odd)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -112,9 +113,8 @@ func TestAnotherNodeAtThePeersAddress(t *testing.T) {
 	moved.start()
 	testutil.Await(t, "a finds another node at the address of b", func() bool { return strings.Contains(heard.String(), "also matches peer c"+testPort) })
 	testutil.Await(t, "a records the failure", func() bool { return strings.Contains(a.row("b").LastError, "no such host") })
-	if p := a.row("b"); p.Status != election.StatusUnreachable {
-		t.Errorf("%+v", p)
-	}
+	peer := a.row("b")
+	assert.Equal(t, election.StatusUnreachable, peer.Status, "status of b: %+v", peer)
 	if v := a.View(); v.Size() != 3 || v.Quorate() {
 		t.Errorf("size %d, quorate %v", v.Size(), v.Quorate())
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -35,9 +37,9 @@ func TestNewerPeer(t *testing.T) {
 	c.startAll("a")
 	a := c.nodes["a"]
 	p := a.sees("c", election.StatusAgreed)
-	if p.NodeName != "c" || p.InstanceID != newer || p.DeclaredSize != 3 {
-		t.Errorf("%+v", p)
-	}
+	assert.Equal(t, "c", p.NodeName, "name of the newer peer")
+	assert.Equal(t, newer, p.InstanceID, "instance ID of the newer peer")
+	assert.Equal(t, 3, p.DeclaredSize, "cluster size of the newer peer")
 	c.settled(2, "a", "a")
 	if v := a.Claim(context.Background(), []election.Firing{{Job: "job"}})[0]; v.Outcome != election.Granted {
 		t.Errorf("with the newer node's vote: %+v", v)
