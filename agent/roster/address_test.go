@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/yacron2/yacron2/store"
@@ -88,9 +89,9 @@ func (s *site) settles(members string, nodes ...*Node) {
 	<-time.After(duplicateKept + time.Second)
 	for _, n := range nodes {
 		got := n.state.Load()
-		if got.Roster.String() != members || n.Barred() != "" || troublesOf(n) != "" {
-			s.t.Errorf("%s has the members %s, is barred by %q and reports %q", got.Name, got.Roster, n.Barred(), troublesOf(n))
-		}
+		assert.Equal(s.t, members, got.Roster.String(), "members on %s", got.Name)
+		assert.Empty(s.t, n.Barred(), "reason why %s is barred", got.Name)
+		assert.Empty(s.t, troublesOf(n), "troubles of %s", got.Name)
 	}
 }
 

@@ -1,12 +1,12 @@
 package roster
 
 import (
-	"bytes"
 	"encoding/json"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -21,10 +21,10 @@ func TestConfinedWorkerGetsOnlyItsExtract(t *testing.T) {
 		check, err := f.send(newIdentity("x"), &message{Join: &application{Name: "x", Secret: token.Secret}})
 		testutil.Must(t, err)
 		for r, want := range map[*Roster]string{w.Roster: "ABCw", exchange.Roster: "ABCw", check.Roster: "ABC"} {
-			if votes(r) != want || r.Invitations != nil || exchange.Settings != nil {
-				t.Errorf("it has got %s", r.encode())
-			}
+			assert.Equal(t, want, votes(r), "members in the extract")
+			assert.Nil(t, r.Invitations, "invitations in the extract")
 		}
+		assert.Nil(t, exchange.Settings, "settings that the worker receives")
 	})
 }
 
@@ -42,9 +42,9 @@ func TestConfinedWorkerChangesNothing(t *testing.T) {
 			_, err := f.send(w, request)
 			testutil.Must(t, err)
 		}
-		if !bytes.Equal(f.roster().encode(), before) || f.a.Barred() != "" || troublesOf(f.a) != "" {
-			t.Errorf("the voter has %s, and the status %+v", f.roster(), f.a.Status())
-		}
+		assert.Equal(t, string(before), string(f.roster().encode()), "roster of the voter")
+		assert.Empty(t, f.a.Barred(), "reason why the voter is barred")
+		assert.Empty(t, troublesOf(f.a), "troubles of the voter")
 
 		_, err := f.send(w, &message{Body: json.RawMessage("{}")})
 		wantError(t, err, "not allowed to make this request")
@@ -71,9 +71,10 @@ func TestConfinedWorkerAsksOnlyAfterAHint(t *testing.T) {
 		}
 		f.hint.Add(1)
 		pass(exchangeEvery)
-		if seat := w.Seat(); len(seat.Confined) != 1 || len(seat.Peers) != 3 || !slices.Equal(seat.Role.Tags, []string{"web"}) {
-			t.Errorf("its seat is %+v", seat)
-		}
+		seat := w.Seat()
+		assert.Len(t, seat.Confined, 1, "confined workers that the worker knows")
+		assert.Len(t, seat.Peers, 3, "peers of the worker")
+		assert.Equal(t, []string{"web"}, seat.Role.Tags, "tags of the worker after the hint")
 	})
 }
 
@@ -82,9 +83,10 @@ func TestConfinementOutlastsAReplacement(t *testing.T) {
 		f.add("w", Terms{Tags: []string{"web"}, RemoveAfter: time.Hour})
 		f.invite("w", Terms{Replace: true})
 		f.join("w", f.invite("w", Terms{Replace: true}))
-		if m := f.roster().byName("w"); !m.Confined || len(m.Tags) != 1 || m.RemoveAfter != time.Hour {
-			t.Errorf("the replacement is %+v", m)
-		}
+		m := f.roster().byName("w")
+		assert.True(t, m.Confined, "the replacement should be confined")
+		assert.Len(t, m.Tags, 1, "tags of the replacement")
+		assert.Equal(t, time.Hour, m.RemoveAfter, "RemoveAfter of the replacement")
 		wantError(t, f.a.Promote(t.Context(), "w"), "never gets a vote")
 	})
 }
@@ -99,9 +101,10 @@ func TestConfinedWorkerLearnsOfItsRemoval(t *testing.T) {
 		wantError(t, err, errUnknown.Error()) // A voter that is behind declares no removal.
 
 		w := f.run(id)
-		if role, _ := w.Role(); !role.Left || len(behind) > 0 || !id.AskVoters(t.Context(), f.dial).Removed {
-			t.Errorf("its role is %+v, and %v are behind", role, behind)
-		}
+		role, _ := w.Role()
+		assert.True(t, role.Left, "the worker should know that it has left")
+		assert.Empty(t, behind, "members that have missed the removal")
+		assert.True(t, id.AskVoters(t.Context(), f.dial).Removed, "the voters should confirm the removal")
 	})
 }
 
@@ -156,9 +159,9 @@ func TestConfinedWorkerFollowsARecovery(t *testing.T) {
 		_, lost, err := f.c.Recover(t.Context(), []string{"c"})
 		testutil.Must(t, err)
 		pass(2 * exchangeEvery)
-		if got := votes(w.Identity().Roster); got != "Cw" || len(lost) != 2 || w.Barred() != "" {
-			t.Errorf("the worker has %s, and %v are lost", got, lost)
-		}
+		assert.Equal(t, "Cw", votes(w.Identity().Roster), "members on the worker")
+		assert.Len(t, lost, 2, "lost members")
+		assert.Empty(t, w.Barred(), "reason why the worker is barred")
 	})
 }
 

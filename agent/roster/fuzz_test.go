@@ -14,8 +14,13 @@ func FuzzParseToken(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if token, err := ParseToken(text); err == nil {
-			if again, err := ParseToken(token.encode()); len(token.encode()) <= MaxToken && (err != nil || !reflect.DeepEqual(token, again)) {
-				t.Errorf("%+v is read back as %+v, %v", token, again, err)
+			again, err := ParseToken(token.encode())
+			switch {
+			case len(token.encode()) > MaxToken:
+			case err != nil:
+				t.Errorf("cannot read back %+v: %v", token, err)
+			case !reflect.DeepEqual(token, again):
+				t.Errorf("got %+v after a round trip, want %+v", again, token)
 			}
 		}
 	})

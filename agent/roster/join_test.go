@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -92,10 +94,9 @@ func newNamedFounder(t *testing.T, name string) *founder {
 func (f *founder) invite(name string) *Token {
 	f.t.Helper()
 	text, _, _, err := f.Invite(f.t.Context(), name, Terms{TTL: time.Hour})
-	token, malformed := ParseToken(text)
-	if err != nil || malformed != nil {
-		f.t.Fatal(err, malformed)
-	}
+	require.NoError(f.t, err, "inviting %s", name)
+	token, err := ParseToken(text)
+	require.NoError(f.t, err, "parsing the token of %s", name)
 	return token
 }
 
@@ -154,8 +155,12 @@ func TestJoinIsRefused(t *testing.T) {
 			if _, err := a.Join(t.Context()); err == nil || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("error %v, want %q", err, tt.want)
 			}
-			if a.Earlier != nil || f.state.Load().Roster.Version != version || tt.silent != (f.requests.Load() == 0) {
-				t.Errorf("stored %+v; the member has %s after %d requests", a.Earlier, f.members(), f.requests.Load())
+			assert.Nil(t, a.Earlier, "identity that the applicant has stored")
+			assert.Equal(t, version, f.state.Load().Roster.Version, "version of the roster, whose members are %s", f.members())
+			if tt.silent {
+				assert.Zero(t, f.requests.Load(), "requests that passed the handshake")
+			} else {
+				assert.NotZero(t, f.requests.Load(), "requests that passed the handshake")
 			}
 		})
 	}
@@ -176,15 +181,16 @@ func TestTokenWorksOnce(t *testing.T) {
 			defer once()
 			if _, err := a.Join(t.Context()); err == nil {
 				joined.Add(1)
-			} else if !errors.Is(err, errToken) {
-				t.Error(err)
+			} else {
+				assert.ErrorIs(t, err, errToken, "join that lost the race")
 			}
 		})
 	}
 	both.Wait()
-	if _, err := f.applicant(token).Join(t.Context()); !errors.Is(err, errToken) || joined.Load() != 1 || f.members() != "Ab" {
-		t.Errorf("%d have joined, the members are %s, and a later join gets %v", joined.Load(), f.members(), err)
-	}
+	_, err := f.applicant(token).Join(t.Context())
+	assert.ErrorIs(t, err, errToken, "later join with the used token")
+	assert.Equal(t, int32(1), joined.Load(), "successful joins")
+	assert.Equal(t, "Ab", f.members(), "members")
 	file, err := os.ReadFile(filepath.Join(f.cfg.DataDir, FileName))
 	if err != nil || strings.Contains(string(file)+f.log.String(), token.Secret) {
 		t.Errorf("the secret is stored or logged, or %v", err)
@@ -208,9 +214,10 @@ func TestInterruptedJoin(t *testing.T) {
 	f.ahead.Store(int64(2 * time.Hour))
 	again := f.applicant(token)
 	again.Earlier = first.Earlier
-	if admitted, err := again.Join(t.Context()); err != nil || !admitted.IsMember() || f.members() != "Ab" {
-		t.Errorf("%v, with the members %s", err, f.members())
-	}
+	admitted, err := again.Join(t.Context())
+	require.NoError(t, err, "repeated join")
+	assert.True(t, admitted.IsMember(), "the node should be a member after the repeated join")
+	assert.Equal(t, "Ab", f.members(), "members after the repeated join")
 }
 
 // A running agent listens as soon as the identity has a roster.
@@ -261,9 +268,11 @@ func TestUnknownKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, m := range []*message{{}, {Body: []byte("{}")}, {Join: &application{Name: "b", Secret: token.Secret}}} {
-		if answer, err := ask(b.certificate(), m); err != nil || !answer.Removed || answer.Roster != nil || answer.Body != nil {
-			t.Errorf("a removed key gets %+v, %v", answer, err)
-		}
+		answer, err := ask(b.certificate(), m)
+		require.NoError(t, err, "request %+v with a removed key", m)
+		assert.True(t, answer.Removed, "the answer to %+v should report the removal", m)
+		assert.Nil(t, answer.Roster, "roster that a removed key gets for %+v", m)
+		assert.Nil(t, answer.Body, "body that a removed key gets for %+v", m)
 	}
 
 	f.unknownKeyRequests.SetLimit(0)
@@ -295,9 +304,10 @@ func TestDamagedFile(t *testing.T) {
 		}
 		n := New(f.cfg)
 		n.Configure(Options{Node: "a", Address: "a:1"})
-		if seat := n.Seat(); seat.Voters != nil || !strings.Contains(seat.Barred, "is damaged") || !strings.Contains(seat.Barred, "-replace a") {
-			t.Errorf("%q gives %+v", text, seat)
-		}
+		seat := n.Seat()
+		assert.Nil(t, seat.Voters, "voters from the file %q", text)
+		assert.Contains(t, seat.Barred, "is damaged", "diagnosis of the file %q", text)
+		assert.Contains(t, seat.Barred, "-replace a", "advice for the file %q", text)
 	}
 }
 

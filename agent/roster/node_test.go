@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/store"
 )
@@ -55,9 +57,10 @@ func TestRemovedNodeChangesNothing(t *testing.T) {
 			r.drop(func(m Member) bool { return m.Name == "a" })
 			r.Version++
 			stored.Update(t.Context(), []string{"\x03roster"}, func(string, store.Read) ([]byte, error) { return r.encode(), nil })
-			if err := change(n); !errors.As(err, new(Refusal)) || !strings.Contains(err.Error(), "was removed") || n.state.Load().Roster.Version != r.Version {
-				t.Errorf("%v, with the members %s", err, n.state.Load().Roster)
-			}
+			err := change(n)
+			assert.ErrorAs(t, err, new(Refusal), "change by a removed node")
+			assert.ErrorContains(t, err, "was removed", "change by a removed node")
+			assert.Equal(t, r.Version, n.state.Load().Roster.Version, "version of the roster")
 		})
 	}
 }
@@ -70,9 +73,9 @@ func TestInvalidAddressIsNotStored(t *testing.T) {
 			n.Configure(Options{Node: "a", Address: address})
 			n.claimAddress(t.Context())
 			id, err := Load(n.cfg.DataDir)
-			if troubles := n.Status().Troubles; err != nil || id.Roster.String() != "a at a:1" || len(troubles) != 1 {
-				t.Errorf("%v, with the troubles %q", err, troubles)
-			}
+			require.NoError(t, err)
+			assert.Equal(t, "a at a:1", id.Roster.String(), "stored members")
+			assert.Len(t, n.Status().Troubles, 1, "troubles")
 		})
 	}
 }

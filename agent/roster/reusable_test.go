@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -49,9 +51,10 @@ func TestReusableTokenReplacesOnlyADisconnectedMember(t *testing.T) {
 		f.connect("c", "a", "b")
 		disconnected := time.Now()
 		next := f.join("w", token)
-		if m := f.roster().byName("w"); m.Key != next.key() || m.Tags != nil || time.Since(disconnected) < replaceAfter {
-			t.Errorf("after %v, the member is %+v", time.Since(disconnected), m)
-		}
+		m := f.roster().byName("w")
+		assert.Equal(t, next.key(), m.Key, "key of the replacement")
+		assert.Nil(t, m.Tags, "tags of the replacement")
+		assert.GreaterOrEqual(t, time.Since(disconnected), replaceAfter, "time from the disconnection to the replacement")
 	})
 }
 
@@ -89,9 +92,10 @@ func TestHostsThatCameAndWentLeaveNothing(t *testing.T) {
 		}
 		pass(time.Minute)
 		s := f.a.state.Load()
-		if len(s.Roster.Removed) > 0 || len(s.programs) > 3 || len(f.a.contacts.results) > 3 || len(f.a.absences.away) > 0 {
-			t.Errorf("%d keys, %d programs and %d contacts remain", len(s.Roster.Removed), len(s.programs), len(f.a.contacts.results))
-		}
+		assert.Empty(t, s.Roster.Removed, "remembered keys of removed members")
+		assert.LessOrEqual(t, len(s.programs), 3, "remembered program versions")
+		assert.LessOrEqual(t, len(f.a.contacts.results), 3, "remembered contacts")
+		assert.Empty(t, f.a.absences.away, "remembered absences")
 	})
 }
 

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/core/register"
 )
 
@@ -96,12 +98,15 @@ func TestRemove(t *testing.T) {
 			jobSets[strings.ToLower(name)] = map[bool]string{true: "same", false: "other"}[name == strings.ToLower(name)]
 		}
 		before := r.clone()
-		switch err := r.remove(tt.name, tt.force, storeOf(tt.store), jobSets); {
-		case tt.refusal != "" && (err == nil || !strings.Contains(err.Error(), tt.refusal) || votes(r) != votes(before)):
-			t.Errorf("%+v: %v, %s", tt, err, votes(r))
-		case tt.refusal == "" && (err != nil || r.byName(tt.name) != nil || !slices.Equal(r.Removed, []Key{before.byName(tt.name).Key})):
-			t.Errorf("%+v: %v, %s, removed %v", tt, err, votes(r), r.Removed)
+		err := r.remove(tt.name, tt.force, storeOf(tt.store), jobSets)
+		if tt.refusal != "" {
+			assert.ErrorContains(t, err, tt.refusal, "removal %+v", tt)
+			assert.Equal(t, votes(before), votes(r), "members after the refused removal %+v", tt)
+			continue
 		}
+		assert.NoError(t, err, "removal %+v", tt)
+		assert.Nil(t, r.byName(tt.name), "member after the removal %+v", tt)
+		assert.Equal(t, []Key{before.byName(tt.name).Key}, r.Removed, "revoked keys after the removal %+v", tt)
 	}
 }
 
@@ -119,9 +124,10 @@ func TestMerge(t *testing.T) {
 			t.Errorf("version %d: %s", r.Version, got)
 		}
 	}
-	if r := newer.merge(recovered); votes(r) != "C" || len(r.Removed) != 2 || r.Store.Fence == 0 {
-		t.Errorf("a recovery must win over all changes of the lost nodes: %+v", r)
-	}
+	merged := newer.merge(recovered)
+	assert.Equal(t, "C", votes(merged), "a recovery should take precedence over all changes of the lost nodes")
+	assert.Len(t, merged.Removed, 2, "revoked keys after the recovery")
+	assert.NotZero(t, merged.Store.Fence, "fence after the recovery")
 	sameVersion := newer.clone()
 	sameVersion.Members[0].Vote = false
 	if a, b := newer.merge(sameVersion), sameVersion.merge(newer); votes(a) != votes(b) {
