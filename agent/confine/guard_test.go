@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
@@ -87,9 +88,9 @@ func TestScope(t *testing.T) {
 	if mail := v.Scope("mail"); len(mail.Keys)+len(mail.Rivals) > 0 {
 		t.Errorf("the name of mail has selected a job: %+v", mail)
 	}
-	if v.Trusts("web1") || v.Trusts("") || !v.Trusts("db") {
-		t.Error("only members that are not confined must be trusted")
-	}
+	assert.False(t, v.Trusts("web1"), "a confined worker should not be trusted")
+	assert.False(t, v.Trusts(""), "an unknown node should not be trusted")
+	assert.True(t, v.Trusts("db"), "an ordinary worker should be trusted")
 }
 
 func TestRightsEndAfterTheLastRun(t *testing.T) {
@@ -164,9 +165,7 @@ func TestOriginBelongsToOneNode(t *testing.T) {
 	v := newVoter(t)
 	own, _ := v.history.Origin()
 	for _, origin := range []string{own, dbOrigin} {
-		if err := v.sender("web1").claimOrigin(origin); !errors.Is(err, gossip.ErrImpostor) {
-			t.Errorf("%s: %v", origin, err)
-		}
+		assert.ErrorIs(t, v.sender("web1").claimOrigin(origin), gossip.ErrImpostor, "claim of the foreign origin %s", origin)
 	}
 	if err := v.sender("web1").claimOrigin(strings.ToUpper(dbOrigin)); !errors.Is(err, ErrRefused) {
 		t.Errorf("another spelling of the same journal: %v", err)

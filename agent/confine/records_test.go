@@ -10,6 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -95,17 +98,18 @@ func TestEntryCarriesOneRecord(t *testing.T) {
 		Run:    &history.Run{ID: runID(1), Job: "sitemap", Node: "web1"},
 		Missed: &history.Missed{Job: "backup", Node: "db", Once: true},
 	})
-	if err != nil || len(got) != 1 || got[0].Missed != nil {
-		t.Errorf("got %+v, %v", got, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, got, 1, "accepted entries")
+	assert.Nil(t, got[0].Missed, "second record of the entry")
 }
 
 func TestInferredRunLosesTheNameOfItsNode(t *testing.T) {
 	lost := &history.Run{ID: runID(1), Job: "sitemap", Node: "web2", Inferred: true, Outcome: history.Lost, StartedAt: time.Now()}
 	got, err := newVoter(t).submit(history.Entry{Run: lost})
-	if err != nil || len(got) != 1 || got[0].Run.Node != "" || got[0].Run.Certainty() != history.LostAfterGrant {
-		t.Errorf("got %+v, %v", got, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, got, 1, "accepted entries")
+	assert.Empty(t, got[0].Run.Node, "node of the inferred run")
+	assert.Equal(t, history.LostAfterGrant, got[0].Run.Certainty(), "certainty of the inferred run")
 }
 
 func TestRecordsOfANewJobWaitForTheReload(t *testing.T) {

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/yamux"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/core"
@@ -190,10 +191,12 @@ func TestRogueSendsEachRequest(t *testing.T) {
 
 	for _, kind := range slices.AppendSeq([]string{"news", "changes"}, maps.Keys(requestTypes)) { // 0.5 had the first two
 		response := r.ask(t, fmt.Sprintf(`{"type":%q,"ballot":{"jobs":["sitemap"]}}`, kind))
-		refused := strings.Contains(response, ErrRefused.Error())
-		if refused != (kind == "news" || kind == "changes" || kind == "summaries") || strings.Contains(response, "backup") {
-			t.Errorf("%s: %s", kind, response)
+		if slices.Contains([]string{"news", "changes", "summaries"}, kind) {
+			assert.Contains(t, response, ErrRefused.Error(), "the request %q should be refused", kind)
+		} else {
+			assert.NotContains(t, response, ErrRefused.Error(), "the request %q should be allowed", kind)
 		}
+		assert.NotContains(t, response, "backup", "the response to %q should not name a foreign job", kind)
 	}
 	if response := r.ask(t, `{"type":"reboot","ballot":{"jobs":["backup"]}}`); !strings.Contains(response, ErrRefused.Error()) {
 		t.Errorf("the claim of another job: %s", response)
