@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/drain"
@@ -40,8 +42,8 @@ func TestUnconfirmedChangesAreActions(t *testing.T) {
 		before, _ := actions.store.Page(q, nil)
 		failure := tt.handler(response{ResponseWriter: httptest.NewRecorder()}, httptest.NewRequest(http.MethodPost, "/", strings.NewReader("")))
 		after, err := actions.store.Page(q, nil)
-		if added := len(after.Actions) - len(before.Actions); failure == nil || err != nil || added != tt.want {
-			t.Errorf("%s: %v: %d actions, %v", name, failure, added, err)
-		}
+		require.NoError(t, err, "%s: reading the actions", name)
+		assert.Error(t, failure, "%s: result of the handler", name)
+		assert.Equal(t, tt.want, len(after.Actions)-len(before.Actions), "%s: actions recorded for the error %v", name, failure)
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -15,9 +18,7 @@ func TestCalendar(t *testing.T) {
 	job := func(name, schedule, zone string) *scheduler.Job {
 		t.Helper()
 		j, diags := config.Try([]config.Given{{Key: "schedule", Text: schedule}, {Key: "timezone", Text: zone}}, nil)
-		if diags.HasErrors() {
-			t.Fatal(diags)
-		}
+		require.False(t, diags.HasErrors(), "job %s should be valid: %v", name, diags)
 		j.Name, j.Enabled = name, true
 		return j
 	}
@@ -44,9 +45,9 @@ func TestCalendar(t *testing.T) {
 	if want := []string{"28T03:30", "29T02:30", "30T02:30", "31T02:30", "01T02:30", "02T02:30", "03T02:30"}; !slices.Equal(berlin, want) {
 		t.Errorf("got %q, want %q", berlin, want)
 	}
-	if hourly != 7*24 || !slices.Equal(c.Frequent, []string{"often"}) || c.Truncated {
-		t.Errorf("%d firings each hour, %q are left out", hourly, c.Frequent)
-	}
+	assert.Equal(t, 7*24, hourly, "firings of the hourly job")
+	assert.Equal(t, []string{"often"}, c.Frequent, "jobs that are too frequent to list")
+	assert.False(t, c.Truncated, "the calendar should be complete")
 	if c := calendarOf(jobs, "ber*", from, from.AddDate(0, 0, 1)); len(c.Firings) != 1 || len(c.Frequent) != 0 {
 		t.Errorf("a pattern gives %+v", c)
 	}
@@ -60,10 +61,10 @@ func TestCalendar(t *testing.T) {
 		}
 	}
 	whole := strings.ReplaceAll(text, "\r\n ", "")
-	if !strings.HasPrefix(whole, "BEGIN:VCALENDAR\r\nVERSION:2.0\r\n") || !strings.HasSuffix(whole, "END:VEVENT\r\nEND:VCALENDAR\r\n") ||
-		!strings.Contains(whole, "\r\nDTSTART:20260328T000000Z\r\nSUMMARY:backup\\; \"all\"\\, "+strings.Repeat("ü", 60)+"\\\\\r\n") {
-		t.Errorf("got %s", whole)
-	}
+	assert.Regexp(t, `^BEGIN:VCALENDAR\r\nVERSION:2\.0\r\n`, whole, "start of the calendar")
+	assert.Regexp(t, `END:VEVENT\r\nEND:VCALENDAR\r\n$`, whole, "end of the calendar")
+	event := "\r\nDTSTART:20260328T000000Z\r\nSUMMARY:backup\\; \"all\"\\, " + strings.Repeat("ü", 60) + "\\\\\r\n"
+	assert.Contains(t, whole, event, "event with an escaped summary")
 }
 
 // hourlyJobs returns n jobs, spread over the minutes of an hour.
@@ -91,7 +92,7 @@ func TestCalendarKeepsEarliestFirings(t *testing.T) {
 	jobs, from := hourlyJobs(100), time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)
 	want := calendarOf(jobs, "*", from, from.Add(maxCalendar/100*time.Hour))
 	got := calendarOf(jobs, "*", from, from.AddDate(0, 0, maxDays))
-	if want.Truncated || !got.Truncated || !slices.Equal(got.Firings, want.Firings) {
-		t.Errorf("got %d firings (truncated: %v), want the first %d (%v)", len(got.Firings), got.Truncated, len(want.Firings), want.Truncated)
-	}
+	assert.False(t, want.Truncated, "a calendar at the limit should be complete")
+	assert.True(t, got.Truncated, "a calendar beyond the limit should be truncated")
+	assert.Equal(t, want.Firings, got.Firings, "firings of the truncated calendar")
 }

@@ -46,11 +46,14 @@ func FuzzPause(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if request.Seconds != nil && !(*request.Seconds >= 1 && *request.Seconds <= longestPause.Seconds()) {
-			t.Errorf("%q: %v seconds", body, *request.Seconds)
+		if seconds := request.Seconds; seconds != nil {
+			inRange := *seconds >= 1 && *seconds <= longestPause.Seconds()
+			if !inRange {
+				t.Errorf("%q: accepted %v seconds, want 1 to %v", body, *seconds, longestPause.Seconds())
+			}
 		}
 		if _, err := api.Marshal(request); err != nil {
-			t.Errorf("%q: %v", body, err)
+			t.Errorf("cannot encode the accepted request %q: %v", body, err)
 		}
 	})
 }

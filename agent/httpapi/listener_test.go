@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/config"
 )
 
@@ -79,8 +82,13 @@ func TestListenServesTheFamilyThatIsNamed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, ok := l.Addr().(*net.TCPAddr); !ok || got.IP.To4() == nil && address != "*:0" || !got.IP.IsUnspecified() && address != "127.0.0.1:0" {
-			t.Errorf("%s became %v", address, l.Addr())
+		require.IsType(t, &net.TCPAddr{}, l.Addr(), "address of the listener for %s", address)
+		ip := l.Addr().(*net.TCPAddr).IP
+		if address != "*:0" {
+			assert.NotNil(t, ip.To4(), "%s should listen on an IPv4 address, not on %v", address, ip)
+		}
+		if address != "127.0.0.1:0" {
+			assert.True(t, ip.IsUnspecified(), "%s should listen on all addresses, not only on %v", address, ip)
 		}
 		if err := l.Close(); err != nil {
 			t.Error(err)

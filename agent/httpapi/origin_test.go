@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -20,8 +22,6 @@ func TestOrigin(t *testing.T) {
 			t.Errorf("%v: %s, want %s", header, got, want)
 		}
 		r = r.WithContext(context.WithValue(t.Context(), tokenContext{}, &token{name: "ops"}))
-		if got := origin(r); got != want+" with token 'ops'" {
-			t.Errorf("%v: %s", header, got)
-		}
+		assert.Equal(t, want+" with token 'ops'", origin(r), "origin with a token and the headers %v", header)
 	}
 }

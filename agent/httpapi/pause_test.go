@@ -3,13 +3,14 @@ package httpapi
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestPauseReadsItsBody(t *testing.T) {
 	for _, body := range []string{"", " \n", "{}", `{"seconds": 1}`, `{"seconds": 2592000, "note": "x", "by": "y"}`, `{"note": "` + strings.Repeat("ü", maxPauseNote) + `"}`} {
-		if _, err := pauseRequest(strings.NewReader(body)); err != nil {
-			t.Errorf("%q: %s", body, err)
-		}
+		_, err := pauseRequest(strings.NewReader(body))
+		assert.NoError(t, err, "valid body %q", body)
 	}
 	for body, want := range map[string]string{
 		"{":                      "the body must be JSON",

@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestRouter(t *testing.T) {
@@ -53,10 +55,9 @@ func TestRouter(t *testing.T) {
 			if err := rt.serve(response{ResponseWriter: w}, r); err != nil {
 				response{ResponseWriter: w}.fail(r, err)
 			}
-			if w.Code != tt.status || w.Body.String() != tt.body || w.Header().Get("Allow") != tt.allow {
-				t.Errorf("got %d %q Allow %q, want %d %q Allow %q",
-					w.Code, w.Body.String(), w.Header().Get("Allow"), tt.status, tt.body, tt.allow)
-			}
+			assert.Equal(t, tt.status, w.Code, "status")
+			assert.Equal(t, tt.body, w.Body.String(), "body")
+			assert.Equal(t, tt.allow, w.Header().Get("Allow"), "Allow header")
 		})
 	}
 }

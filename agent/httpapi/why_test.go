@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
@@ -21,9 +24,8 @@ func TestWhyFindsRecordsThatAreDaysAfterTheirFiring(t *testing.T) {
 	db.AddMissed(history.Missed{Job: "missed", First: at, Firing: later, At: later, Count: 4, Code: "down"})
 	for _, job := range []string{"late", "missed"} {
 		why := api.Why{Name: job}
-		if err := h.addArchived(&why, at, true); err != nil || len(why.Runs)+len(why.Missed) != 1 {
-			t.Errorf("%+v, %v", why, err)
-		}
+		require.NoError(t, h.addArchived(&why, at, true), "job %s", job)
+		assert.Equal(t, 1, len(why.Runs)+len(why.Missed), "number of records in %+v", why)
 	}
 }
 
