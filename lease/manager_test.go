@@ -3,12 +3,12 @@ package lease
 import (
 	"context"
 	"errors"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -315,8 +315,6 @@ func TestTimingIsChecked(t *testing.T) {
 	} {
 		bad := good
 		change(&bad)
-		if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), what) {
-			t.Errorf("%s: %v", what, err)
-		}
+		assert.ErrorContains(t, bad.Validate(), what, "validating %+v", bad)
 	}
 }

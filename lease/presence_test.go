@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/store"
@@ -250,9 +252,11 @@ func TestOwnerOfAJobWithNodes(t *testing.T) {
 			for _, x := range all {
 				for _, policy := range []election.Policy{election.Leader, election.PreferLeader} {
 					d := election.Decide(policy, true, x.View().Among(election.Selector{"db"}), "job")
-					if d.Owner != want || (d.Action == election.Run) != (x.store.who.NodeName == want) || (d.Code == election.CodeNoNode) != (want == "") {
-						t.Errorf("%s, %s decides %+v for a %s job, want the owner %q", when, x.store.who.NodeName, d, policy, want)
-					}
+					node := x.store.who.NodeName
+					decision := fmt.Sprintf("%s, %s decides %+v for a %s job", when, node, d, policy)
+					assert.Equal(t, want, d.Owner, "owner: %s", decision)
+					assert.Equal(t, node == want, d.Action == election.Run, "whether the node runs the job: %s", decision)
+					assert.Equal(t, want == "", d.Code == election.CodeNoNode, "whether no node is eligible: %s", decision)
 				}
 			}
 		}

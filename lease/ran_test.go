@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func FuzzDecodeRan(f *testing.F) {
@@ -44,9 +46,7 @@ func TestRanRecordForgetsTheOldestSets(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(again, r) {
 		t.Errorf("%s decodes to %+v, %v", data, again, err)
 	}
-	if !json.Valid(data) {
-		t.Errorf("%s", data)
-	}
+	assert.True(t, json.Valid(data), "the record should be valid JSON: %s", data)
 	if empty := (RanRecord{}).Encode(); string(empty) != "[]" {
 		t.Errorf("an empty record is %s", empty)
 	}

@@ -50,8 +50,11 @@ func TestManyRebootClaims(t *testing.T) {
 		}
 		allocations := testing.AllocsPerRun(1, func() {
 			for i, v := range a.Claim(t.Context(), firings) {
-				if v.Outcome != election.Granted || !a.RebootRan(firings[i].Job) {
-					t.Fatalf("%s: %+v", firings[i].Job, v)
+				if v.Outcome != election.Granted {
+					t.Fatalf("the claim of %s got %+v, want it granted", firings[i].Job, v)
+				}
+				if !a.RebootRan(firings[i].Job) {
+					t.Fatalf("%s is not recorded as having run", firings[i].Job)
 				}
 			}
 		})

@@ -336,7 +336,7 @@ func TestSimulation(t *testing.T) {
 		var wrong []string
 		synctest.Test(t, func(t *testing.T) { wrong = s.run(t, "") })
 		if len(wrong) > 0 {
-			rt.Fatalf("%+v\n%s", s, strings.Join(wrong, "\n"))
+			rt.Fatalf("the simulation %+v violates these rules:\n%s", s, strings.Join(wrong, "\n"))
 		}
 	})
 }

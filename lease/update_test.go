@@ -15,6 +15,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/store"
 )
@@ -184,9 +186,11 @@ func TestTooLargeValueFailsAlone(t *testing.T) {
 		errs := a.Update(t.Context(), []string{"small", "too large", "largest"}, func(key string, _ store.Read) ([]byte, error) {
 			return noise(sizes[key]), nil
 		})
-		if _, reachable := a.Heard(); errs[0] != nil || !errors.Is(errs[1], store.ErrTooLarge) || errs[2] != nil || !reachable {
-			t.Errorf("the errors are %v; reachable %t", errs, reachable)
-		}
+		assert.NoError(t, errs[0], "writing the small value")
+		assert.ErrorIs(t, errs[1], store.ErrTooLarge, "writing the value that is too large")
+		assert.NoError(t, errs[2], "writing the largest value")
+		_, reachable := a.Heard()
+		assert.True(t, reachable, "the store should still count as reachable")
 	})
 }
 
