@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/consul/api"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
@@ -140,15 +141,18 @@ func TestErrorMessages(t *testing.T) {
 				"free":   func() error { return s.Release(leasetest.Context(t), hold) },
 			} {
 				err := do()
-				if err == nil || errors.Is(err, lease.ErrLost) || errors.Is(err, lease.ErrHeld) {
-					t.Errorf("%s: %v", name, err)
+				if !assert.Error(t, err, "call %q", name) {
 					continue
 				}
-				// The library omits the status of transactions, and the body of renewals.
+				assert.NotErrorIs(t, err, lease.ErrLost, "call %q", name)
+				assert.NotErrorIs(t, err, lease.ErrHeld, "call %q", name)
 				text := err.Error()
-				if len(text) > 600 || strings.ContainsAny(text, "\r\n") || strings.Contains(text, "cannot be reached") ||
-					!strings.Contains(text, test.want) && !strings.Contains(text, "refused a request") {
-					t.Errorf("%s: %s, want words like %q", name, text, test.want)
+				assert.LessOrEqual(t, len(text), 600, "length of the error of %q: %s", name, text)
+				assert.NotRegexp(t, `[\r\n]`, text, "the error of %q should be one line", name)
+				assert.NotContains(t, text, "cannot be reached", "error of %q", name)
+				// The library omits the status of transactions, and the body of renewals.
+				if !strings.Contains(text, "refused a request") {
+					assert.Contains(t, text, test.want, "error of %q", name)
 				}
 			}
 		})
@@ -164,9 +168,8 @@ func TestPolicyThatIsTooNarrow(t *testing.T) {
 	for _, key := range []string{testKey, testKey + "-state/head", testKey + "/floor"} {
 		d.SetPolicy(policy + ` key "` + key + `" { policy = "deny" }`)
 		err := write(t, s, hold)
-		if err == nil || errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), "its policy needs key_prefix") {
-			t.Errorf("without a right on %s: %v", key, err)
-		}
+		assert.ErrorContains(t, err, "its policy needs key_prefix", "writing without a right on %s", key)
+		assert.NotErrorIs(t, err, lease.ErrLost, "writing without a right on %s", key)
 	}
 	d.SetPolicy(policy)
 	if err := write(t, s, hold); err != nil {
@@ -277,8 +280,6 @@ func TestAddressWithAPath(t *testing.T) {
 	for _, address := range []string{proxy.URL + "/consul", proxy.URL + "/consul/"} {
 		s := d.open(t, func(c *Config) { c.Address = address })
 		hold := leasetest.Acquire(t, s)
-		if err := s.Release(leasetest.Context(t), hold); err != nil {
-			t.Errorf("%s: %v", address, err)
-		}
+		assert.NoError(t, s.Release(leasetest.Context(t), hold), "releasing through %s", address)
 	}
 }
