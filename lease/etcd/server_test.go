@@ -10,6 +10,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
@@ -140,9 +143,9 @@ func TestPagesAfterCompaction(t *testing.T) {
 	for err == nil && len(pages) == 0 {
 		pages, err = s.Pages(t.Context())
 	}
-	if err != nil || len(pages) != 1 || string(pages[0].Data) != "page" {
-		t.Errorf("pages %+v, %v", pages, err)
-	}
+	require.NoError(t, err, "reading the pages after the compaction")
+	require.Len(t, pages, 1, "pages")
+	assert.Equal(t, "page", string(pages[0].Data), "content of the page")
 }
 
 // Pages are received after the token has ended with which the watch of the record was started.

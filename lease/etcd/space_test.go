@@ -12,6 +12,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/store"
@@ -30,9 +32,10 @@ func TestOutOfSpace(t *testing.T) {
 		e.fill()
 
 		err := leader.Manager.Update(t.Context(), []string{"job"}, func(string, store.Read) ([]byte, error) { return []byte("state"), nil })[0]
-		if _, reachable := leader.Manager.Heard(); reachable || !errors.Is(err, lease.ErrFull) || !strings.Contains(err.Error(), "etcdctl alarm disarm") {
-			t.Errorf("a write without space: %v, reachable %t", err, reachable)
-		}
+		_, reachable := leader.Manager.Heard()
+		assert.False(t, reachable, "a full store should count as unreachable")
+		assert.ErrorIs(t, err, lease.ErrFull, "a write without space")
+		assert.ErrorContains(t, err, "etcdctl alarm disarm", "a write without space")
 		testcluster.Eventually(t, "the leader reports it", func() error {
 			if v := leader.Manager.View(); v.Quorate() || !v.IsLeader() {
 				return fmt.Errorf("quorate %t, leads %t", v.Quorate(), v.IsLeader())
