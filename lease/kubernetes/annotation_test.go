@@ -8,6 +8,8 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -50,15 +52,16 @@ func TestFitDropsLeastImportantFirst(t *testing.T) {
 		if room := roomIn(l, ""); room < (224-c.notes)<<10 || room > (225-c.notes)<<10 {
 			t.Errorf("beside %d KiB of notes, the states have %d bytes of room", c.notes, room)
 		}
-		err := fit(l)
+		assert.NoError(t, fit(l), "fitting beside %d KiB of notes", c.notes)
 		ran, _ := ranOf(l)
-		if got := fmt.Sprintf("%v, %d job sets", keysOf(l, pageKeyPrefix), len(ran)); got != c.want || len(ran.Jobs("v1:2")) == 0 || err != nil {
-			t.Errorf("beside %d KiB of notes: %s, %v; want %s with the newest", c.notes, got, err, c.want)
-		}
+		got := fmt.Sprintf("%v, %d job sets", keysOf(l, pageKeyPrefix), len(ran))
+		assert.Equal(t, c.want, got, "what is kept beside %d KiB of notes", c.notes)
+		assert.NotEmpty(t, ran.Jobs("v1:2"), "the newest job set beside %d KiB of notes", c.notes)
 	}
 	annotate(l, "example.org/notes", strings.Repeat("n", 130<<10))
-	if err := fit(l); err == nil || !strings.Contains(err.Error(), "the limit is 262144") || len(l.Annotations[statesKey]) != 100<<10 {
-		t.Errorf("what has no room: %v", err)
+	assert.ErrorContains(t, fit(l), "the limit is 262144", "fitting a Lease that has no room")
+	if got, want := len(l.Annotations[statesKey]), 100<<10; got != want {
+		t.Errorf("the states have %d bytes, want all %d", got, want)
 	}
 }
 

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
@@ -59,9 +62,7 @@ func (n *node) works(what string) {
 			err = n.Release(n.ctx(), hold)
 		}
 	}
-	if err != nil {
-		n.t.Errorf("%s: %v", what, err)
-	}
+	assert.NoError(n.t, err, "using the Lease: %s", what)
 }
 
 // awaitAccess waits until the server knows of an account or a rule that is new.
@@ -85,9 +86,9 @@ func TestTokenOfAKubeconfig(t *testing.T) {
 	// A rejected token is reloaded from its file before an error is returned.
 	r.kubeconfig(t, path, "{token: not-a-token}")
 	testutil.Must(t, n.Reload())
-	if _, err := n.Read(n.ctx()); err == nil || !strings.Contains(err.Error(), "does not accept the credentials of this node") || strings.Contains(err.Error(), "not-a-token") {
-		t.Errorf("a token that is none: %v", err)
-	}
+	_, refusal := n.Read(n.ctx())
+	require.ErrorContains(t, refusal, "does not accept the credentials of this node", "reading with an invalid token")
+	assert.NotContains(t, refusal.Error(), "not-a-token", "the error should not reveal the token")
 	r.kubeconfig(t, path, "{token: "+r.token+"}")
 	n.works("a token that was exchanged without a reload")
 
@@ -118,9 +119,9 @@ func TestClientCertificate(t *testing.T) {
 	install("somebody else")
 	path := r.kubeconfig(t, filepath.Join(dir, "kubeconfig"), "{client-certificate: tls.crt, client-key: tls.key}")
 	n := r.start(t, func(c *Config) { c.Kubeconfig, c.ClientLibrary = path, "http" })
-	if _, err := n.Read(n.ctx()); err == nil || !strings.Contains(err.Error(), "does not allow this node to get the Lease") || !strings.Contains(err.Error(), `"somebody else"`) {
-		t.Errorf("another's certificate: %v", err)
-	}
+	_, refusal := n.Read(n.ctx())
+	assert.ErrorContains(t, refusal, "does not allow this node to get the Lease", "reading with another user's certificate")
+	assert.ErrorContains(t, refusal, `"somebody else"`, "the error should name the user")
 	install(user)
 	testutil.Must(t, n.Reload())
 	n.awaitAccess()

@@ -12,6 +12,8 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 	"github.com/yacron2/yacron2/lease/leasetest"
@@ -68,9 +70,9 @@ func TestForeignHolder(t *testing.T) {
 	}
 	seen, err := n.Read(n.ctx())
 	testutil.Must(t, err)
-	if got := seen.Record; got.Holder != foreign || got.Own || got.TTL != 7*time.Second {
-		t.Errorf("the record reads %+v", got)
-	}
+	assert.Equal(t, foreign, seen.Record.Holder, "holder")
+	assert.False(t, seen.Record.Own, "the record should not count as this node's")
+	assert.Equal(t, 7*time.Second, seen.Record.TTL, "TTL")
 	// After that time a node takes over.
 	next, err := n.Acquire(n.ctx(), seen.Record)
 	if err != nil || next.Token <= hold.Token {

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -52,9 +55,8 @@ func TestUnexpectedResponses(t *testing.T) {
 			defer server.Close()
 			n := openBare(t, server.URL, io.Discard, longTimes)
 			_, err := n.Read(n.ctx())
-			if err == nil || !strings.Contains(err.Error(), row.want) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("%v; want it to say %q in one line", err, row.want)
-			}
+			require.ErrorContains(t, err, row.want, "reading the Lease")
+			assert.NotContains(t, err.Error(), "\n", "the error should be one line")
 			if errors.Is(err, lease.ErrLost) || errors.Is(err, lease.ErrHeld) {
 				t.Errorf("%v counts as the end of a hold", err)
 			}
@@ -79,9 +81,10 @@ func TestUserAgentAndProtocol(t *testing.T) {
 	}))
 	defer server.Close()
 	n := openBare(t, server.URL, io.Discard)
-	if s, err := n.Read(n.ctx()); err != nil || s.Record.Holder != "" || s.Record.Version != "" {
-		t.Errorf("no Lease reads %+v, %v", s, err)
-	}
+	seen, err := n.Read(n.ctx())
+	require.NoError(t, err, "reading a missing Lease")
+	assert.Empty(t, seen.Record.Holder, "holder of a missing Lease")
+	assert.Empty(t, seen.Record.Version, "version of a missing Lease")
 	if !strings.HasPrefix(agent, "yacron2/") || proto != "HTTP/1.1" {
 		t.Errorf("the server is asked by %q in %s", agent, proto)
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -48,9 +50,8 @@ func TestConflictIsRetriedInTheSameCall(t *testing.T) {
 	n.proxy.SetFault(realstore.Conflicts(-1))
 	if puts := n.asked(http.MethodPut, func() {
 		_, err := n.Renew(n.ctx(), hold)
-		if err == nil || errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), "was modified concurrently on every attempt") {
-			t.Errorf("renewing in a storm: %v", err)
-		}
+		assert.ErrorContains(t, err, "was modified concurrently on every attempt", "renewing during endless conflicts")
+		assert.NotErrorIs(t, err, lease.ErrLost, "renewing during endless conflicts")
 	}); puts != maxAttempts {
 		t.Errorf("in a storm, a renewal makes %d writes, want %d", puts, maxAttempts)
 	}

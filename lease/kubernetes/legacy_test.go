@@ -92,7 +92,7 @@ func FuzzNewestClaim(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		newest, err := newestClaim(text)
 		if errors.Is(err, errNoClaims) != (text == "") {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("newestClaim(%q) returned %v, want errNoClaims if and only if the text is empty", text, err)
 		}
 		if again, err := newestClaim(encodeFloor(newest)); again != newest || err != nil {
 			t.Errorf("the floor %d became %d, %v", newest, again, err)

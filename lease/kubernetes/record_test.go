@@ -10,6 +10,8 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -30,9 +32,11 @@ func TestRecordOfALease(t *testing.T) {
 	s := plain("node-a")
 	l := parse(t, foreign)
 	r := s.recordOf(l)
-	if r.Holder != "node-b" || r.HolderID != "node-b#c0ffee" || r.Own || r.Released || r.TTL != 30*time.Second {
-		t.Errorf("the record of another holder: %+v", r)
-	}
+	assert.Equal(t, "node-b", r.Holder, "holder")
+	assert.Equal(t, "node-b#c0ffee", r.HolderID, "ID of the holder")
+	assert.False(t, r.Own, "another holder's record should not count as this node's")
+	assert.False(t, r.Released, "a held record should not count as released")
+	assert.Equal(t, 30*time.Second, r.TTL, "TTL")
 	want := map[string]any{"name": leaseName, "namespace": "jobs", "identity": "node-a"}
 	if !maps.Equal(r.Detail, want) {
 		t.Errorf("the details are %v, want %v", r.Detail, want)
@@ -52,16 +56,23 @@ func TestRecordOfALease(t *testing.T) {
 		t.Errorf("the own record: %+v", r)
 	}
 	l.Spec.HolderIdentity = new("")
-	if r := s.recordOf(l); r.Holder != "" || r.Own || !r.Released || r.TTL != 0 {
-		t.Errorf("a released record: %+v", r)
-	}
+	released := s.recordOf(l)
+	assert.Empty(t, released.Holder, "holder of a released record")
+	assert.False(t, released.Own, "a released record should not count as this node's")
+	assert.True(t, released.Released, "a record with an empty holder should count as released")
+	assert.Zero(t, released.TTL, "TTL of a released record")
+
 	l.Spec = coordination.LeaseSpec{}
-	if r := s.recordOf(l); r.Holder != "" || r.Released || r.Version == "" {
-		t.Errorf("a record that nobody has held: %+v", r)
-	}
-	if r := s.recordOf(new(coordination.Lease)); r.Holder != "" || r.Released || r.Version != "" || r.Detail == nil {
-		t.Errorf("no record: %+v", r)
-	}
+	unused := s.recordOf(l)
+	assert.Empty(t, unused.Holder, "holder of an unused record")
+	assert.False(t, unused.Released, "an unused record should not count as released")
+	assert.NotEmpty(t, unused.Version, "version of an unused record")
+
+	missing := s.recordOf(new(coordination.Lease))
+	assert.Empty(t, missing.Holder, "holder of a missing record")
+	assert.False(t, missing.Released, "a missing record should not count as released")
+	assert.Empty(t, missing.Version, "version of a missing record")
+	assert.NotNil(t, missing.Detail, "details of a missing record")
 }
 
 func TestVersionIgnoresAnnotations(t *testing.T) {
@@ -104,9 +115,10 @@ func TestTakeKeepsMetadata(t *testing.T) {
 	if string(text) != want {
 		t.Errorf("the spec is %s, want %s", text, want)
 	}
-	if next.Annotations["example.org/note"] != "kept" || next.Labels["team"] != "ops" || next.ResourceVersion != "1234" || next.UID != "7d1f" {
-		t.Errorf("the rest is %+v", next.ObjectMeta)
-	}
+	assert.Equal(t, "kept", next.Annotations["example.org/note"], "annotation of another program")
+	assert.Equal(t, "ops", next.Labels["team"], "label")
+	assert.Equal(t, "1234", next.ResourceVersion, "resource version")
+	assert.Equal(t, "7d1f", string(next.UID), "UID")
 	// Taking one's own record again, even within a microsecond, is another hold.
 	again := take(next)
 	if transitionsOf(again) != 8 || holdIDOf(again) == holdIDOf(next) {

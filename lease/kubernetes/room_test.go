@@ -11,6 +11,9 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
@@ -139,9 +142,9 @@ func TestFullLeaseDoesNotWedge(t *testing.T) {
 	keys := slices.DeleteFunc(f.keys(), func(key string) bool { return slices.Contains(refused, key) })
 	started, waiting := f.plan(keys, 5)
 	t.Logf("%d jobs have a state, and %d of them run", len(keys), len(started))
-	if len(refused) == 0 || len(started) == 0 || len(waiting) == 0 {
-		t.Fatalf("%d jobs have no state, %d run and %d wait", len(refused), len(started), len(waiting))
-	}
+	require.NotEmpty(t, refused, "jobs without room for a state")
+	require.NotEmpty(t, started, "jobs that started")
+	require.NotEmpty(t, waiting, "jobs that wait")
 	if _, err := f.n.putErr(f.n.ctx(), nil, "new", "1"); !errors.Is(err, store.ErrTooLarge) || !strings.Contains(err.Error(), "remove jobs") {
 		t.Errorf("a new key: %v", err)
 	}
@@ -175,9 +178,10 @@ func TestOnlyTheKeyWithoutRoomFails(t *testing.T) {
 		_, err := rand.NewChaCha8([32]byte{}).Read(value)
 		return value, err
 	})
-	if !errors.Is(errs[0], store.ErrTooLarge) || errs[1] != nil || errs[2] != nil || n.Peek("too large") != nil {
-		t.Errorf("the errors are %v", errs)
-	}
+	assert.ErrorIs(t, errs[0], store.ErrTooLarge, "writing the value that is too large")
+	assert.NoError(t, errs[1], "writing the large value")
+	assert.NoError(t, errs[2], "writing the small value")
+	assert.Nil(t, n.Peek("too large"), "copy of the refused value")
 	testutil.Must(t, n.MarkRan(n.ctx(), "v1:a", strings.Repeat("x", 5000)))
 	if l := r.stored(t); len(keysOf(l, pageKeyPrefix)) > 0 || len(l.Annotations[statesKey]) < sizes["large"] {
 		t.Errorf("the page has not given way: %q", keysOf(l, ""))

@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
 	coordination "k8s.io/api/coordination/v1"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/store"
@@ -147,9 +148,9 @@ func TestStatesOfALaterVersionAreKept(t *testing.T) {
 		r.edit(t, func(l *coordination.Lease) { annotate(l, key, text) })
 		a := r.connect(t, "node-a", longTimes)
 		hold := a.acquire()
-		if _, err := a.putErr(a.ctx(), &hold, "job", "1"); err == nil || !strings.Contains(err.Error(), key) || !strings.Contains(err.Error(), "version") {
-			t.Errorf("writing %s: %v", key, err)
-		}
+		_, err := a.putErr(a.ctx(), &hold, "job", "1")
+		assert.ErrorContains(t, err, key, "the error should name the annotation")
+		assert.ErrorContains(t, err, "version", "writing over %s of a later version", key)
 		a.release(renewed(t, a, hold))
 		if got := r.stored(t).Annotations[key]; got != text {
 			t.Errorf("%s was changed to %q", key, got)

@@ -11,6 +11,8 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -22,10 +24,9 @@ func TestNonNumericResourceVersions(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		if !gets(q) {
 			body, err := io.ReadAll(q.Body)
+			assert.NoError(t, err, "reading the %s request", q.Method)
 			l := new(coordination.Lease)
-			if err != nil || json.Unmarshal(body, l) != nil {
-				t.Errorf("%s %s: %v", q.Method, body, err)
-			}
+			assert.NoError(t, json.Unmarshal(body, l), "decoding the %s request: %s", q.Method, body)
 			version++
 			l.ResourceVersion, l.UID = "v"+string(rune('a'+version)), "uid"
 			stored = l
@@ -91,7 +92,7 @@ func TestEverythingAtOnce(t *testing.T) {
 	if got, want := fmt.Sprintf("%s %s", a.Peek("a"), a.Peek("b")), fmt.Sprint(times-1, times-1); got != want {
 		t.Errorf("the values are %s, want %s", got, want)
 	}
-	if l := r.stored(t); transitionsOf(l) != 1 && transitionsOf(l) != 0 || holderOf(l) != a.id {
-		t.Errorf("in the end the record is %+v", l.Spec)
-	}
+	final := r.stored(t)
+	assert.Contains(t, []int{0, 1}, int(transitionsOf(final)), "transitions in the end")
+	assert.Equal(t, a.id, holderOf(final), "holder in the end")
 }

@@ -79,7 +79,7 @@ func TestWriteLockIsExclusive(t *testing.T) {
 					inner--
 					unlock()
 				} else if !errors.Is(err, context.Canceled) {
-					t.Error(err)
+					t.Errorf("locking failed with %v, want context.Canceled", err)
 				}
 				cancel()
 			}
