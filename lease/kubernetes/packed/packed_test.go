@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -33,8 +35,12 @@ func TestUnpackNoticesDamage(t *testing.T) {
 	text, _ := sample().Pack()
 	for i := len(format); i < len(text); i++ {
 		for _, damaged := range []string{text[:i], text[:i] + "~" + text[i+1:], text[:i] + string(text[i]^2) + text[i+1:]} {
-			if got, err := Unpack(damaged); errors.Is(err, ErrFormat) || err == nil && !reflect.DeepEqual(got, sample()) {
-				t.Errorf("%q: got %+v, %v", damaged, got, err)
+			got, err := Unpack(damaged)
+			if errors.Is(err, ErrFormat) {
+				t.Errorf("Unpack(%q) mistakes the damage for an unknown format: %v", damaged, err)
+			}
+			if err == nil {
+				assert.Equal(t, sample(), got, "table that was accepted from %q", damaged)
 			}
 		}
 	}
@@ -72,8 +78,14 @@ func FuzzUnpack(f *testing.F) {
 		}
 		packed, _ := table.Pack()
 		again, err := Unpack(packed)
-		if err != nil || again.Header != table.Header || !maps.EqualFunc(again.Values, table.Values, slices.Equal) {
-			t.Errorf("%+v became %+v, %v", table, again, err)
+		if err != nil {
+			t.Fatalf("cannot unpack %+v after packing it: %v", table, err)
+		}
+		if again.Header != table.Header {
+			t.Errorf("the header became %+v, want %+v", again.Header, table.Header)
+		}
+		if !maps.EqualFunc(again.Values, table.Values, slices.Equal) {
+			t.Errorf("the values became %q, want %q", again.Values, table.Values)
 		}
 	})
 }
