@@ -322,8 +322,11 @@ func (l *ledger) give(f election.Firing, instance string, token, newest uint64, 
 		l.t.Errorf("%s at %s was given to %s and to %s", f.Job, f.At.Format(time.TimeOnly), other, instance)
 	}
 	l.given[f] = instance
-	if other, known := l.tokens[token]; token == 0 || known && other != instance {
-		l.t.Errorf("%s and %s were given firings with the token %d", other, instance, token)
+	if token == 0 {
+		l.t.Errorf("%s was given a firing without a token", instance)
+	}
+	if other, known := l.tokens[token]; known && other != instance {
+		l.t.Errorf("%s and %s were given firings with the same token %d", other, instance, token)
 	}
 	l.tokens[token] = instance
 }

@@ -38,8 +38,13 @@ func RunFences(t *testing.T, s *Setup, records func(lease.Store) *lease.Records)
 		t.Errorf("the fence is at %v, want %v", at, claimed)
 	}
 	must(nil, c.Tidy(c.ctx(), hold, time.Now().Add(time.Hour)))
-	if left, err := r.KV.Keys(c.ctx(), r.Claims); len(left) > 0 || err != nil || !fence().Equal(claimed) {
-		t.Errorf("after Tidy, %d claims are left and the fence is at %v: %v", len(left), fence(), err)
+	left, err := r.KV.Keys(c.ctx(), r.Claims)
+	testutil.Must(t, err)
+	if len(left) > 0 {
+		t.Errorf("after Tidy, %d claims are left, want none", len(left))
+	}
+	if at := fence(); !at.Equal(claimed) {
+		t.Errorf("after Tidy, the fence is at %v, want %v", at, claimed)
 	}
 	lost := time.Now().Truncate(time.Millisecond)
 	states := strings.Replace(r.Claims, "claims/", "state/", 1)

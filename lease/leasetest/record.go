@@ -10,22 +10,41 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
+// ownership is the part of a record that says who holds it.
+type ownership struct {
+	Holder        string
+	Own, Released bool
+}
+
+func wantOwnership(t *testing.T, what string, r lease.Record, want ownership) {
+	t.Helper()
+	if got := (ownership{r.Holder, r.Own, r.Released}); got != want {
+		t.Fatalf("%s reads %+v, want %+v", what, got, want)
+	}
+}
+
 func testAcquire(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	free := b.read().Record
-	if free.Holder != "" || free.HolderID != "" || free.Own || free.Released {
-		t.Fatalf("a record that never was: %+v", free)
+	wantOwnership(t, "an unused record", free, ownership{})
+	if free.HolderID != "" {
+		t.Fatalf("an unused record has the holder ID %q, want none", free.HolderID)
 	}
 	hold := a.acquire()
 	if hold.Token == 0 || hold.Duration < s.Timing.Floor {
 		t.Errorf("the hold is %+v, want a token and at least %v", hold, s.Timing.Floor)
 	}
 	own, seen := a.read().Record, b.read().Record
-	if !own.Own || own.Holder != a.NodeName || own.HolderID == "" || own.Released {
-		t.Errorf("the holder reads %+v", own)
+	wantOwnership(t, "the holder", own, ownership{Holder: a.NodeName, Own: true})
+	if own.HolderID == "" {
+		t.Error("the holder reads an empty holder ID")
 	}
-	if seen.Own || seen.Holder != a.NodeName || seen.HolderID != own.HolderID || seen.Version != own.Version {
-		t.Errorf("the holder reads %+v, another process %+v", own, seen)
+	wantOwnership(t, "another process", seen, ownership{Holder: a.NodeName})
+	if seen.HolderID != own.HolderID {
+		t.Errorf("another process reads the holder ID %q, want %q", seen.HolderID, own.HolderID)
+	}
+	if seen.Version != own.Version {
+		t.Errorf("another process reads the version %q, want %q", seen.Version, own.Version)
 	}
 	if _, err := b.Acquire(b.ctx(), free); !errors.Is(err, lease.ErrHeld) {
 		t.Errorf("acquiring a record that was free a moment ago: %v, want ErrHeld", err)
@@ -128,9 +147,7 @@ func testTakenAway(t *testing.T, s *Setup, away func(testing.TB)) {
 	}
 	written := time.Now()
 	away(t)
-	if r := a.read().Record; r.Own || r.Holder != "" || r.Released {
-		t.Errorf("the former holder reads %+v", r)
-	}
+	wantOwnership(t, "the former holder", a.read().Record, ownership{})
 	a.loses(hold)
 	next := b.takeOver()
 	if next.Token <= hold.Token {
@@ -140,10 +157,13 @@ func testTakenAway(t *testing.T, s *Setup, away func(testing.TB)) {
 	b.renew(next)
 	var read store.Read
 	errs := b.Update(b.ctx(), &next, []string{"job"}, func(_ string, r store.Read) ([]byte, error) { read = r; return nil, nil })
+	if errs[0] != nil {
+		t.Errorf("the next holder cannot read the value: %v", errs[0])
+	}
 	// On Kubernetes the values are deleted with the record.
 	fenced := len(read.Value) == 0 && int64(read.Fence) >= written.UnixMilli()
-	if string(read.Value) != "before" && !fenced || errs[0] != nil {
-		t.Errorf("the next holder reads %+v, %v", read, errs[0])
+	if string(read.Value) != "before" && !fenced {
+		t.Errorf("the next holder reads %+v, want the old value or a fence of at least %d", read, written.UnixMilli())
 	}
 }
 
@@ -171,8 +191,10 @@ func testRelease(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	hold := a.acquire()
 	a.release(hold)
-	if r := b.read().Record; r.Holder != "" || r.HolderID != "" || !r.Released {
-		t.Errorf("a released record reads %+v", r)
+	released := b.read().Record
+	wantOwnership(t, "a released record", released, ownership{Released: true})
+	if released.HolderID != "" {
+		t.Errorf("a released record has the holder ID %q, want none", released.HolderID)
 	}
 	a.loses(hold)
 	next := b.acquire()

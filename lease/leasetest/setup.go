@@ -135,7 +135,7 @@ func (c *client) keep(what string, interval time.Duration, request func() error)
 	wg.Go(func() {
 		for timing.Sleep(waiting, interval) == nil {
 			if err := request(); err != nil {
-				c.t.Errorf("%s %s: %v", c.NodeName, what, err)
+				c.t.Errorf("%s %s: unexpected error: %v", c.NodeName, what, err)
 			}
 		}
 	})
