@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // chat is what Teams reads of a message.
@@ -44,9 +46,14 @@ func readChat(t *testing.T, body string) chat {
 	if m.Type != "message" || string(a.ContentURL) != "null" {
 		t.Errorf("type %q, contentUrl %s", m.Type, a.ContentURL)
 	}
-	if a.ContentType != "application/vnd.microsoft.card.adaptive" || a.Content.Type != "AdaptiveCard" || a.Content.Version == "" ||
-		len(a.Content.Body) != 2 || len(a.Content.Body[0].Inlines) != 1 || a.Content.Body[0].Inlines[0].Text != m.Text {
-		t.Errorf("card %+v does not show %q", a, m.Text)
+	assert.Equal(t, "application/vnd.microsoft.card.adaptive", a.ContentType, "content type of the attachment")
+	assert.Equal(t, "AdaptiveCard", a.Content.Type, "type of the card")
+	assert.NotEmpty(t, a.Content.Version, "version of the card")
+	if !assert.Len(t, a.Content.Body, 2, "blocks of the card") {
+		return m
+	}
+	if inlines := a.Content.Body[0].Inlines; assert.Len(t, inlines, 1, "texts in the first block") {
+		assert.Equal(t, m.Text, inlines[0].Text, "text of the card")
 	}
 	return m
 }
@@ -77,8 +84,11 @@ func TestChatMessageOfAnyOutput(t *testing.T) {
 			if strings.ContainsAny(m.Text, "\x00\x1b\r") {
 				t.Errorf("%d bytes, mixture %d: control characters in %q", size, mix, m.Text)
 			}
-			if shortened := strings.Contains(m.Text, "bytes left out ...]"); size <= 100 && shortened || size >= 100_000 && !shortened {
-				t.Errorf("%d bytes, mixture %d: shortened: %v", size, mix, shortened)
+			switch {
+			case size <= 100:
+				assert.NotContains(t, m.Text, "bytes left out ...]", "text for %d bytes, mixture %d", size, mix)
+			case size >= 100_000:
+				assert.Contains(t, m.Text, "bytes left out ...]", "text for %d bytes, mixture %d", size, mix)
 			}
 			if len(body) < maxChatMessage*3/4 && size >= 100_000 {
 				t.Errorf("%d bytes, mixture %d: only %d were used", size, mix, len(body))

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/smtptest"
 )
 
@@ -50,19 +52,19 @@ func TestCronMail(t *testing.T) {
 		t.Fatal(err)
 	}
 	arguments, message, _ := strings.Cut(string(got), "\n")
-	if words := strings.Fields(arguments); !slices.Contains(words, "-t") || !slices.Contains(words, "-i") || !strings.HasSuffix(arguments, "-f cron@example.org") {
-		t.Errorf("arguments %q", arguments)
-	}
+	assert.Subset(t, strings.Fields(arguments), []string{"-t", "-i"}, "arguments of sendmail")
+	assert.Regexp(t, `-f cron@example\.org$`, arguments, "arguments of sendmail")
 	header, subject, body := readMail(t, message)
 	host, _ := os.Hostname()
 	host, _, _ = strings.Cut(host, ".")
 	if want := "Cron <root@" + host + "> backup ü Bcc: x"; subject != want {
 		t.Errorf("subject %q, want %q", subject, want)
 	}
-	if header.Get("To") != "root, ops@example.org" || header.Get("Bcc") != "" || header.Get("X-Cron-Env") != "<HOME=/root Bcc: x>" ||
-		header.Get("Content-Type") != "text/plain; charset=UTF-8" || body != ".\nfirst\nlast\n" {
-		t.Errorf("header %v, body %q", header, body)
-	}
+	assert.Equal(t, "root, ops@example.org", header.Get("To"), "To header")
+	assert.Empty(t, header.Get("Bcc"), "Bcc header")
+	assert.Equal(t, "<HOME=/root Bcc: x>", header.Get("X-Cron-Env"), "X-Cron-Env header")
+	assert.Equal(t, "text/plain; charset=UTF-8", header.Get("Content-Type"), "content type")
+	assert.Equal(t, ".\nfirst\nlast\n", body, "body")
 }
 
 func TestCronMailNeedsOutput(t *testing.T) {

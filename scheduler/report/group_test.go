@@ -10,6 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/smtptest"
 )
 
@@ -46,9 +49,9 @@ func TestGroup(t *testing.T) {
 		b.queues.wait()
 		b.wantNoFailure(t)
 		got := s.requests()
-		if len(got) != 2 || !strings.HasPrefix(chatText(t, got[0]), "Job a failed\n") || !strings.Contains(chatText(t, got[0]), "out 1") {
-			t.Fatalf("%d requests, the first one %s", len(got), got[0].body)
-		}
+		require.Len(t, got, 2, "requests")
+		require.Regexp(t, `^Job a failed\n`, chatText(t, got[0]), "first message")
+		require.Contains(t, chatText(t, got[0]), "out 1", "first message")
 		const reason = " failed: exited with code 3. Node node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n"
 		if text := chatText(t, got[1]); text != "3 more reports\nJob b"+reason+"Job c"+reason+"Job d"+reason {
 			t.Errorf("the list is %q", text)
@@ -126,9 +129,9 @@ func TestStopEndsGroups(t *testing.T) {
 			outputs++
 		}
 	}
-	if alerts != 2 || outputs != 4 || s.hits.Load() != 6 {
-		t.Errorf("%d alerts and %d messages with output in %d requests", alerts, outputs, s.hits.Load())
-	}
+	assert.Equal(t, 2, alerts, "alerts to PagerDuty")
+	assert.Equal(t, 4, outputs, "messages with output")
+	assert.Len(t, s.requests(), 6, "requests")
 }
 
 func TestLongGroup(t *testing.T) {
@@ -151,10 +154,10 @@ func TestListHasRecoveredIfAllOfItsReportsHave(t *testing.T) {
 	}
 	for _, over := range []bool{false, true} {
 		list := combine([]*Report{late(true), late(over)})
-		if got, err := list.variables().text(new("{{ recovered|tojson }}"), ""); err != nil || got != fmt.Sprint(over) ||
-			!slices.Contains(shellEnviron(nil, list), "YACRON2_RECOVERED="+flag(over)) {
-			t.Errorf("recovered is %s, want %t: %v", got, over, err)
-		}
+		got, err := list.variables().text(new("{{ recovered|tojson }}"), "")
+		require.NoError(t, err)
+		assert.Equal(t, fmt.Sprint(over), got, "the variable recovered")
+		assert.Contains(t, shellEnviron(nil, list), "YACRON2_RECOVERED="+flag(over), "environment of a shell reporter")
 	}
 }
 

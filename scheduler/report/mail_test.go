@@ -5,10 +5,12 @@ import (
 	"mime"
 	"mime/quotedprintable"
 	"net/mail"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/smtptest"
 )
@@ -50,9 +52,9 @@ func TestMailThroughAPlainRelay(t *testing.T) {
 		t.Fatalf("%d mails", len(mails))
 	}
 	m := mails[0]
-	if m.From != "cron@example.com" || !slices.Equal(m.To, []string{"ops@example.com", "night@example.com"}) || m.TLS {
-		t.Errorf("envelope %+v", m)
-	}
+	assert.Equal(t, "cron@example.com", m.From, "sender of the envelope")
+	assert.Equal(t, []string{"ops@example.com", "night@example.com"}, m.To, "recipients of the envelope")
+	assert.False(t, m.TLS, "the mail should arrive without TLS")
 	header, subject, body := readMail(t, m.Data)
 	if subject != "Job nächtlich failed" {
 		t.Errorf("subject %q", subject)
@@ -62,15 +64,16 @@ func TestMailThroughAPlainRelay(t *testing.T) {
 		t.Errorf("body %q, want %q", body, want)
 	}
 	date, err := header.Date()
-	if err != nil || time.Since(date).Abs() > time.Hour || !strings.HasSuffix(header.Get("Date"), "+0000") {
-		t.Errorf("date %q, %v", header.Get("Date"), err)
-	}
-	if header.Get("Message-Id") == "" || !strings.HasPrefix(header.Get("Content-Type"), "text/plain; charset=UTF-8") || header.Get("Auto-Submitted") != "auto-generated" {
-		t.Errorf("header %v", header)
-	}
-	if to, err := header.AddressList("To"); err != nil || len(to) != 2 || to[1].Name != "Night Shift" {
-		t.Errorf("to %v, %v", to, err)
-	}
+	require.NoError(t, err, "Date header %q", header.Get("Date"))
+	assert.WithinDuration(t, time.Now(), date, time.Hour, "Date header")
+	assert.Regexp(t, `\+0000$`, header.Get("Date"), "the date should be in UTC")
+	assert.NotEmpty(t, header.Get("Message-Id"), "Message-Id header")
+	assert.Regexp(t, `^text/plain; charset=UTF-8`, header.Get("Content-Type"), "content type")
+	assert.Equal(t, "auto-generated", header.Get("Auto-Submitted"), "Auto-Submitted header")
+	to, err := header.AddressList("To")
+	require.NoError(t, err, "To header")
+	require.Len(t, to, 2, "addresses in the To header")
+	assert.Equal(t, "Night Shift", to[1].Name, "name of the second recipient")
 	s.AwaitClosed(t)
 }
 
@@ -85,9 +88,9 @@ func TestMailTemplatesAndHTML(t *testing.T) {
 	b.send(&Hooks{Mail: m}, failed("j"))
 	b.wantNoFailure(t)
 	header, subject, body := readMail(t, s.Mails()[0].Data)
-	if subject != "j: 3 on h1" || !strings.HasPrefix(body, "<b>err ü\n</b>") || !strings.HasPrefix(header.Get("Content-Type"), "text/html") {
-		t.Errorf("subject %q, body %q, header %v", subject, body, header)
-	}
+	assert.Equal(t, "j: 3 on h1", subject, "subject")
+	assert.Regexp(t, `^<b>err ü\n</b>`, body, "body")
+	assert.Regexp(t, `^text/html`, header.Get("Content-Type"), "content type")
 }
 
 func TestBlankMailsOfSuccessesAreNotSent(t *testing.T) {
@@ -165,9 +168,9 @@ func TestMailOverTLS(t *testing.T) {
 			} else {
 				b.wantNoFailure(t)
 				mails := s.Mails()
-				if len(mails) != 1 || !mails[0].TLS || mails[0].User != "u" {
-					t.Errorf("mails %+v", mails)
-				}
+				require.Len(t, mails, 1, "mails")
+				assert.True(t, mails[0].TLS, "the mail should arrive over TLS")
+				assert.Equal(t, "u", mails[0].User, "authenticated user")
 			}
 			sawLogin := false
 			for _, line := range s.Commands() {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -79,9 +81,11 @@ func TestRealNtfy(t *testing.T) {
 			return published != ""
 		})
 		m := decode[ntfyPost](t, published)
-		if m.Title != "Job bäckup failed" || m.Priority != ntfyHigh || !strings.HasPrefix(m.Message, "The job failed: ") || !strings.HasSuffix(m.Message, "err ü") {
-			t.Errorf("%s%s: published %.300s", topic, test.suffix, published)
-		}
+		where := topic + test.suffix
+		assert.Equal(t, "Job bäckup failed", m.Title, "title in %s", where)
+		assert.Equal(t, ntfyHigh, m.Priority, "priority in %s", where)
+		assert.Regexp(t, `^The job failed: `, m.Message, "message in %s", where)
+		assert.Regexp(t, `err ü$`, m.Message, "message in %s", where)
 	}
 	b.send(&Hooks{Ntfy: &Ntfy{URL: Secret{Value: base + "/topic"}}}, failed("j"))
 	b.wantFailure(t, "403")

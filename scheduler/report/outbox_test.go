@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/smtptest"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -57,13 +59,14 @@ func TestOpenProblemIsRetriedUntilItIsAccepted(t *testing.T) {
 				})
 				x := b.postProblem(problemHook(), "x", false)
 				<-time.After(time.Until(back))
-				if x.accepted.Load() || len(b.Undelivered()) != 1 || b.Failed() != 1 || requests.Load() > 200 {
-					t.Errorf("%d requests, %d failed, undelivered %v", requests.Load(), b.Failed(), b.Undelivered())
-				}
+				assert.False(t, x.accepted.Load(), "the message should not be accepted during the outage")
+				assert.Len(t, b.Undelivered(), 1, "undelivered messages during the outage")
+				assert.Equal(t, uint64(1), b.Failed(), "failures during the outage")
+				assert.LessOrEqual(t, int(requests.Load()), 200, "requests during the outage")
 				b.queues.wait()
-				if !x.accepted.Load() || len(b.Undelivered()) > 0 || b.Pending() > 0 {
-					t.Errorf("%d pending, undelivered %v", b.Pending(), b.Undelivered())
-				}
+				assert.True(t, x.accepted.Load(), "the message should be accepted after the outage")
+				assert.Empty(t, b.Undelivered(), "undelivered messages after the outage")
+				assert.Zero(t, b.Pending(), "pending messages after the outage")
 			})
 		})
 	}
@@ -104,9 +107,9 @@ func TestMissingSecretIsShownUntilItIsBack(t *testing.T) {
 			before := b.Undelivered()
 			testutil.Must(t, os.WriteFile(hooks.Webhook.URL.FromFile, []byte("http://127.0.0.1"), 0o600))
 			b.queues.wait()
-			if len(before) != 1 || len(b.Undelivered()) > 0 || x.accepted.Load() == takenOver {
-				t.Errorf("taken over %t: undelivered %v, then %v", takenOver, before, b.Undelivered())
-			}
+			assert.Len(t, before, 1, "undelivered messages without the secret (taken over: %t)", takenOver)
+			assert.Empty(t, b.Undelivered(), "undelivered messages with the secret (taken over: %t)", takenOver)
+			assert.Equal(t, !takenOver, x.accepted.Load(), "the message should be sent unless another node took it over")
 		})
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func problemOf(job string, over bool) *Report {
@@ -21,9 +24,9 @@ func problemOf(job string, over bool) *Report {
 func TestTextOfAProblem(t *testing.T) {
 	subject, body, err := problemOf("x", false).variables().message(nil, nil)
 	want := "Cause: exited with code 3\nJobs affected: load\n| disk full\n| {{ node }}\nyacron2 job run x\nReported by node a.\n"
-	if err != nil || subject != "Job x failed on web1" || body != want {
-		t.Errorf("%q, %q, %v", subject, body, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, "Job x failed on web1", subject, "subject")
+	assert.Equal(t, want, body, "body")
 }
 
 func TestProblemsAreOneListExceptForPagerDuty(t *testing.T) {
@@ -39,9 +42,9 @@ func TestProblemsAreOneListExceptForPagerDuty(t *testing.T) {
 	b.ReportProblems(&Hooks{Webhook: hookTo(chat.URL), PagerDuty: &PagerDuty{IntegrationKey: Secret{Value: "key"}, URL: pager.URL}}, reports)
 	receipt.Release()
 	b.queues.wait()
-	if len(chat.requests()) != 1 || len(pager.requests()) != len(reports) || done != 1 {
-		t.Fatalf("%d messages, %d events, %d receipts", len(chat.requests()), len(pager.requests()), done)
-	}
+	require.Len(t, chat.requests(), 1, "chat messages")
+	require.Len(t, pager.requests(), len(reports), "PagerDuty events")
+	require.Equal(t, 1, done, "completed receipts")
 	for i, one := range reports {
 		if list := chat.requests()[0].body; !strings.Contains(list, "7 problems") || !strings.Contains(list, one.Problem.Title) {
 			t.Errorf("the list lacks its title or %s: %s", one.Job, list)
@@ -116,9 +119,11 @@ func TestListsNameEveryJobThatFitsAndEveryHost(t *testing.T) {
 		for kind, body := range sentTo(t, reports...) {
 			namesAll := !slices.ContainsFunc(reports, func(one *Report) bool { return !strings.Contains(body, one.Job) })
 			countsRest := count == 1000 && strings.Contains(body, "more: run yacron2 status")
-			if len(body) > limits[kind] || !namesAll && !countsRest || !strings.Contains(body, "On db1: "+last.Job) || strings.Contains(body, "Node: ") {
-				t.Errorf("%d problems in %d bytes to %s: %s", count, len(body), kind, body)
-			}
+			list := fmt.Sprintf("list of %d problems for %s", count, kind)
+			assert.LessOrEqual(t, len(body), limits[kind], "size of the %s", list)
+			assert.True(t, namesAll || countsRest, "the %s should name every job or count the rest: %s", list, body)
+			assert.Contains(t, body, "On db1: "+last.Job, list)
+			assert.NotContains(t, body, "Node: ", list)
 		}
 	}
 }

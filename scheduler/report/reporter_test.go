@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // TestOneThatHangsDelaysNoOther reports to a server that hangs, many times, and then to
@@ -133,9 +135,11 @@ func TestHooksThatAreNot(t *testing.T) {
 func TestLongOutputIsShortened(t *testing.T) {
 	o := Output{Captured: true, Text: strings.Repeat("€", maxText)}
 	got := o.plain()
-	if len(got) > maxText+100 || !strings.HasPrefix(got, "€") || !strings.HasSuffix(got, "€") || strings.ContainsRune(got, '\uFFFD') || !strings.Contains(got, "bytes left out") {
-		t.Errorf("%d bytes: %.20q", len(got), got)
-	}
+	assert.LessOrEqual(t, len(got), maxText+100, "size of the shortened output")
+	assert.True(t, strings.HasPrefix(got, "€"), "the output should keep its beginning: %.20q", got)
+	assert.True(t, strings.HasSuffix(got, "€"), "the output should keep its end")
+	assert.False(t, strings.ContainsRune(got, '\uFFFD'), "no character should be split")
+	assert.Contains(t, got, "bytes left out", "shortened output")
 }
 
 func TestRedactor(t *testing.T) {

@@ -3,9 +3,10 @@
 package report
 
 import (
-	"errors"
 	"os"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -17,7 +18,6 @@ func TestReportGetsNoPrivateFileThroughALink(t *testing.T) {
 	testutil.Must(t, os.WriteFile("private", []byte("value"), 0o600))
 	testutil.Must(t, os.Symlink("private", "link"))
 	testutil.Must(t, os.Lchown("link", 1, 1))
-	if value, err := (Secret{FromFile: "link"}).ResolveForReport(); !errors.Is(err, safefile.ErrForeignLink) {
-		t.Errorf("%q, %v", value, err)
-	}
+	value, err := Secret{FromFile: "link"}.ResolveForReport()
+	assert.ErrorIs(t, err, safefile.ErrForeignLink, "reading through another user's link returned %q", value)
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // envelope takes apart what Sentry's endpoint gets: a header line, then items of a
@@ -36,16 +38,16 @@ func TestSentry(t *testing.T) {
 	b.send(&Hooks{Sentry: &Sentry{DSN: dsn(s.URL), Level: "error", MaxStringLength: 8192}}, failed("j"))
 	b.wantNoFailure(t)
 	r := s.requests()[0]
-	if r.method != "POST" || r.path != "/api/42/envelope/" || !strings.Contains(r.header.Get("X-Sentry-Auth"), "sentry_key=publickey") {
-		t.Errorf("request %+v", r)
-	}
+	assert.Equal(t, "POST", r.method, "method")
+	assert.Equal(t, "/api/42/envelope/", r.path, "path")
+	assert.Contains(t, r.header.Get("X-Sentry-Auth"), "sentry_key=publickey", "X-Sentry-Auth header")
 	header, item, event := envelope(t, r.body)
-	if header["event_id"] != event["event_id"] || len(event["event_id"].(string)) != 32 || item["type"] != "event" {
-		t.Errorf("header %v, item %v, id %v", header, item, event["event_id"])
-	}
-	if event["level"] != "error" || event["server_name"] != "node-a" || event["release"] != "1.2.3" {
-		t.Errorf("event %v", event)
-	}
+	assert.Equal(t, event["event_id"], header["event_id"], "event ID in the envelope's header")
+	assert.Len(t, event["event_id"].(string), 32, "event ID")
+	assert.Equal(t, "event", item["type"], "type of the item")
+	assert.Equal(t, "error", event["level"], "level")
+	assert.Equal(t, "node-a", event["server_name"], "server name")
+	assert.Equal(t, "1.2.3", event["release"], "release")
 	if m := event["message"].(string); !strings.HasPrefix(m, "Job j failed\nThe job failed: exited with code 3") {
 		t.Errorf("message %q", m)
 	}
@@ -73,16 +75,15 @@ func TestSentryAsConfigured(t *testing.T) {
 	}}, failed("j"))
 	b.wantNoFailure(t)
 	_, _, event := envelope(t, s.requests()[0].body)
-	if event["message"] != "j: out 1\nout 2\n a..." || event["level"] != "warning" || event["environment"] != "staging" {
-		t.Errorf("event %v", event)
-	}
+	assert.Equal(t, "j: out 1\nout 2\n a...", event["message"], "message")
+	assert.Equal(t, "warning", event["level"], "level")
+	assert.Equal(t, "staging", event["environment"], "environment")
 	if f := event["fingerprint"].([]any); !slices.Equal(f, []any{"j", "", "x"}) {
 		t.Errorf("fingerprint %v", f)
 	}
 	extra := event["contexts"].(map[string]any)["extra"].(map[string]any)
-	if extra["count"] != 7.0 || extra["flag"] != true || extra["job"] != "other" || extra["long"] != strings.Repeat("ü", 17)+"..." {
-		t.Errorf("extra %v", extra)
-	}
+	configured := map[string]any{"count": 7.0, "flag": true, "job": "other", "long": strings.Repeat("ü", 17) + "..."}
+	assert.Subset(t, extra, configured, "extra fields")
 }
 
 func TestSentryWithoutRun(t *testing.T) {

@@ -12,6 +12,8 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -112,12 +114,11 @@ type discordPost struct {
 func discordRules(t *testing.T) rules {
 	return func(r request) (int, string) {
 		m := decode[discordPost](t, r.body)
-		switch {
-		case m.Content == "" || len(utf16.Encode([]rune(m.Content))) > 2000:
+		if m.Content == "" || len(utf16.Encode([]rune(m.Content))) > 2000 {
 			return 400, `{"code": 50035, "message": "Invalid Form Body"}`
-		case m.AllowedMentions.Parse == nil || len(*m.AllowedMentions.Parse) > 0 || m.Flags != 4:
-			t.Errorf("%+v can notify people, or shows previews", m)
 		}
+		assert.Equal(t, &[]string{}, m.AllowedMentions.Parse, "the message should not be able to notify people")
+		assert.Equal(t, 4, m.Flags, "the flags should suppress previews")
 		if r.query != "wait=true" {
 			t.Errorf("with the query %q, Discord does not confirm that it saved the message", r.query)
 		}

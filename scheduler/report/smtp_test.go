@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/smtptest"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -272,8 +274,8 @@ func TestDefaultBodyInHTML(t *testing.T) {
 	b.send(&Hooks{Mail: m}, r)
 	b.wantNoFailure(t)
 	_, subject, body := readMail(t, s.Mails()[0].Data)
-	if subject != "Job <b>j</b> failed" || strings.Contains(body, "<script>") || !strings.HasPrefix(body, "<pre>The job failed") ||
-		!strings.Contains(body, "&lt;script&gt;alert(&#39;x&#39;)&lt;/script&gt; &amp; more") {
-		t.Errorf("subject %q, body %q", subject, body)
-	}
+	assert.Equal(t, "Job <b>j</b> failed", subject, "subject")
+	assert.Regexp(t, `^<pre>The job failed`, body, "body")
+	assert.NotContains(t, body, "<script>", "body")
+	assert.Contains(t, body, "&lt;script&gt;alert(&#39;x&#39;)&lt;/script&gt; &amp; more", "body")
 }

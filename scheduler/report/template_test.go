@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -48,8 +50,7 @@ func TestTemplates(t *testing.T) {
 		{"", ""},
 	} {
 		compiled, err := compile(c[0])
-		if err != nil {
-			t.Errorf("%q: %v", c[0], err)
+		if !assert.NoError(t, err, "compiling %q", c[0]) {
 			continue
 		}
 		got, err := compiled.render(sampleVariables())
@@ -71,11 +72,11 @@ func TestBrokenTemplates(t *testing.T) {
 		"{% endif %}": "",
 	} {
 		err := CheckTemplate(text)
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: error %v, want %q", text, err, want)
+		if !assert.ErrorContains(t, err, want, "checking %q", text) {
+			continue
 		}
-		if err != nil && len(text) > 12 && strings.Contains(err.Error(), text) {
-			t.Errorf("%q: the error repeats the text: %v", text, err)
+		if len(text) > 12 {
+			assert.NotContains(t, err.Error(), text, "the error should not repeat the template")
 		}
 	}
 }

@@ -11,12 +11,15 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func contextWithTimeout(t *testing.T, d time.Duration) (context.Context, context.CancelFunc) {
@@ -79,16 +82,19 @@ func TestWebhook(t *testing.T) {
 	b.send(&Hooks{Webhook: hookTo(s.URL)}, failed("j\"x"))
 	b.wantNoFailure(t)
 	r := s.requests()[0]
-	if r.method != "POST" || r.path != secretPath || r.header.Get("Content-Type") != "application/json" || r.header.Get("User-Agent") != "yacron2/1.2.3" {
-		t.Errorf("request %+v", r)
-	}
+	assert.Equal(t, "POST", r.method, "method")
+	assert.Equal(t, secretPath, r.path, "path")
+	assert.Equal(t, "application/json", r.header.Get("Content-Type"), "content type")
+	assert.Equal(t, "yacron2/1.2.3", r.header.Get("User-Agent"), "user agent")
 	var body struct{ Text string }
 	if err := json.Unmarshal([]byte(r.body), &body); err != nil {
 		t.Fatalf("%v in %q", err, r.body)
 	}
-	if !strings.HasPrefix(body.Text, "Job j\"x failed\nThe job failed: exited with code 3\nNode node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n") || !strings.Contains(body.Text, "\nout 1\nout 2\n") || !strings.Contains(body.Text, "err ü\n") {
-		t.Errorf("text %q", body.Text)
-	}
+	const summary = "Job j\"x failed\nThe job failed: exited with code 3\n" +
+		"Node node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n"
+	assert.Regexp(t, "^"+regexp.QuoteMeta(summary), body.Text, "beginning of the text")
+	assert.Contains(t, body.Text, "\nout 1\nout 2\n", "standard output in the text")
+	assert.Contains(t, body.Text, "err ü\n", "standard error in the text")
 }
 
 func TestWebhookAsConfigured(t *testing.T) {
@@ -106,9 +112,11 @@ func TestWebhookAsConfigured(t *testing.T) {
 	b.send(&Hooks{Webhook: w}, failed("j"))
 	b.wantNoFailure(t)
 	r := s.requests()[0]
-	if r.method != "PUT" || r.path != "/x" || r.host != "other.example" || r.header.Get("Content-Type") != "text/x-own" || r.header.Get("Authorization") != "Bearer hunter2-visible" {
-		t.Errorf("request %+v", r)
-	}
+	assert.Equal(t, "PUT", r.method, "method")
+	assert.Equal(t, "/x", r.path, "path")
+	assert.Equal(t, "other.example", r.host, "host")
+	assert.Equal(t, "text/x-own", r.header.Get("Content-Type"), "content type")
+	assert.Equal(t, "Bearer hunter2-visible", r.header.Get("Authorization"), "Authorization header")
 	if r.body != `j "out 1\nout 2\n" 2.0 2031-03-01T03:00:00Z 1 node-a Job j failed "j"` {
 		t.Errorf("body %q", r.body)
 	}
@@ -132,10 +140,8 @@ func TestDefaultTextOfOtherOutcomes(t *testing.T) {
 		"Job j ended with an unknown result\nIt is not known whether the job succeeded: the agent ended while the job was running\nNode b, not scheduled (manual), attempt 1.\n(no output was captured)\n",
 	}
 	for i, r := range s.requests() {
-		var got map[string]string // nothing but text: Google Chat rejects other fields
-		if err := json.Unmarshal([]byte(r.body), &got); err != nil || len(got) != 1 || got["text"] != want[i] {
-			t.Errorf("%v: %q, want the text %q", err, r.body, want[i])
-		}
+		// Nothing but the text: Google Chat rejects other fields.
+		assert.Equal(t, map[string]string{"text": want[i]}, decode[map[string]string](t, r.body), "message %d", i)
 	}
 }
 
@@ -319,10 +325,12 @@ func TestWebhookRedirects(t *testing.T) {
 			}
 			b.wantNoFailure(t)
 			first, second := got[0], got[1]
-			if second.path != "/moved" || second.method != "POST" || second.body != first.body || second.body == "" ||
-				second.header.Get("X-Token") != "hunter2" || second.header.Get("Referer") != "" {
-				t.Errorf("%d: %+v", code, second)
-			}
+			assert.Equal(t, "/moved", second.path, "path after redirect %d", code)
+			assert.Equal(t, "POST", second.method, "method after redirect %d", code)
+			assert.NotEmpty(t, second.body, "body after redirect %d", code)
+			assert.Equal(t, first.body, second.body, "body after redirect %d", code)
+			assert.Equal(t, "hunter2", second.header.Get("X-Token"), "X-Token header after redirect %d", code)
+			assert.Empty(t, second.header.Get("Referer"), "Referer header after redirect %d", code)
 		}
 	}
 	if n := other.hits.Load(); n != 0 {
