@@ -104,8 +104,13 @@ func checkChangeErrors(t *testing.T, stores []store.Store) {
 			}
 			return []byte("2"), refused
 		})
-		if errs[0] == nil || errs[2] == nil || errors.Is(errs[1], refused) {
-			t.Fatalf("Update returned %v, want an error of change for the first and the last key only", errs)
+		for _, i := range []int{0, 2} {
+			if errs[i] == nil {
+				t.Fatalf("Update returned no error for key %d, want the error of change", i)
+			}
+		}
+		if errors.Is(errs[1], refused) {
+			t.Fatalf("Update returned the error of another key for the good key: %v", errs[1])
 		}
 		return errors.Is(errs[0], refused) && errs[1] == nil && errors.Is(errs[2], refused)
 	})
@@ -157,6 +162,7 @@ func replace(t *testing.T, s store.Store, old, next values) {
 		var failed []string
 		for i, key := range keys {
 			got, called := read[key]
+			alreadyWritten := retry && bytes.Equal(got, next[key]) // an update that failed may have taken effect
 			switch {
 			case errs[i] != nil:
 				failed = append(failed, key)
@@ -165,7 +171,7 @@ func replace(t *testing.T, s store.Store, old, next values) {
 				}
 			case !called:
 				t.Fatalf("key %.40q: Update succeeded without calling change", key)
-			case !bytes.Equal(got, old[key]) && (!retry || !bytes.Equal(got, next[key])):
+			case !bytes.Equal(got, old[key]) && !alreadyWritten:
 				t.Fatalf("key %.40q: read %.40q (%d bytes), want %.40q (%d bytes)", key, got, len(got), old[key], len(old[key]))
 			}
 		}
