@@ -70,7 +70,7 @@ func (p *Page) Accessible(what string) {
 		if f.Impact == "minor" {
 			p.tb.Logf("%s: %v", what, f)
 		} else {
-			p.tb.Errorf("%s: %v", what, f)
+			p.tb.Errorf("%s violates an accessibility rule: %v", what, f)
 		}
 	}
 }

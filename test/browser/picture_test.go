@@ -4,6 +4,8 @@ import (
 	"image"
 	"image/color"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // A few colours are kept exactly. Of many shades, the distant ones are kept even if they are rare.
@@ -11,9 +13,9 @@ func TestIndexed(t *testing.T) {
 	few := image.NewRGBA(image.Rect(0, 0, 10, 10))
 	few.SetRGBA(3, 4, color.RGBA{200, 0, 0, 255})
 	got := indexed(few)
-	if len(got.Palette) != 2 || got.At(3, 4) != (color.RGBA{200, 0, 0, 255}) || got.At(0, 0) != (color.RGBA{}) {
-		t.Errorf("%d colours, %v, %v", len(got.Palette), got.At(3, 4), got.At(0, 0))
-	}
+	assert.Len(t, got.Palette, 2, "palette")
+	assert.Equal(t, color.RGBA{200, 0, 0, 255}, got.At(3, 4), "painted pixel")
+	assert.Equal(t, color.RGBA{}, got.At(0, 0), "background")
 	many := image.NewRGBA(image.Rect(0, 0, 256, 256))
 	for y := range 256 {
 		for x := range 256 {
