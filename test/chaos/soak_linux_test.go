@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/chaos/judge"
 )
 
@@ -122,8 +124,9 @@ func (r *run) expectAllJobsRan(e *judge.Evidence) {
 				nodes[run.Node] = true
 			}
 		}
-		if len(nodes) == 0 || j.Policy == judge.EveryNode && len(nodes) < len(e.Setup.Nodes) {
-			r.t.Errorf("%s has run on %d nodes", j.Name, len(nodes))
+		assert.NotEmpty(r.t, nodes, "nodes on which %s has run", j.Name)
+		if j.Policy == judge.EveryNode {
+			assert.GreaterOrEqual(r.t, len(nodes), len(e.Setup.Nodes), "number of nodes on which %s has run", j.Name)
 		}
 	}
 }
