@@ -369,7 +369,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 	} {
 		w := healthy()
 		if change(w); w.broken() != nil {
-			t.Errorf("%s: %v", name, Judge(&w.Evidence))
+			t.Errorf("%s: want no findings, got %v", name, Judge(&w.Evidence))
 		}
 	}
 }
