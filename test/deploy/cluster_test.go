@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/netcluster"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -255,8 +257,8 @@ func TestComposeLarge(t *testing.T) {
 				if distribution == "" && len(owners) < 2 || runs < 2 {
 					return fmt.Errorf("%d runs on %v", runs, owners)
 				}
-				if distribution != "" && (len(owners) > 1 || !owners["node-0"]) {
-					t.Fatalf("jobs ran on %v", owners)
+				if distribution != "" {
+					require.Equal(t, map[string]bool{"node-0": true}, owners, "nodes that ran jobs")
 				}
 				return nil
 			})

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v4"
 )
 
@@ -56,9 +57,7 @@ func readCompose(t *testing.T, name string, variables map[string]string) *compos
 		t.Fatal(err)
 	}
 	c := &compose{dir: filepath.Dir(path)}
-	if err := yaml.Unmarshal([]byte(interpolate(string(text), variables)), c); err != nil {
-		t.Fatalf("%s: %v", name, err)
-	}
+	require.NoError(t, yaml.Unmarshal([]byte(interpolate(string(text), variables)), c), "parsing %s", name)
 	for s, service := range c.Services {
 		for key := range service.Unknown {
 			t.Errorf("%s: the test does not support %s.%s", name, s, key)
@@ -108,10 +107,8 @@ type volume struct {
 
 func (c *compose) volume(t *testing.T, text string) volume {
 	t.Helper()
+	require.Regexp(t, `^[^:]*:[^:]*(:ro)?$`, text, "a volume should be SOURCE:TARGET or SOURCE:TARGET:ro")
 	parts := strings.Split(text, ":")
-	if len(parts) < 2 || len(parts) > 3 || len(parts) == 3 && parts[2] != "ro" {
-		t.Fatalf("volume %q", text)
-	}
 	v := volume{to: parts[1], readOnly: len(parts) == 3}
 	if !strings.HasPrefix(parts[0], ".") {
 		if _, known := c.Volumes[parts[0]]; !known {
@@ -154,9 +151,7 @@ func readImage(t *testing.T) image {
 	var i image
 	for _, m := range instruction.FindAllSubmatch(text, -1) {
 		var words []string
-		if err := json.Unmarshal(m[2], &words); err != nil {
-			t.Fatalf("%s: %v", m[0], err)
-		}
+		require.NoError(t, json.Unmarshal(m[2], &words), "parsing %s", m[0])
 		switch string(m[1]) {
 		case "ENTRYPOINT":
 			i.entrypoint = words
@@ -166,9 +161,9 @@ func readImage(t *testing.T) image {
 			i.healthcheck = words
 		}
 	}
-	if i.entrypoint == nil || i.command == nil || i.healthcheck == nil {
-		t.Fatalf("the Dockerfile says %+v", i)
-	}
+	require.NotNil(t, i.entrypoint, "ENTRYPOINT of the Dockerfile")
+	require.NotNil(t, i.command, "CMD of the Dockerfile")
+	require.NotNil(t, i.healthcheck, "HEALTHCHECK of the Dockerfile")
 	return i
 }
 

@@ -131,7 +131,7 @@ func (p *project) awaitEnd(name string) *container {
 func (p *project) awaitSuccess(name string) {
 	p.t.Helper()
 	if c := p.awaitEnd(name); !c.cmd.ProcessState.Success() {
-		p.t.Fatalf("%s: %v:\n%s", name, c.cmd.ProcessState, c.out)
+		p.t.Fatalf("container %s ended with %v, want success:\n%s", name, c.cmd.ProcessState, c.out)
 	}
 }
 
@@ -178,7 +178,7 @@ func (p *project) exec(name string, words ...string) (out string, code int) {
 	cmd := p.engine.exec(p, name, words...)
 	text, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
-		p.t.Fatal(err)
+		p.t.Fatalf("cannot start %q in container %s: %v", words, name, err)
 	}
 	return string(text), cmd.ProcessState.ExitCode()
 }

@@ -9,9 +9,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -31,10 +33,11 @@ func TestImageConfig(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := images[0]
-	if !slices.Equal(got.Config.Entrypoint, want.entrypoint) || !slices.Equal(got.Config.Cmd, want.command) ||
-		!slices.Equal(got.HealthCheck.Test, append([]string{"CMD"}, want.healthcheck...)) || got.Config.StopSignal != "SIGTERM" || got.Config.User != "root" {
-		t.Errorf("the image has %+v, the Dockerfile says %+v", got, want)
-	}
+	assert.Equal(t, want.entrypoint, got.Config.Entrypoint, "entry point")
+	assert.Equal(t, want.command, got.Config.Cmd, "command")
+	assert.Equal(t, append([]string{"CMD"}, want.healthcheck...), got.HealthCheck.Test, "health check")
+	assert.Equal(t, "SIGTERM", got.Config.StopSignal, "stop signal")
+	assert.Equal(t, "root", got.Config.User, "user")
 }
 
 // healthCommand is needed for the image of a release, because Podman ignores the health check of an OCI image.
@@ -127,9 +130,9 @@ func TestImageAlone(t *testing.T) {
 	}
 	defer resp.Body.Close()
 	version, err := io.ReadAll(resp.Body)
-	if said := c.sh("yacron2 version"); err != nil || string(version) != said || said == "" {
-		t.Errorf("the published port says %q (%v), the program %q", version, err, said)
-	}
+	require.NoError(t, err)
+	assert.NotEmpty(t, version, "version on the published port")
+	assert.Equal(t, c.sh("yacron2 version"), string(version), "version on the published port")
 	testcluster.Eventually(t, "a job at its local time", c.says("+0900"))
 
 	// PID 1 must reap a job's orphans, or they remain zombies.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"go.yaml.in/yaml/v4"
 )
 
@@ -49,7 +50,7 @@ func readManifest(t *testing.T, name string) map[string]object {
 		if err := dec.Load(&o); errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("cannot parse %s: %v", name, err)
 		}
 		kind, _ := o["kind"].(string)
 		if objects[kind] != nil {
@@ -157,9 +158,9 @@ func TestStatefulSet(t *testing.T) {
 	set := m["StatefulSet"]
 	checkPods(t, set, "/ready")
 	name, service := set.at("metadata", "name"), set.at("spec", "serviceName")
-	if name != "yacron2" || service != m["Service"].at("metadata", "name") || set.at("spec", "replicas") != 3 {
-		t.Errorf("set %v of service %v", name, service)
-	}
+	assert.Equal(t, "yacron2", name, "name of the StatefulSet")
+	assert.Equal(t, m["Service"].at("metadata", "name"), service, "service of the StatefulSet")
+	assert.Equal(t, 3, set.at("spec", "replicas"), "replicas")
 	if m["Service"].at("spec", "clusterIP") != "None" || m["Service"].at("spec", "publishNotReadyAddresses") != true {
 		t.Error("the service has no names for each pod from the start")
 	}

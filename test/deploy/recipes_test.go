@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -49,9 +51,7 @@ func runRecipe(t *testing.T, n *testcluster.Node, job string, succeeds bool, pri
 func mustRun(t *testing.T, program string, args ...string) string {
 	t.Helper()
 	out, err := exec.Command(program, args...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s %q: %v\n%s", program, args, err, out)
-	}
+	require.NoError(t, err, "running %s %q:\n%s", program, args, out)
 	return string(out)
 }
 

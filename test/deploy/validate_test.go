@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -108,9 +111,10 @@ func validate(t *testing.T, paths ...string) {
 		Jobs        int
 		Diagnostics []struct{ Severity, Message string }
 	}
-	if err := json.Unmarshal([]byte(stdout), &result); err != nil || code != 0 || !result.Valid || result.Jobs == 0 {
-		t.Errorf("validate %v (%d, %v): %s%s", paths, code, err, stdout, stderr)
-	}
+	assert.Zero(t, code, "exit code of validate %v: %s%s", paths, stdout, stderr)
+	require.NoError(t, json.Unmarshal([]byte(stdout), &result), "output of validate %v: %s", paths, stdout)
+	assert.True(t, result.Valid, "%v should be valid", paths)
+	assert.NotZero(t, result.Jobs, "jobs in %v", paths)
 	for _, d := range result.Diagnostics {
 		if d.Severity != "note" && !strings.Contains(d.Message, "no such file") {
 			t.Errorf("validate %v: %s: %s", paths, d.Severity, d.Message)
