@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -95,6 +97,13 @@ func (a *alone) run(job string) api.Run {
 	a.launch(job)
 	runs := a.awaitRuns(job, before+1)
 	return runs[len(runs)-1]
+}
+
+// runSuccessfully is like run, and checks that the run succeeded.
+func (a *alone) runSuccessfully(job string) {
+	a.t.Helper()
+	r := a.run(job)
+	assert.Equal(a.t, api.OutcomeSuccess, r.Outcome, "outcome of %s: %+v", job, r)
 }
 
 // output returns the captured lines of a job's newest run, with both streams interleaved.

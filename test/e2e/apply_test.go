@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -130,12 +133,12 @@ func TestApplyIsCheckedOnEachNode(t *testing.T) {
 	c.mustApply(a, 1, c.files(1, ""))
 	rejected := func(want string) {
 		t.Helper()
-		if _, stderr, code := b.Command("reload"); code != 0 {
-			t.Fatal(stderr)
-		}
-		if out, code := c.apply(a, c.files(2, "")); code != 1 || !strings.Contains(out, "node yacron-b: ") || !strings.Contains(out, want) {
-			t.Errorf("exit code %d, want 1 and %q:\n%s", code, want, out)
-		}
+		_, stderr, code := b.Command("reload")
+		require.Zero(t, code, "exit code of reload: %s", stderr)
+		out, code := c.apply(a, c.files(2, ""))
+		assert.Equal(t, 1, code, "exit code of apply:\n%s", out)
+		assert.Contains(t, out, "node yacron-b: ", "apply should name the node that rejects the jobs")
+		assert.Contains(t, out, want, "output of apply")
 		c.awaitVersion(1)
 	}
 	b.WriteFile("signers", testutil.PublicKeys(t, testutil.SSHKey(t, "bob")))
@@ -144,9 +147,8 @@ func TestApplyIsCheckedOnEachNode(t *testing.T) {
 	b.WriteFile("own.yaml", "jobs: [{name: forgotten, command: x, schedule: '0 0 1 1 * 2099'}]")
 	rejected("a different job set than node yacron-a (in forgotten)")
 	b.WriteFile("own.yaml", "")
-	if _, stderr, code := b.Command("reload"); code != 0 {
-		t.Fatal(stderr)
-	}
+	_, stderr, code := b.Command("reload")
+	require.Zero(t, code, "exit code of reload: %s", stderr)
 
 	// Of two applies that have seen the same version, one wins.
 	for version := int64(1); ; {
@@ -245,9 +247,9 @@ func TestApplyKeepsTheLastLoadedVersionAfterARestart(t *testing.T) {
 			out, _, _ := n.Command("status")
 			return testcluster.Expect(out, strings.Contains(out, "version 3 of the applied jobs is not in effect"), true)
 		})
-		if s, err := n.Client.ApplyStatus(t.Context()); err != nil || s.Nodes[0].Version != 1 {
-			t.Fatalf("%+v, %v", s.Nodes, err)
-		}
+		status, err := n.Client.ApplyStatus(t.Context())
+		require.NoError(t, err)
+		require.Equal(t, int64(1), status.Nodes[0].Version, "version in effect after the restart")
 		testcluster.Eventually(t, "a run", c.Journal.RanOn(everyJob, n.NodeName, time.Now()))
 	}
 	n.WriteFile("own.yaml", "jobs: []\n")
@@ -367,9 +369,8 @@ func TestApplyExample(t *testing.T) {
 		cmd.Dir, cmd.Env = dir, append(os.Environ(), "BINARY="+testcluster.Binary(t), "YACRON2_HTTP_ADDR="+c.Nodes[0].API(),
 			"SIGNING_KEY="+string(key), "CLUSTER="+status.Cluster, "GITHUB_SHA=0abc", "GITHUB_STEP_SUMMARY="+os.DevNull)
 		text, err := cmd.CombinedOutput()
-		if out = append(out, text...); err != nil {
-			t.Fatalf("%s: %v: %s", step[1], err, out)
-		}
+		out = append(out, text...)
+		require.NoError(t, err, "step %s of the workflow:\n%s", step[1], out)
 	}
 	if !strings.HasPrefix(string(out), "    + backup\n") || !strings.Contains(string(out), "Applied version 1") {
 		t.Errorf("the steps print:\n%s", out)

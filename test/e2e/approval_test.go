@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -34,9 +36,9 @@ jobs:
 		t.Helper()
 		var start api.Start
 		testcluster.Eventually(t, "the leader's store", func() (err error) {
-			if start, err = c.Node("yacron-c").Client.StartChain(t.Context(), "prepare"); err != nil || start.Firing.IsZero() {
-				t.Fatalf("%+v, %v", start, err)
-			}
+			start, err = c.Node("yacron-c").Client.StartChain(t.Context(), "prepare")
+			require.NoError(t, err, "starting the chain")
+			require.False(t, start.Firing.IsZero(), "the start should name its firing: %+v", start)
 			return testcluster.Expect(start.Reason, needsStore.MatchString(start.Reason), false)
 		})
 		at := start.Firing.UTC().Format(time.RFC3339)

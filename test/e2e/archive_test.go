@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -73,9 +75,8 @@ func TestArchiveReachesNewNodesAndReturnsFromSnapshot(t *testing.T) {
 	}
 
 	snapshot := filepath.Join(c.Dir, "history.snap")
-	if _, stderr, code := b.Command("snapshot", "save", snapshot); code != 0 {
-		t.Fatal(stderr)
-	}
+	_, stderr, code := b.Command("snapshot", "save", snapshot)
+	require.Zero(t, code, "exit code of snapshot save: %s", stderr)
 	for _, n := range c.Nodes {
 		n.Kill()
 		if err := os.RemoveAll(n.DataDir); err != nil {
@@ -84,9 +85,9 @@ func TestArchiveReachesNewNodesAndReturnsFromSnapshot(t *testing.T) {
 	}
 	a.Start()
 	awaitListed(t, a, 0)
-	if out, stderr, code := a.Command("snapshot", "restore", snapshot); code != 0 || !strings.HasPrefix(out, "Added ") {
-		t.Fatal(out, stderr)
-	}
+	out, stderr, code := a.Command("snapshot", "restore", snapshot)
+	require.Zero(t, code, "exit code of snapshot restore: %s", stderr)
+	require.Regexp(t, `^Added `, out, "output of snapshot restore")
 	b.Start()
 	if got, _ := awaitListed(t, b, moreThanRecent); !slices.Equal(got, want) || len(c.Entries()) != moreThanRecent {
 		t.Errorf("after the restore, %d runs were made and the other node lists %v", len(c.Entries()), got)

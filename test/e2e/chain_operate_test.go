@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 )
 
@@ -82,9 +84,8 @@ dags:
 		}
 		defer answer.Body.Close()
 		text, err := io.ReadAll(answer.Body)
-		if err != nil || answer.StatusCode != want {
-			t.Fatalf("%s: %s: %s, %v", path, answer.Status, text, err)
-		}
+		require.NoError(t, err, "reading the response of %s", path)
+		require.Equal(t, want, answer.StatusCode, "status of %s: %s", path, text)
 		return string(text)
 	}
 	shows := func(text string) {

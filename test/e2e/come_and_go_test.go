@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -110,9 +112,7 @@ func TestTagsMoveAJobAndLeaveWaitsForRuns(t *testing.T) {
 	awaitOnlyOwnJobs(t, c, web)
 	awaitAnswer(t, a, "/cluster", `"name":"web1"`)
 	testutil.Must(t, os.WriteFile(string(c.Journal)+".end", nil, 0o600))
-	if text := <-left; !strings.Contains(text, "has left") {
-		t.Fatal(text)
-	}
+	require.Contains(t, <-left, "has left", "output of cluster leave")
 	awaitAnswer(t, a, "/runs?job=slow", `"outcome":"success"`)
 	mustNotRunTwice(t, c, "named")
 }

@@ -3,13 +3,15 @@ package e2e
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -111,9 +113,9 @@ func TestManualStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(runs.Runs) != 1 || runs.Runs[0].Outcome != "cancelled" || runs.Runs[0].Trigger != "manual" {
-		t.Errorf("runs %+v, want one that was started by hand and cancelled", runs.Runs)
-	}
+	require.Len(t, runs.Runs, 1, "runs of by-hand")
+	assert.Equal(t, "cancelled", runs.Runs[0].Outcome, "outcome")
+	assert.Equal(t, "manual", runs.Runs[0].Trigger, "trigger")
 	for job, want := range map[string]int{"off": http.StatusConflict, "unknown": http.StatusNotFound} {
 		if err := follower.Client.Start(ctx, job); api.StatusOf(err) != want {
 			t.Errorf("start of %s: %v, want %d", job, err, want)
@@ -122,9 +124,10 @@ func TestManualStart(t *testing.T) {
 	if out, hint, code := follower.Command("job", "run", "-node", "yacron-c", "-wait", "-set", "WHAT=far away", "seven"); code != 7 || out != "far away\n" {
 		t.Errorf("job run -node: exit status %d, %q, %q", code, out, hint)
 	}
-	if runs, err := c.Nodes[2].Client.Runs(ctx, "seven"); err != nil || len(runs.Runs) != 1 || !strings.Contains(runs.Runs[0].By, "command line") {
-		t.Errorf("on the node that was named: %+v, %v", runs.Runs, err)
-	}
+	runs, err = c.Nodes[2].Client.Runs(ctx, "seven")
+	require.NoError(t, err)
+	require.Len(t, runs.Runs, 1, "runs on the node that was named")
+	assert.Contains(t, runs.Runs[0].By, "command line", "who started the run")
 	if out, hint, code := follower.Command("job", "run", "-node", "all", "by-hand"); code != 0 || strings.Count(out, "Started") != 3 {
 		t.Errorf("job run -node all: exit status %d, %q, %q", code, out, hint)
 	}
@@ -133,12 +136,13 @@ func TestManualStart(t *testing.T) {
 			t.Errorf("job cancel -node: exit status %d, %q, %q", code, out, hint)
 		}
 	}
-	if out, hint, code := follower.Command("job", "run", "-wait", "-set", "WHAT=working", "seven"); code != 7 || out != "working\n" || !strings.Contains(hint, "failure") {
-		t.Errorf("job run -wait: exit status %d, %q, %q", code, out, hint)
-	}
+	out, hint, code := follower.Command("job", "run", "-wait", "-set", "WHAT=working", "seven")
+	assert.Equal(t, 7, code, "exit code of job run -wait: %s", hint)
+	assert.Equal(t, "working\n", out, "output of job run -wait")
+	assert.Contains(t, hint, "failure", "standard error of job run -wait")
 	err = follower.Client.Cancel(ctx, "by-hand")
 	var answer *api.Error
-	if !errors.As(err, &answer) || answer.StatusCode != http.StatusConflict || answer.Message() != "job 'by-hand' is not running" {
-		t.Errorf("cancelling a job that is not running: %v", err)
-	}
+	require.ErrorAs(t, err, &answer, "cancelling a job that is not running")
+	assert.Equal(t, http.StatusConflict, answer.StatusCode, "status of the refusal")
+	assert.Equal(t, "job 'by-hand' is not running", answer.Message(), "message of the refusal")
 }

@@ -144,7 +144,7 @@ func TestAgentOfAnAccountRunsItsCrontab(t *testing.T) {
 	dir := publicDir(t)
 	binary := filepath.Join(dir, "yacron2")
 	if out, err := exec.Command("cp", testcluster.Binary(t), binary).CombinedOutput(); err != nil {
-		t.Fatalf("%v %s", err, out)
+		t.Fatalf("cannot copy the binary: %v: %s", err, out)
 	}
 	users := mkdir(t, 0o755, dir, "crontabs")
 	result := mkdir(t, 0o777, dir, "result") + "/file"

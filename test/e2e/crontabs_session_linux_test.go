@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -71,7 +74,8 @@ func TestCrontabInLatin1(t *testing.T) {
 	if got := strings.Join(strings.Fields(strings.Join(a.output("crontab:printf"), " ")), " "); got != "fc e4 \ufffd" {
 		t.Errorf("output %q", got)
 	}
-	if job, err := a.Client.Job(t.Context(), "crontab:printf"); err != nil || !strings.HasPrefix(job.Command, "printf \ufffd$V") {
-		t.Errorf("%+v, %v", job, err)
-	}
+	job, err := a.Client.Job(t.Context(), "crontab:printf")
+	require.NoError(t, err)
+	const start = "printf \ufffd$V"
+	assert.True(t, strings.HasPrefix(job.Command, start), "the command %q should start with %q", job.Command, start)
 }

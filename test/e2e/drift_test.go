@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -19,8 +21,11 @@ func TestDrift(t *testing.T) {
 
 	testcluster.Eventually(t, "drifted", func() error {
 		p, err := a.Peer(other)
-		if p.Status == api.PeerSyncing && p.MismatchStreak >= driftAfter || p.Status == api.PeerDrifted && p.MismatchStreak < driftAfter {
-			t.Errorf("%s with a streak of %d", p.Status, p.MismatchStreak)
+		switch p.Status {
+		case api.PeerSyncing:
+			assert.Less(t, p.MismatchStreak, driftAfter, "mismatches of a syncing peer")
+		case api.PeerDrifted:
+			assert.GreaterOrEqual(t, p.MismatchStreak, driftAfter, "mismatches of a drifted peer")
 		}
 		return errors.Join(err, testcluster.Expect("status", p.Status, api.PeerDrifted))
 	})

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -364,8 +366,10 @@ func TestIsolatedNodeStopsQuietly(t *testing.T) {
 	awaitTicks(t, c)
 	follower.Stop()
 	for _, report := range missed.got() {
-		if at := firingOf(t, report); !at.Before(cut) && len(c.Entries().Of("job").Between(at, at)) > 0 && !strings.Contains(report, "not known") {
-			t.Errorf("a firing that ran was reported as missed: %s", report)
+		at := firingOf(t, report)
+		ranAfterCut := !at.Before(cut) && len(c.Entries().Of("job").Between(at, at)) > 0
+		if ranAfterCut {
+			assert.Contains(t, report, "not known", "a firing that ran should not be reported as certainly missed")
 		}
 	}
 }

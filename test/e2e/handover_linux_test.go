@@ -15,6 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -202,7 +205,7 @@ func wrapper(t *testing.T, script string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "wrapper")
 	if out, err := exec.Command("sh", "-c", `printf '#!/bin/sh\n%s\n' "$1" >"$0" && chmod 700 "$0"`, path, script).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("cannot write the wrapper: %v: %s", err, out)
 	}
 	return path
 }
@@ -260,9 +263,10 @@ func TestUpgradeInPlaceKeepsWhatIsPending(t *testing.T) {
 		if r := a.awaitRuns("limited", 1)[0]; exitCode(r) != "-100" {
 			t.Errorf("limited: %+v", r)
 		}
-		if r := a.awaitRuns("replaced", 1); len(r) != 1 || r[0].Outcome != api.OutcomeSuccess || s.read("order") != "start\nend\nstart\n" {
-			t.Errorf("replaced: %+v, order %q", r, s.read("order"))
-		}
+		replaced := a.awaitRuns("replaced", 1)
+		require.Len(t, replaced, 1, "finished runs of replaced")
+		assert.Equal(t, api.OutcomeSuccess, replaced[0].Outcome, "outcome of %+v", replaced[0])
+		assert.Equal(t, "start\nend\nstart\n", s.read("order"), "order of the runs of replaced")
 		if r := a.awaitRuns("waiter", 1)[0]; r.Outcome != api.OutcomeSuccess || s.read("slot") != "holder\nwaiter\n" {
 			t.Errorf("waiter: %+v, order %q", r, s.read("slot"))
 		}
@@ -305,9 +309,8 @@ func TestUpgradeInPlaceIsRefused(t *testing.T) {
 		a.Signal(syscall.SIGUSR2)
 		awaitLog(t, a.Node, "upgrade refused", i+1)
 		log := a.Log()
-		if line, _, _ := strings.Cut(log[strings.LastIndex(log, "upgrade refused"):], "\n"); !strings.Contains(line, c.why) {
-			t.Errorf("%s: %s", c.program, line)
-		}
+		line, _, _ := strings.Cut(log[strings.LastIndex(log, "upgrade refused"):], "\n")
+		assert.Contains(t, line, c.why, "reason for refusing %s", c.program)
 	}
 	// This one passes the check and then disappears.
 	a.WriteFile("more.yaml", "")
@@ -315,9 +318,8 @@ func TestUpgradeInPlaceIsRefused(t *testing.T) {
 	upgrade(t, a.Node)
 	awaitLog(t, a.Node, "continuing with the old binary", 1)
 	s.touch("end")
-	if r := a.awaitRuns("long", 1)[0]; exitCode(r) != "7" {
-		t.Errorf("%+v", r)
-	}
+	long := a.awaitRuns("long", 1)[0]
+	assert.Equal(t, "7", exitCode(long), "exit code of %+v", long)
 }
 
 // A cluster is upgraded node by node. Each firing runs once, and a running job keeps its slot and its Forbid.

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 )
 
@@ -46,15 +49,16 @@ func TestJobLogsOfOtherNodes(t *testing.T) {
 			write(t, gate, "", 0o600)
 		}
 	}
-	if text := followed.String(); cmd.Wait() != nil || strings.Count(text, "\n") != 5001 || !strings.HasSuffix(text, "\n5000\n") {
-		t.Fatalf("followed %d bytes: %v", len(text), cmd.ProcessState)
-	}
+	require.NoError(t, cmd.Wait(), "following the output")
+	require.Equal(t, 5001, strings.Count(followed.String(), "\n"), "followed lines")
+	require.True(t, strings.HasSuffix(followed.String(), "\n5000\n"), "the last followed line should be 5000")
 	testcluster.Eventually(t, "the output of the failure", func() error {
 		out, hint, code := asked.Command("job", "logs", "work", "-failed")
 		return testcluster.Expect(hint, code == 0 && out == followed.String() && strings.Contains(hint, "failed on node yacron-a"), true)
 	})
 	runner.Stop()
-	if out, hint, code := asked.Command("job", "logs", "work", "-failed"); code != 1 || !strings.HasPrefix(out, "4901\n") || !strings.Contains(hint, "the output is incomplete") {
-		t.Errorf("without the node: exit status %d, %d bytes: %s", code, len(out), hint)
-	}
+	tail, hint, code := asked.Command("job", "logs", "work", "-failed")
+	assert.Equal(t, 1, code, "exit code of job logs without the node: %s", hint)
+	assert.Regexp(t, `^4901\n`, tail, "output of job logs without the node")
+	assert.Contains(t, hint, "the output is incomplete", "standard error of job logs without the node")
 }

@@ -5,9 +5,10 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -44,9 +45,9 @@ func TestJobRunFollowsOtherNodes(t *testing.T) {
 		}
 		_ = cmd.Process.Signal(os.Interrupt)
 		_ = cmd.Wait()
-		if slices.Sort(got); !slices.Equal(got, want) || cmd.ProcessState.ExitCode() != code || !strings.Contains(hints.String(), "Cancel "+job+"?") {
-			t.Fatalf("%s printed %q and ended with %v:\n%s", job, got, cmd.ProcessState, &hints)
-		}
+		require.ElementsMatch(t, want, got, "output of job run %s:\n%s", job, &hints)
+		require.Equal(t, code, cmd.ProcessState.ExitCode(), "exit code of job run %s:\n%s", job, &hints)
+		require.Contains(t, hints.String(), "Cancel "+job+"?", "standard error of job run")
 	}
 	interrupt("each", "all", "y\n", 1, "yacron-a: here", "yacron-b: here", "yacron-c: here")
 	interrupt("one", "yacron-c", "\n", 130, "yacron-c")

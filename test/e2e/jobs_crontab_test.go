@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -59,9 +62,7 @@ func TestLinesOfCrontabs(t *testing.T) {
 		"CONF-07.crontab:9":  `(?m)^six in Kolkata$`,
 		"CONF-07.crontab:14": regexp.QuoteMeta("[last]"),
 	} {
-		if r := a.run(job); r.Outcome != api.OutcomeSuccess {
-			t.Errorf("%s: %+v", job, r)
-		}
+		a.runSuccessfully(job)
 		testcluster.Eventually(t, "what "+job+" prints", func() error {
 			if !regexp.MustCompile(prints).MatchString(a.Log()) {
 				return errors.New("no " + prints)
@@ -69,16 +70,17 @@ func TestLinesOfCrontabs(t *testing.T) {
 			return nil
 		})
 	}
-	if r := a.run("CONF-07.crontab:7"); exitCode(r) != "127" { // ./run does not exist
-		t.Errorf("%+v", r)
-	}
+	missing := a.run("CONF-07.crontab:7") // ./run does not exist
+	assert.Equal(t, "127", exitCode(missing), "exit code of %+v", missing)
 
 	// The complete file has unescaped percent signs. It is rejected, and the loaded jobs stay.
 	a.WriteFile("CONF-05.crontab", crontabCase(t, "CONF-05.crontab"))
 	status, err := a.Client.Reload(t.Context())
-	if err != nil || status.State != api.ConfigFailed || len(status.Errors) != 2 || status.Errors[0].Line != 4 || status.Errors[1].Line != 6 {
-		t.Errorf("reload: %+v, %v", status, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, api.ConfigFailed, status.State, "state after the reload")
+	require.Len(t, status.Errors, 2, "errors of the reload")
+	assert.Equal(t, 4, status.Errors[0].Line, "line of the first error")
+	assert.Equal(t, 6, status.Errors[1].Line, "line of the second error")
 	a.run("CONF-05.crontab:8")
 }
 
@@ -112,10 +114,11 @@ func TestDaysOfCrontabs(t *testing.T) {
 	}
 	// So does the next scheduled firing.
 	next, err = a.Client.Next(t.Context(), job, 1, time.Time{})
-	j, jobErr := a.Client.Job(t.Context(), job)
-	if err != nil || jobErr != nil || len(next.Firings) != 1 || j.ScheduledIn == nil {
-		t.Fatalf("%+v, %+v, %v, %v", next, j, err, jobErr)
-	}
+	require.NoError(t, err)
+	require.Len(t, next.Firings, 1, "next firings of %s", job)
+	j, err := a.Client.Job(t.Context(), job)
+	require.NoError(t, err)
+	require.NotNil(t, j.ScheduledIn, "time until the next firing of %s", job)
 	if at := time.Now().Add(time.Duration(*j.ScheduledIn * float64(time.Second))); at.Sub(next.Firings[0].At.Time).Abs() > time.Hour {
 		t.Errorf("it waits for %v, and would fire at %v", at, next.Firings[0].At)
 	}

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -64,9 +67,7 @@ func TestJobHasNoStandardInput(t *testing.T) {
 			a := newAlone(t, o, jobs...)
 			a.begin()
 			for job, want := range map[string]string{"reads": "cat ended with 0", "asks": "end of input", "looks": "no terminal"} {
-				if r := a.run(job); r.Outcome != api.OutcomeSuccess {
-					t.Errorf("%s: %+v", job, r)
-				}
+				a.runSuccessfully(job)
 				if got := a.output(job); !slices.Equal(got, []string{want}) {
 					t.Errorf("%s wrote %q, want %q", job, got, want)
 				}
@@ -102,9 +103,7 @@ jobs:
 		"pipe": {"b"}, "nice": {"7"}, "and": {"ok"}, "subshell": {"hi there"}, "argv": {"[two words]", "[]", "[$HOME]", "[*]"},
 		"quotes": {`a'b"c`}, "multi": {"x is 1", "done"},
 	} {
-		if r := a.run(job); r.Outcome != api.OutcomeSuccess {
-			t.Errorf("%s: %+v", job, r)
-		}
+		a.runSuccessfully(job)
 		if got := a.output(job); !slices.Equal(got, want) {
 			t.Errorf("%s wrote %q, want %q", job, got, want)
 		}
@@ -149,9 +148,11 @@ jobs:
 	a.begin()
 	for name, job := range jobs {
 		for i, r := range a.awaitRuns(name, 2) {
-			if r.Outcome != api.OutcomeFailure || exitCode(r) != job.code || r.Attempt != i+1 || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], job.says) {
-				t.Errorf("%s: %+v, want exit code %s and %q", name, r, job.code, job.says)
-			}
+			assert.Equal(t, api.OutcomeFailure, r.Outcome, "outcome of %s, run %d", name, i+1)
+			assert.Equal(t, job.code, exitCode(r), "exit code of %s, run %d", name, i+1)
+			assert.Equal(t, i+1, r.Attempt, "attempt of %s", name)
+			require.Len(t, r.Notes, 1, "notes of %s, run %d", name, i+1)
+			assert.Contains(t, r.Notes[0], job.says, "note of %s, run %d", name, i+1)
 		}
 	}
 	reports := got.await(3 * len(jobs))

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -28,9 +31,11 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 	)
 	a.begin()
 	before := a.run("talks")
-	if before.CPUSeconds == nil || *before.CPUSeconds <= 0 || *before.CPUSeconds > 30 || before.MaxRSSBytes < 300e6 || before.MaxRSSBytes > 400e6 {
-		t.Errorf("what the run used: %+v", before)
-	}
+	require.NotNil(t, before.CPUSeconds, "CPU time of the run")
+	assert.Positive(t, *before.CPUSeconds, "CPU time of the run")
+	assert.LessOrEqual(t, *before.CPUSeconds, 30.0, "CPU time of the run")
+	assert.GreaterOrEqual(t, before.MaxRSSBytes, int64(300e6), "memory of the run")
+	assert.LessOrEqual(t, before.MaxRSSBytes, int64(400e6), "memory of the run")
 	a.launch("long")
 	testcluster.Eventually(t, "the long job", func() error {
 		process, err := os.ReadFile(pid)
@@ -65,21 +70,28 @@ func TestHistoryOfAKilledAgent(t *testing.T) {
 	if len(lost) != 1 {
 		t.Fatalf("runs of the killed agent: %+v", lost)
 	}
-	if r := lost[0]; r.Outcome != api.OutcomeLost || r.Duration != nil || r.ExitCode != nil || r.FailReason == "" || r.Trigger != "manual" ||
-		r.StartedAt.IsZero() || r.FinishedAt.Before(r.StartedAt.Time) || r.FinishedAt.After(killed) {
-		t.Errorf("lost run %+v", r)
-	}
+	r := lost[0]
+	assert.Equal(t, api.OutcomeLost, r.Outcome, "outcome of the interrupted run")
+	assert.Nil(t, r.Duration, "duration of the lost run")
+	assert.Nil(t, r.ExitCode, "exit code of the lost run")
+	assert.NotEmpty(t, r.FailReason, "reason of the lost run")
+	assert.Equal(t, "manual", r.Trigger, "trigger of the lost run")
+	assert.False(t, r.StartedAt.IsZero(), "the lost run should have a start time")
+	assert.WithinRange(t, r.FinishedAt.Time, r.StartedAt.Time, killed, "end of the lost run")
 	job, err := a.Client.Job(t.Context(), "long")
-	if err != nil || job.Running || job.LastRun == nil || job.LastRun.Outcome != api.OutcomeLost || len(job.History) != 1 || job.History[0].Duration != nil {
-		t.Errorf("the job: %+v, %v", job, err)
-	}
+	require.NoError(t, err)
+	assert.False(t, job.Running, "the job should not be running")
+	require.NotNil(t, job.LastRun, "last run")
+	assert.Equal(t, api.OutcomeLost, job.LastRun.Outcome, "outcome of the last run")
+	require.Len(t, job.History, 1, "history of the job")
+	assert.Nil(t, job.History[0].Duration, "duration in the history")
 	if !strings.Contains(a.Log(), "run lost: it was in progress when the previous agent stopped: job=long") {
 		t.Error("the log does not name the lost run")
 	}
 	stdout, _, code := a.Command("job", "history", "long")
-	if code != 0 || !strings.Contains(stdout, "1 lost") || !strings.Contains(strings.Join(strings.Fields(stdout), " "), "Z - lost -") {
-		t.Errorf("job history: %d\n%s", code, stdout)
-	}
+	assert.Zero(t, code, "exit code of job history")
+	assert.Contains(t, stdout, "1 lost", "summary of job history")
+	assert.Contains(t, strings.Join(strings.Fields(stdout), " "), "Z - lost -", "row of job history")
 	stdout, _, _ = a.Command("job", "history", "talks")
 	if !strings.Contains(stdout, " MB ") {
 		t.Errorf("job history shows no memory:\n%s", stdout)
@@ -142,13 +154,15 @@ func TestPauseOfAJob(t *testing.T) {
 			t.Errorf("%s: the paused job ran: %+v", when, ran)
 		}
 		job, err := a.Client.Job(t.Context(), "tick")
-		if err != nil || job.Paused == nil || job.Paused.Until.Sub(until).Abs() > took || job.Paused.Note != "the disk is full" || job.Paused.By != "eve" {
-			t.Errorf("%s: the job shows %+v, %v", when, job.Paused, err)
-		}
+		require.NoError(t, err, when)
+		require.NotNil(t, job.Paused, "%s: pause", when)
+		assert.WithinDuration(t, until, job.Paused.Until.Time, took, "%s: end of the pause", when)
+		assert.Equal(t, "the disk is full", string(job.Paused.Note), "%s: note of the pause", when)
+		assert.Equal(t, "eve", string(job.Paused.By), "%s: who paused the job", when)
 		why, err := a.Why("tick")
-		if err != nil || why.Now == nil || why.Now.Code != "paused" {
-			t.Errorf("%s: why says %+v, %v", when, why.Now, err)
-		}
+		require.NoError(t, err, when)
+		require.NotNil(t, why.Now, "%s: current reason", when)
+		assert.Equal(t, "paused", why.Now.Code, "%s: current reason", when)
 		if text := a.MustGet("/status"); !strings.Contains(text, "tick: scheduled (in 0 second), paused until "+job.Paused.Until.UTC().Format("2006-01-02T15:04:05Z")) {
 			t.Errorf("%s: status\n%s", when, text)
 		}

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -76,10 +78,12 @@ onSuccess:
 	if err := json.Unmarshal(lines.Bytes(), &event); err != nil {
 		t.Fatalf("%v in %s", err, lines.Text())
 	}
-	if event.Level != "error" || event.Environment != "production" || event.Tags["job"] != "twice" || event.Contexts.Extra["priority"] != 2.0 ||
-		event.Contexts.Extra["exit_code"] != 3.0 || !strings.HasPrefix(event.Message, "Job twice failed\n") || strings.Contains(event.Message, "\x1b") {
-		t.Errorf("event %+v", event)
-	}
+	assert.Equal(t, "error", event.Level, "level of the event")
+	assert.Equal(t, "production", event.Environment, "environment of the event")
+	assert.Equal(t, "twice", event.Tags["job"], "job of the event")
+	assert.Subset(t, event.Contexts.Extra, map[string]any{"priority": 2.0, "exit_code": 3.0}, "extra fields of the event")
+	assert.Regexp(t, `^Job twice failed\n`, event.Message, "message of the event")
+	assert.NotContains(t, event.Message, "\x1b", "message of the event")
 
 	var packets []string
 	buf := make([]byte, 1500)
@@ -91,8 +95,10 @@ onSuccess:
 		packets = append(packets, string(buf[:n]))
 	}
 	for i, packet := range packets {
-		if i%2 == 0 && packet != "the.job.start:1|g\n" || i%2 == 1 && !strings.HasPrefix(packet, "the.job.stop:1|g\nthe.job.success:0|g\nthe.job.duration:") {
-			t.Errorf("packet %d is %q", i, packet)
+		if i%2 == 0 {
+			assert.Equal(t, "the.job.start:1|g\n", packet, "statsd packet %d", i)
+		} else {
+			assert.Regexp(t, `^the\.job\.stop:1\|g\nthe\.job\.success:0\|g\nthe\.job\.duration:`, packet, "statsd packet %d", i)
 		}
 	}
 	a.awaitRuns("twice", 2)

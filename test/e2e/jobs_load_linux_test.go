@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -196,8 +198,10 @@ func TestJobFloodsItsOutput(t *testing.T) {
 	if grown() > moreMemory() {
 		t.Errorf("the agent's memory grew by %d MiB", grown()>>20)
 	}
-	if !strings.HasPrefix(text, "FIRST\nthe quick") || !strings.HasSuffix(text, "0123\nLAST\n") || !strings.Contains(text, fmt.Sprintf("[... %d lines dropped ...]", lines+2-4096)) {
-		t.Errorf("the report has %d bytes: %.80q ... %q", len(text), text, text[max(0, len(text)-80):])
+	assert.Regexp(t, `^FIRST\nthe quick`, text[:min(80, len(text))], "beginning of the report")
+	assert.Regexp(t, `0123\nLAST\n$`, text[max(0, len(text)-80):], "end of the report")
+	if dropped := fmt.Sprintf("[... %d lines dropped ...]", lines+2-4096); !strings.Contains(text, dropped) {
+		t.Errorf("the report of %d bytes does not contain %q", len(text), dropped)
 	}
 	if to.After(from) {
 		testcluster.Eventually(t, "the firings during the flood", ranEach(a.cluster, "tick", from, int(to.Sub(from).Seconds())+1, 1))

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -22,9 +25,8 @@ func TestJobOutlivesItsAgent(t *testing.T) {
 		Command: "cd " + dir + "; echo start >> starts; echo one; until [ -e go ]; do sleep 0.05; done; echo two; touch printed; until [ -e end ]; do sleep 0.05; done; echo three",
 		More:    captured + "concurrencyPolicy: Forbid\nparameters: [{name: TABLE}]\n"})
 	a.begin()
-	if _, stderr, code := a.Command("job", "run", "long", "-set", "TABLE=orders"); code != 0 {
-		t.Fatal(stderr)
-	}
+	_, stderr, code := a.Command("job", "run", "long", "-set", "TABLE=orders")
+	require.Zero(t, code, "exit code of job run: %s", stderr)
 	exists := func(name string) func() error {
 		return func() error { _, err := os.Stat(filepath.Join(dir, name)); return err }
 	}
@@ -53,8 +55,10 @@ func TestJobOutlivesItsAgent(t *testing.T) {
 		t.Errorf("starts: %q, %v", starts, err)
 	}
 	runs := a.runs("long")
-	if len(runs) != 1 || runs[0].Outcome != api.OutcomeSuccess && (runs[0].Outcome != api.OutcomeLost || runs[0].ExitCode != nil) {
-		t.Fatalf("runs %+v", runs)
+	require.Len(t, runs, 1, "runs")
+	require.Contains(t, []string{api.OutcomeSuccess, api.OutcomeLost}, runs[0].Outcome, "outcome of %+v", runs[0])
+	if runs[0].Outcome == api.OutcomeLost {
+		require.Nil(t, runs[0].ExitCode, "exit code of a lost run")
 	}
 	if !slices.Contains(runs[0].Notes, "started with TABLE=orders") {
 		t.Errorf("notes %q", runs[0].Notes)
@@ -147,8 +151,7 @@ func TestCrashTurnsNoRunIntoASuccess(t *testing.T) {
 	write(t, filepath.Join(dir, "end"), "", 0o600)
 	for job, want := range map[string]string{"noisy": api.OutcomeFailure, "tidy": api.OutcomeCancelled} {
 		testutil.Await(t, "the end of "+job, func() bool { return len(a.runs(job)) > 0 })
-		if r := a.runs(job)[0]; r.Outcome != want {
-			t.Errorf("%s: %+v", job, r)
-		}
+		r := a.runs(job)[0]
+		assert.Equal(t, want, r.Outcome, "outcome of %s: %+v", job, r)
 	}
 }

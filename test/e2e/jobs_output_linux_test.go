@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -57,9 +59,7 @@ func TestOutputSurvivesACrash(t *testing.T) {
 	a.restart()
 	write(t, filepath.Join(dir, "go"), "", 0o600)
 	for name, want := range map[string]string{"adopted": before.String() + "***\n", "lost": before.String()} {
-		if err := prints(name, want, "-run", ids[name], "-f")(); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.NoError(t, prints(name, want, "-run", ids[name], "-f")(), "output of %s after the crash", name)
 		testcluster.Eventually(t, "the last lines of "+name, prints(name, want[len(want)-400:]))
 	}
 }
@@ -83,9 +83,9 @@ func TestOutputDoesNotFillTheDisk(t *testing.T) {
 	}
 	awaitStored(t, a.Node, "next")
 	out, notes, code := a.Command("job", "logs", "loud", "-run", loud.ID)
-	if code != 0 || !strings.HasSuffix(out, "\nlast\n") || !strings.Contains(notes, "lines left out: not kept") {
-		t.Errorf("exit status %d, %d bytes: %s", code, len(out), notes)
-	}
+	assert.Zero(t, code, "exit code of job logs: %s", notes)
+	assert.Regexp(t, `\nlast\n$`, out[max(0, len(out)-80):], "end of the output")
+	assert.Contains(t, notes, "lines left out: not kept", "standard error of job logs")
 	if log := a.Log(); strings.Contains(log, "no space left") || !strings.Contains(log, "output of jobs is not stored") {
 		t.Error("the disk was full, or the log has no warning")
 	}

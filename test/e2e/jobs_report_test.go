@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/smtptest"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -76,9 +79,11 @@ func TestMailsOfJobs(t *testing.T) {
 	testcluster.Eventually(t, "the firings meanwhile", ranEach(a.cluster, "tick", from, int(time.Since(from).Seconds())+1, 1))
 	testutil.Await(t, "the mails", func() bool { return len(encrypted.Mails()) > 0 && len(plain.Mails()) > 0 })
 
-	if mails := encrypted.Mails(); len(mails) != 1 || !mails[0].TLS || mails[0].User != "u" || !strings.Contains(mails[0].Data, "Subject: Job self-signed-allowed failed") {
-		t.Errorf("over TLS came %+v", mails)
-	}
+	secure := encrypted.Mails()
+	require.Len(t, secure, 1, "mails to the server with TLS")
+	assert.True(t, secure[0].TLS, "the mail should arrive over TLS")
+	assert.Equal(t, "u", secure[0].User, "authenticated user")
+	assert.Contains(t, secure[0].Data, "Subject: Job self-signed-allowed failed", "mail over TLS")
 	if mails := plain.Mails(); len(mails) != 1 || !strings.Contains(mails[0].Data, "Subject: Job plain-relay failed") {
 		t.Errorf("in the clear came %+v", mails)
 	}

@@ -11,7 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/yacron2/yacron2/api"
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -46,9 +47,7 @@ jobs:
 		"with-group": withGroup,
 		"itself":     {"Uid: 0 0 0 0", "Gid: 0 0 0 0", "Groups: 0 4 24 ", "/root|root|root"},
 	} {
-		if r := a.run(job); r.Outcome != api.OutcomeSuccess {
-			t.Errorf("%s: %+v", job, r)
-		}
+		a.runSuccessfully(job)
 		if got := a.output(job); !slices.Equal(got, want) {
 			t.Errorf("%s is %q, want %q", job, got, want)
 		}
@@ -63,7 +62,7 @@ func TestUsersAreCheckedAtLoad(t *testing.T) {
 	dir := publicDir(t)
 	binary := filepath.Join(dir, "yacron2")
 	if out, err := exec.Command("cp", testcluster.Binary(t), binary).CombinedOutput(); err != nil {
-		t.Fatalf("%v %s", err, out)
+		t.Fatalf("cannot copy the binary: %v: %s", err, out)
 	}
 	file := filepath.Join(dir, "jobs.yaml")
 	for _, test := range []struct {
@@ -84,8 +83,11 @@ func TestUsersAreCheckedAtLoad(t *testing.T) {
 			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 		}
 		out, err := cmd.CombinedOutput()
-		if (err == nil) != test.valid || !strings.Contains(string(out), test.says) || test.says != "" && !strings.Contains(string(out), `job "j"`) {
-			t.Errorf("user %s, as root %v: %v\n%s", test.user, test.root, err, out)
+		subject := fmt.Sprintf("user %s (checked as root: %t)", test.user, test.root)
+		assert.Equal(t, test.valid, err == nil, "whether %s is valid: %v\n%s", subject, err, out)
+		if test.says != "" {
+			assert.Contains(t, string(out), test.says, "message about %s", subject)
+			assert.Contains(t, string(out), `job "j"`, "message about %s", subject)
 		}
 	}
 }

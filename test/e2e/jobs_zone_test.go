@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -45,9 +47,7 @@ GOROOT=/none ZONEINFO= exec "$@"`
   - {name: kathmandu, command: "true", schedule: "0 7 * * *", timezone: Asia/Kathmandu}
 `, 0o600)
 	out, err := exec.Command("unshare", "-m", "sh", "-c", hide, "sh", testcluster.Binary(t), "next", "-config-file", file, "-n", "2", "-from", "2026-07-01").CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	require.NoError(t, err, "yacron2 next without zone files:\n%s", out)
 	for _, want := range []string{"2026-07-01 05:00:00Z", "2026-07-01 01:15:00Z"} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("no %s in\n%s", want, out)

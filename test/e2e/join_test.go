@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -149,9 +151,9 @@ func TestNodeWithoutVoteSharesRuns(t *testing.T) {
 			return fmt.Errorf("%+v, %w", audit, err)
 		}
 		for _, j := range audit.Jobs {
-			if j.Name == "unshared" || j.Unknown+j.Unaccounted > 0 {
-				t.Errorf("%+v", j)
-			}
+			assert.NotEqual(t, "unshared", j.Name, "job in the audit")
+			assert.Zero(t, j.Unknown, "firings with an unknown result in %+v", j)
+			assert.Zero(t, j.Unaccounted, "unaccounted firings in %+v", j)
 		}
 		return nil
 	})

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -66,13 +68,14 @@ onLate: {report: {webhook: {url: {value: "` + receiver.URL + `"}, timeout: 60, b
 	c.Node("yacron-a").Kill()
 	again, node, recovered := message(2)
 	t.Logf("reported again after %v", time.Since(killed))
-	if again != id || node != "yacron-b" || recovered != "False" {
-		t.Errorf("the second message is %s from %s, recovered: %s; the first one was %s", again, node, recovered, id)
-	}
+	assert.Equal(t, id, again, "ID of the repeated message")
+	assert.Equal(t, "yacron-b", node, "sender of the repeated message")
+	assert.Equal(t, "False", recovered, "whether the repeated message is a recovery")
 	if err := runner.Client.Cancel(t.Context(), "stuck"); err != nil {
 		t.Fatal(err)
 	}
-	if end, node, recovered := message(3); end == id || node != "yacron-b" || recovered != "True" {
-		t.Errorf("the last message is %s from %s, recovered: %s", end, node, recovered)
-	}
+	end, node, recovered := message(3)
+	assert.NotEqual(t, id, end, "ID of the last message")
+	assert.Equal(t, "yacron-b", node, "sender of the last message")
+	assert.Equal(t, "True", recovered, "whether the last message is a recovery")
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -118,9 +120,11 @@ func TestRetriesOutliveTheirNode(t *testing.T) {
 		mustSucceed(t, b, "job", "resume", "-all")
 		testutil.Await(t, fmt.Sprint("attempt ", number), func() bool { return len(c.Entries()) >= number })
 		ran := c.Entries()
-		if e := ran[number-1]; len(ran) != number || e.Attempt != number || e.Node != owner.NodeName || !e.Firing.Equal(ran[0].Firing) {
-			t.Fatalf("want attempt %d on %s: %+v", number, owner.NodeName, ran)
-		}
+		require.Len(t, ran, number, "attempts")
+		last := ran[number-1]
+		require.Equal(t, number, last.Attempt, "number of the last attempt")
+		require.Equal(t, owner.NodeName, last.Node, "node of attempt %d", number)
+		require.WithinDuration(t, ran[0].Firing, last.Firing, 0, "firing of attempt %d", number)
 	}
 	fail := func(owner *testcluster.Node) {
 		t.Helper()

@@ -1,8 +1,9 @@
 package e2e
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -21,7 +22,6 @@ func TestRenamedRebootEntryIsNotStartedBesideItself(t *testing.T) {
 	n.Start()
 	defer n.Command("job", "cancel", "crontab:1") // the agent would wait for it
 	testutil.Await(t, "the new entry", func() bool { j, _ := n.Job("crontab:1"); return j.LastRun != nil })
-	if out, _, _ := n.Command("why", "-verbose", "crontab:2"); !strings.Contains(out, "an earlier agent started is still running") {
-		t.Error(out)
-	}
+	out, _, _ := n.Command("why", "-verbose", "crontab:2")
+	assert.Contains(t, out, "an earlier agent started is still running", "output of why")
 }

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -49,9 +52,8 @@ func TestRecordsOutliveTheirNode(t *testing.T) {
 
 	third.Stop()
 	pause, err := b.Client.PauseAll(ctx, "fine", api.PauseRequest{})
-	if err != nil || len(pause.Unreached) != 1 || pause.Unreached[0] != "yacron-c" {
-		t.Errorf("a pause while yacron-c is down: %+v, %v", pause, err)
-	}
+	require.NoError(t, err, "pausing while yacron-c is down")
+	assert.Equal(t, []string{"yacron-c"}, pause.Unreached, "nodes that the pause did not reach")
 	a.Kill()
 	if err := os.RemoveAll(a.DataDir); err != nil {
 		t.Fatal(err)
@@ -66,14 +68,15 @@ func TestRecordsOutliveTheirNode(t *testing.T) {
 	})
 	for _, n := range []*testcluster.Node{b, third} {
 		output, err := n.Client.Output(ctx, "fail", runs["fail"])
-		if err != nil || len(output.Lines) != 1 || output.Lines[0].Line != "gone wrong" {
-			t.Errorf("%s: output of the run that failed: %+v, %v", n.NodeName, output, err)
-		}
+		require.NoError(t, err, "output of the failed run on %s", n.NodeName)
+		require.Len(t, output.Lines, 1, "output of the failed run on %s", n.NodeName)
+		assert.Equal(t, "gone wrong", output.Lines[0].Line, "output of the failed run on %s", n.NodeName)
 		if _, err := n.Client.Output(ctx, "fine", runs["fine"]); api.StatusOf(err) != 503 || !strings.Contains(err.Error(), "yacron-a") {
 			t.Errorf("%s: output that only yacron-a had: %v", n.NodeName, err)
 		}
-		if out, hint, code := n.Command("job", "logs", "fail"); code != 0 || out != "gone wrong\n" || !strings.Contains(hint, "yacron-a") {
-			t.Errorf("%s: job logs: %d %q %q", n.NodeName, code, out, hint)
-		}
+		out, hint, code := n.Command("job", "logs", "fail")
+		assert.Zero(t, code, "exit code of job logs on %s: %s", n.NodeName, hint)
+		assert.Equal(t, "gone wrong\n", out, "output of job logs on %s", n.NodeName)
+		assert.Contains(t, hint, "yacron-a", "standard error of job logs on %s", n.NodeName)
 	}
 }

@@ -33,7 +33,7 @@ func missedReports(t *testing.T, j testcluster.Journal) map[string]int {
 	t.Helper()
 	data, err := os.ReadFile(string(j) + ".missed")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		t.Fatal(err)
+		t.Fatalf("cannot read the reports of missed firings: %v", err)
 	}
 	times := map[string]int{}
 	for line := range strings.Lines(string(data)) {

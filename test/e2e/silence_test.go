@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -20,9 +22,8 @@ func TestOlderVersionIgnoresSilences(t *testing.T) {
 	c.Start()
 	awaitCommonLeader(c)
 	result, err := current.Client.Silence(t.Context(), api.SilenceRequest{Match: "*"})
-	if err != nil || !slices.Equal(result.Unreached, []string{old.NodeName}) {
-		t.Fatalf("%+v, %v", result, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, []string{old.NodeName}, result.Unreached, "nodes that the silence did not reach")
 	restartWith := func(n *testcluster.Node, binary string) {
 		n.Stop()
 		n.UseBinary(binary)

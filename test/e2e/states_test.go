@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -117,9 +119,10 @@ func TestInvalidStatesFilePreventsStart(t *testing.T) {
 		}
 		a.Start()
 		a.Await()
-		if log := a.Log(); a.ExitCode() == 0 || !strings.Contains(log, text) || !strings.Contains(log, "move the file away") {
-			t.Errorf("exit code %d; the log does not say %q:\n%s", a.ExitCode(), text, log)
-		}
+		log := a.Log()
+		assert.NotZero(t, a.ExitCode(), "exit code of an agent that should fail with %q", text)
+		assert.Contains(t, log, text, "the log should name the problem")
+		assert.Contains(t, log, "move the file away", "the log should name the remedy")
 		if now, err := os.ReadFile(file); err != nil || string(now) != content {
 			t.Errorf("the file was changed: %v", err)
 		}

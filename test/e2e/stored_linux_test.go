@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -447,9 +450,13 @@ func TestStoredDataOf010(t *testing.T) {
 				if out := a.output("fails"); !slices.Equal(out, []string{"why"}) {
 					t.Errorf("the output: %q", out)
 				}
-				if runs := a.awaitRuns("long", 1); len(runs) != 1 || runs[0].Outcome != "success" && (signal == "SIGTERM" || runs[0].Outcome != "lost") {
-					t.Errorf("the runs of long: %+v", runs)
+				outcomes := []string{"success"}
+				if signal != "SIGTERM" {
+					outcomes = append(outcomes, "lost")
 				}
+				long := a.awaitRuns("long", 1)
+				require.Len(t, long, 1, "runs of long")
+				assert.Contains(t, outcomes, long[0].Outcome, "outcome of %+v", long[0])
 				if binary == "" {
 					if _, err := a.Client.StartFiring(t.Context(), "tick", ran, false); err == nil {
 						t.Error("a firing that has run was started again")
