@@ -48,7 +48,7 @@ func (m *machine) ip(format string, values ...any) {
 	args := []string{"--net", "--target", strconv.Itoa(m.pid), testutil.Program(m.t, "ip", "iproute2")}
 	args = append(args, strings.Fields(fmt.Sprintf(format, values...))...)
 	if out, err := exec.Command("nsenter", args...).CombinedOutput(); err != nil {
-		m.t.Fatalf("%q: %v\n%s", args, err, out)
+		m.t.Fatalf("nsenter %q failed: %v\n%s", args, err, out)
 	}
 }
 
