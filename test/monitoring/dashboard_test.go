@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // dashboard is what the tests need of the dashboard.
@@ -99,9 +101,10 @@ func TestDashboard(t *testing.T) {
 		}
 		ids[p.ID] = p.Title
 		g := p.GridPos
-		if g.W <= 0 || g.H <= 0 || g.X < 0 || g.X+g.W > 24 {
-			t.Errorf("panel %q is at %+v", p.Title, g)
-		}
+		assert.Positive(t, g.W, "width of panel %q", p.Title)
+		assert.Positive(t, g.H, "height of panel %q", p.Title)
+		assert.GreaterOrEqual(t, g.X, 0, "left edge of panel %q", p.Title)
+		assert.LessOrEqual(t, g.X+g.W, 24, "right edge of panel %q", p.Title)
 		for x := g.X; x < g.X+g.W; x++ {
 			for y := g.Y; y < g.Y+g.H; y++ {
 				if other := place[[2]int{x, y}]; other != "" {
@@ -134,8 +137,9 @@ func TestDashboard(t *testing.T) {
 // values that the variable's query finds.
 func TestDashboardShowsOnlyAgents(t *testing.T) {
 	for _, v := range theDashboard(t).Templating.List {
-		if v.Name == "job" && (v.AllValue != "" || !strings.Contains(v.Definition, "yacron2_")) {
-			t.Errorf("All clusters can include other targets: %+v", v)
+		if v.Name == "job" {
+			assert.Empty(t, v.AllValue, "a custom value for All could include other targets")
+			assert.Contains(t, v.Definition, "yacron2_", "query that lists the clusters")
 		}
 	}
 	for place, expr := range queries(t) {

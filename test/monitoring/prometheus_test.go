@@ -67,8 +67,12 @@ func startPrometheus(tb testing.TB, nodes []*testcluster.Node) *prometheus {
 		if <-run.Exited; !cmd.ProcessState.Success() {
 			tb.Errorf("prometheus: %v", cmd.ProcessState)
 		}
-		if text, err := os.ReadFile(logFile); err == nil && (tb.Failed() || strings.Contains(string(text), "level=error")) {
-			tb.Errorf("log of prometheus:\n%s", text)
+		text, _ := os.ReadFile(logFile)
+		if strings.Contains(string(text), "level=error") {
+			tb.Error("prometheus has logged an error")
+		}
+		if tb.Failed() {
+			tb.Logf("log of prometheus:\n%s", text)
 		}
 	})
 	return p
@@ -277,7 +281,7 @@ func TestPrometheus(t *testing.T) {
 func (p *prometheus) selectors(t *testing.T) {
 	for where, expr := range queries(t) {
 		if _, err := p.query(strings.NewReplacer(`$job_name`, `.*`, `$job`, `.*`, `$__rate_interval`, `1m`).Replace(expr)); err != nil {
-			t.Errorf("%s: %v", where, err)
+			t.Errorf("the query of %s failed: %v", where, err)
 		}
 		for _, s := range selectors(expr) {
 			if strings.Contains(s, `backend!="gossip"`) {
