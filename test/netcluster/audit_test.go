@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 )
 
@@ -26,9 +29,10 @@ func TestReport(t *testing.T) {
 	ran(1, "b")
 	ran(9, "b")
 	b := a.Report()
-	if b.Firings != 10 || b.Ran != 3 || len(b.Duplicates) != 2 || b.LongestGap != 8*time.Second {
-		t.Errorf("report %+v", b)
-	}
+	assert.Equal(t, 10, b.Firings, "firings")
+	assert.Equal(t, 3, b.Ran, "firings that ran")
+	assert.Len(t, b.Duplicates, 2, "duplicates")
+	assert.Equal(t, 8*time.Second, b.LongestGap, "longest gap")
 	causes := map[float64]string{
 		2: "b: no quorum",
 		3: "a: lost", 4: "a: lost", 5: "a: lost",
@@ -42,9 +46,10 @@ func TestReport(t *testing.T) {
 			t.Errorf("cause of %v is %q, want %q", l.Firing, l.Cause, want)
 		}
 	}
-	if got := b.Unexplained(); len(got) != 3 || !got[0].Equal(noon(6)) || !got[1].Equal(noon(7)) {
-		t.Errorf("unexplained: %v", got)
-	}
+	unexplained := b.Unexplained()
+	require.Len(t, unexplained, 3, "unexplained firings")
+	assert.WithinDuration(t, noon(6), unexplained[0], 0, "first unexplained firing")
+	assert.WithinDuration(t, noon(7), unexplained[1], 0, "second unexplained firing")
 	if text := b.String(); !strings.Contains(text, "10 firings: 3 ran") || !strings.Contains(text, "3  unexplained") {
 		t.Errorf("summary %q", text)
 	}
