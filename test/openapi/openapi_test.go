@@ -2,6 +2,7 @@ package openapi
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"os"
 	"reflect"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/stretchr/testify/assert"
 	"go.yaml.in/yaml/v4"
 
 	"github.com/yacron2/yacron2/api"
@@ -146,8 +148,11 @@ func TestCheck(t *testing.T) {
 		{"/surprise", 404, asJSON, `{}`, ""},
 	} {
 		err := c.Check("GET", tt.path, tt.status, http.Header{"Content-Type": {tt.media}}, []byte(tt.body))
-		if (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s %d %.40q: %v, want %q", tt.path, tt.status, tt.body, err, tt.want)
+		response := fmt.Sprintf("response %d of %s with the body %.40q", tt.status, tt.path, tt.body)
+		if tt.want == "" {
+			assert.NoError(t, err, response)
+		} else {
+			assert.ErrorContains(t, err, tt.want, response)
 		}
 	}
 }
