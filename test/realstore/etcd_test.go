@@ -10,6 +10,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 )
 
@@ -46,9 +48,9 @@ func TestEtcdKeepsItsDataOverARestart(t *testing.T) {
 			e.Start()
 			e.AwaitReady()
 			got, err := admin(t, e).Get(within(t), "a")
-			if err != nil || len(got.Kvs) != 1 || string(got.Kvs[0].Value) != "1" {
-				t.Fatalf("read %v, %v after the restarts", got, err)
-			}
+			require.NoError(t, err, "reading after the restarts")
+			require.Len(t, got.Kvs, 1, "keys after the restarts")
+			require.Equal(t, "1", string(got.Kvs[0].Value), "value after the restarts")
 		})
 	}
 }

@@ -181,7 +181,7 @@ func (s *APIServer) Admin(tb testing.TB, method, path string, object any) []byte
 	tb.Helper()
 	code, answer := s.Request(tb, adminToken, method, path, object)
 	if code >= http.StatusMultipleChoices {
-		tb.Fatalf("%s %s: %d %s", method, path, code, answer)
+		tb.Fatalf("%s %s returned status %d, want success: %s", method, path, code, answer)
 	}
 	return answer
 }

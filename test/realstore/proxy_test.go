@@ -14,6 +14,9 @@ import (
 
 	"golang.org/x/net/http2"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -71,9 +74,8 @@ func TestProxyPassesAndCounts(t *testing.T) {
 	p := echo(t)
 	c := dial(t, p)
 	for range 3 {
-		if got, err := roundTrip(t, c, "word", soon); got != "word" {
-			t.Fatalf("%q, %v", got, err)
-		}
+		got, err := roundTrip(t, c, "word", soon)
+		require.Equal(t, "word", got, "echo through the proxy (error: %v)", err)
 	}
 	want := Traffic{Connections: 1, BytesUp: 12, BytesDown: 12}
 	if got := p.Traffic(); got != want {
@@ -205,9 +207,10 @@ func TestHTTPProxyRespondsInsteadOfTheStore(t *testing.T) {
 	if code, err := send(t, p, http.MethodGet, soon); code != http.StatusOK {
 		t.Errorf("GET: %d, %v", code, err)
 	}
-	if got := p.Requests(); got["PUT"] != 3 || got["GET"] != 1 || n.Load() != 1 {
-		t.Errorf("counted %v, and the store saw %d writes", got, n.Load())
-	}
+	counted := p.Requests()
+	assert.Equal(t, 3, counted["PUT"], "PUT requests at the proxy")
+	assert.Equal(t, 1, counted["GET"], "GET requests at the proxy")
+	assert.Equal(t, 1, int(n.Load()), "writes that reached the store")
 	if p.Traffic().BytesDown == 0 {
 		t.Error("no bytes are counted")
 	}
