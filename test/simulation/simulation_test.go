@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -44,8 +46,8 @@ func TestEqualSeedsGiveEqualTraces(t *testing.T) {
 			continue
 		}
 		a, b, other := simulate(s, 1), simulate(s, 1), simulate(s, 2)
-		if a.trace.Sum64() != b.trace.Sum64() || a.serial != b.serial || a.trace.Sum64() == other.trace.Sum64() {
-			t.Errorf("%s: traces %x and %x, and %x with another seed", s.name, a.trace.Sum64(), b.trace.Sum64(), other.trace.Sum64())
-		}
+		assert.Equal(t, a.trace.Sum64(), b.trace.Sum64(), "%s: trace with the same seed", s.name)
+		assert.Equal(t, a.serial, b.serial, "%s: last serial number with the same seed", s.name)
+		assert.NotEqual(t, a.trace.Sum64(), other.trace.Sum64(), "%s: trace with a different seed", s.name)
 	}
 }
