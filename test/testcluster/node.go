@@ -119,7 +119,7 @@ func (n *Node) do(what func(*Run) error) {
 		n.tb.Fatalf("%s is not running", n.NodeName)
 	}
 	if err := what(n.current()); err != nil {
-		n.tb.Fatalf("%s: %v", n.NodeName, err)
+		n.tb.Fatalf("cannot control the process of %s: %v", n.NodeName, err)
 	}
 }
 
@@ -300,7 +300,7 @@ func runCommand(tb testing.TB, env []string, args ...string) (string, string, in
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	var exit *exec.ExitError
 	if err := cmd.Run(); err != nil && !errors.As(err, &exit) {
-		tb.Fatal(err)
+		tb.Fatalf("cannot run yacron2 %q: %v", args, err)
 	}
 	return stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()
 }
@@ -315,7 +315,7 @@ func (n *Node) Log() string {
 	n.tb.Helper()
 	data, err := os.ReadFile(n.logFile())
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		n.tb.Fatal(err)
+		n.tb.Fatalf("cannot read the log of %s: %v", n.NodeName, err)
 	}
 	return string(data)
 }
