@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // TestOneThatHangsDelaysNoOther reports to a server that hangs, many times, and then to
@@ -28,11 +30,7 @@ func TestOneThatHangsDelaysNoOther(t *testing.T) {
 	for i := range 40 {
 		b.Report(&Hooks{Webhook: hookTo(good.URL)}, failed(fmt.Sprint("good", i)))
 	}
-	for deadline := time.Now().Add(waitLimit); good.hits.Load() < 40; <-time.After(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d reports arrived", good.hits.Load())
-		}
-	}
+	testutil.Await(t, "40 reports arrive", func() bool { return good.hits.Load() >= 40 })
 	if n := waiting.Load(); n > queueConcurrency {
 		t.Errorf("%d requests at once to a server that hangs", n)
 	}

@@ -184,11 +184,7 @@ func TestDeferredMailsDoNotBlockTheirServer(t *testing.T) {
 		b.Report(&Hooks{Mail: full}, failed("j"))
 	}
 	b.Report(&Hooks{Mail: mailTo(port)}, failed("j"))
-	for deadline := time.Now().Add(waitLimit); len(s.Mails()) == 0; <-time.After(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the mail to another recipient did not arrive")
-		}
-	}
+	testutil.Await(t, "the mail to another recipient", func() bool { return len(s.Mails()) > 0 })
 	if err := b.Stop(t.Context()); err != nil {
 		t.Error(err)
 	}

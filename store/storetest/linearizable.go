@@ -143,7 +143,7 @@ func checkLinearizable(ctx context.Context, stores []store.Store, fault func()) 
 				}
 				for range 8 {
 					h.read(ctx, client, keys[0])
-					if !stuck.Load() && !poll(func() bool { return h.update(ctx, client, keys, nil) }) {
+					if !stuck.Load() && !poller.Until(func() bool { return h.update(ctx, client, keys, nil) }) {
 						stuck.Store(true)
 					}
 				}

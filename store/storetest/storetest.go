@@ -16,10 +16,13 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // patience is how long the suite waits for something that must happen.
 const patience = time.Minute
+
+var poller = testutil.Within(patience, testutil.Backoff(time.Millisecond, 100*time.Millisecond))
 
 // Run checks running stores that share their data, each of which stands for one process. They must begin
 // without values. Run replaces their Watchers, and repeats updates that fail.
@@ -43,7 +46,7 @@ func Run(t *testing.T, stores []store.Store, fault func()) {
 	})
 	t.Run("reachable", func(t *testing.T) {
 		for i, s := range stores {
-			await(t, fmt.Sprintf("store %d is reachable", i), func() bool { _, ok := s.Heard(); return ok })
+			poller.Await(t, fmt.Sprintf("store %d is reachable", i), func() bool { _, ok := s.Heard(); return ok })
 		}
 	})
 }
@@ -97,7 +100,7 @@ func checkChangeErrors(t *testing.T, stores []store.Store) {
 	before := values{"old": []byte("1"), "good": []byte("1"), "new": nil}
 	replace(t, first, none, before)
 	refused := errors.New("refused")
-	await(t, "Update returns the errors of change, and stores the other key", func() bool {
+	poller.Await(t, "Update returns the errors of change, and stores the other key", func() bool {
 		errs := update(t.Context(), t, first, []string{"old", "good", "new"}, func(key string, _ store.Read) ([]byte, error) {
 			if key == "good" {
 				return []byte("2"), nil
@@ -130,7 +133,7 @@ func checkContext(t *testing.T, stores []store.Store) {
 		errs := update(ctx, t, s, []string{key}, func(string, store.Read) ([]byte, error) { cancel(); return []byte("1"), nil })
 		cancel()
 		var settled []byte
-		await(t, "an update succeeds", func() bool {
+		poller.Await(t, "an update succeeds", func() bool {
 			return update(t.Context(), t, s, []string{key}, func(_ string, r store.Read) ([]byte, error) {
 				settled = r.Value
 				return r.Value, nil
@@ -152,7 +155,7 @@ func replace(t *testing.T, s store.Store, old, next values) {
 	}
 	var mu sync.Mutex
 	read, retry := values{}, false
-	await(t, "an update succeeds", func() bool {
+	poller.Await(t, "an update succeeds", func() bool {
 		errs := update(t.Context(), t, s, keys, func(key string, r store.Read) ([]byte, error) {
 			mu.Lock()
 			defer mu.Unlock()
@@ -206,23 +209,4 @@ func update(ctx context.Context, t *testing.T, s store.Store, keys []string, cha
 		t.Fatal("Update does not return")
 		return nil
 	}
-}
-
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	if !poll(done) {
-		t.Fatalf("timed out waiting until %s", what)
-	}
-}
-
-// poll calls done until it reports true, and gives up after patience.
-func poll(done func() bool) bool {
-	end := time.Now().Add(patience)
-	for pause := time.Millisecond; !done(); pause = min(2*pause, 100*time.Millisecond) {
-		if time.Now().After(end) {
-			return false
-		}
-		<-time.After(pause)
-	}
-	return true
 }

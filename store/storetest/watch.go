@@ -31,7 +31,7 @@ func (*watcher) Busy() bool       { return false }
 
 func (w *watcher) await(t *testing.T, key string, want []byte) {
 	t.Helper()
-	await(t, fmt.Sprintf("the last copy of %q is %q", key, want), func() bool {
+	poller.Await(t, fmt.Sprintf("the last copy of %q is %q", key, want), func() bool {
 		got, _ := w.last.Load(key)
 		return got == string(want)
 	})

@@ -10,6 +10,8 @@ import (
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const (
@@ -97,22 +99,18 @@ func (p *Page) Await(what, condition string) {
 // poll calls check until it reports true.
 func (p *Page) poll(what string, check func() (bool, error), state func() string) {
 	p.tb.Helper()
-	deadline := time.NewTimer(patience)
-	defer deadline.Stop()
-	for pause := minPause; ; pause = min(2*pause, maxPause) {
-		ok, err := check()
-		if ok {
-			return
-		}
-		select {
-		case <-time.After(pause):
-		case <-deadline.C:
-			if err != nil {
-				p.tb.Fatalf("%s: not within %v: %v", what, patience, err)
-			}
-			p.tb.Fatalf("%s: not within %v: %s", what, patience, state())
-		}
+	var err error
+	passed := testutil.Within(patience, testutil.Backoff(minPause, maxPause)).Until(func() (ok bool) {
+		ok, err = check()
+		return ok
+	})
+	if passed {
+		return
 	}
+	if err != nil {
+		p.tb.Fatalf("%s: not within %v: %v", what, patience, err)
+	}
+	p.tb.Fatalf("%s: not within %v: %s", what, patience, state())
 }
 
 // See waits until an element is visible.

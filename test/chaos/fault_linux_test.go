@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // perform sends a request, or injects a fault and schedules its end.
@@ -184,7 +185,8 @@ func (r *run) start(n *testcluster.Node) {
 }
 
 func (r *run) awaitAPI(n *testcluster.Node) {
-	if err := testcluster.Poll(testcluster.Patience, 20*time.Millisecond, func() error { _, err := n.Cluster(); return err }); err != nil {
+	responds := func() error { _, err := n.Cluster(); return err }
+	if err := testutil.Within(testcluster.Patience, testutil.Every(20*time.Millisecond)).Poll(responds); err != nil {
 		r.problem("%s does not answer after its start: %v", n.NodeName, err)
 	}
 }
@@ -193,7 +195,8 @@ func (r *run) awaitAPI(n *testcluster.Node) {
 func (r *run) crash(n *testcluster.Node) {
 	file, pid := r.file(crashFile+n.NodeName), n.PID()
 	r.must(os.WriteFile(file, []byte(strconv.Itoa(pid)+"\n"), 0o600))
-	err := testcluster.Poll(3*time.Second, 5*time.Millisecond, func() error { return testcluster.Expect("running", n.Running(), false) })
+	stopped := func() error { return testcluster.Expect("running", n.Running(), false) }
+	err := testutil.Within(3*time.Second, testutil.Every(5*time.Millisecond)).Poll(stopped)
 	r.must(os.Remove(file))
 	if err != nil {
 		_ = syscall.Kill(pid, syscall.SIGKILL) // fails if a job was faster

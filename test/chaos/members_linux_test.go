@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // rejoinLimit is how long a node may be out of the cluster after its fault. It needs a majority to return.
@@ -191,7 +192,7 @@ func hasVote(n *testcluster.Node) error {
 func (r *run) until(what string, try func() error, next func()) {
 	result := make(chan error, 1)
 	r.background.Go(func() {
-		result <- testcluster.Poll(rejoinLimit, 200*time.Millisecond, func() error {
+		result <- testutil.Within(rejoinLimit, testutil.Every(200*time.Millisecond)).Poll(func() error {
 			select {
 			case <-r.ctx.Done():
 				return nil
@@ -205,7 +206,7 @@ func (r *run) until(what string, try func() error, next func()) {
 		select {
 		case err := <-result:
 			if err != nil {
-				r.t.Fatalf("%s: not within %v: %v", what, rejoinLimit, err)
+				r.t.Fatalf("gave up on %q: %v", what, err)
 			}
 			next()
 		default:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // upgrades returns a restart of each node with the current version. They divide the time evenly, so that each mix of
@@ -41,7 +42,7 @@ func (r *run) handOver(n *testcluster.Node) (await func()) {
 	tookOver := n.LoggedAfter(len(n.Log()), "took over from the previous agent")
 	n.Signal(syscall.SIGUSR2)
 	return func() {
-		if err := testcluster.Poll(testcluster.Patience, 100*time.Millisecond, tookOver); err != nil {
+		if err := testutil.Within(testcluster.Patience, testutil.Every(100*time.Millisecond)).Poll(tookOver); err != nil {
 			r.problem("the upgrade in place has failed: %v", err)
 		}
 		r.awaitAPI(n)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // manyJobs returns n copies of a job.
@@ -78,7 +79,7 @@ func BenchmarkOwedAfterOutage(b *testing.B) {
 		c.Start()
 		lost := jobs
 		until := func(left int) float64 {
-			_ = testcluster.Poll(time.Minute, 10*time.Millisecond, func() error { // the rest is reported as lost
+			_ = testutil.Within(time.Minute, testutil.Every(10*time.Millisecond)).Poll(func() error { // the rest is reported as lost
 				lost = jobs - len(c.Entries().Between(from, from.Add((period-1)*time.Second)))
 				return testcluster.Expect("enough", lost <= left, true)
 			})

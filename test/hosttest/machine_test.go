@@ -200,16 +200,14 @@ func (m *machine) expect(script, want string) {
 // await repeats a script until it succeeds, and returns its output.
 func (m *machine) await(script string) string {
 	m.t.Helper()
-	pause := m.patience / 600 // Frequent attempts would slow an emulated machine down further.
-	for deadline := time.Now().Add(m.patience); ; <-time.After(pause) {
-		out, err := m.try(script)
-		if err == nil {
-			return out
-		}
-		if time.Now().After(deadline) {
-			m.t.Fatalf("not within %v: %v", m.patience, err)
-		}
-	}
+	// Frequent attempts would slow an emulated machine down further.
+	pace := func(testutil.Progress) time.Duration { return m.patience / 600 }
+	var out string
+	testutil.Within(m.patience, pace).Eventually(m.t, "the script succeeds", func() (err error) {
+		out, err = m.try(script)
+		return err
+	})
+	return out
 }
 
 // write creates a file and its directory on the machine.

@@ -14,6 +14,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Server accepts and records mail. Set its exported fields before Start.
@@ -124,17 +126,14 @@ func (s *Server) Commands() []string {
 // AwaitClosed waits until no client is connected.
 func (s *Server) AwaitClosed(t testing.TB) {
 	t.Helper()
-	for deadline := time.Now().Add(awaitLimit); ; <-time.After(time.Millisecond) {
+	testutil.Within(awaitLimit, testutil.Every(time.Millisecond)).Eventually(t, "all clients disconnect", func() error {
 		s.mu.Lock()
-		open := len(s.conns)
-		s.mu.Unlock()
-		if open == 0 {
-			return
+		defer s.mu.Unlock()
+		if open := len(s.conns); open > 0 {
+			return fmt.Errorf("%d connections are still open", open)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%d connections are still open", open)
-		}
-	}
+		return nil
+	})
 }
 
 // session is one connection.

@@ -284,7 +284,8 @@ func (c *Cluster) stopGracefully() {
 	running := c.Running()
 	for _, n := range running {
 		n.Signal(thaw) // it may have been paused
-		if err := Poll(Patience, pollEvery, func() error { _, err := n.Cluster(); return err }); err != nil {
+		responds := func() error { _, err := n.Cluster(); return err }
+		if err := testutil.Within(Patience, testutil.Every(pollEvery)).Poll(responds); err != nil {
 			c.tb.Errorf("%s does not answer: %v", n.NodeName, err)
 		}
 		n.Signal(syscall.SIGTERM)

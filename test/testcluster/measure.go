@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Measure is like Eventually, but polls more often and returns the time until check returned nil.
@@ -11,9 +13,7 @@ func Measure(tb testing.TB, what string, check func() error) time.Duration {
 	tb.Helper()
 	const limit = 2 * Patience // Consul can keep a session for twice its TTL
 	start := time.Now()
-	if err := Poll(limit, measureEvery, check); err != nil {
-		tb.Fatalf("%s: not within %v: %v", what, limit, err)
-	}
+	testutil.Within(limit, testutil.Every(measureEvery)).Eventually(tb, what, check)
 	return time.Since(start)
 }
 

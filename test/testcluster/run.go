@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"runtime"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Run is one run of a program.
@@ -59,7 +61,7 @@ func (r *Run) Freeze() error {
 	if err := r.Cmd.Process.Signal(freeze); err != nil {
 		return err
 	}
-	return Poll(Patience, time.Millisecond, func() error {
+	return testutil.Within(Patience, testutil.Every(time.Millisecond)).Poll(func() error {
 		if !r.Running() {
 			return os.ErrProcessDone
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const (
@@ -26,32 +28,8 @@ func Eventually(tb testing.TB, what string, check func() error) {
 func EventuallyWithin(tb testing.TB, limit time.Duration, what string, check func() error) {
 	tb.Helper()
 	// After a slow check, such as a command, it pauses for longer: the agents need the CPU.
-	pause := func(took time.Duration) time.Duration { return min(max(pollEvery, 8*took), 5*pollEvery) }
-	if err := poll(limit, pause, check); err != nil {
-		tb.Fatalf("%s: not within %v: %v", what, limit, err)
-	}
-}
-
-// Poll calls check until it returns nil; after limit it returns check's last error.
-func Poll(limit, every time.Duration, check func() error) error {
-	return poll(limit, func(took time.Duration) time.Duration { return every - took }, check)
-}
-
-func poll(limit time.Duration, pause func(took time.Duration) time.Duration, check func() error) error {
-	deadline := time.NewTimer(limit)
-	defer deadline.Stop()
-	for {
-		began := time.Now()
-		err := check()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-time.After(pause(time.Since(began))):
-		case <-deadline.C:
-			return err
-		}
-	}
+	pace := func(p testutil.Progress) time.Duration { return min(max(pollEvery, 8*p.LastCheck), 5*pollEvery) }
+	testutil.Within(limit, pace).Eventually(tb, what, check)
 }
 
 // SleepUntil is for tests whose subject is time, such as the length of an outage. Anything else
