@@ -123,6 +123,7 @@ var mayImport = map[string][]string{
 	"internal/safefile":   {},
 	"test/onethread":      {},
 	"test/smtptest":       {"test/testutil"},
+	"test/webhooktest":    {"test/testutil"},
 	"test/testutil":       {},
 	"test/browser":        {"test/testutil"},
 	"tools/benchtable":    {},
@@ -154,7 +155,7 @@ var mayImport = map[string][]string{
 // testsMayImport lists the additional imports allowed in test files. Only end-to-end tests may start real
 // agents.
 var testsMayImport = map[string][]string{
-	"*": {"test/testutil", "test/onethread", "internal/pki", "store/storetest"},
+	"*": {"test/testutil", "test/webhooktest", "test/onethread", "internal/pki", "store/storetest"},
 
 	".":                 {"api"},
 	"agent/health":      {"agent/config", "scheduler/schedule"},

@@ -14,12 +14,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/smtptest"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
-func chatText(t *testing.T, r request) string {
+func chatText(t *testing.T, r webhooktest.Request) string {
 	t.Helper()
 	var body struct{ Text string }
-	if err := json.Unmarshal([]byte(r.body), &body); err != nil {
+	if err := json.Unmarshal([]byte(r.Body), &body); err != nil {
 		t.Fatal(err)
 	}
 	return body.Text
@@ -28,7 +29,7 @@ func chatText(t *testing.T, r request) string {
 // The first report is sent at once, those that follow it closely come as one list, and their receipts
 // are released with it.
 func TestGroup(t *testing.T) {
-	s := newSink(t, nil)
+	s := webhooktest.New(t, nil)
 	synctest.Test(t, func(t *testing.T) {
 		b := newFixture(t, Config{})
 		b.http.RegisterProtocol("http", s)
@@ -40,7 +41,7 @@ func TestGroup(t *testing.T) {
 			r.Receipt.Release()
 		}
 		report("a")
-		if synctest.Wait(); s.hits.Load() != 1 || done.Load() != 1 {
+		if synctest.Wait(); s.Count() != 1 || done.Load() != 1 {
 			t.Fatal("the first report waits")
 		}
 		for _, job := range []string{"b", "c", "d"} {
@@ -48,7 +49,7 @@ func TestGroup(t *testing.T) {
 		}
 		b.queues.wait()
 		b.wantNoFailure(t)
-		got := s.requests()
+		got := s.Requests()
 		require.Len(t, got, 2, "requests")
 		require.Regexp(t, `^Job a failed\n`, chatText(t, got[0]), "first message")
 		require.Contains(t, chatText(t, got[0]), "out 1", "first message")
@@ -61,8 +62,8 @@ func TestGroup(t *testing.T) {
 		}
 		report("e") // the group is over
 		b.queues.wait()
-		if s.hits.Load() != 3 {
-			t.Errorf("%d requests", s.hits.Load())
+		if s.Count() != 3 {
+			t.Errorf("%d requests", s.Count())
 		}
 	})
 }
@@ -71,23 +72,23 @@ func TestGroup(t *testing.T) {
 func TestGroupUsesTheSettingsOfItsReports(t *testing.T) {
 	for name, c := range map[string]struct {
 		set      func(w *Webhook, job string)
-		get      func(request) string
+		get      func(webhooktest.Request) string
 		requests []string
 	}{
 		"the body selects the receiver": {
 			func(w *Webhook, job string) { w.Body = text("channel " + job + ": {{ name }}") },
-			func(r request) string { return r.body }, []string{"channel a: a", "channel b: b", "channel c: c"},
+			func(r webhooktest.Request) string { return r.Body }, []string{"channel a: a", "channel b: b", "channel c: c"},
 		},
 		"a header selects the receiver": {
 			func(w *Webhook, job string) { w.Headers = []Header{{"X-Tenant", job}} },
-			func(r request) string { return r.header.Get("X-Tenant") }, []string{"a", "b", "c"},
+			func(r webhooktest.Request) string { return r.Header.Get("X-Tenant") }, []string{"a", "b", "c"},
 		},
 		"the newest settings apply": {
 			func(w *Webhook, job string) { w.ContentType = "text/" + job },
-			func(r request) string { return r.header.Get("Content-Type") }, []string{"text/a", "text/c"},
+			func(r webhooktest.Request) string { return r.Header.Get("Content-Type") }, []string{"text/a", "text/c"},
 		},
 	} {
-		s := newSink(t, nil)
+		s := webhooktest.New(t, nil)
 		synctest.Test(t, func(t *testing.T) {
 			b := newFixture(t, Config{})
 			b.http.RegisterProtocol("http", s)
@@ -100,7 +101,7 @@ func TestGroupUsesTheSettingsOfItsReports(t *testing.T) {
 			b.queues.wait()
 		})
 		var got []string
-		for _, r := range s.requests() {
+		for _, r := range s.Requests() {
 			got = append(got, c.get(r))
 		}
 		if !slices.Equal(got, c.requests) {
@@ -111,7 +112,7 @@ func TestGroupUsesTheSettingsOfItsReports(t *testing.T) {
 
 // Grouped reports are sent when the agent stops. A single report keeps its output.
 func TestStopEndsGroups(t *testing.T) {
-	s := newSink(t, nil)
+	s := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	hooks := &Hooks{Webhook: hookTo(s.URL), Slack: &Chat{URL: Secret{Value: s.URL}}, PagerDuty: &PagerDuty{IntegrationKey: Secret{Value: "key-visible"}, URL: s.URL + "/pagerduty"}, Group: time.Hour}
 	for i := range 2 {
@@ -122,16 +123,16 @@ func TestStopEndsGroups(t *testing.T) {
 	}
 	b.wantNoFailure(t)
 	alerts, outputs := 0, 0
-	for _, r := range s.requests() {
-		if r.path == "/pagerduty" {
+	for _, r := range s.Requests() {
+		if r.Path == "/pagerduty" {
 			alerts++
-		} else if strings.Contains(r.body, "out 2") {
+		} else if strings.Contains(r.Body, "out 2") {
 			outputs++
 		}
 	}
 	assert.Equal(t, 2, alerts, "alerts to PagerDuty")
 	assert.Equal(t, 4, outputs, "messages with output")
-	assert.Len(t, s.requests(), 6, "requests")
+	assert.Len(t, s.Requests(), 6, "requests")
 }
 
 func TestLongGroup(t *testing.T) {

@@ -7,18 +7,20 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // pingRules are those of the pinging API: the paths that there are, and the form of run IDs.
 var pingRules = regexp.MustCompile(`^/ping/my-check(|/start|/fail|/log)$`)
 
 // newCheck returns a server with one check, and the signals that it got, each with its run.
-func newCheck(t *testing.T) (*sink, *Hooks) {
+func newCheck(t *testing.T) (*webhooktest.Server, *Hooks) {
 	t.Helper()
-	var s *sink
-	s = newSink(t, func(w http.ResponseWriter, _ int) {
-		got := s.requests()
-		if r := got[len(got)-1]; !pingRules.MatchString(r.path) || r.method != http.MethodPost && r.body != "" || len(r.body) > 10_000 {
+	var s *webhooktest.Server
+	s = webhooktest.New(t, func(w http.ResponseWriter, n int) {
+		r := s.Requests()[n-1]
+		if !pingRules.MatchString(r.Path) || r.Method != http.MethodPost && r.Body != "" || len(r.Body) > 10_000 {
 			http.Error(w, "not found", http.StatusNotFound)
 		}
 	})
@@ -36,22 +38,22 @@ func TestHealthchecks(t *testing.T) {
 	}
 	b.wantNoFailure(t)
 	var paths []string
-	for _, r := range s.requests() {
-		paths = append(paths, strings.TrimPrefix(r.path, "/ping/my-check"))
-		if want := "create=1&rid=01a2a5e1-17cc-a67a-0870-8361cde4ff14"; r.query != want {
-			t.Errorf("query %s, want %s", r.query, want)
+	for _, r := range s.Requests() {
+		paths = append(paths, strings.TrimPrefix(r.Path, "/ping/my-check"))
+		if want := "create=1&rid=01a2a5e1-17cc-a67a-0870-8361cde4ff14"; r.Query != want {
+			t.Errorf("query %s, want %s", r.Query, want)
 		}
 	}
 	if want := []string{"/start", "", "/fail", "/log", ""}; !slices.Equal(paths, want) {
 		t.Fatalf("signals %q, want %q", paths, want)
 	}
-	if r := s.requests()[4]; r.body != "" || r.method != http.MethodGet {
-		t.Errorf("the heartbeat came as %s with %q", r.method, r.body)
+	if r := s.Requests()[4]; r.Body != "" || r.Method != http.MethodGet {
+		t.Errorf("the heartbeat came as %s with %q", r.Method, r.Body)
 	}
-	if body := s.requests()[0].body; body != "" {
+	if body := s.Requests()[0].Body; body != "" {
 		t.Errorf("the start came with %q", body)
 	}
-	if body := s.requests()[2].body; !strings.HasPrefix(body, "The job failed: exited with code 3\nNode node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n") || !strings.Contains(body, "out 2\n") {
+	if body := s.Requests()[2].Body; !strings.HasPrefix(body, "The job failed: exited with code 3\nNode node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n") || !strings.Contains(body, "out 2\n") {
 		t.Errorf("the failure came with %q", body)
 	}
 }
@@ -67,7 +69,7 @@ func TestHealthchecksGetsTheEndOfTheOutput(t *testing.T) {
 	r.Stderr.Text = strings.Repeat("€", 100_000)
 	b.send(hooks, r)
 	b.wantNoFailure(t)
-	body := s.requests()[0].body
+	body := s.Requests()[0].Body
 	for _, want := range []string{"The job failed: ", "[...]\nline ü 1", "\nline ü 1999\n", "€€€\n"} {
 		if !strings.Contains(body, want) {
 			t.Errorf("%q is missing in %.300s", want, body)
@@ -77,7 +79,7 @@ func TestHealthchecksGetsTheEndOfTheOutput(t *testing.T) {
 
 // Signals arrive in order, also if the server is busy at first.
 func TestHealthchecksKeepsTheOrder(t *testing.T) {
-	s := newSink(t, func(w http.ResponseWriter, n int) {
+	s := webhooktest.New(t, func(w http.ResponseWriter, n int) {
 		if n%3 == 1 {
 			w.Header().Set("Retry-After", "300")
 			w.WriteHeader(http.StatusTooManyRequests)
@@ -93,9 +95,9 @@ func TestHealthchecksKeepsTheOrder(t *testing.T) {
 	}
 	b.queues.wait()
 	b.wantNoFailure(t)
-	for i, r := range s.requests() {
-		if want := []string{"/start", "/start", "/"}[i%3]; r.path != want {
-			t.Fatalf("request %d went to %s, want %s", i, r.path, want)
+	for i, r := range s.Requests() {
+		if want := []string{"/start", "/start", "/"}[i%3]; r.Path != want {
+			t.Fatalf("request %d went to %s, want %s", i, r.Path, want)
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 func lateReport(over bool) *Report {
@@ -18,7 +20,7 @@ func lateReport(over bool) *Report {
 }
 
 func TestLateJob(t *testing.T) {
-	s := newSink(t, nil)
+	s := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	custom := hookTo(s.URL)
 	custom.Body = text("{{ sla_check }} {{ recovered }} {{ threshold_seconds }} {{ observed_seconds }} {{ last_success_at }}")
@@ -29,12 +31,12 @@ func TestLateJob(t *testing.T) {
 	b.send(&Hooks{Webhook: custom}, failed("j"))
 	b.wantNoFailure(t)
 	var got []string
-	for _, r := range s.requests() {
+	for _, r := range s.Requests() {
 		var chat struct{ Text string }
-		if json.Unmarshal([]byte(r.body), &chat) == nil {
-			r.body = chat.Text
+		if json.Unmarshal([]byte(r.Body), &chat) == nil {
+			r.Body = chat.Text
 		}
-		got = append(got, r.body)
+		got = append(got, r.Body)
 	}
 	for i, want := range []string{
 		"Job j is overdue\nno run has succeeded\nReported by node a.\n", "maxTimeSinceSuccess False 3600 5400 2031-03-01T03:00:00Z",

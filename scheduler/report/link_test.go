@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/test/smtptest"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 const testLink = "https://cron.example/#job/j/run/1"
@@ -12,7 +13,7 @@ const testLink = "https://cron.example/#job/j/run/1"
 // The link arrives whole and within the limits of each receiver, however long the output is.
 func TestEveryReceiverGetsTheLink(t *testing.T) {
 	hooks, sinks := allServices(t)
-	sinks["webhook"], sinks["sentry"] = newSink(t, nil), newSink(t, nil)
+	sinks["webhook"], sinks["sentry"] = webhooktest.New(t, nil), webhooktest.New(t, nil)
 	check, pings := newCheck(t)
 	sinks["healthchecks"], hooks.Healthchecks = check, pings.Healthchecks
 	hooks.Webhook, hooks.Sentry = hookTo(sinks["webhook"].URL), &Sentry{DSN: dsn(sinks["sentry"].URL), MaxStringLength: 100}
@@ -23,7 +24,7 @@ func TestEveryReceiverGetsTheLink(t *testing.T) {
 		b.send(hooks, r)
 		b.wantNoFailure(t)
 		for name, s := range sinks {
-			if body := s.requests()[i].body; !strings.Contains(body, testLink) {
+			if body := s.Requests()[i].Body; !strings.Contains(body, testLink) {
 				t.Errorf("%s got no link with %d bytes of output: %.300s", name, size, body)
 			}
 		}

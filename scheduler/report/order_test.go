@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {
@@ -26,7 +28,7 @@ func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {
 		"a retry of a group": {second: busy, group: 4 * time.Second, sent: "k0 j1 j2", want: "k0 j1 j1 j2"},
 		"the agent stops":    {second: func(http.ResponseWriter) { <-time.After(8 * time.Second) }, stops: true, sent: "k0 j1 j2", want: "k0 j1 j2"},
 	} {
-		s := newSink(t, func(w http.ResponseWriter, n int) {
+		s := webhooktest.New(t, func(w http.ResponseWriter, n int) {
 			if n == 2 {
 				c.second(w)
 			}
@@ -49,8 +51,8 @@ func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {
 			open.Wait()
 			b.queues.wait()
 			var got []string
-			for _, r := range s.requests() {
-				got = append(got, r.body)
+			for _, r := range s.Requests() {
+				got = append(got, r.Body)
 			}
 			if strings.Join(got, " ") != c.want || len(b.alarmBacklog.byKey) > 0 {
 				t.Errorf("%s: got %q, left %v", name, got, b.alarmBacklog.byKey)

@@ -9,17 +9,19 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
-func pagerDutyAt(s *sink) *Hooks {
+func pagerDutyAt(s *webhooktest.Server) *Hooks {
 	return &Hooks{PagerDuty: &PagerDuty{IntegrationKey: Secret{Value: "R0hunter2"}, Severity: "error", URL: s.URL}}
 }
 
-func wantEvents(t *testing.T, s *sink, want ...string) {
+func wantEvents(t *testing.T, s *webhooktest.Server, want ...string) {
 	t.Helper()
 	var got []string
-	for _, r := range s.requests() {
-		e := decode[pagerDutyEvent](t, r.body)
+	for _, r := range s.Requests() {
+		e := decode[pagerDutyEvent](t, r.Body)
 		got = append(got, e.Action+" "+e.Key)
 	}
 	if !slices.Equal(got, want) {
@@ -41,7 +43,7 @@ func TestPagerDutyResolves(t *testing.T) {
 	b.wantNoFailure(t)
 	wantEvents(t, s, "trigger yacron2 j", "resolve yacron2 j", "trigger yacron2 test of j", "resolve yacron2 test of j")
 
-	s = newSink(t, func(w http.ResponseWriter, n int) { w.WriteHeader([]int{202, 500}[n-1]) })
+	s = webhooktest.New(t, func(w http.ResponseWriter, n int) { w.WriteHeader([]int{202, 500}[n-1]) })
 	if got := b.Try(t.Context(), pagerDutyAt(s), sample); got[0].Delivered || !strings.Contains(got[0].Text, "opened, but not resolved") {
 		t.Errorf("a test that stays open: %+v", got)
 	}
@@ -49,7 +51,7 @@ func TestPagerDutyResolves(t *testing.T) {
 
 // A resolve waits for the retries of the trigger before it.
 func TestPagerDutyEventsStayInOrder(t *testing.T) {
-	s := newSink(t, func(w http.ResponseWriter, n int) { w.WriteHeader([]int{500, 429, 503, 502, 202, 202, 202}[n-1]) })
+	s := webhooktest.New(t, func(w http.ResponseWriter, n int) { w.WriteHeader([]int{500, 429, 503, 502, 202, 202, 202}[n-1]) })
 	b := newFixture(t, Config{})
 	b.Report(pagerDutyAt(s), failed("j"))
 	b.Report(pagerDutyAt(s), succeeded("j"))

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 func problemOf(job string, over bool) *Report {
@@ -30,7 +32,7 @@ func TestTextOfAProblem(t *testing.T) {
 }
 
 func TestProblemsAreOneListExceptForPagerDuty(t *testing.T) {
-	chat, pager := newSink(t, nil), newSink(t, nil)
+	chat, pager := webhooktest.New(t, nil), webhooktest.New(t, nil)
 	done := 0
 	var reports []*Report
 	receipt := NewReceipt(func() { done++ })
@@ -42,14 +44,14 @@ func TestProblemsAreOneListExceptForPagerDuty(t *testing.T) {
 	b.ReportProblems(&Hooks{Webhook: hookTo(chat.URL), PagerDuty: &PagerDuty{IntegrationKey: Secret{Value: "key"}, URL: pager.URL}}, reports)
 	receipt.Release()
 	b.queues.wait()
-	require.Len(t, chat.requests(), 1, "chat messages")
-	require.Len(t, pager.requests(), len(reports), "PagerDuty events")
+	require.Len(t, chat.Requests(), 1, "chat messages")
+	require.Len(t, pager.Requests(), len(reports), "PagerDuty events")
 	require.Equal(t, 1, done, "completed receipts")
 	for i, one := range reports {
-		if list := chat.requests()[0].body; !strings.Contains(list, "7 problems") || !strings.Contains(list, one.Problem.Title) {
+		if list := chat.Requests()[0].Body; !strings.Contains(list, "7 problems") || !strings.Contains(list, one.Problem.Title) {
 			t.Errorf("the list lacks its title or %s: %s", one.Job, list)
 		}
-		if event := pager.requests()[i].body; !strings.Contains(event, `"yacron2 problem failing `+one.Job+`"`) {
+		if event := pager.Requests()[i].Body; !strings.Contains(event, `"yacron2 problem failing `+one.Job+`"`) {
 			t.Errorf("event %s", event)
 		}
 	}

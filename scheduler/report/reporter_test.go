@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // TestOneThatHangsDelaysNoOther reports to a server that hangs, many times, and then to
@@ -18,11 +19,11 @@ import (
 func TestOneThatHangsDelaysNoOther(t *testing.T) {
 	hang := make(chan struct{})
 	var waiting atomic.Int32
-	stuck := newSink(t, func(http.ResponseWriter, int) {
+	stuck := webhooktest.New(t, func(http.ResponseWriter, int) {
 		waiting.Add(1)
 		<-hang
 	})
-	good := newSink(t, nil)
+	good := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	for i := range 40 {
 		b.Report(&Hooks{Webhook: hookTo(stuck.URL), Shell: &Shell{Argv: []string{"true"}}}, failed(fmt.Sprint("j", i)))
@@ -30,14 +31,14 @@ func TestOneThatHangsDelaysNoOther(t *testing.T) {
 	for i := range 40 {
 		b.Report(&Hooks{Webhook: hookTo(good.URL)}, failed(fmt.Sprint("good", i)))
 	}
-	testutil.Await(t, "40 reports arrive", func() bool { return good.hits.Load() >= 40 })
+	testutil.Await(t, "40 reports arrive", func() bool { return good.Count() >= 40 })
 	if n := waiting.Load(); n > queueConcurrency {
 		t.Errorf("%d requests at once to a server that hangs", n)
 	}
 	close(hang)
 	b.queues.wait()
 	b.wantNoFailure(t)
-	if n := stuck.hits.Load(); n != 40 {
+	if n := stuck.Count(); n != 40 {
 		t.Errorf("%d reports arrived at last", n)
 	}
 	if len(b.queues.byKey) != 0 || b.queues.bytes != 0 {
@@ -47,7 +48,7 @@ func TestOneThatHangsDelaysNoOther(t *testing.T) {
 
 func TestQueueIsBounded(t *testing.T) {
 	hang := make(chan struct{})
-	s := newSink(t, func(http.ResponseWriter, int) { <-hang })
+	s := webhooktest.New(t, func(http.ResponseWriter, int) { <-hang })
 	b := newFixture(t, Config{})
 	b.queues.maxBytes = (queueLength + queueConcurrency + 50) * failed("j").size() // no room for a burst
 	for range queueLength + queueConcurrency + 50 {
@@ -87,7 +88,7 @@ func TestDroppedCountsOnlyReports(t *testing.T) {
 }
 
 func TestStopDeliversWhatIsQueued(t *testing.T) {
-	s := newSink(t, nil)
+	s := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	for i := range 50 {
 		b.Report(&Hooks{Webhook: hookTo(s.URL)}, failed(fmt.Sprint("j", i)))
@@ -95,17 +96,17 @@ func TestStopDeliversWhatIsQueued(t *testing.T) {
 	if err := b.Stop(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if n := s.hits.Load(); n != 50 {
+	if n := s.Count(); n != 50 {
 		t.Errorf("%d reports arrived", n)
 	}
 	b.Report(&Hooks{Webhook: hookTo(s.URL)}, failed("late"))
-	if b.Dropped() != 1 || s.hits.Load() != 50 {
+	if b.Dropped() != 1 || s.Count() != 50 {
 		t.Error("a report was taken after the end")
 	}
 }
 
 func TestStopCutsPauses(t *testing.T) {
-	s := newSink(t, func(w http.ResponseWriter, _ int) { w.WriteHeader(503) })
+	s := webhooktest.New(t, func(w http.ResponseWriter, _ int) { w.WriteHeader(503) })
 	b := newFixture(t, Config{})
 	b.limits.pauses = [...]time.Duration{time.Hour, time.Hour}
 	b.Report(&Hooks{Webhook: hookTo(s.URL)}, failed("j"))

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // envelope takes apart what Sentry's endpoint gets: a header line, then items of a
@@ -33,15 +35,15 @@ func dsn(base string) Secret {
 }
 
 func TestSentry(t *testing.T) {
-	s := newSink(t, nil)
+	s := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	b.send(&Hooks{Sentry: &Sentry{DSN: dsn(s.URL), Level: "error", MaxStringLength: 8192}}, failed("j"))
 	b.wantNoFailure(t)
-	r := s.requests()[0]
-	assert.Equal(t, "POST", r.method, "method")
-	assert.Equal(t, "/api/42/envelope/", r.path, "path")
-	assert.Contains(t, r.header.Get("X-Sentry-Auth"), "sentry_key=publickey", "X-Sentry-Auth header")
-	header, item, event := envelope(t, r.body)
+	r := s.Requests()[0]
+	assert.Equal(t, "POST", r.Method, "method")
+	assert.Equal(t, "/api/42/envelope/", r.Path, "path")
+	assert.Contains(t, r.Header.Get("X-Sentry-Auth"), "sentry_key=publickey", "X-Sentry-Auth header")
+	header, item, event := envelope(t, r.Body)
 	assert.Equal(t, event["event_id"], header["event_id"], "event ID in the envelope's header")
 	assert.Len(t, event["event_id"].(string), 32, "event ID")
 	assert.Equal(t, "event", item["type"], "type of the item")
@@ -66,7 +68,7 @@ func TestSentry(t *testing.T) {
 }
 
 func TestSentryAsConfigured(t *testing.T) {
-	s := newSink(t, nil)
+	s := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	b.send(&Hooks{Sentry: &Sentry{
 		DSN: dsn(s.URL), Level: "warning", Environment: "staging", MaxStringLength: 20,
@@ -74,7 +76,7 @@ func TestSentryAsConfigured(t *testing.T) {
 		Extra: []Extra{{"count", int64(7)}, {"flag", true}, {"job", "other"}, {"long", strings.Repeat("ü", 30)}},
 	}}, failed("j"))
 	b.wantNoFailure(t)
-	_, _, event := envelope(t, s.requests()[0].body)
+	_, _, event := envelope(t, s.Requests()[0].Body)
 	assert.Equal(t, "j: out 1\nout 2\n a...", event["message"], "message")
 	assert.Equal(t, "warning", event["level"], "level")
 	assert.Equal(t, "staging", event["environment"], "environment")
@@ -87,11 +89,11 @@ func TestSentryAsConfigured(t *testing.T) {
 }
 
 func TestSentryWithoutRun(t *testing.T) {
-	s := newSink(t, nil)
+	s := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	b.send(&Hooks{Sentry: &Sentry{DSN: dsn(s.URL), Level: "error"}}, &Report{Hook: OnMiss, Job: "j", FailReason: "no quorum", Node: "node-a"})
 	b.wantNoFailure(t)
-	_, _, event := envelope(t, s.requests()[0].body)
+	_, _, event := envelope(t, s.Requests()[0].Body)
 	extra := event["contexts"].(map[string]any)["extra"].(map[string]any)
 	if code, ok := extra["exit_code"]; code != nil || !ok {
 		t.Errorf("exit code %v", code)
@@ -114,7 +116,7 @@ func TestSentryFailures(t *testing.T) {
 		"429, then 200": {func(w http.ResponseWriter, n int) { w.WriteHeader([]int{429, 200}[n-1]) }, 2, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSink(t, c.handle)
+			s := webhooktest.New(t, c.handle)
 			b := newFixture(t, Config{})
 			b.send(&Hooks{Sentry: &Sentry{DSN: dsn(s.URL), Level: "error"}}, failed("j"))
 			if c.want == nil {
@@ -122,15 +124,15 @@ func TestSentryFailures(t *testing.T) {
 			} else {
 				b.wantFailure(t, append(c.want, "reporter=sentry")...)
 			}
-			if n := int(s.hits.Load()); n != c.hits {
+			if n := s.Count(); n != c.hits {
 				t.Errorf("%d requests, want %d", n, c.hits)
 			}
 			if strings.Contains(b.log.String(), "publickey") {
 				t.Errorf("the dsn is in the log: %s", b.log)
 			}
-			if len(s.requests()) > 1 {
-				_, _, one := envelope(t, s.requests()[0].body)
-				_, _, two := envelope(t, s.requests()[1].body)
+			if len(s.Requests()) > 1 {
+				_, _, one := envelope(t, s.Requests()[0].Body)
+				_, _, two := envelope(t, s.Requests()[1].Body)
 				if one["event_id"] != two["event_id"] {
 					t.Error("a second attempt is another event")
 				}

@@ -15,20 +15,20 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // rules answer a request as a service documents it: the status, and the text of the answer.
-type rules func(r request) (int, string)
+type rules func(r webhooktest.Request) (int, string)
 
 // serviceSink is a server that follows the rules of a service.
-func serviceSink(t *testing.T, rules rules) *sink {
+func serviceSink(t *testing.T, rules rules) *webhooktest.Server {
 	t.Helper()
-	var s *sink
-	s = newSink(t, func(w http.ResponseWriter, n int) {
-		requests := s.requests()
-		r := requests[len(requests)-1]
+	var s *webhooktest.Server
+	s = webhooktest.New(t, func(w http.ResponseWriter, n int) {
+		r := s.Requests()[n-1]
 		status, text := http.StatusBadRequest, "not JSON in UTF-8"
-		if json.Valid([]byte(r.body)) && utf8.ValidString(r.body) && strings.HasPrefix(r.header.Get("Content-Type"), "application/json") {
+		if json.Valid([]byte(r.Body)) && utf8.ValidString(r.Body) && strings.HasPrefix(r.Header.Get("Content-Type"), "application/json") {
 			status, text = rules(r)
 		}
 		w.WriteHeader(status)
@@ -64,8 +64,8 @@ type slackPost struct {
 
 // slackRules are those of incoming webhooks and of Block Kit.
 func slackRules(t *testing.T) rules {
-	return func(r request) (int, string) {
-		m := decode[slackPost](t, r.body)
+	return func(r webhooktest.Request) (int, string) {
+		m := decode[slackPost](t, r.Body)
 		if len(m.Blocks) == 0 || len(m.Blocks) > 50 {
 			return 400, "invalid_blocks"
 		}
@@ -96,11 +96,11 @@ func slackRules(t *testing.T) rules {
 
 // teamsRules are those of a workflow that is started by a webhook request.
 func teamsRules(t *testing.T) rules {
-	return func(r request) (int, string) {
-		if len(r.body) > 28<<10 {
+	return func(r webhooktest.Request) (int, string) {
+		if len(r.Body) > 28<<10 {
 			return 413, "Request Entity too large"
 		}
-		readChat(t, r.body)
+		readChat(t, r.Body)
 		return 202, ""
 	}
 }
@@ -112,15 +112,15 @@ type discordPost struct {
 }
 
 func discordRules(t *testing.T) rules {
-	return func(r request) (int, string) {
-		m := decode[discordPost](t, r.body)
+	return func(r webhooktest.Request) (int, string) {
+		m := decode[discordPost](t, r.Body)
 		if m.Content == "" || len(utf16.Encode([]rune(m.Content))) > 2000 {
 			return 400, `{"code": 50035, "message": "Invalid Form Body"}`
 		}
 		assert.Equal(t, &[]string{}, m.AllowedMentions.Parse, "the message should not be able to notify people")
 		assert.Equal(t, 4, m.Flags, "the flags should suppress previews")
-		if r.query != "wait=true" {
-			t.Errorf("with the query %q, Discord does not confirm that it saved the message", r.query)
+		if r.Query != "wait=true" {
+			t.Errorf("with the query %q, Discord does not confirm that it saved the message", r.Query)
 		}
 		return 200, `{"id": "1"}`
 	}
@@ -133,14 +133,14 @@ type ntfyPost struct {
 
 // ntfyRules are those of a server with a protected topic.
 func ntfyRules(t *testing.T) rules {
-	return func(r request) (int, string) {
-		m := decode[ntfyPost](t, r.body)
+	return func(r webhooktest.Request) (int, string) {
+		m := decode[ntfyPost](t, r.Body)
 		switch {
-		case r.path != "/" || m.Topic != "cron":
+		case r.Path != "/" || m.Topic != "cron":
 			return 400, `{"code":40009,"error":"invalid request: topic invalid"}`
-		case r.header.Get("Authorization") != "Bearer tk_hunter2":
+		case r.Header.Get("Authorization") != "Bearer tk_hunter2":
 			return 403, `{"code":40301,"error":"forbidden"}`
-		case len(m.Message) > 4096 || len(r.body) > 2*4096 || m.Priority < 1 || m.Priority > 5:
+		case len(m.Message) > 4096 || len(r.Body) > 2*4096 || m.Priority < 1 || m.Priority > 5:
 			return 413, `{"code":41303,"error":"request entity too large"}`
 		}
 		return 200, `{"id":"x"}`
@@ -158,9 +158,9 @@ type pagerDutyEvent struct {
 }
 
 func pagerDutyRules(t *testing.T) rules {
-	return func(r request) (int, string) {
-		m := decode[pagerDutyEvent](t, r.body)
-		bad := m.RoutingKey != "R0hunter2" || m.Key == "" || len(m.Key) > 255 || len(r.body) > 512<<10
+	return func(r webhooktest.Request) (int, string) {
+		m := decode[pagerDutyEvent](t, r.Body)
+		bad := m.RoutingKey != "R0hunter2" || m.Key == "" || len(m.Key) > 255 || len(r.Body) > 512<<10
 		switch m.Action {
 		case "resolve":
 		case "trigger":
@@ -178,9 +178,9 @@ func pagerDutyRules(t *testing.T) rules {
 }
 
 // allServices returns hooks with every service, each behind a server that follows its rules.
-func allServices(t *testing.T) (*Hooks, map[string]*sink) {
+func allServices(t *testing.T) (*Hooks, map[string]*webhooktest.Server) {
 	t.Helper()
-	sinks := map[string]*sink{
+	sinks := map[string]*webhooktest.Server{
 		"slack": serviceSink(t, slackRules(t)), "teams": serviceSink(t, teamsRules(t)), "discord": serviceSink(t, discordRules(t)),
 		"ntfy": serviceSink(t, ntfyRules(t)), "pagerduty": serviceSink(t, pagerDutyRules(t)),
 	}
@@ -209,7 +209,7 @@ func TestServicesTakeAnyOutput(t *testing.T) {
 	}
 	b.wantNoFailure(t)
 	for name, s := range sinks {
-		if got := int(s.hits.Load()); got != n {
+		if got := s.Count(); got != n {
 			t.Errorf("%s got %d requests for %d reports", name, got, n)
 		}
 	}
@@ -225,7 +225,7 @@ func TestServicesShowMarkupAsText(t *testing.T) {
 	b.send(hooks, r)
 	b.wantNoFailure(t)
 
-	slack := decode[slackPost](t, sinks["slack"].requests()[0].body)
+	slack := decode[slackPost](t, sinks["slack"].Requests()[0].Body)
 	if strings.ContainsAny(slack.Text, "<>") {
 		t.Errorf("the notification of Slack has markup: %s", slack.Text)
 	}
@@ -235,7 +235,7 @@ func TestServicesShowMarkupAsText(t *testing.T) {
 	if got := slack.Blocks[1].Elements[0].Elements[0].Text; !strings.Contains(got, r.Stdout.Text) {
 		t.Errorf("Slack shows %s", got)
 	}
-	discord := decode[discordPost](t, sinks["discord"].requests()[0].body).Content
+	discord := decode[discordPost](t, sinks["discord"].Requests()[0].Body).Content
 	head, code, _ := strings.Cut(discord, "\n```\n")
 	if want := `**Job \<\!channel\> \<\@U1\|x\> \*b\* \[a\]\(https\:\/\/e\.example\) \@everyone \:tada\: failed**`; head != want {
 		t.Errorf("Discord shows %s, want %s", head, want)
@@ -257,7 +257,7 @@ func TestServicesAreAskedAgain(t *testing.T) {
 		{"pagerduty", 429, 2}, {"pagerduty", 500, 2}, {"pagerduty", 400, 1},
 	} {
 		t.Run(fmt.Sprint(test.service, test.status), func(t *testing.T) {
-			s := newSink(t, func(w http.ResponseWriter, n int) {
+			s := webhooktest.New(t, func(w http.ResponseWriter, n int) {
 				if n == 1 {
 					w.Header().Set("Retry-After", "0")
 					w.WriteHeader(test.status)
@@ -270,7 +270,7 @@ func TestServicesAreAskedAgain(t *testing.T) {
 			}[test.service]
 			b := newFixture(t, Config{})
 			b.send(hooks, failed("j"))
-			if n := int(s.hits.Load()); n != test.attempt {
+			if n := s.Count(); n != test.attempt {
 				t.Errorf("%d attempts, want %d", n, test.attempt)
 			}
 			if test.attempt == 1 {
@@ -284,7 +284,7 @@ func TestServicesAreAskedAgain(t *testing.T) {
 
 // Discord gives Retry-After in milliseconds, unless the URL selects version 8 or later.
 func TestDiscordRetryAfter(t *testing.T) {
-	s := newSink(t, func(w http.ResponseWriter, _ int) {
+	s := webhooktest.New(t, func(w http.ResponseWriter, _ int) {
 		w.Header().Set("Retry-After", "1500")
 		w.WriteHeader(http.StatusTooManyRequests)
 	})
@@ -302,18 +302,18 @@ func TestDiscordRetryAfter(t *testing.T) {
 			t.Errorf("%s: %#v, want a pause of %s", api, err, want)
 		}
 	}
-	if got := s.requests()[0].query; got != "thread_id=7&wait=true" {
+	if got := s.Requests()[0].Query; got != "thread_id=7&wait=true" {
 		t.Errorf("query %q", got)
 	}
 }
 
 // Try returns each receiver's response, without secrets or retries.
 func TestTry(t *testing.T) {
-	busy := newSink(t, func(w http.ResponseWriter, _ int) {
+	busy := webhooktest.New(t, func(w http.ResponseWriter, _ int) {
 		w.WriteHeader(503)
 		_, _ = w.Write([]byte("not now, " + secretPath))
 	})
-	good := newSink(t, func(w http.ResponseWriter, _ int) { _, _ = w.Write([]byte("ok\n")) })
+	good := webhooktest.New(t, func(w http.ResponseWriter, _ int) { _, _ = w.Write([]byte("ok\n")) })
 	b := newFixture(t, Config{})
 	got := b.Try(t.Context(), &Hooks{
 		Webhook: hookTo(busy.URL), Slack: &Chat{URL: Secret{Value: good.URL + secretPath}}, Shell: &Shell{Argv: []string{"false"}},
@@ -329,8 +329,8 @@ func TestTry(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
 	}
-	if busy.hits.Load() != 1 {
-		t.Errorf("%d attempts", busy.hits.Load())
+	if busy.Count() != 1 {
+		t.Errorf("%d attempts", busy.Count())
 	}
 	b.wantNoFailure(t)
 	if got := b.Try(t.Context(), nil, failed("j")); len(got) != 0 {

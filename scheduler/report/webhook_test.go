@@ -13,13 +13,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 func contextWithTimeout(t *testing.T, d time.Duration) (context.Context, context.CancelFunc) {
@@ -32,63 +32,19 @@ func hookTo(base string) *Webhook {
 	return &Webhook{URL: Secret{Value: base + secretPath}, Method: "POST", ContentType: "application/json", Timeout: waitLimit}
 }
 
-// sink is a server that keeps what it got.
-type sink struct {
-	*httptest.Server
-	mu   sync.Mutex
-	got  []request
-	hits atomic.Int32
-}
-
-type request struct {
-	method, path, query, body string
-	header                    http.Header
-	host                      string
-}
-
-func newSink(t *testing.T, handle func(w http.ResponseWriter, n int)) *sink {
-	t.Helper()
-	s := new(sink)
-	s.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		s.mu.Lock()
-		s.got = append(s.got, request{r.Method, r.URL.Path, r.URL.RawQuery, string(body), r.Header, r.Host})
-		s.mu.Unlock()
-		n := int(s.hits.Add(1))
-		if handle != nil {
-			handle(w, n)
-		}
-	}))
-	t.Cleanup(s.Close)
-	return s
-}
-
-// RoundTrip answers without a connection, so that it works in fake time.
-func (s *sink) RoundTrip(r *http.Request) (*http.Response, error) {
-	w := httptest.NewRecorder()
-	s.Config.Handler.ServeHTTP(w, r)
-	return w.Result(), nil
-}
-
-func (s *sink) requests() []request {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return append([]request(nil), s.got...)
-}
-
 func TestWebhook(t *testing.T) {
-	s := newSink(t, nil)
+	s := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	b.send(&Hooks{Webhook: hookTo(s.URL)}, failed("j\"x"))
 	b.wantNoFailure(t)
-	r := s.requests()[0]
-	assert.Equal(t, "POST", r.method, "method")
-	assert.Equal(t, secretPath, r.path, "path")
-	assert.Equal(t, "application/json", r.header.Get("Content-Type"), "content type")
-	assert.Equal(t, "yacron2/1.2.3", r.header.Get("User-Agent"), "user agent")
+	r := s.Requests()[0]
+	assert.Equal(t, "POST", r.Method, "method")
+	assert.Equal(t, secretPath, r.Path, "path")
+	assert.Equal(t, "application/json", r.Header.Get("Content-Type"), "content type")
+	assert.Equal(t, "yacron2/1.2.3", r.Header.Get("User-Agent"), "user agent")
 	var body struct{ Text string }
-	if err := json.Unmarshal([]byte(r.body), &body); err != nil {
-		t.Fatalf("%v in %q", err, r.body)
+	if err := json.Unmarshal([]byte(r.Body), &body); err != nil {
+		t.Fatalf("%v in %q", err, r.Body)
 	}
 	const summary = "Job j\"x failed\nThe job failed: exited with code 3\n" +
 		"Node node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n"
@@ -98,7 +54,7 @@ func TestWebhook(t *testing.T) {
 }
 
 func TestWebhookAsConfigured(t *testing.T) {
-	s := newSink(t, nil)
+	s := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	file := filepath.Join(t.TempDir(), "url")
 	if err := os.WriteFile(file, []byte("  "+s.URL+"/x?y=z\n"), 0o600); err != nil {
@@ -111,19 +67,19 @@ func TestWebhookAsConfigured(t *testing.T) {
 	}
 	b.send(&Hooks{Webhook: w}, failed("j"))
 	b.wantNoFailure(t)
-	r := s.requests()[0]
-	assert.Equal(t, "PUT", r.method, "method")
-	assert.Equal(t, "/x", r.path, "path")
-	assert.Equal(t, "other.example", r.host, "host")
-	assert.Equal(t, "text/x-own", r.header.Get("Content-Type"), "content type")
-	assert.Equal(t, "Bearer hunter2-visible", r.header.Get("Authorization"), "Authorization header")
-	if r.body != `j "out 1\nout 2\n" 2.0 2031-03-01T03:00:00Z 1 node-a Job j failed "j"` {
-		t.Errorf("body %q", r.body)
+	r := s.Requests()[0]
+	assert.Equal(t, "PUT", r.Method, "method")
+	assert.Equal(t, "/x", r.Path, "path")
+	assert.Equal(t, "other.example", r.Host, "host")
+	assert.Equal(t, "text/x-own", r.Header.Get("Content-Type"), "content type")
+	assert.Equal(t, "Bearer hunter2-visible", r.Header.Get("Authorization"), "Authorization header")
+	if r.Body != `j "out 1\nout 2\n" 2.0 2031-03-01T03:00:00Z 1 node-a Job j failed "j"` {
+		t.Errorf("body %q", r.Body)
 	}
 }
 
 func TestDefaultTextOfOtherOutcomes(t *testing.T) {
-	s := newSink(t, nil)
+	s := webhooktest.New(t, nil)
 	b := newFixture(t, Config{})
 	quiet := succeeded("j")
 	quiet.Stdout, quiet.Stderr = Output{}, Output{Captured: true}
@@ -139,9 +95,9 @@ func TestDefaultTextOfOtherOutcomes(t *testing.T) {
 		"Job j did not run\nThe firing of 2031-03-01T03:00:00Z did not run: no quorum\nReported by node a.\n",
 		"Job j ended with an unknown result\nIt is not known whether the job succeeded: the agent ended while the job was running\nNode b, not scheduled (manual), attempt 1.\n(no output was captured)\n",
 	}
-	for i, r := range s.requests() {
+	for i, r := range s.Requests() {
 		// Nothing but the text: Google Chat rejects other fields.
-		assert.Equal(t, map[string]string{"text": want[i]}, decode[map[string]string](t, r.body), "message %d", i)
+		assert.Equal(t, map[string]string{"text": want[i]}, decode[map[string]string](t, r.Body), "message %d", i)
 	}
 }
 
@@ -182,7 +138,7 @@ func TestWebhooksThatFail(t *testing.T) {
 		}, 1, []string{strings.Repeat("ä", maxAnswer) + "\""}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSink(t, c.handle)
+			s := webhooktest.New(t, c.handle)
 			b := newFixture(t, Config{})
 			b.send(&Hooks{Webhook: hookTo(s.URL)}, failed("j"))
 			if c.want == nil {
@@ -190,7 +146,7 @@ func TestWebhooksThatFail(t *testing.T) {
 			} else {
 				b.wantFailure(t, append(c.want, "reporter=webhook", "job=j", "run=r1")...)
 			}
-			if n := int(s.hits.Load()); n != c.hits {
+			if n := s.Count(); n != c.hits {
 				t.Errorf("%d requests, want %d", n, c.hits)
 			}
 			for _, secret := range []string{"secretsecret", "T000"} {
@@ -295,7 +251,7 @@ func TestRetryAfter(t *testing.T) {
 }
 
 func TestWebhookRedirects(t *testing.T) {
-	other := newSink(t, nil)
+	other := webhooktest.New(t, nil)
 	for _, code := range []int{301, 302, 307, 308} {
 		for name, c := range map[string]struct {
 			to   string
@@ -305,7 +261,7 @@ func TestWebhookRedirects(t *testing.T) {
 			"other host": {other.URL + "/moved", 1},
 			"nowhere":    {"", 1},
 		} {
-			s := newSink(t, func(w http.ResponseWriter, n int) {
+			s := webhooktest.New(t, func(w http.ResponseWriter, n int) {
 				if n == 1 {
 					w.Header().Set("Location", c.to)
 					w.WriteHeader(code)
@@ -315,7 +271,7 @@ func TestWebhookRedirects(t *testing.T) {
 			w := hookTo(s.URL)
 			w.Headers = []Header{{"X-Token", "hunter2"}}
 			b.send(&Hooks{Webhook: w}, failed("j"))
-			got := s.requests()
+			got := s.Requests()
 			if len(got) != c.hits {
 				t.Fatalf("%d, %s: %d requests", code, name, len(got))
 			}
@@ -325,15 +281,15 @@ func TestWebhookRedirects(t *testing.T) {
 			}
 			b.wantNoFailure(t)
 			first, second := got[0], got[1]
-			assert.Equal(t, "/moved", second.path, "path after redirect %d", code)
-			assert.Equal(t, "POST", second.method, "method after redirect %d", code)
-			assert.NotEmpty(t, second.body, "body after redirect %d", code)
-			assert.Equal(t, first.body, second.body, "body after redirect %d", code)
-			assert.Equal(t, "hunter2", second.header.Get("X-Token"), "X-Token header after redirect %d", code)
-			assert.Empty(t, second.header.Get("Referer"), "Referer header after redirect %d", code)
+			assert.Equal(t, "/moved", second.Path, "path after redirect %d", code)
+			assert.Equal(t, "POST", second.Method, "method after redirect %d", code)
+			assert.NotEmpty(t, second.Body, "body after redirect %d", code)
+			assert.Equal(t, first.Body, second.Body, "body after redirect %d", code)
+			assert.Equal(t, "hunter2", second.Header.Get("X-Token"), "X-Token header after redirect %d", code)
+			assert.Empty(t, second.Header.Get("Referer"), "Referer header after redirect %d", code)
 		}
 	}
-	if n := other.hits.Load(); n != 0 {
+	if n := other.Count(); n != 0 {
 		t.Errorf("%d requests to another host", n)
 	}
 }

@@ -3,11 +3,7 @@ package e2e
 import (
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
-	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -139,49 +135,6 @@ func write(t testing.TB, path, content string, mode os.FileMode) {
 	if err := os.Chmod(path, mode); err != nil { // override the umask
 		t.Fatal(err)
 	}
-}
-
-// sink is a server that records webhooks.
-type sink struct {
-	*httptest.Server
-	t      testing.TB
-	mu     sync.Mutex
-	bodies []string
-}
-
-func newSink(t testing.TB) *sink {
-	t.Helper()
-	s := &sink{t: t}
-	s.Server = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, err := io.ReadAll(r.Body)
-		if err != nil {
-			return // the test fails when it waits for this body
-		}
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.bodies = append(s.bodies, string(body))
-	}))
-	t.Cleanup(s.Close)
-	return s
-}
-
-// got returns the bodies so far.
-func (s *sink) got() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return append([]string{}, s.bodies...)
-}
-
-// await waits for n bodies.
-func (s *sink) await(n int) []string {
-	s.t.Helper()
-	testcluster.Eventually(s.t, fmt.Sprintf("%d webhooks", n), func() error {
-		if got := s.got(); len(got) < n {
-			return fmt.Errorf("%d: %q", len(got), got)
-		}
-		return nil
-	})
-	return s.got()
 }
 
 // An agent that is told to stop while it is still starting exits with 0.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // The tests of this file are about firings that run later than they were due, or not at all.
@@ -107,7 +108,7 @@ func TestRaisedLimitWakesWaiters(t *testing.T) {
 func TestSuspensionIsReportedOnce(t *testing.T) {
 	testutil.Long(t, "TestFrozenAgent also freezes an agent")
 	t.Parallel()
-	missed := newSink(t)
+	missed := webhooktest.New(t, nil)
 	c := newTicking(t, oneNode, testcluster.Job{Name: "job", More: "startingDeadline: 3\n" + reportTo(missed, "onMiss")})
 	startTicking(t, c)
 	c.Nodes[0].Pause()
@@ -115,9 +116,9 @@ func TestSuspensionIsReportedOnce(t *testing.T) {
 	last := first.Add(5 * time.Second)
 	testcluster.SleepUntil(last)
 	c.Nodes[0].Resume()
-	missed.await(1)
+	missed.Await(t, 1)
 	awaitTicks(t, c)
-	reports := slices.DeleteFunc(missed.got(), func(r string) bool { return firingOf(t, r).Before(first) || firingOf(t, r).After(last) })
+	reports := slices.DeleteFunc(missed.Bodies(), func(r string) bool { return firingOf(t, r).Before(first) || firingOf(t, r).After(last) })
 	if len(reports) > 1 {
 		t.Errorf("reports:\n%s", strings.Join(reports, "\n"))
 	}

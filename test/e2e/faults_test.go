@@ -19,6 +19,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // The tests of this file combine a feature with a fault of the cluster.
@@ -113,8 +114,8 @@ func mustSucceed(t *testing.T, n *testcluster.Node, args ...string) string {
 	return out
 }
 
-// reportTo returns the keys of a job that send the firing and the reason to a sink.
-func reportTo(s *sink, hook string) string {
+// reportTo returns the keys of a job that send the firing and the reason to a server.
+func reportTo(s *webhooktest.Server, hook string) string {
 	return fmt.Sprintf("%s: {report: {webhook: {url: {value: %q}, body: \"{{ firing }} {{ fail_reason }}\"}}}\n", hook, s.URL)
 }
 
@@ -300,7 +301,7 @@ func TestPauseEndsWhileItsNodeIsDown(t *testing.T) {
 func TestRunLostWithoutAMajorityIsReported(t *testing.T) {
 	testutil.Long(t, "starts five nodes twice")
 	t.Parallel()
-	failures := newSink(t)
+	failures := webhooktest.New(t, nil)
 	hold, wait := untilGone(t)
 	c := newTicking(t, []string{"yacron-a", "yacron-b", "yacron-c", "yacron-d", "yacron-e"},
 		testcluster.Job{Name: "long", Command: wait, More: "nodes: [yacron-e]\nconcurrencyPolicy: Forbid\n" + reportTo(failures, "onFailure")})
@@ -317,9 +318,9 @@ func TestRunLostWithoutAMajorityIsReported(t *testing.T) {
 	testcluster.Eventually(t, "the minority", a.SeesPeer(e, api.PeerAgreed))
 	testcluster.Eventually(t, "the record of the loss", prints(a, "lost", "job", "history", "long"))
 	startAll(c.Nodes[1:4]...)
-	failures.await(1)
+	failures.Await(t, 1)
 	awaitTicks(t, c)
-	if got := failures.got(); len(got) != 1 || !strings.Contains(got[0], "the agent ended") {
+	if got := failures.Bodies(); len(got) != 1 || !strings.Contains(got[0], "the agent ended") {
 		t.Errorf("reports: %q", got)
 	}
 }
@@ -352,7 +353,7 @@ func TestLeaderDiesWhileARetryIsGranted(t *testing.T) {
 func TestIsolatedNodeStopsQuietly(t *testing.T) {
 	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
-	missed := newSink(t)
+	missed := webhooktest.New(t, nil)
 	c := newTicking(t, nil, testcluster.Job{Name: "job", More: reportTo(missed, "onMiss")})
 	follower := c.Nodes[2]
 	in, out := relayed(t, c, follower)
@@ -365,7 +366,7 @@ func TestIsolatedNodeStopsQuietly(t *testing.T) {
 	testcluster.Eventually(t, "the loss of the majority", isQuorate(follower, false))
 	awaitTicks(t, c)
 	follower.Stop()
-	for _, report := range missed.got() {
+	for _, report := range missed.Bodies() {
 		at := firingOf(t, report)
 		ranAfterCut := !at.Before(cut) && len(c.Entries().Of("job").Between(at, at)) > 0
 		if ranAfterCut {

@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // captured is the key that keeps a job's standard output.
@@ -115,7 +116,7 @@ jobs:
 func TestJobsThatCannotStart(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2-visible"
-	got := newSink(t)
+	got := webhooktest.New(t, nil)
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "noperm.sh"), "#!/bin/sh\necho must not run\n", 0o644)
 	write(t, filepath.Join(dir, "noexec.bin"), "ELF broken\n", 0o755)
@@ -155,7 +156,7 @@ jobs:
 			assert.Contains(t, r.Notes[0], job.says, "note of %s, run %d", name, i+1)
 		}
 	}
-	reports := got.await(3 * len(jobs))
+	reports := got.Await(t, 3*len(jobs))
 	for name, job := range jobs {
 		if !slices.Contains(reports, name+" "+job.code+" permanently") {
 			t.Errorf("%s: no report of its permanent failure in %q", name, reports)

@@ -18,13 +18,14 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // The hooks of one job with all reporters except mail: each failure, the permanent failure, no
 // success, and the statsd packets.
 func TestHooksOfAJob(t *testing.T) {
 	t.Parallel()
-	sentry, hooks := newSink(t), newSink(t)
+	sentry, hooks := webhooktest.New(t, nil), webhooktest.New(t, nil)
 	statsd, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +47,7 @@ onSuccess:
   report:
     webhook: {url: {value: "` + hooks.URL + `"}, body: "never"}
 `})
-	got := hooks.await(2)
+	got := hooks.Await(t, 2)
 	slices.Sort(got)
 	if want := []string{"onFailure 1 green red out err", "onFailure 2 green red out err"}; !slices.Equal(got, want) {
 		t.Errorf("webhooks %q, want %q", got, want)
@@ -64,7 +65,7 @@ onSuccess:
 		}
 		return nil
 	})
-	lines := bufio.NewScanner(strings.NewReader(sentry.await(1)[0]))
+	lines := bufio.NewScanner(strings.NewReader(sentry.Await(t, 1)[0]))
 	var event struct {
 		Level, Message, Environment string
 		Tags                        map[string]string
@@ -102,7 +103,7 @@ onSuccess:
 		}
 	}
 	a.awaitRuns("twice", 2)
-	if all := hooks.got(); len(all) != 2 {
+	if all := hooks.Bodies(); len(all) != 2 {
 		t.Errorf("webhooks %q", all)
 	}
 }
@@ -112,7 +113,7 @@ onSuccess:
 func TestFrozenAgent(t *testing.T) {
 	testutil.Long(t, "it counts the firings of real seconds")
 	t.Parallel()
-	missed := newSink(t)
+	missed := webhooktest.New(t, nil)
 	a := newAlone(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{
 			{Name: "patient", Command: j.Write(), More: "startingDeadline: 30\n"},
@@ -145,7 +146,7 @@ func TestFrozenAgent(t *testing.T) {
 			t.Errorf("%s missed %+v, %v", job, why.Missed, err)
 		}
 	}
-	reports := missed.await(1)
+	reports := missed.Await(t, 1)
 	for _, r := range reports {
 		if !strings.HasPrefix(r, "prompt 20") || len(strings.Fields(r)) < 4 {
 			t.Errorf("report %q", r)

@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 func (a *alone) usage() testcluster.Usage {
@@ -174,7 +175,7 @@ func TestReadersAndReloadsLeaveNothing(t *testing.T) {
 func TestJobFloodsItsOutput(t *testing.T) {
 	testutil.Long(t, "it prints 120 MB")
 	t.Parallel()
-	got := newSink(t)
+	got := webhooktest.New(t, nil)
 	const lines = 2_500_000
 	a := newAlone(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{
@@ -194,7 +195,7 @@ func TestJobFloodsItsOutput(t *testing.T) {
 	if r.Outcome != api.OutcomeSuccess {
 		t.Errorf("the run: %+v", r)
 	}
-	text := got.await(1)[0]
+	text := got.Await(t, 1)[0]
 	if grown() > moreMemory() {
 		t.Errorf("the agent's memory grew by %d MiB", grown()>>20)
 	}

@@ -1,13 +1,8 @@
 package e2e
 
 import (
-	"errors"
-	"fmt"
-	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -15,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // The node that reports an overdue job is killed before the receiver answers. Another node repeats the
@@ -22,19 +18,11 @@ import (
 func TestOverdueJobWhoseReporterIsKilled(t *testing.T) {
 	testutil.Long(t, "agents report nothing in their first 10 s")
 	t.Parallel()
-	var mu sync.Mutex
-	var got []string
-	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		mu.Lock()
-		got = append(got, string(body))
-		first := len(got) == 1
-		mu.Unlock()
-		if first {
-			<-r.Context().Done() // until the sender is killed
+	receiver := webhooktest.New(t, func(_ http.ResponseWriter, n int) {
+		if n == 1 {
+			<-t.Context().Done() // the first sender never gets a response
 		}
-	}))
-	defer receiver.Close()
+	})
 	c := testcluster.New(t, testcluster.Options{Jobs: func(testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{{Name: "stuck", Schedule: manualOnly, Command: "exec sleep 300", More: `sla: {maxRuntimeSeconds: 1}
 onLate: {report: {webhook: {url: {value: "` + receiver.URL + `"}, timeout: 60, body: "{{ report_id }} {{ node }} {{ recovered }}"}}}
@@ -48,17 +36,8 @@ onLate: {report: {webhook: {url: {value: "` + receiver.URL + `"}, timeout: 60, b
 	}
 	message := func(n int) (id, node, recovered string) {
 		t.Helper()
-		testcluster.Eventually(t, fmt.Sprint("message ", n), func() error {
-			mu.Lock()
-			defer mu.Unlock()
-			if len(got) < n {
-				return errors.New("it has not come")
-			}
-			words := strings.Fields(got[n-1])
-			id, node, recovered = words[0], words[1], words[2]
-			return nil
-		})
-		return id, node, recovered
+		words := strings.Fields(receiver.Await(t, n)[n-1])
+		return words[0], words[1], words[2]
 	}
 	id, node, recovered := message(1)
 	if node != "yacron-a" || recovered != "False" {
