@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -62,7 +65,9 @@ func TestLocalRoundStaysReported(t *testing.T) {
 			w.step()
 		}
 	}
-	if records := m.store.Alarms.Of("ask"); len(w.sent) != 1 || w.sent[0].Node != "a" || len(records) != 1 || w.now.Sub(records[0].At) > approvalRefresh {
-		t.Errorf("sent %+v, recorded %+v", w.sent, records)
-	}
+	require.Len(t, w.sent, 1, "messages")
+	assert.Equal(t, "a", w.sent[0].Node, "node in the message")
+	records := m.store.Alarms.Of("ask")
+	require.Len(t, records, 1, "alarm records")
+	assert.LessOrEqual(t, w.now.Sub(records[0].At), approvalRefresh, "age of the alarm record")
 }

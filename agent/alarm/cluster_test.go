@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -19,16 +22,16 @@ func TestOneMessagePerProblem(t *testing.T) {
 		}
 		w.pass(3*period, func() bool { return true }, calm)
 		due := epoch.Add(2 * period)
-		if len(w.sent) != 1 || w.sent[0].Resolved || w.sent[0].Problem != instant(due) {
-			t.Fatalf("%d nodes: of three firings that did not start came %+v", nodes, w.sent)
-		}
+		require.Len(t, w.sent, 1, "%d nodes: messages about three firings that did not start", nodes)
+		require.False(t, w.sent[0].Resolved, "%d nodes: the first message should report an open problem", nodes)
+		require.Equal(t, instant(due), w.sent[0].Problem, "%d nodes: reported firing", nodes)
 		if took := w.sent[0].at.Sub(due.Add(lateAfter)); took < 0 || took > 10*time.Second {
 			t.Errorf("%d nodes: notified after %s", nodes, took)
 		}
 		w.pass(2*period, never, calm)
-		if len(w.sent) != 2 || !w.sent[1].Resolved || w.sent[1].Problem != instant(due) {
-			t.Fatalf("%d nodes: after its end %+v", nodes, w.sent)
-		}
+		require.Len(t, w.sent, 2, "%d nodes: messages after the problem has ended", nodes)
+		require.True(t, w.sent[1].Resolved, "%d nodes: the second message should be a recovery", nodes)
+		require.Equal(t, instant(due), w.sent[1].Problem, "%d nodes: firing in the recovery", nodes)
 	}
 }
 
@@ -81,13 +84,15 @@ func TestMessagesWhileNodesFail(t *testing.T) {
 		}
 		for at, missing := range w.missing {
 			// Only the first of several in a row is reported.
-			if missing && !w.missing[at.Add(-period)] && !cut && !reported[instant(at)] {
+			mustBeReported := missing && !w.missing[at.Add(-period)] && !cut
+			if mustBeReported && !reported[instant(at)] {
 				t.Errorf("seed %d: nobody notified that the firing of %s did not start", seed, instant(at))
 			}
 		}
 		for _, m := range w.nodes {
-			if a := m.store.Alarms.Get("backup", "lateAfter", ""); a.Problem != "" && (!a.Resolved || !a.Notified) {
-				t.Errorf("seed %d: in the end node %s knows %+v", seed, m.name(), a)
+			if a := m.store.Alarms.Get("backup", "lateAfter", ""); a.Problem != "" {
+				assert.True(t, a.Resolved, "seed %d: the last alarm on node %s should be resolved: %+v", seed, m.name(), a)
+				assert.True(t, a.Notified, "seed %d: the last alarm on node %s should have been sent: %+v", seed, m.name(), a)
 			}
 		}
 		if t.Failed() {
@@ -104,16 +109,15 @@ func TestMessageWithoutMajority(t *testing.T) {
 		m.kill()
 	}
 	w.pass(2*period, never, calm) // the job cannot run
-	if len(w.sent) != 1 || w.sent[0].node != "d" || w.sent[0].Resolved {
-		t.Fatalf("notified of %+v", w.sent)
-	}
+	require.Len(t, w.sent, 1, "messages without a majority")
+	require.Equal(t, "d", w.sent[0].node, "sender")
+	require.False(t, w.sent[0].Resolved, "the first message should report an open problem")
 	for _, m := range w.nodes[:3] {
 		m.start()
 	}
 	w.pass(2*period, never, calm)
-	if len(w.sent) != 2 || !w.sent[1].Resolved {
-		t.Errorf("notified of %+v", w.sent)
-	}
+	require.Len(t, w.sent, 2, "messages after the majority has returned")
+	assert.True(t, w.sent[1].Resolved, "the second message should be a recovery")
 }
 
 // A node that was frozen reports a problem that the others have reported and ended meanwhile. Their record wins

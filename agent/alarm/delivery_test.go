@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 )
@@ -20,9 +22,10 @@ func TestNodesTakeTurnsWhenTheSenderCannotDeliver(t *testing.T) {
 	w.expect(80*time.Second, "a +x")
 	first := w.notices[0]
 	w.expect(time.Minute, "b +x", "c +x")
-	if last := w.notices[0]; last.Alarm != first.Alarm || last.List != first.List || first.Tracker.Needs("chat") {
-		t.Errorf("a sends %+v, and c has sent %+v", first, last)
-	}
+	last := w.notices[0]
+	assert.Equal(t, first.Alarm, last.Alarm, "c should send the same alarm as a")
+	assert.Equal(t, first.List, last.List, "c should send the same list as a")
+	assert.False(t, first.Tracker.Needs("chat"), "a should stop trying after c has delivered the message")
 	w.list.Problems = nil
 	w.expect(30*time.Second, "c -x")
 }
@@ -38,9 +41,10 @@ func TestReceiverThatHasAcceptedGetsNoDuplicate(t *testing.T) {
 	}
 	w.notices[0].Tracker.Accepted("mail")
 	w.expect(2*time.Minute, "b +x")
-	if tracker := w.notices[0].Tracker; tracker.Needs("mail") || !tracker.Needs("chat") || a.watcher.hasUnnotifiedProblem() {
-		t.Errorf("the record is %+v", a.store.Alarms.Select(isProblem))
-	}
+	tracker := w.notices[0].Tracker
+	assert.False(t, tracker.Needs("mail"), "b should skip the receiver that has accepted the message")
+	assert.True(t, tracker.Needs("chat"), "b should send to the receiver that has not accepted the message")
+	assert.False(t, a.watcher.hasUnnotifiedProblem(), "the problem should count as reported: %+v", a.store.Alarms.Select(isProblem))
 	w.expect(9*time.Minute, "a *x", "b *x") // the broken receiver does not prevent reminders
 }
 
@@ -88,9 +92,9 @@ func TestRecoveryReplacesARefusedProblem(t *testing.T) {
 	w.list.Problems = nil
 	w.expect(time.Minute, "a -x")
 	w.notices[0].Tracker.Accepted("chat")
-	if !refused.Superseded() || refused.Needs("chat") || !refused.Needs("mail") {
-		t.Errorf("the record is %+v", w.nodes[0].store.Alarms.Select(isProblem))
-	}
+	assert.True(t, refused.Superseded(), "the recovery should supersede the problem: %+v", w.nodes[0].store.Alarms.Select(isProblem))
+	assert.False(t, refused.Needs("chat"), "a receiver that has accepted the recovery should not get the problem")
+	assert.True(t, refused.Needs("mail"), "a receiver that has not accepted the recovery should still get the problem")
 }
 
 func TestRecoveryAfterARelapseIsHeldBack(t *testing.T) {

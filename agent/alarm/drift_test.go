@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -174,9 +177,9 @@ func TestLeaseProblems(t *testing.T) {
 
 	set(election.Lease{})
 	w.pass(time.Minute, never, calm)
-	if len(w.sent) != 3 || w.sent[0].id() != w.sent[1].id() || w.sent[0].id() != w.sent[2].id() {
-		t.Errorf("without the store, each node sends the same message: %+v", w.sent)
-	}
+	require.Len(t, w.sent, 3, "without the store, each node should send a message")
+	assert.Equal(t, w.sent[0].id(), w.sent[1].id(), "ID of the second message")
+	assert.Equal(t, w.sent[0].id(), w.sent[2].id(), "ID of the third message")
 	w.sent = nil
 	set(election.Lease{Fresh: true})
 	w.expect("the store answers, but no node gets the lease", 5*time.Minute, "")

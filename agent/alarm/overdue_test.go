@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -42,8 +44,11 @@ func TestTransition(t *testing.T) {
 		w := New(Config{Process: "me"})
 		w.role.Peers = map[string]bool{"other": true, "differing": false}
 		after, notify := w.transition(test.before, test.wrong, epoch)
-		if notify != test.notify || after.Resolved != test.over || notify && (after.By != "me" || after.Notified) {
-			t.Errorf("%s: tells %v, record %+v", test.name, notify, after)
+		assert.Equal(t, test.notify, notify, "%s: whether this node notifies", test.name)
+		assert.Equal(t, test.over, after.Resolved, "%s: whether the alarm is resolved", test.name)
+		if notify {
+			assert.Equal(t, "me", after.By, "%s: sender", test.name)
+			assert.False(t, after.Notified, "%s: the alarm should not count as sent yet", test.name)
 		}
 	}
 }
@@ -98,9 +103,10 @@ func TestRunOnADeadNodeDoesNotHideALateFiring(t *testing.T) {
 	w.unwanted()
 	w.idle(10 * time.Minute)
 	w.applyAll(true, newJob(t, scheduler.SLA{LateAfter: 24 * time.Hour}))
-	if w.idle(time.Minute); len(w.sent) != 2 || !strings.Contains(w.sent[0].reason, "has not started") || !strings.Contains(w.sent[1].reason, "were changed") {
-		t.Errorf("messages %+v", w.sent)
-	}
+	w.idle(time.Minute)
+	require.Len(t, w.sent, 2, "messages")
+	assert.Contains(t, w.sent[0].reason, "has not started", "reason in the first message")
+	assert.Contains(t, w.sent[1].reason, "were changed", "reason in the second message")
 }
 
 func TestPauseEndsWhileNoAgentRuns(t *testing.T) {
