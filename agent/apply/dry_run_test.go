@@ -8,6 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
@@ -29,9 +32,9 @@ func TestDryRunLoadsOnPeersAndLeavesNothingToCommit(t *testing.T) {
 			return &config.Config{JobSetID: string(files.Files["a.yaml"])}, nil
 		}
 		result := must(a.Apply(t.Context(), signed))
-		if !result.Passed || result.Applied || result.Nodes[1].JobSetID != "# 1" {
-			t.Errorf("got %+v", result)
-		}
+		require.True(t, result.Passed, "the dry run should pass: %+v", result)
+		assert.False(t, result.Applied, "the dry run should not apply the version")
+		assert.Equal(t, "# 1", result.Nodes[1].JobSetID, "job-set ID that the peer has loaded")
 		for _, n := range []*testNode{a, b} {
 			if files := must(os.ReadDir(n.cfg.DataDir)); len(files) > 0 {
 				t.Errorf("the dry run has left %v", files)
@@ -49,9 +52,7 @@ func TestNodeDoesNotFollowADryRun(t *testing.T) {
 	n := newTestNode(t, t.TempDir(), newKey())
 	signed := n.next(n.key, time.Now(), func(s *bundle.Statement) { s.DryRun = true })
 	n.offered = &signed
-	if r := n.checkHere(t.Context(), signed); r.Error != "" {
-		t.Fatal(r.Error)
-	}
+	require.Empty(t, n.checkHere(t.Context(), signed).Error, "error of the dry run")
 	agreed := headOf(must(bundle.ParseForCheck(signed)))
 	err := errors.Join(keeper{n.Node}.Agreed(agreed.encode()), n.sync(t.Context()))
 	if err == nil || must(n.Files()) != nil {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/ssh"
 
 	"github.com/yacron2/yacron2/agent/bundle"
@@ -122,9 +124,10 @@ func TestNodeVerifiesWhatPeersOffer(t *testing.T) {
 	} {
 		n.chunks = 0
 		err := n.follow(t.Context(), test.b)
-		if err == nil || !strings.Contains(n.Trouble(), test.want) || n.config.Load().Version != 2 || n.chunks != test.chunks {
-			t.Errorf("%s: %v; it runs version %d after %d requests for files", test.want, err, n.config.Load().Version, n.chunks)
-		}
+		assert.Error(t, err, "case %q: the offer should be rejected", test.want)
+		assert.Contains(t, n.Trouble(), test.want, "reported problem; error: %v", err)
+		assert.Equal(t, int64(2), n.config.Load().Version, "case %q: running version", test.want)
+		assert.Equal(t, test.chunks, n.chunks, "case %q: requests for files", test.want)
 	}
 	if got := decodeHead(keeper{n.Node}.Newest(nil)); got.Version != 2 {
 		t.Errorf("it would refill a lost store with %+v", got)
@@ -156,9 +159,10 @@ func TestApplyRejects(t *testing.T) {
 	n, now := newTestNode(t, t.TempDir(), newKey()), time.Now()
 	n.Start()
 	first := n.next(n.key, now, nil)
-	if result, err := n.Apply(t.Context(), first); err != nil || !result.Applied || result.Nodes[0].Version != 1 {
-		t.Fatalf("%+v, %v", result, err)
-	}
+	result, err := n.Apply(t.Context(), first)
+	require.NoError(t, err)
+	require.True(t, result.Applied, "the first version should be applied: %+v", result)
+	require.Equal(t, int64(1), result.Nodes[0].Version, "version of the node")
 	for _, test := range []struct {
 		b    api.Bundle
 		want error
@@ -206,9 +210,10 @@ func TestStoreKeepsTwentyVersions(t *testing.T) {
 	}
 	restarted := newTestNode(t, dir, newKey()) // its signer was removed
 	list, files := must(restarted.Status(t.Context())).Versions, must(os.ReadDir(n.versions.dir))
-	if len(list) != keptVersions || list[0].Version != 22 || must(restarted.Files()).Version != 22 || len(files) != 2*keptVersions+1 {
-		t.Errorf("%d versions in %d files", len(list), len(files))
-	}
+	require.Len(t, list, keptVersions, "kept versions")
+	assert.Equal(t, int64(22), list[0].Version, "newest version")
+	assert.Equal(t, int64(22), must(restarted.Files()).Version, "current version after the restart")
+	assert.Len(t, files, 2*keptVersions+1, "stored files")
 
 	// A damaged archive is an error, and a peer replaces it.
 	current := must(n.Bundle(22))
