@@ -9,6 +9,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -312,9 +315,9 @@ func TestStep(t *testing.T) {
 	w.records["step"] = append(w.records["step"], Record{Kind: Skipped, Cause: "upstream-failed", First: at(9), Last: at(9)})
 	w.remove(10, 20)
 	got := w.audit("step")
-	if summary(got) != "7 map[UNACCOUNTED:1 ran:5 upstream-failed:1]" || len(got.Findings) != 1 || !got.Findings[0].First.Equal(at(7)) {
-		t.Errorf("%s\n%+v", summary(got), got)
-	}
+	assert.Equal(t, "7 map[UNACCOUNTED:1 ran:5 upstream-failed:1]", summary(got), "summary of the audit")
+	require.Len(t, got.Findings, 1, "findings")
+	assert.WithinDuration(t, at(7), got.Findings[0].First.Time, 0, "unaccounted firing")
 }
 
 // Any complete record is clean, whatever its gaps and overlaps. Removing what covers a firing is always found.
@@ -332,8 +335,15 @@ func TestAuditProperty(t *testing.T) {
 				w.pass(kind, fmt.Sprint(kind), first, minute)
 			}
 		}
-		if got := w.audit("tick"); got.Due != 20 || got.Unaccounted+got.Twice != 0 || got.NotJudged != nil {
-			t.Fatalf("complete: %+v", got)
+		switch got := w.audit("tick"); {
+		case got.Due != 20:
+			t.Fatalf("with all records: got %d due firings, want 20: %+v", got.Due, got)
+		case got.Unaccounted != 0:
+			t.Fatalf("with all records: got %d unaccounted firings, want 0: %+v", got.Unaccounted, got)
+		case got.Twice != 0:
+			t.Fatalf("with all records: got %d firings that ran twice, want 0: %+v", got.Twice, got)
+		case got.NotJudged != nil:
+			t.Fatalf("with all records: got the unjudged firings %+v, want none", got.NotJudged)
 		}
 		w.records["tick"] = slices.DeleteFunc(w.records["tick"], func(Record) bool { return rapid.IntRange(0, 3).Draw(t, "remove") == 0 })
 		var absent, ran int64
@@ -345,8 +355,13 @@ func TestAuditProperty(t *testing.T) {
 				ran++
 			}
 		}
-		if got := w.audit("tick"); got.Due != 20 || got.Unaccounted != absent || got.Ran != ran {
-			t.Fatalf("want %d unaccounted and %d runs: %+v", absent, ran, got)
+		switch got := w.audit("tick"); {
+		case got.Due != 20:
+			t.Fatalf("with removed records: got %d due firings, want 20: %+v", got.Due, got)
+		case got.Unaccounted != absent:
+			t.Fatalf("with removed records: got %d unaccounted firings, want %d: %+v", got.Unaccounted, absent, got)
+		case got.Ran != ran:
+			t.Fatalf("with removed records: got %d runs, want %d: %+v", got.Ran, ran, got)
 		}
 	})
 }
@@ -369,9 +384,7 @@ func TestRefusedManualStartIsNoFiring(t *testing.T) {
 	w := newWorld()
 	w.records["step"] = append(slices.Clone(w.records["tick"]),
 		MissedRecord(&history.Missed{Firing: at(7.51), At: at(7.51), Code: scheduler.CodeRunning, Reason: "manual start: " + scheduler.RunningText}))
-	if got := summary(w.audit("step")); got != "20 map[ran:20]" {
-		t.Error(got)
-	}
+	assert.Equal(t, "20 map[ran:20]", summary(w.audit("step")), "summary of the audit")
 }
 
 func TestFiringsOfAnOutvotedJobAreNotPending(t *testing.T) {
@@ -382,7 +395,8 @@ func TestFiringsOfAnOutvotedJobAreNotPending(t *testing.T) {
 	for _, node := range []string{"b", "c"} {
 		w.loads = append(w.loads, Load{Node: node, Origin: node, At: at(0.5), Set: "none", Event: Fresh})
 	}
-	if got := w.audit("tick").NotJudged; len(got) != 1 || got[0].Count != 20 || got[0].Reason != reasonOutvoted {
-		t.Errorf("not judged: %+v", got)
-	}
+	got := w.audit("tick").NotJudged
+	require.Len(t, got, 1, "periods that were not judged")
+	assert.Equal(t, int64(20), got[0].Count, "firings that were not judged")
+	assert.Equal(t, reasonOutvoted, got[0].Reason, "reason")
 }
