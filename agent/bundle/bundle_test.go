@@ -17,6 +17,9 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -58,13 +61,13 @@ func TestSignaturesAreThoseOfOpenSSH(t *testing.T) {
 		}
 
 		s, err := Parse(signedByOpenSSH(t, key, "yacron2-apply", b.Statement))
-		if err != nil {
-			t.Fatalf("%s: %v", options, err)
-		}
+		require.NoError(t, err, "%s: parsing the signature of ssh-keygen", options)
 		keys, _ := config.ParseSigners("signers", []byte(testutil.PublicKeys(t, testutil.SSHKey(t, "bob"), key)))
-		if signer, ok := s.Among(keys); !ok || signer.Name != "ann" || s.Note != first.Note || !s.Deadline.Equal(noon.Add(10*time.Minute)) {
-			t.Errorf("%s: signed by %q: %+v", options, signer.Name, s.Statement)
-		}
+		signer, ok := s.Among(keys)
+		assert.True(t, ok, "%s: the key should be found among the signers", options)
+		assert.Equal(t, "ann", signer.Name, "%s: signer", options)
+		assert.Equal(t, first.Note, s.Note, "%s: note", options)
+		assert.WithinDuration(t, noon.Add(10*time.Minute), s.Deadline, 0, "%s: deadline", options)
 		if _, ok := s.Among(keys[:1]); ok {
 			t.Errorf("%s: it is taken for a signature of another key", options)
 		}
@@ -116,9 +119,8 @@ func TestArchiveAtItsLimits(t *testing.T) {
 	for name, text := range map[string][]byte{"1": {0}, "one more": nil} {
 		more := maps.Clone(files)
 		more[name] = text
-		if _, err := unpacked(must(Pack(more))); !errors.Is(err, config.ErrBundleSize) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := unpacked(must(Pack(more)))
+		assert.ErrorIs(t, err, config.ErrBundleSize, "archive with the file %q", name)
 	}
 }
 
@@ -162,8 +164,10 @@ func FuzzParse(f *testing.F) {
 	want := must(Parse(good)).Fingerprint()
 	f.Add(good.Statement, good.Signature)
 	f.Fuzz(func(t *testing.T, statement, signature string) {
-		if s, err := Parse(api.Bundle{Statement: statement, Signature: signature}); err == nil && s.Fingerprint() == want && statement != good.Statement {
-			t.Errorf("the key has not signed %q", statement)
+		s, err := Parse(api.Bundle{Statement: statement, Signature: signature})
+		accepted := err == nil && s.Fingerprint() == want
+		if accepted && statement != good.Statement {
+			t.Errorf("Parse accepts %q, which the key has not signed", statement)
 		}
 	})
 }
