@@ -35,9 +35,7 @@ func (h *directoryHost) LookupUser(name string) (Account, error) {
 func (h *directoryHost) load(t *testing.T, text string, previous *Config) (*Config, Diagnostics) {
 	t.Helper()
 	cfg, diags := Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: h, Previous: previous})
-	if cfg == nil {
-		t.Fatal(diags)
-	}
+	requireLoaded(t, cfg, diags)
 	return cfg, diags
 }
 

@@ -1,14 +1,14 @@
 package config
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
-	"reflect"
 	"runtime"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -37,17 +37,16 @@ esac`,
 	uid, gid := uint32(70001), uint32(70002)
 	want := scheduler.RunAs{UID: &uid, GID: &gid, Groups: []uint32{70002, 70003}, Login: "y2-remote", Home: "/home/remote", Shell: "/bin/zsh"}
 	for _, text := range []string{"y2-remote", "70001"} {
-		if got, err := l.lookupUser(identityOf(text)); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: %+v %v", text, got, err)
-		}
+		got, err := l.lookupUser(identityOf(text))
+		require.NoError(t, err, "user %s", text)
+		assert.Equal(t, want, got, "user %s", text)
 	}
 	if gid, err := l.lookupGroup(identityOf("y2-staff")); err != nil || gid != 70003 {
 		t.Errorf("group: %d %v", gid, err)
 	}
 	for _, name := range []string{"y2-nobody", "-h", "a:b"} {
-		if _, err := l.lookupUser(identityOf(name)); !errors.Is(err, errNoEntry) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := l.lookupUser(identityOf(name))
+		assert.ErrorIs(t, err, errNoEntry, "user %s", name)
 	}
 }
 
@@ -55,9 +54,9 @@ func TestNameServiceTimeout(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("there is no sleep")
 	}
-	if _, err := outputFields(time.Millisecond, ":", "sleep", "60"); err == nil || errors.Is(err, errNoEntry) || !strings.Contains(err.Error(), "timed out") {
-		t.Errorf("%v", err)
-	}
+	_, err := outputFields(time.Millisecond, ":", "sleep", "60")
+	assert.ErrorContains(t, err, "timed out")
+	assert.NotErrorIs(t, err, errNoEntry, "a timeout should not count as a missing account")
 }
 
 func TestAccountsReturned(t *testing.T) {
@@ -66,7 +65,7 @@ func TestAccountsReturned(t *testing.T) {
 		return &Config{Jobs: []*scheduler.Job{{DisabledReason: reason, User: identityOf(user)}}}
 	}
 	returned := newHostCache(System{}).accountsReturned
-	if returned(job("missing", "y2-nobody")) || !returned(job("missing", "root")) || returned(job("", "root")) {
-		t.Error("wrong answer")
-	}
+	assert.False(t, returned(job("missing", "y2-nobody")), "an account that is still missing should not count as returned")
+	assert.True(t, returned(job("missing", "root")), "an account that exists again should count as returned")
+	assert.False(t, returned(job("", "root")), "an account that was never missing should not count as returned")
 }

@@ -36,7 +36,7 @@ func BenchmarkLoad10000(b *testing.B) {
 	for b.Loop() {
 		var ds Diagnostics
 		if cfg, ds = Load(Sources{Files: []string{path}}); cfg == nil {
-			b.Fatal(ds)
+			b.Fatalf("load failed:\n%v", ds)
 		}
 	}
 	b.StopTimer()
@@ -46,7 +46,7 @@ func BenchmarkLoad10000(b *testing.B) {
 	b.ReportMetric(float64(m.HeapAlloc)/(1<<20), "live-MB")
 	b.ReportMetric(float64(m.Sys)/(1<<20), "peak-MB")
 	if len(cfg.Jobs) != 10_000 {
-		b.Fatal(len(cfg.Jobs))
+		b.Fatalf("got %d jobs, want 10000", len(cfg.Jobs))
 	}
 }
 
@@ -75,8 +75,12 @@ func BenchmarkLoadLanguages10000(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				if cfg, ds := Load(Sources{Inline: []Inline{{name, text}}}); cfg == nil || len(cfg.Jobs) != 10_000 {
-					b.Fatal(ds)
+				cfg, ds := Load(Sources{Inline: []Inline{{name, text}}})
+				if cfg == nil {
+					b.Fatalf("load failed:\n%v", ds)
+				}
+				if len(cfg.Jobs) != 10_000 {
+					b.Fatalf("got %d jobs, want 10000", len(cfg.Jobs))
 				}
 			}
 		})
@@ -85,9 +89,7 @@ func BenchmarkLoadLanguages10000(b *testing.B) {
 
 func BenchmarkJobSetID10000(b *testing.B) {
 	cfg, ds := Load(Sources{Files: []string{manyJobs(b, 10_000)}})
-	if cfg == nil {
-		b.Fatal(ds)
-	}
+	requireLoaded(b, cfg, ds)
 	for b.Loop() {
 		jobSetID(cfg.Jobs)
 	}

@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -42,19 +45,18 @@ func TestPackTakesWhatTheJobsNeed(t *testing.T) {
 	all := maps.Clone(files)
 	all["secrets.env"], all["_unused.yaml"], all["sub/unused.yaml"] = "A=b", "", ""
 	b, jobs, diags := Pack(directoryWith(t, all), Sources{})
-	if len(diags) > 0 {
-		t.Fatal(diags)
-	}
+	require.Empty(t, diags, "diagnostics of Pack")
 	if got, want := slices.Sorted(maps.Keys(b.Files)), slices.Sorted(maps.Keys(files)); !slices.Equal(got, want) {
 		t.Errorf("packed %q, want %q", got, want)
 	}
 	cfg, diags := loadApplied(t, "jobs: [{name: own, command: x, schedule: '@daily'}]", true, files)
-	if cfg == nil {
-		t.Fatal(diags)
-	}
-	if got := cfg.Jobs; cfg.Version != 7 || len(got) != 3 || got[0].Version != 0 || got[1].Version != 7 || got[1].Schedule.Canonical() != jobs[0].Job.Schedule.Canonical() {
-		t.Errorf("version %d with the jobs %+v", cfg.Version, got)
-	}
+	requireLoaded(t, cfg, diags)
+	assert.Equal(t, int64(7), cfg.Version, "version of the configuration")
+	require.Len(t, cfg.Jobs, 3, "jobs")
+	own, applied := cfg.Jobs[0], cfg.Jobs[1]
+	assert.Zero(t, own.Version, "version of the host's own job")
+	assert.Equal(t, int64(7), applied.Version, "version of the applied job")
+	assert.Equal(t, jobs[0].Job.Schedule.Canonical(), applied.Schedule.Canonical(), "schedule of the applied job")
 }
 
 // The command and the nodes reject the same, since a signer may pack files with another tool.
@@ -97,11 +99,13 @@ func TestPackFollowsLinksWithinTheDirectoryOnly(t *testing.T) {
 		if err := os.Symlink(target, filepath.Join(dir, "a.yaml")); err != nil {
 			t.Fatal(err)
 		}
-		if b, _, diags := Pack(dir, Sources{}); target != "sub/inside" {
+		b, _, diags := Pack(dir, Sources{})
+		if target != "sub/inside" {
 			wantProblem(t, diags.Errors(), "is outside the directory")
-		} else if b == nil || string(b.Files["a.yaml"]) != "jobs: []" {
-			t.Errorf("%+v, %v", b, diags)
+			continue
 		}
+		require.NotNil(t, b, "a link within the directory should be packed: %v", diags)
+		assert.Equal(t, "jobs: []", string(b.Files["a.yaml"]), "content of the linked file")
 	}
 }
 
@@ -111,9 +115,9 @@ func TestPackLimitsAndSecrets(t *testing.T) {
 	wantProblem(t, diags.Errors(), "limit of 16 MiB or 10000 files")
 
 	b, _, diags := Pack(directoryWith(t, map[string]string{"a.yaml": fmt.Sprintf(bundledJob, ", environment: [{key: PASSWORD, value: hunter2}]")}), Sources{})
-	if wantProblem(t, diags.Warnings(), "contains a secret"); b == nil || strings.Contains(diags[0].Source, "hunter2") {
-		t.Errorf("%+v", diags)
-	}
+	wantProblem(t, diags.Warnings(), "contains a secret")
+	require.NotNil(t, b, "a file with a secret should still be packed: %v", diags)
+	assert.NotContains(t, diags[0].Source, "hunter2", "excerpt in the warning")
 }
 
 func TestTrialNeedsWhatEligibleJobsNeed(t *testing.T) {
@@ -133,17 +137,14 @@ func TestTrialNeedsWhatEligibleJobsNeed(t *testing.T) {
 		}
 	}
 	// After the commit, a missing account only disables its job.
-	if cfg, diags := loadApplied(t, "", false, map[string]string{"a.yaml": fmt.Sprintf(bundledJob, ", user: nobody-at-all")}); cfg == nil {
-		t.Error(diags)
-	}
+	committed, diags := loadApplied(t, "", false, map[string]string{"a.yaml": fmt.Sprintf(bundledJob, ", user: nobody-at-all")})
+	requireLoaded(t, committed, diags)
 
 	env := filepath.Join(directoryWith(t, map[string]string{"env": "A=b"}), "env")
 	files := map[string]string{"a.yaml": fmt.Sprintf(bundledJob, ", nodes: [db], env_file: "+env)}
 	id := func(tag string) string {
 		cfg, diags := loadApplied(t, "cluster: {listen: '127.0.0.1:1', electLeader: true, peers: [], tls: {ca: a, cert: b, key: c}, tags: ["+tag+"]}", true, files)
-		if cfg == nil {
-			t.Fatal(diags)
-		}
+		requireLoaded(t, cfg, diags)
 		return cfg.JobSetID
 	}
 	if id("db") != id("web") {
@@ -171,9 +172,10 @@ func TestSigners(t *testing.T) {
 	private := testutil.SSHKey(t, "Ann Ünal")
 	key := strings.TrimSpace(testutil.PublicKeys(t, private))
 	for _, text := range []string{key, "\ufeff" + key + "\r\n", "# team\r\r  " + key + " \r", "\n\t" + key + "\n\n"} {
-		if keys, diags := ParseSigners("signers", []byte(text)); len(diags) > 0 || len(keys) != 1 || keys[0].Name != "Ann Ünal" {
-			t.Errorf("%q: %v, %v", text, keys, diags)
-		}
+		keys, diags := ParseSigners("signers", []byte(text))
+		assert.Empty(t, diags, "diagnostics of %q", text)
+		require.Len(t, keys, 1, "keys in %q", text)
+		assert.Equal(t, "Ann Ünal", keys[0].Name, "signer in %q", text)
 	}
 	secret, err := os.ReadFile(private)
 	if err != nil {

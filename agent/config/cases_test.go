@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -23,17 +26,14 @@ func loadCase(t *testing.T, name string) (*Config, Diagnostics) {
 func mustLoadCase(t *testing.T, name string) *Config {
 	t.Helper()
 	cfg, ds := loadCase(t, name)
-	if cfg == nil {
-		t.Fatalf("%s: %v", name, ds)
-	}
+	require.NotNil(t, cfg, "%s should load:\n%v", name, ds)
 	return cfg
 }
 
 func TestMergeKeyOverridden(t *testing.T) {
 	j := mustLoadCase(t, "CONF-02-d.yaml").Jobs[0]
-	if !j.CaptureStdout || j.ExecutionTimeout != 20*time.Second {
-		t.Errorf("%+v", j)
-	}
+	assert.True(t, j.CaptureStdout, "captureStdout should be set")
+	assert.Equal(t, 20*time.Second, j.ExecutionTimeout, "executionTimeout")
 }
 
 // TestCrontabDetails covers variables, quotes, zones and a missing final newline.
@@ -131,16 +131,18 @@ func TestCasesLoad(t *testing.T) {
 // A reload error names the job, the key and the file.
 func TestBrokenReload(t *testing.T) {
 	cfg, ds := loadCase(t, "CONF-09-2-broken.yaml")
-	if cfg != nil || len(ds) != 1 || ds[0].Job != "keep-me" || ds[0].Key != "schedule" || !strings.HasSuffix(ds[0].File, "CONF-09-2-broken.yaml") || ds[0].Line != 2 {
-		t.Errorf("config %v, diagnostics %+v", cfg, ds)
-	}
+	assert.Nil(t, cfg, "the configuration should be rejected")
+	require.Len(t, ds, 1, "diagnostics")
+	assert.Equal(t, "keep-me", ds[0].Job, "job of the error")
+	assert.Equal(t, "schedule", ds[0].Key, "key of the error")
+	assert.Equal(t, "CONF-09-2-broken.yaml", filepath.Base(ds[0].File), "file of the error")
+	assert.Equal(t, 2, ds[0].Line, "line of the error")
 }
 
 func TestZonesWithoutZoneFiles(t *testing.T) {
 	t.Setenv("ZONEINFO", filepath.Join(t.TempDir(), "none"))
-	if cfg := mustLoadCase(t, "TZ-08.yaml"); cfg.Jobs[0].Location.String() != "Europe/Madrid" {
-		t.Errorf("%+v", cfg.Jobs[0])
-	}
+	cfg := mustLoadCase(t, "TZ-08.yaml")
+	assert.Equal(t, "Europe/Madrid", cfg.Jobs[0].Location.String(), "time zone")
 }
 
 func TestReports(t *testing.T) {
@@ -213,9 +215,8 @@ func TestLogging(t *testing.T) {
 			Logging{Level: "debug", Format: "text", Stream: "stderr", File: "/y.log", MaxSize: 1000, MaxFiles: 3}},
 		{"logging: {version: 1, root: {level: DEBUG}}\nlogLevel: error", Logging{Level: "error", Format: "text", Stream: "stderr"}},
 	} {
-		if got := mustLoad(t, testHost{}, yamlFile(tt.text+"\n")).Logging; got != tt.want {
-			t.Errorf("%s: %+v", tt.text, got)
-		}
+		got := mustLoad(t, testHost{}, yamlFile(tt.text+"\n")).Logging
+		assert.Equal(t, tt.want, got, "settings from %q", tt.text)
 	}
 }
 
@@ -238,9 +239,11 @@ jobs:
 		}
 		return nil
 	}})
-	if cfg != nil || len(ds) != 1 || ds[0].Key != "onFailure.report.webhook.body" || ds[0].Line != 2 || ds[0].More != 1 {
-		t.Errorf("config %v, diagnostics %+v", cfg, ds)
-	}
+	assert.Nil(t, cfg, "the configuration should be rejected")
+	require.Len(t, ds, 1, "diagnostics")
+	assert.Equal(t, "onFailure.report.webhook.body", ds[0].Key, "key of the error")
+	assert.Equal(t, 2, ds[0].Line, "line of the error")
+	assert.Equal(t, 1, ds[0].More, "further jobs with the same error")
 	if want := map[string]int{"{{ bad": 1, "{{ name }}": 1}; !reflect.DeepEqual(calls, want) {
 		t.Errorf("compiled: %v", calls)
 	}
@@ -253,9 +256,7 @@ func TestExplanation(t *testing.T) {
 		"b.yaml": "defaults:\n  shell: /bin/bash\n  failsWhen: {producesStdout: yes}\n",
 	}))
 	cfg, ds := Load(Sources{Files: []string{"a.yaml"}, Host: testHost{}, Explain: true})
-	if cfg == nil {
-		t.Fatal(ds)
-	}
+	requireLoaded(t, cfg, ds)
 	var lines []string
 	for _, v := range append(cfg.Explanation.Jobs[0].Values, cfg.Explanation.Settings...) {
 		lines = append(lines, v.Key+" = "+v.Text+" ("+v.Origin.String()+")")
@@ -293,14 +294,12 @@ jobs:
     onFailure: {report: {sentry: {dsn: {fromEnvVar: DSN}, extra: {api_token: hunter2, plain: shown}}}}
 `
 	cfg, ds := Load(Sources{Inline: []Inline{{Name: "a.yaml", Text: text}}, Host: testHost{}, Explain: true})
-	if cfg == nil {
-		t.Fatal(ds)
-	}
+	requireLoaded(t, cfg, ds)
 	shown := map[string]string{}
 	for _, v := range append(cfg.Explanation.Jobs[0].Values, cfg.Explanation.Settings...) {
-		if shown[v.Key] = v.Text; strings.Contains(v.Text, "hunter2") || v.Hidden != (v.Text == "***") {
-			t.Errorf("%+v", v)
-		}
+		shown[v.Key] = v.Text
+		assert.NotContains(t, v.Text, "hunter2", "value of %s", v.Key)
+		assert.Equal(t, v.Text == "***", v.Hidden, "whether %s = %s is marked as hidden", v.Key, v.Text)
 	}
 	for key, want := range map[string]string{
 		"logging.handlers.mail.mailhost": "mx", "logging.handlers.mail.credentials[1]": "***", "logging.handlers.http.secure.api-key": "***",

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -121,9 +124,8 @@ func TestLinesThatCronAccepts(t *testing.T) {
 		for _, j := range cfg.Jobs {
 			commands = append(commands, j.Command.Line)
 		}
-		if want := slices.DeleteFunc([]string{"good", command}, func(s string) bool { return s == "" }); !slices.Equal(commands, want) {
-			t.Errorf("%q: %q; %v", line, commands, diags)
-		}
+		want := slices.DeleteFunc([]string{"good", command}, func(s string) bool { return s == "" })
+		assert.Equal(t, want, commands, "commands with the line %q; diagnostics: %v", line, diags)
 	}
 }
 
@@ -152,21 +154,20 @@ func TestFilesOfCronie(t *testing.T) {
 	for _, name := range []string{"a.sh:x", "b _:x", long[:114] + ":x"} {
 		jobNamed(t, cfg, name)
 	}
-	if len(cfg.Jobs) != 3 || len(diags) != 6 || len(diags.Warnings()) > 0 {
-		t.Errorf("%d jobs, %v", len(cfg.Jobs), diags)
-	}
+	assert.Len(t, cfg.Jobs, 3, "jobs")
+	assert.Len(t, diags, 6, "each ignored file should have a diagnostic")
+	assert.Empty(t, diags.Warnings(), "warnings")
 }
 
 func TestMailOfCronie(t *testing.T) {
 	const text = "DOMAIN=example.org\nMAILTO=$USER@${DOMAIN},ops$UNSET\nMAILFROM=cron-$LOGNAME@$DOMAIN\n@daily -n  x\n"
 	cfg, diags := loadUserCrontab(t, cronieRoot, text)
 	j := jobNamed(t, cfg, "alice:x")
-	if len(diags) > 0 || j.Command.Line != "x" || !j.OnSuccess.CronMail.OnlyNonzeroExit {
-		t.Fatalf("%+v, %v", j, diags)
-	}
-	if m := j.OnFailure.CronMail; !slices.Equal(m.To, []string{"alice@example.org", "ops"}) || m.From != "cron-alice@example.org" {
-		t.Errorf("%+v", m)
-	}
+	require.Empty(t, diags, "diagnostics")
+	require.Equal(t, "x", j.Command.Line, "command")
+	require.True(t, j.OnSuccess.CronMail.OnlyNonzeroExit, "-n should limit mail to runs with a nonzero exit code")
+	assert.Equal(t, []string{"alice@example.org", "ops"}, j.OnFailure.CronMail.To, "recipients")
+	assert.Equal(t, "cron-alice@example.org", j.OnFailure.CronMail.From, "sender")
 	if cfg, _ = loadUserCrontab(t, berlinRoot, text); cfg.Jobs[0].OnFailure != nil {
 		t.Error("Debian's cron does not expand MAILTO")
 	}

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -17,9 +20,7 @@ func loadMachine(t *testing.T, dir string, host testHost, more string) (*Config,
 	t.Helper()
 	text := "crontabs: {system: [" + dir + "/crontab, " + dir + "/cron.d], users: " + dir + "/users}\n" + more
 	cfg, diags := Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: host})
-	if cfg == nil {
-		t.Fatal(diags)
-	}
+	requireLoaded(t, cfg, diags)
 	return cfg, diags
 }
 
@@ -47,17 +48,18 @@ func TestMachineCrontabs(t *testing.T) {
 		"users/alice": "HOME=/srv\nSHELL=/bin/bash\nLOGNAME=root\nUSER=ops\nMAILTO=\"\"\n*/5 * * * * mail -s report ops%one%two\n",
 	})
 	cfg, diags := loadMachine(t, dir, berlinRoot, "")
-	if len(diags) > 0 {
-		t.Error(diags)
-	}
+	assert.Empty(t, diags, "diagnostics")
 	if len(cfg.Jobs) != 3 {
 		t.Errorf("%d jobs", len(cfg.Jobs))
 	}
 	j := jobNamed(t, cfg, "crontab:cron.hourly")
-	if j.Timezone != "Europe/Berlin" || j.ClusterPolicy != election.EveryNode || j.DayMatch != schedule.DayMatchOr ||
-		j.WorkingDirectory != "/home/alice" || j.RunAs == nil || *j.RunAs.UID != 1001 || j.Crontab.Root != dir+"/crontab" {
-		t.Errorf("%+v", j)
-	}
+	assert.Equal(t, "Europe/Berlin", j.Timezone, "time zone of the system job")
+	assert.Equal(t, election.EveryNode, j.ClusterPolicy, "clusterPolicy of the system job")
+	assert.Equal(t, schedule.DayMatchOr, j.DayMatch, "dayMatch of the system job")
+	assert.Equal(t, "/home/alice", j.WorkingDirectory, "working directory of the system job")
+	require.NotNil(t, j.RunAs, "account of the system job")
+	assert.Equal(t, uint32(1001), *j.RunAs.UID, "UID of the system job")
+	assert.Equal(t, dir+"/crontab", j.Crontab.Root, "crontab of the system job")
 	environ := map[string]string{}
 	for _, v := range j.Environment {
 		environ[v.Key] = v.Value
@@ -74,12 +76,15 @@ func TestMachineCrontabs(t *testing.T) {
 		t.Errorf("cron's own PATH is missing: %v", j.Environment)
 	}
 	j = jobNamed(t, cfg, "alice:mail")
-	if j.Timezone != "Europe/Berlin" || j.WorkingDirectory != "/srv" || j.Shell != "/bin/bash" || j.Crontab.Input != "one\ntwo\n" ||
-		j.Command.Line != "mail -s report ops" || j.OnSuccess != nil || j.OnFailure != nil ||
-		!slices.Contains(j.Environment, scheduler.EnvVar{Key: "LOGNAME", Value: "alice"}) ||
-		!slices.Contains(j.Environment, scheduler.EnvVar{Key: "USER", Value: "ops"}) {
-		t.Errorf("%+v", j)
-	}
+	assert.Equal(t, "Europe/Berlin", j.Timezone, "time zone of the user's job")
+	assert.Equal(t, "/srv", j.WorkingDirectory, "working directory from HOME")
+	assert.Equal(t, "/bin/bash", j.Shell, "shell from SHELL")
+	assert.Equal(t, "mail -s report ops", j.Command.Line, "command before the first percent sign")
+	assert.Equal(t, "one\ntwo\n", j.Crontab.Input, "input after the first percent sign")
+	assert.Nil(t, j.OnSuccess, "onSuccess with an empty MAILTO")
+	assert.Nil(t, j.OnFailure, "onFailure with an empty MAILTO")
+	assert.Contains(t, j.Environment, scheduler.EnvVar{Key: "LOGNAME", Value: "alice"}, "the crontab should not override LOGNAME")
+	assert.Contains(t, j.Environment, scheduler.EnvVar{Key: "USER", Value: "ops"}, "the crontab should override USER")
 }
 
 // Nodes with different crontabs have the same job-set ID.
@@ -88,9 +93,7 @@ func TestMachineCrontabsAreNotPartOfTheJobSet(t *testing.T) {
 	dir := directoryWith(t, map[string]string{"crontab": "1 * * * * alice x\n", "cron.d/a": "", "users/alice": "* * * * * y\n"})
 	with, _ := loadMachine(t, dir, berlinRoot, job)
 	without, diags := Load(Sources{Inline: []Inline{{"a.yaml", job}}, Host: berlinRoot})
-	if without == nil {
-		t.Fatal(diags)
-	}
+	requireLoaded(t, without, diags)
 	if len(with.Jobs) != 3 || with.JobSetID != without.JobSetID {
 		t.Errorf("%d jobs, id %s, without crontabs %s", len(with.Jobs), with.JobSetID, without.JobSetID)
 	}
@@ -130,9 +133,9 @@ func TestRefusedCrontabs(t *testing.T) {
 				}
 			}
 			cfg, diags := loadMachine(t, dir, berlinRoot, "jobs: [{name: mine, command: a, schedule: '@daily'}]\n")
-			if len(cfg.Jobs) != 2 || cfg.Jobs[0].Name != "mine" || cfg.Jobs[1].Name != "ok:good" {
-				t.Errorf("%d jobs", len(cfg.Jobs))
-			}
+			require.Len(t, cfg.Jobs, 2, "jobs")
+			assert.Equal(t, "mine", cfg.Jobs[0].Name, "job of the YAML file")
+			assert.Equal(t, "ok:good", cfg.Jobs[1].Name, "job of the valid crontab")
 			if !slices.ContainsFunc(diags, func(d Diagnostic) bool {
 				return d.Severity == Warning && d.File == filepath.Join(dir, test.file) && strings.Contains(d.Message, test.says)
 			}) {
@@ -168,9 +171,9 @@ func TestNamesInCronD(t *testing.T) {
 	dir := directoryWith(t, map[string]string{"crontab": "", "users/alice": "", "cron.d/.placeholder": "# empty\n",
 		"cron.d/good_Name-1": line, "cron.d/a.sh": line, "cron.d/a~": line, "cron.d/a.dpkg-old": line, "cron.d/#a#": line})
 	cfg, diags := loadMachine(t, dir, berlinRoot, "")
-	if len(cfg.Jobs) != 1 || len(diags) != 4 || len(diags.Warnings()) > 0 {
-		t.Errorf("%d jobs, %v", len(cfg.Jobs), diags)
-	}
+	assert.Len(t, cfg.Jobs, 1, "jobs")
+	assert.Len(t, diags, 4, "diagnostics about ignored files")
+	assert.Empty(t, diags.Warnings(), "warnings")
 }
 
 // Recipients that could be a sendmail option or inject a header are rejected.
@@ -190,8 +193,9 @@ func TestMailRecipients(t *testing.T) {
 		if len(cfg.Jobs) == 1 && cfg.Jobs[0].OnSuccess != nil {
 			got = cfg.Jobs[0].OnSuccess.CronMail.To
 		}
-		if !slices.Equal(got, want) || want == nil && value != " " && len(diags) == 0 {
-			t.Errorf("MAILTO=%q: %q, want %q; %v", value, got, want, diags)
+		assert.Equal(t, want, got, "recipients of MAILTO=%q; diagnostics: %v", value, diags)
+		if invalid := want == nil && value != " "; invalid {
+			assert.NotEmpty(t, diags, "diagnostics of MAILTO=%q", value)
 		}
 	}
 }
@@ -208,9 +212,9 @@ func TestNamesOfMachineJobs(t *testing.T) {
 	}
 	before := names("1 * * * * /opt/a one\n2 * * * * /opt/a two\n3 * * * * /opt/b\n")
 	after := names("# comment\n9 * * * * /opt/c\n5 * * * * /opt/b\n1 * * * * /opt/a one\n2 * * * * /opt/a two\n")
-	if len(before) != 3 || before[0] == before[1] || !slices.Equal(after, []string{"alice:c", before[2], before[0], before[1]}) {
-		t.Errorf("%q became %q", before, after)
-	}
+	require.Len(t, before, 3, "names before the edit")
+	assert.NotEqual(t, before[0], before[1], "names of two entries with the same program")
+	assert.Equal(t, []string{"alice:c", before[2], before[0], before[1]}, after, "names after the edit")
 	if got := names("1 * * * * x\n2 * * * * x\n"); len(got) != 2 || got[0] == got[1] {
 		t.Errorf("the same command twice: %q", got)
 	}
@@ -268,9 +272,10 @@ func TestWarnOfCron(t *testing.T) {
 	dir := directoryWith(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": ""})
 	host := berlinRoot
 	host.cron = true
-	if _, diags := loadMachine(t, dir, host, ""); len(diags) != 1 || diags[0].Severity != Warning || !strings.HasPrefix(diags[0].Message, "cron is running on this machine") {
-		t.Errorf("%v", diags)
-	}
+	_, diags := loadMachine(t, dir, host, "")
+	require.Len(t, diags, 1, "diagnostics")
+	assert.Equal(t, Warning, diags[0].Severity, "severity")
+	assert.Regexp(t, "^cron is running on this machine", diags[0].Message, "text of the warning")
 }
 
 // Only cronie supports CRON_TZ. In both crons, a step larger than its field matches the field's first
@@ -352,9 +357,9 @@ func TestIgnoredPartsOfACrontabNameTheLineAndTheError(t *testing.T) {
 		}
 		for _, d := range diags {
 			namesLine := d.Line == 2 || strings.Contains(d.Hint, "line 2")
-			if !d.Ignored || !namesLine || !strings.Contains(d.Reason(), says) {
-				t.Errorf("%s: ignored is %t in %v", line, d.Ignored, d)
-			}
+			assert.True(t, namesLine, "%s: the diagnostic should name line 2: %v", line, d)
+			assert.True(t, d.Ignored, "%s: the diagnostic should be marked as ignored: %v", line, d)
+			assert.Contains(t, d.Reason(), says, "reason for ignoring %q", line)
 		}
 	}
 }
@@ -363,10 +368,11 @@ func TestPercentIsNotedOnAlpine(t *testing.T) {
 	const text = "@daily dump $(date +\\%F)\n@daily copy $(date +%F)\n"
 	alpine := cronieRoot
 	alpine.files = map[string]string{"/etc/alpine-release": "3.20.0"}
-	if _, diags := loadUserCrontab(t, alpine, text); len(diags) != 1 || diags[0].Severity != Note || diags[0].Line != 2 {
-		t.Errorf("on Alpine: %v", diags)
-	}
-	if _, diags := loadUserCrontab(t, cronieRoot, text); len(diags) > 0 {
-		t.Errorf("with cronie: %v", diags)
-	}
+	_, diags := loadUserCrontab(t, alpine, text)
+	require.Len(t, diags, 1, "diagnostics on Alpine")
+	assert.Equal(t, Note, diags[0].Severity, "severity")
+	assert.Equal(t, 2, diags[0].Line, "line of the note")
+
+	_, diags = loadUserCrontab(t, cronieRoot, text)
+	assert.Empty(t, diags, "diagnostics with cronie")
 }

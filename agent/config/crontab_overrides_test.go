@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -23,17 +26,15 @@ func TestOverridesChangeOnlyTheGivenKeys(t *testing.T) {
   {jobs: ["*"], executionTimeout: 1h, failsWhen: {exceptCodes: [3, 1]}, sla: {maxRuntimeSeconds: 60}},
   {jobs: ["*:dump"], executionTimeout: 2h, failsWhen: {producesStdout: true}, sla: {maxConsecutiveFailures: 2}},
   {jobs: ["alice:dump"], concurrencyPolicy: Forbid, description: See the wiki}`)
-	if len(diags) > 0 {
-		t.Fatal(diags)
-	}
+	require.Empty(t, diags, "diagnostics")
 
 	dump := jobNamed(t, cfg, "alice:dump")
-	if dump.ExecutionTimeout != 2*time.Hour || dump.ConcurrencyPolicy != scheduler.Forbid || dump.Description != "See the wiki" {
-		t.Errorf("the later overrides do not take precedence: %+v", dump)
-	}
-	if f := dump.FailsWhen; !slices.Equal(f.ExceptCodes, []int{1, 3}) || !f.ProducesStdout || !f.NonzeroReturn {
-		t.Errorf("failsWhen is not merged: %+v", f)
-	}
+	assert.Equal(t, 2*time.Hour, dump.ExecutionTimeout, "executionTimeout of the later override should take precedence")
+	assert.Equal(t, scheduler.Forbid, dump.ConcurrencyPolicy, "concurrencyPolicy from the third override")
+	assert.Equal(t, "See the wiki", dump.Description, "description from the third override")
+	assert.Equal(t, []int{1, 3}, dump.FailsWhen.ExceptCodes, "exceptCodes from the first override")
+	assert.True(t, dump.FailsWhen.ProducesStdout, "the second override should set producesStdout")
+	assert.True(t, dump.FailsWhen.NonzeroReturn, "nonzeroReturn should keep its default")
 	if want := (scheduler.SLA{MaxRuntime: time.Minute, MaxConsecutiveFailures: 2}); dump.SLA != want {
 		t.Errorf("sla is %+v, want %+v", dump.SLA, want)
 	}
@@ -77,9 +78,10 @@ func TestMistakesInOverrides(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, diags := loadOverrides(t, berlinRoot, "@daily dump\n", c.override)
-			if len(diags) != 1 || diags[0].Severity != c.severity || diags[0].Line != 1 || !strings.Contains(diags[0].Reason(), c.says) {
-				t.Errorf("want one %s with %q, got %v", c.severity, c.says, diags)
-			}
+			require.Len(t, diags, 1, "diagnostics")
+			assert.Equal(t, c.severity, diags[0].Severity, "severity")
+			assert.Equal(t, 1, diags[0].Line, "line")
+			assert.Contains(t, diags[0].Reason(), c.says, "reason")
 		})
 	}
 }

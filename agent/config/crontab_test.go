@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -103,15 +106,12 @@ func TestCrontabMessagesHoldNoArguments(t *testing.T) {
 		if err := ds.Render(&b); err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(b.String(), secret) {
-			t.Errorf("%s:\n%s", line, b.String())
-		}
+		assert.NotContains(t, b.String(), secret, "diagnostics of %q", line)
 	}
 }
 
 func TestHCLWithCarriageReturns(t *testing.T) {
 	cfg := mustLoad(t, testHost{}, goldenFile{"a.hcl", "# old\rjob \"a\" {\r  command = \"x\"\r  schedule = \"@daily\"\r}\r"})
-	if len(cfg.Jobs) != 1 || cfg.Jobs[0].Command.Line != "x" {
-		t.Errorf("%+v", cfg.Jobs)
-	}
+	require.Len(t, cfg.Jobs, 1, "jobs")
+	assert.Equal(t, "x", cfg.Jobs[0].Command.Line, "command")
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // Each crontab gets one note that its schedules use UTC, unless that makes no difference.
@@ -27,16 +29,13 @@ func TestCrontabZoneNote(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			dir := directoryWith(t, map[string]string{"a.crontab": test.text})
 			cfg, diags := Load(Sources{Dirs: []string{dir}, Host: test.host})
-			if cfg == nil {
-				t.Fatal(diags)
-			}
+			requireLoaded(t, cfg, diags)
 			notes := 0
 			for _, d := range diags {
 				if strings.Contains(d.Message, "crontab schedules use UTC") {
 					notes++
-					if d.Severity != Note || !strings.Contains(d.Hint, "CRON_TZ=Europe/Berlin") {
-						t.Errorf("%+v", d)
-					}
+					assert.Equal(t, Note, d.Severity, "severity")
+					assert.Contains(t, d.Hint, "CRON_TZ=Europe/Berlin", "hint")
 				}
 			}
 			if notes != test.notes {

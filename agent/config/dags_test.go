@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -25,15 +27,22 @@ dags:
       - {id: quick, type: task, command: x, retries: 2, priority: idle, dependsOn: [gate, poll]}
 `))
 	gate, poll, quick, start := cfg.Jobs[0], cfg.Jobs[1], cfg.Jobs[2], cfg.Jobs[3]
-	if gate.OnReject != scheduler.RejectSkip || gate.After[0] != start.Name || start.DAG != "d" || start.Retry.Maximum != 0 {
-		t.Errorf("gate %+v after %+v", gate, start)
-	}
-	if r := poll.Retry; r.Maximum != 3 || r.InitialDelay != 40*time.Second || r.Jitter != 0.5 || poll.FailsWhen.ProducesStderr {
-		t.Errorf("poll %+v", poll)
-	}
-	if quick.Retry.Maximum != 2 || quick.Retry.InitialDelay != 0 || quick.Nice != 19 || quick.RetainRounds != 7 {
-		t.Errorf("quick %+v", quick)
-	}
+
+	assert.Equal(t, "d", start.DAG, "DAG of the start job")
+	assert.Zero(t, start.Retry.Maximum, "retries of the start job")
+
+	assert.Equal(t, scheduler.RejectSkip, gate.OnReject, "onReject of the approval")
+	assert.Equal(t, start.Name, gate.After[0], "predecessor of the approval")
+
+	assert.Equal(t, 3, poll.Retry.Maximum, "retries of the sensor")
+	assert.Equal(t, 40*time.Second, poll.Retry.InitialDelay, "retry delay of the sensor")
+	assert.Equal(t, 0.5, poll.Retry.Jitter, "jitter of the sensor")
+	assert.False(t, poll.FailsWhen.ProducesStderr, "output on standard error should not fail a sensor")
+
+	assert.Equal(t, 2, quick.Retry.Maximum, "retries of the task")
+	assert.Zero(t, quick.Retry.InitialDelay, "retry delay of the task")
+	assert.Equal(t, 19, quick.Nice, "nice value of an idle task")
+	assert.Equal(t, 7, quick.RetainRounds, "retained rounds of the task")
 }
 
 func TestErrorsOfDAGsNameTheirOwnKeys(t *testing.T) {

@@ -4,8 +4,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // directoryWith returns a new directory with files, by their names with slashes.
@@ -27,9 +29,7 @@ func directoryWith(t *testing.T, files map[string]string) string {
 // compared returns what a plan compares of some definitions.
 func compared(t *testing.T, list []Definition, diags Diagnostics) (lines []string) {
 	t.Helper()
-	if diags.HasErrors() {
-		t.Fatal(diags)
-	}
+	require.Empty(t, diags.Errors(), "errors in the definitions")
 	for _, d := range list {
 		for _, s := range d.Settings {
 			if sum := s.Sum("salt"); sum != "" {
@@ -97,10 +97,9 @@ jobs:
 	compared(t, list, diags)
 	secrets := 0
 	for _, s := range list[0].Settings {
-		if strings.Contains(s.Text, "hunter2") || s.Secret && s.Sum("a") == s.Sum("b") {
-			t.Errorf("%s is shown as %q, with the sum %q", s.Key, s.Text, s.Sum("a"))
-		}
+		assert.NotContains(t, s.Text, "hunter2", "value of %s", s.Key)
 		if s.Secret {
+			assert.NotEqual(t, s.Sum("a"), s.Sum("b"), "the sum of %s should depend on the salt", s.Key)
 			secrets++
 		}
 	}
@@ -118,9 +117,7 @@ jobs:
      environment: [{key: A, fromEnvVar: NO_SUCH_VARIABLE}], onFailure: {report: {slack: {url: {fromFile: /does/not/exist}}}}}
   - {name: b, command: x, schedule: "@daily", nodes: [elsewhere]}
 `}}})
-	if len(diags) > 0 {
-		t.Error(diags)
-	}
+	assert.Empty(t, diags, "diagnostics")
 }
 
 // The definitions are those in effect, whatever has happened to the files since.
@@ -134,9 +131,7 @@ func TestDefinitionsOutliveTheFiles(t *testing.T) {
 	list, diags := Define(sources)
 	want := compared(t, list, diags)
 	cfg, diags := Load(sources)
-	if cfg == nil {
-		t.Fatal(diags)
-	}
+	requireLoaded(t, cfg, diags)
 	if err := os.WriteFile(filepath.Join(dir, "days.txt"), []byte("2099-12-24\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -158,12 +153,12 @@ func TestDefinitionFindsAppliedAndOwnJobs(t *testing.T) {
 	})
 	applied := &Bundle{Version: 7, Name: "version-7", Files: map[string][]byte{"a.crontab": []byte("@daily x\n")}}
 	cfg, diags := Load(Sources{Dirs: []string{dir}, Retain: true, Applied: func(string) (*Bundle, error) { return applied, nil }})
-	if cfg == nil {
-		t.Fatal(diags)
-	}
+	requireLoaded(t, cfg, diags)
 	for i, want := range []Origin{{filepath.Join(dir, "host.yaml"), 3}, {filepath.Join("version-7", "a.crontab"), 1}} {
-		if d, ok := cfg.Definition(cfg.Jobs[i].Name); !ok || d.Origin != want || d.Settings[0].Text != "x" {
-			t.Errorf("got %+v, want the job at %v", d, want)
-		}
+		name := cfg.Jobs[i].Name
+		d, ok := cfg.Definition(name)
+		require.True(t, ok, "job %s should have a definition", name)
+		assert.Equal(t, want, d.Origin, "origin of job %s", name)
+		assert.Equal(t, "x", d.Settings[0].Text, "command of job %s", name)
 	}
 }

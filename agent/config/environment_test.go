@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -75,9 +78,8 @@ func TestVariablesThatAreNotSet(t *testing.T) {
 		"{key: A}": `error: job "a": this variable is missing the key value`,
 	} {
 		_, ds := Load(Sources{Inline: []Inline{{Name: "a.yaml", Text: "jobs:\n  - name: a\n    command: x\n    schedule: \"@daily\"\n    environment: [" + entry + "]\n"}}, Host: testHost{}})
-		if text := ds.Error(); !strings.Contains(text, want) || strings.Contains(text, "hunter2") {
-			t.Errorf("%s: %s", entry, text)
-		}
+		assert.Contains(t, ds.Error(), want, "diagnostics of %s", entry)
+		assert.NotContains(t, ds.Error(), "hunter2", "diagnostics of %s", entry)
 	}
 }
 
@@ -87,8 +89,9 @@ func TestWarnOfWithheldVariables(t *testing.T) {
 defaults: {onFailure: {report: {webhook: {url: {fromEnvVar: TOKEN}}}}}
 jobs: [{name: a, command: "` + command + `", schedule: "@daily", user: alice}]
 `}}})
-		if len(diags) != warnings || warnings > 0 && !strings.Contains(diags[0].Hint, "{key: TOKEN, fromEnvVar: TOKEN}") {
-			t.Errorf("%s: %v", command, diags)
+		require.Len(t, diags, warnings, "diagnostics of %q", command)
+		if warnings > 0 {
+			assert.Contains(t, diags[0].Hint, "{key: TOKEN, fromEnvVar: TOKEN}", "hint for %q", command)
 		}
 	}
 }
@@ -114,8 +117,11 @@ func TestEnvFileNotesForeignSyntax(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg, diags := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", env_file: app.env")), goldenFile{"app.env", "A=" + c.value + "\n"})
 			notes := diags.only(Note).Error()
-			if notes != diags.Error() || !strings.Contains(notes, c.note) || c.note == "" && notes != "" {
-				t.Fatalf("%v, want the note %q", diags, c.note)
+			require.Equal(t, notes, diags.Error(), "all diagnostics should be notes")
+			if c.note == "" {
+				require.Empty(t, notes, "notes")
+			} else {
+				require.Contains(t, notes, c.note, "notes")
 			}
 			if got := cfg.Jobs[0].Environment[0].Value; got != c.value {
 				t.Errorf("the value is %q", got)

@@ -3,6 +3,9 @@ package config
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestVariables(t *testing.T) {
@@ -22,9 +25,9 @@ cluster:
   onTrouble: {report: {shell: {command: *name}}}
 jobs: [{name: a, schedule: "@daily", command: *name}]
 `))
-	if cfg == nil || cfg.Web.UI || !strings.Contains(ds.Warnings().Error(), `"Y_UNSET" is not set`) {
-		t.Fatal(ds)
-	}
+	requireLoaded(t, cfg, ds)
+	require.False(t, cfg.Web.UI, "Y_UI should turn web.ui off")
+	require.Contains(t, ds.Warnings().Error(), `"Y_UNSET" is not set`, "warnings")
 	hcl := mustLoad(t, testHost{}, goldenFile{"a.hcl", `web { listen = ["http://127.0.0.1:$${Y_PORT}"] }`})
 	for i, c := range [][2]string{
 		{cfg.Web.Listen[0].Address, "127.0.0.1:8080"},
@@ -41,7 +44,6 @@ jobs: [{name: a, schedule: "@daily", command: *name}]
 		}
 	}
 	t.Setenv("Y_NAME", strings.Repeat("x", 1024))
-	if _, ds := loadFiles(t, testHost{}, yamlFile("cluster:\n  nodeName: "+strings.Repeat("${Y_NAME}", 1025))); !strings.Contains(ds.Error(), "more than 1 MiB") {
-		t.Error(ds)
-	}
+	_, ds = loadFiles(t, testHost{}, yamlFile("cluster:\n  nodeName: "+strings.Repeat("${Y_NAME}", 1025)))
+	assert.Contains(t, ds.Error(), "more than 1 MiB", "diagnostics of an oversized expansion")
 }

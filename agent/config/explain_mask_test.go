@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // "config show" prints no secret of a valid configuration.
@@ -32,9 +34,8 @@ logging:
   handlers: {h: {class: logging.handlers.HTTPHandler, credentials: hunter2, url: "http://u:hunter2@h"}}
 `
 	cfg, ds := Load(Sources{Inline: []Inline{{Name: "a.yaml", Text: text}}, Host: testHost{}, Explain: true})
-	if cfg == nil || strings.Contains(ds.Error(), hunter) {
-		t.Fatal(ds)
-	}
+	requireLoaded(t, cfg, ds)
+	require.NotContains(t, ds.Error(), hunter, "diagnostics")
 	shown, err := json.Marshal(cfg.Explanation)
 	if err != nil {
 		t.Fatal(err)

@@ -22,8 +22,14 @@ func fuzzLoad(t *testing.T, name, text string) {
 	}
 	lines := strings.Count(text, "\n") + 1
 	for _, d := range ds {
-		if d.Message == "" || d.Line > lines+1 || d.Line < 0 || d.Column < 0 {
-			t.Fatalf("a diagnostic without message or outside of the file: %+v", d)
+		if d.Message == "" {
+			t.Fatalf("a diagnostic has no message: %v", d)
+		}
+		if d.Line < 0 || d.Line > lines+1 {
+			t.Fatalf("got line %d, want 0 to %d: %v", d.Line, lines+1, d)
+		}
+		if d.Column < 0 {
+			t.Fatalf("got column %d, want at least 0: %v", d.Column, d)
 		}
 		if strings.ContainsAny(d.Source, "\n\r") {
 			t.Fatalf("a source line with line ends: %q", d.Source)
@@ -33,8 +39,14 @@ func fuzzLoad(t *testing.T, name, text string) {
 		return
 	}
 	for _, j := range cfg.Jobs {
-		if j.Name == "" || j.Schedule == nil || j.Location == nil {
-			t.Fatalf("an incomplete job: %+v", j)
+		if j.Name == "" {
+			t.Fatalf("a job has no name: %+v", j)
+		}
+		if j.Schedule == nil {
+			t.Fatalf("job %q has no schedule", j.Name)
+		}
+		if j.Location == nil {
+			t.Fatalf("job %q has no time zone", j.Name)
 		}
 	}
 }

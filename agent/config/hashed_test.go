@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -40,9 +43,8 @@ func TestResolveHashed(t *testing.T) {
 func TestHintsForHashedValues(t *testing.T) {
 	for _, text := range []string{"H/60 * * * *", "H(50-70) * * * *", "0 0 H(1-31) * *"} {
 		_, ds := loadFiles(t, testHost{}, yamlFile("jobs: [{name: a, command: x, schedule: "+text+"}]"))
-		if len(ds) != 1 || !strings.Contains(ds[0].Hint, "H(0-29)") {
-			t.Errorf("%s: %v", text, ds)
-		}
+		require.Len(t, ds, 1, "diagnostics of %q", text)
+		assert.Contains(t, ds[0].Hint, "H(0-29)", "hint for %q", text)
 	}
 	if _, ds := Try(given("schedule=H(0-29) * * * *"), testHost{}); !strings.Contains(ds.Reasons(), "-job") {
 		t.Errorf("without a job: %v", ds)

@@ -65,8 +65,13 @@ func FuzzSplitHCL(f *testing.F) {
 		for _, end := range ends {
 			sum, start = sum+statements(start, end), end
 		}
-		if whole := statements(0, len(src.text)); whole >= 0 && (sum != whole || start != len(src.text)) || start < len(src.text) && sum >= 0 {
-			t.Fatalf("%d statements, but %d in the parts that end at %v", whole, sum, ends)
+		whole := statements(0, len(src.text))
+		wholeParses, partsParse := whole >= 0, sum >= 0
+		if wholeParses && sum != whole {
+			t.Fatalf("got %d statements in the parts that end at %v, want %d", sum, ends, whole)
+		}
+		if partsParse && start != len(src.text) {
+			t.Fatalf("the parts have no syntax error and end at %v, want the last to end at %d", ends, len(src.text))
 		}
 	})
 }

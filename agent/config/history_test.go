@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestKeepStdout(t *testing.T) {
@@ -19,9 +21,7 @@ func TestKeepStdout(t *testing.T) {
 			files := map[string]string{"a.yaml": fmt.Sprintf(bundledJob, test.keys)}
 			without, _ := loadApplied(t, "", false, files)
 			with, diags := loadApplied(t, "history: {keepStdout: true}", false, files)
-			if diags.HasErrors() {
-				t.Fatal(diags)
-			}
+			require.Empty(t, diags.Errors(), "errors with keepStdout")
 			if without.Jobs[0].KeepStdout {
 				t.Error("the output is kept without the setting")
 			}

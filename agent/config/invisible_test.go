@@ -3,6 +3,9 @@ package config
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestInvisibleCharactersAreNamed(t *testing.T) {
@@ -41,9 +44,10 @@ func TestDiagnosticsStayText(t *testing.T) {
 	} {
 		_, diags := Load(Sources{Inline: []Inline{{name, text}}, Host: testHost{}})
 		var out strings.Builder
-		err := diags.Render(&out)
-		if err != nil || !diags.HasErrors() || strings.ContainsAny(out.String()+diags.Error(), "\x1b\r\u009b\u202e") {
-			t.Errorf("%q: %q, %v", name, out.String(), err)
+		require.NoError(t, diags.Render(&out), "rendering the diagnostics of %q", name)
+		assert.NotEmpty(t, diags.Errors(), "errors in %q", name)
+		for _, control := range []string{"\x1b", "\r", "\u009b", "\u202e"} {
+			assert.NotContains(t, out.String()+diags.Error(), control, "diagnostics of %q", name)
 		}
 	}
 }

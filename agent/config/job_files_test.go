@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestUnusableFileDisablesOnlyItsJobsAtTheStart(t *testing.T) {
@@ -19,9 +21,8 @@ func TestUnusableFileDisablesOnlyItsJobsAtTheStart(t *testing.T) {
 			t.Errorf("%s: a reload accepts it", keys)
 		}
 		cfg, diags := Load(Sources{Dirs: []string{dir}, Starting: true})
-		if cfg == nil || !cfg.Jobs[0].Enabled {
-			t.Fatalf("%s: %v", keys, diags)
-		}
+		require.NotNil(t, cfg, "%s: the configuration should load at the start:\n%v", keys, diags)
+		require.True(t, cfg.Jobs[0].Enabled, "%s: the job that does not use the file should stay enabled:\n%v", keys, diags)
 		for _, j := range cfg.Jobs[1:] {
 			if j.Enabled || !strings.Contains(j.DisabledReason, cause) {
 				t.Errorf("%s: enabled %v, because %q", keys, j.Enabled, j.DisabledReason)

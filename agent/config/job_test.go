@@ -2,9 +2,10 @@ package config
 
 import (
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // loadInBothLanguages loads a job with further keys from YAML and from HCL, and checks that the two are equal. It
@@ -30,12 +31,11 @@ func TestExceptCodes(t *testing.T) {
 		"failsWhen: {exceptCodes: [23, 24]}, onFailure: {retry: {exceptCodes: 2}}",
 		"fails_when { except_codes = [24, 23, 24] }\non_failure = { retry = { except_codes = [2] } }")
 	job := cfg.Jobs[0]
-	if !slices.Equal(job.FailsWhen.ExceptCodes, []int{23, 24}) || !job.IsFinalExit(2) || job.IsFinalExit(24) {
-		t.Errorf("%+v, %+v", job.FailsWhen, job.Retry)
-	}
-	if planned["failsWhen.exceptCodes"] != "[23, 24]" || planned["onFailure.retry.exceptCodes"] != "[2]" {
-		t.Error(planned)
-	}
+	assert.Equal(t, []int{23, 24}, job.FailsWhen.ExceptCodes, "failsWhen.exceptCodes")
+	assert.True(t, job.IsFinalExit(2), "a code in retry.exceptCodes should be final")
+	assert.False(t, job.IsFinalExit(24), "a code in failsWhen.exceptCodes should not be final")
+	assert.Equal(t, "[23, 24]", planned["failsWhen.exceptCodes"], "failsWhen.exceptCodes in the plan")
+	assert.Equal(t, "[2]", planned["onFailure.retry.exceptCodes"], "retry.exceptCodes in the plan")
 	for _, key := range []string{"failsWhen: {exceptCodes: [2]}", "onFailure: {retry: {exceptCodes: [2]}}"} {
 		if idOf(t, oneJob(plainJob+", "+key)) == idOf(t, oneJob(plainJob)) {
 			t.Errorf("%s is not in the job-set ID", key)

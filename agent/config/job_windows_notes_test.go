@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestLocalZoneOfWindows(t *testing.T) {
@@ -34,8 +36,7 @@ func TestSeveralLinesForCmdAreNoted(t *testing.T) {
 		`shell: pwsh, command: "cd data\ndump"`:    false,
 	} {
 		_, diags := Load(Sources{Inline: []Inline{{"a.yaml", "jobs: [{name: a, schedule: '@daily', " + keys + "}]"}}, Host: testHost{}})
-		if got := strings.Contains(diags.only(Note).Error(), "only the first line"); got != want {
-			t.Errorf("%s: %v", keys, diags)
-		}
+		got := strings.Contains(diags.only(Note).Error(), "only the first line")
+		assert.Equal(t, want, got, "whether %s gets the note; diagnostics: %v", keys, diags)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/stretchr/testify/assert"
 	"go.yaml.in/yaml/v4"
 )
 
@@ -50,9 +51,7 @@ func TestJSONSchemaAcceptsExamples(t *testing.T) {
 	block := regexp.MustCompile("(?m)^(<!-- refused.*\n+)?```yaml\n((?s:.*?))^```$")
 	accept := func(where, text string) {
 		count++
-		if err := check(text); err != nil {
-			t.Errorf("%s: %v\n%s", where, err, text)
-		}
+		assert.NoError(t, check(text), "the schema should accept this example in %s:\n%s", where, text)
 	}
 	for _, root := range []string{"../../example", "../../website", "../../README.md", "../../tools/release/package"} {
 		err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {

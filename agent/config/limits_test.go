@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -43,8 +46,9 @@ func TestLimits(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		cfg, ds := Load(Sources{Files: []string{path}, Host: testHost{}})
 		runtime.ReadMemStats(&after)
-		if tt.name != "commas.crontab" && (cfg != nil || !ds.HasErrors()) {
-			t.Errorf("%s loads", tt.name)
+		if tt.name != "commas.crontab" {
+			assert.Nil(t, cfg, "%s should be rejected", tt.name)
+			assert.NotEmpty(t, ds.Errors(), "errors in %s", tt.name)
 		}
 		if taken := after.TotalAlloc - before.TotalAlloc; taken > most {
 			t.Errorf("%s took %d MB", tt.name, taken>>20)
@@ -96,9 +100,10 @@ func TestSyntaxLimits(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		_, ds := loadFiles(t, testHost{}, file)
 		runtime.ReadMemStats(&after)
-		if taken := after.TotalAlloc - before.TotalAlloc; !ds.HasErrors() || !strings.Contains(ds[0].Error(), tt.want) || taken > most {
-			t.Errorf("%s of %q: allocated %d MB, want %q in %.200v", tt.file, tt.repeated, taken>>20, tt.want, ds)
-		}
+		input := fmt.Sprintf("%s with repeated %q", tt.file, tt.repeated)
+		require.NotEmpty(t, ds.Errors(), "errors in %s", input)
+		assert.Contains(t, ds[0].Error(), tt.want, "first error in %s", input)
+		assert.LessOrEqual(t, after.TotalAlloc-before.TotalAlloc, uint64(most), "bytes allocated for %s", input)
 	}
 }
 
@@ -130,21 +135,25 @@ func TestManyIncludes(t *testing.T) {
 // The list of problems is truncated, with a message.
 func TestManyProblems(t *testing.T) {
 	cfg, ds := loadFiles(t, testHost{}, yamlFile("jobs:\n"+strings.Repeat("  - {nam: x}\n", 3000)))
-	if cfg != nil || len(ds) != maxDiagnostics+1 || ds[len(ds)-1].File != "" {
-		t.Errorf("config %v, %d diagnostics", cfg, len(ds))
+	assert.Nil(t, cfg, "the configuration should be rejected")
+	if len(ds) != maxDiagnostics+1 {
+		t.Fatalf("got %d diagnostics, want %d and a summary", len(ds), maxDiagnostics)
 	}
+	assert.Empty(t, ds[len(ds)-1].File, "the summary should not name a file")
 }
 
 // A configuration beyond the limits is rejected before its jobs are checked.
 func TestManyJobs(t *testing.T) {
 	testutil.Costly(t)
-	if cfg, ds := loadFiles(t, testHost{}, goldenFile{"a.crontab", strings.Repeat("@hourly x\n", MaxJobs+1)}); cfg != nil || len(ds) != 1 || ds[0].Line != 0 {
-		t.Errorf("one crontab: %v", ds)
-	}
+	cfg, ds := loadFiles(t, testHost{}, goldenFile{"a.crontab", strings.Repeat("@hourly x\n", MaxJobs+1)})
+	require.Len(t, ds, 1, "diagnostics of one crontab with too many jobs")
+	assert.Nil(t, cfg, "the crontab should be rejected")
+	assert.Zero(t, ds[0].Line, "the error should be about the whole file")
+
 	half := goldenFile{"half.crontab", strings.Repeat("@hourly x\n", MaxJobs/2)}
 	other := goldenFile{"other.crontab", half.text + "@hourly x\n"}
-	cfg, ds := loadFiles(t, testHost{}, yamlFile("include: [half.crontab, other.crontab, absent.yaml]\n"), half, other)
-	if cfg != nil || len(ds) != 1 || !strings.Contains(ds[0].Error(), "other.crontab: error: the configuration has more jobs than the limit of 100000") {
-		t.Errorf("%d jobs: %v", MaxJobs+1, ds)
-	}
+	cfg, ds = loadFiles(t, testHost{}, yamlFile("include: [half.crontab, other.crontab, absent.yaml]\n"), half, other)
+	require.Len(t, ds, 1, "diagnostics of two crontabs with too many jobs in total")
+	assert.Nil(t, cfg, "the two crontabs should be rejected")
+	assert.ErrorContains(t, ds[0], "other.crontab: error: the configuration has more jobs than the limit of 100000")
 }

@@ -13,6 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -39,10 +42,14 @@ func loadFiles(t *testing.T, host Host, files ...goldenFile) (*Config, Diagnosti
 func mustLoad(t *testing.T, host Host, files ...goldenFile) *Config {
 	t.Helper()
 	cfg, ds := loadFiles(t, host, files...)
-	if cfg == nil {
-		t.Fatalf("load failed:\n%v", ds)
-	}
+	requireLoaded(t, cfg, ds)
 	return cfg
+}
+
+// requireLoaded stops the test and prints the diagnostics if the configuration was rejected.
+func requireLoaded(tb testing.TB, cfg *Config, ds Diagnostics) {
+	tb.Helper()
+	require.NotNil(tb, cfg, "the configuration should load:\n%v", ds)
 }
 
 func yamlFile(text string) goldenFile { return goldenFile{"a.yaml", text} }
@@ -106,31 +113,43 @@ jobs:
 		Retry:     scheduler.Retry{Maximum: -1, MaximumDelay: time.Second, Multiplier: 2, Jitter: 0.5},
 	}
 	got := *cfg.Jobs[0]
-	if got.Schedule == nil || got.Location == nil || got.Location.String() != "Asia/Kathmandu" {
-		t.Fatalf("schedule %v, location %v", got.Schedule, got.Location)
-	}
+	require.NotNil(t, got.Schedule, "schedule")
+	require.NotNil(t, got.Location, "location")
+	require.Equal(t, "Asia/Kathmandu", got.Location.String(), "location")
 	got.Schedule, got.Location = nil, nil
-	if !reflect.DeepEqual(&got, want) {
-		t.Errorf("got  %+v\nwant %+v", &got, want)
-	}
+	assert.Equal(t, want, &got, "job with all keys")
 
 	plain := cfg.Jobs[1]
-	if plain.Command.Line != "0777" || plain.Command.Argv != nil || plain.ScheduleText != "0 0 * * *" || plain.StartingDeadline != 30*time.Second ||
-		plain.OwnDeadline || !plain.Enabled || plain.CaptureStdout || !plain.CaptureStderr || plain.SaveLimit != 4096 || plain.MaxLineLength != 16<<20 ||
-		plain.KillTimeout != 30*time.Second || plain.Timezone != "UTC" || plain.Location != time.UTC || plain.RunAs != nil ||
-		plain.OnMissed != scheduler.MissedSkip || plain.MissedWithin != 0 ||
-		plain.StreamPrefix != "[{job_name} {stream_name}] " || plain.ClusterPolicy != election.Leader || plain.ConcurrencyPolicy != scheduler.Allow {
-		t.Errorf("defaults: %+v", plain)
-	}
+	assert.Equal(t, "0777", plain.Command.Line, "command line")
+	assert.Nil(t, plain.Command.Argv, "argument list of a command line")
+	assert.Equal(t, "0 0 * * *", plain.ScheduleText, "schedule")
+	assert.Equal(t, 30*time.Second, plain.StartingDeadline, "default startingDeadline")
+	assert.False(t, plain.OwnDeadline, "the default deadline should not count as the job's own")
+	assert.True(t, plain.Enabled, "a job should be enabled by default")
+	assert.False(t, plain.CaptureStdout, "captureStdout should be off by default")
+	assert.True(t, plain.CaptureStderr, "captureStderr should be on by default")
+	assert.Equal(t, 4096, plain.SaveLimit, "default saveLimit")
+	assert.Equal(t, 16<<20, plain.MaxLineLength, "default maxLineLength")
+	assert.Equal(t, 30*time.Second, plain.KillTimeout, "default killTimeout")
+	assert.Equal(t, "UTC", plain.Timezone, "default timezone")
+	assert.Same(t, time.UTC, plain.Location, "default location")
+	assert.Nil(t, plain.RunAs, "default account")
+	assert.Equal(t, scheduler.MissedSkip, plain.OnMissed, "default onMissed")
+	assert.Zero(t, plain.MissedWithin, "default age limit of missed firings")
+	assert.Equal(t, "[{job_name} {stream_name}] ", plain.StreamPrefix, "default streamPrefix")
+	assert.Equal(t, election.Leader, plain.ClusterPolicy, "default clusterPolicy")
+	assert.Equal(t, scheduler.Allow, plain.ConcurrencyPolicy, "default concurrencyPolicy")
 	if want := (scheduler.FailsWhen{ProducesStdout: true, ProducesStderr: true}); !reflect.DeepEqual(plain.FailsWhen, want) {
 		t.Errorf("failsWhen from defaults: %+v", plain.FailsWhen)
 	}
 	if want := (scheduler.Retry{Maximum: 3, InitialDelay: 2 * time.Second, MaximumDelay: 4 * time.Second, Multiplier: 1.5}); !reflect.DeepEqual(plain.Retry, want) {
 		t.Errorf("retry from defaults: %+v", plain.Retry)
 	}
-	if local := cfg.Jobs[2]; local.Timezone != "Europe/Berlin" || local.Location.String() != "Europe/Berlin" || local.UTC {
-		t.Errorf("local zone: %q %v", local.Timezone, local.Location)
-	}
+
+	local := cfg.Jobs[2]
+	assert.Equal(t, "Europe/Berlin", local.Timezone, "timezone of the job in local time")
+	assert.Equal(t, "Europe/Berlin", local.Location.String(), "location of the job in local time")
+	assert.False(t, local.UTC, "the job in local time should not use UTC")
 }
 
 func TestSettings(t *testing.T) {
@@ -173,21 +192,18 @@ cluster:
 		SocketMode: &mode, RemoteStart: true,
 		Metrics: Metrics{Enabled: true, Public: true, DurationBuckets: []float64{0.5, 1}},
 	}
-	if !reflect.DeepEqual(cfg.Web, wantWeb) {
-		t.Errorf("web: %+v", cfg.Web)
-	}
+	assert.Equal(t, wantWeb, cfg.Web, "web")
 	wantCluster := &Cluster{
 		Backend: "gossip", NodeName: "n1", ConnectTimeout: 3 * time.Second, ElectLeader: true, Distribution: election.Spread,
 		Gossip: &Gossip{Listen: "[::]:8443", Peers: []string{"p:8443", "q:8443"}, CAFile: "a.pem", CertFile: "b.pem", KeyFile: "c.pem",
 			Interval: 5 * time.Second, DriftAfter: 2, VerifyPeerNames: true},
 	}
-	if !reflect.DeepEqual(cfg.Cluster, wantCluster) {
-		t.Errorf("cluster: %+v", cfg.Cluster)
-	}
-	if cfg.DataDir != "/var/lib/yacron2" || cfg.StartingDeadline != 45*time.Second || cfg.ShutdownTimeout != 90*time.Second ||
-		cfg.Logging.Level != "debug" || cfg.Logging.Format != "json" {
-		t.Errorf("top level: %+v", cfg)
-	}
+	assert.Equal(t, wantCluster, cfg.Cluster, "cluster")
+	assert.Equal(t, "/var/lib/yacron2", cfg.DataDir, "dataDir")
+	assert.Equal(t, 45*time.Second, cfg.StartingDeadline, "startingDeadline")
+	assert.Equal(t, 90*time.Second, cfg.ShutdownTimeout, "shutdownTimeout")
+	assert.Equal(t, "debug", cfg.Logging.Level, "log level")
+	assert.Equal(t, "json", cfg.Logging.Format, "log format")
 	if cfg.Jobs[0].StartingDeadline != 45*time.Second || cfg.Jobs[0].OwnDeadline {
 		t.Errorf("the deadline of all jobs: %+v", cfg.Jobs[0])
 	}
@@ -214,9 +230,10 @@ func TestLeaseRoom(t *testing.T) {
 		}
 	}
 	cfg, problems := loadFiles(t, testHost{}, yamlFile(jobs(6000, 62, "PreferLeader")))
-	if cfg == nil || len(problems) == 0 || problems[0].Key != "cluster.backend" || !strings.Contains(problems[0].Message, "6000 Leader and PreferLeader jobs need about") {
-		t.Errorf("long random names: %v", problems)
-	}
+	requireLoaded(t, cfg, problems)
+	require.NotEmpty(t, problems, "diagnostics of long random names")
+	assert.Equal(t, "cluster.backend", problems[0].Key, "key of the diagnostic")
+	assert.Contains(t, problems[0].Message, "6000 Leader and PreferLeader jobs need about", "text of the diagnostic")
 }
 
 func TestBackends(t *testing.T) {
@@ -328,9 +345,7 @@ func TestDefaultsStayInTheirFile(t *testing.T) {
 	const want = "web /bin/bash true, db /bin/sh false, hcl /bin/dash false, 40.crontab:1 /bin/sh false, more /bin/sh false"
 	for _, s := range []Sources{{Dirs: []string{dir}, Host: testHost{}}, {Files: files, Host: testHost{}}} {
 		cfg, ds := Load(s)
-		if cfg == nil {
-			t.Fatal(ds)
-		}
+		requireLoaded(t, cfg, ds)
 		var got []string
 		for _, j := range cfg.Jobs {
 			got = append(got, fmt.Sprintf("%s %s %t", j.Name, j.Shell, j.CaptureStdout))
@@ -353,9 +368,10 @@ func TestSecretBlocksReplaceEachOther(t *testing.T) {
 
 func TestEmptyDirectory(t *testing.T) {
 	cfg, ds := Load(Sources{Dirs: []string{t.TempDir()}})
-	if cfg == nil || len(ds) != 0 || len(cfg.Jobs) != 0 || cfg.JobSetID != jobSetID(nil) {
-		t.Errorf("config %+v, diagnostics %v", cfg, ds)
-	}
+	requireLoaded(t, cfg, ds)
+	assert.Empty(t, ds, "diagnostics")
+	assert.Empty(t, cfg.Jobs, "jobs")
+	assert.Equal(t, jobSetID(nil), cfg.JobSetID, "job-set ID")
 }
 
 func TestUnreadableSources(t *testing.T) {
@@ -366,9 +382,9 @@ func TestUnreadableSources(t *testing.T) {
 	}
 	for _, s := range []Sources{{Dirs: []string{filepath.Join(dir, "missing")}}, {Files: []string{filepath.Join(dir, "x.yaml")}}, {Files: []string{dir}}, {Dirs: []string{dir}}} {
 		cfg, ds := Load(s)
-		if cfg != nil || len(ds.Errors()) != 1 || ds[0].File == "" {
-			t.Errorf("%+v: config %v, diagnostics %v", s, cfg, ds)
-		}
+		assert.Nil(t, cfg, "%+v should be rejected", s)
+		require.Len(t, ds.Errors(), 1, "errors of %+v", s)
+		assert.NotEmpty(t, ds[0].File, "the error of %+v should name a file", s)
 	}
 }
 
@@ -377,13 +393,16 @@ func TestLocalZone(t *testing.T) {
 	const job = "jobs: [{name: a, command: x, schedule: '@daily', utc: no}]\n"
 	host := testHost{zoneErr: errors.New("no name")}
 	cfg, ds := loadFiles(t, host, yamlFile(job))
-	if cfg == nil || len(ds) != 1 || ds[0].Severity != Warning || cfg.Jobs[0].Timezone != "" || cfg.Jobs[0].Location != time.Local {
-		t.Errorf("alone: %+v, %v", cfg, ds)
-	}
+	requireLoaded(t, cfg, ds)
+	require.Len(t, ds, 1, "diagnostics of a single agent")
+	assert.Equal(t, Warning, ds[0].Severity, "severity on a single agent")
+	assert.Empty(t, cfg.Jobs[0].Timezone, "name of the time zone")
+	assert.Same(t, time.Local, cfg.Jobs[0].Location, "location")
+
 	cfg, ds = loadFiles(t, host, yamlFile(job+"cluster: {backend: etcd}\n"))
-	if cfg != nil || len(ds.Errors()) != 1 || ds[0].Job != "a" {
-		t.Errorf("under election: %+v, %v", cfg, ds)
-	}
+	assert.Nil(t, cfg, "a cluster should reject a time zone without a name")
+	require.Len(t, ds.Errors(), 1, "errors in a cluster")
+	assert.Equal(t, "a", ds[0].Job, "job of the error")
 }
 
 func TestZoneOf(t *testing.T) {
@@ -414,9 +433,8 @@ func TestZoneOf(t *testing.T) {
 		{"missing", "missing", "UTC"},
 	} {
 		got, err := zoneOf(path(tt.localtime), path(tt.timezone))
-		if got != tt.want || (err != nil) != (tt.want == "") {
-			t.Errorf("%s, %s: %q, %v", tt.localtime, tt.timezone, got, err)
-		}
+		assert.Equal(t, tt.want, got, "zone of %+v", tt)
+		assert.Equal(t, tt.want == "", err != nil, "whether %+v fails; error: %v", tt, err)
 	}
 }
 
@@ -447,9 +465,7 @@ func TestAccounts(t *testing.T) {
 		{"user: alice, group: staff", &scheduler.RunAs{UID: one(1001), GID: one(50), Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"}},
 	} {
 		cfg := mustLoad(t, testHost{root: true}, yamlFile("jobs: [{name: a, command: x, schedule: '@daily', "+tt.keys+"}]\n"))
-		if got := cfg.Jobs[0].RunAs; !reflect.DeepEqual(got, tt.want) {
-			t.Errorf("%s: %+v", tt.keys, got)
-		}
+		assert.Equal(t, tt.want, cfg.Jobs[0].RunAs, "account for %q", tt.keys)
 	}
 }
 
@@ -535,9 +551,9 @@ func TestJobOnlyKeysInDefaults(t *testing.T) {
 	for key, value := range map[string]string{"approval": "true", "after": "[b]", "onReject": "skip", "name": "b"} {
 		text := "defaults: {" + key + ": " + value + "}\njobs: [{name: a, command: x, schedule: '@daily'}]\n"
 		cfg, ds := Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: testHost{}})
-		if cfg != nil || len(ds) != 1 || ds[0].Key != "defaults."+key {
-			t.Errorf("%s: %v", key, ds)
-		}
+		assert.Nil(t, cfg, "defaults.%s should be rejected", key)
+		require.Len(t, ds, 1, "diagnostics of defaults.%s", key)
+		assert.Equal(t, "defaults."+key, ds[0].Key, "key of the error")
 	}
 }
 
@@ -553,18 +569,20 @@ func TestSuggestionsAreLimited(t *testing.T) {
 
 func TestAddressWithAControlCharacterIsRejected(t *testing.T) {
 	for _, address := range []string{"a\nb:1", "a\tb:1", "\x1b[2Ja:1", "[fe80::1%a\x00]:1"} {
-		if _, _, err := splitHostPort(address); err == nil || !strings.Contains(err.Error(), "control character") {
-			t.Errorf("%q: %v", address, err)
-		}
+		_, _, err := splitHostPort(address)
+		assert.ErrorContains(t, err, "control character", "address %q", address)
 	}
 }
 
 func TestDataDirInTwoFiles(t *testing.T) {
 	for second, valid := range map[string]bool{"dataDir: /a": true, "dataDir: /a/": true, "state: {path: /a}": true, "dataDir: /b": false, "dataDir: ''": false} {
 		cfg, ds := Load(Sources{Inline: []Inline{{"a.yaml", "dataDir: /a"}, {"b.yaml", second}}, Host: testHost{}})
-		if (len(ds) == 0) != valid || valid && cfg.DataDir != "/a" {
-			t.Errorf("%s: %v", second, ds)
+		if !valid {
+			assert.NotEmpty(t, ds, "diagnostics with %q", second)
+			continue
 		}
+		require.Empty(t, ds, "diagnostics with %q", second)
+		assert.Equal(t, "/a", cfg.DataDir, "dataDir with %q", second)
 	}
 }
 

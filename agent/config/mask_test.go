@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -193,8 +195,10 @@ func TestValuesOfUnknownKeysAreHidden(t *testing.T) {
 		seen[f] = true
 		for _, name := range []string{"slack", "command", f.keys[0].name + "_url"} {
 			text := head + indent + name + ": https://h/" + hunter + "\n"
-			if all := allOutput(t, "a.yaml", text); f.key(name) == nil && (all == "null" || strings.Contains(all, hunter)) {
-				t.Errorf("%s\n%s", text, all)
+			all := allOutput(t, "a.yaml", text)
+			if f.key(name) == nil {
+				assert.NotEqual(t, "null", all, "the unknown key should cause a diagnostic:\n%s", text)
+				assert.NotContains(t, all, hunter, "diagnostics of:\n%s", text)
 			}
 		}
 		for _, k := range f.keys {

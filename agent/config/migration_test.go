@@ -1,9 +1,10 @@
 package config
 
 import (
-	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // Keys of yacron2 1.2.10 and cronstable are translated to their equivalents.
@@ -52,9 +53,9 @@ web:
 jobs:
   - {name: pulse, command: x, workingDirectory: /srv, schedule: "*/20 * * * * * *"}
 `))
-	if theirs.JobSetID != ours.JobSetID || theirs.DataDir != ours.DataDir || !reflect.DeepEqual(theirs.Web, ours.Web) {
-		t.Errorf("theirs:\n%+v %+v\nours:\n%+v %+v", theirs.Web, theirs.Jobs[0], ours.Web, ours.Jobs[0])
-	}
+	assert.Equal(t, ours.JobSetID, theirs.JobSetID, "job-set ID\nours:   %+v\ntheirs: %+v", ours.Jobs[0], theirs.Jobs[0])
+	assert.Equal(t, ours.DataDir, theirs.DataDir, "dataDir")
+	assert.Equal(t, ours.Web, theirs.Web, "web")
 }
 
 // Each cronstable key that yacron2 does not support causes one error with advice, and is not in the
@@ -97,9 +98,7 @@ func TestUnsupportedKeys(t *testing.T) {
 				said++
 			}
 		}
-		if said != 1 {
-			t.Errorf("%s: %v", name, ds)
-		}
+		assert.Equal(t, 1, said, "errors that reject %s with its hint, among:\n%v", name, ds)
 	}
 	_, ds := loadFiles(t, testHost{}, yamlFile("cluster: {backend: filesystem, filesystem: {path: /x}}\n"))
 	if errs := ds.Errors(); len(errs) == 0 || !strings.Contains(errs[0].Hint, "gossip") {

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // hclWriter formats a tree as HCL: blocks where the schema has them, and otherwise attributes. Every
@@ -148,9 +150,7 @@ func TestParity(t *testing.T) {
 		var w hclWriter
 		w.body(plain, fileKeys, "")
 		fromHCL, ds := loadFiles(t, host, append([]goldenFile{{"a.hcl", w.b.String()}}, others...)...)
-		if fromHCL == nil {
-			t.Fatalf("%s:\n%s\n%v", name, w.b.String(), ds)
-		}
+		require.NotNil(t, fromHCL, "the HCL form of %s should load:\n%s\n%v", name, w.b.String(), ds)
 		count++
 		if fromYAML.JobSetID != fromHCL.JobSetID {
 			t.Errorf("%s: another job-set id from\n%s", name, w.b.String())

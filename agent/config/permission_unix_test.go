@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // Files that other users can write, or that expose secrets, get one warning each, however they are
@@ -50,8 +50,10 @@ func TestPermissions(t *testing.T) {
 			}
 		}
 		cfg, ds := Load(Sources{Dirs: []string{filepath.Join(dir, "conf.d")}, Host: testHost{}})
-		if cfg == nil || len(ds) != len(tt.want) || slices.ContainsFunc(tt.want, func(want string) bool { return !strings.Contains(ds.Error(), want) }) {
-			t.Errorf("%s: %v", tt.name, ds)
+		assert.NotNil(t, cfg, "%s: the configuration should load:\n%v", tt.name, ds)
+		assert.Len(t, ds, len(tt.want), "%s: diagnostics", tt.name)
+		for _, want := range tt.want {
+			assert.Contains(t, ds.Error(), want, "%s: diagnostics", tt.name)
 		}
 	}
 }
@@ -78,9 +80,7 @@ func TestOwners(t *testing.T) {
 		{0, 54321, 0o660, "the group 54321 can change this file"},
 	} {
 		message, _ := othersCanChange(path, ownedInfo{info, tt.mode, &syscall.Stat_t{Uid: tt.uid, Gid: tt.gid}}, false)
-		if message != tt.want {
-			t.Errorf("%+v: %q", tt, message)
-		}
+		assert.Equal(t, tt.want, message, "warning for owner %d:%d and mode %v", tt.uid, tt.gid, tt.mode)
 	}
 }
 

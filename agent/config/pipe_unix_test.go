@@ -5,10 +5,12 @@ package config
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // Pipes in a directory are rejected without blocking; explicitly named ones are read.
@@ -37,9 +39,9 @@ func TestPipes(t *testing.T) {
 	} {
 		s.Host = testHost{}
 		cfg, ds := Load(s)
-		if cfg != nil || len(ds) != 1 || !strings.Contains(ds[0].Message, "it is a pipe, a socket or a device") {
-			t.Errorf("%s: config %v, diagnostics %v", name, cfg, ds)
-		}
+		assert.Nil(t, cfg, "%s: the pipe should be rejected", name)
+		require.Len(t, ds, 1, "%s: diagnostics", name)
+		assert.Contains(t, ds[0].Message, "it is a pipe, a socket or a device", "%s: text of the error", name)
 	}
 
 	for _, text := range []string{
@@ -47,9 +49,8 @@ func TestPipes(t *testing.T) {
 		"jobs: [{name: a, command: x, schedule: '@daily', onFailure: {report: {webhook: {url: {fromFile: /dev/zero}}}}}]\n",
 	} {
 		cfg, ds := Load(Sources{Files: []string{file("secret.yaml", text)}, Host: testHost{}})
-		if cfg == nil || strings.Contains(ds.Error(), "can change") {
-			t.Errorf("%s: %v", text, ds)
-		}
+		assert.NotNil(t, cfg, "%q should load:\n%v", text, ds)
+		assert.NotContains(t, ds.Error(), "can change", "diagnostics of %q", text)
 	}
 
 	var writing sync.WaitGroup
@@ -60,7 +61,9 @@ func TestPipes(t *testing.T) {
 	})
 	cfg, ds := Load(Sources{Files: []string{pipe}, Host: testHost{}})
 	writing.Wait()
-	if cfg == nil || len(cfg.Jobs) != 1 || cfg.Jobs[0].Name != "piped" || len(ds) != 1 || !strings.Contains(ds[0].Message, "this is a pipe") {
-		t.Errorf("config %+v, diagnostics %v", cfg, ds)
-	}
+	requireLoaded(t, cfg, ds)
+	require.Len(t, cfg.Jobs, 1, "jobs from the pipe")
+	assert.Equal(t, "piped", cfg.Jobs[0].Name, "job from the pipe")
+	require.Len(t, ds, 1, "diagnostics of the pipe")
+	assert.Contains(t, ds[0].Message, "this is a pipe", "text of the diagnostic")
 }

@@ -3,8 +3,10 @@ package config
 import (
 	"os"
 	"path/filepath"
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -44,11 +46,8 @@ web {
 		file := filepath.Join(t.TempDir(), name)
 		testutil.Must(t, os.WriteFile(file, []byte(text), 0o600))
 		cfg, diags := Load(Sources{Files: []string{file}, Host: testHost{}})
-		if cfg == nil || len(diags.Warnings()) > 0 {
-			t.Fatalf("%s: %v", name, diags)
-		}
-		if !reflect.DeepEqual(cfg.Web.Proxy, want) {
-			t.Errorf("%s: got %+v", name, cfg.Web.Proxy)
-		}
+		requireLoaded(t, cfg, diags)
+		require.Empty(t, diags.Warnings(), "warnings in %s", name)
+		assert.Equal(t, want, cfg.Web.Proxy, "web.proxy in %s", name)
 	}
 }

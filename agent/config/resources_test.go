@@ -4,6 +4,9 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
@@ -19,12 +22,11 @@ func (hostWithoutCPUController) CheckLimits(l cgroup.Limits) error {
 func TestUnavailableLimitIsReported(t *testing.T) {
 	text := oneJob(plainJob + ", memoryLimit: 1.5GiB, cpuLimit: 2")
 	cfg, ds := loadFiles(t, hostWithoutCPUController{}, yamlFile(text))
-	if w := ds.Warnings(); cfg == nil || len(w) != 1 || w[0].Message != "cpuLimit has no effect here: no controller" {
-		t.Fatal(ds)
-	}
-	if cfg.JobSetID != idOf(t, text) || cfg.Jobs[0].MemoryLimit != 3<<29 {
-		t.Errorf("got %+v", cfg.Jobs[0])
-	}
+	requireLoaded(t, cfg, ds)
+	require.Len(t, ds.Warnings(), 1, "warnings")
+	require.Equal(t, "cpuLimit has no effect here: no controller", ds.Warnings()[0].Message, "text of the warning")
+	assert.Equal(t, idOf(t, text), cfg.JobSetID, "the job-set ID should not depend on the host's controllers")
+	assert.Equal(t, int64(3<<29), cfg.Jobs[0].MemoryLimit, "memoryLimit")
 }
 
 func TestPriority(t *testing.T) {

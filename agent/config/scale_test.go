@@ -5,10 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // numbered repeats a text n times, and replaces # with the number of each copy.
@@ -61,7 +62,7 @@ func dimensionLoader(tb testing.TB, i, n int) func() {
 	}
 	return func() {
 		if _, ds := Load(Sources{Files: []string{filepath.Join(dir, d.file)}, Host: testHost{root: true}}); ds.HasErrors() != d.invalid {
-			tb.Fatalf("%s: %v", d.file, ds)
+			tb.Fatalf("%s: HasErrors is %t, want %t:\n%v", d.file, ds.HasErrors(), d.invalid, ds)
 		}
 	}
 }
@@ -98,9 +99,13 @@ func TestAllocationGrowsLinearly(t *testing.T) {
 
 func TestProblemsInOneLongLine(t *testing.T) {
 	_, ds := loadFiles(t, testHost{}, yamlFile("jobs: ["+numbered(500, flowJob("utc: maybe"))+"]"))
-	if ds = ds.Errors(); len(ds) != 500 || ds[0].Source == "" || ds[499].Source != "" || ds[499].Column == 0 {
-		t.Errorf("want 500 errors with columns, and excerpts only for the first ones: %.500v", ds)
+	ds = ds.Errors()
+	if len(ds) != 500 {
+		t.Fatalf("got %d errors, want 500: %.500v", len(ds), ds)
 	}
+	assert.NotEmpty(t, ds[0].Source, "excerpt of the first error")
+	assert.Empty(t, ds[499].Source, "excerpt of the last error")
+	assert.NotZero(t, ds[499].Column, "column of the last error")
 }
 
 func TestLongIncludeCycle(t *testing.T) {
@@ -108,16 +113,15 @@ func TestLongIncludeCycle(t *testing.T) {
 	for i := range 30 {
 		files = append(files, goldenFile{fmt.Sprintf("%d.yaml", i), fmt.Sprintf("include: [%d.yaml]", (i+1)%30)})
 	}
-	if _, ds := loadFiles(t, testHost{}, files...); !strings.Contains(ds.Error(), "9.yaml → … → ") || strings.Contains(ds.Error(), "15.yaml") {
-		t.Error(ds)
-	}
+	_, ds := loadFiles(t, testHost{}, files...)
+	assert.Contains(t, ds.Error(), "9.yaml → … → ", "the error should abbreviate the cycle")
+	assert.NotContains(t, ds.Error(), "15.yaml", "the error should omit the middle of the cycle")
 }
 
 func TestDuplicatesInLongHCLMapping(t *testing.T) {
 	keys := numbered(2*scannedKeys, "A# = 1\n")
-	if _, ds := loadFiles(t, testHost{}, goldenFile{"a.hcl", hclJob("environment = {\n" + keys + keys + "}")}); len(ds.Errors()) != 2*scannedKeys {
-		t.Error(ds)
-	}
+	_, ds := loadFiles(t, testHost{}, goldenFile{"a.hcl", hclJob("environment = {\n" + keys + keys + "}")})
+	assert.Len(t, ds.Errors(), 2*scannedKeys, "each duplicate key should be an error")
 }
 
 func TestParametersLeaveSharedEnvironment(t *testing.T) {
@@ -144,12 +148,16 @@ jobs:
   - {name: c, command: x, schedule: '@daily', group: 5, onFailure: {report: {shell: {command: own}}}}
 `))
 	a, b, c := cfg.Jobs[0], cfg.Jobs[1], cfg.Jobs[2]
-	if a.OnFailure != b.OnFailure || a.Statsd != b.Statsd || a.User != b.User || a.Group != b.Group || a.RunAs != b.RunAs {
-		t.Errorf("not shared:\n%+v\n%+v", a, b)
-	}
-	if a.OnFailure.Shell.Line != "x" || c.OnFailure.Shell.Line != "own" || *a.RunAs.GID != 1234 || *c.RunAs.GID != 5 {
-		t.Errorf("wrong own values:\n%+v\n%+v", a, c)
-	}
+	assert.Same(t, a.OnFailure, b.OnFailure, "inherited onFailure")
+	assert.Same(t, a.Statsd, b.Statsd, "inherited statsd")
+	assert.Same(t, a.User, b.User, "inherited user")
+	assert.Same(t, a.Group, b.Group, "inherited group")
+	assert.Same(t, a.RunAs, b.RunAs, "inherited account")
+
+	assert.Equal(t, "x", a.OnFailure.Shell.Line, "inherited report command")
+	assert.Equal(t, "own", c.OnFailure.Shell.Line, "overridden report command")
+	assert.Equal(t, uint32(1234), *a.RunAs.GID, "inherited GID")
+	assert.Equal(t, uint32(5), *c.RunAs.GID, "overridden GID")
 }
 
 func TestCrontabEntriesShareVariables(t *testing.T) {
@@ -166,9 +174,7 @@ func TestCrontabEntriesShareVariables(t *testing.T) {
 
 func TestUsedVariables(t *testing.T) {
 	got := usedVariables("echo ${CD} B $A $A $E $", []string{"A", "AB", "B", "CD", "EF"})
-	if !slices.Equal(got, []string{"A", "CD"}) {
-		t.Error(got)
-	}
+	assert.Equal(t, []string{"A", "CD"}, got, "used variables")
 }
 
 // countingHost counts lookups of accounts. On a real host each can start a process.

@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // given parses "key=text" pairs.
@@ -42,12 +45,11 @@ func TestTry(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			job, diags := Try(c.given, testHost{zone: "Europe/Paris"})
-			if job == nil {
-				t.Fatal(diags)
-			}
-			if job.ScheduleText != c.text || job.Schedule.Canonical() != c.canonical || job.Timezone != c.zone || job.Location.String() != c.zone {
-				t.Errorf("%q, %q in %q (%v)", job.ScheduleText, job.Schedule.Canonical(), job.Timezone, job.Location)
-			}
+			require.NotNil(t, job, "the schedule should be accepted: %v", diags)
+			assert.Equal(t, c.text, job.ScheduleText, "text of the schedule")
+			assert.Equal(t, c.canonical, job.Schedule.Canonical(), "canonical schedule")
+			assert.Equal(t, c.zone, job.Timezone, "timezone")
+			assert.Equal(t, c.zone, job.Location.String(), "location")
 			warnings := diags.Warnings()
 			if len(warnings) != len(c.warnings) {
 				t.Errorf("warnings %q", warnings.Reasons())
@@ -151,10 +153,17 @@ func FuzzTry(f *testing.F) {
 	f.Fuzz(func(t *testing.T, key1, text1, key2, text2 string) {
 		job, diags := Try([]Given{{key1, text1}, {key2, text2}}, testHost{})
 		if (job == nil) != diags.HasErrors() {
-			t.Fatalf("%v, %v", job, diags)
+			t.Fatalf("got the job %v and the diagnostics %v, want either a job or errors", job, diags)
 		}
-		if job != nil && (job.Schedule == nil || job.Location == nil || job.Schedule.Canonical() == "") {
-			t.Errorf("%+v", job)
+		if job != nil {
+			switch {
+			case job.Schedule == nil:
+				t.Error("the job has no schedule")
+			case job.Location == nil:
+				t.Error("the job has no time zone")
+			case job.Schedule.Canonical() == "":
+				t.Errorf("the schedule %q has no canonical form", job.ScheduleText)
+			}
 		}
 		for _, d := range diags {
 			if d.Message == "" || len(d.Reason()) > 2000 {

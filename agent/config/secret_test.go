@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -18,12 +21,9 @@ func TestVariablesFromFilesAndSecretFlag(t *testing.T) {
 		{Key: "B", FromFile: "/b", Secrecy: scheduler.SecretNever},
 		{Key: "C", Value: "c", Secrecy: scheduler.SecretAlways},
 	}
-	if got := cfg.Jobs[0].Environment; !slices.Equal(got, want) {
-		t.Errorf("%+v", got)
-	}
-	if planned["environment.A.fromFile"] != "/a" || planned["environment.C.secret"] != "true" {
-		t.Error(planned)
-	}
+	assert.Equal(t, want, cfg.Jobs[0].Environment, "environment")
+	assert.Equal(t, "/a", planned["environment.A.fromFile"], "A.fromFile in the plan")
+	assert.Equal(t, "true", planned["environment.C.secret"], "C.secret in the plan")
 }
 
 func TestOtherAccountsInheritNoNamedVariable(t *testing.T) {
@@ -61,13 +61,13 @@ func TestOneDefinitionOfASecret(t *testing.T) {
 	} {
 		dir := directoryWith(t, map[string]string{"a.yaml": oneJob(plainJob + ", " + keys)})
 		_, jobs, diags := Pack(dir, Sources{})
-		if warned := strings.Contains(diags.Error(), "contains a secret"); warned != want {
-			t.Errorf("%s: %v", keys, diags)
-		}
+		warned := strings.Contains(diags.Error(), "contains a secret")
+		assert.Equal(t, want, warned, "whether Pack warns of a secret in %s; diagnostics: %v", keys, diags)
 		cfg, _ := Load(Sources{Dirs: []string{dir}, Explain: true})
 		shown, err := json.Marshal([]any{diags, cfg.Explanation, jobs[0].Settings})
-		if err != nil || want && strings.Contains(string(shown), hunter) {
-			t.Errorf("%s: %s, %v", keys, shown, err)
+		require.NoError(t, err, keys)
+		if want {
+			assert.NotContains(t, string(shown), hunter, "diagnostics, explanation and definition of %s", keys)
 		}
 	}
 }
@@ -81,14 +81,11 @@ func TestSecretDefaultsAreHidden(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := directoryWith(t, map[string]string{"a.yaml": oneJob(plainJob + ", " + keys)})
 			_, jobs, diags := Pack(dir, Sources{})
-			if len(diags) > 0 {
-				t.Fatal(diags)
-			}
+			require.Empty(t, diags, "diagnostics of Pack")
 			cfg, _ := Load(Sources{Dirs: []string{dir}, Explain: true})
 			shown, err := json.Marshal([]any{cfg.Explanation, jobs[0].Settings})
-			if err != nil || strings.Contains(string(shown), hunter) {
-				t.Errorf("%s, %v", shown, err)
-			}
+			require.NoError(t, err)
+			assert.NotContains(t, string(shown), hunter, "explanation and definition")
 			if len(cfg.Jobs[0].Environment[0].Secrets()) == 0 {
 				t.Error("the default is not masked in output")
 			}

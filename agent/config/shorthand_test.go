@@ -2,9 +2,10 @@ package config
 
 import (
 	"fmt"
-	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // Short forms mean the same as the long ones, in the job-set ID and elsewhere.
@@ -30,9 +31,9 @@ func TestShortForms(t *testing.T) {
 		"dags: [{name: d, tasks: [{id: &x a, command: *x}, {id: b, command: x, dependsOn: *x, nodes: '!x'}]}]": "dags: [{name: d, tasks: [{id: a, command: a}, {id: b, command: x, dependsOn: [a], nodes: ['!x']}]}]",
 	} {
 		a, b := mustLoad(t, testHost{}, yamlFile(short)), mustLoad(t, testHost{}, yamlFile(long))
-		if a.JobSetID != b.JobSetID || !reflect.DeepEqual(a.Web, b.Web) || !reflect.DeepEqual(a.Cluster, b.Cluster) {
-			t.Errorf("these differ:\n%s\n%s", short, long)
-		}
+		assert.Equal(t, b.JobSetID, a.JobSetID, "job-set IDs of:\n%s\nand:\n%s", long, short)
+		assert.Equal(t, b.Web, a.Web, "web section of:\n%s", short)
+		assert.Equal(t, b.Cluster, a.Cluster, "cluster section of:\n%s", short)
 	}
 	for _, value := range []string{"'a, b'", "null", "~", "''"} {
 		if cfg, ds := loadFiles(t, testHost{}, yamlFile(first+"after: a, nodes: "+value+"}")); cfg != nil || !strings.Contains(ds.Error(), "nodes must be a list") {
@@ -68,8 +69,12 @@ func TestAdviceIsANote(t *testing.T) {
 	} {
 		cfg, ds := loadFiles(t, testHost{}, yamlFile(text))
 		notes := ds.only(Note)
-		if cfg == nil || len(ds.Warnings()) > 0 || (want == "") != (len(notes) == 0) || !strings.Contains(notes.Error(), want) {
-			t.Errorf("%s: want the note %q, got %v", text, want, ds)
+		assert.NotNil(t, cfg, "%s should load:\n%v", text, ds)
+		assert.Empty(t, ds.Warnings(), "warnings about %s", text)
+		if want == "" {
+			assert.Empty(t, notes, "notes about %s", text)
+		} else {
+			assert.Contains(t, notes.Error(), want, "notes about %s", text)
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // The caret is in the last line of each text.
@@ -63,9 +65,7 @@ func TestSnakeCase(t *testing.T) {
 		"captureStdout": "capture_stdout", "sessionTTL": "session_ttl", "fromEnvVar": "from_env_var", "env_file": "env_file", "ui": "ui",
 		"maxSizeMB": "max_size_mb", "dayOfMonth": "day_of_month", "apiServer": "api_server",
 	} {
-		if got := snakeCase(name); got != want {
-			t.Errorf("%s: %s", name, got)
-		}
+		assert.Equal(t, want, snakeCase(name), "snakeCase(%q)", name)
 	}
 }
 
@@ -74,17 +74,15 @@ func TestNearest(t *testing.T) {
 	for word, want := range map[string]string{
 		"capture_stdout": "captureStdout", "captureStdOut": "captureStdout", "captureSdterr": "captureStderr", "shel": "shell", "usr": "user", "wholly": "", "": "",
 	} {
-		if got := nearest(word, words); got != want {
-			t.Errorf("%q: %q", word, got)
-		}
+		assert.Equal(t, want, nearest(word, words), "nearest(%q)", word)
 	}
 }
 
 func TestNumbers(t *testing.T) {
 	for text, want := range map[string]int{"0": 0, "+5": 5, "-1": -1, "007": 7, "1_000": 1000} {
-		if got, ok := parseInt(text); !ok || got != want {
-			t.Errorf("%q: %d, %v", text, got, ok)
-		}
+		got, ok := parseInt(text)
+		assert.True(t, ok, "parseInt should accept %q", text)
+		assert.Equal(t, want, got, "parseInt(%q)", text)
 	}
 	for _, text := range []string{"", "+", "_1", "1_", "1.0", "1e3", "0x1", "--1", "+-1", "99999999999999999999", " 1", "١"} {
 		if got, ok := parseInt(text); ok {
@@ -92,9 +90,9 @@ func TestNumbers(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]float64{"0": 0, "1.5": 1.5, "1e3": 1000, ".5": 0.5, "5.": 5, "1_0.2_5": 10.25, "-3": -3} {
-		if got, ok := parseFloat(text); !ok || got != want {
-			t.Errorf("%q: %v, %v", text, got, ok)
-		}
+		got, ok := parseFloat(text)
+		assert.True(t, ok, "parseFloat should accept %q", text)
+		assert.Equal(t, want, got, "parseFloat(%q)", text)
 	}
 	for _, text := range []string{"", "1,5", "0x1p2", "1__0", "_1", "1_.5", "e3", "one", " 1"} {
 		if got, ok := parseFloat(text); ok {
@@ -117,9 +115,8 @@ func TestUTF16(t *testing.T) {
 		for _, unit := range utf16.Encode([]rune("\ufeff" + text)) {
 			encoded = order.AppendUint16(encoded, unit)
 		}
-		if cfg := mustLoad(t, testHost{}, yamlFile(string(encoded))); cfg.Jobs[0].Name != "Über 🕒" {
-			t.Errorf("%v: %q", order, cfg.Jobs[0].Name)
-		}
+		cfg := mustLoad(t, testHost{}, yamlFile(string(encoded)))
+		assert.Equal(t, "Über 🕒", cfg.Jobs[0].Name, "job name in %v", order)
 	}
 }
 
@@ -134,8 +131,13 @@ func TestHiddenSpansOfArbitraryText(t *testing.T) {
 		}
 		end := 0
 		for _, hidden := range src.hiddenFrom(0) {
-			if hidden.from < end || hidden.to <= hidden.from || hidden.to > len(src.text) {
-				t.Fatalf("%q has the spans %v", src.text, src.hidden)
+			switch {
+			case hidden.from < end:
+				t.Fatalf("%q: the spans %v overlap or are out of order", src.text, src.hidden)
+			case hidden.to <= hidden.from:
+				t.Fatalf("%q: the span %v is empty", src.text, hidden)
+			case hidden.to > len(src.text):
+				t.Fatalf("%q: a span ends at %d, want at most %d", src.text, hidden.to, len(src.text))
 			}
 			end = hidden.to
 		}

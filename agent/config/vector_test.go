@@ -3,8 +3,11 @@ package config
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -78,9 +81,9 @@ func TestVectorFiles(t *testing.T) {
 				for i, d := range ds {
 					severity, rest, _ := strings.Cut(want[i], " ")
 					place, text, _ := strings.Cut(rest, " ")
-					if string(d.Severity) != severity || !strings.HasSuffix(d.Position(), ":"+place) || !strings.Contains(d.Message+" ("+d.Hint+")", text) {
-						t.Errorf("got  %v\nwant %s", d, want[i])
-					}
+					assert.Equal(t, severity, string(d.Severity), "severity of %v", d)
+					assert.Regexp(t, ":"+regexp.QuoteMeta(place)+"$", d.Position(), "position of %v", d)
+					assert.Contains(t, d.Message+" ("+d.Hint+")", text, "text of diagnostic %d", i)
 				}
 			})
 		}

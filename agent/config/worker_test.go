@@ -12,9 +12,7 @@ func loadWithRole(t *testing.T, role Role, text string) (*Config, Diagnostics) {
 		Inline: []Inline{{"a.yaml", text}}, DataDir: t.TempDir(), Host: testHost{},
 		Role: func(string) Role { return role },
 	})
-	if cfg == nil {
-		t.Fatal(diags)
-	}
+	requireLoaded(t, cfg, diags)
 	return cfg, diags
 }
 
