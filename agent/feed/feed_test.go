@@ -8,6 +8,9 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -39,13 +42,15 @@ func TestFeedFromNowOn(t *testing.T) {
 	f := New("abc", kept)
 	addEvents(f, api.EventMissed, "a", 3)
 	r, known := f.Reader(all, "", 0)
-	if ids, lost := read(t, r); !known || len(ids) != 0 || lost != 0 {
-		t.Errorf("what was before: %q, %d lost", ids, lost)
-	}
+	assert.True(t, known, "an empty ID should count as known")
+	ids, lost := read(t, r)
+	assert.Empty(t, ids, "events from before the reader was created")
+	assert.Zero(t, lost, "lost events at the first read")
+
 	addEvents(f, api.EventMissed, "a", 2)
-	if ids, lost := read(t, r); strings.Join(ids, " ") != "abc-3 abc-4" || lost != 0 {
-		t.Errorf("got %q, %d lost", ids, lost)
-	}
+	ids, lost = read(t, r)
+	assert.Equal(t, []string{"abc-3", "abc-4"}, ids, "new events")
+	assert.Zero(t, lost, "lost events at the second read")
 }
 
 func TestFeedGoesOnAfterAnID(t *testing.T) {
@@ -53,9 +58,10 @@ func TestFeedGoesOnAfterAnID(t *testing.T) {
 	addEvents(f, api.EventMissed, "a", 5)
 	for after, want := range map[string]int{"abc-0": 4, "abc-3": 1, "abc-4": 0} {
 		r, known := f.Reader(all, after, 0)
-		if ids, lost := read(t, r); !known || len(ids) != want || lost != 0 {
-			t.Errorf("after %s: %q, %d lost, known %v", after, ids, lost, known)
-		}
+		assert.True(t, known, "the ID %s should be known", after)
+		ids, lost := read(t, r)
+		assert.Len(t, ids, want, "events after %s", after)
+		assert.Zero(t, lost, "lost events after %s", after)
 	}
 	for _, after := range []string{"abc-5", "abd-3", "abc", "abc-", "abc--1", "abc-99999999999999999999", "-3", "x"} {
 		if r, known := f.Reader(all, after, 0); known || r.cursor != 5 {
@@ -70,9 +76,10 @@ func TestFeedTellsWhatIsLost(t *testing.T) {
 	slow, _ := f.Reader(all, "", 0)
 	addEvents(f, api.EventMissed, "a", kept+10)
 	ids, lost := read(t, slow)
-	if len(ids) != kept || lost != 10 || ids[0] != "abc-11" || ids[len(ids)-1] != fmt.Sprintf("abc-%d", kept+10) {
-		t.Errorf("%d events from %s on, %d lost", len(ids), ids[0], lost)
-	}
+	require.Len(t, ids, kept, "events")
+	assert.Equal(t, 10, lost, "lost events")
+	assert.Equal(t, "abc-11", ids[0], "first event")
+	assert.Equal(t, fmt.Sprintf("abc-%d", kept+10), ids[len(ids)-1], "last event")
 	if again, _ := f.Reader(all, "abc-0", 0); again != nil {
 		if ids, lost := read(t, again); len(ids) != kept || lost != 10 {
 			t.Errorf("going on from long ago: %d events, %d lost", len(ids), lost)
