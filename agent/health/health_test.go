@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -106,9 +108,7 @@ func TestJudge(t *testing.T) {
 }
 
 func TestNamesStayArguments(t *testing.T) {
-	if got := commandLine("job run", "-a; b", "-node", "c"); got != "yacron2 job run -node c -- '-a; b'" {
-		t.Error(got)
-	}
+	assert.Equal(t, "yacron2 job run -node c -- '-a; b'", commandLine("job run", "-a; b", "-node", "c"), "command line")
 }
 
 func TestDisputeAmong(t *testing.T) {

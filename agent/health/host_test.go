@@ -1,8 +1,9 @@
 package health
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestRecoverySaysWhatBecameOfAMissingHost(t *testing.T) {
@@ -27,8 +28,7 @@ func TestRejectedCertificateIsNamedAsTheCause(t *testing.T) {
 	list.Add(Trouble(CodeNoQuorum, "", ""), MissingHost(&b, nil, m))
 	list.ExplainLostMajority(m, nil)
 	for _, p := range list.Problems {
-		if !strings.Contains(p.Cause, b.Untrusted) || !strings.HasPrefix(p.Repair, "Renew") {
-			t.Errorf("%s: %s", p.Cause, p.Repair)
-		}
+		assert.Contains(t, p.Cause, b.Untrusted, "cause of %s", p.Code)
+		assert.Regexp(t, "^Renew", p.Repair, "repair of %s", p.Code)
 	}
 }

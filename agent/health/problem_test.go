@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -92,9 +94,9 @@ func TestLargeSelfReportSaysThatItIsCut(t *testing.T) {
 	}
 	short := whole.Within(2000, "a")
 	data, _ := json.Marshal(short)
-	if len(data) > 2300 || len(short.Jobs) == 0 || len(short.Troubles) != 1 {
-		t.Errorf("%d bytes: %s", len(data), data)
-	}
+	assert.LessOrEqual(t, len(data), 2300, "size of the report %s", data)
+	assert.NotEmpty(t, short.Jobs, "remaining jobs")
+	assert.Len(t, short.Troubles, 1, "one problem should say that the report was cut")
 }
 
 func TestLargeSelfReportKeepsAStepThatCannotStart(t *testing.T) {

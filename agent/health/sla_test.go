@@ -1,6 +1,7 @@
 package health
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -63,7 +64,7 @@ func evaluate(t *testing.T, name string, s state, r history.Alarm, from, to int,
 
 func expect(t *testing.T, what string, got []int, want ...int) {
 	t.Helper()
-	if len(got) != len(want) || len(want) > 0 && got[0] != want[0] {
+	if !slices.Equal(got, want) {
 		t.Errorf("%s at minute %v, want %v", what, got, want)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/agent/config"
@@ -98,9 +99,7 @@ func (s *script) load(input string) {
 		jobs = "  command: 'true'\n" + jobs
 	}
 	cfg, diagnostics := config.Load(config.Sources{Inline: []config.Inline{{Name: "jobs.yaml", Text: sections + "jobs:\n- name: j\n" + jobs}}})
-	if cfg == nil {
-		s.t.Fatal(diagnostics)
-	}
+	require.NotNil(s.t, cfg, "the configuration should load:\n%v", diagnostics)
 	s.config = cfg
 	s.status.Job = cfg.Jobs[slices.IndexFunc(cfg.Jobs, func(j *scheduler.Job) bool { return j.Name == "j" })]
 }
