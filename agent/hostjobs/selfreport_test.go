@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -31,8 +33,11 @@ func TestWrongClockNeitherFloodsNorHidesSelfReports(t *testing.T) {
 			<-time.After(reportEvery)
 		}
 		for node, want := range map[string]int{"a": 0, "b": 1} {
-			if report, ok := ReportOf(db.Host(node)); !ok || want > 0 && report.Outdated || len(report.Troubles) != want {
-				t.Errorf("the report of %s is %+v", node, report)
+			report, ok := ReportOf(db.Host(node))
+			require.True(t, ok, "node %s should have a report", node)
+			assert.Len(t, report.Troubles, want, "problems of node %s", node)
+			if want > 0 {
+				assert.False(t, report.Outdated, "the report of node %s should be current", node)
 			}
 		}
 		if _, written := db.Origin(); written != 2+24 {
