@@ -10,14 +10,17 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // readLog returns what is in a file, "" if there is none.
 func readLog(t *testing.T, path string) string {
 	t.Helper()
 	data, err := os.ReadFile(path)
-	if err != nil && !os.IsNotExist(err) {
-		t.Fatal(err)
+	if !os.IsNotExist(err) {
+		require.NoError(t, err, "reading the log")
 	}
 	return string(data)
 }
@@ -99,10 +102,10 @@ func TestLogFileFollowsItsPath(t *testing.T) {
 	}
 	write("four")
 	write("five")
-	if got := strings.Split(fallback.String(), "\n"); len(got) != 4 || !strings.Contains(got[0], "cannot write to the log file") ||
-		got[1] != "four" || got[2] != "five" {
-		t.Errorf("on the fallback: %q", got)
-	}
+	got := strings.Split(fallback.String(), "\n")
+	require.Len(t, got, 4, "the fallback should have three complete lines")
+	assert.Contains(t, got[0], "cannot write to the log file", "first line of the fallback")
+	assert.Equal(t, []string{"four", "five"}, got[1:3], "further lines of the fallback")
 	if err := os.Rename(dir+"-away", dir); err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestEveryJournalLineHasItsPriority(t *testing.T) {
@@ -20,8 +22,11 @@ func TestEveryJournalLineHasItsPriority(t *testing.T) {
 		{hclog.Error, "a\n", "<3>a\n"},
 	} {
 		var out strings.Builder
-		if n, err := (journalWriter{&out}).LevelWrite(c.level, []byte(c.text)); err != nil || n != len(c.text) || out.String() != c.want {
-			t.Errorf("%v %.20q: wrote %.40q and returned %d, %v", c.level, c.text, out.String(), n, err)
+		n, err := journalWriter{&out}.LevelWrite(c.level, []byte(c.text))
+		require.NoError(t, err, "level %v", c.level)
+		if n != len(c.text) {
+			t.Errorf("level %v: LevelWrite returned %d, want %d", c.level, n, len(c.text))
 		}
+		assert.Equal(t, c.want, out.String(), "output at level %v", c.level)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -32,9 +34,10 @@ func TestPipeThatNobodyReadsBlocksNoCaller(t *testing.T) {
 	go io.Copy(&read, r)
 	testutil.Await(t, "the number of dropped lines", func() bool { return read.Count("lines=") > 0 })
 	kept := read.Count(" line ")
-	if kept > lines*2/3 || read.Count(fmt.Sprintf("line %d ", kept-1)) != 1 || read.Count(fmt.Sprintf("lines=%d\n", lines-kept)) != 1 || l.Blocked() {
-		t.Errorf("kept %d lines; blocked: %t", kept, l.Blocked())
-	}
+	assert.LessOrEqual(t, kept, lines*2/3, "kept lines")
+	assert.Equal(t, 1, read.Count(fmt.Sprintf("line %d ", kept-1)), "occurrences of line %d, the last one kept", kept-1)
+	assert.Equal(t, 1, read.Count(fmt.Sprintf("lines=%d\n", lines-kept)), "messages about %d dropped lines", lines-kept)
+	assert.False(t, l.Blocked(), "the log should not count as blocked once the pipe is read")
 	l.Root.Info("the last one")
 	l.Close()
 	w.Close()
