@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
@@ -60,8 +63,9 @@ func TestProblemCannotForgeLines(t *testing.T) {
 	got := bodiesOf(t, "{{ default_text }}{{ fail_reason }}", func(s Sender, _ *report.Hooks) {
 		s.Problems([]alarm.Notice{notice("1", forged), notice("2", "")})
 	})
-	if len(got) != 1 || strings.Contains(got[0], "\nforged") || strings.ContainsAny(got[0], "\x1b\a\r\u2028") {
-		t.Errorf("got %q", got)
+	require.Len(t, got, 1, "messages")
+	for _, forbidden := range []string{"\nforged", "\x1b", "\a", "\r", "\u2028"} {
+		assert.NotContains(t, got[0], forbidden, "body of the message")
 	}
 }
 

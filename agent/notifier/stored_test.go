@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -28,9 +30,10 @@ func TestLossIsReportedByTheNextNodeInTurn(t *testing.T) {
 		early, lease.Fresh = append(early, take(&lost, h, view)...), true
 		early = append(early, take(&lost, h, view)...)
 		<-time.After(again)
-		if due := take(&lost, h, view); again != lossTurn || len(early) > 0 || len(due) != 1 {
-			t.Errorf("it waits for %v; %d reports too early, %d in time", again, len(early), len(due))
-		}
+		due := take(&lost, h, view)
+		assert.Equal(t, lossTurn, again, "delay until the node's turn")
+		assert.Empty(t, early, "reports before the node's turn")
+		assert.Len(t, due, 1, "reports in the node's turn")
 	})
 }
 
