@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -125,9 +128,9 @@ func TestUmask(t *testing.T) {
 	} {
 		s := read(true, files{"/etc/pam.d/cron": "session optional pam_umask.so " + test.options, "/etc/debian_version": test.version,
 			"/etc/login.defs": test.defs, "/etc/passwd": "alice:x:1001:1001:" + test.comment + ":/:/bin/sh\n"})
-		if a, b := describe(s.Session(alice)), describe(s.Session(bob)); a != test.alice || b != test.bob || s.Session(root).GroupUmask {
-			t.Errorf("%+v: alice has %q, bob %q", test, a, b)
-		}
+		assert.Equal(t, test.alice, describe(s.Session(alice)), "alice's session in %+v", test)
+		assert.Equal(t, test.bob, describe(s.Session(bob)), "bob's session in %+v", test)
+		assert.False(t, s.Session(root).GroupUmask, "usergroups should not apply to root in %+v", test)
 	}
 }
 
@@ -151,8 +154,10 @@ func TestExpiry(t *testing.T) {
 		if test.service != "" {
 			all["/etc/pam.d/cron"] = test.service
 		}
-		if from, reason := read(true, all).Expiry("bob"); reason != test.reason || reason != "" && !from.Equal(time.Unix(test.day*86400, 0)) {
-			t.Errorf("%+v: %v, %q", test, from, reason)
+		from, reason := read(true, all).Expiry("bob")
+		assert.Equal(t, test.reason, reason, "reason in %+v", test)
+		if reason != "" {
+			assert.WithinDuration(t, time.Unix(test.day*86400, 0), from, 0, "expiry in %+v", test)
 		}
 	}
 }
@@ -165,9 +170,8 @@ func TestPasswordExpiresADayEarlierSincePAM16(t *testing.T) {
 			"/etc/shadow":     "bob:*:100:0:20:7:::\n",
 			dir + "/security/pam_canonicalize_user.so": "",
 		})
-		if from, _ := s.Expiry("bob"); !from.Equal(time.Unix(120*86400, 0)) {
-			t.Errorf("%s: %v", dir, from)
-		}
+		from, _ := s.Expiry("bob")
+		assert.WithinDuration(t, time.Unix(120*86400, 0), from, 0, "expiry with the modules in %s", dir)
 	}
 }
 
@@ -184,9 +188,8 @@ func TestNotes(t *testing.T) {
 		"cron:6 none does not exist", "cron:7 expected a type", "common:4 pam_access", "cron:2 pam_loginuid", "pam_env.conf:2 pam_env", "cron:4 envfile",
 		`limits.conf:1 "chroot"`, "limits.conf:2 not a number", "limits.conf:3 soft, hard or -", "limits.conf:4 MIN:MAX", "limits.conf:5 expected a domain", "cron:8 pam_deny",
 	}
-	if len(s.Notes) != len(want) || describe(s.Session(alice)) != "nproc=7:7" {
-		t.Fatalf("%v, %s", s.Notes, describe(s.Session(alice)))
-	}
+	require.Equal(t, "nproc=7:7", describe(s.Session(alice)), "only the valid limit should apply")
+	require.Len(t, s.Notes, len(want), "notes")
 	for i, n := range s.Notes {
 		if at, says, _ := strings.Cut(want[i], " "); at != fmt.Sprint(path.Base(n.File), ":", n.Line) || !strings.Contains(n.Message, says) {
 			t.Errorf("%v, want %s", n, want[i])
