@@ -90,7 +90,7 @@ func TestWhatIsNoLack(t *testing.T) {
 				m, results := newMonitor(t, run.Obstacle)
 				m.Apply([]*scheduler.Job{job})
 				if len(results) > 0 {
-					t.Error(<-results)
+					t.Errorf("the monitor reported %v, want no report", <-results)
 				}
 			})
 		})
