@@ -3,9 +3,11 @@ package tlscheck
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/internal/pki"
@@ -20,7 +22,6 @@ func TestAuthorityThatIsNotValidYet(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "ca.pem")
 	testutil.Must(t, os.WriteFile(path, ca.CertPEM(), 0o600))
 	problems := Check(config.TLSStore, config.TLSFiles{CA: path}, start.Add(-time.Hour))
-	if len(problems) != 1 || !strings.Contains(problems[0].Message, "not valid before 2030-01-01") {
-		t.Errorf("%+v", problems)
-	}
+	require.Len(t, problems, 1, "problems")
+	assert.Contains(t, problems[0].Message, "not valid before 2030-01-01", "text of the problem")
 }
