@@ -22,6 +22,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -281,9 +284,10 @@ func TestAgentReloads(t *testing.T) {
 	rewrite(badJobs)
 	p.signal(syscall.SIGHUP)
 	testutil.Await(t, "reload by a signal", func() bool { return status().Trigger == string(agent.TriggerSignal) })
-	if s := status(); s.State != api.ConfigFailed || s.JobSetID != before.JobSetID || len(s.Errors) == 0 {
-		t.Errorf("after a reload that failed: %+v", s)
-	}
+	failed := status()
+	assert.Equal(t, api.ConfigFailed, failed.State, "state after the failed reload")
+	assert.Equal(t, before.JobSetID, failed.JobSetID, "job-set ID after the failed reload")
+	assert.NotEmpty(t, failed.Errors, "errors of the failed reload")
 	env := map[string]string{envAddress: address}
 	run(t, env, "reload").expect(t, exitFailed, nil, []string{filepath.Join(dir, "jobs.yaml") + ":3:5: error: ", "did you mean command?", "reload failed, the old"})
 
@@ -291,9 +295,10 @@ func TestAgentReloads(t *testing.T) {
 	run(t, env, "reload").expect(t, exitOK, []string{"Reloaded: 2 jobs, job set v1:"}, nil)
 	p.signal(syscall.SIGHUP)
 	testutil.Await(t, "reload by a signal", func() bool { return status().Trigger == string(agent.TriggerSignal) })
-	if s := status(); s.State != api.ConfigLoaded || s.Jobs != 2 || s.JobSetID == before.JobSetID {
-		t.Errorf("after the reload: %+v", s)
-	}
+	reloaded := status()
+	assert.Equal(t, api.ConfigLoaded, reloaded.State, "state after the reload")
+	assert.Equal(t, 2, reloaded.Jobs, "jobs after the reload")
+	assert.NotEqual(t, before.JobSetID, reloaded.JobSetID, "job-set ID after the reload")
 	p.signal(syscall.SIGTERM)
 	p.exits(exitOK)
 }
@@ -404,9 +409,8 @@ func TestAgentMisuse(t *testing.T) {
 // The introduction matches the sample jobs.
 func TestDevIntroduction(t *testing.T) {
 	cfg, diags := agent.Load(agent.Options{Dev: true})
-	if len(diags.Errors())+len(diags.Warnings()) > 0 {
-		t.Fatal(diags)
-	}
+	require.Empty(t, diags.Errors(), "errors in the sample configuration")
+	require.Empty(t, diags.Warnings(), "warnings in the sample configuration")
 	if len(cfg.Web.Listen) != 1 || cfg.Web.Listen[0].String() != api.DefaultAddress {
 		t.Errorf("the API is at %v, want %s", cfg.Web.Listen, api.DefaultAddress)
 	}

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -52,9 +54,7 @@ func TestApply(t *testing.T) {
 	runApply(env, "yes\n", "-key", ann, "-m", "first \x1b[2J", one).expect(t, exitOK, []string{"1 to add, 0 to change, 0 to remove", "Applied version 1 on a.\n"}, []string{"as version 1"})
 	runApply(env, "", "-key", ann, one).expect(t, exitOK, []string{"No changes: version 1"}, nil)
 	run(t, env, "plan", "-detailed-exitcode", one).expect(t, exitOK, []string{"No changes"}, nil)
-	if r := run(t, env, "job", "run", "-wait", "one"); r.code != exitOK {
-		t.Error(r)
-	}
+	run(t, env, "job", "run", "-wait", "one").requireCode(t, exitOK)
 	run(t, env, "job", "history", "-format=json", "one").expect(t, exitOK, []string{`"version": 1`}, nil)
 
 	// ssh-agent has a key that the node does not accept, and then one that it does.
@@ -134,9 +134,9 @@ func TestApplyFails(t *testing.T) {
 		runApply(env, "yes\n", "-key", ann, one).expect(t, exitFailed, []string{"+ one"}, []string{"no signing keys are configured"})
 	}
 	var status api.ApplyStatus
-	if err := json.Unmarshal([]byte(runApply(env, "", "-history", "-format=json").out), &status); err != nil || !status.Enabled || status.Version != 0 {
-		t.Errorf("%+v, %v", status, err)
-	}
+	runApply(env, "", "-history", "-format=json").decode(t, &status)
+	assert.True(t, status.Enabled, "apply should be enabled")
+	assert.Zero(t, status.Version, "version after the failed attempts")
 }
 
 // An agent could offer any files as an earlier version, to have them signed.

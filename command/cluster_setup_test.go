@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
@@ -49,9 +52,11 @@ func TestClusterInit(t *testing.T) {
 
 	initWith("-data-dir", data).expect(t, exitOK, []string{"cluster-2.yaml", "cluster invite NAME"}, []string{"admin scope"})
 	cfg, diags := agent.Load(agent.Options{ConfigDirs: []string{dir}})
-	if len(diags) > 0 || cfg.DataDir != data || cfg.Cluster.NodeName != `a "1"` || !cfg.Cluster.ElectLeader || cfg.Cluster.Gossip.Advertise != "a.example.org:9443" {
-		t.Errorf("the configuration is %+v, %v", cfg, diags)
-	}
+	require.Empty(t, diags, "diagnostics of the generated configuration")
+	assert.Equal(t, data, cfg.DataDir, "dataDir")
+	assert.Equal(t, `a "1"`, cfg.Cluster.NodeName, "nodeName")
+	assert.True(t, cfg.Cluster.ElectLeader, "electLeader should be set")
+	assert.Equal(t, "a.example.org:9443", cfg.Cluster.Gossip.Advertise, "advertised address")
 	initWith().expect(t, exitFailed, nil, []string{"already a member"})
 	initWith("-if-needed").expect(t, exitOK, []string{"Nothing was changed"}, nil)
 
@@ -64,9 +69,9 @@ func TestClusterInit(t *testing.T) {
 func TestClusterJoinMisuse(t *testing.T) {
 	run(t, nil, "cluster", "join").expect(t, exitMisuse, nil, []string{"a token is required"})
 	run(t, nil, "cluster", "join", "secret").expect(t, exitFailed, nil, []string{"not a token"})
-	if r := run(t, nil, "cluster", "join", "yacron2-join-1.c2VjcmV0"); r.code != exitFailed || !strings.Contains(r.err, "incomplete") || strings.Contains(r.err, "c2VjcmV0") {
-		t.Errorf("a damaged token: %+v", r)
-	}
+	damaged := run(t, nil, "cluster", "join", "yacron2-join-1.c2VjcmV0")
+	damaged.expect(t, exitFailed, nil, []string{"incomplete"})
+	assert.NotContains(t, damaged.err, "c2VjcmV0", "the error should not reveal the token")
 }
 
 func TestClusterJoinReadsSavedTokens(t *testing.T) {
@@ -76,9 +81,9 @@ func TestClusterJoinReadsSavedTokens(t *testing.T) {
 		token[:60] + " \r\n  " + token[60:], "```\n" + token + "\n```\n", "\xff\xfe" + strings.Join(strings.Split(token+"\r\n", ""), "\x00") + "\x00",
 	} {
 		c := &command{Env: Env{Stdin: strings.NewReader(text)}, args: []string{"-"}}
-		if got, err := c.readToken(); err != nil || got.Name != "b" {
-			t.Errorf("%q: %+v, %v", text, got, err)
-		}
+		got, err := c.readToken()
+		require.NoError(t, err, "token saved as %q", text)
+		assert.Equal(t, "b", got.Name, "node name in the token saved as %q", text)
 	}
 }
 
@@ -158,14 +163,12 @@ func TestClusterJoinNoticesTheNameOfAnImage(t *testing.T) {
 	} {
 		testutil.Must(t, os.WriteFile(filepath.Join(dir, "cluster.yaml"), []byte(tt.file), 0o600))
 		cfg, diags := agent.Load(agent.Options{ConfigDirs: []string{dir}, DataDir: t.TempDir()})
-		if cfg == nil {
-			t.Fatal(diags)
-		}
+		require.NotNil(t, cfg, "%s: the configuration should load:\n%v", name, diags)
 		var warnings strings.Builder
 		s := &nodeSetup{name: "image1", confined: true, cfg: cfg, identity: tt.identity}
 		err := s.checkCopiedName(&command{Env: Env{Stderr: &warnings}}, &roster.Token{Name: tt.pattern, Reusable: true})
-		if (err != nil) != tt.refused || strings.Contains(warnings.String(), "the host name is") != tt.warned {
-			t.Errorf("%s: %v, %q", name, err, warnings.String())
-		}
+		assert.Equal(t, tt.refused, err != nil, "%s: whether the name is refused; error: %v", name, err)
+		warned := strings.Contains(warnings.String(), "the host name is")
+		assert.Equal(t, tt.warned, warned, "%s: whether the command warns; stderr: %s", name, &warnings)
 	}
 }

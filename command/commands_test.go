@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
@@ -40,9 +42,10 @@ func TestHelp(t *testing.T) {
 			if before := runHelp(append([]string{"help"}, words...)...); before != r {
 				t.Errorf("yacron2 help %s gives another help", e.name)
 			}
-			if synopsis := e.Synopsis(); synopsis == "" || len(synopsis) > 60 || strings.HasSuffix(synopsis, ".") {
-				t.Errorf("synopsis %q", synopsis)
-			}
+			synopsis := e.Synopsis()
+			assert.NotEmpty(t, synopsis, "synopsis")
+			assert.LessOrEqual(t, len(synopsis), 60, "length of the synopsis %q", synopsis)
+			assert.NotRegexp(t, `\.$`, synopsis, "the synopsis should not end with a full stop")
 		})
 	}
 }

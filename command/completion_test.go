@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -76,9 +79,7 @@ func TestCompletionWithSpaceInPath(t *testing.T) {
 	}
 	script := `complete() { compgen "$1" "$2"; }; ` + completionScript("bash", program) // compgen runs what complete would register
 	out, err := exec.CommandContext(t.Context(), testutil.Program(t, "bash", "bash"), "-c", script).CombinedOutput()
-	if !strings.HasSuffix(string(out), "members\n") {
-		t.Errorf("%v: %s", err, out)
-	}
+	assert.Regexp(t, `members\n$`, string(out), "completions; error of bash: %v", err)
 }
 
 // A .zshrc need not load the completion system before.
@@ -89,7 +90,6 @@ func TestCompletionLoadsInZsh(t *testing.T) {
 	command := exec.CommandContext(t.Context(), zsh, "-f", "-c", script)
 	command.Env = []string{"PATH=/usr/bin:/bin", "HOME=" + t.TempDir()}
 	out, err := command.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "-C "+os.Args[0]) {
-		t.Errorf("%v: %s", err, out)
-	}
+	require.NoError(t, err, "zsh printed: %s", out)
+	assert.Contains(t, string(out), "-C "+os.Args[0], "registered completion")
 }

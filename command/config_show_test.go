@@ -1,11 +1,13 @@
 package command
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/config"
 )
@@ -103,9 +105,9 @@ func TestConfigShowJSON(t *testing.T) {
 	r := run(t, nil, "config", "show", dir, "-format=json")
 	r.expect(t, exitOK, []string{"{"}, nil)
 	var all config.Explanation
-	if err := json.Unmarshal([]byte(r.out), &all); err != nil || len(all.Jobs) != 2 || len(all.Settings) == 0 {
-		t.Fatalf("reads back as %+v (%v)", all, err)
-	}
+	r.decode(t, &all)
+	require.Len(t, all.Jobs, 2, "jobs")
+	require.NotEmpty(t, all.Settings, "settings")
 	hidden := 0
 	for _, v := range append(all.Settings, all.Jobs[0].Values...) {
 		if v.Hidden {
@@ -120,9 +122,9 @@ func TestConfigShowJSON(t *testing.T) {
 	}
 	r = run(t, nil, "config", "show", dir, "-format=json", "-job=feed")
 	var one config.JobValues
-	if err := json.Unmarshal([]byte(r.out), &one); err != nil || one.Name != "feed" || len(one.Values) == 0 {
-		t.Errorf("reads back as %+v (%v)", one, err)
-	}
+	r.decode(t, &one)
+	assert.Equal(t, "feed", one.Name, "name of the selected job")
+	assert.NotEmpty(t, one.Values, "values of the selected job")
 }
 
 func TestConfigShowRefused(t *testing.T) {
@@ -141,7 +143,5 @@ func TestConfigShowWithoutJobs(t *testing.T) {
 	}
 	r := run(t, nil, "config", "show", "-format=json", file)
 	r.expect(t, exitOK, []string{`"jobs": []`}, nil)
-	if strings.Contains(r.out, "null") {
-		t.Error(r.out)
-	}
+	assert.NotContains(t, r.out, "null", "empty lists should be printed as []")
 }

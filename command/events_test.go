@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -77,9 +80,9 @@ func TestEvents(t *testing.T) {
 			ID string `json:"id"`
 			api.Event
 		}
-		if err := json.Unmarshal([]byte(line), &back); err != nil || back.ID != fmt.Sprintf("x-%d", i) || back.Kind != someEvents()[i].Kind {
-			t.Errorf("%s reads back as %+v (%v)", line, back, err)
-		}
+		require.NoError(t, json.Unmarshal([]byte(line), &back), "decoding %s", line)
+		assert.Equal(t, fmt.Sprintf("x-%d", i), back.ID, "ID in %s", line)
+		assert.Equal(t, someEvents()[i].Kind, back.Kind, "kind in %s", line)
 	}
 	run(t, env, "events", "-kind=rolle").expect(t, exitMisuse, nil, []string{`unknown event kind "rolle", did you mean "role"?`})
 	run(t, env, "events", "now").expect(t, exitMisuse, nil, []string{`unexpected argument "now"`})

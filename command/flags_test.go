@@ -5,6 +5,8 @@ import (
 	"os"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -18,9 +20,8 @@ func TestDurationOptions(t *testing.T) {
 			}
 			found++
 			for text, valid := range map[string]bool{"90s": true, "1h30m": true, "7d": true, "1w2d": true, "+1h": true, "7": false, "soon": false} {
-				if err := f.Value.Set(text); (err == nil) != valid {
-					t.Errorf("%s -%s=%s: %v", c.name, f.Name, text, err)
-				}
+				err := f.Value.Set(text)
+				assert.Equal(t, valid, err == nil, "whether %s accepts -%s=%s; error: %v", c.name, f.Name, text, err)
 			}
 		})
 	}

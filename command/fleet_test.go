@@ -1,9 +1,11 @@
 package command
 
 import (
-	"encoding/json"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -41,9 +43,9 @@ func TestFleet(t *testing.T) {
 	r = run(t, env, "fleet", "-format=json")
 	r.expect(t, exitOK, []string{"{"}, nil)
 	var back api.Fleet
-	if err := json.Unmarshal([]byte(r.out), &back); err != nil || len(back.Nodes) != 3 || len(back.Nodes[0].Jobs) != 5 {
-		t.Errorf("reads back as %+v (%v)", back, err)
-	}
+	r.decode(t, &back)
+	require.Len(t, back.Nodes, 3, "nodes")
+	assert.Len(t, back.Nodes[0].Jobs, 5, "jobs of the first node")
 	run(t, env, "fleet", "-job=feeed").expect(t, exitFailed, []string{"NODE"}, []string{`no node has a job "feeed", did you mean "feed"?`})
 }
 

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -17,9 +19,8 @@ func TestDriftIsNormalOnlyBrieflyAndWithAQuorum(t *testing.T) {
 		cluster := threeNodes()
 		cluster.Quorate = c.quorate
 		cluster.Peers[0].Status, cluster.Peers[0].DiffersFor = api.PeerDrifted, c.seconds
-		if got := adviceOnJobs(&cluster); strings.Contains(got, "normal") != c.normal {
-			t.Errorf("%+v: %s", c, got)
-		}
+		got := adviceOnJobs(&cluster)
+		assert.Equal(t, c.normal, strings.Contains(got, "normal"), "%+v: whether the advice calls the drift normal: %s", c, got)
 	}
 }
 

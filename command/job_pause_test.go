@@ -1,13 +1,14 @@
 package command
 
 import (
-	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -69,9 +70,9 @@ func TestJobPause(t *testing.T) {
 	}
 	r := run(t, env, "job", "pause", "-format=json", "backup")
 	var back api.Pause
-	if err := json.Unmarshal([]byte(r.out), &back); err != nil || back.By != "eve" || !back.Until.Equal(noon.Add(time.Hour)) {
-		t.Errorf("reads back as %+v (%v)", back, err)
-	}
+	r.decode(t, &back)
+	assert.Equal(t, api.NullString("eve"), back.By, "author of the pause")
+	assert.WithinDuration(t, noon.Add(time.Hour), back.Until.Time, 0, "end of the pause")
 	run(t, env, "job", "resume", "backup").expect(t, exitOK, []string{"Resumed backup at " + server.URL + ".\n"}, nil)
 	if asked != "POST /jobs/backup/resume" || body != "" {
 		t.Errorf("sent %s with %q", asked, body)

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
 
@@ -12,12 +11,8 @@ import (
 func runJSON[T any](t *testing.T, env map[string]string, args string, code int) (value T) {
 	t.Helper()
 	r := run(t, env, strings.Fields(args+" -format=json")...)
-	if r.code != code {
-		t.Fatalf("%s: got %+v, want exit code %d", args, r, code)
-	}
-	if err := json.Unmarshal([]byte(r.out), &value); err != nil {
-		t.Fatalf("%s: %v in %q", args, err, r.out)
-	}
+	r.requireCode(t, code)
+	r.decode(t, &value)
 	return value
 }
 

@@ -13,6 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -55,9 +58,9 @@ func TestJobList(t *testing.T) {
 		r = run(t, nil, "job", "list", "-format=json", "-address", address)
 		r.expect(t, exitOK, []string{"["}, nil)
 		var back []api.Job
-		if err := json.Unmarshal([]byte(r.out), &back); err != nil || len(back) != len(jobs) || back[0].Name != "backup" {
-			t.Errorf("%s reads back as %+v (%v)", name, back, err)
-		}
+		r.decode(t, &back)
+		require.Len(t, back, len(jobs), "%s: jobs", name)
+		assert.Equal(t, "backup", back[0].Name, "%s: first job", name)
 	}
 	empty := serve(t, map[string]any{"/jobs": "[]"})
 	run(t, nil, "job", "list", "-address", empty).expect(t, exitOK, []string{"This agent has no jobs.\n"}, nil)
@@ -258,8 +261,11 @@ func TestWaitPrintsMoreLinesThanTheAgentBuffers(t *testing.T) {
 	for i := range 20000 {
 		fmt.Fprintln(&want, i+1)
 	}
-	if r := run(t, env, "job", "run", "-wait", "j"); r.code != exitOK || r.out != want.String() || r.err != "" {
-		t.Errorf("exit code %d, %d lines, %s", r.code, strings.Count(r.out, "\n"), r.err)
+	r := run(t, env, "job", "run", "-wait", "j")
+	assert.Equal(t, exitOK, r.code, "exit code")
+	assert.Empty(t, r.err, "standard error")
+	if r.out != want.String() { // too long for a diff
+		t.Errorf("got %d lines, want the numbers from 1 to 20000 in order", strings.Count(r.out, "\n"))
 	}
 }
 
@@ -287,7 +293,8 @@ func TestBackfillGivesUpBehindAStuckRun(t *testing.T) {
 		Stdout: &out, Stderr: &out, Getenv: func(name string) string { return env[name] }, Terminal: func(io.Writer) bool { return false },
 		Now: func() time.Time { now = now.Add(10 * time.Second); return now },
 	})
-	if text := out.String(); code != exitFailed || strings.Count(text, "waiting:") != 1 || strings.Count(text, "did not start: the job is still running") != 2 {
-		t.Errorf("exit code %d:\n%s", code, text)
-	}
+	text := out.String()
+	assert.Equal(t, exitFailed, code, "exit code; output:\n%s", text)
+	assert.Equal(t, 1, strings.Count(text, "waiting:"), "messages about waiting in:\n%s", text)
+	assert.Equal(t, 2, strings.Count(text, "did not start: the job is still running"), "abandoned firings in:\n%s", text)
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -53,9 +55,9 @@ func TestJobTry(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			args := append([]string{"job", "try", "-config-dir", triedDir(t, test.keys), "it"}, test.options...)
 			got := run(t, nil, args...)
-			if got.code != test.code || got.out != test.out || !strings.Contains(got.err, test.err) {
-				t.Errorf("got %+v, want %+v", got, test)
-			}
+			got.requireCode(t, test.code)
+			assert.Equal(t, test.out, got.out, "standard output")
+			assert.Contains(t, got.err, test.err, "standard error")
 		})
 	}
 }
@@ -111,7 +113,6 @@ func TestInterruptedJobTryEndsTheJob(t *testing.T) {
 
 	testutil.Must(t, cmd.Process.Signal(os.Interrupt))
 	err = cmd.Wait()
-	if cmd.ProcessState.ExitCode() != exitInterrupted || !strings.Contains(verdict.String(), "cancelled") {
-		t.Errorf("%v: %s", err, &verdict)
-	}
+	assert.Equal(t, exitInterrupted, cmd.ProcessState.ExitCode(), "exit code (%v); stderr: %s", err, &verdict)
+	assert.Contains(t, verdict.String(), "cancelled", "standard error")
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestTranslate(t *testing.T) {
@@ -60,8 +62,10 @@ func TestTranslate(t *testing.T) {
 			if want := strings.Fields(paths.Replace(test.want)); !slices.Equal(got, want) || code != test.code {
 				t.Errorf("became %q with exit code %d, want %q, %d", got, code, want, test.code)
 			}
-			if text := paths.Replace(test.err); !strings.Contains(err.String(), text) || (text == "" && err.Len() > 0) {
-				t.Errorf("said %q, want %q", err.String(), text)
+			if test.err == "" {
+				assert.Empty(t, err.String(), "standard error")
+			} else {
+				assert.Contains(t, err.String(), paths.Replace(test.err), "standard error")
 			}
 		})
 	}

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"encoding/json"
 	"flag"
 	"io"
 	"net/http"
@@ -13,6 +14,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -75,6 +78,18 @@ func (r result) expect(t *testing.T, code int, out, err []string) {
 	if len(err) == 0 && r.err != "" {
 		t.Errorf("unexpected standard error:\n%s", r.err)
 	}
+}
+
+// requireCode stops the test if the command has a different exit code. Unlike expect, it accepts any output.
+func (r result) requireCode(t *testing.T, code int) {
+	t.Helper()
+	require.Equal(t, code, r.code, "exit code\nstdout: %s\nstderr: %s", r.out, r.err)
+}
+
+// decode parses the standard output as JSON into value.
+func (r result) decode(t *testing.T, value any) {
+	t.Helper()
+	require.NoError(t, json.Unmarshal([]byte(r.out), value), "the output should be JSON\nstdout: %s\nstderr: %s", r.out, r.err)
 }
 
 // golden compares text with a file below testdata.

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -78,9 +81,11 @@ func TestMonitor(t *testing.T) {
 			api.AgentLine
 		}
 		want := someLines()[i]
-		if err := json.Unmarshal([]byte(text), &back); err != nil || back.ID != fmt.Sprintf("x-%d", i+1) || back.Message != want.Message || back.Fields["key"] != want.Fields["key"] || (back.Lost == nil) != (want.Lost == nil) {
-			t.Errorf("%s reads back as %+v (%v)", text, back, err)
-		}
+		require.NoError(t, json.Unmarshal([]byte(text), &back), "decoding %s", text)
+		assert.Equal(t, fmt.Sprintf("x-%d", i+1), back.ID, "ID in %s", text)
+		assert.Equal(t, want.Message, back.Message, "message in %s", text)
+		assert.Equal(t, want.Fields["key"], back.Fields["key"], `field "key" in %s`, text)
+		assert.Equal(t, want.Lost != nil, back.Lost != nil, "whether %s reports lost lines", text)
 	}
 }
 

@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
@@ -52,9 +55,7 @@ func TestNext(t *testing.T) {
 	r = run(t, nil, "next", "-config-file", filepath.Join(dir, "jobs.yaml"), "-format=json", "-n=4", "-from=2026-02-28T23:30:00Z")
 	r.expect(t, exitOK, []string{"["}, nil)
 	var list []firing
-	if err := json.Unmarshal([]byte(r.out), &list); err != nil {
-		t.Fatal(err)
-	}
+	r.decode(t, &list)
 	var got []string
 	for _, f := range list {
 		got = append(got, f.Job+" "+f.At.Format(time.RFC3339))
@@ -63,9 +64,10 @@ func TestNext(t *testing.T) {
 	if strings.Join(got, ", ") != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if list[2].Local != "2026-03-01T02:30:00+01:00" || list[2].Zone != "Europe/Berlin" || list[2].Note != "" {
-		t.Errorf("got %+v", list[2])
-	}
+	nightly := list[2]
+	assert.Equal(t, "2026-03-01T02:30:00+01:00", nightly.Local, "local time of the nightly firing")
+	assert.Equal(t, api.NullString("Europe/Berlin"), nightly.Zone, "zone of the nightly firing")
+	assert.Empty(t, nightly.Note, "note on the nightly firing")
 }
 
 // Many jobs use a different code path.
@@ -121,13 +123,14 @@ func TestNextPreviewsSchedule(t *testing.T) {
 	r = run(t, nil, "next", dir, "-schedule=0 * * * *", "-n=1")
 	r.expect(t, exitOK, []string{"2026-03-01 13:00:00Z", "Jobs with the same schedule: hourly.\n"}, nil)
 	r = run(t, nil, "next", "-schedule=0 0 13 * 5", "-n=1", "-day-match=or", "-format=json", "-from=2026-01-01")
+	r.requireCode(t, exitOK)
 	var preview api.SchedulePreview
-	if err := json.Unmarshal([]byte(r.out), &preview); err != nil || r.code != exitOK {
-		t.Fatalf("%v: %s", err, r.out)
-	}
-	if len(preview.Firings) != 1 || preview.Firings[0].Local != "2026-01-02T00:00:00Z" || preview.Timezone != "UTC" || preview.Canonical != "0 0 0 13 * 5 * either-day" {
-		t.Errorf("got %+v", preview)
-	}
+	r.decode(t, &preview)
+	require.Len(t, preview.Firings, 1, "firings")
+	assert.Equal(t, "2026-01-02T00:00:00Z", preview.Firings[0].Local, "local time of the firing")
+	assert.Equal(t, api.NullString("UTC"), preview.Timezone, "time zone")
+	assert.Equal(t, "0 0 0 13 * 5 * either-day", preview.Canonical, "canonical schedule")
+
 	run(t, nil, "next", "-schedule=@reboot").expect(t, exitOK, []string{"No upcoming firings.\n"}, nil)
 	run(t, nil, "next", "-schedule=0 0 13 * 5").expect(t, exitOK, []string{"2026-03-13 00:00:00Z"}, []string{"warning: day of month and day of week are both restricted"})
 }

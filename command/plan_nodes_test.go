@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -27,9 +29,7 @@ func TestPlanExplainsWhatConfinedWorkersGet(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "jobs.yaml")
 		testutil.Must(t, os.WriteFile(file, []byte("limits: {pool: 1}\njobs: ["+jobs+"]"), 0o600))
 		definitions, diags := config.Define(config.Sources{Files: []string{file}})
-		if diags.HasErrors() {
-			t.Fatal(diags)
-		}
+		require.Empty(t, diags.Errors(), "errors in %s", jobs)
 		var out strings.Builder
 		explainPlacement(Env{Stderr: &out}, members, definitions)
 		if got := out.String(); !strings.Contains(got, want) || (got == "") != (want == "") {

@@ -2,12 +2,14 @@ package command
 
 import (
 	"context"
-	"encoding/json"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
@@ -86,10 +88,12 @@ Plan: 1 to add, 1 to change, 1 to remove.
 `
 	run(t, env, "plan", next).expect(t, exitOK, []string{want}, nil)
 	r := run(t, env, "plan", next, "-format=json", "-detailed-exitcode")
+	r.requireCode(t, exitNo)
+	assert.NotContains(t, r.out, "hunter", "the plan should not reveal the password")
 	var p plan
-	if err := json.Unmarshal([]byte(r.out), &p); err != nil || r.code != exitNo || len(p.Jobs) != 3 || p.Jobs[2].Action != "remove" || strings.Contains(r.out, "hunter") {
-		t.Errorf("exit code %d, %v:\n%s", r.code, err, r.out)
-	}
+	r.decode(t, &p)
+	require.Len(t, p.Jobs, 3, "jobs in the plan")
+	assert.Equal(t, "remove", p.Jobs[2].Action, "action for the last job")
 
 	// A token that may only read gets nothing with which it could test guesses.
 	secret := jobsDir(t, strings.Replace(plannedJobs, "hunter2", "hunter3", 1))
@@ -125,9 +129,7 @@ jobs:
   - {name: build, command: exit 0, schedule: "0 3 1 1 * 2098"}
   - {name: gate, approval: true, after: [build]}
 `)
-	if r := run(t, env, "chain", "run", "build"); r.code != exitOK {
-		t.Fatal(r)
-	}
+	run(t, env, "chain", "run", "build").requireCode(t, exitOK)
 	empty := jobsDir(t, "jobs: []")
 	testutil.Await(t, "a retry and a round in the plan", func() bool {
 		out := run(t, env, "plan", empty).out
@@ -140,9 +142,7 @@ jobs:
 func TestPlanShowsDroppedBacklog(t *testing.T) {
 	define := func(keys string) []config.Definition {
 		jobs, diags := config.Define(config.Sources{Dirs: []string{jobsDir(t, "jobs: [{name: a, command: x, "+keys+"}]")}})
-		if diags.HasErrors() {
-			t.Fatal(diags)
-		}
+		require.Empty(t, diags.Errors(), "errors in %s", keys)
 		return jobs
 	}
 	before := describe.Definition(define("schedule: '@daily', onMissed: run-all")[0], noon, "", true)

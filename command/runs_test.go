@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -63,9 +65,10 @@ func TestRunsAsCSVHasNoFormula(t *testing.T) {
 	env, _ := serveRuns(t, someRuns())
 	rows, err := csv.NewReader(strings.NewReader(run(t, env, "runs", "-format=csv").out)).ReadAll()
 	want := []string{"2026-03-01T11:59:00+00:00", "'=cmd()", "failure", "a", "2026-03-01T11:58:00+00:00", "", "1.500", "-9", "retry", "2", "r3", "", "", "", `' @sum;'-1,"x" \x1b[1m`}
-	if err != nil || len(rows) != 4 || !slices.Equal(rows[1], want) || rows[2][13] != "3" {
-		t.Errorf("got %q, %v", rows, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, rows, 4, "rows, including the header")
+	assert.Equal(t, want, rows[1], "row with formulas")
+	assert.Equal(t, "3", rows[2][13], "column %s of the second record", rows[0][13])
 }
 
 func TestRunsSaysWhatIsMissing(t *testing.T) {
@@ -105,10 +108,9 @@ func TestRunsSummary(t *testing.T) {
 	})
 	t.Run("the slowest as JSON", func(t *testing.T) {
 		var got []api.RunTotal
-		err := json.Unmarshal([]byte(run(t, env, "runs", "-summary", "-n=1", "-format=json").out), &got)
-		if err != nil || len(got) != 1 || got[0].Name != "backup" {
-			t.Errorf("got %+v, %v", got, err)
-		}
+		run(t, env, "runs", "-summary", "-n=1", "-format=json").decode(t, &got)
+		require.Len(t, got, 1, "totals")
+		assert.Equal(t, "backup", got[0].Name, "slowest job")
 	})
 	t.Run("an older agent", func(t *testing.T) {
 		older := map[string]string{envAddress: serve(t, nil)}

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"encoding/json"
 	"math"
 	"math/big"
 	"os"
@@ -9,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"pgregory.net/rapid"
 )
 
@@ -20,13 +20,13 @@ func TestSize(t *testing.T) {
 	r = run(t, nil, "size", "-nodes=3", "-p=0.9", "-firings=1000", "-format=json")
 	golden(t, "size/list.json", r.out)
 	var list []clusterSize
-	if err := json.Unmarshal([]byte(r.out), &list); err != nil {
-		t.Fatal(err)
-	}
+	r.decode(t, &list)
 	three := list[2]
-	if three.Nodes != 3 || three.Quorum != 2 || three.Tolerates != 1 || math.Abs(three.Runs-0.972) > 1e-12 || math.Abs(three.Skipped-28) > 1e-9 {
-		t.Errorf("of three nodes: %+v", three)
-	}
+	assert.Equal(t, 3, three.Nodes, "nodes")
+	assert.Equal(t, 2, three.Quorum, "quorum")
+	assert.Equal(t, 1, three.Tolerates, "tolerated failures")
+	assert.InDelta(t, 0.972, three.Runs, 1e-12, "probability of a run")
+	assert.InDelta(t, 28, three.Skipped, 1e-9, "skipped firings")
 	if run(t, nil, "size").out != run(t, nil, "size", "-nodes=7", "-p=0.99", "-firings=8760").out {
 		t.Error("the defaults are not 7, 0.99 and 8760")
 	}
@@ -55,8 +55,14 @@ func TestSizeIsBinomial(t *testing.T) {
 		}
 		want, _ := skips.Float64()
 		got := sizeOf(nodes, float64(percent)/1000, 1)
-		if math.Abs(got.Skips-want) > 1e-9*want || math.Abs(got.Runs+got.Skips-1) > 1e-12 || got.Skipped != got.Skips {
-			t.Errorf("%d nodes of %d‰: %+v, want skips of %g", nodes, percent, got, want)
+		if math.Abs(got.Skips-want) > 1e-9*want {
+			t.Errorf("the probability of a skip is %g, want %g", got.Skips, want)
+		}
+		if sum := got.Runs + got.Skips; math.Abs(sum-1) > 1e-12 {
+			t.Errorf("the probabilities of a run and a skip add up to %g, want 1", sum)
+		}
+		if got.Skipped != got.Skips {
+			t.Errorf("got %g skipped firings out of one, want %g", got.Skipped, got.Skips)
 		}
 	})
 }

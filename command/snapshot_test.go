@@ -8,6 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestSnapshotSaveKeepsFileUnlessComplete(t *testing.T) {
@@ -28,9 +31,10 @@ func TestSnapshotSaveKeepsFileUnlessComplete(t *testing.T) {
 	run(t, agent(whole.Bytes()), "snapshot", "save", path).expect(t, exitOK, []string{"Saved"}, nil)
 	run(t, agent(whole.Bytes()[:whole.Len()-1]), "snapshot", "save", path).expect(t, exitFailed, nil, []string{"incomplete"})
 	files, _ := os.ReadDir(dir)
-	if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, whole.Bytes()) || len(files) != 1 {
-		t.Errorf("the file has %q, %v; the directory has %v", got, err, files)
-	}
+	assert.Len(t, files, 1, "the failed save should not leave a temporary file")
+	got, err := os.ReadFile(path)
+	require.NoError(t, err)
+	assert.Equal(t, whole.Bytes(), got, "the failed save should keep the earlier snapshot")
 	run(t, agent(whole.Bytes()), "snapshot", "save", "-").expect(t, exitOK, []string{whole.String()}, nil)
 	run(t, agent(whole.Bytes()), "snapshot", "save", dir).expect(t, exitFailed, nil, []string{"not a regular file"})
 }

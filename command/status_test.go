@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -82,10 +85,11 @@ func TestStatus(t *testing.T) {
 		maps.Copy(answers, map[string]any{c.path: c.answer})
 		env := map[string]string{envAddress: serve(t, answers)}
 		run(t, env, "status").expect(t, c.code, []string{c.want}, nil)
+		r := run(t, env, "status", "-format=json")
+		assert.Equal(t, c.code, r.code, "%s: exit code with JSON; output: %s%s", c.want, r.out, r.err)
 		var got overall
-		if r := run(t, env, "status", "-format=json"); json.Unmarshal([]byte(r.out), &got) != nil || r.code != c.code || (got.State == stateOK) != (c.code == exitOK) {
-			t.Errorf("%s: %+v", c.want, r)
-		}
+		r.decode(t, &got)
+		assert.Equal(t, c.code == exitOK, got.State == stateOK, "%s: the state %q should agree with the exit code", c.want, got.State)
 	}
 	run(t, map[string]string{envAddress: nobody}, "status").expect(t, exitTrouble, nil, []string{"cannot reach an agent"})
 	run(t, map[string]string{envAddress: nobody}, "status", "-format=json").expect(t, exitTrouble, []string{`"state": "trouble"`}, []string{"cannot reach an agent"})
@@ -118,9 +122,10 @@ func TestStatusListsAPauseOfTheConnectedNodeTwice(t *testing.T) {
 	pausedOnANode := &api.JobHealth{Conditions: []api.Condition{{Kind: api.ConditionNodePause}}}
 	var s overall
 	s.addJobs(overviewOf([]api.Job{{Name: "here", Paused: &api.Pause{}, Health: pausedOnANode}, {Name: "there", Health: pausedOnANode}}), noon)
-	if got := s.forJSON(); len(got.Paused) != 1 || got.Paused[0].Job != "here" || len(got.NodePauses) != 2 {
-		t.Errorf("%+v", got)
-	}
+	got := s.forJSON()
+	require.Len(t, got.Paused, 1, "paused jobs")
+	assert.Equal(t, "here", got.Paused[0].Job, "paused job")
+	assert.Len(t, got.NodePauses, 2, "pauses on single nodes")
 }
 
 func TestJobThatNoNodeMatches(t *testing.T) {

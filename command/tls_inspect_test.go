@@ -1,12 +1,14 @@
 package command
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/internal/pki"
 )
@@ -34,17 +36,24 @@ func TestTLSInspect(t *testing.T) {
 	r = run(t, nil, "tls", "inspect", "-format=json", path("ca.pem"), path("a.pem"), path("a-key.pem"))
 	r.expect(t, exitOK, []string{"["}, nil)
 	var found []inspected
-	if err := json.Unmarshal([]byte(r.out), &found); err != nil || len(found) != 3 {
-		t.Fatalf("%d items (%v)", len(found), err)
-	}
-	a := found[1]
-	if a.Kind != kindCertificate || a.Name != "a" || strings.Join(a.Hosts, " ") != "a.example 127.0.0.1" || strings.Join(a.Usable, " ") != "server client" ||
-		*a.EndsIn != (30*24*time.Hour).Seconds() || len(a.Fingerprint) != 64 || a.Problems == nil || len(a.Problems) != 0 {
-		t.Errorf("got %+v", a)
-	}
-	if found[0].Kind != kindAuthority || found[2].Kind != kindKey || found[2].EndsIn != nil {
-		t.Errorf("got %+v", found)
-	}
+	r.decode(t, &found)
+	require.Len(t, found, 3, "inspected items")
+	ca, cert, key := found[0], found[1], found[2]
+
+	assert.Equal(t, kindAuthority, ca.Kind, "kind of ca.pem")
+
+	assert.Equal(t, kindCertificate, cert.Kind, "kind of a.pem")
+	assert.Equal(t, "a", cert.Name, "name in the certificate")
+	assert.Equal(t, []string{"a.example", "127.0.0.1"}, cert.Hosts, "hosts in the certificate")
+	assert.Equal(t, []string{"server", "client"}, cert.Usable, "uses of the certificate")
+	require.NotNil(t, cert.EndsIn, "expiry of the certificate")
+	assert.Equal(t, (30 * 24 * time.Hour).Seconds(), *cert.EndsIn, "seconds until the certificate expires")
+	assert.Len(t, cert.Fingerprint, 64, "fingerprint")
+	assert.NotNil(t, cert.Problems, "problems should be a list, not null")
+	assert.Empty(t, cert.Problems, "problems of the certificate")
+
+	assert.Equal(t, kindKey, key.Kind, "kind of a-key.pem")
+	assert.Nil(t, key.EndsIn, "a key should not expire")
 }
 
 func TestTLSInspectProblems(t *testing.T) {

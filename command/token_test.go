@@ -1,12 +1,13 @@
 package command
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent"
 )
@@ -18,22 +19,25 @@ func TestTokenCreate(t *testing.T) {
 	for _, more := range [][]string{nil, {"-file", file}} {
 		r := run(t, nil, append([]string{"token", "create", "-format=json", "-name", `ci: "ü" #1`, "-scope=operate", "-jobs", "*-eu, no"}, more...)...)
 		var created newToken
-		if err := json.Unmarshal([]byte(r.out), &created); err != nil || len(created.Token) < 26 || seen[created.Token] {
-			t.Fatalf("%+v, %v", r, err)
-		}
+		r.decode(t, &created)
+		require.GreaterOrEqual(t, len(created.Token), 26, "length of the token")
+		require.NotContains(t, seen, created.Token, "each token should be new")
 		seen[created.Token] = true
 		dir := configDir(t, map[string]string{"web.yaml": created.YAML + "  listen: [http://127.0.0.1:1]\n"})
 		cfg, diags := agent.Load(agent.Options{ConfigDirs: []string{dir}})
-		if diags.HasErrors() {
-			t.Fatal(diags)
-		}
+		require.Empty(t, diags.Errors(), "errors in the printed YAML")
 		got := cfg.Web.Tokens[0]
-		if secret, err := got.Secret.Resolve(); secret != created.Token || got.Name != `ci: "ü" #1` || got.Scope != "operate" || !slices.Equal(got.Jobs, []string{"*-eu", "no"}) {
-			t.Errorf("%+v, %v", got, err)
-		}
+		secret, err := got.Secret.Resolve()
+		require.NoError(t, err, "options %q", more)
+		assert.Equal(t, created.Token, secret, "secret with the options %q", more)
+		assert.Equal(t, `ci: "ü" #1`, got.Name, "name of the token")
+		assert.EqualValues(t, "operate", got.Scope, "scope of the token")
+		assert.Equal(t, []string{"*-eu", "no"}, got.Jobs, "jobs of the token")
 	}
-	if info, err := os.Stat(file); err != nil || runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v", info, err)
+	info, err := os.Stat(file)
+	require.NoError(t, err)
+	if runtime.GOOS != "windows" {
+		assert.Equal(t, os.FileMode(0o600), info.Mode().Perm(), "mode of the token file")
 	}
 	run(t, nil, "token", "create").expect(t, exitOK, []string{"Token: y2_", "      scope: read\n"}, nil)
 	run(t, nil, "token", "create", "-file", file).expect(t, exitFailed, nil, []string{"already exists"})

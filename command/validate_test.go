@@ -1,13 +1,14 @@
 package command
 
 import (
-	"encoding/json"
 	"errors"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 const goodJobs = `jobs:
@@ -47,9 +48,7 @@ func validateJSON(t *testing.T, code int, args ...string) validation {
 	r := run(t, nil, append([]string{"validate", "-format=json"}, args...)...)
 	r.expect(t, code, []string{"{"}, nil)
 	var v validation
-	if err := json.Unmarshal([]byte(r.out), &v); err != nil {
-		t.Fatal(err)
-	}
+	r.decode(t, &v)
 	return v
 }
 
@@ -57,9 +56,12 @@ func TestValidateGood(t *testing.T) {
 	dir := configDir(t, map[string]string{"a.yaml": goodJobs})
 	file := filepath.Join(dir, "a.yaml")
 	v := validateJSON(t, exitOK, dir)
-	if !v.Valid || v.Errors != 0 || v.Warnings != 0 || v.Jobs != 1 || !strings.HasPrefix(string(v.JobSetID), "v1:") || v.Diagnostics == nil {
-		t.Errorf("got %+v", v)
-	}
+	assert.True(t, v.Valid, "the configuration should be valid")
+	assert.Zero(t, v.Errors, "errors among %v", v.Diagnostics)
+	assert.Zero(t, v.Warnings, "warnings among %v", v.Diagnostics)
+	assert.Equal(t, 1, v.Jobs, "jobs")
+	assert.Regexp(t, "^v1:", string(v.JobSetID), "job-set ID")
+	assert.NotNil(t, v.Diagnostics, "diagnostics should be a list, not null")
 	for _, args := range [][]string{{dir}, {file}, {"-config-dir", dir}, {"-config-file", file}, {"-strict", dir}} {
 		run(t, nil, append([]string{"validate"}, args...)...).
 			expect(t, exitOK, []string{"Valid: 1 job, job set " + string(v.JobSetID) + "\n"}, nil)
@@ -93,9 +95,10 @@ func TestValidateBad(t *testing.T) {
 		filepath.Join(dir, "b.yaml") + ":1:", "error: not valid: ",
 	})
 	v := validateJSON(t, exitFailed, dir)
-	if v.Valid || v.Errors < 2 || v.Jobs != 0 || v.JobSetID != "" {
-		t.Errorf("got %+v", v)
-	}
+	assert.False(t, v.Valid, "the configuration should be invalid")
+	assert.GreaterOrEqual(t, v.Errors, 2, "errors among %v", v.Diagnostics)
+	assert.Zero(t, v.Jobs, "jobs")
+	assert.Empty(t, v.JobSetID, "job-set ID")
 	found := false
 	for _, d := range v.Diagnostics {
 		found = found || (d.File == filepath.Join(dir, "a.yaml") && d.Line == 3 && d.Column == 5)
@@ -111,12 +114,16 @@ func TestValidateWarnings(t *testing.T) {
 	dir := configDir(t, map[string]string{"a.yaml": oddJobs})
 	run(t, nil, "validate", dir).expect(t, exitOK, []string{"Valid, with 1 warning: 1 job, job set v1:"}, []string{"a.yaml:4:", "warning: "})
 	run(t, nil, "validate", "-strict", dir).expect(t, exitFailed, nil, []string{"warning: ", "error: not valid: 0 errors, 1 warning\n"})
-	if v := validateJSON(t, exitOK, dir); !v.Valid || v.Warnings != 1 || len(v.Diagnostics) != 1 {
-		t.Errorf("got %+v", v)
-	}
-	if v := validateJSON(t, exitFailed, "-strict", dir); v.Valid || v.Warnings != 1 || v.Jobs != 1 {
-		t.Errorf("got %+v", v)
-	}
+
+	v := validateJSON(t, exitOK, dir)
+	assert.True(t, v.Valid, "a warning should not make the configuration invalid")
+	assert.Equal(t, 1, v.Warnings, "warnings")
+	assert.Len(t, v.Diagnostics, 1, "diagnostics")
+
+	strict := validateJSON(t, exitFailed, "-strict", dir)
+	assert.False(t, strict.Valid, "with -strict, a warning should make the configuration invalid")
+	assert.Equal(t, 1, strict.Warnings, "warnings with -strict")
+	assert.Equal(t, 1, strict.Jobs, "jobs with -strict")
 }
 
 // Several sources form one configuration.
@@ -154,9 +161,11 @@ func TestValidateListen(t *testing.T) {
 	}
 	run(t, nil, "validate", "-check-listen", dir).expect(t, exitFailed, nil,
 		[]string{"error: web token", "YACRON2_TEST_UNSET", l.Addr().String(), "address already in use", "/does/not/exist/s", "not valid: 3 errors, 1 warning"})
-	if v := validateJSON(t, exitFailed, "-check-listen", dir); v.Valid || v.Errors != 3 || len(v.Diagnostics) != 4 || v.JobSetID != "" {
-		t.Errorf("got %+v", v)
-	}
+	v := validateJSON(t, exitFailed, "-check-listen", dir)
+	assert.False(t, v.Valid, "with -check-listen, the configuration should be invalid")
+	assert.Equal(t, 3, v.Errors, "errors among %v", v.Diagnostics)
+	assert.Len(t, v.Diagnostics, 4, "diagnostics")
+	assert.Empty(t, v.JobSetID, "job-set ID")
 
 	fine := configDir(t, map[string]string{"a.yaml": goodJobs, "web.yaml": "web:\n  listen:\n    - http://127.0.0.1:0\n  authToken: {value: x}\n"})
 	run(t, nil, "validate", "-check-listen", fine).expect(t, exitOK, []string{"Valid: 1 job"}, nil)
@@ -180,9 +189,7 @@ func TestValidateBundle(t *testing.T) {
 		{"a.crontab", "MAILTO=root", exitFailed},
 	} {
 		r := run(t, nil, "validate", "-bundle", "-strict", configDir(t, map[string]string{c.file: c.text}))
-		if r.code != c.code {
-			t.Errorf("%+v: %+v", c, r)
-		}
+		assert.Equal(t, c.code, r.code, "exit code for %s with %q; stderr: %s", c.file, c.text, r.err)
 	}
 	run(t, nil, "validate", "-bundle").expect(t, exitMisuse, nil, []string{"exactly one directory"})
 }
@@ -191,9 +198,7 @@ func TestCertificatesWithByteOrderMark(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds := func(args ...string) {
 		t.Helper()
-		if r := run(t, nil, args...); r.code != exitOK {
-			t.Fatalf("%v: %+v", args, r)
-		}
+		run(t, nil, args...).requireCode(t, exitOK)
 	}
 	saveAsOnWindows := func(names ...string) {
 		for _, name := range names {

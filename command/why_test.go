@@ -1,12 +1,13 @@
 package command
 
 import (
-	"encoding/json"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -96,9 +97,9 @@ func TestWhy(t *testing.T) {
 	r = run(t, env, "why", "backup", "-format=json")
 	r.expect(t, exitOK, []string{"{"}, nil)
 	var back api.Why
-	if err := json.Unmarshal([]byte(r.out), &back); err != nil || len(back.Decisions) != 3 || back.Now.Owner != "yacron-b" {
-		t.Errorf("reads back as %+v (%v)", back, err)
-	}
+	r.decode(t, &back)
+	assert.Len(t, back.Decisions, 3, "decisions")
+	assert.EqualValues(t, "yacron-b", back.Now.Owner, "current owner")
 }
 
 // On a follower, the answer is the run on the leader, and not that this node skipped the firing.
@@ -111,9 +112,9 @@ func TestWhyFitsAScreen(t *testing.T) {
 	}
 	r := run(t, nil, "why", "backup", "-address", serve(t, map[string]any{"/jobs/backup/why": why}))
 	const answer = "Latest      2026-03-01 12:49:00Z: failure (attempt 2) on yacron-b: timed out after 10 m\n"
-	if !strings.HasPrefix(r.out, answer) || strings.Count(r.out, "\n") > 20 || !strings.HasSuffix(r.out, "-verbose lists 46 more.\n") {
-		t.Errorf("it prints\n%s", r.out)
-	}
+	assert.True(t, strings.HasPrefix(r.out, answer), "the output should begin with %q:\n%s", answer, r.out)
+	assert.LessOrEqual(t, strings.Count(r.out, "\n"), 20, "lines in:\n%s", r.out)
+	assert.Regexp(t, `-verbose lists 46 more\.\n$`, r.out, "last line")
 }
 
 // A follower has one decision for all firings that it has left to the leader.
