@@ -120,6 +120,10 @@ func (p *parser) macro(words []word) error {
 	if words[0].text == "@every" {
 		return p.every(words[1:])
 	}
+	if strings.EqualFold(words[0].text, "@at") {
+		const hint = `to run a job once, add the year as a sixth field: "30 14 24 6 * 2040" is 14:30 on 24 June 2040`
+		return p.fail(nil, whole, "unknown macro", hint)
+	}
 	if p.text == "@reboot" {
 		p.s.firings, p.s.canonical = union(nil), p.text
 		return nil
