@@ -85,6 +85,8 @@ IMAGE       ?= yacron2
 BASE        ?=
 # Duration of the soak test.
 SOAK        ?= 1h
+# Options of tools/demo, such as other ports.
+DEMOFLAGS   ?=
 
 .DEFAULT_GOAL := help
 
@@ -111,9 +113,9 @@ dev: build ## Run a single agent in memory with a sample job, API on 127.0.0.1:8
 	$(BIN) agent -dev
 
 .PHONY: demo
-demo: build ## Run a cluster of three agents on loopback until Ctrl-C
+demo: build ## Run a cluster of three voters and a worker on loopback until Ctrl-C
 	@$(GO) build -o bin/demo ./tools/demo
-	@exec bin/demo -binary $(BIN) -dir demo
+	@exec bin/demo -binary $(BIN) -dir demo $(DEMOFLAGS)
 
 # make vet runs all checks of go vet, so go test need not repeat some of them.
 # Compilers and linkers yield to the tests that already run.

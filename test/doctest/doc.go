@@ -19,4 +19,8 @@
 // Each machine is a directory. System paths, host names and ports are mapped to it and to
 // loopback, and ssh, scp and systemctl are shell functions that act on these directories.
 // TestUnattendedWorkers gives each machine a network namespace instead; "make netns" runs it.
+//
+// TestReadme runs the first sections of the README line by line in a copy of the checkout. In a "console"
+// block, commands begin with "$ ", and the other lines must appear in the output, with "…" for any text.
+// A command whose comment mentions Ctrl-C keeps running until the end of these sections.
 package doctest

@@ -39,27 +39,6 @@ func TestCluster(t *testing.T) {
 	buildCluster(t, testcluster.Binary(t), readGuide(t, "cluster.md"))
 }
 
-func TestReadme(t *testing.T) {
-	testutil.LongCluster(t)
-	t.Parallel()
-	// The commands of the introduction build the program, or run until they are interrupted.
-	isIntroduction := func(b block) bool { return b.heading == "yacron2" && b.language == "sh" }
-	blocks := slices.DeleteFunc(readGuide(t, "../README.md"), isIntroduction)
-	for _, node := range nodes {
-		short := strings.TrimPrefix(node, "yacron-")
-		for _, end := range []string{" ", "\n", ":/"} {
-			replaceText(blocks, " "+short+end, " "+node+end)
-		}
-		replaceText(blocks, " "+short+":9443", " "+node+".example.org:9443")
-	}
-	m := newMachines(t, testcluster.Binary(t))
-	m.follow(workstation, blocks...)
-	for _, node := range nodes {
-		jobs, err := m.client(node).Jobs(t.Context())
-		testutil.Must(t, errors.Join(err, testcluster.Expect("the number of jobs on "+node, len(jobs), 1)))
-	}
-}
-
 func TestGuidesForOneMachine(t *testing.T) {
 	testutil.Long(t, "it follows four guides with a real agent")
 	t.Parallel()

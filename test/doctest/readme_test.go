@@ -1,0 +1,151 @@
+package doctest
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+func TestReadme(t *testing.T) {
+	testutil.LongCluster(t)
+	t.Parallel()
+	blocks := readGuide(t, "../README.md")
+	split := slices.IndexFunc(blocks, func(b block) bool { return b.heading == "Run the job on three machines" })
+	require.Positive(t, split, "index of the first block for three machines")
+	local, remote := blocks[:split], blocks[split:]
+
+	m := newMachines(t, testcluster.Binary(t))
+	followInCheckout(t, m, local)
+
+	for _, node := range nodes {
+		short := strings.TrimPrefix(node, "yacron-")
+		for _, end := range []string{" ", "\n", ":/"} {
+			replaceText(remote, " "+short+end, " "+node+end)
+		}
+		replaceText(remote, " "+short+":9443", " "+node+".example.org:9443")
+	}
+	m.follow(workstation, remote...)
+	for _, node := range nodes {
+		jobs, err := m.client(node).Jobs(t.Context())
+		require.NoError(t, err)
+		assert.Len(t, jobs, 1, "jobs on %s", node)
+	}
+}
+
+// followInCheckout copies the source to the workstation, and runs the blocks there with the real make.
+func followInCheckout(t *testing.T, m *machines, blocks []block) {
+	dir := m.path(workstation, "")
+	copySource(t, dir)
+	ports := testcluster.FreePorts(t, 8)
+	dashboard := fmt.Sprintf("127.0.0.1:%d", ports[0])
+	replaceText(blocks, "127.0.0.1:8080", dashboard)
+	env := append(os.Environ(),
+		"MAKEFLAGS=",              // The variables of an outer make would take precedence.
+		"PKGS=./internal/version", // One package is enough to check the target "test".
+		fmt.Sprintf("DEMOFLAGS=-api-ports %d,%d,%d,%d -cluster-ports %d,%d,%d,%d",
+			ports[0], ports[1], ports[2], ports[3], ports[4], ports[5], ports[6], ports[7]))
+
+	for _, b := range blocks {
+		if b.language == "yaml" {
+			m.configure(b)
+			continue
+		}
+		for _, c := range commandsOf(b) {
+			stop := c.run(t, dir, env)
+			defer stop()
+		}
+	}
+
+	response, err := http.Get("http://" + dashboard)
+	require.NoError(t, err)
+	defer response.Body.Close()
+	assert.Equal(t, http.StatusOK, response.StatusCode, "status of the dashboard")
+}
+
+// copySource copies the files that a fresh clone would contain if all changes were committed.
+func copySource(t *testing.T, dir string) {
+	const script = `git ls-files -z --cached --others --exclude-standard | tar -cf - --null -T - | tar -xf - -C "$0"`
+	cmd := exec.Command("sh", "-c", script, dir)
+	cmd.Dir = filepath.Join("..", "..")
+	out, err := cmd.CombinedOutput()
+	require.NoError(t, err, "copying the source: %s", out)
+	require.FileExists(t, filepath.Join(dir, "GNUmakefile"), "copying the source: %s", out)
+}
+
+// typedCommand is a line that the reader types.
+type typedCommand struct {
+	line   string
+	prints []*regexp.Regexp // All of them must match the output.
+}
+
+// commandsOf splits an indented or "console" block. A "prints" comment applies to the last command.
+func commandsOf(b block) []*typedCommand {
+	var commands []*typedCommand
+	var last *typedCommand
+	for line := range strings.Lines(b.text) {
+		line, hasPrompt := strings.CutPrefix(strings.TrimSpace(line), "$ ")
+		if hasPrompt || b.language == "sh" {
+			last = &typedCommand{line: line}
+			commands = append(commands, last)
+			continue
+		}
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*")
+		last.prints = append(last.prints, regexp.MustCompile("(?m)^"+pattern+"$"))
+	}
+	if b.prints != nil {
+		last.prints = append(last.prints, b.prints)
+	}
+	return commands
+}
+
+// run starts the command once, and checks its result. It returns a function that stops a command that runs until Ctrl-C.
+func (c *typedCommand) run(t *testing.T, dir string, env []string) (stop func()) {
+	cmd := exec.Command("sh", "-c", "exec "+c.line)
+	cmd.Dir = dir
+	cmd.Env = env
+	log := filepath.Join(t.TempDir(), "output")
+	process, err := testcluster.Launch(cmd, log, nil)
+	require.NoError(t, err, "starting %q", c.line)
+	stop = func() {
+		_ = cmd.Process.Signal(syscall.SIGTERM) // make forwards this signal, but not SIGINT. The process may have exited.
+		<-process.Exited
+	}
+	t.Cleanup(stop)
+
+	if strings.Contains(c.line, "Ctrl-C") {
+		const buildTime = 5 * time.Minute
+		testcluster.EventuallyWithin(t, buildTime, c.line, func() error {
+			require.True(t, process.Running(), "%q should keep running:\n%s", c.line, readFile(t, log))
+			return c.checkOutput(readFile(t, log))
+		})
+		return stop
+	}
+	<-process.Exited
+	output := readFile(t, log)
+	require.Zero(t, cmd.ProcessState.ExitCode(), "exit code of %q:\n%s", c.line, output)
+	require.NoError(t, c.checkOutput(output))
+	return stop
+}
+
+func (c *typedCommand) checkOutput(output string) error {
+	for _, pattern := range c.prints {
+		if !pattern.MatchString(output) {
+			return fmt.Errorf("the output of %q does not match %s:\n%s", c.line, pattern, output)
+		}
+	}
+	return nil
+}
