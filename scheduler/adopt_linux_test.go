@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -36,9 +39,9 @@ func TestAdoptedRunHoldsItsJob(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(a.dir, "go"), nil, 0o600))
 	testutil.Await(t, "the end", func() bool { return !a.IsRunning("export") })
 	r := a.lastRun(t, "export")
-	if r.ID != "old-export" || r.Attempt != 2 || r.Firing.Unix() != 1e9 {
-		t.Errorf("run %+v", r)
-	}
+	assert.Equal(t, "old-export", r.ID, "ID of the adopted run")
+	assert.Equal(t, 2, r.Attempt, "attempt")
+	assert.Equal(t, int64(1e9), r.Firing.Unix(), "firing")
 	switch { // the exit code is known from Linux 6.15 on
 	case r.Outcome == history.Failure && *r.ExitCode == 3:
 	case r.Outcome == history.Lost && r.ExitCode == nil && r.FailReason != "":
@@ -78,9 +81,11 @@ func TestAdoptedRunIsReplacedOrCancelled(t *testing.T) {
 		t.Error(err)
 	}
 	s, _ := a.Job("cancelled")
-	if r := a.lastRun(t, "cancelled"); r.ID != cancelled.ID || r.Outcome != history.Cancelled || s.Retry != nil || cancelled.Process.Alive() {
-		t.Errorf("run %+v, retry %+v", r, s.Retry)
-	}
+	last := a.lastRun(t, "cancelled")
+	assert.Equal(t, cancelled.ID, last.ID, "ID of the cancelled run")
+	assert.Equal(t, history.Cancelled, last.Outcome, "outcome")
+	assert.Nil(t, s.Retry, "pending retry")
+	assert.False(t, cancelled.Process.Alive(), "the cancelled process should have ended")
 }
 
 // After a crash of the agent, a service that an @reboot job started is not started again
@@ -99,9 +104,10 @@ func TestAdoptedRebootJobIsNotStartedAgain(t *testing.T) {
 		t.Errorf("started %q", started)
 	}
 	for _, name := range []string{"allow", "forbid"} {
-		if d := a.Decisions(name); len(d) != 1 || d[0].Outcome != DecidedRetired || d[0].Code != CodeRunning {
-			t.Errorf("%s: decisions %+v", name, d)
-		}
+		decisions := a.Decisions(name)
+		require.Len(t, decisions, 1, "decisions of %s", name)
+		assert.Equal(t, DecidedRetired, decisions[0].Outcome, "decision of %s", name)
+		assert.Equal(t, CodeRunning, decisions[0].Code, "code of the decision of %s", name)
 		if err := a.CancelJob(t.Context(), name); err != nil {
 			t.Error(err)
 		}
@@ -117,9 +123,12 @@ func TestUnknownExitIsNoFailure(t *testing.T) {
 	a.adopt(t, history.Run{ID: "old", Job: "j", Trigger: string(TriggerSchedule), Attempt: 1, Process: &run.Identity{PID: 1 << 30}})
 	r := a.lastRun(t, "j")
 	testutil.Await(t, "the end", func() bool { return !a.IsRunning("j") })
-	if s, _ := a.Job("j"); r.Outcome != history.Lost || r.ExitCode != nil || r.FailReason == "" || len(r.Notes) > 0 || s.Retry != nil {
-		t.Errorf("run %+v, retry %+v", r, s.Retry)
-	}
+	assert.Equal(t, history.Lost, r.Outcome, "outcome")
+	assert.Nil(t, r.ExitCode, "exit code")
+	assert.NotEmpty(t, r.FailReason, "reason")
+	assert.Empty(t, r.Notes, "notes")
+	status, _ := a.Job("j")
+	assert.Nil(t, status.Retry, "pending retry")
 	for {
 		if e := <-a.events; e.Kind == RunFinished {
 			if e.Permanent || !e.RetryAt.IsZero() {

@@ -1,9 +1,10 @@
 package scheduler
 
 import (
-	"errors"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -61,9 +62,7 @@ func TestWaitingBackfillEndsWhenItsNodeIsCutOff(t *testing.T) {
 			testJob(t, "dump", everyHour, leader), testJob(t, "step", everyHour, leader, after("dump"), uses("db", 1)))
 		wait(75 * time.Minute)
 		_, err := c.c.StartFiring(t.Context(), "step", oneOClock, false, 0)
-		if _, waits := errors.AsType[*WaitingError](err); !waits {
-			t.Fatal(err)
-		}
+		require.ErrorAs(t, err, new(*WaitingError), "the backfill should wait for a slot")
 		c.cut(c.c)
 		wait(20 * time.Minute)
 		_, err = c.a.StartFiring(t.Context(), "step", oneOClock, false, 0)

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -78,9 +81,10 @@ func TestOwedFiringsKeepTheirOrder(t *testing.T) {
 		h.begin(false, nil, job(t))
 		wait(2*time.Minute + 30*time.Second)
 		equal(t, "starts", h.firings("j"), []string{"00:02/1", "00:02/2", "00:03/1", "00:03/2"})
-		if s, _ := h.Job("j"); s.Owed == nil || s.Owed.Count != 5 || s.Owed.Waits == "" {
-			t.Errorf("owed %+v", s.Owed)
-		}
+		status, _ := h.Job("j")
+		require.NotNil(h.t, status.Owed, "backlog")
+		assert.Equal(h.t, int64(5), status.Owed.Count, "owed firings")
+		assert.NotEmpty(h.t, status.Owed.Waits, "reason for the backlog")
 	}, func(h *harness) {
 		h.begin(false, nil, job(t))
 		wait(time.Second)
@@ -102,8 +106,8 @@ func TestMoreIsOwedThanRuns(t *testing.T) {
 			t.Errorf("%d starts", n)
 		}
 		missed := h.history.Missed("j", 10)
-		if len(missed) != 1 || missed[0].Count != 440 || missed[0].Code != CodeOwed {
-			t.Errorf("missed %+v", missed)
-		}
+		require.Len(h.t, missed, 1, "records of missed firings")
+		assert.Equal(h.t, int64(440), missed[0].Count, "missed firings")
+		assert.Equal(h.t, CodeOwed, missed[0].Code, "code")
 	})
 }

@@ -10,6 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -62,9 +65,10 @@ func TestFiringsWithoutAMajority(t *testing.T) {
 		c.cut(c.nodes()...)
 		wait(3*time.Minute + 40*time.Second)
 		equal(t, "why", c.a.verdicts("skip"), []string{"skipped no-quorum x3"})
-		if s, _ := c.a.Job("all"); s.Owed == nil || s.Owed.Count != 3 || s.Owed.Waits == "" {
-			t.Errorf("owed: %+v", s.Owed)
-		}
+		status, _ := c.a.Job("all")
+		require.NotNil(t, status.Owed, "backlog")
+		assert.Equal(t, int64(3), status.Owed.Count, "owed firings")
+		assert.NotEmpty(t, status.Owed.Waits, "reason for the backlog")
 		c.cut()
 		wait(5 * time.Second)
 		c.ran("skip")
@@ -468,9 +472,10 @@ func TestStepOnANodeThatIsGone(t *testing.T) {
 				c.ran("check", append([]string{"a 01:00/1"}, test.check...)...)
 				c.ran("upload", test.upload...)
 				lost := slices.DeleteFunc(c.c.history.ClusterRuns("check", 9), func(r history.Run) bool { return r.Outcome != history.Lost })
-				if at, cause := c.c.Chains.Unfinished("dump"); !at.IsZero() || len(lost) != test.lost || len(c.c.history.Running("check")) > 0 {
-					t.Errorf("unfinished: %v, %s; lost: %+v", at, cause, lost)
-				}
+				assert.Len(t, lost, test.lost, "lost runs")
+				assert.Empty(t, c.c.history.Running("check"), "runs in progress")
+				at, cause := c.c.Chains.Unfinished("dump")
+				assert.Zero(t, at, "a round is unfinished: %s", cause)
 			})
 		})
 	}
@@ -617,9 +622,9 @@ func TestReloadDuringAGrant(t *testing.T) {
 				if starts, missed := h.firings("check"), h.history.missedOf("check"); len(starts)+len(missed) != 1 {
 					t.Errorf("starts %v, missed %v", starts, missed)
 				}
-				if len(h.Jobs()) != len(jobs) || len(h.plan.byName) != len(jobs) || len(h.plan.kept) > 0 {
-					t.Errorf("%d jobs are listed, of the entries %v; kept: %v", len(h.Jobs()), h.plan.byName, h.plan.kept)
-				}
+				assert.Len(t, h.Jobs(), len(jobs), "listed jobs")
+				assert.Len(t, h.plan.byName, len(jobs), "entries of the plan")
+				assert.Empty(t, h.plan.kept, "entries kept from the previous plan")
 			})
 		})
 	}
@@ -719,9 +724,10 @@ func TestWipedOwnerAwaitsTheStartOfALostRun(t *testing.T) {
 		wait(11500 * time.Millisecond)
 		c.cut()
 		wait(time.Minute)
-		if runs := wiped.history.ClusterRuns("j", 10); len(runs) != 1 || runs[0].Outcome != history.Lost || runs[0].ID != started {
-			t.Errorf("records of %s: %+v", started, runs)
-		}
+		runs := wiped.history.ClusterRuns("j", 10)
+		require.Len(t, runs, 1, "runs on the wiped node")
+		assert.Equal(t, started, runs[0].ID, "run ID")
+		assert.Equal(t, history.Lost, runs[0].Outcome, "outcome")
 	})
 }
 
@@ -818,9 +824,9 @@ func TestSuccessWithoutARecordIsNotDatedNow(t *testing.T) {
 			h := newHarness(t, me, history.NewMemory())
 			h.begin(true, c.connect(heldBy(me)), testJob(t, "j", atOne, leader))
 			wait(2 * time.Hour)
-			if runs := h.history.Runs("j"); len(runs) != 1 || !runs[0].FinishedAt.Equal(oneOClock) {
-				t.Errorf("%+v", runs)
-			}
+			runs := h.history.Runs("j")
+			require.Len(t, runs, 1, "runs")
+			assert.WithinDuration(t, oneOClock, runs[0].FinishedAt, 0, "end of the run")
 			h.stop()
 		}
 	})

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestFiresAtTheInstant(t *testing.T) {
@@ -17,15 +20,16 @@ func TestFiresAtTheInstant(t *testing.T) {
 		equal(t, "second", h.runner.of("second"), []string{"00:00:40", "00:01:00", "00:01:20", "00:01:40", "00:02:00"})
 		equal(t, "off", h.runner.of("off"), nil)
 		for _, s := range h.runner.all() {
-			if s.at.Nanosecond() != 0 || s.firing != s.at.Format(time.RFC3339) || s.attempt != "1" {
-				t.Errorf("%+v did not start at its instant", s)
-			}
+			assert.Zero(t, s.at.Nanosecond(), "the firing %s should start on a whole second", s.firing)
+			assert.Equal(t, s.firing, s.at.Format(time.RFC3339), "start time")
+			assert.Equal(t, "1", s.attempt, "attempt of the firing %s", s.firing)
 		}
 		equal(t, "decisions", h.verdicts("minute"), []string{"run election-off x2"})
 		equal(t, "history", h.history.of("minute"), []string{"success 1", "success 1"})
-		if s, ok := h.Job("minute"); !ok || s.LastRun == nil || !s.NextAt.Equal(time.Date(2000, 1, 1, 0, 3, 0, 0, time.UTC)) {
-			t.Errorf("status %+v", s)
-		}
+		status, ok := h.Job("minute")
+		require.True(t, ok, "the job should have a status")
+		assert.NotNil(t, status.LastRun, "last run")
+		assert.WithinDuration(t, time.Date(2000, 1, 1, 0, 3, 0, 0, time.UTC), status.NextAt, 0, "next firing")
 	})
 }
 

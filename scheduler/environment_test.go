@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -64,9 +66,7 @@ func TestArgvAndCredential(t *testing.T) {
 		t.Error("a credential for nobody")
 	}
 	got := credential(&RunAs{UID: &uid, GID: &gid, Groups: []uint32{9}})
-	if want := (run.Credential{UID: 7, GID: 8, Groups: []uint32{9}}); got.UID != want.UID || got.GID != want.GID || !slices.Equal(got.Groups, want.Groups) {
-		t.Errorf("%+v", got)
-	}
+	assert.Equal(t, &run.Credential{UID: 7, GID: 8, Groups: []uint32{9}}, got, "credential")
 }
 
 func TestRunIDsSortByTimeAndAreUnique(t *testing.T) {
@@ -81,8 +81,11 @@ func TestRunIDsSortByTimeAndAreUnique(t *testing.T) {
 	seen := map[string]bool{}
 	for range 10000 {
 		id := newRunID(now)
-		if seen[id] || len(id) != 32 {
-			t.Fatal(id)
+		if seen[id] {
+			t.Fatalf("the ID %s was generated twice", id)
+		}
+		if len(id) != 32 {
+			t.Fatalf("the ID %s has %d characters, want 32", id, len(id))
 		}
 		seen[id] = true
 	}

@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
@@ -131,9 +134,10 @@ func TestRunThatIsCancelledOnAFormerOwnerIsNotReplaced(t *testing.T) {
 				c.cut()
 				wait(time.Minute)
 				equal(t, "skips", c.c.skips("j"), nil)
-				if runs := c.c.history.ClusterRuns("j", 9); len(runs) != 1 || runs[0].Outcome != history.Cancelled || runs[0].Inferred {
-					t.Errorf("records: %+v", runs)
-				}
+				runs := c.c.history.ClusterRuns("j", 9)
+				require.Len(t, runs, 1, "runs")
+				assert.Equal(t, history.Cancelled, runs[0].Outcome, "outcome")
+				assert.False(t, runs[0].Inferred, "the record should come from the node that ran the job")
 			})
 		})
 	}
@@ -218,9 +222,9 @@ func TestFencedApprovalCanBeGivenAgain(t *testing.T) {
 
 		round, _ := h.Chains.Round("dump", oneOClock)
 		for _, step := range round.Steps[1:] {
-			if step.State != StepMissed || step.Presumed || step.Reason != outcome.FencedText {
-				t.Errorf("%s is shown as %q: %s", step.Job.Name, step.State, step.Reason)
-			}
+			assert.Equal(t, StepMissed, step.State, "state of %s", step.Job.Name)
+			assert.False(t, step.Presumed, "the state of %s should be certain", step.Job.Name)
+			assert.Equal(t, outcome.FencedText, step.Reason, "reason of %s", step.Job.Name)
 		}
 		approval := Approval{Job: "ask", At: oneOClock, Granted: true}
 		if _, err := h.Chains.Decide(t.Context(), approval); !errors.Is(err, ErrNotWaiting) || !strings.Contains(err.Error(), "-again") {

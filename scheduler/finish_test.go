@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -72,9 +75,9 @@ func TestCauseOfRecordedRuns(t *testing.T) {
 		if note := causeOf(job, c.result); note != "" {
 			record.Notes = []string{note, "a note"}
 		}
-		if cause, notes := record.Explain(); cause != c.want || len(notes) != 1 || notes[0] != "a note" {
-			t.Errorf("%+v: %q and %q, want %q", c.result, cause, notes, c.want)
-		}
+		cause, notes := record.Explain()
+		assert.Equal(t, c.want, cause, "cause of %+v", c.result)
+		assert.Equal(t, []string{"a note"}, notes, "notes of %+v", c.result)
 	}
 }
 
@@ -89,15 +92,23 @@ func TestRecordedRun(t *testing.T) {
 		wait(65 * time.Second)
 		got, ok := h.history.LastRun("j")
 		at := time.Date(2000, 1, 1, 0, 1, 0, 0, time.UTC)
-		if !ok || got.Outcome != history.Failure || *got.ExitCode != 127 || got.Node != me || got.Trigger != "schedule" ||
-			!got.Firing.Equal(at) || !got.StartedAt.Equal(at) || !got.FinishedAt.Equal(at.Add(3*time.Second)) ||
-			got.MaxRSS != 4096 || got.UserCPU != time.Second || len(got.ID) != 32 {
-			t.Errorf("%+v", got)
-		}
+		require.True(t, ok, "the run should be recorded")
+		assert.Len(t, got.ID, 32, "run ID")
+		assert.Equal(t, history.Failure, got.Outcome, "outcome")
+		assert.Equal(t, new(127), got.ExitCode, "exit code")
+		assert.Equal(t, me, got.Node, "node")
+		assert.Equal(t, "schedule", got.Trigger, "trigger")
+		assert.WithinDuration(t, at, got.Firing, 0, "firing")
+		assert.WithinDuration(t, at, got.StartedAt, 0, "start time")
+		assert.WithinDuration(t, at.Add(3*time.Second), got.FinishedAt, 0, "end time")
+		assert.Equal(t, int64(4096), got.MaxRSS, "peak memory")
+		assert.Equal(t, time.Second, got.UserCPU, "CPU time")
 		equal(t, "notes", got.Notes, []string{"not started: /nowhere: no such file", "a note"})
 		for _, e := range h.events {
-			if e.Kind == RunFinished && (e.RunID != got.ID || e.Result.MaxRSS != 4096 || !e.Permanent) {
-				t.Errorf("event %+v", e)
+			if e.Kind == RunFinished {
+				assert.Equal(t, got.ID, e.RunID, "run ID in the event")
+				assert.Equal(t, int64(4096), e.Result.MaxRSS, "peak memory in the event")
+				assert.True(t, e.Permanent, "the failure should be permanent")
 			}
 		}
 	})

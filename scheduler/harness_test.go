@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -134,8 +135,8 @@ func (h *harness) stop() {
 	h.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if err := h.Stop(ctx); err != nil && !errors.Is(err, context.Canceled) {
-		h.t.Error(err)
+	if err := h.Stop(ctx); err != nil {
+		assert.ErrorIs(h.t, err, context.Canceled, "stopping the scheduler")
 	}
 }
 

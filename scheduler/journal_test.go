@@ -11,6 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -165,9 +168,11 @@ func TestAcceptedStartHasOneRecordAfterACrash(t *testing.T) {
 		jobs := []*Job{testJob(t, "first", "1 0 * * *", uses("db", 1)), testJob(t, "j", "0 9 * * *", uses("db", 1))}
 		check := func(h *harness) {
 			h.begin(false, nil, jobs...)
-			if wait(time.Second); len(h.history.Runs("j")) != 1 || h.history.Runs("j")[0].ID != id || h.history.Runs("j")[0].Outcome != want {
-				t.Errorf("want %s %s, got %+v", id, want, h.history.Runs("j"))
-			}
+			wait(time.Second)
+			runs := h.history.Runs("j")
+			require.Len(h.t, runs, 1, "crash after %s: runs", crashAfter)
+			assert.Equal(h.t, id, runs[0].ID, "crash after %s: run ID", crashAfter)
+			assert.Equal(h.t, want, runs[0].Outcome, "crash after %s: outcome", crashAfter)
 		}
 		crashing(t, func(h *harness) {
 			h.takesTenMinutes(jobs...)

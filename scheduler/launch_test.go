@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -96,9 +98,7 @@ func TestManualStart(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.begin(false, nil, testJob(t, "j", "0 * * * *"), testJob(t, "off", "0 * * * *", func(j *Job) { j.Enabled = false }))
 			for job, want := range map[string]error{"j": nil, "off": ErrDisabled, "none": ErrUnknownJob} {
-				if err := h.StartJob(ctx, job); !errors.Is(err, want) {
-					t.Errorf("%s: %v", job, err)
-				}
+				assert.ErrorIs(t, h.StartJob(ctx, job), want, "starting job %q", job)
 			}
 			h.Quiesce()
 			if err := h.StartJob(ctx, "j"); !errors.Is(err, ErrStopping) {
@@ -106,9 +106,9 @@ func TestManualStart(t *testing.T) {
 			}
 			synctest.Wait()
 			equal(t, "starts", h.runner.of("j"), []string{"00:00:00"})
-			if s := h.runner.all()[0]; s.firing != "" || s.attempt != "1" {
-				t.Errorf("%+v", s)
-			}
+			manual := h.runner.all()[0]
+			assert.Empty(t, manual.firing, "firing of a manual start")
+			assert.Equal(t, "1", manual.attempt, "attempt")
 		})
 	})
 	t.Run("replace waits", func(t *testing.T) {

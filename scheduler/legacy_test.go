@@ -4,11 +4,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -268,9 +271,11 @@ func TestRoundOfTheOldVersionIsShownAsWaiting(t *testing.T) {
 		h.begin(true, newFakeCoordinator(heldBy("a")), jobs...)
 		wait(time.Minute)
 		_, err := h.Chains.Decide(t.Context(), Approval{Job: "ask"})
-		if c, _ := h.Chains.Round("ask", time.Time{}); c.Steps[1].Reason != display.LegacyText || c.Steps[2].State != StepWaiting || !strings.HasSuffix(fmt.Sprint(err), display.LegacyText) {
-			t.Errorf("%+v, %v", c.Steps, err)
-		}
+		require.Error(t, err, "the approval should be refused")
+		assert.Regexp(t, regexp.QuoteMeta(display.LegacyText)+"$", err.Error(), "reason for the refusal")
+		round, _ := h.Chains.Round("ask", time.Time{})
+		assert.Equal(t, display.LegacyText, round.Steps[1].Reason, "reason of the second step")
+		assert.Equal(t, StepWaiting, round.Steps[2].State, "state of the third step")
 	})
 }
 

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -29,9 +32,12 @@ func TestLimitServesFiringsInTheOrderOfTheirDueTime(t *testing.T) {
 		}
 		wait(time.Hour)
 		h.started("d@00:01:00 c@00:02:00 free@00:05:00 b@00:11:00 a@00:12:00")
-		if s, _ := h.Job("a"); s.Waiting != "" || s.Owed != nil || s.LastRun.Trigger != "schedule" || s.LastRun.Firing.Minute() != 4 {
-			t.Errorf("at the end: %+v", s)
-		}
+		status, _ := h.Job("a")
+		assert.Empty(h.t, status.Waiting, "the job should no longer wait")
+		assert.Nil(h.t, status.Owed, "backlog")
+		require.NotNil(h.t, status.LastRun, "last run")
+		assert.Equal(h.t, "schedule", status.LastRun.Trigger, "trigger of the delayed run")
+		assert.Equal(h.t, 4, status.LastRun.Firing.Minute(), "minute of the delayed firing")
 	})
 }
 
@@ -95,9 +101,9 @@ func TestManualStartWaitsForASlot(t *testing.T) {
 		h.takesTenMinutes(testJob(t, "boot", "@reboot", db), testJob(t, "a", "@yearly", db), testJob(t, "b", "@yearly", db), testJob(t, "c", "@yearly", db))
 		wait(time.Minute)
 		for _, name := range []string{"a", "b", "c"} {
-			if id, err := h.Dispatcher.StartJob(t.Context(), name, 0); id == "" || !errors.As(err, new(*WaitingError)) {
-				t.Errorf("%s: %q, %v", name, id, err)
-			}
+			id, err := h.Dispatcher.StartJob(t.Context(), name, 0)
+			assert.ErrorAs(t, err, new(*WaitingError), "job %s should wait for a slot", name)
+			assert.NotEmpty(t, id, "run ID of job %s", name)
 		}
 		if err := h.Dispatcher.CancelJob(t.Context(), "a", "a test"); err != nil {
 			t.Error(err)
@@ -118,9 +124,8 @@ func TestWaitingManualStartThatIsRefusedHasARecord(t *testing.T) {
 		h.takesTenMinutes(boot, testJob(t, "a", "@yearly", db), testJob(t, "b", "@yearly", db))
 		wait(time.Minute)
 		for _, name := range []string{"a", "b"} {
-			if _, err := h.Dispatcher.StartJob(t.Context(), name, 0); !errors.As(err, new(*WaitingError)) {
-				t.Errorf("%s: %v", name, err)
-			}
+			_, err := h.Dispatcher.StartJob(t.Context(), name, 0)
+			assert.ErrorAs(t, err, new(*WaitingError), "job %s should wait for a slot", name)
 		}
 		h.Apply(Plan{Jobs: []*Job{boot, testJob(t, "a", "@yearly", db, func(j *Job) { j.Enabled = false })}})
 		wait(time.Hour)
@@ -134,9 +139,8 @@ func TestWaitingFiringThatIsStartedByHandRunsOnce(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		h.takesTenMinutes(testJob(t, "a", "1 0 * * *", uses("db", 1)), testJob(t, "b", "1 0 * * *", uses("db", 1)))
 		wait(2 * time.Minute)
-		if _, err := h.StartFiring(h.t.Context(), "b", time.Now().Add(-time.Minute), false, 0); !errors.As(err, new(*WaitingError)) {
-			t.Error(err)
-		}
+		_, err := h.StartFiring(h.t.Context(), "b", time.Now().Add(-time.Minute), false, 0)
+		assert.ErrorAs(h.t, err, new(*WaitingError), "the firing should wait for a slot")
 		wait(time.Hour)
 		h.started("a@00:01:00 b@00:11:00")
 	})
@@ -262,9 +266,9 @@ func TestFiringsThatWaitWhenUsesIsRemovedAreRecordedAsSuch(t *testing.T) {
 			h.Apply(Plan{Jobs: []*Job{hog, testJob(t, "j", "2-5 0 * * *")}})
 			wait(time.Minute)
 			missed := h.history.ClusterMissed("j", 10)
-			if len(missed) != 1 || missed[0].Code != CodeRemoved || int(missed[0].Count)+len(h.firings("j")) != 4 {
-				t.Errorf("ran %v, missed %+v", h.firings("j"), missed)
-			}
+			require.Len(h.t, missed, 1, "records of missed firings")
+			assert.Equal(h.t, CodeRemoved, missed[0].Code, "code")
+			assert.Len(h.t, h.firings("j"), 4-int(missed[0].Count), "each of the four firings should either run or be missed")
 		})
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -37,9 +40,10 @@ func TestManualStartHeldByForbid(t *testing.T) {
 			t.Fatalf("run %q: %v", id, err)
 		}
 		id, err = h.Dispatcher.StartJob(t.Context(), "j", time.Second)
-		if not, ok := errors.AsType[*NotStartedError](err); !ok || not.Reason != RunningText || id != "" {
-			t.Errorf("run %q: %v", id, err)
-		}
+		var refusal *NotStartedError
+		require.ErrorAs(t, err, &refusal, "the second start should be refused")
+		assert.Equal(t, RunningText, refusal.Reason, "reason for the refusal")
+		assert.Empty(t, id, "run ID of the refused start")
 		equal(t, "starts", h.runner.of("j"), []string{"00:00:00"})
 		equal(t, "missed", h.history.missedOf("j"), []string{"00:00:01 running"})
 		h.mu.Lock()
@@ -76,9 +80,9 @@ func TestRefusedSecretIsNotRepeated(t *testing.T) {
 	pattern, err := WholeMatch("[a-z]+")
 	must(t, err)
 	for _, p := range []Parameter{{Name: "DB_PASSWORD", Pattern: pattern}, {Name: "API_TOKEN", Values: []string{"a"}}} {
-		if err := p.Check("Hunter2"); err == nil || strings.Contains(err.Error(), "Hunter2") {
-			t.Errorf("%s: %v", p.Name, err)
-		}
+		err := p.Check("Hunter2")
+		require.Error(t, err, "%s should refuse the value", p.Name)
+		assert.NotContains(t, err.Error(), "Hunter2", "error of %s", p.Name)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/outcome"
@@ -52,9 +54,8 @@ func TestBlockedStepHasAReasonBeforeTheRecordsArrive(t *testing.T) {
 		h.Dispatcher.mu.Lock()
 		defer h.Dispatcher.mu.Unlock()
 		o := core.Outcome{Run: core.Run{Job: "ship", Firing: millis(oneOClock)}, Result: core.Blocked, Cause: core.Upstream}
-		if why := outcome.Publish(h.outcomes.input(h.plan.configured("ship"), o)).Decision; why.Reason == "" {
-			t.Errorf("%+v", why)
-		}
+		decision := outcome.Publish(h.outcomes.input(h.plan.configured("ship"), o)).Decision
+		assert.NotEmpty(t, decision.Reason, "reason of the blocked step")
 	})
 }
 

@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -58,9 +61,10 @@ func TestStoredSkipCountsItsFirings(t *testing.T) {
 	}, func(h *harness) {
 		h.begin(false, nil, testJob(t, "j", "0 * * * *"))
 		wait(time.Minute)
-		if skips := h.Skips("j", h.history.Notes(SkipKind, "j")); len(skips) != 1 || skips[0].Count != 3 || skips[0].Firing.Sub(skips[0].First) != 2*time.Hour {
-			t.Errorf("skips of three paused firings: %+v", skips)
-		}
+		skips := h.Skips("j", h.history.Notes(SkipKind, "j"))
+		require.Len(h.t, skips, 1, "records of skipped firings")
+		assert.Equal(h.t, 3, skips[0].Count, "skipped firings")
+		assert.Equal(h.t, 2*time.Hour, skips[0].Firing.Sub(skips[0].First), "time from the first to the last skipped firing")
 	})
 }
 

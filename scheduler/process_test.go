@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -97,17 +99,20 @@ func TestProcessSeesItsFiring(t *testing.T) {
 	for _, line := range lines[:3] {
 		f := strings.Fields(line)
 		at, err := time.Parse(time.RFC3339, f[0])
-		if err != nil || seen[at] || f[1] != "tick" || f[2] != "1" || f[3] != "b" || len(f[4]) != 32 || f[5] != "a" {
-			t.Errorf("%q: %v", line, err)
-		}
+		require.NoError(t, err, "YACRON2_FIRING in %q", line)
+		assert.False(t, seen[at], "the firing %s should run only once", at)
+		assert.Equal(t, "tick", f[1], "YACRON2_JOB_NAME")
+		assert.Equal(t, "1", f[2], "YACRON2_ATTEMPT")
+		assert.Equal(t, "b", f[3], "YACRON2_NODE")
+		assert.Len(t, f[4], 32, "YACRON2_RUN_ID")
+		assert.Equal(t, "a", f[5], "first word of EXTRA")
 		seen[at] = true
 	}
 	must(t, a.StartJob(context.Background(), "manual"))
 	dir, err := filepath.EvalSymlinks(a.dir)
 	must(t, err)
-	if got := a.wrote(t, "manual", 1)[0]; got != "[] "+dir+" host" && got != "[] "+a.dir+" host" {
-		t.Errorf("%q", got)
-	}
+	accepted := []string{"[] " + dir + " host", "[] " + a.dir + " host"}
+	assert.Contains(t, accepted, a.wrote(t, "manual", 1)[0], "output of the manual run")
 }
 
 func TestProcessCancelled(t *testing.T) {
@@ -116,18 +121,22 @@ func TestProcessCancelled(t *testing.T) {
 	must(t, a.StartJob(context.Background(), "j"))
 	a.wrote(t, "out", 1)
 	s, _ := a.Job("j")
-	if !s.Running || len(s.PIDs) != 1 || !a.IsRunning("j") {
-		t.Errorf("status %+v", s)
-	}
+	assert.True(t, s.Running, "the status should show the run")
+	assert.Len(t, s.PIDs, 1, "process IDs")
+	assert.True(t, a.IsRunning("j"), "the job should be running")
+
 	must(t, a.CancelJob(context.Background(), "j"))
 	last, ok := a.history.LastRun("j") // recorded when CancelJob returns
-	if !ok || last.Outcome != history.Cancelled || last.FailReason != "cancelled via web UI" || *last.ExitCode != 0 {
-		t.Errorf("%+v", last)
-	}
+	require.True(t, ok, "the run should be recorded")
+	assert.Equal(t, history.Cancelled, last.Outcome, "outcome")
+	assert.Equal(t, "cancelled via web UI", last.FailReason, "reason")
+	assert.Equal(t, new(0), last.ExitCode, "exit code")
 	equal(t, "lines", a.wrote(t, "out", 2), []string{"up", "told"})
-	if s, _ := a.Job("j"); s.Running || len(s.PIDs) != 0 || s.LastRun == nil {
-		t.Errorf("status %+v", s)
-	}
+
+	s, _ = a.Job("j")
+	assert.False(t, s.Running, "the job should no longer be running")
+	assert.Empty(t, s.PIDs, "process IDs after the cancellation")
+	assert.NotNil(t, s.LastRun, "last run")
 }
 
 func TestProcessReplaced(t *testing.T) {
@@ -172,10 +181,11 @@ func TestProcessOutcomes(t *testing.T) {
 	for name, c := range jobs {
 		must(t, a.StartJob(context.Background(), name))
 		last := a.lastRun(t, name)
-		if *last.ExitCode != c.code || last.FailReason != c.want || (last.Outcome == history.Success) != (c.want == "") ||
-			last.StartedAt.IsZero() || last.FinishedAt.Before(last.StartedAt) {
-			t.Errorf("%s: %+v", name, last)
-		}
+		assert.Equal(t, c.code, *last.ExitCode, "%s: exit code", name)
+		assert.Equal(t, c.want, last.FailReason, "%s: reason", name)
+		assert.Equal(t, c.want == "", last.Outcome == history.Success, "%s: whether the run succeeded", name)
+		assert.False(t, last.StartedAt.IsZero(), "%s: the start time should be set", name)
+		assert.GreaterOrEqual(t, last.FinishedAt, last.StartedAt, "%s: end time", name)
 		causes := map[int]string{126: "not started: ", 127: "not started: ", -9: "ended by signal 9 (", -100: "ended by its executionTimeout of 50ms"}
 		if notes := strings.Join(last.Notes, "; "); !strings.HasPrefix(notes, causes[c.code]) || (notes == "") != (causes[c.code] == "") {
 			t.Errorf("%s: notes %q", name, notes)
@@ -235,9 +245,10 @@ func TestProcessLogs(t *testing.T) {
 		t.Errorf("the log was said to be of run %s, not %s", id, last.ID)
 	}
 	testutil.Await(t, "the end of the run", func() bool { return !a.IsRunning("j") })
-	if log, of, ok := a.Logs("j"); !ok || of != id || len(log.Last(run.LogLines)) != 2 {
-		t.Error("the log is gone with the run")
-	}
+	kept, keptID, ok := a.Logs("j")
+	require.True(t, ok, "the log should be kept after the run")
+	assert.Equal(t, id, keptID, "run ID of the kept log")
+	assert.Len(t, kept.Last(run.LogLines), 2, "lines of the kept log")
 
 	// Beyond the bound the run that ended longest ago loses its lines.
 	a.mu.Lock()
@@ -273,9 +284,7 @@ func TestProcessesAtTheEnd(t *testing.T) {
 	a.wrote(t, "out", 2)
 	a.Quiesce()
 	must(t, os.WriteFile(filepath.Join(a.dir, "go"), nil, 0o644))
-	if last := a.lastRun(t, "short"); last.Outcome != history.Success {
-		t.Errorf("%+v", last)
-	}
+	assert.Equal(t, history.Success, a.lastRun(t, "short").Outcome, "outcome of the short run")
 	soon, cancel := context.WithCancel(context.Background())
 	cancel()
 	if err := a.Drain(soon); !errors.Is(err, context.Canceled) {
@@ -285,9 +294,9 @@ func TestProcessesAtTheEnd(t *testing.T) {
 	if err := a.Drain(context.Background()); err != nil {
 		t.Error(err)
 	}
-	if last, _ := a.history.LastRun("long"); last.Outcome != history.Cancelled || *last.ExitCode != -15 {
-		t.Errorf("%+v", last)
-	}
+	long, _ := a.history.LastRun("long")
+	assert.Equal(t, history.Cancelled, long.Outcome, "outcome of the long run")
+	assert.Equal(t, new(-15), long.ExitCode, "exit code of the long run")
 }
 
 func (a *agent) StartJob(ctx context.Context, name string) error {

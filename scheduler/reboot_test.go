@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -135,8 +137,10 @@ func TestRebootUnderElection(t *testing.T) {
 				}
 				wait(10 * time.Second)
 				equal(t, "starts", h.runner.of("boot"), c.starts)
-				if n := len(co.asked); n != c.claims && (c.claims >= 0 || n < 3) {
-					t.Errorf("%d claims", n)
+				if c.claims < 0 {
+					assert.GreaterOrEqual(t, len(co.asked), 3, "claims")
+				} else {
+					assert.Len(t, co.asked, c.claims, "claims")
 				}
 				for _, f := range co.asked {
 					if !f.Reboot() {

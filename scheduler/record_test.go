@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -50,9 +52,8 @@ func TestDecidedFiringIsNoLongerPending(t *testing.T) {
 	r.add(new(Job), Decided{Firing: oneOClock, Trigger: TriggerSchedule, Outcome: DecidedPending})
 	r.add(new(Job), Decided{Firing: oneOClock.Add(time.Hour), Trigger: TriggerSchedule, Outcome: DecidedSkipped})
 	r.add(new(Job), Decided{Firing: oneOClock, Trigger: TriggerLate, Outcome: DecidedRun})
-	if len(r.rows) != 2 || r.rows[0].Outcome != DecidedSkipped {
-		t.Errorf("%+v", r.rows)
-	}
+	require.Len(t, r.rows, 2, "decisions")
+	assert.Equal(t, DecidedSkipped, r.rows[0].Outcome, "oldest decision")
 }
 
 func TestDecisionsCoalesce(t *testing.T) {
@@ -66,15 +67,15 @@ func TestDecisionsCoalesce(t *testing.T) {
 	r.add(new(Job), Decided{Firing: step(101), Outcome: DecidedPending, Code: "unsettled"})
 	r.add(new(Job), Decided{Firing: step(101), Outcome: DecidedPending, Code: "conflict"})
 	r.add(new(Job), Decided{Firing: step(101), Outcome: DecidedRun, Code: "granted"})
-	if len(r.rows) != 3 {
-		t.Fatalf("%+v", r.rows)
-	}
-	if v := r.rows[0]; v.Count != 100 || !v.First.Equal(at) || !v.Firing.Equal(step(99)) || !v.At.Equal(step(99)) {
-		t.Errorf("%+v", v)
-	}
-	if v := r.newest(); v.Code != "granted" || v.Count != 1 {
-		t.Errorf("%+v", v)
-	}
+	require.Len(t, r.rows, 3, "decisions")
+	oldest, newest := r.rows[0], r.newest()
+	assert.Equal(t, 100, oldest.Count, "firings of the oldest decision")
+	assert.WithinDuration(t, at, oldest.First, 0, "first firing of the oldest decision")
+	assert.WithinDuration(t, step(99), oldest.Firing, 0, "last firing of the oldest decision")
+	assert.WithinDuration(t, step(99), oldest.At, 0, "time of the oldest decision")
+	assert.Equal(t, "granted", newest.Code, "code of the newest decision")
+	assert.Equal(t, 1, newest.Count, "firings of the newest decision")
+
 	for i := range 100 {
 		r.add(new(Job), Decided{Firing: step(200 + i), Outcome: DecidedRun, Code: time.Duration(i).String()})
 	}

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -100,9 +103,10 @@ func TestSplitChainRecordsTheDowntimeOfAllItsJobs(t *testing.T) {
 			h.begin(false, nil, next...)
 			wait(30 * time.Minute)
 			equal(t, "starts", h.firings("b"), []string{"03:00/1"})
-			if m := h.history.ClusterMissed("b", 9); len(m) != 1 || !m[0].Covers(oneOClock) || !m[0].Covers(oneOClock.Add(time.Hour)) {
-				t.Errorf("missed: %+v", m)
-			}
+			missed := h.history.ClusterMissed("b", 9)
+			require.Len(h.t, missed, 1, "records of missed firings")
+			assert.True(h.t, missed[0].Covers(oneOClock), "the record should cover 01:00: %+v", missed[0])
+			assert.True(h.t, missed[0].Covers(oneOClock.Add(time.Hour)), "the record should cover 02:00: %+v", missed[0])
 		})
 	}
 }
@@ -187,9 +191,9 @@ func TestJobMovedIntoALongBacklogRepeatsNoFiring(t *testing.T) {
 				wait(40 * time.Minute)
 				for _, job := range []string{"moved", "own", "new"} {
 					starts := h.firings(job)
-					if len(slices.Compact(slices.Sorted(slices.Values(starts)))) != len(starts) || !slices.Contains(starts, "00:10/1") || !slices.Contains(starts, "01:21/1") {
-						t.Errorf("%s: %v", job, starts)
-					}
+					distinct := slices.Compact(slices.Sorted(slices.Values(starts)))
+					assert.ElementsMatch(t, distinct, starts, "job %q should start each firing once", job)
+					assert.Subset(t, starts, []string{"00:10/1", "01:21/1"}, "starts of job %q", job)
 				}
 			})
 		})

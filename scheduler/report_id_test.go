@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -22,11 +25,14 @@ func TestInferredRunHasTheGrantOfItsOwnRecord(t *testing.T) {
 		h.begin(true, states.connect(leading()), job)
 		wait(26 * time.Hour)
 		own, inferred := a.history.Runs("j"), h.history.ClusterRuns("j", 9)
-		if len(started) != 1 || len(own) != 1 || len(inferred) != 1 || own[0].ID == inferred[0].ID {
-			t.Fatalf("started %+v, ended %+v, inferred %+v", started, own, inferred)
-		}
-		if want := inferred[0].Grant(); want == "" || started[0].Grant() != want || own[0].Grant() != want {
-			t.Errorf("started %q, ended %q, inferred %q", started[0].Grant(), own[0].Grant(), want)
-		}
+		require.Len(t, started, 1, "started runs")
+		require.Len(t, own, 1, "finished runs")
+		require.Len(t, inferred, 1, "inferred runs")
+		require.NotEqual(t, own[0].ID, inferred[0].ID, "ID of the inferred run")
+
+		grant := inferred[0].Grant()
+		assert.NotEmpty(t, grant, "grant of the inferred run")
+		assert.Equal(t, grant, started[0].Grant(), "grant of the started run")
+		assert.Equal(t, grant, own[0].Grant(), "grant of the finished run")
 	})
 }

@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestRetries(t *testing.T) {
@@ -81,9 +84,10 @@ func TestRetries(t *testing.T) {
 			must(t, h.StartJob(context.Background(), "j"))
 			wait(10 * time.Second) // 01:00:15: the retry was due at :10
 			s, _ := h.Job("j")
-			if s.Retry == nil || s.Retry.Attempt != 2 || !s.Retry.At.Before(time.Now()) || s.Retry.Deferred != "the job is still running" {
-				t.Errorf("retry %+v", s.Retry)
-			}
+			require.NotNil(t, s.Retry, "pending retry")
+			assert.Equal(t, 2, s.Retry.Attempt, "attempt")
+			assert.Less(t, s.Retry.At, time.Now(), "the retry should be overdue")
+			assert.Equal(t, "the job is still running", s.Retry.Deferred, "reason for the delay")
 			wait(time.Minute)
 			equal(t, "starts", h.runner.of("j"), []string{"01:00:00", "01:00:05", "01:00:35"})
 			equal(t, "history", h.history.of("j"), []string{"failure 1 " + failed, "failure 1 " + failed, "failure 2 " + failed})
@@ -165,8 +169,9 @@ func TestRetries(t *testing.T) {
 				t.Errorf("retry %+v", s.Retry)
 			}
 			for _, e := range h.events {
-				if e.Kind == RunFinished && (!e.Permanent || !e.RetryAt.IsZero()) {
-					t.Errorf("event %+v", e)
+				if e.Kind == RunFinished {
+					assert.True(t, e.Permanent, "the failure should be permanent")
+					assert.Zero(t, e.RetryAt, "time of the retry")
 				}
 			}
 		})

@@ -5,9 +5,9 @@ package scheduler
 import (
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -41,9 +41,9 @@ func TestVariableFromFile(t *testing.T) {
 	}
 	missing := a.runOnce(t, "j").Run
 	cause, _ := missing.Explain()
-	if missing.Outcome != history.Failure || !strings.Contains(cause, "LICENCE") || !strings.Contains(cause, file) {
-		t.Errorf("%s: %s", missing.Outcome, cause)
-	}
+	assert.Equal(t, history.Failure, missing.Outcome, "outcome without the file")
+	assert.Contains(t, cause, "LICENCE", "the cause should name the variable")
+	assert.Contains(t, cause, file, "the cause should name the file")
 }
 
 func TestMissingSecretFailsEvenIfExitCodesAreIgnored(t *testing.T) {
@@ -55,9 +55,9 @@ func TestMissingSecretFailsEvenIfExitCodesAreIgnored(t *testing.T) {
 
 	record := a.runOnce(t, "j").Run
 	cause, notes := record.Explain()
-	if record.Outcome != history.Failure || !strings.HasPrefix(cause, "not started: variable LICENCE") || len(notes) > 0 {
-		t.Errorf("%s: %s, with the notes %q", record.Outcome, cause, notes)
-	}
+	assert.Equal(t, history.Failure, record.Outcome, "outcome")
+	assert.Regexp(t, "^not started: variable LICENCE", cause, "cause")
+	assert.Empty(t, notes, "notes")
 }
 
 func TestVariableFollowsNoLinkOfAnotherAccount(t *testing.T) {
@@ -85,7 +85,5 @@ func TestSecretsOfVariables(t *testing.T) {
 		{Key: "DATABASE_URL", Value: "postgres://app:three@db"},
 	}}}
 	got := inst.secrets([]string{"PWD=/shown", "SORT_KEY=shown", "MYSQL_PWD=one"})
-	if !slices.Equal(got, []string{"one", "two", "three"}) {
-		t.Error(got)
-	}
+	assert.Equal(t, []string{"one", "two", "three"}, got, "secrets")
 }

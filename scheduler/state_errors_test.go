@@ -1,9 +1,10 @@
 package scheduler
 
 import (
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/core"
 )
@@ -22,8 +23,11 @@ func TestBadStateStopsOnlyItsChain(t *testing.T) {
 			equal(t, "other", h.firings("other"), []string{"01:00/1"})
 			must(t, h.FailingWrites(0))
 			for job, stopped := range map[string]bool{"bad": true, "step": true, "other": false} {
-				if s, _ := h.Job(job); strings.Contains(s.StateError, want) != stopped {
-					t.Errorf("%s: %q", job, s.StateError)
+				status, _ := h.Job(job)
+				if stopped {
+					assert.Contains(t, status.StateError, want, "state error of job %q", job)
+				} else {
+					assert.NotContains(t, status.StateError, want, "state error of job %q", job)
 				}
 			}
 

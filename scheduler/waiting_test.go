@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -25,9 +28,10 @@ func TestBacklogNamesTheFirstJobThatHoldsItUp(t *testing.T) {
 		h.lasts("assets", 10*time.Minute)
 		h.begin(false, nil, jobs...)
 		wait(time.Minute)
-		if s, _ := h.Job("dump"); s.Owed == nil || s.Owed.Count != 2 || s.Owed.Waits != "assets has not ended in the round of 2000-01-01T02:00:00Z" {
-			t.Errorf("owed %+v", s.Owed)
-		}
+		status, _ := h.Job("dump")
+		require.NotNil(h.t, status.Owed, "backlog")
+		assert.Equal(h.t, int64(2), status.Owed.Count, "owed firings")
+		assert.Equal(h.t, "assets has not ended in the round of 2000-01-01T02:00:00Z", status.Owed.Waits, "reason for the backlog")
 	})
 }
 

@@ -3,11 +3,13 @@ package scheduler
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -39,9 +41,10 @@ func TestStartThatHangsCanBeEnded(t *testing.T) {
 				must(t, a.CancelJob(t.Context(), "j"))
 			}
 			last := a.lastRun(t, "j")
-			if last.Outcome != outcome || (*last.ExitCode == run.ExitTimeout) != (timeout > 0) || !strings.Contains(last.Notes[0], "the start hung") {
-				t.Errorf("%+v", last)
-			}
+			assert.Equal(t, outcome, last.Outcome, "outcome")
+			assert.Equal(t, timeout > 0, *last.ExitCode == run.ExitTimeout, "whether exit code %d means a timeout", *last.ExitCode)
+			require.NotEmpty(t, last.Notes, "notes")
+			assert.Contains(t, last.Notes[0], "the start hung", "first note")
 			must(t, a.Stop(t.Context()))
 			program.Close()
 			if _, err := os.Stat(filepath.Join(a.dir, "ran")); err == nil || len(a.history.Runs("j")) != 1 {
