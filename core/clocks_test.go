@@ -42,7 +42,9 @@ func TestFiringsStartOnceAroundWrongClocks(t *testing.T) {
 		var unsure Time // up to here, the state can't tell which timetable had started a firing
 		var furthest Time
 		for now := 101 * hour; now < 300*hour; now += hour {
-			if plan(now); c.Timetable.Prev(now) == now && !started[now] && now > unsure {
+			plan(now)
+			mustStart := c.Timetable.Prev(now) == now && now > unsure
+			if mustStart && !started[now] {
 				t.Fatalf("hour %d did not start: %+v", now/hour, s)
 			}
 			switch in.Now += hour / 4; between(0, 30) {

@@ -100,7 +100,7 @@ func FuzzDecode(f *testing.F) {
 		_, _ = decodeQueue(data)
 		if s, err := Decode("j", data); err == nil {
 			if _, err := Decode("j", s.Encode("j")); err != nil {
-				t.Errorf("%+v: %v", s, err)
+				t.Errorf("cannot decode the encoding of %+v: %v", s, err)
 			}
 		}
 	})
@@ -120,8 +120,11 @@ func TestTenThousandHeldJobsFitIntoALease(t *testing.T) {
 		ended.Result, in.Now = Succeeded, 2*hour
 		in.Journal = map[Run]*Entry{ended.Run: &ended}
 		s := Plan(c, first.State, in).State
-		if len(s.Rounds) != 1 || len(s.Outbox) != 1 {
-			t.Fatalf("%+v", s)
+		if len(s.Rounds) != 1 {
+			t.Fatalf("got %d open rounds, want 1: %+v", len(s.Rounds), s)
+		}
+		if len(s.Outbox) != 1 {
+			t.Fatalf("got %d outcomes in the outbox, want 1: %+v", len(s.Outbox), s)
 		}
 		states = append(states, s.Encode(c.Key)...)
 	}

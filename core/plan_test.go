@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // The tests of test/simulation combine all features under faults. The transcripts specify single rules. These
@@ -158,9 +161,9 @@ func TestManualStartOutlastsAFence(t *testing.T) {
 	}
 	in.Now = d.Wake
 	d = Plan(chain, d.State, in)
-	if len(d.Starts) != 1 || d.Starts[0].Token <= uint64(fence)*1000 || !slices.Equal(d.Answers, []Answer{{2, Accepted, in.Now}}) {
-		t.Errorf("after the fence: %+v", d)
-	}
+	require.Len(t, d.Starts, 1, "starts after the fence")
+	assert.Greater(t, d.Starts[0].Token, uint64(fence)*1000, "fencing token")
+	assert.Equal(t, []Answer{{2, Accepted, in.Now}}, d.Answers, "answers after the fence")
 }
 
 // The write that began the round may have been stored, and other nodes may have run its jobs.
@@ -241,9 +244,9 @@ func TestNextOwnerStartsTheFiringThatReplacedARun(t *testing.T) {
 		t.Errorf("it overlaps: %+v", d.Starts)
 	}
 	old.Result, first.Roles = Cancelled, nil
-	if d = Plan(c, Plan(c, d.State, first).State, second); len(d.Starts) != 1 || d.Starts[0].Firing != 2*hour {
-		t.Errorf("%+v", d)
-	}
+	d = Plan(c, Plan(c, d.State, first).State, second)
+	require.Len(t, d.Starts, 1, "starts after the replaced run has ended")
+	assert.Equal(t, 2*hour, d.Starts[0].Firing, "started firing")
 }
 
 // The agent starts with another schedule while its clock is 100 hours ahead.
