@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/core"
 )
 
@@ -61,9 +63,11 @@ func TestSplit(t *testing.T) {
 	m.Requests[7].Value = make([]byte, 5000)
 	whole := Message{Members: m.Members}
 	for _, part := range m.Split(1000) {
-		if n := len(part.Append(nil)); n > 1000 && len(part.Requests) != 1 || !reflect.DeepEqual(part.Members, m.Members) || whole.Beat != nil {
-			t.Errorf("a part of %d bytes: %+v", n, part)
+		if size := len(part.Append(nil)); size > 1000 {
+			assert.Len(t, part.Requests, 1, "requests in an oversized part of %d bytes", size)
 		}
+		assert.Equal(t, m.Members, part.Members, "members of each part")
+		assert.Nil(t, whole.Beat, "only the last part should contain the heartbeat")
 		whole.Requests, whole.Replies, whole.Beat = append(whole.Requests, part.Requests...), append(whole.Replies, part.Replies...), part.Beat
 	}
 	if !reflect.DeepEqual(whole, m) {
