@@ -130,8 +130,11 @@ func TestConnectedMajorityRunsEveryFiring(t *testing.T) {
 		}
 		for at := 6 * time.Second; at < 14*time.Second; at += time.Second {
 			n := w.preferred[Firing{Job: jobPrefer, At: epoch.Add(at)}]
-			if n == 0 || dead && n != 1 {
-				t.Fatalf("the PreferLeader firing at %v ran %d times\n%s", at, n, w.explain())
+			if n == 0 {
+				t.Fatalf("the PreferLeader firing at %v did not run\n%s", at, w.explain())
+			}
+			if dead && n != 1 {
+				t.Fatalf("the PreferLeader firing at %v ran %d times, want once\n%s", at, n, w.explain())
 			}
 		}
 	})

@@ -1,8 +1,11 @@
 package election
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestDecide(t *testing.T) {
@@ -77,11 +80,13 @@ func TestDecide(t *testing.T) {
 		{"store gone", PreferLeader, true, storeGone, Run, CodeNoHolder, "yacron-a", "anyway"},
 		{"nobody holds", PreferLeader, true, nobody, Run, CodeNoHolder, "yacron-a", "anyway"},
 	} {
-		d := Decide(c.policy, c.elect, c.v, job)
-		if d.Action != c.action || d.Code != c.code || d.Owner != c.owner || !strings.Contains(d.Reason, c.says) {
-			t.Errorf("%s, %s: %s %s (owner %q, %q); want %s %s (owner %q, %q)", c.policy, c.what,
-				d.Action, d.Code, d.Owner, d.Reason, c.action, c.code, c.owner, c.says)
-		}
+		t.Run(fmt.Sprintf("%s/%s", c.policy, c.what), func(t *testing.T) {
+			d := Decide(c.policy, c.elect, c.v, job)
+			assert.Equal(t, c.action, d.Action, "action")
+			assert.Equal(t, c.code, d.Code, "code")
+			assert.Equal(t, c.owner, d.Owner, "owner")
+			assert.Contains(t, d.Reason, c.says, "reason")
+		})
 	}
 }
 
@@ -119,9 +124,12 @@ func TestDecideReboot(t *testing.T) {
 		{"lease", Leader, true, NewView(State{NodeName: "a", Lease: &Lease{Fresh: true, Leading: true, Holder: "a"}}), false, Run},
 		{"stopping", Leader, true, converged("yacron-a", abc, func(s *State) { s.Stopping = true }), false, Defer},
 	} {
-		if d := DecideReboot(c.policy, c.elect, c.v, job, c.ran); d.Action != c.want || d.Code == "" || d.Reason == "" {
-			t.Errorf("%s, %s: %+v, want %s", c.policy, c.what, d, c.want)
-		}
+		t.Run(fmt.Sprintf("%s/%s", c.policy, c.what), func(t *testing.T) {
+			d := DecideReboot(c.policy, c.elect, c.v, job, c.ran)
+			assert.Equal(t, c.want, d.Action, "action")
+			assert.NotEmpty(t, d.Code, "code")
+			assert.NotEmpty(t, d.Reason, "reason")
+		})
 	}
 }
 
@@ -135,7 +143,7 @@ func TestDecideNamesFewOfManyConflicts(t *testing.T) {
 		s.Peers[1].Members = append(ghosts, s.Peers[1].Members...)
 	})
 	d := Decide(Leader, true, v, "x")
-	if d.Code != CodeConflict || !strings.Contains(d.Reason, "ghost-e, and 5 more") || strings.Contains(d.Reason, "ghost-f") {
-		t.Errorf("%+v", d)
-	}
+	assert.Equal(t, CodeConflict, d.Code, "code")
+	assert.Contains(t, d.Reason, "ghost-e, and 5 more", "reason")
+	assert.NotContains(t, d.Reason, "ghost-f", "reason")
 }

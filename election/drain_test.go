@@ -3,8 +3,9 @@ package election
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func drained(names ...string) func(*State) {
@@ -27,8 +28,13 @@ func TestDrainedNodeIsTheLastResort(t *testing.T) {
 			v := converged(me, abc, drained(c.drained...))
 			for _, policy := range []Policy{Leader, PreferLeader} {
 				d := Decide(policy, true, v.Among(c.nodes), "j")
-				if d.Owner != c.owner || (d.Action == Run) != (me == c.owner) || strings.Contains(d.Reason, "drained") != (v.Drained(me) || v.Drained(c.owner)) {
-					t.Errorf("%+v: %s on %s: %+v", c, policy, me, d)
+				where := fmt.Sprintf("%+v, %s on %s", c, policy, me)
+				assert.Equal(t, c.owner, d.Owner, "%s: owner", where)
+				assert.Equal(t, me == c.owner, d.Action == Run, "%s: only the owner should run the job", where)
+				if v.Drained(me) || v.Drained(c.owner) {
+					assert.Contains(t, d.Reason, "drained", "%s: reason", where)
+				} else {
+					assert.NotContains(t, d.Reason, "drained", "%s: reason", where)
 				}
 			}
 			if !v.Quorate() || v.Size() != 3 {
@@ -82,8 +88,11 @@ func TestDrainMovesOnlyTheJobsOfItsNode(t *testing.T) {
 	before, after := converged("yacron-a", abc, spread), converged("yacron-a", abc, func(s *State) { spread(s); s.Drained = abc[1:2] })
 	for i := range 50 {
 		job := fmt.Sprint(i)
-		if was, is := before.JobOwner(job), after.JobOwner(job); is == "yacron-b" || was != "yacron-b" && is != was {
-			t.Errorf("job %s moves from %s to %s", job, was, is)
+		was, is := before.JobOwner(job), after.JobOwner(job)
+		if was == "yacron-b" {
+			assert.NotEqual(t, was, is, "job %s should leave the drained node", job)
+		} else {
+			assert.Equal(t, was, is, "job %s should keep its owner", job)
 		}
 	}
 }
@@ -99,8 +108,11 @@ func TestDrainedNodeStartsNothingAlone(t *testing.T) {
 			t.Errorf("%s, not drained: %+v", name, d)
 		}
 		s.Drained = []string{"a"}
-		if d := Decide(PreferLeader, true, NewView(s), "j"); d.Action != Skip || d.Code != CodeDrained || s.Lease == nil && !NewView(s).Report(nil).Stopping {
-			t.Errorf("%s: %+v", name, d)
+		d := Decide(PreferLeader, true, NewView(s), "j")
+		assert.Equal(t, Skip, d.Action, "%s: action", name)
+		assert.Equal(t, CodeDrained, d.Code, "%s: code", name)
+		if s.Lease == nil {
+			assert.True(t, NewView(s).Report(nil).Stopping, "%s: the node should report that it is stopping", name)
 		}
 	}
 }
@@ -112,9 +124,10 @@ func TestMinorityAgreesOnAnOwnerDespiteAnOldList(t *testing.T) {
 			s.Drained, s.ConfiguredSize, s.Peers[0].DeclaredSize, s.Peers[0].QuorateVouched = list, 5, 5, nil
 			s.Peers = append(s.Peers, slices.Repeat([]Peer{{Status: StatusUnreachable}}, 3)...)
 		})
-		if d := Decide(PreferLeader, true, v, "j"); v.Quorate() || d.Owner != "yacron-a" || (d.Action == Run) != (me == d.Owner) {
-			t.Errorf("%s: %+v", me, d)
-		}
+		assert.False(t, v.Quorate(), "%s should not have a quorum", me)
+		d := Decide(PreferLeader, true, v, "j")
+		assert.Equal(t, "yacron-a", d.Owner, "owner according to %s", me)
+		assert.Equal(t, me == d.Owner, d.Action == Run, "whether %s runs the job", me)
 	}
 }
 
@@ -134,9 +147,10 @@ func TestNeedsNode(t *testing.T) {
 func TestNodeWithoutAVote(t *testing.T) {
 	v := converged("yacron-a", abc, func(s *State) { s.Barred = "it was removed" })
 	for _, policy := range []Policy{Leader, PreferLeader} {
-		if d := Decide(policy, true, v, "j"); d.Action != Skip || d.Code != CodeNoVote || d.Reason != "it was removed" {
-			t.Errorf("%s: %+v", policy, d)
-		}
+		d := Decide(policy, true, v, "j")
+		assert.Equal(t, Skip, d.Action, "%s: action", policy)
+		assert.Equal(t, CodeNoVote, d.Code, "%s: code", policy)
+		assert.Equal(t, "it was removed", d.Reason, "%s: reason", policy)
 	}
 	if !v.Report(nil).Stopping {
 		t.Error("its peers may elect it")

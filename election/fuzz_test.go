@@ -90,11 +90,20 @@ func FuzzObserve(f *testing.F) {
 		if next.Host != row.Host {
 			t.Errorf("the row of %q became that of %q", row.Host, next.Host)
 		}
-		if o.Failure == nil && (!next.Status.Fresh() || next.LastError != "") || o.Failure != nil && next.LastError == "" {
-			t.Errorf("%s with error %q after failure %v", next.Status, next.LastError, o.Failure)
+		answered := o.Failure == nil
+		if answered != (next.LastError == "") {
+			t.Errorf("the last error %q does not match the failure %v", next.LastError, o.Failure)
 		}
-		if o.Failure == nil && next.Status == StatusAgreed && (p.JobSetID != testSelf.JobSetID || p.NodeName == testSelf.NodeName) {
-			t.Errorf("agreed with %q of %q", p.JobSetID, p.NodeName)
+		if answered && !next.Status.Fresh() {
+			t.Errorf("got the status %s after an answer, want a fresh status", next.Status)
+		}
+		if answered && next.Status == StatusAgreed {
+			if p.JobSetID != testSelf.JobSetID {
+				t.Errorf("agreed with the job set %q, want only %q", p.JobSetID, testSelf.JobSetID)
+			}
+			if p.NodeName == testSelf.NodeName {
+				t.Errorf("agreed with a peer that uses this node's name %q", p.NodeName)
+			}
 		}
 	}))
 }

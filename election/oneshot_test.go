@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // rebooted returns a voter under the job set of the tests.
@@ -27,15 +30,14 @@ func ask(o *OneShots, instance, job string) Answer {
 
 func TestOneShotGrantIsARecord(t *testing.T) {
 	v := rebooted()
-	if a := ask(v, "i-1", "warm"); !a.Granted {
-		t.Fatalf("%+v", a)
+	first := ask(v, "i-1", "warm")
+	require.True(t, first.Granted, "the first request should be granted: %+v", first)
+	assert.Equal(t, []string{"warm"}, v.RanJobs(), "jobs that ran")
+	assert.Equal(t, "i-1", v.RanHolders()["warm"], "holder of the grant")
+	for instance, want := range map[string]bool{"i-0": true, "i-1": false, "i-2": true} {
+		assert.Equal(t, want, v.RanElsewhere("warm", instance), "whether the job ran on an instance other than %s", instance)
 	}
-	if !v.RanElsewhere("warm", "i-0") || !slices.Equal(v.RanJobs(), []string{"warm"}) || v.RanHolders()["warm"] != "i-1" {
-		t.Errorf("ran %v, held by %v", v.RanJobs(), v.RanHolders())
-	}
-	if v.RanElsewhere("warm", "i-1") || !v.RanElsewhere("warm", "i-2") || v.RanElsewhere("cold", "i-2") {
-		t.Error("RanElsewhere must leave out what stands for the process itself")
-	}
+	assert.False(t, v.RanElsewhere("cold", "i-2"), "a job without a grant should not count as run")
 	if a := ask(v, "i-2", "warm"); a.Refusal != RefusedTaken || a.Holder != "i-1" {
 		t.Errorf("another instance: %+v", a)
 	}
@@ -145,9 +147,9 @@ func TestOneShotRefusals(t *testing.T) {
 	} {
 		v := rebooted()
 		a := v.Vote(c.view, c.exchanged, "i-1", Ballot{JobSetID: c.jobSet, Size: c.size, Probe: true, Jobs: []string{"warm"}})[0]
-		if a.Refusal != c.want || a.Granted != (c.want == "") || len(v.RanJobs()) > 0 {
-			t.Errorf("%+v: %+v, and the probe left %v", c, a, v.RanJobs())
-		}
+		assert.Equal(t, c.want, a.Refusal, "refusal for %+v", c)
+		assert.Equal(t, c.want == "", a.Granted, "whether the vote is granted for %+v", c)
+		assert.Empty(t, v.RanJobs(), "jobs recorded by the probe for %+v", c)
 	}
 }
 
@@ -173,9 +175,10 @@ func TestTally(t *testing.T) {
 		}
 		got := tally.Verdict(strings.ToUpper)
 		c.want.Reason = got.Reason
-		if got != c.want || (got.Reason == "") != (got.Outcome == Granted) || tally.OwnVoteDue() != c.due {
-			t.Errorf("%+v of %d: %+v, own vote due: %v", c.answers, c.size, got, tally.OwnVoteDue())
-		}
+		votes := fmt.Sprintf("%+v of %d", c.answers, c.size)
+		assert.Equal(t, c.want, got, "%s: verdict", votes)
+		assert.Equal(t, got.Outcome == Granted, got.Reason == "", "%s: all verdicts except grants should have a reason", votes)
+		assert.Equal(t, c.due, tally.OwnVoteDue(), "%s: whether the node's own vote is due", votes)
 		tally.Add(yes, true)
 		if tally.OwnVoteDue() {
 			t.Error("the own vote is due twice")

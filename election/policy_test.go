@@ -2,17 +2,15 @@ package election
 
 import (
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestWordsOfActionsAndOutcomes(t *testing.T) {
 	for a, want := range map[Action]string{Skip: "skip", Run: "run", Defer: "defer", Abandon: "abandon"} {
-		if a.String() != want {
-			t.Errorf("%d: %s", int(a), a)
-		}
+		assert.Equal(t, want, a.String(), "name of action %d", int(a))
 	}
 	for o, want := range map[Outcome]string{Pending: "pending", Granted: "granted", Denied: "denied"} {
-		if o.String() != want {
-			t.Errorf("%d: %s", int(o), o)
-		}
+		assert.Equal(t, want, o.String(), "name of outcome %d", int(o))
 	}
 }

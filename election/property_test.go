@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"pgregory.net/rapid"
 )
 
@@ -80,7 +81,16 @@ func TestViewIsIndependentOfTheOrderOfRows(t *testing.T) {
 }
 
 // checkView checks the invariants of a view, which hold for any peer reports.
-func checkView(t interface{ Errorf(string, ...any) }, v *View) {
+func checkView(t assert.TestingT, v *View) {
+	checkNameSets(t, v)
+	checkQuorum(t, v)
+	checkLeader(t, v)
+	for _, policy := range []Policy{Leader, PreferLeader, EveryNode, ""} {
+		checkDecisions(t, v, policy)
+	}
+}
+
+func checkNameSets(t assert.TestingT, v *View) {
 	sets := map[string][]string{
 		"mutual": v.MutualAgreeing(), "bridges": v.BridgeCandidates(), "eligible": v.Eligible(),
 		"unconfirmed": v.UnconfirmedContenders(), "available": v.AvailableContenders(), "conflicts": v.Conflicts().Names,
@@ -98,39 +108,74 @@ func checkView(t interface{ Errorf(string, ...any) }, v *View) {
 			t.Errorf("%s names this node: %q", what, sets[what])
 		}
 	}
-	if v.Size() < 1 || v.ClaimSize() < v.Size() || 2*v.Quorum() <= v.Size() || v.Quorum() > v.Size() {
-		t.Errorf("size %d, claim size %d, quorum %d", v.Size(), v.ClaimSize(), v.Quorum())
+}
+
+func checkQuorum(t assert.TestingT, v *View) {
+	if v.Size() < 1 {
+		t.Errorf("size %d, want at least 1", v.Size())
+	}
+	if v.ClaimSize() < v.Size() {
+		t.Errorf("claim size %d, want at least the size %d", v.ClaimSize(), v.Size())
+	}
+	if 2*v.Quorum() <= v.Size() || v.Quorum() > v.Size() {
+		t.Errorf("quorum %d, want a majority of %d", v.Quorum(), v.Size())
 	}
 	if v.Quorate() != (1+len(v.MutualAgreeing()) >= v.Quorum()) {
 		t.Errorf("quorate %v with %q of %d", v.Quorate(), v.MutualAgreeing(), v.Size())
 	}
-	leader := v.Leader()
-	if leader != "" && (!v.Quorate() || leader != v.NodeName() && !slices.Contains(v.Eligible(), leader) && !slices.Contains(v.UnconfirmedContenders(), leader)) {
-		t.Errorf("leader %q is neither this node nor vouched for", leader)
+}
+
+func checkLeader(t assert.TestingT, v *View) {
+	if leader := v.Leader(); leader != "" {
+		if !v.Quorate() {
+			t.Errorf("leader %q, want none without a quorum", leader)
+		}
+		vouchedFor := slices.Contains(v.Eligible(), leader) || slices.Contains(v.UnconfirmedContenders(), leader)
+		if leader != v.NodeName() && !vouchedFor {
+			t.Errorf("leader %q is neither this node nor vouched for", leader)
+		}
 	}
 	if v.IsLeader() && slices.Contains(v.Conflicts().Names, v.NodeName()) {
 		t.Errorf("a node leads whose name another process uses")
 	}
-	if v.Stopping() && (v.IsLeader() || v.IsAvailableLeader() || v.IsJobOwner("x") || v.IsAvailableOwner("x")) {
-		t.Errorf("a stopping node leads")
+	ownsLeaderJobs := v.IsLeader() || v.IsJobOwner("x")
+	ownsPreferLeaderJobs := v.IsAvailableLeader() || v.IsAvailableOwner("x")
+	if v.Stopping() && ownsLeaderJobs {
+		t.Errorf("a stopping node owns Leader jobs")
 	}
-	if !v.Settled() && (v.IsAvailableLeader() || v.IsAvailableOwner("x")) {
-		t.Errorf("a held view takes itself for the available leader")
+	if v.Stopping() && ownsPreferLeaderJobs {
+		t.Errorf("a stopping node owns PreferLeader jobs")
 	}
-	for _, policy := range []Policy{Leader, PreferLeader, EveryNode, ""} {
-		d, boot := Decide(policy, true, v, "x"), DecideReboot(policy, true, v, "x", false)
-		for _, d := range []Decision{d, boot} {
-			if d.Code == "" || d.Reason == "" || len(d.Reason) > 4096 {
-				t.Errorf("%s: decision %+v", policy, d)
-			}
+	if !v.Settled() && ownsPreferLeaderJobs {
+		t.Errorf("a node owns PreferLeader jobs before its view has settled")
+	}
+}
+
+func checkDecisions(t assert.TestingT, v *View, policy Policy) {
+	d, boot := Decide(policy, true, v, "x"), DecideReboot(policy, true, v, "x", false)
+	for _, d := range []Decision{d, boot} {
+		if d.Code == "" {
+			t.Errorf("%s: the decision %+v lacks a code", policy, d)
 		}
-		if d.Action != Run && d.Action != Skip || boot.Action == Skip || boot.Action == Abandon ||
-			boot.Action == Run && d.Action != Run {
-			t.Errorf("%s: %s, @reboot %s", policy, d.Action, boot.Action)
+		if d.Reason == "" || len(d.Reason) > 4096 {
+			t.Errorf("%s: the reason for %s has %d bytes, want 1 to 4096", policy, d.Code, len(d.Reason))
 		}
-		if policy == Leader && d.Action == Run && (v.Conflict() || !v.Quorate()) {
-			t.Errorf("a Leader job runs in a conflict or without a quorum")
-		}
+	}
+	if d.Action != Run && d.Action != Skip {
+		t.Errorf("%s: action %s, want run or skip", policy, d.Action)
+	}
+	if boot.Action == Skip || boot.Action == Abandon {
+		t.Errorf("%s: action %s for @reboot, want run or defer", policy, boot.Action)
+	}
+	if boot.Action == Run && d.Action != Run {
+		t.Errorf("%s: an @reboot job runs, although the action for other jobs is %s", policy, d.Action)
+	}
+	runsLeaderJob := policy == Leader && d.Action == Run
+	if runsLeaderJob && v.Conflict() {
+		t.Errorf("a Leader job runs during a conflict")
+	}
+	if runsLeaderJob && !v.Quorate() {
+		t.Errorf("a Leader job runs without a quorum")
 	}
 }
 

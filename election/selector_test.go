@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestSelectorMatches(t *testing.T) {
@@ -11,9 +13,8 @@ func TestSelectorMatches(t *testing.T) {
 		"": true, "db": true, "db1": true, "web": false, "web db": true, "DB": false,
 		"!gpu": false, "!web": true, "db !gpu": false, "!db1 db": false, "!web db": true, "!web mail": false,
 	} {
-		if got := Selector(strings.Fields(terms)).Matches("db1", []string{"db", "gpu"}); got != want {
-			t.Errorf("%q: %v", terms, got)
-		}
+		got := Selector(strings.Fields(terms)).Matches("db1", []string{"db", "gpu"})
+		assert.Equal(t, want, got, "whether the selector %q matches", terms)
 	}
 }
 
@@ -60,7 +61,6 @@ func TestTagsOfANodeThatOnlyOthersReach(t *testing.T) {
 		tagged(s)
 		s.Peers[1] = Peer{Host: "yacron-b:1", Status: StatusUnreachable}
 	})
-	if d := Decide(Leader, true, v.Among(Selector{"db"}), "j"); d.Owner != "yacron-b" {
-		t.Errorf("%+v", d)
-	}
+	d := Decide(Leader, true, v.Among(Selector{"db"}), "j")
+	assert.Equal(t, "yacron-b", d.Owner, "owner in %+v", d)
 }

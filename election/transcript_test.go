@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 // The transcripts in testdata/transcripts are stories of small clusters: commands, a
@@ -47,9 +49,7 @@ func TestTranscripts(t *testing.T) {
 					if line == "" || strings.HasPrefix(line, "#") {
 						continue
 					}
-					if err := s.do(&got, strings.Fields(line)); err != nil {
-						t.Fatalf("%s: %s: %v", file, line, err)
-					}
+					require.NoError(t, s.do(&got, strings.Fields(line)), "command %q in %s", line, file)
 				}
 				if !*rewrite && got.String() != want {
 					t.Errorf("%s:\n%s----\ngot:\n%swant:\n%s", file, input, got.String(), want)

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // vectorFiles returns the vector files of that name: the one kept here, and the one in
@@ -22,12 +24,8 @@ func vectorFiles(t *testing.T, name string) []string {
 func readVectors(t *testing.T, file string, into any) {
 	t.Helper()
 	data, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := json.Unmarshal(data, into); err != nil {
-		t.Fatalf("%s: %v", file, err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(data, into), "decoding %s", file)
 }
 
 type vectorPeer struct {

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // converged returns the view of node me in a cluster of the given names in which all
@@ -70,9 +73,12 @@ func TestViewOwnersOfTheWorkedExample(t *testing.T) {
 
 func TestViewOfAloneNode(t *testing.T) {
 	v := NewView(State{NodeName: "a", InstanceID: "i", ElectLeader: true, ConfiguredSize: 1})
-	if !v.Quorate() || !v.IsLeader() || v.Size() != 1 || v.Quorum() != 1 || !v.Settled() || !v.IsAvailableLeader() {
-		t.Fatalf("quorate %v, leads %v, size %d, quorum %d", v.Quorate(), v.IsLeader(), v.Size(), v.Quorum())
-	}
+	require.Equal(t, 1, v.Size(), "size")
+	require.Equal(t, 1, v.Quorum(), "quorum")
+	require.True(t, v.Quorate(), "the node should have a quorum")
+	require.True(t, v.Settled(), "the view should be settled")
+	require.True(t, v.IsLeader(), "the node should be the leader")
+	require.True(t, v.IsAvailableLeader(), "the node should be the available leader")
 }
 
 func TestViewLeavesStoppingNodesOut(t *testing.T) {
@@ -90,9 +96,9 @@ func TestViewLeavesStoppingNodesOut(t *testing.T) {
 		if v.IsLeader() != (me == "yacron-b") || v.IsAvailableLeader() != (me == "yacron-b") {
 			t.Errorf("%s: leads %v, available %v", me, v.IsLeader(), v.IsAvailableLeader())
 		}
-		if !v.Quorate() || len(v.MutualAgreeing()) != 2 || v.Size() != 3 {
-			t.Errorf("%s: a stopping node does not count for the quorum any more: %v", me, v.MutualAgreeing())
-		}
+		assert.True(t, v.Quorate(), "%s should have a quorum", me)
+		assert.Len(t, v.MutualAgreeing(), 2, "peers that agree with %s", me)
+		assert.Equal(t, 3, v.Size(), "%s: the size should include the stopping node", me)
 		if slices.Contains(v.Eligible(), "yacron-a") {
 			t.Errorf("%s vouches for a stopping node", me)
 		}
@@ -210,9 +216,10 @@ func TestViewNamesakeOfAStoppingNodeStaysElectable(t *testing.T) {
 
 func TestViewStoppingLoneNodeHasNoSuccessor(t *testing.T) {
 	v := NewView(State{NodeName: "a", InstanceID: "i", ElectLeader: true, ConfiguredSize: 1, Stopping: true})
-	if v.Leader() != "" || v.AvailableLeader() != "" || v.IsLeader() || v.IsAvailableLeader() {
-		t.Fatalf("leader %q, available leader %q", v.Leader(), v.AvailableLeader())
-	}
+	require.Empty(t, v.Leader(), "leader")
+	require.Empty(t, v.AvailableLeader(), "available leader")
+	require.False(t, v.IsLeader(), "a stopping node should not be the leader")
+	require.False(t, v.IsAvailableLeader(), "a stopping node should not be the available leader")
 }
 
 func TestViewClaimSizeOutlivesADNSFlip(t *testing.T) {
@@ -263,14 +270,14 @@ func TestViewNameConflict(t *testing.T) {
 
 func TestViewConflictsWith(t *testing.T) {
 	v := converged("yacron-a", abc, func(s *State) { s.Peers[0].DeclaredSize = 5 })
-	if !v.Conflicts().With("i-yacron-b") || v.Conflicts().With("i-yacron-c") || v.Conflicts().With("i-yacron-a") {
-		t.Error("a size conflict must touch the peer that declares it, and it alone")
+	for instance, want := range map[string]bool{"i-yacron-a": false, "i-yacron-b": true, "i-yacron-c": false} {
+		assert.Equal(t, want, v.Conflicts().With(instance), "whether there is a size conflict with %s", instance)
 	}
 	v = converged("yacron-a", abc, func(s *State) {
 		s.Peers[1].Status, s.Peers[1].NodeName = StatusConflict, "yacron-a"
 	})
-	if !v.Conflicts().With("i-yacron-c") || v.Conflicts().With("i-yacron-b") || v.Conflicts().With("i-yacron-a") {
-		t.Error("a name conflict must touch the namesakes, and them alone")
+	for instance, want := range map[string]bool{"i-yacron-a": false, "i-yacron-b": false, "i-yacron-c": true} {
+		assert.Equal(t, want, v.Conflicts().With(instance), "whether there is a name conflict with %s", instance)
 	}
 	no := false
 	v = converged("yacron-a", abc, func(s *State) {
@@ -319,19 +326,28 @@ func TestViewLease(t *testing.T) {
 		{"stopping holder", lease(Lease{Fresh: true, Leading: true, Own: true, Holder: "a"}, true), "a", false, true, false},
 		{"stopping, store gone", lease(Lease{}, true), "", false, false, false},
 	} {
-		v := c.v
-		if v.Leader() != c.leader || v.IsLeader() != c.leads || v.Quorate() != c.quorate || v.IsAvailableLeader() != c.prefers {
-			t.Errorf("%s: leader %q leads %v quorate %v prefers %v; want %q %v %v %v", c.what,
-				v.Leader(), v.IsLeader(), v.Quorate(), v.IsAvailableLeader(), c.leader, c.leads, c.quorate, c.prefers)
-		}
-		if v.JobOwner("x") != v.Leader() || v.IsJobOwner("x") != v.IsLeader() ||
-			v.AvailableOwner("x") != v.AvailableLeader() || v.IsAvailableOwner("x") != v.IsAvailableLeader() {
-			t.Errorf("%s: a job has another owner than the leader", c.what)
-		}
-		if v.Size() != 1 || v.Quorum() != 1 || v.Conflict() || len(v.Peers()) != 0 || !v.Settled() ||
-			!v.ElectLeader() || v.Distribution() != SingleLeader {
-			t.Errorf("%s: not the shape of a lease view: %+v", c.what, v)
-		}
+		t.Run(c.what, func(t *testing.T) {
+			v := c.v
+			assert.Equal(t, c.leader, v.Leader(), "leader")
+			assert.Equal(t, c.leads, v.IsLeader(), "whether the node is the leader")
+			assert.Equal(t, c.quorate, v.Quorate(), "whether the node has a quorum")
+			assert.Equal(t, c.prefers, v.IsAvailableLeader(), "whether the node is the available leader")
+
+			// The leader owns every job.
+			assert.Equal(t, v.Leader(), v.JobOwner("x"), "owner")
+			assert.Equal(t, v.IsLeader(), v.IsJobOwner("x"), "whether the node is the owner")
+			assert.Equal(t, v.AvailableLeader(), v.AvailableOwner("x"), "available owner")
+			assert.Equal(t, v.IsAvailableLeader(), v.IsAvailableOwner("x"), "whether the node is the available owner")
+
+			// These values do not depend on the state of the lease.
+			assert.Equal(t, 1, v.Size(), "size")
+			assert.Equal(t, 1, v.Quorum(), "quorum")
+			assert.Empty(t, v.Peers(), "peers")
+			assert.Equal(t, SingleLeader, v.Distribution(), "distribution")
+			assert.False(t, v.Conflict(), "there should be no conflict")
+			assert.True(t, v.Settled(), "the view should be settled")
+			assert.True(t, v.ElectLeader(), "the election should be enabled")
+		})
 	}
 }
 
@@ -353,12 +369,16 @@ func TestViewReport(t *testing.T) {
 	if !reflect.DeepEqual(r.Members, want) {
 		t.Errorf("members %v, want %v", r.Members, want)
 	}
-	if r.NodeName != "yacron-a" || r.InstanceID != "i-yacron-a" || r.JobSetID != "v1:same" || r.Size != v.Size() ||
-		r.Policy != SingleLeader || r.ElectLeader == nil || !*r.ElectLeader || r.Stopping ||
-		!slices.Equal(r.MutualAgreeing, v.MutualAgreeing()) || !slices.Equal(r.QuorateVouched, v.Eligible()) ||
-		!slices.Equal(r.RanRebootJobs, []string{"warm"}) {
-		t.Errorf("report %+v", r)
-	}
+	assert.Equal(t, "yacron-a", r.NodeName, "node name")
+	assert.Equal(t, "i-yacron-a", r.InstanceID, "instance ID")
+	assert.Equal(t, "v1:same", r.JobSetID, "job-set ID")
+	assert.Equal(t, v.Size(), r.Size, "size")
+	assert.Equal(t, SingleLeader, r.Policy, "policy")
+	assert.Equal(t, new(true), r.ElectLeader, "the election should be enabled")
+	assert.False(t, r.Stopping, "the node should not be stopping")
+	assert.Equal(t, v.MutualAgreeing(), r.MutualAgreeing, "agreeing peers")
+	assert.Equal(t, v.Eligible(), r.QuorateVouched, "peers that the node vouches for")
+	assert.Equal(t, []string{"warm"}, r.RanRebootJobs, "@reboot jobs that ran")
 }
 
 func TestViewTakesBoundedPartsOfHugeLists(t *testing.T) {

@@ -3,6 +3,8 @@ package election
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // viewsWithWorkers returns the settled views of the workers a and b, which have the tag web, and the voters x, y and z.
@@ -75,9 +77,8 @@ func TestClocksAndSettingsOfWorkersDoNotCount(t *testing.T) {
 	for i := range s.Peers[:2] {
 		s.Peers[i].Skew, s.Peers[i].DeclaredPolicy = Compare(nil, 10*ClockSkew, 0), Spread
 	}
-	if d := Decide(Leader, true, NewView(s), "job"); d.Action != Run {
-		t.Error(d.Reason)
-	}
+	d := Decide(Leader, true, NewView(s), "job")
+	assert.Equal(t, Run, d.Action, "the job should run: %s", d.Reason)
 }
 
 func TestCombinedTags(t *testing.T) {
