@@ -18,6 +18,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
@@ -165,8 +167,17 @@ func TestKeepsBothEnds(t *testing.T) {
 		s.pieces(t, runID(n), func(at Position, piece Piece) {
 			want := lines[at.Line]
 			rest, found := strings.CutPrefix(want.Text[at.Offset:], piece.Text)
-			if !found || piece.Partial != (rest != "") || piece.Stream != want.Stream || piece.At != want.At || !utf8.ValidString(piece.Text) {
-				t.Fatalf("the piece at %v is wrong", at)
+			switch {
+			case !found:
+				t.Fatalf("the piece at %v is %.40q, want a prefix of %.40q", at, piece.Text, want.Text[at.Offset:])
+			case piece.Partial != (rest != ""):
+				t.Fatalf("the piece at %v has Partial=%t, but %d bytes of its line follow", at, piece.Partial, len(rest))
+			case piece.Stream != want.Stream:
+				t.Fatalf("the piece at %v is from %s, want %s", at, piece.Stream, want.Stream)
+			case piece.At != want.At:
+				t.Fatalf("the piece at %v has the time %d, want %d", at, piece.At, want.At)
+			case !utf8.ValidString(piece.Text):
+				t.Fatalf("the piece at %v is not valid UTF-8", at)
 			}
 			if at != end {
 				gaps, head = gaps+1, kept
@@ -176,11 +187,15 @@ func TestKeepsBothEnds(t *testing.T) {
 				kept++
 			}
 		})
-		if end != (Position{Line: uint64(len(lines))}) || total <= limit && kept != total {
-			t.Fatalf("%d of %d bytes are kept, up to %v", kept, total, end)
-		}
-		if total > limit && limit > 1 && (gaps != 1 || kept > limit || min(head, kept-head) < limit*3/8-1) {
-			t.Fatalf("%d gaps; %d bytes are kept, %d of the beginning", gaps, kept, head)
+		require.Equal(t, Position{Line: uint64(len(lines))}, end, "end of the output")
+		switch {
+		case total <= limit:
+			require.Equal(t, total, kept, "kept bytes")
+		case limit > 1:
+			require.Equal(t, 1, gaps, "gaps")
+			require.LessOrEqual(t, kept, limit, "kept bytes")
+			require.GreaterOrEqual(t, head, limit*3/8-1, "bytes before the gap")
+			require.GreaterOrEqual(t, kept-head, limit*3/8-1, "bytes after the gap")
 		}
 	})
 }
@@ -207,13 +222,15 @@ func TestShortOutputsShareAFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for n := 1; n <= runs; n++ {
-		if got := s.text(t, runID(n)); n != 2 && got != numbered(0, n%3) || n == 2 && got != "" {
-			t.Fatalf("run %d has %q", n, got)
+		if n == 2 {
+			require.Empty(t, s.text(t, runID(n)), "output of the damaged run")
+		} else {
+			require.Equal(t, numbered(0, n%3), s.text(t, runID(n)), "output of run %d", n)
 		}
 	}
-	if s.Has("Job", runID(1)) || s.Has("job", "../"+runID(1)[3:]) || !s.Has("job", runID(1)) {
-		t.Error("a run is found by other names than its own")
-	}
+	assert.True(t, s.Has("job", runID(1)), "the run should be found")
+	assert.False(t, s.Has("Job", runID(1)), "job names should be case-sensitive")
+	assert.False(t, s.Has("job", "../"+runID(1)[3:]), "a path should not be accepted as a run ID")
 }
 
 // A line reaches the disk by itself. The blocks of a slow job are merged at its end, and zcat reads both forms.
@@ -228,9 +245,12 @@ func TestSlowOutput(t *testing.T) {
 	before, large := gunzip(t, files(dir)[0])
 	w.Finish(true)
 	after, small := gunzip(t, files(dir)[0])
-	if want := numbered(0, 9999); before != want || after != want || s.text(t, runID(1)) != want || small > large/2 || len(files(dir)) != 1 {
-		t.Errorf("%d bytes of text in %d, then %d in %d; files %q", len(before), large, len(after), small, files(dir))
-	}
+	want := numbered(0, 9999)
+	assert.Equal(t, want, before, "text in the file during the run")
+	assert.Equal(t, want, after, "text in the file after the run")
+	assert.Equal(t, want, s.text(t, runID(1)), "text that the store returns")
+	assert.LessOrEqual(t, small, large/2, "the file should shrink by at least half when the run ends")
+	assert.Len(t, files(dir), 1, "files")
 	if last := s.Last("job", runID(1)); len(last) != 100 || last[99].Text != "line 9999" {
 		t.Errorf("the last lines are %v", last)
 	}

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -64,8 +66,8 @@ func TestShrinkKeepsTheEndsOfRunsInProgress(t *testing.T) {
 		record(w, 50_000, 50_009, 1000)
 		w.Finish(true)
 		kept := strings.TrimPrefix(s.text(t, w.id), "gap\n")
-		if !strings.HasSuffix(numbered(1, 50_009), kept) || len(kept) < 10_000 || !s.Has("job", w.id) {
-			t.Errorf("%d bytes are kept: %.30q", len(kept), kept)
-		}
+		assert.True(t, s.Has("job", w.id), "run %s should have output", w.id)
+		assert.True(t, strings.HasSuffix(numbered(1, 50_009), kept), "the end of the output should be kept, got %.30q", kept)
+		assert.GreaterOrEqual(t, len(kept), 10_000, "kept bytes")
 	}
 }
