@@ -13,6 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -91,9 +93,9 @@ func TestAdoptCapturesWhatWasWrittenSince(t *testing.T) {
 	}
 	touch(t, spec.Dir, "go")
 	r := finish(t, p)
-	if r.Stdout.Text != "while alone\nlater\n" || r.Stderr.Text != "error\n" || len(r.Notes) > 0 {
-		t.Errorf("result %+v", r)
-	}
+	assert.Equal(t, "while alone\nlater\n", r.Stdout.Text, "stdout")
+	assert.Equal(t, "error\n", r.Stderr.Text, "stderr")
+	assert.Empty(t, r.Notes, "notes")
 	want := ExitUnknown
 	if kernelReportsExit(t) {
 		want = 7
@@ -131,9 +133,10 @@ func TestAdoptedRunKeepsItsTimeLimit(t *testing.T) {
 	spec, id := orphan(t, `touch begun; exec sleep 600`)
 	awaitFile(t, spec.Dir, "begun")
 	spec.ExecutionTimeout = sinceBoot() - id.Before // already expired
-	if r := finish(t, Adopt(spec, id)); !r.TimedOut || r.ExitCode != ExitTimeout || r.Duration() < spec.ExecutionTimeout {
-		t.Errorf("result %+v", r)
-	}
+	r := finish(t, Adopt(spec, id))
+	assert.True(t, r.TimedOut, "the run should time out")
+	assert.Equal(t, ExitTimeout, r.ExitCode, "exit code")
+	assert.GreaterOrEqual(t, r.Duration(), spec.ExecutionTimeout, "duration")
 }
 
 func TestAdoptOnlyTheSameProcess(t *testing.T) {

@@ -11,6 +11,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -29,7 +32,7 @@ func keepRunning(tb testing.TB, n int) {
 		p := Start(Spec{Argv: []string{"sleep", "3600"}, CaptureStderr: true})
 		running = append(running, p)
 		if p.GivenPID() == 0 {
-			tb.Fatal(p.Result().StartError)
+			tb.Fatalf("cannot start sleep: %s", p.Result().StartError)
 		}
 	}
 }
@@ -64,9 +67,10 @@ func TestStartIfTheLimitCannotBeSet(t *testing.T) {
 		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(unix.EPERM)},
 		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},
 	})
-	if r := finish(t, Start(shell("ulimit -Sn"))); err != nil || r.ExitCode != 0 || r.Stdout.Text == "200\n" {
-		t.Errorf("%v, %+v", err, r)
-	}
+	require.NoError(t, err, "installing the filter")
+	r := finish(t, Start(shell("ulimit -Sn")))
+	assert.Zero(t, r.ExitCode, "exit code of %+v", r)
+	assert.NotEqual(t, "200\n", r.Stdout.Text, "the filter should prevent the child from restoring the limit")
 }
 
 // The test runs as in a container that forbids clone3, and beside other runs.
@@ -104,9 +108,9 @@ func TestWhatAChildInherits(t *testing.T) {
 		}
 	}
 	for _, spec := range []Spec{{Argv: []string{"/missing"}}, {Argv: []string{"/bin/true"}, Dir: "/missing"}} {
-		if r := finish(t, Start(spec)); !strings.Contains(r.StartError, "/missing") || testutil.Zombies(t, os.Getpid()) > 0 {
-			t.Errorf("%+v", r)
-		}
+		r := finish(t, Start(spec))
+		assert.Contains(t, r.StartError, "/missing", "start error of %q", spec.Argv)
+		assert.Zero(t, testutil.Zombies(t, os.Getpid()), "zombies after the failed start of %q", spec.Argv)
 	}
 
 	// The child's output goes to descriptor 0 of this process, which the child needs for its input.

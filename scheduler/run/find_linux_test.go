@@ -4,6 +4,8 @@ import (
 	"crypto/rand"
 	"os"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestFindByRunID(t *testing.T) {
@@ -21,8 +23,10 @@ func TestFindByRunID(t *testing.T) {
 	p := Start(spec)
 	awaitFile(t, spec.Dir, "daemon")
 	want := p.Identity()
-	if got := Find()[id]; got == nil || got.PID != want.PID || got.Pipes != want.Pipes || !got.Alive() {
-		t.Errorf("found %+v, want %+v", got, want)
+	if got := Find()[id]; assert.NotNil(t, got, "the process should be found") {
+		assert.Equal(t, want.PID, got.PID, "process ID")
+		assert.Equal(t, want.Pipes, got.Pipes, "pipes")
+		assert.True(t, got.Alive(), "the process should be alive")
 	}
 	touch(t, spec.Dir, "end")
 	<-p.Done()

@@ -9,6 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -51,9 +53,10 @@ func TestStartThatHangs(t *testing.T) {
 				leased.Close()
 			}
 			p := <-started
-			if r := p.Result(); r.ExitCode != c.code || r.Started() == aborted || p.Blocked() != aborted {
-				t.Errorf("blocked %t, %+v", p.Blocked(), r)
-			}
+			r := p.Result()
+			assert.Equal(t, c.code, r.ExitCode, "exit code")
+			assert.Equal(t, !aborted, r.Started(), "whether the process started; start error: %q", r.StartError)
+			assert.Equal(t, aborted, p.Blocked(), "whether the start is still blocked")
 			leased.Close()
 			testutil.Await(t, "the end of the abandoned call", func() bool { return !p.Blocked() })
 		})

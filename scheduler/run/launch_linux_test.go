@@ -3,6 +3,8 @@ package run
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -12,7 +14,7 @@ func TestAnotherAccountOpensItsStreamsByName(t *testing.T) {
 	spec.Cred = &Credential{UID: 65534, GID: 65534}
 	spec.Dir = "/"
 	spec.Input = "in\n"
-	if r := finish(t, Start(spec)); r.Stdout.Text != "out\n" || r.Stderr.Text != "err\n" {
-		t.Errorf("%+v", r)
-	}
+	r := finish(t, Start(spec))
+	assert.Equal(t, "out\n", r.Stdout.Text, "stdout")
+	assert.Equal(t, "err\n", r.Stderr.Text, "stderr")
 }

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
@@ -23,9 +26,10 @@ func limited(script string) Spec {
 func TestLimits(t *testing.T) {
 	if err := CheckLimits(testLimits); err != nil {
 		t.Logf("no cgroups: %v", err)
-		if r := finish(t, Start(limited("exit 3"))); r.ExitCode != 3 || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "limit was not set") {
-			t.Errorf("got %+v", r)
-		}
+		r := finish(t, Start(limited("exit 3")))
+		assert.Equal(t, 3, r.ExitCode, "exit code")
+		require.Len(t, r.Notes, 1, "notes")
+		assert.Contains(t, r.Notes[0], "limit was not set", "note")
 		return
 	}
 	t.Run("set from the start and removed at the end", testLimitsAreSet)
@@ -76,11 +80,12 @@ func TestNiceAppliesToSessionAndCgroup(t *testing.T) {
 	defer finish(t, p)
 	defer p.Cancel()
 	group, err := os.ReadFile(fmt.Sprintf("/proc/%d/autogroup", p.PID()))
-	if err == nil && os.Geteuid() == 0 && !strings.HasSuffix(string(group), " nice 10\n") {
-		t.Errorf("the session has %q", group)
+	if err == nil && os.Geteuid() == 0 {
+		assert.Regexp(t, ` nice 10\n$`, string(group), "autogroup of the session")
 	}
-	if got := cgroupValues(cgroupDirs(p), "cpu.weight", "cpu.shares"); CheckLimits(testLimits) == nil && got != "11" && got != "110" {
-		t.Errorf("the cgroup has the weight %q", got)
+	if CheckLimits(testLimits) == nil {
+		weight := cgroupValues(cgroupDirs(p), "cpu.weight", "cpu.shares")
+		assert.Contains(t, []string{"11", "110"}, weight, "CPU weight of the cgroup")
 	}
 }
 

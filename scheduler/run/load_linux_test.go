@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -196,9 +199,9 @@ func TestBlockedOutputDoesNotHoldUpTheEnd(t *testing.T) {
 	spec.ExecutionTimeout = 3 * time.Second // enough for the pipe to be full
 	p := Start(spec)
 	res := finish(t, p)
-	if res.ExitCode != ExitTimeout || len(res.Notes) != 1 || !strings.Contains(res.Notes[0], "output timed out") {
-		t.Errorf("exit code %d, notes %q", res.ExitCode, res.Notes)
-	}
+	assert.Equal(t, ExitTimeout, res.ExitCode, "exit code")
+	require.Len(t, res.Notes, 1, "notes")
+	assert.Contains(t, res.Notes[0], "output timed out", "note")
 	if !strings.HasPrefix(res.Stdout.Text, "y\ny\n") {
 		t.Errorf("stdout %.20q", res.Stdout.Text)
 	}

@@ -10,6 +10,9 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func (l *Log) pushTest(texts ...string) {
@@ -54,19 +57,19 @@ func TestLogKeepsTheLastLines(t *testing.T) {
 	l := newLog()
 	l.pushTest(numbered(0, 2500)...)
 	lines := l.Last(LogLines)
-	if len(lines) != LogLines || lines[0].Text != "line 1500" || lines[999].Text != "line 2499" {
-		t.Errorf("%d lines from %v on", len(lines), lines[:1])
-	}
-	if last := l.Last(2); len(last) != 2 || last[1].Text != "line 2499" || len(l.Last(-1)) != 0 || len(l.Last(5000)) != LogLines {
-		t.Errorf("last two lines %v", last)
-	}
+	require.Len(t, lines, LogLines, "kept lines")
+	assert.Equal(t, "line 1500", lines[0].Text, "first kept line")
+	assert.Equal(t, "line 2499", lines[999].Text, "last kept line")
+	assert.Equal(t, lines[LogLines-2:], l.Last(2), "last two lines")
+	assert.Empty(t, l.Last(-1), "lines for a negative count")
+	assert.Len(t, l.Last(5000), LogLines, "lines for a count above the capacity")
+
 	l.end()
 	s := l.Subscribe()
 	defer s.Close()
 	texts, lost := follow(t, s)
-	if len(texts) != LogLines || texts[0] != "line 1500" || lost != 0 {
-		t.Errorf("after the end: %d lines, %d lost", len(texts), lost)
-	}
+	assert.Equal(t, numbered(1500, 2500), texts, "lines replayed after the end")
+	assert.Zero(t, lost, "lost lines")
 }
 
 // TestReplayThenLive joins at many moments of a run and expects no gap, no duplicate.
@@ -119,16 +122,18 @@ func TestSlowFollowerSkipsOldestLines(t *testing.T) {
 	l.pushTest("first")
 	s := l.Subscribe()
 	defer s.Close()
-	if lines, lost, err := s.Next(t.Context()); len(lines) != 1 || lost != 0 || err != nil {
-		t.Fatal(lines, lost, err)
-	}
+	lines, lost, err := s.Next(t.Context())
+	require.NoError(t, err)
+	require.Len(t, lines, 1, "lines of the first read")
+	require.Zero(t, lost, "lines lost before the first read")
+
 	const total = followedLines + 5000
 	l.pushTest(numbered(0, total)...) // does not block on the follower
 	l.end()
 	texts, lost := follow(t, s)
-	if lost != 5000 || len(texts) != followedLines || texts[0] != "line 5000" {
-		t.Errorf("%d lines, %d lost", len(texts), lost)
-	}
+	assert.Equal(t, 5000, lost, "lost lines")
+	require.Len(t, texts, followedLines, "received lines")
+	assert.Equal(t, "line 5000", texts[0], "first line after the gap")
 }
 
 func TestLogShrinksWithoutFollowers(t *testing.T) {
@@ -224,15 +229,18 @@ func TestSubscribeAfterResumes(t *testing.T) {
 	defer beyond.Close()
 	l.pushTest(numbered(20, 30)...)
 	l.end()
-	if texts, lost := follow(t, again); len(texts) != 20 || texts[0] != "line 10" || lost != 0 {
-		t.Errorf("%d lines, %d lost", len(texts), lost)
-	}
-	if texts, lost := follow(t, late); len(texts) != 30 || lost != 0 {
-		t.Errorf("from the start: %d lines, %d lost", len(texts), lost)
-	}
-	if texts, lost := follow(t, beyond); len(texts) != 10 || texts[0] != "line 20" || lost != 0 {
-		t.Errorf("from beyond the end: %d lines, %d lost", len(texts), lost)
-	}
+
+	resumed, lost := follow(t, again)
+	assert.Equal(t, numbered(10, 30), resumed, "lines after resuming")
+	assert.Zero(t, lost, "lost lines after resuming")
+
+	all, lost := follow(t, late)
+	assert.Equal(t, numbered(0, 30), all, "lines from the start")
+	assert.Zero(t, lost, "lost lines from the start")
+
+	newest, lost := follow(t, beyond)
+	assert.Equal(t, numbered(20, 30), newest, "lines from beyond the end")
+	assert.Zero(t, lost, "lost lines from beyond the end")
 
 	long := newLog()
 	long.pushTest(numbered(0, 2500)...)

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
@@ -51,9 +53,10 @@ func TestLongLines(t *testing.T) {
 			if lines := log.Last(10); !slices.EqualFunc(lines, c.logged, func(l Line, text string) bool { return l.Text == text }) {
 				t.Errorf("logged %.20v, want %.20q", lines, c.logged)
 			}
-			if left, err := os.ReadDir(spec.TempDir); len(left) > 0 || err != nil || s.spool != nil {
-				t.Errorf("left %v, %v, %v", left, err, s.spool)
-			}
+			left, err := os.ReadDir(spec.TempDir)
+			require.NoError(t, err)
+			assert.Empty(t, left, "remaining temporary files")
+			assert.Nil(t, s.spool, "the spool should be released")
 		})
 	}
 }
@@ -77,9 +80,9 @@ func TestSpool(t *testing.T) {
 		s.add(input, true)
 		from := rapid.IntRange(0, len(want)).Draw(t, "from")
 		got := make([]byte, rapid.IntRange(0, len(want)-from).Draw(t, "length"))
-		if err := s.read(got, from); err != nil || s.size() != len(want) || !bytes.HasPrefix(want[from:], got) {
-			t.Fatalf("read %q of %d bytes, want %q from %d; %v", got, s.size(), want, from, err)
-		}
+		require.NoError(t, s.read(got, from))
+		require.Equal(t, len(want), s.size(), "size of the spool")
+		require.Equal(t, string(want[from:from+len(got)]), string(got), "bytes at offset %d", from)
 	})
 }
 
@@ -88,8 +91,15 @@ func TestLongLineWithoutTemporaryFile(t *testing.T) {
 	t.Setenv("TMPDIR", missing)
 	input := strings.Repeat("€", longLine) + "\n"
 	s, _, forwarded := feedAll(Spec{SaveLimit: 1, TempDir: missing}, []byte(input), chunksOf(input))
-	if got, _ := s.result(); forwarded != input || !strings.Contains(got.Text, "€[... ") || !strings.Contains(got.Text, " ...]€") {
-		t.Errorf("forwarded %d of %d bytes, retained %d", len(forwarded), len(input), len(got.Text))
+	got, _ := s.result()
+	// The texts are too long to print.
+	if forwarded != input {
+		t.Errorf("forwarded %d bytes, want the unchanged input of %d bytes", len(forwarded), len(input))
+	}
+	for _, edge := range []string{"€[... ", " ...]€"} {
+		if !strings.Contains(got.Text, edge) {
+			t.Errorf("the retained text of %d bytes lacks %q", len(got.Text), edge)
+		}
 	}
 }
 

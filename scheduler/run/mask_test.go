@@ -50,8 +50,11 @@ func TestMaskLeavesNoSecret(t *testing.T) {
 			}
 		}
 		others := strings.NewReplacer("a", "", "b", "", "*", "")
-		if others.Replace(out) != others.Replace(input) || !present && out != input {
-			t.Fatalf("%q became %q", input, out)
+		if others.Replace(out) != others.Replace(input) {
+			t.Fatalf("%q became %q, want only the secrets to change", input, out)
+		}
+		if !present && out != input {
+			t.Fatalf("%q became %q, although it does not contain a secret", input, out)
 		}
 	})
 }

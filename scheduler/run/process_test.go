@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -67,9 +69,11 @@ func TestExitCodes(t *testing.T) {
 			if r.ExitCode != want {
 				t.Errorf("exit code %d, want %d; stderr %q", r.ExitCode, want, r.Stderr.Text)
 			}
-			if !r.Started() || r.StartError != "" || r.TimedOut || r.Cancelled || len(r.Notes) > 0 {
-				t.Errorf("unexpected result %+v", r)
-			}
+			assert.True(t, r.Started(), "the process should start")
+			assert.Empty(t, r.StartError, "start error")
+			assert.False(t, r.TimedOut, "the run should not time out")
+			assert.False(t, r.Cancelled, "the run should not count as cancelled")
+			assert.Empty(t, r.Notes, "notes")
 			if r.FinishedAt.Before(r.StartedAt) {
 				t.Errorf("finished %v before start %v", r.FinishedAt, r.StartedAt)
 			}
@@ -183,9 +187,9 @@ func TestExecutionTimeout(t *testing.T) {
 	spec.ExecutionTimeout = 5 * time.Second // enough for the shell to begin
 	p := Start(spec)
 	r := finish(t, p)
-	if r.ExitCode != ExitTimeout || !r.TimedOut || r.Cancelled {
-		t.Errorf("result %+v", r)
-	}
+	assert.Equal(t, ExitTimeout, r.ExitCode, "exit code")
+	assert.True(t, r.TimedOut, "the run should time out")
+	assert.False(t, r.Cancelled, "the run should not count as cancelled")
 	if r.Stdout.Text != "begun\n" {
 		t.Errorf("stdout %q", r.Stdout.Text)
 	}
@@ -229,9 +233,9 @@ func TestCancel(t *testing.T) {
 	p.Cancel()
 	p.Cancel()
 	r := finish(t, p)
-	if r.ExitCode != -15 || !r.Cancelled || r.TimedOut {
-		t.Errorf("result %+v", r)
-	}
+	assert.Equal(t, -15, r.ExitCode, "exit code")
+	assert.True(t, r.Cancelled, "the run should count as cancelled")
+	assert.False(t, r.TimedOut, "the run should not time out")
 	if p.PID() != 0 {
 		t.Errorf("pid %d after the end", p.PID())
 	}
@@ -300,8 +304,9 @@ func TestHelperThatKeepsThePipe(t *testing.T) {
 	if r.ExitCode != 0 || !strings.HasSuffix(r.Stdout.Text, "work done\n") {
 		t.Errorf("result %+v", r)
 	}
-	if len(r.Notes) != 2 || !strings.Contains(r.Notes[0], "stdout: cut off 5s after") || !strings.Contains(r.Notes[1], "stderr: cut off 5s after") {
-		t.Errorf("notes %q", r.Notes)
+	if assert.Len(t, r.Notes, 2, "notes") {
+		assert.Contains(t, r.Notes[0], "stdout: cut off 5s after", "first note")
+		assert.Contains(t, r.Notes[1], "stderr: cut off 5s after", "second note")
 	}
 	if r.Duration() > DrainWait {
 		t.Errorf("the run took %s, though its process ended at once", r.Duration())
@@ -318,9 +323,9 @@ func TestCancelEndsTheWaitForAHelper(t *testing.T) {
 	testutil.Await(t, "process gone", func() bool { return p.PID() == 0 })
 	p.Cancel()
 	r := finish(t, p)
-	if r.ExitCode != 0 || !r.Cancelled || len(r.Notes) > 0 {
-		t.Errorf("result %+v", r)
-	}
+	assert.Zero(t, r.ExitCode, "exit code")
+	assert.True(t, r.Cancelled, "the run should count as cancelled")
+	assert.Empty(t, r.Notes, "notes")
 }
 
 func TestUncapturedStreamsAreInherited(t *testing.T) {
@@ -336,9 +341,9 @@ func TestUncapturedStreamsAreInherited(t *testing.T) {
 	spec.Stderr = new(bytes.Buffer)
 	spec.StreamPrefix = "p "
 	r := finish(t, Start(spec))
-	if r.Stdout.Captured || !r.Stdout.Empty() || r.Stderr.Text != "err\n" {
-		t.Errorf("result %+v", r)
-	}
+	assert.False(t, r.Stdout.Captured, "stdout should not be captured")
+	assert.True(t, r.Stdout.Empty(), "stdout should be empty: %+v", r.Stdout)
+	assert.Equal(t, "err\n", r.Stderr.Text, "stderr")
 	if data, _ := os.ReadFile(path); string(data) != "out\n" {
 		t.Errorf("inherited file holds %q", data)
 	}
@@ -367,9 +372,9 @@ func TestResourceUsage(t *testing.T) {
 	}
 	size := ownPeak() + 64<<20
 	r = finish(t, Start(shell(fmt.Sprintf("dd if=/dev/zero of=/dev/null bs=%d count=1 2>/dev/null", size))))
-	if r.ExitCode != 0 || r.MaxRSS < size || r.MaxRSS > size+32<<20 {
-		t.Errorf("exit code %d, peak memory %d bytes, want a little above %d", r.ExitCode, r.MaxRSS, size)
-	}
+	assert.Zero(t, r.ExitCode, "exit code of dd")
+	assert.GreaterOrEqual(t, r.MaxRSS, size, "peak memory of dd")
+	assert.LessOrEqual(t, r.MaxRSS, size+32<<20, "peak memory of dd")
 }
 
 func writeFile(t *testing.T, path, text string, mode os.FileMode) {

@@ -4,13 +4,15 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -30,9 +32,8 @@ func inSubprocess(t *testing.T, wrap ...string) bool {
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Env = append(os.Environ(), "YACRON2_TEST_REAPER="+t.Name())
 	out, err := cmd.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "--- PASS: "+t.Name()) {
-		t.Errorf("%v\n%s", err, out)
-	}
+	require.NoError(t, err, "the test failed in the subprocess:\n%s", out)
+	assert.Contains(t, string(out), "--- PASS: "+t.Name(), "output of the subprocess")
 	return false
 }
 
@@ -120,9 +121,8 @@ func TestOrphansStayZombiesWithoutReaper(t *testing.T) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		t.Fatal(err)
 	}
-	if res := finish(t, Start(shell("(sleep 0 &)"))); res.ExitCode != 0 {
-		t.Fatal(res)
-	}
+	res := finish(t, Start(shell("(sleep 0 &)")))
+	require.Zero(t, res.ExitCode, "exit code of %+v", res)
 	testutil.Await(t, "an orphan", func() bool { return testutil.Zombies(t, os.Getpid()) == 1 })
 	r := NewReaper(nil)
 	testutil.Await(t, "no zombie", func() bool { return testutil.Zombies(t, os.Getpid()) == 0 })

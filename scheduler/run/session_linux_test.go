@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestSession(t *testing.T) {
@@ -41,15 +43,14 @@ func TestSessionWithOneProcess(t *testing.T) {
 		spec.Cred, spec.Dir = &Credential{UID: 65534, GID: 65534}, "/"
 	}
 	spec.Session.Rlimits = map[string]Rlimit{"nproc": {Hard: new(uint64(1))}, "data": {Hard: new(uint64(8 << 20))}}
-	if r := finish(t, Start(spec)); strings.TrimSpace(r.Stdout.Text) != "started" {
-		t.Errorf("%+v", r)
-	}
+	r := finish(t, Start(spec))
+	assert.Equal(t, "started", strings.TrimSpace(r.Stdout.Text), "stdout of %+v", r)
 }
 
 func TestSessionExplainsAFailedStart(t *testing.T) {
 	spec := shell("")
 	spec.Argv, spec.Session.Umask = []string{"/no/shell"}, new(0)
-	if r := finish(t, Start(spec)); r.ExitCode != ExitNotFound || !strings.Contains(r.Stderr.Text, "program /no/shell not found") {
-		t.Errorf("%+v", r)
-	}
+	r := finish(t, Start(spec))
+	assert.Equal(t, ExitNotFound, r.ExitCode, "exit code")
+	assert.Contains(t, r.Stderr.Text, "program /no/shell not found", "stderr")
 }

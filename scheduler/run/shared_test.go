@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/scheduler/run/stall"
 )
 
@@ -27,8 +29,8 @@ func TestBlockedOutputHoldsUpNoStream(t *testing.T) {
 		w.Close()
 		synctest.Wait()
 		kept, notes := s.result()
-		if forwarded.String() != "one\nthree\n" || kept.Text != "one\ntwo\nthree\n" || len(notes) != 1 {
-			t.Errorf("forwarded %q, kept %q, notes %q", forwarded.String(), kept.Text, notes)
-		}
+		assert.Equal(t, "one\nthree\n", forwarded.String(), "forwarded output")
+		assert.Equal(t, "one\ntwo\nthree\n", kept.Text, "kept output")
+		assert.Len(t, notes, 1, "notes")
 	})
 }

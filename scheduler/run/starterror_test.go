@@ -10,6 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -78,9 +80,11 @@ func TestNotStarted(t *testing.T) {
 			if strings.Contains(r.StartError, secret) || len(r.StartError) > 1000 {
 				t.Errorf("the text tells too much: %.1000q", r.StartError)
 			}
-			if r.Started() || p.PID() != 0 || p.Identity() != (Identity{}) || r.StartedAt.IsZero() || r.FinishedAt.Before(r.StartedAt) {
-				t.Errorf("result %+v", r)
-			}
+			assert.False(t, r.Started(), "the process should not start")
+			assert.Zero(t, p.PID(), "process ID")
+			assert.Zero(t, p.Identity(), "identity of the process")
+			assert.False(t, r.StartedAt.IsZero(), "the start time should be set")
+			assert.GreaterOrEqual(t, r.FinishedAt, r.StartedAt, "end time")
 			if !r.Stdout.Captured || !r.Stdout.Empty() {
 				t.Errorf("stdout %+v", r.Stdout)
 			}
