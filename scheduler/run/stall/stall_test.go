@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestBlockedCallClosesTheGateUntilItReturns(t *testing.T) {
@@ -14,9 +16,9 @@ func TestBlockedCallClosesTheGateUntilItReturns(t *testing.T) {
 		var g Gate
 		release, begin := make(chan error), time.Now()
 		for range 2 { // the second call would never return
-			if err := g.Do(func() error { return <-release }); !errors.Is(err, ErrStalled) || !g.Stalled() || time.Since(begin) != Limit {
-				t.Errorf("%v after %s", err, time.Since(begin))
-			}
+			assert.ErrorIs(t, g.Do(func() error { return <-release }), ErrStalled)
+			assert.True(t, g.Stalled(), "the gate should report the stall")
+			assert.Equal(t, Limit, time.Since(begin), "total waiting time")
 		}
 		release <- nil
 		synctest.Wait()
