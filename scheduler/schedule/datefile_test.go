@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // dateFile is a file that can be read.
@@ -43,8 +46,12 @@ func checkFiles(t *testing.T, files []dateFile) {
 	for _, c := range files {
 		var set DateSet
 		warnings, err := set.AddFile(c.text)
-		if err != nil || !reflect.DeepEqual(set.Dates(), datesOf(t, strings.Fields(c.want)...)) || !slices.EqualFunc(warnings, c.warnings, matches) {
-			t.Errorf("%q:\nwant %s, warnings %q\ngot  %s, warnings %q, error %v", c.text, c.want, c.warnings, firstDays(&set), warnings, err)
+		assert.NoError(t, err, "reading %q", c.text)
+		if !reflect.DeepEqual(set.Dates(), datesOf(t, strings.Fields(c.want)...)) {
+			t.Errorf("dates of %q:\ngot  %s\nwant %s", c.text, firstDays(&set), c.want)
+		}
+		if !slices.EqualFunc(warnings, c.warnings, matches) {
+			t.Errorf("warnings for %q:\ngot  %q\nwant %q", c.text, warnings, c.warnings)
 		}
 	}
 }
@@ -61,9 +68,10 @@ func checkBadFiles(t *testing.T, files []badDateFile) {
 
 func TestManyWarningsAreCounted(t *testing.T) {
 	warnings, err := new(DateSet).AddFile("Date,Name\n2030-01-01,a\n" + strings.Repeat("TBC,b\n", 100))
-	if err != nil || len(warnings) != maxDateWarnings+1 || !matches(warnings[maxDateWarnings], "23: 80 more") {
-		t.Errorf("warnings %q, error %v", warnings, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, warnings, maxDateWarnings+1, "warnings")
+	assert.Equal(t, 23, warnings[maxDateWarnings].Line, "line of the last warning")
+	assert.Contains(t, warnings[maxDateWarnings].Reason, "80 more", "last warning")
 }
 
 // Every message has a line of the file and a hint, and Windows line ends change nothing.
@@ -80,11 +88,18 @@ func FuzzAddFile(f *testing.F) {
 		if bad, ok := errors.AsType[*DateError](err); ok {
 			messages = append(messages, bad)
 		} else if err != nil {
-			t.Fatalf("%#v", err)
+			t.Fatalf("got the error %#v, want a *DateError", err)
 		}
 		for _, m := range messages {
-			if m.Hint == "" || m.Line < 1 || m.Line > strings.Count(text, "\n")+1 || strings.Contains(m.Reason, "\n") || len(m.Reason) > 1000 {
-				t.Fatalf("%#v", m)
+			switch lines := strings.Count(text, "\n") + 1; {
+			case m.Hint == "":
+				t.Fatalf("the message %q lacks a hint", m)
+			case m.Line < 1 || m.Line > lines:
+				t.Fatalf("the message %q refers to line %d, want 1 to %d", m, m.Line, lines)
+			case strings.Contains(m.Reason, "\n"):
+				t.Fatalf("got the reason %q, want a single line", m.Reason)
+			case len(m.Reason) > 1000:
+				t.Fatalf("the reason has %d bytes, want at most 1000", len(m.Reason))
 			}
 		}
 		if _, other := windows.AddFile(strings.ReplaceAll(text, "\n", "\r\n")); (other == nil) != (err == nil) || windows != set {

@@ -1,9 +1,12 @@
 package schedule
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -171,9 +174,14 @@ func TestUpcomingNotes(t *testing.T) {
 		}
 		for i, o := range got {
 			local, note, _ := strings.Cut(c.want[i], "|")
-			if o.Local.Format("02 15:04 MST") != local || !o.At.Equal(o.Local) || o.At.Location() != time.UTC ||
-				!strings.Contains(o.Note, note) || note == "" && o.Note != "" {
-				t.Errorf("%q in %s: %s|%s, want %s", c.text, c.zone, o.Local.Format("02 15:04 MST"), o.Note, c.want[i])
+			firing := fmt.Sprintf("firing %d of %q in %s", i, c.text, c.zone)
+			assert.Equal(t, local, o.Local.Format("02 15:04 MST"), "local time of %s", firing)
+			assert.WithinDuration(t, o.Local, o.At, 0, "instant of %s", firing)
+			assert.Same(t, time.UTC, o.At.Location(), "zone of %s", firing)
+			if note == "" {
+				assert.Empty(t, o.Note, "note of %s", firing)
+			} else {
+				assert.Contains(t, o.Note, note, "note of %s", firing)
 			}
 		}
 	}

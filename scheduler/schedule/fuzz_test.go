@@ -28,19 +28,27 @@ func FuzzParseSchedule(f *testing.F) {
 		s, err := Parse(text, rule)
 		if err != nil {
 			var e *Error
-			if !errors.As(err, &e) || e.Reason == "" || e.Text != text {
-				t.Fatalf("error %#v", err)
-			}
-			if e.Offset < 0 || e.Offset > len(text) || !strings.HasPrefix(text[e.Offset:], e.Value) {
+			switch {
+			case !errors.As(err, &e):
+				t.Fatalf("got the error %#v, want an *Error", err)
+			case e.Reason == "":
+				t.Fatalf("the error %#v lacks a reason", e)
+			case e.Text != text:
+				t.Fatalf("the error quotes %q, want %q", e.Text, text)
+			case e.Offset < 0 || e.Offset > len(text):
+				t.Fatalf("offset %d is outside %q", e.Offset, text)
+			case !strings.HasPrefix(text[e.Offset:], e.Value):
 				t.Fatalf("%q is not at offset %d of %q", e.Value, e.Offset, text)
-			}
-			if len(err.Error()) > 2000 {
-				t.Fatalf("the message has %d bytes", len(err.Error()))
+			case len(err.Error()) > 2000:
+				t.Fatalf("the message has %d bytes, want at most 2000", len(err.Error()))
 			}
 			return
 		}
-		if s.Canonical() == "" || len(s.Canonical()) > 2000 || s.String() != text {
-			t.Fatalf("canonical text %q of %q", s.Canonical(), s)
+		if n := len(s.Canonical()); n == 0 || n > 2000 {
+			t.Fatalf("the canonical text of %q has %d bytes, want 1 to 2000", text, n)
+		}
+		if s.String() != text {
+			t.Fatalf("the schedule prints as %q, want %q", s, text)
 		}
 		from := time.Unix(unix%(1<<33), 0)
 		for _, loc := range zones {

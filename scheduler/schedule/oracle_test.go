@@ -9,6 +9,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -248,7 +251,7 @@ func (o oracle) check(t *rapid.T, from, to time.Time, step time.Duration, loc *t
 	}
 	where := fmt.Sprintf("%q (%s) in %s from %v to %v", o.text, o.rule, loc, from, to)
 	if diff := difference(got, want); diff != "" {
-		t.Fatalf("%s: %s", where, diff)
+		t.Fatalf("the firings of %s differ from the oracle's: %s", where, diff)
 	}
 	back, more := s.Newest(from.Add(-1), to, loc, len(want)+1)
 	if diff := difference(back, want); diff != "" || more != 0 {
@@ -332,9 +335,9 @@ func TestOracleKnowsChanges(t *testing.T) {
 			back++
 		}
 	}
-	if len(zones) != 15 || forward < 15 || back < 12 {
-		t.Errorf("%d zones, %d changes forward, %d back", len(zones), forward, back)
-	}
+	assert.Len(t, zones, 15, "zones")
+	assert.GreaterOrEqual(t, forward, 15, "forward clock changes")
+	assert.GreaterOrEqual(t, back, 12, "backward clock changes")
 }
 
 // TestScheduleAroundClockChanges compares minute by minute.
@@ -472,13 +475,10 @@ func TestScheduleRespelled(t *testing.T) {
 			}
 		}
 		other := strings.Join(words, rapid.SampledFrom([]string{" ", "  ", "\t"}).Draw(t, "blank"))
-		a, errA := Parse(o.text, o.rule)
-		b, errB := Parse(other, o.rule)
-		if errA != nil || errB != nil {
-			t.Fatal(errA, errB)
-		}
-		if a.Canonical() != b.Canonical() {
-			t.Fatalf("%q: %q, %q: %q", o.text, a.Canonical(), other, b.Canonical())
-		}
+		a, err := Parse(o.text, o.rule)
+		require.NoError(t, err)
+		b, err := Parse(other, o.rule)
+		require.NoError(t, err)
+		require.Equal(t, a.Canonical(), b.Canonical(), "canonical texts of %q and %q", o.text, other)
 	})
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/robfig/cron/v3"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"github.com/yacron2/yacron2/test/testutil"
@@ -129,16 +131,17 @@ func TestScheduleErrors(t *testing.T) {
 			t.Errorf("%q: error is %v", c.text, err)
 			continue
 		}
-		if e.Text != c.text || e.Field != c.field || e.Value != c.value || e.Reason == "" || !strings.Contains(e.Hint, c.hint) {
-			t.Errorf("%q: field %q, value %q, reason %q, hint %q; want field %q, value %q, hint with %q",
-				c.text, e.Field, e.Value, e.Reason, e.Hint, c.field, c.value, c.hint)
-		}
+		assert.Equal(t, c.text, e.Text, "text in the error")
+		assert.Equal(t, c.field, e.Field, "%q: field", c.text)
+		assert.Equal(t, c.value, e.Value, "%q: value", c.text)
+		assert.NotEmpty(t, e.Reason, "%q: reason", c.text)
+		assert.Contains(t, e.Hint, c.hint, "%q: hint", c.text)
 		if got := e.Text[e.Offset:]; !strings.HasPrefix(got, e.Value) {
 			t.Errorf("%q: %q is not at offset %d", c.text, e.Value, e.Offset)
 		}
-		if message := err.Error(); len(message) > 600 || !strings.Contains(message, e.Reason) || !strings.Contains(message, e.Field) {
-			t.Errorf("%q: message %q", c.text, message)
-		}
+		assert.LessOrEqual(t, len(err.Error()), 600, "%q: length of the message", c.text)
+		assert.ErrorContains(t, err, e.Reason, "%q: the message should give the reason", c.text)
+		assert.ErrorContains(t, err, e.Field, "%q: the message should name the field", c.text)
 	}
 	if _, err := Parse("* * * * *", "xor"); err == nil || !strings.Contains(err.Error(), "xor") {
 		t.Errorf("unknown day rule: %v", err)
@@ -156,9 +159,7 @@ func TestScheduleHintsAreValid(t *testing.T) {
 		{"", "0 30 6 * * *", "", "0 30 6 * * * *"},
 	} {
 		_, err := Parse(c.before+c.value+c.after, DayMatchAnd)
-		if err == nil || !strings.Contains(err.Error(), `write "`+c.hint+`"`) {
-			t.Errorf("%q: %v", c.value, err)
-		}
+		assert.ErrorContains(t, err, `write "`+c.hint+`"`, "hint for %q", c.value)
 		if _, err := Parse(c.before+c.hint+c.after, DayMatchAnd); err != nil {
 			t.Errorf("the hint for %q: %v", c.value, err)
 		}
@@ -350,9 +351,10 @@ func TestScheduleReboot(t *testing.T) {
 	if !s.Reboot() || s.String() != "@reboot" {
 		t.Error("not recognised")
 	}
-	if !s.Next(now, nil).IsZero() || !s.Prev(now, nil).IsZero() || s.Count(now, now.AddDate(1, 0, 0), nil) != 0 || s.NeverFires(now, nil) {
-		t.Error("@reboot has no firings in time, and is not one that never fires")
-	}
+	assert.Zero(t, s.Next(now, nil), "next firing")
+	assert.Zero(t, s.Prev(now, nil), "previous firing")
+	assert.Zero(t, s.Count(now, now.AddDate(1, 0, 0), nil), "firings in a year")
+	assert.False(t, s.NeverFires(now, nil), "@reboot should not be reported as a schedule that never fires")
 	if mustParse(t, "@daily", DayMatchAnd).Reboot() {
 		t.Error("@daily is taken for @reboot")
 	}
@@ -458,12 +460,15 @@ func TestScheduleNewest(t *testing.T) {
 	s := mustParse(t, "* * * * *", DayMatchAnd)
 	from, to := testutil.Time(t, "2026-05-01T00:00:00Z"), testutil.Time(t, "2026-05-01T01:00:00Z")
 	at, more := s.Newest(from, to, nil, 3)
-	if len(at) != 3 || more != 57 || !at[2].Equal(to) || !at[0].Equal(to.Add(-2*time.Minute)) {
-		t.Errorf("%v and %d more", at, more)
-	}
-	if at, more := s.Newest(from, to, nil, 60); len(at) != 60 || more != 0 || !at[0].Equal(from.Add(time.Minute)) {
-		t.Errorf("%d and %d more", len(at), more)
-	}
+	require.Len(t, at, 3, "newest firings")
+	assert.WithinDuration(t, to.Add(-2*time.Minute), at[0], 0, "first of three firings")
+	assert.WithinDuration(t, to, at[2], 0, "last of three firings")
+	assert.Equal(t, int64(57), more, "omitted firings")
+
+	all, omitted := s.Newest(from, to, nil, 60)
+	require.Len(t, all, 60, "all firings")
+	assert.WithinDuration(t, from.Add(time.Minute), all[0], 0, "first of all firings")
+	assert.Zero(t, omitted, "omitted firings")
 	if at, more := s.Newest(from, to, nil, 0); len(at) != 0 || more != 60 {
 		t.Errorf("%v and %d more", at, more)
 	}
@@ -529,12 +534,16 @@ func TestMomentFires(t *testing.T) {
 
 func TestManual(t *testing.T) {
 	s, now := mustParse(t, "manual", DayMatchAnd), time.Unix(1e9, 0)
-	if !s.Manual() || s.Reboot() || s.Timed() || s.NeverFires(now, nil) || s.Key("UTC") != s.Key("Asia/Tokyo") {
-		t.Errorf("%+v", s)
-	}
-	if !s.Next(now, nil).IsZero() || !s.Prev(now, nil).IsZero() || s.Count(time.Time{}, now, nil) != 0 || At(now).Fires(s, time.UTC) {
-		t.Error("it fires")
-	}
+	assert.True(t, s.Manual(), "the schedule should be manual")
+	assert.False(t, s.Reboot(), "the schedule should not count as @reboot")
+	assert.False(t, s.Timed(), "the schedule should not count as timed")
+	assert.False(t, s.NeverFires(now, nil), "manual should not be reported as a schedule that never fires")
+	assert.Equal(t, s.Key("UTC"), s.Key("Asia/Tokyo"), "the key should not depend on the zone")
+
+	assert.Zero(t, s.Next(now, nil), "next firing")
+	assert.Zero(t, s.Prev(now, nil), "previous firing")
+	assert.Zero(t, s.Count(time.Time{}, now, nil), "past firings")
+	assert.False(t, At(now).Fires(s, time.UTC), "the schedule should not fire now")
 	if _, err := Union(s, mustParse(t, "@daily", DayMatchAnd)); err == nil {
 		t.Error("it can be combined")
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
@@ -88,10 +90,12 @@ func TestExceptOfEvery(t *testing.T) {
 	s := mustParse(t, "@every 12h", "").Except(datesOf(t, "2030-12-25..2030-12-26"))
 	from := time.Date(2030, 12, 24, 12, 0, 0, 0, time.UTC)
 	got := Upcoming(s, time.FixedZone("", -3600), from, 3)
-	if got[0].At.Sub(from) != 12*time.Hour || got[1].At.Sub(from) != 72*time.Hour ||
-		got[1].Note != "except leaves out 2030-12-25 to 2030-12-26" || got[0].Note+got[2].Note != "" {
-		t.Errorf("got %v", got)
-	}
+	require.Len(t, got, 3, "upcoming firings")
+	assert.Equal(t, 12*time.Hour, got[0].At.Sub(from), "time until the first firing")
+	assert.Equal(t, 72*time.Hour, got[1].At.Sub(from), "time until the second firing")
+	assert.Empty(t, got[0].Note, "note of the first firing")
+	assert.Equal(t, "except leaves out 2030-12-25 to 2030-12-26", got[1].Note, "note of the second firing")
+	assert.Empty(t, got[2].Note, "note of the third firing")
 }
 
 // The canonical text is part of job-set IDs, which nodes of different versions compare.

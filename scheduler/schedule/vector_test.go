@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 	_ "time/tzdata"
+
+	"github.com/stretchr/testify/require"
 )
 
 // vectorFiles returns the paths of a vector file in testdata, and in the directory in YACRON2_VECTORS
@@ -60,9 +62,9 @@ func testCronVectors(t *testing.T, file string) {
 		}
 		return at
 	}
-	if len(vectors.Exprs) == 0 || len(vectors.Nows) == 0 || len(vectors.Test) == 0 {
-		t.Fatal("the file holds no vectors")
-	}
+	require.NotEmpty(t, vectors.Exprs, "expressions in %s", file)
+	require.NotEmpty(t, vectors.Nows, "start times in %s", file)
+	require.NotEmpty(t, vectors.Test, "test times in %s", file)
 	for text, want := range vectors.Exprs {
 		s, err := Parse(text, DayMatchAnd)
 		if (err == nil) != want.OK {
@@ -152,7 +154,7 @@ func checkCase(t *testing.T, text string, rule DayMatch, zone, after, want strin
 	case err != nil && mayReject:
 		return
 	case err != nil:
-		t.Errorf("%s: %v", name, err)
+		t.Errorf("%s: refused, want it accepted: %v", name, err)
 		return
 	}
 	want = strings.TrimPrefix(rest, "|")
