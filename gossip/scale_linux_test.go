@@ -216,15 +216,7 @@ func awaitQuiet(t testing.TB, c *testCluster, hosts []string) {
 
 func await(t testing.TB, what string, every time.Duration, cond func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(scalePatience)
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for !cond() {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %v in vain: %s", scalePatience, what)
-		}
-		<-tick.C
-	}
+	testutil.Within(scalePatience, testutil.Every(every)).Await(t, what, cond)
 }
 
 // needDescriptors makes sure that this process may open so many files.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/yamux"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -66,10 +67,8 @@ func (s *session) openStreams() (n int) {
 
 // keepsReading reports whether a stream stays open.
 func (s *session) keepsReading() bool {
-	for deadline := time.Now().Add(patience); s.openStreams() > 0 && time.Now().Before(deadline); {
-		<-time.After(time.Millisecond)
-	}
-	return s.openStreams() > 0
+	allClosed := func() bool { return s.openStreams() == 0 }
+	return !testutil.Within(patience, testutil.Every(time.Millisecond)).Until(allClosed)
 }
 
 // However a session ends, all reads return before yamux closes their streams. They would spin until then.
