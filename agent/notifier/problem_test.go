@@ -1,9 +1,6 @@
 package notifier
 
 import (
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -20,26 +17,19 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // bodiesOf returns what a webhook with a template receives from send. The webhook is also that of onProblem.
-func bodiesOf(t *testing.T, template string, send func(Sender, *report.Hooks)) (bodies []string) {
-	received := make(chan string, 10)
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		received <- string(body)
-	}))
-	defer server.Close()
+func bodiesOf(t *testing.T, template string, send func(Sender, *report.Hooks)) []string {
+	server := webhooktest.New(t, nil)
 	hooks := &report.Hooks{Webhook: &report.Webhook{URL: report.Secret{Value: server.URL}, Body: &template}}
 	cfg := &config.Config{OnProblem: &config.OnProblem{Hooks: hooks}, Web: &config.Web{ExternalURL: "https://cron.example"}}
 	s := Sender{Reporter: report.New(report.Config{}), History: history.NewMemory(),
 		Config: func() *config.Config { return cfg }, Node: func() string { return "a" }}
 	send(s, hooks)
 	testutil.Must(t, s.Reporter.Stop(t.Context()))
-	for len(received) > 0 {
-		bodies = append(bodies, <-received)
-	}
-	return bodies
+	return server.Bodies()
 }
 
 // untracked is the Tracker of a notice that no other node sends.
