@@ -3,12 +3,8 @@ package agent
 import (
 	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -16,25 +12,8 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
-
-// newReceiver returns the URL of a server, and a function that returns the bodies that it has got.
-func newReceiver(t *testing.T) (url string, bodies func() []string) {
-	var mu sync.Mutex
-	var got []string
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		mu.Lock()
-		defer mu.Unlock()
-		got = append(got, string(body))
-	}))
-	t.Cleanup(server.Close)
-	return server.URL, func() []string {
-		mu.Lock()
-		defer mu.Unlock()
-		return slices.Clone(got)
-	}
-}
 
 // One node has other jobs, or too few peers. One message names that, and another one reports the fix.
 func TestDifferingNodeIsReportedOnce(t *testing.T) {
@@ -55,15 +34,15 @@ func TestDifferingNodeIsReportedOnce(t *testing.T) {
 	} {
 		t.Run(check, func(t *testing.T) {
 			t.Parallel()
-			url, bodies := newReceiver(t)
+			receiver := webhooktest.New(t, nil)
 			members := startMembers(t, test.nodes, jobs)
 			for _, m := range members {
 				m.change(map[string]string{"interval": "1",
-					"onTrouble": `{report: {webhook: {url: {value: "` + url + `"}, body: "{{ trouble }} {{ recovered }} {{ fail_reason }}"}}}`})
+					"onTrouble": `{report: {webhook: {url: {value: "` + receiver.URL + `"}, body: "{{ trouble }} {{ recovered }} {{ fail_reason }}"}}}`})
 			}
 			awaitAgreement(t, members)
 			messages := func() []string { // the certificates of the test last a day
-				return slices.DeleteFunc(bodies(), func(body string) bool { return strings.HasPrefix(body, "certificate") })
+				return slices.DeleteFunc(receiver.Bodies(), func(body string) bool { return strings.HasPrefix(body, "certificate") })
 			}
 			last := members[len(members)-1]
 			peers := last.peers
@@ -83,13 +62,13 @@ func TestDifferingNodeIsReportedOnce(t *testing.T) {
 // An EveryNode job fails on one node. The successes on the others do not resolve its alert.
 func TestPagerDutyAlertPerNode(t *testing.T) {
 	t.Parallel()
-	url, bodies := newReceiver(t)
-	hook := `{report: {pagerduty: {integrationKey: {value: key}, url: "` + url + `"}}}`
+	receiver := webhooktest.New(t, nil)
+	hook := `{report: {pagerduty: {integrationKey: {value: key}, url: "` + receiver.URL + `"}}}`
 	agents := startCluster(t, 3, `jobs: [{name: disk, command: "test $YACRON2_NODE = node-a", schedule: "@yearly", clusterPolicy: EveryNode,
   onPermanentFailure: `+hook+`, onSuccess: `+hook+"}]\n", "")
 	awaitLeader(t, agents)
 	events := func() (all []string) {
-		for _, body := range bodies() {
+		for _, body := range receiver.Bodies() {
 			var e map[string]any
 			if err := json.Unmarshal([]byte(body), &e); err != nil {
 				t.Fatal(err)

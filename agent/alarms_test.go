@@ -1,20 +1,17 @@
 package agent
 
 import (
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // A run takes too long. One node reports it for the cluster; after that node has left, another reports
@@ -42,20 +39,7 @@ func TestOverdueJobIsToldOfOnce(t *testing.T) {
 }
 
 func testOverdueJob(t *testing.T, start func(jobs string) []*testAgent) {
-	var mu sync.Mutex
-	var got []string
-	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		mu.Lock()
-		defer mu.Unlock()
-		got = append(got, string(body))
-	}))
-	defer hook.Close()
-	messages := func() []string {
-		mu.Lock()
-		defer mu.Unlock()
-		return append([]string{}, got...)
-	}
+	hook := webhooktest.New(t, nil)
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	makeFIFO(t, pipe)
 	agents := start(`
@@ -85,8 +69,8 @@ jobs:
 	if err := other.client.Start(t.Context(), "stuck"); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Await(t, "somebody is told", func() bool { return len(messages()) > 0 })
-	if m := messages()[0]; !strings.HasPrefix(m, leader.node()+" stuck maxRuntime 1 False a run has been active since ") || !strings.Contains(m, "on node "+other.node()) {
+	testutil.Await(t, "somebody is told", func() bool { return len(hook.Bodies()) > 0 })
+	if m := hook.Bodies()[0]; !strings.HasPrefix(m, leader.node()+" stuck maxRuntime 1 False a run has been active since ") || !strings.Contains(m, "on node "+other.node()) {
 		t.Errorf("the first message is %q", m)
 	}
 	testutil.Await(t, "all nodes know that the message has arrived, and show the problem", func() bool {
@@ -105,9 +89,9 @@ jobs:
 	if err := os.WriteFile(pipe, []byte("go\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Await(t, "somebody is told that it is over", func() bool { return len(messages()) > 1 })
+	testutil.Await(t, "somebody is told that it is over", func() bool { return len(hook.Bodies()) > 1 })
 	testutil.Await(t, "that is known, too", func() bool { return other.history.Alarms.Get("stuck", "maxRuntime", "").Resolved })
-	all := messages()
+	all := hook.Bodies()
 	require.Len(t, all, 2, "messages")
 	assert.NotRegexp(t, "^"+leader.node(), all[1], "the former leader should not send the second message")
 	assert.Regexp(t, ` stuck maxRuntime 1 True the run has ended$`, all[1], "second message")

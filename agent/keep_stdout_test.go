@@ -1,21 +1,15 @@
 package agent
 
 import (
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 func TestKeptOutputIsStoredButNeitherJudgedNorReported(t *testing.T) {
 	t.Parallel()
-	reports := make(chan string, 1)
-	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		reports <- string(body)
-	}))
-	defer receiver.Close()
+	receiver := webhooktest.New(t, nil)
 	a := startAgent(t, `
 history: {keepStdout: true}
 jobs:
@@ -29,7 +23,7 @@ jobs:
 `, "")
 
 	a.request("POST", "/jobs/talks/start", nil)
-	if got := <-reports; got != "True True" {
+	if got := receiver.Await(t, 1)[0]; got != "True True" {
 		t.Errorf("the report is %q, want a success without output", got)
 	}
 	if _, logs := a.request("GET", "/jobs/talks/logs", nil); !strings.Contains(logs, "kept-line") {

@@ -5,36 +5,22 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 // What a job's outcomes lead to, through real receivers.
 func TestOutcomesAreReported(t *testing.T) {
-	var mu sync.Mutex
-	var bodies []string
-	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		mu.Lock()
-		defer mu.Unlock()
-		bodies = append(bodies, r.URL.Path+" "+string(body))
-	}))
-	defer hook.Close()
-	received := func() []string {
-		mu.Lock()
-		defer mu.Unlock()
-		return append([]string{}, bodies...)
-	}
+	hook := webhooktest.New(t, nil)
 
 	statsd, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
@@ -78,8 +64,12 @@ jobs:
 			t.Fatal(err)
 		}
 	}
-	testutil.Await(t, "three reports arrived", func() bool { return len(received()) == 3 })
-	got := strings.Join(received(), "\n")
+	testutil.Await(t, "three reports arrived", func() bool { return hook.Count() == 3 })
+	var received []string
+	for _, r := range hook.Requests() {
+		received = append(received, r.Path+" "+r.Body)
+	}
+	got := strings.Join(received, "\n")
 	for _, want := range []string{
 		"/failure failing 3 green out err",
 		"/permanent failsWhen=nonzeroReturn and retcode=3",
@@ -109,12 +99,7 @@ jobs:
 // A job that fails while the agent waits for it to end is reported, with its cause,
 // before the agent has stopped.
 func TestFailuresDuringStopAreReported(t *testing.T) {
-	got := make(chan string, 2)
-	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		got <- string(body)
-	}))
-	defer hook.Close()
+	hook := webhooktest.New(t, nil)
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	makeFIFO(t, pipe)
 	report := "{report: {webhook: {url: {value: \"" + hook.URL + "\"}, body: \"{{ hook }}: {{ fail_reason }}\"}}}\n"
@@ -141,11 +126,7 @@ jobs:
 	if err := <-stopped; err != nil {
 		t.Error(err)
 	}
-	close(got)
-	var reports []string
-	for body := range got {
-		reports = append(reports, body)
-	}
+	reports := hook.Bodies()
 	slices.Sort(reports)
 	const cause = ": failsWhen=nonzeroReturn and retcode=-9; ended by signal 9 (SIGKILL)"
 	if want := []string{"onFailure" + cause, "onPermanentFailure" + cause}; !slices.Equal(reports, want) {
@@ -199,14 +180,10 @@ func TestDataDirectoryIsLocked(t *testing.T) {
 
 func TestReportOfAnEarlierAgentHasOutputAndVariables(t *testing.T) {
 	t.Parallel()
-	bodies := make(chan string, 2)
-	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		bodies <- string(body)
+	hook := webhooktest.New(t, func(w http.ResponseWriter, _ int) {
 		w.Header().Set("Retry-After", "300")
 		w.WriteHeader(http.StatusServiceUnavailable)
-	}))
-	defer hook.Close()
+	})
 	a := startAgent(t, "dataDir: "+t.TempDir()+`
 jobs:
   - name: j
@@ -220,9 +197,9 @@ jobs:
 	if err := a.client.Start(t.Context(), "j"); err != nil {
 		t.Fatal(err)
 	}
-	first := <-bodies
+	first := hook.Await(t, 1)[0]
 	a.startAgain()
-	if second := <-bodies; second != first || !strings.HasPrefix(first, "db fatal\n1\n") {
+	if second := hook.Await(t, 2)[1]; second != first || !strings.HasPrefix(first, "db fatal\n1\n") {
 		t.Errorf("first %q, then %q", first, second)
 	}
 }

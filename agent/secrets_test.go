@@ -1,24 +1,17 @@
 package agent
 
 import (
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/test/webhooktest"
 )
 
 func TestSecretsAreMasked(t *testing.T) {
-	bodies := make(chan string, 2)
-	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		bodies <- string(body)
-	}))
-	defer hook.Close()
+	hook := webhooktest.New(t, nil)
 	t.Setenv("Cloud_Secret", "inherited-value")
 	t.Setenv("OTHER_HOOK", hook.URL+"/of-another-job")
 	a := startAgent(t, `
@@ -49,8 +42,9 @@ jobs:
 		"masked": "*** *** *** *** *** ***" + public,
 		"plain":  "inherited-value configured-value parameter-value " + hook.URL + "/of-another-job " + hook.URL + "/own header-value" + public,
 	} {
+		before := hook.Count()
 		peer.RunRequest{Job: job, Parameters: map[string]string{"API_TOKEN": "parameter-value"}}.Execute(t.Context(), a.dispatcher)
-		if report := <-bodies; report != want || a.output(job) != want {
+		if report := hook.Await(t, before+1)[before]; report != want || a.output(job) != want {
 			t.Errorf("%s: reported %q and kept %q, want %q", job, report, a.output(job), want)
 		}
 		if notes := strings.Join(a.runs(job)[0].Notes, ""); notes != "started with API_TOKEN=***" {
