@@ -1,7 +1,11 @@
 package httpapi
 
 import (
+	"net"
+	"net/http/httptest"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // TestAnonymous: with anonymousScopes, requests without a token may read, and those with a
@@ -22,5 +26,15 @@ func TestAnonymous(t *testing.T) {
 		if code := ask(g, tt.method, "/jobs", header).StatusCode; code != tt.want {
 			t.Errorf("%s with %q: got %d, want %d", tt.method, tt.authorization, code, tt.want)
 		}
+	}
+}
+
+// Otherwise any web page could read the API through DNS rebinding.
+func TestAnonymousReadNeedsAKnownHostName(t *testing.T) {
+	s := guarded(append([]token{anonymous}, someTokens...))
+	for host, want := range map[string]int{"localhost": 204, "evil.example": 401} {
+		w := httptest.NewRecorder()
+		s.ServeHTTP(w, asked(host, &net.TCPAddr{IP: net.IPv6loopback}))
+		assert.Equal(t, want, w.Code, "status for the host %s", host)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"os"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/api"
@@ -85,4 +87,20 @@ func TestActionNamesAccountDespiteHeaders(t *testing.T) {
 			t.Errorf("with %s and a token: %+v", header, a)
 		}
 	}
+}
+
+// A command sends the owner token whenever its file exists, even if the API no longer has any tokens.
+func TestStaleOwnerTokenWorksOnlyOnAnOpenAPI(t *testing.T) {
+	status := func(tokens []token) int {
+		s := guarded(tokens)
+		s.routes = router{{method: http.MethodPost, pattern: "/reload", scope: scopeAdmin}}
+		s.api = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			assert.Equal(t, scopeAdmin, tokenOf(r).scope, "scope of the accepted request")
+		})
+		w := httptest.NewRecorder()
+		s.ServeHTTP(w, onSocket(os.Geteuid(), http.Header{"Authorization": {"Bearer " + ownertoken.Prefix + "stale"}}))
+		return w.Code
+	}
+	assert.Equal(t, http.StatusOK, status(nil), "status on an API without tokens")
+	assert.Equal(t, http.StatusUnauthorized, status(someTokens), "status on an API with tokens")
 }

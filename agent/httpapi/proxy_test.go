@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -56,5 +58,20 @@ func TestReadFromOtherSite(t *testing.T) {
 				t.Errorf("got %v", got)
 			}
 		})
+	}
+}
+
+func TestProxyNeedsItsSecret(t *testing.T) {
+	proxy := config.Proxy{
+		Secret: config.Secret{Value: "right"}, UserHeader: "User", GroupsHeader: "Groups", GroupsSeparator: ",",
+		Groups: []config.ProxyGroup{{Name: "ops", Scope: config.ScopeRead}},
+	}
+	settings, err := NewSettings(&config.Web{Proxy: &proxy}, "")
+	testutil.Must(t, err)
+	s := guarded(nil)
+	testutil.Must(t, s.Apply(settings))
+	for secret, want := range map[string]int{"right": 204, "wrong": 401, "": 401} {
+		header := map[string]string{"Authorization": "Bearer " + secret, "User": "operator", "Groups": "ops"}
+		assert.Equal(t, want, ask(s, "GET", "/jobs", header).StatusCode, "status with the secret %q", secret)
 	}
 }
