@@ -419,24 +419,25 @@ $(UITOOLS): tools/ui/package.json tools/ui/package-lock.json
 	cd tools/ui && npm ci
 
 .PHONY: ui
-ui: uitools ## Check the types and the style of the dashboard's modules
+ui: uitools ## Check the dashboard's types, style and imports, and run its unit tests
 	@test ! -e $(UITOOLS) || exec $(MAKE) --no-print-directory uicheck
 
+UISCRIPTS := ui/*.js 'ui/src/**/*.js' tools/site/theme/*.js
 PRETTIER := tools/ui/node_modules/.bin/prettier --config tools/ui/prettier.json --log-level warn \
 	--cache --cache-location tools/ui/node_modules/.prettier-cache \
-	ui/*.js tools/site/theme/*.js tools/ui/*.js tools/ui/test/*.js
+	$(UISCRIPTS) tools/ui/*.js
 
 .PHONY: uicheck
 uicheck:
 	node tools/ui/types.js --check
 	$(PRETTIER) --check
 	tools/ui/node_modules/.bin/tsc --project tools/ui
-	tools/ui/node_modules/.bin/eslint --config tools/ui/eslint.config.js --max-warnings 0 ui/*.js tools/site/theme/*.js
+	tools/ui/node_modules/.bin/eslint --config tools/ui/eslint.config.js --max-warnings 0 $(UISCRIPTS)
 	node tools/ui/bundle.js --check
-	node --test tools/ui/test/*.test.js
+	cd ui/src && node --test
 
 .PHONY: uitypes
-uitypes: $(UITOOLS) ## Generate ui/types.js from the OpenAPI description; needs Node.js and npm
+uitypes: $(UITOOLS) ## Generate ui/src/api/types.js from the OpenAPI description; needs Node.js and npm
 	node tools/ui/types.js
 
 .PHONY: bundle

@@ -1,4 +1,4 @@
-// Sets the theme before the first paint; see theme.js.
+// Sets the theme before the first paint; see src/shell/theme.js.
 try {
   const theme = JSON.parse(localStorage.getItem('yacron2.theme') || '"system"');
   document.documentElement.dataset['theme'] =

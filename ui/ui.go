@@ -1,5 +1,5 @@
 // Package ui embeds and serves the dashboard. Start with [Serve]. The dashboard's source is the JavaScript
-// modules in this directory.
+// modules in src, which README.md describes.
 //
 // The files contain no data or secrets, so they need no token. The page fetches its data from the
 // API of the agent that served it.
@@ -21,7 +21,7 @@ import (
 )
 
 // files are what browsers load. "make bundle" writes the bundle from the modules and style
-// sheets in this folder.
+// sheets in src.
 //
 //go:embed index.html early.js icon.svg bundle
 var files embed.FS

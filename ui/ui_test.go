@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -15,6 +16,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestWeight(t *testing.T) {
@@ -40,22 +43,29 @@ func TestWeight(t *testing.T) {
 	}
 }
 
+// bundleSources lists the modules and style sheets, sorted as in tools/ui/bundle.js.
+func bundleSources(t *testing.T) []string {
+	t.Helper()
+	var names []string
+	err := fs.WalkDir(os.DirFS("."), "src", func(name string, _ fs.DirEntry, err error) error {
+		isSource := slices.Contains([]string{".js", ".css"}, path.Ext(name))
+		isTestOrTypes := strings.Contains(name, ".test") || name == "src/api/types.js"
+		if isSource && !isTestOrTypes {
+			names = append(names, name)
+		}
+		return err
+	})
+	require.NoError(t, err)
+	slices.Sort(names)
+	return names
+}
+
 // The bundle starts with a digest of its sources, so this check needs no Node.js.
 func TestBundleIsCurrent(t *testing.T) {
-	entries, err := os.ReadDir(".")
-	if err != nil {
-		t.Fatal(err)
-	}
 	digest := sha256.New()
-	for _, e := range entries {
-		isSource := slices.Contains([]string{".js", ".css"}, path.Ext(e.Name()))
-		if !isSource || e.Name() == "types.js" { // it has no code
-			continue
-		}
-		source, err := os.ReadFile(e.Name())
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, name := range bundleSources(t) {
+		source, err := os.ReadFile(name)
+		require.NoError(t, err)
 		digest.Write(source)
 	}
 	for _, name := range []string{"app.js", "app.css", onDemand} {

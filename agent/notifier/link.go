@@ -10,7 +10,7 @@ import (
 var queryEscapes = strings.NewReplacer("~", "~7E", "%", "~")
 
 // link returns the URL of a page of the dashboard; "" without web.externalUrl. A fragment is lost at a sign-in, so
-// web.queryLinks names the page in the query instead, which ui/links.js reads.
+// web.queryLinks names the page in the query instead, which ui/src/routing/deep-links.js reads.
 func (r Sender) link(segments ...string) string {
 	web := r.Config().Web
 	if web == nil || web.ExternalURL == "" {

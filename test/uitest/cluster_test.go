@@ -164,7 +164,7 @@ func TestOneList(t *testing.T) {
 	p.SeeText(headline, "1 job needs attention")
 	p.Await("the worst is the first", "one("+browser.Quote(anyRow)+").dataset.job === 'there'")
 	p.Type(filterBox, "left on device")
-	p.SeeText("found-lines", "there", "no space left on device", "yacron-b")
+	p.SeeText("output-search", "there", "no space left on device", "yacron-b")
 	p.Type(filterBox, " ")
 	p.Choose(browser.TestID("node-select"), "yacron-b")
 	p.Gone(row("idle"))

@@ -165,7 +165,7 @@ func TestProblemsOfAWorker(t *testing.T) {
 	p.SeeText(jobPage, "yacron2 cluster remove web1", "Started")
 	examineEverywhere(t, p, "interrupted")
 	p.Press("2")
-	p.SeeText("cluster-story", "is not responding")
+	p.SeeText("recent-events", "is not responding")
 
 	command(t, voter, "cluster", "remove", "web1")
 	seeInOrder(p, browser.TestID("peer-table")+" td:first-child a", "voter")

@@ -110,7 +110,7 @@ func TestSignInThroughNginx(t *testing.T) {
 	examine(t, p, "signed-in", "light")
 	press(p, "guarded", "run-button")
 	p.Press("2")
-	p.Await("the event arrives through the stream", "/guarded started by .*ada/.test(text('cluster-story'))")
+	p.Await("the event arrives through the stream", "/guarded started by .*ada/.test(text('recent-events'))")
 
 	// An approval names the user, whatever name the request claims.
 	browser.Eval[bool](p, "fetch('dags/pay/trigger', {method: 'POST'}).then((r) => r.ok)")

@@ -70,6 +70,6 @@ func TestToken(t *testing.T) {
 	command(t, n, "reload", "-token", "to-work")
 	other.Press("2")
 	for _, event := range []string{"guarded started", "guarded paused", "configuration loaded"} {
-		other.Await(event, "/"+event+" by .*work/.test(text('cluster-story'))")
+		other.Await(event, "/"+event+" by .*work/.test(text('recent-events'))")
 	}
 }

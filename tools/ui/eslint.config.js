@@ -35,4 +35,5 @@ export default [
       'prefer-const': 'error',
     },
   },
+  { files: ['**/*.test.js'], languageOptions: { globals: globals.node } },
 ];

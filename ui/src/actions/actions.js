@@ -1,0 +1,304 @@
+// Actions on jobs and on the agent. Each reports its result in a toast.
+
+/** @import {Chain, DecisionRequest, Job, Silence, SilenceRequest, SilenceResult, Start} from '../api/types.js' */
+import { chainAddress, startAddress } from '../routing/fragments.js';
+import * as api from '../api/client.js';
+import { confirmed, open } from '../widgets/dialog.js';
+import { h, isolated } from '../lib/dom.js';
+import { count, errorText, listed, when } from '../lib/format.js';
+import { activeRuns } from '../health/job-health.js';
+import { downstream } from '../chains/chains.js';
+import { stoppedRound } from '../chains/stopped-round.js';
+import { store } from '../state/store.js';
+import { toast } from '../widgets/toasts.js';
+
+/**
+ * @param {string} failed prefix of the error message
+ * @param {() => Promise<string>} act returns the success message, or '' for none
+ * @returns {Promise<boolean>} whether it succeeded
+ */
+async function attempt(failed, act) {
+  try {
+    const message = await act();
+    if (message) {
+      toast(message, 'good');
+    }
+    return true;
+  } catch (error) {
+    toast(`${failed}: ${errorText(error)}`, 'bad');
+    if (error instanceof api.SignInError) {
+      store.refresh(); // which shows the banner
+    } else if (error instanceof api.APIError && error.status === 401) {
+      document.dispatchEvent(new CustomEvent('locked'));
+    }
+    return false;
+  }
+}
+
+/**
+ * Whether a start on a node would overlap a run on another, against the job's concurrencyPolicy.
+ * @param {Job} job
+ * @param {string} node
+ */
+export const overlaps = (job, node) =>
+  job.concurrencyPolicy !== 'Allow' &&
+  !job.host &&
+  !store.everywhere(job) &&
+  activeRuns(job).some((one) => one.node !== node);
+
+/**
+ * Warns if a start would overlap a run on another node, or leave a round stopped. The user can confirm
+ * it, except for an overlap under Forbid.
+ * @param {Job} job
+ * @param {string} node
+ * @param {boolean} [ask] asks for a confirmation even if there is nothing to warn about
+ * @returns {Promise<boolean>}
+ */
+export async function confirmStart(job, node, ask = false) {
+  if (overlaps(job, node)) {
+    return confirmed(
+      'The job is already running',
+      'double-dialog',
+      [
+        h(
+          'p',
+          {},
+          isolated(job.name, 'name'),
+          ` is already running on ${activeRuns(job)
+            .map((one) => one.node)
+            .join(', ')}, and allows only one run at a time (concurrencyPolicy: ${job.concurrencyPolicy}).`,
+        ),
+      ],
+      job.concurrencyPolicy === 'Forbid' ? '' : 'Start a second run',
+    );
+  }
+  const round = await stoppedRound(job);
+  if (!round) {
+    return (
+      !ask || confirmed(`Run ${job.name} now?`, 'run-dialog', [h('p', {}, 'This starts one extra run.')], 'Run now')
+    );
+  }
+  return confirmed(
+    'The chain will not continue',
+    'alone-dialog',
+    [
+      h(
+        'p',
+        {},
+        'This starts only ',
+        isolated(job.name, 'name'),
+        `. The round of ${when(round.firing ?? '', store.now(), true)} stays stopped, even if the run succeeds. To continue the round, use "Retry from here".`,
+      ),
+    ],
+    'Run only this job',
+  );
+}
+
+/**
+ * @param {string} name
+ * @param {string} verb past participle
+ * @param {() => Promise<Start|Response>} act
+ */
+async function actOnJob(name, verb, act) {
+  const done = await attempt(`${name} was not ${verb}`, async () => {
+    const answer = await act();
+    return `${name}: ${'reason' in answer ? answer.reason : verb}`;
+  });
+  await store.touch(name);
+  return done;
+}
+
+/**
+ * Starts a job on this node, or opens the form if it has parameters or cannot run here.
+ * @param {string} name
+ * @param {{ask?: boolean}} [options] as for confirmStart
+ */
+export async function run(name, { ask } = {}) {
+  const job = store.entries.get(name)?.job;
+  if (!job || job.parameters || !store.allows(job, store.node)) {
+    location.hash = startAddress(name);
+  } else if (await confirmStart(job, store.node, ask)) {
+    await actOnJob(name, 'started', () => api.start(name, ''));
+  }
+}
+
+/**
+ * The node on which to stop a job: the preferred one, this one, or that of its oldest run. '' if no run has begun.
+ * @param {string} name
+ * @param {string} [preferred]
+ */
+function nodeToStop(name, preferred) {
+  const nodes = store.entries.get(name)?.job.running_on?.map((one) => one.node) ?? [];
+  return [preferred ?? '', store.node].find((node) => nodes.includes(node)) ?? nodes[0] ?? '';
+}
+
+/** Cancels the runs of a job on one node. @param {string} name */
+export const sendCancel = (name, node = nodeToStop(name)) =>
+  node && node !== store.node ? api.cancelOn(name, node) : api.cancel(name);
+
+/**
+ * Cancels the runs of a job on one node, or else its pending retries.
+ * @param {string} name
+ * @param {string} [shown] the node of the run that the page shows
+ */
+export function cancel(name, shown) {
+  const [job, node] = [store.entries.get(name)?.job, nodeToStop(name, shown)];
+  return job?.retry && !job.running
+    ? actOnJob(name, 'stopped', () => api.cancelRetries(name))
+    : actOnJob(name, node && store.nodes.length > 1 ? `stopped on ${node}` : 'stopped', () => sendCancel(name, node));
+}
+
+/** Like cancel, but asks first. @param {string} name @param {string} [shown] */
+export async function askCancel(name, shown) {
+  const job = store.entries.get(name)?.job;
+  if (!job?.running && !job?.retry) {
+    toast(`${name} is not running`, 'bad');
+    return;
+  }
+  const node = nodeToStop(name, shown);
+  const effect = job.running ? `This ends its runs${node && ` on ${node}`}.` : 'This drops its pending retry.';
+  if (await confirmed(`Stop ${name}?`, 'stop-dialog', [h('p', {}, isolated(effect))], 'Stop')) {
+    await cancel(name, node);
+  }
+}
+
+/** Starts a round and shows it. @param {string} name */
+export async function runChain(name) {
+  const from = location.hash;
+  if ((await actOnJob(name, 'started', () => api.startChain(name))) && location.hash === from) {
+    location.hash = chainAddress(name);
+  }
+}
+
+/** Asks before a step and those after it run again. @param {Chain} round @param {string} name of the step */
+export function askRetry({ firing = '', steps }, name) {
+  const following = downstream(steps, name).map((step) => step.name);
+  open(
+    `Retry from ${name}?`,
+    'retry-dialog',
+    [
+      h(
+        'p',
+        {},
+        isolated(
+          `Runs ${name} again in the round of ${when(firing, store.now(), true)}${following.length > 0 ? `, then ${listed(following)}` : ''}. Other steps keep their results.`,
+        ),
+      ),
+      steps.some((step) => step.name === name && step.state === 'unknown') &&
+        h('p', { class: 'remark' }, 'The node of this step is not responding, so the step may still be running there.'),
+    ],
+    'Retry',
+    () => {
+      void actOnJob(name, 'started', () => api.retryStep(name, firing));
+      return true;
+    },
+  );
+}
+
+/** @param {string} name @param {DecisionRequest} approval */
+export const decide = (name, approval) =>
+  actOnJob(name, approval.decision === 'approve' ? 'approved' : 'rejected', () => api.decide(name, approval));
+
+/** @param {{job?: string, match?: string}} which */
+const named = ({ job, match }) => job ?? (match === '*' ? 'All jobs' : `Jobs that match ${match}`);
+
+/** @param {string[]} nodes that have not received the change yet */
+const pending = (nodes) => (nodes.length > 0 ? `; the change has not yet reached ${nodes.join(', ')}` : '');
+
+/** @param {string} [warning] why a change that is in effect could not be stored */
+function warn(warning) {
+  if (warning) {
+    toast(`Warning: ${warning}`, 'bad');
+  }
+}
+
+/**
+ * Pauses jobs on all nodes, or the job of one host there.
+ * @param {{job?: string, match?: string}} which
+ * @param {number} seconds
+ * @param {string} note
+ */
+export async function pause(which, seconds, note) {
+  const done = await attempt(`${named(which)}: not paused`, async () => {
+    const job = store.entries.get(which.job ?? '')?.job;
+    const body = note ? { seconds, note } : { seconds };
+    const {
+      pause: made,
+      unreached,
+      warning,
+    } = await (job?.host ? api.pauseOnHost(job.name, body) : api.pause(which, body));
+    warn(warning ?? made?.warning);
+    return `${named(which)}: paused${made?.until ? ` until ${when(made.until, store.now())}` : ''}${pending(unreached)}`;
+  });
+  store.refresh();
+  return done;
+}
+
+/** Ends a pause. @param {{job?: string, match?: string}} which */
+export async function resume(which) {
+  const job = store.entries.get(which.job ?? '')?.job;
+  const send = () => (job?.host && !job.paused?.everywhere ? api.resumeOnHost(job.name) : api.resume(which));
+  const done = await attempt(`${named(which)}: not resumed`, async () => {
+    const { unreached, warning } = await send();
+    warn(warning);
+    return `${named(which)}: resumed${pending(unreached)}`;
+  });
+  store.refresh();
+  return done;
+}
+
+/**
+ * @param {string} verb past participle
+ * @param {() => Promise<SilenceResult>} send
+ */
+async function changeSilence(verb, send) {
+  const done = await attempt(`The silence was not ${verb}`, async () => {
+    const { unreached = [], warning } = await send();
+    warn(warning);
+    return `The silence was ${verb}${pending(unreached)}`;
+  });
+  store.refresh();
+  return done;
+}
+
+/** @param {SilenceRequest} request */
+export const silence = (request) => changeSilence('created', () => api.silence(request));
+
+/** @param {Silence} ended */
+export const unsilence = (ended) => changeSilence('ended', () => api.unsilence(ended));
+
+/** Loads the configuration. */
+export async function reload() {
+  await attempt('The configuration was not loaded', async () => {
+    const status = await api.reload();
+    if (status.state === 'failed') {
+      const inEffect = status.settings_loaded
+        ? "the host's new settings were loaded, but the previous jobs stay in effect"
+        : 'the previous configuration stays in effect';
+      toast(`The configuration has ${count(status.errors.length, 'error')}: ${inEffect}`, 'bad');
+      return '';
+    }
+    return `Configuration loaded: ${count(status.jobs, 'job')}`;
+  });
+  store.refresh();
+}
+
+/**
+ * @param {string} text
+ * @param {string} what
+ */
+export async function copy(text, what) {
+  try {
+    await navigator.clipboard.writeText(text);
+  } catch {
+    // The Clipboard API needs a secure context; execCommand does not.
+    const area = document.createElement('textarea');
+    area.value = text;
+    area.className = 'visually-hidden';
+    (document.querySelector('dialog[open]') ?? document.body).append(area);
+    area.select();
+    document.execCommand('copy');
+    area.remove();
+  }
+  toast(`Copied ${what}`, 'good');
+}

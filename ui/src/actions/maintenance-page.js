@@ -1,0 +1,263 @@
+// Pauses jobs on all nodes, and ends pauses: one job, those whose names match a pattern, or all.
+
+import * as actions from './actions.js';
+import { segments } from '../routing/fragments.js';
+import { withoutOverrides } from '../lib/text-direction.js';
+import { button, h, isolated, replace, setText } from '../lib/dom.js';
+import { count, shellWord, when } from '../lib/format.js';
+import { mark } from '../health/status-icons.js';
+import { matches } from '../lib/name-patterns.js';
+import { askSilence, noteAndAuthor } from './silences.js';
+import { store } from '../state/store.js';
+import { pausedWords, pauses } from '../health/summary.js';
+
+const hour = 3600;
+const shownFirings = 6;
+
+/** The end of a pause in seconds from now. @type {[string, (now: Date) => number][]} */
+const ends = [
+  ['30 minutes', () => hour / 2],
+  ['2 hours', () => 2 * hour],
+  ['8 hours', () => 8 * hour],
+  [
+    'Tomorrow 08:00',
+    (now) => (new Date(now.getFullYear(), now.getMonth(), now.getDate() + 1, 8).getTime() - now.getTime()) / 1000,
+  ],
+  ['7 days', () => 7 * 24 * hour],
+];
+
+class MaintenancePage extends HTMLElement {
+  #head = h('h1', { tabindex: '-1' }, 'Pause for maintenance');
+  #list = h('ul', { class: 'paused', 'data-testid': 'pauses' });
+  #which = h('input', {
+    name: 'which',
+
+    required: true,
+    maxlength: 256,
+    autocomplete: 'off',
+    spellcheck: 'false',
+    list: 'job-names',
+    'data-testid': 'pause-which',
+  });
+  #names = h('datalist', { id: 'job-names' });
+  #ends = h(
+    'select',
+    { name: 'end', 'data-testid': 'pause-length' },
+    ...ends.map(([label], i) => h('option', { value: i, selected: i === 1 }, label)),
+    h('option', { value: 'until' }, 'Until …'),
+  );
+  #until = h('input', {
+    type: 'datetime-local',
+    'aria-label': 'End of the pause',
+    hidden: true,
+    'data-testid': 'pause-until',
+  });
+  #note = h('input', {
+    name: 'note',
+    maxlength: 500,
+    autocomplete: 'off',
+    placeholder: 'New disks',
+    'data-testid': 'pause-note',
+  });
+  #send = h('button', { type: 'submit', class: 'primary', 'data-testid': 'pause-submit' });
+  #preview = h('div', { class: 'preview', 'aria-live': 'polite' });
+  #drawn = '';
+
+  connectedCallback() {
+    this.dataset['testid'] = 'maintenance';
+    const form = h(
+      'form',
+      { oninput: () => this.#draw() },
+      h(
+        'label',
+        {},
+        'Jobs',
+        this.#which,
+        h('span', { class: 'dim' }, 'Enter a name, a pattern such as backup-*, or * for all jobs.'),
+      ),
+      this.#names,
+      h('label', {}, 'Duration', this.#ends),
+      this.#until,
+      h('label', {}, 'Reason', this.#note, h('span', { class: 'dim' }, 'Shown next to each paused job.')),
+      h('div', { class: 'acts' }, this.#send),
+    );
+    form.addEventListener('submit', (event) => {
+      event.preventDefault();
+      const [which, seconds] = [this.#chosen(), this.#seconds()];
+      void actions.pause(which, seconds, this.#note.value.trim()).then((done) => {
+        if (done) {
+          this.#note.value = '';
+          this.#draw();
+        }
+      });
+    });
+    this.append(
+      this.#head,
+      h(
+        'p',
+        { class: 'lead' },
+        'A pause applies wherever the job runs, and ends automatically. Firings that it skips are not run later.',
+      ),
+      h(
+        'p',
+        { class: 'remark' },
+        'A pause does not stop alerts about hosts, or reminders of open problems. To stop those, silence the jobs or the host. ',
+        button('Silence', () => askSilence(this.#which.value.trim()), {
+          class: 'small operates',
+          'data-testid': 'silence-button',
+        }),
+      ),
+      this.#list,
+      h('p', { class: 'remark cannot-operate' }, 'Pausing and resuming need a token with the scope "operate".'),
+      h('div', { class: 'halves operates' }, form, this.#preview),
+    );
+    document.addEventListener('route', () => this.#read());
+    store.on('jobs', () => this.#draw());
+    store.on('tick', () => this.#draw());
+    this.#read();
+  }
+
+  /** Reads the job from the URL fragment. */
+  #read() {
+    const [view, job] = segments();
+    if (view === 'pause') {
+      this.#which.value = job ?? '';
+      this.#draw();
+    }
+  }
+
+  /** @returns {{job?: string, match?: string}} */
+  #chosen() {
+    const text = this.#which.value.trim();
+    return store.entries.has(text) ? { job: text } : { match: text };
+  }
+
+  #seconds() {
+    return (
+      Math.round(
+        ends[Number(this.#ends.value)]?.[1](new Date(store.now())) ??
+          (Date.parse(this.#until.value) - store.now()) / 1000,
+      ) || 0
+    );
+  }
+
+  #draw() {
+    if (this.hidden) {
+      return;
+    }
+    const { job, match } = this.#chosen();
+    const [now, seconds] = [store.now(), this.#seconds()];
+    const end = now + 1000 * seconds;
+    const chosen = store
+      .list()
+      .filter((entry) => (job === undefined ? matches(match ?? '', entry.job.name) : entry.job.name === job));
+    const due = chosen
+      .filter((entry) => entry.nextAt !== null && entry.nextAt < end && entry.job.enabled)
+      .sort((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0));
+    const running = chosen.filter((entry) => entry.job.running).length;
+    setText(
+      this.#send,
+      match === '' ? 'Pause' : `Pause ${job ?? count(chosen.length, 'job')} until ${when(end + 500, now)}`,
+    ); // seconds is rounded
+    this.#send.disabled = chosen.length === 0 || seconds <= 0;
+    this.#until.hidden = this.#ends.value !== 'until';
+    const held = pauses();
+    // Redraw only if the data has changed, and not during a click.
+    const key = JSON.stringify([
+      held,
+      due.slice(0, shownFirings).map((entry) => entry.job.name),
+      due.length,
+      running,
+      job,
+      match,
+      Math.round(seconds / 60),
+      this.#note.value,
+      store.entries.size,
+    ]);
+    if (key === this.#drawn || this.matches(':active')) {
+      return;
+    }
+    this.#drawn = key;
+    replace(
+      this.#names,
+      ...store
+        .list()
+        .slice(0, 1000)
+        .map((entry) => h('option', { value: entry.job.name })),
+    );
+    replace(
+      this.#list,
+      ...held.map((pause) =>
+        h(
+          'li',
+          {},
+          mark('paused', true),
+          h(
+            'span',
+            {},
+            isolated(pausedWords(pause), 'name'),
+            pause.pause.until && ` until ${when(pause.pause.until, now)}`,
+            h('div', { class: 'dim' }, noteAndAuthor(pause.pause)),
+          ),
+          button(
+            'Resume',
+            () => void actions.resume(pause.match === undefined ? { job: pause.job ?? '' } : { match: pause.match }),
+            { class: 'operates' },
+          ),
+        ),
+      ),
+    );
+    const note = withoutOverrides(this.#note.value.trim());
+    if (match === '') {
+      replace(
+        this.#preview,
+        h('h2', {}, 'What this does'),
+        h('p', {}, 'Enter a job or a pattern to see which firings the pause would skip.'),
+      );
+      return;
+    }
+    const length = seconds % hour === 0 ? `${seconds / hour}h` : `${Math.round(seconds / 60)}m`;
+    const what =
+      match === '*'
+        ? '-all'
+        : job === undefined
+          ? `-match=${shellWord(match ?? '')}`
+          : `-cluster ${job.startsWith('-') ? '-- ' : ''}${shellWord(job)}`;
+    replace(
+      this.#preview,
+      h('h2', {}, 'What this does'),
+      h(
+        'p',
+        {},
+        chosen.length === 0
+          ? 'No job matches.'
+          : due.length === 0
+            ? 'Nothing is due during the pause.'
+            : `${count(due.length, 'job')} would have run during the pause.`,
+      ),
+      due.length > 0
+        ? h(
+            'ul',
+            {},
+            ...due
+              .slice(0, shownFirings)
+              .map((entry) =>
+                h('li', {}, h('strong', {}, when(entry.nextAt ?? now, now)), ' ', isolated(entry.job.name)),
+              ),
+          )
+        : null,
+      due.length > shownFirings
+        ? h('p', { class: 'dim' }, `and ${count(due.length - shownFirings, 'more job')}`)
+        : null,
+      running > 0 ? h('p', {}, `${count(running, 'running job')} will not be stopped.`) : null,
+      h('h2', {}, 'On the command line'),
+      h(
+        'code',
+        { class: 'command' },
+        `yacron2 job pause -for=${length}${note ? ` -note=${shellWord(note)}` : ''} ${what}`,
+      ),
+    );
+  }
+}
+
+customElements.define('maintenance-page', MaintenancePage);

@@ -1,0 +1,260 @@
+// The form that starts a job with parameters on a chosen node.
+
+/** @import {Job, Parameter} from '../api/types.js' */
+import { confirmStart } from './actions.js';
+import { jobAddress, segments } from '../routing/fragments.js';
+import * as api from '../api/client.js';
+import { h, isolated, redraw, replace, setText } from '../lib/dom.js';
+import { errorText, listed, shellWord } from '../lib/format.js';
+import { activeRuns } from '../health/job-health.js';
+import { members } from '../cluster/members.js';
+import { store } from '../state/store.js';
+import { toast } from '../widgets/toasts.js';
+
+/** @typedef {{value: string, label: string, note: string, disabled?: boolean}} Target value: as in the option -node */
+
+/** The nodes that this agent can ask to start a job. @param {Job} job @returns {Target[]} */
+function nodeTargets(job) {
+  const { cluster } = store;
+  return (cluster?.enabled && !cluster.lease ? members(cluster) : [])
+    .map(({ name, status }) => {
+      const obstacle = !['self', 'agreed', 'syncing', 'drifted'].includes(status)
+        ? status
+        : store.allows(job, name)
+          ? ''
+          : "does not match the job's nodes";
+      const notes = [
+        status === 'self' && 'this node',
+        ...store.tags(name),
+        activeRuns(job).some((run) => run.node === name) && 'running the job now',
+      ];
+      return {
+        value: name,
+        label: name,
+        note: obstacle || notes.filter(Boolean).join(', '),
+        disabled: obstacle !== '',
+      };
+    })
+    .sort((a, b) => a.label.localeCompare(b.label));
+}
+
+/** @param {Job} job @returns {Target[]} */
+function targets(job) {
+  if (job.host) {
+    return [{ value: job.host, label: job.host, note: 'the job belongs to this host' }];
+  }
+  const nodes = nodeTargets(job);
+  return nodes.length === 0
+    ? []
+    : [
+        store.everywhere(job)
+          ? { value: 'all', label: 'All available nodes', note: '' }
+          : {
+              value: 'owner',
+              label: 'The owning node',
+              note: `currently ${(job.clusterOwner === undefined ? store.cluster?.leader : job.clusterOwner) ?? 'none'}`,
+            },
+        ...nodes,
+      ];
+}
+
+class StartPage extends HTMLElement {
+  /** @type {Job|undefined} */
+  #job;
+  /** The values that the user has changed. @type {Map<string, string>} */
+  #values = new Map();
+  /** '' means this agent. */
+  #node = '';
+  #head = h('div');
+  #fields = h('div', { class: 'fields' });
+  #nodes = h('fieldset');
+  #error = h('p', { class: 'is-failed', role: 'alert' });
+  #send = h('button', { type: 'submit', class: 'primary', 'data-testid': 'start-submit' });
+  #preview = h('div', { class: 'preview' });
+  #body = h(
+    'div',
+    { class: 'halves operates' },
+    h(
+      'form',
+      { oninput: () => this.#draw(), onsubmit: (/** @type {Event} */ event) => void this.#submit(event) },
+      this.#fields,
+      this.#nodes,
+      h('div', {}, this.#send),
+      this.#error,
+    ),
+    this.#preview,
+  );
+  /** Counts the visits: each starts with the defaults. */
+  #visit = 0;
+
+  connectedCallback() {
+    this.append(
+      this.#head,
+      h('p', { class: 'remark cannot-operate' }, 'Starting a job needs a token with the scope "operate".'),
+      this.#body,
+    );
+    store.on('jobs', () => this.#draw());
+    store.on('cluster', () => this.#draw());
+    document.addEventListener('route', () => {
+      this.#visit++;
+      this.#values.clear();
+      this.#node = '';
+      setText(this.#error, '');
+      this.#draw();
+    });
+  }
+
+  /** @param {Parameter} parameter */
+  #value(parameter) {
+    return this.#values.get(parameter.name) ?? parameter.default;
+  }
+
+  /** Names and values that differ from the defaults. */
+  #changed() {
+    return (this.#job?.parameters ?? [])
+      .filter((p) => this.#value(p) !== p.default)
+      .map((p) => [p.name, this.#value(p)]);
+  }
+
+  #draw() {
+    const [view, name = ''] = segments();
+    if (view !== 'start') {
+      return;
+    }
+    const job = (this.#job = store.entries.get(name)?.job);
+    const lead = job
+      ? 'Starts one extra run. The schedule does not change.'
+      : store.loaded
+        ? 'There is no such job.'
+        : 'Loading …';
+    redraw(this.#head, [name, lead], () => [
+      h(
+        'nav',
+        { class: 'crumbs', 'aria-label': 'Breadcrumb' },
+        h('a', { href: '#jobs' }, 'Jobs'),
+        ' / ',
+        h('a', { href: jobAddress(name) }, isolated(name)),
+        ' / Start',
+      ),
+      h('h1', {}, 'Start ', isolated(name)),
+      h('p', { class: 'lead' }, lead),
+    ]);
+    this.#body.hidden = !job;
+    if (!job) {
+      return;
+    }
+    const { parameters = [] } = job;
+    redraw(this.#fields, [this.#visit, parameters], () => parameters.map((parameter) => this.#field(parameter)));
+    this.#drawNodes(job);
+    const words = [
+      ...(this.#node ? ['-node', this.#node] : []),
+      ...this.#changed().flatMap((pair) => ['-set', pair.join('=')]),
+      '-wait',
+      ...(name.startsWith('-') ? ['--'] : []),
+      name,
+    ];
+    const script = [...parameters.map((p) => `${p.name}=${shellWord(this.#value(p))}`), job.command].join('\n');
+    redraw(this.#preview, [words, script], () => [
+      h('h2', {}, 'What will run'),
+      h('code', { class: 'command' }, script),
+      parameters.length > 0 &&
+        h('p', { class: 'dim' }, 'The values are passed as environment variables, never as command text.'),
+      h('h2', {}, 'On the command line'),
+      h('code', { class: 'command' }, `yacron2 job run ${words.map(shellWord).join(' ')}`),
+    ]);
+  }
+
+  /** @param {Job} job */
+  #drawNodes(job) {
+    const list = targets(job);
+    this.#nodes.hidden = list.length === 0;
+    if (list.length > 0) {
+      this.#node ||= store.everywhere(job) && store.allows(job, store.node) ? store.node : list[0].value;
+    }
+    redraw(this.#nodes, [this.#visit, list], () => [
+      h('legend', {}, 'Node'),
+      ...list.map(({ value, label, note, disabled }) =>
+        h(
+          'label',
+          { class: 'check' },
+          h('input', {
+            type: 'radio',
+            name: 'node',
+            id: `node-${value}`,
+            value,
+            disabled,
+            checked: value === this.#node,
+            oninput: () => {
+              this.#node = value;
+            },
+          }),
+          isolated(label),
+          isolated(note, 'dim'),
+        ),
+      ),
+    ]);
+    setText(
+      this.#send,
+      `Start on ${this.#node === 'owner' ? 'the owning node' : this.#node === 'all' ? 'all nodes' : this.#node || 'this node'}`,
+    );
+  }
+
+  /** The agent checks the pattern: its syntax differs from that of browsers. @param {Parameter} parameter */
+  #field(parameter) {
+    const { name, description, pattern, values } = parameter;
+    const input = values
+      ? h('select', {}, ...values.map((value) => h('option', { value }, value)))
+      : h('input', { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' });
+    input.id = `parameter-${name}`;
+    input.value = this.#value(parameter);
+    input.addEventListener('input', () => this.#values.set(name, input.value));
+    return h(
+      'label',
+      {},
+      h('span', {}, isolated(description ?? ''), ' ', h('code', { class: description && 'dim' }, name)),
+      input,
+      pattern && h('span', { class: 'dim' }, 'Must match ', h('code', {}, pattern)),
+    );
+  }
+
+  /** @param {Event} event */
+  async #submit(event) {
+    event.preventDefault();
+    const [job, visit] = [this.#job, this.#visit];
+    if (!job || !(await confirmStart(job, this.#node || store.node))) {
+      return;
+    }
+    const nodes =
+      this.#node === 'all'
+        ? nodeTargets(job)
+            .filter((node) => !node.disabled)
+            .map((node) => node.value)
+        : [this.#node];
+    this.#send.disabled = true;
+    const results = await Promise.allSettled(
+      nodes.map((node) => api.start(job.name, node, Object.fromEntries(this.#changed()))),
+    );
+    await store.touch(job.name);
+    this.#send.disabled = false;
+    const errors = results.flatMap((result, i) =>
+      result.status === 'rejected' ? `${nodes.length > 1 ? `${nodes[i]}: ` : ''}${errorText(result.reason)}` : [],
+    );
+    const [first] = results;
+    if (errors.length > 0 || first?.status !== 'fulfilled') {
+      const started = nodes.filter((_, i) => results[i].status === 'fulfilled');
+      replace(
+        this.#error,
+        isolated(
+          `${started.length > 0 ? `Started on ${listed(started)}. ` : ''}Not started: ${errors.join('; ') || 'no node is available'}`,
+        ),
+      );
+      return;
+    }
+    toast(`${job.name}: ${first.value.reason ?? 'started'}`, 'good');
+    if (visit === this.#visit) {
+      location.hash = jobAddress(job.name);
+    }
+  }
+}
+
+customElements.define('start-page', StartPage);

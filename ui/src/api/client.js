@@ -1,0 +1,482 @@
+// The client of the HTTP API: requests with the token, and server-sent events read by
+// fetch, since EventSource can't send a token.
+
+/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, Job, LogLine, Machine, Next, OpenProblem, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
+import { allQualified, nameOn, qualified, split } from './qualified-names.js';
+
+const tokenKey = 'yacron2.token';
+// In milliseconds. It does not apply to streams.
+const requestTimeout = 10_000;
+// The agent sends a keep-alive every 15 s. After two are missed, the connection counts as dead.
+const streamTimeout = 40_000;
+
+/** A failed request. */
+export class APIError extends Error {
+  /**
+   * @param {number} status 0 if there was no answer
+   * @param {string} message
+   * @param {Problem[]} [problems] details of the message
+   */
+  constructor(status, message, problems = []) {
+    super(message);
+    this.status = status;
+    this.problems = problems;
+  }
+}
+
+/** A proxy has redirected a request to its login page. */
+export class SignInError extends APIError {
+  constructor() {
+    super(401, 'you are signed out');
+  }
+}
+
+/** The token of this tab, '' without one. */
+export function token() {
+  return sessionStorage.getItem(tokenKey) ?? '';
+}
+
+/** @param {string} value '' removes it */
+export function setToken(value) {
+  if (value) {
+    sessionStorage.setItem(tokenKey, value);
+  } else {
+    sessionStorage.removeItem(tokenKey);
+  }
+}
+
+/** @param {string} node '' for this one */
+const onNode = (node) => node && `node=${encodeURIComponent(node)}`;
+
+/** Translates the job in a query for records. @param {URLSearchParams} query */
+function recordQuery(query) {
+  const { name, host } = split(query.get('name') ?? '');
+  const translated = new URLSearchParams(query);
+  if (host) {
+    translated.set('name', name);
+    translated.set('node', host);
+  }
+  return translated;
+}
+
+/** Qualifies the job of an event or a line. @template {{job?: string, node?: string}} T @param {T} item @returns {T} */
+const withJobOnNode = (item) => (item.job === undefined ? item : { ...item, job: nameOn(item.job, item.node) });
+
+/**
+ * The path of a job, or of one of its resources. Browsers shorten paths that have the
+ * segments . and .., so jobs of these names are named in the query.
+ * @param {string} long the name, as in qualified-names.js
+ * @param {string} [resource]
+ * @param {string} [query]
+ */
+function jobPath(long, resource = '', query = '') {
+  const { name, host } = split(long);
+  const dots = name === '.' || name === '..';
+  const path = `jobs/${dots ? '-' : encodeURIComponent(name)}${resource && `/${resource}`}`;
+  const parameters = [dots && `name=${name}`, !query.startsWith('node=') && onNode(host), query]
+    .filter(Boolean)
+    .join('&');
+  return parameters ? `${path}?${parameters}` : path;
+}
+
+/**
+ * Sends a request, and throws unless it succeeds.
+ * @param {string} path
+ * @param {RequestInit} init
+ * @param {number} [expected] a status that is a result, not a failure
+ */
+async function request(path, init, expected) {
+  const headers = new Headers(init.headers);
+  headers.set('Accept', headers.get('Accept') ?? 'application/json');
+  const sent = token();
+  if (sent) {
+    // A header takes one byte per character, and the agent compares the token in UTF-8.
+    headers.set('Authorization', `Bearer ${String.fromCharCode(...new TextEncoder().encode(sent))}`);
+  }
+  let response;
+  try {
+    response = await fetch(path, {
+      ...init,
+      headers,
+      cache: 'no-store',
+      credentials: 'same-origin',
+      redirect: 'manual',
+    });
+  } catch (error) {
+    if (init.signal?.aborted && init.signal.reason?.name === 'TimeoutError') {
+      throw new APIError(0, `no response within ${requestTimeout / 1000} s`);
+    }
+    if (init.signal?.aborted) {
+      throw error;
+    }
+    throw new APIError(0, 'the agent is not responding');
+  }
+  // The agent itself never redirects.
+  if (response.type === 'opaqueredirect') {
+    throw new SignInError();
+  }
+  if (!response.ok && response.status !== expected) {
+    const error = await responseError(response);
+    // If the token has changed since the request was sent, the new one may be valid.
+    throw error.status === 401 && token() !== sent
+      ? new DOMException('asked with a token that was replaced', 'AbortError')
+      : error;
+  }
+  return response;
+}
+
+/**
+ * Reads a response body, and converts failures to APIError.
+ * @template T
+ * @param {Promise<T>} body
+ * @returns {Promise<T>}
+ */
+async function readBody(body) {
+  try {
+    return await body;
+  } catch (error) {
+    throw new APIError(
+      0,
+      error instanceof SyntaxError ? 'the response is not from an agent' : 'the response was cut off',
+    );
+  }
+}
+
+/** @param {Response} response */
+async function responseError(response) {
+  const text = await response.text().catch(() => '');
+  let message = text.replace(/^\d{3}: /, '');
+  let problems;
+  try {
+    const body = JSON.parse(text);
+    message = body.error ?? body.reason ?? message;
+    problems = body.problems;
+  } catch {
+    // Not JSON, probably from a proxy: use the text.
+  }
+  return new APIError(
+    response.status,
+    message.slice(0, 500) || response.statusText || `status ${response.status}`,
+    problems,
+  );
+}
+
+/** Called with the Date header of responses, to estimate the agent's clock. */
+export const clockListeners = new Set(/** @type {((serverTime: number, from: number, to: number) => void)[]} */ ([]));
+
+/**
+ * Fetches JSON.
+ * @param {string} path
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<any>}
+ */
+async function get(path, signal) {
+  const limit = AbortSignal.timeout(requestTimeout);
+  const from = Date.now();
+  const response = await request(path, { signal: signal ? AbortSignal.any([signal, limit]) : limit });
+  const date = Date.parse(response.headers.get('Date') ?? '');
+  for (const listener of clockListeners) {
+    if (!Number.isNaN(date)) {
+      listener(date, from, Date.now());
+    }
+  }
+  return readBody(response.json());
+}
+
+/**
+ * Sends a POST without a timeout, because cancelling a job may take its killTimeout.
+ * @param {string} path
+ * @param {object} [body]
+ */
+function post(path, body) {
+  /** @type {RequestInit} */
+  const init = { method: 'POST' };
+  if (body) {
+    init.body = JSON.stringify(body);
+    init.headers = { 'Content-Type': 'application/json' };
+  }
+  return request(path, init);
+}
+
+/** @returns {Promise<string>} */
+export async function version() {
+  const response = await request('version', { signal: AbortSignal.timeout(requestTimeout) });
+  return readBody(response.text());
+}
+
+// Job queries cover all nodes.
+const everywhere = 'scope=cluster';
+
+/** @returns {Promise<Job[]>} */
+export const jobs = () => get(`jobs?${everywhere}`).then(allQualified);
+/** @param {string} name @returns {Promise<Job>} */
+export const job = (name) => get(jobPath(name, '', everywhere)).then(qualified);
+/** @param {string} name @returns {Promise<Runs>} */
+export const runs = (name) => get(jobPath(name, 'runs', everywhere));
+/** @param {string} name @param {string} run @param {AbortSignal} signal @returns {Promise<RunOutput>} */
+export const output = (name, run, signal) => get(jobPath(name, `runs/${encodeURIComponent(run)}/output`), signal);
+/** @param {string} name @param {string} run @returns {Promise<RunRecord>} */
+export const record = (name, run) => get(jobPath(name, `runs/${encodeURIComponent(run)}`));
+/** @param {URLSearchParams} query @returns {Promise<RunPage>} */
+export const history = (query) => get(`runs?${recordQuery(query)}`);
+/** @param {URLSearchParams} query @returns {Promise<RunSummary>} */
+export const summary = (query) => get(`runs/summary?${recordQuery(query)}`);
+/** @param {URLSearchParams} query @returns {Promise<RunTotals>} */
+export const totals = (query) => get(`runs/totals?${recordQuery(query)}`);
+/** @param {URLSearchParams} query @returns {Promise<RunTimeline>} */
+export const timeline = (query) => get(`runs/timeline?${query}`);
+/** @param {string} name @returns {Promise<Definition>} */
+export const definition = (name) => get(jobPath(name, 'definition'));
+/** @param {URLSearchParams} query @returns {Promise<ActionPage>} */
+export const actions = (query) => get(`actions?${query}`);
+/** @param {string} name @param {number} n @returns {Promise<Next>} */
+export const next = (name, n) => get(jobPath(name, 'next', `n=${n}`));
+/** @param {string} text @param {AbortSignal} signal @returns {Promise<FoundLine[]>} */
+export const search = (text, signal) =>
+  get(`output?text=${encodeURIComponent(text)}`, signal).then((lines) => lines.map(withJobOnNode));
+/** @returns {Promise<Calendar>} */
+export const calendar = () => get('calendar.ics');
+/** @param {string} query @returns {Promise<SchedulePreview>} */
+export const preview = (query) => get(`schedule/next?${query}`);
+/** @param {string} name @returns {Promise<Why>} */
+export const why = (name) => get(jobPath(name, 'why', everywhere));
+/** @param {string} kinds separated by commas @returns {Promise<OpenProblem[]>} */
+export const openProblems = (kinds) => get(`problems?kind=${kinds}`);
+/** @returns {Promise<Cluster>} */
+export const cluster = () => get('cluster');
+/** @returns {Promise<Differences[]>} */
+export const differences = () => get('cluster/differences');
+/** @returns {Promise<ConfigStatus>} */
+export const configStatus = () => get('config/status');
+/** @returns {Promise<Machine>} */
+export const machine = () => get('node');
+/** @returns {Promise<Access>} */
+export const access = () => get('token');
+
+/** Requests the whole output of a run as text. @param {string} name @param {string} run @param {AbortSignal} [signal] */
+export const wholeOutput = (name, run, signal) =>
+  request(jobPath(name, `runs/${encodeURIComponent(run)}/output.txt`), { signal });
+
+/**
+ * Reads a response as pieces of text. Not all browsers can iterate over a stream.
+ * @param {Response} response
+ * @returns {AsyncGenerator<string>}
+ */
+export async function* chunks(response) {
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  for (let chunk = await reader?.read(); chunk?.done === false; chunk = await reader?.read()) {
+    yield chunk.value;
+  }
+}
+
+/** Why the agent is not ready, '' if it is. */
+export async function notReady() {
+  const response = await request('ready', { signal: AbortSignal.timeout(requestTimeout) }, 503);
+  if (response.status === 503) {
+    const body = await response.json().catch(() => ({}));
+    return String(body.reason ?? 'the agent is not ready');
+  }
+  return '';
+}
+
+/**
+ * Posts a start or a cancellation, and throws if the agent reports that it failed.
+ * @param {string} path
+ * @param {object} [body]
+ * @returns {Promise<Start>}
+ */
+async function postAction(path, body) {
+  const answer = await readBody((await post(path, body)).json());
+  if (answer.state === 'failed') {
+    throw new Error(answer.reason);
+  }
+  return answer;
+}
+
+/** @param {string} name @param {string} node @param {Record<string, string>} [parameters] */
+export const start = (name, node, parameters) =>
+  postAction(jobPath(name, 'start', onNode(node)), parameters && { parameters });
+/** @param {string} name */
+export const cancel = (name) => post(jobPath(name, 'cancel'));
+/** @param {string} name */
+export const cancelRetries = (name) => post(jobPath(name, 'retries/cancel'));
+/** @param {string} name @param {string} node */
+export const cancelOn = (name, node) => postAction(jobPath(name, 'cancel', onNode(node)));
+
+/** @param {string} name @param {string} round '' for the newest @returns {Promise<Chain>} */
+export const chain = (name, round) => get(jobPath(name, 'chain', round && `at=${encodeURIComponent(round)}`));
+/** @param {string} name */
+export const startChain = (name) => postAction(jobPath(name, 'chain/start'));
+/** @param {string} name @param {string} round */
+export const retryStep = (name, round) =>
+  postAction(jobPath(name, `firings/${encodeURIComponent(round)}/start`, 'again=true'));
+/** @param {string} name @param {DecisionRequest} approval */
+export const decide = (name, approval) => post(jobPath(name, 'decision'), approval);
+
+/**
+ * Ends the pause of a job, or of all whose names match a pattern, on all nodes.
+ * @param {{job?: string, match?: string}} which
+ * @returns {Promise<ClusterPause>}
+ */
+export const resume = async (which) => readBody((await post(pausePath(which, 'resume'))).json());
+/**
+ * Pauses a job, or all whose names match a pattern, on all nodes.
+ * @param {{job?: string, match?: string}} which
+ * @param {{seconds: number, note?: string}} body
+ * @returns {Promise<ClusterPause>}
+ */
+export const pause = async (which, body) => readBody((await post(pausePath(which, 'pause'), body)).json());
+
+/**
+ * Pauses a job on its host alone.
+ * @param {string} name
+ * @param {{seconds: number, note?: string}} body
+ * @returns {Promise<ClusterPause>}
+ */
+export const pauseOnHost = async (name, body) => ({
+  pause: await readBody((await post(jobPath(name, 'pause'), body)).json()),
+  unreached: [],
+});
+/** @param {string} name @returns {Promise<ClusterPause>} */
+export const resumeOnHost = (name) => post(jobPath(name, 'resume')).then(() => ({ unreached: [] }));
+
+/** @param {{job?: string, match?: string}} which @param {string} action */
+const pausePath = ({ job: name, match = '' }, action) =>
+  name === undefined ? `${action}?match=${encodeURIComponent(match)}` : jobPath(name, action, everywhere);
+
+/** @returns {Promise<Silence[]>} */
+export const silences = () => get('silences');
+/** @param {SilenceRequest} body @returns {Promise<SilenceResult>} */
+export const silence = async (body) => readBody((await post('silence', body)).json());
+/** @param {Silence} ended @returns {Promise<SilenceResult>} */
+export const unsilence = async ({ match, node }) => readBody((await post('unsilence', { match, node })).json());
+
+/** Reloads the configuration. Invalid files are reported in the result. @returns {Promise<ConfigStatus>} */
+export async function reload() {
+  const response = await request('reload', { method: 'POST' }, 422);
+  return readBody(response.json());
+}
+
+/** @typedef {{id: string, name: string, data: string}} Message */
+
+/**
+ * Reads server-sent events until the stream ends.
+ * @param {string} path
+ * @param {{signal: AbortSignal, after?: string, open?: () => void, take: (messages: Message[]) => void}} options
+ *   after: the ID of the last message received; take gets the messages of one chunk
+ */
+export async function stream(path, { signal, after, open, take }) {
+  const dead = new AbortController();
+  /** @type {Record<string, string>} */
+  const headers = { Accept: 'text/event-stream, application/json;q=0.1' };
+  if (after) {
+    headers['Last-Event-ID'] = after;
+  }
+  const response = await request(path, { headers, signal: AbortSignal.any([signal, dead.signal]) });
+  if (!response.body) {
+    throw await responseError(response);
+  }
+  open?.();
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (;;) {
+    const timer = setTimeout(() => dead.abort(), streamTimeout);
+    let chunk;
+    try {
+      chunk = await reader.read();
+    } catch (error) {
+      throw signal.aborted ? error : new APIError(0, 'the stream was cut off');
+    } finally {
+      clearTimeout(timer);
+    }
+    if (chunk.done) {
+      return;
+    }
+    const blocks = (rest + chunk.value).split('\n\n');
+    rest = blocks.pop() ?? '';
+    const messages = blocks.map(message).filter((m) => m.data !== '');
+    if (messages.length > 0) {
+      take(messages);
+    }
+  }
+}
+
+/**
+ * Reads one message; a comment has no data.
+ * @param {string} block
+ * @returns {Message}
+ */
+function message(block) {
+  const m = { id: '', name: 'message', data: '' };
+  for (const line of block.split('\n')) {
+    const at = line.indexOf(':');
+    const value = line.slice(at + 1).replace(/^ /, '');
+    switch (line.slice(0, Math.max(at, 0))) {
+      case 'id':
+        m.id = value;
+        break;
+      case 'event':
+        m.name = value;
+        break;
+      case 'data':
+        m.data = m.data ? `${m.data}\n${value}` : value;
+        break;
+      default: // a comment
+    }
+  }
+  return m;
+}
+
+// How many past events the page loads at first.
+const initialEvents = 1000;
+
+/**
+ * Streams the agent's events, starting with recent ones unless it resumes.
+ * @param {{signal: AbortSignal, after: string, open: () => void, take: (events: AgentEvent[], lastID: string) => void}} options
+ */
+export function events({ signal, after, open, take }) {
+  return stream(`events?${everywhere}${after ? '' : `&last=${initialEvents}`}`, {
+    signal,
+    after,
+    open,
+    take: (messages) =>
+      take(
+        messages.map((m) => withJobOnNode(JSON.parse(m.data))),
+        messages.findLast((m) => m.id)?.id ?? '',
+      ),
+  });
+}
+
+/** The run ID within the ID of an output line. @param {string} id */
+export const runOf = (id) => id.replace(/[-+]\d+$/, '');
+
+/** How many lines that run had printed by then, 0 if it is not known. @param {string} id */
+export const linesAt = (id) => Number(/-(\d+)$/.exec(id)?.[1] ?? 0);
+
+/**
+ * Streams the output of a run on any node. Throws if the stream ends before the run does.
+ * @param {string} name
+ * @param {string} run
+ * @param {{signal: AbortSignal, after: string, open?: () => void, take: (lines: LogLine[], lastID: string) => void}} options
+ */
+export async function logs(name, run, { signal, after, open, take }) {
+  let complete = false;
+  await stream(jobPath(name, `runs/${encodeURIComponent(run)}/logs`), {
+    signal,
+    after,
+    open,
+    take: (messages) => {
+      const lines = messages.filter((m) => m.name === 'line');
+      if (lines.length > 0) {
+        take(
+          lines.map((m) => JSON.parse(m.data)),
+          lines.at(-1)?.id ?? '',
+        );
+      }
+      complete = messages.some((m) => m.name === 'end' && JSON.parse(m.data).reason !== 'running');
+    },
+  });
+  if (!complete) {
+    throw new APIError(0, 'the stream was cut off');
+  }
+}

@@ -1,0 +1,243 @@
+// One round of a chain with its actions, and a table of the rounds before it.
+
+/** @import {Chain, Step} from '../api/types.js' */
+import * as actions from '../actions/actions.js';
+import { chainAddress, jobAddress, segments } from '../routing/fragments.js';
+import { plain } from '../output/ansi.js';
+import * as api from '../api/client.js';
+import { needsApproval, roundWords, stages, stepLook, stepState, stopped } from './chains.js';
+import { open } from '../widgets/dialog.js';
+import { actionButton, button, h, isolated, labelledTable, redraw } from '../lib/dom.js';
+import { duration, errorText, listed, when } from '../lib/format.js';
+import { unusual, usual } from '../health/job-health.js';
+import { explanation } from '../health/status-text.js';
+import { mark } from '../health/status-icons.js';
+import { store } from '../state/store.js';
+
+// Each earlier round costs a request.
+const earlierRounds = 5;
+
+class ChainPage extends HTMLElement {
+  /** The address to which the content belongs. */
+  #address = '';
+  /** The selected round, then earlier ones. @type {Chain[]} */
+  #rounds = [];
+  #error = '';
+  #outdated = false;
+  #loading = false;
+
+  connectedCallback() {
+    store.on('jobs', (changed) => {
+      this.#outdated ||= !changed || this.#rounds[0]?.steps.some((step) => changed.has(step.name));
+    });
+    // A step can change its state without an event, for example when its node stops responding.
+    store.on('cluster', () => {
+      this.#outdated = true;
+    });
+    store.on('tick', () => void this.#update());
+    document.addEventListener('route', () => void this.#update());
+  }
+
+  async #update() {
+    const [view, name = '', round = ''] = segments();
+    if (view !== 'chain') {
+      return;
+    }
+    const address = location.hash;
+    if (this.#address !== address) {
+      [this.#address, this.#rounds, this.#error, this.#outdated] = [address, [], '', true];
+    }
+    this.#draw();
+    if (!this.#outdated || this.#loading) {
+      return;
+    }
+    [this.#outdated, this.#loading] = [false, true];
+    try {
+      const chain = await api.chain(name, round);
+      const before = chain.rounds
+        .filter((at) => Date.parse(at) < Date.parse(chain.firing ?? ''))
+        .slice(0, earlierRounds);
+      const earlier = await Promise.all(before.map((at) => api.chain(name, at)));
+      if (this.#address === address) {
+        [this.#rounds, this.#error] = [[chain, ...earlier], ''];
+      }
+    } catch (error) {
+      this.#error =
+        error instanceof api.APIError && error.status === 404
+          ? 'There is no such chain.'
+          : `Could not load the chain: ${errorText(error)}.`;
+    }
+    this.#loading = false;
+    this.#draw();
+  }
+
+  #draw() {
+    const [chain, ...earlier] = this.#rounds;
+    const now = store.now();
+    const jobs = chain?.steps
+      .map(({ name }) => store.entries.get(name)?.job)
+      .map((job) => [job?.running_on, job?.last_error, job?.last_run]);
+    redraw(this, [this.#rounds, this.#error, jobs, new Date(now).getDate()], () => {
+      if (!chain) {
+        return [h('h1', {}, this.#error || 'Loading …')];
+      }
+      const [headline, lead] = roundWords(chain, now);
+      return [
+        h(
+          'nav',
+          { class: 'crumbs', 'aria-label': 'Breadcrumb' },
+          h('a', { href: '#chains' }, 'Chains'),
+          ' / ',
+          isolated(chain.dag ?? chain.name),
+        ),
+        h('h1', {}, isolated(headline)),
+        h('p', { class: 'lead' }, isolated(this.#error || lead)),
+        h(
+          'div',
+          { class: 'acts' },
+          actionButton('Run the chain', () => void actions.runChain(chain.name), {
+            id: 'run-chain',
+            class: 'operates',
+          }),
+          chain.firing !== chain.rounds[0] && h('a', { href: chainAddress(chain.name) }, 'Show the newest round'),
+        ),
+        h(
+          'h2',
+          {},
+          chain.firing
+            ? h('a', { href: chainAddress(chain.name, chain.firing) }, `Round of ${when(chain.firing, now, true)}`)
+            : 'Steps',
+        ),
+        h(
+          'ol',
+          { class: 'stages' },
+          ...stages(chain.steps).map((stage, i, all) =>
+            h(
+              'li',
+              {},
+              ...stage.map((step) =>
+                stepBox(
+                  chain,
+                  step,
+                  i > 0 && Math.max(all[i - 1].length, stage.length, step.after?.length ?? 0) > 1,
+                  now,
+                ),
+              ),
+            ),
+          ),
+        ),
+        ...(earlier.length > 0 ? [h('h2', {}, 'Earlier rounds'), roundTable(earlier, now)] : []),
+      ];
+    });
+  }
+}
+
+/**
+ * @param {Chain} chain
+ * @param {Step} step
+ * @param {boolean} branched the drawing alone does not show which steps it follows
+ * @param {number} now
+ */
+function stepBox(chain, step, branched, now) {
+  const { name, state, run } = step;
+  const job = store.entries.get(name)?.job;
+  const running = job?.running_on?.find((one) => one.firing === chain.firing);
+  const shown = running ?? run;
+  const failure = run?.outcome === 'failure' && explanation(run, job);
+  const detail =
+    needsApproval(step) || state === 'running' ? '' : plain(failure || step.reason || run?.notes?.join('; ') || '');
+  const action = (/** @type {string} */ label, /** @type {() => void} */ act, /** @type {string} */ look) =>
+    button(label, act, { class: look, 'aria-label': `${label}: ${name}` });
+  return h(
+    'div',
+    {
+      class: `step${stopped(step) || needsApproval(step) ? ' attention' : ''}`,
+      'data-testid': 'step',
+      'data-job': name,
+      'data-state': state,
+    },
+    h('div', { class: 'track' }, mark(stepLook(step), true)),
+    h('a', { href: jobAddress(name, shown ? `run/${shown.run_id}` : '') }, isolated(name)),
+    h(
+      'p',
+      {},
+      stepState(step),
+      !running && run?.duration ? ` in ${duration(run.duration)}` : '',
+      (shown?.attempt ?? 1) > 1 && `, attempt ${shown?.attempt}`,
+    ),
+    shown?.started_at && h('p', {}, when(shown.started_at, now), ' on ', isolated(shown.node ?? '')),
+    branched && h('p', {}, 'after ', isolated(listed(step.after ?? []))),
+    detail && h(stopped(step) ? 'code' : 'p', {}, isolated(detail)),
+    h(
+      'div',
+      { class: 'acts' },
+      needsApproval(step) && action('Approve', () => askDecision(chain, step, 'Approve'), 'primary approves'),
+      needsApproval(step) && action('Reject', () => askDecision(chain, step, 'Reject'), 'danger approves'),
+      // An approval has no command that could run again.
+      job?.command &&
+        (stopped(step) || state === 'succeeded') &&
+        action(
+          'Retry from here',
+          () => actions.askRetry(chain, name),
+          `operates ${stopped(step) ? 'primary' : 'small'}`,
+        ),
+    ),
+  );
+}
+
+/** @param {Chain} chain @param {Step} step @param {'Approve'|'Reject'} verb */
+function askDecision({ firing = '' }, { name }, verb) {
+  const reason = h('input', { maxlength: 500, autocomplete: 'off', autofocus: true });
+  open(
+    `${verb} ${name}?`,
+    'decision-dialog',
+    [
+      h(
+        'p',
+        {},
+        `This applies to the round of ${when(firing, store.now(), true)}. The history keeps the decision and its reason.`,
+      ),
+      h('label', {}, 'Reason', reason),
+    ],
+    verb,
+    () => {
+      const decision = verb === 'Approve' ? 'approve' : 'reject';
+      void actions.decide(name, { decision, reason: reason.value.trim(), firing });
+      return true;
+    },
+  );
+}
+
+/** @param {Chain[]} rounds @param {number} now */
+function roundTable(rounds, now) {
+  const cell = (/** @type {Step} */ step) => {
+    const took = step.state === 'succeeded' ? step.run?.duration : null;
+    const times = unusual(took, usual(store.entries.get(step.name)?.job.history ?? []));
+    return h(
+      'td',
+      { class: 'tight', title: step.run?.node },
+      mark(stepLook(step), !took),
+      ' ',
+      took ? duration(took) : stepState(step),
+      times !== null && h('strong', {}, ` ${times.toFixed(1)} × usual`),
+    );
+  };
+  return h(
+    'div',
+    { class: 'scrolled' },
+    labelledTable(
+      ['Round', ...rounds[0].steps.map((step) => step.name)],
+      rounds.map(({ name, firing = '', steps }) =>
+        h(
+          'tr',
+          {},
+          h('td', { class: 'tight' }, h('a', { href: chainAddress(name, firing) }, when(firing, now, true))),
+          ...steps.map(cell),
+        ),
+      ),
+      { 'data-testid': 'rounds' },
+    ),
+  );
+}
+
+customElements.define('chain-page', ChainPage);

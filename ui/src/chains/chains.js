@@ -1,0 +1,116 @@
+// The structure of chains, and the state of a round in words. Everything is pure.
+
+/** @import {Health} from '../health/job-health.js' */
+/** @import {Chain, Job, Step} from '../api/types.js' */
+import { duration, listed, when } from '../lib/format.js';
+
+/** @type {Record<string, Health>} */
+const looks = {
+  running: 'running',
+  succeeded: 'ok',
+  retrying: 'failed',
+  failed: 'failed',
+  missed: 'missed',
+  unknown: 'lost',
+  lost: 'lost',
+};
+
+/** @param {Step} step */
+export const needsApproval = (step) => step.state === 'waiting' && step.reason === 'it waits for an approval';
+
+/** Whether a round cannot continue at this step without an operator. @param {Step} step */
+export const stopped = (step) => ['failed', 'missed', 'unknown', 'lost'].includes(step.state ?? '');
+
+/** @param {Step} step @returns {Health} */
+export const stepLook = (step) => (needsApproval(step) ? 'approval' : (looks[step.state ?? ''] ?? 'pending'));
+
+/** @param {Step} step */
+export const stepState = (step) =>
+  needsApproval(step) ? 'needs approval' : (step.state ?? (step.reason ? 'not known' : 'not run yet'));
+
+/**
+ * Groups jobs into chains. Each list starts with a job that has a schedule of its own.
+ * @param {Job[]} jobs
+ * @returns {string[][]}
+ */
+export function chains(jobs) {
+  /** @type {Map<string, string[]>} */
+  const neighbours = new Map(jobs.map((job) => [job.name, [...(job.after ?? [])]]));
+  jobs.forEach((job) => job.after?.forEach((name) => neighbours.get(name)?.push(job.name)));
+  return jobs.flatMap((job) => {
+    if (job.after || !neighbours.get(job.name)?.length) {
+      return [];
+    }
+    const members = new Set([job.name]);
+    for (const name of members) {
+      neighbours.get(name)?.forEach((other) => members.add(other));
+      neighbours.delete(name);
+    }
+    return [[...members]];
+  });
+}
+
+/**
+ * Groups steps by their distance from the start. The steps of one stage can run in parallel.
+ * @param {Step[]} steps in execution order
+ */
+export function stages(steps) {
+  /** @type {Map<string, number>} */
+  const depths = new Map();
+  /** @type {Step[][]} */
+  const list = [];
+  for (const step of steps) {
+    const depth = (step.after ?? []).reduce((deepest, name) => Math.max(deepest, (depths.get(name) ?? -1) + 1), 0);
+    depths.set(step.name, depth);
+    (list[depth] ??= []).push(step);
+  }
+  return list;
+}
+
+/**
+ * The steps that depend on one, directly or not.
+ * @param {Step[]} steps in execution order
+ * @param {string} name
+ */
+export function downstream(steps, name) {
+  const reached = new Set([name]);
+  return steps.filter((step) => step.after?.some((before) => reached.has(before)) && reached.add(step.name));
+}
+
+/**
+ * @param {Chain} chain
+ * @param {number} now
+ * @returns {[string, string]} a headline and a sentence
+ */
+export function roundWords({ name: first, dag, firing, steps }, now) {
+  const name = dag ?? first;
+  if (!firing) {
+    return [`${name} has not run yet`, `The chain has ${steps.length} steps.`];
+  }
+  const step =
+    steps.find(stopped) ??
+    steps.find(needsApproval) ??
+    steps.find(({ state }) => state === 'running') ??
+    steps.find(({ state }) => state !== 'succeeded' && state !== 'skipped');
+  if (!step) {
+    const end = Math.max(...steps.map(({ run }) => Date.parse(run?.finished_at ?? firing)));
+    const good = steps.filter(({ state }) => state === 'succeeded').length;
+    return [
+      `${name} finished at ${when(end, now)}`,
+      `${good === steps.length ? 'All' : `${good} of`} ${steps.length} steps succeeded in ${duration(Math.max(0, end - Date.parse(firing)) / 1000)}.`,
+    ];
+  }
+  const place = `step ${steps.indexOf(step) + 1} of ${steps.length}`;
+  const pending = downstream(steps, step.name)
+    .filter(({ state }) => state === 'blocked' || state === 'waiting')
+    .map((one) => one.name);
+  const rest = pending.length > 0 ? ` Not started: ${listed(pending)}.` : '';
+  if (needsApproval(step)) {
+    return [`${name} needs approval at ${place}`, `Approve or reject ${step.name}.${rest}`];
+  }
+  const what =
+    step.state === 'failed' && step.run
+      ? `failed at ${when(step.run.finished_at, now)} on ${step.run.node}`
+      : `is ${stepState(step)}`;
+  return [`${name} ${stopped(step) ? 'stopped' : 'is'} at ${place}`, `${step.name} ${what}.${rest}`];
+}

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { chains, downstream, roundWords, stages } from './chains.js';
+
+const steps = [{ name: 'a' }, { name: 'b' }, { name: 'c', after: ['a'] }, { name: 'd', after: ['b', 'c'] }];
+const names = (list) => list.map((step) => step.name).join('');
+
+test('a chain with two first jobs is listed once, a single job not at all', () => {
+  const jobs = [{ name: 'y', after: ['x'] }, { name: 'single' }, ...steps, { name: 'x' }];
+  assert.deepEqual(
+    chains(jobs).map((list) => list.join('')),
+    ['acdb', 'xy'],
+  );
+});
+
+test('a step is drawn after all steps that it follows', () => {
+  assert.deepEqual(stages(steps).map(names), ['ab', 'c', 'd']);
+});
+
+test('a retry affects only the steps that depend on it', () => {
+  assert.deepEqual(
+    ['a', 'b', 'd'].map((name) => names(downstream(steps, name))),
+    ['cd', 'd', ''],
+  );
+});
+
+for (const [states, want] of [
+  ['succeeded succeeded running waiting', /^a is at step 3 of 4,c is running. Not started: d.$/],
+  ['running unknown waiting waiting', /^a stopped at step 2 of 4,b is unknown/],
+  ['succeeded succeeded skipped skipped', /^a finished at .*,2 of 4 steps succeeded/],
+]) {
+  test(`a round that is ${states}`, () => {
+    const chain = {
+      name: 'a',
+      firing: '2026-01-01T00:00:00Z',
+      steps: states.split(' ').map((state, i) => ({ ...steps[i], state })),
+    };
+    assert.match(roundWords(chain, 0).join(), want);
+  });
+}

@@ -1,0 +1,120 @@
+// Recent events, the newest first: changes of the cluster, and who did what manually.
+
+/** @import {AgentEvent, Role} from '../api/types.js' */
+import { embedded } from '../lib/text-direction.js';
+import { h, isolated, replace, tableHead } from '../lib/dom.js';
+import * as format from '../lib/format.js';
+import { statuses } from './members.js';
+import { store } from '../state/store.js';
+
+const limit = 100;
+
+/**
+ * Describes an event as CSS class, node and text.
+ * @param {AgentEvent} event
+ * @returns {[string, string, string]|null}
+ */
+function words({ kind, node, role, member, reload, job, trigger, by, run, pause }) {
+  const who = (/** @type {string|null|undefined} */ name) => (name ? ` by ${embedded(name)}` : '');
+  if (kind === 'run-started' && trigger === 'manual') {
+    return ['', node, `${job} started${who(by)}`];
+  }
+  if (run?.outcome === 'cancelled') {
+    return ['', node, `${job}: ${run.fail_reason}`];
+  }
+  if (pause) {
+    return [
+      '',
+      node,
+      `${job ?? `jobs matching ${pause.match}`} ${kind}${who(pause.by)}${pause.note ? `: ${embedded(pause.note)}` : ''}`,
+    ];
+  }
+  if (kind === 'role' && role) {
+    const [look, text] = roleWords(role);
+    return [look, node, text];
+  }
+  if (kind === 'member' && member && member.status !== 'unknown') {
+    return [
+      statuses[member.status]?.kind ?? '',
+      member.node_name ?? member.host,
+      `${member.stopping ? 'was asked to stop, and ' : ''}${statuses[member.status]?.words ?? member.status}${member.last_error ? `: ${member.last_error}` : ''}`,
+    ];
+  }
+  if (kind === 'reload' && reload) {
+    return reload.state === 'failed'
+      ? ['is-failed', node, `reload${who(reload.by)} failed: ${format.count(reload.errors, 'error')}`]
+      : ['', node, `configuration loaded${who(reload.by)} (${reload.trigger}): ${format.count(reload.jobs, 'job')}`];
+  }
+  return null;
+}
+
+/**
+ * Describes the role of a node as CSS class and text.
+ * @param {Role} role
+ * @returns {[string, string]}
+ */
+function roleWords(role) {
+  if (!role.enabled) {
+    return ['is-failed', role.error ?? 'is not in the cluster'];
+  }
+  if (role.conflict || !role.quorate) {
+    return ['is-failed', role.conflict ? 'has a conflict with another node' : 'has no quorum'];
+  }
+  if (role.stopping) {
+    return ['is-warning', 'is stopping'];
+  }
+  if (role.is_leader) {
+    return ['is-running', 'is the leader'];
+  }
+  return ['is-pending', role.leader ? `follows the leader ${role.leader}` : 'has a quorum'];
+}
+
+class RecentEvents extends HTMLElement {
+  /** The newest event that is shown. @type {AgentEvent|null|undefined} */
+  #shown = null;
+
+  connectedCallback() {
+    store.on('events', () => this.#draw());
+    this.#draw();
+  }
+
+  #draw() {
+    const rows = store.events.flatMap((event) => {
+      const said = words(event);
+      return said ? [{ event, said }] : [];
+    });
+    if (rows.at(-1)?.event === this.#shown) {
+      return;
+    }
+    this.#shown = rows.at(-1)?.event;
+    replace(
+      this,
+      h('h2', {}, 'Events'),
+      rows.length === 0
+        ? h('p', { class: 'dim' }, 'Nothing has changed since the agent started.')
+        : h(
+            'table',
+            { class: 'list' },
+            tableHead(['Time', 'Node', 'Event']),
+            h(
+              'tbody',
+              {},
+              ...rows
+                .slice(-limit)
+                .reverse()
+                .map(({ event, said: [look, who, what] }) =>
+                  h(
+                    'tr',
+                    {},
+                    h('td', { class: 'dim', title: format.utc(event.at) }, format.when(event.at, store.now(), true)),
+                    h('td', {}, isolated(who)),
+                    h('td', { class: look }, isolated(what)),
+                  ),
+                ),
+            ),
+          ),
+    );
+  }
+}
+
+customElements.define('recent-events', RecentEvents);

@@ -1,0 +1,70 @@
+// Describes the problems that the agent reports for the nodes and the cluster. Everything is pure.
+
+/** @import {Cluster, OpenProblem, Peer} from '../api/types.js' */
+import { listed } from '../lib/format.js';
+import { standbys, statuses } from '../cluster/members.js';
+
+/** @typedef {{name: string, text: string, detail: string}} TroubledNode */
+
+// On the node that serves the page, these problems have banners.
+const bannerCodes = ['reload-failed', 'not-in-effect', 'undelivered'];
+
+/**
+ * The peers with a problem, those that do not answer first.
+ * @param {Cluster|null} cluster
+ * @returns {Peer[]}
+ */
+export function unhealthyPeers(cluster) {
+  return (cluster?.enabled ? cluster.peers : [])
+    .filter((peer) => !peer.away && !peer.indirect && !['self', 'agreed', 'unknown'].includes(peer.status))
+    .sort((a, b) => Number(b.status === 'unreachable') - Number(a.status === 'unreachable'));
+}
+
+/** Whether a problem keeps all Leader jobs from running. @param {{code: string}} problem */
+export const stopsCluster = ({ code }) => code === 'no-quorum' || code === 'conflict';
+
+/**
+ * @param {OpenProblem} problem
+ * @param {Cluster|null} cluster
+ */
+export function hasBanner({ code, node }, cluster) {
+  if (code === 'member') {
+    return standbys(cluster, 0).some(({ name, label }) => name === node && label === 'no vote');
+  }
+  if (stopsCluster({ code })) {
+    return cluster?.conflict || !cluster?.quorate;
+  }
+  const here = !cluster?.enabled || node === cluster.node_name;
+  return here && bannerCodes.includes(code);
+}
+
+/** @param {string[]} [jobs] */
+export const heldUp = (jobs) => (jobs ? ` This blocks ${listed(jobs)}.` : '');
+
+/**
+ * One entry for each node with a problem that has no banner, with unreachable nodes first. The entry for the
+ * cluster as a whole has the name ''.
+ * @param {Cluster|null} cluster
+ * @param {OpenProblem[]} problems
+ * @returns {TroubledNode[]}
+ */
+export function troubledNodes(cluster, problems) {
+  /** @type {Map<string, TroubledNode>} */
+  const nodes = new Map();
+  const missing = problems.filter(isMissing);
+  for (const problem of [...missing, ...problems]) {
+    const { node: name = '', cause, jobs } = problem;
+    if (nodes.has(name) || hasBanner(problem, cluster)) {
+      continue;
+    }
+    const peer = unhealthyPeers(cluster).find(({ node_name: known, host }) => (known ?? host) === name);
+    const [state, detail] = isMissing(problem)
+      ? [statuses[peer?.status ?? 'unreachable'].words, peer?.last_error ?? '']
+      : ['has a problem', cause];
+    nodes.set(name, { name, text: `The ${name ? 'node' : 'cluster'} ${state}.${heldUp(jobs)}`, detail });
+  }
+  return [...nodes.values()];
+}
+
+/** Whether a problem is that a node does not respond. @param {OpenProblem} problem */
+export const isMissing = ({ code }) => code === 'member-missing';

@@ -1,0 +1,343 @@
+// Describes the state of a job in a sentence.
+
+/** @import {Condition, Job, Run} from '../api/types.js' */
+import { embedded } from '../lib/text-direction.js';
+import { count, coarse, duration, listed, span, when } from '../lib/format.js';
+import {
+  activeRuns,
+  condition,
+  droppedRetry,
+  failing,
+  healthOf,
+  isSilenced,
+  pauseOf,
+  problemsOf,
+  runningFor,
+  runsNowhere,
+  unusual,
+  usual,
+} from './job-health.js';
+import { describe } from '../schedule/describe.js';
+
+/** @param {string|null|undefined} text */
+const trimPeriod = (text) => (text ?? '').replace(/\.$/, '');
+
+/** @param {Job} job */
+const onSeveralHosts = (job) => (job.ran_on?.length ?? 0) > 1;
+
+// How many runs the history of a job has at most.
+const maxHistory = 20;
+
+/** The number of consecutive failures at the end of the history. @param {Job} job */
+function streak({ history }) {
+  const good = history.findLastIndex((run) => run.outcome !== 'failure');
+  return history.length - 1 - good;
+}
+
+/** @param {Job} job @param {Run} last @param {number} now */
+function failure(job, last, now) {
+  const on = job.failing_on ?? [];
+  if (on.some((node) => node !== last.node || onSeveralHosts(job))) {
+    return `Failed on ${on.length > 3 ? `${on.slice(0, 2).join(', ')} and ${on.length - 2} more nodes` : on.join(', ')}.`;
+  }
+  if (last.outcome !== 'failure' && on.length === 0) {
+    return droppedRetry(job)
+      ? `Failed, and its retry was dropped at ${when(last.finished_at, now)}.`
+      : outcome(last, now, null);
+  }
+  const [tries, rounds] = [last.attempt ?? 1, streak(job)];
+  if (tries > 1) {
+    return `Failed ${tries} times since ${when(last.firing ?? last.started_at ?? last.finished_at, now)}.`;
+  }
+  return rounds > 1
+    ? `Failed ${rounds === maxHistory ? 'at least ' : ''}${rounds} times in a row, last at ${when(last.finished_at, now)}.`
+    : `Failed at ${when(last.finished_at, now)}.`;
+}
+
+const needsManualRun = 'Skipped until a manual run succeeds.';
+
+/** What comes after a failure. @param {Job} job @param {Run} last @param {number} now */
+function follows(job, last, now) {
+  const [run] = activeRuns(job);
+  const beganBeforeFailure = run && Date.parse(run.started_at) < Date.parse(last.started_at ?? last.finished_at);
+  if (beganBeforeFailure) {
+    return `An earlier run has been running on ${run.node} since ${when(run.started_at, now)}.`;
+  }
+  if (run) {
+    return `${run.trigger === 'retry' ? 'Retrying now' : 'Running again'} on ${run.node}.`;
+  }
+  const due = job.retry?.at ?? last.retry_at; // only the record shows another node's retry of an EveryNode job
+  if (!due) {
+    return job.blocked ? needsManualRun : '';
+  }
+  if (job.retry?.waits && !pauseOf(job)) {
+    return `Retrying later: ${job.retry.waits}.`;
+  }
+  const wait = Date.parse(due) - now;
+  return pauseOf(job)
+    ? 'Retrying after the pause.'
+    : wait < 1000
+      ? 'Retrying now.'
+      : `Retrying in ${coarse(wait / 1000)}${last.retry_at && last.node ? ` on ${last.node}` : ''}.`;
+}
+
+/** The checks of a job's sla, in words. @type {Record<string, string>} */
+const limits = {
+  maxTimeSinceSuccess: 'Overdue: no recent run has succeeded.',
+  lateAfter: 'Overdue: a run has not started in time.',
+  maxRuntime: 'Overdue: running longer than its limit.',
+  maxChainRuntime: 'Overdue: its chain has not finished in time.',
+  maxConsecutiveFailures: 'Too many runs in a row have failed.',
+};
+
+/**
+ * The worst problem of a job, if the job's other fields do not describe it.
+ * @param {Job} job
+ */
+function problemWithoutRecord(job) {
+  const problems = problemsOf(job);
+  const worst = problems.find(({ code }) => code === 'interrupted') ?? problems[0];
+  switch (worst?.kind) {
+    case 'failing': {
+      const ofOtherRun = worst.run_id !== undefined && worst.run_id !== job.last_run?.run_id;
+      const inFailingOn = worst.code === 'failure' && job.failing_on && job.last_run;
+      return ofOtherRun && !inFailingOn ? worst : undefined;
+    }
+    case 'missed':
+      return job.missed ? undefined : worst;
+    case 'overdue':
+      return worst.code !== 'no-success' && (job.overdue || job.waits_for) ? undefined : worst;
+    default:
+      return worst;
+  }
+}
+
+/** Problems in words, by code or else by kind. @type {Record<string, string>} */
+const problemWords = {
+  interrupted: 'A run was interrupted',
+  lost: 'A run was lost',
+  unaccounted: 'A firing has no record',
+  stopped: 'Will not run',
+  failing: 'Failed',
+  missed: 'Missed',
+  overdue: 'Overdue',
+  'long-running': 'A run lasts too long',
+};
+
+/**
+ * @param {Job} job
+ * @param {Condition} problem
+ * @param {number} now
+ */
+function problemSentence(job, { kind, code = '', node, detail: text }, now) {
+  // The deadline of lostAfter is at the end of the detail, which a row of the list cuts off.
+  const deadline = code === 'interrupted' && /given up at ([\d-]+) ([\d:]+Z)/.exec(text);
+  if (deadline) {
+    return `Its run will be given up at ${when(`${deadline[1]}T${deadline[2]}`, now, true)}.`;
+  }
+  const everywhere = kind === 'stopped' && runsNowhere(job);
+  const where = node && !everywhere ? ` on ${node}` : '';
+  return `${problemWords[code] ?? problemWords[kind]}${where}.`;
+}
+
+/**
+ * @param {Job} job
+ * @param {number} now
+ * @returns {string} '' if no firing was missed
+ */
+function missedSentence(job, now) {
+  if (!job.missed) {
+    return '';
+  }
+  const { firing, at, first, count: firings = 1 } = job.missed;
+  const node = onSeveralHosts(job) && condition(job, 'missed')?.node;
+  const missed = node ? `Missed on ${node}` : 'Missed';
+  if (firings > 1) {
+    return `${missed} ${count(firings, 'time')} since ${when(first ?? at, now)}.`;
+  }
+  return `${missed} at ${when(firing ?? at, now)}.`;
+}
+
+/**
+ * The state of a job in one or two sentences.
+ * @param {Job} job
+ * @param {number} now
+ * @returns {string}
+ */
+export function sentence(job, now) {
+  return (isSilenced(job) ? 'Silenced. ' : '') + problemOrState(job, now);
+}
+
+/** @param {Job} job @param {number} now */
+function problemOrState(job, now) {
+  const problem = problemWithoutRecord(job);
+  if (problem) {
+    const hangs = ['overdue', 'long-running'].includes(problem.kind) && activeRuns(job).length > 0;
+    return `${problemSentence(job, problem, now)} ${hangs ? runningSentence(job, now) : missedSentence(job, now)}`.trimEnd();
+  }
+  const runsOn = job.health?.runs_on ? `, still runs on ${listed(job.health.runs_on)}` : '';
+  return `${state(job, now)}${condition(job, 'node-pause') ? ` Paused${pausedOn(job)}${runsOn}.` : ''}`;
+}
+
+/** Names the nodes that have their own pause of a job. @param {Job} job */
+export const pausedOn = (job) =>
+  job.paused_on && !job.paused?.everywhere ? ` on ${listed(job.paused_on.map((pause) => pause.node ?? ''))}` : '';
+
+/** Points out a slow run, which is not a problem until the agent says so. @param {Job} job @param {number} now */
+function runningSentence(job, now) {
+  const took = runningFor(job, now);
+  if (took === null) {
+    return 'Starting.';
+  }
+  const typical = usual(job.history);
+  const slow = (unusual(took, typical) ?? 0) > 1;
+  return slow
+    ? `Running for ${span(took)}, usually ${duration(typical)}.`
+    : `Running since ${when(now - 1000 * took, now)}.`;
+}
+
+/** @param {Job} job @param {number} now */
+function pausedSentence(job, now) {
+  const pause = pauseOf(job);
+  const until = pause?.until ? ` until ${when(pause.until, now)}` : '';
+  const note = pause?.note ? `: ${embedded(trimPeriod(pause.note))}` : '';
+  return `Paused${pausedOn(job)}${until}${note}.`;
+}
+
+/** @param {Job} job @param {number} now */
+function blockedSentence(job, now) {
+  return [
+    `Blocked by ${condition(job, 'blocked')?.blocked_by ?? 'an earlier job'}.`,
+    activeRuns(job).length > 0 && runningSentence(job, now),
+    pauseOf(job) && pausedSentence(job, now),
+    job.awaiting && 'Needs approval.',
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+/** @param {Job} job @param {number} now */
+function state(job, now) {
+  const last = job.last_run;
+  if (last && failing(job)) {
+    return [
+      failure(job, last, now),
+      follows(job, last, now),
+      job.overdue && 'Overdue.',
+      job.awaiting && 'Needs approval.',
+    ]
+      .filter(Boolean)
+      .join(' ');
+  }
+
+  switch (healthOf(job)) {
+    case 'failed':
+      return needsManualRun; // this node has no record of the failure
+    case 'missed':
+      return missedSentence(job, now);
+    case 'overdue':
+    case 'waiting':
+      if (job.waits_for && !job.waiting) {
+        return `Its chain is waiting for ${job.waits_for.join(', ')}, which is not responding.`;
+      }
+      if (job.overdue) {
+        return job.overdue.map((limit) => limits[limit] ?? limit).join(' ') + (job.awaiting ? ' Needs approval.' : '');
+      }
+      return job.waiting
+        ? `Waiting for a slot: ${job.waiting}.`
+        : `${count(job.owed?.count ?? 1, 'firing')} waiting to run since ${when(job.owed?.first ?? now, now)}.`;
+    case 'blocked':
+      return blockedSentence(job, now);
+    case 'approval':
+      return `Needs approval for the round of ${when(job.awaiting?.[0] ?? now, now)}.`;
+    case 'over':
+      return `No open problem. Its last run, on ${last?.node}, did not succeed.`;
+    case 'running':
+      return runningSentence(job, now);
+    case 'paused':
+      return pausedSentence(job, now);
+    case 'disabled':
+      return 'Disabled in the configuration.';
+    case 'pending':
+      return 'Has not run yet.';
+    default:
+      return last ? outcome(last, now, usual(job.history)) : '';
+  }
+}
+
+/** @type {Record<string, string>} */
+const verbs = { success: 'Done', failure: 'Failed', cancelled: 'Cancelled', lost: 'Lost' };
+
+/**
+ * How a run ended.
+ * @param {Run} run
+ * @param {number} now
+ * @param {number|null} typical seconds
+ */
+export function outcome(run, now, typical) {
+  const odd = unusual(run.duration, typical) !== null ? `, usually ${duration(typical)}` : '';
+  return `${verbs[run.outcome] ?? run.outcome} at ${when(run.finished_at, now)}${run.duration === null ? '' : ` in ${duration(run.duration)}`}${odd}.`;
+}
+
+/** Why a run did not succeed. @param {Partial<Run>} run */
+export const cause = (run) => run.cause ?? run.fail_reason ?? '';
+
+/**
+ * What explains a run best: its last line if the program chose to fail, otherwise the cause. After a
+ * timeout or a signal, the last line is only how far the program got.
+ * @param {Partial<Run>} run
+ * @param {Job} [job] knows the last line of its newest run
+ */
+export function explanation(run, job) {
+  const chose = (run.exit_code ?? 0) > 0 && !run.out_of_memory;
+  return (chose && run.run_id === job?.last_run?.run_id && job?.last_error) || cause(run);
+}
+
+/**
+ * Why a job fails or is blocked, or why a firing was missed or is waiting.
+ * @param {Job} job
+ */
+export function detail(job) {
+  const problem = problemWithoutRecord(job);
+  if (problem) {
+    return problem.detail;
+  }
+  const last = job.last_run;
+  if (last && failing(job)) {
+    return last.outcome === 'failure'
+      ? explanation(last, job)
+      : (job.last_error ?? condition(job, 'failing')?.detail ?? ''); // it failed on another node
+  }
+  return (
+    job.missed?.reason ??
+    condition(job, 'blocked')?.detail ??
+    (pauseOf(job) || job.awaiting ? '' : (job.owed?.waits ?? ''))
+  );
+}
+
+/** @type {Record<string, string>} */
+export const triggers = {
+  schedule: 'the schedule',
+  late: 'the schedule, late',
+  retry: 'a retry',
+  reboot: 'agent startup',
+  manual: 'a manual start',
+  after: 'its chain',
+};
+
+/** Who or what started a run. @param {{trigger?: string, by?: string}} run */
+export const starter = ({ trigger, by }) => by || (triggers[trigger ?? ''] ?? trigger ?? '–');
+
+/** The time zone of a job's schedule. @param {Job} job */
+export const zoneOf = (job) => job.timezone ?? (job.utc ? 'UTC' : 'local');
+
+/** The schedule of a job in words, where that is possible. @param {Job} job */
+export function scheduleText(job) {
+  if (job.after) {
+    return job.schedule;
+  }
+  if (job.schedule === 'manual') {
+    return 'Only on request.';
+  }
+  return describe(job.schedule, zoneOf(job)) || `${job.schedule}, ${zoneOf(job)}`;
+}

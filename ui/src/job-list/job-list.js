@@ -1,0 +1,562 @@
+// All jobs of the cluster, those with problems first. Only visible rows are rendered, so the DOM
+// stays small with 10,000 jobs.
+
+/** @import {Health} from '../health/job-health.js' */
+/** @import {Item} from './job-rows.js' */
+/** @import {Entry} from '../state/store.js' */
+/** @import {Condition} from '../api/types.js' */
+import { drawDayLine } from './day-timeline.js';
+import { button, h, redraw, replace, setAttribute, setText } from '../lib/dom.js';
+import { count } from '../lib/format.js';
+import { OutputSearch } from './output-search.js';
+import { anyPause, condition, healths, isSilenced, missingHost, problemsOf } from '../health/job-health.js';
+import { byHost, orders, sorted } from './job-order.js';
+import { FoldRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
+import { labelled } from '../health/status-icons.js';
+import { roleOf } from '../cluster/members.js';
+import { openMitigation } from '../actions/bulk-dialog.js';
+import { openTail } from '../output/multi-tail.js';
+import { stopsCluster } from '../health/node-problems.js';
+import { RowMoves } from './row-moves.js';
+import { ignoreClickAfterMove, reactionTime } from '../widgets/misclick-guard.js';
+import { store } from '../state/store.js';
+import { agreement, hasProblem, headline, nodesToCheck, silencedNodes } from '../health/summary.js';
+
+/** @typedef {{text: string, show: string, node: string, sort: string}} Query */
+/** @typedef {JobRow|NodeRow|TitleRow|FoldRow} Row */
+/** @typedef {'problems'|'stranded'|'blocked'|'silenced'|'approval'|'other'|'crontabs'|'disabled'} Group */
+
+/** @param {Entry} entry @param {Condition['kind']} kind */
+const hasCondition = ({ job }, kind) => condition(job, kind) !== undefined;
+
+/** The filters, by their names in the URL. @type {Record<string, [string, (entry: Entry) => boolean]>} */
+const shows = {
+  all: ['All', () => true],
+  failed: ['Failing', (entry) => hasCondition(entry, 'failing') || hasCondition(entry, 'stopped')],
+  missed: ['Missed', (entry) => hasCondition(entry, 'missed')],
+  late: ['Overdue', (entry) => hasCondition(entry, 'overdue') || hasCondition(entry, 'long-running')],
+  running: ['Running', (entry) => entry.job.running],
+  paused: ['Paused', (entry) => anyPause(entry.job) !== undefined],
+};
+
+/** The groups in their order, with their headings. @type {[Group, string][]} */
+const groups = [
+  ['problems', ''],
+  ['stranded', 'Jobs on hosts that are not responding'],
+  ['blocked', 'Blocked steps'],
+  ['silenced', 'Silenced'],
+  ['approval', 'Waiting for approval'],
+  ['other', 'Other jobs'],
+  ['crontabs', 'Crontab entries without problems'],
+  ['disabled', 'Disabled'],
+];
+const severities = Object.keys(healths);
+// Pixels rendered outside the viewport, so that scrolling shows no gaps.
+const margin = 400;
+// Rows are not reordered until the pointer has been still for this many milliseconds.
+const reorderDelay = 1500;
+// More nodes with problems would push the failing jobs off the screen.
+const listedNodes = 3;
+
+export class JobList extends HTMLElement {
+  /** @type {Query} */
+  query = { text: '', show: 'all', node: '', sort: '' };
+  /** The jobs that are shown, in order. @type {Entry[]} */
+  shown = [];
+  chosen = '';
+
+  /** @type {Item[]} */
+  #items = [];
+  /** @type {Map<string, Row>} */
+  #rows = new Map();
+  /** The hosts whose folded jobs are listed. @type {Set<string>} */
+  #unfolded = new Set();
+  #moved = -Infinity;
+  #due = false;
+  #drawing = false;
+  #moves = new RowMoves(reactionTime);
+
+  #head = h('h1', { tabindex: '-1', 'data-testid': 'headline' });
+  #lead = h('p', { class: 'lead' });
+  #day = h('div', { class: 'day-line', 'aria-hidden': 'true' });
+  #filter = h('input', {
+    type: 'search',
+    placeholder: 'Search  /',
+    'aria-label': 'Find by name, command or output',
+    autocomplete: 'off',
+    spellcheck: 'false',
+    'data-testid': 'filter-input',
+    oninput: () => this.set({ text: this.#filter.value }),
+  });
+  #shows = Object.entries(shows).map(([show, [label]]) =>
+    button(label, () => this.set({ show }), { class: 'show', 'aria-pressed': 'false', 'data-testid': `show-${show}` }),
+  );
+  #node = h('select', {
+    'aria-label': 'Node',
+    'data-testid': 'node-select',
+    onchange: () => this.set({ node: this.#node.value }),
+  });
+  #sort = h(
+    'select',
+    { class: 'sort', 'aria-label': 'Order', onchange: () => this.set({ sort: this.#sort.value }) },
+    ...Object.entries(orders).map(([value, [label]]) => h('option', { value }, label)),
+  );
+  #tail = button('Tail', () => openTail(this.#failing()), {
+    title: 'Follow the output of failing jobs',
+    'data-testid': 'tail-button',
+  });
+  #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), {
+    class: 'operates',
+    title: 'Start or cancel failing jobs one by one',
+    'data-testid': 'mitigate-button',
+  });
+  #legend = h('span', { class: 'marks', 'data-testid': 'legend' });
+  #rowsAt = h('ul', { class: 'rows', 'aria-label': 'Jobs' });
+  #empty = h('p', { class: 'empty', hidden: true });
+  #found = new OutputSearch();
+
+  connectedCallback() {
+    this.append(
+      this.#head,
+      this.#lead,
+      this.#day,
+      h(
+        'div',
+        { class: 'filters', role: 'toolbar', 'aria-label': 'Filter' },
+        this.#filter,
+        h('div', { class: 'shows', role: 'group', 'aria-label': 'Show' }, ...this.#shows),
+        this.#node,
+        this.#sort,
+        h('span', { class: 'acts' }, this.#tail, this.#mitigate),
+      ),
+      h(
+        'div',
+        { class: 'columns', 'aria-hidden': 'true' },
+        this.#legend,
+        h('span', {}, 'Ran on'),
+        h('span', {}, 'Last runs'),
+        h('span', {}, 'Schedule'),
+        h('span', {}, 'Next run'),
+      ),
+      this.#rowsAt,
+      this.#empty,
+      this.#found,
+    );
+    document.addEventListener('scroll', () => this.#requestDraw(), { passive: true });
+    new ResizeObserver(() => this.#arrange()).observe(this.#head);
+    this.#rowsAt.addEventListener(
+      'pointermove',
+      () => {
+        this.#moved = performance.now();
+      },
+      { passive: true },
+    );
+    this.#rowsAt.addEventListener(
+      'click',
+      (event) => ignoreClickAfterMove(event, this.#moves.movedAt(rowJob(event) ?? '')),
+      { capture: true },
+    );
+    this.#rowsAt.addEventListener('focusin', (event) => {
+      this.chosen = rowJob(event) ?? this.chosen;
+    });
+    store.on('jobs', (changed) => this.#changed(changed));
+    store.on('cluster', () => this.#changed(performance.now() - this.#moved > reorderDelay ? null : new Set()));
+    store.on('link', () => this.#summary());
+    store.on('tick', () => this.#tick());
+    addEventListener('popstate', () => this.#read());
+    this.#read();
+  }
+
+  /** @param {Partial<Query>} query */
+  set(query) {
+    Object.assign(this.query, query);
+    const search = new URLSearchParams();
+    const { text: q, show, node, sort } = this.query;
+    for (const [key, value] of Object.entries({ q, show: show === 'all' ? '' : show, node, sort })) {
+      if (value) {
+        search.set(key, value);
+      }
+    }
+    const text = search.toString();
+    history.replaceState(history.state, '', `${location.pathname}${text && `?${text}`}${location.hash}`);
+    this.#arrange();
+  }
+
+  focusFilter() {
+    this.#filter.focus();
+    this.#filter.select();
+  }
+
+  /**
+   * Selects and focuses the next or previous job.
+   * @param {number} by
+   */
+  move(by) {
+    const at = this.shown.findIndex((entry) => entry.job.name === this.chosen);
+    const entry = this.shown[at < 0 ? 0 : Math.min(Math.max(at + by, 0), this.shown.length - 1)];
+    if (entry) {
+      this.chosen = entry.job.name;
+      this.focusRow();
+    }
+  }
+
+  /** Scrolls to the selected row and focuses it. */
+  focusRow() {
+    const item = this.#items.find((one) => one.key === this.chosen);
+    if (!item || this.hidden) {
+      return;
+    }
+    const top = this.#rowsAt.getBoundingClientRect().top + item.top;
+    const room = 5 * item.height;
+    if (top < room || top + item.height > innerHeight) {
+      scrollBy(0, top < room ? top - room : top + item.height - innerHeight + 8);
+    }
+    this.#draw();
+    /** @type {HTMLElement|null|undefined} */ (this.#rows.get(item.key)?.element.querySelector('a'))?.focus({
+      preventScroll: true,
+    });
+  }
+
+  #failing() {
+    return store
+      .list()
+      .filter((entry) => entry.failing)
+      .map((entry) => entry.job.name);
+  }
+
+  /** Reads the filter from the URL. */
+  #read() {
+    const search = new URLSearchParams(location.search);
+    const show = search.get('show') ?? '';
+    const sort = search.get('sort') ?? '';
+    this.query = {
+      text: search.get('q') ?? '',
+      show: Object.hasOwn(shows, show) ? show : 'all',
+      node: search.get('node') ?? '',
+      sort: Object.hasOwn(orders, sort) ? sort : '',
+    };
+    this.#sort.value = this.query.sort;
+    this.#filter.value = this.query.text;
+    this.#arrange();
+  }
+
+  /** @param {Set<string>|null} changed */
+  #changed(changed) {
+    if (changed === null || this.#items.length === 0) {
+      this.#rearrange();
+      return;
+    }
+    // Update visible rows now, and reorder them once the pointer is still.
+    this.#due = true;
+    for (const name of changed) {
+      const [row, entry] = [this.#rows.get(name), store.entries.get(name)];
+      if (row instanceof JobRow && entry) {
+        row.draw({ key: name, top: 0, height: 0, entry });
+      }
+    }
+  }
+
+  #tick() {
+    if (this.hidden) {
+      return;
+    }
+    if (this.#due && performance.now() - this.#moved > reorderDelay) {
+      this.#rearrange();
+    }
+    const now = store.now();
+    this.#rows.forEach((row) => row.tick(now));
+    this.#summary();
+  }
+
+  /** Reorders after a data change, and records which rows moved. */
+  #rearrange() {
+    const before = this.shown.map((entry) => entry.job.name);
+    this.#arrange();
+    this.#moves.arranged(
+      before,
+      this.shown.map((entry) => entry.job.name),
+      performance.now(),
+    );
+  }
+
+  /**
+   * Starting a run does not change the group of a job.
+   * @param {Entry} entry
+   * @returns {Group}
+   */
+  #group(entry) {
+    const { text, show, node } = this.query;
+    const folds = text === '' && show === 'all' && node === '';
+    if (isSilenced(entry.job)) {
+      return 'silenced';
+    }
+    if (hasProblem(entry)) {
+      return folds && missingHost(entry.job) ? 'stranded' : 'problems';
+    }
+    if (entry.health === 'blocked' || entry.health === 'disabled' || entry.health === 'approval') {
+      return entry.health;
+    }
+    return folds && entry.job.crontab && !entry.paused ? 'crontabs' : 'other';
+  }
+
+  /** The jobs that pass the filters, in the chosen order. */
+  #matching() {
+    const { text, show, node, sort } = this.query;
+    const words = text.toLowerCase().split(/\s+/).filter(Boolean);
+    const [, inState] = shows[show];
+    const entries = store
+      .list()
+      .filter(inState)
+      .filter((entry) => !node || isOn(entry, node))
+      .filter((entry) => words.every((word) => entry.text.includes(word)));
+    return sorted(entries, sort);
+  }
+
+  /** Lists the rows from top to bottom, without their positions. */
+  #layOut() {
+    const style = getComputedStyle(this);
+    const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
+    const pixels = (/** @type {string} */ name) => Math.round(parseFloat(style.getPropertyValue(name)) * rem);
+    const low = pixels('--row');
+    const tall = pixels('--tall');
+
+    const matching = this.#matching();
+    let items = this.#nodeItems('problems', tall, low);
+    for (const [group, heading] of groups) {
+      const entries = matching.filter((entry) => this.#group(entry) === group);
+      const nodes = group === 'silenced' ? this.#nodeItems(group, tall, low) : [];
+      if (heading && entries.length + nodes.length > 0) {
+        const title = group === 'other' && items.length === 0 ? 'Jobs' : heading;
+        items.push({ key: `\ngroup ${group}`, height: pixels('--group'), title });
+      }
+      const troubled = group === 'problems' || group === 'silenced';
+      if (troubled && !this.query.sort) {
+        entries.sort((a, b) => severities.indexOf(a.health) - severities.indexOf(b.health));
+      }
+      const height = troubled || group === 'stranded' || group === 'blocked' ? tall : low;
+      const folded = group === 'crontabs' || group === 'stranded';
+      items = items.concat(nodes, folded ? this.#foldItems(group, entries, low, height) : jobItems(entries, height));
+    }
+    return items;
+  }
+
+  /**
+   * @param {'problems'|'silenced'} group
+   * @param {number} tall the height of a node
+   * @param {number} low the height of the line that counts the rest
+   */
+  #nodeItems(group, tall, low) {
+    const troubled = group === 'silenced' ? silencedNodes() : nodesToCheck();
+    const { text, show, node } = this.query;
+    const nodes = show === 'all' && !text ? troubled.filter(({ name }) => !node || name === node) : [];
+    /** @type {Omit<Item, 'top'>[]} */
+    const items = nodes
+      .slice(0, listedNodes)
+      .map((one) => ({ key: `\nnode ${group} ${one.name}`, height: tall, node: one }));
+    if (nodes.length > listedNodes) {
+      items.push({
+        key: `\nmore nodes ${group}`,
+        height: low,
+        title: `… and ${count(nodes.length - listedNodes, 'more node')}`,
+      });
+    }
+    return items;
+  }
+
+  /**
+   * @param {Group} group
+   * @param {Entry[]} jobs
+   * @param {number} low the height of a host
+   * @param {number} height of a job
+   */
+  #foldItems(group, jobs, low, height) {
+    return byHost(jobs).flatMap(([host, entries]) => {
+      const open = this.#unfolded.has(host);
+      const head = { key: `\n${group} ${host}`, height: low, fold: { host, entries, open } };
+      return [head, ...jobItems(open ? entries : [], height, true)];
+    });
+  }
+
+  /** @param {string} host */
+  #toggleFold(host) {
+    if (!this.#unfolded.delete(host)) {
+      this.#unfolded.add(host);
+    }
+    this.#arrange();
+  }
+
+  /** @param {Item} item */
+  #createRow({ key, entry, node, fold }) {
+    if (fold) {
+      return new FoldRow(fold.host, () => this.#toggleFold(fold.host));
+    }
+    if (entry) {
+      return new JobRow(key);
+    }
+    return node ? new NodeRow() : new TitleRow();
+  }
+
+  /** Filters, sorts and positions the rows. */
+  #arrange() {
+    this.#due = false;
+    this.shown = [];
+    this.#items = [];
+    let top = 0;
+    for (const item of this.#layOut()) {
+      if (item.entry) {
+        this.shown.push(item.entry);
+      }
+      this.#items.push({ ...item, top, at: this.shown.length });
+      top += item.height;
+    }
+    this.style.setProperty(
+      '--letters',
+      String(store.list().reduce((most, { job }) => Math.max(most, job.name.length), 0)),
+    );
+    this.#rowsAt.style.height = `${top}px`;
+    this.#empty.hidden = this.#items.length > 0 || !store.loaded;
+    setText(this.#empty, store.entries.size === 0 ? 'No jobs are configured.' : 'No job matches the filter.');
+    this.#found.search(this.query.text.trim());
+    this.#summary();
+    this.#draw();
+  }
+
+  /** Updates the headline and the count of each filter. */
+  #summary() {
+    const list = store.list();
+    setText(this.#head, headline());
+    drawDayLine(this.#day, list, store.now());
+    const inState = (/** @type {Health[]} */ ...states) => list.filter(({ health }) => states.includes(health)).length;
+    const healthy = inState('ok', 'running', 'waiting', 'cancelled', 'over');
+    const [approval, pending] = [inState('approval'), inState('pending')];
+    setText(
+      this.#lead,
+      [
+        healthy > 0 && !store.problems.some(stopsCluster) && `${count(healthy, 'job is', 'jobs are')} healthy.`,
+        approval > 0 && `${count(approval, 'job is', 'jobs are')} waiting for approval.`,
+        pending > 0 && `${count(pending, 'job has', 'jobs have')} not run yet.`,
+        agreement().replace(/.$/, '$&.'),
+      ]
+        .filter(Boolean)
+        .join(' '),
+    );
+    const used = new Set(list.map((entry) => entry.health));
+    const looks = /** @type {Health[]} */ (Object.keys(healths)).filter((look) => used.has(look));
+    redraw(this.#legend, looks, () => looks.map((look) => labelled(look)));
+    Object.entries(shows).forEach(([show, [label, fits]], i) => {
+      const b = /** @type {HTMLElement} */ (this.#shows[i]);
+      const n = list.filter(fits).length;
+      setText(b, `${label} ${n.toLocaleString('en')}`);
+      b.classList.toggle('none', n === 0);
+      setAttribute(b, 'aria-pressed', show === this.query.show);
+    });
+    const names = store.nodes;
+    const drawn = names.map((name) => `${name} ${roleOf(store.cluster, name)}`).join();
+    if (this.#node.dataset['names'] !== drawn) {
+      this.#node.dataset['names'] = drawn;
+      replace(
+        this.#node,
+        h('option', { value: '' }, 'Any node'),
+        ...names.map((name) =>
+          h('option', { value: name }, roleOf(store.cluster, name) === 'worker' ? `${name} (worker)` : name),
+        ),
+      );
+    }
+    this.#node.hidden = names.length < 2;
+    this.#node.value = this.query.node;
+    this.#tail.hidden = this.#mitigate.hidden = !list.some((entry) => entry.failing);
+  }
+
+  #requestDraw() {
+    if (!this.#drawing && !this.hidden) {
+      this.#drawing = true;
+      requestAnimationFrame(() => {
+        this.#drawing = false;
+        this.#draw();
+      });
+    }
+  }
+
+  /** Renders the visible rows. */
+  #draw() {
+    if (this.hidden) {
+      return;
+    }
+    const above = -this.#rowsAt.getBoundingClientRect().top;
+    const [from, to] = [above - margin, above + innerHeight + margin];
+    let first = 0;
+    for (let last = this.#items.length; first < last; ) {
+      const middle = (first + last) >> 1;
+      const item = /** @type {Item} */ (this.#items[middle]);
+      if (item.top + item.height < from) {
+        first = middle + 1;
+      } else {
+        last = middle;
+      }
+    }
+    /** @type {Map<string, Row>} */
+    const rows = new Map();
+    for (let i = first, item = this.#items[i]; item && item.top < to; item = this.#items[++i]) {
+      const row = this.#rows.get(item.key) ?? this.#createRow(item);
+      // The store may have a newer entry than the list.
+      row.draw({ ...item, entry: item.entry && (store.entries.get(item.key) ?? item.entry) });
+      row.element.style.transform = `translateY(${item.top}px)`;
+      row.element.style.height = `${item.height}px`;
+      if (item.entry) {
+        row.element.classList.toggle('folded', item.folded === true);
+        setAttribute(row.element, 'aria-setsize', this.shown.length);
+        setAttribute(row.element, 'aria-posinset', item.at);
+      }
+      rows.set(item.key, row);
+    }
+    // Keep the focused row even outside the viewport.
+    const focused = document.activeElement;
+    for (const [key, row] of this.#rows) {
+      if (!rows.has(key) && row.element.contains(focused) && this.#items.some((item) => item.key === key)) {
+        rows.set(key, row);
+      }
+    }
+    this.#rows.forEach((row, key) => rows.get(key) === row || row.element.remove());
+    this.#rows = rows;
+    [...rows.values()].forEach(({ element }, i) => {
+      if (this.#rowsAt.children[i] !== element) {
+        this.#rowsAt.insertBefore(element, this.#rowsAt.children[i] ?? null);
+      }
+    });
+    if (focused instanceof HTMLElement && focused !== document.activeElement && this.#rowsAt.contains(focused)) {
+      focused.focus({ preventScroll: true }); // its row was moved
+    }
+  }
+
+  /** Recomputes the layout after the list was hidden. */
+  measure() {
+    this.#arrange();
+  }
+}
+
+/**
+ * @param {Entry[]} entries
+ * @param {number} height
+ * @param {boolean} [folded]
+ */
+function jobItems(entries, height, folded) {
+  return entries.map((entry) => ({ key: entry.job.name, height, entry, folded }));
+}
+
+/**
+ * Whether a job runs on a node, or ran there last.
+ * @param {Entry} entry
+ * @param {string} node
+ */
+function isOn({ job, nodes }, node) {
+  const selectsNode = store.everywhere(job) && store.allows(job, node);
+  const hasProblemThere = problemsOf(job).some((problem) => problem.node === node);
+  return selectsNode || hasProblemThere || nodes.includes(node) || job.clusterOwner === node;
+}
+
+/** The job of the row that contains the event's target. @param {Event} event */
+function rowJob(event) {
+  return /** @type {HTMLElement|null} */ (/** @type {Element} */ (event.target).closest('.row'))?.dataset['job'];
+}
+
+customElements.define('job-list', JobList);

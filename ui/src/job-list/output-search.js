@@ -1,0 +1,70 @@
+// Runs on any node whose output contains the search text of the job list.
+
+import * as api from '../api/client.js';
+import { plain } from '../output/ansi.js';
+import { h, isolated, replace } from '../lib/dom.js';
+import { when } from '../lib/format.js';
+import { store } from '../state/store.js';
+
+const shortest = 3;
+// Milliseconds between the last keystroke and the request.
+const debounce = 400;
+const limit = 20;
+
+export class OutputSearch extends HTMLElement {
+  #text = '';
+  #asking = new AbortController();
+
+  /** @param {string} text */
+  search(text) {
+    if (this.#text === text) {
+      return;
+    }
+    this.#text = text;
+    this.#asking.abort();
+    this.replaceChildren();
+    if (text.length >= shortest) {
+      this.#asking = new AbortController();
+      const { signal } = this.#asking;
+      setTimeout(() => signal.aborted || void this.#ask(text, signal), debounce);
+    }
+  }
+
+  /** @param {string} text @param {AbortSignal} signal */
+  async #ask(text, signal) {
+    try {
+      const found = await api.search(text, signal);
+      if (!signal.aborted && found.length > 0) {
+        const now = store.now();
+        replace(
+          this,
+          h('h2', {}, 'In the output'),
+          h(
+            'ul',
+            {},
+            ...found
+              .slice(0, limit)
+              .map((line) =>
+                h(
+                  'li',
+                  {},
+                  h(
+                    'a',
+                    { href: `#job/${encodeURIComponent(line.job)}/run/${encodeURIComponent(line.run_id)}` },
+                    isolated(line.job),
+                  ),
+                  h('code', {}, isolated(plain(line.line))),
+                  h('span', { class: 'dim' }, isolated(line.node), line.at ? ` ${when(line.at, now)}` : ''),
+                ),
+              ),
+          ),
+          found.length > limit ? h('p', { class: 'dim' }, `and ${found.length - limit} more runs`) : null,
+        );
+      }
+    } catch {
+      // The alert bar reports connection errors.
+    }
+  }
+}
+
+customElements.define('output-search', OutputSearch);

@@ -1,0 +1,25 @@
+// What the agent has found about a job, with the run that caused it and the command that ends it.
+
+/** @import {Condition} from '../api/types.js' */
+import { runAddress } from '../routing/fragments.js';
+import { h, isolated } from '../lib/dom.js';
+import { problemLooks } from '../health/job-health.js';
+import { heldUp } from '../health/node-problems.js';
+
+/**
+ * @param {string} job
+ * @param {Condition[]} conditions
+ * @param {string} [shownRun] the ID of the run on the page
+ */
+export function conditionLines(job, conditions, shownRun) {
+  // The head of the page describes a single problem.
+  const several = conditions.filter(({ kind }) => kind in problemLooks || kind === 'blocked').length > 1;
+  return conditions.map(({ kind, detail, node, run_id: run, blocks, advice, command, silenced }) => {
+    const finding = several
+      ? `${kind[0].toUpperCase()}${kind.slice(1)}${silenced ? ' (silenced)' : ''}: ${detail}.`
+      : '';
+    const link =
+      run && run !== shownRun && h('a', { href: runAddress(job, run) }, isolated(`Show the run on ${node}.`));
+    return h('p', {}, isolated(finding + heldUp(blocks)), ' ', link, ` ${advice}: `, h('code', {}, isolated(command)));
+  });
+}

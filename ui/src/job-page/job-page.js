@@ -1,0 +1,582 @@
+// The page of one job: state, output, attempts, history, schedule and decisions. Each run has a URL
+// that works on every node.
+
+/** @import {Entry} from '../state/store.js' */
+/** @import {Chain, Job, Run, Runs} from '../api/types.js' */
+import * as actions from '../actions/actions.js';
+import { chainAddress, jobAddress, runAddress, segments, startAddress } from '../routing/fragments.js';
+import * as api from '../api/client.js';
+import { plain } from '../output/ansi.js';
+import { actionButton, button, h, isolated, redraw, replace, setAttribute, setText } from '../lib/dom.js';
+import * as format from '../lib/format.js';
+import { featuredRun, healthOfOutcome, unusual, usual } from '../health/job-health.js';
+import { HostTable } from './host-table.js';
+import { nameOn, split } from '../api/qualified-names.js';
+import { conditionLines } from './job-conditions.js';
+import { cause, detail, explanation, outcome, scheduleText, sentence, starter } from '../health/status-text.js';
+import { linkTo } from '../routing/deep-links.js';
+import { mark } from '../health/status-icons.js';
+import { MonthPlot } from './month-plot.js';
+import { chained, stoppedRound } from '../chains/stopped-round.js';
+import { askSilence, drawSilencesOf } from '../actions/silences.js';
+import { store } from '../state/store.js';
+import { splitURLs } from '../lib/find-urls.js';
+
+/** @typedef {'output'|'history'|'schedule'|'definition'|'why'} Part */
+/** @type {[Part, string][]} */
+const parts = [
+  ['output', 'Output'],
+  ['history', 'History'],
+  ['schedule', 'Schedule'],
+  ['definition', 'Definition'],
+  ['why', 'Why'],
+];
+
+/** The tab that a segment of the address selects. @param {string} name */
+export const partNamed = (name) => parts.find(([id]) => id === name)?.[0] ?? 'output';
+
+/** A finished or active run. @typedef {Partial<Run> & {run_id?: string, node?: string, started_at: string|null}} Any */
+
+export class JobPage extends HTMLElement {
+  job = '';
+  /** The ID of the run that is shown, '' for the featured one. */
+  run = '';
+  /** @type {Part} */
+  section = 'output';
+  /** @type {Runs|null} */
+  #runs = null;
+  /** The run that the URL names, or the featured one; null if it is not stored. @type {Any|null|undefined} */
+  #named;
+  /** The round that has stopped at this job. @type {Chain|null} */
+  #round = null;
+  #asked = 0;
+  #drawn = '';
+
+  #where = h('span', {}, isolated(''));
+  #sign = h('span', { class: 'sign' });
+  #name = h('h1', { tabindex: '-1', id: 'job-name' }, isolated(''));
+  #lead = h('p', { class: 'lead' }, isolated(''));
+  #error = h('code', { class: 'last' }, isolated(''));
+  #retry = button('Retry from here', () => this.#round && actions.askRetry(this.#round, this.job), {
+    class: 'primary operates',
+    hidden: true,
+    'data-testid': 'retry-button',
+  });
+  #repair = h(
+    'p',
+    { class: 'dim repair operates', hidden: true },
+    'The chain has stopped here. "Run now" starts only this job, without continuing the chain.',
+  );
+  #commands = h('div', { class: 'dim repair', 'data-testid': 'repair-commands' });
+  #silences = h('ul', { class: 'paused', 'aria-label': 'Silences', hidden: true, 'data-testid': 'job-silences' });
+  // Buttons keep their position in every state, so that none moves under the pointer.
+  #start = actionButton('Run now', () => void actions.run(this.job), {
+    class: 'primary operates',
+    'data-testid': 'run-button',
+  });
+  #pause = actionButton('Pause', () => this.pauseOrResume(), { class: 'operates', 'data-testid': 'pause-button' });
+  #stop = button('Stop', () => void actions.cancel(this.job, this.shownNode()), {
+    class: 'danger apart operates',
+    'data-testid': 'cancel-button',
+  });
+  #form = button(
+    'Run on …',
+    () => {
+      location.hash = startAddress(this.job);
+    },
+    { class: 'operates', 'data-testid': 'start-button' },
+  );
+  #chain = h('a', { 'data-testid': 'chain-link' }, 'Chain');
+  #parts = parts.map(([id, label]) => h('a', { 'data-testid': `tab-${id}` }, label));
+  #attempts = h('div', { class: 'attempts', role: 'group', 'aria-label': 'Attempts' });
+  #hosts = new HostTable(() => this.#draw());
+  #month = new MonthPlot();
+  #views = {
+    output: document.createElement('log-view'),
+    history: document.createElement('job-history'),
+    schedule: document.createElement('job-schedule'),
+    definition: document.createElement('job-definition'),
+    why: document.createElement('job-why'),
+  };
+  #about = h('dl', { class: 'pairs about', 'data-testid': 'about' });
+  #facts = h('dl', { class: 'pairs' });
+  #list = h('div', { class: 'runs', 'data-testid': 'run-list' });
+  #split = h(
+    'div',
+    { class: 'split' },
+    h(
+      'section',
+      { class: 'main' },
+      h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain),
+      this.#hosts.element,
+      ...Object.values(this.#views),
+    ),
+    h('aside', {}, this.#month.element, this.#facts, this.#list),
+  );
+
+  connectedCallback() {
+    this.dataset['testid'] = 'job-page';
+    this.append(
+      h('nav', { class: 'crumbs', 'aria-label': 'Breadcrumb' }, h('a', { href: '#jobs' }, 'Jobs'), ' / ', this.#where),
+      h('div', { class: 'title' }, this.#sign, this.#name),
+      this.#lead,
+      this.#error,
+      h(
+        'div',
+        { class: 'acts' },
+        this.#retry,
+        this.#start,
+        this.#form,
+        this.#pause,
+        button('Silence', () => askSilence(this.job), { class: 'operates', 'data-testid': 'silence-button' }),
+        button('Copy link', () => this.#copyLink()),
+        button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')),
+        this.#stop,
+      ),
+      this.#silences,
+      this.#repair,
+      this.#commands,
+      this.#about,
+      this.#attempts,
+      this.#split,
+    );
+    store.on('jobs', (changed) => {
+      if (this.job && (changed === null || changed.has(this.job))) {
+        this.#fill();
+      }
+    });
+    store.on('cluster', () => {
+      if (this.section === 'why' && store.entries.has(this.job)) {
+        this.#views.why.setAttribute('job', this.job);
+      }
+    });
+    store.on('config', () => this.section === 'definition' && this.#fill());
+    // Whether a job runs on several hosts is not known before the first state of the cluster.
+    const once = store.on('cluster', () => {
+      once();
+      this.#hosts.update(store.entries.get(this.job)?.job);
+    });
+    store.on('tick', () => this.#draw());
+  }
+
+  /**
+   * @param {string} job '' for none
+   * @param {string} run
+   * @param {Part} section
+   */
+  show(job, run, section) {
+    if (this.job !== job) {
+      this.#runs = null;
+    }
+    if (this.job !== job || this.run !== run) {
+      [this.#round, this.#named] = [null, undefined];
+    }
+    [this.job, this.run, this.section] = [job, run, section];
+    if (job === '') {
+      this.#views.output.setAttribute('job', '');
+      return;
+    }
+    this.#fill();
+  }
+
+  focusName() {
+    this.#name.focus({ preventScroll: true });
+  }
+
+  /** The link names the run, so that it still shows that run after the next one. */
+  #copyLink() {
+    const id = this.section === 'output' && this.#shown(store.entries.get(this.job)?.job)?.run_id;
+    void actions.copy(linkTo(id ? runAddress(this.job, id) : location.hash), 'the link');
+  }
+
+  /** The node of the run that is shown, if any. */
+  shownNode() {
+    return this.#shown(store.entries.get(this.job)?.job)?.node;
+  }
+
+  pauseOrResume() {
+    if (store.entries.get(this.job)?.paused) {
+      void actions.resume({ job: this.job });
+    } else {
+      location.hash = `#pause/${encodeURIComponent(this.job)}`;
+    }
+  }
+
+  /** Loads the current section. The runs of a removed job can still be read. */
+  #fill() {
+    // The link in a report can name a host, as in #job/NAME/why/HOST.
+    const onHost = this.section === 'why' ? nameOn(this.job, segments()[3]) : this.job;
+    if (onHost !== this.job) {
+      location.replace(jobAddress(onHost, 'why'));
+      return;
+    }
+    const there = store.entries.get(this.job);
+    parts.forEach(([id], i) => {
+      const link = /** @type {HTMLElement} */ (this.#parts[i]);
+      setAttribute(link, 'href', jobAddress(this.job, id === 'output' ? '' : id));
+      setAttribute(link, 'aria-current', id === this.section ? 'true' : undefined);
+      link.hidden = !there && id !== 'history' && id !== this.section;
+      this.#views[id].hidden = id !== this.section;
+    });
+    this.#chain.hidden = !there || !chained(there.job);
+    const readable = there !== undefined || (store.loaded && (this.run !== '' || this.section === 'history'));
+    this.classList.toggle('gone', !there);
+    this.#split.hidden = !readable;
+    this.#hosts.update(there?.job);
+    this.#hosts.element.hidden = this.section !== 'output';
+    this.#month.update(readable && this.section !== 'history' ? this.job : '');
+    if (readable) {
+      const view = this.#views[this.section];
+      setAttribute(view, 'run', this.run || undefined);
+      view.setAttribute('job', this.job);
+      void this.#ask(there?.job);
+    }
+    if (!readable || this.section !== 'output') {
+      this.#views.output.setAttribute('job', '');
+    }
+    this.#draw();
+  }
+
+  /** @param {Job} [job] */
+  async #ask(job) {
+    const asked = ++this.#asked;
+    const name = this.job;
+    const id = this.run || (job && featuredRun(job));
+    try {
+      const runs = job ? await api.runs(name) : null;
+      const known = [...(runs?.runs ?? []), ...(job?.running_on ?? [])];
+      const named = id ? await findRun(name, id, known) : undefined;
+      const round = job ? await stoppedRound(job, this.run ? named?.firing : undefined) : null;
+      if (asked !== this.#asked || name !== this.job) {
+        return;
+      }
+      // The link in a report does not say that the job belongs to another host.
+      const onItsHost = nameOn(name, named?.node);
+      if (this.run && onItsHost !== name) {
+        location.replace(runAddress(onItsHost, id));
+        return;
+      }
+      this.#runs = runs;
+      this.#named = named;
+      this.#round = round;
+      this.#draw();
+    } catch {
+      // The alert bar reports connection errors.
+    }
+  }
+
+  /** The run that is shown. @param {Job} [job] @returns {Any|null} */
+  #shown(job) {
+    const id = this.run || (job && featuredRun(job));
+    const known = [job?.last_run, ...(this.#runs?.runs ?? []), ...(job?.running_on ?? []), this.#named];
+    return known.find((run) => run && run.run_id === id) ?? null;
+  }
+
+  #draw() {
+    if (!this.job || this.hidden) {
+      return;
+    }
+    const entry = store.entries.get(this.job);
+    setText(/** @type {Element} */ (this.#name.firstElementChild), this.job);
+    setText(/** @type {Element} */ (this.#where.firstElementChild), this.job);
+    const now = store.now();
+    const run = this.#shown(entry?.job);
+    const notStored = this.run !== '' && this.#named === null && 'This run is not stored. Its record may have expired.';
+    if (!entry) {
+      const ended = run?.outcome ? outcome(/** @type {Run} */ (run), now, null) : notStored;
+      setText(
+        /** @type {Element} */ (this.#lead.firstElementChild),
+        store.loaded ? `${ended || ''} There is no such job. It may have been renamed or removed.` : 'Loading …',
+      );
+      redraw(this.#facts, run, () => pairs(runFacts(run, null)));
+      return;
+    }
+    const { job } = entry;
+    const older = this.run !== '' && run?.outcome !== undefined;
+    const look = older ? healthOfOutcome(run.outcome ?? '') : entry.health;
+    if (this.#sign.dataset['look'] !== look) {
+      this.#sign.dataset['look'] = look;
+      replace(this.#sign, mark(look));
+    }
+    // After a restore, only the archive has the runs of a job.
+    const archived = look === 'pending' && this.#runs?.runs.at(-1);
+    const state = archived ? outcome(archived, now, null) : sentence(job, now) + elsewhere(entry);
+    setText(
+      /** @type {Element} */ (this.#lead.firstElementChild),
+      older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : notStored || state,
+    );
+    const message = plain(older ? explanation(run, job) : notStored ? '' : detail(job));
+    setText(/** @type {Element} */ (this.#error.firstElementChild), message);
+    this.#error.classList.toggle('is-failed', look === 'failed');
+    this.#chain.href = chainAddress(this.job, this.run ? run?.firing : job.awaiting?.[0]);
+    this.#retry.hidden = this.#repair.hidden = !this.#round;
+    drawSilencesOf(this.#silences, job);
+    const conditions = job.health?.conditions ?? [];
+    redraw(this.#commands, [conditions, run?.run_id], () => conditionLines(job.name, conditions, run?.run_id));
+    this.#start.classList.toggle('primary', !this.#round);
+    this.#start.disabled = !job.enabled || (!job.command && !job.remote);
+    // Not hidden: the cluster may become known later, and the other buttons would move.
+    this.#form.disabled = this.#start.disabled || store.cluster?.backend !== 'gossip';
+    setText(this.#start, job.parameters ? 'Run …' : 'Run now');
+    this.#stop.disabled = !job.running && !job.retry;
+    setText(this.#pause, entry.paused ? 'Resume' : 'Pause');
+    this.#pause.disabled = !job.enabled && !entry.paused;
+    redraw(this.#about, [job.name, job.description, job.command, job.remote, job.host], () => about(job));
+    const facts = [...runFacts(run, usual(job.history)), ...jobFacts(entry)];
+    redraw(this.#facts, facts, () => pairs(facts));
+    this.#hosts.draw(job, run?.node);
+    // Redraw only if the data has changed, and not during a click.
+    const key = JSON.stringify([
+      this.job,
+      this.run,
+      this.#runs?.runs.at(-1)?.run_id,
+      this.#runs?.runs.length,
+      run,
+      job.running_on,
+      store.everywhere(job),
+    ]);
+    if (this.#drawn !== key && !this.#list.matches(':active')) {
+      this.#drawn = key;
+      replace(this.#list, ...runList(entry, this.#runs, run));
+      const known = [...(this.#runs?.runs ?? []), ...(job.running_on ?? [])];
+      // Each host of such a job makes its own attempts.
+      const related = store.everywhere(job) ? known.filter((other) => other.node === run?.node) : known;
+      replace(this.#attempts, ...attempts(this.job, related, run, now));
+    }
+  }
+}
+
+/**
+ * Finds a run among the known ones, or asks for it.
+ * @param {string} job
+ * @param {string} id
+ * @param {Any[]} known
+ * @returns {Promise<Any|null|undefined>} null if it is not stored, undefined after another error
+ */
+async function findRun(job, id, known) {
+  return (
+    known.find((run) => run.run_id === id) ??
+    api.record(job, id).then(
+      (record) => record.run ?? record.running,
+      (error) => (error.status === 404 ? null : undefined),
+    )
+  );
+}
+
+/** Where a job runs, unless the sentence about its failure already says so. @param {Entry} entry */
+function elsewhere({ job, nodes, failing }) {
+  const runsInCluster = job.running && !job.waits_for && store.nodes.length > 1 && nodes.length > 0;
+  return runsInCluster && !failing ? ` It is running on ${format.listed(nodes)}.` : '';
+}
+
+/** The description and the command of a job. Only web addresses in the description become links. @param {Job} job */
+function about({ name, description, command, remote, host }) {
+  const rows = [];
+  if (description) {
+    const pieces = splitURLs(description.trim()).map(({ text, isURL }) =>
+      isURL ? h('a', { href: text, target: '_blank', rel: 'noreferrer', dir: 'ltr' }, text) : text,
+    );
+    rows.push(h('dt', {}, 'Description'), h('dd', {}, h('bdi', {}, ...pieces)));
+  }
+  if (remote) {
+    const reason = `A host does not share its commands, which may contain secrets. To see the command, run this on ${host}: `;
+    const show = h('code', {}, isolated(`yacron2 job show ${format.shellWord(split(name).name)}`));
+    rows.push(h('dt', {}, 'Command'), h('dd', { class: 'dim' }, isolated(reason), show));
+  } else if (command) {
+    rows.push(h('dt', {}, 'Command'), h('dd', {}, h('code', { class: 'command', tabindex: '0' }, command.trim())));
+  }
+  return rows;
+}
+
+/** @typedef {[name: string, value: string, title: string]} Fact */
+
+/** @param {Fact[]} facts */
+const pairs = (facts) =>
+  facts.flatMap(([name, value, title]) => [h('dt', { text: name }), h('dd', { title }, isolated(value))]);
+
+/**
+ * @param {Any|null} run
+ * @param {number|null} typical duration in seconds
+ */
+function runFacts(run, typical) {
+  /** @type {Fact[]} */
+  const list = [];
+  if (run) {
+    list.push(['Started by', starter(run), '']);
+    if (run.node) {
+      list.push(['Node', run.node, '']);
+    }
+    if (run.started_at) {
+      list.push(['Started', format.when(run.started_at, store.now(), true), format.utc(run.started_at)]);
+    }
+    if (run.outcome) {
+      const times = unusual(run.duration, typical);
+      list.push([
+        'Duration',
+        `${format.duration(run.duration)}${times === null ? '' : `, ${times.toFixed(1)} times as long as usual`}`,
+        '',
+      ]);
+      list.push(['Result', cause(run) || run.outcome, '']);
+    }
+    if (run.attempt && run.attempt > 1) {
+      list.push(['Attempt', String(run.attempt), '']);
+    }
+    if (run.cpu_seconds !== undefined) {
+      list.push(['CPU time', format.duration(run.cpu_seconds), '']);
+    }
+    if (run.max_rss_bytes) {
+      list.push(['Peak memory', format.bytes(run.max_rss_bytes), '']);
+    }
+    // After a timeout or a signal, the first note is the cause.
+    const notes = run.notes?.slice((run.exit_code ?? 0) < 0 ? 1 : 0).filter((note) => note !== run.cause);
+    if (notes?.length) {
+      list.push(['Notes', notes.join('; '), '']);
+    }
+  }
+  return list;
+}
+
+/** @param {Entry} entry */
+function jobFacts(entry) {
+  const { job } = entry;
+
+  /** @type {Fact[]} */
+  const list = [['Schedule', scheduleText(job), job.schedule]];
+  if (entry.nextAt !== null && job.enabled) {
+    list.push(['Next run', format.when(entry.nextAt, store.now()), format.utc(entry.nextAt)]);
+  }
+
+  const splay = job.delay ? `${format.duration(job.delay)} after each firing on ${job.host ?? 'this node'}` : '';
+  const owed =
+    job.owed &&
+    [`${format.count(job.owed.count, 'firing')} since ${format.when(job.owed.first, store.now())}`, job.owed.waits]
+      .filter(Boolean)
+      .join('; ');
+  for (const [name, value] of Object.entries({
+    Host: job.host,
+    Splay: splay,
+    Waiting: owed,
+    Nodes: job.nodes?.join(', '),
+    Limits: job.uses?.join(', '),
+  })) {
+    if (value) {
+      list.push([name, value, '']);
+    }
+  }
+  if (job.clusterPolicy && !job.host) {
+    list.push([
+      'Cluster',
+      `${job.clusterPolicy}${job.clusterOwner === undefined ? '' : `, ${job.clusterOwner ?? 'no owner'}`}`,
+      '',
+    ]);
+  }
+  return list;
+}
+
+const shownBars = 50;
+
+/**
+ * The recent runs, as a chart and as a list with the newest on top.
+ * @param {Entry} entry
+ * @param {Runs|null} answer
+ * @param {Any|null} shown
+ */
+function runList({ job }, answer, shown) {
+  if (!answer) {
+    return [h('p', { class: 'dim' }, 'Loading …')];
+  }
+  const { runs, stats } = answer;
+  const typical = usual(runs);
+  const slowest = Math.max(0.001, ...runs.map((run) => run.duration ?? 0));
+  const now = store.now();
+  return [
+    h(
+      'h2',
+      {},
+      'Recent runs',
+      h('span', { class: 'dim' }, typical === null ? '' : ` usually ${format.duration(typical)}`),
+    ),
+    runs.length === 0
+      ? h('p', { class: 'dim' }, 'No run has ended yet.')
+      : h(
+          'p',
+          { class: 'dim' },
+          `${stats.success} of the last ${stats.total} succeeded${stats.missed ? `, ${stats.missed} missed` : ''}`,
+        ),
+    runs.length === 0
+      ? null
+      : h(
+          'div',
+          {
+            class: 'bars',
+            role: 'img',
+            'aria-label': `Durations of the last ${format.count(runs.length, 'run')}; the longest took ${format.duration(slowest)}`,
+          },
+          ...runs.slice(-shownBars).map((run) => {
+            const bar = h('i', {
+              class: `is-${healthOfOutcome(run.outcome)}${run.run_id === shown?.run_id ? ' shown' : ''}`,
+              title: `${run.outcome}, ${format.duration(run.duration)}`,
+            });
+            bar.style.height = `${Math.max(4, (100 * (run.duration ?? 0)) / slowest)}%`;
+            return bar;
+          }),
+        ),
+    h(
+      'ul',
+      { tabindex: '0', 'aria-label': 'Runs' },
+      ...[...runs].reverse().map((run) => {
+        const times = unusual(run.duration, typical);
+        return h(
+          'li',
+          {},
+          mark(healthOfOutcome(run.outcome)),
+          h(
+            'a',
+            {
+              href: runAddress(job.name, run.run_id),
+              'aria-current': run.run_id === shown?.run_id ? 'true' : undefined,
+              title: format.utc(run.finished_at),
+            },
+            format.when(run.started_at ?? run.finished_at, now),
+          ),
+          h('span', { class: 'dim' }, isolated(run.node && store.nodes.length > 1 ? run.node : '')),
+          h(
+            'span',
+            {},
+            format.duration(run.duration),
+            times === null ? null : h('strong', {}, ` ${times.toFixed(1)} × usual`),
+          ),
+        );
+      }),
+    ),
+  ];
+}
+
+/**
+ * The attempts of one firing; nothing if there was only one.
+ * @param {string} job
+ * @param {Any[]} runs
+ * @param {Any|null} shown
+ * @param {number} now
+ */
+function attempts(job, runs, shown, now) {
+  const all = runs.filter((run) => shown?.firing && run.firing === shown.firing && run.started_at);
+  const retry = all.map((run) => run.retry_at).filter((at) => at && Date.parse(at) > now)[0];
+  if (all.length + (retry ? 1 : 0) < 2) {
+    return [];
+  }
+  return [
+    ...all.map((run) =>
+      h(
+        'a',
+        { href: runAddress(job, run.run_id), 'aria-current': run.run_id === shown?.run_id },
+        mark(run.outcome ? healthOfOutcome(run.outcome) : 'running'),
+        ` Attempt ${run.attempt ?? 1}`,
+        h('div', { class: 'dim' }, format.when(run.started_at ?? now, now), ' on ', isolated(run.node ?? '')),
+      ),
+    ),
+    retry && h('p', { class: 'dim' }, `The next attempt is due at ${format.when(retry, now)}.`),
+  ];
+}
+
+customElements.define('job-page', JobPage);

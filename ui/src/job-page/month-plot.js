@@ -1,0 +1,51 @@
+// A job's durations and results over the last 30 days, one column per day.
+
+import { jobAddress } from '../routing/fragments.js';
+import * as api from '../api/client.js';
+import { CostlyQuery } from '../state/costly-query.js';
+import { h, redraw } from '../lib/dom.js';
+import { day, lastDays, period } from '../lib/periods.js';
+import { recordsOf } from '../runs/record-table.js';
+import { runPlot } from '../runs/run-plot.js';
+import { store } from '../state/store.js';
+
+const days = 30;
+
+/** @param {string} job */
+function ask(job) {
+  const query = { ...recordsOf(job), ...lastDays(days, store.now()), buckets: String(days) };
+  return api.summary(new URLSearchParams(query));
+}
+
+export class MonthPlot {
+  #job = '';
+  #summary = new CostlyQuery(ask, () => this.#draw());
+  #plot = h('div', { class: 'plot' });
+  element = h('div', { class: 'month', 'data-testid': 'month-plot' }, h('h2', {}, `Last ${days} days`), this.#plot);
+
+  /** Loads the records of a job, or loads them again. @param {string} job '' for none */
+  update(job) {
+    this.#job = job;
+    this.#summary.update(job);
+    this.#draw();
+  }
+
+  #draw() {
+    const { answer, error } = this.#summary;
+    redraw(this.#plot, [answer, error], () => {
+      if (!answer) {
+        return [h('p', { class: 'dim' }, error ? `Could not load the plot: ${error}.` : 'Loading …')];
+      }
+      return runPlot(answer.buckets, day, store.now(), (from, to) => this.#listRuns(from, to));
+    });
+  }
+
+  /**
+   * @param {number} from
+   * @param {number} to
+   */
+  #listRuns(from, to) {
+    const query = new URLSearchParams({ span: `${days}d`, ...period(from, to) });
+    location.hash = jobAddress(this.#job, `history/${query}`);
+  }
+}

@@ -1,0 +1,91 @@
+// What the lists of stored runs share: filters, columns, and the note on missing records.
+
+/** @import {Child} from '../lib/dom.js' */
+/** @import {Filter} from '../widgets/filters.js' */
+/** @import {RunPage, RunRecord} from '../api/types.js' */
+import { runAddress } from '../routing/fragments.js';
+import { h, isolated } from '../lib/dom.js';
+import { duration, listed, utc, when } from '../lib/format.js';
+import { healthOfOutcome } from '../health/job-health.js';
+import { nameOn } from '../api/qualified-names.js';
+import { cause, starter, triggers } from '../health/status-text.js';
+import { labelled } from '../health/status-icons.js';
+import { resultName, results } from './run-plot.js';
+import { store } from '../state/store.js';
+
+/** @returns {Filter[]} */
+export const recordFilters = () => [
+  ['status', 'Result', ['failure,missed,lost', ...results]],
+  ['node', 'Node', store.nodes],
+  ['trigger', 'Trigger', Object.keys(triggers)],
+  ['from', 'From', 'datetime-local'],
+  ['to', 'To', 'datetime-local'],
+];
+
+/** The parameters that select the records of one job. @param {string} name */
+export function recordsOf(name) {
+  const host = store.entries.get(name)?.job.host;
+  return { name, ...(host && { node: host }) };
+}
+
+export const recordHeads = ['Time', 'Result', 'Duration', 'Node', 'Started by', 'Cause'];
+
+/**
+ * @param {RunRecord} record
+ * @returns {Child[]}
+ */
+export function recordCells({ job, status, time, run, missed }) {
+  const at = when(time, store.now(), true);
+  const firings = missed?.count ?? 1;
+  const times = firings > 1 ? ` ${firings} times` : '';
+  const result = labelled(healthOfOutcome(status), resultName(status) + times);
+  if (!run) {
+    const due = h('span', { title: utc(time) }, at);
+    return [due, result, null, isolated(missed?.node ?? ''), null, isolated(missed?.reason ?? '')];
+  }
+  const attempt = (run.attempt ?? 1) > 1 ? `, attempt ${run.attempt}` : '';
+  return [
+    h('a', { href: runAddress(nameOn(job, run.node), run.run_id), title: utc(time) }, at),
+    result,
+    duration(run.duration),
+    isolated(run.node ?? ''),
+    isolated(starter(run) + attempt),
+    isolated(cause(run)),
+  ];
+}
+
+/**
+ * Says which records may be missing.
+ * @param {Pick<RunPage, 'complete_since'|'gaps'|'catching_up'>} coverage
+ * @param {string} [from] the time back to which the answer reaches, if that is known
+ */
+export function coverageNote({ complete_since: since, gaps = [], catching_up: catchingUp }, from = '') {
+  const at = (/** @type {string} */ instant) => when(instant, store.now());
+  const notes = [];
+  if (catchingUp) {
+    notes.push('This node is still fetching older records.');
+  }
+  if (gaps.length > 0) {
+    const periods = gaps.map((gap) => {
+      const whose = gap.node ? `for ${gap.node} ` : '';
+      return `${whose}from ${at(gap.from)} to ${at(gap.to)}`;
+    });
+    notes.push(`Records may be missing ${listed(periods)}.`);
+  }
+  const complete = !since || Date.parse(since) <= Date.parse(from);
+  if (!complete) {
+    notes.push(`Records from before ${at(since)} may be missing.`);
+  }
+  return notes.join(' ');
+}
+
+/**
+ * The note above a page of records.
+ * @param {RunPage} page
+ * @param {URLSearchParams} query
+ */
+export function pageNote(page, query) {
+  const from = page.next_cursor ? page.runs.at(-1)?.time : (query.get('from') ?? '');
+  const empty = page.runs.length === 0 ? 'No run matches. ' : '';
+  return empty + coverageNote(page, from);
+}
