@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -88,8 +89,8 @@ func TestReferences(t *testing.T) {
 	for _, name := range Names() {
 		inPage := bytes.Contains(site[Index]().plain, []byte(`="ui/`+name+`"`))
 		imported := bytes.Contains(site["app.js"]().plain, []byte(`import("./`+name+`")`))
-		if name != Index && !inPage && !imported {
-			t.Errorf("the page does not load %s", name)
+		if name != Index {
+			assert.True(t, inPage || imported, "the page or app.js should load %s", name)
 		}
 		data := site[name]().plain
 		for _, url := range regexp.MustCompile(`https?://[^\s"'`+"`"+`)]+`).FindAllString(string(data), -1) {
@@ -169,12 +170,12 @@ func TestServe(t *testing.T) {
 				}
 			}
 		}
-		if packed.Header.Get("Content-Encoding") != "gzip" || plain.Header.Get("Content-Encoding") != "" {
-			t.Errorf("%s: encodings %q and %q", name, packed.Header.Get("Content-Encoding"), plain.Header.Get("Content-Encoding"))
-		}
-		if a, b := plain.Header.Get("ETag"), packed.Header.Get("ETag"); a == b || a == "" || b == "" {
-			t.Errorf("%s: ETags %q and %q", name, a, b)
-		}
+		assert.Equal(t, "gzip", packed.Header.Get("Content-Encoding"), "encoding of the compressed %s", name)
+		assert.Empty(t, plain.Header.Get("Content-Encoding"), "encoding of the plain %s", name)
+		plainTag, packedTag := plain.Header.Get("ETag"), packed.Header.Get("ETag")
+		assert.NotEmpty(t, plainTag, "ETag of the plain %s", name)
+		assert.NotEmpty(t, packedTag, "ETag of the compressed %s", name)
+		assert.NotEqual(t, plainTag, packedTag, "each encoding of %s should have its own ETag", name)
 	}
 }
 
@@ -220,14 +221,15 @@ func TestServeAgain(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if resp.StatusCode != tt.status || (len(body) == 0) != (tt.status == 304) {
-				t.Errorf("status %d, %d bytes, want %d", resp.StatusCode, len(body), tt.status)
-			}
-			if resp.Header.Get("ETag") == "" || resp.Header.Get("Content-Security-Policy") == "" {
-				t.Errorf("headers %v", resp.Header)
-			}
-			if tt.status == 304 && (resp.Header.Get("Content-Type") != "" || resp.Header.Get("Content-Encoding") != "") {
-				t.Errorf("an answer without a body describes one: %v", resp.Header)
+			assert.Equal(t, tt.status, resp.StatusCode, "status")
+			assert.NotEmpty(t, resp.Header.Get("ETag"), "ETag")
+			assert.NotEmpty(t, resp.Header.Get("Content-Security-Policy"), "Content-Security-Policy")
+			if tt.status == http.StatusNotModified {
+				assert.Empty(t, body, "body")
+				assert.Empty(t, resp.Header.Get("Content-Type"), "Content-Type of a response without a body")
+				assert.Empty(t, resp.Header.Get("Content-Encoding"), "Content-Encoding of a response without a body")
+			} else {
+				assert.NotEmpty(t, body, "body")
 			}
 		})
 	}
@@ -247,16 +249,16 @@ func TestServeOverride(t *testing.T) {
 		t.Fatal(err)
 	}
 	h := resp.Header
-	if h.Get("X-Frame-Options") != "SAMEORIGIN" || h.Get("Content-Type") != contentTypes[".html"] || h.Get("Content-Encoding") != "" ||
-		h.Get("Content-Length") != strconv.Itoa(len(body)) || h.Get("ETag") == `"x"` {
-		t.Errorf("headers %v", h)
-	}
+	assert.Equal(t, "SAMEORIGIN", h.Get("X-Frame-Options"), "X-Frame-Options")
+	assert.Equal(t, contentTypes[".html"], h.Get("Content-Type"), "Content-Type")
+	assert.Empty(t, h.Get("Content-Encoding"), "Content-Encoding")
+	assert.Equal(t, strconv.Itoa(len(body)), h.Get("Content-Length"), "Content-Length")
+	assert.NotEqual(t, `"x"`, h.Get("ETag"), "the override should not replace the ETag")
 }
 
 func TestServeOnlyKnownNames(t *testing.T) {
 	for name, want := range map[string]bool{Index: true, "ui.go": false, "": false, ".": false, "../ui.go": false, "INDEX.HTML": false} {
-		if got := Serve(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/", nil), name, unchanged); got != want {
-			t.Errorf("%q: %v", name, got)
-		}
+		served := Serve(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/", nil), name, unchanged)
+		assert.Equal(t, want, served, "whether %q is served", name)
 	}
 }
