@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/browser"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -180,9 +183,10 @@ func TestOneList(t *testing.T) {
 	p.SeeText(double, "running on yacron-b", "concurrencyPolicy: Forbid")
 	p.ClickButton(double, "Close")
 	p.Gone(double)
-	if j, err := a.Job("busy"); err != nil || j.Running || j.LastRun != nil {
-		t.Errorf("a second copy has started: %+v, %v", j, err)
-	}
+	busy, err := a.Job("busy")
+	require.NoError(t, err)
+	assert.False(t, busy.Running, "a second copy should not be running")
+	assert.Nil(t, busy.LastRun, "a second copy should not have run")
 	p.Click(button(jobPage, "cancel-button"))
 	p.SeeText(jobPage, "Cancelled at")
 	g.open(t)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/browser"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -94,9 +96,7 @@ func TestDescription(t *testing.T) {
 	examineEverywhere(t, p, "description")
 
 	shown, _, _ := n.Command("job", "show", "dump")
-	if !strings.Contains(shown, "Description  Ask <b>Storage</b>.\n             See the runbook.\n") {
-		t.Error(shown)
-	}
+	assert.Contains(t, shown, "Description  Ask <b>Storage</b>.\n             See the runbook.\n", "output of job show")
 }
 
 // Output appears live, also for the next run.

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/browser"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -70,9 +72,10 @@ func TestKeyboard(t *testing.T) {
 	p.Press(kb.Escape)
 	p.Gone(palette)
 	on("one")
-	if j, err := n.Job("one"); err != nil || j.Running || j.LastRun != nil {
-		t.Errorf("a declined question or a letter for the palette started the job: %+v, %v", j, err)
-	}
+	job, err := n.Job("one")
+	require.NoError(t, err)
+	assert.False(t, job.Running, "a declined question or a letter for the palette should not start the job")
+	assert.Nil(t, job.LastRun, "last run after a declined question and letters for the palette")
 
 	// In a field the same keys are letters.
 	p.Press("/")
@@ -112,9 +115,7 @@ func TestKeyboard(t *testing.T) {
 		})()`)] = true
 	}
 	for what := range seen {
-		if len(what) > 10 && what[:10] == "no outline" {
-			t.Error(what)
-		}
+		assert.NotRegexp(t, "^no outline", what, "a focused element should have an outline")
 	}
 	if !seen["input filter-input"] || len(seen) < 6 {
 		t.Errorf("the tab key reaches %v", seen)
