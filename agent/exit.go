@@ -52,7 +52,7 @@ func (a *Agent) storeResults(ctx context.Context) (left time.Duration, release f
 	if a.dispatcher.AwaitResultsStored(ctx) != nil {
 		a.log.Warn("no longer waiting for the lease store to accept the results of this node's runs")
 	}
-	b.PrepareExit()
+	b.PrepareExit(ctx)
 	shared := a.replicator.Shared(0) // not available once the backend is stopping
 	exit := func() error { return b.Exit(ctx, a.hasResultsAfter(shared)) }
 	b.exit.Store(&exit)

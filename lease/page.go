@@ -58,6 +58,7 @@ type pages struct {
 	own     atomic.Pointer[draft]  // the page from the last call of Publish, or nil
 	stored  atomic.Pointer[[]byte] // the last page that the store has accepted
 	dirty   chan struct{}          // signalled while own still needs to be written
+	merging chan struct{}          // holds a value during a call of Config.Received
 	awaited atomic.Int32           // the calls of AwaitPage in progress
 	drafted atomic.Bool            // Publish has been called
 	exiting atomic.Bool            // see PrepareExit
@@ -79,7 +80,17 @@ func (p *pages) PageLimit() int {
 }
 
 // PrepareExit must be called before the page for Manager.Exit is made. It may raise PageLimit.
-func (p *pages) PrepareExit() { p.exiting.Store(true) }
+//
+// A node cannot make a page until it has merged the pages that it found at its start. PrepareExit therefore waits for a
+// call of Config.Received that is in progress, or until ctx ends.
+func (p *pages) PrepareExit(ctx context.Context) {
+	p.exiting.Store(true)
+	select {
+	case p.merging <- struct{}{}:
+		<-p.merging
+	case <-ctx.Done():
+	}
+}
 
 // Publish stores this node's page for the other nodes as soon as the store accepts it, and then calls stored, which may
 // be nil. A newer page replaces one that still waits. The slice must not be changed afterwards.
@@ -130,7 +141,9 @@ func (p *pages) run(ctx context.Context) {
 		}
 		pages = slices.DeleteFunc(pages, func(p Page) bool { return len(p.Data) == 0 })
 		if len(pages) > 0 || first {
+			p.merging <- struct{}{}
 			p.cfg.Received(pages)
+			<-p.merging
 		}
 		if first {
 			first = false
