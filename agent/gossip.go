@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -16,7 +14,6 @@ import (
 	"github.com/yacron2/yacron2/agent/confine"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
-	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
@@ -32,6 +29,7 @@ type gossipBackend struct {
 	members     *roster.Node
 	guard       *confine.Guard
 	node        func() string // returns the name of this node
+	summarizer  *summarizer
 	handingOver atomic.Bool
 }
 
@@ -125,7 +123,7 @@ func (b *backends) gossipConfig(cluster *config.Cluster) gossip.Config {
 		ConnectTimeout:  cluster.ConnectTimeout,
 		ElectLeader:     cluster.ElectLeader,
 		Distribution:    cluster.Distribution,
-		Summaries:       (&summarizer{config: b.config.Load, status: b.jobStatus}).summaries,
+		Summaries:       b.newSummarizer().summaries,
 		Serve:           b.replicator.Serve,
 		Met:             b.replicator.Met,
 		Guard:           b.guard,
@@ -153,7 +151,10 @@ func (b *backends) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set
 	b.guard.Refresh()
 	b.drains.Attach(m.SetDrained)
 	b.readiness.Attach(m.SetLacks)
-	return &gossipBackend{Manager: m, log: b.log, settings: b.membership.settings, members: b.membership.roster, guard: b.guard, node: b.node}, nil
+	return &gossipBackend{
+		Manager: m, log: b.log, settings: b.membership.settings, members: b.membership.roster,
+		guard: b.guard, node: b.node, summarizer: b.newSummarizer(),
+	}, nil
 }
 
 // checkGossip checks that a manager for the section could start now. The port cannot be tested while the
@@ -195,58 +196,6 @@ func (b *gossipBackend) Ask(ctx context.Context, process string, body json.RawMe
 		return nil, replication.ErrSilent
 	}
 	return answer, err
-}
-
-// summarizer provides the job summaries that this node sends to its peers, every few seconds. Its cost does not
-// grow with the number of jobs.
-type summarizer struct {
-	config func() *config.Config
-	status func(job string) (scheduler.JobStatus, bool)
-
-	mu    sync.Mutex
-	of    *config.Config
-	names []string // the jobs whose summaries are sent
-}
-
-func (z *summarizer) summaries() map[string]api.JobSummary {
-	z.mu.Lock()
-	defer z.mu.Unlock()
-	if cfg := z.config(); cfg != z.of {
-		z.of, z.names = cfg, gossip.Summarized(summarizedJobs(cfg))
-	}
-	now := time.Now()
-	out := make(map[string]api.JobSummary, len(z.names))
-	for _, name := range z.names {
-		s, ok := z.status(name)
-		if !ok {
-			continue
-		}
-		j := api.JobSummary{Running: s.Running, Enabled: s.Job.Enabled}
-		if !s.Running && !s.NextAt.IsZero() {
-			j.ScheduledIn = new(max(s.NextAt.Sub(now), 0).Seconds())
-		}
-		if last := s.LastRun; last != nil {
-			j.Last = &api.LastSummary{Outcome: api.NullString(last.Outcome), FinishedAt: api.NullString(api.At(last.FinishedAt).String()), ExitCode: last.ExitCode}
-			if took, ok := last.Duration(); ok {
-				j.Last.Duration = new(took.Seconds())
-			}
-		}
-		out[s.Job.Name] = j
-	}
-	return out
-}
-
-// summarizedJobs is like jobNames, but omits the jobs that a confined worker does not get.
-func summarizedJobs(cfg *config.Config) (names []string) {
-	if cfg == nil || !cfg.Confined {
-		return jobNames(cfg)
-	}
-	for _, job := range cfg.Jobs {
-		if !job.Excluded {
-			names = append(names, job.Name)
-		}
-	}
-	return names
 }
 
 // jobNames returns the names of the configured jobs. The result is nil only if cfg is nil.

@@ -48,6 +48,16 @@ type FleetNode struct {
 	Truncated bool
 }
 
+// AddMissing adds the summaries of the jobs that the node has not reported, and applies the usual limits to the result.
+func (n *FleetNode) AddMissing(jobs map[string]api.JobSummary) {
+	all := make(map[string]api.JobSummary)
+	maps.Copy(all, jobs)
+	maps.Copy(all, n.Jobs)
+	kept, truncated := capSummaries(all)
+	n.Jobs = kept
+	n.Truncated = n.Truncated || truncated
+}
+
 // Fleet returns this node, then every peer in configured order with its latest summaries. Countdowns are
 // reduced by their age. Each process appears once.
 func (m *Manager) Fleet() []FleetNode {

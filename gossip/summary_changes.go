@@ -27,7 +27,7 @@ type summaryChanges struct {
 	Truncated bool            `json:"truncated,omitempty"`
 }
 
-// compareWith gives s the version after that of the previous snapshot, and records which jobs have changed.
+// compareWith numbers a new snapshot, and records which jobs have changed since the previous snapshot.
 func (s *snapshot) compareWith(previous *snapshot) {
 	s.version = previous.version + 1
 	s.changedIn = make(map[string]uint64, len(s.jobs))

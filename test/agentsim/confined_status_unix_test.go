@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -99,5 +102,16 @@ func TestJobWhoseHostsAreAllAwayIsAProblem(t *testing.T) {
 		if sent := f.received("onProblem"); len(sent) != 1 {
 			f.t.Errorf("onProblem has sent %v", sent)
 		}
+	})
+}
+
+func TestFleetListsTheJobsThatAConfinedWorkerDoesNotGet(t *testing.T) {
+	inPlaces(t, "confined", func(f *fleet) {
+		nodes := get[api.Fleet](f.spare, "/fleet").Nodes
+		i := slices.IndexFunc(nodes, func(n api.FleetNode) bool { return string(n.NodeName) == f.victim.name })
+		require.NotEqual(f.t, -1, i, "index of the worker")
+		jobs := nodes[i].Jobs
+		assert.NotNil(f.t, jobs["leader-own"].Last, "last run of the worker's own job")
+		assert.Equal(f.t, api.JobSummary{Enabled: true, ScheduledIn: new(40.0)}, jobs[safeJob], "summary of a voter's job")
 	})
 }
