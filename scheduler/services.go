@@ -28,8 +28,7 @@ func (s *Services) includes(inst *instance) bool {
 	case job.Crontab == nil:
 		return false
 	}
-	matches := func(pattern string) bool { return history.Match(pattern, job.Name) }
-	return job.Schedule.Reboot() || slices.ContainsFunc(s.Patterns, matches)
+	return job.Schedule.Reboot() || history.MatchAny(s.Patterns, job.Name)
 }
 
 // LeaveServices stops watching the services, whose processes continue. A service that cannot outlive the agent remains

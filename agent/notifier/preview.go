@@ -2,7 +2,6 @@ package notifier
 
 import (
 	"context"
-	"slices"
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
@@ -34,8 +33,7 @@ func Preview(ctx context.Context, cfg *config.Config, e scheduler.Event) (previe
 
 // becomesProblem reports whether an onProblem section, which may be nil, covers the outcome of a run.
 func becomesProblem(section *config.OnProblem, r *history.Run) bool {
-	matchesJob := func(pattern string) bool { return history.Match(pattern, r.Job) }
-	return section != nil && r.Outcome == history.Failure && !slices.ContainsFunc(section.Except, matchesJob)
+	return section != nil && r.Outcome == history.Failure && !history.MatchAny(section.Except, r.Job)
 }
 
 func noticeOfFailure(r *history.Run) (n alarm.Notice) {
