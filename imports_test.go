@@ -175,7 +175,7 @@ var testsMayImport = map[string][]string{
 	"agent/audit/trail": {"scheduler/schedule"},
 	"test/chaos":        {"api", "test/chaos/judge", "test/testcluster", "test/netcluster", "test/realstore"},
 	"agent/apply":       {"internal/timing"},
-	"test/agentsim":     {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "internal/timing", "lease", "scheduler", "scheduler/history", "scheduler/run", "test/chaos/judge"},
+	"test/agentsim":     {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "gossip/states", "internal/timing", "lease", "scheduler", "scheduler/history", "scheduler/run", "test/chaos/judge"},
 	"test/backends":     {"test/testcluster", "test/realstore", "api"},
 	"test/nettest":      {"test/testcluster", "test/netcluster", "api", "election"},
 	"test/simulation":   {"agent/confine", "core/...", "election", "scheduler/history", "scheduler/outcome"},

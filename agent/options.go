@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/agent/tlscheck"
+	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -109,6 +110,8 @@ type Machine interface {
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 	// AwaitDisk supplies gossip.ReplicaConfig.AwaitDisk.
 	AwaitDisk()
+	// WrapStates supplies gossip.ReplicaConfig.WrapStates.
+	WrapStates(states.Log) states.Log
 	// WrapWAL supplies history.FileConfig.WrapWAL.
 	WrapWAL(history.WALFile) history.WALFile
 	// Connect replaces the store and the clock of a lease backend.

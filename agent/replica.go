@@ -96,6 +96,7 @@ func (m *membership) replicaConfig(cfg *config.Config, node string) gossip.Repli
 	}
 	if m.opts.Machine != nil {
 		replica.AwaitDisk = m.opts.Machine.AwaitDisk
+		replica.WrapStates = m.opts.Machine.WrapStates
 	}
 	return replica
 }

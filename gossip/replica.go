@@ -46,6 +46,8 @@ type ReplicaConfig struct {
 	First bool
 	// AwaitDisk is called before each write, so that a simulation can delay it. It may be nil.
 	AwaitDisk func()
+	// WrapStates supplies states.File.WrapLog.
+	WrapStates func(states.Log) states.Log
 
 	recoverAfter time.Duration // overridden by tests
 }
@@ -89,6 +91,7 @@ func OpenReplica(cfg ReplicaConfig) (*Replica, error) {
 	if err != nil {
 		return nil, err
 	}
+	file.WrapLog = cfg.WrapStates
 	return newReplica(cfg, file, content), nil
 }
 

@@ -22,6 +22,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -58,8 +59,17 @@ type Content struct {
 	Names         map[string]string `json:"names"` // of the peers, by configured host
 }
 
+// Log is the open file to which a File appends its records.
+type Log interface {
+	io.WriterAt
+	Sync() error
+}
+
 // File is an open and locked file. It is not safe for concurrent use.
 type File struct {
+	// WrapLog lets a simulation intercept the writes and the sync of each record. It may be nil.
+	WrapLog func(Log) Log
+
 	path  string
 	lock  *boltfile.File
 	log   *os.File // nil: the next write replaces the file
@@ -250,14 +260,18 @@ func (f *File) Write(c Content, all bool) (err error) {
 }
 
 func (f *File) append(record []byte) error {
-	if _, err := f.log.WriteAt(record, int64(f.size)); err != nil {
+	var log Log = f.log
+	if f.WrapLog != nil {
+		log = f.WrapLog(log)
+	}
+	if _, err := log.WriteAt(record, int64(f.size)); err != nil {
 		return err
 	}
-	if _, err := f.log.WriteAt(header(f.size), 0); err != nil {
+	if _, err := log.WriteAt(header(f.size), 0); err != nil {
 		return err
 	}
 	f.size += len(record)
-	return f.log.Sync()
+	return log.Sync()
 }
 
 // replace closes the files before it renames them, as Windows requires.

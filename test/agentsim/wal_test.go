@@ -40,7 +40,7 @@ func (l *wal) Sync() error {
 	return nil
 }
 
-// losePower is like crash, and also erases the entries of the log that were not synced.
+// losePower is like crash, and also erases the entries of the history's log that were not synced. For states.db, see cachedLog.
 func (n *node) losePower() {
 	synctest.Wait()
 	var unsynced map[int64]int

@@ -1,0 +1,38 @@
+//go:build unix
+
+package agentsim
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// Only the votes on the disks can tell the restarted cluster that the firing has been granted.
+func TestPowerCutOfAllVotersRepeatsNoFiring(t *testing.T) {
+	testutil.Costly(t)
+	job := object{"name": "j", "schedule": "2 * * * *", "command": "60000", "onMissed": "run-all"}
+	playJobs(t, place{setup: setup{name: "static", size: 3}}, []object{job}, func(f *fleet) {
+		// A start rewrites the whole file. The voters would otherwise return without any data, and notice the loss.
+		for _, n := range f.hosts {
+			n.shutDown()
+			n.start()
+			sleep(5 * time.Second)
+		}
+		sleep(time.Until(f.began.Add(2*time.Minute + time.Second)))
+		require.Len(f.t, f.processesOf("j"), 1, "starts before the power cut")
+
+		for _, n := range f.hosts {
+			n.losePower()
+		}
+		for _, n := range f.hosts {
+			n.start()
+		}
+		sleep(time.Minute)
+		assert.Len(f.t, f.processesOf("j"), 1, "starts after the power cut")
+	})
+}
