@@ -22,11 +22,30 @@ const (
 // MountDisk puts a new file system on a directory, until the test ends. It needs root.
 func MountDisk(t *testing.T, dir string, size int) {
 	t.Helper()
-	script := `mkdir -p "$2" && truncate -s "$3" "$1" && mkfs.ext4 -q -m 0 "$1" && mount -o loop "$1" "$2"`
-	if out, err := exec.Command("sh", "-c", script, "sh", filepath.Join(t.TempDir(), "disk"), dir, strconv.Itoa(size)).CombinedOutput(); err != nil {
-		Missing(t, fmt.Sprintf("a loop device with ext4 (%v: %s)", err, out))
-	}
+	mountImage(t, newImage(t, size), dir, "loop")
+}
+
+// newImage returns the path of a file that contains an empty file system.
+func newImage(t *testing.T, size int) string {
+	t.Helper()
+	image := filepath.Join(t.TempDir(), "disk")
+	runDiskTool(t, "truncate", "-s", strconv.Itoa(size), image)
+	runDiskTool(t, "mkfs.ext4", "-q", "-m", "0", image)
+	return image
+}
+
+func mountImage(t *testing.T, image, dir, options string) {
+	t.Helper()
+	Must(t, os.MkdirAll(dir, 0o755))
+	runDiskTool(t, "mount", "-o", options, image, dir)
 	t.Cleanup(func() { Must(t, exec.Command("umount", "--lazy", dir).Run()) })
+}
+
+func runDiskTool(t *testing.T, program string, args ...string) {
+	t.Helper()
+	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
+		Missing(t, fmt.Sprintf("a loop device with ext4 (%s: %v: %s)", program, err, out))
+	}
 }
 
 // FreezeDisk makes all writes to a file system from MountDisk hang, until thaw is called or this process ends.
