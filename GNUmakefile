@@ -122,6 +122,8 @@ demo: build ## Run a cluster of three voters and a worker on loopback until Ctrl
 # Property tests draw the same cases in every run, so that a failure comes from the change.
 RAPID_SEED ?= 1
 GOTEST = RAPID_SEED=$(RAPID_SEED) $(GO) test -vet=off -toolexec nice -timeout $(TIMEOUT)
+# Use RUN instead of -run, so that a target fails if its pattern selects no test.
+RUN = -exec 'sh "$(CURDIR)/scripts/selected-tests"' -run
 RACETEST = CGO_ENABLED=1 $(GOTEST) -race -skip '$(UNRACED_TESTS)'
 
 # Fewer garbage collections save a fifth of the CPU time. Only long tests measure the memory of agents.
@@ -151,7 +153,8 @@ MISTAKES = voter-(program|env-file|dead|replaced)|worker-(tag|account|secret|cro
 
 .PHONY: test-problems
 test-problems: ## Check in simulated time that no job stops silently after MISTAKES, that maintenance sends no message, and that interrupted jobs finish
-	GOGC=400 $(GOTEST) -run '^TestNoJobStopsSilently$$/($(MISTAKES))|^TestMaintenanceSendsNoMessage$$|^TestInterruptedJobsFinish$$' ./test/agentsim
+	GOGC=400 $(GOTEST) $(RUN) '^TestNoJobStopsSilently$$/($(MISTAKES))' ./test/agentsim
+	GOGC=400 $(GOTEST) $(RUN) '^TestMaintenanceSendsNoMessage$$|^TestInterruptedJobsFinish$$' ./test/agentsim
 
 .PHONY: test-stores
 test-stores: stores ## Test against the real etcd, Consul and Kubernetes, without older versions of the agent
@@ -159,7 +162,7 @@ test-stores: stores ## Test against the real etcd, Consul and Kubernetes, withou
 
 .PHONY: test-examples
 test-examples: stores ## Install the Helm chart into a real API server, and run the recipes that need no container
-	$(GOTEST) -run '^Test(Helm|Recipe)' ./test/deploy
+	$(GOTEST) $(RUN) '^TestHelm|^TestRecipe' ./test/deploy
 
 .PHONY: test-browser
 test-browser: uitools ## Test the dashboard and the website in Chromium
@@ -248,14 +251,15 @@ fuzz: ## Run each fuzz target for FUZZTIME
 
 .PHONY: sim
 sim: ## Simulate each scenario with SIM_RUNS seeds and print its digest; check the election with SIM_CHECKS random histories
-	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -v -timeout 0 -run '^TestScenarios$$' ./test/simulation
-	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -timeout 0 -run '^Test(RandomRegrouping|Calendar|RandomPages)$$' ./scheduler ./scheduler/history/replication
+	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -v -timeout 0 $(RUN) '^TestScenarios$$' ./test/simulation
+	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -timeout 0 $(RUN) '^TestRandomRegrouping$$|^TestCalendar$$' ./scheduler
+	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -timeout 0 $(RUN) '^TestRandomPages$$' ./scheduler/history/replication
 	$(GO) test -count=1 -timeout 0 ./election/... -rapid.checks=$(SIM_CHECKS)
 
 .PHONY: modelcheck
 modelcheck: ## Check the register in every order of events in small clusters, and that each safety rule is needed
-	YACRON2_MODELCHECK=1 $(GOTEST) -v -run '^TestNoFiringIsGrantedTwice$$' ./core/register
-	$(GOTEST) -count=1 -v -run '^TestMutantsOfTheRegister$$' ./test/simulation
+	YACRON2_MODELCHECK=1 $(GOTEST) -v $(RUN) '^TestNoFiringIsGrantedTwice$$' ./core/register
+	$(GOTEST) -count=1 -v $(RUN) '^TestMutantsOfTheRegister$$' ./test/simulation
 
 .PHONY: agentsim
 agentsim: ## Run whole agents in simulated time, with AGENT_RUNS seeds for each setup; logs of failures go to .cache
@@ -265,7 +269,7 @@ agentsim: ## Run whole agents in simulated time, with AGENT_RUNS seeds for each 
 .PHONY: chaos
 chaos: ## Check real agents from outside, with all features and faults (CHAOS_SETUP, CHAOS_TIME, CHAOS_SEED)
 	YACRON2_NETNS=1 YACRON2_CHAOS_SETUP='$(CHAOS_SETUP)' YACRON2_CHAOS_TIME=$(CHAOS_TIME) YACRON2_CHAOS_SEED=$(CHAOS_SEED) \
-		$(GO) test -count=1 -v -timeout 0 -parallel $(CHAOS_PARALLEL) -run '^TestChaos$$' ./test/chaos
+		$(GO) test -count=1 -v -timeout 0 -parallel $(CHAOS_PARALLEL) $(RUN) '^TestChaos$$' ./test/chaos
 
 .PHONY: stores
 stores: bin/etcd ## Build the current etcd that tests run
@@ -284,7 +288,7 @@ upgrades: ## Upgrade a cluster on each backend from the previous version, with f
 .PHONY: netns
 netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
 	YACRON2_NETNS=1 $(GO) test -count=1 -p 1 -timeout 30m ./test/netcluster ./test/nettest ./test/deploy
-	YACRON2_NETNS=1 $(GO) test -count=1 -run '^TestUnattendedWorkers$$' ./test/doctest
+	YACRON2_NETNS=1 $(GO) test -count=1 $(RUN) '^TestUnattendedWorkers$$' ./test/doctest
 
 .PHONY: netchaos
 netchaos: ## Run the outside checker with lost packets for CHAOS_TIME; needs what make netns needs
@@ -301,7 +305,7 @@ systemd: ## Test the packages under a real systemd; needs Linux, root, debootstr
 
 .PHONY: test-guest
 test-guest: ## Test limits, a reboot and Docker in an emulated Debian; needs amd64, qemu and what make systemd needs
-	YACRON2_GUEST=1 $(GO) test -count=1 -v -timeout 60m -run '^TestGuest$$' ./test/hosttest
+	YACRON2_GUEST=1 $(GO) test -count=1 -v -timeout 60m $(RUN) '^TestGuest$$' ./test/hosttest
 
 comma := ,
 SKIPPED = $(subst $(comma), ,$(SKIP))
@@ -340,13 +344,14 @@ image: build notices ## Build the container image IMAGE with ENGINE, docker or p
 .PHONY: containers
 containers: ## Run podman's image IMAGE, alone and as clusters; needs Linux and root
 	YACRON2_IMAGE=$(IMAGE) sh scripts/containers $(GO) test -count=1 -v -parallel 1 -timeout 30m \
-		-run '^Test(Image|Compose(Cluster|Acme|Large)$$)' ./test/deploy
+		$(RUN) '^TestImage|^TestComposeCluster$$|^TestComposeAcme$$|^TestComposeLarge$$' ./test/deploy
 
 .PHONY: test-image
 test-image: build notices ## Build the image of a release with this machine's agent, and run it; needs root, mmdebstrap and podman
 	SOURCE_DATE_EPOCH=$(RELEASE_EPOCH) sh scripts/oci-image $(BIN) $$($(GO) env GOARCH) test bin $(BIN).oci.tar
 	YACRON2_IMAGE=yacron2:test YACRON2_E2E_BINARY=$(abspath $(BIN)) sh scripts/containers sh -ec \
-		'podman load -qi $(BIN).oci.tar; $(GO) test -count=1 -run "^TestImage(IsReadyForUse|IsReplacedDuringARun|InRecipe)$$" ./test/deploy'
+		'podman load -qi $(BIN).oci.tar; "$$@"' sh \
+		$(GO) test -count=1 $(RUN) '^TestImageIsReadyForUse$$|^TestImageIsReplacedDuringARun$$|^TestImageInRecipe$$' ./test/deploy
 
 .PHONY: lines
 lines: ## Count the lines of Go that the binary links, without blanks and comments, by package
@@ -447,7 +452,8 @@ bundle: uitypes ## Format the JavaScript and rebuild ui/bundle; needs Node.js an
 
 .PHONY: screenshots
 screenshots: ## Take pictures of the dashboard into .cache, and update those of the website; needs chromium
-	YACRON2_SCREENSHOTS=$(CURDIR)/.cache/screenshots $(GO) test -count=1 -run '^Test(Screenshots|DayOfACluster|Chain|StartForm|History|RunsPage)$$' ./test/uitest
+	YACRON2_SCREENSHOTS=$(CURDIR)/.cache/screenshots $(GO) test -count=1 \
+		$(RUN) '^TestScreenshots$$|^TestDayOfACluster$$|^TestChain$$|^TestStartForm$$|^TestHistory$$|^TestRunsPage$$' ./test/uitest
 	for used in website/screenshots/*.png; do cp .cache/screenshots/$${used##*/} $$used; done
 
 .PHONY: check
