@@ -207,3 +207,12 @@ func TestMessageContainsTheDescriptionOfAnotherHostsJob(t *testing.T) {
 		}
 	})
 }
+
+// The verdict of an idle job is cached for minutes, and only the record of the run can end that.
+func TestFailureOfAnIdleJobIsSentAtOnce(t *testing.T) {
+	life(t, t.TempDir(), time.Second, object{"schedule": notDue, "command": failsSoon}, func(f *fleet, n *node) {
+		sleep(12 * time.Minute)
+		n.mustPost("/jobs/j/start", nil)
+		f.expectTitles(time.Minute, "Job j failed")
+	})
+}

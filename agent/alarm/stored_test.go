@@ -1,0 +1,74 @@
+package alarm
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+// A node that forgets a problem after it has sent the message never sends the recovery.
+
+// storeOnDisk restarts a node with a history file. The result returns the open alarms that the node would find after a crash.
+func (m *member) storeOnDisk() (openAfterCrash func() []history.Alarm) {
+	open := func(dir string) *history.DB {
+		cfg := history.DefaultFileConfig(filepath.Join(dir, "history.db"))
+		cfg.Now = func() time.Time { return epoch }
+		db, err := history.OpenFile(cfg)
+		require.NoError(m.t, err)
+		m.t.Cleanup(func() { db.Close() })
+		return db
+	}
+	dir := m.t.TempDir()
+	m.store = open(dir)
+	m.start()
+	return func() []history.Alarm {
+		synctest.Wait()
+		copied := m.t.TempDir()
+		require.NoError(m.t, os.CopyFS(copied, os.DirFS(dir)))
+		return open(copied).Alarms.Select((*history.Alarm).Open)
+	}
+}
+
+func TestProblemIsStoredBeforeItIsSent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &problemWorld{world: newWorld(t, 1, 1)}
+		m := w.nodes[0]
+		openAfterCrash := m.storeOnDisk()
+		w.enable(m)
+		var stored []history.Alarm
+		send := m.watcher.cfg.ReportProblems
+		m.watcher.cfg.ReportProblems = func(notices []Notice) {
+			stored = openAfterCrash()
+			send(notices)
+		}
+		w.fail("x")
+		w.expect(2*time.Minute, "a +x")
+		assert.Len(t, stored, 1, "alarms on the disk when the message was sent")
+	})
+}
+
+func TestLateAlarmIsStoredBeforeItIsSent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, 1)
+		m := w.nodes[0]
+		openAfterCrash := m.storeOnDisk()
+		m.watcher.Apply(Settings{Jobs: []*scheduler.Job{w.job}, Elect: true}) // A heartbeat would also wait for the disk.
+		var stored []history.Alarm
+		m.watcher.cfg.Report = func(job *scheduler.Job, late report.Alarm, reason string, done func()) {
+			stored = openAfterCrash()
+			m.notify(job, late, reason, done)
+		}
+		w.idle(period + 2*lateAfter)
+		require.Len(t, w.sent, 1, "messages")
+		assert.Len(t, stored, 1, "alarms on the disk when the message was sent")
+	})
+}
