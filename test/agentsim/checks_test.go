@@ -75,7 +75,7 @@ func (w *world) checkContention() {
 
 func (w *world) broken(rule string, about ...any) {
 	w.t.Helper()
-	w.t.Errorf("%s: %v", rule, about)
+	w.t.Errorf("a rule is broken: %s: %v", rule, about)
 }
 
 // hit reports whether a node had a fault at some time of a period.

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -77,8 +80,10 @@ func playWrongClock(f *fleet, ahead time.Duration) {
 	}
 	f.victim.setClock(0)
 	f.expectOpen(time.Minute)
-	if messages := f.received("onProblem"); sends && (len(messages) != 2 || messages[0].from == f.victim) {
-		f.t.Errorf("got %+v, want one problem from another node, and its recovery", messages)
+	if sends {
+		messages := f.received("onProblem")
+		require.Len(f.t, messages, 2, "the problem and its recovery")
+		assert.NotEqual(f.t, f.victim.name, messages[0].from.name, "sender of the problem")
 	}
 	f.locked(func() {
 		for _, p := range f.processes {

@@ -25,9 +25,7 @@ func TestConfinedWorkerShowsOnlyItsHost(t *testing.T) {
 			"POST /jobs/every/start?node=" + f.spare.name,
 		} {
 			method, path, _ := strings.Cut(request, " ")
-			if err := n.running.call(method, path, nil, nil); err == nil || !strings.Contains(err.Error(), api.CodeAskVoter) {
-				f.t.Errorf("%s: %v", request, err)
-			}
+			assert.ErrorContains(f.t, n.running.call(method, path, nil, nil), api.CodeAskVoter, "answer to %s", request)
 		}
 		if jobs := get[[]api.Job](n, "/jobs?scope=cluster"); slices.ContainsFunc(jobs, func(j api.Job) bool { return j.Name == safeJob }) {
 			f.t.Errorf("it lists %s", safeJob)

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -165,9 +168,10 @@ func TestSlowReceiverPassesATestThroughAnotherNode(t *testing.T) {
 		time.AfterFunc(7*time.Second, func() { sender.frozen.Store(false) })
 		var answers []api.ReportAnswer
 		testutil.Must(f.t, f.spare.running.call(http.MethodPost, "/test-reports", nil, &answers))
-		if len(answers) != 1 || !answers[0].Delivered || answers[0].Node != sender.name || len(f.received("onProblem")) != 1 {
-			f.t.Errorf("answers %+v", answers)
-		}
+		require.Len(f.t, answers, 1, "answers")
+		assert.True(f.t, answers[0].Delivered, "the test message should be delivered")
+		assert.Equal(f.t, sender.name, answers[0].Node, "sender")
+		assert.Len(f.t, f.received("onProblem"), 1, "received messages")
 	})
 }
 

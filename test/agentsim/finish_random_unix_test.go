@@ -98,7 +98,8 @@ func (f *fleet) checkRepeatableJobs() {
 	for i, p := range all {
 		superseded := false
 		for _, later := range all[i+1:] {
-			if (later.job == p.job || later.limited && p.limited) && !p.endedBefore(later) {
+			mustNotOverlap := later.job == p.job || later.limited && p.limited
+			if mustNotOverlap && !p.endedBefore(later) {
 				f.t.Errorf("attempts overlap: %v and %v", p, later)
 			}
 			superseded = superseded || later.job == p.job

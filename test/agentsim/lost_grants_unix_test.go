@@ -10,6 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -32,9 +35,10 @@ func TestFiringsUpToTheMarkerAreNotCaughtUp(t *testing.T) {
 			n.start()
 			sleep(10 * time.Second)
 			records := get[api.Runs](n, "/jobs/j/runs")
-			if len(records.Runs) != 2+3 || len(records.Missed) != 1 || records.Missed[0].Code != "fenced" || records.Missed[0].Count != 5 {
-				f.t.Errorf("%d runs, and the missed firings %+v", len(records.Runs), records.Missed)
-			}
+			assert.Len(f.t, records.Runs, 2+3, "stored and caught-up runs")
+			require.Len(f.t, records.Missed, 1, "records of missed firings")
+			assert.Equal(f.t, "fenced", records.Missed[0].Code, "cause of the missed firings")
+			assert.Equal(f.t, 5, records.Missed[0].Count, "missed firings")
 			n.shutDown()
 		}
 		n.start()

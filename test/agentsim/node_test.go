@@ -17,6 +17,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -181,7 +183,7 @@ func (m *machine) stop(ctx context.Context) {
 		m.background.Go(func() {
 			defer m.stopped.Store(true)
 			if err := m.agent.Stop(ctx); err != nil && ctx.Err() == nil {
-				m.t.Errorf("%s: %v", m.name, err)
+				m.t.Errorf("%s failed to stop: %v", m.name, err)
 			}
 		})
 	}
@@ -218,8 +220,10 @@ func (n *node) load() {
 	}
 	if m := n.running; n.up() {
 		m.background.Go(func() {
-			if err := m.agent.Reload(m.alive); err != nil && m.alive.Err() == nil && !strings.Contains(err.Error(), "stopping") {
-				m.t.Errorf("%s: %v", m.name, err)
+			err := m.agent.Reload(m.alive)
+			interrupted := m.alive.Err() != nil || strings.Contains(fmt.Sprint(err), "stopping")
+			if !interrupted {
+				assert.NoError(m.t, err, "reload of %s", m.name)
 			}
 		})
 	}

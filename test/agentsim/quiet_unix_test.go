@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -165,9 +168,9 @@ func (w *world) expectAlarmForHangingJob() {
 	before := len(w.received("onProblem"))
 	sleep(35 * time.Minute)
 	sent := w.received("onProblem")[before:]
-	if len(sent) != 1 || len(sent[0].Problems) != 1 || sent[0].Problems[0].Job != "poll" {
-		w.t.Errorf("after the job poll began to hang, the messages are %v", sent)
-	}
+	require.Len(w.t, sent, 1, "messages after the job began to hang")
+	require.Len(w.t, sent[0].Problems, 1, "problems in the message")
+	assert.Equal(w.t, "poll", sent[0].Problems[0].Job, "reported job")
 }
 
 func (w *world) today() int { return int(time.Since(w.began) / day) }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -43,8 +46,10 @@ func TestRouteSurvivesARestartAndAChangeOfTheSender(t *testing.T) {
 		f.expectTitles(90 * time.Second)
 		f.runOnlyJob("0")
 		f.expectTitles(time.Minute, "team: Job j no longer fails")
-		if sent := f.received("onProblem"); f.spare != nil && len(sent) == 2 && sent[0].from == sent[1].from {
-			f.t.Errorf("the sender has not changed: %v", sent)
+		if f.spare != nil {
+			sent := f.received("onProblem")
+			require.Len(f.t, sent, 2, "the problem and its recovery")
+			assert.NotEqual(f.t, sent[0].from.name, sent[1].from.name, "sender of the recovery")
 		}
 	})
 }
@@ -88,11 +93,11 @@ func TestReportTestCoversEveryRoute(t *testing.T) {
 		var answers []api.ReportAnswer
 		testutil.Must(f.t, f.spare.running.call(http.MethodPost, "/test-reports", nil, &answers))
 		sent := f.received("onProblem")
-		if len(answers) != 2 || answers[0].Route != "" || answers[1].Route != "team" {
-			f.t.Errorf("answers %+v", answers)
-		}
-		if len(sent) != 2 || sent[0].route == sent[1].route || sent[0].id == sent[1].id {
-			f.t.Errorf("sent %v", sent)
-		}
+		require.Len(f.t, answers, 2, "answers")
+		assert.Empty(f.t, answers[0].Route, "route of the first answer")
+		assert.Equal(f.t, "team", answers[1].Route, "route of the second answer")
+		require.Len(f.t, sent, 2, "received messages")
+		assert.NotEqual(f.t, sent[0].route, sent[1].route, "routes of the messages")
+		assert.NotEqual(f.t, sent[0].id, sent[1].id, "IDs of the messages")
 	})
 }
