@@ -3,13 +3,13 @@ package states
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/core/register"
 )
@@ -141,9 +141,10 @@ func TestRefusedFileStaysUnchanged(t *testing.T) {
 	refused := func(node string, want error, remedy string) {
 		t.Helper()
 		before := w.bytes()
-		if _, _, err := Open(w.dir, node, 0); !errors.Is(err, want) || !strings.Contains(fmt.Sprint(err), remedy) || !bytes.Equal(w.bytes(), before) {
-			t.Errorf("%v, want %v", err, want)
-		}
+		_, _, err := Open(w.dir, node, 0)
+		assert.ErrorIs(t, err, want)
+		assert.ErrorContains(t, err, remedy)
+		assert.Equal(t, before, w.bytes(), "content of the refused file")
 	}
 	refused("a", ErrLocked, "stop the other agent")
 	must(t, w.Close())
@@ -162,7 +163,7 @@ func FuzzParse(f *testing.F) {
 		sealed := slices.Concat(make([]byte, 12), names, data)
 		for _, file := range [][]byte{data, append(header(0), seal(sealed, len(names))...)} {
 			if _, err := Parse(file); err != nil && !errors.Is(err, ErrDamaged) {
-				t.Error(err)
+				t.Errorf("got the error %v, want none or ErrDamaged", err)
 			}
 		}
 	})
