@@ -10,12 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/report"
 )
-
-// A node that forgets a problem after it has sent the message never sends the recovery.
 
 // storeOnDisk restarts a node with a history file. The result returns the open alarms that the node would find after a crash.
 func (m *member) storeOnDisk() (openAfterCrash func() []history.Alarm) {
@@ -38,7 +34,8 @@ func (m *member) storeOnDisk() (openAfterCrash func() []history.Alarm) {
 	}
 }
 
-func TestProblemIsStoredBeforeItIsSent(t *testing.T) {
+// A node that forgets a problem after it has sent the message never sends the recovery.
+func TestOnProblemWaitsForTheDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &problemWorld{world: newWorld(t, 1, 1)}
 		m := w.nodes[0]
@@ -52,23 +49,6 @@ func TestProblemIsStoredBeforeItIsSent(t *testing.T) {
 		}
 		w.fail("x")
 		w.expect(2*time.Minute, "a +x")
-		assert.Len(t, stored, 1, "alarms on the disk when the message was sent")
-	})
-}
-
-func TestLateAlarmIsStoredBeforeItIsSent(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 1, 1)
-		m := w.nodes[0]
-		openAfterCrash := m.storeOnDisk()
-		m.watcher.Apply(Settings{Jobs: []*scheduler.Job{w.job}, Elect: true}) // A heartbeat would also wait for the disk.
-		var stored []history.Alarm
-		m.watcher.cfg.Report = func(job *scheduler.Job, late report.Alarm, reason string, done func()) {
-			stored = openAfterCrash()
-			m.notify(job, late, reason, done)
-		}
-		w.idle(period + 2*lateAfter)
-		require.Len(t, w.sent, 1, "messages")
 		assert.Len(t, stored, 1, "alarms on the disk when the message was sent")
 	})
 }

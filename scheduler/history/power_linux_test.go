@@ -109,14 +109,26 @@ func TestMarkerSurvivesAPowerCut(t *testing.T) {
 	assert.WithinDuration(t, until, m.time(), 0, "time of the marker")
 }
 
+// writerWithLog returns a writer that has created its log in dir, and has no database.
+func writerWithLog(t *testing.T, dir string) *writer {
+	w := &writer{cfg: DefaultFileConfig(filepath.Join(dir, "history.db")), wal: newWAL(), memory: NewMemory()}
+	w.openWAL()
+	require.NotNil(t, w.wal.file, "file of the log")
+	t.Cleanup(func() { w.wal.file.Close() })
+	return w
+}
+
+func TestNewLogSurvivesAPowerCut(t *testing.T) {
+	survived := testutil.AfterPowerCut(t, func(dir string) { writerWithLog(t, dir) })
+	assert.FileExists(t, walPath(filepath.Join(survived, "history.db")))
+}
+
 func TestReserveSurvivesAPowerCut(t *testing.T) {
 	var reserved int64
 	survived := testutil.AfterPowerCut(t, func(dir string) {
-		w := &writer{cfg: DefaultFileConfig(filepath.Join(dir, "history.db")), wal: newWAL(), memory: NewMemory()}
-		w.openWAL()
+		w := writerWithLog(t, dir)
 		w.reserveWAL()
 		reserved = w.reserved
-		require.NoError(t, w.wal.file.Close())
 	})
 	require.Positive(t, reserved, "reserved bytes")
 	info, err := os.Stat(walPath(filepath.Join(survived, "history.db")))

@@ -212,11 +212,13 @@ func TestMessageContainsTheDescriptionOfAnotherHostsJob(t *testing.T) {
 	})
 }
 
-// The verdict of an idle job is cached for minutes, and only the record of the run can end that.
-func TestFailureOfAnIdleJobIsSentAtOnce(t *testing.T) {
-	life(t, t.TempDir(), time.Second, object{"schedule": notDue, "command": failsSoon}, func(f *fleet, n *node) {
-		sleep(12 * time.Minute)
-		n.mustPost("/jobs/j/start", nil)
-		f.expectTitles(time.Minute, "Job j failed")
+// The sender judges the job at the instant of its firing, before it has heard of the run, and caches that verdict.
+func TestRecordFromAnotherNodeEndsACachedVerdict(t *testing.T) {
+	testutil.Costly(t)
+	job := object{"name": "j", "schedule": "2 * * * *", "command": failsSoon, "nodes": []string{safeTag}}
+	playJobs(t, place{setup: setup{name: "static", size: 3}}, []object{job}, func(f *fleet) {
+		sleep(time.Until(f.began.Add(2 * time.Minute)))
+		require.NoError(f.t, f.victim.running.call(http.MethodGet, "/metrics", nil, nil))
+		f.expectTitles(40*time.Second, "Job j failed")
 	})
 }

@@ -51,7 +51,7 @@ type machine struct {
 	boot     string
 	loaded   time.Time // of its last reload; guarded by mu
 	handler  http.Handler
-	wal      *wal            // nil without a dataDir
+	cache    *pageCache
 	alive    context.Context // until its power fails
 	kill     context.CancelFunc
 	stopping atomic.Bool
@@ -161,7 +161,7 @@ func (n *node) start() {
 		n.during(fault{nodes: []*node{n}, from: time.Now(), kind: "stop"}, time.Second, n.start)
 		return
 	}
-	m := &machine{node: n, since: time.Now(), boot: fmt.Sprint(n.lives)}
+	m := &machine{node: n, since: time.Now(), boot: fmt.Sprint(n.lives), cache: &pageCache{dataDir: n.dataDir()}}
 	m.alive, m.kill = context.WithCancel(n.over)
 	options := agent.Options{ConfigDirs: []string{n.dir}, NodeName: n.name, Stdout: m, Stderr: m, Machine: m}
 	if !n.volatile {

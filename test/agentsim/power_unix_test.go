@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// Only the votes on the disks can tell the restarted cluster that the firing has been granted.
+// The node that ran the job stays down, so only the votes on the other disks show that the firing has been granted.
 func TestPowerCutOfAllVotersRepeatsNoFiring(t *testing.T) {
 	testutil.Costly(t)
 	job := object{"name": "j", "schedule": "2 * * * *", "command": "60000", "onMissed": "run-all"}
@@ -23,13 +23,13 @@ func TestPowerCutOfAllVotersRepeatsNoFiring(t *testing.T) {
 			n.start()
 			sleep(5 * time.Second)
 		}
-		sleep(time.Until(f.began.Add(2*time.Minute + time.Second)))
+		sleep(time.Until(f.began.Add(2*time.Minute + 100*time.Millisecond)))
 		require.Len(f.t, f.processesOf("j"), 1, "starts before the power cut")
 
 		for _, n := range f.hosts {
 			n.losePower()
 		}
-		for _, n := range f.hosts {
+		for _, n := range f.others(f.processesOf("j")[0].on.node) {
 			n.start()
 		}
 		sleep(time.Minute)
