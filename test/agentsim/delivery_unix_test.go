@@ -212,13 +212,14 @@ func TestMessageContainsTheDescriptionOfAnotherHostsJob(t *testing.T) {
 	})
 }
 
-// The sender judges the job at the instant of its firing, before it has heard of the run, and caches that verdict.
+// A node judges the job at the instant of its firing, before it has heard of the run, and caches that verdict.
 func TestRecordFromAnotherNodeEndsACachedVerdict(t *testing.T) {
 	testutil.Costly(t)
-	job := object{"name": "j", "schedule": "2 * * * *", "command": failsSoon, "nodes": []string{safeTag}}
+	job := object{"name": "j", "schedule": "15 1 * * * * *", "command": failsSoon, "nodes": []string{safeTag}}
 	playJobs(t, place{setup: setup{name: "static", size: 3}}, []object{job}, func(f *fleet) {
-		sleep(time.Until(f.began.Add(2 * time.Minute)))
-		require.NoError(f.t, f.victim.running.call(http.MethodGet, "/metrics", nil, nil))
-		f.expectTitles(40*time.Second, "Job j failed")
+		sleep(time.Until(f.began.Add(75 * time.Second)))
+		assert.Contains(f.t, get[plainText](f.victim, "/metrics"), "yacron2_problems 0", "metrics at the firing")
+		sleep(3 * time.Second)
+		assert.Contains(f.t, get[plainText](f.victim, "/metrics"), "yacron2_problems 1", "metrics after the failure")
 	})
 }

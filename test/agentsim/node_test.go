@@ -244,11 +244,18 @@ func (m *machine) call(method, path string, body, out any) error {
 	if m.handler.ServeHTTP(answer, request); answer.Code >= 300 {
 		return fmt.Errorf("%s %s on %s: %d %s", method, path, m.name, answer.Code, bytes.TrimSpace(answer.Body.Bytes()))
 	}
-	if out == nil {
-		return nil
+	switch out := out.(type) {
+	case nil:
+	case *plainText:
+		*out = plainText(answer.Body.String())
+	default:
+		return json.Unmarshal(answer.Body.Bytes(), out)
 	}
-	return json.Unmarshal(answer.Body.Bytes(), out)
+	return nil
 }
+
+// plainText receives an answer that is not JSON.
+type plainText string
 
 // get returns the answer to a request that must succeed.
 func get[T any](n *node, path string) (out T) {
