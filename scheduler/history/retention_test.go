@@ -48,6 +48,22 @@ func TestOldRecordsExpireExceptTheNewestAndTheNewestSuccess(t *testing.T) {
 	}
 }
 
+func TestOldAlarmsExpire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		<-time.After(time.Until(epoch))
+		limits := DefaultLimits()
+		limits.Age = 24 * time.Hour
+		s := NewMemoryWith(limits, time.Now)
+		for _, job := range []string{"old", "young"} {
+			s.Alarms.Set(Alarm{Job: job, Check: "late", Problem: "p", Resolved: true})
+			<-time.After(limits.Age/2 + time.Hour)
+		}
+		must(t, s.AddRun(finished("other", 0)))
+		assert.Empty(t, s.Alarms.Of("old"), "alarms beyond the age limit")
+		assert.Len(t, s.Alarms.Of("young"), 1, "alarms within the age limit")
+	})
+}
+
 func TestFailuresDoNotDisplaceTheNewestSuccess(t *testing.T) {
 	s := NewMemoryWith(DefaultLimits(), func() time.Time { return epoch.AddDate(0, 0, 1) })
 	must(t, s.AddRun(finished("j", 0)))
