@@ -313,7 +313,8 @@ func (c *cluster) exchange() {
 				to.OnRemoteRecords(news)
 			}
 			current, _ := from.history.Origin()
-			for _, lost := range to.history.Replica.Lose(func(node, origin string) bool { return node == from.node() && origin != current }) {
+			ofFormerStore := func(run *history.Run, origin string) bool { return run.Node == from.node() && origin != current }
+			for _, lost := range to.history.Replica.LoseRuns(ofFormerStore) {
 				to.OnRemoteRecords([]history.Entry{{Run: &lost}})
 			}
 		}

@@ -56,7 +56,7 @@ func TestLostRunHasOneIDOnAllNodes(t *testing.T) {
 	must(t, owner.AddRun(Run{ID: "made up", Job: "j", Node: "a", Attempt: 1, Firing: now, FinishedAt: now, Outcome: Lost, Inferred: true}))
 	catchUp(t, witness, wiped)
 	for i, h := range relayed(t, owner, witness) {
-		h.Replica.Lose(func(_, _ string) bool { return true })
+		h.Replica.LoseRuns(func(*Run, string) bool { return true })
 		if got := h.ClusterRuns("j", 9); len(got) != 1 || got[0].ID != "real" {
 			t.Errorf("node %d has %+v", i, got)
 		}
@@ -69,7 +69,7 @@ func TestReplacedRunIsNeitherLostNorMissed(t *testing.T) {
 	for name, giveUp := range map[string]func(owner, holder *DB){
 		"after its start": func(owner, holder *DB) {
 			catchUp(t, owner, holder)
-			owner.Replica.Lose(func(_, _ string) bool { return true })
+			owner.Replica.LoseRuns(func(*Run, string) bool { return true })
 		},
 		"after its grant": func(owner, _ *DB) {
 			owner.AddRun(Run{ID: "made up", Job: "j", Node: "a", Attempt: 1, Firing: now, FinishedAt: now, Outcome: Lost, Inferred: true})

@@ -86,13 +86,7 @@ func (r *Replica) mergeEntry(origin string, e Entry) bool {
 	return r.records.mergeRun(&record[Run]{origin: origin, number: e.Number, value: *e.Run}, e.Output)
 }
 
-// Lose marks the active runs of other nodes as lost if over reports that their store is gone. It returns
-// those runs.
-func (r *Replica) Lose(over func(node, origin string) bool) (lost []Run) {
-	return r.LoseRuns(func(run *Run, origin string) bool { return over(run.Node, origin) })
-}
-
-// LoseRuns is like Lose, but asks about each run.
+// LoseRuns marks the active runs of other nodes as lost if isLost returns true. It returns those runs.
 func (r *Replica) LoseRuns(isLost func(run *Run, origin string) bool) (lost []Run) {
 	_ = r.change(func() {
 		for _, k := range slices.Collect(maps.Values(r.records.others.started.byID)) {

@@ -14,14 +14,14 @@ func TestRelayedBatchKeepsRunsUntilTheyAreMarkedLost(t *testing.T) {
 	a, b, c := NewMemory(), NewMemory(), NewMemory()
 	origin, _ := a.Origin()
 	fetch := func(to, from *DB) { to.Replica.Merge(from.Replica.Batch(origin, to.Replica.Marks()[origin], 1<<20)) }
-	all := func(_, _ string) bool { return true }
+	all := func(*Run, string) bool { return true }
 	must(t, a.AddStarted(Run{ID: "open", Job: "j", Node: "a", StartedAt: time.Now()}))
 	fetch(b, a)
 	must(t, a.AddRun(finished("other", 0)))
 	fetch(c, a)
-	c.Replica.Lose(all)
+	c.Replica.LoseRuns(all)
 	fetch(b, c)
-	if lost := b.Replica.Lose(all); len(lost) != 1 {
+	if lost := b.Replica.LoseRuns(all); len(lost) != 1 {
 		t.Errorf("b has lost %+v, and has the records %+v", lost, b.ClusterRuns("j", 1))
 	}
 }
@@ -31,14 +31,14 @@ func TestSlowRelayedBatchKeepsRunsUntilTheyAreMarkedLost(t *testing.T) {
 	a, b, c, d := NewMemory(), NewMemory(), NewMemory(), NewMemory()
 	origin, _ := a.Origin()
 	fetchAll := func(to, from *DB) { to.Replica.Merge(from.Replica.Batch(origin, 0, 1<<20)) }
-	all := func(_, _ string) bool { return true }
+	all := func(*Run, string) bool { return true }
 	must(t, a.AddStarted(Run{ID: "open", Job: "j", Node: "a", StartedAt: time.Now()}))
 	fetchAll(c, a)
 	fetchAll(d, a)
-	c.Replica.Lose(all)
+	c.Replica.LoseRuns(all)
 	fetchAll(b, d)
 	fetchAll(b, c)
-	b.Replica.Lose(all)
+	b.Replica.LoseRuns(all)
 	if runs := b.ClusterRuns("j", 1); len(runs) != 1 || runs[0].Outcome != Lost {
 		t.Errorf("b has the records %+v, want the lost run", runs)
 	}

@@ -163,7 +163,7 @@ func (w *world) merge(to, from *disk) {
 		}
 		gone[d.origin] = w.isGone(d.holder)
 	}
-	to.history.Replica.Lose(func(_, origin string) bool { return gone[origin] })
+	to.history.Replica.LoseRuns(func(_ *history.Run, origin string) bool { return gone[origin] })
 }
 
 func (w *world) isGone(h core.Holder) bool { return w.lostDisk[h] || w.holders[h].dead }
