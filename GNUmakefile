@@ -20,7 +20,7 @@ SOURCE_VERSION = $(shell sed -n 's/^const Source = "\(.*\)"/\1/p' internal/versi
 TARGET      ?=
 SKIP        ?=
 DIST        ?= dist
-# The commit of the latest release, with which make apidiff compares package api.
+# The commit of the latest release, with which make apidiff and make peers compare.
 PREVIOUS_RELEASE ?= a6b83405
 # What make vuln does if it cannot reach its database: fail or warn.
 VULN_OFFLINE ?= fail
@@ -236,14 +236,14 @@ scale: ## Measure what a node costs in clusters of SCALE nodes, all in one proce
 bin/supercronic: tools/supercronic/go.mod tools/supercronic/go.sum
 	cd tools/supercronic && $(GO) build -o ../../bin/supercronic github.com/aptible/supercronic
 
-bin/yacron2-0.3.0:
-	mkdir -p $@.src && git archive 61eac013 | tar -xC $@.src
+bin/yacron2-$(PREVIOUS_RELEASE):
+	mkdir -p $@.src && git archive $(PREVIOUS_RELEASE) | tar -xC $@.src
 	cd $@.src && CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -o ../$(@F) .
 	rm -r $@.src
 
 .PHONY: peers
-peers: build bin/yacron2-0.3.0 bin/supercronic ## Compare starts and memory with 0.3.0, supercronic, Debian's cron and a bare loop
-	@$(GO) run ./tools/peers -minutes $(MINUTES)
+peers: build bin/yacron2-$(PREVIOUS_RELEASE) bin/supercronic ## Compare starts and memory with PREVIOUS_RELEASE, supercronic, Debian's cron and a bare loop
+	@$(GO) run ./tools/peers -release bin/yacron2-$(PREVIOUS_RELEASE) -minutes $(MINUTES)
 
 .PHONY: fuzz
 fuzz: ## Run each fuzz target for FUZZTIME

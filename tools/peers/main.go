@@ -28,7 +28,7 @@ func main() {
 func run(ctx context.Context, args []string) error {
 	fs := flag.NewFlagSet("peers", flag.ContinueOnError)
 	agent := fs.String("agent", "bin/yacron2", "`PROGRAM` of the agent")
-	release := fs.String("release", "bin/yacron2-0.3.0", "`PROGRAM` of the agent's last release")
+	release := fs.String("release", "yacron2", "`PROGRAM` of the agent's last release")
 	supercronic := fs.String("supercronic", "bin/supercronic", "`PROGRAM` of supercronic")
 	jobs := fs.Int("jobs", 1000, "`NUMBER` of jobs that are due at one instant")
 	minutes := fs.Int("minutes", 4, "`NUMBER` of minutes to measure")
