@@ -143,7 +143,7 @@ func TestStateTooLong(t *testing.T) {
 	}
 }
 
-func TestcapSummaries(t *testing.T) {
+func TestCapSummaries(t *testing.T) {
 	jobs := map[string]api.JobSummary{"": {}, "bad\n": {}, strings.Repeat("x", maxJobLen+1): {}, "good": {Enabled: true}}
 	out, truncated := capSummaries(jobs)
 	assert.Equal(t, map[string]api.JobSummary{"good": {Enabled: true}}, out, "summaries with valid names")

@@ -185,5 +185,13 @@ func TestWorkerCannotWriteReservedSettings(t *testing.T) {
 		key := store.SettingKey(setting)
 		testutil.Await(t, "the voter writes "+setting, func() bool { return write(voter, key) == nil })
 		assert.Error(t, write(worker, key), "the worker's write of %s", setting)
+
+		var stored string
+		keep := func(_ string, read store.Read) ([]byte, error) {
+			stored = string(read.Value)
+			return read.Value, nil
+		}
+		testutil.Await(t, "the voter reads "+setting, func() bool { return voter.Update(t.Context(), []string{key}, keep)[0] == nil })
+		assert.Equal(t, voter.host, stored, "value of %s after the worker's write", setting)
 	}
 }
