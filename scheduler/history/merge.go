@@ -78,7 +78,7 @@ const (
 	// InProgress is the record of a start. If the run's node is gone, the other nodes turn the record into
 	// LostAfterStart.
 	InProgress
-	// LostAfterStart is the guess of a node that saw the start but not the end; see Replica.Lose.
+	// LostAfterStart is the guess of a node that saw the start but not the end; see Replica.LoseRuns.
 	LostAfterStart
 	// LostAndReported is the guess of an owner that had the record of the start.
 	LostAndReported

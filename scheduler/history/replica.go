@@ -203,7 +203,7 @@ func (r *Replica) running(origin string) (ids []string) {
 		ids = append(ids, k.value.ID)
 	}
 	if origin != "" { // This store's own batches are frequent, and need not search the runs of all hosts.
-		// Include the runs that Lose has marked. That change is not replicated, so the receiver has to mark them
+		// Include the runs that LoseRuns has marked. That change is not replicated, so the receiver has to mark them
 		// itself.
 		for k := range r.records.others.runs.all {
 			if k.origin == origin && k.value.endUnknown() {

@@ -16,7 +16,7 @@ const CancelledText = "it was cancelled or replaced, and its node has not shared
 // not seen the loss.
 func inferRun(in *Input) Record {
 	if startIsKnown := in.WasGivenUp() && in.Known.Attempt != nil; in.Firing == 0 && !startIsKnown {
-		return Record{} // A run without a firing is identified only by its start record; see history.Replica.Lose.
+		return Record{} // A run without a firing is identified only by its start record; see history.Replica.LoseRuns.
 	}
 	dropped := in.droppedWork()
 	if known := in.Known.Attempt; known != nil {
