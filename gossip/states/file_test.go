@@ -168,3 +168,15 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// failingSync is a disk that accepts writes, but cannot make them durable.
+type failingSync struct{ Log }
+
+func (failingSync) Sync() error { return assert.AnError }
+
+func TestWriteFailsWithoutItsSync(t *testing.T) {
+	w := open(t, t.TempDir())
+	w.WrapLog = func(log Log) Log { return failingSync{log} }
+	assert.ErrorIs(t, w.put("job", []byte("granted")), assert.AnError)
+	assert.True(t, w.NeedsAll(), "the next write should replace the file")
+}
