@@ -47,4 +47,6 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: go test -count=1 -timeout 25m -run '^Test(Managers|States|LargestStates)$|^TestConformance$/^late$' ./lease/consul
+      - run: >-
+          go test -count=1 -timeout 25m -exec "sh $PWD/scripts/selected-tests"
+          -run '^TestManagers$|^TestStates$|^TestLargestStates$|^TestConformance$/^late$' ./lease/consul
