@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -152,6 +153,10 @@ func (d *demo) leader(ctx context.Context, n int) string {
 		c, err := client.Cluster(ctx)
 		client.Close()
 		if err != nil || c.Leader == "" || c.Agreeing != min(n, voters) || c.Stopping || leader != "" && leader != string(c.Leader) {
+			return ""
+		}
+		isPending := func(p api.Peer) bool { return p.Status != api.PeerAgreed }
+		if n == len(names) && slices.ContainsFunc(c.Peers, isPending) {
 			return ""
 		}
 		leader = string(c.Leader)
