@@ -40,7 +40,10 @@ func (s subject) failure(run *api.Run) condition {
 		Detail: failureText(run.Node, cmp.Or(run.Cause, string(run.FailReason), run.Outcome)),
 		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(run), Command: s.repeat(run),
 	}}
-	if !run.RetryAt.IsZero() {
+	if retry := s.runningRetry(run); retry != nil && (!s.PerHost || retry.Node == run.Node) {
+		f.Detail += fmt.Sprintf("; attempt %d is running", retry.Attempt)
+		f.Advice = "Wait for that attempt. If all attempts fail, fix the cause and repeat the job"
+	} else if !run.RetryAt.IsZero() {
 		f.Detail += "; retry at " + instantText(run.RetryAt)
 	}
 	f.retryAhead = slices.Contains(s.Retrying, run.ID) && !slices.Contains(s.FailedAgain, run.ID)
@@ -61,9 +64,18 @@ func (s subject) retryAhead(run *api.Run) bool {
 	if run.RetryAt.IsZero() || slices.Contains(s.FailedAgain, run.ID) {
 		return false
 	}
-	isRetry := func(r api.RunningRun) bool { return r.Firing.Equal(run.Firing.Time) && r.Attempt > run.Attempt }
 	waitsByRule := s.Waiting != "" || s.Pause != nil
-	return s.Now.Sub(run.RetryAt.Time) < DefaultGrace || waitsByRule || slices.ContainsFunc(s.RunningOn, isRetry)
+	return s.Now.Sub(run.RetryAt.Time) < DefaultGrace || waitsByRule || s.runningRetry(run) != nil
+}
+
+// runningRetry returns the later attempt of the same firing that is in progress, or nil.
+func (s subject) runningRetry(run *api.Run) *api.RunningRun {
+	for _, r := range s.RunningOn {
+		if r.Firing.Equal(run.Firing.Time) && r.Attempt > run.Attempt {
+			return &r
+		}
+	}
+	return nil
 }
 
 // overdueOn returns the exceeded limits of the job's sla that count for a node.

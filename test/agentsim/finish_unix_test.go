@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -252,5 +254,19 @@ func TestManualRunIsGivenUpButNotRetried(t *testing.T) {
 		if last := get[api.Job](f.spare, "/jobs/"+backupJob+"?scope=cluster").LastRun; last.Outcome != api.OutcomeLost {
 			f.t.Errorf("the last run has the outcome %q, want lost", last.Outcome)
 		}
+	})
+}
+
+// Advice to run the job now would start it beside its own retry.
+func TestStatusSaysToWaitForARunningRetry(t *testing.T) {
+	term := newTerminal(t)
+	playBackup(t, places[0], func(f *fleet) {
+		f.victim.losePower()
+		f.victim.start()
+		sleep(time.Minute)
+		f.expectAttempts("1 on a", "2 on a")
+		shown := term.run(f.victim, "yacron2 status").output
+		assert.Contains(f.t, shown, "attempt 2 is running", "cause in status")
+		assert.Contains(f.t, shown, "Wait for that attempt", "advice in status")
 	})
 }
