@@ -38,7 +38,7 @@ func TestFiringsUpToTheMarkerAreNotCaughtUp(t *testing.T) {
 			assert.Len(f.t, records.Runs, 2+3, "stored and caught-up runs")
 			require.Len(f.t, records.Missed, 1, "records of missed firings")
 			assert.Equal(f.t, "fenced", records.Missed[0].Code, "cause of the missed firings")
-			assert.Equal(f.t, 5, records.Missed[0].Count, "missed firings")
+			assert.Equal(f.t, int64(5), records.Missed[0].Count, "missed firings")
 			n.shutDown()
 		}
 		n.start()
