@@ -33,8 +33,9 @@ type watchedJob struct {
 	counts map[string]uint64 // how many problems this node has reported, by the name of the limit
 }
 
-// evaluateLimits checks a job's runs on node, or on all nodes if node is "". mu is held.
-func (w *Watcher) evaluateLimits(j *watchedJob, node string, now time.Time) []health.LimitCheck {
+// evaluateLimits checks a job's runs on node, or on all nodes if node is "". clockSet is the result of Clock.LastSet
+// from before now was read. mu is held.
+func (w *Watcher) evaluateLimits(j *watchedJob, node string, now, clockSet time.Time) []health.LimitCheck {
 	name, store := j.job.Name, w.cfg.Store
 	if j.added {
 		j.added = false
@@ -49,7 +50,6 @@ func (w *Watcher) evaluateLimits(j *watchedJob, node string, now time.Time) []he
 	}
 	limits.Reachable = slices.ContainsFunc(limits.Running, func(r history.Run) bool { return node != "" || w.cfg.Reaches(r.Node) })
 	version := store.RunsVersion(name)
-	clockSet := w.cfg.Clock.LastSet()
 	if version != j.version || !clockSet.Equal(j.clockSet) {
 		j.version, j.clockSet = version, clockSet
 		limits.Ended = w.endedRuns(name, node)

@@ -225,6 +225,8 @@ func (w *Watcher) evaluate(now time.Time) {
 	if s, _ := w.watching(); s.Cluster {
 		cluster = w.cfg.ClusterHealth()
 	}
+	// If the clock is set between these two calls, the next evaluation notices that and reads the runs again.
+	clockSet := w.cfg.Clock.LastSet()
 	wall := w.cfg.Clock.Now().UTC() // recorded times are compared with the times of other nodes
 	var send []func()
 	w.mu.Lock()
@@ -253,7 +255,7 @@ func (w *Watcher) evaluate(now time.Time) {
 	}
 	for _, j := range w.jobs {
 		node, mayReport := w.scope(j, now, reports)
-		for _, check := range w.evaluateLimits(j, node, wall) {
+		for _, check := range w.evaluateLimits(j, node, wall, clockSet) {
 			send = append(send, w.applyCheck(j, &check, node, mayReport, wall)...)
 		}
 		j.edited = j.edited && !mayReport && w.role.Reports // the reload may delay its messages
