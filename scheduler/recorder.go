@@ -92,6 +92,7 @@ func (s *recorder) write(e *trackedJob, r outcome.Record) {
 	case !r.Report:
 		s.logHistoryError(e.lastJob, s.history.AddRun(*r.Run))
 	case r.Run.Inferred:
+		s.log.Warn("run lost", "job", e.name, "run", r.Run.ID, "node", r.Run.Node, "attempt", r.Run.Attempt, "reason", r.Run.FailReason)
 		s.reportRun(e, RunFinished, r.Run, nil)
 	default:
 		s.log.Warn(r.Run.FailReason, "job", e.name, "attempt", r.Run.Attempt)
