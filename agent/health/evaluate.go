@@ -47,7 +47,7 @@ func Evaluate(policy Policy, timeline Timeline, now time.Time) Verdict {
 			return Verdict{Needs: e.needs}
 		}
 		e.results.SwitchedOff = e.Definition.SwitchedOff && !e.isDisabledByHost()
-		v = explain(subject{e.Entry, &e.Policy, &e.Placement, &e.results, now})
+		v = explain(e.subject())
 		e.wakeForSchedule()
 	}
 	if timeline.Limits != nil {
@@ -72,6 +72,11 @@ type evaluator struct {
 	// isPastGrace is set if only the Details or health.minGrace can keep the job from being overdue.
 	isPastGrace bool
 	frequent    *bool // the result of isFrequent, once it is known
+}
+
+// subject returns the job with the results that have been found so far.
+func (e *evaluator) subject() subject {
+	return subject{e.Entry, &e.Policy, &e.Placement, &e.results, e.now}
 }
 
 // evaluateFirings applies the rules about the firings that this node follows.

@@ -40,7 +40,7 @@ func (s subject) failure(run *api.Run) condition {
 		Detail: failureText(run.Node, cmp.Or(run.Cause, string(run.FailReason), run.Outcome)),
 		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(run), Command: s.repeat(run),
 	}}
-	if retry := s.runningRetry(run); retry != nil && (!s.PerHost || retry.Node == run.Node) {
+	if retry := s.runningRetry(run); retry != nil {
 		f.Detail += fmt.Sprintf("; attempt %d is running", retry.Attempt)
 		f.Advice = "Wait for that attempt. If all attempts fail, fix the cause and repeat the job"
 	} else if !run.RetryAt.IsZero() {
@@ -71,7 +71,7 @@ func (s subject) retryAhead(run *api.Run) bool {
 // runningRetry returns the later attempt of the same firing that is in progress, or nil.
 func (s subject) runningRetry(run *api.Run) *api.RunningRun {
 	for _, r := range s.RunningOn {
-		if r.Firing.Equal(run.Firing.Time) && r.Attempt > run.Attempt {
+		if r.Firing.Equal(run.Firing.Time) && r.Attempt > run.Attempt && s.actsFor(r.Node, run.Node) {
 			return &r
 		}
 	}

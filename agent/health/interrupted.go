@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/apirecord"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -98,20 +99,28 @@ func (e *evaluator) retryFollows(run *history.Run) bool {
 	if !run.WasInterrupted() || !retry.FollowsInterruption(run.Trigger, run.Attempt) {
 		return false
 	}
-	isRunning := slices.ContainsFunc(e.Entry.RunningOn, func(r api.RunningRun) bool { return r.Firing.Equal(run.Firing) && r.Attempt > run.Attempt })
+	s := e.subject()
+	if s.runningRetry(new(apirecord.Run(*run))) != nil {
+		return true
+	}
+	if e.Entry.Remote || !s.actsFor(s.Self, run.Node) {
+		// Only the run's host knows whether the retry is waiting, so allow it time to start.
+		return e.since(run.FinishedAt)-retry.InitialDelay < DefaultGrace
+	}
 	isGranted := slices.ContainsFunc(e.Status.Grants, func(g scheduler.Grant) bool { return g.Firing.Equal(run.Firing) })
-	isWaiting := e.Status.Retries > 0 || e.Entry.Remote && e.since(run.FinishedAt) < DefaultGrace
+	isWaiting := e.Status.Retries > 0
 	if !run.RetryAt.IsZero() && e.since(run.RetryAt) > DefaultGrace { // The retry is long overdue.
 		isWaiting = isWaiting && (e.Status.Waiting != "" || e.Placement.Pause != nil)
 	}
 	cannotTell := e.Placement.NoQuorum && !e.PerHost
-	return isRunning || isGranted || isWaiting || cannotTell
+	return isGranted || isWaiting || cannotTell
 }
 
 // wasRetried reports whether retry.interrupted has made up for a run with one of the later runs.
 func (e *evaluator) wasRetried(run *history.Run, later []*history.Run) bool {
 	isRetry := func(next *history.Run) bool {
-		return next.Firing.Equal(run.Firing) && next.Attempt > run.Attempt && !next.IsDroppedRetry()
+		isLaterAttempt := next.Firing.Equal(run.Firing) && next.Attempt > run.Attempt
+		return isLaterAttempt && !next.IsDroppedRetry() && e.replaces(run.Node, next)
 	}
 	return e.Definition.Retry.Interrupted && slices.ContainsFunc(later, isRetry)
 }

@@ -82,8 +82,8 @@ type SlowRun struct {
 	Overtaken bool // a later run has succeeded
 }
 
-// slowRunsElsewhere returns the runs of a cluster's job that may hang on reachable hosts other than the given one. A
-// problem of that host must not stand for them, because a silence may cover only that host.
+// slowRunsElsewhere returns the runs of a cluster's job that may hang on reachable hosts other than the given one.
+// These runs need their own problems. Otherwise, a silence for the given host would hide them too.
 func (s subject) slowRunsElsewhere(node string) (runs []api.RunningRun) {
 	if s.PerHost || node == "" {
 		return nil

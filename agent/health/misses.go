@@ -77,7 +77,7 @@ func (e *evaluator) runsAfter(m *history.Missed) (rerun, repaired bool) {
 		}
 	}
 	for _, run := range e.Entry.RunningOn {
-		rerun = rerun || e.runsForHost(m.Node, &run) && run.StartedAt.After(m.Firing)
+		rerun = rerun || e.subject().actsFor(run.Node, m.Node) && run.StartedAt.After(m.Firing)
 	}
 	return rerun, repaired || e.hasStayedUp(outage{node: m.Node, at: m.Firing, missed: true})
 }

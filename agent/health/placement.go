@@ -23,6 +23,7 @@ type Placement struct {
 	Withheld     []api.Withheld
 	Runners      []string // the nodes to which a firing would go, whether or not they have paused the job
 	Silent       []string // the nodes with a run in progress that should answer, and do not
+	Departed     []string // the nodes in the records whose agents have stopped, and may return under different names
 	SteppedAside []string // the Places whose clocks are wrong, if no node can run the job
 	Unavailable  string   // why none of the Places can own the job
 	StateError   string   // why the shared state of the job's chain cannot be read or written

@@ -87,7 +87,7 @@ func (e *evaluator) replaces(node string, later *history.Run) bool {
 	if !e.PerHost || node == later.Node {
 		return true
 	}
-	return slices.Contains(e.Departed, node) || slices.Contains(e.OwnRuns, later)
+	return slices.Contains(e.Placement.Departed, node) || slices.Contains(e.OwnRuns, later)
 }
 
 // repairs reports whether a later run takes the place of the result of a firing on a node. A backfill of an older firing
@@ -102,10 +102,10 @@ func (e *evaluator) repairs(node string, firing time.Time, later *history.Run) b
 	return hasResult && e.replaces(node, later)
 }
 
-// runsForHost reports whether the result of a run in progress will take the place of a result on a node.
-func (e *evaluator) runsForHost(node string, run *api.RunningRun) bool {
-	isSuccessor := e.Placement.Alone || slices.Contains(e.Departed, node)
-	return !e.PerHost || run.Node == node || isSuccessor
+// actsFor reports whether a new run on the node runner will take the place of an earlier result on the given host.
+func (s subject) actsFor(runner, host string) bool {
+	isSuccessor := s.Alone || slices.Contains(s.Departed, host)
+	return !s.PerHost || runner == host || isSuccessor
 }
 
 func isRegular(run *history.Run) bool { return !run.IsBackfill() }

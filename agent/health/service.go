@@ -89,7 +89,7 @@ func (e *evaluator) hasStayedUp(o outage) bool {
 	}
 	o.at = e.Clock.Adjust(o.at)
 	isUp := func(run api.RunningRun) bool {
-		return !run.Unreachable && e.runsForHost(o.node, &run) && o.uptime(e.Clock.Adjust(run.StartedAt.Time), e.now) >= e.MinGrace
+		return !run.Unreachable && e.subject().actsFor(run.Node, o.node) && o.uptime(e.Clock.Adjust(run.StartedAt.Time), e.now) >= e.MinGrace
 	}
 	return slices.ContainsFunc(e.Entry.RunningOn, isUp) && e.recoversByStayingUp(o)
 }
@@ -98,7 +98,7 @@ func (e *evaluator) hasStayedUp(o outage) bool {
 // run leaves only a skip.
 func (e *evaluator) wasUpUntilReplaced(o outage) bool {
 	return e.hasDetails() && slices.ContainsFunc(e.Details.SkipsOfAllHosts, func(skip scheduler.Skip) bool {
-		isLaterRun := skip.Code == scheduler.CodeReplaced && skip.Firing.After(o.at) && e.runsForHost(o.node, &api.RunningRun{Node: skip.Node})
+		isLaterRun := skip.Code == scheduler.CodeReplaced && skip.Firing.After(o.at) && e.subject().actsFor(skip.Node, o.node)
 		return isLaterRun && e.nextFiring(skip.Firing).Sub(skip.Firing) >= e.MinGrace
 	})
 }

@@ -44,9 +44,8 @@ type Timeline struct {
 	// OwnRuns is set if all records are about this host, whatever node name they contain. It lists the runs that were
 	// recorded in this dataDir.
 	OwnRuns []*history.Run
-	// Left lists the nodes in the records that no longer run the job. Departed lists the nodes whose agents have stopped
-	// and may return under different names.
-	Left, Departed []string
+	// Left lists the nodes in the records that no longer run the job.
+	Left []string
 
 	Firings *Firings // nil if this node does not follow the job's firings
 	Details *Details // collected on request; see Verdict.Needs

@@ -70,7 +70,7 @@ func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 			t.Left = append(t.Left, node)
 		}
 		if records.hasDeparted(s.view, node) {
-			t.Departed = append(t.Departed, node)
+			t.Placement.Departed = append(t.Placement.Departed, node)
 		}
 	}
 }

@@ -77,6 +77,12 @@ func (f *fleet) expectQuietSuccess() {
 	}
 }
 
+// hasLogged reports whether any agent has logged the text.
+func (w *world) hasLogged(text string) (found bool) {
+	w.locked(func() { found = strings.Contains(w.log.String(), text) })
+	return found
+}
+
 func TestJobOutlivesItsHost(t *testing.T) {
 	term := newTerminal(t)
 	const oneWay = "it receives nothing"
@@ -107,6 +113,7 @@ func TestJobOutlivesItsHost(t *testing.T) {
 
 					sleep(6 * time.Minute)
 					f.expectAttempts("1 on a", "2 on b")
+					assert.True(f.t, f.hasLogged("run lost: job="+backupJob), "an agent should have logged the loss")
 					latest := lostAfter + killTimeout + retryDelay + 25*time.Second
 					if name == oneWay { // The node is not silent until it has given up its connections.
 						latest += 10 * time.Second
@@ -269,4 +276,41 @@ func TestStatusSaysToWaitForARunningRetry(t *testing.T) {
 		assert.Contains(f.t, shown, "attempt 2 is running", "cause in status")
 		assert.Contains(f.t, shown, "Wait for that attempt", "advice in status")
 	})
+}
+
+func TestEachHostWaitsForItsOwnRetry(t *testing.T) {
+	testutil.Long(t, "a cluster takes seconds")
+	job := object{
+		"name": "sync", "schedule": "1 * * * *", "command": "60000 1", "clusterPolicy": everyNode, "nodes": []string{sharedTag},
+		"onFailure": object{"retry": object{"maximumRetries": 1}},
+	}
+	playJobs(t, places[1], []object{job}, func(f *fleet) {
+		sleep(time.Until(f.began.Add(150 * time.Second)))
+		problems := get[[]api.OpenProblem](f.spare, "/problems")
+		assert.Len(f.t, problems, 2, "problems after a failure on each host")
+		for _, p := range problems {
+			assert.Contains(f.t, p.Repair, "Wait for that attempt", "advice for host %s", p.Node)
+		}
+	})
+}
+
+// The node that sends the messages does not know that another host's own retry is waiting.
+func TestInterruptedEveryNodeJobIsRetriedQuietly(t *testing.T) {
+	testutil.Long(t, "a cluster takes seconds")
+	job := object{
+		"name": backupJob, "schedule": "1 * * * *", "command": "30000", "clusterPolicy": everyNode, "nodes": []string{sharedTag},
+		"onFailure": object{"retry": object{"maximumRetries": 1, "initialDelay": "2m", "interrupted": true}},
+	}
+	for _, p := range places[1:] {
+		t.Run(p.name, func(t *testing.T) {
+			playJobs(t, p, []object{job}, func(f *fleet) {
+				sleep(time.Until(f.began.Add(70 * time.Second)))
+				f.spare.losePower()
+				f.spare.start()
+				sleep(5 * time.Minute)
+				assert.Len(f.t, f.processesOf(backupJob), 3, "one attempt on each host, and the retry")
+				f.expectQuietSuccess()
+			})
+		})
+	}
 }
