@@ -123,7 +123,6 @@ func (b *backends) gossipConfig(cluster *config.Cluster) gossip.Config {
 		ConnectTimeout:  cluster.ConnectTimeout,
 		ElectLeader:     cluster.ElectLeader,
 		Distribution:    cluster.Distribution,
-		Summaries:       b.newSummarizer().summaries,
 		Serve:           b.replicator.Serve,
 		Met:             b.replicator.Met,
 		Guard:           b.guard,
@@ -142,6 +141,8 @@ func (b *backends) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set
 	g.JobSetID, g.Voter, g.Replica, g.Pinned = set.id, &b.membership.voting.voter, replica, pinned
 	origin, _ := b.history.Origin()
 	g.Holder = scheduler.HolderOf(origin)
+	jobs := &summarizer{config: b.config.Load, status: b.jobStatus}
+	g.Summaries = jobs.summaries
 	m, err := gossip.New(g)
 	if err != nil {
 		return nil, err
@@ -153,7 +154,7 @@ func (b *backends) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set
 	b.readiness.Attach(m.SetLacks)
 	return &gossipBackend{
 		Manager: m, log: b.log, settings: b.membership.settings, members: b.membership.roster,
-		guard: b.guard, node: b.node, summarizer: b.newSummarizer(),
+		guard: b.guard, node: b.node, summarizer: jobs,
 	}, nil
 }
 

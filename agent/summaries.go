@@ -21,10 +21,6 @@ type summarizer struct {
 	names []string // the jobs whose summaries are sent
 }
 
-func (b *backends) newSummarizer() *summarizer {
-	return &summarizer{config: b.config.Load, status: b.jobStatus}
-}
-
 func (z *summarizer) summaries() map[string]api.JobSummary {
 	z.mu.Lock()
 	defer z.mu.Unlock()
