@@ -13,8 +13,9 @@ import (
 func jobHistoryCommand(c *command) action {
 	c.describe("List a job's runs and missed firings", "[options] JOB", `
 Lists a job's finished runs on all nodes, oldest first, and its missed firings
-with their reasons. With -format=json, prints the response of GET
-/jobs/JOB/runs, which covers other nodes only with -cluster.`)
+with their reasons. The number after a trigger is the attempt, so "retry 2" is
+the first retry. With -format=json, prints the response of GET /jobs/JOB/runs,
+which covers other nodes only with -cluster.`)
 	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and 50 in JSON.")
 	c.clusterFlag()
 	c.formatFlag()

@@ -112,7 +112,7 @@ func TestJobHistory(t *testing.T) {
 	if r := run(t, nil, "job", "history", "-format=json", "-n=2", "a/b", "-address", address); strings.Count(r.out, `"outcome"`) != 2 {
 		t.Errorf("-n=2 prints\n%s", r.out)
 	}
-	run(t, nil, "job", "history", "new", "-address", address).expect(t, exitOK, []string{"new: no runs yet\n"}, nil)
+	run(t, nil, "job", "history", "new", "-address", address).expect(t, exitOK, []string{"new: no finished runs yet\n"}, nil)
 	run(t, nil, "job", "history", "feeed", "-address", address).expect(t, exitFailed, nil, []string{`no job "feeed", did you mean "feed"?`})
 	run(t, nil, "job", "history", "-n=0", "a").expect(t, exitMisuse, nil, []string{"-n=0: must be a number above 0"})
 }

@@ -176,7 +176,7 @@ func triggerText(trigger string, attempt int) string {
 // statsText sums up the runs that the agent keeps.
 func statsText(s *api.Stats) string {
 	if s.Total == 0 {
-		return "no runs yet"
+		return "no finished runs yet"
 	}
 	text := fmt.Sprintf("%s kept, %d success, %d failure, %d cancelled", count(s.Total, "run"), s.Success, s.Failure, s.Cancelled)
 	text += textIf(s.Lost > 0, fmt.Sprintf(", %d lost", s.Lost))

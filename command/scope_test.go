@@ -73,7 +73,7 @@ func TestScopeOfQuestions(t *testing.T) {
 func TestOldAgents(t *testing.T) {
 	const tooOld = "the agent is too old to return data for all nodes of the cluster"
 	env, asked := requests(t, "", `{"name": "a"}`)
-	run(t, env, "job", "history", "a").expect(t, exitOK, []string{"a: no runs yet\n"}, []string{"hint: " + tooOld + ": showing only its own node\n"})
+	run(t, env, "job", "history", "a").expect(t, exitOK, []string{"a: no finished runs yet\n"}, []string{"hint: " + tooOld + ": showing only its own node\n"})
 	for _, command := range []string{"job list", "job show a", "job history a", "job logs a", "why a", "job pause a", "job resume a"} {
 		run(t, env, append(strings.Fields(command), "-cluster")...).expect(t, exitFailed, nil, []string{tooOld})
 	}
