@@ -162,8 +162,8 @@ func (p *planner) newerFiringRanInOtherLane(job string, firing Time) bool {
 	return false
 }
 
-// recordedEnd returns the history record that shows w as succeeded, as failed, or as not to be retried. It returns the zero
-// Record if there is none.
+// recordedEnd returns the history record of w's attempt if the attempt has succeeded, has failed, or must not be
+// retried. Otherwise it returns the zero Record.
 func (p *planner) recordedEnd(round *Round, w *Work) Record {
 	if round.Firing == 0 || p.chain.lane() != Shared {
 		return Record{}

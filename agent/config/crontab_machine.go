@@ -204,7 +204,8 @@ func (m *machineCrontabs) account(name string) (Account, error) {
 	return as, err
 }
 
-// formerCrontabAccounts returns Config.CrontabAccounts of the previous load, which may be that of an earlier process.
+// formerCrontabAccounts returns Config.CrontabAccounts from the previous load. After a restart, the accounts come from
+// the data directory.
 func (l *loader) formerCrontabAccounts() map[string]uint32 {
 	switch s := l.sources; {
 	case s.Previous != nil:

@@ -12,7 +12,8 @@ export const chained = ({ name, after }) =>
 /**
  * The round that has stopped at a job, or null.
  * @param {Job} job
- * @param {string} [firing] of the round; by default that of the job's newest run, or the newest round
+ * @param {string} [firing] Identifies the round. The default is the firing of the job's newest run. An empty string
+ *   selects the chain's newest round.
  */
 export async function stoppedRound(job, firing = job.last_run?.firing ?? '') {
   // The alert bar reports connection errors.
