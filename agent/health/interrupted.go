@@ -94,18 +94,17 @@ func (p *Policy) hasLostAfter() bool {
 
 // retryFollows reports whether retry.interrupted has started another attempt after a run, or is about to. The record of
 // a run that died with its agent does not say that.
-func (e *evaluator) retryFollows(run *history.Run) bool {
+func (e *evaluator) retryFollows(run *history.Run, later []*history.Run) bool {
 	retry := e.Definition.Retry
 	if !run.WasInterrupted() || !retry.FollowsInterruption(run.Trigger, run.Attempt) {
 		return false
 	}
-	s := e.subject()
-	if s.runningRetry(new(apirecord.Run(*run))) != nil {
+	if e.subject().runningRetry(new(apirecord.Run(*run))) != nil {
 		return true
 	}
-	if e.Entry.Remote || !s.actsFor(s.Self, run.Node) {
-		// Only the run's host knows whether the retry is waiting, so allow it time to start.
-		return e.since(run.FinishedAt)-retry.InitialDelay < DefaultGrace
+	ranElsewhere := !e.Placement.Alone && run.Node != e.Placement.Self
+	if e.Entry.Remote || e.PerHost && ranElsewhere {
+		return e.hostMayStillRetry(run, later)
 	}
 	isGranted := slices.ContainsFunc(e.Status.Grants, func(g scheduler.Grant) bool { return g.Firing.Equal(run.Firing) })
 	isWaiting := e.Status.Retries > 0
@@ -114,6 +113,18 @@ func (e *evaluator) retryFollows(run *history.Run) bool {
 	}
 	cannotTell := e.Placement.NoQuorum && !e.PerHost
 	return isGranted || isWaiting || cannotTell
+}
+
+// hostMayStillRetry estimates whether a retry is waiting on a different host that runs its own firings. Only that host
+// knows for certain.
+func (e *evaluator) hostMayStillRetry(run *history.Run, later []*history.Run) bool {
+	supersedes := func(next *history.Run) bool { return e.repairs(run.Node, run.Firing, next) }
+	if !e.Chained && slices.ContainsFunc(later, supersedes) { // The rounds of a chain keep their retries.
+		return false
+	}
+	retry := e.Definition.Retry
+	lateBy := e.since(run.FinishedAt) - min(retry.InitialDelay, retry.MaximumDelay)
+	return lateBy < DefaultGrace
 }
 
 // wasRetried reports whether retry.interrupted has made up for a run with one of the later runs.

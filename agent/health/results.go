@@ -102,7 +102,7 @@ func (e *evaluator) repairs(node string, firing time.Time, later *history.Run) b
 	return hasResult && e.replaces(node, later)
 }
 
-// actsFor reports whether a new run on the node runner will take the place of an earlier result on the given host.
+// actsFor reports whether a new run on runner will replace an earlier result on host. Both are node names.
 func (s subject) actsFor(runner, host string) bool {
 	isSuccessor := s.Alone || slices.Contains(s.Departed, host)
 	return !s.PerHost || runner == host || isSuccessor
@@ -132,7 +132,7 @@ func (e *evaluator) addRuns() {
 // addRun classifies an unsuccessful run, given the runs before and after it.
 func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*history.Run) {
 	found := &e.results
-	if e.retryFollows(run) {
+	if e.retryFollows(run, later) {
 		found.Retrying = append(found.Retrying, run.ID)
 	}
 	addIfJustLost := func(resolvedAt time.Time) {

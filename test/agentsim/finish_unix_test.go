@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -294,23 +295,38 @@ func TestEachHostWaitsForItsOwnRetry(t *testing.T) {
 	})
 }
 
-// The node that sends the messages does not know that another host's own retry is waiting.
-func TestInterruptedEveryNodeJobIsRetriedQuietly(t *testing.T) {
+// The node that sends the messages cannot see the waiting retries of a different host's EveryNode and Local jobs.
+func TestEveryPolicyIsRetriedQuietlyAfterARestart(t *testing.T) {
 	testutil.Long(t, "a cluster takes seconds")
-	job := object{
-		"name": backupJob, "schedule": "1 * * * *", "command": "30000", "clusterPolicy": everyNode, "nodes": []string{sharedTag},
-		"onFailure": object{"retry": object{"maximumRetries": 1, "initialDelay": "2m", "interrupted": true}},
+	jobWith := func(policy string) object {
+		return object{
+			"name": policy, "clusterPolicy": policy, "schedule": "1 * * * *", "command": "30000", "nodes": []string{ownTag},
+			"onFailure": object{"retry": object{"maximumRetries": 1, "initialDelay": "2m", "interrupted": true}},
+		}
 	}
+	shared := []object{jobWith(leader), jobWith(prefer), jobWith(everyNode)}
+	local := jobWith(localPolicy)
+	delete(local, "nodes")
 	for _, p := range places[1:] {
-		t.Run(p.name, func(t *testing.T) {
-			playJobs(t, p, []object{job}, func(f *fleet) {
-				sleep(time.Until(f.began.Add(70 * time.Second)))
-				f.spare.losePower()
-				f.spare.start()
-				sleep(5 * time.Minute)
-				assert.Len(f.t, f.processesOf(backupJob), 3, "one attempt on each host, and the retry")
-				f.expectQuietSuccess()
+		for name, end := range map[string]func(*node){"power": (*node).losePower, "shutdown": (*node).cancelAtShutdown} {
+			t.Run(p.name+", "+name, func(t *testing.T) {
+				playJobs(t, p, shared, func(f *fleet) {
+					f.victim.write("local.yaml", object{"jobs": []object{local}})
+					require.NoError(f.t, f.victim.reload())
+					sleep(time.Until(f.began.Add(70 * time.Second)))
+					end(f.victim)
+					sleep(40 * time.Second)
+					f.victim.start()
+					sleep(4 * time.Minute)
+
+					for _, job := range []string{leader, prefer, everyNode, localPolicy} {
+						attempts := f.processesOf(job)
+						require.Len(f.t, attempts, 2, "attempts of the %s job", job)
+						assert.True(f.t, attempts[1].hasSucceeded(), "the retry of the %s job should succeed", job)
+					}
+					assert.Empty(f.t, f.received("onProblem"), "messages of onProblem")
+				})
 			})
-		})
+		}
 	}
 }
