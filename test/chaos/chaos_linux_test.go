@@ -118,8 +118,8 @@ func report(t *testing.T, e *judge.Evidence, findings []judge.Finding) {
 	}
 	t.Logf("%d runs, %d requests, %d reports, %d messages of onProblem, faults %v", len(e.Runs), len(e.Requests), len(e.Reports), len(e.Messages), faults)
 	logGaps(t, e)
-	for _, b := range e.Backups {
-		t.Logf("attempt %d of the backup ran on %s from %s to %s", b.Attempt, b.Node, b.Start.Format(time.TimeOnly), b.End.Format(time.TimeOnly))
+	for _, b := range slices.Concat(e.Backups, e.Mirrors) {
+		t.Logf("attempt %d of the %s ran on %s from %s to %s", b.Attempt, b.Job, b.Node, b.Start.Format(time.TimeOnly), b.End.Format(time.TimeOnly))
 	}
 	for _, f := range findings {
 		if broken[f.Rule]++; broken[f.Rule] <= shown {

@@ -3,6 +3,7 @@ package chaos
 import (
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
@@ -10,23 +11,28 @@ import (
 )
 
 // With +finish, a job with lostAfter and retry.interrupted fires once, and cannot succeed until all faults have ended. No
-// newer firing can take its place, so each interruption must be followed by a retry.
+// newer firing can take its place, so each interruption must be followed by a retry. A second job, the mirror, runs on
+// every node until one node has retried it. From then on, it no longer delays graceful stops.
 
 const (
 	backupJournal = "backup-journal"
 	backupEndFile = "backup-may-end"
 	// backupLead is the time between writing the configuration and the job's firing.
 	backupLead = 25 * time.Second
+	// mirrorRetryDelay is longer than the time that onProblem needs to report a lost run.
+	mirrorRetryDelay = 45 * time.Second
 )
 
 // backupCommand ignores SIGTERM. A killed process cannot log its end, so it keeps logging a provisional one.
 const backupCommand = `cd "$` + dirVariable + `"; trap "" TERM
 log() { now=$(date +%s%N) && echo "$1 $YACRON2_RUN_ID $now $2" >>` + backupJournal + `; }
 log start "$YACRON2_JOB_NAME $YACRON2_FIRING $YACRON2_ATTEMPT $` + nodeVariable + `"
-until [ -e ` + backupEndFile + ` ]; do log end 137; sleep 0.2; done
+until [ -e ` + backupEndFile + ` ] || [ -e "$YACRON2_JOB_NAME-retried" ]; do log end 137; sleep 0.2; done
 log end 0`
 
-// configureBackup gives all nodes the job.
+const mirrorCommand = `[ "$YACRON2_ATTEMPT" = 1 ] || touch "$` + dirVariable + `/$YACRON2_JOB_NAME-retried"; ` + backupCommand
+
+// configureBackup gives all nodes the two jobs.
 func (r *run) configureBackup() {
 	r.must(os.WriteFile(r.file(backupJournal), nil, 0o600))
 	firing := now().Add(backupLead)
@@ -36,24 +42,31 @@ func (r *run) configureBackup() {
 		"lostAfter": judge.LostAfter.Seconds(), "killTimeout": judge.KillTimeout.Seconds(),
 		"onFailure": object{"retry": object{"maximumRetries": 100, "maximumDelay": judge.RetryDelay.Seconds(), "interrupted": true}},
 	}
+	delay := mirrorRetryDelay.Seconds()
+	mirror := object{
+		"name": judge.MirrorJob, "command": mirrorCommand, "onMissed": judge.RunOnce, "clusterPolicy": "EveryNode",
+		"schedule": backup["schedule"], "killTimeout": judge.KillTimeout.Seconds(),
+		"onFailure": object{"retry": object{"maximumRetries": 100, "initialDelay": delay, "maximumDelay": delay, "interrupted": true}},
+	}
 	for _, n := range r.cluster.Nodes {
 		// All other jobs end within the shutdownTimeout.
-		n.WriteFile("backup.yaml", toJSON(object{"shutdownTimeout": 10, "jobs": []object{backup}}))
+		n.WriteFile("backup.yaml", toJSON(object{"shutdownTimeout": 10, "jobs": []object{backup, mirror}}))
 	}
 }
 
-func (r *run) backups() []judge.Run {
+// attemptsOf returns the attempts of the backup or the mirror.
+func (r *run) attemptsOf(job string) []judge.Run {
 	runs, err := readJournal(r.file(backupJournal))
 	r.must(err)
-	return runs
+	return slices.DeleteFunc(runs, func(run judge.Run) bool { return run.Job != job })
 }
 
 // backupNode returns the node of the newest attempt. It waits for the first one.
 func (r *run) backupNode() string {
 	testcluster.EventuallyWithin(r.t, backupLead+testcluster.Patience, "the backup starts", func() error {
-		return testcluster.Expect("started", len(r.backups()) > 0, true)
+		return testcluster.Expect("started", len(r.attemptsOf(judge.BackupJob)) > 0, true)
 	})
-	runs := r.backups()
+	runs := r.attemptsOf(judge.BackupJob)
 	return runs[len(runs)-1].Node
 }
 

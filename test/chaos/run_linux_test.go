@@ -273,7 +273,8 @@ func (r *run) snapshot() *judge.Evidence {
 	e.Runs, err = readJournal(r.file(journalFile))
 	r.must(err)
 	if r.setup.finish {
-		e.Backups = r.backups()
+		e.Backups = r.attemptsOf(judge.BackupJob)
+		e.Mirrors = r.attemptsOf(judge.MirrorJob)
 	}
 	// Requests are read after it, so that they explain all runs.
 	r.note(func(live *judge.Evidence) { e.Requests = slices.Clone(live.Requests) })

@@ -3,6 +3,8 @@ package judge
 import (
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 // BackupJob is the job whose attempts are in Evidence.Backups. It has retry.interrupted and these limits.
@@ -11,6 +13,9 @@ const (
 	LostAfter   = 20 * time.Second
 	KillTimeout = time.Second
 )
+
+// MirrorJob is the job whose attempts are in Evidence.Mirrors. It has retry.interrupted, and runs on every node.
+const MirrorJob = "mirror"
 
 // RetryLimit returns how soon BackupJob must be retried after its node has become silent.
 func (s Setup) RetryLimit() time.Duration {
@@ -45,6 +50,39 @@ func unfinishedFiring(e *Evidence) []Finding {
 			retried := i+1 < len(e.Backups) && e.Backups[i+1].Start.Before(deadline)
 			if !retried && !r.succeeded() && f.To.After(deadline) && e.quorate(f.From, deadline) {
 				fs.run(r, "was not retried by %s, although its node had been silent since %s", deadline, f.From)
+			}
+		}
+	}
+	return fs
+}
+
+// unfinishedMirror checks that MirrorJob succeeds in the end on every node. The job is configured together with BackupJob.
+func unfinishedMirror(e *Evidence) []Finding {
+	if len(e.Backups) == 0 {
+		return nil
+	}
+	var fs findings
+	for _, node := range e.Setup.Nodes {
+		if !slices.ContainsFunc(e.Mirrors, func(r Run) bool { return r.Node == node && r.succeeded() }) {
+			fs.add(MirrorJob, time.Time{}, node, e.To, "has not succeeded")
+		}
+	}
+	return fs
+}
+
+// retriedLossSent checks that onProblem does not report a lost run of MirrorJob while the retry on its node is waiting.
+func retriedLossSent(e *Evidence) []Finding {
+	var fs findings
+	for _, m := range e.Messages {
+		for _, p := range m.Problems {
+			if m.Recovered || p.Job != MirrorJob || p.Code != api.OutcomeLost {
+				continue
+			}
+			isRetry := func(r Run) bool { return r.Node == p.Node && r.Start.After(m.At) }
+			// On a lease backend, a node that has stopped is not expected to return.
+			hasLeft := e.Setup.Store != "" && e.hit(p.Node, m.At.Add(-time.Minute), m.At, Stop)
+			if slices.ContainsFunc(e.Mirrors, isRetry) && !hasLeft {
+				fs.add(p.Job, time.Time{}, m.Sender, m.At, "reported the lost run on %s, although its retry followed", p.Node)
 			}
 		}
 	}

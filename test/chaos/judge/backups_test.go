@@ -12,6 +12,13 @@ func (w *world) retriedBackup(killed, retried float64) *world {
 	return w
 }
 
+// sentLoss adds a message about a lost mirror on node a, and a later attempt on the given node.
+func (w *world) sentLoss(retriedOn string) {
+	w.Setup.Rules = []string{"retried-loss-sent"}
+	w.Messages = []Message{{At: at(30), Problems: []Problem{{Job: MirrorJob, Node: "a", Code: "lost"}}}}
+	w.Mirrors = []Run{{Job: MirrorJob, Node: retriedOn, Attempt: 2, Start: at(50)}}
+}
+
 func TestBackups(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*world)
@@ -20,6 +27,7 @@ func TestBackups(t *testing.T) {
 		"a retry in time":             {func(w *world) { w.fault(Cut, 20, 100, "a").retriedBackup(41, 58) }, true},
 		"a late retry":                {func(w *world) { w.fault(Cut, 20, 100, "a").retriedBackup(41, 101) }, false},
 		"no majority for the retry":   {func(w *world) { w.fault(Cut, 20, 100, "a", "b").retriedBackup(41, 101) }, true},
+		"a sent loss without a retry": {func(w *world) { w.sentLoss("b") }, true},
 		"an overlap without an agent": {func(w *world) { w.fault(Kill, 20, 100, "a").retriedBackup(101, 58) }, true},
 	} {
 		w := healthy()

@@ -18,6 +18,7 @@ type Evidence struct {
 
 	Runs     []Run // by start time
 	Backups  []Run // the attempts of BackupJob, which is not among the Jobs; End is the last sign of life
+	Mirrors  []Run // the attempts of MirrorJob, in the same form
 	Faults   []Fault
 	Roles    []RoleChange // oldest first
 	Requests []Request

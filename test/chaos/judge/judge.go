@@ -74,6 +74,8 @@ var rules = []rule{
 	{"no-catch-up", true, noCatchUp},
 	{"no-retry", true, noRetry},
 	{"unfinished-firing", true, unfinishedFiring},
+	{"unfinished-mirror", true, unfinishedMirror},
+	{"retried-loss-sent", false, retriedLossSent},
 
 	{"false-miss", false, falseMiss},
 	{"false-record", true, falseRecord},

@@ -197,6 +197,8 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		}},
 		{"attempts-overlap", func(w *world) { w.fault(Cut, 20, 100, "a").retriedBackup(101, 58) }},
 		{"unfinished-firing", func(w *world) { w.Backups = w.retriedBackup(41, 58).Backups[:1] }},
+		{"unfinished-mirror", func(w *world) { w.retriedBackup(41, 58).Setup.Rules = []string{"unfinished-mirror"} }},
+		{"retried-loss-sent", func(w *world) { w.sentLoss("a") }},
 		{"unreported-long-run", func(w *world) { w.longRun() }},
 		{"ran-twice", func(w *world) { w.withoutReserve().run("tick", "a", 60, 1, 71, 0); w.Jobs[0].Policy = EveryNode }},
 		{"unrecorded-run", func(w *world) { delete(w.fault(DiskFull, 50, 70, "a").fault(Kill, 68, 70, "a").Shown, "tick") }},
