@@ -19,8 +19,9 @@ const (
 	backupEndFile = "backup-may-end"
 	// backupLead is the time between writing the configuration and the job's firing.
 	backupLead = 25 * time.Second
-	// mirrorRetryDelay is longer than the time that onProblem needs to report a lost run.
-	mirrorRetryDelay = 45 * time.Second
+	// mirrorWait is how long the mirror's retry still waits after the first power failure has ended. That is enough time
+	// for onProblem to report a lost run.
+	mirrorWait = 45 * time.Second
 )
 
 // backupCommand ignores SIGTERM. A killed process cannot log its end, so it keeps logging a provisional one.
@@ -42,7 +43,7 @@ func (r *run) configureBackup() {
 		"lostAfter": judge.LostAfter.Seconds(), "killTimeout": judge.KillTimeout.Seconds(),
 		"onFailure": object{"retry": object{"maximumRetries": 100, "maximumDelay": judge.RetryDelay.Seconds(), "interrupted": true}},
 	}
-	delay := mirrorRetryDelay.Seconds()
+	delay := (r.setup.RetryLimit() + mirrorWait).Seconds()
 	mirror := object{
 		"name": judge.MirrorJob, "command": mirrorCommand, "onMissed": judge.RunOnce, "clusterPolicy": "EveryNode",
 		"schedule": backup["schedule"], "killTimeout": judge.KillTimeout.Seconds(),
