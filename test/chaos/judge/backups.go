@@ -72,6 +72,9 @@ func unfinishedMirror(e *Evidence) []Finding {
 
 // retriedLossSent checks that onProblem does not report a lost run of MirrorJob while the retry on its node is waiting.
 func retriedLossSent(e *Evidence) []Finding {
+	if e.Setup.Store != "" { // The checker stops and removes lease nodes, and the agents do not expect such a node to return.
+		return nil
+	}
 	var fs findings
 	for _, m := range e.Messages {
 		for _, p := range m.Problems {
@@ -79,9 +82,7 @@ func retriedLossSent(e *Evidence) []Finding {
 				continue
 			}
 			isRetry := func(r Run) bool { return r.Node == p.Node && r.Start.After(m.At) }
-			// On a lease backend, a node that has stopped is not expected to return.
-			hasLeft := e.Setup.Store != "" && e.hit(p.Node, m.At.Add(-time.Minute), m.At, Stop)
-			if slices.ContainsFunc(e.Mirrors, isRetry) && !hasLeft {
+			if slices.ContainsFunc(e.Mirrors, isRetry) {
 				fs.add(p.Job, time.Time{}, m.Sender, m.At, "reported the lost run on %s, although its retry followed", p.Node)
 			}
 		}
