@@ -203,7 +203,9 @@ test-full: stores uitools ## Run all tests, for a release; needs Linux, root and
 		test-short ui test-wine test-arm modelcheck test-long race race-long netns systemd test-guest test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
 	$(if $(PODMAN),,@echo 'there is no podman: the image is not tested here')
 
+# ./test/agentsim alone needs about 25 minutes of CPU time.
 .PHONY: test-long
+test-long: TIMEOUT = 60m
 test-long: ## Run the long tests of PKGS: real clusters, older versions, mutants, reproducible builds
 	$(GOTEST) -p 1 $(PKGS)
 
