@@ -21,7 +21,7 @@ TARGET      ?=
 SKIP        ?=
 DIST        ?= dist
 # The commit of the latest release, with which make apidiff and make peers compare.
-PREVIOUS_RELEASE ?= a6b83405
+PREVIOUS_RELEASE ?= 3e91a6ba
 # What make vuln does if it cannot reach its database: fail or warn.
 VULN_OFFLINE ?= fail
 

@@ -31,7 +31,8 @@ var (
 	version040 = &program{pkg: "github.com/yacron2/yacron2", commit: "4948c7d9", static: true}
 	version050 = &program{pkg: "github.com/yacron2/yacron2", commit: "8c36d9a4", static: true}
 	version060 = &program{pkg: "github.com/yacron2/yacron2", commit: "998aeafa", static: true}
-	previous   = &program{pkg: "github.com/yacron2/yacron2", commit: "a6b83405", static: true}
+	version070 = &program{pkg: "github.com/yacron2/yacron2", commit: "a6b83405", static: true}
+	previous   = &program{pkg: "github.com/yacron2/yacron2", commit: "3e91a6ba", static: true}
 	static     = &program{pkg: "github.com/yacron2/yacron2", static: true}
 )
 
@@ -78,8 +79,11 @@ func BinaryOf050(tb testing.TB) string { return version050.get(tb) }
 // BinaryOf060 is ReleasedBinary for version 0.6.0.
 func BinaryOf060(tb testing.TB) string { return version060.get(tb) }
 
+// BinaryOf070 is ReleasedBinary for version 0.7.0.
+func BinaryOf070(tb testing.TB) string { return version070.get(tb) }
+
 // PreviousVersion is the newest release, which is the only one to which a downgrade is supported.
-const PreviousVersion = "0.7.0"
+const PreviousVersion = "0.8.0"
 
 // PreviousBinary returns the path of the agent of PreviousVersion. It is built from
 // the repository's history unless YACRON2_PREVIOUS_BINARY names it.
@@ -95,7 +99,7 @@ func StaticBinary(tb testing.TB) string { return static.get(tb) }
 
 // removeBinaries deletes all programs that were built.
 func removeBinaries() error {
-	for _, p := range []*program{agent, demo, released, version020, version030, version040, version050, version060, previous, static} {
+	for _, p := range []*program{agent, demo, released, version020, version030, version040, version050, version060, version070, previous, static} {
 		if p.dir == "" {
 			continue
 		}
