@@ -71,7 +71,7 @@ func (p *planner) presenceOf(r *Round, w *Work) Presence {
 	limit := p.chain.jobOf(r, w).contactLimit()
 	hasEnded := slices.Contains(p.in.Facts[w.Job].ShutOut, w.Holder)
 	if limit.isSet() && !hasEnded {
-		return limit.presence(p.in.Silence[w.Holder])
+		return limit.presence(p.in.Absence[w.Holder])
 	}
 	return p.in.Presence[w.Holder]
 }

@@ -39,7 +39,7 @@
 //
 //	upstream.go, catchup.go, retry.go, last_failure.go   after, onMissed, retries, onlyIfLastSucceeded
 //	activity.go, presence.go                             whether a job counts as running
-//	loop_contact.go, loop_silence.go                     lostAfter
+//	loop_contact.go, loop_absence.go                     lostAfter
 //	replace.go                                           how a newer run cancels an older one
 //	request*.go, never_started.go                        manual starts, backfills and approvals
 //	slots.go, loop_slots.go                              shared limits

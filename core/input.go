@@ -12,8 +12,8 @@ type Input struct {
 	Roles map[string]Role
 	// Presence says whether each holder in the state is alive, silent or gone.
 	Presence map[Holder]Presence
-	// Silence holds the confirmed silence of the holders whose runs have a ContactLimit.
-	Silence map[Holder]Time
+	// Absence holds the confirmed absence of the holders whose runs have a ContactLimit.
+	Absence map[Holder]Time
 	// OutvotedUntil is the last time at which nodes with different job definitions controlled the cluster.
 	OutvotedUntil Time
 	// LeaseToken is the fencing token of a lease. If it is 0, tokens are derived from the firing times.

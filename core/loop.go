@@ -17,7 +17,7 @@ type Loop struct {
 	slots   trackedSlots
 
 	contactTimers map[Run]*contactTimer
-	silences      silences
+	absences      absences
 
 	// Ready reviews only the chains marked as touched, unless a timer has expired.
 	touched    []*trackedChain
@@ -43,7 +43,7 @@ type Effects struct {
 	Start     []Start   // add to the journal, then start the processes
 	Cancel    []Run
 	Interrupt []Interruption
-	Confirm   []Holder // ask a majority how long these holders have been silent, then call Loop.SilenceConfirmed
+	Confirm   []Holder // ask a majority how long these holders have been absent, then call Loop.AbsenceConfirmed
 	Forget    []Run    // remove from the journal; this needs no sync
 	Update    []string // update these keys in their stores; see Loop.Change
 	Sleep     Time     // the longest time until Ready must be called again; 0 means wait for an event
@@ -136,7 +136,7 @@ func (l *Loop) Ready(now Clock) Effects {
 	l.touched = nil
 	l.forwardAssignmentRequests()
 	l.review(&l.slots.trackedKey, l.slotsNeedUpdate)
-	nextTimer := sooner(l.retryAt, sooner(l.interruptRunsOutOfContact(), l.askToConfirmSilences()))
+	nextTimer := sooner(l.retryAt, sooner(l.interruptRunsOutOfContact(), l.askToConfirmAbsences()))
 
 	out := l.out
 	l.out = Effects{}

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// This file is the first step of lostAfter: a node ends its own runs when it is out of contact. loop_silence.go has the
+// This file is the first step of lostAfter: a node ends its own runs when it is out of contact. loop_absence.go has the
 // other nodes' side, and the package comment explains how the two sides fit together.
 
 // ContactLimit holds the settings for ending a run whose node is out of contact. The field names are stored in journals.
@@ -20,13 +20,13 @@ const (
 	// adoptionLimit is how long a new agent may take to make contact before it kills the runs that it has adopted.
 	adoptionLimit Time = 10_000
 	// unusedSlotLimit is how long after the last write of the slots a run with a ContactLimit may start. The other nodes
-	// count the silence from when they see the slot.
+	// count the absence from when they see the slot.
 	unusedSlotLimit Time = 10_000
 )
 
 func (c ContactLimit) isSet() bool { return c.LostAfter != 0 }
 
-// givenUpAfter returns the silence after which the other nodes record the run as lost.
+// givenUpAfter returns the absence after which the other nodes record the run as lost.
 func (c ContactLimit) givenUpAfter() Time { return c.LostAfter + c.KillTimeout + lossMargin }
 
 // Interruption tells the agent to end a run, and then to call Loop.Ended with the result Lost.
@@ -116,7 +116,7 @@ func (l *Loop) givenUpRuns(t *trackedChain, s *State) (runs []Run) {
 	return runs
 }
 
-// hasStaleSlots reports whether the other nodes may already have counted too much silence against the slots of a grant.
+// hasStaleSlots reports whether the other nodes may already have counted too much absence against the slots of a grant.
 func (l *Loop) hasStaleSlots(s Start) bool {
 	return s.ContactLimit.isSet() && len(s.Uses) > 0 && l.clock.Uptime-l.slots.heldAt > unusedSlotLimit
 }

@@ -43,7 +43,7 @@ func (l *Loop) input(t *trackedChain, s *State) Input {
 			continue
 		}
 		if limit := t.chain.jobOf(r, w).contactLimit(); limit.isSet() {
-			put(&in.Silence, w.Holder, l.confirmedSilence(w.Holder, limit))
+			put(&in.Absence, w.Holder, l.watchHolder(w.Holder, limit).confirmedLength)
 		}
 		switch {
 		case slices.Contains(in.Facts[w.Job].ShutOut, w.Holder):

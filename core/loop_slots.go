@@ -119,7 +119,7 @@ func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
 // presenceOfTicket returns the presence of the holder of another node's ticket.
 func (l *Loop) presenceOfTicket(t Ticket) Presence {
 	if limit := l.contactLimitOf(t.Run); limit.isSet() && t.Held {
-		return limit.presence(l.confirmedSilence(t.Holder, limit))
+		return limit.presence(l.watchHolder(t.Holder, limit).confirmedLength)
 	}
 	return l.cluster.Presence(t.Holder)
 }

@@ -2,7 +2,7 @@ package core
 
 import "maps"
 
-// Presence says whether another holder appears to be alive. A holder's silence is counted only while this node
+// Presence says whether another holder appears to be alive. A holder's absence is counted only while this node
 // is in contact with a majority.
 type Presence uint8
 
@@ -25,35 +25,35 @@ const (
 // PresenceTracker derives each holder's Presence from signs of life. The gossip backend uses connections as
 // signs of life, and lease backends use heartbeats.
 type PresenceTracker struct {
-	SuspectAfter, SilentAfter, GoneAfter Time // durations of silence; positive, and in ascending order
+	SuspectAfter, SilentAfter, GoneAfter Time // durations of absence; positive, and in ascending order
 	// Node looks up the node name of a holder that was never heard from, and returns "" if the name is
 	// unknown. It may be nil.
 	Node func(Holder) string
 	// Removed reports whether a node is no longer a member. It may be nil.
 	Removed func(node string) bool
 
-	silence map[Holder]Time
+	absence map[Holder]Time
 	nodes   map[Holder]string
 }
 
-// Presence returns the presence of a holder. For an unknown holder, it starts measuring the silence now.
+// Presence returns the presence of a holder. For an unknown holder, it starts measuring the absence now.
 func (t *PresenceTracker) Presence(h Holder) Presence {
 	t.track(h)
-	switch silence := t.silence[h]; {
-	case silence >= t.GoneAfter:
+	switch absence := t.absence[h]; {
+	case absence >= t.GoneAfter:
 		return Gone
-	case silence >= t.SilentAfter:
+	case absence >= t.SilentAfter:
 		return Silent
-	case silence >= t.SuspectAfter:
+	case absence >= t.SuspectAfter:
 		return Suspect
 	}
 	return Alive
 }
 
-// Heard ends the silence of a holder.
+// Heard ends the absence of a holder.
 func (t *PresenceTracker) Heard(h Holder) {
 	t.track(h)
-	t.silence[h] = 0
+	t.absence[h] = 0
 }
 
 // LastName returns the node name under which a holder was last known, or "".
@@ -62,7 +62,7 @@ func (t *PresenceTracker) LastName(h Holder) string { return t.nodes[h] }
 // HeardRecently reports whether the named node has a holder that is Alive or Suspect.
 func (t *PresenceTracker) HeardRecently(node string) bool {
 	for h, name := range t.nodes {
-		if name == node && t.silence[h] < t.SilentAfter {
+		if name == node && t.absence[h] < t.SilentAfter {
 			return true
 		}
 	}
@@ -70,12 +70,12 @@ func (t *PresenceTracker) HeardRecently(node string) bool {
 }
 
 func (t *PresenceTracker) track(h Holder) {
-	if t.silence == nil {
-		t.silence = make(map[Holder]Time)
+	if t.absence == nil {
+		t.absence = make(map[Holder]Time)
 		t.nodes = make(map[Holder]string)
 	}
-	if _, known := t.silence[h]; !known {
-		t.silence[h] = 0
+	if _, known := t.absence[h]; !known {
+		t.absence[h] = 0
 	}
 }
 
@@ -88,22 +88,22 @@ func (t *PresenceTracker) Tick(elapsed Time, heard map[Holder]string, majority b
 		answering[node] = true
 	}
 	maps.Copy(t.nodes, heard)
-	for h := range t.silence {
+	for h := range t.absence {
 		before := t.Presence(h)
 		if t.nodes[h] == "" && t.Node != nil {
 			t.nodes[h] = t.Node(h)
 		}
 		switch {
 		case heard[h] != "":
-			t.silence[h] = 0
+			t.absence[h] = 0
 		case before != Alive && t.wasRemoved(t.nodes[h]):
-			t.silence[h] = t.GoneAfter
-		case silenceCounts(majority):
-			t.silence[h] += elapsed
+			t.absence[h] = t.GoneAfter
+		case absenceCounts(majority):
+			t.absence[h] += elapsed
 			// A node that answers with a different holder ID has lost its disk. Declare h gone only if h is
 			// also silent, because h may be the newer of the two IDs.
-			if answering[t.nodes[h]] && t.silence[h] >= t.SuspectAfter {
-				t.silence[h] = t.GoneAfter
+			if answering[t.nodes[h]] && t.absence[h] >= t.SuspectAfter {
+				t.absence[h] = t.GoneAfter
 			}
 		}
 		changed = changed || t.Presence(h) != before
@@ -111,9 +111,9 @@ func (t *PresenceTracker) Tick(elapsed Time, heard map[Holder]string, majority b
 	return changed
 }
 
-// silenceCounts reports whether silence is evidence that the other node has failed. Without a majority, this
+// absenceCounts reports whether absence is evidence that the other node has failed. Without a majority, this
 // node may be the one that is cut off.
-func silenceCounts(majority bool) bool { return majority }
+func absenceCounts(majority bool) bool { return majority }
 
 func (t *PresenceTracker) wasRemoved(node string) bool {
 	return node != "" && t.Removed != nil && t.Removed(node)
@@ -122,8 +122,8 @@ func (t *PresenceTracker) wasRemoved(node string) bool {
 // Waits reports whether any holder has stopped responding but does not count as Silent yet. If so, Tick must be
 // called frequently.
 func (t *PresenceTracker) Waits(heard map[Holder]string) bool {
-	for h, silence := range t.silence {
-		if heard[h] == "" && silence < t.SilentAfter {
+	for h, absence := range t.absence {
+		if heard[h] == "" && absence < t.SilentAfter {
 			return true
 		}
 	}

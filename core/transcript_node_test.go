@@ -188,7 +188,7 @@ func (n *node) step() (busy bool) {
 		n.interrupt(i)
 	}
 	for _, h := range e.Confirm {
-		n.loop.SilenceConfirmed(h, n.uptime, n.uptime-n.acknowledged[h])
+		n.loop.AbsenceConfirmed(h, n.uptime, n.uptime-n.acknowledged[h])
 	}
 	for _, run := range e.Forget {
 		delete(n.journal, run)

@@ -129,7 +129,7 @@ func (w *world) settle() {
 	panic("the nodes keep writing")
 }
 
-// passTime goes from one timer to the next, and counts silence at least once a minute.
+// passTime goes from one timer to the next, and counts absence at least once a minute.
 func (w *world) passTime(until Time) {
 	for w.now < until {
 		step := min(until-w.now, 60_000)
@@ -145,7 +145,7 @@ func (w *world) passTime(until Time) {
 		}
 		w.now += step
 		w.uptime += step
-		w.countSilence(step)
+		w.countAbsence(step)
 		w.settle()
 	}
 }
@@ -168,7 +168,7 @@ func (w *world) heard() map[Holder]string {
 	return heard
 }
 
-func (w *world) countSilence(elapsed Time) {
+func (w *world) countAbsence(elapsed Time) {
 	for _, n := range w.nodes {
 		if n.reachable() && n.Tick(elapsed, w.heard(), true) {
 			n.loop.ClusterChanged()

@@ -26,7 +26,7 @@ type clusterView struct {
 
 	heard    map[core.Holder]string // the node names of the responding holders, including this node
 	presence core.PresenceTracker
-	counted  time.Time // when silence was last counted
+	counted  time.Time // when absence was last counted
 	waits    bool      // the last result of PresenceTracker.Waits; false without a majority
 }
 
@@ -65,9 +65,9 @@ func (r *clusterView) Presence(h core.Holder) core.Presence {
 // Heard implements core.Cluster.
 func (r *clusterView) Heard(h core.Holder) { r.presence.Heard(h) }
 
-// countSilence advances the PresenceTracker by the time since the last call. The time is capped at the loop's
+// countAbsence advances the PresenceTracker by the time since the last call. The time is capped at the loop's
 // longest sleep, because a longer gap means that this node itself was stalled.
-func (r *clusterView) countSilence(heard map[core.Holder]string) {
+func (r *clusterView) countAbsence(heard map[core.Holder]string) {
 	clear(r.heard)
 	if r.heard == nil {
 		r.heard = make(map[core.Holder]string)
@@ -77,7 +77,7 @@ func (r *clusterView) countSilence(heard map[core.Holder]string) {
 	elapsed := min(time.Since(r.counted), forever)
 	if r.waits {
 		elapsed = min(elapsed, time.Second)
-	} else if r.presence.Waits(r.heard) { // a silence begins now
+	} else if r.presence.Waits(r.heard) { // an absence begins now
 		elapsed = 0
 	}
 	if r.presence.Tick(lengthOf(elapsed), r.heard, r.reachable) {

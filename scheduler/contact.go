@@ -47,7 +47,7 @@ func (c *contact) maintain() {
 	})
 }
 
-// confirm asks in the background how long some holders have been silent. After a failure, the loop asks again.
+// confirm asks in the background how long some holders have been absent. After a failure, the loop asks again.
 func (c *contact) confirm(holders []core.Holder) {
 	for _, h := range holders {
 		if c.confirming[h] {
@@ -58,7 +58,7 @@ func (c *contact) confirm(holders []core.Holder) {
 			defer delete(c.confirming, h)
 			asked, length, err := c.ask(func(to Coordinator, ctx context.Context) (time.Duration, error) { return to.Silence(ctx, h) })
 			if err == nil {
-				c.loop.SilenceConfirmed(h, asked, length)
+				c.loop.AbsenceConfirmed(h, asked, length)
 				c.wakeLoop()
 			}
 		})

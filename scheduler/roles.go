@@ -126,7 +126,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	r.view, r.reachable = view, reachable
 
 	sleep = min(r.continueAwaitingOthers(synced), r.awaitStore())
-	r.countSilence(heard)
+	r.countAbsence(heard)
 	if r.stale || r.untilFallback() <= 0 {
 		r.assign()
 	}

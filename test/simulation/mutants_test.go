@@ -45,7 +45,7 @@ var mutants = []mutant{
 	{"allowsAnotherAfter", "return true", "single"},
 	{"isFull", "return false", "single"},
 	{"staysInQueue", "return holder == Alive", "store"},
-	{"silenceCounts", "return true", wiped},
+	{"absenceCounts", "return true", wiped},
 	{"wasApplied", "return 0, false", "store"},
 	{"hasCertainlyNotRun", "return true", "single"},
 	{"roundHasReached", "return true", "single, backfills behind an approval"},
