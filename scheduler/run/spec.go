@@ -142,6 +142,10 @@ type Result struct {
 
 	OutOfMemory bool // the kernel killed one of its processes; known only with a memory limit
 
+	// AllEnded is set if the run was cancelled or timed out, and this agent then saw every process of the run end.
+	// It is false whenever that is not proven, and therefore always on systems other than Linux.
+	AllEnded bool
+
 	UserCPU, SystemCPU time.Duration // of the process and the descendants it waited for
 	MaxRSS             int64         // bytes, of the largest of them; 0: no more than this process's own
 }
