@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	afterFix = "Once the cause is fixed"
-	members  = "yacron2 members"
-	reload   = "yacron2 reload"
+	afterFix     = "Once the cause is fixed"
+	afterRetries = "If all attempts fail, fix the cause and repeat the job"
+	members      = "yacron2 members"
+	reload       = "yacron2 reload"
 )
 
 // commandLine returns a command with one argument, which may look like an option.
@@ -134,7 +135,7 @@ func (s subject) onHost(c api.Condition) api.Condition {
 	host, forwarded := s.targetOf(&c)
 	var awaited string
 	switch {
-	case !startsJob(&c):
+	case !startsJob(&c), strings.HasSuffix(c.Advice, afterRetries):
 	case slices.ContainsFunc(s.Places, func(p Place) bool { return p.Name == host && p.Down }):
 		awaited = host + " is back"
 	case s.Unmatched:

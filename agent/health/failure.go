@@ -42,9 +42,14 @@ func (s subject) failure(run *api.Run) condition {
 	}}
 	if retry := s.runningRetry(run); retry != nil {
 		f.Detail += fmt.Sprintf("; attempt %d is running", retry.Attempt)
-		f.Advice = "Wait for that attempt. If all attempts fail, fix the cause and repeat the job"
-	} else if !run.RetryAt.IsZero() {
-		f.Detail += "; retry at " + instantText(run.RetryAt)
+		f.Advice = "Wait for that attempt. " + afterRetries
+	} else {
+		if !run.RetryAt.IsZero() {
+			f.Detail += "; retry at " + instantText(run.RetryAt)
+		}
+		if s.retryMayStartAnyMoment(run) {
+			f.Advice = "Wait for the retry, which starts automatically. " + afterRetries
+		}
 	}
 	f.retryAhead = slices.Contains(s.Retrying, run.ID) && !slices.Contains(s.FailedAgain, run.ID)
 	f.manual = run.Firing.IsZero() && !slices.Contains(s.FailedAgain, run.ID)
@@ -66,6 +71,12 @@ func (s subject) retryAhead(run *api.Run) bool {
 	}
 	waitsByRule := s.Waiting != "" || s.Pause != nil
 	return s.Now.Sub(run.RetryAt.Time) < DefaultGrace || waitsByRule || s.runningRetry(run) != nil
+}
+
+// retryMayStartAnyMoment reports whether a manual run could overlap with the pending retry of a run.
+func (s subject) retryMayStartAnyMoment(run *api.Run) bool {
+	isDue := !run.RetryAt.IsZero() && !s.Now.Before(run.RetryAt.Time)
+	return slices.Contains(s.Retrying, run.ID) || isDue && s.Retry != nil
 }
 
 // runningRetry returns the later attempt of the same firing that is in progress, or nil.

@@ -16,6 +16,7 @@ import (
 // the pod's run, and knows only the grant in the cluster's state.
 func (e *evaluator) addInterrupted() {
 	for _, grant := range e.Status.Grants {
+		e.results.GrantedTo = append(e.results.GrantedTo, cmp.Or(grant.Node, "unknown"))
 		if !grant.LostAt.IsZero() {
 			if e.results.GivenUpAt == nil {
 				e.results.GivenUpAt = make(map[string]time.Time)
@@ -73,8 +74,10 @@ func (s subject) interrupted() (found []condition) {
 			f.Detail += "; the run will be given up at " + instantText(api.At(at))
 			f.Advice, f.Command = "To check the node", members
 		}
-		// The job may have got lostAfter during the run. A node without a majority cannot tell.
-		if willBeGivenUp || s.hasLostAfter() && s.NoQuorum {
+		// The job may have got lostAfter during the run. A node without a majority cannot tell. A run that is no
+		// longer granted has been given up, and the record of its loss follows within seconds.
+		wasGivenUp := !slices.Contains(s.GrantedTo, run.Node)
+		if willBeGivenUp || s.hasLostAfter() && (s.NoQuorum || wasGivenUp) {
 			f.retryAhead = s.Definition.Retry.FollowsInterruption(run.Trigger, run.Attempt)
 		}
 		if blocksOthers := s.Chained || s.Definition.HoldsSlots; blocksOthers && !s.hasLostAfter() {

@@ -21,6 +21,7 @@ type Results struct {
 	Interrupted []api.RunningRun     // the runs on nodes that do not answer
 	Unrecorded  []api.RunningRun     // the runs of which only the grant is known
 	GivenUpAt   map[string]time.Time // by node: when lostAfter ends the wait for its runs
+	GrantedTo   []string             // the other nodes on which the state of the cluster shows a run
 	Retrying    []string             // the IDs of the runs in Latest and JustLost that retry.interrupted is repeating
 	ServiceIsUp bool                 // no run has ended, but a run has stayed up for long enough to resolve any earlier problem
 	Slow        []SlowRun

@@ -136,6 +136,8 @@ func (s *script) apply(words []string) {
 		s.details.Skips = append(s.details.Skips, scheduler.Skip{Firing: period.First, Code: options["code"]})
 	case "granted":
 		s.status.Grants = []scheduler.Grant{{Firing: period.First, Attempt: 1, Node: node, LostAt: s.time(options["lostAt"])}}
+	case "not-granted":
+		s.status.Grants = nil
 	case "retry-waits":
 		s.status.Grants = nil
 		s.status.Retries = 1
