@@ -27,6 +27,15 @@ type Chain struct {
 	// the restart would have no record.
 	LoadedBeforeRestart Time
 
+	// NeedsNoMajority is set if all jobs are PreferLeader jobs without shared limits. For such a chain, a missed
+	// run is worse than a second run.
+	NeedsNoMajority bool
+	// DelayedAfter is set if the previous agent process ended during an outage of the shared store. The firings
+	// after this time may still have been waiting; see Fallback.
+	DelayedAfter Time
+	// MayHaveDelayed is set if this agent cannot know DelayedAfter, because no data persists across a restart.
+	MayHaveDelayed bool
+
 	// SingleNode says that no other node can take the jobs over. The jobs then behave as in cron: firings that
 	// were due before the agent started do not run, unless onMissed asks for it.
 	SingleNode bool

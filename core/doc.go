@@ -39,7 +39,7 @@
 //
 //	upstream.go, catchup.go, retry.go, last_failure.go   after, onMissed, retries, onlyIfLastSucceeded
 //	activity.go, presence.go                             whether a job counts as running
-//	loop_contact.go, loop_absence.go                     lostAfter
+//	loop_contact.go, loop_absence.go, recorded_end.go    lostAfter
 //	replace.go                                           how a newer run cancels an older one
 //	request*.go, never_started.go                        manual starts, backfills and approvals
 //	slots.go, loop_slots.go                              shared limits
@@ -57,7 +57,7 @@
 //     latest message that a majority acknowledged, and is killed K later. At first, the time counts from when R
 //     planned the grant. An acknowledgement that arrives after L has passed does not save the run.
 //  2. Each voter notes the time before it acknowledges a message. An observer O that has seen the grant waits until
-//     R has been silent for L + K + lossMargin. O then asks the voters for their notes, and proceeds only if no member
+//     R has been absent for L + K + lossMargin. O then asks the voters for their notes, and proceeds only if no member
 //     of some majority has acknowledged a message of R in that whole period.
 //  3. O records the run as lost.
 //
@@ -66,6 +66,13 @@
 // before step 3. One-way links do not change this. If R's messages arrive and the answers do not, R ends the run
 // while O still waits. If only O cannot hear R, the shared voter contradicts O. A voter that has restarted
 // vouches only for the time since its start.
+//
+// If one voter still hears R, then O never sees a long absence, although R has no majority and ends the run. R's own
+// record of the run then takes the place of step 2, provided that R saw all the run's processes end. The record is
+// written after that end, so no waiting is needed for safety.
+//
+// A new agent on R continues from the last contact of the previous agent, which is measured by the time since the
+// machine booted. The new agent always has ten seconds to make contact, and kills a run that has been given up.
 //
 // On a lease backend, the store takes the place of the majority, and the messages are heartbeats. The argument
 // assumes that an agent supervises the run, and that R and O use the same L and K.
@@ -86,6 +93,7 @@
 //     If their records arrive late, these firings get an outcome in addition to the record of the run.
 //   - Runs in progress that the state does not show. If their records arrive late, Forbid allows one overlap.
 //   - The end of a run whose holder is gone. Without this record, the run counts as lost.
+//   - The end of a run whose holder has no majority. Until this record arrives, the run counts as running.
 //   - The newest result, for onlyIfLastSucceeded. The state tracks the failures of its own runs, so a late
 //     record matters only for runs that a different state granted.
 //   - Runs that were granted by a state that all reachable nodes have since lost. Until their records arrive,

@@ -1,5 +1,7 @@
 package core
 
+import "cmp"
+
 // Fallback tracks when this node schedules a chain by itself, in the Alone lane. It implements "PreferLeader
 // jobs need no majority".
 //
@@ -16,7 +18,6 @@ type Fallback struct {
 	// The Alone lane has decided the firings in the interval (from, until]. The upper bound is set when the
 	// fallback ends.
 	from, until Time
-	endedAt     Time
 }
 
 // Used reports whether the chain needs a state in the Alone lane. Rounds that began in that lane finish there,
@@ -44,16 +45,21 @@ func (f Fallback) Delay(l *Loop, shared *Chain, outage, now Time) Time {
 	}
 	left := min(FallbackDelay, deadline/2) - outage
 
-	handled := max(l.State(shared.Key).Progress.Decided, shared.Loaded, f.until, now-deadline)
+	handled := max(f.Handled(l, shared), now-deadline)
 	if oldest := shared.Timetable.Next(handled); oldest != 0 {
 		left = min(left, oldest+deadline/2-now)
 	}
 	return max(left, 0)
 }
 
-// Begin moves a shared chain's future firings to the Alone lane, together with past firings that are still
-// within their deadline. After Begin or End, the caller must pass the result of [Fallback.Chain] to the Loop.
-func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {
+// Handled returns the time up to which a shared chain has no firings that this node would have to start alone. If
+// the agent ends during an outage, the next agent gets this time as Chain.DelayedAfter.
+func (f Fallback) Handled(l *Loop, shared *Chain) Time {
+	return max(l.startedInCopy(shared), cmp.Or(shared.DelayedAfter, shared.Loaded), f.until)
+}
+
+// startedInCopy returns the time up to which this node's copy of a shared state leaves no firing to start.
+func (l *Loop) startedInCopy(shared *Chain) Time {
 	s := l.State(shared.Key)
 	decided := s.Progress.Decided
 	for _, r := range s.Rounds {
@@ -67,15 +73,39 @@ func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {
 			decided = min(decided, r.Firing-1)
 		}
 	}
-	from := max(decided, shared.Loaded, f.until, now-shared.Jobs[0].Deadline)
+	return decided
+}
+
+// aloneAfter returns the time after which the firings of a shared chain may start in the Alone lane. Firings from
+// before the agent started are included only if the previous agent may have delayed them.
+func (c *Chain) aloneAfter() Time {
+	if c.MayHaveDelayed {
+		return 0
+	}
+	return cmp.Or(c.DelayedAfter, c.Loaded)
+}
+
+// Begin moves a shared chain's future firings to the Alone lane, together with past firings that are still
+// within their deadline. After Begin, End or Close, the caller must pass the result of [Fallback.Chain] to the Loop.
+func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {
+	from := max(l.startedInCopy(shared), shared.aloneAfter(), f.until, now-shared.Jobs[0].Deadline)
 	*f = Fallback{used: true, active: true, from: from}
 }
 
-// End moves the future firings of the named chain back to the shared lane.
-func (f *Fallback) End(l *Loop, name string, now Time) {
+// End moves the future firings of the named chain back to the shared lane, together with the delayed firings that
+// have not started yet. If both lanes kept such firings, they could repeat them or violate Forbid.
+func (f *Fallback) End(l *Loop, name string) {
+	f.Close(l, name)
+	if oldest := l.State(Alone.Key(name)).oldestDelayed(); oldest > f.from {
+		f.until = oldest - 1
+	}
+}
+
+// Close is like End for an agent that is stopping. The delayed firings stay in the Alone lane.
+func (f *Fallback) Close(l *Loop, name string) {
 	f.from = f.since(l, name)
 	f.until = max(f.from, l.State(Alone.Key(name)).Progress.Decided)
-	f.active, f.endedAt = false, now
+	f.active = false
 }
 
 // since returns the time after which the Alone lane has decided all firings. This can be later than f.from,
@@ -103,20 +133,6 @@ func (f Fallback) AloneSince(l *Loop, s Start) Time {
 // decided returns the firings that the Alone lane has handled and that the shared state must therefore ignore.
 func (f Fallback) decided() Span { return Span{f.from + 1, f.until} }
 
-// limitFence implements "PreferLeader firings are not dropped while an agent runs" for a store that comes back
-// with a fence, as when a cluster shrinks to its survivor. Had the store stayed unavailable, this node would
-// have gone on running firings in the Alone lane. The fence is therefore lowered so that it does not block
-// those firings.
-func (f Fallback) limitFence(fence Time) Time {
-	switch {
-	case f.active:
-		return min(fence, f.from)
-	case f.endedAt != 0 && fence <= f.endedAt+ClockTolerance:
-		return min(fence, f.until)
-	}
-	return fence
-}
-
 // ClockWasSetBack limits the fallback period to the past, so that the shared state does not ignore future
 // firings.
 func (f *Fallback) ClockWasSetBack(now Time) {
@@ -127,13 +143,13 @@ func (f *Fallback) ClockWasSetBack(now Time) {
 
 // Chain returns the counterpart of a shared chain in the Alone lane.
 func (f Fallback) Chain(shared *Chain) *Chain {
-	c := &Chain{Key: Alone.Key(shared.name()), Jobs: shared.Jobs, MaxWaiting: shared.MaxWaiting}
+	c := &Chain{Key: Alone.Key(shared.name()), Jobs: shared.Jobs, MaxWaiting: shared.MaxWaiting, NeedsNoMajority: shared.NeedsNoMajority}
 	if f.active {
 		c.Timetable, c.Previous = shared.Timetable, shared.Previous
-		c.Loaded = max(shared.Loaded, f.from)
+		c.Loaded = max(shared.aloneAfter(), f.from)
 	} else {
 		c.Timetable, c.Previous = Never, shared.Timetable
-		c.Loaded = max(shared.Loaded, f.until)
+		c.Loaded = max(shared.aloneAfter(), f.until)
 	}
 	return c
 }

@@ -38,3 +38,21 @@ func (s State) fenced(upTo Time) State {
 	}
 	return s
 }
+
+// fenceExemption returns by how much the chain lowers the fence of its store. It implements "PreferLeader firings are
+// not dropped while an agent runs": a firing that is still within its deadline starts unless the history shows a run.
+// A store sets its fence slightly ahead, to allow for the clocks of other nodes.
+func (c *Chain) fenceExemption() Time {
+	if !c.NeedsNoMajority || c.lane() != Shared {
+		return 0
+	}
+	return c.backlogPolicy().Deadline + ClockTolerance
+}
+
+// lostUpTo returns the fence as the store has reported it, or 0.
+func (p *planner) lostUpTo() Time {
+	if p.state.Fence.UpTo == 0 {
+		return 0
+	}
+	return p.state.Fence.UpTo + p.chain.fenceExemption()
+}

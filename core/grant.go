@@ -88,6 +88,7 @@ func (c *candidate) decide(result *pass) {
 		return
 	}
 
+	c.noteTurn()
 	c.grant(c.round, w, c.job)
 	c.activity.runsHere = true
 	if c.supersedeOlderRetries() {
@@ -126,7 +127,8 @@ func (p *planner) nextToken(r *Round, w *Work) uint64 {
 	if p.in.LeaseToken != 0 {
 		return max(p.state.Token, p.in.LeaseToken)
 	}
-	return max(p.state.Token+1, lowestTokenAt(min(r.earliestGrant(w), p.in.Now)))
+	afterLostWrites := max(r.earliestGrant(w), p.lostUpTo())
+	return max(p.state.Token+1, lowestTokenAt(min(afterLostWrites, p.in.Now)))
 }
 
 // lowestTokenAt derives a minimum token from the time, so that tokens keep increasing after a state is lost.

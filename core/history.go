@@ -26,12 +26,17 @@ type Record struct {
 	Result         Result // 0 while it is running
 	Manual         bool   // a person has started it
 	NoRetry        bool   // as in Entry
+	Request        uint64 // as in Work
 	Inferred       bool   // another node has written the record from an outcome, so its times are estimates
 
 	// AloneSince is 0 unless the run started in the Alone lane. If it is set, the run's node has decided all
 	// firings in the interval (AloneSince, Firing]. One record therefore also covers skipped firings, and
 	// firings whose records the history has dropped.
 	AloneSince Time
+
+	// SeenToEnd is set if a run of the shared lane has ended while its agent watched. If the agent has ended the
+	// run, it has also seen all the run's processes end.
+	SeenToEnd bool
 
 	// The following fields are set only while the run is in progress.
 	Node    string

@@ -17,7 +17,9 @@ type Loop struct {
 	slots   trackedSlots
 
 	contactTimers map[Run]*contactTimer
-	absences      absences
+	// inheritedContact is the uptime of the previous agent's last contact, or nil if that is not known.
+	inheritedContact *Time
+	absences         absences
 
 	// Ready reviews only the chains marked as touched, unless a timer has expired.
 	touched    []*trackedChain
@@ -82,6 +84,7 @@ type trackedChain struct {
 	tickets       []Ticket
 	endsReported  []Run
 	foreignGrants []foreignGrant
+	awaitsRecords bool // see Decision.AwaitsRecords
 	decidedEarly  bool // the state has ClockRepair.DecidedEarly
 }
 

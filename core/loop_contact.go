@@ -17,7 +17,7 @@ type ContactLimit struct {
 const (
 	// lossMargin is how much longer the other nodes wait than the run's own node.
 	lossMargin Time = 15_000
-	// adoptionLimit is how long a new agent may take to make contact before it kills the runs that it has adopted.
+	// adoptionLimit is the least time that a new agent has to make contact before it ends the runs that it has adopted.
 	adoptionLimit Time = 10_000
 	// unusedSlotLimit is how long after the last write of the slots a run with a ContactLimit may start. The other nodes
 	// count the absence from when they see the slot.
@@ -48,18 +48,38 @@ func (t *contactTimer) restart(contact Time) {
 	t.killAt = t.terminateAt + t.KillTimeout
 }
 
+// resume sets the timer of an adopted run. The run gets the rest of its limit if the previous agent's last contact is
+// known, and at least adoptionLimit.
+func (t *contactTimer) resume(lastContact *Time, now Time) {
+	t.terminateAt = now + adoptionLimit
+	t.killAt = t.terminateAt
+	if lastContact != nil {
+		t.terminateAt = max(t.terminateAt, *lastContact+t.LostAfter)
+		t.killAt = max(t.killAt, *lastContact+t.LostAfter+t.KillTimeout)
+	}
+}
+
+// InheritContact tells the Loop of a new agent how long ago the previous agent made the last contact for which
+// InContact returned true. It is called before Ready.
+func (l *Loop) InheritContact(age Time, now Clock) { l.inheritedContact = new(now.Uptime - age) }
+
 // NeedsContact reports whether a local run has a ContactLimit. If so, the caller must ask the cluster for an
 // acknowledgement every few seconds, and call InContact.
 func (l *Loop) NeedsContact() bool { return len(l.contactTimers) > 0 }
 
 // InContact tells the Loop that a majority or the lease store has acknowledged a message that was sent at the given
 // uptime. That does not save a run whose time is already up, because the cluster may have given the run up meanwhile.
-func (l *Loop) InContact(sent Time, now Clock) {
+// InContact reports whether the contact counts for all runs.
+func (l *Loop) InContact(sent Time, now Clock) (countsForAll bool) {
+	countsForAll = true
 	for _, t := range l.contactTimers {
-		if !hasCome(t.terminateAt, now.Uptime) {
+		if hasCome(t.terminateAt, now.Uptime) {
+			countsForAll = false
+		} else {
 			t.restart(sent)
 		}
 	}
+	return countsForAll
 }
 
 // interruptRunsOutOfContact ends the runs whose timers have expired. It returns the uptime at which the next timer
@@ -72,7 +92,7 @@ func (l *Loop) interruptRunsOutOfContact() (next Time) {
 	for _, run := range slices.SortedFunc(maps.Keys(l.contactTimers), compareRuns) {
 		t := l.contactTimers[run]
 		if t.killAt == 0 {
-			t.terminateAt, t.killAt = now+adoptionLimit, now+adoptionLimit
+			t.resume(l.inheritedContact, now)
 		}
 		switch {
 		case now >= t.killAt:

@@ -65,9 +65,7 @@ func (l *Loop) changeChain(t *trackedChain, value []byte, fence Time, leaseToken
 	if err != nil {
 		return nil, err
 	}
-	if t.chain.lane() == Shared {
-		fence = l.cluster.Fallback(t.key).limitFence(fence)
-	}
+	fence -= t.chain.fenceExemption()
 	if fence > s.Fence.Newest() {
 		s = s.fenced(fence)
 	}
@@ -102,6 +100,7 @@ func (l *Loop) plan(t *trackedChain, s State, leaseToken uint64) Decision {
 	t.tickets = d.Tickets
 	t.endsReported = t.endedRuns()
 	t.decidedEarly = len(d.State.Clocks.DecidedEarly) > 0
+	t.awaitsRecords = d.AwaitsRecords
 	t.wake = d.Wake
 	if d.OwnsState {
 		t.nextFiring = t.chain.dueAt(d.State.Progress.Next)

@@ -106,6 +106,7 @@ func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
 	if fence != 0 {
 		q = append(q, l.ticketsOfLostState(fence)...)
 	}
+	l.slots.wake = 0
 	presence := make(map[Claim]Presence)
 	for _, t := range q {
 		if t.Holder != l.agent.Holder {
@@ -118,6 +119,9 @@ func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
 
 // presenceOfTicket returns the presence of the holder of another node's ticket.
 func (l *Loop) presenceOfTicket(t Ticket) Presence {
+	if t.Held && l.hasRecordedEnd(t) {
+		return Gone
+	}
 	if limit := l.contactLimitOf(t.Run); limit.isSet() && t.Held {
 		return limit.presence(l.watchHolder(t.Holder, limit).confirmedLength)
 	}

@@ -24,6 +24,8 @@ type Decision struct {
 	Borrowed []Mark
 	// OwnsState is set if this node is responsible for copying the outbox to the history.
 	OwnsState bool
+	// AwaitsRecords is set if the record of another node's run could change the decision.
+	AwaitsRecords bool
 	// Wake is when to plan again if nothing else changes. 0 means never.
 	Wake Time
 }
@@ -50,6 +52,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 		p.answerAssignmentRequests()
 	}
 	if decidesFirings {
+		p.returnDelayedFirings()
 		p.collectDueFirings()
 		p.borrowRetries()
 	}

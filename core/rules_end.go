@@ -256,7 +256,7 @@ func jobFailedLastTime(c *candidate) verdict {
 // forbidOverlap implements "concurrencyPolicy: Forbid": a firing is skipped while the job runs on a node that is alive,
 // or waits for a slot.
 func forbidOverlap(c *candidate) verdict {
-	if c.job.Concurrency != Forbid || c.work.Origin == CatchUp {
+	if c.job.Concurrency != Forbid || c.work.Origin == CatchUp || waitsForDelayedRun(c) {
 		return undecided
 	}
 	if c.activity.isRunning() || c.activity.olderIsQueued {
@@ -268,13 +268,14 @@ func forbidOverlap(c *candidate) verdict {
 // replaceIsNotPossible implements the limits of "concurrencyPolicy: Replace". A node can't cancel a run on
 // another node, and a firing that has not started is itself replaced by a newer one.
 func replaceIsNotPossible(c *candidate) verdict {
-	if c.job.Concurrency != Replace || c.work.Origin == CatchUp {
+	if c.job.Concurrency != Replace || c.work.Origin == CatchUp || waitsForDelayedRun(c) {
 		return undecided
 	}
 	if c.activity.runsElsewhere && !c.work.Replacing {
 		return skipped(Running)
 	}
-	if c.activity.newerWaiting > 0 || c.work.wasOvertaken() && c.newerFiringWasDue() {
+	newerTakesItsPlace := c.activity.newerWaiting > 0 && c.nextFiringHasItsTurn()
+	if newerTakesItsPlace || c.work.wasOvertaken() && c.newerFiringWasDue() {
 		return skipped(Superseded)
 	}
 	return undecided

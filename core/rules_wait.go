@@ -17,6 +17,7 @@ var waitRules = []struct {
 	{"wait-paused", waitsForEndOfPause},
 	{"wait-manual-start", waitsForManualStart},
 	{"wait-turn", waitsForItsTurn},
+	{"wait-delayed-run", waitsForDelayedRun},
 	{"wait-replace", cancelsRunsAndWaits},
 	{"wait-running", waitsForRunningJob},
 }
@@ -109,6 +110,7 @@ func cancelsRunsAndWaits(c *candidate) bool {
 	if c.job.Concurrency != Replace || !c.activity.runsHere || c.work.isRetry() {
 		return false
 	}
+	c.noteTurn()
 	c.work.Replacing = true
 	c.work.NotAfter = 0
 	for _, old := range c.replaceOwnRuns(c.work.Job) {

@@ -5,6 +5,9 @@ import "slices"
 // settle turns ended work into outcomes and retries, and closes the rounds that are over.
 func (p *planner) settle() {
 	for r, w := range p.state.Rounds.all() {
+		if w.Phase == Granted && w.Holder != p.in.Agent.Holder {
+			p.acceptRecordedEnd(r, w)
+		}
 		if w.Phase == Granted && p.isGone(r, w) {
 			p.endRunOfGoneHolder(r, w)
 		}

@@ -49,8 +49,11 @@ func (p *planner) beginState(since Time) Time {
 	switch {
 	case len(known) == 0:
 		p.state.NeverStarted = Spans{{1, since}}
-	case since <= p.state.Fence.UpTo:
+	case since <= p.lostUpTo():
 		since = min(since, c.Loaded) // The backlog of another owner was lost, and needs a record.
+		if c.NeedsNoMajority {       // Other nodes may have delayed firings from before this node started.
+			since = min(since, p.in.Now-c.backlogPolicy().Deadline)
+		}
 	}
 	for _, decided := range known {
 		p.noteIfDecidedEarly(decided)

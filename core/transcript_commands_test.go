@@ -64,13 +64,19 @@ func (w *world) command(name string, args []string) {
 
 // faults are the commands that take a list of nodes.
 var faults = map[string]func(*node){
-	"crash":                (*node).crash,
-	"wipe":                 (*node).wipe,
-	"boot":                 (*node).boot,
-	"freeze":               func(n *node) { n.frozen = true },
-	"thaw":                 func(n *node) { n.frozen = false },
-	"cut":                  func(n *node) { n.setCutOff(true) },
-	"reconnect":            func(n *node) { n.setCutOff(false) },
+	"crash":     (*node).crash,
+	"wipe":      (*node).wipe,
+	"boot":      (*node).boot,
+	"freeze":    func(n *node) { n.frozen = true },
+	"thaw":      func(n *node) { n.frozen = false },
+	"cut":       func(n *node) { n.setCutOff(true) },
+	"reconnect": func(n *node) { n.setCutOff(false) },
+	"half-cut": func(n *node) {
+		n.setCutOff(true)
+		n.stillHeard = true
+	},
+	"forget-contact":       func(n *node) { n.lastContact = 0 },
+	"lose-contacts":        func(n *node) { n.losesContacts = true },
 	"hide":                 func(n *node) { n.hidden = true },
 	"delay-writes":         func(n *node) { n.delaysWrites = true },
 	"clock-back-and-forth": func(n *node) { n.loop.setClock(Clock{Uptime: n.loop.clock.Uptime}) }, // until the next reading
@@ -114,6 +120,8 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 			j.OnlyIfLastSucceeded = true
 		case "preferLeader":
 			j.preferLeader = true
+		case "unkillable":
+			j.unkillable = true
 		case "forbid":
 			j.Concurrency = Forbid
 		case "replace":

@@ -12,8 +12,11 @@ type node struct {
 	name           string
 	frozen, cutOff bool
 	hidden         bool
+	losesContacts  bool
+	stillHeard     bool // although the node is cut off, the others hear it and get its records
 	holder         Holder
 	journal        map[Run]Entry
+	lastContact    Time // an uptime, or 0
 	testAgent
 }
 
@@ -40,6 +43,7 @@ type write struct {
 
 func (n *node) awake() bool     { return n.loop != nil && !n.frozen }
 func (n *node) reachable() bool { return n.awake() && !n.cutOff }
+func (n *node) audible() bool   { return n.awake() && (!n.cutOff || n.stillHeard) && !n.hidden }
 func (n *node) crash()          { n.testAgent = testAgent{} }
 
 func (n *node) wipe() {
@@ -53,6 +57,9 @@ func (n *node) boot() {
 		loop:            NewLoop(n.holder, n, slices.Collect(maps.Values(n.journal)), n.clock()),
 		fallbacks:       make(map[string]Fallback), memory: make(map[string][]byte),
 	}
+	if n.lastContact != 0 {
+		n.loop.InheritContact(n.uptime-n.lastContact, n.clock())
+	}
 	n.load()
 }
 
@@ -63,7 +70,7 @@ func (n *node) load() {
 		first := jobs[0]
 		c := &Chain{
 			Key: n.lane.Key(first.Name), Timetable: Timetable{first.every, 1 + uint64(first.every)}, Loaded: n.now,
-			SingleNode: n.lane == Local, MaxWaiting: first.maxWaiting, Splay: first.splay,
+			SingleNode: n.lane == Local, MaxWaiting: first.maxWaiting, Splay: first.splay, NeedsNoMajority: first.preferLeader,
 		}
 		if old := before[first.Name]; old != nil && old.Timetable == c.Timetable {
 			c.Loaded, c.Previous = old.Loaded, old.Previous
@@ -81,6 +88,7 @@ func (n *node) load() {
 
 func (n *node) setCutOff(cutOff bool) {
 	n.cutOff = cutOff
+	n.stillHeard = false
 	for name, c := range n.chains {
 		f := n.fallbacks[name]
 		switch {
@@ -89,7 +97,7 @@ func (n *node) setCutOff(cutOff bool) {
 		case cutOff:
 			f.Begin(n.loop, c, n.now)
 		default:
-			f.End(n.loop, name, n.now)
+			f.End(n.loop, name)
 		}
 		n.fallbacks[name] = f
 		n.loop.Set(f.Chain(c))
@@ -128,12 +136,12 @@ func (n *node) Role(chain, _ string) Role {
 	return Bystander
 }
 
-// Facts has the records of other nodes only for runs in the lane Alone, and only while both are connected. So the
-// transcripts show that nothing else depends on records arriving.
+// Facts has the records of other nodes only for runs in the lane Alone, and only while both are connected, or if
+// the node is still heard. So the transcripts show that nothing else depends on records arriving.
 func (n *node) Facts(_ Lane, job string) JobFacts {
 	facts := JobFacts{Pauses: n.pauses[job]}
 	for _, r := range n.runs {
-		arrived := r.node == n || r.AloneSince != 0 && !r.node.cutOff && !n.cutOff
+		arrived := r.node == n || r.node.stillHeard || r.AloneSince != 0 && !r.node.cutOff && !n.cutOff
 		record := r.Record
 		switch {
 		case r.run.Job != job || !arrived:
@@ -206,9 +214,11 @@ func (n *node) step() (busy bool) {
 
 func (n *node) keepContact() {
 	n.loop.Hears(n.heard(), !n.cutOff, n.clock())
-	if !n.cutOff && n.loop.NeedsContact() {
+	if !n.cutOff && !n.losesContacts && n.loop.NeedsContact() {
 		n.acknowledged[n.holder] = n.uptime
-		n.loop.InContact(n.uptime, n.clock())
+		if n.loop.InContact(n.uptime, n.clock()) {
+			n.lastContact = n.uptime
+		}
 	}
 }
 
@@ -229,7 +239,7 @@ func (n *node) start(s Start) {
 	n.print(n, "start", formatRun(s.Run, s.Firing))
 	j := n.loaded[s.Job]
 	r := &testRun{
-		Record: Record{Firing: s.Firing, Asked: s.Asked, Attempt: s.Attempt, Started: n.now, Manual: s.Origin == Manual, Node: n.name},
+		Record: Record{Firing: s.Firing, Asked: s.Asked, Attempt: s.Attempt, Started: n.now, Manual: s.Origin == Manual, Node: n.name, Request: s.Request},
 		run:    s.Run, node: n, endsAt: n.uptime + j.takes, result: Succeeded,
 	}
 	if j.fails > 0 {
@@ -250,6 +260,7 @@ func (n *node) endRuns() (ended bool) {
 			continue
 		}
 		r.Result, r.Ended = r.result, n.now
+		r.SeenToEnd = r.AloneSince == 0 && !n.loaded[r.run.Job].escapes()
 		if e, ok := n.journal[r.run]; ok {
 			e.Result, e.EndedAt = r.result, n.now
 			n.journal[r.run] = e

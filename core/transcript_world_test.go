@@ -38,8 +38,12 @@ type testJob struct {
 	preferLeader bool
 	splay        Time
 	takes        Time
-	fails        int // so many of its first runs
+	fails        int  // so many of its first runs
+	unkillable   bool // its node cannot tell whether all its processes have ended
 }
+
+// escapes reports whether processes of the job may outlive its runs. j is nil for a removed job.
+func (j *testJob) escapes() bool { return j == nil || j.unkillable }
 
 // testRun is a process and its record.
 type testRun struct {
@@ -161,7 +165,7 @@ func (w *world) cancel(job string) {
 func (w *world) heard() map[Holder]string {
 	heard := make(map[Holder]string)
 	for _, n := range w.nodes {
-		if n.reachable() && !n.hidden {
+		if n.audible() {
 			heard[n.holder] = n.name
 		}
 	}

@@ -18,7 +18,8 @@ type Work struct {
 	Request uint64 // the ID of the request that added it; 0 if the schedule did
 	Asked   Time   // when that request was applied
 
-	// The work may start from NotBefore to NotAfter. 0 means that there is no limit.
+	// The work may start from NotBefore to NotAfter. 0 means that there is no limit. For a delayed firing,
+	// NotBefore is when it got its turn; see fallback_delayed.go.
 	NotBefore, NotAfter Time
 	// RetryDelays is the sum of a step's retry delays, up to and including this attempt.
 	RetryDelays Time

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
@@ -176,4 +177,56 @@ func TestHandoverDuringARound(t *testing.T) {
 	defer next.Stop(t.Context())
 	must(t, os.WriteFile(filepath.Join(old.dir, "go"), nil, 0o600))
 	equal(t, "lines", old.wrote(t, "out", 3), []string{"1", "2", "step"})
+}
+
+// The journal has the run's limits, and the next agent counts them from the last contact. That time is measured with
+// the machine's clock, which does not advance with the time of this test.
+func TestNextAgentContinuesLostAfter(t *testing.T) {
+	for name, c := range map[string]struct {
+		lastContact *run.Moment // replaces what the first agent has saved
+		want        time.Duration
+	}{
+		"a recent contact":   {want: time.Hour},
+		"an earlier contact": {lastContact: new(run.Ago(20 * time.Minute)), want: 40 * time.Minute},
+		"an earlier boot":    {lastContact: &run.Moment{Boot: "other"}, want: 10 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				h.lasts("j", 24*time.Hour)
+				job := testJob(t, "j", minuteOne, survivesItsHost, func(j *Job) { j.LostAfter = time.Hour })
+				h.begin(true, newFakeCoordinator(leading()), job)
+				wait(65 * time.Second)
+				if c.lastContact != nil {
+					value, err := json.Marshal(c.lastContact)
+					require.NoError(t, err)
+					h.history.Values.Set(lastContactValue, value)
+				}
+
+				next := newHarness(t, me, h.history.DB)
+				untilEnd := durationOf(next.loop.Ready(next.clock.reading()).Sleep)
+				assert.InEpsilon(t, c.want, untilEnd, 0.2, "time until the next agent ends the run")
+			})
+		})
+	}
+}
+
+// The earlier agent may have found processes that this agent cannot find any more.
+func TestRunThatAnEarlierAgentWasEndingIsNotSeenToEnd(t *testing.T) {
+	for name, wasBeingEnded := range map[string]bool{"ended by this agent": false, "ended by both agents": true} {
+		t.Run(name, func(t *testing.T) {
+			a := idleAgent(t)
+			a.Apply(Plan{Jobs: []*Job{a.shell(t, "j", never, "true")}})
+			left := a.outlive("j", "sleep 600")
+			left.Holder = 1
+			if wasBeingEnded {
+				a.runs.left[left.ID] = journaled{JournalRun: history.JournalRun{Cancellation: history.Cancellation(errOutOfContact)}}
+			}
+			a.adopt(t, left)
+			if !wasBeingEnded {
+				require.NoError(t, a.CancelJob(t.Context(), "j"))
+			}
+			testutil.Await(t, "the end of the run", func() bool { return !a.IsRunning("j") })
+			assert.Equal(t, !wasBeingEnded, a.lastRun(t, "j").SeenToEnd, "whether the record proves the end")
+		})
+	}
 }

@@ -137,7 +137,7 @@ func (a *Approval) record(onReject OnReject, now time.Time) history.Run {
 		r.Outcome = history.Success
 		r.Notes = []string{a.text()}
 	case onReject == RejectSkip:
-		r.Outcome = history.Cancelled
+		r.Outcome, r.Code = history.Cancelled, history.Requested
 		r.FailReason = a.text()
 	default:
 		r.Outcome = history.Failure

@@ -22,6 +22,8 @@ type jobChain struct {
 
 	table, previous             core.Timetable // see core.Chain
 	loaded, loadedBeforeRestart core.Time
+	delayedAfter                core.Time
+	mayHaveDelayed              bool
 	fallback                    core.Fallback
 }
 

@@ -632,6 +632,7 @@ func TestReloadDuringAGrant(t *testing.T) {
 
 func TestWithoutABackend(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
+		h.durable = true
 		h.begin(true, nil, testJob(t, "j", "0,30 * * * *", leader), testJob(t, "prefer", "0,30 * * * *", prefer))
 		wait(time.Hour + 10*time.Second)
 		equal(t, "why", h.verdicts("j"), []string{"skipped " + election.CodeNoManager + " x2"})

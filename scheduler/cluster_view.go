@@ -168,7 +168,7 @@ func (r *clusterView) Holders(before core.Time) (holders []core.Holder) {
 // mayRunUnseen reports whether an unreachable node could be running the chain without a majority. The chain
 // may be nil.
 func (r *clusterView) mayRunUnseen(c *jobChain) bool {
-	if c == nil || c.lane != sharedLane || !c.needsNoMajority() {
+	if c == nil || !c.mayRunAlone() {
 		return false
 	}
 	peersAreUnknown := r.view == nil || r.view.Lease() != nil

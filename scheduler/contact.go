@@ -2,10 +2,13 @@ package scheduler
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 const (
@@ -20,9 +23,10 @@ const (
 type contact struct {
 	*self
 	*tasks
-	loop  *core.Loop
-	clock *clock
-	store *storeStatus
+	history *history.DB
+	loop    *core.Loop
+	clock   *clock
+	store   *storeStatus
 
 	maintaining bool
 	confirming  map[core.Holder]bool
@@ -38,13 +42,35 @@ func (c *contact) maintain() {
 		for c.loop.NeedsContact() && c.ctx.Err() == nil {
 			pause := contactRetry
 			if asked, age, err := c.ask(Coordinator.MakeContact); err == nil {
-				c.loop.InContact(asked-age, c.clock.reading())
+				c.noteContact(asked - age)
 				pause = contactEvery
 			}
 			c.mu.unlocked(func() { _ = timing.Sleep(c.ctx, pause) })
 		}
 		c.maintaining = false
 	})
+}
+
+// lastContactValue is the key in history.DB.Values for the run.Moment of the last contact.
+const lastContactValue = "last contact"
+
+// noteContact handles the acknowledgement of a message that was sent at the given uptime. It saves the time for the
+// next agent, which continues to count lostAfter from there.
+func (c *contact) noteContact(sent core.Time) {
+	now := c.clock.reading()
+	if c.loop.InContact(sent, now) {
+		value, _ := json.Marshal(run.Ago(durationOf(now.Uptime - sent))) // cannot fail for numbers and text
+		c.history.Values.Set(lastContactValue, value)
+	}
+}
+
+// restore passes the last contact of the previous agent to the loop, if the machine has not rebooted since.
+func (c *contact) restore() {
+	var last run.Moment
+	_ = json.Unmarshal(c.history.Values.Get(lastContactValue), &last) // there is usually none
+	if age, known := last.Age(); known {
+		c.loop.InheritContact(lengthOf(age), c.clock.reading())
+	}
 }
 
 // confirm asks in the background how long some holders have been absent. After a failure, the loop asks again.

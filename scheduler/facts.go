@@ -33,6 +33,7 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 			Firing: millis(run.Firing), Asked: millis(run.Repeat), Attempt: run.Attempt,
 			Started: millis(run.StartedAt), Ended: millis(run.FinishedAt), Result: outcome.ResultOf(run.Outcome),
 			Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
+			Request: run.Request, SeenToEnd: run.SeenToEnd,
 		}
 		if run.Outcome != "" {
 			record.NoRetry = e.lastJob.isFinal(run, e.chained())
@@ -109,6 +110,9 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 		e := d.plan.configured(n.Run.Job)
 		if e == nil || e.chain == nil {
 			continue
+		}
+		if n.Run.SeenToEnd && d.loop.RecordArrived(e.chain.key()) {
+			d.wakeLoop()
 		}
 		usesFallback := !n.Run.AloneSince.IsZero() || e.chain.fallback.Used()
 		mayBeOfLostState := !n.Run.Firing.IsZero() && millis(n.Run.Firing) <= e.chain.loaded

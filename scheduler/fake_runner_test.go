@@ -25,6 +25,7 @@ type behaviour struct {
 	lasts    time.Duration // 0: it ends at once
 	code     int
 	stubborn time.Duration // how long it outlives Cancel
+	escapes  bool          // some of its processes are not seen to end after Cancel
 	result   run.Result    // further fields
 	hang     chan struct{} // Start returns when it is closed
 }
@@ -121,6 +122,7 @@ func (p *fakeProcess) finish(code int) {
 	p.over = true
 	p.result = p.b.result
 	p.result.ExitCode, p.result.Cancelled = code, p.cancelled
+	p.result.AllEnded = p.cancelled && !p.b.escapes
 	p.result.StartedAt, p.result.FinishedAt, p.result.PID = p.started, time.Now(), 1
 	p.runner.mu.Lock()
 	p.runner.live[p.job]--

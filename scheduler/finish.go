@@ -1,8 +1,6 @@
 package scheduler
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -70,11 +68,12 @@ func (s *supervisor) ended(inst *instance, result core.Result, at time.Time) {
 // outcome builds the history record of a finished instance. It returns nil for a replaced run, which gets no
 // record. mu is not held.
 func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
-	cancelled := context.Cause(inst.ctx)
-	if errors.Is(cancelled, errReplaced) {
-		if cancelled = nil; !result.TimedOut { // a run that had already timed out is still recorded
+	cancelled := inst.cancelled()
+	if cancelled.Code == history.Replaced {
+		if !result.TimedOut {
 			return nil
 		}
+		cancelled = history.Cancellation{} // A run that had already timed out is still recorded.
 	}
 	reason := failReason(inst.job.FailsWhen, inst.job.WithoutKeptOutput(result))
 	record := new(inst.record)
@@ -97,13 +96,15 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		}
 	}
 	record.Notes = append(record.Notes, inst.parameterNotes()...)
+	record.Code = cancelled.Code
+	record.SeenToEnd = record.Holder != 0 && inst.sawEnd(result)
 	switch {
-	case errors.Is(cancelled, errOutOfContact):
-		record.Outcome, record.FailReason = history.Lost, history.OutOfContactText
-	case errors.Is(cancelled, errShutdown) && inst.failsAtShutdown():
-		record.Outcome, record.FailReason = history.Failure, interruptedText
-	case cancelled != nil:
-		record.Outcome, record.FailReason = history.Cancelled, cancelled.Error()
+	case cancelled.Code == history.OutOfContact:
+		record.Outcome, record.FailReason = history.Lost, cancelled.Text
+	case cancelled.Code == history.Shutdown && inst.failsAtShutdown():
+		record.Outcome, record.FailReason = history.Failure, history.InterruptedText
+	case cancelled.Code != "":
+		record.Outcome, record.FailReason = history.Cancelled, cancelled.Text
 	case reason != "" && result.OutOfMemory:
 		record.Outcome, record.FailReason = history.Failure, reason+history.OutOfMemorySuffix
 		record.OutOfMemory = true
@@ -112,10 +113,20 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	case result.ExitCode == run.ExitUnknown:
 		// The run may have succeeded, so it is retried only in a chain.
 		record.Outcome, record.FailReason = history.Lost, history.ExitUnknownText
+		record.Code = history.ExitUnknown
 	default:
 		record.Outcome, record.Holder = history.Success, 0
 	}
 	return record
+}
+
+// sawEnd reports whether this agent has seen that the run is over; see history.Run.SeenToEnd. mu is not held.
+func (inst *instance) sawEnd(result run.Result) bool {
+	wasEndedByAgent := inst.ctx.Err() != nil || result.TimedOut
+	if inst.process == nil || !wasEndedByAgent {
+		return true
+	}
+	return result.AllEnded && !inst.inheritedCancel
 }
 
 // notStartedNote precedes the reason why a command was not started.

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -36,7 +35,9 @@ type HandedRun struct {
 	Process    *run.Handover `json:"process,omitempty"` // nil for a manual start that is waiting for its grant
 	Request    *core.Request `json:"request,omitempty"` // set only for a waiting manual start
 	Parameters []EnvVar      `json:"parameters,omitempty"`
-	Cancelled  string        `json:"cancelled,omitempty"` // the reason, if the run is being ended
+	// Cancelled and CancelCode are the history.Cancellation of a run that is being ended.
+	Cancelled  string         `json:"cancelled,omitempty"`
+	CancelCode history.Ending `json:"cancel_code,omitempty"`
 }
 
 // Processes lists the runs that have a process.
@@ -101,7 +102,9 @@ func (s *supervisor) handedOver(inst *instance) bool {
 		return false
 	}
 	inst.output.Close()
-	r.Record.Process, r.Cancelled = &r.Process.Identity, inst.cancelled()
+	r.Record.Process = &r.Process.Identity
+	cancelled := inst.cancelled()
+	r.Cancelled, r.CancelCode = cancelled.Text, cancelled.Code
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.outgoing.Runs = append(s.outgoing.Runs, r)
@@ -123,7 +126,8 @@ func (d *Dispatcher) Resume(h *Handover) {
 	}
 	for _, r := range d.history.Started() {
 		if r.Process != nil && !slices.ContainsFunc(runs, func(handed HandedRun) bool { return handed.Record.ID == r.ID }) {
-			runs = append(runs, HandedRun{Record: r, Cancelled: d.runs.left[r.ID].Cancelled})
+			cancelled := d.runs.left[r.ID].Cancellation
+			runs = append(runs, HandedRun{Record: r, Cancelled: cancelled.Text, CancelCode: cancelled.Code})
 			d.log.Info("a job of an earlier agent is still running", "job", r.Job, "run", r.ID, "pid", r.Process.PID, "started", r.StartedAt)
 		}
 	}
@@ -167,17 +171,12 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 		s.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})
 	}
 	s.byRun[inst.run] = inst
-	switch r.Cancelled {
-	case "":
-	case errReplaced.Error():
-		inst.cancel(errReplaced)
-	case errShutdown.Error():
-		inst.cancel(errShutdown)
-	case errOutOfContact.Error(): // A second killTimeout could last until the retry has started.
-		inst.cancel(errOutOfContact)
+	if cancelled := (history.Cancellation{Text: r.Cancelled, Code: r.CancelCode}); cancelled.Text != "" {
+		inst.inheritedCancel = true
+		inst.cancel(cancelError{Text: cancelled.Text, Code: cancelled.Ending()})
+	}
+	if inst.cancelled().Ending() == history.OutOfContact { // A second killTimeout could last until the retry has started.
 		s.kill(inst)
-	default:
-		inst.cancel(errors.New(r.Cancelled))
 	}
 	s.workers.Go(func() {
 		inst.output = s.cfg.Output.Resume(name, r.Record.ID)
@@ -197,10 +196,10 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 // endUnadopted ends the runs in the journal that could not be adopted.
 func (s *supervisor) endUnadopted() {
 	for _, j := range s.left {
-		if j.Cancelled == history.ReplacedText {
+		if j.Ending() == history.Replaced {
 			s.outcomes.replacedHere(j.Run, j.Asked)
 		}
-		s.loop.Ended(j.Run, j.ending(core.Lost), millis(s.now()))
+		s.loop.Ended(j.Run, j.resultFor(core.Lost), millis(s.now()))
 	}
 	s.left = nil
 }

@@ -50,7 +50,7 @@ type supervisor struct {
 // cancellation is a request to cancel a firing that has not been granted yet.
 type cancellation struct {
 	firing core.Time
-	cause  error
+	cause  cancelError
 }
 
 // instance is one run of a job, from its request or grant until its end is recorded.
@@ -78,24 +78,29 @@ type instance struct {
 	leftRunning  *history.LeftRunning // set for a service that outlives this agent
 	cannotBeLeft bool                 // set for a service that has to end with this agent
 
+	// inheritedCancel is set if an earlier agent had begun to end the run, so that some processes may be unknown.
+	inheritedCancel bool
+
 	// cancel ends the instance early. The first cause is recorded as the reason.
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 }
 
-// Causes for cancelling an instance.
+// cancelError is the cause with which an instance is cancelled.
+type cancelError history.Cancellation
+
+func (e cancelError) Error() string { return e.Text }
+
 var (
-	errReplaced     = errors.New(history.ReplacedText) // leaves no record
-	errShutdown     = errors.New(history.ShutdownText)
-	errOutOfContact = errors.New(history.OutOfContactText)
+	errReplaced     = cancelError{Text: history.ReplacedText, Code: history.Replaced}
+	errShutdown     = cancelError{Text: history.ShutdownText, Code: history.Shutdown}
+	errOutOfContact = cancelError{Text: history.OutOfContactText, Code: history.OutOfContact}
 )
 
-// cancelled returns why the instance is being ended; "" if it is not.
-func (inst *instance) cancelled() string {
-	if cause := context.Cause(inst.ctx); cause != nil {
-		return cause.Error()
-	}
-	return ""
+// cancelled returns why the instance is being ended, or the zero value.
+func (inst *instance) cancelled() history.Cancellation {
+	cause, _ := errors.AsType[cancelError](context.Cause(inst.ctx))
+	return history.Cancellation(cause)
 }
 
 // event returns an event about the instance.
@@ -143,7 +148,7 @@ func (s *supervisor) remove(inst *instance) {
 }
 
 // stop cancels an instance.
-func (s *supervisor) stop(inst *instance, cause error) {
+func (s *supervisor) stop(inst *instance, cause cancelError) {
 	inst.cancel(cause)
 	s.rewrite(inst, 0, 0) // persist the cancellation, so that exit code 0 is not a success after a crash
 	if q := inst.request; q != nil {
@@ -195,9 +200,10 @@ func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	case len(e.instances) == 0:
 		return ErrNotRunning
 	}
-	instances, cause := slices.Clone(e.instances), errors.New("cancelled via "+via)
+	instances := slices.Clone(e.instances)
+	cause := cancelError{Text: "cancelled via " + via, Code: history.Requested}
 	for _, inst := range instances {
-		if errors.Is(context.Cause(inst.ctx), errReplaced) {
+		if inst.cancelled().Ending() == history.Replaced {
 			d.runs.cancelSuccessor(inst, cause)
 		}
 		if inst.job.Retry.Interrupted {
@@ -236,7 +242,7 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 
 // cancelSuccessor cancels the firing that waits for the end of a replaced instance. That firing has no
 // instance yet.
-func (s *supervisor) cancelSuccessor(replaced *instance, cause error) {
+func (s *supervisor) cancelSuccessor(replaced *instance, cause cancelError) {
 	for _, r := range s.loop.State(replaced.run.Chain).Rounds {
 		if w := r.Of(replaced.tracked.name); w != nil && w.IsWaitingFirstAttempt() && w.Origin != core.CatchUp {
 			s.unwanted[w.Job] = cancellation{r.Firing, cause}

@@ -16,9 +16,6 @@ const (
 	MaxLostAfter = goneAfter
 )
 
-// interruptedText is the reason of a run that counts as failed because the agent has cancelled it at shutdown.
-const interruptedText = "interrupted: the agent was stopped"
-
 // contactLimit returns core.Job.ContactLimit for a lane.
 func (j *Job) contactLimit(l core.Lane) core.ContactLimit {
 	if j.LostAfter == 0 || l != sharedLane || j.ClusterPolicy != election.Leader {
@@ -50,7 +47,7 @@ func (r Retry) allowsAnotherAfter(attempt int) bool { return r.Maximum < 0 || at
 func (j *Job) isFinal(r *history.Run, chained bool) bool {
 	switch {
 	case r.Outcome == history.Failure:
-		return r.FailReason != interruptedText && r.ExitCode != nil && j.IsFinalExit(*r.ExitCode)
+		return r.Ending() != history.Shutdown && r.ExitCode != nil && j.IsFinalExit(*r.ExitCode)
 	case !j.Retry.Interrupted:
 		return false
 	case r.Outcome == history.Lost: // A chain retries all lost runs.

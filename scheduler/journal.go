@@ -39,13 +39,13 @@ type journaled struct {
 	FailsAtShutdown bool `json:",omitempty"`
 }
 
-// ending returns the result for the state. A lost run that was being cancelled counts as cancelled, so that
+// resultFor returns the result for the state. A lost run that was being cancelled counts as cancelled, so that
 // its chain does not retry it, unless the cause was an interruption.
-func (j journaled) ending(result core.Result) core.Result {
-	switch {
-	case j.Cancelled == history.ShutdownText && j.FailsAtShutdown && result != core.Succeeded:
+func (j journaled) resultFor(result core.Result) core.Result {
+	switch cause := j.Ending(); {
+	case cause == history.Shutdown && j.FailsAtShutdown && result != core.Succeeded:
 		return core.Failed
-	case result == core.Lost && j.Cancelled != "" && j.Cancelled != history.OutOfContactText:
+	case result == core.Lost && cause != "" && cause != history.OutOfContact:
 		return core.Cancelled
 	}
 	return result
@@ -65,7 +65,7 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 		Run: inst.run, Asked: millis(inst.record.Repeat), Uses: limitNames(inst.record.Uses),
 		Result: result, EndedAt: at, NoRetry: inst.noRetry.Load(), ContactLimit: inst.limit,
 	}
-	run := history.JournalRun{ID: inst.record.ID, Cancelled: inst.cancelled(), Left: inst.leftRunning}
+	run := history.JournalRun{ID: inst.record.ID, Cancellation: inst.cancelled(), Left: inst.leftRunning}
 	value, _ = json.Marshal(journaled{entry, run, inst.bootSum, inst.failsAtShutdown()}) // cannot fail for numbers and text
 	return journalName(inst.run), value
 }
@@ -108,7 +108,8 @@ func (s *supervisor) keepAsked(inst *instance) {
 func (s *supervisor) dropAsked(r history.Run, reason string) {
 	s.log.Warn("dropping a manual start that was waiting", "job", r.Job, "run", r.ID, "reason", reason)
 	r.Firing, r.Backfill = time.Time{}, false // that firing can still run
-	r.Outcome, r.FailReason, r.FinishedAt = history.Cancelled, reason, s.now()
+	r.Outcome, r.Code, r.FailReason = history.Cancelled, history.Dropped, reason
+	r.FinishedAt = s.now()
 	s.outcomes.logHistoryError(&Job{Name: r.Job}, s.history.AddRun(r))
 }
 
@@ -141,8 +142,8 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 			s.left[j.ID] = j
 		case j.Result != 0:
 		case i >= 0:
-			j.Result, j.EndedAt = j.ending(outcome.ResultOf(runs[i].Outcome)), millis(runs[i].FinishedAt)
-		case j.Cancelled == history.ReplacedText: // A replaced run has no record; endUnadopted writes a note instead.
+			j.Result, j.EndedAt = j.resultFor(outcome.ResultOf(runs[i].Outcome)), millis(runs[i].FinishedAt)
+		case j.Ending() == history.Replaced: // A replaced run has no record; endUnadopted writes a note instead.
 			s.left[j.ID] = j
 		default: // the loop will treat the run as lost
 			h.Values.Set(name, nil)

@@ -51,7 +51,7 @@ func (s *supervisor) granted(g core.Start) {
 	} else {
 		inst = s.add(e, job, history.Run{ID: newRunID(s.now()), Trigger: string(v.Trigger)})
 	}
-	if c := s.unwanted[g.Job]; c.cause != nil && c.firing == g.Firing && g.Origin != core.Manual {
+	if c, found := s.unwanted[g.Job]; found && c.firing == g.Firing && g.Origin != core.Manual {
 		inst.cancel(c.cause)
 	}
 	delete(s.unwanted, g.Job)
@@ -65,6 +65,7 @@ func (s *supervisor) granted(g core.Start) {
 	switch core.LaneOf(g.Chain) {
 	case sharedLane:
 		r.Token, r.Holder = g.Token, uint64(s.me)
+		r.Request = g.Request
 	case localLane:
 		r.Local = true
 	case fallbackLane:

@@ -41,8 +41,8 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 }
 
 // Quiesce permanently stops new firings, retries and steps, and manual starts get ErrStopping. Running jobs
-// continue, and work that was already granted still starts. Waiting work is left to the other nodes or to the
-// next agent. If no agent can take it over, it is recorded as missed.
+// continue. Work that was already granted still starts, and so do PreferLeader firings that an outage has delayed.
+// Other waiting work is left to the other nodes or to the next agent. If no agent can take it over, it is recorded as missed.
 func (d *Dispatcher) Quiesce() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -53,6 +53,7 @@ func (d *Dispatcher) quiesce() {
 	if d.phase > phaseRunning {
 		return
 	}
+	d.startDelayed()
 	d.phase = phaseQuiesced
 	d.runs.cancelWaiting()
 	d.reboots.stop()
@@ -66,7 +67,7 @@ func (d *Dispatcher) Drain(ctx context.Context) error {
 	return d.mu.await(ctx, d.drained)
 }
 
-func (d *Dispatcher) drained() bool { return d.busy+d.stores.granting == 0 }
+func (d *Dispatcher) drained() bool { return d.busy+d.stores.granting+len(d.plan.finishing) == 0 }
 
 // AwaitRuns applies the newest cluster view, and then waits until the runs granted to this node so far have
 // finished or ctx ends. After Suspend the error is ErrStopping, because the runs may go on under the next

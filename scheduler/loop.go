@@ -128,8 +128,12 @@ func (d *Dispatcher) carryOut() time.Duration {
 		d.runs.forget(e.Forget)
 		updated := d.stores.update(e.Update)
 
-		if mayHaveMore := updated || len(e.Publish) > 0 || len(e.Start) > 0; !mayHaveMore {
+		if updated || len(e.Publish) > 0 || len(e.Start) > 0 {
+			continue
+		}
+		if !d.plan.finishDelayed() {
 			return cmp.Or(durationOf(e.Sleep), forever)
 		}
+		d.mu.announce() // Drain may be waiting.
 	}
 }

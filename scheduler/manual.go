@@ -168,7 +168,7 @@ func (s *manualStarts) leaveIfQueued(inst *instance) error {
 // notStarted returns a *NotStartedError if the instance's command is known not to have started.
 func (inst *instance) notStarted() error {
 	if inst.process == nil {
-		return &NotStartedError{Reason: cmp.Or(context.Cause(inst.ctx), errReplaced).Error()}
+		return &NotStartedError{Reason: cmp.Or(inst.cancelled().Text, history.ReplacedText)}
 	}
 	select {
 	case <-inst.process.Done():

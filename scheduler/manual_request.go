@@ -115,7 +115,7 @@ func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 		// The store may be back soon. If not, reroute moves the start.
 	case onlyIfNotRun:
 		return &NotStartedError{Reason: "it is not known whether another node has run this firing: " + s.roles.store.trouble() + "; -again runs it anyway"}
-	case q.Firing != 0 && len(c.members) > 1 && !c.needsNoMajority():
+	case q.Firing != 0 && len(c.members) > 1 && !c.mayRunAlone():
 		return &NotStartedError{Reason: "the steps of its chain need the cluster: " + s.roles.store.trouble()}
 	default:
 		q.Chain = s.plan.openFallback(c)
@@ -190,7 +190,7 @@ func (s *manualStarts) answer(a core.Answer) {
 	}
 	s.log.Info("manual start refused", "job", inst.tracked.name, "run", inst.record.ID, "reason", inst.refusal)
 	if !inst.awaited { // the caller is no longer waiting, so record the refusal
-		s.runs.stop(inst, inst.refusal)
+		s.runs.stop(inst, cancelError{Text: inst.refusal.Error(), Code: history.Dropped})
 		return
 	}
 	s.runs.dismiss(inst, inst.refusal)

@@ -21,7 +21,10 @@ func (d *Dispatcher) buildParts() {
 		plan: d.plan, roles: d.roles, upgrade: d.upgrade, outcomes: d.outcomes, written: func() { d.carryOut() },
 		storeStatus: &d.roles.store, memory: store.NewLocal(nil, nil), stateErrors: make(map[string]error),
 	}
-	d.contact = &contact{self: d.self, tasks: d.tasks, loop: d.loop, clock: d.clock, store: &d.roles.store, confirming: make(map[core.Holder]bool)}
+	d.contact = &contact{
+		self: d.self, tasks: d.tasks, history: d.history, loop: d.loop, clock: d.clock, store: &d.roles.store,
+		confirming: make(map[core.Holder]bool),
+	}
 }
 
 // buildKnowledge builds the loop, and the parts that know the jobs and the cluster.
@@ -84,6 +87,7 @@ func (d *Dispatcher) restore() {
 	for _, granted := range journal {
 		d.loop.Adopt(granted)
 	}
+	d.contact.restore()
 	for key, value := range states {
 		if state, err := core.Decode(key, value); err == nil && state.AdoptGrants(d.me, legacyHolder) {
 			states[key] = state.Encode(key)

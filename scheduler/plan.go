@@ -42,10 +42,13 @@ type jobTable struct {
 	lacking    map[string]bool // results of lacks, by key
 
 	unstoredKept bool // unstoredValue is up to date
+	delayedKept  bool // delayedValue is up to date
 
 	jobs   []*trackedJob // in configuration order, and then the retired ones
 	byName map[string]*trackedJob
 	chains []*jobChain
+	// finishing holds the names of the chains whose delayed firings a stopping agent still starts in turn.
+	finishing map[string]bool
 	// kept holds the old job definitions of rounds that were open during a reload, by state key; see
 	// core.Chain.Kept. They are not stored on disk, because they can contain secrets.
 	kept map[string]map[core.Run]*Job
@@ -89,7 +92,7 @@ func (p *jobTable) load(plan Plan) {
 	p.incomplete = plan.Incomplete
 	p.backend = p.history.Values.UseBackend(plan.Backend, now)
 	p.lacking = make(map[string]bool)
-	p.unstoredKept = false
+	p.unstoredKept, p.delayedKept = false, false
 
 	p.replaceJobs(plan.Jobs)
 	p.link()
@@ -107,6 +110,7 @@ func (p *jobTable) load(plan Plan) {
 	}
 	if !p.applied {
 		p.restoreUnstored()
+		p.restoreDelayed()
 		p.applied = true
 	}
 	p.retire()
@@ -122,6 +126,7 @@ func (c *jobChain) succeed(old *jobChain) {
 	c.previous = old.previous
 	c.loaded = old.loaded
 	c.loadedBeforeRestart = old.loadedBeforeRestart
+	c.delayedAfter, c.mayHaveDelayed = old.delayedAfter, old.mayHaveDelayed
 }
 
 // named returns the chain whose name appears in the state key, or nil.
@@ -225,7 +230,7 @@ func (p *jobTable) configure() {
 	for _, c := range p.chains {
 		for _, l := range []core.Lane{sharedLane, localLane, fallbackLane} {
 			needed := l == c.lane || l == fallbackLane && c.fallback.Used() || len(p.loop.State(l.Key(c.name)).Rounds) > 0
-			if needed && !p.cluster.abandons(l) {
+			if needed && !p.abandons(l.Key(c.name)) {
 				chains = append(chains, p.chainIn(c, l))
 			}
 		}
@@ -267,6 +272,10 @@ func (p *jobTable) chainIn(c *jobChain, l core.Lane) *core.Chain {
 		if !e.retired {
 			out.Jobs = append(out.Jobs, e.job.rules(l))
 		}
+	}
+	if l != localLane && c.mayRunAlone() {
+		out.NeedsNoMajority = true
+		out.DelayedAfter, out.MayHaveDelayed = c.delayedAfter, c.mayHaveDelayed
 	}
 	switch {
 	case l == fallbackLane:

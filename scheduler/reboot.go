@@ -128,7 +128,7 @@ func (r *reboots) fire(e *trackedJob) {
 	switch {
 	case !r.plan.elect && e.job.ClusterPolicy != election.EveryNode:
 		r.ranWithoutElection = append(r.ranWithoutElection, e.name)
-	case e.chain.lane == sharedLane && e.role != core.Owner && e.chain.needsNoMajority():
+	case e.role != core.Owner && e.chain.mayRunAlone():
 		key = r.plan.openFallback(e.chain)
 	}
 	delete(r.pending, e.name)
@@ -334,7 +334,7 @@ func (r *reboots) stop() {
 // is needed because the cluster already considers these jobs to have run.
 func (r *reboots) giveUp() {
 	for _, name := range r.fired {
-		lost := &history.Run{Attempt: 1, Trigger: string(TriggerReboot), Outcome: history.Lost, FailReason: unconfirmedBootText}
+		lost := &history.Run{Attempt: 1, Trigger: string(TriggerReboot), Outcome: history.Lost, Code: history.Unobserved, FailReason: unconfirmedBootText}
 		r.outcomes.endWithoutProcess(r.plan.recorded(name), lost)
 	}
 	clear(r.fired)

@@ -48,6 +48,7 @@ func (s *recorder) describeJob(e *trackedJob) outcome.Job {
 	if e.chain != nil {
 		described.Chain = e.chain.name
 		described.HasLostAfter = job.contactLimit(e.chain.lane).LostAfter != 0
+		described.NeedsNoMajority = e.chain.mayRunAlone()
 		described.SharesBacklog = len(e.chain.firsts) > 1
 	}
 	return described

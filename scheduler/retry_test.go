@@ -287,6 +287,7 @@ func TestNewFiringEndsTheRetriesInAnotherLane(t *testing.T) {
 					return behaviour{code: strings.Count(all[len(all)-1].firing, "T01:00")}
 				}
 				j, co := testJob(t, "j", everyHour, prefer, retries(-1, 25*time.Minute, 25*time.Minute)), newFakeCoordinator(cutOff())
+				h.durable = true
 				h.begin(!joins, co, j)
 				wait(65 * time.Minute)
 				if co.set(leading()); joins {

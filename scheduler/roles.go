@@ -25,6 +25,7 @@ type roles struct {
 	connecting bool      // storeDue is in the future
 
 	outageBegan time.Time // since when the shared store is unreachable or stalled; zero if it works
+	leaving     bool      // the agent is about to stop, so no chain waits for the store any longer
 	fallbackDue time.Time // when the next chain stops waiting for the store; zero if no chain waits
 
 	// returned is when this node started, woke up or regained a majority. It is cleared when the wait for the
@@ -66,8 +67,10 @@ func (j *Job) restrict(d election.Decision, instead election.Action) election.De
 func (r *roles) Role(key, job string) core.Role {
 	l, e := core.LaneOf(key), r.plan.configured(job)
 	switch {
-	case r.abandons(l):
+	case r.plan.abandons(key):
 		return core.Recorder
+	case r.plan.isFinishing(key):
+		return core.Owner
 	case r.phase != phaseRunning, e != nil && e.held, r.plan.lacks(key):
 		return core.Bystander
 	case l != sharedLane:
@@ -153,6 +156,7 @@ func (r *roles) assign() {
 	r.plan.keepUnstored(canStore || r.view.Outvoted())
 	r.electOwners()
 	r.trackOutage()
+	r.plan.keepDelayed(!r.outageBegan.IsZero())
 	r.fallbackDue = time.Time{}
 	for _, c := range r.plan.chains {
 		r.assignChain(c)

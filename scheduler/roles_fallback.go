@@ -43,9 +43,9 @@ func (r *roles) trackOutage() {
 // mayFallBack arranges for the roles to be computed again at the end of the wait.
 func (r *roles) mayFallBack(c *jobChain) bool {
 	switch {
-	case c.lane != sharedLane, !c.needsNoMajority():
+	case !c.mayRunAlone():
 		return false
-	case c.inFallback(), r.outageBegan.IsZero(): // Without an outage, waiting would not change the node's role.
+	case c.inFallback(), r.leaving, r.outageBegan.IsZero(): // Without an outage, waiting would not change the node's role.
 		return true
 	}
 	outage := lengthOf(time.Since(r.outageBegan))
@@ -64,18 +64,18 @@ func (r *roles) untilFallback() time.Duration {
 	return time.Until(r.fallbackDue)
 }
 
-// needsNoMajority reports whether no job of a chain needs a majority.
-func (c *jobChain) needsNoMajority() bool {
-	return !slices.ContainsFunc(c.members, func(e *trackedJob) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.limited() })
+// mayRunAlone reports whether a chain of the cluster has no job that needs a majority.
+func (c *jobChain) mayRunAlone() bool {
+	needsMajority := func(e *trackedJob) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.limited() }
+	return c.lane == sharedLane && !slices.ContainsFunc(c.members, needsMajority)
 }
 
 // switchLane moves the new firings of a chain to the fallback lane, or back.
 func (r *roles) switchLane(c *jobChain) {
-	now := millis(r.now())
 	if c.inFallback() {
-		c.fallback.End(r.loop, c.name, now)
+		c.fallback.End(r.loop, c.name)
 	} else {
-		c.fallback.Begin(r.loop, r.plan.chainIn(c, sharedLane), now)
+		c.fallback.Begin(r.loop, r.plan.chainIn(c, sharedLane), millis(r.now()))
 	}
 	r.loop.Set(r.plan.chainIn(c, fallbackLane))
 	r.plan.touch(c)

@@ -15,9 +15,21 @@ import (
 // unstoredValue is the key in history.DB.Values for the schedules that are not in the shared state yet.
 const unstoredValue = "unstored schedules"
 
-type unstored struct {
+// scheduleTime is a saved time that applies only as long as a chain has the same timetable.
+type scheduleTime struct {
 	Sum   uint64
 	Since core.Time
+}
+
+// saveScheduleTimes stores times by the names of their chains, or deletes the value if there are none.
+func (p *jobTable) saveScheduleTimes(name string, all map[string]scheduleTime) {
+	switch {
+	case len(all) > 0:
+		value, _ := json.Marshal(all) // cannot fail for numbers and text
+		p.history.Values.Set(name, value)
+	case p.history.Values.Get(name) != nil:
+		p.history.Values.Set(name, nil)
+	}
 }
 
 // keepUnstored saves the schedules that are not in the shared state yet. It clears them if decided is set,
@@ -25,29 +37,26 @@ type unstored struct {
 func (p *jobTable) keepUnstored(decided bool) {
 	if decided || !p.elect {
 		p.unstoredKept = false
-		if p.history.Values.Get(unstoredValue) != nil {
-			p.history.Values.Set(unstoredValue, nil)
-		}
+		p.saveScheduleTimes(unstoredValue, nil)
 		return
 	}
 	if p.unstoredKept || !p.durable {
 		return
 	}
-	all := make(map[string]unstored)
+	all := make(map[string]scheduleTime)
 	for _, c := range p.chains {
 		if c.lane == sharedLane && p.loop.State(c.key()).Progress.Timetable != c.table.Sum {
-			all[c.name] = unstored{c.table.Sum, max(cmp.Or(c.loadedBeforeRestart, c.loaded), p.cluster.outvoted)}
+			all[c.name] = scheduleTime{c.table.Sum, max(cmp.Or(c.loadedBeforeRestart, c.loaded), p.cluster.outvoted)}
 		}
 	}
-	value, _ := json.Marshal(all) // cannot fail for numbers and text
-	p.history.Values.Set(unstoredValue, value)
+	p.saveScheduleTimes(unstoredValue, all)
 	p.unstoredKept = true
 }
 
 // restoreUnstored loads the times that the previous agent saved with keepUnstored. It ignores times from
 // before a backend change, and times so old that the clock was probably not set.
 func (p *jobTable) restoreUnstored() {
-	var all map[string]unstored
+	var all map[string]scheduleTime
 	_ = json.Unmarshal(p.history.Values.Get(unstoredValue), &all) // there is usually none
 	oldest := max(millis(p.backend.Since), millis(p.now().Add(-history.DefaultLimits().Age)))
 	for _, c := range p.chains {

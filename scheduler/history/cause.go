@@ -12,25 +12,38 @@ import (
 // the timeout, such as "1m30s".
 const TimeoutNote = "ended by its executionTimeout of "
 
-// ShutdownText is the FailReason of a run that the agent cancelled because it was stopping.
-const ShutdownText = "cancelled: the agent was stopped"
+// Ending says why a run did not end with a result of its own. The values are stored, and sent to other nodes.
+type Ending string
 
-// These are the FailReason of a lost run whose end an agent has seen.
+// The endings. A run that has simply succeeded or failed has none.
 const (
-	OutOfContactText = "its node ended it after losing contact with the cluster (lostAfter)"
-	ExitUnknownText  = "the exit code is not known, because the process outlived the agent that started it"
+	Requested    Ending = "requested"      // cancelled or rejected by a user
+	Replaced     Ending = "replaced"       // cancelled by a newer run; such a run leaves no record
+	Dropped      Ending = "dropped"        // given up before it started
+	Shutdown     Ending = "shutdown"       // cancelled by a stopping agent; retry.interrupted makes this a failure
+	OutOfContact Ending = "out-of-contact" // ended by its node because of lostAfter
+	ExitUnknown  Ending = "exit-unknown"   // it ended by itself, but under an agent that could not get its exit code
+	Unobserved   Ending = "unobserved"     // no record says how it ended
 )
+
+// Ending returns Code, also for a record from an older version.
+func (r *Run) Ending() Ending {
+	if r.Code != "" || r.Outcome == "" {
+		return r.Code
+	}
+	return EndingInText(r.FailReason)
+}
 
 // WasInterrupted reports whether the run was killed at shutdown, or is lost and is not known to have ended by itself.
 func (r *Run) WasInterrupted() bool {
-	return r.KilledAtShutdown() || r.Outcome == Lost && r.FailReason != ExitUnknownText
+	return r.KilledAtShutdown() || r.Outcome == Lost && r.Ending() != ExitUnknown
 }
 
 // KilledAtShutdown reports whether the agent cancelled the run because it was stopping. A manual start that was still
 // waiting does not count.
 func (r *Run) KilledAtShutdown() bool {
 	isWaitingManualStart := r.StartedAt.IsZero() && r.Firing.IsZero()
-	return r.Outcome == Cancelled && r.FailReason == ShutdownText && !isWaitingManualStart
+	return r.Outcome == Cancelled && r.Ending() == Shutdown && !isWaitingManualStart
 }
 
 // IsDroppedRetry reports whether the record is about a retry that never started, so that the failure before it is final.

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"encoding/json"
 	"strings"
 
@@ -10,15 +11,26 @@ import (
 // JournalPrefix begins the names of the values in which the scheduler keeps its journal of granted runs.
 const JournalPrefix = "run "
 
-// ReplacedText is the stored JournalRun.Cancelled of a run that a newer one replaces. Such a run leaves no record.
-const ReplacedText = "replaced by a newer run"
+// Cancellation says why a run is being ended. It is zero for a run that is not. The field names are stored.
+type Cancellation struct {
+	Text string `json:"Cancelled,omitempty"` // becomes Run.FailReason
+	Code Ending `json:"CancelCode,omitempty"`
+}
+
+// Ending returns Code, also for a cancellation that an older version has stored.
+func (c Cancellation) Ending() Ending {
+	if c.Text == "" {
+		return ""
+	}
+	return cmp.Or(c.Code, EndingInText(c.Text), Requested)
+}
 
 // JournalRun is the part of a journal value that the history reads after a crash, so that the history and the scheduler
 // record the same outcome for the run.
 type JournalRun struct {
-	ID        string
-	Cancelled string       `json:",omitempty"` // the reason, if the run is being ended
-	Left      *LeftRunning `json:",omitempty"`
+	ID string
+	Cancellation
+	Left *LeftRunning `json:",omitempty"`
 }
 
 // LeftRunning marks a run that an agent has deliberately left running when it stopped.
@@ -34,16 +46,16 @@ func (l *LeftRunning) endedWithMachine(boot string) bool {
 
 // cancelsInJournal returns why runs were being cancelled, by their IDs. An orderly reboot counts as a cancellation of
 // the runs that were left running. mu is held.
-func (v *Values) cancelsInJournal(boot string) map[string]string {
-	reasons := make(map[string]string)
+func (v *Values) cancelsInJournal(boot string) map[string]Cancellation {
+	reasons := make(map[string]Cancellation)
 	for name, value := range v.byName {
 		var entry JournalRun
 		if !strings.HasPrefix(name, JournalPrefix) || json.Unmarshal(value, &entry) != nil {
 			continue
 		}
-		reasons[entry.ID] = entry.Cancelled
+		reasons[entry.ID] = entry.Cancellation
 		if entry.Left.endedWithMachine(boot) {
-			reasons[entry.ID] = ShutdownText
+			reasons[entry.ID] = Cancellation{Text: ShutdownText, Code: Shutdown}
 		}
 	}
 	return reasons

@@ -20,3 +20,28 @@ func (x *Missed) IsManual() bool {
 func (r *Run) FailedOutOfMemory() bool {
 	return r.OutOfMemory || strings.HasSuffix(r.FailReason, OutOfMemorySuffix)
 }
+
+// Versions up to 0.8 know the Ending of a run only by these texts, in records, journals and handovers. They compare
+// the texts, so the texts must not change.
+const (
+	ReplacedText     = "replaced by a newer run"
+	ShutdownText     = "cancelled: the agent was stopped"
+	InterruptedText  = "interrupted: the agent was stopped" // replaces ShutdownText if the run counts as failed
+	OutOfContactText = "its node ended it after losing contact with the cluster (lostAfter)"
+	ExitUnknownText  = "the exit code is not known, because the process outlived the agent that started it"
+)
+
+// EndingInText returns the Ending for a reason that a version up to 0.8 has written. It returns "" for any other text.
+func EndingInText(reason string) Ending {
+	switch reason {
+	case ReplacedText:
+		return Replaced
+	case ShutdownText, InterruptedText:
+		return Shutdown
+	case OutOfContactText:
+		return OutOfContact
+	case ExitUnknownText:
+		return ExitUnknown
+	}
+	return ""
+}

@@ -121,19 +121,24 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			h.records.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
 			continue
 		}
-		if cancels[id] == ReplacedText { // The scheduler writes the note about the replacement.
+		cancelled := cancels[id]
+		if cancelled.Ending() == Replaced { // The scheduler writes the note about the replacement.
 			h.writer.delete(key{bucketStarted, id})
 			h.addTombstone(&run)
 			continue
 		}
+		machineHasRebooted := run.Process != nil && run.Process.IsOfEarlierBoot()
 		run.markLost()
 		// An end after the start distinguishes this record from the guesses of other nodes; see Certainty.
 		run.FinishedAt = timing.Later(alive, run.StartedAt.Add(time.Nanosecond))
-		if reason := cancels[id]; reason == OutOfContactText {
-			run.FailReason = reason
-		} else if reason != "" {
-			run.Outcome, run.FailReason = Cancelled, reason
+		if ending := cancelled.Ending(); ending != "" {
+			run.Code, run.FailReason = ending, cancelled.Text
 		}
+		if run.Code != Unobserved && run.Code != OutOfContact {
+			run.Outcome = Cancelled
+		}
+		// Other processes of the run may have outlived its first process, but not the machine.
+		run.SeenToEnd = run.Outcome == Lost && run.Holder != 0 && machineHasRebooted
 		if h.endRun(run, nil) == nil || run.Outcome != Lost {
 			continue
 		}

@@ -42,6 +42,14 @@ type Run struct {
 	Notes      []string  `json:"notes,omitempty"`
 	Version    int64     `json:"version,omitempty"` // the applied version that defined the job; 0 for the host's own files
 
+	// Code says why the run was cancelled, lost or interrupted. Read it with Ending.
+	Code Ending `json:"code,omitempty"`
+	// SeenToEnd is set if the cluster granted the run, and the run's own node has seen that the run is over. If that
+	// node ended the run, it saw all the run's processes end. Other nodes may then start a retry.
+	SeenToEnd bool `json:"seen,omitempty"`
+	// Request is the ID of the request for which the cluster granted the run, or 0 if the schedule caused the run.
+	Request uint64 `json:"request,omitempty"`
+
 	UserCPU   time.Duration `json:"user_cpu,omitempty"`
 	SystemCPU time.Duration `json:"system_cpu,omitempty"`
 	MaxRSS    int64         `json:"max_rss,omitempty"` // bytes; 0: not known
@@ -148,7 +156,7 @@ func (r *Run) Grant() string {
 // markLost turns a run in progress into a lost run.
 func (r *Run) markLost() {
 	r.Process, r.Token = nil, 0
-	r.Outcome = Lost
+	r.Outcome, r.Code = Lost, Unobserved
 	r.FinishedAt = r.StartedAt
 	r.FailReason = "the agent ended while the job was running"
 }

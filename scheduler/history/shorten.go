@@ -107,7 +107,7 @@ func runeSize(r rune) int {
 func (e *Entry) size() int {
 	n := 64
 	if r := e.Run; r != nil {
-		n += 320 + textSize(r.Job, r.FailReason, r.By) + textSize(r.Notes...) + 3*len(r.Notes)
+		n += 320 + textSize(r.Job, r.FailReason, r.By, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
 		for _, limit := range r.Uses {
 			n += 32 + textSize(limit.Name)
 		}

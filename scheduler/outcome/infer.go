@@ -72,6 +72,10 @@ func (in *Input) inferredRun() *history.Run {
 	run.Inferred = true
 	run.Uses = nil
 	run.Outcome, run.FailReason = in.inferredResult(run)
+	run.Code, run.SeenToEnd = "", false
+	if run.Outcome == history.Lost || run.Outcome == history.Cancelled {
+		run.Code = history.Unobserved
+	}
 	if in.Result == core.Skipped {
 		run.Trigger = string(TriggerManual)
 	}

@@ -72,6 +72,7 @@ type Job struct {
 
 	StartingDeadline, MissedWithin, RetryDelay time.Duration
 
+	NeedsNoMajority bool // as in core.Chain
 	// MayRunUnseen is set if an unreachable node may run the job without a majority, so that the run's record is
 	// missing here.
 	MayRunUnseen bool

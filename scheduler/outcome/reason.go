@@ -71,6 +71,9 @@ func (in *Input) whyMissed(cause core.Cause) election.Decision {
 	case core.Fenced:
 		return explained(CodeFenced, FencedReason(in.lane() == core.Local))
 	case core.Down:
+		if in.Job.NeedsNoMajority { // An agent may have crashed while it delayed the firing.
+			return explained(CodeDown, "the agents were down, or ended before they could start it")
+		}
 		if in.lane() == core.Shared { // Other agents may have been running, but without a majority or access to the store.
 			return explained(CodeDown, "no agent that could start it was running when it was due")
 		}

@@ -96,7 +96,7 @@ func recordAbandoned(in *Input) Record {
 		}
 	}
 	run.Node = in.Agent.Node
-	run.Outcome = history.Cancelled
+	run.Outcome, run.Code = history.Cancelled, history.Dropped
 	run.FailReason = in.whyAbandoned()
 	run.FinishedAt = in.Agent.Now
 

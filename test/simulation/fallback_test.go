@@ -51,7 +51,7 @@ func (a *agent) fallBack(alone bool) {
 			f.Begin(a.loop, a.sharedChain(c), a.now())
 			a.aloneSince = a.time
 		} else {
-			f.End(a.loop, c.key(), a.now())
+			f.End(a.loop, c.key())
 		}
 		a.fallbacks[c.key()] = f
 		a.loop.Set(f.Chain(a.sharedChain(c)))

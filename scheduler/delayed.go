@@ -1,0 +1,88 @@
+package scheduler
+
+import (
+	"encoding/json"
+	"maps"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// This file keeps the end of an agent from losing the PreferLeader firings that wait for the shared store. A stopping
+// agent starts them first. After a crash or an upgrade in place, the next agent starts them.
+
+// delayedValue is the key in history.DB.Values for core.Chain.DelayedAfter. The value exists only during an outage.
+const delayedValue = "delayed firings"
+
+// keepDelayed saves from when on each chain's firings may be delayed, or deletes these times after an outage.
+func (p *jobTable) keepDelayed(inOutage bool) {
+	if !inOutage {
+		p.delayedKept = false
+		p.saveScheduleTimes(delayedValue, nil)
+		return
+	}
+	if p.delayedKept {
+		return
+	}
+	all := make(map[string]scheduleTime)
+	for _, c := range p.chains {
+		if c.mayRunAlone() {
+			all[c.name] = scheduleTime{c.table.Sum, c.fallback.Handled(p.loop, p.chainIn(c, sharedLane))}
+		}
+	}
+	p.saveScheduleTimes(delayedValue, all)
+	p.delayedKept = true
+}
+
+// restoreDelayed loads the times that the previous agent saved with keepDelayed.
+func (p *jobTable) restoreDelayed() {
+	var all map[string]scheduleTime
+	_ = json.Unmarshal(p.history.Values.Get(delayedValue), &all) // there is usually none
+	for _, c := range p.chains {
+		if saved := all[c.name]; saved.Sum == c.table.Sum {
+			c.delayedAfter = min(saved.Since, c.loaded)
+		}
+		c.mayHaveDelayed = !p.durable && c.delayedAfter == 0
+	}
+}
+
+// startDelayed ends the wait for the shared store, because the agent is about to stop. Firings that have to start in
+// turn keep their chain in the fallback lane until finishDelayed releases it.
+func (d *Dispatcher) startDelayed() {
+	if d.phase != phaseRunning || !d.plan.applied || d.hasSuccessor || d.roles.outageBegan.IsZero() {
+		return
+	}
+	d.plan.finishing = make(map[string]bool)
+	d.roles.leaving = true
+	d.roles.assign()
+	d.carryOut()
+	for _, c := range d.plan.chains {
+		if c.inFallback() && d.loop.HasDelayedFirings(c.name) {
+			c.fallback.Close(d.loop, c.name)
+			d.plan.finishing[c.name] = true
+		}
+	}
+}
+
+// finishDelayed abandons the fallback lane of each chain whose delayed firings have all started. It reports whether
+// there was such a chain.
+func (p *jobTable) finishDelayed() bool {
+	before := len(p.finishing)
+	maps.DeleteFunc(p.finishing, func(name string, _ bool) bool {
+		return p.phase != phaseQuiesced || !p.loop.HasDelayedFirings(name)
+	})
+	if len(p.finishing) == before {
+		return false
+	}
+	p.configure()
+	return true
+}
+
+// isFinishing reports whether a stopping agent still starts the delayed firings in a state.
+func (p *jobTable) isFinishing(key string) bool {
+	return core.LaneOf(key) == fallbackLane && p.finishing[core.Name(key)]
+}
+
+// abandons reports whether this agent is stopping, and no agent will continue the work in a state.
+func (p *jobTable) abandons(key string) bool {
+	return p.cluster.abandons(core.LaneOf(key)) && !p.isFinishing(key)
+}

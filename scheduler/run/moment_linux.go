@@ -1,0 +1,3 @@
+package run
+
+func currentMoment() Moment { return Moment{Boot: bootID(), At: sinceBoot()} }
