@@ -50,7 +50,7 @@ var mayImport = map[string][]string{
 	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "internal/timing"},
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/schedule"},
 	"agent/alarm":       {"agent/health", "api", "election", "scheduler", "scheduler/history", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
-	"agent/health":      {"agent/apirecord", "api", "election", "scheduler", "scheduler/history", "scheduler/schedule", "internal/lists", "internal/shell", "internal/timing", "internal/wallclock"},
+	"agent/health":      {"agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/schedule", "internal/lists", "internal/shell", "internal/timing", "internal/wallclock"},
 	"agent/apirecord":   {"api", "scheduler/history"},
 	"agent/hostjobs":    {"agent/health", "election", "scheduler", "scheduler/history", "scheduler/schedule", "internal/timing", "internal/wallclock"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "internal/safefile"},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 	"github.com/yacron2/yacron2/test/webhooktest"
@@ -112,7 +113,7 @@ func TestCertificateTroubles(t *testing.T) {
 			return api.Certificate{Use: use, Expires: api.At(now.AddDate(0, 0, days)), RenewAt: api.At(now.AddDate(0, 0, days-14))}
 		}
 		got := ""
-		for _, trouble := range certificateTroubles("a", []api.Certificate{in("cluster", test.cluster), in("cluster_ca", test.ca), in("web", test.web)}, now) {
+		for _, trouble := range health.CertificateTroubles("a", []api.Certificate{in("cluster", test.cluster), in("cluster_ca", test.ca), in("web", test.web)}, now) {
 			got += fmt.Sprintf("%q %v;", trouble.Node, trouble.Inhibited)
 		}
 		if got != test.want {

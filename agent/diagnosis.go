@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/httpapi"
@@ -34,12 +33,12 @@ type diagnosis struct {
 	archive      *archive.Archive
 	replicator   *replication.Replicator
 	applied      *apply.Node
-	away         alarm.Away
+	away         health.Away
 	web          func() *httpapi.Server // is built later
 }
 
 // clusterHealth returns the current cluster problems, as seen by this node.
-func (d *diagnosis) clusterHealth() alarm.ClusterHealth {
+func (d *diagnosis) clusterHealth() health.ClusterHealth {
 	var disk error
 	view, err := d.coordination.State()
 	if b := d.coordination.running(); b != nil {
@@ -47,14 +46,14 @@ func (d *diagnosis) clusterHealth() alarm.ClusterHealth {
 		disk = b.DiskFailure()
 	}
 	err = cmp.Or(err, d.dispatcher.FailingWrites(store.OutageGrace))
-	f := alarm.ClusterHealthOf(d.node(), view, err, d.away)
-	f.Problems = append(f.Problems, certificateTroubles(d.node(), d.certificates(), d.clock.Now())...)
+	f := health.ClusterHealthOf(d.node(), view, err, d.away)
+	f.Problems = append(f.Problems, health.CertificateTroubles(d.node(), d.certificates(), d.clock.Now())...)
 	if err := cmp.Or(disk, d.archive.Usage().Err); err != nil {
-		f.Problems = append(f.Problems, alarm.ClusterProblem{Check: alarm.Disk, Node: d.node(), Grace: diskGrace,
+		f.Problems = append(f.Problems, health.ClusterProblem{Check: health.CodeDisk, Node: d.node(), Grace: diskGrace,
 			Reason: "node " + d.node() + " cannot write to its dataDir: " + err.Error()})
 	}
 	if reason := d.dataDirTrouble(); reason != "" {
-		f.Problems = append(f.Problems, alarm.ClusterProblem{Check: alarm.NoDataDir, Reason: reason})
+		f.Problems = append(f.Problems, health.ClusterProblem{Check: health.CodeNoDataDir, Reason: reason})
 	}
 	return f
 }
@@ -67,9 +66,9 @@ func (d *diagnosis) Problems() (list health.List) {
 	}
 	found := d.clusterHealth()
 	for _, t := range found.Problems {
-		needsElection := t.Check == alarm.NoQuorum || t.Check == alarm.Conflict
+		needsElection := t.Check == health.CodeNoQuorum || t.Check == health.CodeConflict
 		if t.Node == "" && (cluster.ElectLeader || !needsElection) {
-			list.Add(problemOf(t))
+			list.Add(t.Problem())
 		}
 	}
 	for _, check := range found.Unknown {
@@ -103,9 +102,9 @@ func (d *diagnosis) OwnTroubles() (own []health.Problem) {
 	node := d.node()
 	repeatsFinding := false
 	for _, t := range d.clusterHealth().Problems {
-		ofMachine := t.Check == alarm.Disk || t.Check == alarm.Certificate
+		ofMachine := t.Check == health.CodeDisk || t.Check == health.CodeCertificate
 		if ofMachine && t.Node == node && !t.Inhibited {
-			own = append(own, problemOf(t))
+			own = append(own, t.Problem())
 		}
 		repeatsFinding = repeatsFinding || ofMachine
 	}
@@ -119,43 +118,6 @@ func (d *diagnosis) OwnTroubles() (own []health.Problem) {
 		own = append(own, health.Trouble(health.CodeApply, node, text))
 	}
 	return own
-}
-
-func problemOf(t alarm.ClusterProblem) health.Problem {
-	p := health.Trouble(t.Check, t.Node, t.Reason)
-	p.Grace = t.Grace
-	p.Repair = "For the details: yacron2 status"
-	return p
-}
-
-// certificateTroubles reports the certificates that have expired or expire soon. The CA is reported once for the whole
-// cluster. That report also covers node certificates that expire no earlier than the CA.
-func certificateTroubles(node string, all []api.Certificate, now time.Time) (troubles []alarm.ClusterProblem) {
-	all = slices.DeleteFunc(all, func(c api.Certificate) bool { return !now.After(c.RenewAt.Time) })
-	if len(all) == 0 {
-		return nil
-	}
-	ca := slices.IndexFunc(all, func(c api.Certificate) bool { return c.Use == "cluster_ca" })
-	hasExpired := func(c api.Certificate) bool { return now.After(c.Expires.Time) }
-	if ca >= 0 {
-		state := "expires soon"
-		if hasExpired(all[ca]) {
-			state = "has expired"
-		}
-		troubles = append(troubles, alarm.ClusterProblem{Check: alarm.Certificate,
-			Reason: "the certificate of the cluster's CA " + state + ", and with it those of all nodes: at " + all[ca].Expires.String()})
-	}
-	own := alarm.ClusterProblem{Check: alarm.Certificate, Node: node, Inhibited: ca >= 0}
-	var ending []string
-	for _, c := range all {
-		ending = append(ending, c.Use+" at "+c.Expires.String())
-		own.Inhibited = own.Inhibited && c.Use != "web" && !c.Expires.Before(all[ca].Expires.Time)
-	}
-	own.Reason = "certificates of node " + node + " expire soon: " + strings.Join(ending, ", ")
-	if slices.ContainsFunc(all, hasExpired) {
-		own.Reason = "a certificate of node " + node + " has expired: " + strings.Join(ending, ", ")
-	}
-	return append(troubles, own)
 }
 
 // dataDirTrouble returns a warning if the cluster runs chains but fewer than a majority of its nodes have a
@@ -196,7 +158,7 @@ func (d *diagnosis) Troubles() []string {
 	if p := health.ClockTrouble(d.coordination.View()); p != nil {
 		list = append(list, strings.TrimSuffix(p.Cause, "."))
 	}
-	for _, trouble := range []string{d.applied.Trouble(), d.dataDirTrouble(), alarm.OtherJobs(d.coordination.View())} {
+	for _, trouble := range []string{d.applied.Trouble(), d.dataDirTrouble(), health.OtherJobs(d.coordination.View())} {
 		if trouble != "" {
 			list = append(list, trouble)
 		}

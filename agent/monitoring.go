@@ -41,7 +41,7 @@ type monitoringConfig struct {
 	storage      storage
 	dispatcher   *scheduler.Dispatcher
 	coordination *coordination
-	away         alarm.Away
+	away         health.Away
 
 	// These return parts that are built later.
 	replicator func() *replication.Replicator
@@ -109,7 +109,7 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 		Process:       b.instanceID,
 		Node:          b.node,
 		Store:         c.storage.history,
-		ClusterHealth: func() alarm.ClusterHealth { return c.diagnosis().clusterHealth() },
+		ClusterHealth: func() health.ClusterHealth { return c.diagnosis().clusterHealth() },
 		Report:        reports.Alarm,
 		Beat:          reports.Heartbeat,
 		Role:          func() alarm.Role { return c.alarmRole(b.config.Load()) },

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -80,4 +81,23 @@ func clusterOff(e Env, cluster *api.Cluster) bool {
 		e.printf("This agent has no cluster: it runs its jobs alone.\n")
 	}
 	return true
+}
+
+// advice returns the texts of health.Advise.
+func advice(c *api.Cluster) []string {
+	return each(health.Advise(c, nil), func(a health.Advice) string { return a.Text })
+}
+
+// advise prints the result of advice under a heading.
+func advise(e Env, list []string) { printList(e, "Problems and suggested fixes", list) }
+
+// printList prints a heading and a bulleted list, unless the list is empty.
+func printList(e Env, heading string, list []string) {
+	if len(list) == 0 {
+		return
+	}
+	e.printf("\n%s:\n\n", heading)
+	for _, text := range list {
+		e.printf("  - %s\n", plain(text))
+	}
 }

@@ -19,7 +19,7 @@ func TestDriftIsNormalOnlyBrieflyAndWithAQuorum(t *testing.T) {
 		cluster := threeNodes()
 		cluster.Quorate = c.quorate
 		cluster.Peers[0].Status, cluster.Peers[0].DiffersFor = api.PeerDrifted, c.seconds
-		got := adviceOnJobs(&cluster)
+		got := advice(&cluster)[0]
 		assert.Equal(t, c.normal, strings.Contains(got, "normal"), "%+v: whether the advice calls the drift normal: %s", c, got)
 	}
 }

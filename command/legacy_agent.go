@@ -28,9 +28,3 @@ func awaitsUpgrade(c *api.Cluster) bool {
 	}
 	return c.ElectLeader && !c.Quorate && older > 0 && c.Agreeing+older >= c.Quorum
 }
-
-// adviceOnLegacyPeer explains why a node of a version before 0.3 is shown as drifted.
-func adviceOnLegacyPeer(name string) string {
-	return name + " runs a version before 0.3, so the cluster is being upgraded. " +
-		"Upgrade that node too: until then, Leader jobs run only on the nodes whose version is in the majority."
-}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 )
@@ -163,7 +164,7 @@ func memberRow(m member, now time.Time) []string {
 	if m.Confined {
 		m.Role = "confined"
 	}
-	jobSet := cmp.Or(textIf(m.NoSharedJobs, "own jobs"), shortID(string(m.JobSetID)))
+	jobSet := cmp.Or(textIf(m.NoSharedJobs, "own jobs"), health.ShortID(string(m.JobSetID)))
 	host, seen := string(m.Host), ago(m.LastSeen.Time, now)
 	if m.Host == "" {
 		host, seen = "(asked)", "now"

@@ -150,14 +150,14 @@ func hostTroubleText(p api.OpenProblem, connected string) string {
 	return ""
 }
 
-// addClusterTroubles adds the result of troublesIn, or a general description of problems that it does not cover.
+// addClusterTroubles adds the result of health.Advise, or a general description of problems that it does not cover.
 func (s *overall) addClusterTroubles(stuck []string) {
 	c := s.Cluster
-	for _, t := range troublesIn(c, stuck) {
-		s.trouble(t.host, t.text)
+	for _, t := range health.Advise(c, stuck) {
+		s.trouble(t.Host, t.Text)
 	}
 	disagrees := func(p api.Peer) bool {
-		return p.Status != api.PeerAgreed && p.Status != api.PeerSelf && !s.isSilenced(hostOf(c, &p))
+		return p.Status != api.PeerAgreed && p.Status != api.PeerSelf && !s.isSilenced(health.HostOf(c, &p))
 	}
 	switch {
 	case c.Error != "":

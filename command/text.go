@@ -188,14 +188,5 @@ func secondsText(seconds *float64) string {
 	return d.String()
 }
 
-// shortID returns the first digits of a job-set id, enough to compare by eye.
-func shortID(id string) string {
-	const digits = 12
-	if _, hex, ok := strings.Cut(id, ":"); ok {
-		id = hex
-	}
-	return id[:min(len(id), digits)]
-}
-
 // count writes a number with its noun, in the plural unless it is one.
 func count(n int, noun string) string { return fmt.Sprintf("%d %s%s", n, noun, textIf(n != 1, "s")) }

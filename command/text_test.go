@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/yacron2/yacron2/agent/health"
 )
 
 func TestTable(t *testing.T) {
@@ -60,7 +62,7 @@ func TestAgo(t *testing.T) {
 
 func TestShortID(t *testing.T) {
 	for id, want := range map[string]string{someID: "2d27fbdf4e8c", "": "", "v1:0f": "0f", "odd": "odd"} {
-		if got := shortID(id); got != want {
+		if got := health.ShortID(id); got != want {
 			t.Errorf("%q is %q in short, want %q", id, got, want)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -18,6 +20,9 @@ const (
 	// send the recovery first.
 	recoveryDelay     = 2 * checkInterval
 	lateRecoveryDelay = 30 * time.Second
+
+	// inhibitedGrace allows for the report of the whole cluster, and for a fix on all nodes.
+	inhibitedGrace = time.Minute
 )
 
 // clusterJob is Alarm.Job in the records of cluster problems; no job can have this name.
@@ -25,33 +30,33 @@ const clusterJob = "\ncluster"
 
 // recoveryTexts holds the recovery message of each check.
 var recoveryTexts = map[string]string{
-	NoQuorum:      "a majority of the nodes agrees again, or one holds the lease; Leader jobs can run",
-	Conflict:      "the conflict is over; Leader jobs can run",
-	MemberMissing: "node %s is back, or is no longer a member",
-	JobsDiffer:    "all nodes have the same jobs again",
-	NoDataDir:     "enough nodes have a dataDir, as far as this node knows",
-	Disk:          "the disk of node %s works again",
-	Certificate:   "the certificates of node %s no longer expire soon",
+	health.CodeNoQuorum:    "a majority of the nodes agrees again, or one holds the lease; Leader jobs can run",
+	health.CodeConflict:    "the conflict is over; Leader jobs can run",
+	api.CodeMemberMissing:  "node %s is back, or is no longer a member",
+	health.CodeJobsDiffer:  "all nodes have the same jobs again",
+	health.CodeNoDataDir:   "enough nodes have a dataDir, as far as this node knows",
+	health.CodeDisk:        "the disk of node %s works again",
+	health.CodeCertificate: "the certificates of node %s no longer expire soon",
 }
 
 type conditionKey struct{ check, node string }
 
 // condition records since when this node has observed a cluster problem, or its resolution.
 type condition struct {
-	problem *ClusterProblem // nil if the problem is resolved
+	problem *health.ClusterProblem // nil if the problem is resolved
 	since   time.Time
 }
 
 // evaluateCluster returns the functions that report new and resolved cluster problems. mu is held.
-func (w *Watcher) evaluateCluster(now time.Time, cluster ClusterHealth, reports bool) (notify []func()) {
+func (w *Watcher) evaluateCluster(now time.Time, cluster health.ClusterHealth, reports bool) (notify []func()) {
 	records := make(map[conditionKey]history.Alarm)
 	for _, a := range slices.Concat(w.cfg.Store.Alarms.Of(legacyClusterJob), w.cfg.Store.Alarms.Of(clusterJob)) {
 		if recoveryTexts[a.Check] != "" && (a.Open() || !a.Notified) {
 			records[conditionKey{a.Check, a.Node}] = a
 		}
 	}
-	if records[conditionKey{check: Conflict}].Open() && !w.role.Leads {
-		cluster.Unknown = append(cluster.Unknown, NoQuorum) // a node with different jobs does not see the conflict
+	if records[conditionKey{check: health.CodeConflict}].Open() && !w.role.Leads {
+		cluster.Unknown = append(cluster.Unknown, health.CodeNoQuorum) // a node with different jobs does not see the conflict
 	}
 	conditions := make(map[conditionKey]condition)
 	for key := range records {
@@ -85,7 +90,7 @@ func (w *Watcher) evaluateCluster(now time.Time, cluster ClusterHealth, reports 
 		reason := recoveryTexts[key.check]
 		if key.node != "" {
 			reason = fmt.Sprintf(reason, key.node)
-		} else if key.check == Certificate {
+		} else if key.check == health.CodeCertificate {
 			reason = "the certificate of the CA no longer expires soon on node " + w.cfg.Node()
 		}
 		var current *problem
@@ -115,14 +120,14 @@ func (w *Watcher) due(r history.Alarm, c condition, reports bool, now time.Time)
 	lasted := now.Sub(c.since)
 	rankDelay := w.role.wait()
 	switch {
-	case r.Check == Certificate && r.Node != "", r.Check == Disk: // only the affected node can detect these problems
+	case r.Check == health.CodeCertificate && r.Node != "", r.Check == health.CodeDisk: // only the affected node can detect these problems
 		graceIsOver := c.problem == nil || lasted >= c.problem.Grace
 		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace && graceIsOver
 	case c.problem == nil && reports && !w.role.Drifted:
 		return lasted >= recoveryDelay+rankDelay
 	case c.problem == nil:
 		return r.By == w.cfg.Process && lasted >= lateRecoveryDelay
-	case r.Check == NoQuorum && now.Sub(w.began) < quorumGrace:
+	case r.Check == health.CodeNoQuorum && now.Sub(w.began) < quorumGrace:
 		return false
 	}
 	leftToMajority := w.role.Drifted && !legacyMajorityIgnores(r.Check)

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -77,7 +79,7 @@ func TestClusterProblems(t *testing.T) {
 	b.start()
 	c.start()
 	step("all have started", 2*time.Minute, "")
-	c.problems = []ClusterProblem{{Check: Certificate, Node: "c", Reason: "ends soon"}}
+	c.problems = []health.ClusterProblem{{Check: health.CodeCertificate, Node: "c", Reason: "ends soon"}}
 	step("a certificate ends soon", time.Minute, "certificate c")
 	c.kill()
 	step("its node restarts", 10*time.Second, "")
@@ -128,7 +130,7 @@ func TestStoreWithoutMajority(t *testing.T) {
 func TestExpiringCA(t *testing.T) {
 	w := newCluster(t, 1, 3)
 	for _, m := range w.nodes {
-		m.problems = []ClusterProblem{{Check: Certificate}, {Check: Certificate, Node: m.name(), Inhibited: true}}
+		m.problems = []health.ClusterProblem{{Check: health.CodeCertificate}, {Check: health.CodeCertificate, Node: m.name(), Inhibited: true}}
 	}
 	w.expect("the CA expires", 5*time.Minute, "certificate")
 	w.nodes[0].problems = nil
@@ -142,11 +144,11 @@ func TestExpiringCA(t *testing.T) {
 // An upgrade from a version before 0.3 is no problem for a while, although the node has no quorum.
 func TestUpgradeIsGivenTime(t *testing.T) {
 	for older, want := range map[bool]map[string]time.Duration{
-		true:  {NoQuorum: holderGrace, JobsDiffer: upgradeGrace, MemberMissing: memberGrace},
-		false: {NoQuorum: 10 * time.Second, JobsDiffer: 0, MemberMissing: memberGrace},
+		true:  {health.CodeNoQuorum: time.Minute, health.CodeJobsDiffer: time.Hour, api.CodeMemberMissing: 5 * time.Minute},
+		false: {health.CodeNoQuorum: 10 * time.Second, health.CodeJobsDiffer: 0, api.CodeMemberMissing: 5 * time.Minute},
 	} {
 		got := make(map[string]time.Duration)
-		for _, problem := range ClusterHealthOf("a", election.NewView(election.State{NodeName: "a", ElectLeader: true, Peers: []election.Peer{
+		for _, problem := range health.ClusterHealthOf("a", election.NewView(election.State{NodeName: "a", ElectLeader: true, Peers: []election.Peer{
 			{Host: "b:1", NodeName: "b", Status: election.StatusDrifted, Legacy: election.Legacy{Older: older}}, {Host: "c:1", Status: election.StatusUnreachable},
 		}}), nil, neverAway).Problems {
 			got[problem.Check] = problem.Grace
@@ -160,7 +162,7 @@ func TestUpgradeIsGivenTime(t *testing.T) {
 func TestOtherJobsThanTheLeaseHolder(t *testing.T) {
 	view := election.NewView(election.State{Backend: "etcd", NodeName: "a", ElectLeader: true,
 		Lease: &election.Lease{Fresh: true, Leading: true, Own: true, Holder: "a", Differing: []string{"b"}}})
-	if got := ClusterHealthOf("a", view, nil, neverAway).Problems; len(got) != 1 || got[0].Check != JobsDiffer {
+	if got := health.ClusterHealthOf("a", view, nil, neverAway).Problems; len(got) != 1 || got[0].Check != health.CodeJobsDiffer {
 		t.Errorf("problems %+v", got)
 	}
 }

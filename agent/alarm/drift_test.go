@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -22,14 +23,14 @@ func TestOneNodeDiffers(t *testing.T) {
 		change      func(m *member)
 		check, text string
 	}{
-		"jobs":         {func(m *member) { m.jobSet = "other" }, JobsDiffer, "jobs differ"},
-		"two peers":    {func(m *member) { m.unlisted = strings.Replace("abcde", m.host(), "", 1)[2:] }, Conflict, "peers count 3"},
-		"one peer":     {func(m *member) { m.unlisted = strings.Replace("abcde", m.host(), "", 1)[1:] }, Conflict, "peers count 2"},
-		"no peers":     {func(m *member) { m.unlisted = "abcde" }, Conflict, "peers count 1"},
-		"name":         {func(m *member) { m.nodeName = "b" }, Conflict, "uses the node name b"},
-		"first name":   {func(m *member) { m.nodeName = m.nodes[min(m.index, 1)^1].host() }, Conflict, "uses the node name"},
-		"distribution": {func(m *member) { m.distribution = election.Spread }, Conflict, "distribution 'spread'"},
-		"election":     {func(m *member) { m.noElection = true }, Conflict, "electLeader False"},
+		"jobs":         {func(m *member) { m.jobSet = "other" }, health.CodeJobsDiffer, "jobs differ"},
+		"two peers":    {func(m *member) { m.unlisted = strings.Replace("abcde", m.host(), "", 1)[2:] }, health.CodeConflict, "peers count 3"},
+		"one peer":     {func(m *member) { m.unlisted = strings.Replace("abcde", m.host(), "", 1)[1:] }, health.CodeConflict, "peers count 2"},
+		"no peers":     {func(m *member) { m.unlisted = "abcde" }, health.CodeConflict, "peers count 1"},
+		"name":         {func(m *member) { m.nodeName = "b" }, health.CodeConflict, "uses the node name b"},
+		"first name":   {func(m *member) { m.nodeName = m.nodes[min(m.index, 1)^1].host() }, health.CodeConflict, "uses the node name"},
+		"distribution": {func(m *member) { m.distribution = election.Spread }, health.CodeConflict, "distribution 'spread'"},
+		"election":     {func(m *member) { m.noElection = true }, health.CodeConflict, "electLeader False"},
 	} {
 		for _, index := range []int{0, 2, 4} {
 			for _, restart := range []bool{false, true} {
@@ -199,7 +200,7 @@ func TestRecordsOfVersion020(t *testing.T) {
 	old := w.nodes[2]
 	old.watcher.Apply(Settings{})
 	old.jobSet = "other"
-	old.store.Alarms.Set(history.Alarm{Check: NoQuorum, Problem: "1", By: old.process, Notified: true})
+	old.store.Alarms.Set(history.Alarm{Check: health.CodeNoQuorum, Problem: "1", By: old.process, Notified: true})
 	w.expect("the old node differs, and has reported that it has no quorum", 5*time.Minute, "jobs-differ")
 	if seen := old.store.Alarms.Of(""); len(seen) != 1 || seen[0].Resolved {
 		t.Errorf("the old node sees %+v", seen)
@@ -210,7 +211,7 @@ func TestRecordsOfVersion020(t *testing.T) {
 		t.Errorf("when it agrees again: %q", got)
 	}
 	old.jobSet = "other"
-	old.store.Alarms.Set(history.Alarm{Check: JobsDiffer, Problem: "1", By: old.process, Notified: true})
+	old.store.Alarms.Set(history.Alarm{Check: health.CodeJobsDiffer, Problem: "1", By: old.process, Notified: true})
 	w.expect("it reports the difference first", 5*time.Minute, "")
 }
 
@@ -218,7 +219,7 @@ func TestRecordsOfVersion020(t *testing.T) {
 func TestUnknownProcessIsOverruledOncePerDay(t *testing.T) {
 	w := newCluster(t, 1, 3)
 	for _, want := range []string{"no-quorum over", "", ""} {
-		w.nodes[1].store.Alarms.Set(history.Alarm{Check: NoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Notified: true})
+		w.nodes[1].store.Alarms.Set(history.Alarm{Check: health.CodeNoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Notified: true})
 		w.expect("it reports", time.Minute, want)
 	}
 	w.now = w.now.Add(overrideInterval)

@@ -3,6 +3,7 @@ package alarm
 import (
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -19,9 +20,6 @@ type Member struct {
 	Unreachable                          bool
 	Majority, Worker, Confined, Stopping bool
 }
-
-// Away is roster.Node.Away.
-type Away func(node string, status election.Status) bool
 
 // MembersOf returns the other nodes of a view.
 func MembersOf(view *election.View) (members []Member) {
@@ -52,7 +50,7 @@ func (r Role) reachesOnlyThroughPeers(process string) bool {
 }
 
 // downMembers computes Role.Down. The other fields of the role must already be set.
-func (r Role) downMembers(away Away) (down []Member) {
+func (r Role) downMembers(away health.Away) (down []Member) {
 	if lease := r.view.Lease(); lease != nil {
 		for _, silent := range lease.Silent {
 			down = append(down, Member{Name: silent.NodeName, Tags: silent.Tags, Described: true, Unreachable: true})

@@ -296,7 +296,7 @@ func (w *Watcher) problemIsDue(c problemChange, now time.Time) bool {
 	switch {
 	case !w.settings.Problems.sends(p):
 		return false
-	case p.Code == NoQuorum && now.Sub(w.began) < quorumGrace:
+	case p.Code == health.CodeNoQuorum && now.Sub(w.began) < quorumGrace:
 		return false
 	case !c.record.Open():
 		isCertain := p.Kind == api.ConditionFailing && p.Grace == 0

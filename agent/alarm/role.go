@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -42,18 +43,18 @@ func (r Role) wait() time.Duration {
 
 // RoleOf returns the role of a node; view is nil if its cluster is not running. The node that runs
 // PreferLeader jobs reports cluster-wide problems.
-func RoleOf(clustered bool, view *election.View, away Away) Role {
+func RoleOf(clustered bool, view *election.View, away health.Away) Role {
 	if !clustered || view == nil {
 		return Role{Reports: true, Majority: !clustered, Leads: !clustered, Alone: !clustered}
 	}
 	r := Role{Reports: view.IsAvailableLeader() && view.State().Barred == "", Majority: view.Quorate(), Peers: make(map[string]bool)}
 	r.Holder = view.Lease() != nil && view.IsLeader()
-	r.Leads = r.Reports && r.Majority && leaderJobsRun(view)
+	r.Leads = r.Reports && r.Majority && health.LeaderJobsRun(view)
 	r.view = view
 	r.OnLease = view.Lease() != nil
 	r.Members = MembersOf(view)
 	r.Worker = view.Worker()
-	peers := respondingPeers(view)
+	peers := health.RespondingPeers(view)
 	for _, p := range peers { // records also come from the nodes that only a peer reaches
 		for _, m := range p.Members {
 			r.Peers[m.InstanceID] = r.Peers[m.InstanceID] || m.Agreed && agrees(view, p)
@@ -75,17 +76,6 @@ func RoleOf(clustered bool, view *election.View, away Away) Role {
 	}
 	r.Down = r.downMembers(away)
 	return r
-}
-
-// respondingPeers returns the peers that answered in the latest exchange, without confined workers. Confined workers
-// are not trusted, so their claims about other processes must not suppress a message.
-func respondingPeers(view *election.View) (peers []*election.Peer) {
-	for i := range view.Peers() {
-		if p := &view.Peers()[i]; p.Status.Fresh() && p.Status != election.StatusSelf && !p.Confined {
-			peers = append(peers, p)
-		}
-	}
-	return peers
 }
 
 // agrees reports whether a peer has the same jobs and settings as this node, and a unique name.

@@ -25,7 +25,7 @@ func TestFirstMatchingRouteGetsAllMessages(t *testing.T) {
 	w.fail("db-dump")
 	w.fail("db-old")
 	w.fail("x")
-	w.list.Problems = append(w.list.Problems, health.Problem{OpenProblem: health.Trouble(Disk, "c", "full").OpenProblem})
+	w.list.Problems = append(w.list.Problems, health.Problem{OpenProblem: health.Trouble(health.CodeDisk, "c", "full").OpenProblem})
 	w.expect(6*time.Minute, "a + +db-dump@db +x@rest", "a * *db-dump@db *x@rest")
 	w.list.Problems = nil
 	w.expect(time.Minute, "a - -db-dump@db -x@rest")

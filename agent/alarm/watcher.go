@@ -36,7 +36,7 @@ type Config struct {
 	Clock   *wallclock.Clock
 	Role    func() Role
 	// ClusterHealth returns the current cluster problems.
-	ClusterHealth func() ClusterHealth
+	ClusterHealth func() health.ClusterHealth
 	// Report sends a new or resolved problem with a job, or with the cluster if job is nil. It does not
 	// block, and calls done once delivery has succeeded or been abandoned.
 	Report func(job *scheduler.Job, what report.Alarm, reason string, done func())
@@ -221,7 +221,7 @@ func (w *Watcher) watching() (s Settings, jobs bool) {
 // evaluate runs all checks once.
 func (w *Watcher) evaluate(now time.Time) {
 	role := w.cfg.Role()
-	var cluster ClusterHealth
+	var cluster health.ClusterHealth
 	if s, _ := w.watching(); s.Cluster {
 		cluster = w.cfg.ClusterHealth()
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -135,7 +136,7 @@ func TestWaitingMessagesSurviveTheirSender(t *testing.T) {
 				m.slow = true
 				m.start()
 			}
-			m, problem := w.nodes[0], []ClusterProblem{{Check: NoDataDir, Reason: "one\ntwo"}}
+			m, problem := w.nodes[0], []health.ClusterProblem{{Check: health.CodeNoDataDir, Reason: "one\ntwo"}}
 			m.problems = problem
 			w.idle(11 * time.Minute)
 			m.problems = nil

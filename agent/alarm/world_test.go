@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
@@ -75,10 +76,10 @@ type member struct {
 	pending  []delivery
 	rows     map[int]election.Peer // by node
 	view     *election.View
-	report   election.Report  // of view
-	current  Role             // of view
-	problems []ClusterProblem // besides those of the view
-	outage   error            // of the store
+	report   election.Report         // of view
+	current  Role                    // of view
+	problems []health.ClusterProblem // besides those of the view
+	outage   error                   // of the store
 	was      nodeState
 	settings
 }
@@ -202,8 +203,8 @@ func (m *member) exchange(o *member) {
 
 func (m *member) role() Role { return m.current }
 
-func (m *member) clusterHealth() ClusterHealth {
-	f := ClusterHealthOf(m.name(), m.view, m.outage, neverAway)
+func (m *member) clusterHealth() health.ClusterHealth {
+	f := health.ClusterHealthOf(m.name(), m.view, m.outage, neverAway)
 	f.Problems = append(f.Problems, m.problems...)
 	return f
 }

@@ -7,9 +7,6 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// CodeNoQuorum is also a check of onTrouble.
-const CodeNoQuorum = "no-quorum"
-
 // Membership determines which command takes a lost node out of the cluster, and where the command works. The zero
 // value describes a lease backend, on which any node can remove any other.
 type Membership struct {

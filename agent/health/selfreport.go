@@ -115,7 +115,7 @@ func Repair(code, node string) string {
 		return "Once the cause is fixed, on " + node + ": yacron2 reload"
 	case CodeSignal:
 		return "Give the agent the capability CAP_KILL. To see how to end the run, on " + node + ": yacron2 status"
-	case codeDisk, codeCertificate:
+	case CodeDisk, CodeCertificate:
 		return "For the details, on " + node + ": yacron2 status"
 	}
 	return ""
@@ -123,7 +123,7 @@ func Repair(code, node string) string {
 
 // HasFixedKey reports whether the problem is one of the troubles that a node can have only once.
 func (p *Problem) HasFixedKey() bool {
-	codes := []string{CodeReload, CodeApply, CodeCluster, CodeClock, codeDisk, codeCertificate, codeDiskFull, codeOutput, codeLog, codeMore}
+	codes := []string{CodeReload, CodeApply, CodeCluster, CodeClock, CodeDisk, CodeCertificate, codeDiskFull, codeOutput, codeLog, codeMore}
 	return slices.Contains(codes, p.Code) && p.Key == Key(api.KindTrouble, p.Code, p.Node)
 }
 

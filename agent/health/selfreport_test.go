@@ -18,8 +18,8 @@ func TestReportOfAConfinedWorkerIsOnlyAboutItself(t *testing.T) {
 		Tags: []string{"db"},
 		Troubles: []Problem{
 			disguised,
-			Trouble(codeDisk, "db", "of another host"),
-			Trouble(Key(codeDisk, "db"), "web", "with the host in its code"),
+			Trouble(CodeDisk, "db", "of another host"),
+			Trouble(Key(CodeDisk, "db"), "web", "with the host in its code"),
 			Trouble(api.CodeMemberRemoved, "web", "not for it to say"),
 			{OpenProblem: api.OpenProblem{Key: api.ConditionFailing}}, // would keep all failures open while it is down
 		},

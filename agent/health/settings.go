@@ -34,7 +34,7 @@ func SettingsDifferences(c *api.Cluster, p *api.Peer) []string {
 	var differs []string
 	if p.ClusterSize != 0 && p.ClusterSize != c.ClusterSize {
 		differs = append(differs, fmt.Sprintf("counts %s, but this node counts %d: on every node, cluster.peers must list exactly the other nodes",
-			nodesText(p.ClusterSize), c.ClusterSize))
+			countText(p.ClusterSize, "node"), c.ClusterSize))
 	}
 	if p.Distribution != "" && p.Distribution != c.Distribution {
 		differs = append(differs, fmt.Sprintf("has distribution: %s, but this node has %s: the setting must be the same on all nodes", p.Distribution, c.Distribution))
@@ -49,9 +49,10 @@ func SettingsDifferences(c *api.Cluster, p *api.Peer) []string {
 	return lists.Map(differs, func(text string) string { return PeerName(p) + " " + text + effect })
 }
 
-func nodesText(count int) string {
-	if count == 1 {
-		return "1 node"
+// countText writes a number with its noun, in the plural unless the number is one.
+func countText(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
 	}
-	return fmt.Sprint(count, " nodes")
+	return fmt.Sprintf("%d %ss", n, noun)
 }

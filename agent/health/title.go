@@ -49,7 +49,7 @@ var troubleTitles = map[string]titles{
 	CodeApply:             {"The applied jobs are not in effect on HOST", "The applied jobs are in effect on HOST"},
 	CodeCluster:           {"Node HOST cannot work with the cluster", "Node HOST works with the cluster again"},
 	CodeSignal:            {"Node HOST cannot stop job processes", "Node HOST is able to stop job processes again"},
-	codeDisk:              {"Node HOST cannot write to its disk", "Node HOST can write to its disk again"},
+	CodeDisk:              {"Node HOST cannot write to its disk", "Node HOST can write to its disk again"},
 	codeDiskFull:          {"The disk of HOST is nearly full", "The disk of HOST has free space again"},
 	codeOutput:            {"Node HOST cannot store the output of jobs", "Node HOST stores the output of jobs again"},
 	codeLog:               {"The log of HOST is blocked", "The log of HOST is no longer blocked"},

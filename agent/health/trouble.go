@@ -9,7 +9,17 @@ import (
 	"github.com/yacron2/yacron2/internal/shell"
 )
 
-// The codes of troubles, besides the checks of onTrouble.
+// These codes of troubles are also checks of onTrouble, as is api.CodeMemberMissing.
+const (
+	CodeNoQuorum    = "no-quorum"
+	CodeConflict    = "conflict"
+	CodeJobsDiffer  = "jobs-differ"
+	CodeNoDataDir   = "no-data-dir"
+	CodeCertificate = "certificate"
+	CodeDisk        = "disk"
+)
+
+// The other codes of troubles.
 const (
 	CodeReload  = "reload-failed"
 	CodeApply   = "apply-failed"
@@ -17,8 +27,6 @@ const (
 	CodeClock   = "clock"   // also for a job that a wrong clock has stopped
 	CodeSignal  = "cannot-signal"
 
-	codeDisk        = "disk"        // as in onTrouble
-	codeCertificate = "certificate" // as in onTrouble
 	codeDiskFull    = "disk-full"
 	codeOutput      = "output-dropped"
 	codeLog         = "log-blocked"
@@ -45,7 +53,7 @@ func NodeTroubles(node *api.Node, warnings []api.Problem) (troubles []Problem) {
 		add(codeDiskFull, "The disk of dataDir is nearly full, so no more output is stored. Free some space, or lower history.maxSize.")
 	}
 	if node.Disk != nil && node.Disk.Error != "" {
-		add(codeDisk, "Records cannot be written: "+node.Disk.Error+".")
+		add(CodeDisk, "Records cannot be written: "+node.Disk.Error+".")
 	}
 	if node.Disk != nil && node.Disk.OutputError != "" && !node.Disk.Full {
 		add(codeOutput, "The output of jobs is not stored: "+node.Disk.OutputError+". Check the free space, the free inodes and the permissions of dataDir.")
@@ -145,7 +153,7 @@ func peerTrouble(c *api.Cluster, p *api.Peer) (code, cause string) {
 	case tellsMembers && !countsThisNode:
 		return codeOneWay, name + " has the same jobs, but does not count this node toward its quorum. Run `yacron2 members` there to see why."
 	case p.Impaired:
-		return codeDisk, "The disk of " + name + " fails or hangs, so the node does not count toward a majority, and becomes the leader only if no other node can. Run `yacron2 status` there."
+		return CodeDisk, "The disk of " + name + " fails or hangs, so the node does not count toward a majority, and becomes the leader only if no other node can. Run `yacron2 status` there."
 	case p.Clock != nil && p.Clock.Excessive:
 		return CodeClock, fmt.Sprintf("The clock of %s differs from this node's by %+.3fs: Leader jobs need clocks that differ by less than 2 s. Synchronize both clocks with NTP.", name, p.Clock.Ahead)
 	}

@@ -33,7 +33,7 @@ type Sources struct {
 	Jobs         func() []scheduler.JobStatus
 	View         func() *election.View // of the cluster; nil: none
 	Reports      ReportCounts
-	Away         alarm.Away
+	Away         health.Away
 	Certificates func() []api.Certificate
 	Limits       func() map[string][]alarm.Check // by job
 	Problems     func() []health.Problem

@@ -1,4 +1,4 @@
-package command
+package health
 
 import (
 	"cmp"
@@ -7,31 +7,26 @@ import (
 	"strings"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 )
 
-// trouble describes a problem of a host or of the cluster, and what to do about it.
-type trouble struct {
-	host string // whose silence covers the problem; "" if the problem cannot be silenced
-	text string
+// Advice describes a problem of a host or of the cluster, and what to do about it. Commands derive it from the answer
+// of an agent, which may be of an older version.
+type Advice struct {
+	Host string // whose silence covers the problem; "" if the problem cannot be silenced
+	Text string
 }
 
-// advice returns the texts of troublesIn.
-func advice(c *api.Cluster) []string {
-	return each(troublesIn(c, nil), func(t trouble) string { return t.text })
-}
-
-// troublesIn lists what is wrong with a cluster, as one node sees it, and what to do about it:
+// Advise lists what is wrong with a cluster, as one node sees it, and what to do about it:
 // problems of this node first, then what stops Leader jobs, then each peer. stuck names the nodes that
 // are known to have rejected their new jobs.
-func troublesIn(c *api.Cluster, stuck []string) (list []trouble) {
+func Advise(c *api.Cluster, stuck []string) (list []Advice) {
 	if !c.Enabled {
 		return nil
 	}
 	add := func(host, text string) {
 		if text != "" {
-			list = append(list, trouble{host, text})
+			list = append(list, Advice{host, text})
 		}
 	}
 	for _, text := range c.Troubles {
@@ -42,56 +37,46 @@ func troublesIn(c *api.Cluster, stuck []string) (list []trouble) {
 	} else if c.NoVote != "" {
 		add("", "No Leader or PreferLeader job runs here: "+c.NoVote+".")
 	}
-	for _, p := range health.MemberTroubles(c) {
+	for _, p := range MemberTroubles(c) {
 		add(p.Node, p.Cause)
 	}
 	for _, name := range c.ConflictNames {
 		add("", adviceOnName(c, name))
 	}
 	for _, p := range c.Peers {
-		for _, text := range health.SettingsDifferences(c, &p) {
-			add(textIf(p.Worker, hostOf(c, &p)), text)
+		for _, text := range SettingsDifferences(c, &p) {
+			if p.Worker {
+				add(HostOf(c, &p), text)
+			} else {
+				add("", text)
+			}
 		}
 	}
 	add("", adviceOnJobs(c, stuck...))
-	for _, p := range health.JudgedPeers(c) {
-		add(hostOf(c, &p), adviceOnPeer(c, &p))
+	for _, p := range JudgedPeers(c) {
+		add(HostOf(c, &p), adviceOnPeer(c, &p))
 	}
 	switch {
 	case c.Lease != nil && !c.Quorate:
 		add("", "The store is not responding or is full: check the store, the network and this agent's log. Until the store recovers, Leader jobs do not run here.")
 	case c.NoVote != "":
 	case c.Worker && !c.Quorate:
-		add("", "Leader jobs do not run on this worker until it agrees with "+count(c.Quorum, "voter")+".")
+		add("", "Leader jobs do not run on this worker until it agrees with "+countText(c.Quorum, "voter")+".")
 	case c.Lease == nil && c.ElectLeader && !c.Quorate:
 		add("", fmt.Sprintf("Leader jobs do not run on this node until it agrees with %s. PreferLeader and EveryNode jobs still run.",
-			count(max(c.Quorum-1, 1), "other node")))
+			countText(max(c.Quorum-1, 1), "other node")))
 	}
 	return list
 }
 
-// hostOf returns the name by which problems refer to a peer. That is its address if the name is not known.
-func hostOf(c *api.Cluster, p *api.Peer) string {
+// HostOf returns the name by which problems refer to a peer. That is its address if the name is not known.
+func HostOf(c *api.Cluster, p *api.Peer) string {
 	for _, m := range c.Roster {
 		if m.Address == p.Host {
 			return m.Name
 		}
 	}
 	return cmp.Or(string(p.NodeName), p.Host)
-}
-
-// advise prints the result of advice under a heading.
-func advise(e Env, list []string) { printList(e, "Problems and suggested fixes", list) }
-
-// printList prints a heading and a bulleted list, unless the list is empty.
-func printList(e Env, heading string, list []string) {
-	if len(list) == 0 {
-		return
-	}
-	e.printf("\n%s:\n\n", heading)
-	for _, text := range list {
-		e.printf("  - %s\n", plain(text))
-	}
 }
 
 // adviceOnName lists the processes that use the same node name.
@@ -105,8 +90,10 @@ func adviceOnName(c *api.Cluster, name string) string {
 			where = append(where, p.Host)
 		}
 	}
-	return "Multiple processes use the node name " + name + textIf(len(where) > 1, ": "+strings.Join(where, ", ")) +
-		". Give each node a unique cluster.nodeName; no Leader job runs until then."
+	if len(where) > 1 {
+		name += ": " + list(where)
+	}
+	return "Multiple processes use the node name " + name + ". Give each node a unique cluster.nodeName; no Leader job runs until then."
 }
 
 // adviceOnJobs lists the peers whose jobs differ, or returns "". If they all have the same jobs, this
@@ -114,9 +101,9 @@ func adviceOnName(c *api.Cluster, name string) string {
 func adviceOnJobs(c *api.Cluster, stuck ...string) string {
 	var names, ids []string
 	var longest time.Duration
-	for _, p := range health.JudgedPeers(c) {
+	for _, p := range JudgedPeers(c) {
 		if (p.Status == api.PeerSyncing || p.Status == api.PeerDrifted) && !p.OlderVersion {
-			names, ids = append(names, health.PeerName(&p)), append(ids, string(p.JobSetID))
+			names, ids = append(names, PeerName(&p)), append(ids, string(p.JobSetID))
 			longest = max(longest, time.Duration(p.DiffersFor)*time.Second)
 		}
 	}
@@ -133,8 +120,12 @@ func adviceOnJobs(c *api.Cluster, stuck ...string) string {
 	case len(slices.Compact(ids)) > 1, c.Quorate && c.ClusterID != "", slices.ContainsFunc(c.Peers, func(p api.Peer) bool { return p.Status == api.PeerAgreed }):
 		return strings.Join(names, ", ") + " have" + rollout
 	}
+	effect := ""
+	if c.ElectLeader {
+		effect = ", so its new and changed Leader jobs will not run"
+	}
 	return fmt.Sprintf("This node's jobs (%s) differ from those of its %d reachable peers (%s)%s: update the configuration on this node or on the peers. %s",
-		shortID(c.JobSetID), len(names), shortID(ids[0]), textIf(c.ElectLeader, ", so its new and changed Leader jobs will not run"), compare)
+		ShortID(c.JobSetID), len(names), ShortID(ids[0]), effect, compare)
 }
 
 // rolloutTime is how long nodes may have different jobs before the difference no longer counts as a normal rollout.
@@ -153,7 +144,7 @@ func driftText(c *api.Cluster, lasted time.Duration) string {
 
 // adviceOnPeer returns why a peer does not count towards the quorum, or "".
 func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
-	name := health.PeerName(p)
+	name := PeerName(p)
 	switch p.Status {
 	case api.PeerUnreachable:
 		if p.Stopping {
@@ -197,4 +188,13 @@ func adviceOnError(text string) string {
 		return "Its agent exited or rejected the connection: see its log."
 	}
 	return "Check the logs of both agents."
+}
+
+// ShortID returns the first digits of a job-set id, enough to compare by eye.
+func ShortID(id string) string {
+	const digits = 12
+	if _, hex, ok := strings.Cut(id, ":"); ok {
+		id = hex
+	}
+	return id[:min(len(id), digits)]
 }

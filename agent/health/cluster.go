@@ -1,4 +1,4 @@
-package alarm
+package health
 
 import (
 	"cmp"
@@ -7,29 +7,21 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/store"
 )
 
-// The checks of the cluster, as they are called in reports.
-const (
-	NoQuorum      = "no-quorum"
-	Conflict      = "conflict"
-	MemberMissing = "member-missing"
-	JobsDiffer    = "jobs-differ"
-	NoDataDir     = "no-data-dir"
-	Certificate   = "certificate"
-	Disk          = "disk"
-)
-
 // How long a problem must last before it is reported.
 const (
-	memberGrace    = 5 * time.Minute // allows for a restart
-	holderGrace    = time.Minute     // allows for the handover of a lease
-	rolloutGrace   = 3 * time.Minute // allows for a ConfigMap, which can take two minutes to reach all pods
-	inhibitedGrace = time.Minute     // allows for the report of the whole cluster, and for a fix on all nodes
-	conflictGrace  = 4 * time.Second // allows for a reload of all nodes at once
+	memberGrace   = 5 * time.Minute // allows for a restart
+	holderGrace   = time.Minute     // allows for the handover of a lease
+	rolloutGrace  = 3 * time.Minute // allows for a ConfigMap, which can take two minutes to reach all pods
+	conflictGrace = 4 * time.Second // allows for a reload of all nodes at once
 )
+
+// Away is roster.Node.Away.
+type Away func(node string, status election.Status) bool
 
 // ClusterProblem is a current cluster problem, as seen by this node.
 type ClusterProblem struct {
@@ -58,29 +50,29 @@ const failingWritesGrace = 20 * time.Second
 // ClusterHealthOf derives the cluster problems from a node's view. If view is nil, err says why the cluster is not
 // running. Otherwise a non-nil err says why the job states cannot be stored although there is a majority.
 func ClusterHealthOf(node string, view *election.View, err error, away Away) ClusterHealth {
-	result := ClusterHealth{Unknown: []string{NoQuorum, Conflict, NoDataDir, MemberMissing, JobsDiffer}}
+	result := ClusterHealth{Unknown: []string{CodeNoQuorum, CodeConflict, CodeNoDataDir, api.CodeMemberMissing, CodeJobsDiffer}}
 	if view == nil {
 		reason := "node " + node + " cannot join the cluster"
 		if err != nil {
 			reason += ": " + err.Error()
 		}
-		result.Problems = []ClusterProblem{{Check: NoQuorum, Reason: reason}}
+		result.Problems = []ClusterProblem{{Check: CodeNoQuorum, Reason: reason}}
 		return result
 	}
 	switch {
 	case view.State().Barred != "", view.Worker(), view.WrongClock():
 		return result // the other voters report
 	case !view.Settled() || view.Stopping():
-	case leaderJobsRun(view):
+	case LeaderJobsRun(view):
 		result.Unknown = nil
 	default:
-		result.Unknown = []string{NoQuorum, Conflict, NoDataDir}
+		result.Unknown = []string{CodeNoQuorum, CodeConflict, CodeNoDataDir}
 	}
 	if blocker := leaderJobsProblem(node, view); blocker != nil {
 		allowForLegacyPeers(blocker, view)
 		result.Problems = append(result.Problems, *blocker)
 	} else if err != nil {
-		result.Problems = append(result.Problems, ClusterProblem{Check: NoQuorum, Grace: failingWritesGrace, Reason: clockSkewAdvice(node, view) + err.Error()})
+		result.Problems = append(result.Problems, ClusterProblem{Check: CodeNoQuorum, Grace: failingWritesGrace, Reason: clockSkewAdvice(node, view) + err.Error()})
 	}
 	var others, older []string
 	for _, p := range view.Peers() {
@@ -90,7 +82,7 @@ func ClusterHealthOf(node string, view *election.View, err error, away Away) Clu
 		switch {
 		case p.Status == election.StatusSelf:
 		case !p.Status.Fresh():
-			result.Problems = append(result.Problems, ClusterProblem{Check: MemberMissing, Node: p.Host, Grace: memberGrace,
+			result.Problems = append(result.Problems, ClusterProblem{Check: api.CodeMemberMissing, Node: p.Host, Grace: memberGrace,
 				Reason: "node " + p.Host + " has been unreachable for 5 minutes"})
 		case p.Status == election.StatusDrifted && p.Older:
 			older = append(older, cmp.Or(p.NodeName, p.Host))
@@ -98,16 +90,16 @@ func ClusterHealthOf(node string, view *election.View, err error, away Away) Clu
 			others = append(others, cmp.Or(p.NodeName, p.Host))
 		}
 		if p.Status != election.StatusSelf && p.JobSetID != "" && p.JobSetID != view.JobSetID() {
-			result.Unknown = append(result.Unknown, JobsDiffer) // also before driftAfter, and while the node restarts
+			result.Unknown = append(result.Unknown, CodeJobsDiffer) // also before driftAfter, and while the node restarts
 		}
 	}
 	if l := view.Lease(); l != nil && len(l.Candidates) == 0 { // the leader is not known
-		result.Unknown = append(result.Unknown, JobsDiffer)
+		result.Unknown = append(result.Unknown, CodeJobsDiffer)
 	}
 	if reason := OtherJobs(view); reason != "" {
-		result.Problems = append(result.Problems, ClusterProblem{Check: JobsDiffer, Grace: rolloutGrace, Reason: reason})
+		result.Problems = append(result.Problems, ClusterProblem{Check: CodeJobsDiffer, Grace: rolloutGrace, Reason: reason})
 	} else if len(others) > 0 {
-		result.Problems = append(result.Problems, ClusterProblem{Check: JobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
+		result.Problems = append(result.Problems, ClusterProblem{Check: CodeJobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
 	} else if len(older) > 0 {
 		result.Problems = append(result.Problems, legacyNodesProblem(node, older))
 	}
@@ -139,8 +131,8 @@ func OtherJobs(view *election.View) string {
 		", and only its Leader jobs run: give all nodes the same files"
 }
 
-// leaderJobsRun reports whether Leader jobs can run on this node or on another one that it knows of.
-func leaderJobsRun(view *election.View) bool {
+// LeaderJobsRun reports whether Leader jobs can run on this node or on another one that it knows of.
+func LeaderJobsRun(view *election.View) bool {
 	if l := view.Lease(); l != nil {
 		heldByOtherNode := l.Holder != "" && !l.Own
 		return view.Quorate() && (l.Leading || heldByOtherNode)
@@ -151,7 +143,7 @@ func leaderJobsRun(view *election.View) bool {
 	if view.Leader() != "" {
 		return true
 	}
-	return !view.Quorate() && slices.ContainsFunc(respondingPeers(view), view.PeerIsQuorate)
+	return !view.Quorate() && slices.ContainsFunc(RespondingPeers(view), view.PeerIsQuorate)
 }
 
 // leaderJobsProblem returns the problem that stops Leader jobs, or nil.
@@ -160,22 +152,71 @@ func leaderJobsProblem(node string, view *election.View) *ClusterProblem {
 		return slices.ContainsFunc(p.Members, func(m election.Member) bool { return m.InstanceID == view.InstanceID() })
 	}
 	switch l := view.Lease(); {
-	case leaderJobsRun(view):
+	case LeaderJobsRun(view):
 	case l != nil && !l.Fresh:
-		return &ClusterProblem{Check: NoQuorum, Reason: "node " + node + " cannot use the lease store; Leader jobs do not run on it"}
+		return &ClusterProblem{Check: CodeNoQuorum, Reason: "node " + node + " cannot use the lease store; Leader jobs do not run on it"}
 	case l != nil && l.Full:
-		return &ClusterProblem{Check: NoQuorum, Reason: "the lease store rejects writes; Leader jobs do not run"}
+		return &ClusterProblem{Check: CodeNoQuorum, Reason: "the lease store rejects writes; Leader jobs do not run"}
 	case l != nil:
-		return &ClusterProblem{Check: NoQuorum, Grace: holderGrace, Reason: "no node holds the lease; Leader jobs do not run"}
+		return &ClusterProblem{Check: CodeNoQuorum, Grace: holderGrace, Reason: "no node holds the lease; Leader jobs do not run"}
 	case view.Conflict():
 		// A node that is in no peer list does not affect the others.
-		if slices.ContainsFunc(respondingPeers(view), listsThisNode) {
-			return &ClusterProblem{Check: Conflict, Grace: conflictGrace, Reason: "Leader jobs do not run because of a conflict. Node " + node + " reports: " + view.Conflicts().String()}
+		if slices.ContainsFunc(RespondingPeers(view), listsThisNode) {
+			return &ClusterProblem{Check: CodeConflict, Grace: conflictGrace, Reason: "Leader jobs do not run because of a conflict. Node " + node + " reports: " + view.Conflicts().String()}
 		}
 	case !view.Quorate():
-		return &ClusterProblem{Check: NoQuorum, Grace: store.OutageGrace, Reason: fmt.Sprintf(
+		return &ClusterProblem{Check: CodeNoQuorum, Grace: store.OutageGrace, Reason: fmt.Sprintf(
 			"there is no majority: %d of %d nodes agree with node %s, %d are needed; Leader jobs do not run on the nodes that it reaches",
 			view.Agreeing(), view.Size(), node, view.Quorum())}
 	}
 	return nil
+}
+
+// RespondingPeers returns the peers that answered in the latest exchange, without confined workers. Confined workers
+// are not trusted, so their claims about other processes must not suppress a message.
+func RespondingPeers(view *election.View) (peers []*election.Peer) {
+	for i := range view.Peers() {
+		if p := &view.Peers()[i]; p.Status.Fresh() && p.Status != election.StatusSelf && !p.Confined {
+			peers = append(peers, p)
+		}
+	}
+	return peers
+}
+
+// Problem returns the entry for the list of problems.
+func (t ClusterProblem) Problem() Problem {
+	p := Trouble(t.Check, t.Node, t.Reason)
+	p.Grace = t.Grace
+	p.Repair = "For the details: yacron2 status"
+	return p
+}
+
+// CertificateTroubles reports the certificates that have expired or expire soon. The CA is reported once for the whole
+// cluster. That report also covers node certificates that expire no earlier than the CA.
+func CertificateTroubles(node string, all []api.Certificate, now time.Time) (troubles []ClusterProblem) {
+	all = slices.DeleteFunc(all, func(c api.Certificate) bool { return !now.After(c.RenewAt.Time) })
+	if len(all) == 0 {
+		return nil
+	}
+	ca := slices.IndexFunc(all, func(c api.Certificate) bool { return c.Use == "cluster_ca" })
+	hasExpired := func(c api.Certificate) bool { return now.After(c.Expires.Time) }
+	if ca >= 0 {
+		state := "expires soon"
+		if hasExpired(all[ca]) {
+			state = "has expired"
+		}
+		troubles = append(troubles, ClusterProblem{Check: CodeCertificate,
+			Reason: "the certificate of the cluster's CA " + state + ", and with it those of all nodes: at " + all[ca].Expires.String()})
+	}
+	own := ClusterProblem{Check: CodeCertificate, Node: node, Inhibited: ca >= 0}
+	var ending []string
+	for _, c := range all {
+		ending = append(ending, c.Use+" at "+c.Expires.String())
+		own.Inhibited = own.Inhibited && c.Use != "web" && !c.Expires.Before(all[ca].Expires.Time)
+	}
+	own.Reason = "certificates of node " + node + " expire soon: " + strings.Join(ending, ", ")
+	if slices.ContainsFunc(all, hasExpired) {
+		own.Reason = "a certificate of node " + node + " has expired: " + strings.Join(ending, ", ")
+	}
+	return append(troubles, own)
 }
