@@ -99,8 +99,14 @@ var (
 
 // cancelled returns why the instance is being ended, or the zero value.
 func (inst *instance) cancelled() history.Cancellation {
-	cause, _ := errors.AsType[cancelError](context.Cause(inst.ctx))
-	return history.Cancellation(cause)
+	cause := context.Cause(inst.ctx)
+	if cause == nil {
+		return history.Cancellation{}
+	}
+	if known, ok := errors.AsType[cancelError](cause); ok {
+		return history.Cancellation(known)
+	}
+	return history.Cancellation{Text: cause.Error(), Code: history.Requested} // A Trial uses the context of its caller.
 }
 
 // event returns an event about the instance.
