@@ -134,7 +134,7 @@ func TestOneWayFailure(t *testing.T) {
 	c.settled(3, "a", "a", "b", "c")
 }
 
-// A link that swallows everything is noticed by its silence, in both directions.
+// A link that swallows everything is noticed in both directions, because nothing arrives.
 func TestSilentLink(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t)

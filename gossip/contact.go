@@ -52,11 +52,11 @@ func (m *Manager) MakeContact(ctx context.Context) (age time.Duration, err error
 	return 0, err
 }
 
-// Silence implements scheduler.Coordinator.
-func (m *Manager) Silence(ctx context.Context, holder core.Holder) (time.Duration, error) {
+// Absence implements scheduler.Coordinator.
+func (m *Manager) Absence(ctx context.Context, holder core.Holder) (time.Duration, error) {
 	began := time.Now()
-	silence, err := m.askMajority(ctx, holder)
-	return max(silence-time.Since(began), 0), err // The voters have measured up to their answers.
+	absence, err := m.askMajority(ctx, holder)
+	return max(absence-time.Since(began), 0), err // The voters have measured up to their answers.
 }
 
 // askMajority sends a question to the members of the store, and returns the lowest answer of the first majority.

@@ -22,10 +22,10 @@ const (
 )
 
 // Confined workers often have metered links, so voters ping them less often. The worker sends its own ping only after
-// it has received nothing for confinedSilence.
+// it has received nothing for confinedIdleLimit.
 const (
 	confinedPingEvery = 4500 * time.Millisecond
-	confinedSilence   = 5 * time.Second
+	confinedIdleLimit = 5 * time.Second
 )
 
 // The timeouts of a patient session; see session.limits.
@@ -69,14 +69,14 @@ func (l *link) untilDuplexPing() time.Duration {
 	if l.toConfined() {
 		return l.m.untilPing(max(confinedPingEvery, pingInterval(len(l.m.links()), keepAliveEvery)))
 	}
-	return confinedSilence
+	return confinedIdleLimit
 }
 
 // awaitPing waits until the next ping is due. It returns false if the session ends first.
 func (s *session) awaitPing() bool {
 	onConfinedWorker := s.duplex && s.dialled()
 	for pause := s.keepAlive(); timing.Sleep(s.ctx, pause) == nil; {
-		pause = confinedSilence - time.Since(*s.frames.lastRead.Load())
+		pause = confinedIdleLimit - time.Since(*s.frames.lastRead.Load())
 		if !onConfinedWorker || pause <= 0 {
 			return true
 		}
@@ -122,7 +122,7 @@ func (s *session) awaitAnswer(answered *atomic.Bool, began time.Time, waited tim
 			heard = latest
 			waited = 0
 		}
-		if silence, roundTrip := unacknowledged(s.conn); min(silence, time.Since(began)) >= limits.ack+2*roundTrip {
+		if unheard, roundTrip := unacknowledged(s.conn); min(unheard, time.Since(began)) >= limits.ack+2*roundTrip {
 			s.close(errUnacknowledged)
 		} else if waited > limits.pong {
 			s.fail(yamux.ErrKeepAliveTimeout)

@@ -12,7 +12,7 @@ import (
 // unacknowledged returns the time since the last acknowledgement while TCP is retransmitting, and its estimate of
 // the round-trip time. Both are zero otherwise. TCP_USER_TIMEOUT would also end the connection to a busy peer
 // whose receive buffer is full.
-func unacknowledged(conn net.Conn) (silence, roundTrip time.Duration) {
+func unacknowledged(conn net.Conn) (unheard, roundTrip time.Duration) {
 	if c, ok := conn.(*tls.Conn); ok {
 		conn = c.NetConn()
 	}
@@ -24,9 +24,9 @@ func unacknowledged(conn net.Conn) (silence, roundTrip time.Duration) {
 		_ = raw.Control(func(fd uintptr) { // it fails only after Close
 			info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 			if err == nil && info.Retransmits > 0 {
-				silence, roundTrip = time.Duration(info.Last_ack_recv)*time.Millisecond, time.Duration(info.Rtt)*time.Microsecond
+				unheard, roundTrip = time.Duration(info.Last_ack_recv)*time.Millisecond, time.Duration(info.Rtt)*time.Microsecond
 			}
 		})
 	}
-	return silence, roundTrip
+	return unheard, roundTrip
 }

@@ -8,4 +8,4 @@ import (
 )
 
 // unacknowledged reports nothing on this system, so only pongTimeout applies.
-func unacknowledged(net.Conn) (silence, roundTrip time.Duration) { return 0, 0 }
+func unacknowledged(net.Conn) (unheard, roundTrip time.Duration) { return 0, 0 }

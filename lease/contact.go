@@ -17,9 +17,9 @@ func (m *Manager) MakeContact(ctx context.Context) (age time.Duration, err error
 	return called - sent, err
 }
 
-// Silence implements scheduler.Coordinator. A watch can fall behind without an error, so Silence first stores a
+// Absence implements scheduler.Coordinator. A watch can fall behind without an error, so Absence first stores a
 // heartbeat. That write succeeds only if this process's copy of all other heartbeats is current.
-func (m *Manager) Silence(ctx context.Context, holder core.Holder) (time.Duration, error) {
+func (m *Manager) Absence(ctx context.Context, holder core.Holder) (time.Duration, error) {
 	called := m.clock()
 	if _, err := m.heartbeat.await(ctx, called); err != nil {
 		return 0, err

@@ -145,7 +145,7 @@ func (m *Manager) failed(ctx context.Context, doing string, err error, started t
 func (m *Manager) responded(sent time.Duration) {
 	if m.failure != "" {
 		m.restartStateWatch() // The connection of the watch may be dead.
-		m.publish()           // The outage must not count as silence of the other nodes.
+		m.publish()           // The outage must not count as an absence of the other nodes.
 	}
 	m.readAt = sent
 	m.wasRead = true

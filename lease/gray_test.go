@@ -207,7 +207,7 @@ func TestHolderKeepsTheLease(t *testing.T) {
 	}
 }
 
-// The reason for which a store cannot be used may be a rejected credential, not only silence.
+// The reason for which a store cannot be used may be a rejected credential, not only a missing answer.
 func TestUnusableStoreIsReported(t *testing.T) {
 	inWorld(t, func(t *testing.T, world *memory) {
 		a := join(t, world, 0)

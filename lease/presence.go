@@ -119,7 +119,7 @@ func (m *Manager) updatePresence(l *election.Lease, now time.Duration) (changed 
 	m.compareClocks(l, heard, now)
 	m.listCandidates(l, heard)
 	l.Others = p.others(me)
-	if !l.Full { // A full store does not accept heartbeats, so silence proves nothing.
+	if !l.Full { // A full store does not accept heartbeats, so an absence proves nothing.
 		l.Silent = p.silent(me, heard)
 	}
 	m.expireNodes(l, heard, now)

@@ -76,7 +76,7 @@ func TestHeartbeats(t *testing.T) {
 		a.hears(t, "while b is idle")
 		b.hears(t, "while the leader is idle", a)
 		if !a.signalled() {
-			t.Error("the silence was not signalled")
+			t.Error("the absence was not signalled")
 		}
 		if commits, _ := world.cost(func() { pass(10 * time.Minute) }); commits > 0 {
 			t.Errorf("an idle cluster writes %d times", commits)
@@ -108,7 +108,7 @@ func TestHeartbeats(t *testing.T) {
 	})
 }
 
-// The time in which a process cannot reach the store is not the silence of others.
+// The time in which a process cannot reach the store does not count as an absence of the others.
 func TestStoreOutageMarksNoPeerDead(t *testing.T) {
 	inWorld(t, func(t *testing.T, world *memory) {
 		a, b := join(t, world, 0), join(t, world, 1)

@@ -82,7 +82,7 @@ func (c *contact) confirm(holders []core.Holder) {
 		c.confirming[h] = true
 		c.spawn(func() {
 			defer delete(c.confirming, h)
-			asked, length, err := c.ask(func(to Coordinator, ctx context.Context) (time.Duration, error) { return to.Silence(ctx, h) })
+			asked, length, err := c.ask(func(to Coordinator, ctx context.Context) (time.Duration, error) { return to.Absence(ctx, h) })
 			if err == nil {
 				c.loop.AbsenceConfirmed(h, asked, length)
 				c.wakeLoop()

@@ -85,9 +85,9 @@ type Coordinator interface {
 	// recent message, and returns how long before the call that message was sent. Different jobs, a drain and a wrong
 	// clock do not make it fail.
 	MakeContact(ctx context.Context) (age time.Duration, err error)
-	// Silence returns the length of a period that ends at the start of the call, and in which the lease store, or each
+	// Absence returns the length of a period that ends at the start of the call, and in which the lease store, or each
 	// member of some majority, has certainly not acknowledged a message of the holder.
-	Silence(ctx context.Context, holder core.Holder) (time.Duration, error)
+	Absence(ctx context.Context, holder core.Holder) (time.Duration, error)
 	// Claim asks the cluster for permission to run @reboot jobs, and returns one verdict per job, in order. It
 	// returns when all claims are decided, when no more answers are expected, or when ctx ends. Undecided
 	// claims are Pending.

@@ -94,8 +94,8 @@ func (c *fakeCoordinator) MakeContact(context.Context) (time.Duration, error) {
 	return 0, nil
 }
 
-// Silence agrees with the node that asks, because the links between fake coordinators work in both directions or not at all.
-func (c *fakeCoordinator) Silence(ctx context.Context, _ core.Holder) (time.Duration, error) {
+// Absence agrees with the node that asks, because the links between fake coordinators work in both directions or not at all.
+func (c *fakeCoordinator) Absence(ctx context.Context, _ core.Holder) (time.Duration, error) {
 	_, err := c.MakeContact(ctx)
 	return 48 * time.Hour, err
 }

@@ -47,11 +47,11 @@ func (s *Store) connect() (*client, error) {
 	if s.closed {
 		return nil, errors.New("closed")
 	}
-	maxSilence := s.cfg.TTL / 3
+	maxUnheard := s.cfg.TTL / 3
 	if len(s.cfg.Endpoints) > 1 {
-		maxSilence = 0
+		maxUnheard = 0
 	}
-	hangs := s.conn != nil && s.conn.ActiveConnection().GetState() == connectivity.Ready && s.health.silent(maxSilence)
+	hangs := s.conn != nil && s.conn.ActiveConnection().GetState() == connectivity.Ready && s.health.silent(maxUnheard)
 	if s.conn == nil || hangs {
 		if err := s.dial(); err != nil && s.conn == nil { // a silent connection may answer again
 			return nil, err

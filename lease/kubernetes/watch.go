@@ -37,12 +37,12 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 
 // follow runs one watch until it ends.
 func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
-	// Every renewal causes an event. A longer silence means that there is no holder or that the
+	// Every renewal causes an event. A longer pause means that there is no holder or that the
 	// connection is dead.
-	silence := 2 * s.cfg.Duration
+	maxUnheard := 2 * s.cfg.Duration
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	timer := time.AfterFunc(silence, func() { cancel(fmt.Errorf("no events for %s", silence)) })
+	timer := time.AfterFunc(maxUnheard, func() { cancel(fmt.Errorf("no events for %s", maxUnheard)) })
 	defer timer.Stop()
 	body, err := c.watch(ctx)
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *Store) follow(ctx context.Context, c *client, changed func()) error {
 		if err != nil {
 			return fmt.Errorf("the watch of the API server %s has ended: %w", c.server(), cmp.Or(context.Cause(ctx), err))
 		}
-		timer.Reset(silence)
+		timer.Reset(maxUnheard)
 		s.mu.Lock()
 		s.setLatest(l, false)
 		s.mu.Unlock()
