@@ -1,7 +1,6 @@
 package agentsim
 
 import (
-	"bytes"
 	"context"
 	"net"
 	"net/netip"
@@ -11,18 +10,18 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/test/simnet"
 )
 
 const port = 7946
 
-// network has the wires between the nodes. A cut wire holds data back, as TCP does until it gives up.
+// network has the wires between the nodes.
 type network struct {
 	latency time.Duration // one way
+	cuts    simnet.Cuts[*node]
 
 	mu        sync.Mutex
 	listeners map[string]*listener
-	cuts      map[[2]*node]int // faults in effect
-	changed   chan struct{}    // closed when a cut ends
 	delays    []*delay
 }
 
@@ -71,68 +70,32 @@ func (n *network) takes(from, to *node) time.Duration {
 
 // cut cuts the wires between two groups of nodes.
 func (n *network) cut(side, others []*node) (heal func()) {
-	add := func(by int) {
-		n.mu.Lock()
-		defer n.mu.Unlock()
+	eachWire := func(change func(from, to *node)) {
 		for _, a := range side {
 			for _, b := range others {
-				n.cuts[[2]*node{a, b}] += by
-				n.cuts[[2]*node{b, a}] += by
+				change(a, b)
+				change(b, a)
 			}
 		}
-		close(n.changed)
-		n.changed = make(chan struct{})
 	}
-	add(1)
-	return func() { add(-1) }
-}
-
-// pass waits until a wire is whole, and reports whether that happened before done.
-func (n *network) pass(from, to *node, done <-chan struct{}) bool {
-	for {
-		n.mu.Lock()
-		whole, changed := n.cuts[[2]*node{from, to}] == 0, n.changed
-		n.mu.Unlock()
-		if whole {
-			return true
-		}
-		select {
-		case <-changed:
-		case <-done:
-			return false
-		}
-	}
+	eachWire(n.cuts.Cut)
+	return func() { eachWire(n.cuts.Heal) }
 }
 
 type listener struct {
-	*machine
-	conns chan net.Conn
-	open  context.Context
-	close context.CancelFunc
+	*simnet.Listener
+	on *machine
 }
 
 // Bind implements agent.Machine.
 func (m *machine) Bind(address string) (net.Listener, error) {
-	l := &listener{machine: m, conns: make(chan net.Conn, 100)}
-	l.open, l.close = context.WithCancel(m.alive)
+	l := &listener{simnet.Listen(m.alive, m.address), m}
 	m.net.mu.Lock()
 	defer m.net.mu.Unlock()
 	if m.alive.Err() == nil {
 		m.net.listeners[address] = l
 	}
 	return l, nil
-}
-
-func (l *listener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.address) }
-func (l *listener) Close() error   { l.close(); return nil }
-
-func (l *listener) Accept() (net.Conn, error) {
-	select {
-	case c := <-l.conns:
-		return c, nil
-	case <-l.open.Done():
-		return nil, net.ErrClosed
-	}
 }
 
 // Dial implements agent.Machine.
@@ -146,60 +109,26 @@ func (m *machine) Dial(ctx context.Context, _, address string) (net.Conn, error)
 	}
 	target := m.nodeAt(netip.MustParseAddrPort(address))
 	roundTrip := m.net.takes(m.node, target) + m.net.takes(target, m.node)
-	if timing.Sleep(ctx, roundTrip) != nil || !m.net.pass(m.node, target, ctx.Done()) {
+	if timing.Sleep(ctx, roundTrip) != nil || !m.net.cuts.Pass(m.node, target, ctx.Done()) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}
 	}
 	m.net.mu.Lock()
 	l := m.net.listeners[address]
 	m.net.mu.Unlock()
-	if l == nil || l.open.Err() != nil || m.alive.Err() != nil {
+	if l == nil || !l.IsOpen() || m.alive.Err() != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
-	client, near := net.Pipe()
-	server, far := net.Pipe()
-	m.relay(near, far, l.node)
-	l.relay(far, near, m.node)
-	l.conns <- conn{server, l.address, m.address}
-	return conn{client, m.address, l.address}, nil
+	return l.Connect(m.endTowards(l.on.node), l.on.endTowards(m.node)), nil
 }
 
-// relay carries what a machine writes to another node, and then the end of the connection.
-func (m *machine) relay(from, to net.Conn, target *node) {
-	type packet struct {
-		data []byte
-		due  time.Time
+// endTowards returns the machine's end of a connection with another node.
+func (m *machine) endTowards(target *node) simnet.End {
+	return simnet.End{
+		Address: m.address,
+		Alive:   m.alive,
+		Latency: func() time.Duration { return m.net.takes(m.node, target) },
+		Pass:    func() bool { return m.net.cuts.Pass(m.node, target, m.over.Done()) },
 	}
-	wire := make(chan packet, 1000)
-	stop := context.AfterFunc(m.alive, func() { from.Close() })
-	go func() {
-		defer stop()
-		defer from.Close()
-		defer close(wire)
-		for buffer := make([]byte, 16<<10); ; {
-			n, err := from.Read(buffer)
-			if err != nil || m.alive.Err() != nil { // a crashed agent may write before from is closed
-				return
-			}
-			wire <- packet{bytes.Clone(buffer[:n]), time.Now().Add(m.net.takes(m.node, target))}
-		}
-	}()
-	go func() {
-		defer to.Close()
-		for p := range wire {
-			if sleep(time.Until(p.due)); m.net.pass(m.node, target, m.over.Done()) {
-				_, _ = to.Write(p.data) // fails if the other end is closed
-			}
-		}
-		m.net.pass(m.node, target, m.over.Done())
-	}()
 }
-
-type conn struct {
-	net.Conn
-	local, remote netip.AddrPort
-}
-
-func (c conn) LocalAddr() net.Addr  { return net.TCPAddrFromAddrPort(c.local) }
-func (c conn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.remote) }
 
 func sleep(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // the clock of a bubble: this is how its time passes

@@ -68,7 +68,7 @@ func (m *machine) Connect(cfg *lease.Config) {
 
 // travel is the way to the store or back.
 func (c *session) travel(ctx context.Context, from, to *node) error {
-	if sleep(c.on.net.takes(from, to)); c.on.alive.Err() != nil || !c.on.net.pass(c.on.node, c.s.node, ctx.Done()) {
+	if sleep(c.on.net.takes(from, to)); c.on.alive.Err() != nil || !c.on.net.cuts.Pass(c.on.node, c.s.node, ctx.Done()) {
 		<-ctx.Done()
 	}
 	return ctx.Err()

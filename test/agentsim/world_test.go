@@ -104,7 +104,7 @@ type pause struct {
 func simulate(t *testing.T, s setup, seed uint64, plan func(*world)) *world {
 	sleep(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour)))
 	w := &world{setup: s, t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 2)), began: time.Now(), editions: []edition{firstEdition()},
-		net: network{listeners: make(map[string]*listener), cuts: make(map[[2]*node]int), changed: make(chan struct{})}}
+		net: network{listeners: make(map[string]*listener)}}
 	if s.maintained {
 		w.editions[0].addBeats()
 	}
