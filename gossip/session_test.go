@@ -102,7 +102,7 @@ func TestSessionEndsWithoutReaders(t *testing.T) {
 }
 
 // memberlist closes a stream as soon as it has written a message. On a slow link, the peer needs longer to read it.
-// The test uses real time, because yamux shares its timers between sessions, which synctest does not allow.
+// The test uses real time, because yamux shares its timers between sessions; see simnet.Bubble.
 func TestClosedStreamLastsForTheExchangeTimeout(t *testing.T) {
 	testutil.Long(t, "it waits for the timeout")
 	const timeout = minCloseTimeout + time.Second

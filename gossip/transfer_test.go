@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"net"
 	"slices"
 	"strconv"
@@ -11,6 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/yamux"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/test/simnet"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -55,6 +62,48 @@ func TestRequestWithoutProgressTimesOut(t *testing.T) {
 	defer asker.close(errStopped)
 	if _, err := asker.ask(t.Context(), &request{Type: typeState}); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v, want a timeout", err)
+	}
+}
+
+// A peer must not keep a request open by sending a byte now and then.
+func TestOnlyRealProgressExtendsARequest(t *testing.T) {
+	const timeout, pause, pieces = 5 * time.Second, 2 * time.Second, 10
+	for name, c := range map[string]struct {
+		piece    int
+		wantRead int
+		wantErr  error
+	}{
+		"single bytes":    {piece: 1, wantRead: int(timeout / pause), wantErr: context.DeadlineExceeded},
+		"enough progress": {piece: minProgress, wantRead: pieces * minProgress},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simnet.Bubble(t, func(t *testing.T) {
+				one, other := net.Pipe()
+				peer, err := yamux.Server(other, nil)
+				require.NoError(t, err)
+				defer peer.Close()
+				asker := quietSession(t, one, true, time.Hour, timeout)
+				defer asker.wait()
+				defer asker.close(errStopped)
+				_, err = peer.Accept() // the packet stream
+				require.NoError(t, err)
+				stream, err := asker.open(kindRequest)
+				require.NoError(t, err)
+				answer, err := peer.Accept()
+				require.NoError(t, err)
+
+				go func() {
+					for timing.Sleep(t.Context(), pause) == nil {
+						_, _ = answer.Write(make([]byte, c.piece)) // The reader checks what arrives.
+					}
+				}()
+				request, release := newTransfer(t.Context(), stream)
+				defer release()
+				read, _ := io.ReadFull(request, make([]byte, pieces*c.piece))
+				assert.Equal(t, c.wantRead, read, "bytes read")
+				assert.Equal(t, c.wantErr, context.Cause(request.ctx), "why the request has ended")
+			})
+		})
 	}
 }
 
