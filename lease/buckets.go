@@ -3,6 +3,7 @@ package lease
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -74,6 +75,18 @@ func (b *Buckets) Peek(key string) []byte {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.table.places[key].value
+}
+
+// PeekKeys implements States.
+func (b *Buckets) PeekKeys(prefix string) (keys []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for key, p := range b.table.places {
+		if strings.HasPrefix(key, prefix) && len(p.value) > 0 {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
 
 // Update implements States.

@@ -3,12 +3,15 @@ package lease
 import (
 	"context"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/notify"
 )
+
+// lastBeatsKept is how long a process remembers the last heartbeat of a holder. It is far longer than the largest
+// lostAfter.
+const lastBeatsKept = 7 * 24 * time.Hour
 
 // MakeContact implements scheduler.Coordinator. The message is a heartbeat.
 func (m *Manager) MakeContact(ctx context.Context) (age time.Duration, err error) {
@@ -26,24 +29,36 @@ func (m *Manager) Absence(ctx context.Context, holder core.Holder) (time.Duratio
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, b := range slices.Collect(maps.Values(m.presence.beats)) {
-		m.presence.recordBeat(b.key, m.store.Peek(b.key), m.clock())
+	keys := m.store.PeekKeys(BeatPrefix)
+	for _, b := range m.presence.beats {
+		keys = append(keys, b.key) // The key may have been deleted.
+	}
+	for _, key := range keys {
+		m.presence.recordBeat(key, m.store.Peek(key), m.clock())
 	}
 	m.publish()
 	if m.presence.heard[holder] != "" {
 		return 0, nil
 	}
-	return called - max(m.presence.since, m.presence.lastBeatOf(holder)), nil
+	return called - max(m.presence.since, m.presence.lastBeats[holder]), nil
 }
 
-// lastBeatOf returns when this process saw the stored heartbeat of a holder, or 0. A removal is not a heartbeat.
-func (p *presence) lastBeatOf(holder core.Holder) (at time.Duration) {
-	for _, b := range p.beats {
-		if b.Holder == holder && !b.Removed {
-			at = max(at, b.at)
-		}
+// noteChange updates lastBeats after the value of a heartbeat key has changed. A missing value is the zero beat. The new
+// value may have overwritten a heartbeat that this process never saw, so the change also counts for the earlier holder.
+func (p *presence) noteChange(before, after beat, now time.Duration) {
+	if after.isRemovalOf(before) {
+		return
 	}
-	return at
+	if _, known := p.lastBeats[after.Holder]; !known {
+		maps.DeleteFunc(p.lastBeats, func(_ core.Holder, at time.Duration) bool { return now-at > lastBeatsKept })
+	}
+	p.lastBeats[before.Holder] = now
+	p.lastBeats[after.Holder] = now
+}
+
+// isRemovalOf reports whether Manager.Remove has made b from the given heartbeat, so that no heartbeat lies between them.
+func (b beat) isRemovalOf(last beat) bool {
+	return b.Removed && b.Instance == last.Instance && b.Count == last.Count && b.Time == last.Time
 }
 
 // await waits until the store has a heartbeat that was sent at or after the given time, and returns when it was sent.

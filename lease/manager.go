@@ -108,7 +108,10 @@ func New(cfg Config) (*Manager, error) {
 	m.recorder = m.newRecorder(cfg.JobSet.ID)
 	m.heartbeat = heartbeat{m: m, outdated: make(chan struct{}, 1)}
 	m.states = states{m: m, batches: newCoalescer(m.write), keys: map[string]bool{}, restartStateWatch: func() {}}
-	m.presence = presence{instance: cfg.Identity.InstanceID, since: m.clock(), window: cfg.Timing.Duration, beats: map[string]seenBeat{}, alive: map[core.Holder]liveness{}}
+	m.presence = presence{
+		instance: cfg.Identity.InstanceID, since: m.clock(), window: cfg.Timing.Duration,
+		beats: map[string]seenBeat{}, alive: map[core.Holder]liveness{}, lastBeats: map[core.Holder]time.Duration{},
+	}
 	m.pages = pages{cfg: &m.cfg, dirty: make(chan struct{}, 1), merging: make(chan struct{}, 1)}
 	return m, nil
 }

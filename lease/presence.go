@@ -71,6 +71,8 @@ type presence struct {
 	window   time.Duration       // how long a node counts as alive after a heartbeat
 	beats    map[string]seenBeat // by node name
 	alive    map[core.Holder]liveness
+	// lastBeats is the latest time at which each holder may have stored a heartbeat. It outlasts the entries of beats.
+	lastBeats map[core.Holder]time.Duration
 
 	heard     map[core.Holder]string // the node names of the live holders; the map is replaced, never modified
 	reachable bool
@@ -88,7 +90,7 @@ type presence struct {
 func (p *presence) recordBeat(key string, value []byte, now time.Duration) {
 	b := seenBeat{key: key, value: value, at: now, seenOnArrival: p.following}
 	if json.Unmarshal(value, &b.beat) != nil {
-		maps.DeleteFunc(p.beats, func(_ string, old seenBeat) bool { return old.key == key })
+		p.forgetBeat(key, now)
 		return
 	}
 	node := cmp.Or(b.Node, strings.TrimPrefix(key, BeatPrefix))
@@ -108,7 +110,18 @@ func (p *presence) recordBeat(key string, value []byte, now time.Duration) {
 	default:
 		p.alive[b.Holder] = liveness{node, max(now+p.window, p.alive[b.Holder].until)}
 	}
+	p.noteChange(before.beat, b.beat, now)
 	p.beats[node] = b
+}
+
+// forgetBeat removes the heartbeat that was stored under a key.
+func (p *presence) forgetBeat(key string, now time.Duration) {
+	for node, old := range p.beats {
+		if old.key == key {
+			p.noteChange(old.beat, beat{}, now)
+			delete(p.beats, node)
+		}
+	}
 }
 
 // updatePresence determines which nodes are alive, and fills in the node lists of l. It reports whether the result of Heard

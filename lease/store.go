@@ -44,6 +44,8 @@ type States interface {
 	// Peek returns the newest value of a key that this process has read or written, without a request. It does
 	// not wait for Update or Changes, and the caller does not change the result.
 	Peek(key string) []byte
+	// PeekKeys returns the keys with a prefix for which Peek has a value, in any order.
+	PeekKeys(prefix string) []string
 }
 
 // Store gives one process access to the leader record and related data in a coordination store. All

@@ -266,3 +266,11 @@ func (s *Store) Peek(key string) []byte {
 	defer s.mu.Unlock()
 	return s.states.Values[key]
 }
+
+// PeekKeys implements lease.States.
+func (s *Store) PeekKeys(prefix string) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	keys := slices.Collect(maps.Keys(s.states.Values))
+	return slices.DeleteFunc(keys, func(key string) bool { return !strings.HasPrefix(key, prefix) })
+}

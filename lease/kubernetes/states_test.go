@@ -99,6 +99,8 @@ func TestChangesOmitsOwnWrites(t *testing.T) {
 	b.put(nil, "new", "1")
 	a.put(nil, "own", "1")
 	changes("new", "removed")
+	assert.ElementsMatch(t, []string{"kept", "new", "own"}, a.PeekKeys(""), "all keys")
+	assert.Equal(t, []string{"new"}, a.PeekKeys("n"), "keys with a prefix")
 
 	a.mu.Lock()
 	a.setLatest(old, false) // a late event of the watch
