@@ -213,6 +213,12 @@ const testPort = ":8443"
 func newTestCluster(t testing.TB, change ...func(*Config)) *testCluster {
 	t.Helper()
 	testutil.LongCluster(t)
+	return newEmptyCluster(t, change...)
+}
+
+// newEmptyCluster is newTestCluster for a test that does not run its nodes in real time.
+func newEmptyCluster(t testing.TB, change ...func(*Config)) *testCluster {
+	t.Helper()
 	c := &testCluster{t: t, dir: t.TempDir(), ca: newTestCA(t, "test CA"), wires: newWires(), nodes: map[string]*testNode{}, change: change}
 	writeFile(t, filepath.Join(c.dir, "ca.pem"), c.ca.CertPEM())
 	t.Cleanup(c.killAll)

@@ -88,6 +88,9 @@ type memoryStore struct {
 	cut                 bool
 	chance              func() float64
 	writeFault          writeFault // may be nil
+
+	// toStore and fromStore carry a request and its answer over a simulated network, and report whether it has arrived.
+	toStore, fromStore func(context.Context) bool
 }
 
 // buckets keeps the fields of Buckets from hiding those of memory.
@@ -125,7 +128,7 @@ func (s *memoryStore) do(ctx context.Context, do func()) error {
 		<-ctx.Done()
 		return errUnreachable
 	}
-	if timing.Sleep(ctx, slow) != nil {
+	if timing.Sleep(ctx, slow) != nil || !s.toStore(ctx) {
 		return errUnreachable
 	}
 	s.mu.Lock()
@@ -135,7 +138,7 @@ func (s *memoryStore) do(ctx context.Context, do func()) error {
 		<-ctx.Done()
 		return errUnreachable
 	}
-	if timing.Sleep(ctx, slow) != nil {
+	if timing.Sleep(ctx, slow) != nil || !s.fromStore(ctx) {
 		return errUnreachable
 	}
 	return ctx.Err()
@@ -431,7 +434,8 @@ func (m *memory) open(n int) *memoryStore {
 
 func (m *memory) openAs(n int, who Identity) *memoryStore {
 	r := rand.New(rand.NewPCG(uint64(n), 1))
-	s := &memoryStore{memory: m, chance: r.Float64, seen: -1, who: who}
+	arrives := func(context.Context) bool { return true }
+	s := &memoryStore{memory: m, chance: r.Float64, seen: -1, who: who, toStore: arrives, fromStore: arrives}
 	s.Records = &Records{KV: s, Identity: s.who, Log: hclog.NewNullLogger(),
 		LegacyKeys: LegacyKeys{Claims: "claims/", Running: "running/", Floor: "floor"}}
 	s.buckets = buckets{NewBuckets(s.Records, "state/")}
