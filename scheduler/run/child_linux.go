@@ -160,7 +160,7 @@ func (c *child) reap(ended time.Time) (over bool) {
 // or by polling if it is no child of this process.
 func (c *child) block() {
 	for c.adopted != nil && c.adopted.Alive() {
-		<-time.After(groupPollMax)
+		<-time.After(pollMax)
 	}
 	for {
 		err := unix.Waitid(unix.P_PID, c.pid, nil, unix.WEXITED|unix.WNOWAIT, nil)

@@ -15,7 +15,7 @@ func (p *Process) Cancel() {
 		return
 	}
 	p.cancelled = true
-	p.endGroup()
+	p.endAll()
 }
 
 // Kill is like Cancel, but sends SIGKILL at once.
@@ -23,7 +23,7 @@ func (p *Process) Kill() {
 	p.Cancel()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.killGroup()
+	p.killAll()
 }
 
 func (p *Process) timeout() {
@@ -34,20 +34,20 @@ func (p *Process) timeout() {
 		return
 	}
 	p.timedOut = true
-	p.endGroup()
+	p.endAll()
 }
 
-// endGroup sends SIGTERM to the group, once, and SIGKILL after KillTimeout; p.mu is held.
-func (p *Process) endGroup() {
+// endAll sends SIGTERM to the group, once, and SIGKILL after KillTimeout; p.mu is held.
+func (p *Process) endAll() {
 	if isClosed(p.ending) {
 		return
 	}
 	close(p.ending)
 	if p.settings.KillTimeout <= 0 {
-		p.killGroup()
+		p.killAll()
 		return
 	}
-	p.child.terminateGroup()
+	p.child.terminateAll()
 	p.killAfter(p.settings.KillTimeout)
 }
 
@@ -57,17 +57,17 @@ func (p *Process) killAfter(delay time.Duration) {
 	p.killTimer = time.AfterFunc(delay, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.killGroup()
+		p.killAll()
 	})
 }
 
-// killGroup sends SIGKILL to the group once, unless the run is over; p.mu is held.
-func (p *Process) killGroup() {
+// killAll sends SIGKILL to the group once, unless the run is over; p.mu is held.
+func (p *Process) killAll() {
 	if p.over || isClosed(p.killed) {
 		return
 	}
 	// Some systems give the same error for a group in which only zombies are left.
-	if err := p.child.killGroup(); errors.Is(err, fs.ErrPermission) && !p.exited {
+	if err := p.child.killAll(); errors.Is(err, fs.ErrPermission) && !p.exited {
 		p.unkillable.Store(true)
 		p.logger.warn("cannot end a run", "pid", p.result.PID, "reason", unkillableNote)
 	}
@@ -88,13 +88,13 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// awaitGroup waits until the group is empty, if it was signalled to end. Otherwise its processes may outlive the run.
-func (p *Process) awaitGroup() {
+// awaitAll waits until the group is empty, if it was signalled to end. Otherwise its processes may outlive the run.
+func (p *Process) awaitAll() {
 	if !isClosed(p.ending) || p.awaited {
 		return
 	}
 	p.awaited = true
-	for pause := groupPollMin; p.child.groupLives(); pause = min(2*pause, groupPollMax) {
+	for pause := pollMin; p.child.anyRunning(); pause = min(2*pause, pollMax) {
 		select {
 		case <-p.killed:
 			p.awaitKilled()
@@ -107,12 +107,12 @@ func (p *Process) awaitGroup() {
 // awaitKilled waits up to killedWait for the group to exit. It repeats SIGKILL for processes that were being forked.
 func (p *Process) awaitKilled() {
 	deadline := time.Now().Add(killedWait)
-	for pause := groupPollMin; p.child.groupLives(); pause = min(2*pause, groupPollMax) {
+	for pause := pollMin; p.child.anyRunning(); pause = min(2*pause, pollMax) {
 		if time.Now().After(deadline) {
 			p.hasSurvivors = true
 			return
 		}
-		_ = p.child.killGroup() // a refusal leads to survivorNote
+		_ = p.child.killAll() // a refusal leads to survivorNote
 		<-time.After(pause)
 	}
 }
@@ -121,7 +121,7 @@ const survivorNote = "some of the run's processes survived SIGKILL: they wait fo
 
 // drain waits up to DrainWait for the streams, and then cuts them. It returns a note for each cut stream.
 func (p *Process) drain() (notes []string) {
-	defer p.awaitGroup() // the run can be cancelled until it is over
+	defer p.awaitAll() // the run can be cancelled until it is over
 	grace := time.After(DrainWait)
 	for _, s := range p.streams {
 		if s == nil {
@@ -130,7 +130,7 @@ func (p *Process) drain() (notes []string) {
 		select {
 		case <-s.done:
 		case <-grace:
-			p.awaitGroup() // capture what it writes while it terminates
+			p.awaitAll() // capture what it writes while it terminates
 			return p.cut()
 		}
 	}

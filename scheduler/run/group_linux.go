@@ -51,7 +51,7 @@ func (m member) signal(signals []syscall.Signal) {
 	}
 	for _, sig := range signals {
 		if pidfd < 0 || isUnsupported(unix.PidfdSendSignal(pidfd, sig, nil, 0)) {
-			_ = syscall.Kill(m.pid, sig) // awaitGroup notices a process that survives
+			_ = syscall.Kill(m.pid, sig) // awaitAll notices a process that survives
 		}
 	}
 }
@@ -61,8 +61,8 @@ func isUnsupported(err error) bool {
 	return errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.EPERM)
 }
 
-// groupLives reports whether any process of the run is still running after the first process has ended.
-func (c *child) groupLives() bool {
+// anyRunning reports whether any process of the run is still running after the first process has ended.
+func (c *child) anyRunning() bool {
 	if c.members.stillRunning() {
 		return true
 	}

@@ -27,5 +27,5 @@ func (c *child) signal(signals ...syscall.Signal) (err error) {
 	return err
 }
 
-// groupLives reports whether the group has members; here zombies count, too.
-func (c *child) groupLives() bool { return !errors.Is(c.signal(0), syscall.ESRCH) }
+// anyRunning reports whether the group has members; here zombies count, too.
+func (c *child) anyRunning() bool { return !errors.Is(c.signal(0), syscall.ESRCH) }

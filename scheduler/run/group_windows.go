@@ -60,14 +60,14 @@ func (g group) close() {
 	}
 }
 
-// terminateGroup kills the processes immediately, because Windows has no equivalent of SIGTERM.
-func (c *child) terminateGroup() { _ = c.killGroup() }
+// terminateAll kills the processes immediately, because Windows has no equivalent of SIGTERM.
+func (c *child) terminateAll() { _ = c.killAll() }
 
-func (c *child) killGroup() error {
+func (c *child) killAll() error {
 	if c.group.job == 0 {
 		return c.process.Kill()
 	}
 	return windows.TerminateJobObject(c.group.job, 1)
 }
 
-func (c *child) groupLives() bool { return false }
+func (c *child) anyRunning() bool { return false }

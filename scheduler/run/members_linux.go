@@ -37,7 +37,7 @@ func (m member) isRunning() bool {
 }
 
 // forkGrace covers a process that a member has forked between two polls, just before the member exited.
-const forkGrace = 3 * groupPollMax
+const forkGrace = 3 * pollMax
 
 // members tracks the session of one run. Once a session is empty, the kernel can give its ID to an unrelated session.
 // All processes of such a session have started after the run's session was last seen.

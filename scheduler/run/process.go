@@ -23,8 +23,8 @@ const (
 	killedWait = 10 * time.Second
 
 	// Polling intervals for the group of a cancelled run after its first process has exited.
-	groupPollMin = 5 * time.Millisecond
-	groupPollMax = 100 * time.Millisecond
+	pollMin = 5 * time.Millisecond
+	pollMax = 100 * time.Millisecond
 )
 
 // Process is one run of one command, from Start to its Result. All methods are safe
@@ -41,7 +41,7 @@ type Process struct {
 	unkillable atomic.Bool // see Unkillable
 
 	// Only the goroutine that waits for the process uses these two fields.
-	awaited      bool // awaitGroup has waited
+	awaited      bool // awaitAll has waited
 	hasSurvivors bool // see survivorNote
 
 	ending chan struct{} // closed when the group is signalled to end
@@ -193,7 +193,7 @@ func (p *Process) watch() {
 			p.limitTimer.Stop()
 		}
 		p.mu.Unlock()
-		p.awaitGroup()
+		p.awaitAll()
 		p.finish(e, p.drain())
 	}()
 }

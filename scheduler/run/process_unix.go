@@ -87,12 +87,12 @@ func SignalName(number int) string {
 	return "unknown"
 }
 
-// terminateGroup also sends SIGCONT, because a stopped process does not handle SIGTERM.
-func (c *child) terminateGroup() {
+// terminateAll also sends SIGCONT, because a stopped process does not handle SIGTERM.
+func (c *child) terminateAll() {
 	_ = c.signal(syscall.SIGTERM, syscall.SIGCONT) // the group may be empty
 }
 
-func (c *child) killGroup() error { return c.signal(syscall.SIGKILL) }
+func (c *child) killAll() error { return c.signal(syscall.SIGKILL) }
 
 // setNice sets the priority of a process group.
 func setNice(pgid, nice int) error {
