@@ -51,8 +51,7 @@ func openPipe(session int, inode uint64) (fd int, err error) {
 	if fd >= 0 {
 		return fd, nil
 	}
-	pids, _ := sessions.processesOf(session)
-	for _, pid := range pids {
+	for _, pid := range currentSessions().pids[session] {
 		if fd, otherErr := openPipeOf(pid, inode); fd >= 0 {
 			return fd, nil
 		} else if otherErr != nil {
@@ -64,7 +63,7 @@ func openPipe(session int, inode uint64) (fd int, err error) {
 
 // openPipeOf is openPipe for one process.
 func openPipeOf(pid int, inode uint64) (fd int, err error) {
-	dir := "/proc/" + strconv.Itoa(pid) + "/fd/"
+	dir := liveProcDir(pid) + "/fd/"
 	files, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) { // the process has ended
 		return -1, nil

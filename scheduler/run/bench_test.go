@@ -10,6 +10,10 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // startJobs is how many jobs are due at one instant.
@@ -34,6 +38,39 @@ func BenchmarkStartBesideRunning(b *testing.B) {
 		b.Run(strconv.Itoa(n), func(b *testing.B) {
 			keepRunning(b, n)
 			benchmarkStart(b, 4)
+		})
+	}
+}
+
+// BenchmarkCancel500 cancels 500 runs with a nested session at once, and waits for their end. The name of each case is
+// the number of unrelated sessions on the machine, which are the most costly processes to search.
+func BenchmarkCancel500(b *testing.B) {
+	for _, n := range []int{0, 4000} {
+		b.Run(strconv.Itoa(n), func(b *testing.B) {
+			startSleepers := func(n int) *Process {
+				p := Start(shell("for i in $(seq " + strconv.Itoa(n) + "); do setsid sleep 600 & done; echo ready; wait"))
+				testutil.Await(b, "the sessions", func() bool { return p.Log().Lines() > 0 })
+				return p
+			}
+			unrelated := startSleepers(n)
+			defer unrelated.Result()
+			defer unrelated.Kill()
+			for b.Loop() {
+				b.StopTimer()
+				runs := make([]*Process, 500)
+				for i := range runs {
+					runs[i] = startSleepers(1)
+				}
+				b.StartTimer()
+				var wg sync.WaitGroup
+				for _, p := range runs {
+					wg.Go(func() {
+						p.Cancel()
+						assert.True(b, p.Result().AllEnded, "the agent should have seen all processes end")
+					})
+				}
+				wg.Wait()
+			}
 		})
 	}
 }

@@ -53,6 +53,7 @@ func startChild(l *launch) (*child, error) {
 		return nil, err
 	}
 	c.pid, c.before = pid, sinceBoot()
+	c.members.first = trackedSession{ID: pid, Before: c.before}
 	unreaped.runs.Store(pid, c)
 	if pidfd < 0 {
 		pidfd = openPidfd(pid)
@@ -102,7 +103,7 @@ func (c *child) wait() (e exit, ok bool) {
 	}
 	c.await()
 	ended := time.Now()
-	c.members.seenAt(sinceBoot())
+	c.members.leaderEndedAt(sinceBoot())
 	if c.adopted != nil {
 		e := c.adoptedExit()
 		e.at = ended

@@ -14,9 +14,10 @@
 // written later is discarded on Linux; elsewhere the pipe is closed, and writing to it
 // raises SIGPIPE.
 //
-// Cancel and ExecutionTimeout send SIGTERM to the run's group, and SIGKILL after KillTimeout. The group is the whole
-// session on Linux, the process group on other Unix systems, and a job object on Windows. Such a run waits until its
-// group is empty, even if the first process exits earlier. Processes that started their own session are not signalled.
+// Cancel and ExecutionTimeout send SIGTERM to the run's processes, and SIGKILL after KillTimeout. Such a run waits until
+// they have all ended, even if the first process exits earlier. On Linux, the run's processes are its session, its
+// descendants and their sessions; see members_linux.go. They are its process group on other Unix systems, and a job
+// object on Windows.
 //
 // # What a run costs
 //

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Cancel ends the run: SIGTERM to its group and, after KillTimeout, SIGKILL. It does
+// Cancel ends the run: SIGTERM to its processes and, after KillTimeout, SIGKILL. It does
 // not wait; see Done. It has no effect on a run that has ended.
 func (p *Process) Cancel() {
 	p.mu.Lock()
@@ -37,7 +37,7 @@ func (p *Process) timeout() {
 	p.endAll()
 }
 
-// endAll sends SIGTERM to the group, once, and SIGKILL after KillTimeout; p.mu is held.
+// endAll sends SIGTERM to the run's processes, once, and SIGKILL after KillTimeout; p.mu is held.
 func (p *Process) endAll() {
 	if isClosed(p.ending) {
 		return
@@ -51,7 +51,7 @@ func (p *Process) endAll() {
 	p.killAfter(p.settings.KillTimeout)
 }
 
-// killAfter sends SIGKILL to the group after a delay; p.mu is held.
+// killAfter sends SIGKILL to the run's processes after a delay, and tracks them meanwhile; p.mu is held.
 func (p *Process) killAfter(delay time.Duration) {
 	p.killAt = time.Now().Add(delay)
 	p.killTimer = time.AfterFunc(delay, func() {
@@ -59,9 +59,21 @@ func (p *Process) killAfter(delay time.Duration) {
 		defer p.mu.Unlock()
 		p.killAll()
 	})
+	time.AfterFunc(pollMax, p.track)
 }
 
-// killAll sends SIGKILL to the group once, unless the run is over; p.mu is held.
+// track polls the run's processes until the first one exits and awaitAll takes over. Without polling, a session
+// whose processes have all been replaced by their children would look like an unrelated session with a reused ID.
+func (p *Process) track() {
+	p.mu.Lock()
+	isNeeded := !p.exited && !p.over && !isClosed(p.killed)
+	p.mu.Unlock()
+	if isNeeded && p.child.anyRunning() {
+		time.AfterFunc(pollMax, p.track)
+	}
+}
+
+// killAll sends SIGKILL to the run's processes once, unless the run is over; p.mu is held.
 func (p *Process) killAll() {
 	if p.over || isClosed(p.killed) {
 		return
@@ -88,7 +100,7 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// awaitAll waits until the group is empty, if it was signalled to end. Otherwise its processes may outlive the run.
+// awaitAll waits until the run's processes have ended, if they were signalled. Otherwise they may outlive the run.
 func (p *Process) awaitAll() {
 	if !isClosed(p.ending) || p.awaited {
 		return
@@ -104,7 +116,7 @@ func (p *Process) awaitAll() {
 	}
 }
 
-// awaitKilled waits up to killedWait for the group to exit. It repeats SIGKILL for processes that were being forked.
+// awaitKilled waits up to killedWait for the processes to exit. It repeats SIGKILL for those that were being forked.
 func (p *Process) awaitKilled() {
 	deadline := time.Now().Add(killedWait)
 	for pause := pollMin; p.child.anyRunning(); pause = min(2*pause, pollMax) {

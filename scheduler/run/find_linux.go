@@ -18,17 +18,17 @@ func Find() map[string]*Identity {
 	found := make(map[string]*Identity)
 	all, _ := procfs.AllProcs() // without /proc nothing is found
 	for _, p := range all {
-		if session, err := unix.Getsid(p.PID); err != nil || session != p.PID {
+		if session, err := unix.Getsid(p.PID); err != nil || session != p.PID || isProtected(session) {
 			continue
 		}
-		environ, _ := p.Environ() // it may have ended, or belong to another account
-		for _, pair := range environ {
+		for _, pair := range Environ(p.PID) {
 			id, ok := strings.CutPrefix(pair, IDVariable+"=")
 			if !ok {
 				continue
 			}
-			if started, alive := startTime(p.PID); alive && (found[id] == nil || started < found[id].After) {
-				found[id] = &Identity{PID: p.PID, Boot: bootID(), After: started, Before: started, Pipes: capturedPipes(p.PID)}
+			stat, _ := readStat(p.PID) // it may have ended
+			if stat.running && (found[id] == nil || stat.started < found[id].After) {
+				found[id] = &Identity{PID: p.PID, Boot: bootID(), After: stat.started, Before: stat.started, Pipes: capturedPipes(p.PID)}
 			}
 		}
 	}
@@ -38,8 +38,9 @@ func Find() map[string]*Identity {
 // capturedPipes returns Identity.Pipes of a process. Only the pipes of newPipe are open for reading too. Any
 // other pipe is the inherited output of the agent, or belongs to the job, and must not be read.
 func capturedPipes(pid int) (inodes [2]uint64) {
+	dir := liveProcDir(pid)
 	for tag := range inodes {
-		path := "/proc/" + strconv.Itoa(pid) + "/fd/" + strconv.Itoa(1+tag)
+		path := dir + "/fd/" + strconv.Itoa(1+tag)
 		var file syscall.Stat_t
 		link, err := os.Lstat(path) // the permissions of the link show how the file was opened
 		if err == nil && link.Mode()&0o400 != 0 && syscall.Stat(path, &file) == nil &&

@@ -2,28 +2,58 @@ package run
 
 import (
 	"errors"
-	"slices"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 )
 
-// signal sends signals to all processes of the run's session. It returns the result for the first process group.
-func (c *child) signal(signals ...syscall.Signal) (err error) {
-	for _, sig := range signals {
-		err = c.signalFirstGroup(sig)
+// maxStopRounds limits how often killAll searches for processes that are still forking.
+const maxStopRounds = 4
+
+// terminateAll sends SIGTERM to the run's processes. It also sends SIGCONT, because a stopped process does not handle
+// SIGTERM. The search comes first, because a nested session can be found only while the parent of its leader exists.
+func (c *child) terminateAll() {
+	list := c.members.search()
+	_ = c.signal(list, syscall.SIGTERM, syscall.SIGCONT) // the first group may be empty
+
+	// Track a session that was created between the search and the signal, before its parent exits.
+	c.members.search()
+}
+
+// killAll sends SIGKILL to the run's processes. It stops them first, so that none of them can create a session
+// between the last search and its death. It returns the result for the first process group.
+func (c *child) killAll() error {
+	list := c.members.search()
+	for range maxStopRounds {
+		stopped := list
+		_ = c.signal(stopped, syscall.SIGSTOP) // SIGKILL will fail in the same way
+		list = c.members.search()
+		if !list.hasGrownSince(stopped) {
+			break
+		}
 	}
-	list, _ := c.listMembers()
-	for _, m := range list {
-		if group, _ := unix.Getpgid(m.pid); group != c.pid {
-			m.signal(signals)
+	return c.signal(list, syscall.SIGKILL)
+}
+
+// signal sends signals to the first process group and to the other members. It returns the result for that group.
+func (c *child) signal(list memberList, signals ...syscall.Signal) (err error) {
+	for _, sig := range signals {
+		err = c.signalFirstGroup(list, sig)
+	}
+	c.members.noteSignal(err)
+	for _, p := range list.all {
+		if group, _ := unix.Getpgid(p.pid); p.running && group != c.pid {
+			c.members.noteSignal(p.signal(signals...))
 		}
 	}
 	return err
 }
 
 // signalFirstGroup signals the group of the first process. This needs no /proc, and a concurrent fork cannot escape it.
-func (c *child) signalFirstGroup(sig syscall.Signal) error {
+func (c *child) signalFirstGroup(list memberList, sig syscall.Signal) error {
+	if isProtected(c.pid) {
+		return syscall.EPERM
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.pidfd != nil {
@@ -32,28 +62,32 @@ func (c *child) signalFirstGroup(sig syscall.Signal) error {
 			return err
 		}
 	}
-	if c.members.leaderEnded() {
-		if list, known := c.listMembers(); known && len(list) == 0 {
-			return syscall.ESRCH
-		}
+	mayBeReused := c.members.leaderEnded() && list.known && !list.hasSession(c.pid)
+	if mayBeReused {
+		return syscall.ESRCH
 	}
 	return syscall.Kill(-c.pid, sig)
 }
 
 // signal sends signals to the process. It checks the process after opening the pidfd, so a reused PID is not signalled.
-func (m member) signal(signals []syscall.Signal) {
-	pidfd := openPidfd(m.pid)
+func (p procStat) signal(signals ...syscall.Signal) error {
+	pidfd := openPidfd(p.pid)
 	if pidfd >= 0 {
 		defer syscall.Close(pidfd)
 	}
-	if exists, _ := m.state(); !exists {
-		return
+	if _, err := p.reread(); err != nil {
+		return err
 	}
 	for _, sig := range signals {
-		if pidfd < 0 || isUnsupported(unix.PidfdSendSignal(pidfd, sig, nil, 0)) {
-			_ = syscall.Kill(m.pid, sig) // awaitAll notices a process that survives
+		err := unix.PidfdSendSignal(pidfd, sig, nil, 0)
+		if pidfd < 0 || isUnsupported(err) {
+			err = syscall.Kill(p.pid, sig)
+		}
+		if err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // isUnsupported reports whether an old kernel or a seccomp filter may have rejected a system call.
@@ -61,19 +95,19 @@ func isUnsupported(err error) bool {
 	return errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.EPERM)
 }
 
-// anyRunning reports whether any process of the run is still running after the first process has ended.
+// anyRunning reports whether any process of the run may still be running.
 func (c *child) anyRunning() bool {
-	if c.members.stillRunning() {
+	if c.members.unchanged() {
 		return true
 	}
-	for range 2 { // One list can miss the child of a process that forks and exits meanwhile.
-		list, known := c.listMembers()
-		if !known {
-			return !errors.Is(c.signalFirstGroup(0), syscall.ESRCH)
-		}
-		if slices.ContainsFunc(list, member.isRunning) {
-			return true
-		}
+	list := c.members.search()
+	if list.anyRunning() {
+		return true
 	}
-	return false
+	if !list.known {
+		return !errors.Is(c.signalFirstGroup(list, 0), syscall.ESRCH)
+	}
+	// One search can miss the child of a process that forks and exits meanwhile.
+	again := c.members.search()
+	return again.anyRunning() || again.hasGrownSince(list)
 }

@@ -19,6 +19,13 @@ func exitOfState(state *os.ProcessState, floor int64) exit {
 	return exitOf(state.Sys().(syscall.WaitStatus), state.SysUsage().(*syscall.Rusage), floor)
 }
 
+// terminateAll also sends SIGCONT, because a stopped process does not handle SIGTERM.
+func (c *child) terminateAll() {
+	_ = c.signal(syscall.SIGTERM, syscall.SIGCONT) // the group may be empty
+}
+
+func (c *child) killAll() error { return c.signal(syscall.SIGKILL) }
+
 // signal sends signals to the process group.
 func (c *child) signal(signals ...syscall.Signal) (err error) {
 	for _, sig := range signals {

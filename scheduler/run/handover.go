@@ -25,6 +25,9 @@ type Handover struct {
 	DetachedAt time.Duration `json:"detached_at,omitempty"` // since the boot; 0 before version 0.8
 	Notes      []string      `json:"notes,omitempty"`
 
+	// Sessions are the further sessions that were found while the run was being ended. Version 0.8 ignores them.
+	Sessions []trackedSession `json:"sessions,omitempty"`
+
 	Streams [2]*handedStream `json:"streams"` // by tag; nil: not captured
 	Log     []Line           `json:"log,omitempty"`
 	Lines   uint64           `json:"lines,omitempty"` // how many the log has had
@@ -46,6 +49,15 @@ type settings struct {
 
 func (s *Spec) settings() settings {
 	return settings{s.ExecutionTimeout, s.KillTimeout, s.SaveLimit, s.SaveBytes, s.MaxLineLength, s.StreamPrefix, s.Limits, s.Nice}
+}
+
+// trackedSession identifies a Unix session that belongs to a run. Its times count from the boot.
+type trackedSession struct {
+	ID     int           `json:"id"`
+	Before time.Duration `json:"before"` // the leader started no later than this
+
+	// LastSeen is when the session last belonged to the run. It is 0 while the run's first process reserves the ID.
+	LastSeen time.Duration `json:"last_seen"`
 }
 
 type handedExit struct {

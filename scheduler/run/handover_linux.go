@@ -43,6 +43,7 @@ func (p *Process) Detach() *Handover {
 	h := &Handover{
 		Identity: p.Identity(), Settings: p.settings, Child: c.adopted == nil, PIDFD: duplicate(c.pidfd), Floor: c.floor,
 		TimedOut: p.timedOut, Cancelled: p.cancelled, Notes: p.result.Notes, DetachedAt: sinceBoot(),
+		Sessions: c.members.nestedSessions(),
 	}
 	if !p.killAt.IsZero() {
 		h.KillIn = time.Until(p.killAt)
@@ -172,6 +173,11 @@ func Resume(spec Spec, h *Handover) *Process {
 	p.log.restore(h.Log, h.Lines)
 
 	c := &child{pid: id.PID, after: id.After, before: id.Before, floor: h.Floor}
+	c.members.first = trackedSession{ID: id.PID, Before: id.Before}
+	wasBeingEnded := h.TimedOut || h.Cancelled
+	if wasBeingEnded {
+		c.members.inherit(h.Sessions)
+	}
 	if !h.Child {
 		c.adopted = &id
 	} else if h.Exit == nil {
@@ -188,13 +194,13 @@ func Resume(spec Spec, h *Handover) *Process {
 	// Check after opening the pidfd: the PID may have been reused.
 	gone := !h.Child && h.PIDFD == 0 && (h.Exit != nil || !id.Alive())
 	if gone || h.Exit != nil {
-		c.members.seenAt(h.lastSeen())
+		c.members.leaderEndedAt(h.lastSeen())
 	}
 	if gone {
 		c.release()
 		c.reaped = cmp.Or(c.reaped, &exit{code: ExitUnknown, at: time.Now()})
-		wasBeingEnded := (h.TimedOut || h.Cancelled) && id.Boot == bootID()
-		gone = !wasBeingEnded || !c.hasMembers()
+		mustBeEnded := wasBeingEnded && id.Boot == bootID() && len(c.members.search().all) > 0
+		gone = !mustBeEnded
 	}
 	p.child = c
 	var err error
@@ -229,7 +235,7 @@ func Resume(spec Spec, h *Handover) *Process {
 		return p
 	}
 	p.exited = c.reaped != nil
-	if h.TimedOut || h.Cancelled {
+	if wasBeingEnded {
 		close(p.ending)
 		p.mu.Lock()
 		p.killAfter(h.KillIn)

@@ -1,18 +1,13 @@
 package run
 
 import (
-	"bytes"
 	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 )
-
-// clockTick is the unit of start times in /proc/PID/stat, on all architectures of Go.
-const clockTick = 10 * time.Millisecond
 
 // bootID returns the ID of this boot of the machine; "" if it cannot be read.
 var bootID = sync.OnceValue(func() string {
@@ -31,24 +26,18 @@ func sinceBoot() time.Duration {
 
 // Alive reports whether the process exists and has not ended.
 func (id *Identity) Alive() bool {
-	if id.PID <= 0 || id.Boot == "" || id.Boot != bootID() {
-		return false
-	}
-	started, alive := startTime(id.PID)
-	return alive && started <= id.Before && started+clockTick > id.After
+	_, alive := id.stat()
+	return alive
 }
 
-// startTime returns when a process started, since boot and rounded down. A zombie is not alive.
-func startTime(pid int) (started time.Duration, alive bool) {
-	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	// The name in parentheses may contain anything. The state follows it, and the start time 19 fields later.
-	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-	if len(fields) < 20 {
-		return 0, false
+// stat describes the process if it is alive.
+func (id *Identity) stat() (p procStat, alive bool) {
+	if id.PID <= 0 || id.Boot == "" || id.Boot != bootID() {
+		return p, false
 	}
-	ticks, err := strconv.ParseInt(string(fields[19]), 10, 64)
-	isZombie := fields[0][0] == 'Z' || fields[0][0] == 'X'
-	return time.Duration(ticks) * clockTick, err == nil && !isZombie
+	p, err := readStat(id.PID)
+	isSame := err == nil && p.started <= id.Before && p.started+clockTick > id.After
+	return p, isSame && p.running
 }
 
 // identity describes the process, which was started with the pipes of streams.

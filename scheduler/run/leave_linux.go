@@ -52,8 +52,7 @@ func startDiscarding(pipe *os.File) (Identity, error) {
 
 // Kill sends SIGKILL to the process if it is still alive.
 func (id *Identity) Kill() {
-	started, _ := startTime(id.PID)
-	if id.Alive() {
-		member{pid: id.PID, session: id.PID, started: started}.signal([]syscall.Signal{syscall.SIGKILL})
+	if p, alive := id.stat(); alive {
+		_ = p.signal(syscall.SIGKILL) // it may have ended meanwhile
 	}
 }

@@ -52,6 +52,10 @@ func (c *child) wait() (e exit, ok bool) {
 
 func (c *child) release() { c.group.close() }
 
+// reachedAll reports false. A process group does not show the processes that have left it, as those under timeout(1)
+// do. On Windows, the run does not wait until its job object is empty.
+func (c *child) reachedAll() bool { return false }
+
 func (c *child) identity([2]*stream) Identity { return Identity{PID: c.pid} }
 
 // Alive reports false: processes are found again on Linux only.
@@ -59,6 +63,9 @@ func (id *Identity) Alive() bool { return false }
 
 // Kill does nothing: processes are found again on Linux only.
 func (id *Identity) Kill() {}
+
+// Environ returns nothing: processes are found again on Linux only.
+func Environ(int) []string { return nil }
 
 // Find returns nothing: processes are found again on Linux only.
 func Find() map[string]*Identity { return nil }

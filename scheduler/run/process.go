@@ -22,7 +22,7 @@ const (
 	// killedWait is how long a run waits for its remaining processes after SIGKILL. A process on a dead mount may never exit.
 	killedWait = 10 * time.Second
 
-	// Polling intervals for the group of a cancelled run after its first process has exited.
+	// Polling intervals for the processes of a run that is being ended.
 	pollMin = 5 * time.Millisecond
 	pollMax = 100 * time.Millisecond
 )
@@ -40,17 +40,17 @@ type Process struct {
 
 	unkillable atomic.Bool // see Unkillable
 
-	// Only the goroutine that waits for the process uses these two fields.
+	// Only the goroutine that waits for the process uses these fields.
 	awaited      bool // awaitAll has waited
 	hasSurvivors bool // see survivorNote
 
-	ending chan struct{} // closed when the group is signalled to end
-	killed chan struct{} // closed when the group was sent SIGKILL
+	ending chan struct{} // closed when the processes are signalled to end
+	killed chan struct{} // closed when the processes were sent SIGKILL
 	done   chan struct{}
 	result Result // complete when done is closed
 
 	mu         sync.Mutex // guards what follows
-	exited     bool       // the process has ended; its group may live on
+	exited     bool       // the first process has ended; others may live on
 	over       bool       // the run has ended, or was detached
 	detached   bool
 	timedOut   bool
@@ -198,7 +198,7 @@ func (p *Process) watch() {
 	}()
 }
 
-// finish completes the Result and publishes it.
+// finish completes the Result and publishes it. The notes are those of drain.
 func (p *Process) finish(e exit, notes []string) {
 	p.mu.Lock()
 	if p.detached {
@@ -219,6 +219,8 @@ func (p *Process) finish(e exit, notes []string) {
 	if r.TimedOut {
 		r.ExitCode = ExitTimeout
 	}
+	wasCut := len(notes) > 0 // a process that was never found may hold a stream open
+	r.AllEnded = p.awaited && !p.hasSurvivors && !wasCut && p.child.reachedAll()
 	r.UserCPU, r.SystemCPU, r.MaxRSS = e.user, e.system, e.maxRSS
 	for tag, to := range [...]*Stream{&r.Stdout, &r.Stderr} {
 		if s := p.streams[tag]; s != nil {

@@ -87,13 +87,6 @@ func SignalName(number int) string {
 	return "unknown"
 }
 
-// terminateAll also sends SIGCONT, because a stopped process does not handle SIGTERM.
-func (c *child) terminateAll() {
-	_ = c.signal(syscall.SIGTERM, syscall.SIGCONT) // the group may be empty
-}
-
-func (c *child) killAll() error { return c.signal(syscall.SIGKILL) }
-
 // setNice sets the priority of a process group.
 func setNice(pgid, nice int) error {
 	// Outside of cgroups, Linux may share the processor equally among sessions, and each run has its own.

@@ -50,7 +50,7 @@ type Spec struct {
 	Recorder Recorder
 
 	ExecutionTimeout time.Duration // 0: none
-	KillTimeout      time.Duration // from SIGTERM to SIGKILL of the group; 0: SIGKILL at once
+	KillTimeout      time.Duration // from SIGTERM to SIGKILL; 0: SIGKILL at once
 
 	// Stdout and Stderr receive the re-emitted lines of captured streams, and are
 	// inherited by streams that are not captured when they are an *os.File; otherwise
@@ -143,7 +143,10 @@ type Result struct {
 	OutOfMemory bool // the kernel killed one of its processes; known only with a memory limit
 
 	// AllEnded is set if the run was cancelled or timed out, and this agent then saw every process of the run end.
-	// It is false whenever that is not proven, and therefore always on systems other than Linux.
+	// It is false whenever that is not proven: a process survived SIGKILL or could not be signalled, /proc did not
+	// show all processes, an unknown process kept the output open, or the Handover says that an earlier agent had
+	// begun to end the run. It is always false on systems other than Linux. After Adopt, only the caller can know
+	// whether an earlier agent had begun to end the run.
 	AllEnded bool
 
 	UserCPU, SystemCPU time.Duration // of the process and the descendants it waited for
