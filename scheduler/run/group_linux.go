@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxStopRounds limits how often killAll searches for processes that are still forking.
+// maxStopRounds limits how often stopAll searches for processes that are still forking.
 const maxStopRounds = 4
 
 // terminateAll sends SIGTERM to the run's processes. It also sends SIGCONT, because a stopped process does not handle
@@ -20,19 +20,23 @@ func (c *child) terminateAll() {
 	c.members.search()
 }
 
-// killAll sends SIGKILL to the run's processes. It stops them first, so that none of them can create a session
-// between the last search and its death. It returns the result for the first process group.
-func (c *child) killAll() error {
+// killAll sends SIGKILL to the run's processes. It returns the result for the first process group.
+func (c *child) killAll() error { return c.signal(c.stopAll(), syscall.SIGKILL) }
+
+// stopAll stops the run's processes and returns them. A process that kept running until SIGKILL could create a session
+// after the last search, and that session would be lost when its parent dies.
+func (c *child) stopAll() memberList {
 	list := c.members.search()
 	for range maxStopRounds {
 		stopped := list
 		_ = c.signal(stopped, syscall.SIGSTOP) // SIGKILL will fail in the same way
 		list = c.members.search()
 		if !list.hasGrownSince(stopped) {
-			break
+			return list
 		}
 	}
-	return c.signal(list, syscall.SIGKILL)
+	c.members.markUnproven()
+	return list
 }
 
 // signal sends signals to the first process group and to the other members. It returns the result for that group.
@@ -40,10 +44,15 @@ func (c *child) signal(list memberList, signals ...syscall.Signal) (err error) {
 	for _, sig := range signals {
 		err = c.signalFirstGroup(list, sig)
 	}
-	c.members.noteSignal(err)
+	if isFailure(err) {
+		c.members.markUnproven()
+	}
 	for _, p := range list.all {
-		if group, _ := unix.Getpgid(p.pid); p.running && group != c.pid {
-			c.members.noteSignal(p.signal(signals...))
+		if group, _ := unix.Getpgid(p.pid); group == c.pid || !p.running {
+			continue
+		}
+		if err := p.signal(signals...); isFailure(err) {
+			c.members.markUnproven()
 		}
 	}
 	return err

@@ -223,11 +223,10 @@ func (m *members) leaderEnded() bool {
 	return m.first.LastSeen != 0
 }
 
-// noteSignal records the result of sending a signal to a member.
-func (m *members) noteSignal(err error) {
+func (m *members) markUnproven() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.unproven = m.unproven || isFailure(err)
+	m.unproven = true
 }
 
 // reachedAll reports whether every search was complete, and no signal was refused.

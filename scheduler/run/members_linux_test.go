@@ -193,9 +193,14 @@ func TestNestedSessionIsTrackedUntilSIGKILL(t *testing.T) {
 }
 
 func TestSIGKILLReachesARunThatKeepsCreatingSessions(t *testing.T) {
-	p, _ := startPatient(t, `trap "" TERM; while :; do setsid sh -c 'echo $$; exec sleep 60' & done`)
-	awaitLines(t, p, 10)
-	p.Kill()
+	spec := shell(`for loop in 1 2 3 4; do
+			(for i in $(seq 500); do setsid sleep 60 & echo $!; done; wait) &
+		done
+		wait`)
+	spec.KillTimeout = 0
+	p := Start(spec)
+	awaitLines(t, p, 100)
+	p.Cancel()
 	result := finish(t, p)
 	assert.Empty(t, result.Notes, "no process should keep the output open")
 	assert.True(t, result.AllEnded, "the agent should have seen all processes end")
