@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -192,18 +193,33 @@ func TestNestedSessionIsTrackedUntilSIGKILL(t *testing.T) {
 	expectAllEnded(t, p, step)
 }
 
-func TestSIGKILLReachesARunThatKeepsCreatingSessions(t *testing.T) {
-	spec := shell(`for loop in 1 2 3 4; do
-			(for i in $(seq 500); do setsid sleep 60 & echo $!; done; wait) &
-		done
-		wait`)
-	spec.KillTimeout = 0
-	p := Start(spec)
-	awaitLines(t, p, 100)
-	p.Cancel()
-	result := finish(t, p)
-	assert.Empty(t, result.Notes, "no process should keep the output open")
-	assert.True(t, result.AllEnded, "the agent should have seen all processes end")
+// The run creates a session after the first search, while the test holds back the first signal. The parent of that
+// session exits soon after the signal.
+func TestSessionCreatedJustBeforeTheSignal(t *testing.T) {
+	for signal, killTimeout := range map[string]time.Duration{"SIGTERM": time.Hour, "SIGKILL": 0} {
+		t.Run(signal, func(t *testing.T) {
+			spec := shell(`trap "" TERM; echo ready; until [ -e go ]; do sleep 0.01; done
+				setsid sh -c 'echo $$; exec sleep 600' &
+				until [ -e end ]; do sleep 0.01; done`)
+			spec.Dir, spec.KillTimeout = t.TempDir(), killTimeout
+			p := Start(spec)
+			awaitLines(t, p, 1)
+
+			var cancelling sync.WaitGroup
+			p.child.mu.Lock() // sending a signal needs this lock
+			cancelling.Go(p.Cancel)
+			testutil.Await(t, "the first search", p.child.members.unchanged)
+			touch(t, spec.Dir, "go")
+			step := processNamedBy(t, awaitLines(t, p, 2)[1])
+			p.child.mu.Unlock()
+			cancelling.Wait()
+
+			touch(t, spec.Dir, "end")
+			awaitFirstExit(t, p)
+			p.Kill()
+			expectAllEnded(t, p, step)
+		})
+	}
 }
 
 // A process that is being forked can miss the first SIGKILL. The test causes the same state by omitting that signal.
