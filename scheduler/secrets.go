@@ -2,9 +2,7 @@ package scheduler
 
 import (
 	"fmt"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/readfile"
@@ -123,6 +121,5 @@ func (inst *instance) secrets(inherited []string) (values []string) {
 // system does not expose it. It is needed to mask secrets, because a crash loses the run's parameters and the
 // configuration may have changed.
 func environOf(pid int) []string {
-	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
-	return withoutVariables(strings.FieldsFunc(string(text), func(r rune) bool { return r == 0 }), ownNames)
+	return withoutVariables(run.Environ(pid), ownNames)
 }
