@@ -52,15 +52,17 @@ func (l *Loop) hasRecordedEnd(t Ticket) bool {
 	return record != nil
 }
 
-// RecordArrived tells the Loop that the history has received the end of another node's run in the given chain.
-func (l *Loop) RecordArrived(key string) (needsReady bool) {
+// RecordArrived tells the Loop that the history has received the end of another node's run in the given chain. The Loop
+// plans again after ownWriteWait, because that node usually stores the end first. The result says whether to call Ready.
+func (l *Loop) RecordArrived(key string, now Clock) (needsReady bool) {
+	at := now.Wall + ownWriteWait
 	if t := l.chains[key]; t != nil && t.awaitsRecords {
-		l.Touch(key)
+		l.touch(key).wake = sooner(t.wake, at)
 		needsReady = true
 	}
 	for run, holder := range l.slots.seen {
 		if run.Chain == key && holder != l.agent.Holder {
-			l.slots.changed = true
+			l.slots.wake = sooner(l.slots.wake, at)
 			needsReady = true
 		}
 	}

@@ -111,7 +111,7 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 		if e == nil || e.chain == nil {
 			continue
 		}
-		if n.Run.SeenToEnd && d.loop.RecordArrived(e.chain.key()) {
+		if n.Run.SeenToEnd && d.loop.RecordArrived(e.chain.key(), d.clock.reading()) {
 			d.wakeLoop()
 		}
 		usesFallback := !n.Run.AloneSince.IsZero() || e.chain.fallback.Used()
