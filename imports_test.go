@@ -35,7 +35,7 @@ var mayImport = map[string][]string{
 		"agent/ownertoken", "agent/roster", "agent/tlscheck", "api", "election", "internal/bind",
 		"internal/lazyregexp", "internal/lists", "internal/notify", "internal/pki", "internal/readfile",
 		"internal/safefile", "internal/shell", "internal/timetext", "internal/timing", "internal/version",
-		"scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule",
+		"scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "scheduler/run", "scheduler/schedule",
 	},
 
 	// Only the agent sees its parts together.
@@ -47,29 +47,29 @@ var mayImport = map[string][]string{
 		"agent/health", "agent/hostjobs", "internal/pki", "agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version", "internal/timing", "internal/lists", "internal/safefile", "internal/pki"},
 	"agent/metrics":     {"agent/health", "agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/timing", "internal/version"},
-	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "internal/timing"},
-	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/schedule"},
-	"agent/alarm":       {"agent/health", "api", "election", "scheduler", "scheduler/history", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
-	"agent/health":      {"agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/schedule", "internal/lists", "internal/shell", "internal/timing", "internal/wallclock"},
+	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "scheduler/jobspec", "internal/timing"},
+	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule"},
+	"agent/alarm":       {"agent/health", "api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing", "internal/wallclock"},
+	"agent/health":      {"agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/lists", "internal/shell", "internal/timing", "internal/wallclock"},
 	"agent/apirecord":   {"api", "scheduler/history"},
-	"agent/hostjobs":    {"agent/health", "election", "scheduler", "scheduler/history", "scheduler/schedule", "internal/timing", "internal/wallclock"},
+	"agent/hostjobs":    {"agent/health", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/timing", "internal/wallclock"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "internal/safefile"},
-	"agent/readiness":   {"election", "scheduler", "scheduler/run", "internal/timing"},
+	"agent/readiness":   {"election", "scheduler", "scheduler/jobspec", "scheduler/run", "internal/timing"},
 	"agent/drain":       {"election", "store", "internal/notify", "internal/retry"},
 	"agent/roster":      {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/timing", "internal/version", "internal/lists", "internal/safefile"},
 	"agent/apply":       {"agent/bundle", "agent/config", "api", "election", "store", "internal/notify", "internal/retry", "internal/pki"},
 	"agent/confine":     {"agent/audit/...", "agent/health", "agent/hostjobs", "agent/peer", "agent/roster", "api", "core/...", "election", "gossip", "scheduler/...", "store", "internal/lists", "internal/wallclock"},
 	"agent/bundle":      {"agent/config", "api"},
 	"agent/peer":        {"agent/apply", "agent/config", "agent/roster", "api", "election", "gossip", "scheduler/...", "internal/lists"},
-	"agent/describe":    {"agent/config", "agent/health", "api", "election", "scheduler", "scheduler/schedule", "internal/lists"},
+	"agent/describe":    {"agent/config", "agent/health", "api", "election", "scheduler/jobspec", "scheduler/schedule", "internal/lists"},
 	"agent/ownertoken":  {"internal/readfile", "internal/safefile"},
 	"agent/boot":        {"internal/pki"},
-	"agent/notifier":    {"internal/lists", "agent/alarm", "agent/config", "agent/hostjobs", "api", "election", "scheduler", "scheduler/history", "scheduler/output", "scheduler/report", "scheduler/run"},
+	"agent/notifier":    {"internal/lists", "agent/alarm", "agent/config", "agent/hostjobs", "api", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/output", "scheduler/report", "scheduler/run"},
 	"agent/tlscheck":    {"agent/config", "internal/pki", "internal/readfile"},
 	"agent/watch":       {"agent/config", "internal/notify", "internal/readfile", "internal/retry"},
 	"agent/feed":        {"api"},
 	"agent/pam":         {"scheduler/run"},
-	"agent/config":      {"agent/pam", "scheduler", "scheduler/history", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile"},
+	"agent/config":      {"agent/pam", "scheduler/history", "scheduler/jobspec", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive", "internal/safefile"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},
@@ -88,6 +88,8 @@ var mayImport = map[string][]string{
 	// These two work on values, and can start nothing.
 	"scheduler/outcome": {"core", "election", "scheduler/history", "internal/timing"},
 	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/outcome", "internal/timing"},
+
+	"scheduler/jobspec": {"election", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/readfile", "internal/safefile", "internal/sensitive"},
 
 	"scheduler/history/replication": {"election", "scheduler/history", "internal/notify", "internal/lists"},
 
@@ -166,6 +168,7 @@ var testsMayImport = map[string][]string{
 	"agent/confine":     {"agent/alarm"},
 	"agent/hostjobs":    {"agent/config"},
 	"agent/httpapi":     {"test/openapi"},
+	"agent/metrics":     {"scheduler/jobspec"},
 	"test/openapi":      {"api"},
 	"tools/confdoc":     {"tools/hclform", "scheduler/report", "scheduler/run/cgroup"},
 	"scheduler/report":  {"test/smtptest"},
@@ -268,6 +271,11 @@ func TestImportClosures(t *testing.T) {
 			}
 		}
 	}
+}
+
+// Reading a configuration needs the definition of a job, but not the dispatcher that runs it.
+func TestConfigDoesNotDependOnTheScheduler(t *testing.T) {
+	assert.NotContains(t, findPackage(t, "agent/config").Deps, module+"/scheduler", "dependencies of agent/config")
 }
 
 // Programs that import api need no other module. "go mod tidy" also downloads what the tests of api import.

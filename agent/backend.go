@@ -17,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // backend is the agent's interface to a coordination backend. If the backend does not support a feature, the
@@ -93,7 +94,7 @@ func samePeers(before, next *config.Cluster) bool {
 // jobSet holds the jobs and their fingerprint, for the backend.
 type jobSet struct {
 	id   string
-	jobs []*scheduler.Job
+	jobs []*jobspec.Job
 
 	appliedID string // see config.Config
 	empty     bool   // no job is shared

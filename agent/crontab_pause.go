@@ -10,11 +10,12 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // entryOf returns a stable identity for a crontab entry. It avoids the job's name, which can change when other
 // entries are edited.
-func entryOf(j *scheduler.Job) string {
+func entryOf(j *jobspec.Job) string {
 	file, _, _ := strings.Cut(j.Name, ":")
 	return fmt.Sprintf("%q %q", []string{j.Crontab.Root, file, j.ScheduleText, j.Command.Line, j.Crontab.Input}, j.Environment)
 }
@@ -28,8 +29,8 @@ type pauseMover struct {
 
 // move carries pauses over to crontab entries that a reload renames but does not otherwise change. The
 // returned function removes the pauses under the old names. Call it once the new names are in effect.
-func (m pauseMover) move(before, after []*scheduler.Job) (forget func()) {
-	pausedEntry := func(j *scheduler.Job) bool {
+func (m pauseMover) move(before, after []*jobspec.Job) (forget func()) {
+	pausedEntry := func(j *jobspec.Job) bool {
 		_, paused := m.history.Pause(j.Name)
 		return paused && j.Crontab != nil
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -131,7 +132,7 @@ func (d *diagnosis) dataDirTrouble() string {
 	if !d.durable() {
 		volatile++
 	}
-	shared := func(j *scheduler.Job) bool { return len(j.After) > 0 && j.ClusterPolicy != election.EveryNode }
+	shared := func(j *jobspec.Job) bool { return len(j.After) > 0 && j.ClusterPolicy != election.EveryNode }
 	if view.Size()-volatile >= view.Quorum() || !slices.ContainsFunc(cfg.Jobs, shared) {
 		return ""
 	}

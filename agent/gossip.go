@@ -18,6 +18,7 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -97,7 +98,7 @@ func (b *gossipBackend) Replication() (replication.Network, replication.Board) {
 func (*gossipBackend) AwaitPage(context.Context, func([]byte) bool) bool { return false }
 
 // electedByGossip returns the jobs of a configuration if gossip elects their owners, and otherwise nil.
-func electedByGossip(cfg *config.Config) []*scheduler.Job {
+func electedByGossip(cfg *config.Config) []*jobspec.Job {
 	if c := cfg.Cluster; c == nil || c.Gossip == nil || !c.ElectLeader {
 		return nil
 	}
@@ -204,5 +205,5 @@ func jobNames(cfg *config.Config) []string {
 	if cfg == nil {
 		return nil
 	}
-	return lists.Map(cfg.Jobs, func(j *scheduler.Job) string { return j.Name })
+	return lists.Map(cfg.Jobs, func(j *jobspec.Job) string { return j.Name })
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -144,7 +145,7 @@ func TestSplayOfTheSelectedNode(t *testing.T) {
 	a := startAgent(t, "jobs: [{name: update, command: 'true', schedule: '0 0 1 1 * 2099', clusterPolicy: EveryNode, splay: 24h}]\n", "")
 	due := time.Date(2099, 1, 1, 0, 0, 0, 0, time.UTC)
 	for _, node := range []string{"", "web1", "web2"} {
-		delay := (&scheduler.Job{Name: "update", Splay: 24 * time.Hour}).SplayOn(cmp.Or(node, "node-a"))
+		delay := (&jobspec.Job{Name: "update", Splay: 24 * time.Hour}).SplayOn(cmp.Or(node, "node-a"))
 		latest := time.Until(due.Add(delay)).Seconds()
 		job, err := a.client.OnNode(node).Job(t.Context(), "update")
 		testutil.Must(t, err)

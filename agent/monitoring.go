@@ -20,6 +20,7 @@ import (
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -147,11 +148,11 @@ func (a *Agent) flushProblems(ctx context.Context) error {
 }
 
 // followedJobs returns the jobs whose records this node gets.
-func followedJobs(cfg *config.Config) []*scheduler.Job {
+func followedJobs(cfg *config.Config) []*jobspec.Job {
 	if !cfg.Confined {
 		return cfg.Jobs
 	}
-	return slices.DeleteFunc(slices.Clone(cfg.Jobs), func(j *scheduler.Job) bool { return j.Excluded })
+	return slices.DeleteFunc(slices.Clone(cfg.Jobs), func(j *jobspec.Job) bool { return j.Excluded })
 }
 
 // alarmSettings selects what the alarms watch.

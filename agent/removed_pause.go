@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // removedPauses holds the pauses whose jobs were removed or renamed by the last change of the jobs. The work of such a
@@ -14,13 +14,13 @@ import (
 type removedPauses []history.Pause
 
 // findRemovedPauses must be called before the new jobs are put into effect.
-func findRemovedPauses(db *history.DB, before, after []*scheduler.Job, now time.Time) (removed removedPauses) {
+func findRemovedPauses(db *history.DB, before, after []*jobspec.Job, now time.Time) (removed removedPauses) {
 	for _, old := range before {
 		pause, _ := db.Pause(old.Name)
 		if !pause.Active(now) || pause.Pattern {
 			continue
 		}
-		if !slices.ContainsFunc(after, func(job *scheduler.Job) bool { return inheritsPause(job, old, pause) }) {
+		if !slices.ContainsFunc(after, func(job *jobspec.Job) bool { return inheritsPause(job, old, pause) }) {
 			removed = append(removed, pause)
 		}
 	}
@@ -28,7 +28,7 @@ func findRemovedPauses(db *history.DB, before, after []*scheduler.Job, now time.
 }
 
 // inheritsPause reports whether the pause of a job from the old configuration will apply to a job of the new one.
-func inheritsPause(job, old *scheduler.Job, pause history.Pause) bool {
+func inheritsPause(job, old *jobspec.Job, pause history.Pause) bool {
 	if pause.EntryID != "" {
 		return job.EntryID == pause.EntryID
 	}
@@ -46,8 +46,8 @@ func (r removedPauses) withoutInherited(db *history.DB) removedPauses {
 }
 
 // sameIdentities reports whether two lists have the same job names, and the same crontab entries under these names.
-func sameIdentities(before, after []*scheduler.Job) bool {
-	return slices.EqualFunc(before, after, func(a, b *scheduler.Job) bool { return a.Name == b.Name && a.EntryID == b.EntryID })
+func sameIdentities(before, after []*jobspec.Job) bool {
+	return slices.EqualFunc(before, after, func(a, b *jobspec.Job) bool { return a.Name == b.Name && a.EntryID == b.EntryID })
 }
 
 // warnings returns a warning for each pause that would still be in effect.

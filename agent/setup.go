@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/readiness"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // recordsLimit is how long shutdown waits for peers to receive the newest records.
@@ -89,7 +89,7 @@ func (a *Agent) wireCluster() {
 
 	a.guard = confine.New(confine.Config{
 		Members:  func() []confine.Member { return guardedMembers(members.Identity()) },
-		Jobs:     func() []*scheduler.Job { return a.config.Load().Jobs },
+		Jobs:     func() []*jobspec.Job { return a.config.Load().Jobs },
 		Holdings: a.dispatcher.Holdings, View: a.coordination.View, Synced: a.replicator.Synced,
 		History: a.history, Logger: a.logger("members"),
 	})

@@ -16,6 +16,7 @@ import (
 	reporting "github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -77,7 +78,7 @@ func (c *jobTry) execute(ctx context.Context) error {
 }
 
 // load reads the configuration, prints the warnings that may concern the job, and checks that the job can start.
-func (c *jobTry) load() (*config.Config, *scheduler.Job, error) {
+func (c *jobTry) load() (*config.Config, *jobspec.Job, error) {
 	if err := c.source.useDefault(c.command); err != nil {
 		return nil, nil, err
 	}
@@ -85,7 +86,7 @@ func (c *jobTry) load() (*config.Config, *scheduler.Job, error) {
 	if diags.HasErrors() {
 		return nil, nil, diags
 	}
-	nameOf := func(j *scheduler.Job) string { return j.Name }
+	nameOf := func(j *jobspec.Job) string { return j.Name }
 	job, err := findJob(cfg.Jobs, c.job, nameOf)
 	if err != nil {
 		return nil, nil, c.explain(err).withHint("its jobs: %s", cmp.Or(namesText(each(cfg.Jobs, nameOf), listedHosts), "none"))
@@ -104,7 +105,7 @@ func (c *jobTry) load() (*config.Config, *scheduler.Job, error) {
 }
 
 // trial describes the run.
-func (c *jobTry) trial(cfg *config.Config, job *scheduler.Job) scheduler.Trial {
+func (c *jobTry) trial(cfg *config.Config, job *jobspec.Job) scheduler.Trial {
 	t := scheduler.Trial{Job: job, Firing: c.at.UTC(), Parameters: c.set, Sources: os.Environ(), Stdout: c.Stdout, Stderr: c.Stderr}
 	hasFirings := job.Schedule.Timed() || len(job.After) > 0
 	if t.Firing.IsZero() && hasFirings {
@@ -149,7 +150,7 @@ func (c *jobTry) printVerdict(finished scheduler.Event, reports []report.Preview
 }
 
 // retriesText says how often an agent would repeat a scheduled run that ends like this one; "" for never.
-func retriesText(job *scheduler.Job, record *history.Run) string {
+func retriesText(job *jobspec.Job, record *history.Run) string {
 	finalExit := record.ExitCode != nil && job.IsFinalExit(*record.ExitCode)
 	switch {
 	case record.Outcome != history.Failure, finalExit, job.Retry.Maximum == 0:

@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -79,13 +79,13 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			}
 			return c.show(preview, nil, func() { printPreview(c.Env, preview) })
 		}
-		jobs := slices.DeleteFunc(slices.Clone(cfg.Jobs), func(j *scheduler.Job) bool { return !j.Enabled })
+		jobs := slices.DeleteFunc(slices.Clone(cfg.Jobs), func(j *jobspec.Job) bool { return !j.Enabled })
 		if *name != "" {
-			job, err := findJob(cfg.Jobs, *name, func(j *scheduler.Job) string { return j.Name })
+			job, err := findJob(cfg.Jobs, *name, func(j *jobspec.Job) string { return j.Name })
 			if err != nil {
 				return err
 			}
-			jobs = []*scheduler.Job{job}
+			jobs = []*jobspec.Job{job}
 		}
 		firings := nextFirings(jobs, *from, *n)
 		return c.show(firings, nil, func() {
@@ -124,7 +124,7 @@ func localText(local string) string {
 
 // nextFirings returns the first n firings of all jobs together, by instant and then in the
 // order of the jobs.
-func nextFirings(jobs []*scheduler.Job, from bound, n int) []firing {
+func nextFirings(jobs []*jobspec.Job, from bound, n int) []firing {
 	list := []firing{}
 	var cutoff time.Time // the list has enough firings up to this instant; zero: not yet
 	for _, j := range jobs {

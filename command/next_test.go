@@ -13,7 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 const zonedJobs = `jobs:
@@ -148,7 +148,7 @@ func TestNextRejectsInvalidSchedule(t *testing.T) {
 }
 
 // hourlyJobs returns n jobs, spread over the minutes of an hour.
-func hourlyJobs(n int) (jobs []*scheduler.Job) {
+func hourlyJobs(n int) (jobs []*jobspec.Job) {
 	for i := range n {
 		j, _ := config.Try([]config.Given{{Key: "schedule", Text: fmt.Sprint(59-i%60, " * * * *")}}, nil)
 		j.Name, j.Enabled = fmt.Sprint(i), true

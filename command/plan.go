@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -239,14 +239,14 @@ func (p *plan) compareKeys(before, after []api.DefinedValue) (changes []keyChang
 }
 
 // dropped returns the part of a job's work that is lost when some of its keys change.
-func dropped(work api.Work, next *scheduler.Job, keys []keyChange) api.Work {
+func dropped(work api.Work, next *jobspec.Job, keys []keyChange) api.Work {
 	switch {
 	case !next.Enabled:
 		return work
 	case !slices.ContainsFunc(keys, func(k keyChange) bool { return k.Key == "onMissed" || strings.HasPrefix(k.Key, "uses.") }):
-	case next.OnMissed == scheduler.MissedRunOnce:
+	case next.OnMissed == jobspec.MissedRunOnce:
 		return api.Work{Backlog: max(work.Backlog-1, 0)}
-	case next.OnMissed == scheduler.MissedSkip && len(next.Uses) == 0:
+	case next.OnMissed == jobspec.MissedSkip && len(next.Uses) == 0:
 		return api.Work{Backlog: work.Backlog}
 	}
 	return api.Work{}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // jobMove says that a job gets the state of another chain. Its waiting work stays behind, and is recorded as removed.
@@ -19,7 +19,7 @@ type jobMove struct {
 
 // chainNames returns the chain of each job.
 func chainNames(jobs []config.Definition) map[string]string {
-	return scheduler.ChainNames(each(jobs, func(d config.Definition) *scheduler.Job { return d.Job }))
+	return jobspec.ChainNames(each(jobs, func(d config.Definition) *jobspec.Job { return d.Job }))
 }
 
 // movesOf returns the current jobs that chains puts into another chain, by name.

@@ -6,7 +6,7 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // explainPlacement says where jobs will not run, or run at a risk. It says nothing if the members are not known.
@@ -17,8 +17,8 @@ func explainPlacement(e Env, members []api.TaggedNode, definitions []config.Defi
 	hosts := each(members, func(m api.TaggedNode) health.Host {
 		return health.Host{Name: m.Name, Tags: m.Tags, Worker: m.Worker, Confined: m.Confined}
 	})
-	jobs := each(definitions, func(d config.Definition) *scheduler.Job { return d.Job })
-	scheduler.Confine(jobs)
+	jobs := each(definitions, func(d config.Definition) *jobspec.Job { return d.Job })
+	jobspec.Confine(jobs)
 	for _, job := range jobs {
 		if job.Enabled {
 			explainHosts(e, hosts, job)
@@ -26,7 +26,7 @@ func explainPlacement(e Env, members []api.TaggedNode, definitions []config.Defi
 	}
 }
 
-func explainHosts(e Env, hosts []health.Host, job *scheduler.Job) {
+func explainHosts(e Env, hosts []health.Host, job *jobspec.Job) {
 	perHost := job.ClusterPolicy == election.EveryNode
 	var confined, trusted []string
 	for _, host := range hosts {

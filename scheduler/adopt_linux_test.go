@@ -12,14 +12,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestAdoptedRunHoldsItsJob(t *testing.T) {
 	a := idleAgent(t)
-	job := a.shell(t, "export", never, "echo again", concurrency(Forbid))
-	a.Apply(Plan{Jobs: []*Job{job}})
+	job := a.shell(t, "export", never, "echo again", concurrency(jobspec.Forbid))
+	a.Apply(Plan{Jobs: []*jobspec.Job{job}})
 	a.adopt(t,
 		a.outlive("export", "until [ -e go ]; do sleep 0.01; done; exit 3"),
 		a.outlive("removed", "sleep 600"),
@@ -60,9 +61,9 @@ func (a *agent) outlive(job, script string) history.Run {
 
 func TestAdoptedRunIsReplacedOrCancelled(t *testing.T) {
 	a := idleAgent(t)
-	a.Apply(Plan{Jobs: []*Job{
-		a.shell(t, "replaced", never, "echo again", concurrency(Replace)),
-		a.shell(t, "cancelled", never, "echo again", concurrency(Forbid), retries(3, time.Hour, time.Hour)),
+	a.Apply(Plan{Jobs: []*jobspec.Job{
+		a.shell(t, "replaced", never, "echo again", concurrency(jobspec.Replace)),
+		a.shell(t, "cancelled", never, "echo again", concurrency(jobspec.Forbid), retries(3, time.Hour, time.Hour)),
 	}})
 	replaced, cancelled := a.outlive("replaced", "sleep 600"), a.outlive("cancelled", "sleep 600")
 	a.adopt(t, replaced, cancelled)
@@ -94,9 +95,9 @@ func TestAdoptedRunIsReplacedOrCancelled(t *testing.T) {
 func TestAdoptedRebootJobIsNotStartedAgain(t *testing.T) {
 	a := idleAgent(t)
 	const line = `echo "$YACRON2_JOB_NAME" >> out`
-	a.Apply(Plan{Jobs: []*Job{
-		a.shell(t, "allow", "@reboot", line), a.shell(t, "forbid", "@reboot", line, concurrency(Forbid)),
-		a.shell(t, "replace", "@reboot", line, concurrency(Replace)), a.shell(t, "ended", "@reboot", line),
+	a.Apply(Plan{Jobs: []*jobspec.Job{
+		a.shell(t, "allow", "@reboot", line), a.shell(t, "forbid", "@reboot", line, concurrency(jobspec.Forbid)),
+		a.shell(t, "replace", "@reboot", line, concurrency(jobspec.Replace)), a.shell(t, "ended", "@reboot", line),
 	}})
 	a.adopt(t, a.outlive("allow", "sleep 600"), a.outlive("forbid", "sleep 600"), a.outlive("replace", "sleep 600"))
 	started := a.wrote(t, "out", 2)
@@ -117,9 +118,9 @@ func TestAdoptedRebootJobIsNotStartedAgain(t *testing.T) {
 
 func TestUnknownExitIsNoFailure(t *testing.T) {
 	a := idleAgent(t)
-	a.Apply(Plan{Jobs: []*Job{a.shell(t, "j", never, "", func(j *Job) {
-		j.FailsWhen = FailsWhen{NonzeroReturn: true}
-		j.Retry = Retry{Maximum: 3, InitialDelay: time.Hour, MaximumDelay: time.Hour, Multiplier: 1}
+	a.Apply(Plan{Jobs: []*jobspec.Job{a.shell(t, "j", never, "", func(j *jobspec.Job) {
+		j.FailsWhen = jobspec.FailsWhen{NonzeroReturn: true}
+		j.Retry = jobspec.Retry{Maximum: 3, InitialDelay: time.Hour, MaximumDelay: time.Hour, Multiplier: 1}
 	})}})
 	a.adopt(t, history.Run{ID: "old", Job: "j", Trigger: string(TriggerSchedule), Attempt: 1, Process: &run.Identity{PID: 1 << 30}})
 	r := a.lastRun(t, "j")
@@ -152,7 +153,7 @@ func (a *agent) adopt(t *testing.T, runs ...history.Run) {
 // The next agent goes on with a run that is in the journal: it ends its step, and the round continues.
 func TestHandoverDuringARound(t *testing.T) {
 	old := idleAgent(t)
-	plan := Plan{Jobs: []*Job{old.shell(t, "first", never, "echo $YACRON2_ATTEMPT >> out; until [ -e go ]; do sleep 0.01; done; test $YACRON2_ATTEMPT = 2", retries(1, 0, 0)),
+	plan := Plan{Jobs: []*jobspec.Job{old.shell(t, "first", never, "echo $YACRON2_ATTEMPT >> out; until [ -e go ]; do sleep 0.01; done; test $YACRON2_ATTEMPT = 2", retries(1, 0, 0)),
 		old.shell(t, "step", never, "echo step >> out", after("first"))}}
 	old.Apply(plan)
 	must(t, old.Start(t.Context()))
@@ -193,7 +194,7 @@ func TestNextAgentContinuesLostAfter(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
 				h.lasts("j", 24*time.Hour)
-				job := testJob(t, "j", minuteOne, survivesItsHost, func(j *Job) { j.LostAfter = time.Hour })
+				job := testJob(t, "j", minuteOne, survivesItsHost, func(j *jobspec.Job) { j.LostAfter = time.Hour })
 				h.begin(true, newFakeCoordinator(leading()), job)
 				wait(65 * time.Second)
 				if c.lastContact != nil {
@@ -215,7 +216,7 @@ func TestRunThatAnEarlierAgentWasEndingIsNotSeenToEnd(t *testing.T) {
 	for name, wasBeingEnded := range map[string]bool{"ended by this agent": false, "ended by both agents": true} {
 		t.Run(name, func(t *testing.T) {
 			a := idleAgent(t)
-			a.Apply(Plan{Jobs: []*Job{a.shell(t, "j", never, "true")}})
+			a.Apply(Plan{Jobs: []*jobspec.Job{a.shell(t, "j", never, "true")}})
 			left := a.outlive("j", "sleep 600")
 			left.Holder = 1
 			if wasBeingEnded {

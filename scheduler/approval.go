@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // The errors of Decide.
@@ -18,15 +19,6 @@ var (
 	ErrNoApproval  = errors.New("the job is not an approval step")
 	ErrNotWaiting  = errors.New("the job is not waiting for approval")
 	ErrUnconfirmed = errors.New("the cluster has not confirmed the decision: check its result before you try again")
-)
-
-// OnReject says what the rejection of an approval means for its round.
-type OnReject string
-
-// The values of OnReject. With either value, dependent jobs do not run unless their TriggerRule is AllDone.
-const (
-	RejectFail OnReject = "fail" // the rejection is recorded and reported as a failure
-	RejectSkip OnReject = "skip" // the step is recorded as cancelled, and the round counts as finished
 )
 
 // Approval is a user's decision to approve or reject an approval step in one round.
@@ -130,13 +122,13 @@ func (cs Chains) requestFor(a *Approval, open *openRounds) (core.Request, histor
 	return q, record
 }
 
-func (a *Approval) record(onReject OnReject, now time.Time) history.Run {
+func (a *Approval) record(onReject jobspec.OnReject, now time.Time) history.Run {
 	r := history.Run{Firing: a.At, Trigger: string(TriggerManual), Attempt: 1, StartedAt: now, By: a.By}
 	switch {
 	case a.Granted:
 		r.Outcome = history.Success
 		r.Notes = []string{a.text()}
-	case onReject == RejectSkip:
+	case onReject == jobspec.RejectSkip:
 		r.Outcome, r.Code = history.Cancelled, history.Requested
 		r.FailReason = a.text()
 	default:

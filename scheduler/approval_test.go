@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestApproval(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		const hourly = "0 * * * *"
-		h.begin(false, nil, testJob(t, "prepare", hourly), testJob(t, "ask", hourly, after("prepare"), func(j *Job) { j.Approval = true }),
+		h.begin(false, nil, testJob(t, "prepare", hourly), testJob(t, "ask", hourly, after("prepare"), func(j *jobspec.Job) { j.Approval = true }),
 			testJob(t, "send", hourly, after("ask")))
 		if _, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); !errors.Is(err, ErrNotWaiting) {
 			t.Errorf("before it waits: %v", err)
@@ -38,7 +40,7 @@ func TestApproval(t *testing.T) {
 func TestAcceptedDecisionSurvivesACrash(t *testing.T) {
 	decide := func(want error) func(*harness) {
 		return func(h *harness) {
-			h.begin(false, nil, testJob(t, "prepare", "1 0 * * *"), testJob(t, "ask", "1 0 * * *", after("prepare"), func(j *Job) { j.Approval = true }))
+			h.begin(false, nil, testJob(t, "prepare", "1 0 * * *"), testJob(t, "ask", "1 0 * * *", after("prepare"), func(j *jobspec.Job) { j.Approval = true }))
 			wait(2 * time.Minute)
 			_, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask"})
 			wantError(h.t, err, want)
@@ -52,7 +54,7 @@ func TestApprovalAfterManyRounds(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		h.cfg.ClockSet = make(chan struct{}) // so that the loop does not poll the clock
 		h.begin(false, nil, testJob(t, "prepare", everyHour), testJob(t, "send", everyHour, after("ask")),
-			testJob(t, "ask", everyHour, after("prepare"), func(j *Job) { j.Approval, j.OnReject = true, RejectSkip }))
+			testJob(t, "ask", everyHour, after("prepare"), func(j *jobspec.Job) { j.Approval, j.OnReject = true, jobspec.RejectSkip }))
 		wait(60 * time.Hour)
 		for _, want := range []StepState{StepSkipped, StepSucceeded} {
 			_, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask", At: oneOClock, Granted: want == StepSucceeded, Again: want == StepSucceeded})
@@ -68,7 +70,7 @@ func TestApprovalAfterManyRounds(t *testing.T) {
 func TestFirstDecisionInAClusterWins(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.begin(testJob(t, "prepare", everyHour, leader), testJob(t, "send", everyHour, leader, after("ask")),
-			testJob(t, "ask", everyHour, leader, after("prepare"), func(j *Job) { j.Approval = true }))
+			testJob(t, "ask", everyHour, leader, after("prepare"), func(j *jobspec.Job) { j.Approval = true }))
 		wait(61 * time.Minute)
 		c.cut(c.c)
 		_, err := c.c.Chains.Decide(t.Context(), Approval{Job: "ask", Granted: true})
@@ -98,7 +100,7 @@ func TestApprovalAheadOfTheState(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.a.lasts("prepare", time.Minute)
 		c.begin(testJob(t, "prepare", everyHour, leader), testJob(t, "send", everyHour, leader, after("ask")),
-			testJob(t, "ask", everyHour, leader, after("prepare"), func(j *Job) { j.Approval = true }))
+			testJob(t, "ask", everyHour, leader, after("prepare"), func(j *jobspec.Job) { j.Approval = true }))
 		wait(time.Until(oneOClock) + time.Minute - time.Millisecond)
 		c.a.co.stall(true)
 		wait(100 * time.Millisecond)

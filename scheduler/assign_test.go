@@ -4,13 +4,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The job moves when its firing is older than core.Retention.
 func TestLateBackfillRepeatsNoMovedStep(t *testing.T) {
 	testutil.Costly(t)
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		const monthly = "0 1 1 * *"
 		a, b := testJob(t, "a", monthly, leader), testJob(t, "b", monthly, leader)
 		begin(a, testJob(t, "j", monthly, leader, after("a")))
@@ -32,9 +33,9 @@ func TestBackfillRepeatsNoStepOfAnotherLane(t *testing.T) {
 		b := testJob(t, "b", atOne, leader)
 		h.begin(true, newFakeCoordinator(leading()), testJob(t, "j", atOne))
 		wait(2 * time.Hour)
-		h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "j", atOne), b}})
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "j", atOne), b}})
 		wait(time.Minute)
-		h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "j", atOne, leader, after("b")), b}})
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "j", atOne, leader, after("b")), b}})
 		wait(time.Minute)
 		_, err := h.StartFiring(t.Context(), "b", oneOClock, false, 0)
 		must(t, err)
@@ -48,7 +49,7 @@ func TestWaitingBackfillOfAStepSurvivesAHandover(t *testing.T) {
 		h.runner.behave = func(job string, _ int) behaviour {
 			return map[string]behaviour{"hog": {lasts: 10 * time.Minute}, "a": {code: 1}}[job]
 		}
-		jobs := []*Job{testJob(t, "hog", "0 2 * * *", uses("db", 1)), testJob(t, "a", atOne), testJob(t, "j", atOne, after("a"), uses("db", 1))}
+		jobs := []*jobspec.Job{testJob(t, "hog", "0 2 * * *", uses("db", 1)), testJob(t, "a", atOne), testJob(t, "j", atOne, after("a"), uses("db", 1))}
 		h.begin(false, nil, jobs...)
 		wait(125 * time.Minute)
 		_, err := h.StartFiring(t.Context(), "j", oneOClock, false, 0)
@@ -62,7 +63,7 @@ func TestWaitingBackfillOfAStepSurvivesAHandover(t *testing.T) {
 }
 
 func TestBlockedStepIsBackfilledAfterItsChainGotAnotherName(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.runner.behave = func(job string, _ int) behaviour { return map[string]behaviour{"dump": {code: 1}}[job] }
 		dump := testJob(t, "dump", atOne, leader)
 		begin(dump, testJob(t, "upload", atOne, leader, after("dump")))
@@ -75,7 +76,7 @@ func TestBlockedStepIsBackfilledAfterItsChainGotAnotherName(t *testing.T) {
 }
 
 func TestBlockedStepRunsAfterItsNewParent(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.runner.behave = func(job string, _ int) behaviour { return map[string]behaviour{"dump": {code: 1}}[job] }
 		begin(testJob(t, "dump", atOne, leader), testJob(t, "upload", atOne, leader, after("dump")))
 		wait(2 * time.Hour)
@@ -108,7 +109,7 @@ func TestOldBacklogRepeatsNoMovedJob(t *testing.T) {
 		h.lasts("hog", 11*24*time.Hour)
 		h.begin(false, nil, hog, b, testJob(t, "j", everyHour))
 		wait(80*time.Hour + time.Minute)
-		h.Apply(Plan{Jobs: []*Job{hog, b, testJob(t, "j", everyHour, after("b"))}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{hog, b, testJob(t, "j", everyHour, after("b"))}})
 		wait(8 * 24 * time.Hour)
 		seen, twice := map[string]bool{}, 0
 		for _, s := range h.runner.all() {

@@ -6,6 +6,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // backendChangeLimit is the longest time that a switch to a different backend is expected to take, including
@@ -37,7 +38,7 @@ func (p *jobTable) continueOnNewBackend(c *jobChain, role core.Role, s *core.Sta
 
 // knownRuns returns the job's runs within its scope: first the finished runs, oldest first, and then the runs
 // in progress.
-func (p *jobTable) knownRuns(job *Job) []history.Run {
+func (p *jobTable) knownRuns(job *jobspec.Job) []history.Run {
 	h, node := p.history, p.scope(job)
 	if node == "" {
 		return append(h.ClusterRuns(job.Name, history.DefaultLimits().RunsPerJob), h.Running(job.Name)...)
@@ -46,14 +47,14 @@ func (p *jobTable) knownRuns(job *Job) []history.Run {
 }
 
 // newestFiring returns the job's newest recorded firing at or before upTo.
-func (p *jobTable) newestFiring(job *Job, upTo core.Time) (at time.Time) {
+func (p *jobTable) newestFiring(job *jobspec.Job, upTo core.Time) (at time.Time) {
 	for _, r := range p.knownRuns(job) {
-		if job.firesAt(r.Firing) && millis(r.Firing) <= upTo {
+		if firesAt(job, r.Firing) && millis(r.Firing) <= upTo {
 			at = timing.Later(at, r.Firing)
 		}
 	}
 	for _, m := range p.history.ClusterMissed(job.Name, 1) {
-		if node := p.scope(job); (node == "" || m.Node == node) && job.firesAt(m.Firing) && millis(m.Firing) <= upTo {
+		if node := p.scope(job); (node == "" || m.Node == node) && firesAt(job, m.Firing) && millis(m.Firing) <= upTo {
 			at = timing.Later(at, m.Firing)
 		}
 	}

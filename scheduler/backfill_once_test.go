@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -15,7 +16,7 @@ func TestNoSecondBackfillAfterItsRecordWasDropped(t *testing.T) {
 	testutil.Costly(t)
 	for _, how := range []string{"pause", "down"} {
 		t.Run(how, func(t *testing.T) {
-			jobs := []*Job{testJob(t, "dump", everyHour, retries(3, time.Minute, time.Minute)), testJob(t, "step", everyHour, after("dump"))}
+			jobs := []*jobspec.Job{testJob(t, "dump", everyHour, retries(3, time.Minute, time.Minute)), testJob(t, "step", everyHour, after("dump"))}
 			behave := func(job string, n int) behaviour {
 				if job == "dump" && n%2 == 0 {
 					return behaviour{code: 1}
@@ -40,7 +41,7 @@ func TestNoSecondBackfillAfterItsRecordWasDropped(t *testing.T) {
 					})
 				return
 			}
-			withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*Job)) {
+			withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*jobspec.Job)) {
 				leader(jobs[0])
 				leader(jobs[1])
 				h.runner.behave = behave

@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // facts is what really happened in a calendar.
@@ -19,12 +20,12 @@ type facts struct {
 	records     *keeper
 	starts      []start
 	due         []dueFiring
-	possible    map[slot]bool   // due by the files, or by the jobs in force
-	asked       map[slot]bool   // by a backfill
-	split       map[slot]bool   // due for a PreferLeader job while a running node had no majority
-	inForce     map[string]*Job // when Leader jobs could last run
-	decided     time.Time       // when that was
-	loaded      map[[2]string]*Job
+	possible    map[slot]bool           // due by the files, or by the jobs in force
+	asked       map[slot]bool           // by a backfill
+	split       map[slot]bool           // due for a PreferLeader job while a running node had no majority
+	inForce     map[string]*jobspec.Job // when Leader jobs could last run
+	decided     time.Time               // when that was
+	loaded      map[[2]string]*jobspec.Job
 	edits       map[string][]time.Time
 	pausedUntil map[string]time.Time
 	excursions  []excursion
@@ -36,7 +37,7 @@ type facts struct {
 
 func newFacts() facts {
 	return facts{records: &keeper{byJob: map[string][]history.Record{}}, possible: map[slot]bool{}, asked: map[slot]bool{}, split: map[slot]bool{},
-		loaded: map[[2]string]*Job{}, edits: map[string][]time.Time{}, pausedUntil: map[string]time.Time{},
+		loaded: map[[2]string]*jobspec.Job{}, edits: map[string][]time.Time{}, pausedUntil: map[string]time.Time{},
 		replaces: map[string]bool{}, apartIn: map[string][]core.Span{}}
 }
 
@@ -48,7 +49,7 @@ type slot struct {
 
 // dueFiring is a firing that must have a record.
 type dueFiring struct {
-	*Job
+	*jobspec.Job
 	at      time.Time
 	paused  bool
 	healthy bool // it could start on time
@@ -96,13 +97,13 @@ func (c *calendar) pass(d time.Duration) {
 				have++
 			}
 		}
-		versions := slices.Compact([]*Job{c.inForce[name], c.files[name]})
+		versions := slices.Compact([]*jobspec.Job{c.inForce[name], c.files[name]})
 		for i, j := range versions {
 			if j == nil || !j.Enabled {
 				continue
 			}
 			for at := j.Schedule.Next(from, j.Location); at.Before(time.Now()); at = j.Schedule.Next(at, j.Location) {
-				alone := len(c.agents) > 1 && j == c.files[name] && j.ClusterPolicy == election.PreferLeader && !j.limited() &&
+				alone := len(c.agents) > 1 && j == c.files[name] && j.ClusterPolicy == election.PreferLeader && !j.UsesLimits() &&
 					slices.ContainsFunc(c.running(), func(h *harness) bool { return !c.serves(h) })
 				c.split[slot{name, at.Unix()}] = alone
 				if c.possible[slot{name, at.Unix()}] = true; len(versions) == 1 || have == i*len(c.agents) {
@@ -220,21 +221,21 @@ func (c *calendar) checkFiring(f dueFiring, start time.Time) {
 		return
 	}
 	edited := f.edited || slices.ContainsFunc(c.edits[f.Name], f.at.Before)
-	switch free := f.ConcurrencyPolicy == Allow && !f.limited(); {
+	switch free := f.ConcurrencyPolicy == jobspec.Allow && !f.UsesLimits(); {
 	case f.paused:
 		c.expect(start.IsZero(), "ran in a pause", about...)
 	case f.healthy && (free || f.at.After(time.Now().Add(-calendarCalm/2))):
 		c.expect(start.Sub(f.at).Abs() < 2*time.Second, "not on time", about...)
 	case edited:
-	case f.OnMissed == MissedRunAll && f.MissedWithin == 0 && (!f.healthy || f.ConcurrencyPolicy == Allow):
+	case f.OnMissed == jobspec.MissedRunAll && f.MissedWithin == 0 && (!f.healthy || f.ConcurrencyPolicy == jobspec.Allow):
 		c.expect(!start.IsZero(), "not caught up", about...)
-	case f.OnMissed == MissedRunOnce && f.MissedWithin == 0 && !f.healthy && !f.limited() && start.IsZero():
+	case f.OnMissed == jobspec.MissedRunOnce && f.MissedWithin == 0 && !f.healthy && !f.UsesLimits() && start.IsZero():
 		next := f.Schedule.Next(f.at, f.Location)
 		early := func(r history.Record) bool {
 			return r.Missed != nil && r.Missed.Firing.Equal(f.at) && r.Missed.At.Before(next)
 		}
 		c.expect(c.clocks || !slices.ContainsFunc(c.records.byJob[f.Name], early), "the newest was not caught up", about...)
-	case f.MissedWithin != 0 || !f.queues():
+	case f.MissedWithin != 0 || !queuesFirings(f.Job):
 		c.expect(start.Sub(f.at) <= max(f.MissedWithin, f.StartingDeadline), "after the deadline", about...)
 	}
 }

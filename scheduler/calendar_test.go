@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -23,10 +24,10 @@ type calendar struct {
 	agents  []**harness
 	down    map[string]bool // by node
 	severed map[string]bool
-	files   map[string]*Job // the configuration, by first job; nil: removed
-	clocks  bool            // all clocks are wrong now and then
-	wrong   time.Duration   // by so much at present
-	calm    time.Time       // from here on nothing goes wrong, and runs are short
+	files   map[string]*jobspec.Job // the configuration, by first job; nil: removed
+	clocks  bool                    // all clocks are wrong now and then
+	wrong   time.Duration           // by so much at present
+	calm    time.Time               // from here on nothing goes wrong, and runs are short
 }
 
 const (
@@ -56,7 +57,7 @@ func playCalendar(t *testing.T, seed uint64) {
 	inCluster(t, func(_ *testing.T, nodes *cluster) {
 		c := &calendar{cluster: nodes, facts: newFacts(), rand: rand.New(rand.NewPCG(seed, 3)), seed: seed, clocks: seed&2 != 0,
 			agents: []**harness{&nodes.a, &nodes.b, &nodes.c}[:1+2*(seed&1)],
-			down:   map[string]bool{"a": true, "b": true, "c": true}, severed: map[string]bool{}, files: map[string]*Job{}}
+			down:   map[string]bool{"a": true, "b": true, "c": true}, severed: map[string]bool{}, files: map[string]*jobspec.Job{}}
 		wait(time.Duration(26*365+c.rand.IntN(1461))*oneDay + 40*time.Second) // nothing is done within the deadline of a firing
 		c.calm = time.Now().Add(calendarFaults)
 		for _, name := range calendarJobs {
@@ -102,24 +103,24 @@ func (c *calendar) note(format string, args ...any) {
 }
 
 // drawJob returns a job with random settings. The first three have a step.
-func (c *calendar) drawJob(name string) *Job {
+func (c *calendar) drawJob(name string) *jobspec.Job {
 	j := testJob(c.t, name, oneOf(c, "30 2 * * *", "0 0 * * *", "30 1,13 * * *", "15 3,9,15,21 * * *", "0 6 * * 1-5", "30 2 * * 0", "0 4 1,15 * *", "59 23 31 * *"), leader)
 	var err error
 	j.Timezone, j.UTC = oneOf(c, "UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe"), false
 	j.Location, err = time.LoadLocation(j.Timezone)
 	must(c.t, err)
-	j.OnMissed, j.ConcurrencyPolicy = oneOf(c, MissedSkip, MissedRunOnce, MissedRunAll), oneOf(c, Allow, Allow, Forbid, Replace)
+	j.OnMissed, j.ConcurrencyPolicy = oneOf(c, jobspec.MissedSkip, jobspec.MissedRunOnce, jobspec.MissedRunAll), oneOf(c, jobspec.Allow, jobspec.Allow, jobspec.Forbid, jobspec.Replace)
 	if c.rand.IntN(3) == 0 {
 		retries(2, oneOf(c, time.Minute, 5*time.Hour), oneDay)(j)
 	}
 	if c.rand.IntN(4) == 0 {
 		uses("db", 1)(j)
 	}
-	c.replaces[name] = c.replaces[name] || j.ConcurrencyPolicy == Replace
+	c.replaces[name] = c.replaces[name] || j.ConcurrencyPolicy == jobspec.Replace
 	if c.seed&4 != 0 && c.rand.IntN(2) == 0 {
 		prefer(j)
 	}
-	if j.queues() && c.rand.IntN(4) == 0 {
+	if queuesFirings(j) && c.rand.IntN(4) == 0 {
 		j.MissedWithin = 2 * oneDay
 	}
 	return j
@@ -136,10 +137,10 @@ func (c *calendar) plan() (plan Plan) {
 		}
 		if plan.Jobs = append(plan.Jobs, j); hasStep(name) {
 			step := *j
-			step.Name, step.OnMissed, step.ConcurrencyPolicy, step.MissedWithin = name+"-step", MissedSkip, Allow, 0
+			step.Name, step.OnMissed, step.ConcurrencyPolicy, step.MissedWithin = name+"-step", jobspec.MissedSkip, jobspec.Allow, 0
 			after(name)(&step)
 			if step.Approval = step.Name == approvedStep; step.Approval {
-				step.Uses, step.Retry = nil, Retry{}
+				step.Uses, step.Retry = nil, jobspec.Retry{}
 			}
 			plan.Jobs = append(plan.Jobs, &step)
 		}
@@ -350,7 +351,7 @@ func (c *calendar) edit(name string) {
 	}
 }
 
-func settingsOf(j *Job) string {
+func settingsOf(j *jobspec.Job) string {
 	if j == nil || !j.Enabled {
 		return fmt.Sprint("off, removed ", j == nil)
 	}

@@ -9,19 +9,22 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestDowntime(t *testing.T) {
-	hourly := func(t *testing.T, change ...func(*Job)) *Job { return testJob(t, "j", "0 * * * *", change...) }
+	hourly := func(t *testing.T, change ...func(*jobspec.Job)) *jobspec.Job {
+		return testJob(t, "j", "0 * * * *", change...)
+	}
 	for name, c := range map[string]struct {
-		change []func(*Job)
+		change []func(*jobspec.Job)
 		starts []string
 		missed string // of the record that the downtime leaves
 	}{
 		"skip":     {nil, nil, "04:00:00 down x3"},
-		"run-once": {[]func(*Job){onMissed(MissedRunOnce)}, []string{"04:00/1"}, "03:00:00 covered x2"},
-		"run-all":  {[]func(*Job){onMissed(MissedRunAll)}, []string{"02:00/1", "03:00/1", "04:00/1"}, ""},
-		"run-all, but not the old ones": {[]func(*Job){onMissed(MissedRunAll), func(j *Job) { j.MissedWithin = time.Hour }},
+		"run-once": {[]func(*jobspec.Job){onMissed(jobspec.MissedRunOnce)}, []string{"04:00/1"}, "03:00:00 covered x2"},
+		"run-all":  {[]func(*jobspec.Job){onMissed(jobspec.MissedRunAll)}, []string{"02:00/1", "03:00/1", "04:00/1"}, ""},
+		"run-all, but not the old ones": {[]func(*jobspec.Job){onMissed(jobspec.MissedRunAll), func(j *jobspec.Job) { j.MissedWithin = time.Hour }},
 			[]string{"04:00/1"}, "03:00:00 late x2"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -43,11 +46,11 @@ func TestDowntime(t *testing.T) {
 
 // What a job does not owe.
 func TestNothingIsOwed(t *testing.T) {
-	all := onMissed(MissedRunAll)
-	for name, next := range map[string]func(t *testing.T, h *harness) *Job{
-		"of a new job":      func(t *testing.T, _ *harness) *Job { return testJob(t, "new", "0 * * * *", all) },
-		"of a new schedule": func(t *testing.T, _ *harness) *Job { return testJob(t, "j", "30 * * * *", all) },
-		"during a pause": func(t *testing.T, h *harness) *Job {
+	all := onMissed(jobspec.MissedRunAll)
+	for name, next := range map[string]func(t *testing.T, h *harness) *jobspec.Job{
+		"of a new job":      func(t *testing.T, _ *harness) *jobspec.Job { return testJob(t, "new", "0 * * * *", all) },
+		"of a new schedule": func(t *testing.T, _ *harness) *jobspec.Job { return testJob(t, "j", "30 * * * *", all) },
+		"during a pause": func(t *testing.T, h *harness) *jobspec.Job {
 			must(t, h.cfg.History.Pauses.Set(history.Pause{Job: "j", Since: time.Now().Add(-10 * time.Hour), Until: time.Now()}))
 			return testJob(t, "j", "0 * * * *", all)
 		},
@@ -69,8 +72,8 @@ func TestNothingIsOwed(t *testing.T) {
 // Owed firings run one after the other, each with its retries, through another restart. What is due
 // meanwhile waits for its turn.
 func TestOwedFiringsKeepTheirOrder(t *testing.T) {
-	job := func(t *testing.T) *Job {
-		return testJob(t, "j", "* * * * *", onMissed(MissedRunAll), concurrency(Forbid), retries(1, time.Second, time.Second))
+	job := func(t *testing.T) *jobspec.Job {
+		return testJob(t, "j", "* * * * *", onMissed(jobspec.MissedRunAll), concurrency(jobspec.Forbid), retries(1, time.Second, time.Second))
 	}
 	slow := func(_ string, n int) behaviour { return behaviour{lasts: 40 * time.Second, code: n % 2} } // each second attempt succeeds
 	agents(t, 4*time.Minute+30*time.Second, func(h *harness) {
@@ -97,10 +100,10 @@ func TestOwedFiringsKeepTheirOrder(t *testing.T) {
 
 func TestMoreIsOwedThanRuns(t *testing.T) {
 	agents(t, 24*time.Hour, func(h *harness) {
-		h.begin(false, nil, testJob(t, "j", "* * * * *", onMissed(MissedRunAll)))
+		h.begin(false, nil, testJob(t, "j", "* * * * *", onMissed(jobspec.MissedRunAll)))
 		wait(time.Minute)
 	}, func(h *harness) {
-		h.begin(false, nil, testJob(t, "j", "* * * * *", onMissed(MissedRunAll)))
+		h.begin(false, nil, testJob(t, "j", "* * * * *", onMissed(jobspec.MissedRunAll)))
 		wait(time.Second)
 		if n := len(h.firings("j")); n != OwedLimit {
 			t.Errorf("%d starts", n)

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -9,16 +8,18 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// jobChain is a group of jobs that are connected by After or belong to the same DAG. An independent job forms
-// a chain by itself.
+// jobChain is the state of a jobspec.Chain in the dispatcher.
 type jobChain struct {
 	name    string        // the alphabetically first name among the first jobs
 	members []*trackedJob // the first jobs and then the steps, in dependency order
 	firsts  []*trackedJob
-	lane    core.Lane // the lane for new firings, except during a fallback
+	lane    core.Lane     // the lane for new firings, except during a fallback
+	splay   time.Duration // how long this node delays the firings
 
 	table, previous             core.Timetable // see core.Chain
 	loaded, loadedBeforeRestart core.Time
@@ -43,60 +44,19 @@ func (c *jobChain) keys() []string {
 // inFallback reports whether the chain gets its firings in the fallback lane.
 func (c *jobChain) inFallback() bool { return c.fallback.Active() }
 
-// link divides the jobs into chains.
-func (p *jobTable) link() {
-	neighbours := make(map[*trackedJob][]*trackedJob)
-	connect := func(a, b *trackedJob) {
-		neighbours[a], neighbours[b] = append(neighbours[a], b), append(neighbours[b], a)
-	}
-	dags := make(map[string]*trackedJob)
-	for _, e := range p.jobs {
-		e.chain = nil
-		for _, name := range e.job.After {
-			if before := p.configured(name); before != nil {
-				connect(e, before)
-			}
-		}
-		if dag := e.job.DAG; dag != "" {
-			dags[dag] = cmp.Or(dags[dag], e)
-			connect(e, dags[dag])
-		}
-	}
-	var join func(*trackedJob, *jobChain)
-	join = func(e *trackedJob, c *jobChain) {
-		if e.chain == nil {
+// link divides the jobs of the plan into chains. They must already be tracked.
+func (p *jobTable) link(jobs []*jobspec.Job) {
+	chains := jobspec.Chains(jobs)
+	p.chains = make([]*jobChain, len(chains))
+	for i, chain := range chains {
+		c := &jobChain{name: chain.Name, splay: chain.SplayOn(p.node())}
+		for _, job := range chain.Members {
+			e := p.byName[job.Name]
 			e.chain = c
-			for _, other := range neighbours[e] {
-				join(other, c)
-			}
+			c.members = append(c.members, e)
 		}
-	}
-	p.chains = make([]*jobChain, 0, len(p.jobs))
-	for _, e := range p.jobs {
-		if e.job.step() {
-			continue
-		}
-		if e.chain == nil {
-			p.chains = append(p.chains, &jobChain{name: e.name})
-			join(e, p.chains[len(p.chains)-1])
-		}
-		c := e.chain
-		c.name, c.firsts = min(c.name, e.name), append(c.firsts, e)
-		c.members = slices.Clip(c.firsts)
-	}
-	listed := make(map[*trackedJob]bool)
-	var list func(*trackedJob)
-	list = func(e *trackedJob) {
-		if e != nil && e.job.step() && e.chain != nil && !listed[e] {
-			listed[e] = true
-			for _, name := range e.job.After {
-				list(p.configured(name))
-			}
-			e.chain.members = append(e.chain.members, e)
-		}
-	}
-	for _, e := range p.jobs {
-		list(e)
+		c.firsts = slices.Clip(c.members[:len(chain.Firsts)])
+		p.chains[i] = c
 	}
 }
 
@@ -108,16 +68,13 @@ func (c *jobChain) timetable() core.Timetable {
 	}
 	job := c.firsts[i].job
 	times, except, _ := strings.Cut(job.Schedule.Canonical(), " except ")
-	sum := max(crc32.ChecksumIEEE([]byte(times+"\x00"+job.zone())), uint32(core.Never.Sum)+1) //nolint:gosec // a small constant
+	sum := max(crc32.ChecksumIEEE([]byte(times+"\x00"+job.ZoneName())), uint32(core.Never.Sum)+1) //nolint:gosec // a small constant
 	return core.Timetable{Schedule: firings{job.Schedule, job.Location}, Sum: uint64(crc32.ChecksumIEEE([]byte(except)))<<32 | uint64(sum)}
 }
 
-// splayOn returns how long a node delays the firings of a chain: the longest delay of its first jobs.
-func (c *jobChain) splayOn(node string) (delay core.Time) {
-	for _, e := range c.firsts {
-		delay = max(delay, core.Time(e.job.SplayOn(node).Milliseconds()))
-	}
-	return delay
+// firesAt reports whether a firing of the schedule is due at the given time.
+func firesAt(j *jobspec.Job, at time.Time) bool {
+	return j.Schedule.Next(at.Add(-time.Second), j.Location).Equal(at)
 }
 
 // applySplay delays the firings of a chain. Their deadlines count from the delayed time.
@@ -173,28 +130,35 @@ func (f firings) Count(after, upTo core.Time) int64 {
 	return f.Schedule.Count(time.UnixMilli(int64(after)), time.UnixMilli(int64(upTo)), f.Location)
 }
 
-// rules converts the job to the settings that package core needs.
-func (j *Job) rules(l core.Lane) *core.Job {
+// rulesOf converts the job to the settings that package core needs.
+func rulesOf(j *jobspec.Job, l core.Lane) *core.Job {
 	ms := func(d time.Duration) core.Time { return core.Time((d + time.Millisecond - 1).Milliseconds()) }
 	out := &core.Job{
-		Name: j.Name, Disabled: j.SwitchedOff() || l == localLane && j.Excluded && !j.step(), Unable: !j.Enabled || j.Excluded && !j.Approval,
-		After: j.After, AllDone: j.TriggerRule == AllDone, Approval: j.Approval, SkipOnReject: j.OnReject == RejectSkip,
-		Deadline: ms(j.deadline()), MissedWithin: ms(j.MissedWithin), OnlyIfLastSucceeded: j.OnlyIfLastSucceeded,
+		Name: j.Name, Disabled: j.SwitchedOff() || l == localLane && j.Excluded && !j.IsStep(), Unable: !j.Enabled || j.Excluded && !j.Approval,
+		After: j.After, AllDone: j.TriggerRule == jobspec.AllDone, Approval: j.Approval, SkipOnReject: j.OnReject == jobspec.RejectSkip,
+		Deadline: ms(deadlineOf(j)), MissedWithin: ms(j.MissedWithin), OnlyIfLastSucceeded: j.OnlyIfLastSucceeded,
 		CatchUpDelay: ms(time.Duration(float64(j.CatchupJitter) * float64(crc32.ChecksumIEEE([]byte(j.Name))) / (1 << 32))),
 		Retry:        core.Retry{Maximum: j.Retry.Maximum, InitialDelay: ms(j.Retry.InitialDelay), MaximumDelay: ms(j.Retry.MaximumDelay), Multiplier: j.Retry.Multiplier, Jitter: j.Retry.Jitter},
 		Concurrency:  concurrencies[j.ConcurrencyPolicy], OnMissed: catchUps[j.OnMissed], Uses: limitNames(j.Uses),
-		ContactLimit: j.contactLimit(l),
+		ContactLimit: contactLimitOf(j, l),
 	}
-	out.Retry.Interrupted = j.retriesInterrupted(l)
+	out.Retry.Interrupted = retriesInterrupted(j, l)
 	return out
 }
 
+// queuesFirings reports whether the job's firings can wait beyond their deadline.
+func queuesFirings(j *jobspec.Job) bool { return j.CatchesUp() || j.UsesLimits() }
+
+// deadlineOf returns how late a firing may start. The minimum is one second, because no process can start
+// exactly on time.
+func deadlineOf(j *jobspec.Job) time.Duration { return max(j.StartingDeadline, time.Second) }
+
 var (
-	concurrencies = map[ConcurrencyPolicy]core.Concurrency{Forbid: core.Forbid, Replace: core.Replace}
-	catchUps      = map[OnMissed]core.OnMissed{MissedRunOnce: core.RunOnce, MissedRunAll: core.RunAll}
+	concurrencies = map[jobspec.ConcurrencyPolicy]core.Concurrency{jobspec.Forbid: core.Forbid, jobspec.Replace: core.Replace}
+	catchUps      = map[jobspec.OnMissed]core.OnMissed{jobspec.MissedRunOnce: core.RunOnce, jobspec.MissedRunAll: core.RunAll}
 )
 
-func limitNames(limits []Limit) (names []string) {
+func limitNames(limits []history.Limit) (names []string) {
 	for _, l := range limits {
 		names = append(names, l.Name)
 	}

@@ -8,12 +8,13 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Step is one job in one round of its chain.
 type Step struct {
 	display.Step
-	Job *Job // the definition that applies to this round
+	Job *jobspec.Job // the definition that applies to this round
 	// Awaiting lists every round in which this job is waiting for approval.
 	Awaiting []Awaited
 }
@@ -62,7 +63,7 @@ func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c
 			step.Step = *shown.Step(member.name, c.At)
 			step.Job = cs.plan.jobFor(open.runOf(member.name, millis(c.At)))
 		}
-		if known && member.job.limited() && cs.inspector.manualStartWaits(open, member, c.At) {
+		if known && member.job.UsesLimits() && cs.inspector.manualStartWaits(open, member, c.At) {
 			repeat := "a repeat is " + cmp.Or(shown.SlotWait(member.name), "about to start")
 			step.Reason = strings.TrimPrefix(step.Reason+"; "+repeat, "; ")
 		}
@@ -93,8 +94,8 @@ func (cs Chains) NextAttempt(r *history.Run) time.Time {
 		return r.RetryAt
 	}
 	retry := e.job.Retry
-	roundRetries := e.chained() && !r.Firing.IsZero() && retry.allowsAnotherAfter(r.Attempt)
-	if roundRetries || r.WasInterrupted() && retry.FollowsInterruption(r.Trigger, r.Attempt) {
+	roundRetries := e.chained() && !r.Firing.IsZero() && retry.AllowsAnotherAfter(r.Attempt)
+	if roundRetries || r.WasInterrupted() && RetryFollowsInterruption(retry, r.Trigger, r.Attempt) {
 		return r.FinishedAt.Add(retry.InitialDelay)
 	}
 	return r.RetryAt

@@ -6,19 +6,23 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // after makes a job a step of a chain.
-func after(names ...string) func(*Job) {
-	return func(j *Job) { j.After, j.TriggerRule, j.OnMissed = names, AllSuccess, MissedRunAll }
+func after(names ...string) func(*jobspec.Job) {
+	return func(j *jobspec.Job) {
+		j.After, j.TriggerRule, j.OnMissed = names, jobspec.AllSuccess, jobspec.MissedRunAll
+	}
 }
 
-func inAnyCase(j *Job) { j.TriggerRule = AllDone }
+func inAnyCase(j *jobspec.Job) { j.TriggerRule = jobspec.AllDone }
 
 // chain is a dump every hour, its check, what comes after both, and what comes in any case.
-func chain(t *testing.T, change ...func(*Job)) []*Job {
+func chain(t *testing.T, change ...func(*jobspec.Job)) []*jobspec.Job {
 	const hourly = "0 * * * *"
-	return []*Job{
+	return []*jobspec.Job{
 		testJob(t, "dump", hourly, change...),
 		testJob(t, "check", hourly, append(change, after("dump"))...),
 		testJob(t, "upload", hourly, append(change, after("dump", "check"))...),
@@ -85,7 +89,7 @@ func TestChainThatStops(t *testing.T) {
 // Two jobs in each layer follow both of the layer before: there are 2^40 ways through the chain.
 func TestChainWithManyWays(t *testing.T) {
 	agents(t, 0, func(h *harness) {
-		jobs := []*Job{testJob(t, "first", "0 * * * *")}
+		jobs := []*jobspec.Job{testJob(t, "first", "0 * * * *")}
 		before := []string{"first"}
 		for i := range 40 {
 			a, b := fmt.Sprintf("a%02d", i), fmt.Sprintf("b%02d", i)
@@ -155,7 +159,7 @@ func TestManualRoundsBetweenScheduledOnes(t *testing.T) {
 func TestManualRoundOfADAGRetriesItsFirstJobs(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		h.runner.behave = func(_ string, n int) behaviour { return behaviour{code: max(0, 2-n)} }
-		task := func(j *Job) { j.DAG = "etl"; retries(1, time.Second, time.Second)(j) }
+		task := func(j *jobspec.Job) { j.DAG = "etl"; retries(1, time.Second, time.Second)(j) }
 		h.begin(false, nil, testJob(t, "sensor", everyHour, task), testJob(t, "load", everyHour, task, after("sensor")), testJob(t, "apart", everyHour, task))
 		wait(time.Minute)
 		h.startRound("etl")
@@ -169,7 +173,7 @@ func TestManualRoundOfADAGRetriesItsFirstJobs(t *testing.T) {
 func TestStartWithValuesIsNotRetriedWithDefaults(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1} }
-		dated := func(j *Job) { j.Parameters = []Parameter{{Name: "DAY"}} }
+		dated := func(j *jobspec.Job) { j.Parameters = []jobspec.Parameter{{Name: "DAY"}} }
 		h.begin(false, nil, testJob(t, "first", everyHour, dated, retries(1, time.Second, time.Second)), testJob(t, "step", everyHour, after("first")))
 		wait(time.Minute)
 		at, _, err := h.Chains.NewRound("first")
@@ -205,7 +209,7 @@ func TestReloadDuringARound(t *testing.T) {
 		h.begin(false, nil, chain(t)...)
 		wait(time.Hour + time.Minute)
 		const half = "30 * * * *"
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "dump", half), testJob(t, "check", half, after("dump")),
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "dump", half), testJob(t, "check", half, after("dump")),
 			testJob(t, "tidy", half, after("dump")), testJob(t, "new", half, after("check"))}})
 		wait(45 * time.Minute)
 		equal(t, "upload", h.runner.of("upload"), []string{"01:10:00"})
@@ -232,7 +236,7 @@ func TestCleanupWaitsForBranchesBeforeABlockedStep(t *testing.T) {
 func TestRetainRoundsCountsFinishedRounds(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		h.lasts("check", 10*time.Minute)
-		h.begin(false, nil, chain(t, func(j *Job) { j.RetainRounds = 1 })...)
+		h.begin(false, nil, chain(t, func(j *jobspec.Job) { j.RetainRounds = 1 })...)
 		wait(3*time.Hour + time.Minute)
 		c, _ := h.Chains.Round("dump", time.Time{})
 		equal(t, "rounds", c.Rounds, []time.Time{oneOClock.Add(2 * time.Hour), oneOClock.Add(time.Hour)})
@@ -242,9 +246,9 @@ func TestRetainRoundsCountsFinishedRounds(t *testing.T) {
 func TestReplacedRoundIsUnfinished(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.lasts("dump", 2*time.Hour)
-		h.begin(false, nil, chain(t, concurrency(Replace))[:2]...)
+		h.begin(false, nil, chain(t, concurrency(jobspec.Replace))[:2]...)
 		wait(121 * time.Minute)
-		h.Apply(Plan{Jobs: chain(t, concurrency(Replace))})
+		h.Apply(Plan{Jobs: chain(t, concurrency(jobspec.Replace))})
 		wait(2 * time.Hour)
 		if c, _ := h.Chains.Round("dump", oneOClock.Add(2*time.Hour)); c.Steps[0].State != StepMissed || c.Steps[3].State != StepSucceeded {
 			t.Errorf("a round in which only tidy has ended: %+v", c.Steps)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -102,10 +103,10 @@ func TestDaysThatAreNotLikeOthers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			from, err := time.Parse(time.RFC3339, c.from)
 			must(t, err)
-			in := func(j *Job) { j.Location, j.Timezone = testutil.Zone(t, c.zone), c.zone }
+			in := func(j *jobspec.Job) { j.Location, j.Timezone = testutil.Zone(t, c.zone), c.zone }
 			bubble(t, func(t *testing.T, h *harness) {
 				h.begins(from)
-				var jobs []*Job
+				var jobs []*jobspec.Job
 				for schedule := range c.want {
 					jobs = append(jobs, testJob(t, schedule, schedule, in))
 				}

@@ -15,13 +15,13 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/schedule"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// reported counts the events of a kind on all nodes.
-func (c *cluster) reported(kind EventKind, job string) int {
+// reportsRuns counts the events of a kind on all nodes.
+func reportsRuns(c *cluster, kind EventKind, job string) int {
 	return c.a.kinds(kind, job) + c.b.kinds(kind, job) + c.c.kinds(kind, job)
 }
 
@@ -59,8 +59,8 @@ func TestFailover(t *testing.T) {
 
 func TestFiringsWithoutAMajority(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
-		c.begin(testJob(t, "skip", "* * * * *", leader), testJob(t, "once", "* * * * *", leader, onMissed(MissedRunOnce)),
-			testJob(t, "all", "* * * * *", leader, onMissed(MissedRunAll)))
+		c.begin(testJob(t, "skip", "* * * * *", leader), testJob(t, "once", "* * * * *", leader, onMissed(jobspec.MissedRunOnce)),
+			testJob(t, "all", "* * * * *", leader, onMissed(jobspec.MissedRunAll)))
 		wait(time.Second)
 		c.cut(c.nodes()...)
 		wait(3*time.Minute + 40*time.Second)
@@ -77,13 +77,13 @@ func TestFiringsWithoutAMajority(t *testing.T) {
 		c.cut(c.a) // the next leader does not report them again
 		wait(5 * time.Second)
 		equal(t, "missed", c.c.history.missedOf("skip"), []string{"00:03:00 no-quorum x3"})
-		equal(t, "reports", []int{c.reported(FiringMissed, "skip"), c.reported(FiringMissed, "once")}, []int{1, 0})
+		equal(t, "reports", []int{reportsRuns(c, FiringMissed, "skip"), reportsRuns(c, FiringMissed, "once")}, []int{1, 0})
 	})
 }
 
 // Each node runs the job while it is alone. Afterwards nothing runs again or counts as missed.
 func TestPreferLeaderWithoutAMajority(t *testing.T) {
-	for _, missed := range []OnMissed{MissedSkip, MissedRunAll} {
+	for _, missed := range []jobspec.OnMissed{jobspec.MissedSkip, jobspec.MissedRunAll} {
 		inCluster(t, func(t *testing.T, c *cluster) {
 			c.cut(c.c)
 			c.a.failsOnce()
@@ -147,7 +147,7 @@ func TestMissBesideAnUnreachableNode(t *testing.T) {
 	for gone, doubted := range map[string][]string{"c": {"prefer"}, "": nil} {
 		synctest.Test(t, func(t *testing.T) {
 			shared, db := newSharedStore(), history.NewMemory()
-			jobs := []*Job{testJob(t, "leader", "5 * * * *", leader), testJob(t, "prefer", "5 * * * *", prefer)}
+			jobs := []*jobspec.Job{testJob(t, "leader", "5 * * * *", leader), testJob(t, "prefer", "5 * * * *", prefer)}
 			for _, view := range []*election.View{viewOf("a"), viewOf("a", gone)} {
 				h := newHarness(t, "a", db)
 				h.begin(true, shared.connect(view), jobs...)
@@ -175,7 +175,7 @@ func TestWorkOutlastsTheTimeAlone(t *testing.T) {
 			return map[string]behaviour{"long": {lasts: 90 * time.Second}, "flaky": {code: max(0, 2-n)}}[job]
 		}
 		co := newFakeCoordinator(cutOff())
-		h.begin(true, co, testJob(t, "long", "1-3 * * * *", prefer, concurrency(Forbid)), testJob(t, "flaky", "1 * * * *", prefer, retries(1, time.Minute, time.Minute)))
+		h.begin(true, co, testJob(t, "long", "1-3 * * * *", prefer, concurrency(jobspec.Forbid)), testJob(t, "flaky", "1 * * * *", prefer, retries(1, time.Minute, time.Minute)))
 		wait(70 * time.Second)
 		co.set(leading())
 		wait(10 * time.Minute)
@@ -238,7 +238,7 @@ func TestContestedStoreIsNotStalled(t *testing.T) {
 func TestSlowStoreDoesNotLetAManualStartPassForbid(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.a.lasts("j", 30*time.Second)
-		c.begin(testJob(t, "j", "1 0 * * *", leader, concurrency(Forbid)))
+		c.begin(testJob(t, "j", "1 0 * * *", leader, concurrency(jobspec.Forbid)))
 		wait(61 * time.Second)
 		c.b.co.stall(true)
 		time.AfterFunc(3*time.Second, func() { c.b.co.stall(false) })
@@ -273,7 +273,7 @@ func TestNewOwnerAwaitsTheRecordOfAMiss(t *testing.T) {
 		c.cut(c.nodes()...)
 		wait(2 * time.Minute)
 		c.cut(c.a)
-		for c.reported(FiringMissed, "j") == 0 {
+		for reportsRuns(c, FiringMissed, "j") == 0 {
 			wait(10 * time.Millisecond)
 		}
 		c.a.co.set(viewOf("a")) // it leads, but has not got any records
@@ -281,7 +281,7 @@ func TestNewOwnerAwaitsTheRecordOfAMiss(t *testing.T) {
 		wait(time.Second)
 		c.cut()
 		wait(time.Minute)
-		if n := c.reported(FiringMissed, "j"); n != 1 {
+		if n := reportsRuns(c, FiringMissed, "j"); n != 1 {
 			t.Errorf("%d reports", n)
 		}
 	})
@@ -342,7 +342,7 @@ func TestNewOwnerAwaitsTheRecordOfALostRun(t *testing.T) {
 		c.b.Dispatcher.mu.Unlock()
 		c.cut(c.a, c.c)
 		c.b.co.set(viewOf("b", "a"))
-		for c.reported(RunFinished, "j") == 0 {
+		for reportsRuns(c, RunFinished, "j") == 0 {
 			wait(10 * time.Millisecond)
 		}
 		c.a.co.set(viewOf("a")) // it leads, but has not got any records
@@ -350,7 +350,7 @@ func TestNewOwnerAwaitsTheRecordOfALostRun(t *testing.T) {
 		wait(time.Second)
 		c.cut(c.c)
 		wait(20 * time.Second)
-		if n := c.reported(RunFinished, "j"); n != 1 {
+		if n := reportsRuns(c, RunFinished, "j"); n != 1 {
 			t.Errorf("%d reports", n)
 		}
 	})
@@ -381,7 +381,7 @@ func TestForbidAndRetriesAcrossNodes(t *testing.T) {
 		inCluster(t, func(t *testing.T, c *cluster) {
 			c.a.failsOnce()
 			c.c.runner.behave = func(string, int) behaviour { return behaviour{code: code, lasts: 20 * time.Minute} }
-			c.begin(testJob(t, "j", "0 1 * * *", leader, concurrency(Forbid), retries(3, 10*time.Minute, time.Hour)))
+			c.begin(testJob(t, "j", "0 1 * * *", leader, concurrency(jobspec.Forbid), retries(3, 10*time.Minute, time.Hour)))
 			wait(65 * time.Minute)
 			must(t, c.c.StartJob(t.Context(), "j"))
 			c.cut(c.a)
@@ -401,7 +401,7 @@ func TestForbidAndRetriesAcrossNodes(t *testing.T) {
 func TestSilentNodeKeepsItsSlotsButDoesNotBlockForbid(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.a.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour} }
-		c.begin(testJob(t, "forbid", "1,3 0 * * *", leader, concurrency(Forbid)), testJob(t, "limited", "1,3 0 * * *", leader, uses("db", 1)))
+		c.begin(testJob(t, "forbid", "1,3 0 * * *", leader, concurrency(jobspec.Forbid)), testJob(t, "limited", "1,3 0 * * *", leader, uses("db", 1)))
 		wait(2 * time.Minute)
 		c.cut(c.a)
 		wait(time.Hour)
@@ -418,7 +418,7 @@ func TestSilentNodeKeepsItsSlotsButDoesNotBlockForbid(t *testing.T) {
 func TestForbidCountsOwnRunThatOthersTookForLost(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.a.lasts("forbid", 10*time.Minute)
-		c.begin(testJob(t, "forbid", "1,8,15 0 * * *", leader, concurrency(Forbid)))
+		c.begin(testJob(t, "forbid", "1,8,15 0 * * *", leader, concurrency(jobspec.Forbid)))
 		c.b.Dispatcher.mu.Lock()
 		c.b.roles.presence.GoneAfter = 60_000
 		c.b.Dispatcher.mu.Unlock()
@@ -456,7 +456,7 @@ func TestStepOnANodeThatIsGone(t *testing.T) {
 			inCluster(t, func(t *testing.T, c *cluster) {
 				c.a.lasts("check", time.Minute)
 				jobs := chain(t, leader, retries(test.retries, time.Second, time.Second))
-				jobs[0].Schedule = mustParse(t, "0 1,2 1 * *", schedule.DayMatchAnd)
+				jobs[0].Schedule = testJob(t, jobs[0].Name, "0 1,2 1 * *").Schedule
 				c.begin(jobs...)
 				wait(time.Hour + time.Second)
 				c.cut(c.a)
@@ -517,7 +517,7 @@ func TestBackfillOfAStepNeedsARecordThatItHasNotRun(t *testing.T) {
 			return map[string]behaviour{"check": {lasts: time.Minute}, "upload": {lasts: time.Minute, code: 1}}[job]
 		}
 		jobs := chain(t, leader)
-		jobs[3].TriggerRule = AllSuccess
+		jobs[3].TriggerRule = jobspec.AllSuccess
 		c.begin(jobs...)
 		wait(time.Hour + time.Second)
 		c.locked(func() { c.apart = []*harness{c.c} }) // it still reaches the store
@@ -557,7 +557,7 @@ func TestBackfillNeedsTheJobsOfTheMajority(t *testing.T) {
 func TestJoinAndLeaveACluster(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		h.lasts("long", 150*time.Second)
-		jobs := []*Job{testJob(t, "j", "* * * * *", leader, onMissed(MissedRunAll)), testJob(t, "long", "* * * * *", leader, concurrency(Forbid)),
+		jobs := []*jobspec.Job{testJob(t, "j", "* * * * *", leader, onMissed(jobspec.MissedRunAll)), testJob(t, "long", "* * * * *", leader, concurrency(jobspec.Forbid)),
 			testJob(t, "step", "* * * * *", leader, after("long"))}
 		h.begin(false, nil, jobs...)
 		wait(70 * time.Second)
@@ -583,7 +583,7 @@ func TestJoinAndLeaveACluster(t *testing.T) {
 // The firings that wait for a majority get a record when their node leaves the cluster.
 func TestLeavingAClusterRecordsWhatIsPending(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		co, jobs := newFakeCoordinator(leading()), []*Job{testJob(t, "j", everyMinute, leader)}
+		co, jobs := newFakeCoordinator(leading()), []*jobspec.Job{testJob(t, "j", everyMinute, leader)}
 		must(t, h.Start(t.Context()))
 		h.Apply(Plan{Jobs: jobs, Elect: true, Backend: "gossip"})
 		h.SetCoordinator(co)
@@ -600,14 +600,14 @@ func TestLeavingAClusterRecordsWhatIsPending(t *testing.T) {
 
 // Each kind of reload arrives while the grant of a step is being written.
 func TestReloadDuringAGrant(t *testing.T) {
-	for name, next := range map[string]func(jobs []*Job) []*Job{
-		"nothing is left":  func([]*Job) []*Job { return nil },
-		"the step is gone": func(jobs []*Job) []*Job { return jobs[:1] },
-		"another first job": func([]*Job) []*Job {
-			return []*Job{testJob(t, "other", everyHour, leader), testJob(t, "check", everyHour, leader, after("other"))}
+	for name, next := range map[string]func(jobs []*jobspec.Job) []*jobspec.Job{
+		"nothing is left":  func([]*jobspec.Job) []*jobspec.Job { return nil },
+		"the step is gone": func(jobs []*jobspec.Job) []*jobspec.Job { return jobs[:1] },
+		"another first job": func([]*jobspec.Job) []*jobspec.Job {
+			return []*jobspec.Job{testJob(t, "other", everyHour, leader), testJob(t, "check", everyHour, leader, after("other"))}
 		},
-		"it is a first job": func([]*Job) []*Job { return []*Job{testJob(t, "check", everyHour, leader)} },
-		"on every node":     func([]*Job) []*Job { return chain(t) },
+		"it is a first job": func([]*jobspec.Job) []*jobspec.Job { return []*jobspec.Job{testJob(t, "check", everyHour, leader)} },
+		"on every node":     func([]*jobspec.Job) []*jobspec.Job { return chain(t) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
@@ -646,7 +646,7 @@ func TestWithoutABackend(t *testing.T) {
 // The cluster's state has stood still while its only node ran alone, for longer than the history reaches back.
 func TestReturnToAClusterRepeatsNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		states, jobs := newSharedStore(), []*Job{testJob(t, "j", "* * * * *", leader, onMissed(MissedRunAll))}
+		states, jobs := newSharedStore(), []*jobspec.Job{testJob(t, "j", "* * * * *", leader, onMissed(jobspec.MissedRunAll))}
 		must(t, h.Start(t.Context()))
 		for range 2 {
 			h.Apply(Plan{Jobs: jobs, Elect: true, Backend: "etcd"})
@@ -667,7 +667,7 @@ func TestNoCatchUpAcrossAChangeOfBackend(t *testing.T) {
 	stores := map[string]*sharedStore{"gossip": newSharedStore(), "etcd": newSharedStore()}
 	life := func(backend string, want ...string) func(*harness) {
 		return func(h *harness) {
-			h.Apply(Plan{Elect: true, Backend: backend, Jobs: []*Job{testJob(t, "j", "30 * * * *", leader, onMissed(MissedRunAll))}})
+			h.Apply(Plan{Elect: true, Backend: backend, Jobs: []*jobspec.Job{testJob(t, "j", "30 * * * *", leader, onMissed(jobspec.MissedRunAll))}})
 			h.SetCoordinator(stores[backend].connect(leading()))
 			must(t, h.Start(h.t.Context()))
 			wait(time.Minute)
@@ -682,7 +682,7 @@ func TestNoCatchUpAcrossAChangeOfBackend(t *testing.T) {
 func TestRestartBeforeTheNewBackendAnswers(t *testing.T) {
 	life := func(backend string, view *election.View) func(*harness) {
 		return func(h *harness) {
-			h.Apply(Plan{Elect: true, Backend: backend, Jobs: []*Job{testJob(t, "j", "1 * * * *", leader)}})
+			h.Apply(Plan{Elect: true, Backend: backend, Jobs: []*jobspec.Job{testJob(t, "j", "1 * * * *", leader)}})
 			h.SetCoordinator(newFakeCoordinator(view))
 			must(t, h.Start(h.t.Context()))
 			wait(2 * time.Minute)
@@ -756,7 +756,7 @@ func TestFailureBlocksAJobOnANodeWithoutItsRecord(t *testing.T) {
 			if i == 0 {
 				h.runner.behave = fails
 			}
-			h.begin(true, c.connect(heldBy(me)), testJob(t, "j", everyHour, leader, func(j *Job) { j.OnlyIfLastSucceeded = true }))
+			h.begin(true, c.connect(heldBy(me)), testJob(t, "j", everyHour, leader, func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }))
 			wait(2*time.Hour + time.Minute)
 			equal(t, "firings", h.firings("j"), want)
 			if s, _ := h.Job("j"); s.Blocked != (i < 2) {
@@ -775,7 +775,7 @@ func TestNextHolderRecordsTheBacklogOfALostState(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		h := c.b
 		h.co.set(heldBy("a"))
-		h.begin(true, h.co, testJob(t, "j", everyHour, leader, onMissed(MissedRunAll)))
+		h.begin(true, h.co, testJob(t, "j", everyHour, leader, onMissed(jobspec.MissedRunAll)))
 		wait(3*time.Hour + time.Minute)
 		must(t, h.history.AddRun(history.Run{ID: "1", Job: "j", Node: "a", Firing: oneOClock, Attempt: 1, Outcome: history.Success, FinishedAt: time.Now()}))
 		c.locked(func() { c.fence = millis(time.Now()) + 2000 })
@@ -787,12 +787,12 @@ func TestNextHolderRecordsTheBacklogOfALostState(t *testing.T) {
 
 func TestFiringsThatTheHolderLackedAreRecorded(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		j := testJob(t, "j", everyHour, leader, onMissed(MissedRunAll))
+		j := testJob(t, "j", everyHour, leader, onMissed(jobspec.MissedRunAll))
 		h.begin(true, newFakeCoordinator(heldBy(me)), j)
 		wait(61 * time.Minute)
 		h.Apply(Plan{Elect: true})
 		wait(2 * time.Hour)
-		h.Apply(Plan{Elect: true, Jobs: []*Job{j}})
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{j}})
 		wait(time.Hour)
 		equal(t, "firings", h.firings("j"), []string{"01:00/1", "04:00/1"})
 		equal(t, "hours without a record", unaccounted(h, "j", 2, 3), nil)
@@ -804,7 +804,7 @@ func TestFiringsThatTheHolderLackedAreRecorded(t *testing.T) {
 func TestOldFailureOfAGoneNodeBlocksNothing(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.a.runner.behave = func(string, int) behaviour { return behaviour{code: 1, lasts: 10 * time.Second} }
-		c.begin(testJob(t, "j", "* * * * *", leader, func(j *Job) { j.OnlyIfLastSucceeded = true }))
+		c.begin(testJob(t, "j", "* * * * *", leader, func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }))
 		c.b.Dispatcher.mu.Lock()
 		c.b.roles.presence.GoneAfter = 120_000
 		c.b.Dispatcher.mu.Unlock()
@@ -847,7 +847,7 @@ func TestRecordThatIsWrittenLateBlocksOnlyIfItsRunIsTheNewest(t *testing.T) {
 		{history.Run{Outcome: history.Failure, Firing: at(-60), FinishedAt: at(-60)}, false},
 	} {
 		bubble(t, func(t *testing.T, h *harness) {
-			h.begin(false, nil, testJob(t, "j", everyHour, func(j *Job) { j.OnlyIfLastSucceeded = true }))
+			h.begin(false, nil, testJob(t, "j", everyHour, func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }))
 			wait(90 * time.Minute)
 			must(t, h.StartJob(t.Context(), "j"))
 			wait(10 * time.Minute)
@@ -863,8 +863,8 @@ func TestRecordThatIsWrittenLateBlocksOnlyIfItsRunIsTheNewest(t *testing.T) {
 // Node b has a retry and a run of its own when their jobs become those of the cluster, which a leads.
 func TestWorkFromBeforeAJobWasShared(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
-		jobs := func(p election.Policy) []*Job {
-			return []*Job{testJob(t, "flaky", atOne, policy(p), retries(1, time.Hour, time.Hour)), testJob(t, "long", everyHour, policy(p), concurrency(Forbid))}
+		jobs := func(p election.Policy) []*jobspec.Job {
+			return []*jobspec.Job{testJob(t, "flaky", atOne, policy(p), retries(1, time.Hour, time.Hour)), testJob(t, "long", everyHour, policy(p), concurrency(jobspec.Forbid))}
 		}
 		c.b.runner.behave = func(job string, _ int) behaviour {
 			return map[string]behaviour{"flaky": {code: 1}, "long": {lasts: 90 * time.Minute}}[job]

@@ -9,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // clusterView tracks which other nodes are alive, silent or gone, and whether the shared store is reachable.
@@ -47,7 +48,7 @@ const (
 	// silentAfter replaces suspectAfter for Forbid. It is long enough for a stalled link to reconnect.
 	silentAfter = 15 * time.Second
 	// goneAfter is how long the runs of a silent node keep their slots and block their chains.
-	goneAfter = 24 * time.Hour
+	goneAfter = jobspec.MaxLostAfter
 )
 
 // Presence implements core.Cluster.
@@ -181,7 +182,7 @@ func (r *clusterView) runnerMissing(c *jobChain) bool {
 	return slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool {
 		named := func(e *trackedJob) bool {
 			if p.Confined {
-				return e.job.admitsConfined(p.NodeName, p.Tags)
+				return e.job.AdmitsConfined(p.NodeName, p.Tags)
 			}
 			return e.job.Nodes.Names(p.NodeName, p.Tags) || len(e.job.Nodes) > 0 && p.LastSeen.IsZero()
 		}

@@ -15,7 +15,7 @@ const (
 	// contactEvery is the pause after a contact with the cluster, and contactRetry the pause after a failed attempt.
 	contactEvery, contactRetry = 2 * time.Second, 500 * time.Millisecond
 	// contactTimeout limits one request. It allows for a busy link, and leaves time for another attempt within
-	// MinLostAfter.
+	// jobspec.MinLostAfter.
 	contactTimeout = 8 * time.Second
 )
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -16,7 +17,7 @@ const decisionsKept = 16
 // is replaced by the next decision on the same firing.
 type decisionRing struct{ rows []Decided }
 
-func (r *decisionRing) add(job *Job, v Decided) {
+func (r *decisionRing) add(job *jobspec.Job, v Decided) {
 	if v.Count == 0 {
 		v.First, v.Count = v.Firing, 1
 	}
@@ -45,7 +46,7 @@ func repeats(v Decided, other *Decided) bool {
 
 // follows reports whether a decision directly follows the given firing. Only retries and misses can leave a
 // gap.
-func follows(v Decided, job *Job, firing time.Time) bool {
+func follows(v Decided, job *jobspec.Job, firing time.Time) bool {
 	if v.Firing.Before(firing) {
 		return false
 	}

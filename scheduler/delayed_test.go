@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 const (
@@ -17,7 +18,7 @@ const (
 )
 
 // loseMajority starts an agent that loses its majority at 00:00:59, and lets the given time pass after that.
-func (h *harness) loseMajority(outage time.Duration, jobs ...*Job) *fakeCoordinator {
+func (h *harness) loseMajority(outage time.Duration, jobs ...*jobspec.Job) *fakeCoordinator {
 	co := newFakeCoordinator(leading())
 	h.begin(true, co, jobs...)
 	wait(59 * time.Second)
@@ -36,7 +37,7 @@ func TestStoppingAgentStartsDelayedFirings(t *testing.T) {
 }
 
 func TestStoppingAgentStartsDelayedFiringsInTurn(t *testing.T) {
-	for _, p := range []ConcurrencyPolicy{Forbid, Replace} {
+	for _, p := range []jobspec.ConcurrencyPolicy{jobspec.Forbid, jobspec.Replace} {
 		t.Run(string(p), func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
 				h.lasts("j", time.Second)
@@ -52,7 +53,7 @@ func TestStoppingAgentStartsDelayedFiringsInTurn(t *testing.T) {
 func TestCancelledStopRecordsTheDelayedFirings(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.lasts("j", time.Second)
-		h.loseMajority(4*time.Second, testJob(t, "j", everyTwoOfIt, prefer, concurrency(Forbid)))
+		h.loseMajority(4*time.Second, testJob(t, "j", everyTwoOfIt, prefer, concurrency(jobspec.Forbid)))
 		h.Quiesce()
 		wait(time.Second / 2)
 		h.stop()
@@ -67,7 +68,7 @@ func TestNextAgentStartsDelayedFiringsAfterACrash(t *testing.T) {
 		h.durable = true
 		h.loseMajority(4*time.Second, job)
 	}
-	next := func(job *Job, down time.Duration, want string) func(*harness) {
+	next := func(job *jobspec.Job, down time.Duration, want string) func(*harness) {
 		return func(h *harness) {
 			h.durable = true
 			wait(down)
@@ -121,7 +122,7 @@ func TestDelayedFiringsStartInTurn(t *testing.T) {
 		"without a majority":        {time.Minute, "j@00:01:09 j@00:01:10 j@00:01:11 j@00:01:12 j@00:01:13"},
 		"when the majority is back": {11500 * time.Millisecond, "j@00:01:09 j@00:01:10 j@00:01:11 j@00:01:12 j@00:01:13"},
 	} {
-		for _, p := range []ConcurrencyPolicy{Forbid, Replace} {
+		for _, p := range []jobspec.ConcurrencyPolicy{jobspec.Forbid, jobspec.Replace} {
 			t.Run(name+"/"+string(p), func(t *testing.T) {
 				bubble(t, func(t *testing.T, h *harness) {
 					h.lasts("j", time.Second)

@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -74,7 +75,11 @@ func newBenchAgent(b *testing.B, runner Runner, elect bool, jobs int) *benchAgen
 	plan := Plan{Elect: elect}
 	for i := range jobs {
 		plan.Jobs = append(plan.Jobs, testJob(b, strconv.Itoa(i), "* * * * *", leader,
-			func(j *Job) { j.Command = Command{Line: ":"}; j.CaptureStderr = false; j.FailsWhen = FailsWhen{} }))
+			func(j *jobspec.Job) {
+				j.Command = jobspec.Command{Line: ":"}
+				j.CaptureStderr = false
+				j.FailsWhen = jobspec.FailsWhen{}
+			}))
 	}
 	a.applied = plan
 	d.Apply(plan)
@@ -211,13 +216,13 @@ func BenchmarkLongChain(b *testing.B) {
 // backlogs are ways in which many jobs wait at once. The name of job i is i.
 var backlogs = []struct {
 	name string
-	job  func(i int) func(*Job)
+	job  func(i int) func(*jobspec.Job)
 }{
-	{"limit", func(int) func(*Job) { return uses("db", 2) }},
-	{"catch-up", func(int) func(*Job) { return onMissed(MissedRunAll) }},
-	{"chains", func(i int) func(*Job) {
+	{"limit", func(int) func(*jobspec.Job) { return uses("db", 2) }},
+	{"catch-up", func(int) func(*jobspec.Job) { return onMissed(jobspec.MissedRunAll) }},
+	{"chains", func(i int) func(*jobspec.Job) {
 		if i%2 == 0 {
-			return onMissed(MissedRunAll)
+			return onMissed(jobspec.MissedRunAll)
 		}
 		return after(strconv.Itoa(i - 1))
 	}},
@@ -228,7 +233,7 @@ func BenchmarkBacklog(b *testing.B) {
 	for _, backlog := range backlogs {
 		for _, n := range []int{1000, 10000} {
 			b.Run(fmt.Sprintf("%s/jobs=%d", backlog.name, n), func(b *testing.B) {
-				jobs := make([]*Job, n)
+				jobs := make([]*jobspec.Job, n)
 				for i := range jobs {
 					jobs[i] = testJob(b, strconv.Itoa(i), "0 12 1 1 *", backlog.job(i))
 				}

@@ -1,9 +1,9 @@
 // Package scheduler runs jobs. Package core decides which firings start; this package starts the processes and
 // records the results. The glossary in package core defines terms such as chain, round, lane and grant.
 //
-// A [Job] is the validated definition of one job. A [Dispatcher] runs all jobs of an agent: it feeds a
-// core.Loop with inputs, carries out the loop's effects, and reports what happens as [Event] values. It
-// reaches the cluster through a [Coordinator] and starts processes through a [Runner].
+// Package jobspec defines a job. A [Dispatcher] runs all jobs of an agent: it feeds a core.Loop with inputs,
+// carries out the loop's effects, and reports what happens as [Event] values. It reaches the cluster through a
+// [Coordinator] and starts processes through a [Runner].
 //
 // The Dispatcher consists of the following parts, which parts.go builds. Each part depends only on parts
 // listed above it.

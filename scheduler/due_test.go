@@ -8,13 +8,15 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestFiresAtTheInstant(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		wait(20*time.Second + 300*time.Millisecond)
 		h.begin(false, nil, testJob(t, "minute", "* * * * *"), testJob(t, "second", "*/20 * * * * * *"),
-			testJob(t, "off", "* * * * *", func(j *Job) { j.Enabled = false }))
+			testJob(t, "off", "* * * * *", func(j *jobspec.Job) { j.Enabled = false }))
 		wait(100 * time.Second)
 		equal(t, "minute", h.runner.of("minute"), []string{"00:01:00", "00:02:00"})
 		equal(t, "second", h.runner.of("second"), []string{"00:00:40", "00:01:00", "00:01:20", "00:01:40", "00:02:00"})
@@ -36,7 +38,7 @@ func TestFiresAtTheInstant(t *testing.T) {
 // A job whose account is missing does not run, and each of its firings is on record.
 func TestDisabledByTheMachine(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		h.begin(false, nil, testJob(t, "j", "* * * * *", func(j *Job) { j.Enabled, j.DisabledReason = false, "there is no user x" }))
+		h.begin(false, nil, testJob(t, "j", "* * * * *", func(j *jobspec.Job) { j.Enabled, j.DisabledReason = false, "there is no user x" }))
 		wait(2*time.Minute + time.Second)
 		equal(t, "starts", h.runner.of("j"), nil)
 		equal(t, "decisions", h.verdicts("j"), []string{"missed disabled x2"})
@@ -108,7 +110,7 @@ func TestClockSetBack(t *testing.T) {
 
 func TestReloadLosesAndDoublesNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		plan := func() Plan { return Plan{Jobs: []*Job{testJob(t, "j", "*/5 * * * * * *")}} }
+		plan := func() Plan { return Plan{Jobs: []*jobspec.Job{testJob(t, "j", "*/5 * * * * * *")}} }
 		h.Apply(plan())
 		h.begin(false, nil, testJob(t, "j", "*/5 * * * * * *"))
 		for range 600 {
@@ -119,7 +121,7 @@ func TestReloadLosesAndDoublesNothing(t *testing.T) {
 		if got := len(h.runner.of("j")); got != 12 {
 			t.Errorf("%d starts in a minute, want 12", got)
 		}
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "k", "* * * * *")}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "k", "* * * * *")}})
 		if _, ok := h.Job("j"); ok {
 			t.Error("the removed job is still there")
 		}
@@ -136,7 +138,7 @@ func TestReloadAtTheInstant(t *testing.T) {
 		h.begin(false, nil, testJob(t, "j", "* * * * *"))
 		wait(59 * time.Second)
 		h.offset.Add(int64(time.Second)) // the loop sleeps on
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "j", "0 * * * *")}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "j", "0 * * * *")}})
 		synctest.Wait()
 		equal(t, "starts", h.runner.of("j"), []string{"00:00:59"})
 	})
@@ -152,7 +154,7 @@ func TestASlowStartDelaysNobody(t *testing.T) {
 			}
 			return behaviour{lasts: time.Second}
 		}
-		jobs := make([]*Job, 1000)
+		jobs := make([]*jobspec.Job, 1000)
 		for i := range jobs {
 			jobs[i] = testJob(t, fmt.Sprintf("job-%03d", i), "* * * * *")
 		}
@@ -176,7 +178,7 @@ func TestASlowStartDelaysNobody(t *testing.T) {
 func TestLaunchOrder(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runs.width = 1
-		var jobs []*Job
+		var jobs []*jobspec.Job
 		var want []string
 		for _, name := range []string{"z", "m", "a", "q", "b"} {
 			jobs = append(jobs, testJob(t, name, "* * * * *"))

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -109,20 +110,25 @@ func (inst *instance) environment(host runHost) []string {
 
 // reportedEnvironment returns Event.Environ.
 func (inst *instance) reportedEnvironment(host runHost) []string {
-	if !inst.job.reported() || len(inst.job.Environment) == 0 {
+	if !hasRunReports(inst.job) || len(inst.job.Environment) == 0 {
 		return nil
 	}
 	return inst.environment(host)
 }
 
+// hasRunReports reports whether any outcome of a run is reported anywhere.
+func hasRunReports(j *jobspec.Job) bool {
+	return j.OnFailure != nil || j.OnPermanentFailure != nil || j.OnSuccess != nil
+}
+
 // accountVariables returns HOME and the related variables of the user that a job runs as.
-func accountVariables(as *RunAs) []EnvVar {
+func accountVariables(as *jobspec.RunAs) []jobspec.EnvVar {
 	if as == nil || as.Login == "" {
 		return nil
 	}
-	vars := []EnvVar{{Key: "HOME", Value: as.Home}, {Key: "USER", Value: as.Login}, {Key: "LOGNAME", Value: as.Login}}
+	vars := []jobspec.EnvVar{{Key: "HOME", Value: as.Home}, {Key: "USER", Value: as.Login}, {Key: "LOGNAME", Value: as.Login}}
 	if as.Shell != "" {
-		vars = append(vars, EnvVar{Key: "SHELL", Value: as.Shell})
+		vars = append(vars, jobspec.EnvVar{Key: "SHELL", Value: as.Shell})
 	}
 	return vars
 }

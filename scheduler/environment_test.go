@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -22,26 +23,26 @@ func TestEnvironment(t *testing.T) {
 		"NOTIFY_SOCKET=/run/x", "WATCHDOG_USEC=1", "WATCHDOG_PID=1", "LISTEN_FDS=1", "LISTEN_PID=1", "LISTEN_FDNAMES=x",
 		"YACRON2_FIRING=old", "YACRON2_FENCING_TOKEN=9", "YACRON2_HTTP_TOKEN=kept"})
 	for name, c := range map[string]struct {
-		job  Job
+		job  jobspec.Job
 		inst *instance
 		want []string
 	}{
-		"manual": {Job{Name: "j"}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"manual": {jobspec.Job{Name: "j"}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
-		"everything": {Job{Name: "j", RunAs: &RunAs{UID: &uid, Login: "joe", Home: "/home/joe", Shell: "/bin/zsh"},
-			Environment: []EnvVar{{Key: "B", Value: "5"}, {Key: "C", Value: "x=y"}, {Key: "HOME", Value: "/srv"}, {Key: "YACRON2_NODE", Value: "forged"}}},
+		"everything": {jobspec.Job{Name: "j", RunAs: &jobspec.RunAs{UID: &uid, Login: "joe", Home: "/home/joe", Shell: "/bin/zsh"},
+			Environment: []jobspec.EnvVar{{Key: "B", Value: "5"}, {Key: "C", Value: "x=y"}, {Key: "HOME", Value: "/srv"}, {Key: "YACRON2_NODE", Value: "forged"}}},
 			&instance{record: history.Run{ID: "r1", Attempt: 3, Token: 12, Firing: at}}, []string{
 				"A=3", "B=5", "HOME=/srv", "LOGNAME=joe", "SHELL=/bin/zsh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "USER=joe",
 				"C=x=y", "YACRON2_NODE=b", "YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=3", "YACRON2_RUN_ID=r1",
 				"YACRON2_FIRING=2031-02-03T04:05:06Z", "YACRON2_FENCING_TOKEN=12"}},
-		"no account": {Job{Name: "j", RunAs: &RunAs{UID: &uid}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"no account": {jobspec.Job{Name: "j", RunAs: &jobspec.RunAs{UID: &uid}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
-		"secrets of the agent": {Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"secrets of the agent": {jobspec.Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
-		"a secret that the job lists": {Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []EnvVar{{Key: "A", Value: "9"}}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"a secret that the job lists": {jobspec.Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []jobspec.EnvVar{{Key: "A", Value: "9"}}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "A=9",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
 	} {
@@ -58,14 +59,14 @@ func TestEnvironment(t *testing.T) {
 }
 
 func TestArgvAndCredential(t *testing.T) {
-	equal(t, "line", argv(&Job{Command: Command{Line: "a | b"}, Shell: "/bin/bash"}), []string{"/bin/bash", "-c", "a | b"})
-	equal(t, "default shell", argv(&Job{Command: Command{Line: ""}}), []string{"/bin/sh", "-c", ""})
-	equal(t, "list", argv(&Job{Command: Command{Argv: []string{"a b", "$c"}}, Shell: "/bin/bash"}), []string{"a b", "$c"})
+	equal(t, "line", argv(&jobspec.Job{Command: jobspec.Command{Line: "a | b"}, Shell: "/bin/bash"}), []string{"/bin/bash", "-c", "a | b"})
+	equal(t, "default shell", argv(&jobspec.Job{Command: jobspec.Command{Line: ""}}), []string{"/bin/sh", "-c", ""})
+	equal(t, "list", argv(&jobspec.Job{Command: jobspec.Command{Argv: []string{"a b", "$c"}}, Shell: "/bin/bash"}), []string{"a b", "$c"})
 	uid, gid := uint32(7), uint32(8)
-	if credential(nil) != nil || credential(&RunAs{}) != nil {
+	if credential(nil) != nil || credential(&jobspec.RunAs{}) != nil {
 		t.Error("a credential for nobody")
 	}
-	got := credential(&RunAs{UID: &uid, GID: &gid, Groups: []uint32{9}})
+	got := credential(&jobspec.RunAs{UID: &uid, GID: &gid, Groups: []uint32{9}})
 	assert.Equal(t, &run.Credential{UID: 7, GID: 8, Groups: []uint32{9}}, got, "credential")
 }
 

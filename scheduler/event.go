@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -33,7 +34,7 @@ const (
 type Event struct {
 	Kind EventKind
 	At   time.Time
-	Job  *Job // the definition in effect at the time; nil for agent-wide events
+	Job  *jobspec.Job // the definition in effect at the time; nil for agent-wide events
 
 	RunID   string
 	Trigger Trigger

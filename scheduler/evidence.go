@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -31,14 +32,14 @@ func (p *jobTable) pastRound(c *jobChain, at time.Time) pastRound {
 
 // hasPassedOver implements "without -again, a job of a round that is over needs its own record that it did not
 // start". Set synced if this node has the records of all reachable nodes.
-func (r pastRound) hasPassedOver(job *Job, synced bool) bool {
+func (r pastRound) hasPassedOver(job *jobspec.Job, synced bool) bool {
 	recordMayBeDropped := !r.history.RunsSince(job.Name).Before(r.at)
 	if recordMayBeDropped || r.mayHaveBeenReplaced(job) || !r.hasBegun() {
 		return false
 	}
 	if r.chain.lane != sharedLane {
 		// Only this node can have run the job, and it stores each start before the process begins.
-		return job.step() || r.recordShowsNoStart(job)
+		return job.IsStep() || r.recordShowsNoStart(job)
 	}
 	return r.hasLaterRecords(synced) && r.recordShowsNoStart(job)
 }
@@ -53,7 +54,7 @@ func (r pastRound) hasLaterRecords(synced bool) bool {
 // core.State.NeverStarted instead.
 func (r pastRound) hasBegun() bool {
 	return slices.ContainsFunc(r.chain.members, func(e *trackedJob) bool {
-		if m := r.miss(e.name); m != nil && e.job.step() && m.Firing.Equal(r.at) {
+		if m := r.miss(e.name); m != nil && e.job.IsStep() && m.Firing.Equal(r.at) {
 			return true
 		}
 		return r.history.Ran(e.name, r.at, r.scope)
@@ -61,15 +62,15 @@ func (r pastRound) hasBegun() bool {
 }
 
 // mayHaveBeenReplaced reports whether a job may have had a run that leaves no record.
-func (r pastRound) mayHaveBeenReplaced(job *Job) bool {
-	if !job.step() && job.ConcurrencyPolicy == Replace {
+func (r pastRound) mayHaveBeenReplaced(job *jobspec.Job) bool {
+	if !job.IsStep() && job.ConcurrencyPolicy == jobspec.Replace {
 		return true
 	}
 	return slices.ContainsFunc(r.skips(job.Name), func(s Skip) bool { return s.Code == CodeReplaced })
 }
 
 // recordShowsNoStart reports whether a job was missed, skipped or blocked when the round first ran.
-func (r pastRound) recordShowsNoStart(job *Job) bool {
+func (r pastRound) recordShowsNoStart(job *jobspec.Job) bool {
 	if m := r.miss(job.Name); m != nil {
 		return m.Code != CodeFenced
 	}
@@ -87,7 +88,7 @@ func (r pastRound) isFirstPass(asked time.Time) bool {
 	}
 	return slices.ContainsFunc(r.chain.firsts, func(e *trackedJob) bool {
 		run := r.history.RecordOf(e.name, r.at, asked, 1, r.scope)
-		isNewRound := !e.job.firesAt(r.at) && asked.Sub(r.at) < roundSearch
+		isNewRound := !firesAt(e.job, r.at) && asked.Sub(r.at) < roundSearch
 		return run != nil && (run.Backfill || isNewRound)
 	})
 }
@@ -113,7 +114,7 @@ func (r pastRound) results() map[string]core.Result {
 // newestResult returns the job's latest result in the round, and the time at which that execution was
 // requested. It ignores executions requested before since. The result is 0 if its record may have been
 // dropped.
-func (r pastRound) newestResult(job *Job, since time.Time) (result core.Result, asked time.Time) {
+func (r pastRound) newestResult(job *jobspec.Job, since time.Time) (result core.Result, asked time.Time) {
 	for _, o := range slices.Backward(r.outbox) {
 		if o.Job == job.Name && o.Firing == millis(r.at) && o.Final && o.Asked >= millis(since) {
 			return o.Result, timeOf(o.Asked)
@@ -135,7 +136,7 @@ func (r pastRound) newestResult(job *Job, since time.Time) (result core.Result, 
 		return core.Skipped, since
 	case !r.history.RunsSince(job.Name).Before(r.at):
 		return 0, since
-	case job.step() && r.miss(job.Name) == nil: // It may have joined the chain later.
+	case job.IsStep() && r.miss(job.Name) == nil: // It may have joined the chain later.
 		return core.Skipped, since
 	}
 	return core.Missed, since
@@ -143,7 +144,7 @@ func (r pastRound) newestResult(job *Job, since time.Time) (result core.Result, 
 
 // mayDecideAgain implements "with -again, you can replace a rejection, or decide a round that has stopped at the approval
 // without asking". It also returns core.Request.Replaces.
-func (r pastRound) mayDecideAgain(gate *Job) (allowed bool, replaces time.Time) {
+func (r pastRound) mayDecideAgain(gate *jobspec.Job) (allowed bool, replaces time.Time) {
 	ended := r.results()
 	for _, before := range gate.After {
 		if run := r.history.Attempt(before, r.at, r.scope); run != nil {
@@ -170,8 +171,10 @@ func (r pastRound) wasFenced(job string) bool {
 
 // mayHaveWaitedAt reports whether the round reached an approval that is now fenced, and no record shows that
 // the following steps ran. Only a person can find out whether the steps ran on the nodes that were lost.
-func (r pastRound) mayHaveWaitedAt(gate *Job, ended map[string]core.Result) bool {
-	isObstacle := func(before string) bool { return ended[before] != core.Succeeded && gate.TriggerRule != AllDone }
+func (r pastRound) mayHaveWaitedAt(gate *jobspec.Job, ended map[string]core.Result) bool {
+	isObstacle := func(before string) bool {
+		return ended[before] != core.Succeeded && gate.TriggerRule != jobspec.AllDone
+	}
 	wentOn := func(e *trackedJob) bool {
 		return slices.Contains(e.job.After, gate.Name) && r.history.Ran(e.name, r.at, r.scope)
 	}
@@ -180,18 +183,18 @@ func (r pastRound) mayHaveWaitedAt(gate *Job, ended map[string]core.Result) bool
 
 // stoppedAt reports whether the round stopped at an approval: its dependencies were satisfied, but the steps
 // after it did not start. This can happen if a reload renamed the approval or too many rounds were waiting.
-func (r pastRound) stoppedAt(gate *Job, ended map[string]core.Result) (stopped bool) {
+func (r pastRound) stoppedAt(gate *jobspec.Job, ended map[string]core.Result) (stopped bool) {
 	missed := r.miss(gate.Name)
 	for _, before := range gate.After {
 		// A record that the approval was missed proves that it was part of the round. A dependency without
 		// records either joined the chain later or has had its records dropped.
 		isNoObstacle := ended[before] == core.Succeeded || (missed != nil && !r.hasRecordOf(before))
-		if !isNoObstacle && gate.TriggerRule != AllDone {
+		if !isNoObstacle && gate.TriggerRule != jobspec.AllDone {
 			return false
 		}
 	}
 	for _, e := range r.chain.members {
-		if e.job.TriggerRule == AllDone || !slices.Contains(e.job.After, gate.Name) {
+		if e.job.TriggerRule == jobspec.AllDone || !slices.Contains(e.job.After, gate.Name) {
 			continue
 		}
 		missedToo := missed != nil && ended[e.name] == core.Missed && r.recordShowsNoStart(e.job)

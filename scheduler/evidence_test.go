@@ -10,11 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-func dumpAndUpload(t *testing.T, change ...func(*Job)) []*Job {
-	return []*Job{testJob(t, "dump", everyHour, append(change, leader)...), testJob(t, "upload", everyHour, leader, after("dump"))}
+func dumpAndUpload(t *testing.T, change ...func(*jobspec.Job)) []*jobspec.Job {
+	return []*jobspec.Job{testJob(t, "dump", everyHour, append(change, leader)...), testJob(t, "upload", everyHour, leader, after("dump"))}
 }
 
 func (h *harness) dumpFailsOnce() {
@@ -64,7 +65,7 @@ func TestBackfillOfABlockedStepNeedsAllLaterRecords(t *testing.T) {
 	}
 }
 
-func onlyIfLastSucceeded(j *Job) { j.OnlyIfLastSucceeded = true }
+func onlyIfLastSucceeded(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }
 
 func TestCancelledRetryHaltsNoJob(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
@@ -87,7 +88,7 @@ func (h *harness) skips(job string) (texts []string) {
 }
 
 func TestCrashDuringReplaceLosesNoRun(t *testing.T) {
-	job := testJob(t, "j", everyHour, onlyIfLastSucceeded, concurrency(Replace))
+	job := testJob(t, "j", everyHour, onlyIfLastSucceeded, concurrency(jobspec.Replace))
 	crashing(t, func(h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: 9 * time.Hour, stubborn: 20 * time.Second} }
 		h.begin(false, nil, job)
@@ -118,7 +119,7 @@ func TestCrashDuringACancelLeavesItsRecord(t *testing.T) {
 
 // The owner sees the end in the state before the record arrives.
 func TestRunThatIsCancelledOnAFormerOwnerIsNotReplaced(t *testing.T) {
-	for _, p := range []ConcurrencyPolicy{Allow, Replace} {
+	for _, p := range []jobspec.ConcurrencyPolicy{jobspec.Allow, jobspec.Replace} {
 		t.Run(string(p), func(t *testing.T) {
 			inCluster(t, func(t *testing.T, c *cluster) {
 				c.b.lasts("j", 50*time.Minute)
@@ -190,7 +191,7 @@ func TestRejectionIsNotReplacedOnANodeThatLacksRecords(t *testing.T) {
 }
 
 func TestApprovalThatANewFirstJobHasClosedCanBeGiven(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		dump, send := testJob(t, "dump", atOne, leader), testJob(t, "send", atOne, leader, after("ask"))
 		begin(dump, testJob(t, "ask", atOne, leader, after("dump"), asApproval), send)
 		wait(65 * time.Minute)

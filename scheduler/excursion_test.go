@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 const oneDay = 24 * time.Hour
 
 // boot starts an agent whose clock is wrong by so much, and lets a minute pass. Without a store it is a single agent.
-func (h *harness) boot(wrong time.Duration, s *sharedStore, jobs ...*Job) {
+func (h *harness) boot(wrong time.Duration, s *sharedStore, jobs ...*jobspec.Job) {
 	var co Coordinator
 	if s != nil {
 		co = s.connect(leading())
@@ -30,7 +31,7 @@ func (h *harness) setClock(wrong time.Duration) {
 
 // afterWrongClock runs jobs for a while, then for a minute with a wrong clock, and calls check a minute later. It does
 // so for a single agent and a cluster, with steps of the clock and with restarts.
-func afterWrongClock(t *testing.T, before, wrong time.Duration, jobs []*Job, check func(h *harness)) {
+func afterWrongClock(t *testing.T, before, wrong time.Duration, jobs []*jobspec.Job, check func(h *harness)) {
 	for i, s := range []*sharedStore{nil, nil, newSharedStore(), newSharedStore()} {
 		t.Run(fmt.Sprintf("cluster %t, restarts %t", s != nil, i%2 == 1), func(t *testing.T) {
 			begin := func(h *harness) { h.boot(0, s, jobs...); wait(before) }
@@ -46,7 +47,7 @@ func afterWrongClock(t *testing.T, before, wrong time.Duration, jobs []*Job, che
 // The firings that the clock has passed over run at their true time, and one that has run meanwhile says so.
 func TestFiringsRunAfterTheClockWasAhead(t *testing.T) {
 	const ahead = 50 * time.Hour
-	jobs := []*Job{testJob(t, "daily", "30 1 * * *", leader), testJob(t, "monthly", "30 1 1 * *", leader), testJob(t, "early", "2 2 3 * *", leader)}
+	jobs := []*jobspec.Job{testJob(t, "daily", "30 1 * * *", leader), testJob(t, "monthly", "30 1 1 * *", leader), testJob(t, "early", "2 2 3 * *", leader)}
 	afterWrongClock(t, 0, ahead, jobs, func(h *harness) {
 		t := h.t
 		if s, _ := h.Job("daily"); !s.NextAt.Equal(oneOClock.Add(30 * time.Minute)) {
@@ -65,8 +66,8 @@ func TestFiringsRunAfterTheClockWasAhead(t *testing.T) {
 }
 
 func TestNothingIsCaughtUpAfterTheClockWasBehind(t *testing.T) {
-	jobs := []*Job{testJob(t, "all", "0 2 * * *", leader, onMissed(MissedRunAll)), testJob(t, "once", "0 2 * * *", leader, onMissed(MissedRunOnce)),
-		testJob(t, "skip", "0 2 * * *", leader), testJob(t, "wildcard", "0 */14 * * *", leader, onMissed(MissedRunAll))}
+	jobs := []*jobspec.Job{testJob(t, "all", "0 2 * * *", leader, onMissed(jobspec.MissedRunAll)), testJob(t, "once", "0 2 * * *", leader, onMissed(jobspec.MissedRunOnce)),
+		testJob(t, "skip", "0 2 * * *", leader), testJob(t, "wildcard", "0 */14 * * *", leader, onMissed(jobspec.MissedRunAll))}
 	afterWrongClock(t, oneDay, -10_000*oneDay, jobs, func(h *harness) {
 		wait(3 * time.Hour)
 		for _, j := range jobs {
@@ -93,7 +94,7 @@ func TestCutOffNodeWithAFastClockDoesNotStopTheOthers(t *testing.T) {
 
 // The hardware clock is in local time at the first start. Later the agent is down until after that wrong time.
 func TestDowntimeIsCaughtUpAfterTheClockWasAhead(t *testing.T) {
-	jobs := []*Job{testJob(t, "wildcard", "0 */3 * * *", onMissed(MissedRunAll)), testJob(t, "fixed", "0 3,6 * * *", onMissed(MissedRunAll))}
+	jobs := []*jobspec.Job{testJob(t, "wildcard", "0 */3 * * *", onMissed(jobspec.MissedRunAll)), testJob(t, "fixed", "0 3,6 * * *", onMissed(jobspec.MissedRunAll))}
 	agents(t, 7*time.Hour, func(h *harness) {
 		h.boot(8*time.Hour, nil, jobs...)
 		h.setClock(0)
@@ -107,7 +108,7 @@ func TestDowntimeIsCaughtUpAfterTheClockWasAhead(t *testing.T) {
 }
 
 func TestBacklogOfAFastClockWaitsForItsTime(t *testing.T) {
-	job := testJob(t, "j", "0 2 * * *", onMissed(MissedRunAll))
+	job := testJob(t, "j", "0 2 * * *", onMissed(jobspec.MissedRunAll))
 	agents(t, 0, func(h *harness) { h.boot(0, nil, job) }, func(h *harness) {
 		h.lasts("j", time.Hour)
 		h.boot(60*oneDay, nil, job)
@@ -120,9 +121,9 @@ func TestBacklogOfAFastClockWaitsForItsTime(t *testing.T) {
 // The job has missed a firing, and is edited before or just after a start with a clock that is behind.
 func TestSlowClockAndAnEditInventNoMisses(t *testing.T) {
 	before, edited := testJob(t, "j", "0 2 * * *"), testJob(t, "j", "0 3 * * *")
-	for _, job := range []*Job{before, edited} {
+	for _, job := range []*jobspec.Job{before, edited} {
 		agents(t, 0, func(h *harness) { h.boot(0, nil, before); h.stop(); wait(3 * oneDay) },
-			func(h *harness) { h.boot(0, nil, before); h.Apply(Plan{Jobs: []*Job{job}}); wait(oneDay) },
+			func(h *harness) { h.boot(0, nil, before); h.Apply(Plan{Jobs: []*jobspec.Job{job}}); wait(oneDay) },
 			func(h *harness) { h.boot(-1000*oneDay, nil, job) },
 			func(h *harness) {
 				h.boot(0, nil, edited)
@@ -146,7 +147,7 @@ func TestPauseOutlastsAClockThatIsSetBack(t *testing.T) {
 func TestSuccessOfAFastClockHidesNoFailure(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.b.runner.behave = fails
-		c.begin(testJob(t, "j", "* * * * *", leader, func(j *Job) { j.OnlyIfLastSucceeded = true }))
+		c.begin(testJob(t, "j", "* * * * *", leader, func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }))
 		wait(70 * time.Second)
 		at := time.Now().Add(oneDay)
 		must(t, c.a.history.AddRun(history.Run{ID: "x", Job: "j", Node: "a", Attempt: 1, Firing: at, StartedAt: at, FinishedAt: at, Outcome: history.Success}))
@@ -163,14 +164,14 @@ func TestStepThatRanEarlyDoesNotRepeatOnItsOwn(t *testing.T) {
 		h.boot(0, nil, first, testJob(t, "step", "2 2 * * *", after("first")))
 		h.setClock(2 * time.Hour)
 		h.setClock(0)
-		h.Apply(Plan{Jobs: []*Job{first, testJob(t, "step", "2 2 * * *")}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{first, testJob(t, "step", "2 2 * * *")}})
 		wait(3 * time.Hour)
 		equal(t, "starts", h.runner.of("step"), []string{"00:02:00"})
 	})
 }
 
 func TestBacklogOutlastsTwoWrongClocks(t *testing.T) {
-	job := testJob(t, "j", "0 2 * * *", leader, onMissed(MissedRunAll))
+	job := testJob(t, "j", "0 2 * * *", leader, onMissed(jobspec.MissedRunAll))
 	agents(t, 3*oneDay, func(h *harness) { h.boot(0, nil, job) }, func(h *harness) {
 		h.lasts("j", time.Hour)
 		h.boot(0, nil, job)

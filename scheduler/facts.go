@@ -5,6 +5,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -36,7 +37,7 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 			Request: run.Request, SeenToEnd: run.SeenToEnd,
 		}
 		if run.Outcome != "" {
-			record.NoRetry = e.lastJob.isFinal(run, e.chained())
+			record.NoRetry = isFinalAttempt(e.lastJob, run, e.chained())
 			facts.Ended = append(facts.Ended, record)
 			return
 		}
@@ -48,13 +49,13 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 }
 
 // contactWith returns core.Record.Contact for a run of a job on a node.
-func (r *roles) contactWith(node string, job *Job) core.Contact {
+func (r *roles) contactWith(node string, job *jobspec.Job) core.Contact {
 	switch heard := r.hears(node); {
 	case node == r.node():
 		return core.NoContact
 	case heard && r.connected(node):
 		return core.DirectContact
-	case heard, job.ConcurrencyPolicy == Forbid && r.reachable && r.presence.HeardRecently(node):
+	case heard, job.ConcurrencyPolicy == jobspec.Forbid && r.reachable && r.presence.HeardRecently(node):
 		return core.Heard
 	}
 	return core.NoContact
@@ -62,7 +63,7 @@ func (r *roles) contactWith(node string, job *Job) core.Contact {
 
 // haltedByFailure reports whether onlyIfLastSucceeded keeps a configured job from starting.
 func (r *roles) haltedByFailure(e *trackedJob, s *core.State) bool {
-	return e.job.OnlyIfLastSucceeded && r.factsOf(e).HaltedByFailure(e.job.rules(sharedLane), s.LastFailure.Of(e.name), millis(r.now()))
+	return e.job.OnlyIfLastSucceeded && r.factsOf(e).HaltedByFailure(rulesOf(e.job, sharedLane), s.LastFailure.Of(e.name), millis(r.now()))
 }
 
 // Pauses returns when a job was or is paused, in any order.

@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -264,7 +265,7 @@ type cluster struct {
 	*sharedStore
 	a, b, c *harness
 	t       *testing.T
-	jobs    []*Job
+	jobs    []*jobspec.Job
 	apart   []*harness // each is cut off from all others
 }
 
@@ -323,7 +324,7 @@ func (c *cluster) exchange() {
 }
 
 // begin starts the agents, apart from those that are cut off.
-func (c *cluster) begin(jobs ...*Job) {
+func (c *cluster) begin(jobs ...*jobspec.Job) {
 	c.jobs = jobs
 	c.cut(c.apart...)
 	for _, h := range c.nodes() {
@@ -383,7 +384,7 @@ func heldBy(node string) *election.View {
 }
 
 // reload gives all nodes new jobs.
-func (c *cluster) reload(jobs ...*Job) {
+func (c *cluster) reload(jobs ...*jobspec.Job) {
 	c.jobs = jobs
 	for _, h := range c.nodes() {
 		h.Apply(Plan{Elect: true, Jobs: jobs})

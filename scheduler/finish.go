@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -38,12 +39,12 @@ func (s *supervisor) finish(inst *instance) {
 		s.outcomes.replacedHere(inst.run, millis(inst.record.Repeat))
 	} else {
 		event.Kind, ending = RunFinished, outcome.ResultOf(record.Outcome)
-		if inst.noRetry.Load() || inst.job.isFinal(record, event.Chained) {
+		if inst.noRetry.Load() || isFinalAttempt(inst.job, record, event.Chained) {
 			s.preventRetry(inst)
 		} else {
 			record.RetryAt = timeOf(s.loop.NextAttempt(inst.run, ending, millis(event.At)))
 		}
-		record.Unreported = inst.job.notifies(record)
+		record.Unreported = notifiesOutcome(inst.job, record)
 		event.RetryAt, event.Permanent = record.RetryAt, record.Outcome == history.Failure && record.RetryAt.IsZero()
 		s.outcomes.logHistoryError(inst.job, s.history.AddRun(*record))
 	}
@@ -134,7 +135,7 @@ const notStartedNote = "not started: "
 
 // causeOf explains a failed start, timeout, OOM kill or signal; "" for a normal exit. history.Run.Cause
 // recognises these texts.
-func causeOf(job *Job, result run.Result) string {
+func causeOf(job *jobspec.Job, result run.Result) string {
 	switch {
 	case result.StartError != "":
 		return notStartedNote + result.StartError
@@ -148,13 +149,19 @@ func causeOf(job *Job, result run.Result) string {
 	return ""
 }
 
+// hasExceptedCode reports whether the command itself has exited with one of ExceptCodes. Exit codes caused by a failed
+// start or an out-of-memory kill do not count.
+func hasExceptedCode(f jobspec.FailsWhen, result run.Result) bool {
+	return result.StartError == "" && !result.OutOfMemory && slices.Contains(f.ExceptCodes, result.ExitCode)
+}
+
 // failReason says why a run counts as failed, "" if it does not. The first reason that
 // holds wins.
-func failReason(fails FailsWhen, result run.Result) string {
+func failReason(fails jobspec.FailsWhen, result run.Result) string {
 	switch {
 	case fails.Always:
 		return "failsWhen=always"
-	case fails.excepts(result):
+	case hasExceptedCode(fails, result):
 		return ""
 	case fails.NonzeroReturn && result.ExitCode != 0 && result.ExitCode != run.ExitUnknown:
 		return fmt.Sprintf("failsWhen=nonzeroReturn and retcode=%d", result.ExitCode)
@@ -190,4 +197,15 @@ func (inst *instance) logEnd(log hclog.Logger, record *history.Run) {
 		args = append(args, "notes", notes)
 	}
 	log.Warn("job "+map[history.Outcome]string{history.Failure: "failed", history.Cancelled: "cancelled", history.Lost: "ended"}[record.Outcome], args...)
+}
+
+// notifiesOutcome reports whether the job has a notification configured for the outcome of r.
+func notifiesOutcome(j *jobspec.Job, r *history.Run) bool {
+	switch r.Outcome {
+	case history.Success:
+		return j.OnSuccess != nil || j.Healthchecks != nil
+	case history.Failure, history.Lost:
+		return j.OnFailure != nil || (j.OnPermanentFailure != nil || j.Healthchecks != nil) && r.RetryAt.IsZero()
+	}
+	return false
 }

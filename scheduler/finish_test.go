@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -16,15 +17,15 @@ func TestFailReason(t *testing.T) {
 	dropped := run.Stream{Captured: true, Discarded: 3}
 	silent := run.Stream{Captured: true}
 	ignored := run.Stream{}
-	except := FailsWhen{ProducesStderr: true, NonzeroReturn: true, ExceptCodes: []int{-15, 24, 127}}
-	all := FailsWhen{ProducesStdout: true, ProducesStderr: true, NonzeroReturn: true}
+	except := jobspec.FailsWhen{ProducesStderr: true, NonzeroReturn: true, ExceptCodes: []int{-15, 24, 127}}
+	all := jobspec.FailsWhen{ProducesStdout: true, ProducesStderr: true, NonzeroReturn: true}
 	for name, c := range map[string]struct {
-		fails  FailsWhen
+		fails  jobspec.FailsWhen
 		result run.Result
 		want   string
 	}{
 		"success":             {all, run.Result{Stdout: silent, Stderr: silent}, ""},
-		"always":              {FailsWhen{Always: true, NonzeroReturn: true}, run.Result{ExitCode: 3}, "failsWhen=always"},
+		"always":              {jobspec.FailsWhen{Always: true, NonzeroReturn: true}, run.Result{ExitCode: 3}, "failsWhen=always"},
 		"code first":          {all, run.Result{ExitCode: 3, Stdout: text, Stderr: text}, "failsWhen=nonzeroReturn and retcode=3"},
 		"signal":              {all, run.Result{ExitCode: -9}, "failsWhen=nonzeroReturn and retcode=-9"},
 		"time-out":            {all, run.Result{ExitCode: run.ExitTimeout, TimedOut: true}, "failsWhen=nonzeroReturn and retcode=-100"},
@@ -33,12 +34,12 @@ func TestFailReason(t *testing.T) {
 		"excepted signal":     {except, run.Result{ExitCode: -15}, ""},
 		"other code":          {except, run.Result{ExitCode: 23}, "failsWhen=nonzeroReturn and retcode=23"},
 		"code of no start":    {except, run.Result{ExitCode: 127, StartError: "missing"}, "failsWhen=nonzeroReturn and retcode=127"},
-		"memory ignored":      {FailsWhen{}, run.Result{OutOfMemory: true}, ""},
-		"code ignored":        {FailsWhen{}, run.Result{ExitCode: 3}, ""},
+		"memory ignored":      {jobspec.FailsWhen{}, run.Result{OutOfMemory: true}, ""},
+		"code ignored":        {jobspec.FailsWhen{}, run.Result{ExitCode: 3}, ""},
 		"stdout before":       {all, run.Result{Stdout: text, Stderr: text}, "failsWhen=producesStdout and stdout is not empty"},
 		"stderr":              {all, run.Result{Stdout: silent, Stderr: text}, "failsWhen=producesStderr and stderr is not empty"},
 		"only dropped lines":  {all, run.Result{Stdout: dropped}, "failsWhen=producesStdout and stdout is not empty"},
-		"stdout is allowed":   {FailsWhen{NonzeroReturn: true}, run.Result{Stdout: text}, ""},
+		"stdout is allowed":   {jobspec.FailsWhen{NonzeroReturn: true}, run.Result{Stdout: text}, ""},
 		"stderr not captured": {all, run.Result{Stderr: ignored}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -52,9 +53,9 @@ func TestFailReason(t *testing.T) {
 // The cause is derived from the texts that are recorded, so both are tested together.
 func TestCauseOfRecordedRuns(t *testing.T) {
 	text := run.Stream{Captured: true, Text: "x\n"}
-	usual := FailsWhen{ProducesStderr: true, NonzeroReturn: true}
+	usual := jobspec.FailsWhen{ProducesStderr: true, NonzeroReturn: true}
 	for _, c := range []struct {
-		fails  FailsWhen
+		fails  jobspec.FailsWhen
 		result run.Result
 		want   string
 	}{
@@ -67,10 +68,10 @@ func TestCauseOfRecordedRuns(t *testing.T) {
 		{usual, run.Result{ExitCode: run.ExitUnknown, OutOfMemory: true}, "out of memory: the kernel killed a process (memoryLimit is 64 MiB)"},
 		{usual, run.Result{ExitCode: 127, StartError: "no such file"}, "not started: no such file"},
 		{usual, run.Result{Stderr: text}, "exited with code 0, but wrote to standard error; set failsWhen.producesStderr: false to allow that"},
-		{FailsWhen{ProducesStdout: true}, run.Result{Stdout: text}, "exited with code 0, but wrote to standard output; set failsWhen.producesStdout: false to allow that"},
-		{FailsWhen{Always: true}, run.Result{}, "exited with code 0, but failsWhen.always is set"},
+		{jobspec.FailsWhen{ProducesStdout: true}, run.Result{Stdout: text}, "exited with code 0, but wrote to standard output; set failsWhen.producesStdout: false to allow that"},
+		{jobspec.FailsWhen{Always: true}, run.Result{}, "exited with code 0, but failsWhen.always is set"},
 	} {
-		job := &Job{ExecutionTimeout: 10 * time.Minute, MemoryLimit: 64 << 20}
+		job := &jobspec.Job{ExecutionTimeout: 10 * time.Minute, MemoryLimit: 64 << 20}
 		record := history.Run{ExitCode: &c.result.ExitCode, FailReason: failReason(c.fails, c.result), Notes: []string{"a note"}}
 		if note := causeOf(job, c.result); note != "" {
 			record.Notes = []string{note, "a note"}

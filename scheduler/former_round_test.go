@@ -3,6 +3,8 @@ package scheduler
 import (
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // These tests have rounds that nodes with other jobs began, or that are left in the former state of their chain.
@@ -14,7 +16,7 @@ func TestRoundOfTheNewJobsGoesOnAfterALateReload(t *testing.T) {
 			inCluster(t, func(t *testing.T, c *cluster) {
 				c.begin(testJob(t, "dump", atOne, leader), testJob(t, "check", atOne, leader, after("dump")),
 					testJob(t, "ask", atOne, leader, after("check"), asApproval), testJob(t, "send", atOne, leader, after("ask")))
-				next := Plan{Elect: true, Jobs: []*Job{testJob(t, first, atOne, leader),
+				next := Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, first, atOne, leader),
 					testJob(t, "ask", atOne, leader, after(first), asApproval), testJob(t, "send", atOne, leader, after("ask"))}}
 				wait(59 * time.Minute)
 				c.a.Apply(next)
@@ -35,7 +37,7 @@ func TestRoundOfTheNewJobsGoesOnAfterALateReload(t *testing.T) {
 // Node b reloads early. The others begin two rounds in the old state before it takes over.
 func TestRoundsOfAnOldStateAreRecordedAsRemoved(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
-		jobs := []*Job{testJob(t, "dump", everyHour, leader), testJob(t, "ask", everyHour, leader, after("dump"), asApproval), testJob(t, "send", everyHour, leader, after("ask"))}
+		jobs := []*jobspec.Job{testJob(t, "dump", everyHour, leader), testJob(t, "ask", everyHour, leader, after("dump"), asApproval), testJob(t, "send", everyHour, leader, after("ask"))}
 		c.begin(jobs...)
 		next := Plan{Elect: true, Jobs: append(jobs, testJob(t, "assets", everyHour, leader), testJob(t, "tidy", everyHour, leader, after("assets", "send")))}
 		wait(59 * time.Minute)
@@ -49,7 +51,7 @@ func TestRoundsOfAnOldStateAreRecordedAsRemoved(t *testing.T) {
 
 // A job is put in front of the chain while a round waits for its approval.
 func TestClosedRoundStillNeedsItsApproval(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		ask, send := testJob(t, "ask", atOne, leader, after("dump"), asApproval), testJob(t, "send", atOne, leader, after("ask"))
 		begin(testJob(t, "dump", atOne, leader), ask, send)
 		wait(65 * time.Minute)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -31,10 +32,10 @@ type Handover struct {
 
 // HandedRun is a run that has not ended.
 type HandedRun struct {
-	Record     history.Run   `json:"record"`
-	Process    *run.Handover `json:"process,omitempty"` // nil for a manual start that is waiting for its grant
-	Request    *core.Request `json:"request,omitempty"` // set only for a waiting manual start
-	Parameters []EnvVar      `json:"parameters,omitempty"`
+	Record     history.Run      `json:"record"`
+	Process    *run.Handover    `json:"process,omitempty"` // nil for a manual start that is waiting for its grant
+	Request    *core.Request    `json:"request,omitempty"` // set only for a waiting manual start
+	Parameters []jobspec.EnvVar `json:"parameters,omitempty"`
 	// Cancelled and CancelCode are the history.Cancellation of a run that is being ended.
 	Cancelled  string         `json:"cancelled,omitempty"`
 	CancelCode history.Ending `json:"cancel_code,omitempty"`
@@ -156,7 +157,7 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 	name := r.Record.Job
 	e := s.plan.byName[name]
 	if e == nil { // the job was removed since
-		e = &trackedJob{name: name, lastJob: &Job{Name: name, FailsWhen: FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
+		e = &trackedJob{name: name, lastJob: &jobspec.Job{Name: name, FailsWhen: jobspec.FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
 		e.lastJob.OnFailure, e.lastJob.OnSuccess = UnknownHooks, UnknownHooks
 		s.plan.byName[name] = e
 	}

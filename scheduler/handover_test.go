@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // upgradeInPlace hands over to a new agent with the same history, which has yet to begin.
@@ -19,7 +21,7 @@ func upgradeInPlace(h *harness, plan Plan) *harness {
 
 func TestFiringsDuringAnUpgradeInPlaceStartLate(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		job := testJob(t, "j", "1-3 * * * *", func(j *Job) { j.StartingDeadline = 10 * time.Minute })
+		job := testJob(t, "j", "1-3 * * * *", func(j *jobspec.Job) { j.StartingDeadline = 10 * time.Minute })
 		h.begin(false, nil, job)
 		wait(time.Second)
 		h.Suspend(t.Context())
@@ -27,7 +29,7 @@ func TestFiringsDuringAnUpgradeInPlaceStartLate(t *testing.T) {
 		h.stop()
 		wait(5 * time.Minute)
 		next := newHarness(t, me, h.history.DB)
-		next.Apply(Plan{Jobs: []*Job{job}})
+		next.Apply(Plan{Jobs: []*jobspec.Job{job}})
 		next.Resume(handover)
 		must(t, next.Start(t.Context()))
 		wait(time.Minute)
@@ -36,13 +38,13 @@ func TestFiringsDuringAnUpgradeInPlaceStartLate(t *testing.T) {
 }
 
 func TestBackfillThatNeverStartedCanBeAskedForAgain(t *testing.T) {
-	for name, drop := range map[string]func(h *harness, hog *Job) *harness{
-		"the next agent drops it": func(h *harness, hog *Job) *harness {
-			next := upgradeInPlace(h, Plan{Jobs: []*Job{hog, testJob(t, "j", atOne, uses("db", 1), disabled)}})
+	for name, drop := range map[string]func(h *harness, hog *jobspec.Job) *harness{
+		"the next agent drops it": func(h *harness, hog *jobspec.Job) *harness {
+			next := upgradeInPlace(h, Plan{Jobs: []*jobspec.Job{hog, testJob(t, "j", atOne, uses("db", 1), disabled)}})
 			must(h.t, next.Start(h.t.Context()))
 			return next
 		},
-		"it is cancelled": func(h *harness, _ *Job) *harness {
+		"it is cancelled": func(h *harness, _ *jobspec.Job) *harness {
 			must(h.t, h.CancelJob(h.t.Context(), "j"))
 			return h
 		},
@@ -57,7 +59,7 @@ func TestBackfillThatNeverStartedCanBeAskedForAgain(t *testing.T) {
 				_, err := h.StartFiring(t.Context(), "j", oneOClock, false, 0)
 				wantWaiting(t, err)
 				h = drop(h, hog)
-				h.Apply(Plan{Jobs: []*Job{hog, j}})
+				h.Apply(Plan{Jobs: []*jobspec.Job{hog, j}})
 				wait(time.Hour)
 				_, err = h.StartFiring(t.Context(), "j", oneOClock, false, 0)
 				wantError(t, err, nil)
@@ -71,7 +73,7 @@ func TestManualRoundThatWaitsForASlotSurvivesAnUpgradeInPlace(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.lasts("hog", 10*time.Minute)
 		db, store := uses("db", 1), newSharedStore()
-		jobs := []*Job{testJob(t, "hog", atOne, leader, db), testJob(t, "a", "0 9 * * *", leader, db), testJob(t, "b", "0 9 * * *", leader, db),
+		jobs := []*jobspec.Job{testJob(t, "hog", atOne, leader, db), testJob(t, "a", "0 9 * * *", leader, db), testJob(t, "b", "0 9 * * *", leader, db),
 			testJob(t, "step", "0 9 * * *", leader, after("a", "b"))}
 		h.begin(true, store.connect(leading()), jobs...)
 		wait(65 * time.Minute)
@@ -96,12 +98,12 @@ func TestManualRoundThatWaitsForASlotSurvivesAnUpgradeInPlace(t *testing.T) {
 func TestStartThatIsHandedOverIsNotReportedAsRefused(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 20 * time.Second} }
-		job, result := testJob(t, "j", atOne, concurrency(Replace)), make(chan error, 1)
+		job, result := testJob(t, "j", atOne, concurrency(jobspec.Replace)), make(chan error, 1)
 		h.begin(false, nil, job)
 		wait(65 * time.Minute)
 		go func() { result <- startJob(t.Context(), h.Dispatcher, "j") }()
 		wait(time.Second)
-		next := upgradeInPlace(h, Plan{Jobs: []*Job{job}})
+		next := upgradeInPlace(h, Plan{Jobs: []*jobspec.Job{job}})
 		must(t, next.Start(t.Context()))
 		wait(time.Minute)
 		wantWaiting(t, <-result)

@@ -20,6 +20,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -124,7 +125,7 @@ func crashing(t *testing.T, lives ...func(h *harness)) {
 }
 
 // begin applies the jobs and starts.
-func (h *harness) begin(elect bool, c Coordinator, jobs ...*Job) {
+func (h *harness) begin(elect bool, c Coordinator, jobs ...*jobspec.Job) {
 	h.Apply(Plan{Jobs: jobs, Elect: elect})
 	h.SetCoordinator(c)
 	must(h.t, h.Start(context.Background()))
@@ -209,17 +210,17 @@ func (h *harness) failsOnce() {
 func fails(string, int) behaviour { return behaviour{code: 1} }
 
 // testJob is an enabled job that runs on every node.
-func testJob(t testing.TB, name, text string, change ...func(*Job)) *Job {
+func testJob(t testing.TB, name, text string, change ...func(*jobspec.Job)) *jobspec.Job {
 	t.Helper()
 	s, err := schedule.Parse(text, schedule.DayMatchAnd)
 	if err != nil {
 		t.Fatal(err)
 	}
-	j := &Job{
-		Name: name, Command: Command{Line: "true"}, Enabled: true, Schedule: s, ScheduleText: text, UTC: true,
-		Timezone: "UTC", Location: time.UTC, ConcurrencyPolicy: Allow, ClusterPolicy: election.EveryNode,
+	j := &jobspec.Job{
+		Name: name, Command: jobspec.Command{Line: "true"}, Enabled: true, Schedule: s, ScheduleText: text, UTC: true,
+		Timezone: "UTC", Location: time.UTC, ConcurrencyPolicy: jobspec.Allow, ClusterPolicy: election.EveryNode,
 		StartingDeadline: 30 * time.Second, KillTimeout: 30 * time.Second,
-		FailsWhen: FailsWhen{NonzeroReturn: true, ProducesStderr: true}, CaptureStderr: true, SaveLimit: 100,
+		FailsWhen: jobspec.FailsWhen{NonzeroReturn: true, ProducesStderr: true}, CaptureStderr: true, SaveLimit: 100,
 	}
 	for _, c := range change {
 		c(j)
@@ -227,12 +228,20 @@ func testJob(t testing.TB, name, text string, change ...func(*Job)) *Job {
 	return j
 }
 
-func onMissed(m OnMissed) func(*Job)             { return func(j *Job) { j.OnMissed = m } }
-func policy(p election.Policy) func(*Job)        { return func(j *Job) { j.ClusterPolicy = p } }
-func concurrency(p ConcurrencyPolicy) func(*Job) { return func(j *Job) { j.ConcurrencyPolicy = p } }
-func startsWithin(d time.Duration) func(*Job)    { return func(j *Job) { j.StartingDeadline = d } }
-func retries(n int, d, m time.Duration) func(*Job) {
-	return func(j *Job) { j.Retry = Retry{Maximum: n, InitialDelay: d, MaximumDelay: m, Multiplier: 2} }
+func onMissed(m jobspec.OnMissed) func(*jobspec.Job) { return func(j *jobspec.Job) { j.OnMissed = m } }
+func policy(p election.Policy) func(*jobspec.Job) {
+	return func(j *jobspec.Job) { j.ClusterPolicy = p }
+}
+func concurrency(p jobspec.ConcurrencyPolicy) func(*jobspec.Job) {
+	return func(j *jobspec.Job) { j.ConcurrencyPolicy = p }
+}
+func startsWithin(d time.Duration) func(*jobspec.Job) {
+	return func(j *jobspec.Job) { j.StartingDeadline = d }
+}
+func retries(n int, d, m time.Duration) func(*jobspec.Job) {
+	return func(j *jobspec.Job) {
+		j.Retry = jobspec.Retry{Maximum: n, InitialDelay: d, MaximumDelay: m, Multiplier: 2}
+	}
 }
 
 func equal[T comparable](t *testing.T, what string, got, want []T) {

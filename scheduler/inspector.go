@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // inspector answers questions about jobs and rounds. It collects the values for package display, and changes nothing.
@@ -65,11 +66,11 @@ func (v *inspector) describeNode(open *openRounds) display.Node {
 
 func (v *inspector) describeJob(e *trackedJob) *display.Job {
 	job := &display.Job{
-		Definition: e.job.placeInRound(), Replaces: e.job.ConcurrencyPolicy == Replace, Queues: e.job.queues(), Uses: e.job.Uses,
+		Definition: placeInRound(e.job), Replaces: e.job.ConcurrencyPolicy == jobspec.Replace, Queues: queuesFirings(e.job), Uses: e.job.Uses,
 		Owner: *e.owner, MayGrant: e.role == core.Owner, AwaitsHistory: e.held, Pause: v.roles.pauseText(e.name),
 	}
 	switch {
-	case e.job.step():
+	case e.job.IsStep():
 	case e.chain.lane == sharedLane:
 		job.Pauses = spansOf(v.history.Pauses.Periods(e.name))
 	default:
@@ -85,8 +86,8 @@ func (v *inspector) describeJob(e *trackedJob) *display.Job {
 	return job
 }
 
-func (j *Job) placeInRound() display.Definition {
-	return display.Definition{Name: j.Name, After: j.After, AllDone: j.TriggerRule == AllDone, Approval: j.Approval, SwitchedOff: j.SwitchedOff()}
+func placeInRound(j *jobspec.Job) display.Definition {
+	return display.Definition{Name: j.Name, After: j.After, AllDone: j.TriggerRule == jobspec.AllDone, Approval: j.Approval, SwitchedOff: j.SwitchedOff()}
 }
 
 // keptDefinitions returns display.Chain.Kept.
@@ -95,7 +96,7 @@ func (v *inspector) keptDefinitions(open *openRounds) map[core.Mark]*display.Def
 	for _, key := range open.chain.keys() {
 		for run, job := range v.plan.kept[key] {
 			if run == open.runOf(run.Job, run.Firing) {
-				kept[core.Mark{Job: run.Job, At: run.Firing}] = new(job.placeInRound())
+				kept[core.Mark{Job: run.Job, At: run.Firing}] = new(placeInRound(job))
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/output"
 )
 
@@ -56,10 +57,10 @@ type cancellation struct {
 // instance is one run of a job, from its request or grant until its end is recorded.
 type instance struct {
 	tracked     *trackedJob
-	job         *Job        // the definition at the time of the start
-	record      history.Run // the fields that the records of its start and its end have in common
-	bootSum     uint32      // see Job.bootSum; for an adopted process, the sum of its original job
-	parameters  []EnvVar
+	job         *jobspec.Job // the definition at the time of the start
+	record      history.Run  // the fields that the records of its start and its end have in common
+	bootSum     uint32       // see bootSumOf; for an adopted process, the sum of its original job
+	parameters  []jobspec.EnvVar
 	startedWith []string // the environment of an adopted process or of a Trial, used to find secrets to mask
 
 	request *core.Request     // the request of a manual start, until it is answered
@@ -116,13 +117,13 @@ func (inst *instance) event(kind EventKind, at time.Time) Event {
 }
 
 // add returns a new instance, which counts as running until remove.
-func (s *supervisor) add(e *trackedJob, job *Job, record history.Run) *instance {
+func (s *supervisor) add(e *trackedJob, job *jobspec.Job, record history.Run) *instance {
 	record.Job, record.Node, record.Version = e.name, s.node(), job.Version
 	record.HostJob = job.Local
 	if record.EntryID == "" { // an adopted run keeps the entry for which it was started
 		record.EntryID = job.EntryID
 	}
-	inst := &instance{tracked: e, job: job, record: record, bootSum: job.bootSum(), begun: make(chan struct{}), done: make(chan struct{})}
+	inst := &instance{tracked: e, job: job, record: record, bootSum: bootSumOf(job), begun: make(chan struct{}), done: make(chan struct{})}
 	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
 	e.instances = append(e.instances, inst)
 	s.busy++

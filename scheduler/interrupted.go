@@ -1,23 +1,16 @@
 package scheduler
 
 import (
-	"time"
-
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // This file ends runs for lostAfter, and says which runs retry.interrupted repeats.
 
-// The range of Job.LostAfter. The runs of all other jobs are given up after the maximum.
-const (
-	MinLostAfter = 20 * time.Second
-	MaxLostAfter = goneAfter
-)
-
-// contactLimit returns core.Job.ContactLimit for a lane.
-func (j *Job) contactLimit(l core.Lane) core.ContactLimit {
+// contactLimitOf returns core.Job.ContactLimit for a lane.
+func contactLimitOf(j *jobspec.Job, l core.Lane) core.ContactLimit {
 	if j.LostAfter == 0 || l != sharedLane || j.ClusterPolicy != election.Leader {
 		return core.ContactLimit{}
 	}
@@ -26,25 +19,23 @@ func (j *Job) contactLimit(l core.Lane) core.ContactLimit {
 
 // retriesInterrupted reports whether retry.interrupted applies in a lane. The next agent starts a node's own @reboot job
 // anyway.
-func (j *Job) retriesInterrupted(l core.Lane) bool {
+func retriesInterrupted(j *jobspec.Job, l core.Lane) bool {
 	return j.Retry.Interrupted && !(l == localLane && j.Schedule.Reboot())
 }
 
 // failsAtShutdown reports whether the instance counts as a failed attempt if the agent cancels it at shutdown.
 func (inst *instance) failsAtShutdown() bool {
 	isManual := inst.record.Trigger == string(TriggerManual)
-	return inst.job.retriesInterrupted(core.LaneOf(inst.run.Chain)) && !isManual && !inst.noRetry.Load()
+	return retriesInterrupted(inst.job, core.LaneOf(inst.run.Chain)) && !isManual && !inst.noRetry.Load()
 }
 
-// FollowsInterruption reports whether retry.interrupted allows another attempt after an interrupted run.
-func (r Retry) FollowsInterruption(trigger string, attempt int) bool {
-	return r.Interrupted && trigger != string(TriggerManual) && r.allowsAnotherAfter(attempt)
+// RetryFollowsInterruption reports whether retry.interrupted allows another attempt after an interrupted run.
+func RetryFollowsInterruption(r jobspec.Retry, trigger string, attempt int) bool {
+	return r.Interrupted && trigger != string(TriggerManual) && r.AllowsAnotherAfter(attempt)
 }
 
-func (r Retry) allowsAnotherAfter(attempt int) bool { return r.Maximum < 0 || attempt <= r.Maximum }
-
-// isFinal reports whether a run must not be retried, regardless of how many attempts are left.
-func (j *Job) isFinal(r *history.Run, chained bool) bool {
+// isFinalAttempt reports whether a run must not be retried, regardless of how many attempts are left.
+func isFinalAttempt(j *jobspec.Job, r *history.Run, chained bool) bool {
 	switch {
 	case r.Outcome == history.Failure:
 		return r.Ending() != history.Shutdown && r.ExitCode != nil && j.IsFinalExit(*r.ExitCode)

@@ -8,10 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // survivesItsHost gives a job a lostAfter of a minute, a killTimeout of ten seconds, and a retry after one second.
-func survivesItsHost(j *Job) {
+func survivesItsHost(j *jobspec.Job) {
 	leader(j)
 	retries(1, time.Second, time.Second)(j)
 	j.LostAfter, j.KillTimeout = time.Minute, 10*time.Second
@@ -47,7 +48,7 @@ func TestHalfConnectedNodeDoesNotBlockItsJob(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(t *testing.T, nodes *cluster) {
 				nodes.a.runner.behave = func(string, int) behaviour { return c.run }
-				nodes.begin(testJob(t, "j", minuteOne, survivesItsHost, func(j *Job) { j.Uses = []Limit{{Name: "db", Slots: 1}} }))
+				nodes.begin(testJob(t, "j", minuteOne, survivesItsHost, func(j *jobspec.Job) { j.Uses = []history.Limit{{Name: "db", Slots: 1}} }))
 				wait(61 * time.Second)
 				nodes.a.co.set(viewOf("a", "b", "c"))
 				nodes.b.co.set(viewOf("b", "a"))
@@ -74,7 +75,7 @@ func TestRetriesDoNotDependOnTheWordingOfRecords(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.run.StartedAt = time.Unix(1, 0)
-			assert.Equal(t, c.isFinal, job.isFinal(&c.run, false), "whether the run is the last attempt")
+			assert.Equal(t, c.isFinal, isFinalAttempt(job, &c.run, false), "whether the run is the last attempt")
 		})
 	}
 }

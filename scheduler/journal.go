@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -110,7 +111,7 @@ func (s *supervisor) dropAsked(r history.Run, reason string) {
 	r.Firing, r.Backfill = time.Time{}, false // that firing can still run
 	r.Outcome, r.Code, r.FailReason = history.Cancelled, history.Dropped, reason
 	r.FinishedAt = s.now()
-	s.outcomes.logHistoryError(&Job{Name: r.Job}, s.history.AddRun(r))
+	s.outcomes.logHistoryError(&jobspec.Job{Name: r.Job}, s.history.AddRun(r))
 }
 
 // load returns what the previous agent has left: the states of the local lane, and the journal.

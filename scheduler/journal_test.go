@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func openHistory(t *testing.T, path string) *history.DB {
@@ -42,7 +43,7 @@ func TestRunIsOnDiskBeforeItStarts(t *testing.T) {
 	for _, elect := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			path, left := filepath.Join(t.TempDir(), "history.db"), filepath.Join(t.TempDir(), "history.db")
-			job, states, stored := testJob(t, "j", "1 0 * * *", leader, onMissed(MissedRunAll), retries(1, time.Second, time.Second)), newSharedStore(), newSharedStore()
+			job, states, stored := testJob(t, "j", "1 0 * * *", leader, onMissed(jobspec.MissedRunAll), retries(1, time.Second, time.Second)), newSharedStore(), newSharedStore()
 			cfg, wal := history.DefaultFileConfig(path), &syncedWAL{path: path + ".wal"}
 			cfg.WrapWAL = func(file history.WALFile) history.WALFile {
 				wal.WALFile = file
@@ -110,7 +111,7 @@ func TestShortDeadlineWaitsForASlowDisk(t *testing.T) {
 			close(started)
 			return behaviour{}
 		}
-		h.begin(false, nil, testJob(t, "j", "1 0 * * *", func(j *Job) { j.StartingDeadline = 2 * time.Second }))
+		h.begin(false, nil, testJob(t, "j", "1 0 * * *", func(j *jobspec.Job) { j.StartingDeadline = 2 * time.Second }))
 		wait(time.Minute - time.Millisecond)
 		slow.Store(true)
 		wait(time.Minute)
@@ -165,7 +166,7 @@ func TestBrokenHistory(t *testing.T) {
 func TestAcceptedStartHasOneRecordAfterACrash(t *testing.T) {
 	for crashAfter, want := range map[time.Duration]history.Outcome{0: history.Cancelled, 15 * time.Minute: history.Lost, time.Hour: history.Success} {
 		var id string
-		jobs := []*Job{testJob(t, "first", "1 0 * * *", uses("db", 1)), testJob(t, "j", "0 9 * * *", uses("db", 1))}
+		jobs := []*jobspec.Job{testJob(t, "first", "1 0 * * *", uses("db", 1)), testJob(t, "j", "0 9 * * *", uses("db", 1))}
 		check := func(h *harness) {
 			h.begin(false, nil, jobs...)
 			wait(time.Second)

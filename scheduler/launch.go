@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -71,7 +72,7 @@ func (s *supervisor) granted(g core.Start) {
 	case fallbackLane:
 		r.AloneSince = timeOf(e.chain.fallback.AloneSince(s.loop, g))
 	}
-	if len(e.instances) > 1 && job.ConcurrencyPolicy == Allow {
+	if len(e.instances) > 1 && job.ConcurrencyPolicy == jobspec.Allow {
 		e.logOverlap(s.log)
 	}
 	if g.Origin != core.Manual || g.Firing != 0 {
@@ -86,18 +87,18 @@ func (s *supervisor) reasonFor(e *trackedJob, g core.Start) Decided {
 	if core.LaneOf(g.Chain) == sharedLane {
 		v = v.With(DecidedRun, CodeGranted, "the cluster assigned this firing to this node")
 	}
-	missedIt := g.Firing+e.chain.splayOn(s.node()) <= millis(s.started) || g.Firing <= e.passed
+	missedIt := g.Firing+lengthOf(e.chain.splay) <= millis(s.started) || g.Firing <= e.passed
 	switch {
 	case g.Attempt > 1:
 	case g.Firing == 0 && g.Origin != core.Manual:
 		v.Trigger = TriggerReboot
-	case g.Origin == core.Manual || g.Request != 0 && !e.job.step():
+	case g.Origin == core.Manual || g.Request != 0 && !e.job.IsStep():
 		v = v.With(DecidedRun, CodeManual, "it was started manually")
 		v.Trigger = TriggerManual
-	case e.job.step():
+	case e.job.IsStep():
 		v = v.With(DecidedRun, CodeAfter, "the jobs before it have ended")
 		v.Trigger = TriggerAfter
-	case e.job.limited() && (g.Origin != core.CatchUp || at.After(s.started)):
+	case e.job.UsesLimits() && (g.Origin != core.CatchUp || at.After(s.started)):
 		v = v.With(DecidedRun, CodeSlot, "a slot is available for each of its limits")
 	case g.Origin == core.CatchUp:
 		v = v.With(DecidedRun, CodeOwed, "it could not run when it was due")
@@ -122,7 +123,7 @@ func (s *supervisor) launchQueued() {
 		}
 		var replaced []*instance // older runs that this state does not track
 		for _, old := range inst.tracked.instances[:slices.Index(inst.tracked.instances, inst)] {
-			if inst.job.ConcurrencyPolicy == Replace && old.request == nil {
+			if inst.job.ConcurrencyPolicy == jobspec.Replace && old.request == nil {
 				s.stop(old, errReplaced)
 				replaced = append(replaced, old)
 			}

@@ -11,17 +11,18 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 func TestConcurrencyPolicies(t *testing.T) {
-	for policy, c := range map[ConcurrencyPolicy]struct {
+	for policy, c := range map[jobspec.ConcurrencyPolicy]struct {
 		starts []string
 		peak   int
 	}{
-		Allow:   {[]string{"00:01:00", "00:02:00", "00:03:00", "00:04:00"}, 3},
-		Forbid:  {[]string{"00:01:00", "00:04:00"}, 1},
-		Replace: {[]string{"00:01:00", "00:02:05", "00:03:05", "00:04:05"}, 1},
+		jobspec.Allow:   {[]string{"00:01:00", "00:02:00", "00:03:00", "00:04:00"}, 3},
+		jobspec.Forbid:  {[]string{"00:01:00", "00:04:00"}, 1},
+		jobspec.Replace: {[]string{"00:01:00", "00:02:05", "00:03:05", "00:04:05"}, 1},
 	} {
 		t.Run(string(policy), func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
@@ -45,7 +46,7 @@ func TestReplacedRunsLeaveNoRecord(t *testing.T) {
 		h.runner.behave = func(_ string, n int) behaviour {
 			return behaviour{lasts: time.Hour, code: 1, stubborn: time.Second}
 		}
-		h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(Replace), retries(3, 2*time.Second, 2*time.Second)))
+		h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(jobspec.Replace), retries(3, 2*time.Second, 2*time.Second)))
 		wait(3*time.Minute + 30*time.Second)
 		equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "00:02:01", "00:03:01"})
 		equal(t, "history", h.history.of("j"), nil)
@@ -64,7 +65,7 @@ func TestReplaceTwiceWhileWaiting(t *testing.T) {
 		h.runner.behave = func(_ string, n int) behaviour {
 			return behaviour{lasts: time.Hour, stubborn: 150 * time.Second}
 		}
-		h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(Replace)))
+		h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(jobspec.Replace)))
 		wait(5 * time.Minute) // 00:01 runs until 00:04:30; those of 00:02 to 00:04 wait
 		equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "00:04:30"})
 		if !h.IsRunning("j") || h.runner.peak["j"] != 1 {
@@ -81,7 +82,7 @@ func TestReplaceTwiceWhileWaiting(t *testing.T) {
 func TestCancelAlsoEndsTheFiringThatWaitsToReplace(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 30 * time.Second} }
-		h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(Replace)))
+		h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(jobspec.Replace)))
 		wait(2*time.Minute + 10*time.Second) // 00:02 waits for the end of 00:01
 		must(t, h.Dispatcher.CancelJob(t.Context(), "j", "the test"))
 		wait(45 * time.Second)
@@ -96,7 +97,7 @@ func TestManualStart(t *testing.T) {
 	ctx := context.Background()
 	t.Run("errors", func(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
-			h.begin(false, nil, testJob(t, "j", "0 * * * *"), testJob(t, "off", "0 * * * *", func(j *Job) { j.Enabled = false }))
+			h.begin(false, nil, testJob(t, "j", "0 * * * *"), testJob(t, "off", "0 * * * *", func(j *jobspec.Job) { j.Enabled = false }))
 			for job, want := range map[string]error{"j": nil, "off": ErrDisabled, "none": ErrUnknownJob} {
 				assert.ErrorIs(t, h.StartJob(ctx, job), want, "starting job %q", job)
 			}
@@ -114,7 +115,7 @@ func TestManualStart(t *testing.T) {
 	t.Run("replace waits", func(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 7 * time.Second} }
-			h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(Replace)))
+			h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(jobspec.Replace)))
 			begin := time.Now()
 			for range 3 {
 				must(t, h.StartJob(ctx, "j"))
@@ -130,7 +131,7 @@ func TestManualStart(t *testing.T) {
 	t.Run("an impatient caller", func(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 7 * time.Second} }
-			h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(Replace)))
+			h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(jobspec.Replace)))
 			must(t, h.StartJob(ctx, "j"))
 			short, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
@@ -185,7 +186,7 @@ func TestCancel(t *testing.T) {
 func TestCancelWhileReplacing(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 90 * time.Second} }
-		h.begin(false, nil, testJob(t, "j", "1 * * * *", concurrency(Replace)))
+		h.begin(false, nil, testJob(t, "j", "1 * * * *", concurrency(jobspec.Replace)))
 		wait(2 * time.Minute)
 		go h.StartJob(t.Context(), "j")
 		wait(time.Second)
@@ -247,13 +248,13 @@ func TestQueuedTooLong(t *testing.T) {
 			}
 			return behaviour{}
 		}
-		jobs := []*Job{testJob(t, "slow", "0 * * * *"), testJob(t, "off", "0 * * * *"),
+		jobs := []*jobspec.Job{testJob(t, "slow", "0 * * * *"), testJob(t, "off", "0 * * * *"),
 			testJob(t, "late", "0 * * * *", startsWithin(5*time.Second)), testJob(t, "fine", "0 * * * *")}
 		h.begin(false, nil, jobs...)
 		wait(time.Hour + 10*time.Second)
 		off := *jobs[1]
 		off.Enabled = false
-		h.Apply(Plan{Jobs: []*Job{jobs[0], &off, jobs[2], jobs[3]}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{jobs[0], &off, jobs[2], jobs[3]}})
 		close(release)
 		synctest.Wait()
 		for job, want := range map[string][]string{"off": nil, "late": nil, "fine": {"01:00:10"}} {
@@ -283,7 +284,7 @@ func TestStop(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: time.Second} }
 		ctx, cancel := context.WithCancel(context.Background())
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "j", "* * * * *")}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "j", "* * * * *")}})
 		must(t, h.Start(ctx))
 		wait(time.Minute)
 		cancel() // of Start's context: no new firings
@@ -312,7 +313,7 @@ func TestReplaceKeepsARunThatHasTimedOut(t *testing.T) {
 		h.runner.behave = func(string, int) behaviour {
 			return behaviour{lasts: 2 * time.Hour, stubborn: time.Second, result: run.Result{TimedOut: true}}
 		}
-		h.begin(false, nil, testJob(t, "j", everyHour, concurrency(Replace), retries(1, 0, 0)))
+		h.begin(false, nil, testJob(t, "j", everyHour, concurrency(jobspec.Replace), retries(1, 0, 0)))
 		wait(121 * time.Minute)
 		if runs := h.history.Runs("j"); len(runs) != 1 || runs[0].Outcome != history.Failure {
 			t.Errorf("runs %+v", runs)

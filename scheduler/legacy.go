@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -305,7 +306,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	for _, e := range c.members {
 		s.Membership.Joined = append(s.Membership.Joined, core.Mark{Job: e.name}) // their runs so far were those of this chain
 		for _, at := range owed[e.name] {
-			if e.job.step() || len(c.firsts) > 1 { // the backlog can't say which of several first jobs owe a firing
+			if e.job.IsStep() || len(c.firsts) > 1 { // the backlog can't say which of several first jobs owe a firing
 				open[at] = true
 			} else if n := len(s.Backlog.Firings); n > 0 && c.table.Next(s.Backlog.Firings[n-1].Last) == at && at <= s.Progress.Decided {
 				s.Backlog.Firings[n-1].Last = at
@@ -443,12 +444,12 @@ func (u *upgrade) owed(c *jobChain, old *history.Legacy) map[string][]core.Time 
 			continue
 		}
 		previous, done, ran := c.table.Prev, core.Time(0), make(map[core.Time]bool)
-		if e.job.step() { // a round can begin at any second
+		if e.job.IsStep() { // a round can begin at any second
 			previous = func(at core.Time) core.Time { return at - at%1000 }
 		}
 		for _, r := range u.plan.knownRuns(e.job) { // the list may be older than the records
-			ran[millis(r.Firing)] = !e.job.step()
-			if r.Owed && !e.job.step() {
+			ran[millis(r.Firing)] = !e.job.IsStep()
+			if r.Owed && !e.job.IsStep() {
 				done = max(done, millis(r.Firing)) // owed firings run in order
 			}
 		}
@@ -479,7 +480,7 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 			r = nil
 		} else if r != nil {
 			repeats[e.name], w.Attempt = r.Repeat, r.Attempt
-			if r.Owed && !job.step() {
+			if r.Owed && !job.IsStep() {
 				w.Origin = core.CatchUp
 			}
 			w.NoRetry = r.Trigger == string(TriggerManual) && len(c.members) == 1
@@ -494,12 +495,12 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 		case job.SwitchedOff():
 			continue
 		case r == nil && owes:
-			if !job.step() {
+			if !job.IsStep() {
 				w.Origin = core.CatchUp
 			}
 		case r == nil && w.Asked == 0 && len(runs[e.name]) >= history.DefaultLimits().RunsPerJob && millis(runs[e.name][0].Firing) > at:
 			w.Result, w.Phase = core.Lost, core.Settled // it may have had a record
-		case r == nil && !job.step():
+		case r == nil && !job.IsStep():
 			w.Result, w.Phase = core.Missed, core.Settled
 		case r == nil:
 		case r.Outcome == "", r.Outcome == history.Lost && r.RetryAt.IsZero() && len(c.members) > 1: // the loop decides on its retry
@@ -517,7 +518,7 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 }
 
 // mayHaveStarted reports whether w was ready to start by the given time.
-func mayHaveStarted(job *Job, round *core.Round, w *core.Work, by core.Time) bool {
+func mayHaveStarted(job *jobspec.Job, round *core.Round, w *core.Work, by core.Time) bool {
 	return w.Holder == 0 && w.NotBefore <= by && !job.Approval && !slices.ContainsFunc(job.After, func(name string) bool {
 		before := round.Of(name)
 		return before != nil && before.Phase != core.Settled

@@ -15,19 +15,20 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // oldWork returns jobs, and records what version 0.2 on node a has left of them when it stopped at 03:00:30.
-func oldWork(t *testing.T, db *history.DB) ([]*Job, *history.Legacy) {
+func oldWork(t *testing.T, db *history.DB) ([]*jobspec.Job, *history.Legacy) {
 	wait(3*time.Hour + 30*time.Second)
-	job := func(name string, change ...func(*Job)) *Job {
+	job := func(name string, change ...func(*jobspec.Job)) *jobspec.Job {
 		return testJob(t, name, everyHour, append(change, leader)...)
 	}
 	again := retries(3, time.Hour, time.Hour)
-	jobs := []*Job{
-		job("done"), job("backlog", onMissed(MissedRunAll)), job("retry later", again), job("retry now", again),
+	jobs := []*jobspec.Job{
+		job("done"), job("backlog", onMissed(jobspec.MissedRunAll)), job("retry later", again), job("retry now", again),
 		job("first"), job("ready", after("first")),
-		job("prepare"), job("ask", after("prepare"), func(j *Job) { j.Approval = true }), job("send", after("ask")),
+		job("prepare"), job("ask", after("prepare"), func(j *jobspec.Job) { j.Approval = true }), job("send", after("ask")),
 		job("running"), job("next", after("running")),
 	}
 	three := oneOClock.Add(2 * time.Hour)
@@ -46,7 +47,7 @@ func oldWork(t *testing.T, db *history.DB) ([]*Job, *history.Legacy) {
 			old.Owed = append(old.Owed, history.Owed{Job: j.Name, Schedule: j.ScheduleSum(), Spans: []history.Span{{First: first, Last: three}}})
 		}
 	}
-	return append(jobs, job("new", onMissed(MissedRunAll))), old
+	return append(jobs, job("new", onMissed(jobspec.MissedRunAll))), old
 }
 
 // stillRunning records a run of the old version, and returns the function that ends it.
@@ -161,7 +162,7 @@ func TestUpgradeAfterAManualStartOnAFollower(t *testing.T) {
 		inCluster(t, func(t *testing.T, c *cluster) {
 			if downgraded {
 				before := newHarness(t, me, history.NewMemory())
-				before.begin(true, c.connect(heldBy(me)), testJob(t, "backlog", everyHour, leader, onMissed(MissedRunAll)))
+				before.begin(true, c.connect(heldBy(me)), testJob(t, "backlog", everyHour, leader, onMissed(jobspec.MissedRunAll)))
 				wait(5 * time.Second)
 				before.stop()
 			}
@@ -190,7 +191,7 @@ func TestRunOfTheOldVersionEndsInAFormerState(t *testing.T) {
 		h := c.b
 		_, old := oldWork(t, h.history.DB)
 		end := stillRunning(t, h.history.DB)
-		jobs := []*Job{testJob(t, "running", everyHour, leader, concurrency(Forbid)), testJob(t, "next", everyHour, leader, after("running"))}
+		jobs := []*jobspec.Job{testJob(t, "running", everyHour, leader, concurrency(jobspec.Forbid)), testJob(t, "next", everyHour, leader, after("running"))}
 		c.fence, h.co.wait = millis(time.Now()), 100*time.Millisecond
 		h.create(h.cfg)
 		h.upgrade.clusterProgress = func() *history.Legacy { return old }
@@ -234,8 +235,8 @@ func TestSecondUpgradeOnGossip(t *testing.T) {
 	for _, x := range []struct{ nodes, approvals int }{{1, 0}, {2, 0}, {2, history.DefaultLimits().RunsPerJob}} {
 		nodes, want := x.nodes, []string{"a 04:00/1"}[:x.nodes-1]
 		inCluster(t, func(t *testing.T, c *cluster) {
-			jobs := []*Job{testJob(t, "first", everyHour, leader), testJob(t, "ready", everyHour, leader, after("first")),
-				testJob(t, "ask", everyHour, leader, after("first"), func(j *Job) { j.Approval = true })}
+			jobs := []*jobspec.Job{testJob(t, "first", everyHour, leader), testJob(t, "ready", everyHour, leader, after("first")),
+				testJob(t, "ask", everyHour, leader, after("first"), func(j *jobspec.Job) { j.Approval = true })}
 			before := newHarness(t, me, history.NewMemory())
 			before.begin(true, c.connect(leading()), jobs...)
 			wait(61 * time.Minute)

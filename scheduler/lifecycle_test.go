@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // What is granted or reaches a launcher after the running jobs were cancelled does not
@@ -56,7 +58,7 @@ func TestApplyLosesNothingDue(t *testing.T) {
 		h.begin(false, nil, testJob(t, "j", "1 * * * *"))
 		wait(30 * time.Second)
 		ending.Store(true)
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "j", "2 * * * *")}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "j", "2 * * * *")}})
 		synctest.Wait()
 		equal(t, "starts", h.runner.of("j"), []string{"00:00:30"})
 	})

@@ -9,14 +9,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-func uses(name string, slots int) func(*Job) {
-	return func(j *Job) { j.Uses = append(j.Uses, Limit{Name: name, Slots: slots}) }
+func uses(name string, slots int) func(*jobspec.Job) {
+	return func(j *jobspec.Job) { j.Uses = append(j.Uses, history.Limit{Name: name, Slots: slots}) }
 }
 
 // takesTenMinutes begins with jobs whose runs all take ten minutes.
-func (h *harness) takesTenMinutes(jobs ...*Job) {
+func (h *harness) takesTenMinutes(jobs ...*jobspec.Job) {
 	h.runner.behave = func(string, int) behaviour { return behaviour{lasts: 10 * time.Minute} }
 	h.begin(false, nil, jobs...)
 }
@@ -52,14 +53,14 @@ func TestJobWithTwoLimitsIsNotOvertaken(t *testing.T) {
 
 func TestWaitingFiringsFollowTheKeysOfTheirJob(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(*Job)
+		change func(*jobspec.Job)
 		want   []string
 	}{
-		"Allow":                   {concurrency(Allow), []string{"00:02/1", "00:03/1", "00:04/1", "00:15/1"}},
-		"Forbid":                  {concurrency(Forbid), []string{"00:02/1"}},
-		"Replace":                 {concurrency(Replace), []string{"00:04/1", "00:15/1"}},
-		"run-once":                {onMissed(MissedRunOnce), []string{"00:04/1", "00:15/1"}},
-		"startingDeadlineSeconds": {func(j *Job) { j.MissedWithin = 5 * time.Minute }, []string{"00:15/1"}},
+		"Allow":                   {concurrency(jobspec.Allow), []string{"00:02/1", "00:03/1", "00:04/1", "00:15/1"}},
+		"Forbid":                  {concurrency(jobspec.Forbid), []string{"00:02/1"}},
+		"Replace":                 {concurrency(jobspec.Replace), []string{"00:04/1", "00:15/1"}},
+		"run-once":                {onMissed(jobspec.MissedRunOnce), []string{"00:04/1", "00:15/1"}},
+		"startingDeadlineSeconds": {func(j *jobspec.Job) { j.MissedWithin = 5 * time.Minute }, []string{"00:15/1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			agents(t, 0, func(h *harness) {
@@ -127,7 +128,7 @@ func TestWaitingManualStartThatIsRefusedHasARecord(t *testing.T) {
 			_, err := h.Dispatcher.StartJob(t.Context(), name, 0)
 			assert.ErrorAs(t, err, new(*WaitingError), "job %s should wait for a slot", name)
 		}
-		h.Apply(Plan{Jobs: []*Job{boot, testJob(t, "a", "@yearly", db, func(j *Job) { j.Enabled = false })}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{boot, testJob(t, "a", "@yearly", db, func(j *jobspec.Job) { j.Enabled = false })}})
 		wait(time.Hour)
 		for _, name := range []string{"a", "b"} {
 			equal(t, name, h.history.of(name), []string{"cancelled 1 the job did not start: " + removedText})
@@ -147,7 +148,7 @@ func TestWaitingFiringThatIsStartedByHandRunsOnce(t *testing.T) {
 }
 
 func TestWaitingFiringSurvivesRestartsAndReloads(t *testing.T) {
-	jobs := func(slots int) (jobs []*Job) {
+	jobs := func(slots int) (jobs []*jobspec.Job) {
 		for _, name := range []string{"a", "b", "c"} {
 			jobs = append(jobs, testJob(t, name, "1 0 * * *", uses("db", slots)))
 		}
@@ -194,7 +195,7 @@ func TestSlotOfAnOldLimitDoesNotCountForANewOne(t *testing.T) {
 		co.wait = 100 * time.Millisecond
 		h.begin(true, co, hog, testJob(t, "j", atOne, leader, uses("net", 1)))
 		wait(time.Hour + 150*time.Millisecond)
-		h.Apply(Plan{Elect: true, Jobs: []*Job{hog, testJob(t, "j", atOne, leader, uses("db", 1))}})
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{hog, testJob(t, "j", atOne, leader, uses("db", 1))}})
 		wait(time.Hour)
 		equal(t, "j", h.runner.of("j"), []string{"01:30:00"})
 	})
@@ -202,7 +203,7 @@ func TestSlotOfAnOldLimitDoesNotCountForANewOne(t *testing.T) {
 
 // The manual start ends with its agent, and has never run.
 func TestWaitingManualStartIsNoFailureOfItsJob(t *testing.T) {
-	jobs := []*Job{testJob(t, "hog", "1 0 * * *", uses("db", 1)), testJob(t, "j", everyHour, uses("db", 1), func(j *Job) { j.OnlyIfLastSucceeded = true })}
+	jobs := []*jobspec.Job{testJob(t, "hog", "1 0 * * *", uses("db", 1)), testJob(t, "j", everyHour, uses("db", 1), func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true })}
 	agents(t, 0, func(h *harness) {
 		h.lasts("hog", time.Hour)
 		h.begin(false, nil, jobs...)
@@ -241,7 +242,7 @@ func TestManualRoundRunsOnceAfterItsNodeWasCutOff(t *testing.T) {
 
 // The round ends while the request waits for its slot. By then y has succeeded.
 func TestWaitingRepeatSeesHowTheOtherStepsHaveEnded(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*jobspec.Job)) {
 		h.runner.behave = func(job string, n int) behaviour {
 			return map[string]behaviour{"x": {code: max(0, 2-n)}, "y": {lasts: 10 * time.Minute}, "hog": {lasts: 20 * time.Minute}}[job]
 		}
@@ -263,7 +264,7 @@ func TestFiringsThatWaitWhenUsesIsRemovedAreRecordedAsSuch(t *testing.T) {
 			hog := testJob(t, "hog", "1 0 * * *", uses("db", 1))
 			h.begin(false, nil, hog, testJob(t, "j", "2-5 0 * * *", uses("db", 1)))
 			wait(5*time.Minute + after)
-			h.Apply(Plan{Jobs: []*Job{hog, testJob(t, "j", "2-5 0 * * *")}})
+			h.Apply(Plan{Jobs: []*jobspec.Job{hog, testJob(t, "j", "2-5 0 * * *")}})
 			wait(time.Minute)
 			missed := h.history.ClusterMissed("j", 10)
 			require.Len(h.t, missed, 1, "records of missed firings")
@@ -275,7 +276,7 @@ func TestFiringsThatWaitWhenUsesIsRemovedAreRecordedAsSuch(t *testing.T) {
 
 // The queue of the other job grows without end, and always has older firings than the newest of j.
 func TestSupersededFiringPassesOnItsPlace(t *testing.T) {
-	for _, newestOnly := range []func(*Job){concurrency(Replace), onMissed(MissedRunOnce)} {
+	for _, newestOnly := range []func(*jobspec.Job){concurrency(jobspec.Replace), onMissed(jobspec.MissedRunOnce)} {
 		agents(t, 0, func(h *harness) {
 			h.lasts("busy", 10*time.Minute)
 			h.begin(false, nil, testJob(t, "busy", "1-59/6 * * * *", uses("db", 1)), testJob(t, "j", "*/2 * * * *", uses("db", 1), newestOnly))
@@ -287,7 +288,7 @@ func TestSupersededFiringPassesOnItsPlace(t *testing.T) {
 
 // The firings of the backlog are ahead of the manual run in the queue for the slot.
 func TestManualRunReplacesOnlyOneRunOfABacklog(t *testing.T) {
-	job := testJob(t, "j", everyHour, onMissed(MissedRunAll), concurrency(Replace), uses("db", 1))
+	job := testJob(t, "j", everyHour, onMissed(jobspec.MissedRunAll), concurrency(jobspec.Replace), uses("db", 1))
 	agents(t, 3*time.Hour, func(h *harness) { h.boot(0, nil, job) }, func(h *harness) {
 		h.lasts("j", 5*time.Minute)
 		h.boot(0, nil, job)
@@ -301,7 +302,7 @@ func TestManualRunReplacesOnlyOneRunOfABacklog(t *testing.T) {
 func TestOlderFiringDoesNotReplaceAManualRun(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: 30 * time.Minute} }
-		h.begin(false, nil, testJob(t, "other", "50 0 * * *", uses("db", 1)), testJob(t, "j", "0 1 * * *", uses("db", 1), concurrency(Replace)))
+		h.begin(false, nil, testJob(t, "other", "50 0 * * *", uses("db", 1)), testJob(t, "j", "0 1 * * *", uses("db", 1), concurrency(jobspec.Replace)))
 		wait(65 * time.Minute)
 		id, _ := h.Dispatcher.StartJob(t.Context(), "j", 0) // the error says that it waits
 		wait(time.Hour)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -134,7 +135,7 @@ func (s *manualStarts) start(ctx context.Context, q core.Request, watch time.Dur
 func (s *manualStarts) awaitBegin(ctx context.Context, inst *instance) error {
 	for {
 		var impatient <-chan time.Time
-		if inst.job.limited() {
+		if inst.job.UsesLimits() {
 			impatient = time.After(manualSlotWait)
 		}
 		select {
@@ -197,7 +198,7 @@ const roundSearch = 10 * time.Second
 // NewRound prepares a manual round of the chain that begins with a job, or of a DAG. It returns the instant
 // of the round, and the jobs for which to call StartRound, on any node. The error is ErrUnknownJob,
 // ErrStopping, ErrDisabled, ErrNoChain or a *NotStartedError.
-func (cs Chains) NewRound(name string) (at time.Time, firsts []*Job, err error) {
+func (cs Chains) NewRound(name string) (at time.Time, firsts []*jobspec.Job, err error) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	e := cs.plan.jobOrDAG(name)
@@ -206,7 +207,7 @@ func (cs Chains) NewRound(name string) (at time.Time, firsts []*Job, err error) 
 		return at, nil, ErrUnknownJob
 	case cs.phase != phaseRunning:
 		return at, nil, ErrStopping
-	case !e.chained() || e.name == name && e.job.step():
+	case !e.chained() || e.name == name && e.job.IsStep():
 		return at, nil, ErrNoChain
 	}
 	for _, first := range e.chain.firsts {
@@ -219,7 +220,7 @@ func (cs Chains) NewRound(name string) (at time.Time, firsts []*Job, err error) 
 	}
 	now := cs.now()
 	for at = now.Truncate(time.Second); now.Sub(at) < roundSearch; at = at.Add(-time.Second) {
-		if !e.job.firesAt(at) && !cs.plan.hasRound(e.chain, at) {
+		if !firesAt(e.job, at) && !cs.plan.hasRound(e.chain, at) {
 			return at, firsts, nil
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // manualStarts validates manual starts, submits them to the core, and returns the answers to the callers.
@@ -50,7 +51,7 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request) (*instance, er
 	}
 	e, at := s.plan.byName[q.Job], timeOf(q.Firing)
 	switch {
-	case q.Action == core.Backfill && (at.After(s.now()) || (!e.job.firesAt(at) && !s.plan.hasRound(e.chain, at))):
+	case q.Action == core.Backfill && (at.After(s.now()) || (!firesAt(e.job, at) && !s.plan.hasRound(e.chain, at))):
 		return nil, ErrNoFiring
 	case e.job.Approval:
 		return nil, &NotStartedError{Reason: "it is an approval step and has no command"}
@@ -58,10 +59,10 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request) (*instance, er
 		return nil, ErrRan
 	case q.Again && s.inspector.manualStartWaits(s.plan.openRounds(e.chain), e, at):
 		return nil, &NotStartedError{Reason: "a start for this firing is waiting already"}
-	case e.job.ConcurrencyPolicy == Forbid && (len(e.instances) > 0 || s.roles.runsUnseenOn(e.name, sharedLane) != ""):
+	case e.job.ConcurrencyPolicy == jobspec.Forbid && (len(e.instances) > 0 || s.roles.runsUnseenOn(e.name, sharedLane) != ""):
 		return nil, s.forbidden(e)
 	}
-	parameters, err := e.job.parameterValues(ctx)
+	parameters, err := parameterValues(ctx, e.job)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +70,7 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request) (*instance, er
 	if q.NoRetry && len(q.With) > 0 {
 		return nil, &NotStartedError{Reason: "parameters cannot be set when several jobs are repeated"}
 	}
-	if len(q.With) > 0 && (e.job.limited() || e.job.ConcurrencyPolicy == Replace) { // let the owner start this job, so that its wait does not block the others
+	if len(q.With) > 0 && (e.job.UsesLimits() || e.job.ConcurrencyPolicy == jobspec.Replace) { // let the owner start this job, so that its wait does not block the others
 		q.With = append(slices.Clip(q.With), q.Job)
 	}
 	record := history.Run{ID: newRunID(s.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
@@ -100,14 +101,14 @@ func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 		return nil
 	}
 	onlyIfNotRun := q.Action == core.Backfill && !q.Again
-	forbid := e.job.ConcurrencyPolicy == Forbid
+	forbid := e.job.ConcurrencyPolicy == jobspec.Forbid
 	inMinority := s.roles.view != nil && !s.roles.view.Quorate()
 	switch {
 	case onlyIfNotRun && s.roles.reachable && inMinority:
 		return &NotStartedError{Reason: "no majority has the jobs of this node, so another state may have run this firing; -again runs it anyway"}
 	case s.roles.reachable && !s.roles.store.stalled:
 		// This is the usual case.
-	case e.job.limited():
+	case e.job.UsesLimits():
 		// Only the cluster has slots.
 	case forbid && s.roles.reachable:
 		// A slow store still knows what is running.
@@ -124,7 +125,7 @@ func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 }
 
 // ask returns the instance of a manual start, and submits its request.
-func (s *manualStarts) ask(e *trackedJob, q core.Request, record history.Run, parameters []EnvVar) *instance {
+func (s *manualStarts) ask(e *trackedJob, q core.Request, record history.Run, parameters []jobspec.EnvVar) *instance {
 	record.Trigger, record.Attempt, record.Firing = string(TriggerManual), 1, timeOf(q.Firing)
 	inst := s.runs.add(e, e.job, record)
 	inst.parameters = parameters
@@ -202,7 +203,7 @@ var errLeftToOwner = &WaitingError{"its owner starts it as soon as it may run"}
 // emits no event, so that metrics and alerts do not count it as a missed firing.
 func (s *manualStarts) forbidden(e *trackedJob) error {
 	now, reason := s.now(), s.inspector.stillRunning(e).Reason
-	if e.lastJob.ConcurrencyPolicy != Forbid {
+	if e.lastJob.ConcurrencyPolicy != jobspec.Forbid {
 		return &NotStartedError{Reason: "the job or a step after it is still running for this firing"}
 	}
 	s.log.Warn("manual start refused", "job", e.name, "reason", reason)
@@ -214,7 +215,7 @@ func (s *manualStarts) forbidden(e *trackedJob) error {
 }
 
 // excludedError refuses the start of a job on a node that may not run it.
-func excludedError(node string, job *Job) error {
+func excludedError(node string, job *jobspec.Job) error {
 	reason := fmt.Sprintf("node %s does not match %s: start it on a node that does, for example with -node owner", node, job.Nodes)
 	if len(job.Nodes) == 0 {
 		reason = fmt.Sprintf("node %s is a worker, and the job has no nodes that name it: start it on a voter, for example with -node owner", node)

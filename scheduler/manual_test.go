@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // startJob starts a job without watching its process. A job that does not start is no
@@ -34,7 +35,7 @@ func (h *harness) CancelJob(ctx context.Context, name string) error {
 func TestManualStartHeldByForbid(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour} }
-		h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(Forbid)))
+		h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(jobspec.Forbid)))
 		id, err := h.Dispatcher.StartJob(t.Context(), "j", time.Second)
 		if err != nil || len(id) != 32 {
 			t.Fatalf("run %q: %v", id, err)
@@ -64,10 +65,10 @@ func TestStartWithWrongParametersClaimsNothing(t *testing.T) {
 		due := time.Now().Add(time.Minute)
 		wait(62 * time.Second)
 		ctx := WithParameters(t.Context(), map[string]string{"TYPO": "1"})
-		if _, err := h.Dispatcher.StartJob(ctx, "boot", 0); !errors.As(err, new(*ParameterError)) {
+		if _, err := h.Dispatcher.StartJob(ctx, "boot", 0); !errors.As(err, new(*jobspec.ParameterError)) {
 			t.Errorf("StartJob: %v", err)
 		}
-		if _, err := h.StartFiring(ctx, "j", due, false, 0); !errors.As(err, new(*ParameterError)) {
+		if _, err := h.StartFiring(ctx, "j", due, false, 0); !errors.As(err, new(*jobspec.ParameterError)) {
 			t.Errorf("StartFiring: %v", err)
 		}
 		c.set(leading())
@@ -77,9 +78,9 @@ func TestStartWithWrongParametersClaimsNothing(t *testing.T) {
 }
 
 func TestRefusedSecretIsNotRepeated(t *testing.T) {
-	pattern, err := WholeMatch("[a-z]+")
+	pattern, err := jobspec.WholeMatch("[a-z]+")
 	must(t, err)
-	for _, p := range []Parameter{{Name: "DB_PASSWORD", Pattern: pattern}, {Name: "API_TOKEN", Values: []string{"a"}}} {
+	for _, p := range []jobspec.Parameter{{Name: "DB_PASSWORD", Pattern: pattern}, {Name: "API_TOKEN", Values: []string{"a"}}} {
 		err := p.Check("Hunter2")
 		require.Error(t, err, "%s should refuse the value", p.Name)
 		assert.NotContains(t, err.Error(), "Hunter2", "error of %s", p.Name)
@@ -90,7 +91,7 @@ func TestRefusedSecretIsNotRepeated(t *testing.T) {
 func TestForbidRefusesAStartBesideAPeerWithoutAMajority(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.a.lasts("j", 10*time.Minute)
-		c.begin(testJob(t, "j", atOne, leader, concurrency(Forbid)))
+		c.begin(testJob(t, "j", atOne, leader, concurrency(jobspec.Forbid)))
 		wait(61 * time.Minute)
 		for h, peer := range map[*harness]string{c.a: "b", c.b: "a"} {
 			h.co.set(election.NewView(election.State{Backend: "gossip", NodeName: h.node(), ElectLeader: true, ConfiguredSize: 5,
@@ -110,7 +111,7 @@ func TestForbidRefusesAStartBesideAPeerWithoutAMajority(t *testing.T) {
 func TestForbidWaitsOutAGapInTheMajority(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.a.lasts("j", 10*time.Minute)
-		c.begin(testJob(t, "j", atOne, leader, concurrency(Forbid)))
+		c.begin(testJob(t, "j", atOne, leader, concurrency(jobspec.Forbid)))
 		wait(61 * time.Minute)
 		c.cut(c.b)
 		wait(time.Millisecond)

@@ -5,19 +5,13 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// PrefersReadyNodes reports whether this node's readiness affects who owns the job. If so, another node takes
-// the job while this node cannot start it.
-func (j *Job) PrefersReadyNodes() bool {
-	hasOwner := j.ClusterPolicy != election.EveryNode
-	return hasOwner && len(j.Nodes) > 0 && !j.Excluded && !j.SwitchedOff()
-}
-
 // FindLacks returns, for each job that cannot start on this machine, what is missing. It accesses the file
 // system. The obstacle argument is run.Obstacle, except in simulations.
-func FindLacks(jobs []*Job, obstacle func(run.Spec) string) election.Lacks {
+func FindLacks(jobs []*jobspec.Job, obstacle func(run.Spec) string) election.Lacks {
 	f := lackFinder{obstacle: obstacle, files: make(map[neededFile]error), programs: make(map[neededProgram]string)}
 	lacks := make(election.Lacks)
 	for _, j := range jobs {
@@ -39,7 +33,7 @@ type lackFinder struct {
 // which links are followed.
 type neededFile struct {
 	path string
-	as   *RunAs
+	as   *jobspec.RunAs
 }
 
 // neededProgram holds the inputs of a search for a program, and is used as a cache key.
@@ -47,7 +41,7 @@ type neededProgram struct {
 	name, dir, searchPath string
 }
 
-func (f *lackFinder) lackOf(j *Job) string {
+func (f *lackFinder) lackOf(j *jobspec.Job) string {
 	if j.DisabledReason != "" || j.Approval {
 		return j.DisabledReason
 	}
@@ -64,7 +58,7 @@ func (f *lackFinder) lackOf(j *Job) string {
 	if j.Crontab != nil { // a crontab job starts even if its home directory is missing
 		dir = ""
 	}
-	for _, name := range j.programs() {
+	for _, name := range programsOf(j) {
 		if reason := f.checkProgram(neededProgram{name, dir, searchPath}); reason != "" {
 			return reason
 		}
@@ -73,7 +67,7 @@ func (f *lackFinder) lackOf(j *Job) string {
 }
 
 // checkFile returns why a job cannot get a variable from a file. path may be "".
-func (f *lackFinder) checkFile(j *Job, path string) error {
+func (f *lackFinder) checkFile(j *jobspec.Job, path string) error {
 	file := neededFile{path, j.RunAs}
 	if _, checked := f.files[file]; !checked && path != "" {
 		_, f.files[file] = j.ReadVariable(path)
@@ -95,9 +89,9 @@ func (f *lackFinder) checkProgram(p neededProgram) string {
 // shellSyntax lists the characters that have a special meaning to a shell.
 const shellSyntax = "\"'`\\$*?[]{}()<>|&;"
 
-// programs returns the programs that a job certainly needs. In a shell command, only a leading absolute path
+// programsOf returns the programs that a job certainly needs. In a shell command, only a leading absolute path
 // counts, because any other word may be a function or a builtin.
-func (j *Job) programs() []string {
+func programsOf(j *jobspec.Job) []string {
 	programs := []string{argv(j)[0]}
 	words := strings.Fields(j.Command.Line)
 	startsWithPath := len(words) > 0 && strings.HasPrefix(words[0], "/") && !strings.ContainsAny(words[0], shellSyntax)

@@ -10,19 +10,20 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // These tests edit a chain while it has an open round.
 
 const atOne = "0 1 * * *"
 
-func asApproval(j *Job) { j.Approval = true }
-func elsewhere(j *Job)  { j.Excluded = true }
+func asApproval(j *jobspec.Job) { j.Approval = true }
+func elsewhere(j *jobspec.Job)  { j.Excluded = true }
 
 // A restart forgets the definitions with which a round began. Its steps must not overtake each other then.
 func TestOpenRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 	for name, c := range map[string]struct {
-		old     func(*Job) // changes the step after dump
+		old     func(*jobspec.Job) // changes the step after dump
 		fails   bool
 		between []string // the steps before upload after the restart
 		want    StepState
@@ -32,12 +33,12 @@ func TestOpenRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 		"a step is split":                      {asApproval, false, []string{"verify", "sign"}, StepBlocked},
 		"a step is added after an approval":    {asApproval, false, []string{"check", "sign"}, StepWaiting},
 		"two are added after a pending retry":  {retries(1, time.Hour, time.Hour), true, []string{"check", "verify", "sign"}, StepWaiting},
-		"a step that has succeeded is renamed": {func(*Job) {}, false, []string{"verify"}, StepBlocked},
-		"a step that has succeeded is removed": {func(*Job) {}, false, nil, StepSucceeded},
-		"a step is added after a success":      {func(*Job) {}, false, []string{"check", "sign"}, StepBlocked},
+		"a step that has succeeded is renamed": {func(*jobspec.Job) {}, false, []string{"verify"}, StepBlocked},
+		"a step that has succeeded is removed": {func(*jobspec.Job) {}, false, nil, StepSucceeded},
+		"a step is added after a success":      {func(*jobspec.Job) {}, false, []string{"check", "sign"}, StepBlocked},
 	} {
-		jobs := func(between ...string) []*Job {
-			list := []*Job{testJob(t, "dump", "0 1 * * *")}
+		jobs := func(between ...string) []*jobspec.Job {
+			list := []*jobspec.Job{testJob(t, "dump", "0 1 * * *")}
 			for _, step := range append(between, "upload") {
 				list = append(list, testJob(t, step, everyHour, after(list[len(list)-1].Name)))
 			}
@@ -68,7 +69,7 @@ func TestOpenRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 
 // Both definitions of send need an approval.
 func TestStepThatGetsAnotherApprovalWaitsAfterARestart(t *testing.T) {
-	for name, old := range map[string]func(*Job){"the old one stays": asApproval, "the old one is disabled": disabled} {
+	for name, old := range map[string]func(*jobspec.Job){"the old one stays": asApproval, "the old one is disabled": disabled} {
 		t.Run(name, func(t *testing.T) {
 			dump := testJob(t, "dump", atOne)
 			agents(t, 0, func(h *harness) {
@@ -86,7 +87,7 @@ func TestStepThatGetsAnotherApprovalWaitsAfterARestart(t *testing.T) {
 
 // The round is still open, because slow runs. deploy has never had a definition without its approval.
 func TestRepeatedRoundStartsNoNewStepWithoutItsApproval(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.lasts("slow", time.Hour)
 		dump, check, slow := testJob(t, "dump", atOne, leader), testJob(t, "check", atOne, leader, after("dump")), testJob(t, "slow", atOne, leader, after("dump"))
 		begin(dump, check, slow)
@@ -101,8 +102,8 @@ func TestRepeatedRoundStartsNoNewStepWithoutItsApproval(t *testing.T) {
 
 // The job that begins a manual round is the last one in its work.
 func TestManualRoundWaitsForARenamedFirstJob(t *testing.T) {
-	jobs := func(name string) []*Job {
-		return []*Job{testJob(t, name, atOne, retries(1, time.Hour, time.Hour)), testJob(t, "a", atOne), testJob(t, "step", atOne, after("a", name))}
+	jobs := func(name string) []*jobspec.Job {
+		return []*jobspec.Job{testJob(t, name, atOne, retries(1, time.Hour, time.Hour)), testJob(t, "a", atOne), testJob(t, "step", atOne, after("a", name))}
 	}
 	agents(t, 0, func(h *harness) {
 		h.runner.behave = func(job string, _ int) behaviour { return behaviour{code: strings.Count(job, "b")} }
@@ -124,7 +125,7 @@ func TestManualRoundWaitsForARenamedFirstJob(t *testing.T) {
 
 // x gets its new definition, because its nodes change. y keeps the old one.
 func TestSwappedStepsWithOtherNodesEndTheirRound(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.lasts("dump", 10*time.Minute)
 		dump := testJob(t, "dump", atOne, leader)
 		begin(dump, testJob(t, "x", atOne, leader, after("dump"), elsewhere), testJob(t, "y", atOne, leader, after("x")))
@@ -136,7 +137,7 @@ func TestSwappedStepsWithOtherNodesEndTheirRound(t *testing.T) {
 }
 
 func TestRoundEndsAfterItsChainBecameEveryNode(t *testing.T) {
-	for name, steps := range map[string][]*Job{"the step is removed": nil, "the leader does not match": {testJob(t, "step", atOne, after("dump"), elsewhere)}} {
+	for name, steps := range map[string][]*jobspec.Job{"the step is removed": nil, "the leader does not match": {testJob(t, "step", atOne, after("dump"), elsewhere)}} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
 				h.lasts("dump", 10*time.Minute)
@@ -156,7 +157,7 @@ func TestRoundInAnotherLaneKeepsItsSteps(t *testing.T) {
 		t.Run(map[bool]string{false: "without a majority", true: "after joining a cluster"}[joins], func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
 				dump := testJob(t, "dump", atOne, prefer)
-				jobs := []*Job{dump, testJob(t, "ask", atOne, prefer, after("dump"), asApproval), testJob(t, "send", atOne, prefer, after("ask"))}
+				jobs := []*jobspec.Job{dump, testJob(t, "ask", atOne, prefer, after("dump"), asApproval), testJob(t, "send", atOne, prefer, after("ask"))}
 				co := newFakeCoordinator(cutOff())
 				h.begin(!joins, co, jobs...)
 				wait(65 * time.Minute)
@@ -164,7 +165,7 @@ func TestRoundInAnotherLaneKeepsItsSteps(t *testing.T) {
 					co.set(leading())
 					h.Apply(Plan{Elect: true, Jobs: jobs})
 				}
-				h.Apply(Plan{Elect: true, Jobs: []*Job{dump, testJob(t, "send", atOne, prefer, after("dump"))}})
+				h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{dump, testJob(t, "send", atOne, prefer, after("dump"))}})
 				wait(time.Minute)
 				equal(t, "send without approval", h.firings("send"), nil)
 			})
@@ -177,7 +178,7 @@ func TestRoundKeepsItsStepsInARollingReload(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		dump := testJob(t, "dump", atOne, leader)
 		c.begin(dump, testJob(t, "ask", atOne, leader, after("dump"), asApproval), testJob(t, "send", atOne, leader, after("ask")))
-		next := Plan{Elect: true, Jobs: []*Job{dump, testJob(t, "send", atOne, leader, after("dump"))}}
+		next := Plan{Elect: true, Jobs: []*jobspec.Job{dump, testJob(t, "send", atOne, leader, after("dump"))}}
 		wait(59 * time.Minute)
 		c.b.Apply(next)
 		wait(2 * time.Minute)
@@ -190,12 +191,12 @@ func TestRoundKeepsItsStepsInARollingReload(t *testing.T) {
 
 func TestRejectionIsRecordedAsItsRoundTreatsIt(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		jobs := func(rule OnReject) []*Job {
-			return []*Job{testJob(t, "dump", atOne), testJob(t, "ask", atOne, after("dump"), asApproval, func(j *Job) { j.OnReject = rule })}
+		jobs := func(rule jobspec.OnReject) []*jobspec.Job {
+			return []*jobspec.Job{testJob(t, "dump", atOne), testJob(t, "ask", atOne, after("dump"), asApproval, func(j *jobspec.Job) { j.OnReject = rule })}
 		}
-		h.begin(false, nil, jobs(RejectSkip)...)
+		h.begin(false, nil, jobs(jobspec.RejectSkip)...)
 		wait(65 * time.Minute)
-		h.Apply(Plan{Jobs: jobs(RejectFail)})
+		h.Apply(Plan{Jobs: jobs(jobspec.RejectFail)})
 		_, err := h.Chains.Decide(t.Context(), Approval{Job: "ask"})
 		must(t, err)
 		equal(t, "records", h.history.of("ask"), []string{"cancelled 1 rejected"})
@@ -203,7 +204,7 @@ func TestRejectionIsRecordedAsItsRoundTreatsIt(t *testing.T) {
 }
 
 func TestStepWithAPendingRetryBecomesAnApproval(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.runner.behave = func(job string, _ int) behaviour { return behaviour{code: strings.Count(job, "check")} }
 		dump := testJob(t, "dump", atOne, leader)
 		begin(dump, testJob(t, "check", atOne, leader, after("dump"), retries(1, time.Hour, time.Hour)))
@@ -217,16 +218,16 @@ func TestStepWithAPendingRetryBecomesAnApproval(t *testing.T) {
 
 // The state is named after the first job, and the edit comes before this agent starts.
 func TestApprovalSurvivesAnEditOfItsChainAndARestart(t *testing.T) {
-	for name, edit := range map[string]func(dump, ask, send *Job) []*Job{
-		"the chain becomes EveryNode": func(dump, ask, send *Job) []*Job {
+	for name, edit := range map[string]func(dump, ask, send *jobspec.Job) []*jobspec.Job{
+		"the chain becomes EveryNode": func(dump, ask, send *jobspec.Job) []*jobspec.Job {
 			dump.ClusterPolicy, ask.ClusterPolicy, send.ClusterPolicy = election.EveryNode, election.EveryNode, election.EveryNode
-			return []*Job{dump, ask, send}
+			return []*jobspec.Job{dump, ask, send}
 		},
 	} {
 		for _, elect := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", election ", elect), func(t *testing.T) {
 				store := newSharedStore()
-				begin := func(h *harness, edit func(dump, ask, send *Job) []*Job) {
+				begin := func(h *harness, edit func(dump, ask, send *jobspec.Job) []*jobspec.Job) {
 					var c Coordinator
 					if elect {
 						c = store.connect(leading())
@@ -235,7 +236,7 @@ func TestApprovalSurvivesAnEditOfItsChainAndARestart(t *testing.T) {
 					wait(65 * time.Minute)
 				}
 				agents(t, 0, func(h *harness) {
-					begin(h, func(dump, ask, send *Job) []*Job { return []*Job{dump, ask, send} })
+					begin(h, func(dump, ask, send *jobspec.Job) []*jobspec.Job { return []*jobspec.Job{dump, ask, send} })
 				}, func(h *harness) {
 					begin(h, edit)
 					_, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask", Granted: true})
@@ -254,7 +255,7 @@ func TestWorkThatASingleAgentMayNoLongerRunHasARecord(t *testing.T) {
 		dump := testJob(t, "dump", atOne, uses("db", 1))
 		h.begin(false, nil, dump, testJob(t, "step", atOne, after("dump")), testJob(t, "waits", "1 1 * * *", uses("db", 1)))
 		wait(65 * time.Minute)
-		h.Apply(Plan{Jobs: []*Job{dump, testJob(t, "step", atOne, after("dump"), elsewhere), testJob(t, "waits", "1 1 * * *", uses("db", 1), elsewhere)}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{dump, testJob(t, "step", atOne, after("dump"), elsewhere), testJob(t, "waits", "1 1 * * *", uses("db", 1), elsewhere)}})
 		wait(time.Hour)
 		equal(t, "missed", append(h.history.missedOf("step"), h.history.missedOf("waits")...), []string{"01:00:00 no-node", "01:01:00 no-node"})
 	})
@@ -267,7 +268,7 @@ func TestBacklogSurvivesARollingChangeOfItsSchedule(t *testing.T) {
 		c.a.lasts("hog", 3*time.Hour)
 		c.begin(hog, testJob(t, "j", everyHour, leader, uses("db", 1)))
 		wait(3*time.Hour + 5*time.Minute)
-		next := []*Job{hog, testJob(t, "j", "0 12 * * *", leader, uses("db", 1))}
+		next := []*jobspec.Job{hog, testJob(t, "j", "0 12 * * *", leader, uses("db", 1))}
 		c.a.Apply(Plan{Elect: true, Jobs: next})
 		wait(time.Second)
 		c.cut(c.a)
@@ -286,7 +287,7 @@ func TestStepDoesNotNeedAFirstJobThatItsRoundLeftOut(t *testing.T) {
 		b, step := testJob(t, "b", atOne), testJob(t, "step", atOne, after("a", "b"))
 		h.begin(true, newFakeCoordinator(following()), testJob(t, "a", atOne, elsewhere), b, step)
 		wait(65 * time.Minute)
-		h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "a", atOne), b, step}})
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "a", atOne), b, step}})
 		wait(time.Hour)
 		equal(t, "step", h.firings("step"), []string{"01:00/1"})
 	})
@@ -295,11 +296,11 @@ func TestStepDoesNotNeedAFirstJobThatItsRoundLeftOut(t *testing.T) {
 // The repeat adds ask to the round behind send, which follows it.
 func TestRepeatedRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 	dump, hold := testJob(t, "dump", atOne), testJob(t, "hold", atOne, after("dump"), asApproval)
-	jobs := []*Job{dump, testJob(t, "send", atOne, after("dump")), hold}
+	jobs := []*jobspec.Job{dump, testJob(t, "send", atOne, after("dump")), hold}
 	agents(t, 0, func(h *harness) {
 		h.begin(false, nil, jobs...)
 		wait(65 * time.Minute)
-		h.Apply(Plan{Jobs: []*Job{dump, testJob(t, "ask", atOne, after("dump"), asApproval), testJob(t, "send", atOne, after("ask")), hold}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{dump, testJob(t, "ask", atOne, after("dump"), asApproval), testJob(t, "send", atOne, after("ask")), hold}})
 		_, err := h.StartFiring(h.t.Context(), "dump", oneOClock, true, 0)
 		must(h.t, err)
 		wait(time.Minute)
@@ -312,8 +313,8 @@ func TestRepeatedRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 
 func TestPlanOfAnEditedRoundAllocatesLinearly(t *testing.T) {
 	allocated := func(steps int) uint64 {
-		jobs := func(before ...string) []*Job {
-			list := []*Job{testJob(t, "dump", atOne), testJob(t, "ask", atOne, after("dump"), asApproval)}
+		jobs := func(before ...string) []*jobspec.Job {
+			list := []*jobspec.Job{testJob(t, "dump", atOne), testJob(t, "ask", atOne, after("dump"), asApproval)}
 			for i := range steps {
 				list = append(list, testJob(t, fmt.Sprint("step", i), atOne, after(before...)))
 			}

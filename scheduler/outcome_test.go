@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -21,11 +22,11 @@ func TestCauseOfAMissDoesNotDependOnOtherFirstJobs(t *testing.T) {
 		}
 		return slices.Compact(codes)
 	}
-	for name, other := range map[string]func(*Job){
-		"skip": onMissed(MissedSkip), "run-once": onMissed(MissedRunOnce), "run-all": onMissed(MissedRunAll),
-		"no node": func(j *Job) { onNodes("gone")(j); j.StartingDeadline = time.Minute },
+	for name, other := range map[string]func(*jobspec.Job){
+		"skip": onMissed(jobspec.MissedSkip), "run-once": onMissed(jobspec.MissedRunOnce), "run-all": onMissed(jobspec.MissedRunAll),
+		"no node": func(j *jobspec.Job) { onNodes("gone")(j); j.StartingDeadline = time.Minute },
 	} {
-		jobs := joined(t, onMissed(MissedSkip), other, leader)
+		jobs := joined(t, onMissed(jobspec.MissedSkip), other, leader)
 		agents(t, 3*time.Hour, func(h *harness) {
 			h.begin(false, nil, jobs...)
 			wait(90 * time.Minute)
@@ -78,7 +79,7 @@ func TestWorkThatALossEndsIsReported(t *testing.T) {
 			wait(time.Minute)
 			c.ran("step")
 			c.ran("fails", "a 01:00/1")
-			equal(t, "ends and losses", []int{c.reported(RunFinished, "first"), c.reported(RunFinished, "fails")}, []int{2, 2})
+			equal(t, "ends and losses", []int{reportsRuns(c, RunFinished, "first"), reportsRuns(c, RunFinished, "fails")}, []int{2, 2})
 			equal(t, "records", c.c.history.of("first"), []string{"success 1"})
 		})
 	}
@@ -89,7 +90,7 @@ func TestReplacedRunOfALostDiskIsNotLost(t *testing.T) {
 	for _, away := range []time.Duration{0, time.Minute, 2 * time.Minute} {
 		inCluster(t, func(t *testing.T, c *cluster) {
 			c.a.runner.behave = func(_ string, n int) behaviour { return map[int]behaviour{1: {lasts: 2 * time.Hour}}[n] }
-			c.begin(testJob(t, "j", everyHour, leader, concurrency(Replace), func(j *Job) { j.OnlyIfLastSucceeded = true }))
+			c.begin(testJob(t, "j", everyHour, leader, concurrency(jobspec.Replace), func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }))
 			wait(90 * time.Minute)
 			c.locked(func() { c.apart = []*harness{c.a} }) // only for records
 			wait(30*time.Minute + time.Second)

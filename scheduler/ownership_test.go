@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-func onNodes(terms ...string) func(*Job) {
-	return func(j *Job) { j.Nodes, j.Excluded = terms, !election.Selector(terms).Matches(me, nil) }
+func onNodes(terms ...string) func(*jobspec.Job) {
+	return func(j *jobspec.Job) { j.Nodes, j.Excluded = terms, !election.Selector(terms).Matches(me, nil) }
 }
 
 func TestJobsOfCertainNodes(t *testing.T) {
@@ -55,7 +56,7 @@ func TestRetryEndsWhenAReloadExcludesTheNode(t *testing.T) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1} }
 		h.begin(false, nil, testJob(t, "j", "1 0 * * *", retries(1, time.Hour, time.Hour)))
 		wait(2 * time.Minute)
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "j", "1 0 * * *", retries(1, time.Hour, time.Hour), onNodes("db"))}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "j", "1 0 * * *", retries(1, time.Hour, time.Hour), onNodes("db"))}})
 		wait(2 * time.Hour)
 		equal(t, "after the failure", h.history.of("j")[1:], []string{"cancelled 2 retry abandoned: cluster ownership moved to another node"})
 	})

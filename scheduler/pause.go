@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // pauseOf returns the pause that keeps a job from firing now, or nil. A pause does not end runs and does not
@@ -24,7 +25,7 @@ func (r *roles) pauseText(name string) string {
 }
 
 // crontabEntries returns the Entry of each job that has one.
-func crontabEntries(jobs []*Job) []history.CrontabEntry {
+func crontabEntries(jobs []*jobspec.Job) []history.CrontabEntry {
 	entries := []history.CrontabEntry{}
 	for _, job := range jobs {
 		if job.Entry != nil {

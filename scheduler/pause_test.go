@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestPauseSkipsFirings(t *testing.T) {
@@ -153,7 +154,7 @@ func TestReturningNodeRunsNothingOfAPause(t *testing.T) {
 		"expired pattern": {election.Leader, history.Pause{Job: "*", Pattern: true, Since: since, Until: since.Add(time.Hour)}, time.Time{}, []string{"01:00/1", "03:00/1", "04:00/1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			job := testJob(t, "j", everyHour, policy(c.policy), onMissed(MissedRunAll))
+			job := testJob(t, "j", everyHour, policy(c.policy), onMissed(jobspec.MissedRunAll))
 			states := newSharedStore()
 			agents(t, 4*time.Hour, func(h *harness) {
 				h.begin(true, states.connect(leading()), job)
@@ -187,7 +188,7 @@ func TestFirstFiringWaitsBrieflyForThePausesOfOthers(t *testing.T) {
 func TestFiringsDuringAPauseWithoutMajorityAreNotOwed(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		co := newFakeCoordinator(cutOff())
-		h.begin(true, co, testJob(t, "j", everyHour, leader, onMissed(MissedRunAll)))
+		h.begin(true, co, testJob(t, "j", everyHour, leader, onMissed(jobspec.MissedRunAll)))
 		wait(time.Hour + time.Second/2)
 		if _, err := h.history.Pauses.SetEverywhere(history.Pause{Job: "j", Since: time.Now(), Until: time.Now().Add(90 * time.Minute)}, false); err != nil {
 			t.Error(err)
@@ -200,7 +201,7 @@ func TestFiringsDuringAPauseWithoutMajorityAreNotOwed(t *testing.T) {
 }
 
 func TestResumeJustAfterAStartDoesNotCatchUpOnThePause(t *testing.T) {
-	job := testJob(t, "j", everyHour, onMissed(MissedRunAll))
+	job := testJob(t, "j", everyHour, onMissed(jobspec.MissedRunAll))
 	agents(t, 3*time.Hour, func(h *harness) {
 		h.boot(0, nil, job)
 		must(h.t, h.PauseJob(history.Pause{Job: "j", Since: time.Now()}))
@@ -214,7 +215,7 @@ func TestResumeJustAfterAStartDoesNotCatchUpOnThePause(t *testing.T) {
 
 // The firings are decided after the pauses have ended, by an agent that has not seen them.
 func TestEndedPausesAreNotCaughtUp(t *testing.T) {
-	s, job := newSharedStore(), testJob(t, "j", everyHour, leader, onMissed(MissedRunAll))
+	s, job := newSharedStore(), testJob(t, "j", everyHour, leader, onMissed(jobspec.MissedRunAll))
 	agents(t, time.Hour, func(h *harness) {
 		co := s.connect(leading())
 		h.begin(true, co, job)
@@ -237,7 +238,7 @@ func TestEndedPausesAreNotCaughtUp(t *testing.T) {
 // That would allow a backfill without -again while the record of a run is on its way.
 func TestPauseOfAFollowerDoesNotShowThatAFiringWasPassedOver(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
-		c.begin(testJob(t, "on a", everyHour, leader), testJob(t, "on b", everyHour, leader, onMissed(MissedRunAll)))
+		c.begin(testJob(t, "on a", everyHour, leader), testJob(t, "on b", everyHour, leader, onMissed(jobspec.MissedRunAll)))
 		must(t, c.a.PauseJob(history.Pause{Job: "on a", Since: time.Now()}))
 		must(t, c.b.PauseJob(history.Pause{Job: "on b", Since: time.Now()}))
 		wait(time.Minute)

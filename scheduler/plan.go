@@ -8,12 +8,13 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Plan is a configuration as the Dispatcher sees it.
 type Plan struct {
-	Jobs  []*Job // in configuration order, names unique
-	Elect bool   // election is configured
+	Jobs  []*jobspec.Job // in configuration order, names unique
+	Elect bool           // election is configured
 	// Backend names the cluster backend that stores the states; "" without election.
 	Backend string
 	// JobSet is the ID under which the cluster records which @reboot jobs have run; "" if there is
@@ -51,7 +52,7 @@ type jobTable struct {
 	finishing map[string]bool
 	// kept holds the old job definitions of rounds that were open during a reload, by state key; see
 	// core.Chain.Kept. They are not stored on disk, because they can contain secrets.
-	kept map[string]map[core.Run]*Job
+	kept map[string]map[core.Run]*jobspec.Job
 }
 
 // Apply puts a plan into effect, before or after Start; running instances keep the
@@ -95,7 +96,7 @@ func (p *jobTable) load(plan Plan) {
 	p.unstoredKept, p.delayedKept = false, false
 
 	p.replaceJobs(plan.Jobs)
-	p.link()
+	p.link(plan.Jobs)
 	p.releaseMovedJobs(previous, now)
 	for _, c := range p.chains {
 		c.lane = localLane
@@ -147,11 +148,13 @@ func (p *jobTable) lacks(key string) bool {
 }
 
 // shares reports whether each firing of the job runs on a single elected node rather than on every node.
-func (p *jobTable) shares(job *Job) bool { return p.elect && job.ClusterPolicy != election.EveryNode }
+func (p *jobTable) shares(job *jobspec.Job) bool {
+	return p.elect && job.ClusterPolicy != election.EveryNode
+}
 
 // scope returns the node whose records are relevant for the job: this node for a job that runs on every node,
 // and "" (all nodes) for a shared job.
-func (p *jobTable) scope(job *Job) string {
+func (p *jobTable) scope(job *jobspec.Job) string {
 	if p.shares(job) {
 		return ""
 	}
@@ -160,8 +163,8 @@ func (p *jobTable) scope(job *Job) string {
 
 // replaceJobs gives the tracked jobs their new definitions. Open rounds keep the old definitions, unless the
 // job was disabled or its node selector changed.
-func (p *jobTable) replaceJobs(jobs []*Job) {
-	kept := make(map[string]map[core.Run]*Job)
+func (p *jobTable) replaceJobs(jobs []*jobspec.Job) {
+	kept := make(map[string]map[core.Run]*jobspec.Job)
 	for _, c := range p.chains {
 		for _, key := range c.keys() {
 			if open := p.openWork(key); len(open) > 0 {
@@ -175,24 +178,24 @@ func (p *jobTable) replaceJobs(jobs []*Job) {
 	p.jobs, p.kept = make([]*trackedJob, len(jobs)), kept
 	for i, job := range jobs {
 		e := cmp.Or(p.byName[job.Name], &trackedJob{name: job.Name, owner: undecided})
-		if e.lastJob != nil && e.lastJob.queues() {
+		if e.lastJob != nil && queuesFirings(e.lastJob) {
 			e.queued = millis(p.now())
 		}
 		e.job, e.lastJob, e.index = job, job, i
 		p.byName[job.Name], p.jobs[i] = e, e
 	}
 	for _, open := range kept {
-		maps.DeleteFunc(open, func(run core.Run, old *Job) bool {
+		maps.DeleteFunc(open, func(run core.Run, old *jobspec.Job) bool {
 			job := p.byName[run.Job].job
 			if job == nil {
-				return !old.step()
+				return !old.IsStep()
 			}
 			nodesChanged := job.Excluded != old.Excluded || job.Nodes.String() != old.Nodes.String()
 			return !job.Enabled || nodesChanged
 		})
 		for run, old := range open {
 			if job := p.byName[run.Job].job; job != nil && run.Attempt == 0 {
-				open[run] = old.updated(job)
+				open[run] = updatedDefinition(old, job)
 			}
 		}
 	}
@@ -221,7 +224,7 @@ func (p *jobTable) recorded(name string) *trackedJob {
 	if e := p.byName[name]; e != nil {
 		return e
 	}
-	return &trackedJob{name: name, lastJob: &Job{Name: name}, owner: undecided}
+	return &trackedJob{name: name, lastJob: &jobspec.Job{Name: name}, owner: undecided}
 }
 
 // configure passes the chains to the loop.
@@ -270,7 +273,7 @@ func (p *jobTable) chainIn(c *jobChain, l core.Lane) *core.Chain {
 	out := &core.Chain{Key: l.Key(c.name), Timetable: c.table, Loaded: c.loaded, Previous: c.previous, MaxWaiting: OwedLimit, SingleNode: l == localLane}
 	for _, e := range c.members {
 		if !e.retired {
-			out.Jobs = append(out.Jobs, e.job.rules(l))
+			out.Jobs = append(out.Jobs, rulesOf(e.job, l))
 		}
 	}
 	if l != localLane && c.mayRunAlone() {
@@ -284,7 +287,7 @@ func (p *jobTable) chainIn(c *jobChain, l core.Lane) *core.Chain {
 		out.Timetable, out.Previous = core.Never, c.table
 	case l == localLane:
 		out.FollowsClockBack = !c.firsts[0].job.Schedule.FixedTime()
-		applySplay(out, c.splayOn(p.node()))
+		applySplay(out, lengthOf(c.splay))
 	default:
 		out.LoadedBeforeRestart = c.loadedBeforeRestart
 	}

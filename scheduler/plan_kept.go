@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // This file lets open rounds keep their original job definitions across a reload.
 
 // openWork returns the job definitions that a reload must preserve for a state. They cover runs in progress
 // and the unfinished work of rounds with several jobs.
-func (p *jobTable) openWork(key string) (open map[core.Run]*Job) {
+func (p *jobTable) openWork(key string) (open map[core.Run]*jobspec.Job) {
 	for _, r := range p.loop.State(key).Rounds {
 		for _, w := range r.Work {
 			run := core.Run{Chain: key, Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt}
@@ -40,7 +41,7 @@ func (p *jobTable) openWork(key string) (open map[core.Run]*Job) {
 				run.Attempt = 0
 			}
 			if open == nil {
-				open = make(map[core.Run]*Job)
+				open = make(map[core.Run]*jobspec.Job)
 			}
 			open[run] = job
 		}
@@ -48,10 +49,10 @@ func (p *jobTable) openWork(key string) (open map[core.Run]*Job) {
 	return open
 }
 
-// updated returns the definition that an open round uses after a reload. The definition takes over changes to
+// updatedDefinition returns the definition that an open round uses after a reload. The definition takes over changes to
 // the shared limits, and a change from an approval to a command or back. It keeps its old dependencies, so
 // that the job cannot bypass an approval.
-func (j *Job) updated(to *Job) *Job {
+func updatedDefinition(j, to *jobspec.Job) *jobspec.Job {
 	next := *j
 	if to.Approval != j.Approval {
 		next = *to
@@ -75,7 +76,7 @@ func (p *jobTable) releaseMovedJobs(previous map[string]*jobChain, now time.Time
 		}
 	}
 	for key, kept := range p.kept {
-		maps.DeleteFunc(kept, func(run core.Run, _ *Job) bool { return movedFrom(core.Name(key), p.byName[run.Job]) })
+		maps.DeleteFunc(kept, func(run core.Run, _ *jobspec.Job) bool { return movedFrom(core.Name(key), p.byName[run.Job]) })
 	}
 }
 
@@ -97,7 +98,7 @@ func (p *jobTable) retire() {
 			}
 		}
 	}
-	maps.DeleteFunc(p.kept, func(key string, _ map[core.Run]*Job) bool { return !needed[key] })
+	maps.DeleteFunc(p.kept, func(key string, _ map[core.Run]*jobspec.Job) bool { return !needed[key] })
 	for _, e := range p.byName {
 		if e.job == nil {
 			p.remove(e)
@@ -106,7 +107,7 @@ func (p *jobTable) retire() {
 }
 
 // jobFor returns the definition that applies to a run, nil if its job is not known.
-func (p *jobTable) jobFor(run core.Run) *Job {
+func (p *jobTable) jobFor(run core.Run) *jobspec.Job {
 	e, kept := p.byName[run.Job], p.kept[run.Chain]
 	if e == nil {
 		return nil
@@ -135,7 +136,7 @@ func (p *jobTable) sweep(key string) {
 		return
 	}
 	open, ended := p.openWork(key), make(map[string]bool)
-	maps.DeleteFunc(kept, func(run core.Run, _ *Job) bool {
+	maps.DeleteFunc(kept, func(run core.Run, _ *jobspec.Job) bool {
 		ended[run.Job] = ended[run.Job] || open[run] == nil
 		return open[run] == nil
 	})
@@ -163,7 +164,7 @@ func (p *jobTable) keptRules(key string) (rules map[core.Run]*core.Job) {
 		if rules == nil {
 			rules = make(map[core.Run]*core.Job, len(p.kept[key]))
 		}
-		rules[run] = job.rules(core.LaneOf(key))
+		rules[run] = rulesOf(job, core.LaneOf(key))
 	}
 	return rules
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -76,9 +77,9 @@ func (a *agent) lastRun(t *testing.T, job string) history.Run {
 }
 
 // shell is a job that runs a command line in the agent's directory.
-func (a *agent) shell(t *testing.T, name, schedule, line string, change ...func(*Job)) *Job {
-	return testJob(t, name, schedule, append([]func(*Job){func(j *Job) {
-		j.Command = Command{Line: line}
+func (a *agent) shell(t *testing.T, name, schedule, line string, change ...func(*jobspec.Job)) *jobspec.Job {
+	return testJob(t, name, schedule, append([]func(*jobspec.Job){func(j *jobspec.Job) {
+		j.Command = jobspec.Command{Line: line}
 		j.WorkingDirectory = a.dir
 		j.CaptureStdout = true
 		j.KillTimeout = 30 * time.Second
@@ -89,9 +90,9 @@ const never = "0 0 1 1 * 2099"
 
 func TestProcessSeesItsFiring(t *testing.T) {
 	a := newAgent(t)
-	a.Apply(Plan{Jobs: []*Job{
+	a.Apply(Plan{Jobs: []*jobspec.Job{
 		a.shell(t, "tick", "* * * * * * *", `echo "$YACRON2_FIRING $YACRON2_JOB_NAME $YACRON2_ATTEMPT $YACRON2_NODE $YACRON2_RUN_ID $EXTRA" >> out`,
-			func(j *Job) { j.Environment = []EnvVar{{Key: "EXTRA", Value: "a b"}} }),
+			func(j *jobspec.Job) { j.Environment = []jobspec.EnvVar{{Key: "EXTRA", Value: "a b"}} }),
 		a.shell(t, "manual", never, `echo "[$YACRON2_FIRING] $(pwd) ${HOSTNAME:+host}" >> manual`),
 	}})
 	lines := a.wrote(t, "out", 3)
@@ -117,7 +118,7 @@ func TestProcessSeesItsFiring(t *testing.T) {
 
 func TestProcessCancelled(t *testing.T) {
 	a := newAgent(t)
-	a.Apply(Plan{Jobs: []*Job{a.shell(t, "j", never, `trap 'echo told >> out; exit 0' TERM; echo up >> out; while :; do sleep 0.05; done`)}})
+	a.Apply(Plan{Jobs: []*jobspec.Job{a.shell(t, "j", never, `trap 'echo told >> out; exit 0' TERM; echo up >> out; while :; do sleep 0.05; done`)}})
 	must(t, a.StartJob(context.Background(), "j"))
 	a.wrote(t, "out", 1)
 	s, _ := a.Job("j")
@@ -142,9 +143,9 @@ func TestProcessCancelled(t *testing.T) {
 func TestProcessReplaced(t *testing.T) {
 	a := newAgent(t)
 	// A second instance at the same time would find the directory there.
-	a.Apply(Plan{Jobs: []*Job{a.shell(t, "j", never,
+	a.Apply(Plan{Jobs: []*jobspec.Job{a.shell(t, "j", never,
 		`mkdir lock || echo overlap >> out; trap 'rmdir lock; exit 0' TERM; echo up >> out; while :; do sleep 0.05; done`,
-		concurrency(Replace))}})
+		concurrency(jobspec.Replace))}})
 	for i := range 3 {
 		must(t, a.StartJob(context.Background(), "j"))
 		a.wrote(t, "out", i+1)
@@ -158,9 +159,11 @@ func TestProcessOutcomes(t *testing.T) {
 	a := newAgent(t)
 	script := filepath.Join(a.dir, "script")
 	must(t, os.WriteFile(script, []byte("#!/bin/sh\n"), 0o644))
-	list := func(argv ...string) func(*Job) { return func(j *Job) { j.Command = Command{Argv: argv} } }
+	list := func(argv ...string) func(*jobspec.Job) {
+		return func(j *jobspec.Job) { j.Command = jobspec.Command{Argv: argv} }
+	}
 	jobs := map[string]struct {
-		job  *Job
+		job  *jobspec.Job
 		code int
 		want string
 	}{
@@ -170,7 +173,7 @@ func TestProcessOutcomes(t *testing.T) {
 		"stderr":      {a.shell(t, "stderr", never, "echo oops >&2"), 0, "failsWhen=producesStderr and stderr is not empty"},
 		"missing":     {a.shell(t, "missing", never, "", list("/nowhere/at-all")), 127, "failsWhen=nonzeroReturn and retcode=127"},
 		"not allowed": {a.shell(t, "not allowed", never, "", list(script)), 126, "failsWhen=nonzeroReturn and retcode=126"},
-		"too long": {a.shell(t, "too long", never, "exec sleep 60", func(j *Job) { j.ExecutionTimeout = 50 * time.Millisecond }),
+		"too long": {a.shell(t, "too long", never, "exec sleep 60", func(j *jobspec.Job) { j.ExecutionTimeout = 50 * time.Millisecond }),
 			-100, "failsWhen=nonzeroReturn and retcode=-100"},
 	}
 	var plan Plan
@@ -209,7 +212,7 @@ func TestProcessOutcomes(t *testing.T) {
 
 func TestProcessLogs(t *testing.T) {
 	a := newAgent(t)
-	a.Apply(Plan{Jobs: []*Job{
+	a.Apply(Plan{Jobs: []*jobspec.Job{
 		a.shell(t, "j", never, "echo one; while ! test -e go; do sleep 0.02; done; echo two"),
 		a.shell(t, "k", never, "echo k"),
 	}})
@@ -274,7 +277,7 @@ func TestProcessLogs(t *testing.T) {
 // Running jobs may finish; those that do not are cancelled.
 func TestProcessesAtTheEnd(t *testing.T) {
 	a := newAgent(t)
-	a.Apply(Plan{Jobs: []*Job{
+	a.Apply(Plan{Jobs: []*jobspec.Job{
 		a.shell(t, "short", never, "echo up >> out; while ! test -e go; do sleep 0.02; done"),
 		a.shell(t, "long", never, "echo up >> out; exec sleep 600"),
 	}})
@@ -309,8 +312,8 @@ func (a *agent) CancelJob(ctx context.Context, name string) error {
 
 func TestManualStartOfMissingProgram(t *testing.T) {
 	a := newAgent(t)
-	a.Apply(Plan{Jobs: []*Job{
-		a.shell(t, "argv", never, "", func(j *Job) { j.Command = Command{Argv: []string{"/no/such/program"}} }),
+	a.Apply(Plan{Jobs: []*jobspec.Job{
+		a.shell(t, "argv", never, "", func(j *jobspec.Job) { j.Command = jobspec.Command{Argv: []string{"/no/such/program"}} }),
 		a.shell(t, "shell", never, "/no/such/program"),
 		a.shell(t, "fails", never, "exit 3"),
 	}})

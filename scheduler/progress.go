@@ -45,7 +45,7 @@ func (d *Dispatcher) Progress(job string) *Progress {
 			p.FormerSince = timeOf(own.Clocks.HighestSince)
 		}
 	}
-	p.SharesSchedule = len(c.firsts) > 1 && !e.job.step()
+	p.SharesSchedule = len(c.firsts) > 1 && !e.job.IsStep()
 	p.HeldUntil = timeOf(heldUntil(&own, millis(d.now())))
 	add := func(first, last core.Time) {
 		p.Pending = append(p.Pending, history.Span{First: timeOf(first), Last: timeOf(last)})

@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // rebootPause is the delay before an undecided claim for an @reboot job is repeated.
@@ -66,9 +67,9 @@ func (r *reboots) names() map[string]bool {
 	return names
 }
 
-// bootSum returns a checksum of the file name and command of an @reboot crontab entry. Unlike the job's name,
+// bootSumOf returns a checksum of the file name and command of an @reboot crontab entry. Unlike the job's name,
 // the checksum does not change when other lines are edited. It is 0 for other jobs.
-func (j *Job) bootSum() uint32 {
+func bootSumOf(j *jobspec.Job) uint32 {
 	file, _, entry := strings.Cut(j.Name, ":")
 	if !entry || j.ScheduleText != "@reboot" {
 		return 0
@@ -82,7 +83,7 @@ func (r *reboots) adopted() map[*trackedJob]*instance {
 	left, found := slices.Collect(maps.Values(r.runs.byRun)), make(map[*trackedJob]*instance)
 	jobs := slices.DeleteFunc(slices.Clone(r.plan.jobs), func(e *trackedJob) bool { return !e.job.Enabled || !e.job.Schedule.Reboot() })
 	sameName := func(e *trackedJob, inst *instance) bool { return e == inst.tracked }
-	sameSum := func(e *trackedJob, inst *instance) bool { return inst.bootSum != 0 && inst.bootSum == e.job.bootSum() }
+	sameSum := func(e *trackedJob, inst *instance) bool { return inst.bootSum != 0 && inst.bootSum == bootSumOf(e.job) }
 	sameBoth := func(e *trackedJob, inst *instance) bool { return sameName(e, inst) && sameSum(e, inst) }
 	for _, matches := range []func(*trackedJob, *instance) bool{sameBoth, sameSum, sameName} {
 		left = slices.DeleteFunc(left, func(inst *instance) bool {
@@ -111,7 +112,7 @@ func (r *reboots) boot() {
 		case isShared:
 			r.pending[job.Name] = &pendingReboot{name: job.Name}
 			r.log.Info("@reboot job deferred until the cluster has an owner for it", "job", job.Name)
-		case adopted[e] != nil && (job.ConcurrencyPolicy != Replace || adopted[e].tracked != e):
+		case adopted[e] != nil && (job.ConcurrencyPolicy != jobspec.Replace || adopted[e].tracked != e):
 			// An @reboot job is often a service, so a second instance would run alongside the first forever.
 			r.outcomes.note(e, atBoot.With(DecidedRetired, CodeRunning, "the instance that an earlier agent started is still running"))
 		case pause != nil:
@@ -196,7 +197,7 @@ func (r *reboots) review(ran map[string]bool) {
 // decide handles one pending @reboot job, and reports whether it has to be claimed.
 func (r *reboots) decide(e *trackedJob, p *pendingReboot, ran bool) bool {
 	job := e.job
-	v := job.restrict(election.DecideReboot(job.ClusterPolicy, r.plan.elect, job.Electorate(r.roles.view), job.Name, ran), election.Defer)
+	v := job.DecideReboot(r.plan.elect, r.roles.view, ran)
 	switch pause := r.roles.pauseOf(e.name); {
 	case !job.Enabled:
 		r.retire(e, atBoot.With(DecidedRetired, CodeRemoved, "the job was disabled before it could run"))
@@ -312,7 +313,7 @@ func (r *reboots) take(ctx context.Context, name string) {
 		return
 	}
 	e := r.plan.byName[name]
-	if _, err := e.job.parameterValues(ctx); err != nil {
+	if _, err := parameterValues(ctx, e.job); err != nil {
 		return // the start will be refused
 	}
 	delete(r.pending, name)

@@ -10,14 +10,15 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestRebootJobsRunOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		boot := testJob(t, "boot", "@reboot")
-		h.begin(false, nil, boot, testJob(t, "off", "@reboot", func(j *Job) { j.Enabled = false }))
+		h.begin(false, nil, boot, testJob(t, "off", "@reboot", func(j *jobspec.Job) { j.Enabled = false }))
 		wait(time.Second)
-		h.Apply(Plan{Jobs: []*Job{boot, testJob(t, "later", "@reboot")}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{boot, testJob(t, "later", "@reboot")}})
 		wait(time.Hour)
 		equal(t, "boot", h.runner.of("boot"), []string{"00:00:00"})
 		equal(t, "off", h.runner.of("off"), nil)
@@ -31,7 +32,7 @@ func TestRebootJobsRunOnce(t *testing.T) {
 // A one-shot that ran before the node joined a cluster counts there too.
 func TestRebootBeforeElection(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		jobs := []*Job{testJob(t, "boot", "@reboot", leader), testJob(t, "here", "@reboot", policy(election.EveryNode))}
+		jobs := []*jobspec.Job{testJob(t, "boot", "@reboot", leader), testJob(t, "here", "@reboot", policy(election.EveryNode))}
 		h.begin(false, nil, jobs...)
 		wait(time.Second)
 		c := newFakeCoordinator(leading())
@@ -48,11 +49,11 @@ func TestRebootBeforeElection(t *testing.T) {
 
 func TestRebootUnderElection(t *testing.T) {
 	type step func(t *testing.T, h *harness, c *fakeCoordinator)
-	job := func(t *testing.T, p election.Policy) *Job { return testJob(t, "boot", "@reboot", policy(p)) }
-	apply := func(elect bool, change ...func(*Job)) step {
+	job := func(t *testing.T, p election.Policy) *jobspec.Job { return testJob(t, "boot", "@reboot", policy(p)) }
+	apply := func(elect bool, change ...func(*jobspec.Job)) step {
 		return func(t *testing.T, h *harness, _ *fakeCoordinator) {
-			j := testJob(t, "boot", "@reboot", append([]func(*Job){leader}, change...)...)
-			h.Apply(Plan{Elect: elect, Jobs: []*Job{j}})
+			j := testJob(t, "boot", "@reboot", append([]func(*jobspec.Job){leader}, change...)...)
+			h.Apply(Plan{Elect: elect, Jobs: []*jobspec.Job{j}})
 		}
 	}
 	lead := func(_ *testing.T, _ *harness, c *fakeCoordinator) { c.set(leading()) }
@@ -99,12 +100,12 @@ func TestRebootUnderElection(t *testing.T) {
 		"election switched off": {policy: election.Leader, view: following, manager: true,
 			steps: []step{apply(false)}, starts: []string{"00:00:10"}},
 		"disabled": {policy: election.Leader, view: following, manager: true,
-			steps: []step{apply(true, func(j *Job) { j.Enabled = false }), apply(true), lead}},
+			steps: []step{apply(true, func(j *jobspec.Job) { j.Enabled = false }), apply(true), lead}},
 		"every node from now on": {policy: election.Leader, view: following, manager: true,
 			steps: []step{apply(true, policy(election.EveryNode)), apply(true), lead}},
 		"scheduled from now on": {policy: election.Leader, view: following, manager: true,
 			steps: []step{func(t *testing.T, h *harness, _ *fakeCoordinator) {
-				h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "boot", "@yearly", leader)}})
+				h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "boot", "@yearly", leader)}})
 			}, apply(true), lead}},
 		"started by hand": {policy: election.Leader, view: following, manager: true,
 			steps: []step{func(t *testing.T, h *harness, _ *fakeCoordinator) {
@@ -126,7 +127,7 @@ func TestRebootUnderElection(t *testing.T) {
 				if c.prepare != nil {
 					c.prepare(t, h, co)
 				}
-				h.Apply(Plan{Elect: true, Jobs: []*Job{job(t, c.policy)}})
+				h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{job(t, c.policy)}})
 				if c.manager {
 					h.SetCoordinator(co)
 				}
@@ -210,10 +211,10 @@ func TestRebootWaitsForTheNewJobSet(t *testing.T) {
 		job := testJob(t, "boot", "@reboot", prefer)
 		c := newFakeCoordinator(withJobSet("v1:old", following()))
 		h.SetCoordinator(c)
-		h.Apply(Plan{Elect: true, Jobs: []*Job{job}, JobSet: "v1:old"})
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{job}, JobSet: "v1:old"})
 		must(t, h.Start(t.Context()))
 		wait(time.Second)
-		h.Apply(Plan{Elect: true, Jobs: []*Job{job}, JobSet: "v1:new"})
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{job}, JobSet: "v1:new"})
 		c.set(withJobSet("v1:old", leading()))
 		wait(time.Second)
 		equal(t, "recorded under the old set", c.marks, nil)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -49,9 +50,9 @@ func TestNewDispatcherNeeds(t *testing.T) {
 
 func TestDecidedFiringIsNoLongerPending(t *testing.T) {
 	var r decisionRing
-	r.add(new(Job), Decided{Firing: oneOClock, Trigger: TriggerSchedule, Outcome: DecidedPending})
-	r.add(new(Job), Decided{Firing: oneOClock.Add(time.Hour), Trigger: TriggerSchedule, Outcome: DecidedSkipped})
-	r.add(new(Job), Decided{Firing: oneOClock, Trigger: TriggerLate, Outcome: DecidedRun})
+	r.add(new(jobspec.Job), Decided{Firing: oneOClock, Trigger: TriggerSchedule, Outcome: DecidedPending})
+	r.add(new(jobspec.Job), Decided{Firing: oneOClock.Add(time.Hour), Trigger: TriggerSchedule, Outcome: DecidedSkipped})
+	r.add(new(jobspec.Job), Decided{Firing: oneOClock, Trigger: TriggerLate, Outcome: DecidedRun})
 	require.Len(t, r.rows, 2, "decisions")
 	assert.Equal(t, DecidedSkipped, r.rows[0].Outcome, "oldest decision")
 }
@@ -61,12 +62,12 @@ func TestDecisionsCoalesce(t *testing.T) {
 	at := time.Unix(1_900_000_000, 0)
 	step := func(n int) time.Time { return at.Add(time.Duration(n) * time.Minute) }
 	for i := range 100 {
-		r.add(new(Job), Decided{Firing: step(i), At: step(i), Outcome: DecidedSkipped, Code: "not-leader", Owner: "a"})
+		r.add(new(jobspec.Job), Decided{Firing: step(i), At: step(i), Outcome: DecidedSkipped, Code: "not-leader", Owner: "a"})
 	}
-	r.add(new(Job), Decided{Firing: step(100), Outcome: DecidedSkipped, Code: "not-leader", Owner: "c"})
-	r.add(new(Job), Decided{Firing: step(101), Outcome: DecidedPending, Code: "unsettled"})
-	r.add(new(Job), Decided{Firing: step(101), Outcome: DecidedPending, Code: "conflict"})
-	r.add(new(Job), Decided{Firing: step(101), Outcome: DecidedRun, Code: "granted"})
+	r.add(new(jobspec.Job), Decided{Firing: step(100), Outcome: DecidedSkipped, Code: "not-leader", Owner: "c"})
+	r.add(new(jobspec.Job), Decided{Firing: step(101), Outcome: DecidedPending, Code: "unsettled"})
+	r.add(new(jobspec.Job), Decided{Firing: step(101), Outcome: DecidedPending, Code: "conflict"})
+	r.add(new(jobspec.Job), Decided{Firing: step(101), Outcome: DecidedRun, Code: "granted"})
 	require.Len(t, r.rows, 3, "decisions")
 	oldest, newest := r.rows[0], r.newest()
 	assert.Equal(t, 100, oldest.Count, "firings of the oldest decision")
@@ -77,7 +78,7 @@ func TestDecisionsCoalesce(t *testing.T) {
 	assert.Equal(t, 1, newest.Count, "firings of the newest decision")
 
 	for i := range 100 {
-		r.add(new(Job), Decided{Firing: step(200 + i), Outcome: DecidedRun, Code: time.Duration(i).String()})
+		r.add(new(jobspec.Job), Decided{Firing: step(200 + i), Outcome: DecidedRun, Code: time.Duration(i).String()})
 	}
 	if len(r.rows) != decisionsKept || r.rows[0].Code != "84ns" {
 		t.Errorf("%d rows from %+v", len(r.rows), r.rows[0])

@@ -5,6 +5,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -127,7 +128,7 @@ func (s *recorder) endWithoutProcess(e *trackedJob, r *history.Run) {
 // Event.Failed.
 func (s *recorder) reportRun(e *trackedJob, kind EventKind, r, failed *history.Run) {
 	job := e.lastJob
-	r.Unreported = job.notifies(r) || (kind == RunAbandoned && job.OnPermanentFailure != nil)
+	r.Unreported = notifiesOutcome(job, r) || (kind == RunAbandoned && job.OnPermanentFailure != nil)
 	s.logHistoryError(job, s.history.AddRun(*r))
 	s.events.add(Event{
 		Kind: kind, At: r.FinishedAt, Job: job, Chained: e.chained(),
@@ -137,7 +138,7 @@ func (s *recorder) reportRun(e *trackedJob, kind EventKind, r, failed *history.R
 	})
 }
 
-func (s *recorder) logHistoryError(job *Job, err error) {
+func (s *recorder) logHistoryError(job *jobspec.Job, err error) {
 	if err != nil {
 		s.log.Error("failed to write history", "job", job.Name, "error", err)
 	}

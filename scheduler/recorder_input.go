@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -40,14 +41,14 @@ func (s *recorder) describeJob(e *trackedJob) outcome.Job {
 	described := outcome.Job{
 		Name: e.name, Scope: s.plan.scope(job), HostJob: job.Local, EntryID: job.EntryID,
 		Enabled: job.Enabled, DisabledReason: job.DisabledReason, Retired: e.retired, Nodes: job.Nodes, Excluded: job.Excluded,
-		After: job.After, Replaces: job.ConcurrencyPolicy == Replace, RunsOnce: job.OnMissed == MissedRunOnce,
-		Queues: job.queues(), QueuedUntil: e.queued,
+		After: job.After, Replaces: job.ConcurrencyPolicy == jobspec.Replace, RunsOnce: job.OnMissed == jobspec.MissedRunOnce,
+		Queues: queuesFirings(job), QueuedUntil: e.queued,
 		StartingDeadline: job.StartingDeadline, MissedWithin: job.MissedWithin, RetryDelay: job.Retry.InitialDelay,
 		MayRunUnseen: s.roles.mayRunUnseen(e.chain), Decisions: e.decided.rows,
 	}
 	if e.chain != nil {
 		described.Chain = e.chain.name
-		described.HasLostAfter = job.contactLimit(e.chain.lane).LostAfter != 0
+		described.HasLostAfter = contactLimitOf(job, e.chain.lane).LostAfter != 0
 		described.NeedsNoMajority = e.chain.mayRunAlone()
 		described.SharesBacklog = len(e.chain.firsts) > 1
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -22,7 +23,7 @@ func TestRegroupingRepeatsNoFiring(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.begin(testJob(t, "dump", everyMinute, leader))
 		wait(50 * time.Second)
-		next := Plan{Elect: true, Jobs: []*Job{testJob(t, "prepare", everyMinute, leader), testJob(t, "dump", everyMinute, leader, after("prepare"))}}
+		next := Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "prepare", everyMinute, leader), testJob(t, "dump", everyMinute, leader, after("prepare"))}}
 		c.cut(c.a)
 		c.a.Apply(next)
 		wait(20 * time.Second)
@@ -39,7 +40,7 @@ func TestRegroupingBehindAnOutdatedLeader(t *testing.T) {
 	for name, parents := range map[string][2][]string{"into a chain": {nil, {"q"}}, "out of one": {{"p"}, nil}, "between two": {{"p"}, {"q"}}} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(t *testing.T, c *cluster) {
-				jobs := func(before []string) (list []*Job) {
+				jobs := func(before []string) (list []*jobspec.Job) {
 					for _, name := range before {
 						list = append(list, testJob(t, name, everyMinute, leader))
 					}
@@ -68,7 +69,7 @@ func TestRegroupingClosesOpenRounds(t *testing.T) {
 		h.lasts("dump", 10*time.Minute)
 		h.begin(false, nil, testJob(t, "dump", everyHour), testJob(t, "upload", everyHour, after("dump")))
 		wait(65 * time.Minute)
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "dump", everyHour), testJob(t, "assets", everyHour), testJob(t, "upload", everyHour, after("dump", "assets"))}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "dump", everyHour), testJob(t, "assets", everyHour), testJob(t, "upload", everyHour, after("dump", "assets"))}})
 		wait(20 * time.Minute)
 		equal(t, "hours of dump without a record", unaccounted(h, "dump", 1), nil)
 		equal(t, "missed", h.history.missedOf("upload"), []string{"01:00:00 removed"})
@@ -85,7 +86,7 @@ func TestRemovedStepSplitsItsChain(t *testing.T) {
 		h.lasts("a", 10*time.Minute)
 		h.begin(false, nil, testJob(t, "a", everyHour), testJob(t, "b", everyHour), testJob(t, "step", everyHour, after("a", "b")))
 		wait(65 * time.Minute)
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "a", everyHour), testJob(t, "b", "30 2 * * *")}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "a", everyHour), testJob(t, "b", "30 2 * * *")}})
 		wait(4 * time.Hour)
 		equal(t, "b", h.runner.of("b"), []string{"01:00:00", "02:30:00"})
 		equal(t, "step", h.runner.of("step"), []string{"01:10:00"})
@@ -95,7 +96,7 @@ func TestRemovedStepSplitsItsChain(t *testing.T) {
 // The state of b begins with the second agent, and that of a no longer has b.
 func TestSplitChainRecordsTheDowntimeOfAllItsJobs(t *testing.T) {
 	a, b := testJob(t, "a", everyHour), testJob(t, "b", everyHour)
-	for _, next := range [][]*Job{{a, b}, {b}} {
+	for _, next := range [][]*jobspec.Job{{a, b}, {b}} {
 		agents(t, 150*time.Minute, func(h *harness) {
 			h.begin(false, nil, a, b, testJob(t, "step", everyHour, after("a", "b")))
 			wait(time.Minute)
@@ -112,17 +113,17 @@ func TestSplitChainRecordsTheDowntimeOfAllItsJobs(t *testing.T) {
 }
 
 // withAndWithoutElection runs a test for a single agent and for a leader. begin and reload give it jobs.
-func withAndWithoutElection(t *testing.T, test func(t *testing.T, h *harness, begin, reload func(...*Job))) {
+func withAndWithoutElection(t *testing.T, test func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job))) {
 	for _, elect := range []bool{false, true} {
 		t.Run(fmt.Sprint("election ", elect), func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
-				test(t, h, func(jobs ...*Job) {
+				test(t, h, func(jobs ...*jobspec.Job) {
 					if elect {
 						h.begin(true, newFakeCoordinator(leading()), jobs...)
 					} else {
 						h.begin(false, nil, jobs...)
 					}
-				}, func(jobs ...*Job) { h.Apply(Plan{Elect: elect, Jobs: jobs}) })
+				}, func(jobs ...*jobspec.Job) { h.Apply(Plan{Elect: elect, Jobs: jobs}) })
 			})
 		})
 	}
@@ -131,10 +132,10 @@ func withAndWithoutElection(t *testing.T, test func(t *testing.T, h *harness, be
 // One job has run at 02:00, and the other one still waits for its turn, when they become first jobs of one chain.
 func TestJoinedChainRecordsTheBacklogOfEachJob(t *testing.T) {
 	for _, names := range [][2]string{{"a", "b"}, {"b", "a"}} {
-		withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 			ran, behind := testJob(t, names[0], everyHour, leader), testJob(t, names[1], everyHour, leader, uses("db", 1))
 			hog := testJob(t, "hog", "30 0 * * *", leader, uses("db", 1))
-			ran.OnMissed = MissedRunAll
+			ran.OnMissed = jobspec.MissedRunAll
 			h.lasts("hog", 2*time.Hour)
 			begin(hog, ran, behind)
 			wait(125 * time.Minute)
@@ -152,7 +153,7 @@ func TestJoinedChainRecordsTheBacklogOfEachJob(t *testing.T) {
 // Chain b still owes 02:00 when it gets the step. In chain a, the step has run for that firing, or waits for it.
 func TestMovedStepRunsOncePerFiring(t *testing.T) {
 	for lasts, want := range map[time.Duration][]string{time.Minute: {"01:00/1", "02:00/1", "03:00/1"}, 45 * time.Minute: {"01:00/1", "03:00/1"}} {
-		withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 			hog, a, b := testJob(t, "hog", "30 0 * * *", leader, uses("db", 1)), testJob(t, "a", everyHour, leader), testJob(t, "b", everyHour, leader, uses("db", 1))
 			h.runner.behave = func(job string, _ int) behaviour {
 				return behaviour{lasts: map[string]time.Duration{"hog": 2 * time.Hour, "a": lasts}[job]}
@@ -175,7 +176,7 @@ func TestJobMovedIntoALongBacklogRepeatsNoFiring(t *testing.T) {
 		"step": {[]string{"a"}, []string{"b"}}, "first job becomes a step": {nil, []string{"b"}}, "first job": {},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+			withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 				hog, a := testJob(t, "hog", "1 0 * * *", leader, uses("db", 1)), testJob(t, "a", everyMinute, leader)
 				b, own := testJob(t, "b", everyMinute, leader, uses("db", 1)), testJob(t, "own", everyMinute, leader, after("b"))
 				h.runner.behave = func(job string, _ int) behaviour {
@@ -218,12 +219,12 @@ func TestFirstJobThatBecomesAStepRecordsItsWaitingFiring(t *testing.T) {
 // Neither has a record for a round that has begun, but only the new step has certainly not run.
 func TestBackfillOfJobsWithoutARecordInTheirRound(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		slow, other := testJob(t, "slow", everyHour, concurrency(Replace)), testJob(t, "other", everyHour)
+		slow, other := testJob(t, "slow", everyHour, concurrency(jobspec.Replace)), testJob(t, "other", everyHour)
 		step := testJob(t, "step", everyHour, after("slow", "other"))
 		h.lasts("slow", 70*time.Minute)
 		h.begin(false, nil, slow, other, step)
 		wait(130 * time.Minute)
-		h.Apply(Plan{Jobs: []*Job{slow, other, step, testJob(t, "new", everyHour, after("other"))}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{slow, other, step, testJob(t, "new", everyHour, after("other"))}})
 		_, err := h.StartFiring(t.Context(), "slow", oneOClock, false, 0)
 		wantError(t, err, ErrRan)
 		_, err = h.StartFiring(t.Context(), "new", oneOClock, false, 0)
@@ -235,7 +236,7 @@ func TestRegroupingAllowsNoSecondBackfill(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.begin(false, nil, testJob(t, "j", everyMinute))
 		wait(70 * time.Minute) // the history no longer has the first runs
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "j", everyMinute), testJob(t, "a", everyMinute), testJob(t, "step", everyMinute, after("a", "j"))}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "j", everyMinute), testJob(t, "a", everyMinute), testJob(t, "step", everyMinute, after("a", "j"))}})
 		wait(time.Second)
 		_, err := h.StartFiring(t.Context(), "j", oneOClock.Add(-55*time.Minute), false, 0)
 		wantError(t, err, ErrRan)
@@ -247,7 +248,7 @@ func TestNewPolicyAllowsNoSecondBackfill(t *testing.T) {
 		c.begin(testJob(t, "j", everyHour, leader))
 		wait(61 * time.Minute)
 		for _, h := range c.nodes() {
-			h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "j", everyHour)}})
+			h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "j", everyHour)}})
 		}
 		wait(time.Hour)
 		_, err := c.b.StartFiring(t.Context(), "j", oneOClock, false, 0)
@@ -270,7 +271,7 @@ func TestChainIsRemovedWhileARequestWaits(t *testing.T) {
 		h.begin(false, nil, testJob(t, "dump", everyHour, uses("db", 1)), testJob(t, "upload", everyHour, after("dump"), uses("db", 1)))
 		wait(65 * time.Minute)
 		waitsForASlot(t, h, "upload")
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "other", everyHour)}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "other", everyHour)}})
 		wait(20 * time.Minute)
 		equal(t, "upload", h.runner.of("upload"), nil)
 	})
@@ -278,13 +279,13 @@ func TestChainIsRemovedWhileARequestWaits(t *testing.T) {
 
 // A failure holds the job in whichever state its next firing is decided.
 func TestOnlyIfLastSucceededAcrossStates(t *testing.T) {
-	guarded := func(j *Job) { j.OnlyIfLastSucceeded = true }
+	guarded := func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }
 	t.Run("the key is added", func(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.failsOnce()
 			h.begin(false, nil, testJob(t, "j", everyMinute))
 			wait(70 * time.Second)
-			h.Apply(Plan{Jobs: []*Job{testJob(t, "j", everyMinute, guarded)}})
+			h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "j", everyMinute, guarded)}})
 			wait(2 * time.Minute)
 			equal(t, "starts", h.firings("j"), []string{"00:01/1"})
 		})
@@ -293,7 +294,7 @@ func TestOnlyIfLastSucceededAcrossStates(t *testing.T) {
 		"no majority": func(c *cluster) { c.cut(c.nodes()...) },
 		"regrouped": func(c *cluster) {
 			for _, h := range c.nodes() {
-				h.Apply(Plan{Elect: true, Jobs: []*Job{c.jobs[0], testJob(c.t, "a", everyMinute, prefer), testJob(c.t, "step", everyMinute, prefer, after("a", "j"))}})
+				h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{c.jobs[0], testJob(c.t, "a", everyMinute, prefer), testJob(c.t, "step", everyMinute, prefer, after("a", "j"))}})
 			}
 		},
 	} {
@@ -319,7 +320,7 @@ func TestRetryAfterAReloadTakesItsNewSlot(t *testing.T) {
 		long, again := testJob(t, "long", everyHour, uses("db", 1)), retries(1, time.Minute, time.Minute)
 		h.begin(false, nil, long, testJob(t, "j", everyHour, again))
 		wait(61 * time.Minute)
-		h.Apply(Plan{Jobs: []*Job{long, testJob(t, "j", everyHour, again, uses("db", 1))}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{long, testJob(t, "j", everyHour, again, uses("db", 1))}})
 		wait(55 * time.Minute)
 		equal(t, "j", h.runner.of("j"), []string{"01:00:00", "01:50:00"})
 	})

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -12,7 +13,7 @@ import (
 
 // At 03:05 one round of the step runs, and another waits, in the former state.
 func TestStepRunsOneRoundAtATimeAcrossStates(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.lasts("step", 90*time.Minute)
 		begin(testJob(t, "dump", everyHour, leader), testJob(t, "step", everyHour, leader, after("dump")))
 		wait(185 * time.Minute)
@@ -28,14 +29,14 @@ func TestStepRunsOneRoundAtATimeAcrossStates(t *testing.T) {
 func TestForbidAcrossStates(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.c.lasts("j", 2*time.Hour)
-		j := testJob(t, "j", everyHour, leader, concurrency(Forbid))
+		j := testJob(t, "j", everyHour, leader, concurrency(jobspec.Forbid))
 		c.begin(j)
 		wait(30 * time.Minute)
 		_, err := c.c.Dispatcher.StartJob(t.Context(), "j", 0)
 		must(t, err)
 		wait(time.Minute)
 		for _, h := range c.nodes() {
-			h.Apply(Plan{Elect: true, Jobs: []*Job{j, testJob(t, "a", everyHour, leader), testJob(t, "step", everyHour, leader, after("a", "j"))}})
+			h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{j, testJob(t, "a", everyHour, leader), testJob(t, "step", everyHour, leader, after("a", "j"))}})
 		}
 		wait(150 * time.Minute)
 		c.ran("j", "a 03:00/1", "c none/1")
@@ -53,7 +54,7 @@ func TestStepWaitsForAnotherNodeAcrossStates(t *testing.T) {
 		must(t, err)
 		wait(time.Minute)
 		for _, h := range c.nodes() {
-			h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "a", everyHour, leader), testJob(t, "dump", everyHour, leader, after("a")), step}})
+			h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "a", everyHour, leader), testJob(t, "dump", everyHour, leader, after("a")), step}})
 		}
 		wait(55 * time.Minute)
 		equal(t, "step", c.a.runner.of("step"), []string{"01:20:00"})
@@ -61,7 +62,7 @@ func TestStepWaitsForAnotherNodeAcrossStates(t *testing.T) {
 }
 
 func TestMovedJobRecordsItsPendingRetry(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.failsOnce()
 		j := testJob(t, "j", everyHour, leader, retries(1, 20*time.Minute, 20*time.Minute))
 		begin(j)
@@ -73,8 +74,8 @@ func TestMovedJobRecordsItsPendingRetry(t *testing.T) {
 }
 
 func TestJoiningJobLeavesTheBacklogToTheOthers(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
-		hog, a, b := testJob(t, "hog", "30 0 1 1 *", leader, uses("db", 1)), testJob(t, "a", everyHour, leader, uses("db", 1), onMissed(MissedRunAll)), testJob(t, "b", everyHour, leader)
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
+		hog, a, b := testJob(t, "hog", "30 0 1 1 *", leader, uses("db", 1)), testJob(t, "a", everyHour, leader, uses("db", 1), onMissed(jobspec.MissedRunAll)), testJob(t, "b", everyHour, leader)
 		h.lasts("hog", 4*time.Hour)
 		begin(hog, a, b)
 		wait(4*time.Hour + 5*time.Minute)
@@ -86,7 +87,7 @@ func TestJoiningJobLeavesTheBacklogToTheOthers(t *testing.T) {
 }
 
 func TestJobThatReturnsToItsStateAllowsNoSecondBackfill(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		j, p := testJob(t, "j", everyMinute, leader), testJob(t, "p", everyMinute, leader)
 		wait(10*time.Minute + time.Second)
 		begin(j)
@@ -106,7 +107,7 @@ func TestJobThatReturnsToItsStateAllowsNoSecondBackfill(t *testing.T) {
 }
 
 func TestBackfillSkipsAStepThatHadTheFiringBeforeItMoved(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		prepare, dump := testJob(t, "prepare", everyHour, leader), testJob(t, "dump", everyHour, leader)
 		begin(dump)
 		wait(65 * time.Minute)
@@ -123,8 +124,8 @@ func TestBackfillSkipsAStepThatHadTheFiringBeforeItMoved(t *testing.T) {
 }
 
 func TestStepWithANewLimitStillWaitsForItsApproval(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
-		build, check := testJob(t, "build", everyHour, leader), testJob(t, "check", everyHour, leader, after("build"), func(j *Job) { j.Approval = true })
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
+		build, check := testJob(t, "build", everyHour, leader), testJob(t, "check", everyHour, leader, after("build"), func(j *jobspec.Job) { j.Approval = true })
 		begin(build, check, testJob(t, "deploy", everyHour, leader, after("check")))
 		wait(65 * time.Minute)
 		reload(build, check, testJob(t, "backup", everyHour, leader, after("check")), testJob(t, "deploy", everyHour, leader, after("backup"), uses("db", 1)))
@@ -134,7 +135,7 @@ func TestStepWithANewLimitStillWaitsForItsApproval(t *testing.T) {
 }
 
 func TestSwappedStepsWithANewLimitEndTheirRound(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.lasts("dump", 10*time.Minute)
 		dump := testJob(t, "dump", everyHour, leader)
 		begin(dump, testJob(t, "x", everyHour, leader, after("dump")), testJob(t, "y", everyHour, leader, after("x")))
@@ -156,7 +157,7 @@ func TestStepStartsWhenItsRunInAFormerStateEnds(t *testing.T) {
 		must(t, err)
 		wait(time.Minute)
 		for _, h := range c.nodes() {
-			h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "dump2", daily, leader), testJob(t, "step", daily, leader, after("dump2"))}})
+			h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "dump2", daily, leader), testJob(t, "step", daily, leader, after("dump2"))}})
 		}
 		wait(23 * time.Hour)
 		equal(t, "step", c.a.runner.of("step"), []string{"01:20:00"})
@@ -164,7 +165,7 @@ func TestStepStartsWhenItsRunInAFormerStateEnds(t *testing.T) {
 }
 
 func TestRepeatedRoundEndsTheRetriesInAFormerState(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.runner.behave = func(job string, n int) behaviour { return behaviour{code: map[string]int{"dump": max(0, 2-n)}[job]} }
 		dump, step := testJob(t, "dump", atOne, leader, retries(1, 20*time.Minute, 20*time.Minute)), testJob(t, "step", atOne, leader, after("dump"))
 		begin(dump, step)
@@ -184,7 +185,7 @@ func TestRepeatedRoundEndsTheRetriesInAFormerState(t *testing.T) {
 
 // Generated jobs may get new names every day.
 func TestRemovedJobsAreForgotten(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.cfg.ClockSet = make(chan struct{})
 		begin(testJob(t, "old", atOne, leader))
 		wait(2 * time.Hour)
@@ -205,7 +206,7 @@ func TestMissOfAJobThatJoinsAChainAdmitsARun(t *testing.T) {
 		wait(time.Hour - time.Second)
 		co.set(cutOff())
 		wait(5 * time.Second)
-		h.Apply(Plan{Elect: true, Jobs: []*Job{dump, testJob(t, "j", everyHour, leader, after("dump"))}})
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{dump, testJob(t, "j", everyHour, leader, after("dump"))}})
 		co.set(leading())
 		wait(time.Minute)
 		equal(t, "j", h.firings("j"), []string{"01:00/1"})
@@ -221,7 +222,7 @@ func TestStepThatLeavesAChainRecordsThePendingFiring(t *testing.T) {
 		wait(time.Hour - time.Second)
 		co.set(cutOff())
 		wait(5 * time.Second)
-		h.Apply(Plan{Elect: true, Jobs: []*Job{dump, testJob(t, "j", everyHour, leader)}})
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{dump, testJob(t, "j", everyHour, leader)}})
 		co.set(leading())
 		wait(time.Hour)
 		equal(t, "dump", h.firings("dump"), []string{"01:00/1", "02:00/1"})

@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // These reloads change jobs that have a backlog or an open round.
 
-func disabled(j *Job) { j.Enabled = false }
+func disabled(j *jobspec.Job) { j.Enabled = false }
 
 // unaccounted returns the hours whose firings have no record.
 func unaccounted(h *harness, job string, hours ...int) (lost []int) {
@@ -26,7 +27,7 @@ func unaccounted(h *harness, job string, hours ...int) (lost []int) {
 }
 
 func TestDisabledJobRecordsItsBacklog(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		hog := testJob(t, "hog", "30 0 1 1 *", leader, uses("db", 1))
 		h.lasts("hog", 5*time.Hour)
 		begin(hog, testJob(t, "j", everyHour, leader, uses("db", 1)))
@@ -38,7 +39,7 @@ func TestDisabledJobRecordsItsBacklog(t *testing.T) {
 }
 
 func TestDisabledFirstJobRecordsItsPartOfASharedBacklog(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		hog, b := testJob(t, "hog", "30 0 1 1 *", leader, uses("db", 1)), testJob(t, "b", everyHour, leader, uses("db", 1))
 		h.lasts("hog", 5*time.Hour)
 		begin(hog, testJob(t, "a", everyHour, leader, uses("db", 1)), b, testJob(t, "step", everyHour, leader, after("a", "b")))
@@ -50,14 +51,14 @@ func TestDisabledFirstJobRecordsItsPartOfASharedBacklog(t *testing.T) {
 }
 
 func TestJobThatIsDisabledWhileItCatchesUpCanBeBackfilled(t *testing.T) {
-	j := testJob(t, "j", everyHour, onMissed(MissedRunAll))
+	j := testJob(t, "j", everyHour, onMissed(jobspec.MissedRunAll))
 	agents(t, 4*time.Hour+5*time.Minute, func(h *harness) { h.begin(false, nil, j); wait(time.Minute) }, func(h *harness) {
 		h.lasts("j", 10*time.Minute)
 		h.begin(false, nil, j)
 		wait(time.Minute)
-		h.Apply(Plan{Jobs: []*Job{testJob(t, "j", everyHour, onMissed(MissedRunAll), disabled)}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "j", everyHour, onMissed(jobspec.MissedRunAll), disabled)}})
 		wait(30 * time.Minute)
-		h.Apply(Plan{Jobs: []*Job{j}})
+		h.Apply(Plan{Jobs: []*jobspec.Job{j}})
 		wait(time.Minute)
 		equal(h.t, "hours without a record", unaccounted(h, "j", 1, 2, 3, 4), nil)
 		_, err := h.StartFiring(h.t.Context(), "j", oneOClock.Add(time.Hour), false, 0)
@@ -66,10 +67,10 @@ func TestJobThatIsDisabledWhileItCatchesUpCanBeBackfilled(t *testing.T) {
 }
 
 func TestRemovedStepDoesNotKeepALimitHigh(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: 10 * time.Minute} }
-		jobs := func(n int) []*Job {
-			return []*Job{testJob(t, "x", "0 5 * * *", leader, uses("db", n)), testJob(t, "y", "0 5 * * *", leader, uses("db", n)), testJob(t, "dump", "0 1 * * *", leader)}
+		jobs := func(n int) []*jobspec.Job {
+			return []*jobspec.Job{testJob(t, "x", "0 5 * * *", leader, uses("db", n)), testJob(t, "y", "0 5 * * *", leader, uses("db", n)), testJob(t, "dump", "0 1 * * *", leader)}
 		}
 		begin(append(jobs(2), testJob(t, "step", "0 1 * * *", leader, after("dump"), uses("db", 2)))...)
 		wait(65 * time.Minute)
@@ -80,7 +81,7 @@ func TestRemovedStepDoesNotKeepALimitHigh(t *testing.T) {
 }
 
 func TestNewLimitAppliesToOpenRounds(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.runner.behave = func(job string, _ int) behaviour {
 			return behaviour{lasts: map[string]time.Duration{"hog": 50 * time.Minute, "dump": 10 * time.Minute}[job]}
 		}
@@ -94,10 +95,10 @@ func TestNewLimitAppliesToOpenRounds(t *testing.T) {
 }
 
 func TestRenamedLimitAppliesToOpenRounds(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: 10 * time.Minute} }
-		jobs := func(limit string) []*Job {
-			return []*Job{testJob(t, "dump", everyHour, leader), testJob(t, "x", everyHour, leader, after("dump"), uses(limit, 1)), testJob(t, "y", everyHour, leader, after("dump"), uses(limit, 1))}
+		jobs := func(limit string) []*jobspec.Job {
+			return []*jobspec.Job{testJob(t, "dump", everyHour, leader), testJob(t, "x", everyHour, leader, after("dump"), uses(limit, 1)), testJob(t, "y", everyHour, leader, after("dump"), uses(limit, 1))}
 		}
 		begin(jobs("db")...)
 		wait(65 * time.Minute)
@@ -108,9 +109,9 @@ func TestRenamedLimitAppliesToOpenRounds(t *testing.T) {
 }
 
 func TestApprovalBecomesACommandInOpenRounds(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		dump, send := testJob(t, "dump", everyHour, leader), testJob(t, "send", everyHour, leader, after("check"))
-		begin(dump, testJob(t, "check", everyHour, leader, after("dump"), func(j *Job) { j.Approval = true }), send)
+		begin(dump, testJob(t, "check", everyHour, leader, after("dump"), func(j *jobspec.Job) { j.Approval = true }), send)
 		wait(65 * time.Minute)
 		reload(dump, testJob(t, "check", everyHour, leader, after("dump")), send)
 		wait(2 * time.Hour)
@@ -120,7 +121,7 @@ func TestApprovalBecomesACommandInOpenRounds(t *testing.T) {
 
 // The second agent can load only the first job of the chain.
 func TestIncompletePlanRemovesNothing(t *testing.T) {
-	jobs := []*Job{testJob(t, "dump", everyHour, onMissed(MissedRunAll)), testJob(t, "step", everyHour, after("dump")),
+	jobs := []*jobspec.Job{testJob(t, "dump", everyHour, onMissed(jobspec.MissedRunAll)), testJob(t, "step", everyHour, after("dump")),
 		testJob(t, "plain", everyHour), testJob(t, "flaky", atOne, retries(1, time.Hour, time.Hour))}
 	agents(t, 0, func(h *harness) {
 		h.failFirst("flaky")
@@ -140,16 +141,16 @@ func TestIncompletePlanRemovesNothing(t *testing.T) {
 
 // The second agent has never had the old schedule, as after a rolling update. Firings are at noon in January 2000.
 func TestNextAgentHasAnotherSchedule(t *testing.T) {
-	daily := func(text string, except ...int) *Job {
+	daily := func(text string, except ...int) *jobspec.Job {
 		var days schedule.DateSet
 		for _, day := range except {
 			must(t, days.Add(fmt.Sprintf("2000-01-%02d", day)))
 		}
-		return testJob(t, "j", text, uses("db", 1), onMissed(MissedRunAll), func(j *Job) { j.Schedule = j.Schedule.Except(days.Dates()) })
+		return testJob(t, "j", text, uses("db", 1), onMissed(jobspec.MissedRunAll), func(j *jobspec.Job) { j.Schedule = j.Schedule.Except(days.Dates()) })
 	}
 	const noon = "0 12 * * *"
 	for name, c := range map[string]struct {
-		old, next   *Job
+		old, next   *jobspec.Job
 		ran, missed []int // days; the agents are down on 8 to 10
 	}{
 		"another time": {daily(noon, 4), daily("0 13 * * *"), []int{1, 2, 3, 5, 6, 7}, []int{8, 9, 10}},

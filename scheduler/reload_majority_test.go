@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // A reload reaches the scheduler first, then the view, and then the rows of the peers in that view.
@@ -16,7 +17,7 @@ func TestNewJobWaitsUntilTheMajorityIsCountedAgain(t *testing.T) {
 		must(t, h.Start(t.Context()))
 		wait(59 * time.Second)
 
-		h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "added", "* * * * *", leader)}, JobSet: "v1:new"})
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "added", "* * * * *", leader)}, JobSet: "v1:new"})
 		wait(2 * time.Second)
 		equal(t, "starts with the old view", h.runner.of("added"), nil)
 

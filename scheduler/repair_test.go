@@ -9,9 +9,10 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-func isApproval(j *Job) { j.Approval = true }
+func isApproval(j *jobspec.Job) { j.Approval = true }
 
 // failFirst lets the first run of some jobs fail. Their other runs take a minute.
 func (h *harness) failFirst(jobs string) {
@@ -49,7 +50,7 @@ func (h *harness) repair(job string, again bool, refusal string, with ...string)
 
 // chain retry repeats what is missed.
 func TestDroppedRecordIsNoMiss(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*jobspec.Job)) {
 		const often = "* 1 * * *"
 		h.failFirst("tidy")
 		begin(testJob(t, "dump", often, leader), testJob(t, "pay", often, leader, after("dump")), testJob(t, "tidy", often, leader, after("pay")))
@@ -63,7 +64,7 @@ func TestDroppedRecordIsNoMiss(t *testing.T) {
 }
 
 func TestNewFirstJobHasNotMissedEarlierRounds(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		begin(testJob(t, "dump", atOne, leader), testJob(t, "pay", atOne, leader, after("dump")))
 		wait(61 * time.Minute)
 		reload(testJob(t, "new", atOne, leader), testJob(t, "renamed", atOne, leader, after("new")), testJob(t, "pay", atOne, leader, after("renamed")))
@@ -76,7 +77,7 @@ func TestNewFirstJobHasNotMissedEarlierRounds(t *testing.T) {
 }
 
 func TestBackfillPassesNoApprovalAndNoRunningJob(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*jobspec.Job)) {
 		const refusal = "-again runs it anyway"
 		h.lasts("dump", 2*time.Minute)
 		begin(testJob(t, "dump", atOne, leader), testJob(t, "copy", atOne, leader, after("dump")),
@@ -120,7 +121,7 @@ func TestBranchesAreRepeatedTogether(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.a.failFirst("left right")
 		c.begin(testJob(t, "dump", atOne, leader), testJob(t, "left", atOne, leader, after("dump")),
-			testJob(t, "right", atOne, leader, after("dump"), uses("db", 1), func(j *Job) { j.OnlyIfLastSucceeded = true }),
+			testJob(t, "right", atOne, leader, after("dump"), uses("db", 1), func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }),
 			testJob(t, "pay", atOne, leader, after("left", "right")), testJob(t, "tidy", atOne, leader, after("left", "right"), inAnyCase))
 		wait(61 * time.Minute)
 		must(t, c.a.PauseJob(history.Pause{Job: "right", Since: c.a.now(), Until: c.a.now().Add(time.Hour)}))
@@ -153,8 +154,8 @@ func TestCancelRetriesThroughAnotherNode(t *testing.T) {
 }
 
 func TestRenamedApprovalCanBeGivenAfterARestart(t *testing.T) {
-	jobs := func(gate string) []*Job {
-		return []*Job{testJob(t, "dump", atOne), testJob(t, gate, atOne, after("dump"), isApproval), testJob(t, "pay", atOne, after(gate))}
+	jobs := func(gate string) []*jobspec.Job {
+		return []*jobspec.Job{testJob(t, "dump", atOne), testJob(t, gate, atOne, after("dump"), isApproval), testJob(t, "pay", atOne, after(gate))}
 	}
 	approve := func(gate string, want error, runs ...string) func(*harness) {
 		return func(h *harness) {

@@ -3,13 +3,15 @@ package scheduler
 import (
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // A manual start does not wait for a slow store, so no state shows it.
 func TestReplaceSkipsAFiringBesideAnUnseenRunOfAnotherNode(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.b.lasts("j", time.Minute)
-		c.begin(testJob(t, "j", "* * * * *", leader, concurrency(Replace)))
+		c.begin(testJob(t, "j", "* * * * *", leader, concurrency(jobspec.Replace)))
 		wait(30 * time.Second)
 		c.b.co.stall(true)
 		must(t, c.b.StartJob(t.Context(), "j"))
@@ -24,7 +26,7 @@ func TestReplaceAcrossLanesLeavesOneRun(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 20 * time.Second} }
 		co := newFakeCoordinator(cutOff())
-		h.begin(true, co, testJob(t, "j", "1 0 * * *", leader, concurrency(Replace)))
+		h.begin(true, co, testJob(t, "j", "1 0 * * *", leader, concurrency(jobspec.Replace)))
 		wait(50 * time.Second)
 		must(t, h.StartJob(t.Context(), "j"))
 		time.AfterFunc(time.Second, func() { co.set(leading()) })
@@ -39,7 +41,7 @@ func TestReplaceAcrossLanesLeavesOneRun(t *testing.T) {
 func TestRunThatIsLeftFromAPartitionDoesNotStopReplace(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.c.lasts("j", time.Hour)
-		c.begin(testJob(t, "j", "* * * * *", prefer, concurrency(Replace)))
+		c.begin(testJob(t, "j", "* * * * *", prefer, concurrency(jobspec.Replace)))
 		wait(30 * time.Second)
 		c.cut(c.c)
 		wait(time.Minute)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -20,7 +21,7 @@ type reshaping struct {
 	rand   *rand.Rand
 	store  *sharedStore // nil without election
 	order  []string     // a job can follow those before it
-	jobs   map[string]*Job
+	jobs   map[string]*jobspec.Job
 	unit   time.Duration
 	period time.Duration // of all schedules: two or three units
 	policy election.Policy
@@ -37,7 +38,7 @@ func TestRandomRegrouping(t *testing.T) {
 				testutil.Costly(t)
 			}
 			synctest.Test(t, func(t *testing.T) {
-				r := &reshaping{rand: rand.New(rand.NewPCG(seed, 0)), order: []string{"a", "b", "c", "d"}, jobs: map[string]*Job{}, due: map[string][]time.Time{}}
+				r := &reshaping{rand: rand.New(rand.NewPCG(seed, 0)), order: []string{"a", "b", "c", "d"}, jobs: map[string]*jobspec.Job{}, due: map[string][]time.Time{}}
 				if seed%2 == 1 {
 					r.store = newSharedStore()
 				}
@@ -113,14 +114,14 @@ func (r *reshaping) edit(t *testing.T, i int) {
 			after(append(j.After, before)...)(j)
 		}
 	}
-	for _, change := range []func(*Job){uses("db", 1), retries(1, 4*time.Minute, 4*time.Minute)} {
+	for _, change := range []func(*jobspec.Job){uses("db", 1), retries(1, 4*time.Minute, 4*time.Minute)} {
 		if r.rand.IntN(3) == 0 {
 			change(j)
 		}
 	}
-	if !j.step() {
-		j.OnMissed = []OnMissed{MissedSkip, MissedRunOnce, MissedRunAll, MissedRunAll}[r.rand.IntN(4)]
-		j.ConcurrencyPolicy = []ConcurrencyPolicy{Allow, Allow, Forbid, Replace}[r.rand.IntN(4)]
+	if !j.IsStep() {
+		j.OnMissed = []jobspec.OnMissed{jobspec.MissedSkip, jobspec.MissedRunOnce, jobspec.MissedRunAll, jobspec.MissedRunAll}[r.rand.IntN(4)]
+		j.ConcurrencyPolicy = []jobspec.ConcurrencyPolicy{jobspec.Allow, jobspec.Allow, jobspec.Forbid, jobspec.Replace}[r.rand.IntN(4)]
 	}
 	t.Log(time.Now(), "EDIT", j.Name, j.After, j.Uses, j.Retry.Maximum, j.OnMissed, j.ConcurrencyPolicy)
 	r.jobs[j.Name] = j
@@ -160,7 +161,7 @@ func (r *reshaping) pass(d time.Duration) {
 	wait(d)
 	for at := from.Truncate(r.period).Add(r.period); !at.After(time.Now()); at = at.Add(r.period) {
 		for name, j := range r.jobs {
-			if !j.step() {
+			if !j.IsStep() {
 				r.due[name] = append(r.due[name], at)
 			}
 		}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestRetries(t *testing.T) {
@@ -54,9 +56,9 @@ func TestRetries(t *testing.T) {
 	t.Run("the next firing takes the place of a pending one", func(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.runner.behave = fails
-			h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(Forbid),
-				func(j *Job) {
-					j.Retry = Retry{Maximum: 20, InitialDelay: 7 * time.Second, MaximumDelay: 7 * time.Second, Multiplier: 1}
+			h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(jobspec.Forbid),
+				func(j *jobspec.Job) {
+					j.Retry = jobspec.Retry{Maximum: 20, InitialDelay: 7 * time.Second, MaximumDelay: 7 * time.Second, Multiplier: 1}
 				}))
 			wait(2*time.Minute + 10*time.Second)
 			equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "00:01:07", "00:01:14", "00:01:21", "00:01:28",
@@ -66,7 +68,7 @@ func TestRetries(t *testing.T) {
 	t.Run("a firing that Forbid keeps from starting leaves them alone", func(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.runner.behave = func(_ string, n int) behaviour { return behaviour{code: 1, lasts: 70 * time.Second} }
-			h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(Forbid), retries(3, 5*time.Second, 5*time.Second)))
+			h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(jobspec.Forbid), retries(3, 5*time.Second, 5*time.Second)))
 			wait(2*time.Minute + 20*time.Second)
 			equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "00:02:15"})
 		})
@@ -79,7 +81,7 @@ func TestRetries(t *testing.T) {
 				}
 				return behaviour{code: 1}
 			}
-			h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(Forbid), retries(1, 10*time.Second, 10*time.Second)))
+			h.begin(false, nil, testJob(t, "j", "0 * * * *", concurrency(jobspec.Forbid), retries(1, 10*time.Second, 10*time.Second)))
 			wait(time.Hour + 5*time.Second)
 			must(t, h.StartJob(context.Background(), "j"))
 			wait(10 * time.Second) // 01:00:15: the retry was due at :10
@@ -178,17 +180,17 @@ func TestRetries(t *testing.T) {
 	})
 	t.Run("the job's end is theirs", func(t *testing.T) {
 		for name, c := range map[string]struct {
-			end  func(*harness, *Job)
+			end  func(*harness, *jobspec.Job)
 			want string
 		}{
-			"disabled": {func(h *harness, j *Job) {
+			"disabled": {func(h *harness, j *jobspec.Job) {
 				off := *j
 				off.Enabled = false
-				h.Apply(Plan{Jobs: []*Job{&off}})
+				h.Apply(Plan{Jobs: []*jobspec.Job{&off}})
 			}, "cancelled 2 retry abandoned: the job was disabled"},
-			"removed": {func(h *harness, _ *Job) { h.Apply(Plan{}) },
+			"removed": {func(h *harness, _ *jobspec.Job) { h.Apply(Plan{}) },
 				"cancelled 2 retry abandoned: the job was removed from the configuration"},
-			"stopping": {func(h *harness, _ *Job) { h.Quiesce() }, "cancelled 2 retry abandoned: the agent is stopping"},
+			"stopping": {func(h *harness, _ *jobspec.Job) { h.Quiesce() }, "cancelled 2 retry abandoned: the agent is stopping"},
 		} {
 			t.Run(name, func(t *testing.T) {
 				bubble(t, func(t *testing.T, h *harness) {
@@ -218,7 +220,7 @@ func TestRetries(t *testing.T) {
 			wait(time.Hour + time.Second)
 			changed := *j
 			changed.Retry.Maximum = 3
-			h.Apply(Plan{Jobs: []*Job{&changed}})
+			h.Apply(Plan{Jobs: []*jobspec.Job{&changed}})
 			wait(5 * time.Minute)
 			if got := len(h.runner.of("j")); got != 4 {
 				t.Errorf("%d starts", got)
@@ -229,7 +231,7 @@ func TestRetries(t *testing.T) {
 
 // Retries continue after a restart, and a newer firing ends them with a record.
 func TestRetriesOutliveTheAgent(t *testing.T) {
-	job := func(t *testing.T) *Job {
+	job := func(t *testing.T) *jobspec.Job {
 		return testJob(t, "j", "0 * * * *", retries(9, 50*time.Minute, time.Hour))
 	}
 	agents(t, time.Minute, func(h *harness) {
@@ -269,7 +271,7 @@ func TestFailureWhileStoppingIsRetried(t *testing.T) {
 func TestOnlyIfLastSucceeded(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.failsOnce()
-		h.begin(false, nil, testJob(t, "j", "* * * * *", func(j *Job) { j.OnlyIfLastSucceeded = true }))
+		h.begin(false, nil, testJob(t, "j", "* * * * *", func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }))
 		wait(190 * time.Second)
 		must(t, h.StartJob(t.Context(), "j"))
 		wait(time.Minute)
@@ -291,7 +293,7 @@ func TestNewFiringEndsTheRetriesInAnotherLane(t *testing.T) {
 				h.begin(!joins, co, j)
 				wait(65 * time.Minute)
 				if co.set(leading()); joins {
-					h.Apply(Plan{Elect: true, Jobs: []*Job{j}})
+					h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{j}})
 				}
 				wait(2 * time.Hour)
 				equal(t, "starts", h.firings("j"), []string{"01:00/1", "01:00/2", "01:00/3", "02:00/1", "03:00/1"})
@@ -301,7 +303,7 @@ func TestNewFiringEndsTheRetriesInAnotherLane(t *testing.T) {
 }
 
 func TestShorterRetryDelayStartsNoRetryAtOnce(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*jobspec.Job)) {
 		h.failsOnce()
 		begin(testJob(t, "j", atOne, leader, retries(1, time.Hour, time.Hour)))
 		wait(61 * time.Minute)
@@ -312,7 +314,7 @@ func TestShorterRetryDelayStartsNoRetryAtOnce(t *testing.T) {
 }
 
 func TestExceptedExitCodeIsNotRetried(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*Job)) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*jobspec.Job)) {
 		h.runner.behave = func(_ string, n int) behaviour { return behaviour{code: n} }
 		j := testJob(t, "j", atOne, leader, retries(5, time.Minute, time.Minute))
 		j.Retry.ExceptCodes = []int{2}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // roles computes this node's core.Role for each job. Together with the embedded clusterView, it implements
@@ -36,31 +37,15 @@ type roles struct {
 	hurried  bool      // jobs with a short deadline no longer wait for the records
 }
 
-// Decide says whether this node runs a firing of the job that is due now. It applies election.Decide to the
-// nodes that the job may run on.
-func (j *Job) Decide(elect bool, v *election.View) election.Decision {
-	return j.restrict(election.Decide(j.ClusterPolicy, elect, j.Electorate(v), j.Name), election.Skip)
-}
-
-// ownedWith reports whether Decide is certain to return the same result for both jobs. The other job may be
+// haveSameOwner reports whether Decide is certain to return the same result for both jobs. The other job may be
 // nil.
-func (j *Job) ownedWith(other *Job, v *election.View) bool {
+func haveSameOwner(j, other *jobspec.Job, v *election.View) bool {
 	spread := v != nil && v.Distribution() == election.Spread
 	if other == nil || spread {
 		return false
 	}
 	anyNode := len(j.Nodes) == 0 && len(other.Nodes) == 0
 	return anyNode && j.ClusterPolicy == other.ClusterPolicy && j.Excluded == other.Excluded
-}
-
-// restrict overrides a decision to run the job if the job's selector excludes this node. The election can
-// return such a decision for an EveryNode job, or while the view still contains the tags from before a reload.
-func (j *Job) restrict(d election.Decision, instead election.Action) election.Decision {
-	if j.Excluded && d.Action == election.Run {
-		d = j.Nodes.Excluded()
-		d.Action = instead
-	}
-	return d
 }
 
 // Role implements core.Cluster.
@@ -144,7 +129,7 @@ func (r *roles) assign() {
 	r.stale = false
 	if leads != r.leads {
 		r.leads = leads
-		if leads && slices.ContainsFunc(r.plan.jobs, func(e *trackedJob) bool { return e.job.limited() }) {
+		if leads && slices.ContainsFunc(r.plan.jobs, func(e *trackedJob) bool { return e.job.UsesLimits() }) {
 			r.loop.Rewrite(core.SlotsKey) // a state that exists can't be mistaken for one that was lost
 		}
 		if leads {
@@ -178,10 +163,10 @@ func (r *roles) refreshApprovals() {
 // electOwners sets trackedJob.owner. Most jobs have the same owner, so consecutive jobs share one decision.
 func (r *roles) electOwners() {
 	owner := undecided
-	var previous *Job
+	var previous *jobspec.Job
 	for _, c := range r.plan.chains {
 		for _, e := range c.members {
-			if !e.job.ownedWith(previous, r.view) {
+			if !haveSameOwner(e.job, previous, r.view) {
 				if decision := e.job.Decide(r.plan.elect, r.view); decision != *owner {
 					owner = new(decision)
 				}

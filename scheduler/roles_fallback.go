@@ -66,7 +66,7 @@ func (r *roles) untilFallback() time.Duration {
 
 // mayRunAlone reports whether a chain of the cluster has no job that needs a majority.
 func (c *jobChain) mayRunAlone() bool {
-	needsMajority := func(e *trackedJob) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.limited() }
+	needsMajority := func(e *trackedJob) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.UsesLimits() }
 	return c.lane == sharedLane && !slices.ContainsFunc(c.members, needsMajority)
 }
 

@@ -3,6 +3,8 @@ package scheduler
 import (
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // The job is due at 00:01:00. The node then takes over, but cannot reach the store for some time.
@@ -24,7 +26,7 @@ func TestPreferLeaderWaitsForTheStore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
 				co := newFakeCoordinator(following())
-				h.begin(true, co, testJob(t, "j", "1 * * * *", prefer, func(j *Job) { j.StartingDeadline = c.deadline }))
+				h.begin(true, co, testJob(t, "j", "1 * * * *", prefer, func(j *jobspec.Job) { j.StartingDeadline = c.deadline }))
 				wait(time.Minute + c.takesOverAfter)
 				for _, behind := range []bool{true, false} {
 					co.locked(func() { co.behind = behind })

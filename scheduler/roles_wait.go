@@ -2,6 +2,8 @@ package scheduler
 
 import (
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // This file delays a node's jobs after it starts or reconnects, until it has received the pauses and records
@@ -46,8 +48,8 @@ func (r *roles) continueAwaitingOthers(synced bool) time.Duration {
 }
 
 // holds reports whether a job must wait for the pauses and records of the other nodes.
-func (r *roles) holds(job *Job) bool {
-	cannotWait := r.hurried && job.deadline() < 2*pausesWait
+func (r *roles) holds(job *jobspec.Job) bool {
+	cannotWait := r.hurried && deadlineOf(job) < 2*pausesWait
 	return !r.returned.IsZero() && !cannotWait
 }
 

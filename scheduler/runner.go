@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
@@ -94,12 +95,12 @@ func (inst *instance) spec(host runHost, now time.Time) run.Spec {
 		spec.SaveBytes = mailedBytes
 		spec.Session, spec.Refusal = c.Session, c.Refusal(now)
 	}
-	job.readFileVariables(&spec)
+	readFileVariables(job, &spec)
 	return spec
 }
 
 // argv is what a job executes.
-func argv(job *Job) []string {
+func argv(job *jobspec.Job) []string {
 	if job.Command.Argv != nil {
 		return job.Command.Argv
 	}
@@ -107,7 +108,7 @@ func argv(job *Job) []string {
 }
 
 // credential is the user that a run switches to; nil if it keeps the agent's.
-func credential(as *RunAs) *run.Credential {
+func credential(as *jobspec.RunAs) *run.Credential {
 	if as == nil || as.UID == nil && as.GID == nil {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -30,8 +31,8 @@ func TestVariableFromFile(t *testing.T) {
 	file := filepath.Join(a.dir, "licence")
 	job := a.shell(t, "j", never, `rm licence; echo "$LICENCE ${#LICENCE}"`)
 	job.MaskSecrets = true
-	job.Environment = []EnvVar{{Key: "LICENCE", FromFile: file, Secrecy: SecretAlways}}
-	a.Apply(Plan{Jobs: []*Job{job}})
+	job.Environment = []jobspec.EnvVar{{Key: "LICENCE", FromFile: file, Secrecy: jobspec.SecretAlways}}
+	a.Apply(Plan{Jobs: []*jobspec.Job{job}})
 
 	for content, want := range map[string]string{"first-value\n": "*** 11", "second-value": "*** 12"} {
 		must(t, os.WriteFile(file, []byte(content), 0o600))
@@ -49,9 +50,9 @@ func TestVariableFromFile(t *testing.T) {
 func TestMissingSecretFailsEvenIfExitCodesAreIgnored(t *testing.T) {
 	a := newAgent(t)
 	job := a.shell(t, "j", never, "true")
-	job.FailsWhen = FailsWhen{}
-	job.Environment = []EnvVar{{Key: "LICENCE", FromFile: filepath.Join(a.dir, "missing")}}
-	a.Apply(Plan{Jobs: []*Job{job}})
+	job.FailsWhen = jobspec.FailsWhen{}
+	job.Environment = []jobspec.EnvVar{{Key: "LICENCE", FromFile: filepath.Join(a.dir, "missing")}}
+	a.Apply(Plan{Jobs: []*jobspec.Job{job}})
 
 	record := a.runOnce(t, "j").Run
 	cause, notes := record.Explain()
@@ -66,11 +67,11 @@ func TestVariableFollowsNoLinkOfAnotherAccount(t *testing.T) {
 	link := filepath.Join(dir, "link")
 	must(t, os.WriteFile(filepath.Join(dir, "private"), []byte("value"), 0o600))
 	must(t, os.Symlink("private", link))
-	job := Job{RunAs: &RunAs{UID: new(uint32(1))}, Environment: []EnvVar{{Key: "A", FromFile: link}}}
+	job := jobspec.Job{RunAs: &jobspec.RunAs{UID: new(uint32(1))}, Environment: []jobspec.EnvVar{{Key: "A", FromFile: link}}}
 	for owner, want := range map[int]string{0: "A=value", 1: "A="} { // Kubernetes provides secrets through links of root.
 		must(t, os.Lchown(link, owner, owner))
 		spec := run.Spec{Env: []string{"A="}}
-		job.readFileVariables(&spec)
+		readFileVariables(&job, &spec)
 		if spec.Env[0] != want || (spec.Refusal == "") != (owner == 0) {
 			t.Errorf("a link of account %d: %q, refusal %q", owner, spec.Env, spec.Refusal)
 		}
@@ -78,10 +79,10 @@ func TestVariableFollowsNoLinkOfAnotherAccount(t *testing.T) {
 }
 
 func TestSecretsOfVariables(t *testing.T) {
-	inst := instance{job: &Job{MaskSecrets: true, Environment: []EnvVar{
-		{Key: "SORT_KEY", Value: "shown", Secrecy: SecretNever},
+	inst := instance{job: &jobspec.Job{MaskSecrets: true, Environment: []jobspec.EnvVar{
+		{Key: "SORT_KEY", Value: "shown", Secrecy: jobspec.SecretNever},
 		{Key: "CASSANDRA_KEYSPACE", Value: "shown"},
-		{Key: "LICENCE", Value: "two", Secrecy: SecretAlways},
+		{Key: "LICENCE", Value: "two", Secrecy: jobspec.SecretAlways},
 		{Key: "DATABASE_URL", Value: "postgres://app:three@db"},
 	}}}
 	got := inst.secrets([]string{"PWD=/shown", "SORT_KEY=shown", "MYSQL_PWD=one"})

@@ -94,7 +94,7 @@ func (r *roles) hasEndedOutside(h holding, jobs []string) bool {
 	if !r.view.IsConfined(node) || !r.connected(node) {
 		return false
 	}
-	if e := r.plan.configured(h.key); e != nil && e.job.admitsConfined(node, r.view.TagsOf(node)) {
+	if e := r.plan.configured(h.key); e != nil && e.job.AdmitsConfined(node, r.view.TagsOf(node)) {
 		return false
 	}
 	return !slices.ContainsFunc(jobs, func(job string) bool { return len(r.history.Host(node).Running(job)) > 0 })

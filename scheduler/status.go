@@ -7,11 +7,12 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // JobStatus is the current state of a job.
 type JobStatus struct {
-	Job       *Job
+	Job       *jobspec.Job
 	Chained   bool // it is part of a chain
 	Running   bool
 	Instances int       // running, or about to start
@@ -82,7 +83,7 @@ func (d *Dispatcher) completeStatus(s *JobStatus) {
 	if last, ok := d.history.LastRun(s.Job.Name); ok {
 		s.LastRun = new(last) // &last would allocate for a job without runs too
 	}
-	if d.cfg.Late != nil && s.Job.SLA != (SLA{}) {
+	if d.cfg.Late != nil && s.Job.SLA != (jobspec.SLA{}) {
 		s.Late = d.cfg.Late(s.Job.Name)
 	}
 }
@@ -104,7 +105,7 @@ func (d *Dispatcher) appendStatuses(list []JobStatus, jobs ...*trackedJob) []Job
 		s := d.inspector.status(open, e)
 		s.Grants = grants[e.name]
 		s.StateError = d.stores.stateError(e)
-		if len(open.Rounds) > 0 || e.job.queues() {
+		if len(open.Rounds) > 0 || queuesFirings(e.job) {
 			if shown == nil {
 				shown = d.inspector.showRounds(open)
 			}
@@ -129,7 +130,7 @@ func (v *inspector) status(open *openRounds, e *trackedJob) JobStatus {
 	s := JobStatus{
 		Job: e.job, Chain: e.chain.name, Chained: e.chained(),
 		Running: len(e.instances) > 0, Instances: len(e.instances), PIDs: e.processIDs(),
-		NextAt: e.next, Delay: e.chain.delayOn(v.node()),
+		NextAt: e.next, Delay: e.chain.splay,
 		Awaiting: v.awaiting(open, e), Pause: v.roles.pauseOf(e.name), Blocked: v.roles.haltedByFailure(e, &open.State),
 	}
 	if s.Delay > 0 && !s.NextAt.IsZero() { // The latest firing may still be waiting for its splay delay.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // ticker follows the schedules of all jobs, so that the "why" command can explain the firings that this node
@@ -26,7 +27,7 @@ func (t *ticker) restart(now time.Time) {
 	t.next = time.Time{}
 	for _, e := range t.plan.jobs {
 		e.next = time.Time{}
-		if !e.job.step() && !e.job.SwitchedOff() {
+		if !e.job.IsStep() && !e.job.SwitchedOff() {
 			e.next = e.job.Schedule.Next(now, e.job.Location)
 		}
 		t.next = earliest(t.next, e.next)
@@ -94,7 +95,7 @@ func (t *ticker) decidedAhead(c *jobChain, firing core.Time) bool {
 
 // noNodeFor reports whether no available node matches an EveryNode job and this node is responsible for
 // recording the missed firing.
-func (t *ticker) noNodeFor(job *Job) bool {
+func (t *ticker) noNodeFor(job *jobspec.Job) bool {
 	v := t.roles.view
 	if v == nil {
 		return !t.plan.elect

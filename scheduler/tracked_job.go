@@ -8,18 +8,19 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // trackedJob is the state of one job name. After the job is removed, it is kept until the last instance has
 // finished.
 type trackedJob struct {
 	name    string
-	job     *Job      // nil while no such job is configured
-	lastJob *Job      // the last known definition; never nil
-	chain   *jobChain // nil if job is nil
-	index   int       // the job's position in the configuration
-	moved   time.Time // when a reload last moved the job to another chain
-	retired bool      // a removed step that open rounds still need
+	job     *jobspec.Job // nil while no such job is configured
+	lastJob *jobspec.Job // the last known definition; never nil
+	chain   *jobChain    // nil if job is nil
+	index   int          // the job's position in the configuration
+	moved   time.Time    // when a reload last moved the job to another chain
+	retired bool         // a removed step that open rounds still need
 
 	owner  *election.Decision // the latest election result; may be shared with other jobs; never nil
 	role   core.Role          // in the shared lane

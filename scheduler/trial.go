@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // Trial is one attempt of a job outside of an agent. It is started and evaluated like any run, but is not
 // recorded.
 type Trial struct {
-	Job        *Job
+	Job        *jobspec.Job
 	Firing     time.Time // optional
 	Parameters map[string]string
 
@@ -33,7 +34,7 @@ type Trial struct {
 }
 
 // Run runs the job until it ends or ctx cancels it, and returns a RunFinished event as if no retries were
-// left. The error is a *ParameterError.
+// left. The error is a *jobspec.ParameterError.
 func (t Trial) Run(ctx context.Context) (Event, error) {
 	inst, err := t.instance(ctx)
 	if err != nil {
@@ -74,7 +75,7 @@ func (t Trial) Environment(ctx context.Context) ([]string, error) {
 	secrets := spec.Secrets()
 	var shown []string
 	for _, pair := range spec.Env {
-		shown = append(shown, t.Job.classify(pair).masked(secrets))
+		shown = append(shown, maskedVariable(classifyVariable(t.Job, pair), secrets))
 	}
 	slices.Sort(shown)
 	return shown, nil
@@ -85,7 +86,7 @@ func (t Trial) host() runHost {
 }
 
 func (t Trial) instance(ctx context.Context) (*instance, error) {
-	parameters, err := t.Job.parameterValues(WithParameters(ctx, t.Parameters))
+	parameters, err := parameterValues(WithParameters(ctx, t.Parameters), t.Job)
 	if err != nil {
 		return nil, err
 	}

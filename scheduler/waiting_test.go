@@ -8,11 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // joined is a chain of two hourly first jobs and a step.
-func joined(t *testing.T, dump, assets func(*Job), all ...func(*Job)) []*Job {
-	return []*Job{
+func joined(t *testing.T, dump, assets func(*jobspec.Job), all ...func(*jobspec.Job)) []*jobspec.Job {
+	return []*jobspec.Job{
 		testJob(t, "dump", everyHour, append(all, dump)...),
 		testJob(t, "assets", everyHour, append(all, assets)...),
 		testJob(t, "ship", everyHour, append(all, after("dump", "assets"))...),
@@ -20,7 +21,7 @@ func joined(t *testing.T, dump, assets func(*Job), all ...func(*Job)) []*Job {
 }
 
 func TestBacklogNamesTheFirstJobThatHoldsItUp(t *testing.T) {
-	jobs := joined(t, onMissed(MissedRunAll), onMissed(MissedRunAll))
+	jobs := joined(t, onMissed(jobspec.MissedRunAll), onMissed(jobspec.MissedRunAll))
 	agents(t, 3*time.Hour, func(h *harness) {
 		h.begin(false, nil, jobs...)
 		wait(90 * time.Minute)

@@ -7,6 +7,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // These tests have work that must continue without the help of a next firing.
@@ -52,7 +53,7 @@ func TestStepContinuesWhenAPeerLeavesTheMinority(t *testing.T) {
 }
 
 func TestFollowerEndsTheStateOfAJobThatBecameAStep(t *testing.T) {
-	for _, here := range [][]func(*Job){nil, {leader, onNodes(me)}} {
+	for _, here := range [][]func(*jobspec.Job){nil, {leader, onNodes(me)}} {
 		s := newSharedStore()
 		agents(t, 2*time.Hour, func(h *harness) {
 			h.begin(true, s.connect(following()), testJob(t, "j", everyHour, here...))
@@ -70,7 +71,7 @@ func TestFollowerEndsTheStateOfAJobThatBecameAStep(t *testing.T) {
 
 func TestNewStoreIsUsedAfterOneThatStalled(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		co, jobs := newFakeCoordinator(leading()), []*Job{testJob(t, "j", everyMonth, prefer)}
+		co, jobs := newFakeCoordinator(leading()), []*jobspec.Job{testJob(t, "j", everyMonth, prefer)}
 		co.stalled = true
 		h.begin(true, co, jobs...)
 		for _, next := range []Coordinator{nil, newFakeCoordinator(leading())} {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -29,8 +30,8 @@ func TestStartThatHangsCanBeEnded(t *testing.T) {
 			if _, err := unix.FcntlInt(program.Fd(), unix.F_SETLEASE, unix.F_WRLCK); err != nil {
 				testutil.Missing(t, "file leases: "+err.Error())
 			}
-			a.Apply(Plan{Jobs: []*Job{a.shell(t, "j", never, "", func(j *Job) {
-				j.Command, j.ExecutionTimeout = Command{Argv: []string{path}}, timeout
+			a.Apply(Plan{Jobs: []*jobspec.Job{a.shell(t, "j", never, "", func(j *jobspec.Job) {
+				j.Command, j.ExecutionTimeout = jobspec.Command{Argv: []string{path}}, timeout
 			})}})
 			go a.StartJob(t.Context(), "j")
 			if timeout == 0 {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -42,7 +43,7 @@ func (w *Watcher) evaluateApprovals(now time.Time, reports bool) (notify []func(
 
 // announce returns the functions that report the waiting rounds which no process has reported yet. node is the node
 // that the rounds belong to, or "" for cluster-wide rounds. mu is held.
-func (w *Watcher) announce(job *scheduler.Job, node string, rounds []scheduler.Awaited, now time.Time) (notify []func()) {
+func (w *Watcher) announce(job *jobspec.Job, node string, rounds []scheduler.Awaited, now time.Time) (notify []func()) {
 	if len(rounds) == 0 {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -17,7 +18,7 @@ import (
 func TestWaitingRoundsAreReportedOnce(t *testing.T) {
 	for seed := range uint64(20) {
 		w := newWorld(t, seed, 3)
-		w.job = &scheduler.Job{Name: "ask", Approval: true, OnApproval: &report.Hooks{}, Schedule: w.job.Schedule}
+		w.job = &jobspec.Job{Name: "ask", Approval: true, OnApproval: &report.Hooks{}, Schedule: w.job.Schedule}
 		for _, m := range w.nodes {
 			m.start()
 		}
@@ -56,7 +57,7 @@ func TestWaitingRoundsAreReportedOnce(t *testing.T) {
 // A node reports the rounds that only it knows, and keeps their records from expiring.
 func TestLocalRoundStaysReported(t *testing.T) {
 	w := newWorld(t, 1, 1)
-	w.job = &scheduler.Job{Name: "ask", Approval: true, OnApproval: &report.Hooks{}}
+	w.job = &jobspec.Job{Name: "ask", Approval: true, OnApproval: &report.Hooks{}}
 	w.awaiting = []scheduler.Awaited{{At: epoch, Local: true}}
 	m := w.nodes[0]
 	for range 2 {

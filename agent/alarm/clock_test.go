@@ -8,14 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/internal/wallclock"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestClockThatIsCorrectedDuringACheckKeepsTheLastSuccess(t *testing.T) {
 	for wrongReadings := 1; wrongReadings <= 8; wrongReadings++ {
 		w := newWorld(t, 1, 1)
 		m := w.nodes[0]
-		w.job = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: 10 * time.Minute})
+		w.job = newJob(t, jobspec.SLA{MaxTimeSinceSuccess: 10 * time.Minute})
 		w.applyAll(true, w.job)
 		w.idle(5 * time.Minute)
 		require.NoError(t, m.succeed(w.now))

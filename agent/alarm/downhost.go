@@ -5,8 +5,8 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/internal/timing"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -54,7 +54,7 @@ func (w *Watcher) evaluateDownHosts(now time.Time, reports bool) (notify []func(
 // jobsOfDownHost returns the jobs to check for a host that has gone down. It reads the host's runs only once, because
 // the runs of other hosts gradually displace them from the history. mu is held.
 func (w *Watcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
-	delays := scheduler.Delays(w.settings.Jobs, m.Name)
+	delays := jobspec.Delays(w.settings.Jobs, m.Name)
 	records := w.cfg.Store.Host(m.Name)
 	for name, job := range w.everyNode {
 		runs := records.ClusterRuns(name, history.DefaultLimits().RunsPerJob)
@@ -78,7 +78,7 @@ func (w *Watcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
 
 // isHostOf reports whether a member should run a job. The member's tags may be unknown, and a worker may not have the
 // shared jobs, so earlier runs and checks on the member also count as evidence.
-func (w *Watcher) isHostOf(job *scheduler.Job, m Member, hasRun bool) bool {
+func (w *Watcher) isHostOf(job *jobspec.Job, m Member, hasRun bool) bool {
 	if m.Described && !job.Matches(m.Name, m.Tags, m.Confined) {
 		return false
 	}
@@ -89,7 +89,7 @@ func (w *Watcher) isHostOf(job *scheduler.Job, m Member, hasRun bool) bool {
 	return hasChecked(health.SuccessLimit) || hasChecked(health.LateLimit)
 }
 
-func (w *Watcher) pausedOn(job *scheduler.Job, node string) bool {
+func (w *Watcher) pausedOn(job *jobspec.Job, node string) bool {
 	_, onNode := w.cfg.Store.NodePauses(job.Name, w.cfg.Node())[node]
 	return onNode || w.cfg.Store.PauseEverywhere(job.Name) != nil
 }

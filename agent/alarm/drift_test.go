@@ -11,8 +11,8 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -142,7 +142,7 @@ func TestLimitsDiffer(t *testing.T) {
 				if strings.Contains(test.strict, m.host()) {
 					m.jobSet, limit = "strict", time.Minute
 				}
-				m.watcher.Apply(Settings{Jobs: []*scheduler.Job{newJob(t, scheduler.SLA{MaxTimeSinceSuccess: limit})}, Elect: true})
+				m.watcher.Apply(Settings{Jobs: []*jobspec.Job{newJob(t, jobspec.SLA{MaxTimeSinceSuccess: limit})}, Elect: true})
 			}
 			w.pass(30*time.Second, never, calm)
 			for _, m := range w.nodes {

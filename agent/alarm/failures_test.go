@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -29,7 +29,7 @@ func (w *world) failOn(m *member, attempts int) {
 func TestThirdFailedRunInARowIsReportedOnce(t *testing.T) {
 	for _, attempts := range []int{1, 40} { // the history drops the first of 120 attempts
 		w := newWorld(t, 1, 3)
-		w.job = newJob(t, scheduler.SLA{MaxConsecutiveFailures: 2})
+		w.job = newJob(t, jobspec.SLA{MaxConsecutiveFailures: 2})
 		w.applyAll(true, w.job)
 		for streak := range 2 {
 			for i, want := range []int{0, 0, 1, 1} {
@@ -51,7 +51,7 @@ func TestThirdFailedRunInARowIsReportedOnce(t *testing.T) {
 
 func TestFailuresOfAnEveryNodeJobCountPerNode(t *testing.T) {
 	w := newWorld(t, 1, 2)
-	w.job = newJob(t, scheduler.SLA{MaxConsecutiveFailures: 1})
+	w.job = newJob(t, jobspec.SLA{MaxConsecutiveFailures: 1})
 	w.job.ClusterPolicy = election.EveryNode
 	w.applyAll(true, w.job)
 	a, b := w.nodes[0], w.nodes[1]

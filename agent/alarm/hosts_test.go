@@ -9,12 +9,12 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // newHostWorld returns a world whose job runs on every node.
-func newHostWorld(t *testing.T, nodes int, sla scheduler.SLA) *world {
+func newHostWorld(t *testing.T, nodes int, sla jobspec.SLA) *world {
 	w := newWorld(t, 1, nodes)
 	w.job.ClusterPolicy = election.EveryNode
 	w.job.SLA = sla
@@ -48,7 +48,7 @@ func (w *world) expectOnHosts(d time.Duration, outcome history.Outcome, want ...
 }
 
 func TestAnotherNodeReportsForAHostThatIsDown(t *testing.T) {
-	for check, sla := range map[string]scheduler.SLA{health.SuccessLimit: {MaxTimeSinceSuccess: period + time.Minute}, health.LateLimit: {LateAfter: time.Minute}} {
+	for check, sla := range map[string]jobspec.SLA{health.SuccessLimit: {MaxTimeSinceSuccess: period + time.Minute}, health.LateLimit: {LateAfter: time.Minute}} {
 		begin := func(t *testing.T) *world {
 			w := newHostWorld(t, 3, sla)
 			w.expectOnHosts(period+2*time.Minute, history.Success)
@@ -90,7 +90,7 @@ func TestAnotherNodeReportsForAHostThatIsDown(t *testing.T) {
 }
 
 func TestAlarmPersistsAcrossNewHostNames(t *testing.T) {
-	for check, sla := range map[string]scheduler.SLA{health.SuccessLimit: {MaxTimeSinceSuccess: 2 * period}, health.FailuresLimit: {MaxConsecutiveFailures: 1}} {
+	for check, sla := range map[string]jobspec.SLA{health.SuccessLimit: {MaxTimeSinceSuccess: 2 * period}, health.FailuresLimit: {MaxConsecutiveFailures: 1}} {
 		t.Run(check, func(t *testing.T) {
 			w := newHostWorld(t, 1, sla)
 			rename := func(name string) {
@@ -98,7 +98,7 @@ func TestAlarmPersistsAcrossNewHostNames(t *testing.T) {
 				m.nodeName = name
 				m.start()
 				m.watcher.cfg.Role = func() Role { return RoleOf(false, nil, neverAway) }
-				m.watcher.Apply(Settings{Jobs: []*scheduler.Job{w.job}})
+				m.watcher.Apply(Settings{Jobs: []*jobspec.Job{w.job}})
 			}
 			rename("one")
 			w.expectOnHosts(period+time.Minute, history.Failure)
@@ -116,7 +116,7 @@ func TestAlarmPersistsAcrossNewHostNames(t *testing.T) {
 }
 
 func TestLimitPersistsAcrossARollout(t *testing.T) {
-	w := newHostWorld(t, 1, scheduler.SLA{MaxTimeSinceSuccess: 2 * period})
+	w := newHostWorld(t, 1, jobspec.SLA{MaxTimeSinceSuccess: 2 * period})
 	m := w.nodes[0]
 	m.lease = &election.Lease{Fresh: true, Leading: true, Own: true}
 	replace := func(name string) {

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -15,7 +15,7 @@ import (
 
 // watchedJob is a job with limits.
 type watchedJob struct {
-	job      *scheduler.Job
+	job      *jobspec.Job
 	timesSum uint64        // job.TimesSum
 	splay    time.Duration // on the node whose runs are checked
 	shared   bool          // one node of the cluster runs each firing

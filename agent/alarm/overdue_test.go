@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -64,7 +64,7 @@ func TestRemovedLimit(t *testing.T) {
 	if late := w.Late("backup"); len(late) != 1 {
 		t.Fatalf("before the reload: late for %q", late)
 	}
-	w.Apply(Settings{Jobs: []*scheduler.Job{newJob(t, scheduler.SLA{MaxRuntime: time.Hour})}, Elect: true})
+	w.Apply(Settings{Jobs: []*jobspec.Job{newJob(t, jobspec.SLA{MaxRuntime: time.Hour})}, Elect: true})
 	w.evaluate(at(15))
 	if late := w.Late("backup"); len(late) != 0 {
 		t.Errorf("after the reload: late for %q", late)
@@ -79,7 +79,7 @@ func TestProblemIsStoredBeforeItIsReported(t *testing.T) {
 	testutil.Must(t, err)
 	defer store.Close()
 	stored := false
-	m.watcher.cfg.Store, m.watcher.cfg.Report = store, func(_ *scheduler.Job, a report.Alarm, _ string, _ func()) {
+	m.watcher.cfg.Store, m.watcher.cfg.Report = store, func(_ *jobspec.Job, a report.Alarm, _ string, _ func()) {
 		file, err := os.ReadFile(cfg.Path + ".wal")
 		stored = err == nil && bytes.Contains(file, []byte(`"problem":"`+a.Problem))
 	}
@@ -94,7 +94,7 @@ func TestProblemIsStoredBeforeItIsReported(t *testing.T) {
 
 func TestRunOnADeadNodeDoesNotHideALateFiring(t *testing.T) {
 	w := newWorld(t, 1, 3)
-	w.job = newJob(t, scheduler.SLA{LateAfter: time.Minute})
+	w.job = newJob(t, jobspec.SLA{LateAfter: time.Minute})
 	w.applyAll(true, w.job)
 	testutil.Must(t, w.nodes[2].store.AddStarted(history.Run{ID: "r", Job: w.job.Name, Node: "c", Attempt: 1, StartedAt: w.now}))
 	w.idle(22 * time.Minute)
@@ -102,7 +102,7 @@ func TestRunOnADeadNodeDoesNotHideALateFiring(t *testing.T) {
 	w.idle(5 * time.Minute) // no firing has been due since
 	w.unwanted()
 	w.idle(10 * time.Minute)
-	w.applyAll(true, newJob(t, scheduler.SLA{LateAfter: 24 * time.Hour}))
+	w.applyAll(true, newJob(t, jobspec.SLA{LateAfter: 24 * time.Hour}))
 	w.idle(time.Minute)
 	require.Len(t, w.sent, 2, "messages")
 	assert.Contains(t, w.sent[0].reason, "has not started", "reason in the first message")
@@ -111,7 +111,7 @@ func TestRunOnADeadNodeDoesNotHideALateFiring(t *testing.T) {
 
 func TestPauseEndsWhileNoAgentRuns(t *testing.T) {
 	w := newWorld(t, 1, 1)
-	w.job = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: time.Hour})
+	w.job = newJob(t, jobspec.SLA{MaxTimeSinceSuccess: time.Hour})
 	w.applyAll(true, w.job)
 	m := w.nodes[0]
 	testutil.Must(t, m.succeed(w.now))

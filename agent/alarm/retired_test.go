@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func always() bool { return true }
 
 // rollOut reloads one node after the other, the reporting one first or last. Meanwhile their job sets differ.
-func (w *world) rollOut(leaderFirst bool, jobs ...*scheduler.Job) {
+func (w *world) rollOut(leaderFirst bool, jobs ...*jobspec.Job) {
 	nodes := slices.Clone(w.nodes)
 	if !leaderFirst {
 		slices.Reverse(nodes)
@@ -36,12 +36,12 @@ func (w *world) recoveries(node string) (over []bool) {
 }
 
 func TestReloadEndsTheProblemOfARemovedCheck(t *testing.T) {
-	everywhere := newJob(t, scheduler.SLA{LateAfter: lateAfter})
+	everywhere := newJob(t, jobspec.SLA{LateAfter: lateAfter})
 	everywhere.ClusterPolicy = election.EveryNode
-	for name, jobs := range map[string][]*scheduler.Job{
+	for name, jobs := range map[string][]*jobspec.Job{
 		"no job":        nil,
-		"no limit":      {newJob(t, scheduler.SLA{})},
-		"another limit": {newJob(t, scheduler.SLA{MaxRuntime: time.Hour})},
+		"no limit":      {newJob(t, jobspec.SLA{})},
+		"another limit": {newJob(t, jobspec.SLA{MaxRuntime: time.Hour})},
 		"EveryNode":     {everywhere},
 	} {
 		for _, leaderFirst := range []bool{true, false} {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -128,7 +128,7 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 
 // send stores the record that transition has returned. It returns the functions that report the undelivered messages of
 // an earlier process, followed by the new message. mu is held.
-func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, reason string) (notify []func()) {
+func (w *Watcher) send(job *jobspec.Job, r history.Alarm, what report.Alarm, reason string) (notify []func()) {
 	var inherited []message
 	inFlight := w.sending[keyOf(r)]
 	if inFlight.count == 0 {

@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -39,7 +40,7 @@ type Config struct {
 	ClusterHealth func() health.ClusterHealth
 	// Report sends a new or resolved problem with a job, or with the cluster if job is nil. It does not
 	// block, and calls done once delivery has succeeded or been abandoned.
-	Report func(job *scheduler.Job, what report.Alarm, reason string, done func())
+	Report func(job *jobspec.Job, what report.Alarm, reason string, done func())
 	// Unfinished is scheduler.Chains.Unfinished.
 	Unfinished func(job string) (round time.Time, cause string)
 	// Reaches is scheduler.Dispatcher.Reaches.
@@ -63,7 +64,7 @@ type Config struct {
 
 // Settings select what a Watcher monitors.
 type Settings struct {
-	Jobs    []*scheduler.Job
+	Jobs    []*jobspec.Job
 	Elect   bool // one node of a cluster runs each firing, except for EveryNode jobs
 	Cluster bool // watch the cluster, too
 	Beats   bool // there is a heartbeat
@@ -88,16 +89,16 @@ type Watcher struct {
 	jobs      []*watchedJob
 	byName    map[string]*watchedJob
 	retired   map[retiredKey]*watchedJob
-	approvals []*scheduler.Job // with OnApproval
+	approvals []*jobspec.Job // with OnApproval
 	role      Role
 	since     time.Time // when the role last changed
 	settings  Settings
 	beat      time.Time // when the last heartbeat was sent
 
-	everyNode    map[string]*scheduler.Job // by name: the jobs with limits that other hosts may check too
-	downHosts    map[string]*downHost      // by name
-	stoppedSince map[string]time.Time      // when each lease node with an open problem was first seen stopped
-	inheritedAs  string                    // the name of this node for which inheritRecords has acted
+	everyNode    map[string]*jobspec.Job // by name: the jobs with limits that other hosts may check too
+	downHosts    map[string]*downHost    // by name
+	stoppedSince map[string]time.Time    // when each lease node with an open problem was first seen stopped
+	inheritedAs  string                  // the name of this node for which inheritRecords has acted
 
 	problems    problemWatch
 	inheritOnce sync.Once // calls inheritProgress
@@ -145,14 +146,14 @@ func (w *Watcher) Apply(s Settings) {
 	w.jobs = nil
 	w.byName = make(map[string]*watchedJob)
 	w.approvals = nil
-	w.everyNode = make(map[string]*scheduler.Job)
+	w.everyNode = make(map[string]*jobspec.Job)
 	w.downHosts = nil
-	delays := scheduler.Delays(s.Jobs, w.cfg.Node())
+	delays := jobspec.Delays(s.Jobs, w.cfg.Node())
 	for _, job := range s.Jobs {
 		if job.OnApproval != nil {
 			w.approvals = append(w.approvals, job)
 		}
-		if job.SLA == (scheduler.SLA{}) {
+		if job.SLA == (jobspec.SLA{}) {
 			continue
 		}
 		shared := s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil

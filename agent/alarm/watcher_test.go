@@ -8,13 +8,13 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-func (w *world) applyAll(elect bool, jobs ...*scheduler.Job) {
+func (w *world) applyAll(elect bool, jobs ...*jobspec.Job) {
 	for _, m := range w.nodes {
 		m.watcher.Apply(Settings{Jobs: jobs, Elect: elect})
 	}
@@ -54,7 +54,7 @@ func TestAlarmOfAnEveryNodeJobNamesItsNode(t *testing.T) {
 
 func TestRunsOfOtherNodesDoNotHideALocalSuccess(t *testing.T) {
 	w := newWorld(t, 1, 3)
-	w.job = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: time.Hour})
+	w.job = newJob(t, jobspec.SLA{MaxTimeSinceSuccess: time.Hour})
 	w.job.ClusterPolicy = election.EveryNode
 	w.applyAll(true, w.job)
 	for minute := range 150 { // a has no success in the last 30 minutes, as in one long run
@@ -72,7 +72,7 @@ func TestRunsOfOtherNodesDoNotHideALocalSuccess(t *testing.T) {
 
 func TestJobThatIsAddedAgainIsNotLate(t *testing.T) {
 	w := newWorld(t, 1, 1)
-	w.job = newJob(t, scheduler.SLA{LateAfter: time.Minute})
+	w.job = newJob(t, jobspec.SLA{LateAfter: time.Minute})
 	w.applyAll(true, w.job)
 	w.pass(25*time.Minute, never, calm)
 	w.applyAll(true)
@@ -85,7 +85,7 @@ func TestJobThatIsAddedAgainIsNotLate(t *testing.T) {
 func TestRunInTheFutureDoesNotDisableChecks(t *testing.T) {
 	for _, ahead := range []time.Duration{0, 24 * time.Hour} {
 		w := newWorld(t, 1, 1)
-		w.job = newJob(t, scheduler.SLA{LateAfter: time.Minute, MaxTimeSinceSuccess: 30 * time.Minute})
+		w.job = newJob(t, jobspec.SLA{LateAfter: time.Minute, MaxTimeSinceSuccess: 30 * time.Minute})
 		w.applyAll(false, w.job)
 		w.pass(25*time.Minute, never, calm)
 		if err := w.nodes[0].succeed(w.now.Add(ahead)); err != nil {
@@ -102,7 +102,7 @@ func TestRunInTheFutureDoesNotDisableChecks(t *testing.T) {
 func TestSlowReceiverDoesNotDelayLaterMessages(t *testing.T) {
 	w := newWorld(t, 1, 1)
 	m := w.nodes[0]
-	w.job, m.slow = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: time.Minute}), true
+	w.job, m.slow = newJob(t, jobspec.SLA{MaxTimeSinceSuccess: time.Minute}), true
 	w.applyAll(true, w.job)
 	w.idle(3 * time.Minute)
 	if err := m.succeed(w.now); err != nil {
@@ -131,7 +131,7 @@ func TestWaitingMessagesSurviveTheirSender(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 1, c.nodes)
-			w.job, w.cluster = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: 10 * time.Minute}), c.cluster
+			w.job, w.cluster = newJob(t, jobspec.SLA{MaxTimeSinceSuccess: 10 * time.Minute}), c.cluster
 			for _, m := range w.nodes {
 				m.slow = true
 				m.start()

@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -28,13 +29,13 @@ const (
 )
 
 // newJob returns a job that is due every ten minutes.
-func newJob(tb testing.TB, sla scheduler.SLA) *scheduler.Job {
+func newJob(tb testing.TB, sla jobspec.SLA) *jobspec.Job {
 	tb.Helper()
 	s, err := schedule.Parse("*/10 * * * *", schedule.DayMatchAnd)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return &scheduler.Job{Name: "backup", Enabled: true, Schedule: s, ScheduleText: "*/10 * * * *", Timezone: "UTC", Location: time.UTC, SLA: sla}
+	return &jobspec.Job{Name: "backup", Enabled: true, Schedule: s, ScheduleText: "*/10 * * * *", Timezone: "UTC", Location: time.UTC, SLA: sla}
 }
 
 // world is a cluster in simulated time. The nodes are real Watchers with real stores and views;
@@ -43,7 +44,7 @@ type world struct {
 	t      *testing.T
 	random *rand.Rand
 	now    time.Time
-	job    *scheduler.Job
+	job    *jobspec.Job
 	nodes  []*member
 	sent   []sentMessage
 	// excused counts by ID how often the sender of a message died, or was cut off, near its delivery.
@@ -110,7 +111,7 @@ type delivery struct {
 }
 
 func newWorld(t *testing.T, seed uint64, nodes int) *world {
-	w := &world{t: t, random: rand.New(rand.NewPCG(seed, 1)), now: epoch, job: newJob(t, scheduler.SLA{LateAfter: lateAfter}), excused: map[string]int{}, missing: map[time.Time]bool{}}
+	w := &world{t: t, random: rand.New(rand.NewPCG(seed, 1)), now: epoch, job: newJob(t, jobspec.SLA{LateAfter: lateAfter}), excused: map[string]int{}, missing: map[time.Time]bool{}}
 	for i := range nodes {
 		m := &member{world: w, index: i, store: history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return w.now })}
 		w.nodes = append(w.nodes, m)
@@ -145,7 +146,7 @@ func (m *member) start() {
 		m.watcher.Apply(Settings{Cluster: true})
 		return
 	}
-	m.watcher.Apply(Settings{Jobs: []*scheduler.Job{m.job}, Elect: true, Beats: true})
+	m.watcher.Apply(Settings{Jobs: []*jobspec.Job{m.job}, Elect: true, Beats: true})
 }
 
 // kill ends the process. What it was sending may have arrived.
@@ -211,7 +212,7 @@ func (m *member) clusterHealth() health.ClusterHealth {
 
 func (m *member) heartbeat() { m.beats = append(m.beats, m.now) }
 
-func (m *member) notify(_ *scheduler.Job, late report.Alarm, reason string, done func()) {
+func (m *member) notify(_ *jobspec.Job, late report.Alarm, reason string, done func()) {
 	m.pending = append(m.pending, delivery{sentMessage{late, m.name(), reason, time.Time{}}, done})
 }
 

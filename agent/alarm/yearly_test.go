@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -14,7 +14,7 @@ import (
 func TestYearlyJobIsReportedWhenItIsOverdue(t *testing.T) {
 	const day = 24 * time.Hour
 	w := newWorld(t, 1, 1)
-	w.job = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: 370 * day})
+	w.job = newJob(t, jobspec.SLA{MaxTimeSinceSuccess: 370 * day})
 	w.applyAll(false, w.job)
 	w.idle(time.Minute)
 	w.now = w.now.Add(100 * day)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -34,11 +34,11 @@ type Group struct {
 type Set []Group
 
 // SetOf returns the set of a node. backend is "" without election. The order of the jobs makes no difference.
-func SetOf(jobs []*scheduler.Job, backend string) Set {
+func SetOf(jobs []*jobspec.Job, backend string) Set {
 	set, index := Set{}, make(map[Definition]int)
 	saved := make(map[[2]string]schedule.Saved) // many jobs share one
-	splays := scheduler.Splays(jobs)
-	for _, j := range slices.SortedFunc(slices.Values(jobs), func(a, b *scheduler.Job) int { return strings.Compare(a.Name, b.Name) }) {
+	splays := jobspec.Splays(jobs)
+	for _, j := range slices.SortedFunc(slices.Values(jobs), func(a, b *jobspec.Job) int { return strings.Compare(a.Name, b.Name) }) {
 		d := Definition{After: strings.Join(j.After, "\n"), Leader: j.ClusterPolicy == election.Leader, Splay: splays[j.Name]}
 		if j.ClusterPolicy != election.EveryNode {
 			d.Backend = backend
@@ -52,7 +52,7 @@ func SetOf(jobs []*scheduler.Job, backend string) Set {
 				saved[key] = j.Schedule.Save()
 			}
 			d.Schedule, d.Zone = saved[key], cmp.Or(j.Timezone, localName())
-			if len(j.Uses) == 0 && j.OnMissed != scheduler.MissedRunOnce && j.OnMissed != scheduler.MissedRunAll {
+			if len(j.Uses) == 0 && j.OnMissed != jobspec.MissedRunOnce && j.OnMissed != jobspec.MissedRunAll {
 				d.Deadline = max(j.StartingDeadline, time.Second)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"strconv"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // account resolves user and group; switching to them needs root. A missing account only disables the
@@ -22,10 +22,10 @@ func (b *jobBuilder) account() {
 		return
 	}
 	if un != nil {
-		b.job.User = shared(b.decoder, un, func() *scheduler.Identity { return identityOf(un.text) })
+		b.job.User = shared(b.decoder, un, func() *jobspec.Identity { return identityOf(un.text) })
 	}
 	if gn != nil {
-		b.job.Group = shared(b.decoder, gn, func() *scheduler.Identity { return identityOf(gn.text) })
+		b.job.Group = shared(b.decoder, gn, func() *jobspec.Identity { return identityOf(gn.text) })
 	}
 	if b.job.Excluded || b.disk.portable {
 		return // only the nodes that run the job need its account
@@ -96,16 +96,16 @@ func parseID(text string) (uint32, error) {
 }
 
 // identityOf parses a name or a numeric ID, quoted or not.
-func identityOf(text string) *scheduler.Identity {
+func identityOf(text string) *jobspec.Identity {
 	if id, err := parseID(text); err == nil {
-		return &scheduler.Identity{ID: id, IsID: true}
+		return &jobspec.Identity{ID: id, IsID: true}
 	}
-	return &scheduler.Identity{Name: text}
+	return &jobspec.Identity{Name: text}
 }
 
 // lookupUser is a cached Host.LookupUser. It accepts a numeric ID without an account, which has neither a
 // group nor a login name.
-func (h *hostCache) lookupUser(id *scheduler.Identity) (Account, error) {
+func (h *hostCache) lookupUser(id *jobspec.Identity) (Account, error) {
 	as, err := h.users.get(cmp.Or(id.Name, strconv.FormatUint(uint64(id.ID), 10)), h.userOrLast)
 	if id.IsID && as.UID == nil {
 		return Account{UID: &id.ID}, nil
@@ -113,7 +113,7 @@ func (h *hostCache) lookupUser(id *scheduler.Identity) (Account, error) {
 	return as, err
 }
 
-func (h *hostCache) lookupGroup(id *scheduler.Identity) (uint32, error) {
+func (h *hostCache) lookupGroup(id *jobspec.Identity) (uint32, error) {
 	if id.IsID {
 		return id.ID, nil
 	}

@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Accounts from a directory change without any change to a file, and the directory can be unavailable. A configuration
@@ -87,8 +87,8 @@ func anyChanged[V any](ctx context.Context, previous memo[string, V], lookup fun
 // accountsReturned reports whether a missing user or group that disabled a job or a crontab now exists.
 func (h *hostCache) accountsReturned(cfg *Config) bool {
 	found := func(_ any, err error) bool { return err == nil }
-	exists := func(name string) bool { return found(h.lookupUser(&scheduler.Identity{Name: name})) }
-	runnable := func(j *scheduler.Job) bool {
+	exists := func(name string) bool { return found(h.lookupUser(&jobspec.Identity{Name: name})) }
+	runnable := func(j *jobspec.Job) bool {
 		if j.DisabledReason == "" || slices.Contains(cfg.lackingFile, j) {
 			return false
 		}

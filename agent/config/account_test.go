@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -35,7 +35,7 @@ esac`,
 	t.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
 	l := newHostCache(System{})
 	uid, gid := uint32(70001), uint32(70002)
-	want := scheduler.RunAs{UID: &uid, GID: &gid, Groups: []uint32{70002, 70003}, Login: "y2-remote", Home: "/home/remote", Shell: "/bin/zsh"}
+	want := jobspec.RunAs{UID: &uid, GID: &gid, Groups: []uint32{70002, 70003}, Login: "y2-remote", Home: "/home/remote", Shell: "/bin/zsh"}
 	for _, text := range []string{"y2-remote", "70001"} {
 		got, err := l.lookupUser(identityOf(text))
 		require.NoError(t, err, "user %s", text)
@@ -62,7 +62,7 @@ func TestNameServiceTimeout(t *testing.T) {
 func TestAccountsReturned(t *testing.T) {
 	testutil.Root(t)
 	job := func(reason, user string) *Config {
-		return &Config{Jobs: []*scheduler.Job{{DisabledReason: reason, User: identityOf(user)}}}
+		return &Config{Jobs: []*jobspec.Job{{DisabledReason: reason, User: identityOf(user)}}}
 	}
 	returned := newHostCache(System{}).accountsReturned
 	assert.False(t, returned(job("missing", "y2-nobody")), "an account that is still missing should not count as returned")

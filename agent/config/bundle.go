@@ -30,7 +30,7 @@ var bundleKeys = []string{"jobs", "dags", "defaults", "limits", "include", "proj
 
 // Bundle is a directory of job files in memory. Its files refer only to each other, except for secrets.
 type Bundle struct {
-	Version int64             // becomes scheduler.Job.Version
+	Version int64             // becomes jobspec.Job.Version
 	Name    string            // stands for the directory in messages
 	Files   map[string][]byte // by relative path, with slashes
 

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -40,16 +40,16 @@ func TestMergeKeyOverridden(t *testing.T) {
 func TestCrontabDetails(t *testing.T) {
 	type job struct {
 		name, command, zone string
-		environment         []scheduler.EnvVar
+		environment         []jobspec.EnvVar
 	}
-	abc := []scheduler.EnvVar{{Key: "A", Value: "1"}, {Key: "B", Value: "two words "}, {Key: "C", Value: "x # not a comment"}}
-	with := func(base []scheduler.EnvVar, more ...scheduler.EnvVar) []scheduler.EnvVar {
-		return append(append([]scheduler.EnvVar(nil), base...), more...)
+	abc := []jobspec.EnvVar{{Key: "A", Value: "1"}, {Key: "B", Value: "two words "}, {Key: "C", Value: "x # not a comment"}}
+	with := func(base []jobspec.EnvVar, more ...jobspec.EnvVar) []jobspec.EnvVar {
+		return append(append([]jobspec.EnvVar(nil), base...), more...)
 	}
-	late := with(abc, scheduler.EnvVar{Key: "D", Value: "late"})
-	kolkata := with(late, scheduler.EnvVar{Key: "CRON_TZ", Value: "Asia/Kolkata"})
-	berlin := with(late, scheduler.EnvVar{Key: "CRON_TZ", Value: "Europe/Berlin"})
-	mailto := with(berlin, scheduler.EnvVar{Key: "MAILTO"})
+	late := with(abc, jobspec.EnvVar{Key: "D", Value: "late"})
+	kolkata := with(late, jobspec.EnvVar{Key: "CRON_TZ", Value: "Asia/Kolkata"})
+	berlin := with(late, jobspec.EnvVar{Key: "CRON_TZ", Value: "Europe/Berlin"})
+	mailto := with(berlin, jobspec.EnvVar{Key: "MAILTO"})
 	want := []job{
 		{"CONF-07.crontab:5", `printf "[%s]" "$A" "$B" "$C" "$D"`, "UTC", abc},
 		{"CONF-07.crontab:7", "./run --out=file.json --level=3", "UTC", late},

@@ -5,15 +5,15 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // Config is the whole effective configuration of one agent: merged, validated and
 // resolved. It is never changed after Load.
 type Config struct {
-	Jobs     []*scheduler.Job // in order of the files, includes first, then those of this machine's crontabs; never nil elements
-	JobSetID string           // the fingerprint of Jobs; see jobSetID
+	Jobs     []*jobspec.Job // in order of the files, includes first, then those of this machine's crontabs; never nil elements
+	JobSetID string         // the fingerprint of Jobs; see jobSetID
 
 	// AppliedID is a fingerprint in which the applied version stands for the variables of its jobs, or "" without one.
 	// Workers agree by it, because they read other env_files than the voters.
@@ -59,7 +59,7 @@ type Config struct {
 	origin      origin
 	lookups     lookups
 	overrides   map[string][]Setting // what crontabs.overrides sets, by job name
-	lackingFile []*scheduler.Job     // disabled because of a file, not of an account; see Sources.Starting
+	lackingFile []*jobspec.Job       // disabled because of a file, not of an account; see Sources.Starting
 }
 
 // Health adjusts the rule by which a job that has not succeeded in time is overdue.

@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// assignEntryIDs sets scheduler.Job.EntryID and Entry for the crontabs among the configuration files. An entry is
+// assignEntryIDs sets jobspec.Job.EntryID and Entry for the crontabs among the configuration files. An entry is
 // identified by its file, account and command. Entries that share all three are distinguished by their schedules, and
 // then by their order.
 func assignEntryIDs(jobs []rawJob) {

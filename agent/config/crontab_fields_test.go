@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -182,7 +182,7 @@ func TestDefaultPath(t *testing.T) {
 		{"ID=ubuntu\nUBUNTU_CODENAME=focal", `PATH="/opt"`, "/usr/bin:/bin"},
 	} {
 		host := testHost{root: true, debian: test.release != "ID=fedora", files: map[string]string{"/etc/os-release": test.release, "/etc/environment": test.environment}}
-		if cfg, _ := loadUserCrontab(t, host, "@daily x\n"); !slices.Contains(cfg.Jobs[0].Environment, scheduler.EnvVar{Key: "PATH", Value: test.want}) {
+		if cfg, _ := loadUserCrontab(t, host, "@daily x\n"); !slices.Contains(cfg.Jobs[0].Environment, jobspec.EnvVar{Key: "PATH", Value: test.want}) {
 			t.Errorf("%q: %v, want %s", test.release, cfg.Jobs[0].Environment, test.want)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/agent/pam"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -190,7 +190,7 @@ func (m *machineCrontabs) ignore(path, message, hint string) {
 // account looks up a user. It records a missing one, so that its crontab is loaded once it exists. If the account has
 // existed before, the result has its former ID despite the error. Its entries then become disabled jobs, and are reported.
 func (m *machineCrontabs) account(name string) (Account, error) {
-	as, err := m.host.lookupUser(&scheduler.Identity{Name: name})
+	as, err := m.host.lookupUser(&jobspec.Identity{Name: name})
 	if err != nil && !slices.Contains(m.cfg.AbsentAccounts, name) {
 		m.disk.watch(passwdFile)
 		m.cfg.AbsentAccounts = append(m.cfg.AbsentAccounts, name)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // crontabOutputLines is how many lines of output a mail can have.
@@ -34,7 +34,7 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	set := func(key, text string) { e.node.set(textEntry(key, e.at, text)) }
 	e.node.set(entry{"user", e.at, user})
 	e.node.set(entry{"environment", e.at, pairsOf(vars)})
-	set("clusterPolicy", scheduler.PolicyLocal)
+	set("clusterPolicy", jobspec.PolicyLocal)
 	set("utc", strconv.FormatBool(unnamedZone)) // local time; an unnamed zone is set below, without a warning
 	set("captureStdout", "true")
 	set("captureStderr", "false") // it is part of standard output
@@ -47,7 +47,7 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	if unnamedZone {
 		job.UTC, job.Timezone, job.Location = false, "", time.Local
 	}
-	job.Crontab = &scheduler.Crontab{Root: root, Input: e.input}
+	job.Crontab = &jobspec.Crontab{Root: root, Input: e.input}
 	if lookupErr == nil { // Otherwise build has disabled the job.
 		m.addSession(job.Crontab, as, user)
 	}
@@ -60,7 +60,7 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 
 // variables returns the environment of a job as a mapping: the session's variables, cron's, then the
 // crontab's. A crontab cannot change LOGNAME, and can change USER only on Debian.
-func (m *machineCrontabs) variables(e crontabEntry, as scheduler.RunAs) *node {
+func (m *machineCrontabs) variables(e crontabEntry, as jobspec.RunAs) *node {
 	v := func(name, value string) entry { return textEntry(name, e.at, value) }
 	cron := []entry{v("SHELL", "/bin/sh"), v("HOME", as.Home), v("USER", as.Login)}
 	vars := slices.Concat(m.session, cron, e.variables.entries, []entry{v("LOGNAME", as.Login)})

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -14,7 +14,7 @@ import (
 var mailRecipient = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
 
 // mailHooks returns the hooks that mail a job's output, or nil. vars is the job's environment.
-func (m *machineCrontabs) mailHooks(e crontabEntry, vars *node, as *scheduler.RunAs) *report.Hooks {
+func (m *machineCrontabs) mailHooks(e crontabEntry, vars *node, as *jobspec.RunAs) *report.Hooks {
 	to := m.address(vars, "MAILTO")
 	if vars.get("MAILTO") == nil {
 		to = as.Login

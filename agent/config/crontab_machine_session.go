@@ -7,7 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/pam"
 	"github.com/yacron2/yacron2/internal/readfile"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -30,7 +30,7 @@ func (m *machineCrontabs) readPAM() *pam.Service {
 		},
 		Exists: func(pattern string) bool { return len(m.host.Glob(pattern)) > 0 },
 		GroupID: func(name string) (uint32, bool) {
-			gid, err := m.host.lookupGroup(&scheduler.Identity{Name: name})
+			gid, err := m.host.lookupGroup(&jobspec.Identity{Name: name})
 			return gid, err == nil
 		},
 		Debian: m.host.Debian(),
@@ -58,7 +58,7 @@ func (m *machineCrontabs) sessionVariables() (vars []entry) {
 }
 
 // addSession gives a job what PAM gives it under cron. user is where its account is named.
-func (m *machineCrontabs) addSession(c *scheduler.Crontab, as Account, user *node) {
+func (m *machineCrontabs) addSession(c *jobspec.Crontab, as Account, user *node) {
 	if !m.host.Debian() && m.kind == systemCrontab && *as.UID == 0 {
 		return // cronie does not use PAM for these
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -24,7 +24,7 @@ func loadMachine(t *testing.T, dir string, host testHost, more string) (*Config,
 	return cfg, diags
 }
 
-func jobNamed(t *testing.T, cfg *Config, name string) *scheduler.Job {
+func jobNamed(t *testing.T, cfg *Config, name string) *jobspec.Job {
 	t.Helper()
 	for _, j := range cfg.Jobs {
 		if j.Name == name {
@@ -72,7 +72,7 @@ func TestMachineCrontabs(t *testing.T) {
 	if m := j.OnSuccess.CronMail; !slices.Equal(m.To, []string{"alice"}) || j.OnFailure.CronMail != m {
 		t.Errorf("mail to %v", m.To)
 	}
-	if j := jobNamed(t, cfg, "php:sessionclean"); !slices.ContainsFunc(j.Environment, func(v scheduler.EnvVar) bool { return v == scheduler.EnvVar{Key: "PATH", Value: "/usr/bin:/bin"} }) {
+	if j := jobNamed(t, cfg, "php:sessionclean"); !slices.ContainsFunc(j.Environment, func(v jobspec.EnvVar) bool { return v == jobspec.EnvVar{Key: "PATH", Value: "/usr/bin:/bin"} }) {
 		t.Errorf("cron's own PATH is missing: %v", j.Environment)
 	}
 	j = jobNamed(t, cfg, "alice:mail")
@@ -83,8 +83,8 @@ func TestMachineCrontabs(t *testing.T) {
 	assert.Equal(t, "one\ntwo\n", j.Crontab.Input, "input after the first percent sign")
 	assert.Nil(t, j.OnSuccess, "onSuccess with an empty MAILTO")
 	assert.Nil(t, j.OnFailure, "onFailure with an empty MAILTO")
-	assert.Contains(t, j.Environment, scheduler.EnvVar{Key: "LOGNAME", Value: "alice"}, "the crontab should not override LOGNAME")
-	assert.Contains(t, j.Environment, scheduler.EnvVar{Key: "USER", Value: "ops"}, "the crontab should override USER")
+	assert.Contains(t, j.Environment, jobspec.EnvVar{Key: "LOGNAME", Value: "alice"}, "the crontab should not override LOGNAME")
+	assert.Contains(t, j.Environment, jobspec.EnvVar{Key: "USER", Value: "ops"}, "the crontab should override USER")
 }
 
 // Nodes with different crontabs have the same job-set ID.

@@ -3,8 +3,8 @@ package config
 import (
 	"slices"
 
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // overridableKeys are the job keys that crontabs.overrides can set.
@@ -112,7 +112,7 @@ func (m *machineCrontabs) override(entry rawJob, settings *node) {
 }
 
 // overriddenSettings lists the overridden keys of an entry for its Definition.
-func overriddenSettings(job *scheduler.Job, settings *node) []Setting {
+func overriddenSettings(job *jobspec.Job, settings *node) []Setting {
 	d := Definition{Job: job}
 	walk("", overridableKeys, settings, d.addValue)
 	return d.Settings

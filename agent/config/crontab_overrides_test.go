@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // loadOverrides loads one user crontab. overrides is the content of the list in YAML's flow style.
@@ -30,12 +30,12 @@ func TestOverridesChangeOnlyTheGivenKeys(t *testing.T) {
 
 	dump := jobNamed(t, cfg, "alice:dump")
 	assert.Equal(t, 2*time.Hour, dump.ExecutionTimeout, "executionTimeout of the later override should take precedence")
-	assert.Equal(t, scheduler.Forbid, dump.ConcurrencyPolicy, "concurrencyPolicy from the third override")
+	assert.Equal(t, jobspec.Forbid, dump.ConcurrencyPolicy, "concurrencyPolicy from the third override")
 	assert.Equal(t, "See the wiki", dump.Description, "description from the third override")
 	assert.Equal(t, []int{1, 3}, dump.FailsWhen.ExceptCodes, "exceptCodes from the first override")
 	assert.True(t, dump.FailsWhen.ProducesStdout, "the second override should set producesStdout")
 	assert.True(t, dump.FailsWhen.NonzeroReturn, "nonzeroReturn should keep its default")
-	if want := (scheduler.SLA{MaxRuntime: time.Minute, MaxConsecutiveFailures: 2}); dump.SLA != want {
+	if want := (jobspec.SLA{MaxRuntime: time.Minute, MaxConsecutiveFailures: 2}); dump.SLA != want {
 		t.Errorf("sla is %+v, want %+v", dump.SLA, want)
 	}
 	if dump.OnSuccess.CronMail == nil || dump.OnFailure.CronMail == nil {

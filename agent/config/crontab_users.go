@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // userName matches account names, including forms such as Debian-exim and first.last.
@@ -89,7 +89,7 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	if knownUser().MatchString(word) {
 		return maybeUser
 	}
-	if as, _ := r.host.lookupUser(&scheduler.Identity{Name: word}); as.UID != nil {
+	if as, _ := r.host.lookupUser(&jobspec.Identity{Name: word}); as.UID != nil {
 		return maybeUser
 	}
 	// The word is neither a local program nor an account. If a command follows, it is probably an account.
@@ -137,7 +137,7 @@ func (r *crontabReader) takeUsers(least firstWord) {
 
 // isLogin reports whether an account has this name. Directory services have names such as bob@example.org.
 func (r *crontabReader) isLogin(word string) bool {
-	as, _ := r.host.lookupUser(&scheduler.Identity{Name: word})
+	as, _ := r.host.lookupUser(&jobspec.Identity{Name: word})
 	return as.Login == word
 }
 

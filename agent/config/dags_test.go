@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestKeysOfTasks(t *testing.T) {
@@ -31,7 +31,7 @@ dags:
 	assert.Equal(t, "d", start.DAG, "DAG of the start job")
 	assert.Zero(t, start.Retry.Maximum, "retries of the start job")
 
-	assert.Equal(t, scheduler.RejectSkip, gate.OnReject, "onReject of the approval")
+	assert.Equal(t, jobspec.RejectSkip, gate.OnReject, "onReject of the approval")
 	assert.Equal(t, start.Name, gate.After[0], "predecessor of the approval")
 
 	assert.Equal(t, 3, poll.Retry.Maximum, "retries of the sensor")

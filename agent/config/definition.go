@@ -11,13 +11,13 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/timetext"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Definition is a job as its files define it, whatever the machine.
 type Definition struct {
 	// Job lacks what depends on the machine: its account, the variables of env_file, and Excluded.
-	Job *scheduler.Job
+	Job *jobspec.Job
 	// Settings are the keys that do not have their built-in value, in the order of the reference.
 	Settings []Setting
 	Origin   Origin
@@ -119,7 +119,7 @@ func (o origin) replay() *loader {
 // Definition parses one of the jobs again, and reports whether it exists. Unlike Definitions it finds all kinds of
 // jobs, and the result has the loaded Job.
 func (c *Config) Definition(name string) (Definition, bool) {
-	i := slices.IndexFunc(c.Jobs, func(j *scheduler.Job) bool { return j.Name == name })
+	i := slices.IndexFunc(c.Jobs, func(j *jobspec.Job) bool { return j.Name == name })
 	if i < 0 {
 		return Definition{}, false
 	}
@@ -145,7 +145,7 @@ func (c *Config) Definition(name string) (Definition, bool) {
 }
 
 // entryDefinition describes an entry of this machine's crontabs, whose text is not retained, by the keys of a job.
-func entryDefinition(job *scheduler.Job, overrides []Setting) Definition {
+func entryDefinition(job *jobspec.Job, overrides []Setting) Definition {
 	d := Definition{Job: job, Origin: Origin{File: job.Crontab.Root}}
 	d.add("command", job.Command.Line, false)
 	d.add("schedule", job.ScheduleText, false)

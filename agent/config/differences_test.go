@@ -4,11 +4,11 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestChangedKeys(t *testing.T) {
-	ours := scheduler.Job{Name: "a", Command: scheduler.Command{Line: "true"}, Shell: "/bin/sh", CPULimit: 1}
+	ours := jobspec.Job{Name: "a", Command: jobspec.Command{Line: "true"}, Shell: "/bin/sh", CPULimit: 1}
 	theirs := ours
 	theirs.CPULimit, theirs.Nice, theirs.SaveLimit = 0, 5, 10
 	want := []string{"cpuLimit", "nice", "saveLimit"}

@@ -11,12 +11,12 @@ import (
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // envFile is a parsed env_file.
 type envFile struct {
-	vars    []scheduler.EnvVar
+	vars    []jobspec.EnvVar
 	outside bool // found in the working directory only
 	// Lines with probable mistakes. Messages give only their numbers, because they may contain secrets.
 	badNames  []string // the name is empty or contains spaces, as in: export A=b
@@ -29,15 +29,15 @@ type envFile struct {
 
 // sharedEnv is the environment of a job, with its inputs.
 type sharedEnv struct {
-	file []scheduler.EnvVar
+	file []jobspec.EnvVar
 	list []*node
-	vars []scheduler.EnvVar
+	vars []jobspec.EnvVar
 }
 
 // environment reads env_file, then environment on top of it. Consecutive jobs with the same inputs
 // share the result.
 func (b *jobBuilder) environment() {
-	var file []scheduler.EnvVar
+	var file []jobspec.EnvVar
 	if n := b.all.get("env_file"); n.is(scalar) {
 		file = b.envFile(n)
 	}
@@ -52,14 +52,14 @@ func (b *jobBuilder) environment() {
 			vars = append(vars, v)
 		}
 	}
-	b.job.Environment = lastByKey(vars, func(v scheduler.EnvVar) string { return v.Key })
+	b.job.Environment = lastByKey(vars, func(v jobspec.EnvVar) string { return v.Key })
 	if b.added == problems { // problems are counted for each job
 		b.lastEnv = sharedEnv{file, items, b.job.Environment}
 	}
 }
 
 // variable reads one entry of environment: a name with a value, or with the source of its value.
-func (b *jobBuilder) variable(item *node) (v scheduler.EnvVar, ok bool) {
+func (b *jobBuilder) variable(item *node) (v jobspec.EnvVar, ok bool) {
 	key := item.get("key")
 	sources := slices.DeleteFunc(slices.Clone(item.entries), func(e entry) bool { return !isSecretSource(e.key) })
 	if !key.is(scalar) || slices.ContainsFunc(sources, func(e entry) bool { return e.value.kind != scalar }) {
@@ -69,7 +69,7 @@ func (b *jobBuilder) variable(item *node) (v scheduler.EnvVar, ok bool) {
 		b.failHidden(key.pos, "environment", "a variable name cannot contain = or NUL")
 		return v, false
 	}
-	v = scheduler.EnvVar{Key: key.text, Secrecy: secrecyOf(item)}
+	v = jobspec.EnvVar{Key: key.text, Secrecy: secrecyOf(item)}
 	switch len(sources) {
 	case 0:
 		b.failHidden(item.pos, "environment", "this variable is missing the key value")
@@ -83,7 +83,7 @@ func (b *jobBuilder) variable(item *node) (v scheduler.EnvVar, ok bool) {
 }
 
 // variableSource reads the key value, fromEnvVar or fromFile of a variable.
-func (b *jobBuilder) variableSource(v *scheduler.EnvVar, source entry) {
+func (b *jobBuilder) variableSource(v *jobspec.EnvVar, source entry) {
 	n := source.value
 	switch source.key {
 	case "value":
@@ -103,7 +103,7 @@ func (b *jobBuilder) variableSource(v *scheduler.EnvVar, source entry) {
 		case n.blank() && !n.bad:
 			b.fail(n.pos, "environment", spell(n, "fromFile")+" is blank", "write the path of the file with the value")
 		case b.job.Excluded: // only the nodes that run the job need the file
-		case v.Secrecy == scheduler.SecretNever:
+		case v.Secrecy == jobspec.SecretNever:
 			b.disk.warnIfMissing(n, "environment", n.text)
 		default:
 			b.disk.warnIfPublic(n, "environment", n.text, true)
@@ -113,7 +113,7 @@ func (b *jobBuilder) variableSource(v *scheduler.EnvVar, source entry) {
 
 // envFile returns the variables of an env_file. The path is relative to the configuration file or, as
 // a fallback, to the working directory.
-func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
+func (b *jobBuilder) envFile(n *node) []jobspec.EnvVar {
 	path := n.text
 	if path == "" {
 		b.fail(n.pos, "env_file", "env_file is blank", "remove the key")
@@ -221,7 +221,7 @@ func readEnvFile(path string) (f envFile, err error) {
 		if strings.Contains(line, "\x00") {
 			return f, errors.New("line " + strconv.Itoa(i+1) + " contains a NUL character")
 		}
-		v := scheduler.EnvVar{Key: strings.Trim(key, " "), Value: strings.Trim(value, " ")}
+		v := jobspec.EnvVar{Key: strings.Trim(key, " "), Value: strings.Trim(value, " ")}
 		if v.Key == "" || strings.ContainsAny(v.Key, " \t") {
 			f.badNames = append(f.badNames, strconv.Itoa(i+1))
 		}
@@ -249,7 +249,7 @@ func readEnvFile(path string) (f envFile, err error) {
 // warnWithheld warns if the command of a job uses a variable that it does not inherit.
 func (b *jobBuilder) warnWithheld() {
 	for _, name := range usedVariables(b.job.Command.Line, b.secretEnv) {
-		if !slices.ContainsFunc(b.job.Environment, func(v scheduler.EnvVar) bool { return v.Key == name }) {
+		if !slices.ContainsFunc(b.job.Environment, func(v jobspec.EnvVar) bool { return v.Key == name }) {
 			b.warn(b.all.get("command").pos, "command", "the job runs as another account and does not inherit "+name+", which contains one of the agent's secrets",
 				"pass it on in environment: {key: "+name+", fromEnvVar: "+name+"}")
 		}
@@ -283,7 +283,7 @@ func (b *jobBuilder) parameters() {
 	if len(items) == 0 {
 		return
 	}
-	secrecy := map[string]scheduler.Secrecy{}
+	secrecy := map[string]jobspec.Secrecy{}
 	for _, v := range b.job.Environment {
 		secrecy[v.Key] = v.Secrecy
 	}
@@ -293,7 +293,7 @@ func (b *jobBuilder) parameters() {
 		if !name.is(scalar) {
 			continue // reported by the checker
 		}
-		p := scheduler.Parameter{Name: name.text, Default: item.str("default"), Description: item.str("description"), Secrecy: secrecy[name.text]}
+		p := jobspec.Parameter{Name: name.text, Default: item.str("default"), Description: item.str("description"), Secrecy: secrecy[name.text]}
 		switch {
 		case !variableName().MatchString(p.Name):
 			b.fail(name.pos, "parameters.name", quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
@@ -305,7 +305,7 @@ func (b *jobBuilder) parameters() {
 		p.Values = append(p.Values, texts(item.get("values").elements())...)
 		if v := item.get("pattern"); v.is(scalar) {
 			var err error
-			if p.Pattern, err = scheduler.WholeMatch(v.text); err != nil {
+			if p.Pattern, err = jobspec.WholeMatch(v.text); err != nil {
 				b.fail(v.pos, "parameters.pattern", quote(v.text)+" is not a valid regular expression: "+err.Error(), "")
 				continue
 			}
@@ -325,7 +325,7 @@ func (b *jobBuilder) parameters() {
 		known[p.Name] = true
 	}
 	// Other jobs may share the environment.
-	b.job.Environment = slices.DeleteFunc(slices.Clone(b.job.Environment), func(v scheduler.EnvVar) bool { return known[v.Key] })
+	b.job.Environment = slices.DeleteFunc(slices.Clone(b.job.Environment), func(v jobspec.EnvVar) bool { return known[v.Key] })
 	for _, p := range b.job.Parameters {
 		b.job.Environment = append(b.job.Environment, p.Variable(p.Default))
 	}

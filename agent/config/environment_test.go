@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // YAML and HCL refer to the agent's environment variables in the same way. Jobs of other users do not
@@ -56,7 +56,7 @@ job "own" {
 		cfg := mustLoad(t, testHost{root: true}, f)
 		ids[cfg.JobSetID] = true
 		other, own := cfg.Jobs[0], cfg.Jobs[1]
-		if want := []scheduler.EnvVar{{Key: "PW", Value: "hunter2"}, {Key: "L", Value: "C.UTF-8"}}; !reflect.DeepEqual(other.Environment, want) {
+		if want := []jobspec.EnvVar{{Key: "PW", Value: "hunter2"}, {Key: "L", Value: "C.UTF-8"}}; !reflect.DeepEqual(other.Environment, want) {
 			t.Errorf("%s: environment %v", f.name, other.Environment)
 		}
 		if want := []string{"API_TOKEN", "DB_PASSWORD", "HOOK", "YACRON2_HTTP_TOKEN"}; !reflect.DeepEqual(other.WithheldEnv, want) {

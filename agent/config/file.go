@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/readfile"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Limits of a whole configuration, which bound the memory and the time of a load.
@@ -49,10 +49,10 @@ type file struct {
 type rawJob struct {
 	own      *node
 	defaults *node
-	dag      string         // name of the DAG of which it is a task
-	sensor   bool           // the task has the type sensor
-	retain   int            // retainRuns of that DAG
-	job      *scheduler.Job // set by build
+	dag      string       // name of the DAG of which it is a task
+	sensor   bool         // the task has the type sensor
+	retain   int          // retainRuns of that DAG
+	job      *jobspec.Job // set by build
 }
 
 // directory reads the files of one directory, by name. Unless b is nil, they are packed into it.

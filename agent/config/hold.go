@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // needsCluster reports whether a member of a cluster starts a job only in agreement with the others.
-func needsCluster(j *scheduler.Job) bool {
+func needsCluster(j *jobspec.Job) bool {
 	return j.Enabled && (j.ClusterPolicy != election.EveryNode || len(j.Uses) > 0)
 }
 

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
@@ -65,7 +65,7 @@ func newHostCache(host Host) *hostCache {
 }
 
 // Account holds the IDs, groups, home and shell of a user.
-type Account = scheduler.RunAs
+type Account = jobspec.RunAs
 
 // System is the Host for the local machine.
 type System struct {

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -34,7 +34,7 @@ func defaultShell() string {
 }
 
 // build sets and returns the typed form of a job.
-func (jr *jobReader) build(r *rawJob) *scheduler.Job {
+func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b := &jobBuilder{jr, r, mergedIn(jr.entries[:0], r.defaults, r.own, jobKeys)}
 	b.job, b.inJob = new(b.defaultJob), b.own.str("name")
 	defer func() { b.inJob = "" }()
@@ -151,7 +151,7 @@ func (b *jobBuilder) key(key string, n *node) {
 	case "onMiss":
 		j.OnMiss = b.hooks(key, n)
 	case "onLate":
-		if j.OnLate = b.hooks(key, n); j.SLA == (scheduler.SLA{}) && b.own.get(key) != nil {
+		if j.OnLate = b.hooks(key, n); j.SLA == (jobspec.SLA{}) && b.own.get(key) != nil {
 			b.fail(n.pos, key, spell(n, key)+" needs sla, which defines when the job is late", "add a limit, such as sla: {lateAfterSeconds: 600}")
 		}
 	case "onApproval":

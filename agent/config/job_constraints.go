@@ -8,7 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
@@ -114,7 +114,7 @@ func (b *jobBuilder) uses() {
 	}
 	for _, item := range n.items {
 		limit, known := b.limits[item.text]
-		use := scheduler.Limit{Name: item.text, Slots: limit.slots}
+		use := history.Limit{Name: item.text, Slots: limit.slots}
 		switch {
 		case item.kind != scalar || item.bad:
 		case !known && b.lacksVersion:
@@ -127,7 +127,7 @@ func (b *jobBuilder) uses() {
 			b.job.Uses = append(b.job.Uses, use)
 		}
 	}
-	slices.SortFunc(b.job.Uses, func(x, y scheduler.Limit) int { return strings.Compare(x.Name, y.Name) })
+	slices.SortFunc(b.job.Uses, func(x, y history.Limit) int { return strings.Compare(x.Name, y.Name) })
 }
 
 // resources reads the limits of a run.

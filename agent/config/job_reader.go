@@ -9,22 +9,22 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // jobReader builds jobs. It holds the settings that they depend on, and what many of them share.
 type jobReader struct {
 	*decoder
-	cfg        *Config       // the result so far
-	nodeName   string        // see Sources
-	dataDir    string        // see Sources
-	trial      bool          // see Sources
-	starting   bool          // see Sources
-	onlyJob    string        // see Sources
-	defaultJob scheduler.Job // with the built-in defaults
-	secretEnv  []string      // variables of the agent that hold secrets, sorted
-	sourceEnv  []string      // those of them that are sources of secret keys
+	cfg        *Config     // the result so far
+	nodeName   string      // see Sources
+	dataDir    string      // see Sources
+	trial      bool        // see Sources
+	starting   bool        // see Sources
+	onlyJob    string      // see Sources
+	defaultJob jobspec.Job // with the built-in defaults
+	secretEnv  []string    // variables of the agent that hold secrets, sorted
+	sourceEnv  []string    // those of them that are sources of secret keys
 	limits     sharedLimits
 
 	lacksVersion bool            // jobs can be applied, but no version was read
@@ -44,7 +44,7 @@ type jobReader struct {
 
 // read builds the jobs of all files and checks the rules that involve several of them.
 func (jr *jobReader) read(raw []rawJob) {
-	jr.cfg.Jobs = make([]*scheduler.Job, len(raw))
+	jr.cfg.Jobs = make([]*jobspec.Job, len(raw))
 	jr.withheld = jr.withheldJobs(raw)
 	byName := make(map[string]*rawJob, len(raw))
 	for i := range raw {
@@ -69,7 +69,7 @@ func (jr *jobReader) read(raw []rawJob) {
 		c.link(&raw[i])
 	}
 	assignEntryIDs(raw)
-	scheduler.Confine(jr.cfg.Jobs)
+	jobspec.Confine(jr.cfg.Jobs)
 	warnSimultaneous(jr.collector, raw)
 	jr.warnNoDataDir(raw)
 }
@@ -106,7 +106,7 @@ func (jr *jobReader) warnNoDataDir(raw []rawJob) {
 		case len(j.After) > 0:
 			jr.warn(r.own.get("after").pos, "after", "chains need a dataDir: without it, a chain that is in progress is lost when the agent restarts", hint)
 			return
-		case j.OnMissed == scheduler.MissedRunOnce || j.OnMissed == scheduler.MissedRunAll:
+		case j.OnMissed == jobspec.MissedRunOnce || j.OnMissed == jobspec.MissedRunAll:
 			at := cmp.Or(r.own.get("onMissed"), r.defaults.get("onMissed")).pos
 			jr.warn(at, "onMissed", "onMissed "+string(j.OnMissed)+" needs a dataDir: without it, firings missed while the agent was down cannot be detected", hint)
 			return
@@ -116,7 +116,7 @@ func (jr *jobReader) warnNoDataDir(raw []rawJob) {
 
 // leaderJobs checks that the backend can store the states of the jobs.
 func (l *loader) leaderJobs() {
-	found := slices.ContainsFunc(l.cfg.Jobs, func(j *scheduler.Job) bool { return j.ClusterPolicy == election.Leader })
+	found := slices.ContainsFunc(l.cfg.Jobs, func(j *jobspec.Job) bool { return j.ClusterPolicy == election.Leader })
 	switch c := l.cfg.Cluster; {
 	case c == nil:
 	case c.Kubernetes != nil:
@@ -218,7 +218,7 @@ func (c *chains) link(r *rawJob) bool {
 	}
 	job.ScheduleText = "after " + strings.Join(job.After, ", ")
 	// Its rounds are queued and run in order, like missed firings.
-	job.OnMissed, job.MissedWithin, job.CatchupJitter = scheduler.MissedRunAll, 0, 0
+	job.OnMissed, job.MissedWithin, job.CatchupJitter = jobspec.MissedRunAll, 0, 0
 	c.inJob = job.Name
 	c.noEffect(r.own, "", "on a job with after", "set this key on the first job of the chain",
 		"onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "dayMatch", "timezone", "utc")

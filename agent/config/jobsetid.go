@@ -13,7 +13,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -22,15 +23,15 @@ import (
 const jobSetScheme = "v1"
 
 // sharedJobs returns the jobs that are not this host's own.
-func sharedJobs(jobs []*scheduler.Job) []*scheduler.Job {
-	return slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Local })
+func sharedJobs(jobs []*jobspec.Job) []*jobspec.Job {
+	return slices.DeleteFunc(slices.Clone(jobs), func(j *jobspec.Job) bool { return j.Local })
 }
 
 // jobSetID returns the fingerprint of the jobs that all nodes share: equal on two nodes if and only if
 // their jobs behave alike. The order of jobs, the way in which a value was written
 // and where it came from do not matter. Secrets and the values of environment
 // variables are not part of it; their sources and names are.
-func jobSetID(jobs []*scheduler.Job) string {
+func jobSetID(jobs []*jobspec.Job) string {
 	var sums []string
 	for job := range canonicalJobs(sharedJobs(jobs)) {
 		hash := sha256.New()
@@ -45,7 +46,7 @@ func jobSetID(jobs []*scheduler.Job) string {
 }
 
 // canonicalJobs converts jobs. Those that inherit the same variables share the list of their names.
-func canonicalJobs(jobs []*scheduler.Job) iter.Seq[canonical] {
+func canonicalJobs(jobs []*jobspec.Job) iter.Seq[canonical] {
 	return func(yield func(canonical) bool) {
 		var names []string
 		for i, j := range jobs {
@@ -93,27 +94,27 @@ type canonical struct {
 	Statsd             *report.Statsd  `json:"statsd"`
 
 	// Optional keys are omitted unless set, so that adding one does not change existing IDs.
-	OnMissed            scheduler.OnMissed    `json:"onMissed,omitempty"`
-	After               []string              `json:"after,omitempty"`
-	TriggerRule         scheduler.TriggerRule `json:"triggerRule,omitempty"`
-	Approval            bool                  `json:"approval,omitempty"`
-	RejectSkips         bool                  `json:"rejectSkips,omitempty"`
-	Parameters          []canonicalParameter  `json:"parameters,omitempty"`
-	Nice                int                   `json:"nice,omitempty"`
-	Nodes               []string              `json:"nodes,omitempty"`
-	Uses                []scheduler.Limit     `json:"uses,omitempty"`
-	MemoryLimit         int64                 `json:"memoryLimit,omitempty"`
-	CPULimit            float64               `json:"cpuLimit,omitempty"`
-	MissedWithin        time.Duration         `json:"startingDeadlineSeconds,omitempty,string"`
-	CatchupJitter       time.Duration         `json:"catchupJitterSeconds,omitempty,string"`
-	OnlyIfLastSucceeded bool                  `json:"onlyIfLastSucceeded,omitempty"`
-	Healthchecks        string                `json:"healthchecks,omitempty"`
-	SLA                 *scheduler.SLA        `json:"sla,omitempty"`
-	OnLate              *canonicalHooks       `json:"onLate,omitempty"`
-	OnApproval          *canonicalHooks       `json:"onApproval,omitempty"`
-	SuccessCodes        []int                 `json:"failsWhen.exceptCodes,omitempty"`
-	Splay               time.Duration         `json:"splay,omitempty,string"`
-	LostAfter           time.Duration         `json:"lostAfter,omitempty,string"`
+	OnMissed            jobspec.OnMissed     `json:"onMissed,omitempty"`
+	After               []string             `json:"after,omitempty"`
+	TriggerRule         jobspec.TriggerRule  `json:"triggerRule,omitempty"`
+	Approval            bool                 `json:"approval,omitempty"`
+	RejectSkips         bool                 `json:"rejectSkips,omitempty"`
+	Parameters          []canonicalParameter `json:"parameters,omitempty"`
+	Nice                int                  `json:"nice,omitempty"`
+	Nodes               []string             `json:"nodes,omitempty"`
+	Uses                []history.Limit      `json:"uses,omitempty"`
+	MemoryLimit         int64                `json:"memoryLimit,omitempty"`
+	CPULimit            float64              `json:"cpuLimit,omitempty"`
+	MissedWithin        time.Duration        `json:"startingDeadlineSeconds,omitempty,string"`
+	CatchupJitter       time.Duration        `json:"catchupJitterSeconds,omitempty,string"`
+	OnlyIfLastSucceeded bool                 `json:"onlyIfLastSucceeded,omitempty"`
+	Healthchecks        string               `json:"healthchecks,omitempty"`
+	SLA                 *jobspec.SLA         `json:"sla,omitempty"`
+	OnLate              *canonicalHooks      `json:"onLate,omitempty"`
+	OnApproval          *canonicalHooks      `json:"onApproval,omitempty"`
+	SuccessCodes        []int                `json:"failsWhen.exceptCodes,omitempty"`
+	Splay               time.Duration        `json:"splay,omitempty,string"`
+	LostAfter           time.Duration        `json:"lostAfter,omitempty,string"`
 }
 
 type canonicalParameter struct {
@@ -132,14 +133,14 @@ type canonicalRetry struct {
 }
 
 // variableNames returns the sorted names in a job's environment. The result is never nil.
-func variableNames(j *scheduler.Job) []string {
-	names := lists.Map(j.Environment, func(v scheduler.EnvVar) string { return v.Key })
+func variableNames(j *jobspec.Job) []string {
+	names := lists.Map(j.Environment, func(v jobspec.EnvVar) string { return v.Key })
 	slices.Sort(names)
 	return names
 }
 
 // canonicalJob converts a job. variables are its variableNames, which jobs can share.
-func canonicalJob(j *scheduler.Job, variables []string) canonical {
+func canonicalJob(j *jobspec.Job, variables []string) canonical {
 	c := canonical{
 		Name:             j.Name,
 		Argv:             j.Command.Argv,
@@ -177,7 +178,7 @@ func canonicalJob(j *scheduler.Job, variables []string) canonical {
 	if j.Version != 0 && len(j.Nodes) > 0 {
 		c.Environment = nil // only the nodes that run the job read its env_file
 	}
-	if j.OnMissed != scheduler.MissedSkip {
+	if j.OnMissed != jobspec.MissedSkip {
 		c.OnMissed = j.OnMissed
 	}
 	c.MissedWithin, c.CatchupJitter, c.OnlyIfLastSucceeded = j.MissedWithin, j.CatchupJitter, j.OnlyIfLastSucceeded
@@ -189,9 +190,9 @@ func canonicalJob(j *scheduler.Job, variables []string) canonical {
 	}
 	if len(j.After) > 0 {
 		c.After, c.TriggerRule, c.Approval = slices.Sorted(slices.Values(j.After)), j.TriggerRule, j.Approval
-		c.RejectSkips, c.OnApproval = j.OnReject == scheduler.RejectSkip, canonicalHook(j.OnApproval)
+		c.RejectSkips, c.OnApproval = j.OnReject == jobspec.RejectSkip, canonicalHook(j.OnApproval)
 	}
-	if j.SLA != (scheduler.SLA{}) {
+	if j.SLA != (jobspec.SLA{}) {
 		c.SLA, c.OnLate = &j.SLA, canonicalHook(j.OnLate)
 	}
 	if j.Healthchecks != nil {
@@ -215,7 +216,7 @@ func canonicalJob(j *scheduler.Job, variables []string) canonical {
 }
 
 // identityText returns #0 for user 0, and 0 for a user named "0".
-func identityText(id *scheduler.Identity) string {
+func identityText(id *jobspec.Identity) string {
 	switch {
 	case id == nil:
 		return ""
@@ -318,10 +319,10 @@ func secretSource(s Secret) string {
 type JobSums map[string]string
 
 // Sums returns the fingerprints of the jobs that all nodes share.
-func Sums(jobs []*scheduler.Job) JobSums { return AllSums(sharedJobs(jobs)) }
+func Sums(jobs []*jobspec.Job) JobSums { return AllSums(sharedJobs(jobs)) }
 
 // AllSums is Sums, with this host's own jobs.
-func AllSums(jobs []*scheduler.Job) JobSums {
+func AllSums(jobs []*jobspec.Job) JobSums {
 	sums := make(JobSums, len(jobs))
 	for job := range canonicalJobs(jobs) {
 		sums[job.Name] = fingerprint(job)
@@ -330,7 +331,7 @@ func AllSums(jobs []*scheduler.Job) JobSums {
 }
 
 // keySums returns the fingerprint of each key of a job.
-func keySums(j *scheduler.Job) map[string]string {
+func keySums(j *jobspec.Job) map[string]string {
 	c := canonicalJob(j, variableNames(j))
 	data, _ := json.Marshal(&c) // as in jobSetID, it cannot fail
 	keys := make(map[string]json.RawMessage)
@@ -367,7 +368,7 @@ const maxDifferences = 50
 func (d JobDifferences) Partial() bool { return max(len(d.Missing), len(d.Changed)) >= maxDifferences }
 
 // Differ compares the jobs of this node with the fingerprints of another one.
-func Differ(jobs []*scheduler.Job, theirs JobSums) JobDifferences {
+func Differ(jobs []*jobspec.Job, theirs JobSums) JobDifferences {
 	var d JobDifferences
 	ours := Sums(jobs)
 	for _, name := range slices.Sorted(maps.Keys(theirs)) {
@@ -390,7 +391,7 @@ func Differ(jobs []*scheduler.Job, theirs JobSums) JobDifferences {
 }
 
 // ChangedKeys returns the keys in which a job differs from the keySums of another node, sorted.
-func ChangedKeys(j *scheduler.Job, theirs map[string]string) []string {
+func ChangedKeys(j *jobspec.Job, theirs map[string]string) []string {
 	ours := keySums(j)
 	all := maps.Clone(ours)
 	maps.Copy(all, theirs)

@@ -1,7 +1,7 @@
 package config
 
 import (
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
@@ -126,7 +126,7 @@ var jobKeys = object("job",
 	boolean("onlyIfLastSucceeded").or("false").doc("skips a firing unless the newest run of the job succeeded"),
 	duration("executionTimeout").knownAs("timeout", "maxRuntime").positive().absent("none").doc("time after which a run is terminated"),
 	duration("killTimeout").or("30").from(0).doc("time between SIGTERM and SIGKILL"),
-	duration("lostAfter").between(scheduler.MinLostAfter.Seconds(), scheduler.MaxLostAfter.Seconds()).absent("none").doc("how long the node of a `Leader` run may be [out of contact](jobs.md#finish-a-job-whose-host-dies) before the run is ended"),
+	duration("lostAfter").between(jobspec.MinLostAfter.Seconds(), jobspec.MaxLostAfter.Seconds()).absent("none").doc("how long the node of a `Leader` run may be [out of contact](jobs.md#finish-a-job-whose-host-dies) before the run is ended"),
 	object("failsWhen",
 		boolean("producesStdout").or("false").doc("any line on the standard output, if it is captured"),
 		boolean("producesStderr").or("true").doc("any line on the standard error, if it is captured"),

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -93,24 +93,24 @@ jobs:
   - {name: local, command: x, schedule: "@daily", utc: no}
 `), goldenFile{"vars.env", "# first\nA = file \nE=x=y \n=odd\nF=\"q\"\r\n"})
 	uid, gid := uint32(1001), uint32(7)
-	want := &scheduler.Job{
-		Name: "full", Command: scheduler.Command{Argv: []string{"echo", "0777", "yes", "~", "1e3", "null"}},
+	want := &jobspec.Job{
+		Name: "full", Command: jobspec.Command{Argv: []string{"echo", "0777", "yes", "~", "1e3", "null"}},
 		Shell: "/bin/bash", ScheduleText: "5 * * * * 2050", DayMatch: schedule.DayMatchOr,
 		UTC: true, Timezone: "Asia/Kathmandu",
-		ConcurrencyPolicy: scheduler.Replace, ClusterPolicy: election.EveryNode,
+		ConcurrencyPolicy: jobspec.Replace, ClusterPolicy: election.EveryNode,
 		CaptureStdout: true, SaveLimit: 1000, MaxLineLength: 20, MaskSecrets: true,
-		Environment: []scheduler.EnvVar{{Key: "A", Value: "d"}, {Key: "E", Value: "x=y"}, {Key: "", Value: "odd"},
+		Environment: []jobspec.EnvVar{{Key: "A", Value: "d"}, {Key: "E", Value: "x=y"}, {Key: "", Value: "odd"},
 			{Key: "F", Value: `"q"`}, {Key: "B", Value: "j"}, {Key: "C", Value: "j2"}},
-		User: &scheduler.Identity{Name: "alice"}, Group: &scheduler.Identity{ID: 7, IsID: true},
-		RunAs:       &scheduler.RunAs{UID: &uid, GID: &gid, Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"},
+		User: &jobspec.Identity{Name: "alice"}, Group: &jobspec.Identity{ID: 7, IsID: true},
+		RunAs:       &jobspec.RunAs{UID: &uid, GID: &gid, Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"},
 		WithheldEnv: []string{"YACRON2_HTTP_TOKEN"},
 
 		WorkingDirectory: "/srv", OwnDeadline: true,
-		TriggerRule: scheduler.AllSuccess,
-		OnMissed:    scheduler.MissedRunAll, MissedWithin: 25 * time.Minute, CatchupJitter: 20 * time.Second, OnlyIfLastSucceeded: true,
+		TriggerRule: jobspec.AllSuccess,
+		OnMissed:    jobspec.MissedRunAll, MissedWithin: 25 * time.Minute, CatchupJitter: 20 * time.Second, OnlyIfLastSucceeded: true,
 		ExecutionTimeout: 250 * time.Millisecond, KillTimeout: 10 * time.Second,
-		FailsWhen: scheduler.FailsWhen{ProducesStderr: true, Always: true},
-		Retry:     scheduler.Retry{Maximum: -1, MaximumDelay: time.Second, Multiplier: 2, Jitter: 0.5},
+		FailsWhen: jobspec.FailsWhen{ProducesStderr: true, Always: true},
+		Retry:     jobspec.Retry{Maximum: -1, MaximumDelay: time.Second, Multiplier: 2, Jitter: 0.5},
 	}
 	got := *cfg.Jobs[0]
 	require.NotNil(t, got.Schedule, "schedule")
@@ -134,15 +134,15 @@ jobs:
 	assert.Equal(t, "UTC", plain.Timezone, "default timezone")
 	assert.Same(t, time.UTC, plain.Location, "default location")
 	assert.Nil(t, plain.RunAs, "default account")
-	assert.Equal(t, scheduler.MissedSkip, plain.OnMissed, "default onMissed")
+	assert.Equal(t, jobspec.MissedSkip, plain.OnMissed, "default onMissed")
 	assert.Zero(t, plain.MissedWithin, "default age limit of missed firings")
 	assert.Equal(t, "[{job_name} {stream_name}] ", plain.StreamPrefix, "default streamPrefix")
 	assert.Equal(t, election.Leader, plain.ClusterPolicy, "default clusterPolicy")
-	assert.Equal(t, scheduler.Allow, plain.ConcurrencyPolicy, "default concurrencyPolicy")
-	if want := (scheduler.FailsWhen{ProducesStdout: true, ProducesStderr: true}); !reflect.DeepEqual(plain.FailsWhen, want) {
+	assert.Equal(t, jobspec.Allow, plain.ConcurrencyPolicy, "default concurrencyPolicy")
+	if want := (jobspec.FailsWhen{ProducesStdout: true, ProducesStderr: true}); !reflect.DeepEqual(plain.FailsWhen, want) {
 		t.Errorf("failsWhen from defaults: %+v", plain.FailsWhen)
 	}
-	if want := (scheduler.Retry{Maximum: 3, InitialDelay: 2 * time.Second, MaximumDelay: 4 * time.Second, Multiplier: 1.5}); !reflect.DeepEqual(plain.Retry, want) {
+	if want := (jobspec.Retry{Maximum: 3, InitialDelay: 2 * time.Second, MaximumDelay: 4 * time.Second, Multiplier: 1.5}); !reflect.DeepEqual(plain.Retry, want) {
 		t.Errorf("retry from defaults: %+v", plain.Retry)
 	}
 
@@ -455,14 +455,14 @@ func TestAccounts(t *testing.T) {
 	one := func(n uint32) *uint32 { return &n }
 	for _, tt := range []struct {
 		keys string
-		want *scheduler.RunAs
+		want *jobspec.RunAs
 	}{
-		{"user: alice", &scheduler.RunAs{UID: one(1001), GID: one(1002), Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"}},
-		{"user: 1001", &scheduler.RunAs{UID: one(1001), GID: one(1002), Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"}},
-		{"user: '4242'", &scheduler.RunAs{UID: one(4242), GID: one(4242)}},
-		{"group: staff", &scheduler.RunAs{GID: one(50)}},
-		{"user: 4242, group: 9", &scheduler.RunAs{UID: one(4242), GID: one(9)}},
-		{"user: alice, group: staff", &scheduler.RunAs{UID: one(1001), GID: one(50), Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"}},
+		{"user: alice", &jobspec.RunAs{UID: one(1001), GID: one(1002), Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"}},
+		{"user: 1001", &jobspec.RunAs{UID: one(1001), GID: one(1002), Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"}},
+		{"user: '4242'", &jobspec.RunAs{UID: one(4242), GID: one(4242)}},
+		{"group: staff", &jobspec.RunAs{GID: one(50)}},
+		{"user: 4242, group: 9", &jobspec.RunAs{UID: one(4242), GID: one(9)}},
+		{"user: alice, group: staff", &jobspec.RunAs{UID: one(1001), GID: one(50), Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"}},
 	} {
 		cfg := mustLoad(t, testHost{root: true}, yamlFile("jobs: [{name: a, command: x, schedule: '@daily', "+tt.keys+"}]\n"))
 		assert.Equal(t, tt.want, cfg.Jobs[0].RunAs, "account for %q", tt.keys)

@@ -2,12 +2,12 @@ package config
 
 import (
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // local reads clusterPolicy: Local. Such a job runs like an EveryNode job that no other node has.
 func (b *jobBuilder) local() {
-	if b.job.ClusterPolicy != scheduler.PolicyLocal {
+	if b.job.ClusterPolicy != jobspec.PolicyLocal {
 		return
 	}
 	b.job.Local = true

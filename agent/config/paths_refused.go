@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"github.com/yacron2/yacron2/internal/safefile"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // pathChecker warns of paths that exist, and that a start of the agent or of a job would refuse; see
@@ -24,7 +24,7 @@ type pathChecker struct {
 // variableFile is the file of a variable, with the account that decides which links are followed.
 type variableFile struct {
 	path string
-	as   *scheduler.RunAs
+	as   *jobspec.RunAs
 }
 
 // checkPaths checks the paths of a configuration without errors. top has the top-level keys.
@@ -98,7 +98,7 @@ func (w *Web) CheckSocketDirs() error {
 }
 
 // checkJob checks one job. keys are its own and its defaults.
-func (c *pathChecker) checkJob(j *scheduler.Job, keys *node) {
+func (c *pathChecker) checkJob(j *jobspec.Job, keys *node) {
 	c.inJob = j.Name
 	defer func() { c.inJob = "" }()
 	const noStart = "the job cannot start"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -20,9 +20,9 @@ type Given struct{ Key, Text string }
 // utc and dayMatch. Only Schedule, ScheduleText, DayMatch, UTC, Timezone and Location of the result
 // are meaningful; it is nil if and only if there are errors. The File of a diagnostic is the affected
 // key. A nil host is the local machine.
-func Try(given []Given, host Host) (*scheduler.Job, Diagnostics) {
+func Try(given []Given, host Host) (*jobspec.Job, Diagnostics) {
 	l := newLoader(Sources{Host: host})
-	var job *scheduler.Job
+	var job *jobspec.Job
 	if n := trialJob(l.collector, given); l.errors == 0 {
 		job = l.jobs.build(&rawJob{own: n})
 	}

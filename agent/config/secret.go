@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/sensitive"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -31,32 +31,32 @@ func secretSources(n *node) (keys []string, last pos) {
 }
 
 // secrecyOf returns what an entry of environment says about its value.
-func secrecyOf(item *node) scheduler.Secrecy {
+func secrecyOf(item *node) jobspec.Secrecy {
 	isSecret, stated := parseBool(item.str("secret"))
 	switch {
 	case stated && !isSecret:
-		return scheduler.SecretNever
+		return jobspec.SecretNever
 	case stated, item.get("fromFile") != nil:
-		return scheduler.SecretAlways
+		return jobspec.SecretAlways
 	}
-	return scheduler.SecretByName
+	return jobspec.SecretByName
 }
 
 // asVariable returns a mapping with the source of a value as a variable. Outside of environment, such a mapping
 // always stands for a secret.
-func asVariable(n *node) scheduler.EnvVar {
+func asVariable(n *node) jobspec.EnvVar {
 	if n.get("key") == nil {
-		return scheduler.EnvVar{Secrecy: scheduler.SecretAlways}
+		return jobspec.EnvVar{Secrecy: jobspec.SecretAlways}
 	}
-	return scheduler.EnvVar{Key: n.str("key"), Value: n.str("value"), Secrecy: secrecyOf(n)}
+	return jobspec.EnvVar{Key: n.str("key"), Value: n.str("value"), Secrecy: secrecyOf(n)}
 }
 
 // isClearSecret reports whether a variable in a readable file justifies a warning.
-func isClearSecret(v scheduler.EnvVar) bool {
-	if v.Secrecy == scheduler.SecretByName {
+func isClearSecret(v jobspec.EnvVar) bool {
+	if v.Secrecy == jobspec.SecretByName {
 		return len(sensitive.ClearParts(v.Key, v.Value)) > 0
 	}
-	return v.Secrecy == scheduler.SecretAlways
+	return v.Secrecy == jobspec.SecretAlways
 }
 
 // hasClearSecretDefault is isClearSecret for a mapping that may be a parameter. A default that is too short to be
@@ -81,7 +81,7 @@ func literalSecret(n *node, f *field) *node {
 }
 
 // secretDefaults returns the paths, as in walk, of the defaults of a job's parameters that must not be shown.
-func secretDefaults(job *scheduler.Job) map[string]bool {
+func secretDefaults(job *jobspec.Job) map[string]bool {
 	paths := make(map[string]bool)
 	for i, p := range job.Parameters {
 		paths["parameters["+strconv.Itoa(i)+"].default"] = p.Secret()
@@ -101,7 +101,7 @@ func secretVariables(jobs []rawJob, top *node) (all, sources []string) {
 	names := map[string]bool{"YACRON2_HTTP_TOKEN": false} // true: a source
 	visit := func(n *node) bool {
 		name := n.str("fromEnvVar")
-		if name != "" && !isBasicVariable(name) && secrecyOf(n) != scheduler.SecretNever {
+		if name != "" && !isBasicVariable(name) && secrecyOf(n) != jobspec.SecretNever {
 			names[name] = names[name] || len(asVariable(n).Secrets()) > 0
 		}
 		return !n.repeated

@@ -9,17 +9,17 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestVariablesFromFilesAndSecretFlag(t *testing.T) {
 	cfg, planned := loadInBothLanguages(t,
 		"environment: [{key: A, fromFile: /a}, {key: B, fromFile: /b, secret: false}, {key: C, value: c, secret: yes}]",
 		`environment = { A = file("/a"), B = { from_file = "/b", secret = false }, C = { value = "c", secret = true } }`)
-	want := []scheduler.EnvVar{
-		{Key: "A", FromFile: "/a", Secrecy: scheduler.SecretAlways},
-		{Key: "B", FromFile: "/b", Secrecy: scheduler.SecretNever},
-		{Key: "C", Value: "c", Secrecy: scheduler.SecretAlways},
+	want := []jobspec.EnvVar{
+		{Key: "A", FromFile: "/a", Secrecy: jobspec.SecretAlways},
+		{Key: "B", FromFile: "/b", Secrecy: jobspec.SecretNever},
+		{Key: "C", Value: "c", Secrecy: jobspec.SecretAlways},
 	}
 	assert.Equal(t, want, cfg.Jobs[0].Environment, "environment")
 	assert.Equal(t, "/a", planned["environment.A.fromFile"], "A.fromFile in the plan")

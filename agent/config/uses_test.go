@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 func TestUses(t *testing.T) {
@@ -18,8 +18,8 @@ jobs:
   - {name: ask, approval: true, after: [none]}
 dags: [{name: d, tasks: [{id: task, command: x, uses: [db]}]}]
 `), goldenFile{"b.hcl", "limits {\n  db = 2\n}\n"})
-	db, net := scheduler.Limit{Name: "db", Slots: 2}, scheduler.Limit{Name: "net", Slots: 100}
-	for i, want := range [][]scheduler.Limit{{db, net}, nil, nil, {db}} {
+	db, net := history.Limit{Name: "db", Slots: 2}, history.Limit{Name: "net", Slots: 100}
+	for i, want := range [][]history.Limit{{db, net}, nil, nil, {db}} {
 		if got := cfg.Jobs[i]; !slices.Equal(got.Uses, want) {
 			t.Errorf("%s uses %v, want %v", got.Name, got.Uses, want)
 		}

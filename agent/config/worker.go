@@ -7,7 +7,8 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Role is what the member list says about a node.
@@ -71,7 +72,7 @@ func (jr *jobReader) withheldJobs(raw []rawJob) map[string]bool {
 		return nil
 	}
 	outlines := lists.Map(raw, jr.outline)
-	scheduler.Confine(outlines)
+	jobspec.Confine(outlines)
 	c := jr.cfg.Cluster
 	withheld := make(map[string]bool)
 	for _, job := range outlines {
@@ -81,14 +82,14 @@ func (jr *jobReader) withheldJobs(raw []rawJob) map[string]bool {
 }
 
 // outline returns a job with only the fields that say where it runs. build reports their errors.
-func (jr *jobReader) outline(r rawJob) *scheduler.Job {
+func (jr *jobReader) outline(r rawJob) *jobspec.Job {
 	all := merged(r.defaults, r.own, jobKeys)
-	job := &scheduler.Job{
+	job := &jobspec.Job{
 		Name:          all.str("name"),
 		DAG:           r.dag,
 		After:         texts(all.get("after").elements()),
 		Nodes:         texts(all.get("nodes").elements()),
-		Uses:          make([]scheduler.Limit, len(all.get("uses").elements())),
+		Uses:          make([]history.Limit, len(all.get("uses").elements())),
 		ClusterPolicy: cmp.Or(election.Policy(all.str("clusterPolicy")), jr.defaultJob.ClusterPolicy),
 	}
 	boolOf(all.get("approval"), &job.Approval)

@@ -13,8 +13,8 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Config holds the dependencies of a Guard.
@@ -22,7 +22,7 @@ type Config struct {
 	// Members returns the member list; nil if this node has none.
 	Members func() []Member
 	// Jobs returns the jobs that are in effect.
-	Jobs func() []*scheduler.Job
+	Jobs func() []*jobspec.Job
 	// Holdings is scheduler.Dispatcher.Holdings.
 	Holdings func() map[string][]string
 	// View returns the newest view, or nil.

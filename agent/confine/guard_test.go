@@ -15,8 +15,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -31,7 +31,7 @@ const (
 type voter struct {
 	*Guard
 	members  []Member
-	jobs     []*scheduler.Job
+	jobs     []*jobspec.Job
 	holdings map[string][]string
 	history  *history.DB
 	synced   bool
@@ -47,7 +47,7 @@ func newVoter(t *testing.T) *voter {
 			{Name: "web2", Tags: web, Confined: true},
 			{Name: "mail", Confined: true},
 		},
-		jobs: []*scheduler.Job{
+		jobs: []*jobspec.Job{
 			{Name: "sitemap", ClusterPolicy: election.Leader, Nodes: web},
 			{Name: "rotate", ClusterPolicy: election.EveryNode},
 			{Name: "backup", ClusterPolicy: election.Leader, Nodes: election.Selector{"db", "mail"}},
@@ -58,7 +58,7 @@ func newVoter(t *testing.T) *voter {
 	v.history.Replica.Merge(history.Batch{Origin: dbOrigin, Node: "db", Upto: 1})
 	v.Guard = New(Config{
 		Members:  func() []Member { return v.members },
-		Jobs:     func() []*scheduler.Job { return v.jobs },
+		Jobs:     func() []*jobspec.Job { return v.jobs },
 		Holdings: func() map[string][]string { return v.holdings },
 		View:     func() *election.View { return election.NewView(election.State{NodeName: "a"}) },
 		Synced:   func() bool { return v.synced },
@@ -121,7 +121,7 @@ func TestNewStepShutsTheWorkerOutAtOnce(t *testing.T) {
 	v.change(func() {
 		v.holdings = map[string][]string{"web1": {"sitemap"}}
 		v.jobs[2].After = []string{"sitemap"}
-		scheduler.Confine(v.jobs)
+		jobspec.Confine(v.jobs)
 	})
 	if keys := v.Scope("web1").Keys; len(keys) > 0 {
 		t.Errorf("web1 can start backup through %v", keys)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -45,7 +45,7 @@ func (g *Guard) review(before map[string]*sender, now time.Time) map[string]*sen
 	if !slices.ContainsFunc(members, func(m Member) bool { return m.Confined }) {
 		return nil
 	}
-	jobs := slices.DeleteFunc(slices.Clone(g.cfg.Jobs()), func(j *scheduler.Job) bool { return j.Local })
+	jobs := slices.DeleteFunc(slices.Clone(g.cfg.Jobs()), func(j *jobspec.Job) bool { return j.Local })
 	common := rights{shared: make(map[string]bool, len(jobs)), voters: make(map[string]bool)}
 	for _, job := range jobs {
 		common.shared[job.Name] = true
@@ -88,9 +88,9 @@ func (g *Guard) previous(name string, known *sender) *sender {
 }
 
 // chainsByJob returns, for each job, all jobs of its chain.
-func chainsByJob(jobs []*scheduler.Job) map[string][]*scheduler.Job {
-	names := scheduler.ChainNames(jobs)
-	chains := make(map[string][]*scheduler.Job, len(jobs))
+func chainsByJob(jobs []*jobspec.Job) map[string][]*jobspec.Job {
+	names := jobspec.ChainNames(jobs)
+	chains := make(map[string][]*jobspec.Job, len(jobs))
 	for _, job := range jobs {
 		chains[names[job.Name]] = append(chains[names[job.Name]], job)
 	}
@@ -111,7 +111,7 @@ func (s *sender) inherit(before *sender, now time.Time) {
 }
 
 // addSelecting gives the worker the jobs that select it. The state of an EveryNode job is on each host.
-func (s *sender) addSelecting(jobs []*scheduler.Job, until time.Time) {
+func (s *sender) addSelecting(jobs []*jobspec.Job, until time.Time) {
 	for _, job := range jobs {
 		if job.RefusesConfined(s.name, s.tags) != "" {
 			continue
@@ -124,7 +124,7 @@ func (s *sender) addSelecting(jobs []*scheduler.Job, until time.Time) {
 }
 
 // addHeld lets the worker write the ends of its runs, however long they take.
-func (s *sender) addHeld(chains map[string][]*scheduler.Job, until time.Time) {
+func (s *sender) addHeld(chains map[string][]*jobspec.Job, until time.Time) {
 	for _, key := range s.holds {
 		s.states[key] = until
 		s.records[key] = until
@@ -139,9 +139,9 @@ func (s *sender) addHeld(chains map[string][]*scheduler.Job, until time.Time) {
 
 // dropExtended ends the right to a state at once if its chain has gained a job that the worker never had. With that
 // state it could start or approve the job. The owner then takes the end of its run from the record.
-func (s *sender) dropExtended(chains map[string][]*scheduler.Job) {
-	isBeyond := func(j *scheduler.Job) bool { return !s.hasState(j.Name) || !j.AdmitsConfinement() }
-	extended := make(map[*scheduler.Job]bool) // by the first job of the chain, so that each is searched once
+func (s *sender) dropExtended(chains map[string][]*jobspec.Job) {
+	isBeyond := func(j *jobspec.Job) bool { return !s.hasState(j.Name) || !j.AdmitsConfinement() }
+	extended := make(map[*jobspec.Job]bool) // by the first job of the chain, so that each is searched once
 	for key := range s.states {
 		chain := chains[key]
 		if len(chain) == 0 {

@@ -6,11 +6,11 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Gets reports whether a host is known to be among those of a shared job. perHost is as in health.Policy.
-func Gets(host *health.Host, job *scheduler.Job, perHost bool) bool {
+func Gets(host *health.Host, job *jobspec.Job, perHost bool) bool {
 	if host.Confined {
 		return job.RefusesConfined(host.Name, host.Tags) == ""
 	}
@@ -18,7 +18,7 @@ func Gets(host *health.Host, job *scheduler.Job, perHost bool) bool {
 }
 
 // Withheld returns those of some hosts that would get a job if they were not confined, by reason.
-func Withheld(hosts []health.Host, job *scheduler.Job) (list []api.Withheld) {
+func Withheld(hosts []health.Host, job *jobspec.Job) (list []api.Withheld) {
 	for _, host := range hosts {
 		if !host.Confined || !host.Matches(job.Nodes, job.ClusterPolicy == election.EveryNode) {
 			continue

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -21,10 +21,10 @@ type Definition struct {
 	RunsAfterFailure bool // a step with the triggerRule all_done
 	InMachineCrontab bool
 
-	ConcurrencyPolicy scheduler.ConcurrencyPolicy
+	ConcurrencyPolicy jobspec.ConcurrencyPolicy
 	ExecutionTimeout  time.Duration
-	SLA               scheduler.SLA
-	Retry             scheduler.Retry
+	SLA               jobspec.SLA
+	Retry             jobspec.Retry
 
 	// These are set only for Leader jobs.
 	HasLostAfter bool
@@ -32,12 +32,12 @@ type Definition struct {
 }
 
 // DefinitionOf returns the Definition of a job.
-func DefinitionOf(job *scheduler.Job) Definition {
+func DefinitionOf(job *jobspec.Job) Definition {
 	isLeader := job.ClusterPolicy == election.Leader
 	return Definition{
 		Schedule: job.Schedule, Location: job.Location, After: job.After,
 		SwitchedOff: job.SwitchedOff(), Approval: job.Approval, Sensor: job.Sensor,
-		RunsAfterFailure: job.TriggerRule == scheduler.AllDone, InMachineCrontab: job.Crontab != nil,
+		RunsAfterFailure: job.TriggerRule == jobspec.AllDone, InMachineCrontab: job.Crontab != nil,
 		ConcurrencyPolicy: job.ConcurrencyPolicy, ExecutionTimeout: job.ExecutionTimeout, SLA: job.SLA, Retry: job.Retry,
 		HasLostAfter: isLeader && job.LostAfter > 0, HoldsSlots: isLeader && len(job.Uses) > 0,
 	}
@@ -55,7 +55,7 @@ type Lateness struct {
 }
 
 // LatenessOf returns the Lateness of a job.
-func LatenessOf(job *scheduler.Job) Lateness {
+func LatenessOf(job *jobspec.Job) Lateness {
 	l := Lateness{StartingDeadline: job.StartingDeadline, CatchesUp: job.CatchesUp(), CatchupJitter: job.CatchupJitter}
 	if len(job.Uses) > 0 {
 		l.SlotWait = job.MissedWithin

@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Verdict is the result of Evaluate. Checks returns its checks, and Health describes it for users.
@@ -142,7 +143,7 @@ func (e *evaluator) wakeForSchedule() {
 
 // canChangeAtAnyTime reports whether the verdict depends on live state whose changes leave no record.
 func (e *evaluator) canChangeAtAnyTime(conditions []condition) bool {
-	if e.Entry == nil || e.Definition.SLA != (scheduler.SLA{}) {
+	if e.Entry == nil || e.Definition.SLA != (jobspec.SLA{}) {
 		return true
 	}
 	s := e.Status

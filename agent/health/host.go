@@ -25,7 +25,7 @@ type Host struct {
 }
 
 // Matches reports whether the host is known to be among the nodes of a job. perHost is as in Policy. A confined
-// worker must also pass scheduler.Job.RefusesConfined.
+// worker must also pass jobspec.Job.RefusesConfined.
 func (h *Host) Matches(nodes election.Selector, perHost bool) bool {
 	if h.Worker && !perHost {
 		return nodes.Names(h.Name, h.Tags)

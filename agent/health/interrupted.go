@@ -78,7 +78,7 @@ func (s subject) interrupted() (found []condition) {
 		// longer granted has been given up, and the record of its loss follows within seconds.
 		wasGivenUp := !slices.Contains(s.GrantedTo, run.Node)
 		if willBeGivenUp || s.hasLostAfter() && (s.NoQuorum || wasGivenUp) {
-			f.retryAhead = s.Definition.Retry.FollowsInterruption(run.Trigger, run.Attempt)
+			f.retryAhead = scheduler.RetryFollowsInterruption(s.Definition.Retry, run.Trigger, run.Attempt)
 		}
 		if blocksOthers := s.Chained || s.Definition.HoldsSlots; blocksOthers && !s.hasLostAfter() {
 			f.Advice = lostAfterAdvice + f.Advice
@@ -99,7 +99,7 @@ func (p *Policy) hasLostAfter() bool {
 // a run that died with its agent does not say that.
 func (e *evaluator) retryFollows(run *history.Run, later []*history.Run) bool {
 	retry := e.Definition.Retry
-	if !run.WasInterrupted() || !retry.FollowsInterruption(run.Trigger, run.Attempt) {
+	if !run.WasInterrupted() || !scheduler.RetryFollowsInterruption(retry, run.Trigger, run.Attempt) {
 		return false
 	}
 	if e.subject().runningRetry(new(apirecord.Run(*run))) != nil {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // A run lasts too long if it is still in progress one grace period after its start. The rule finds the hangs that do not
@@ -52,7 +52,7 @@ func (e *evaluator) isExpectedToEnd(run *history.Run) bool {
 	if run.FollowsSuccess || slices.ContainsFunc(e.Firings.Ended, isEarlierSuccess) {
 		return true
 	}
-	return e.Definition.ConcurrencyPolicy == scheduler.Forbid && e.isRare()
+	return e.Definition.ConcurrencyPolicy == jobspec.Forbid && e.isRare()
 }
 
 // addSlowRuns finds the runs in progress, on any host, that have taken longer than the job's runs should. Unlike the grace

@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Many people use cron to keep a process running. Such a service may never succeed, so it recovers by staying up.
@@ -31,7 +32,7 @@ func (e *evaluator) looksLikeService() bool { return e.neverOverlaps() && !e.has
 
 func (e *evaluator) neverOverlaps() bool {
 	policy := e.Definition.ConcurrencyPolicy
-	return policy == scheduler.Forbid || policy == scheduler.Replace
+	return policy == jobspec.Forbid || policy == jobspec.Replace
 }
 
 // wasKilled reports whether the agent's shutdown has kept a run from finishing its work.
@@ -84,7 +85,7 @@ func (e *evaluator) hasStayedUp(o outage) bool {
 			return true
 		}
 	}
-	if e.Definition.ConcurrencyPolicy == scheduler.Replace && e.wasUpUntilReplaced(o) {
+	if e.Definition.ConcurrencyPolicy == jobspec.Replace && e.wasUpUntilReplaced(o) {
 		return e.recoversByStayingUp(o)
 	}
 	o.at = e.Clock.Adjust(o.at)

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/wallclock"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // The names of the limits of an sla, in reports, metrics and stored records.
@@ -44,25 +44,25 @@ type Breach struct {
 // limitRule defines one limit. evaluate returns the updated record, and nil if the job is within the limit.
 type limitRule struct {
 	name     string
-	limit    func(scheduler.SLA) time.Duration
+	limit    func(jobspec.SLA) time.Duration
 	evaluate func(s *limitEvaluator, limit time.Duration, r history.Alarm) (history.Alarm, *Breach)
 	resolved string // the reason for a recovery
 }
 
 var limitRules = []limitRule{
-	{SuccessLimit, func(s scheduler.SLA) time.Duration { return s.MaxTimeSinceSuccess }, (*limitEvaluator).sinceSuccess, "a run has succeeded"},
-	{LateLimit, func(s scheduler.SLA) time.Duration { return s.LateAfter }, (*limitEvaluator).late, "a run has started"},
-	{runtimeLimit, func(s scheduler.SLA) time.Duration { return s.MaxRuntime }, (*limitEvaluator).overlong, "the run has ended"},
-	{chainLimit, func(s scheduler.SLA) time.Duration { return s.MaxChainRuntime }, (*limitEvaluator).unfinished, "the chain has finished"},
-	{FailuresLimit, func(scheduler.SLA) time.Duration { return 0 }, (*limitEvaluator).keepsFailing, "a run has succeeded"},
+	{SuccessLimit, func(s jobspec.SLA) time.Duration { return s.MaxTimeSinceSuccess }, (*limitEvaluator).sinceSuccess, "a run has succeeded"},
+	{LateLimit, func(s jobspec.SLA) time.Duration { return s.LateAfter }, (*limitEvaluator).late, "a run has started"},
+	{runtimeLimit, func(s jobspec.SLA) time.Duration { return s.MaxRuntime }, (*limitEvaluator).overlong, "the run has ended"},
+	{chainLimit, func(s jobspec.SLA) time.Duration { return s.MaxChainRuntime }, (*limitEvaluator).unfinished, "the chain has finished"},
+	{FailuresLimit, func(jobspec.SLA) time.Duration { return 0 }, (*limitEvaluator).keepsFailing, "a run has succeeded"},
 }
 
-func (r *limitRule) isSetIn(sla scheduler.SLA) bool {
+func (r *limitRule) isSetIn(sla jobspec.SLA) bool {
 	return r.limit(sla) > 0 || r.name == FailuresLimit && sla.MaxConsecutiveFailures > 0
 }
 
 // LimitsOf returns the names of the limits that a job sets.
-func LimitsOf(job *scheduler.Job) (names []string) {
+func LimitsOf(job *jobspec.Job) (names []string) {
 	for _, rule := range limitRules {
 		if rule.isSetIn(job.SLA) {
 			names = append(names, rule.name)
@@ -77,7 +77,7 @@ func IsLimit(check string) bool {
 }
 
 // RetiredCheck returns a passing check for the record of a limit that a reload has removed from a job.
-func RetiredCheck(job *scheduler.Job, record history.Alarm) LimitCheck {
+func RetiredCheck(job *jobspec.Job, record history.Alarm) LimitCheck {
 	check := LimitCheck{Name: record.Check, Before: record, After: record}
 	check.Reason = "the job, its limit or the nodes that run it have changed, so this is no longer monitored"
 	for _, rule := range limitRules {
@@ -182,7 +182,7 @@ func (s *limitEvaluator) late(limit time.Duration, r history.Alarm) (history.Ala
 	if !r.SuspendedAt.IsZero() {
 		r.Since, r.SuspendedAt = s.endOfSuspension(r), time.Time{}
 	}
-	if s.oldestRun() != nil && s.Definition.ConcurrencyPolicy == scheduler.Replace {
+	if s.oldestRun() != nil && s.Definition.ConcurrencyPolicy == jobspec.Replace {
 		s.lastStart = s.oldestRun().StartedAt
 	}
 	if s.oldestRun() != nil && s.awaySince.IsZero() || s.Definition.Schedule.Reboot() {

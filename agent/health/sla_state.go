@@ -21,7 +21,7 @@ type Limits struct {
 
 	Pause    *history.Pause // the job's newest pause, whether or not it has ended
 	Loaded   time.Time      // when a reload added the job; zero if it was there from the start
-	TimesSum uint64         // scheduler.Job.TimesSum
+	TimesSum uint64         // jobspec.Job.TimesSum
 
 	Records map[string]history.Alarm // the stored state of each limit, by name
 	State   LimitState

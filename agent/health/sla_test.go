@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -18,7 +18,7 @@ const timesSum = 7
 
 // state is the part of the input that the tests of limits change.
 type state struct {
-	job                           *scheduler.Job
+	job                           *jobspec.Job
 	delay                         time.Duration
 	success, active, firing, held time.Time
 	failed                        bool
@@ -31,8 +31,8 @@ func evaluate(t *testing.T, name string, s state, r history.Alarm, from, to int,
 	t.Helper()
 	times, err := schedule.Parse("*/10 * * * *", schedule.DayMatchAnd)
 	testutil.Must(t, err)
-	s.job = &scheduler.Job{Enabled: true, Schedule: times, Location: time.UTC}
-	s.job.SLA = scheduler.SLA{MaxTimeSinceSuccess: 30 * time.Minute, LateAfter: 5 * time.Minute, MaxRuntime: 20 * time.Minute}
+	s.job = &jobspec.Job{Enabled: true, Schedule: times, Location: time.UTC}
+	s.job.SLA = jobspec.SLA{MaxTimeSinceSuccess: 30 * time.Minute, LateAfter: 5 * time.Minute, MaxRuntime: 20 * time.Minute}
 	var kept LimitState
 	before := Passing
 	for minute := from; minute <= to; minute++ {
@@ -128,7 +128,7 @@ func TestLate(t *testing.T) {
 
 	// A replaced run leaves no record, and the next one may have to wait.
 	began, _, _ = evaluate(t, "lateAfter", state{active: at(0)}, history.Alarm{}, 1, 60, func(minute int, s *state) {
-		if s.job.ConcurrencyPolicy, s.running = scheduler.Replace, nil; minute >= 10 && minute < 20 {
+		if s.job.ConcurrencyPolicy, s.running = jobspec.Replace, nil; minute >= 10 && minute < 20 {
 			s.running = &history.Run{StartedAt: at(10)}
 		}
 	})

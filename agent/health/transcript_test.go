@@ -21,6 +21,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -101,7 +102,7 @@ func (s *script) load(input string) {
 	cfg, diagnostics := config.Load(config.Sources{Inline: []config.Inline{{Name: "jobs.yaml", Text: sections + "jobs:\n- name: j\n" + jobs}}})
 	require.NotNil(s.t, cfg, "the configuration should load:\n%v", diagnostics)
 	s.config = cfg
-	s.status.Job = cfg.Jobs[slices.IndexFunc(cfg.Jobs, func(j *scheduler.Job) bool { return j.Name == "j" })]
+	s.status.Job = cfg.Jobs[slices.IndexFunc(cfg.Jobs, func(j *jobspec.Job) bool { return j.Name == "j" })]
 }
 
 // time parses the time since midnight, such as 1h30m. It returns the zero time for "".
@@ -176,7 +177,7 @@ func (s *script) applySetting(event string, options map[string]string) {
 	case "sensor":
 		s.status.Job.Sensor = true
 	case "machine-crontab":
-		s.status.Job.Crontab = new(scheduler.Crontab)
+		s.status.Job.Crontab = new(jobspec.Crontab)
 	case "silence":
 		s.silences = append(s.silences, api.Silence{Match: "j", Node: options["on"]})
 	case "entry":

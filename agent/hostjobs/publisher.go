@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 const (
@@ -36,7 +37,7 @@ type Publisher struct {
 
 // Apply publishes the host's own jobs among those that have just been put into effect, until Stop. exempt has the
 // patterns of health.except.
-func (p *Publisher) Apply(jobs []*scheduler.Job, exempt ...string) {
+func (p *Publisher) Apply(jobs []*jobspec.Job, exempt ...string) {
 	p.mu.Lock()
 	p.exempt = exempt
 	p.own = make(map[string]bool)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -19,9 +20,9 @@ func TestNotesFollowTheJobs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		job := &scheduler.Job{
+		job := &jobspec.Job{
 			Name: "j", Local: true, Enabled: true, Schedule: hourly, Timezone: "UTC", Location: time.UTC,
-			Command: scheduler.Command{Line: "private"}, Environment: []scheduler.EnvVar{{Key: "private", Value: "private"}},
+			Command: jobspec.Command{Line: "private"}, Environment: []jobspec.EnvVar{{Key: "private", Value: "private"}},
 		}
 		p := &Publisher{
 			Node: func() string { return "a" }, History: history.NewMemory(), Logger: hclog.NewNullLogger(),
@@ -31,7 +32,7 @@ func TestNotesFollowTheJobs(t *testing.T) {
 		}
 		defer func() { _ = p.Stop(t.Context()) }()
 		host, firing := p.History.Host("a"), time.Now()
-		p.Apply([]*scheduler.Job{job})
+		p.Apply([]*jobspec.Job{job})
 		time.Sleep(3 * checkEvery) //nolint:forbidigo // nothing else moves the clock of a bubble
 		if notes := host.Notes(noteKind, "j"); len(notes) != 1 || bytes.Contains(notes[0].Data, []byte("private")) {
 			t.Errorf("notes: %+v", notes)

@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -37,26 +38,26 @@ type Summary struct {
 	Zone    string        `json:"zone,omitempty"`
 	Delay   time.Duration `json:"delay,omitempty"`
 
-	Description   string                      `json:"description,omitempty"`
-	After         []string                    `json:"after,omitempty"`
-	Concurrency   scheduler.ConcurrencyPolicy `json:"concurrency"`
-	Disabled      bool                        `json:"disabled,omitempty"`
-	Chained       bool                        `json:"chained,omitempty"`
-	Approval      bool                        `json:"approval,omitempty"`
-	Crontab       bool                        `json:"crontab,omitempty"`
-	CaptureStdout bool                        `json:"stdout,omitempty"`
-	KeepStdout    bool                        `json:"keep_stdout,omitempty"`
-	CaptureStderr bool                        `json:"stderr,omitempty"`
+	Description   string                    `json:"description,omitempty"`
+	After         []string                  `json:"after,omitempty"`
+	Concurrency   jobspec.ConcurrencyPolicy `json:"concurrency"`
+	Disabled      bool                      `json:"disabled,omitempty"`
+	Chained       bool                      `json:"chained,omitempty"`
+	Approval      bool                      `json:"approval,omitempty"`
+	Crontab       bool                      `json:"crontab,omitempty"`
+	CaptureStdout bool                      `json:"stdout,omitempty"`
+	KeepStdout    bool                      `json:"keep_stdout,omitempty"`
+	CaptureStderr bool                      `json:"stderr,omitempty"`
 
 	MaxFailures int `json:"max_failures,omitempty"` // sla.maxConsecutiveFailures
 
 	// These complete health.Definition. Versions before 0.8 do not publish them.
-	Timeout time.Duration   `json:"timeout,omitempty"`
-	SLA     scheduler.SLA   `json:"sla,omitzero"`
-	Retry   scheduler.Retry `json:"retry,omitzero"` // zero for a job without retries
-	Sensor  bool            `json:"sensor,omitempty"`
-	AllDone bool            `json:"all_done,omitempty"`
-	Exempt  bool            `json:"exempt,omitempty"` // the job matches the host's health.except
+	Timeout time.Duration `json:"timeout,omitempty"`
+	SLA     jobspec.SLA   `json:"sla,omitzero"`
+	Retry   jobspec.Retry `json:"retry,omitzero"` // zero for a job without retries
+	Sensor  bool          `json:"sensor,omitempty"`
+	AllDone bool          `json:"all_done,omitempty"`
+	Exempt  bool          `json:"exempt,omitempty"` // the job matches the host's health.except
 
 	// These are as in scheduler.JobStatus. The other records do not show them.
 	Late     []string            `json:"late,omitempty"`
@@ -73,7 +74,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 		Chained: status.Chained, Approval: j.Approval, Crontab: j.Crontab != nil,
 		CaptureStdout: j.CaptureStdout, CaptureStderr: j.CaptureStderr, KeepStdout: j.KeepStdout,
 		Late: status.Late, Blocked: status.Blocked, Awaiting: status.Awaiting[:min(1, len(status.Awaiting))],
-		Timeout: j.ExecutionTimeout, SLA: j.SLA, Sensor: j.Sensor, AllDone: j.TriggerRule == scheduler.AllDone, Exempt: status.ExemptOnHost,
+		Timeout: j.ExecutionTimeout, SLA: j.SLA, Sensor: j.Sensor, AllDone: j.TriggerRule == jobspec.AllDone, Exempt: status.ExemptOnHost,
 	}
 	if j.Retry.Maximum != 0 {
 		s.Retry = j.Retry
@@ -114,19 +115,19 @@ func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, b
 }
 
 // job returns a job that can be shown, but not run. It has no firings if this node cannot compute them.
-func (s Summary) job(name string) *scheduler.Job {
-	j := &scheduler.Job{
+func (s Summary) job(name string) *jobspec.Job {
+	j := &jobspec.Job{
 		Name: name, Local: true, ClusterPolicy: election.EveryNode, Enabled: !s.Disabled, Description: s.Description,
 		ScheduleText: s.Text, Timezone: s.Zone, UTC: s.Zone == "UTC", After: s.After, Approval: s.Approval,
 		ConcurrencyPolicy: s.Concurrency, CaptureStdout: s.CaptureStdout, CaptureStderr: s.CaptureStderr, KeepStdout: s.KeepStdout,
 		ExecutionTimeout: s.Timeout, SLA: s.SLA, Retry: s.Retry, Sensor: s.Sensor,
 	}
 	if s.AllDone {
-		j.TriggerRule = scheduler.AllDone
+		j.TriggerRule = jobspec.AllDone
 	}
 	j.SLA.MaxConsecutiveFailures = s.MaxFailures
 	if s.Crontab {
-		j.Crontab = &scheduler.Crontab{}
+		j.Crontab = &jobspec.Crontab{}
 	}
 	var badZone, badSchedule error
 	j.Location = time.Local // the best guess for a zone without a name

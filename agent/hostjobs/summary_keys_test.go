@@ -13,24 +13,25 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // sharedKeys are the keys of a job that reach the other nodes. Each has a sample value for the field of
-// scheduler.Job with the same name.
+// jobspec.Job with the same name.
 var sharedKeys = map[string]any{
 	"description":       "Ask the database team",
 	"after":             []string{"dump"},
 	"approval":          true,
 	"enabled":           true,
-	"concurrencyPolicy": scheduler.ConcurrencyPolicy("Forbid"),
+	"concurrencyPolicy": jobspec.ConcurrencyPolicy("Forbid"),
 	"captureStdout":     true,
 	"captureStderr":     true,
 	"executionTimeout":  time.Hour,
-	"triggerRule":       scheduler.AllDone,
+	"triggerRule":       jobspec.AllDone,
 	"timezone":          "UTC",
-	"sla":               scheduler.SLA{MaxConsecutiveFailures: 2},
+	"sla":               jobspec.SLA{MaxConsecutiveFailures: 2},
 }
 
 // derivedKeys reach the other nodes in a different form, such as a parsed schedule.
@@ -61,7 +62,7 @@ func TestSharedKeysReachOtherNodes(t *testing.T) {
 	daily, err := schedule.Parse("@daily", schedule.DayMatchAnd)
 	testutil.Must(t, err)
 	for key, want := range sharedKeys {
-		job := &scheduler.Job{Schedule: daily, Location: time.UTC}
+		job := &jobspec.Job{Schedule: daily, Location: time.UTC}
 		fieldOf(job, key).Set(reflect.ValueOf(want))
 
 		if got := fieldOf(published(t, job), key).Interface(); !reflect.DeepEqual(got, want) {
@@ -74,11 +75,11 @@ func TestSharedKeysReachOtherNodes(t *testing.T) {
 func TestHealthDefinitionReachesOtherNodes(t *testing.T) {
 	daily, err := schedule.Parse("@daily", schedule.DayMatchAnd)
 	testutil.Must(t, err)
-	job := &scheduler.Job{
-		Schedule: daily, Timezone: "UTC", Location: time.UTC, ClusterPolicy: election.EveryNode, Crontab: new(scheduler.Crontab),
-		After: []string{"dump"}, Approval: true, Sensor: true, TriggerRule: scheduler.AllDone,
-		ConcurrencyPolicy: scheduler.Forbid, ExecutionTimeout: time.Hour, SLA: scheduler.SLA{MaxRuntime: time.Minute},
-		Retry: scheduler.Retry{Maximum: 2, InitialDelay: time.Second, Interrupted: true},
+	job := &jobspec.Job{
+		Schedule: daily, Timezone: "UTC", Location: time.UTC, ClusterPolicy: election.EveryNode, Crontab: new(jobspec.Crontab),
+		After: []string{"dump"}, Approval: true, Sensor: true, TriggerRule: jobspec.AllDone,
+		ConcurrencyPolicy: jobspec.Forbid, ExecutionTimeout: time.Hour, SLA: jobspec.SLA{MaxRuntime: time.Minute},
+		Retry: jobspec.Retry{Maximum: 2, InitialDelay: time.Second, Interrupted: true},
 	}
 	onlyForLeaderJobs := []string{"HasLostAfter", "HoldsSlots"}
 	onVoter := reflect.ValueOf(health.DefinitionOf(published(t, job)))
@@ -93,7 +94,7 @@ func TestHealthDefinitionReachesOtherNodes(t *testing.T) {
 }
 
 // published returns a job as the other nodes see it.
-func published(t *testing.T, job *scheduler.Job) *scheduler.Job {
+func published(t *testing.T, job *jobspec.Job) *jobspec.Job {
 	note, err := json.Marshal(summaryOf(scheduler.JobStatus{Job: job}, time.Now()))
 	testutil.Must(t, err)
 	var received Summary
@@ -101,6 +102,6 @@ func published(t *testing.T, job *scheduler.Job) *scheduler.Job {
 	return received.job("backup")
 }
 
-func fieldOf(job *scheduler.Job, key string) reflect.Value {
+func fieldOf(job *jobspec.Job, key string) reflect.Value {
 	return reflect.ValueOf(job).Elem().FieldByNameFunc(func(name string) bool { return strings.EqualFold(name, key) })
 }

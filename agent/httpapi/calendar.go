@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Limits of a calendar.
@@ -48,7 +48,7 @@ func (h *jobRoutes) calendar(w response, r *http.Request) error {
 }
 
 // calendarOf lists the firings of the jobs whose names match, by time.
-func calendarOf(jobs []*scheduler.Job, match string, from, to time.Time) api.Calendar {
+func calendarOf(jobs []*jobspec.Job, match string, from, to time.Time) api.Calendar {
 	c := api.Calendar{From: api.At(from), To: api.At(to)}
 	var due []api.CalendarFiring
 	for _, j := range jobs {

@@ -11,11 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func TestCalendar(t *testing.T) {
-	job := func(name, schedule, zone string) *scheduler.Job {
+	job := func(name, schedule, zone string) *jobspec.Job {
 		t.Helper()
 		j, diags := config.Try([]config.Given{{Key: "schedule", Text: schedule}, {Key: "timezone", Text: zone}}, nil)
 		require.False(t, diags.HasErrors(), "job %s should be valid: %v", name, diags)
@@ -27,7 +27,7 @@ func TestCalendar(t *testing.T) {
 	next := job("next", "@daily", "UTC")
 	next.After = []string{"berlin"}
 	from := time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)
-	jobs := []*scheduler.Job{job("berlin", "30 4 * * *", "Europe/Berlin"), job("hourly", "0 * * * *", "UTC"), job("often", "*/5 * * * *", "UTC"), job("boot", "@reboot", "UTC"), off, next}
+	jobs := []*jobspec.Job{job("berlin", "30 4 * * *", "Europe/Berlin"), job("hourly", "0 * * * *", "UTC"), job("often", "*/5 * * * *", "UTC"), job("boot", "@reboot", "UTC"), off, next}
 	c := calendarOf(jobs, "*", from, from.AddDate(0, 0, 7))
 	var berlin []string
 	hourly := 0
@@ -53,7 +53,7 @@ func TestCalendar(t *testing.T) {
 	}
 
 	long := job(`backup; "all", `+strings.Repeat("ü", 60)+`\`, "@daily", "UTC")
-	c = calendarOf([]*scheduler.Job{long}, "*", from, from.AddDate(0, 0, 1))
+	c = calendarOf([]*jobspec.Job{long}, "*", from, from.AddDate(0, 0, 1))
 	text := string(calendarText(&c, from))
 	for line := range strings.SplitSeq(strings.TrimSuffix(text, "\r\n"), "\r\n") {
 		if len(line) > 75 || strings.ContainsAny(line, "\r\n") {
@@ -68,7 +68,7 @@ func TestCalendar(t *testing.T) {
 }
 
 // hourlyJobs returns n jobs, spread over the minutes of an hour.
-func hourlyJobs(n int) (jobs []*scheduler.Job) {
+func hourlyJobs(n int) (jobs []*jobspec.Job) {
 	for i := range n {
 		j, _ := config.Try([]config.Given{{Key: "schedule", Text: fmt.Sprint(59-i%60, " * * * *")}}, nil)
 		j.Name, j.Enabled = fmt.Sprint(i), true

@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // chain shows a round of the chain to which a job belongs.
@@ -100,7 +101,7 @@ func (h *controlRoutes) startChain(w response, r *http.Request) error {
 		answer, err := peer.StartResult("", err)
 		return h.respondStart(w, r, answer, err)
 	}
-	starts := each(firsts, func(job *scheduler.Job) peer.RunRequest {
+	starts := each(firsts, func(job *jobspec.Job) peer.RunRequest {
 		return peer.RunRequest{Job: job.Name, Firing: at, NewRound: true}
 	})
 	return h.startAll(w, r, starts...)

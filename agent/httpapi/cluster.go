@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // clusterRoutes show the cluster and drain its nodes.
@@ -140,10 +140,10 @@ func (h *clusterRoutes) compare(r *http.Request, node string) api.Differences {
 }
 
 // Differences converts what another node has answered about the jobs of this one.
-func Differences(jobs []*scheduler.Job, d config.JobDifferences) api.Differences {
+func Differences(jobs []*jobspec.Job, d config.JobDifferences) api.Differences {
 	out := api.Differences{Missing: d.Missing, Extra: d.Extra}
 	for _, name := range slices.Sorted(maps.Keys(d.Changed)) {
-		if i := slices.IndexFunc(jobs, func(j *scheduler.Job) bool { return j.Name == name }); i >= 0 {
+		if i := slices.IndexFunc(jobs, func(j *jobspec.Job) bool { return j.Name == name }); i >= 0 {
 			out.Changed = append(out.Changed, api.ChangedJob{Job: name, Keys: config.ChangedKeys(jobs[i], d.Changed[name])})
 		}
 	}

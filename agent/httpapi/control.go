@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // runAction describes a RunRequest and its result.
@@ -51,7 +52,7 @@ type controlRoutes struct {
 	dispatcher *scheduler.Dispatcher
 	peers      *peer.Client
 	actions    actionLog
-	sendTests  func(ctx context.Context, job *scheduler.Job, node string) ([]api.ReportAnswer, error)
+	sendTests  func(ctx context.Context, job *jobspec.Job, node string) ([]api.ReportAnswer, error)
 }
 
 // dispatch carries out a RunRequest on the node that the parameter node names, or else on its default node.
@@ -103,7 +104,7 @@ func (h *controlRoutes) defaultNode(job scheduler.JobStatus, q peer.RunRequest) 
 }
 
 // ownerOf returns the node that runs a job when it is due, "" if there is none.
-func (h *controlRoutes) ownerOf(job *scheduler.Job) string {
+func (h *controlRoutes) ownerOf(job *jobspec.Job) string {
 	view := h.local.View()
 	switch {
 	case view != nil && h.local.Elects() && job.ClusterPolicy != election.EveryNode:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // statusError is an error response.
@@ -78,7 +79,7 @@ func errorText(err error) string {
 // jobError converts a scheduler error to its response. Other errors are returned unchanged.
 func jobError(name string, err error) error {
 	name = quoteName(name)
-	switch parameter, invalid := errors.AsType[*scheduler.ParameterError](err); {
+	switch parameter, invalid := errors.AsType[*jobspec.ParameterError](err); {
 	case invalid:
 		return badRequest(parameter.Reason)
 	case errors.Is(err, scheduler.ErrUnknownJob):

@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/exposition"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Config holds the dependencies of the handler.
@@ -34,7 +34,7 @@ type Config struct {
 	Events      *Events
 	Log         *logging.Log
 	Metrics     func(exposition.Format) ([]byte, error)
-	TestReports func(ctx context.Context, job *scheduler.Job, node string) ([]api.ReportAnswer, error)
+	TestReports func(ctx context.Context, job *jobspec.Job, node string) ([]api.ReportAnswer, error)
 	MaxStreams  int // how many event streams may be open; 0 is half of the connections
 }
 
@@ -59,6 +59,6 @@ func webOf(cfg *config.Config) *config.Web { return cmp.Or(cfg.Web, &config.Web{
 type localNode struct{ inspect.Local }
 
 // visibleJobs returns the configured jobs that the token of a request may see.
-func (n localNode) visibleJobs(r *http.Request) []*scheduler.Job {
-	return visible(r, n.Config().Jobs, func(j *scheduler.Job) string { return j.Name })
+func (n localNode) visibleJobs(r *http.Request) []*jobspec.Job {
+	return visible(r, n.Config().Jobs, func(j *jobspec.Job) string { return j.Name })
 }

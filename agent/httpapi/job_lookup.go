@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // catalog finds the jobs of this node, and those that belong to other hosts.
@@ -50,7 +51,7 @@ func (c catalog) notRemote(next handlerFunc) handlerFunc {
 
 // anyName reports whether this node or another host has a job whose name matches.
 func (c catalog) anyName(matches func(name string) bool) bool {
-	return slices.ContainsFunc(c.local.Config().Jobs, func(j *scheduler.Job) bool { return matches(j.Name) }) ||
+	return slices.ContainsFunc(c.local.Config().Jobs, func(j *jobspec.Job) bool { return matches(j.Name) }) ||
 		slices.ContainsFunc(c.OfOtherHosts(), func(j scheduler.JobStatus) bool { return matches(j.Job.Name) })
 }
 

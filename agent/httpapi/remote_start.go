@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // This file implements web.remoteStart for the jobs of a chain that are started together. Their owners find them in
@@ -34,7 +35,7 @@ func (h *controlRoutes) ownersAcceptStarts(ctx context.Context, jobs []string) b
 
 // checkFirstJobs refuses a round in which one first job would be refused: the start of any other opens the round for
 // all of them.
-func (h *controlRoutes) checkFirstJobs(ctx context.Context, firsts []*scheduler.Job) error {
+func (h *controlRoutes) checkFirstJobs(ctx context.Context, firsts []*jobspec.Job) error {
 	if len(firsts) < 2 {
 		return nil
 	}

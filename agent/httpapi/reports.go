@@ -5,6 +5,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // testReports sends a test to each receiver that a job has for its reports.
@@ -19,7 +20,7 @@ func (h *controlRoutes) testOnProblem(w response, r *http.Request) error {
 	return h.respondTests(w, r, nil)
 }
 
-func (h *controlRoutes) respondTests(w response, r *http.Request, job *scheduler.Job) error {
+func (h *controlRoutes) respondTests(w response, r *http.Request, job *jobspec.Job) error {
 	answers, err := h.sendTests(r.Context(), job, r.URL.Query().Get("node"))
 	if err != nil {
 		return unavailable(err.Error())

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // withSplayOfNode returns a shared job with the delay and the next firing on the node that the parameter node names,
@@ -14,7 +15,7 @@ func (h *jobRoutes) withSplayOfNode(r *http.Request, job scheduler.JobStatus, no
 	if node == "" || job.Host != "" || job.Job.Local {
 		return job, ""
 	}
-	delay := scheduler.Delays(h.local.Config().Jobs, node)[job.Job.Name]
+	delay := jobspec.Delays(h.local.Config().Jobs, node)[job.Job.Name]
 	if delay == 0 && job.Delay == 0 {
 		return job, ""
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // why explains the firings of a job, or the one at the instant in the parameter at: what this
@@ -239,9 +240,9 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs inspect.Runs) *api.WhyN
 	}
 	if d.Action == election.Run && job.Running {
 		switch j.ConcurrencyPolicy {
-		case scheduler.Forbid:
+		case jobspec.Forbid:
 			d.Action, d.Code, d.Reason = election.Skip, scheduler.CodeRunning, scheduler.RunningText
-		case scheduler.Replace:
+		case jobspec.Replace:
 			d.Reason += "; it replaces the running instance"
 		}
 	}
@@ -257,6 +258,6 @@ func apiDecision(d scheduler.Decided) api.Decision {
 
 const codeExcept = "except"
 
-func exceptReason(j *scheduler.Job, at time.Time) string {
+func exceptReason(j *jobspec.Job, at time.Time) string {
 	return "except leaves out " + at.In(j.Location).Format(time.DateOnly)
 }

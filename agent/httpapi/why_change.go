@@ -5,14 +5,14 @@ import (
 
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // failsSince returns the applied version that has changed a job between its last success and its first failure after
 // that, or nil. recent has the job's newest runs, oldest first.
-func (h *jobRoutes) failsSince(r *http.Request, job *scheduler.Job, recent []api.Run) *api.JobChange {
+func (h *jobRoutes) failsSince(r *http.Request, job *jobspec.Job, recent []api.Run) *api.JobChange {
 	if job.Version == 0 || len(recent) == 0 {
 		return nil
 	}

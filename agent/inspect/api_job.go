@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.View, runs Runs) api.Job {
@@ -50,7 +51,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 	}
 	out.Host, out.Remote = runs.HostOf(j), j.Host != ""
 	out.Crontab = out.Host != "" && j.Job.Crontab != nil
-	out.Uses = lists.Map(j.Job.Uses, func(l scheduler.Limit) string { return l.Name })
+	out.Uses = lists.Map(j.Job.Uses, func(l history.Limit) string { return l.Name })
 	for _, p := range j.Job.Parameters {
 		if p.Secret() {
 			p.Default = "***"
@@ -83,14 +84,14 @@ func ScheduledIn(j *scheduler.JobStatus, now time.Time) *float64 {
 }
 
 // clusterOwner returns the node that owns a job under spread or among certain nodes, nil otherwise.
-func clusterOwner(j *scheduler.Job, view *election.View) *api.NullString {
+func clusterOwner(j *jobspec.Job, view *election.View) *api.NullString {
 	if view == nil || j.ClusterPolicy == election.EveryNode || view.Distribution() != election.Spread && len(j.Nodes) == 0 {
 		return nil
 	}
 	return new(api.NullString(j.Decide(true, view).Owner))
 }
 
-func commandText(c scheduler.Command) string {
+func commandText(c jobspec.Command) string {
 	if c.Argv != nil {
 		return strings.Join(c.Argv, " ")
 	}

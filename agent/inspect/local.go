@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Cluster is the part of the coordination that the API reads.
@@ -56,7 +57,7 @@ func (n Local) Elects() bool {
 func (n Local) Confined() bool { return n.Config().Confined }
 
 // LeavesToVoters reports whether this node has the definition of a job, but gets neither its state nor its records.
-func (n Local) LeavesToVoters(job *scheduler.Job) bool { return job.Excluded && n.Confined() }
+func (n Local) LeavesToVoters(job *jobspec.Job) bool { return job.Excluded && n.Confined() }
 
 // Hides is LeavesToVoters, except while a run from before a change of tags goes on.
 func (n Local) Hides(job scheduler.JobStatus) bool {

@@ -9,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Problems returns the current problems of all jobs and nodes. It reads the status of each job, and may wait for
@@ -129,7 +130,7 @@ func (s *snapshot) addMissingHosts(list *health.List) {
 // of the job mentions the host if the retry succeeds.
 func (s *snapshot) wentDownDuringRetriedRun(host string) bool {
 	records := s.cfg.History.Host(host)
-	return slices.ContainsFunc(s.local.Config().Jobs, func(job *scheduler.Job) bool {
+	return slices.ContainsFunc(s.local.Config().Jobs, func(job *jobspec.Job) bool {
 		if !job.Retry.Interrupted {
 			return false
 		}

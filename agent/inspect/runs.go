@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -129,7 +130,7 @@ func (c Runs) isRemoved(view *election.View, node string) bool {
 }
 
 // leftOut reports whether a view, which may be nil, shows that a node no longer runs a job.
-func (c Runs) leftOut(view *election.View, node string, job *scheduler.Job) bool {
+func (c Runs) leftOut(view *election.View, node string, job *jobspec.Job) bool {
 	refuses := func(tags []string) bool { return !job.Matches(node, tags, view.IsConfined(node)) }
 	switch {
 	case view == nil:

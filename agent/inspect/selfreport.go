@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // SelfReport returns what the other nodes must learn from this one.
@@ -42,7 +43,7 @@ func (in *Inspector) SelfReport() health.SelfReport {
 }
 
 // lacks says why this machine cannot start a job; "" if nothing is known to be missing.
-func (s *snapshot) lacks(job *scheduler.Job) string {
+func (s *snapshot) lacks(job *jobspec.Job) string {
 	mayBePrepared := len(job.After) > 0 // an earlier step may create its program or its directory
 	if job.DisabledReason != "" || mayBePrepared {
 		return job.DisabledReason
@@ -54,7 +55,7 @@ func (s *snapshot) lacks(job *scheduler.Job) string {
 }
 
 // lackBeforeFirstRun is "" for a job that has run. Its result counts then, because a file may exist only when it is due.
-func (s *snapshot) lackBeforeFirstRun(job *scheduler.Job) string {
+func (s *snapshot) lackBeforeFirstRun(job *jobspec.Job) string {
 	lack := s.cfg.Preflight(job.Name)
 	if lack == "" {
 		return ""

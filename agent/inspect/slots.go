@@ -2,12 +2,12 @@ package inspect
 
 import (
 	"github.com/yacron2/yacron2/agent/health"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // slotsBusy returns the health.BusyPeriods of all limits that a job uses.
-func (s *snapshot) slotsBusy(job *scheduler.Job) (periods []history.Span) {
+func (s *snapshot) slotsBusy(job *jobspec.Job) (periods []history.Span) {
 	for _, limit := range job.Uses {
 		periods = append(periods, s.busyPeriods()[limit.Name]...)
 	}
@@ -16,7 +16,7 @@ func (s *snapshot) slotsBusy(job *scheduler.Job) (periods []history.Span) {
 
 // findBusyPeriods returns the health.BusyPeriods of each shared limit, by name.
 func (s *snapshot) findBusyPeriods() map[string][]history.Span {
-	users := make(map[scheduler.Limit][]health.SlotUser)
+	users := make(map[history.Limit][]health.SlotUser)
 	for _, job := range s.local.Config().Jobs {
 		if len(job.Uses) == 0 {
 			continue
@@ -33,7 +33,7 @@ func (s *snapshot) findBusyPeriods() map[string][]history.Span {
 	return periods
 }
 
-func (s *snapshot) slotUser(job *scheduler.Job) health.SlotUser {
+func (s *snapshot) slotUser(job *jobspec.Job) health.SlotUser {
 	user := health.SlotUser{Definition: health.DefinitionOf(job)}
 	running := s.cfg.History.Running(job.Name)
 	runs := s.endedRuns(job.Name, "")

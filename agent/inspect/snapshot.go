@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // snapshot has the facts that are the same for all jobs, as they are at one instant.
@@ -157,12 +158,12 @@ func leaseHosts(lease *election.Lease) (hosts []health.Host) {
 }
 
 // perHost reports whether each host of a job decides its own firings.
-func (s *snapshot) perHost(job *scheduler.Job) bool {
+func (s *snapshot) perHost(job *jobspec.Job) bool {
 	return !s.elect || job.ClusterPolicy == election.EveryNode
 }
 
 // placesOf returns the hosts on which a job may run, with what the other ones say about it. owner is JobStatus.Host.
-func (s *snapshot) placesOf(job *scheduler.Job, owner string) (places []health.Place) {
+func (s *snapshot) placesOf(job *jobspec.Job, owner string) (places []health.Place) {
 	if owner == "" && !job.Excluded {
 		places = append(places, health.Place{Name: s.runs.Node})
 	}
@@ -189,7 +190,7 @@ type hostJob struct{ host, name string }
 
 // allJobs returns the definitions of the jobs of all hosts. It does not read their states.
 func (s *snapshot) allJobs() []scheduler.JobStatus {
-	own := lists.Map(s.local.Config().Jobs, func(j *scheduler.Job) scheduler.JobStatus { return scheduler.JobStatus{Job: j} })
+	own := lists.Map(s.local.Config().Jobs, func(j *jobspec.Job) scheduler.JobStatus { return scheduler.JobStatus{Job: j} })
 	return append(own, s.OfOtherHosts()...)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
@@ -104,7 +105,7 @@ func nodesWithProblems(t *health.Timeline) (nodes []string) {
 }
 
 // scopeOf returns the records of the firings that this node follows, and their scope; see history.InScope.
-func (s *snapshot) scopeOf(job *scheduler.Job) (records History, scope string) {
+func (s *snapshot) scopeOf(job *jobspec.Job) (records History, scope string) {
 	if s.perHost(job) {
 		return s.cfg.History.Host(s.runs.Node), s.runs.Node
 	}
@@ -120,7 +121,7 @@ func (s *snapshot) endedRuns(job, scope string) []*history.Run {
 }
 
 // firings returns nil if a reload has just removed the job.
-func (s *snapshot) firings(job *scheduler.Job) *health.Firings {
+func (s *snapshot) firings(job *jobspec.Job) *health.Firings {
 	progress := s.cfg.Dispatcher.Progress(job.Name)
 	if progress == nil {
 		return nil
@@ -189,7 +190,7 @@ func (s *snapshot) findDrains() map[string]health.Drains {
 }
 
 // longestSuccess reads the longest successful run of a job from the archive.
-func (s *snapshot) longestSuccess(job *scheduler.Job) time.Duration {
+func (s *snapshot) longestSuccess(job *jobspec.Job) time.Duration {
 	_, scope := s.scopeOf(job)
 	if s.runs.alone { // The runs may have earlier names of this host.
 		scope = ""

@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/internal/exposition"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -77,10 +78,10 @@ func TestMetricsOfJobsAsWritten(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	odd := &scheduler.Job{Name: "od\"d\\", Enabled: true, ScheduleText: "@every \"x\"", ClusterPolicy: election.EveryNode}
-	quiet := &scheduler.Job{Name: "quiet", ScheduleText: "@reboot", ClusterPolicy: election.Leader}
+	odd := &jobspec.Job{Name: "od\"d\\", Enabled: true, ScheduleText: "@every \"x\"", ClusterPolicy: election.EveryNode}
+	quiet := &jobspec.Job{Name: "quiet", ScheduleText: "@reboot", ClusterPolicy: election.Leader}
 	m.Apply(&config.Config{
-		Jobs: []*scheduler.Job{quiet, odd},
+		Jobs: []*jobspec.Job{quiet, odd},
 		Web:  &config.Web{Metrics: config.Metrics{DurationBuckets: []float64{0.5, 60}}},
 	}, func(string) bool { return false })
 	at := time.Unix(1_700_000_000, 250_000_000)
@@ -155,13 +156,13 @@ func TestScrapesBesideReloads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	job := &scheduler.Job{Name: "a"}
+	job := &jobspec.Job{Name: "a"}
 	run := &history.Run{Outcome: history.Success, StartedAt: time.Unix(1000, 0), FinishedAt: time.Unix(1000, 500)}
 	var reloads sync.WaitGroup
 	reloads.Go(func() {
 		for i := range 1000 {
 			m.Apply(&config.Config{
-				Jobs: []*scheduler.Job{job}, Web: &config.Web{Metrics: config.Metrics{DurationBuckets: []float64{1, 2, 3}[:1+i%3]}},
+				Jobs: []*jobspec.Job{job}, Web: &config.Web{Metrics: config.Metrics{DurationBuckets: []float64{1, 2, 3}[:1+i%3]}},
 			}, func(string) bool { return false })
 			m.Observe(scheduler.Event{Kind: scheduler.RunFinished, Job: job, Run: run})
 		}

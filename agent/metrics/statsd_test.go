@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -33,7 +34,7 @@ func TestStatsdFollowsAServerThatHasMoved(t *testing.T) {
 	defer s.Stop(t.Context())
 
 	testutil.Await(t, "a metric at the new address", func() bool {
-		s.Observe(scheduler.Event{Kind: scheduler.FiringMissed, Job: &scheduler.Job{Name: "a"}, Missed: &history.Missed{Code: "late"}})
+		s.Observe(scheduler.Event{Kind: scheduler.FiringMissed, Job: &jobspec.Job{Name: "a"}, Missed: &history.Missed{Code: "late"}})
 		return received.Count("cron.job.a.missed.late") > 0
 	})
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -19,7 +19,7 @@ const alertCheck = "pagerduty"
 // alert is the PagerDuty alert of a job on one node, or on all nodes if node is "".
 type alert struct {
 	Sender
-	job  *scheduler.Job
+	job  *jobspec.Job
 	node string
 }
 
@@ -27,7 +27,7 @@ func pages(h *report.Hooks) bool { return h != nil && h.PagerDuty != nil }
 
 // deliver sends the report of a run or a missed firing on node. PagerDuty gets a success only if an alert
 // may be open.
-func (r Sender) deliver(job *scheduler.Job, node string, hooks *report.Hooks, out *report.Report) {
+func (r Sender) deliver(job *jobspec.Job, node string, hooks *report.Hooks, out *report.Report) {
 	if !pages(hooks) {
 		r.Reporter.Report(hooks, out)
 		return

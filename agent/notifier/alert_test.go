@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -23,7 +24,7 @@ import (
 // paging is a job that reports to a simulated PagerDuty, and the nodes that run it.
 type paging struct {
 	t     *testing.T
-	job   *scheduler.Job
+	job   *jobspec.Job
 	nodes []*Sender
 	now   time.Time
 
@@ -47,7 +48,7 @@ func newPaging(t *testing.T, policy election.Policy) *paging {
 	}))
 	t.Cleanup(server.Close)
 	hooks := &report.Hooks{PagerDuty: &report.PagerDuty{IntegrationKey: report.Secret{Value: "key"}, URL: server.URL}}
-	p.job = &scheduler.Job{Name: "j", ClusterPolicy: policy, OnPermanentFailure: hooks, OnSuccess: hooks, OnMiss: hooks}
+	p.job = &jobspec.Job{Name: "j", ClusterPolicy: policy, OnPermanentFailure: hooks, OnSuccess: hooks, OnMiss: hooks}
 	return p
 }
 

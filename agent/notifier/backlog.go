@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // backlogAge is the age from which a report no longer waits for its job.
@@ -26,7 +26,7 @@ type pending struct {
 	job, key string // key is for history.DB.Reported
 	at       time.Time
 	success  bool
-	send     func(*scheduler.Job)
+	send     func(*jobspec.Job)
 }
 
 // Reloaded sends the reports whose jobs have returned, and forgets the failures of receivers that onProblem no
@@ -44,7 +44,7 @@ func (r Sender) flush(added ...pending) {
 	cfg, earlier, all := r.Config(), len(b.waiting), slices.Concat(b.waiting, added)
 	b.waiting = nil
 	for n, p := range all {
-		switch i := slices.IndexFunc(cfg.Jobs, func(j *scheduler.Job) bool { return j.Name == p.job }); {
+		switch i := slices.IndexFunc(cfg.Jobs, func(j *jobspec.Job) bool { return j.Name == p.job }); {
 		case i >= 0:
 			p.send(cfg.Jobs[i])
 		case time.Since(p.at) < backlogAge || cfg.Incomplete:

@@ -3,14 +3,14 @@ package notifier
 import (
 	"slices"
 
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // addCausingRun adds the run that is behind an exceeded limit to its report: one that has failed, or that takes too long.
-func (r Sender) addCausingRun(out *report.Report, job *scheduler.Job, id string) {
+func (r Sender) addCausingRun(out *report.Report, job *jobspec.Job, id string) {
 	out.RunID = id
 	out.URL = r.link("job", job.Name, "run", id)
 	runs := r.History.ClusterRuns(job.Name, 2*history.DefaultLimits().RunsPerJob) // this node's and the others'

@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // LossConfig holds the dependencies of a LossReporter.
@@ -69,7 +70,7 @@ func (l *LossReporter) needsReport(r *history.Run) bool {
 	if !configured || cluster == nil {
 		return false
 	}
-	if r.HostJob || status.Job.PolicyName() == scheduler.PolicyLocal {
+	if r.HostJob || status.Job.PolicyName() == jobspec.PolicyLocal {
 		return r.Node == l.cfg.Sender.Node() // otherwise the job of that name here has other receivers
 	}
 	return r.Firing.IsZero() || !cluster.ElectLeader || status.Job.ClusterPolicy == election.EveryNode

@@ -7,7 +7,7 @@ import (
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/hostjobs"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -24,7 +24,7 @@ func ProblemSettings(cfg *config.Config) *alarm.ProblemSettings {
 // Problems sends the messages of onProblem. Each route gets separate lists of new problems, reminders and recoveries.
 func (r Sender) Problems(notices []alarm.Notice) {
 	cfg := r.Config()
-	jobs := make(map[string]*scheduler.Job, len(cfg.Jobs))
+	jobs := make(map[string]*jobspec.Job, len(cfg.Jobs))
 	for _, job := range cfg.Jobs {
 		jobs[job.Name] = job
 	}
@@ -74,7 +74,7 @@ func alike(a, b alarm.Notice) bool {
 
 // aboutProblem returns the report of a notice. job is this node's job with the name in the notice, or nil. The caller must
 // release the receipt.
-func (r Sender) aboutProblem(n alarm.Notice, job *scheduler.Job) *report.Report {
+func (r Sender) aboutProblem(n alarm.Notice, job *jobspec.Job) *report.Report {
 	p := n.Problem
 	out := &report.Report{
 		Hook: report.OnProblem, Job: p.Job, Node: r.Node(), RanOn: p.Node, RunID: p.RunID, URL: r.problemLink(n),

@@ -13,8 +13,8 @@ import (
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/test/testutil"
 	"github.com/yacron2/yacron2/test/webhooktest"
@@ -94,7 +94,7 @@ func TestOnLateLeadsToTheRunThatCausedIt(t *testing.T) {
 			ID: "r1", Job: "sync", Node: "shop1", Outcome: history.Failure, FinishedAt: time.Now(),
 			FailReason: "failsWhen=nonzeroReturn", ExitCode: new(73), Output: []history.Line{{Stream: "stderr", Text: "quota exceeded"}},
 		}))
-		job := &scheduler.Job{Name: "sync", OnLate: hooks, SaveLimit: 10, CaptureStderr: true}
+		job := &jobspec.Job{Name: "sync", OnLate: hooks, SaveLimit: 10, CaptureStderr: true}
 		s.Alarm(job, report.Alarm{Check: "maxConsecutiveFailures", Run: "r1"}, "3 runs have failed", func() {})
 	})
 	for _, want := range []string{"on shop1: exited with code 73", "quota exceeded", "job/sync/run/r1", "[3 runs have failed]"} {

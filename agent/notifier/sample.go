@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -20,7 +21,7 @@ var jobHooks = []report.Hook{
 }
 
 // receiversOf returns the receivers of one of jobHooks, or nil.
-func receiversOf(job *scheduler.Job, hook report.Hook) *report.Hooks {
+func receiversOf(job *jobspec.Job, hook report.Hook) *report.Hooks {
 	if hook == report.OnStart && job.Healthchecks != nil {
 		return &report.Hooks{Healthchecks: job.Healthchecks}
 	}
@@ -32,7 +33,7 @@ func receiversOf(job *scheduler.Job, hook report.Hook) *report.Hooks {
 
 // Sample sends a report that is marked as a test from this node to the receivers of a job's hook, or to the receivers
 // of onProblem and all its routes if job is nil. It returns what they answered.
-func (r Sender) Sample(ctx context.Context, job *scheduler.Job, hook report.Hook) []api.ReportAnswer {
+func (r Sender) Sample(ctx context.Context, job *jobspec.Job, hook report.Hook) []api.ReportAnswer {
 	id := fmt.Sprintf("test-%08x", rand.Uint32()) //nolint:gosec // not a secret
 	if job != nil {
 		return r.try(ctx, receiversOf(job, hook), r.sampleOfJob(job, hook, id))
@@ -64,7 +65,7 @@ func (r Sender) try(ctx context.Context, hooks *report.Hooks, sample *report.Rep
 	return answers
 }
 
-func (r Sender) sampleOfJob(job *scheduler.Job, hook report.Hook, id string) *report.Report {
+func (r Sender) sampleOfJob(job *jobspec.Job, hook report.Hook, id string) *report.Report {
 	now := time.Now()
 	out := r.about(hook, job)
 	out.Sample = true

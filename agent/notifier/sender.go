@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -74,7 +75,7 @@ func (r Sender) statsd(e scheduler.Event) {
 // finished reports a finished run, unless it was cancelled. Healthchecks receives only the last attempt.
 func (r Sender) finished(e scheduler.Event) {
 	if e.Job.OnFailure == scheduler.UnknownHooks && e.Run.Unreported {
-		r.flush(pending{e.Job.Name, e.Run.ID, e.Run.FinishedAt, e.Run.Outcome == history.Success, func(job *scheduler.Job) {
+		r.flush(pending{e.Job.Name, e.Run.ID, e.Run.FinishedAt, e.Run.Outcome == history.Success, func(job *jobspec.Job) {
 			known := r.storedEvent(job, e.Run)
 			known.Result = e.Result
 			r.finished(known)
@@ -170,7 +171,7 @@ func (r Sender) missed(e scheduler.Event) {
 }
 
 // about returns a report with the fields that depend on the job only.
-func (r Sender) about(hook report.Hook, j *scheduler.Job) *report.Report {
+func (r Sender) about(hook report.Hook, j *jobspec.Job) *report.Report {
 	return &report.Report{
 		Hook: hook, Job: j.Name, Line: j.Command.Line, Argv: j.Command.Argv, Shell: j.Shell,
 		Schedule: j.ScheduleText, Description: j.Description, Node: r.Node(), URL: r.link("job", j.Name),
@@ -178,7 +179,7 @@ func (r Sender) about(hook report.Hook, j *scheduler.Job) *report.Report {
 }
 
 // aboutApproval returns the report of a round that waits for an approval.
-func (r Sender) aboutApproval(j *scheduler.Job, round time.Time) *report.Report {
+func (r Sender) aboutApproval(j *jobspec.Job, round time.Time) *report.Report {
 	out, at := r.about(report.OnApproval, j), round.UTC().Format(time.RFC3339)
 	out.Firing, out.URL = round, r.link("chain", j.Name, at)
 	out.Cause = fmt.Sprintf("The round of %s is waiting for approval. To approve it: yacron2 chain approve -at %s %s", at, at, shellWord(j.Name))
@@ -195,7 +196,7 @@ func shellWord(name string) string {
 }
 
 // Alarm reports a problem with a job, or with the cluster if job is nil, the end of the problem, or a waiting round.
-func (r Sender) Alarm(job *scheduler.Job, what report.Alarm, reason string, done func()) {
+func (r Sender) Alarm(job *jobspec.Job, what report.Alarm, reason string, done func()) {
 	out, hooks := &report.Report{Hook: report.OnTrouble, Node: r.Node(), URL: r.link("nodes")}, r.Config().OnTrouble
 	if what.Check == report.Approval {
 		out, hooks = r.aboutApproval(job, what.Round), job.OnApproval

@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -19,7 +20,7 @@ func TestMissesShareAnIDOnlyIfOneNodeWasToRun(t *testing.T) {
 	ids := make(chan string, 1)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { ids <- r.Header.Get("Idempotency-Key") }))
 	defer server.Close()
-	job := &scheduler.Job{Name: "j", OnMiss: &report.Hooks{Webhook: &report.Webhook{URL: report.Secret{Value: server.URL}}}}
+	job := &jobspec.Job{Name: "j", OnMiss: &report.Hooks{Webhook: &report.Webhook{URL: report.Secret{Value: server.URL}}}}
 	firing := time.Now()
 	id := func(node string, once bool) string {
 		s := Sender{Reporter: report.New(report.Config{}), Config: func() *config.Config { return new(config.Config) }, Node: func() string { return node }}
@@ -45,7 +46,7 @@ func TestRecordsOfOneGrantShareAnID(t *testing.T) {
 	ids := make(chan string, 1)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { ids <- r.Header.Get("Idempotency-Key") }))
 	defer server.Close()
-	job := &scheduler.Job{Name: "j", OnFailure: &report.Hooks{Webhook: &report.Webhook{URL: report.Secret{Value: server.URL}}}}
+	job := &jobspec.Job{Name: "j", OnFailure: &report.Hooks{Webhook: &report.Webhook{URL: report.Secret{Value: server.URL}}}}
 	id := func(r history.Run) string {
 		s := Sender{Reporter: report.New(report.Config{}), Config: func() *config.Config { return new(config.Config) }, Node: func() string { return "a" }}
 		r.Outcome = history.Lost

@@ -5,6 +5,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -18,7 +19,7 @@ func (r Sender) Resume() {
 	var all []pending
 	for _, last := range runs {
 		last.Unreported = true
-		all = append(all, pending{last.Job, last.ID, last.FinishedAt, last.Outcome == history.Success, func(job *scheduler.Job) {
+		all = append(all, pending{last.Job, last.ID, last.FinishedAt, last.Outcome == history.Success, func(job *jobspec.Job) {
 			e := r.storedEvent(job, &last)
 			e.Result = r.storedResult(job, &last)
 			if last.Outcome == history.Cancelled {
@@ -31,7 +32,7 @@ func (r Sender) Resume() {
 	for _, m := range missed {
 		m.Unreported = true
 		p := pending{job: m.Job, key: m.ReportKey(), at: m.At}
-		p.send = func(job *scheduler.Job) {
+		p.send = func(job *jobspec.Job) {
 			if job.OnMiss == nil {
 				r.drop(p)
 			} else {
@@ -44,7 +45,7 @@ func (r Sender) Resume() {
 }
 
 // storedEvent rebuilds the event of a finished run from its record.
-func (r Sender) storedEvent(job *scheduler.Job, of *history.Run) scheduler.Event {
+func (r Sender) storedEvent(job *jobspec.Job, of *history.Run) scheduler.Event {
 	e := scheduler.Event{Job: job, RunID: of.ID, Trigger: scheduler.Trigger(of.Trigger), Firing: of.Firing, Attempt: of.Attempt, Run: of, RetryAt: r.NextAttempt(of)}
 	for _, v := range job.Environment {
 		e.Environ = append(e.Environ, v.Key+"="+v.Value)
@@ -53,7 +54,7 @@ func (r Sender) storedEvent(job *scheduler.Job, of *history.Run) scheduler.Event
 }
 
 // storedResult rebuilds the output of a run. The history has its last lines, and none of a lost run.
-func (r Sender) storedResult(job *scheduler.Job, of *history.Run) *run.Result {
+func (r Sender) storedResult(job *jobspec.Job, of *history.Run) *run.Result {
 	last, _ := r.History.Output(of.Job, of.ID) // a report without output is better than none
 	// A full disk may have cut off the stored output.
 	if stored := r.Output.Last(of.Job, of.ID); len(last) > 0 && (len(stored) == 0 || stored[len(stored)-1].Text != last[len(last)-1].Text) {
@@ -63,4 +64,4 @@ func (r Sender) storedResult(job *scheduler.Job, of *history.Run) *run.Result {
 }
 
 // Lost reports a run whose node can no longer do so.
-func (r Sender) Lost(job *scheduler.Job, lost *history.Run) { r.finished(r.storedEvent(job, lost)) }
+func (r Sender) Lost(job *jobspec.Job, lost *history.Run) { r.finished(r.storedEvent(job, lost)) }

@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -26,12 +26,12 @@ type Tester struct {
 	// ProblemSender is alarm.Watcher.ProblemSender.
 	ProblemSender func() string
 	// Ask calls Sender.Sample on another node.
-	Ask func(ctx context.Context, node string, job *scheduler.Job, hook report.Hook) ([]api.ReportAnswer, error)
+	Ask func(ctx context.Context, node string, job *jobspec.Job, hook report.Hook) ([]api.ReportAnswer, error)
 }
 
 // Test tests each hook of a job, or onProblem if job is nil. node, unless it is "", replaces the nodes that would send.
 // It returns an error if no node that may send one of the reports can be asked.
-func (t Tester) Test(ctx context.Context, job *scheduler.Job, node string) ([]api.ReportAnswer, error) {
+func (t Tester) Test(ctx context.Context, job *jobspec.Job, node string) ([]api.ReportAnswer, error) {
 	ctx, cancel := context.WithTimeout(ctx, testLimit)
 	defer cancel()
 	all := []api.ReportAnswer{}
@@ -56,7 +56,7 @@ func (t Tester) Test(ctx context.Context, job *scheduler.Job, node string) ([]ap
 }
 
 // hooksToTest returns the hooks that have receivers. Those of a named node may differ, so it is asked for all.
-func (t Tester) hooksToTest(job *scheduler.Job, node string) []report.Hook {
+func (t Tester) hooksToTest(job *jobspec.Job, node string) []report.Hook {
 	switch {
 	case job != nil && node != "":
 		return jobHooks
@@ -72,12 +72,12 @@ func (t Tester) hooksToTest(job *scheduler.Job, node string) []report.Hook {
 func isAlarm(hook report.Hook) bool { return hook == report.OnLate || hook == report.OnApproval }
 
 // maySendLater reports whether this node can become the sender of a hook, so that its sample is worth something.
-func maySendLater(job *scheduler.Job, hook report.Hook) bool {
+func maySendLater(job *jobspec.Job, hook report.Hook) bool {
 	return job == nil || !job.Excluded || isAlarm(hook)
 }
 
 // sendersOf returns the nodes that would send a hook now.
-func (t Tester) sendersOf(job *scheduler.Job, hook report.Hook) []string {
+func (t Tester) sendersOf(job *jobspec.Job, hook report.Hook) []string {
 	view := t.View()
 	sender := t.Sender.Node()
 	switch {
@@ -102,7 +102,7 @@ func (t Tester) sendersOf(job *scheduler.Job, hook report.Hook) []string {
 }
 
 // hostsOf returns the nodes of a job that runs on each of them.
-func hostsOf(job *scheduler.Job, view *election.View) (nodes []string) {
+func hostsOf(job *jobspec.Job, view *election.View) (nodes []string) {
 	if !job.Excluded {
 		nodes = append(nodes, view.NodeName())
 	}
@@ -118,7 +118,7 @@ func hostsOf(job *scheduler.Job, view *election.View) (nodes []string) {
 }
 
 // sampleOn has each node send its samples. untested says which nodes did not, and why; it is "" if all did.
-func (t Tester) sampleOn(ctx context.Context, nodes []string, job *scheduler.Job, hook report.Hook) (all []api.ReportAnswer, untested string) {
+func (t Tester) sampleOn(ctx context.Context, nodes []string, job *jobspec.Job, hook report.Hook) (all []api.ReportAnswer, untested string) {
 	if len(nodes) == 0 {
 		return nil, "none of the nodes that would send the report is available"
 	}

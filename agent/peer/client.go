@@ -12,8 +12,8 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // ErrAskVoter is the error of a request that a confined worker may not make.
@@ -137,7 +137,7 @@ func (c *Client) Apply(ctx context.Context, node string, q apply.Request) (apply
 
 // DifferencesAtJoin is Client.Differences for a node that has no agent yet. It asks the member that has just admitted
 // it, and returns nil if that does not tell.
-func DifferencesAtJoin(ctx context.Context, admitted *roster.Admission, jobs []*scheduler.Job) (*config.JobDifferences, error) {
+func DifferencesAtJoin(ctx context.Context, admitted *roster.Admission, jobs []*jobspec.Job) (*config.JobDifferences, error) {
 	body, err := json.Marshal(request{Jobs: config.Sums(jobs)})
 	if err != nil {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -34,7 +34,7 @@ type sampleResult struct {
 }
 
 // Sample makes another node send a test report to the receivers of a job's hook, or of onProblem if job is nil.
-func (c *Client) Sample(ctx context.Context, node string, job *scheduler.Job, hook report.Hook) ([]api.ReportAnswer, error) {
+func (c *Client) Sample(ctx context.Context, node string, job *jobspec.Job, hook report.Hook) ([]api.ReportAnswer, error) {
 	if view := c.Cluster.View(); view != nil && view.Lease() != nil {
 		return nil, errors.New("nodes that use a lease backend cannot send requests to each other")
 	}
@@ -87,7 +87,7 @@ func (s *Server) sample(q sampleRequest) *sampleResult {
 	return s.samples.await(q.ID)
 }
 
-func (s *Server) sendSample(job *scheduler.Job, hook report.Hook, timeout time.Duration) *sampleResult {
+func (s *Server) sendSample(job *jobspec.Job, hook report.Hook, timeout time.Duration) *sampleResult {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	answers := s.Sample(ctx, job, hook)

@@ -10,9 +10,9 @@ import (
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -28,7 +28,7 @@ type Server struct {
 	// Drained is drain.List.Confirm.
 	Drained func(ctx context.Context, node string, since time.Time) error
 	// Sample is notifier.Sender.Sample.
-	Sample func(context.Context, *scheduler.Job, report.Hook) []api.ReportAnswer
+	Sample func(context.Context, *jobspec.Job, report.Hook) []api.ReportAnswer
 
 	samples runningSamples
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -23,7 +24,7 @@ type Preflight struct {
 }
 
 // Apply replaces the jobs. It does not wait for their check, which may hang on a mount.
-func (p *Preflight) Apply(jobs []*scheduler.Job) {
+func (p *Preflight) Apply(jobs []*jobspec.Job) {
 	ctx, cancel := context.WithCancel(context.Background())
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -31,7 +32,7 @@ func (p *Preflight) Apply(jobs []*scheduler.Job) {
 		p.cancel()
 	}
 	p.cancel = cancel
-	unscheduled := func(j *scheduler.Job) bool {
+	unscheduled := func(j *jobspec.Job) bool {
 		return !j.Enabled || j.Excluded || len(j.After) > 0 || !j.Schedule.Timed()
 	}
 	go p.checkUntilReady(ctx, slices.DeleteFunc(slices.Clone(jobs), unscheduled))
@@ -53,11 +54,11 @@ func (p *Preflight) Lack(job string) string {
 	return p.lacks[job]
 }
 
-func (p *Preflight) checkUntilReady(ctx context.Context, jobs []*scheduler.Job) {
+func (p *Preflight) checkUntilReady(ctx context.Context, jobs []*jobspec.Job) {
 	for {
 		lacks := scheduler.FindLacks(jobs, p.Obstacle)
 		p.publish(ctx, lacks)
-		jobs = slices.DeleteFunc(jobs, func(j *scheduler.Job) bool { return lacks[j.Name] == "" })
+		jobs = slices.DeleteFunc(jobs, func(j *jobspec.Job) bool { return lacks[j.Name] == "" })
 		if len(jobs) == 0 || timing.Sleep(ctx, checkEvery) != nil {
 			return
 		}

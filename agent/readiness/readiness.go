@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -40,14 +41,14 @@ type Monitor struct {
 
 // checks belongs to the goroutine that checks the jobs of one configuration.
 type checks struct {
-	stepsAfter map[string][]*scheduler.Job // by the name of the job that they follow
+	stepsAfter map[string][]*jobspec.Job // by the name of the job that they follow
 	requests   chan request
 	cancel     context.CancelFunc // nil before Apply
 }
 
 // request asks for an immediate check of some jobs.
 type request struct {
-	jobs []*scheduler.Job
+	jobs []*jobspec.Job
 	done chan struct{}
 }
 
@@ -60,10 +61,10 @@ func (m *Monitor) Attach(backend func(election.Lacks)) {
 }
 
 // Apply replaces the jobs. It waits for their first check, so that the peers learn the result no later than the jobs.
-func (m *Monitor) Apply(jobs []*scheduler.Job) {
-	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return !j.PrefersReadyNodes() })
+func (m *Monitor) Apply(jobs []*jobspec.Job) {
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *jobspec.Job) bool { return !j.PrefersReadyNodes() })
 	ctx, cancel := context.WithCancel(context.Background())
-	c := checks{stepsAfter: make(map[string][]*scheduler.Job), requests: make(chan request), cancel: cancel}
+	c := checks{stepsAfter: make(map[string][]*jobspec.Job), requests: make(chan request), cancel: cancel}
 	for _, j := range jobs {
 		for _, before := range j.After {
 			c.stepsAfter[before] = append(c.stepsAfter[before], j)
@@ -127,7 +128,7 @@ func (m *Monitor) replaceChecks(next checks) {
 	m.checks = next
 }
 
-func (m *Monitor) keepChecking(ctx context.Context, jobs []*scheduler.Job, requests <-chan request) {
+func (m *Monitor) keepChecking(ctx context.Context, jobs []*jobspec.Job, requests <-chan request) {
 	ticker := time.NewTicker(checkEvery)
 	defer ticker.Stop()
 	for {
@@ -144,7 +145,7 @@ func (m *Monitor) keepChecking(ctx context.Context, jobs []*scheduler.Job, reque
 }
 
 // lacksAfterChecking checks some of the jobs, and returns the result together with the previous one of all other jobs.
-func (m *Monitor) lacksAfterChecking(jobs []*scheduler.Job) election.Lacks {
+func (m *Monitor) lacksAfterChecking(jobs []*jobspec.Job) election.Lacks {
 	lacks := make(election.Lacks)
 	m.mu.Lock()
 	maps.Copy(lacks, m.lacks)
@@ -157,7 +158,7 @@ func (m *Monitor) lacksAfterChecking(jobs []*scheduler.Job) election.Lacks {
 }
 
 // publish stores a result and logs what has changed for the checked jobs, unless these have been replaced.
-func (m *Monitor) publish(ctx context.Context, jobs []*scheduler.Job, lacks election.Lacks) {
+func (m *Monitor) publish(ctx context.Context, jobs []*jobspec.Job, lacks election.Lacks) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if ctx.Err() != nil || maps.Equal(lacks, m.lacks) {

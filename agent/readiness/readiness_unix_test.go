@@ -13,15 +13,15 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-func newJob() *scheduler.Job {
-	return &scheduler.Job{
+func newJob() *jobspec.Job {
+	return &jobspec.Job{
 		Name: "j", Enabled: true, ClusterPolicy: election.Leader, Nodes: election.Selector{"web"},
-		Command: scheduler.Command{Line: "true"},
+		Command: jobspec.Command{Line: "true"},
 	}
 }
 
@@ -36,14 +36,14 @@ func newMonitor(t *testing.T, obstacle func(run.Spec) string) (*Monitor, <-chan 
 }
 
 func TestNodeBecomesReadyWithoutAReload(t *testing.T) {
-	for name, need := range map[string]func(j *scheduler.Job, path string){
-		"secret":    func(j *scheduler.Job, path string) { j.Environment = []scheduler.EnvVar{{Key: "DB", FromFile: path}} },
-		"directory": func(j *scheduler.Job, path string) { j.WorkingDirectory = filepath.Dir(path) },
-		"shell":     func(j *scheduler.Job, path string) { j.Shell = path },
-		"script":    func(j *scheduler.Job, path string) { j.Command.Line = path + " --all | cat" },
-		"program": func(j *scheduler.Job, path string) {
-			j.Command = scheduler.Command{Argv: []string{filepath.Base(path)}}
-			j.Environment = []scheduler.EnvVar{{Key: "PATH", Value: filepath.Dir(path)}}
+	for name, need := range map[string]func(j *jobspec.Job, path string){
+		"secret":    func(j *jobspec.Job, path string) { j.Environment = []jobspec.EnvVar{{Key: "DB", FromFile: path}} },
+		"directory": func(j *jobspec.Job, path string) { j.WorkingDirectory = filepath.Dir(path) },
+		"shell":     func(j *jobspec.Job, path string) { j.Shell = path },
+		"script":    func(j *jobspec.Job, path string) { j.Command.Line = path + " --all | cat" },
+		"program": func(j *jobspec.Job, path string) {
+			j.Command = jobspec.Command{Argv: []string{filepath.Base(path)}}
+			j.Environment = []jobspec.EnvVar{{Key: "PATH", Value: filepath.Dir(path)}}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestNodeBecomesReadyWithoutAReload(t *testing.T) {
 				job := newJob()
 				need(job, path)
 				m, results := newMonitor(t, run.Obstacle)
-				m.Apply([]*scheduler.Job{job})
+				m.Apply([]*jobspec.Job{job})
 				if len(results) != 1 || !strings.Contains((<-results)["j"], "needed") {
 					t.Fatal("the backend does not know what is missing")
 				}
@@ -69,18 +69,18 @@ func TestNodeBecomesReadyWithoutAReload(t *testing.T) {
 }
 
 func TestWhatIsNoLack(t *testing.T) {
-	for name, change := range map[string]func(*scheduler.Job){
-		"a word for the shell": func(j *scheduler.Job) { j.Command.Line = "cd /missing" },
-		"a variable in a path": func(j *scheduler.Job) { j.Command.Line = "/missing/$APP" },
-		"a fallback":           func(j *scheduler.Job) { j.Command.Line += " || true" },
-		"the home of a crontab": func(j *scheduler.Job) {
+	for name, change := range map[string]func(*jobspec.Job){
+		"a word for the shell": func(j *jobspec.Job) { j.Command.Line = "cd /missing" },
+		"a variable in a path": func(j *jobspec.Job) { j.Command.Line = "/missing/$APP" },
+		"a fallback":           func(j *jobspec.Job) { j.Command.Line += " || true" },
+		"the home of a crontab": func(j *jobspec.Job) {
 			j.Command.Line = "true"
-			j.Crontab = &scheduler.Crontab{}
+			j.Crontab = &jobspec.Crontab{}
 			j.WorkingDirectory = "/missing"
 		},
-		"an approval":          func(j *scheduler.Job) { j.Approval = true },
-		"a disabled job":       func(j *scheduler.Job) { j.Enabled = false },
-		"a job of other nodes": func(j *scheduler.Job) { j.Excluded = true },
+		"an approval":          func(j *jobspec.Job) { j.Approval = true },
+		"a disabled job":       func(j *jobspec.Job) { j.Enabled = false },
+		"a job of other nodes": func(j *jobspec.Job) { j.Excluded = true },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -88,7 +88,7 @@ func TestWhatIsNoLack(t *testing.T) {
 				job.Command.Line = "/missing/program"
 				change(job)
 				m, results := newMonitor(t, run.Obstacle)
-				m.Apply([]*scheduler.Job{job})
+				m.Apply([]*jobspec.Job{job})
 				if len(results) > 0 {
 					t.Errorf("the monitor reported %v, want no report", <-results)
 				}
@@ -101,7 +101,7 @@ func TestCheckThatHangsBlocksNoReload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mount := make(chan string)
 		m, results := newMonitor(t, func(run.Spec) string { return <-mount })
-		m.Apply([]*scheduler.Job{newJob()})
+		m.Apply([]*jobspec.Job{newJob()})
 		m.Apply(nil)
 		mount <- "missing"
 		synctest.Wait()

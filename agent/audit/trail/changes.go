@@ -7,7 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // jobsValue is the name of loadedJobs among the values of the history.
@@ -24,7 +24,7 @@ type loadedJobs struct {
 // that cfg replaces, nil at a start.
 func (s Actions) Compare(a *api.Action, old, cfg *config.Config) bool {
 	now := loadedJobs{JobSetID: cfg.JobSetID}
-	if slices.ContainsFunc(cfg.Jobs, func(j *scheduler.Job) bool { return j.Local }) {
+	if slices.ContainsFunc(cfg.Jobs, func(j *jobspec.Job) bool { return j.Local }) {
 		now.JobSetID = ""
 	}
 	var before loadedJobs
@@ -39,7 +39,7 @@ func (s Actions) Compare(a *api.Action, old, cfg *config.Config) bool {
 		return false
 	}
 	// The values of variables may be secrets, so they are not part of the sums.
-	variables := make(map[string][]scheduler.EnvVar)
+	variables := make(map[string][]jobspec.EnvVar)
 	if old != nil {
 		for _, j := range old.Jobs {
 			variables[j.Name] = j.Environment

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/audit"
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // The kinds of the notes on schedules.
@@ -50,7 +50,7 @@ type Schedules struct {
 }
 
 // Apply notes the schedules of jobs that have just been put into effect. backend is "" without election.
-func (s *Schedules) Apply(jobs []*scheduler.Job, backend string) {
+func (s *Schedules) Apply(jobs []*jobspec.Job, backend string) {
 	now := time.Now()
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)

@@ -1,10 +1,11 @@
-package scheduler
+package jobspec
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 func TestWhichJobsAConfinedWorkerGets(t *testing.T) {
@@ -23,7 +24,7 @@ func TestWhichJobsAConfinedWorkerGets(t *testing.T) {
 		"excluded by name":        {job: Job{Nodes: election.Selector{"web", "!web1"}}, refusal: "do not select"},
 		"its name":                {job: Job{Nodes: election.Selector{"web1"}}, refusal: "not its name"},
 		"its name with its tag":   {job: Job{Nodes: election.Selector{"web+web1"}}, refusal: "not its name"},
-		"shared limit":            {job: Job{Nodes: web, Uses: []Limit{{Name: "db"}}}, refusal: "it uses a shared limit"},
+		"shared limit":            {job: Job{Nodes: web, Uses: []history.Limit{{Name: "db"}}}, refusal: "it uses a shared limit"},
 		"chain with another host": {job: Job{Nodes: web}, step: Job{After: after}, refusal: "step in its chain does not select"},
 		"chain with an approval":  {job: Job{Nodes: web}, step: Job{After: after, Nodes: web, Approval: true}, refusal: "step in its chain is an approval"},
 	} {

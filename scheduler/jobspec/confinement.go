@@ -1,4 +1,4 @@
-package scheduler
+package jobspec
 
 import (
 	"slices"
@@ -33,18 +33,18 @@ func (p placement) selectsConfined(name string, tags []string) bool {
 
 // Confine sets Job.Confinement for each of the given jobs that is part of a chain with several jobs.
 func Confine(jobs []*Job) {
-	inChain := func(j *Job) bool { return j.step() || j.DAG != "" }
+	inChain := func(j *Job) bool { return j.IsStep() || j.DAG != "" }
 	if !slices.ContainsFunc(jobs, inChain) {
 		return
 	}
-	for _, chain := range chainsOf(jobs) {
-		if len(chain.members) == 1 {
+	for _, chain := range Chains(jobs) {
+		if len(chain.Members) == 1 {
 			continue
 		}
 		c := new(Confinement)
-		for _, e := range chain.members {
-			c.add(e.job)
-			e.job.Confinement = c
+		for _, job := range chain.Members {
+			c.add(job)
+			job.Confinement = c
 		}
 	}
 }
@@ -63,7 +63,7 @@ func (c *Confinement) add(j *Job) {
 // confinementObstacle returns the reason why no confined worker may run the job, or "".
 func (j *Job) confinementObstacle() string {
 	switch {
-	case j.limited():
+	case j.UsesLimits():
 		return "uses a shared limit"
 	case j.Approval:
 		return "is an approval"
@@ -102,30 +102,14 @@ func (j *Job) RefusesConfined(name string, tags []string) string {
 	return ""
 }
 
-// Matches reports whether the job's Nodes selector matches a node. For a confined worker, it also applies the
-// checks of RefusesConfined.
-func (j *Job) Matches(name string, tags []string, confined bool) bool {
-	if confined {
-		return j.admitsConfined(name, tags)
-	}
-	return j.Nodes.Matches(name, tags)
-}
-
-func (j *Job) admitsConfined(name string, tags []string) bool {
+// AdmitsConfined reports whether a confined worker may run the job.
+func (j *Job) AdmitsConfined(name string, tags []string) bool {
 	return j.RefusesConfined(name, tags) == ""
 }
 
 // Admitted returns a view without the confined workers that may not run the job. A nil view is returned
 // unchanged.
-func (j *Job) Admitted(v *election.View) *election.View { return v.Admitting(j.admitsConfined) }
-
-// Electorate returns the view to use for choosing the job's owner. A nil view is returned unchanged.
-func (j *Job) Electorate(v *election.View) *election.View {
-	if len(j.Nodes) == 0 {
-		return v
-	}
-	return j.Admitted(v).For(j.Name, j.Nodes)
-}
+func (j *Job) Admitted(v *election.View) *election.View { return v.Admitting(j.AdmitsConfined) }
 
 // AdmitsConfinement reports whether the job is of a kind that a confined worker may run.
 func (j *Job) AdmitsConfinement() bool { return j.confinementObstacle() == "" }

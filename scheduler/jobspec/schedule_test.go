@@ -1,10 +1,12 @@
-package scheduler
+package jobspec
 
 import (
 	"fmt"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/schedule"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -78,6 +80,6 @@ func TestBusiest(t *testing.T) {
 func mustParse(t testing.TB, text string, rule schedule.DayMatch) *schedule.Schedule {
 	t.Helper()
 	s, err := schedule.Parse(text, rule)
-	must(t, err)
+	require.NoError(t, err, "schedule %q", text)
 	return s
 }

@@ -1,0 +1,29 @@
+package jobspec
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// Crontab holds the settings of a job from one of this machine's own crontabs. The job runs as under cron:
+// Job.Environment is its whole environment, standard error goes into standard output, and the job starts in /
+// if its working directory is unavailable.
+type Crontab struct {
+	Root  string // the configured path: the crontab itself, or the directory that holds it
+	Input string // standard input: the text after the first % of the command
+
+	Session run.Session // limits and umask of the account
+	// Expired is the reason to give when the job is refused at or after Expires. It is empty if the account
+	// never expires.
+	Expired string
+	Expires time.Time
+}
+
+// Refusal returns why the job's account may not run it at the given time, or "".
+func (c *Crontab) Refusal(now time.Time) string {
+	if now.Before(c.Expires) {
+		return ""
+	}
+	return c.Expired
+}

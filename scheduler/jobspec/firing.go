@@ -1,0 +1,25 @@
+package jobspec
+
+// ConcurrencyPolicy says what happens when a job is due while it is still running.
+type ConcurrencyPolicy string
+
+// The concurrency policies of a job.
+const (
+	Allow   ConcurrencyPolicy = "Allow"   // start another
+	Forbid  ConcurrencyPolicy = "Forbid"  // start nothing
+	Replace ConcurrencyPolicy = "Replace" // cancel the old ones, then start
+)
+
+// OnMissed is the policy for firings that could not run on time because no agent was running or there
+// was no quorum.
+type OnMissed string
+
+// The values of OnMissed.
+const (
+	MissedSkip    OnMissed = "skip"     // they are recorded as missed
+	MissedRunOnce OnMissed = "run-once" // only the newest missed firing runs
+	MissedRunAll  OnMissed = "run-all"  // all run, one after the other
+)
+
+// CatchesUp reports whether the job runs the firings that it has missed.
+func (j *Job) CatchesUp() bool { return j.OnMissed == MissedRunOnce || j.OnMissed == MissedRunAll }

@@ -1,0 +1,142 @@
+package jobspec
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/schedule"
+)
+
+// Job is one job of the effective configuration: everything merged, validated and
+// resolved. A Job is immutable once loaded; a running instance keeps the Job it was
+// started with.
+type Job struct {
+	Name    string // unique, printable, 1 to 128 characters
+	Command Command
+	Shell   string // for Command.Line; "" means the platform's default shell
+	Enabled bool
+	// DisabledReason says why this machine cannot run a job that is configured as enabled,
+	// such as a missing account. Enabled is then false.
+	DisabledReason string
+	Version        int64  // the version of the applied files that define the job; 0 for the host's own files
+	Description    string // for people: at most 2,000 characters, which may be several lines
+
+	Schedule     *schedule.Schedule // parsed; never nil
+	ScheduleText string             // as configured; a schedule given as a map is converted to five or six fields
+	DayMatch     schedule.DayMatch  // already part of Schedule
+	UTC          bool               // as configured
+	Timezone     string             // IANA name, "UTC" for utc: true; "" for an unresolvable local zone
+	Location     *time.Location
+
+	// After names the jobs that this job depends on. It is empty for a job with its own schedule. If After is
+	// set, Schedule is the schedule of the chain's first job, and ScheduleText lists the dependencies.
+	After       []string
+	TriggerRule TriggerRule
+	Approval    bool     // it runs no Command, and ends when a user approves or rejects it
+	OnReject    OnReject // used only if Approval is set
+	DAG         string   // the DAG that the job belongs to, if any
+	Sensor      bool     `json:",omitempty"` // the task polls by failing and being retried
+	// RetainRounds is the number of finished rounds of the DAG to list. 0 lists all rounds in the history.
+	RetainRounds int
+
+	ConcurrencyPolicy ConcurrencyPolicy
+	ClusterPolicy     election.Policy
+	Local             bool              // set for clusterPolicy Local and crontab jobs; ClusterPolicy is then EveryNode
+	Uses              []history.Limit   // a run takes one slot of each; sorted by name, at most 8
+	Nodes             election.Selector // where it may run
+	Excluded          bool              // this node does not match Nodes; RunAs is then not resolved
+	Confinement       *Confinement      `json:"-"` // shared by the jobs of a chain; nil for an independent job
+
+	CaptureStdout bool
+	CaptureStderr bool
+	SaveLimit     int      // lines retained per stream, ≥ 0
+	MaxLineLength int      // bytes without the newline, > 0
+	StreamPrefix  string   // {job_name} and {stream_name} are replaced
+	MaskSecrets   bool     // hide secrets in captured output
+	SecretEnv     []string // variables of the agent that the configuration reads secrets from
+
+	// KeepStdout stores standard output although CaptureStdout is false. Neither FailsWhen nor the job's reports see it.
+	KeepStdout bool
+
+	Environment      []EnvVar // merged from env_file, defaults, the job and Parameters, in that order; may be shared
+	Parameters       []Parameter
+	User, Group      *Identity
+	WithheldEnv      []string // variables of the agent that the job does not inherit
+	RunAs            *RunAs   // nil: the agent's own user and group
+	WorkingDirectory string   // "" inherits the agent's
+	Nice             int      // as in run.Spec
+	MemoryLimit      int64    // in bytes, for all processes of a run together; 0 means no limit
+	CPULimit         float64  // in cores; 0 means no limit
+	Crontab          *Crontab // set for jobs of this machine's own crontabs
+
+	// EntryID identifies the command of an entry in a crontab among the configuration files. Unlike the entry's name,
+	// it does not depend on the line number. It is empty for all other jobs.
+	EntryID string `json:"-"`
+	// Entry has the further checksums by which such an entry is recognised after an edit. It is nil for other jobs.
+	Entry *history.CrontabEntry `json:"-"`
+
+	// Splay is the upper bound of the per-node delay before a scheduled first attempt. 0 disables the delay.
+	// See SplayOn.
+	Splay time.Duration
+
+	StartingDeadline time.Duration // how late a firing may start; 0: never late
+	// OnMissed is the policy for firings that could not run when they were due. A missed firing may start up
+	// to MissedWithin after its scheduled time, or at any time if MissedWithin is 0. After the agent starts,
+	// catching up is delayed by up to CatchupJitter.
+	OnMissed            OnMissed
+	MissedWithin        time.Duration
+	CatchupJitter       time.Duration
+	OnlyIfLastSucceeded bool // a firing is skipped unless the newest run succeeded
+	OwnDeadline         bool // StartingDeadline was set for this job, not as a default
+	FailsWhen           FailsWhen
+	ExecutionTimeout    time.Duration // 0 means no limit
+	KillTimeout         time.Duration // from SIGTERM to SIGKILL
+	LostAfter           time.Duration // how long the node of a Leader run may be out of contact; 0, or MinLostAfter to MaxLostAfter
+	Retry               Retry
+
+	SLA SLA
+
+	// The following fields say where outcomes are reported. A nil field disables the report.
+	OnFailure          *report.Hooks // every failed run
+	OnPermanentFailure *report.Hooks // a failed run that will not be retried
+	OnSuccess          *report.Hooks
+	OnMiss             *report.Hooks // a firing that was not run
+	OnLate             *report.Hooks // an SLA limit was exceeded, or is met again
+	OnApproval         *report.Hooks // a round that waits for this Approval; nil for other jobs
+	Statsd             *report.Statsd
+	Healthchecks       *report.Healthchecks // pinged at the start and end of each run; may be nil
+}
+
+// Command is what a job executes: either a line for the job's shell or an argument
+// vector that is executed as it is. Exactly one of the two is set.
+type Command struct {
+	Line string   // for shell -c
+	Argv []string // nil unless the command was given as a list
+}
+
+// SLA holds limits that trigger a report when exceeded. Zero disables a limit.
+type SLA struct {
+	MaxTimeSinceSuccess time.Duration // since the last successful run ended, not counting pauses
+	LateAfter           time.Duration // from when a firing is due to its start
+	MaxRuntime          time.Duration // of a run; exceeding it does not stop the run
+	MaxChainRuntime     time.Duration `json:",omitempty"` // from the start of a round of the job's chain until all its jobs have succeeded
+
+	MaxConsecutiveFailures int `json:",omitempty"` // a run counts as failed only after its last retry
+}
+
+// SwitchedOff reports whether the configuration disables the job, on all nodes.
+func (j *Job) SwitchedOff() bool { return !j.Enabled && j.DisabledReason == "" }
+
+// UsesLimits reports whether a run of the job needs a slot of a shared limit.
+func (j *Job) UsesLimits() bool { return len(j.Uses) > 0 }
+
+// WithoutKeptOutput returns the result of a run as it would be without KeepStdout.
+func (j *Job) WithoutKeptOutput(result run.Result) run.Result {
+	if j.KeepStdout {
+		result.Stdout = run.Stream{}
+	}
+	return result
+}

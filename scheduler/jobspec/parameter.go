@@ -1,0 +1,90 @@
+package jobspec
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Parameter is a variable of a job's environment that can be set when the job is started manually. Other runs
+// use the default.
+type Parameter struct {
+	Name        string
+	Default     string
+	Description string
+	Pattern     *regexp.Regexp // the result of WholeMatch; nil allows any value
+	Values      []string       // the allowed values; an empty list allows any value
+	Secrecy     Secrecy        // copied from the variable that the parameter overrides
+}
+
+// WholeMatch compiles a regular expression, anchored so that it must match the whole value.
+func WholeMatch(expression string) (*regexp.Regexp, error) {
+	if _, err := regexp.Compile(expression); err != nil {
+		return nil, err
+	}
+	return regexp.Compile("^(?:" + expression + ")$")
+}
+
+// Expression returns the expression of the pattern, "" for none.
+func (p *Parameter) Expression() string {
+	if p.Pattern == nil {
+		return ""
+	}
+	return strings.TrimSuffix(strings.TrimPrefix(p.Pattern.String(), "^(?:"), ")$")
+}
+
+// Variable returns the variable that gives the parameter a value.
+func (p *Parameter) Variable(value string) EnvVar {
+	return EnvVar{Key: p.Name, Value: value, Secrecy: p.Secrecy}
+}
+
+// Secret reports whether the parameter has a default that must not be shown.
+func (p *Parameter) Secret() bool {
+	return len(p.Values) == 0 && p.Default != "" && len(p.Variable(p.Default).Secrets()) > 0
+}
+
+// Check returns an error if the value is not valid for the parameter.
+func (p *Parameter) Check(value string) error {
+	shown := strconv.Quote(value)
+	if len(p.Variable(value).Secrets()) > 0 {
+		shown = "this value"
+	}
+	switch {
+	case strings.Contains(value, "\x00"):
+		return fmt.Errorf("%s must not contain a NUL character", p.Name)
+	case len(p.Values) > 0 && !slices.Contains(p.Values, value):
+		return fmt.Errorf("%s must be one of %s, not %s", p.Name, strings.Join(p.Values, ", "), shown)
+	case p.Pattern != nil && !p.Pattern.MatchString(value):
+		return fmt.Errorf("%s must match %s, and %s does not", p.Name, p.Expression(), shown)
+	}
+	return nil
+}
+
+// ParameterError says why a job cannot be started with the given parameters.
+type ParameterError struct{ Reason string }
+
+func (e *ParameterError) Error() string { return e.Reason }
+
+// MaxParameterBytes limits the total size of the parameter names and values in one start. It is half of what
+// Linux allows for one variable, and fits into a request to another node. Values that equal their default do
+// not count.
+const MaxParameterBytes = 64 << 10
+
+// CheckParameterSize returns a *ParameterError if the values exceed MaxParameterBytes.
+func (j *Job) CheckParameterSize(values map[string]string) error {
+	size := 0
+	for name, value := range values {
+		size += len(name) + len(value)
+	}
+	for _, p := range j.Parameters {
+		if value, ok := values[p.Name]; ok && value == p.Default {
+			size -= len(p.Name) + len(value)
+		}
+	}
+	if size > MaxParameterBytes {
+		return &ParameterError{fmt.Sprintf("the parameters have %d bytes, and the limit is %d: pass larger data in a file", size, MaxParameterBytes)}
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package jobspec
+
+import (
+	"fmt"
+
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/safefile"
+	"github.com/yacron2/yacron2/internal/sensitive"
+)
+
+// EnvVar is one environment variable set on top of the agent's environment.
+type EnvVar struct {
+	Key, Value string
+	FromFile   string  `json:",omitempty"` // if set, each start reads the value from this file
+	Secrecy    Secrecy `json:",omitempty"`
+}
+
+// Secrecy says whether the value of a variable is a secret.
+type Secrecy uint8
+
+// The values of Secrecy.
+const (
+	SecretByName Secrecy = iota // package sensitive decides
+	SecretAlways
+	SecretNever
+)
+
+// Secrets returns the parts of the variable's value that must not be shown.
+func (v EnvVar) Secrets() []string {
+	switch v.Secrecy {
+	case SecretNever:
+		return nil
+	case SecretAlways:
+		return append(sensitive.Passwords(v.Value), v.Value)
+	}
+	return sensitive.Parts(v.Key, v.Value)
+}
+
+// ReadVariable reads a variable's value from a file. For unprivileged jobs, links are restricted, so that the
+// job's user cannot read root's files by replacing the file with a link.
+func (j *Job) ReadVariable(path string) (string, error) {
+	open := safefile.OpenReadable
+	unprivileged := j.RunAs != nil && j.RunAs.UID != nil && *j.RunAs.UID != 0
+	if unprivileged {
+		open = safefile.Open
+	}
+	text, err := readfile.RegularWith(open, path, readfile.MaxCredential)
+	if err != nil {
+		return "", err
+	}
+	value := readfile.Value(text)
+	if value == "" {
+		return "", fmt.Errorf("file %s is empty", path)
+	}
+	return value, nil
+}
