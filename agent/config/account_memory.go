@@ -22,37 +22,56 @@ type lookups struct {
 	groups memo[string, uint32]
 }
 
-func (h *hostCache) userOrLast(key string) (Account, error) {
-	as, err := answerOrLast(h, h.last.users, key, h.LookupUser)
-	if errors.Is(err, errOnlyLocalGroups) {
-		return as, nil // An outage of the directory must not stop the jobs of local accounts.
+func (h *hostCache) directoryIsDown() bool { return h.unanswered >= maxUnanswered }
+
+// scope returns where the next lookup searches. While the directory is down, names without a previous result are still
+// looked up in the local files.
+func (h *hostCache) scope() LookupScope {
+	if h.directoryIsDown() {
+		return LocalFilesOnly
 	}
-	return as, err
+	return AllNameServices
 }
 
-func (h *hostCache) groupOrLast(name string) (uint32, error) {
-	return answerOrLast(h, h.last.groups, name, h.LookupGroup)
-}
-
-// answerOrLast looks up a key. If the name service does not answer, it returns the result of the previous load.
-func answerOrLast[V any](h *hostCache, previous memo[string, V], key string, lookup func(string) (V, error)) (V, error) {
-	last, known := previous[key]
-	if known && h.unanswered >= maxUnanswered {
+// userOrLast looks up an account. If the directory does not answer, it returns the result of the previous load.
+func (h *hostCache) userOrLast(key string) (Account, error) {
+	last, hasLast := h.last.users[key]
+	if hasLast && h.directoryIsDown() {
 		return last.value, last.err
 	}
-	value, err := lookup(key)
+	account, err := h.LookupUser(key, h.scope())
 	if !errors.Is(err, ErrNoAnswer) {
-		return value, err
+		return account, err
 	}
 	h.unanswered++
-	if _, isSystem := h.Host.(System); isSystem && h.unanswered >= maxUnanswered { // A start has no previous results.
-		h.Host = System{directoryIsDown: true}
+
+	isLocal := errors.Is(err, errOnlyLocalGroups)
+	wasFound := hasLast && last.err == nil
+	if isLocal && !wasFound {
+		return account, nil // An outage of the directory must not stop the jobs of local accounts.
 	}
-	isNewLocalAccount := last.err != nil && errors.Is(err, errOnlyLocalGroups)
-	if !known || isNewLocalAccount {
-		return value, err
+	if hasLast {
+		return last.value, last.err
 	}
-	return last.value, last.err
+	return account, err
+}
+
+// groupOrLast looks up a group. If the directory does not answer, it returns the result of the previous load.
+func (h *hostCache) groupOrLast(name string) (uint32, error) {
+	last, hasLast := h.last.groups[name]
+	if hasLast && h.directoryIsDown() {
+		return last.value, last.err
+	}
+	gid, err := h.LookupGroup(name, h.scope())
+	if !errors.Is(err, ErrNoAnswer) {
+		return gid, err
+	}
+	h.unanswered++
+
+	if hasLast {
+		return last.value, last.err
+	}
+	return gid, err
 }
 
 // AccountsChanged reports whether a reload would find different accounts or groups than cfg has. On a machine without a
@@ -76,23 +95,54 @@ func anyChanged[V any](ctx context.Context, previous memo[string, V], lookup fun
 			return false
 		}
 		value, err := lookup(key)
-		sameError := errors.Is(err, ErrNoAnswer) == errors.Is(last.err, ErrNoAnswer) && (err == nil) == (last.err == nil)
-		if !sameError || !reflect.DeepEqual(value, last.value) {
+		if !isSameOutcome(err, last.err) || !reflect.DeepEqual(value, last.value) {
 			return true
 		}
 	}
 	return false
 }
 
+// isSameOutcome reports whether two lookups both succeeded, both failed or both got no answer.
+func isSameOutcome(a, b error) bool {
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return errors.Is(a, ErrNoAnswer) == errors.Is(b, ErrNoAnswer)
+}
+
 // accountsReturned reports whether a missing user or group that disabled a job or a crontab now exists.
 func (h *hostCache) accountsReturned(cfg *Config) bool {
-	found := func(_ any, err error) bool { return err == nil }
-	exists := func(name string) bool { return found(h.lookupUser(&jobspec.Identity{Name: name})) }
-	runnable := func(j *jobspec.Job) bool {
-		if j.DisabledReason == "" || slices.Contains(cfg.lackingFile, j) {
-			return false
-		}
-		return (j.User == nil || found(h.lookupUser(j.User))) && (j.Group == nil || found(h.lookupGroup(j.Group)))
+	if !h.Root() {
+		return false
 	}
-	return h.Root() && (slices.ContainsFunc(cfg.AbsentAccounts, exists) || slices.ContainsFunc(cfg.Jobs, runnable))
+	for _, name := range cfg.AbsentAccounts {
+		if h.findsUser(&jobspec.Identity{Name: name}) {
+			return true
+		}
+	}
+	for _, j := range cfg.Jobs {
+		lackedAccount := j.DisabledReason != "" && !slices.Contains(cfg.lackingFile, j)
+		if lackedAccount && h.findsUser(j.User) && h.findsGroup(j.Group) {
+			return true
+		}
+	}
+	return false
+}
+
+// findsUser reports whether a user can be resolved. A nil user needs no lookup.
+func (h *hostCache) findsUser(id *jobspec.Identity) bool {
+	if id == nil {
+		return true
+	}
+	_, err := h.lookupUser(id)
+	return err == nil
+}
+
+// findsGroup reports whether a group can be resolved. A nil group needs no lookup.
+func (h *hostCache) findsGroup(id *jobspec.Identity) bool {
+	if id == nil {
+		return true
+	}
+	_, err := h.lookupGroup(id)
+	return err == nil
 }

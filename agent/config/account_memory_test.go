@@ -20,7 +20,7 @@ func newDirectoryHost() *directoryHost {
 	return &directoryHost{testHost: testHost{root: true, debian: true, files: map[string]string{"/etc/nsswitch.conf": "group: files ldap"}}}
 }
 
-func (h *directoryHost) LookupUser(name string) (Account, error) {
+func (h *directoryHost) LookupUser(name string, _ LookupScope) (Account, error) {
 	h.lookups++
 	as := Account{UID: new(uint32(1001)), GID: new(uint32(1001)), Groups: h.groups, Login: name}
 	switch {

@@ -53,8 +53,8 @@ func outputFields(limit time.Duration, sep string, program ...string) ([]string,
 }
 
 // getent returns the fields of an entry of the database passwd or group.
-func (s System) getent(database, key string, fields int) ([]string, error) {
-	if s.directoryIsDown {
+func getent(scope LookupScope, database, key string, fields int) ([]string, error) {
+	if scope == LocalFilesOnly {
 		return nil, ErrNoAnswer
 	}
 	if key == "" || key[0] == '-' || strings.ContainsAny(key, ":\n\x00") {
@@ -69,7 +69,7 @@ func (s System) getent(database, key string, fields int) ([]string, error) {
 
 // LookupUser finds an account by name or number. If only its groups cannot be listed, it returns the
 // account with the error.
-func (s System) LookupUser(key string) (Account, error) {
+func (System) LookupUser(key string, scope LookupScope) (Account, error) {
 	lookup := user.Lookup
 	if identityOf(key).IsID {
 		lookup = user.LookupId
@@ -77,7 +77,7 @@ func (s System) LookupUser(key string) (Account, error) {
 	u, err := lookup(key)
 	shell := ""
 	if err != nil {
-		e, err := s.getent("passwd", key, 7)
+		e, err := getent(scope, "passwd", key, 7)
 		if err != nil {
 			return Account{}, err
 		}
@@ -89,9 +89,9 @@ func (s System) LookupUser(key string) (Account, error) {
 	listGroups := groupsFromID
 	if local, ok := localShell(u.Username); ok {
 		shell = local
-		listGroups = s.groupsOfLocalAccount
+		listGroups = func(u *user.User) ([]string, error) { return groupsOfLocalAccount(u, scope) }
 	} else if err == nil { // On macOS and with cgo, package user also finds accounts that are not in /etc/passwd.
-		shell = s.directoryShell(u.Username)
+		shell = directoryShell(u.Username, scope)
 	}
 	groups, err := listGroups(u)
 	as := Account{UID: &uid, GID: &gid, Login: u.Username, Home: u.HomeDir, Shell: shell}
@@ -118,8 +118,8 @@ func localShell(name string) (shell string, found bool) {
 }
 
 // directoryShell returns the login shell of any other account, or "" if the shell is unknown.
-func (s System) directoryShell(name string) string {
-	e, err := s.getent("passwd", name, 7)
+func directoryShell(name string, scope LookupScope) string {
+	e, err := getent(scope, "passwd", name, 7)
 	if err != nil {
 		return ""
 	}
@@ -136,12 +136,12 @@ func groupsFromID(u *user.User) ([]string, error) {
 }
 
 // groupsOfLocalAccount starts a program only on a machine with a directory.
-func (s System) groupsOfLocalAccount(u *user.User) ([]string, error) {
+func groupsOfLocalAccount(u *user.User, scope LookupScope) ([]string, error) {
 	local, err := u.GroupIds()
-	if err != nil || !usesDirectory(s) {
+	if err != nil || !usesDirectory(System{}) {
 		return local, err
 	}
-	if s.directoryIsDown {
+	if scope == LocalFilesOnly {
 		return local, errOnlyLocalGroups
 	}
 	all, err := groupsFromID(u)
@@ -189,11 +189,11 @@ func includesNIS(host Host, file string) bool {
 }
 
 // LookupGroup finds a group by name.
-func (s System) LookupGroup(name string) (uint32, error) {
+func (System) LookupGroup(name string, scope LookupScope) (uint32, error) {
 	if g, err := user.LookupGroup(name); err == nil {
 		return parseID(g.Gid)
 	}
-	e, err := s.getent("group", name, 3)
+	e, err := getent(scope, "group", name, 3)
 	if err != nil {
 		return 0, err
 	}

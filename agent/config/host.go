@@ -23,8 +23,8 @@ type Host interface {
 	Root() bool
 	// IsSelf reports whether the agent itself runs as this user.
 	IsSelf(uid uint32) bool
-	LookupUser(nameOrID string) (Account, error)
-	LookupGroup(name string) (gid uint32, err error)
+	LookupUser(nameOrID string, scope LookupScope) (Account, error)
+	LookupGroup(name string, scope LookupScope) (gid uint32, err error)
 	// Executable reports whether a program of this name is in PATH.
 	Executable(name string) bool
 	// Debian reports whether the machine runs Debian or a descendant, whose cron differs
@@ -67,10 +67,17 @@ func newHostCache(host Host) *hostCache {
 // Account holds the IDs, groups, home and shell of a user.
 type Account = jobspec.RunAs
 
+// LookupScope says where a Host searches for an account or a group.
+type LookupScope int
+
+// The values of LookupScope.
+const (
+	AllNameServices LookupScope = iota
+	LocalFilesOnly              // a name that is not in these files gives ErrNoAnswer
+)
+
 // System is the Host for the local machine.
-type System struct {
-	directoryIsDown bool // look up accounts and groups only in the local files
-}
+type System struct{}
 
 // Hostname returns the host name that the kernel knows.
 func (System) Hostname() (string, error) { return os.Hostname() }

@@ -31,7 +31,7 @@ func (h testHost) Hostname() (string, error) {
 
 func (h testHost) Root() bool { return h.root }
 
-func (h testHost) LookupUser(key string) (Account, error) {
+func (h testHost) LookupUser(key string, _ LookupScope) (Account, error) {
 	if key == "alice" || key == "1001" {
 		return Account{UID: new(uint32(1001)), GID: new(uint32(1002)), Groups: []uint32{1002, 27}, Login: "alice", Home: "/home/alice"}, nil
 	}
@@ -41,7 +41,7 @@ func (h testHost) LookupUser(key string) (Account, error) {
 	return Account{}, errNoEntry
 }
 
-func (h testHost) LookupGroup(name string) (uint32, error) {
+func (h testHost) LookupGroup(name string, _ LookupScope) (uint32, error) {
 	if name == "staff" {
 		return 50, nil
 	}

@@ -183,9 +183,9 @@ type countingHost struct {
 	lookups int
 }
 
-func (h *countingHost) LookupUser(key string) (Account, error) {
+func (h *countingHost) LookupUser(key string, scope LookupScope) (Account, error) {
 	h.lookups++
-	return h.testHost.LookupUser(key)
+	return h.testHost.LookupUser(key, scope)
 }
 
 func TestFirstWordIsLookedUpOnce(t *testing.T) {

@@ -42,7 +42,7 @@ func (host) CronRuns() bool { return false }
 
 func (host) ReadFile(string) ([]byte, error) { return nil, fs.ErrNotExist }
 
-func (h host) LookupUser(name string) (config.Account, error) {
+func (h host) LookupUser(name string, _ config.LookupScope) (config.Account, error) {
 	if _, err := os.Stat(h.node.file(outageFile)); err == nil {
 		return config.Account{}, config.ErrNoAnswer
 	}

@@ -265,7 +265,7 @@ type docHost struct{ config.System }
 func (docHost) Hostname() (string, error)       { return "yacron-a", nil }
 func (docHost) CheckLimits(cgroup.Limits) error { return nil }
 func (docHost) Root() bool                      { return true }
-func (docHost) LookupUser(name string) (config.Account, error) {
+func (docHost) LookupUser(name string, _ config.LookupScope) (config.Account, error) {
 	if name != "backup" && name != "www-data" {
 		return config.Account{}, user.UnknownUserError(name)
 	}
