@@ -81,7 +81,7 @@ func TestCaseEmptyToken(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	socket := filepath.Join(dir, "s")
-	text := strings.Replace(caseText(t, "API-01-empty.yaml", false), "http://127.0.0.1:8080", "unix://"+socket, 1)
+	text := strings.Replace(caseText(t, "token-variable-unset.yaml", false), "http://127.0.0.1:8080", "unix://"+socket, 1)
 	text = strings.Replace(text, `"@daily"`, secondly, 1)
 	file := filepath.Join(dir, "a.yaml")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

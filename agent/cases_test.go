@@ -67,13 +67,13 @@ func (a *testAgent) output(job string) string {
 // agent. What is wrong is in the log and in the API.
 func TestCaseBrokenReload(t *testing.T) {
 	yearly := strings.NewReplacer(`"* * * * *"`, `"@yearly"`).Replace // only the test starts runs
-	a := startAgent(t, yearly(caseText(t, "CONF-09-1-good.yaml", false)), "")
+	a := startAgent(t, yearly(caseText(t, "reload-1-good.yaml", false)), "")
 	ctx := t.Context()
 	if got := a.runNow("keep-me"); got != "v1\n" {
 		t.Fatalf("at first: %q", got)
 	}
 
-	a.write("jobs.yaml", caseText(t, "CONF-09-2-broken.yaml", false))
+	a.write("jobs.yaml", caseText(t, "reload-2-broken.yaml", false))
 	status, err := a.client.Reload(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -104,7 +104,7 @@ func TestCaseBrokenReload(t *testing.T) {
 		t.Errorf("a part of the broken file is in effect: %v", err)
 	}
 
-	a.write("jobs.yaml", yearly(caseText(t, "CONF-09-3-fixed.yaml", false)))
+	a.write("jobs.yaml", yearly(caseText(t, "reload-3-fixed.yaml", false)))
 	status, err = a.client.Reload(ctx)
 	require.NoError(t, err)
 	require.Equal(t, api.ConfigLoaded, status.State, "state with the fixed file; errors: %v", status.Errors)
@@ -120,7 +120,7 @@ func TestCaseReloadUnderALongJob(t *testing.T) {
 	t.Parallel()
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	makeFIFO(t, pipe)
-	text := strings.Replace(caseText(t, "CONF-10-1.yaml", true), "sleep 200", "read x < "+pipe, 1)
+	text := strings.Replace(caseText(t, "running-job-present.yaml", true), "sleep 200", "read x < "+pipe, 1)
 	a := startAgent(t, text, "")
 	ctx := t.Context()
 	testutil.Await(t, "the long job runs", func() bool {
@@ -129,7 +129,7 @@ func TestCaseReloadUnderALongJob(t *testing.T) {
 	})
 	testutil.Await(t, "the job of each minute runs", func() bool { return len(a.runs("minutely")) > 0 })
 
-	a.write("jobs.yaml", caseText(t, "CONF-10-2.yaml", true))
+	a.write("jobs.yaml", caseText(t, "running-job-removed.yaml", true))
 	if err := a.Reload(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +166,7 @@ func TestCaseNoRunAtStart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file, j := filepath.Join(dir, "a.yaml"), journal(filepath.Join(dir, "journal"))
-	text := caseText(t, "CRON-10.yaml", true)
+	text := caseText(t, "no-run-at-start.yaml", true)
 	for _, command := range []string{"date -u +%H:%M:%S", "echo booted"} {
 		text = strings.ReplaceAll(text, "command: "+command, "command: '"+j.command()+"'")
 	}

@@ -31,7 +31,7 @@ func mustLoadCase(t *testing.T, name string) *Config {
 }
 
 func TestMergeKeyOverridden(t *testing.T) {
-	j := mustLoadCase(t, "CONF-02-d.yaml").Jobs[0]
+	j := mustLoadCase(t, "merge-key-override.yaml").Jobs[0]
 	assert.True(t, j.CaptureStdout, "captureStdout should be set")
 	assert.Equal(t, 20*time.Second, j.ExecutionTimeout, "executionTimeout")
 }
@@ -51,15 +51,15 @@ func TestCrontabDetails(t *testing.T) {
 	berlin := with(late, jobspec.EnvVar{Key: "CRON_TZ", Value: "Europe/Berlin"})
 	mailto := with(berlin, jobspec.EnvVar{Key: "MAILTO"})
 	want := []job{
-		{"CONF-07.crontab:5", `printf "[%s]" "$A" "$B" "$C" "$D"`, "UTC", abc},
-		{"CONF-07.crontab:7", "./run --out=file.json --level=3", "UTC", late},
-		{"CONF-07.crontab:9", "echo six in Kolkata", "Asia/Kolkata", kolkata},
-		{"CONF-07.crontab:11", "echo six in Berlin", "Europe/Berlin", berlin},
-		{"CONF-07.crontab:13", "echo once a day", "Europe/Berlin", mailto},
-		{"CONF-07.crontab:14", `printf "[%s]" last`, "Europe/Berlin", mailto},
+		{"variables.crontab:5", `printf "[%s]" "$A" "$B" "$C" "$D"`, "UTC", abc},
+		{"variables.crontab:7", "./run --out=file.json --level=3", "UTC", late},
+		{"variables.crontab:9", "echo six in Kolkata", "Asia/Kolkata", kolkata},
+		{"variables.crontab:11", "echo six in Berlin", "Europe/Berlin", berlin},
+		{"variables.crontab:13", "echo once a day", "Europe/Berlin", mailto},
+		{"variables.crontab:14", `printf "[%s]" last`, "Europe/Berlin", mailto},
 	}
 	var got []job
-	cfg := mustLoadCase(t, "CONF-07.crontab")
+	cfg := mustLoadCase(t, "variables.crontab")
 	for _, j := range cfg.Jobs {
 		got = append(got, job{j.Name, j.Command.Line, j.Timezone, j.Environment})
 	}
@@ -85,7 +85,7 @@ func TestCrontabShell(t *testing.T) {
 
 // Shell syntax in HCL reaches the job unchanged.
 func TestShellTextInHCL(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(testdata, "cases", "CONF-13.hcl"))
+	text, err := os.ReadFile(filepath.Join(testdata, "cases", "shell-text.hcl"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,15 +114,16 @@ func TestShellTextInHCL(t *testing.T) {
 // The case files are valid configurations.
 func TestCasesLoad(t *testing.T) {
 	for name, jobs := range map[string]int{
-		"CONF-09-1-good.yaml": 1, "CONF-09-3-fixed.yaml": 2, "CONF-10-1.yaml": 2, "CONF-10-2.yaml": 2, "CRON-03.crontab": 1, "CRON-06.yaml": 3,
-		"CRON-10.yaml": 3, "TZ-08.yaml": 2, "API-01-empty.yaml": 1, "API-02.yaml": 3, "REP-01.yaml": 6, "REP-03.yaml": 8, "REP-07.yaml": 4,
-		"CLU-16-v1.yaml": 1, "CLU-16-v2.yaml": 2,
+		"reload-1-good.yaml": 1, "reload-3-fixed.yaml": 2, "running-job-present.yaml": 2, "running-job-removed.yaml": 2,
+		"both-day-fields.crontab": 1, "never-fires.yaml": 3, "no-run-at-start.yaml": 3, "zones-without-files.yaml": 2,
+		"token-variable-unset.yaml": 1, "markup-in-jobs.yaml": 3, "mail-receivers.yaml": 6, "webhook-receivers.yaml": 8,
+		"overlapping-retries.yaml": 4, "job-set-before.yaml": 1, "job-set-after.yaml": 2,
 	} {
 		if cfg := mustLoadCase(t, name); len(cfg.Jobs) != jobs {
 			t.Errorf("%s: %d jobs, want %d", name, len(cfg.Jobs), jobs)
 		}
 	}
-	v1, v2 := mustLoadCase(t, "CLU-16-v1.yaml"), mustLoadCase(t, "CLU-16-v2.yaml")
+	v1, v2 := mustLoadCase(t, "job-set-before.yaml"), mustLoadCase(t, "job-set-after.yaml")
 	if v1.JobSetID == v2.JobSetID {
 		t.Error("two sets with one id")
 	}
@@ -130,18 +131,18 @@ func TestCasesLoad(t *testing.T) {
 
 // A reload error names the job, the key and the file.
 func TestBrokenReload(t *testing.T) {
-	cfg, ds := loadCase(t, "CONF-09-2-broken.yaml")
+	cfg, ds := loadCase(t, "reload-2-broken.yaml")
 	assert.Nil(t, cfg, "the configuration should be rejected")
 	require.Len(t, ds, 1, "diagnostics")
 	assert.Equal(t, "keep-me", ds[0].Job, "job of the error")
 	assert.Equal(t, "schedule", ds[0].Key, "key of the error")
-	assert.Equal(t, "CONF-09-2-broken.yaml", filepath.Base(ds[0].File), "file of the error")
+	assert.Equal(t, "reload-2-broken.yaml", filepath.Base(ds[0].File), "file of the error")
 	assert.Equal(t, 2, ds[0].Line, "line of the error")
 }
 
 func TestZonesWithoutZoneFiles(t *testing.T) {
 	t.Setenv("ZONEINFO", filepath.Join(t.TempDir(), "none"))
-	cfg := mustLoadCase(t, "TZ-08.yaml")
+	cfg := mustLoadCase(t, "zones-without-files.yaml")
 	assert.Equal(t, "Europe/Madrid", cfg.Jobs[0].Location.String(), "time zone")
 }
 

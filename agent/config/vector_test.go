@@ -30,37 +30,37 @@ func TestVectorFiles(t *testing.T) {
 	cases := testutil.CopyDir(t, filepath.Join(testdata, "cases"))
 	for name, want := range map[string][]string{
 		// Schedules that are not YAML.
-		"CONF-01-a.yaml": {"error 4:15 put it in quotes, e.g. \"* * * * *\""},
-		"CONF-01-b.yaml": {"error 4:15 put it in quotes"},
-		"CONF-01-c.yaml": {"error 5:16 remove the quotes inside the value: write \"0 4 * * *\""},
-		"CONF-01-d.yaml": {"error 3:1 indent with spaces"},
+		"unquoted-star.yaml":   {"error 4:15 put it in quotes, e.g. \"* * * * *\""},
+		"unquoted-step.yaml":   {"error 4:15 put it in quotes"},
+		"quoted-twice.yaml":    {"error 5:16 remove the quotes inside the value: write \"0 4 * * *\""},
+		"tab-indentation.yaml": {"error 3:1 indent with spaces"},
 		// The same key twice.
-		"CONF-02-a.yaml": {`error 9:1 the key "jobs" is already defined at line 1`},
-		"CONF-02-b.yaml": {`error 5:5 the key "command" is already defined at line 3`},
-		"CONF-02-c.hcl":  {`error 5:5 first defined at CONF-02-c.hcl:1`},
-		"CONF-02-d.yaml": {},
+		"duplicate-section.yaml":  {`error 9:1 the key "jobs" is already defined at line 1`},
+		"duplicate-key.yaml":      {`error 5:5 the key "command" is already defined at line 3`},
+		"duplicate-job.hcl":       {`error 5:5 first defined at duplicate-job.hcl:1`},
+		"merge-key-override.yaml": {},
 		// Crontabs as they are.
-		"CONF-05.crontab": {"error 4:15 unescaped % in a command", "error 6:22 write \\% for a literal %"},
-		"CONF-06.crontab": {`warning 4:14 there is no user "root"`, `warning 5:14 "root"`,
+		"percent.crontab": {"error 4:15 unescaped % in a command", "error 6:22 write \\% for a literal %"},
+		"user-column.crontab": {`warning 4:14 there is no user "root"`, `warning 5:14 "root"`,
 			"note 6:1 crontab schedules use UTC", `warning 6:14 "www-data"`},
-		"CONF-07.crontab": {},
-		"CRON-03.crontab": {"note 2:1 both day fields are restricted: the job runs when either field matches", "note 2:1 CRON_TZ=Europe/Berlin above"},
+		"variables.crontab":       {},
+		"both-day-fields.crontab": {"note 2:1 both day fields are restricted: the job runs when either field matches", "note 2:1 CRON_TZ=Europe/Berlin above"},
 		// Reloads.
-		"CONF-09-1-good.yaml":   {},
-		"CONF-09-2-broken.yaml": {`error 2:71 minute "61"`},
-		"CONF-09-3-fixed.yaml":  {},
-		"CONF-10-1.yaml":        {},
-		"CONF-10-2.yaml":        {},
+		"reload-1-good.yaml":       {},
+		"reload-2-broken.yaml":     {`error 2:71 minute "61"`},
+		"reload-3-fixed.yaml":      {},
+		"running-job-present.yaml": {},
+		"running-job-removed.yaml": {},
 		// The same name twice.
-		"CONF-12.d": {"error 2:12 first defined at CONF-12.d/10-web.yaml:2"},
+		"duplicate-name.d": {"error 2:12 first defined at duplicate-name.d/10-web.yaml:2"},
 		// Shell text in HCL.
-		"CONF-13.hcl": {"error 8:28 write $${HOME}", "error 12:40 write %%{http_code}"},
+		"shell-text.hcl": {"error 8:28 write $${HOME}", "error 12:40 write %%{http_code}"},
 		// Schedules.
-		"CRON-06.yaml": {"warning 8:15 it never fires"},
-		"CRON-07.yaml": {"error 6:15 minute is blank", `error 12:15 minute must be a single field, not "0 30"`},
-		"CRON-10.yaml": {},
-		"TZ-08.yaml":   {},
-		"TZ-08-bad.yaml": {
+		"never-fires.yaml":          {"warning 8:15 it never fires"},
+		"blank-schedule-field.yaml": {"error 6:15 minute is blank", `error 12:15 minute must be a single field, not "0 30"`},
+		"no-run-at-start.yaml":      {},
+		"zones-without-files.yaml":  {},
+		"zone-misspelled.yaml": {
 			`error 5:15 unknown time zone "Europe/Madird"`,
 		},
 	} {

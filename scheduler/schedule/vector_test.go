@@ -99,10 +99,8 @@ func testCronVectors(t *testing.T, file string) {
 // TestVectorCases runs files of real reports: expression, zone, start (exclusive),
 // expected firings, and where they differ those under the "or" rule.
 func TestVectorCases(t *testing.T) {
-	for _, pattern := range []string{"CRON-*.tsv", "TZ-*.tsv"} {
-		for _, file := range vectorFiles(t, pattern) {
-			t.Run(filepath.Base(file), func(t *testing.T) { testCases(t, file) })
-		}
+	for _, file := range vectorFiles(t, "*.tsv") {
+		t.Run(filepath.Base(file), func(t *testing.T) { testCases(t, file) })
 	}
 }
 

@@ -32,14 +32,14 @@ func crontabCase(t *testing.T, name string) string {
 func TestLinesOfCrontabs(t *testing.T) {
 	t.Parallel()
 	a := newAlone(t, testcluster.Options{})
-	a.WriteFile("CONF-07.crontab", crontabCase(t, "CONF-07.crontab"))
-	percent := strings.Split(crontabCase(t, "CONF-05.crontab"), "\n")
+	a.WriteFile("variables.crontab", crontabCase(t, "variables.crontab"))
+	percent := strings.Split(crontabCase(t, "percent.crontab"), "\n")
 	for i, line := range percent {
 		if regexp.MustCompile(`[^\\]%`).MatchString(line) { // refused, see below
 			percent[i] = "# " + line
 		}
 	}
-	a.WriteFile("CONF-05.crontab", strings.Join(percent, "\n"))
+	a.WriteFile("percent.crontab", strings.Join(percent, "\n"))
 	a.begin()
 	jobs, err := a.Client.Jobs(t.Context())
 	if err != nil {
@@ -51,16 +51,16 @@ func TestLinesOfCrontabs(t *testing.T) {
 			names = append(names, j.Name)
 		}
 	}
-	if want := []string{"CONF-05.crontab:2", "CONF-05.crontab:8", "CONF-07.crontab:5", "CONF-07.crontab:7", "CONF-07.crontab:9",
-		"CONF-07.crontab:11", "CONF-07.crontab:13", "CONF-07.crontab:14"}; !slices.Equal(names, want) {
+	if want := []string{"percent.crontab:2", "percent.crontab:8", "variables.crontab:5", "variables.crontab:7", "variables.crontab:9",
+		"variables.crontab:11", "variables.crontab:13", "variables.crontab:14"}; !slices.Equal(names, want) {
 		t.Fatalf("jobs %q, want %q", names, want)
 	}
 	for job, prints := range map[string]string{
-		"CONF-05.crontab:2":  `(?m)^\d{4}-\d\d-\d\d$`,
-		"CONF-05.crontab:8":  `(?m)^a\tb$`,
-		"CONF-07.crontab:5":  regexp.QuoteMeta("[1][two words ][x # not a comment][]"),
-		"CONF-07.crontab:9":  `(?m)^six in Kolkata$`,
-		"CONF-07.crontab:14": regexp.QuoteMeta("[last]"),
+		"percent.crontab:2":    `(?m)^\d{4}-\d\d-\d\d$`,
+		"percent.crontab:8":    `(?m)^a\tb$`,
+		"variables.crontab:5":  regexp.QuoteMeta("[1][two words ][x # not a comment][]"),
+		"variables.crontab:9":  `(?m)^six in Kolkata$`,
+		"variables.crontab:14": regexp.QuoteMeta("[last]"),
 	} {
 		a.runSuccessfully(job)
 		testcluster.Eventually(t, "what "+job+" prints", func() error {
@@ -70,34 +70,34 @@ func TestLinesOfCrontabs(t *testing.T) {
 			return nil
 		})
 	}
-	missing := a.run("CONF-07.crontab:7") // ./run does not exist
+	missing := a.run("variables.crontab:7") // ./run does not exist
 	assert.Equal(t, "127", exitCode(missing), "exit code of %+v", missing)
 
 	// The complete file has unescaped percent signs. It is rejected, and the loaded jobs stay.
-	a.WriteFile("CONF-05.crontab", crontabCase(t, "CONF-05.crontab"))
+	a.WriteFile("percent.crontab", crontabCase(t, "percent.crontab"))
 	status, err := a.Client.Reload(t.Context())
 	require.NoError(t, err)
 	assert.Equal(t, api.ConfigFailed, status.State, "state after the reload")
 	require.Len(t, status.Errors, 2, "errors of the reload")
 	assert.Equal(t, 4, status.Errors[0].Line, "line of the first error")
 	assert.Equal(t, 6, status.Errors[1].Line, "line of the second error")
-	a.run("CONF-05.crontab:8")
+	a.run("percent.crontab:8")
 }
 
 // A line that restricts both day fields fires on either, in every command and route that lists firings.
 func TestDaysOfCrontabs(t *testing.T) {
 	t.Parallel()
-	const job = "CRON-03.crontab:2"
+	const job = "both-day-fields.crontab:2"
 	a := newAlone(t, testcluster.Options{})
-	a.WriteFile("CRON-03.crontab", crontabCase(t, "CRON-03.crontab"))
+	a.WriteFile("both-day-fields.crontab", crontabCase(t, "both-day-fields.crontab"))
 	a.begin()
 	if !strings.Contains(a.Log(), "both day fields are restricted") {
 		t.Errorf("the warning is missing:\n%s", a.Log())
 	}
 	want := []string{"2026-05-01T16:00Z", "2026-05-08T16:00Z", "2026-05-15T16:00Z", "2026-05-22T16:00Z", "2026-05-29T16:00Z", "2026-06-01T16:00Z"}
 	from := time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)
-	file := filepath.Join(t.TempDir(), "CRON-03.crontab")
-	write(t, file, crontabCase(t, "CRON-03.crontab"), 0o600)
+	file := filepath.Join(t.TempDir(), "both-day-fields.crontab")
+	write(t, file, crontabCase(t, "both-day-fields.crontab"), 0o600)
 	if got := firings(t, file, job, from.Format(time.RFC3339), len(want)); !slices.Equal(got, want) {
 		t.Errorf("the program says %v, want %v", got, want)
 	}
