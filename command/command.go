@@ -34,7 +34,7 @@ type command struct {
 // action runs a command after its options are parsed.
 type action func(context.Context) error
 
-// argument is a kind of argument.
+// argument says which positional arguments a command accepts.
 type argument int
 
 const (

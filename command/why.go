@@ -167,7 +167,7 @@ func changeRows(c *api.JobChange) [][2]string {
 	return [][2]string{{"Changed", what}, {"", who + " applied that at " + instantText(c.Time) + prefixed(": ", c.Note)}}
 }
 
-// dueNowText says what the cluster would do with a firing that was due now. why.Now is only this node's part in that.
+// dueNowText says what the cluster would do with a firing that was due now. why.Now describes only this node's decision.
 func dueNowText(why *api.Why) string {
 	now, health := why.Now, why.Health
 	leftToOwner := now.Code == election.CodeNotLeader || now.Code == election.CodeNotOwner

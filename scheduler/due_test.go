@@ -108,7 +108,7 @@ func TestClockSetBack(t *testing.T) {
 	})
 }
 
-func TestReloadLosesAndDoublesNothing(t *testing.T) {
+func TestReloadNeitherSkipsNorRepeatsFirings(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		plan := func() Plan { return Plan{Jobs: []*jobspec.Job{testJob(t, "j", "*/5 * * * * * *")}} }
 		h.Apply(plan())

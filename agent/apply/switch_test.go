@@ -58,7 +58,7 @@ func TestWindowKeepsTheOwners(t *testing.T) {
 	}
 }
 
-func TestWindowEnds(t *testing.T) {
+func TestDifferentJobsAgreeOnlyDuringTheSwitch(t *testing.T) {
 	t.Parallel()
 	now, v := time.Now(), viewsOf([]string{"v1:old", "v1:new", "v1:other"}, election.SingleLeader)[0]
 	var w window

@@ -32,7 +32,7 @@ func TestHCLInParts(t *testing.T) {
 	}
 }
 
-func TestTokenLimitAppliesToEachOfJobs(t *testing.T) {
+func TestHCLTokenLimitAppliesPerJob(t *testing.T) {
 	text := "\ufeffjobs = [" + strings.Repeat(`{name = "a", command = "b"},`, maxHCLTokens/5) + "]"
 	if _, ds := splitHCL(&source{text: readfile.UTF8([]byte(text))}, hclPartSize); ds != nil {
 		t.Error(ds)

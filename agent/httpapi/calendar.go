@@ -18,7 +18,7 @@ import (
 const (
 	defaultDays = 7
 	maxDays     = 31
-	maxDaily    = 24     // firings of a job; with more it is left out
+	maxDaily    = 24     // A job that fires more often per day is only listed as frequent.
 	maxCalendar = 10_000 // firings in all
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// The mean pause between two attempts doubles between these.
+// The mean pause between two attempts starts at firstPause, and doubles up to longestPause.
 const firstPause, longestPause = 20 * time.Millisecond, 400 * time.Millisecond
 
 // Until calls try until it returns true, and reports whether it did before ctx ended. It calls try at least once.

@@ -122,7 +122,7 @@ func TestJobOfARestartedNodeRunsNowhereElse(t *testing.T) {
 }
 
 // Both processes exit with 0 under the next agent.
-func TestCrashTurnsNoRunIntoASuccess(t *testing.T) {
+func TestAdoptedRunKeepsItsFailureOrCancellation(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	const stay = "until [ -e end ]; do sleep 0.05; done 2>/dev/null"

@@ -175,7 +175,7 @@ func (s *Schedules) timeline(isSingle bool) (_ *audit.Timeline, now time.Time, e
 	return audit.NewTimeline(append(loads, removals...), sets, now), now, nil
 }
 
-// loadIn returns the load in a note, and whether it can be read.
+// loadIn decodes the configuration load that a note records, and reports whether the note could be decoded.
 func loadIn(n *history.Note) (audit.Load, bool) {
 	l := audit.Load{Node: n.Node, At: n.At}
 	err := json.Unmarshal(n.Data, &l)

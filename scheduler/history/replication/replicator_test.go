@@ -250,7 +250,7 @@ func TestRestoredCopy(t *testing.T) {
 }
 
 // Names that the configuration accepts are accepted here as well.
-func TestNames(t *testing.T) {
+func TestOnlyPrintableNamesAreAccepted(t *testing.T) {
 	for name, good := range map[string]bool{"backup\u00a0db": true, "👩‍💻": true, "日\u3000報": true, "a\nb": false, "a\u202eb": false, "": false} {
 		if election.Printable(name, maxName) != good {
 			t.Errorf("%q: accepted %t", name, !good)
