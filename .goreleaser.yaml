@@ -64,6 +64,7 @@ nfpms:
       - {src: .cache/release/files/common/LICENSE, dst: /usr/share/doc/yacron2/copyright}
       - {src: .cache/release/files/common/THIRD_PARTY_LICENSES.txt, dst: /usr/share/doc/yacron2/THIRD_PARTY_LICENSES.txt}
       - {src: .cache/release/files/common/CHANGELOG.md, dst: /usr/share/doc/yacron2/CHANGELOG.md}
+      - {src: .cache/release/files/common/CHANGELOG-OLDER.md, dst: /usr/share/doc/yacron2/CHANGELOG-OLDER.md}
       - {src: .cache/release/files/common/example, dst: /usr/share/doc/yacron2/examples, type: tree}
     scripts:
       postinstall: .cache/release/files/package/postinst

@@ -16,7 +16,8 @@ type files map[string][]byte
 func (f files) addSources() error {
 	tree := os.DirFS(".")
 	for from, to := range map[string]string{
-		"LICENSE": "common/LICENSE", "README.md": "common/README.md", "CHANGELOG.md": "common/CHANGELOG.md",
+		"LICENSE": "common/LICENSE", "README.md": "common/README.md",
+		"CHANGELOG.md": "common/CHANGELOG.md", "CHANGELOG-OLDER.md": "common/CHANGELOG-OLDER.md",
 		"example": "common/example", "example/systemd/yacron2.service": "common/yacron2.service",
 		"tools/release/package": "package",
 	} {

@@ -131,7 +131,7 @@ func checkArchive(t *testing.T, content []byte) {
 		t.Errorf("only %d examples", examples)
 	}
 	want := []string{
-		"CHANGELOG.md", "LICENSE", "README.md", "THIRD_PARTY_LICENSES.txt",
+		"CHANGELOG-OLDER.md", "CHANGELOG.md", "LICENSE", "README.md", "THIRD_PARTY_LICENSES.txt",
 		"completion/yacron2.bash", "completion/yacron2.fish", "completion/yacron2.zsh", "example/jobs.yaml", "yacron2.1.gz", "yacron2.service", "yacron2",
 	}
 	if !slices.Equal(names, want) {

@@ -16,6 +16,6 @@ func contents() []chapter {
 		{"Operate", []string{"troubleshooting", "dashboard", "history", "backup", "upgrade"}},
 		{"Understand", []string{"guarantees", "health", "security", "architecture", "performance"}},
 		{"Look up", []string{"reference", "configuration", "receivers", "commands", "http-api", "metrics", "glossary"}},
-		{"Project", []string{"contributing", "testing", "releasing", "changelog"}},
+		{"Project", []string{"contributing", "testing", "releasing", "changelog", "changelog-older"}},
 	}
 }

@@ -27,10 +27,11 @@ func copied() map[string]string {
 // projectPages returns the sources of the pages that are outside website/, by page name.
 func projectPages() map[string]string {
 	return map[string]string{
-		"contributing": "CONTRIBUTING.md",
-		"testing":      "test/README.md",
-		"releasing":    "tools/release/README.md",
-		"changelog":    "CHANGELOG.md",
+		"contributing":    "CONTRIBUTING.md",
+		"testing":         "test/README.md",
+		"releasing":       "tools/release/README.md",
+		"changelog":       "CHANGELOG.md",
+		"changelog-older": "CHANGELOG-OLDER.md",
 	}
 }
 

@@ -171,7 +171,7 @@ func checkStyle(t *testing.T, css string) {
 
 // Markdown files outside the website have no broken links either.
 func TestLinksOfTheTree(t *testing.T) {
-	for _, name := range []string{"README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "example/README.md"} {
+	for _, name := range []string{"README.md", "CONTRIBUTING.md", "CHANGELOG.md", "CHANGELOG-OLDER.md", "SECURITY.md", "example/README.md"} {
 		text, err := os.ReadFile(filepath.Join(root, name))
 		if err != nil {
 			t.Fatal(err)
