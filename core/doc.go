@@ -37,7 +37,7 @@
 // Read those files in that order, together with the transcripts in testdata. The others can wait until you
 // need them:
 //
-//	upstream.go, catchup.go, retry.go, last_failure.go   after, onMissed, retries, onlyIfLastSucceeded
+//	upstream.go, catchup.go, retry*.go, last_failure.go  after, onMissed, retries, onlyIfLastSucceeded
 //	activity.go, presence.go                             whether a job counts as running
 //	loop_contact.go, loop_absence.go, recorded_end.go    lostAfter
 //	replace.go                                           how a newer run cancels an older one
@@ -98,6 +98,8 @@
 //     record matters only for runs that a different state granted.
 //   - Runs that were granted by a state that all reachable nodes have since lost. Until their records arrive,
 //     the missed firings that follow these runs are not recorded.
+//   - The nodes on which earlier attempts have failed. If their records arrive late, a retry that moves to a
+//     different node starts slightly later.
 //   - A manual run in another lane. If its record arrives late, a retry runs that was no longer needed.
 //
 // # Glossary

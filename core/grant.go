@@ -142,7 +142,12 @@ func (p *planner) lacksSlots(run Run, j *Job) bool {
 // ticket returns a request for the slots that w needs.
 func (p *planner) ticket(r *Round, w *Work, j *Job) Ticket {
 	position := cmp.Or(p.state.QueuePosition.Of(w.Job), r.Firing)
-	return Ticket{Run: p.chain.run(r, w), Holder: p.in.Agent.Holder, Uses: j.Uses, Due: max(position, w.Asked, w.NotBefore)}
+	due := max(position, w.Asked, w.NotBefore)
+	if p.chain.movesRetry(r, w) { // The nodes keep their order while they wait for a slot.
+		delay, _ := p.retryDelayHere(r, w)
+		due += delay
+	}
+	return Ticket{Run: p.chain.run(r, w), Holder: p.in.Agent.Holder, Uses: j.Uses, Due: due}
 }
 
 // passOnQueuePosition saves a firing's position in the queue for slots when a newer firing displaces it, so

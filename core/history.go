@@ -22,6 +22,7 @@ type JobFacts struct {
 type Record struct {
 	Firing, Asked  Time // as in Round and Work
 	Attempt        int
+	Node           string
 	Started, Ended Time   // Started is 0 if no start is known
 	Result         Result // 0 while it is running
 	Manual         bool   // a person has started it
@@ -39,7 +40,6 @@ type Record struct {
 	SeenToEnd bool
 
 	// The following fields are set only while the run is in progress.
-	Node    string
 	Contact Contact
 	// FormerState is set if the run began before a reload moved its job to another chain or lane.
 	FormerState bool

@@ -10,6 +10,8 @@ type Input struct {
 
 	// Roles holds this node's role for each job in the chain or in an open round.
 	Roles map[string]Role
+	// Alternates holds an entry for each job whose waiting retry may move to a different node.
+	Alternates map[string]Alternates
 	// Presence says whether each holder in the state is alive, silent or gone.
 	Presence map[Holder]Presence
 	// Absence holds the confirmed absence of the holders whose runs have a ContactLimit.

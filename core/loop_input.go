@@ -8,6 +8,8 @@ type Cluster interface {
 	// Role returns this node's role for a job. It is also called for removed jobs and chains, for which one
 	// node should return Recorder.
 	Role(chain, job string) Role
+	// Alternates returns the nodes that may take over the retry of a job with Retry.Elsewhere.
+	Alternates(job string) Alternates
 	// Presence returns the presence of a holder.
 	Presence(Holder) Presence
 	// Heard is called when a state shows that a holder has a new grant or slot. This is a sign of life, so the
@@ -39,6 +41,11 @@ func (l *Loop) input(t *trackedChain, s *State) Input {
 		in.OutvotedUntil = l.cluster.OutvotedUntil()
 	}
 	for r, w := range s.Rounds.all() {
+		j := t.chain.job(w.Job)
+		mayGetRetry := w.Holder != 0 || w.IsWaitingRetry()
+		if mayGetRetry && j != nil && j.Retry.Elsewhere && t.chain.lane() == Shared {
+			put(&in.Alternates, w.Job, l.cluster.Alternates(w.Job))
+		}
 		if w.Holder == 0 || w.Holder == l.agent.Holder {
 			continue
 		}

@@ -133,11 +133,11 @@ func (p *planner) decidesAny(jobs []*Job) bool {
 	return slices.ContainsFunc(jobs, func(j *Job) bool { return p.decides(j.Name) })
 }
 
-// decidesOpenWork reports whether this node makes the decisions for any job in an open round. That job may
-// have left the chain.
+// decidesOpenWork reports whether this node makes the decisions for any job in an open round, or may take over a
+// retry. That job may have left the chain.
 func (p *planner) decidesOpenWork() bool {
-	for _, w := range p.state.Rounds.all() {
-		if p.decides(w.Job) {
+	for r, w := range p.state.Rounds.all() {
+		if p.decides(w.Job) || p.mayTakeRetry(r, w) {
 			return true
 		}
 	}

@@ -13,6 +13,7 @@ var waitRules = []struct {
 	{"wait-owner", waitsForOwner},
 	{"wait-borrowed", waitsForBorrowedRetry},
 	{"wait-delay", waitsForDelay},
+	{"wait-elsewhere", waitsForOtherNodes},
 	{"wait-older-firing", waitsForOlderFiring},
 	{"wait-paused", waitsForEndOfPause},
 	{"wait-manual-start", waitsForManualStart},
@@ -41,7 +42,9 @@ func waitsForApproval(c *candidate) bool { return c.job.Approval }
 // waitsForOwner implements "only the owner of a job grants its work". This rule only chooses the node.
 // Duplicate starts are prevented by the compare-and-swap, because two nodes can both believe that they are the
 // owner.
-func waitsForOwner(c *candidate) bool { return !c.owns(c.job.Name) }
+func waitsForOwner(c *candidate) bool {
+	return !c.owns(c.job.Name) && !c.mayTakeRetry(c.round, c.work)
+}
 
 // waitsForDelay implements the delay before a retry, and the delay before catching up.
 func waitsForDelay(c *candidate) bool {

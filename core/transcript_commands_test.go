@@ -24,6 +24,8 @@ func (w *world) command(name string, args []string) {
 	switch name {
 	case "single":
 		w.lane, w.nodes = Local, w.nodes[:1]
+	case "node":
+		w.addNode(args[0])
 	case "job":
 		w.define(w.parseJob(args[0], args[1:]))
 	case "remove":
@@ -77,6 +79,7 @@ var faults = map[string]func(*node){
 	},
 	"forget-contact":       func(n *node) { n.lastContact = 0 },
 	"lose-contacts":        func(n *node) { n.losesContacts = true },
+	"drain":                func(n *node) { n.drained = true },
 	"hide":                 func(n *node) { n.hidden = true },
 	"delay-writes":         func(n *node) { n.delaysWrites = true },
 	"clock-back-and-forth": func(n *node) { n.loop.setClock(Clock{Uptime: n.loop.clock.Uptime}) }, // until the next reading
@@ -140,6 +143,8 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 		case "retryAfter":
 			delay := w.parseDuration(value)
 			j.Retry = Retry{Maximum: 3, InitialDelay: delay, MaximumDelay: delay, Multiplier: 1, Interrupted: j.Retry.Interrupted}
+		case "elsewhere":
+			j.Retry.Elsewhere = true
 		case "interrupted":
 			j.Retry.Interrupted = true
 		case "lostAfter":

@@ -12,6 +12,7 @@ type node struct {
 	name           string
 	frozen, cutOff bool
 	hidden         bool
+	drained        bool
 	losesContacts  bool
 	stillHeard     bool // although the node is cut off, the others hear it and get its records
 	holder         Holder
@@ -121,6 +122,19 @@ func (n *node) OutvotedUntil() Time           { return n.outvoted }
 func (n *node) Fallback(name string) Fallback { return n.fallbacks[name] }
 func (n *node) RecordDelay() Time             { return 0 }
 func (n *node) Holders(Time) []Holder         { return nil }
+
+// Alternates lists the nodes by name.
+func (n *node) Alternates(string) (all Alternates) {
+	for _, other := range n.nodes {
+		if !other.drained {
+			all.Nodes = append(all.Nodes, other.name)
+		}
+	}
+	if !n.cutOff {
+		all.Self = n.name
+	}
+	return all
+}
 
 func (n *node) Role(chain, _ string) Role {
 	switch {

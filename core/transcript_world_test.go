@@ -57,13 +57,16 @@ type testRun struct {
 func newWorld(t *testing.T) *world {
 	w := &world{t: t, now: midnight + hour/2, owners: []string{"a"}, pauses: make(map[string][]Span), store: make(map[string][]byte)}
 	w.acknowledged = make(map[Holder]Time)
-	for _, name := range []string{"a", "b"} {
-		n := &node{world: w, name: name}
-		n.wipe()
-		n.boot()
-		w.nodes = append(w.nodes, n)
-	}
+	w.addNode("a")
+	w.addNode("b")
 	return w
+}
+
+func (w *world) addNode(name string) {
+	n := &node{world: w, name: name}
+	n.wipe()
+	n.boot()
+	w.nodes = append(w.nodes, n)
 }
 
 func (w *world) newID() uint64 {

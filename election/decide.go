@@ -86,8 +86,8 @@ type Decision struct {
 // says whether election is configured, and v is nil while the cluster backend is not running. The action is
 // Run or Skip.
 func Decide(policy Policy, elect bool, v *View, job string) Decision {
-	if v != nil && v.Distribution() != Spread {
-		job = "" // the leader runs all jobs
+	if v != nil {
+		job = v.hashKey(job)
 	}
 	switch {
 	case !elect:
@@ -104,6 +104,14 @@ func Decide(policy Policy, elect bool, v *View, job string) Decision {
 		return v.decidePreferLeader(job)
 	}
 	return Decision{Code: CodeUnknownPolicy, Reason: fmt.Sprintf("unknown cluster policy %q", policy)}
+}
+
+// hashKey returns the text whose hash chooses the owner of a job, or "" if the node whose name sorts first owns it.
+func (v *View) hashKey(job string) string {
+	if v.poolKey != "" || v.Distribution() != Spread {
+		return v.poolKey
+	}
+	return job
 }
 
 // DecideReboot is like Decide for a pending @reboot job. The ran argument says whether the job is known to
@@ -184,7 +192,7 @@ func (v *View) decidePreferLeader(job string) Decision {
 // decideByOwner returns the decision for a job whose owner is known.
 func (v *View) decideByOwner(owner string) Decision {
 	d := Decision{Owner: owner}
-	switch mine, perJob := v.isMe(owner), v.Distribution() == Spread || v.selector != nil; {
+	switch mine, perJob := v.isMe(owner), v.Distribution() == Spread || v.selector != nil || v.poolKey != ""; {
 	case mine && perJob:
 		d.Action, d.Code, d.Reason = Run, CodeOwner, "this node owns the job"
 	case mine:

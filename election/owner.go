@@ -145,18 +145,11 @@ func (v *View) Among(s Selector) *View {
 		return v
 	}
 	if l := v.state.Lease; l != nil {
-		among := *v
-		among.selector, among.state.Lease, among.state.ElectLeader, among.state.Distribution = s, nil, true, SingleLeader
-		among.wrongClock = false // candidatesFor has already taken wrong clocks into account.
-		unchanged := len(l.Candidates) == 0
-		for _, c := range l.candidatesFor(s) {
-			among.electorate, unchanged = append(among.electorate, c.NodeName), unchanged || c.Leads
-		}
-		among.availableElectorate = among.electorate
-		if unchanged {
+		leaderMatches := slices.ContainsFunc(l.candidatesFor(s), func(c Candidate) bool { return c.Leads })
+		if leaderMatches || len(l.Candidates) == 0 {
 			return v
 		}
-		return &among
+		return v.withoutLease(s)
 	}
 	matching := func(lists ...[]string) []string {
 		nodes := slices.DeleteFunc(slices.Concat(lists...), func(name string) bool { return !v.Selects(s, name, v.tags[name]) })
@@ -173,6 +166,20 @@ func (v *View) Among(s Selector) *View {
 	for _, t := range v.twins {
 		among.twins = append(among.twins, twin{t.instanceID, matching(t.electorate)})
 	}
+	return &among
+}
+
+// withoutLease returns the view of a lease backend in which the matching candidates own jobs without holding the lease.
+func (v *View) withoutLease(s Selector) *View {
+	among := *v
+	among.selector = s
+	among.state.Lease = nil
+	among.state.ElectLeader, among.state.Distribution = true, SingleLeader
+	among.wrongClock = false // candidatesFor takes wrong clocks into account.
+	for _, c := range v.state.Lease.candidatesFor(s) {
+		among.electorate = append(among.electorate, c.NodeName)
+	}
+	among.availableElectorate = among.electorate
 	return &among
 }
 

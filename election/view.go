@@ -104,6 +104,7 @@ type View struct {
 	tags     map[string][]string // by node name
 	impaired []string            // sorted; see State.Impaired
 	selector Selector            // the selector passed to Among
+	poolKey  string              // the key passed to Pool
 
 	lacking      map[string]Readiness // see lackingNodes
 	job          string               // the job passed to For

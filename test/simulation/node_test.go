@@ -103,6 +103,8 @@ func (a *agent) Presence(h core.Holder) core.Presence {
 }
 
 // Holders returns the journals of all nodes. The agent learns of them from the history.
+func (a *agent) Alternates(string) core.Alternates { return core.Alternates{} }
+
 func (a *agent) Holders(Time) (holders []core.Holder) {
 	for _, n := range a.nodes {
 		if n.disk != nil && a.store == gossip && !n.isConfined() {
