@@ -104,7 +104,8 @@ func leaseJobs(cluster *config.Cluster, set jobSet) lease.JobSet {
 	jobs := lease.JobSet{ID: set.id, Tags: cluster.Tags, Placed: set.sendsProblems}
 	for _, job := range set.jobs {
 		needsCertainNodes := len(job.Nodes) > 0 || job.ClusterPolicy == election.EveryNode
-		jobs.Placed = jobs.Placed || job.Enabled && needsCertainNodes
+		usesFollowers := job.Spreads(true) || job.RetriesElsewhere()
+		jobs.Placed = jobs.Placed || job.Enabled && needsCertainNodes || usesFollowers && !job.SwitchedOff()
 	}
 	return jobs
 }

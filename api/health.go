@@ -50,6 +50,9 @@ const (
 	CodeMemberMissing = "member-missing" // a node is not responding; used with KindTrouble
 	CodeMemberRemoved = "member-removed" // only in onProblem: the voters have removed a worker with jobs of its own
 
+	// CodeFailsOnHost means that jobs keep failing on one node, while their retries succeed on other nodes. It is used with
+	// KindTrouble, but does not change the exit code of status.
+	CodeFailsOnHost = "fails-on-host"
 	// CodeUnstableNetwork means that the connections to a node keep timing out. It is used with KindTrouble, but does not
 	// change the exit code of "yacron2 status".
 	CodeUnstableNetwork = "unstable-network"

@@ -18,7 +18,7 @@ func explainPlacement(e Env, members []api.TaggedNode, definitions []config.Defi
 		return health.Host{Name: m.Name, Tags: m.Tags, Worker: m.Worker, Confined: m.Confined}
 	})
 	jobs := each(definitions, func(d config.Definition) *jobspec.Job { return d.Job })
-	jobspec.Confine(jobs)
+	jobspec.Link(jobs)
 	for _, job := range jobs {
 		if job.Enabled {
 			explainHosts(e, hosts, job)

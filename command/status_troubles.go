@@ -26,7 +26,7 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 		s.Node = &node
 	}
 
-	problems = s.noteUnstableNetworks(problems)
+	problems = s.noteWarnings(problems)
 	s.addClusterTroubles(stuckNodes(problems))
 	if len(s.Troubles) > 0 {
 		differences, _ := client.Differences(ctx) // the other advice is of use without it
@@ -50,10 +50,11 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 	return nil
 }
 
-// noteUnstableNetworks shows unstable networks as notes, which do not affect the exit code. It returns the other problems.
-func (s *overall) noteUnstableNetworks(problems []api.OpenProblem) (others []api.OpenProblem) {
+// noteWarnings shows the problems that stop no job as notes, which do not affect the exit code. It returns the other
+// problems.
+func (s *overall) noteWarnings(problems []api.OpenProblem) (others []api.OpenProblem) {
 	for _, p := range problems {
-		if p.Code == api.CodeUnstableNetwork {
+		if p.Code == api.CodeUnstableNetwork || p.Code == api.CodeFailsOnHost {
 			s.Notes = append(s.Notes, join(" ", p.Cause, p.Repair)+textIf(p.Silenced, silencedMark))
 		} else {
 			others = append(others, p)

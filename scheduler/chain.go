@@ -142,6 +142,7 @@ func rulesOf(j *jobspec.Job, l core.Lane) *core.Job {
 		Concurrency:  concurrencies[j.ConcurrencyPolicy], OnMissed: catchUps[j.OnMissed], Uses: limitNames(j.Uses),
 		ContactLimit: contactLimitOf(j, l),
 	}
+	out.Retry.Elsewhere = j.RetriesElsewhere()
 	out.Retry.Interrupted = retriesInterrupted(j, l)
 	return out
 }

@@ -34,14 +34,14 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 			Firing: millis(run.Firing), Asked: millis(run.Repeat), Attempt: run.Attempt,
 			Started: millis(run.StartedAt), Ended: millis(run.FinishedAt), Result: outcome.ResultOf(run.Outcome),
 			Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
-			Request: run.Request, SeenToEnd: run.SeenToEnd,
+			Node: run.Node, Request: run.Request, SeenToEnd: run.SeenToEnd,
 		}
 		if run.Outcome != "" {
 			record.NoRetry = isFinalAttempt(e.lastJob, run, e.chained())
 			facts.Ended = append(facts.Ended, record)
 			return
 		}
-		record.Node, record.Contact = run.Node, r.contactWith(run.Node, e.lastJob)
+		record.Contact = r.contactWith(run.Node, e.lastJob)
 		record.FormerState = run.Local || run.StartedAt.Before(e.moved)
 		facts.Running = append(facts.Running, record)
 	})

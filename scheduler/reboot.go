@@ -198,6 +198,7 @@ func (r *reboots) review(ran map[string]bool) {
 func (r *reboots) decide(e *trackedJob, p *pendingReboot, ran bool) bool {
 	job := e.job
 	v := job.DecideReboot(r.plan.elect, r.roles.view, ran)
+	claimsForOwner := r.roles.leads && r.leaderClaims(job, v.Owner)
 	switch pause := r.roles.pauseOf(e.name); {
 	case !job.Enabled:
 		r.retire(e, atBoot.With(DecidedRetired, CodeRemoved, "the job was disabled before it could run"))
@@ -209,11 +210,13 @@ func (r *reboots) decide(e *trackedJob, p *pendingReboot, ran bool) bool {
 		r.retire(e, atBoot.With(DecidedRetired, CodeRemoved, "the job's clusterPolicy changed to EveryNode"))
 	case v.Action == election.Abandon:
 		r.retire(e, atBoot.Because(DecidedRetired, v))
-	case v.Action != election.Run:
+	case v.Action != election.Run && !claimsForOwner:
 		r.waits(e, p, atBoot.Because(DecidedPending, v))
 	case pause != nil:
 		r.waits(e, p, atBoot.With(DecidedPending, CodePaused, PauseText(*pause)))
 	case e.held, r.roles.unconfirmed:
+	case r.leaderClaims(job, v.Owner):
+		return claimsForOwner
 	case job.ClusterPolicy == election.Leader:
 		return e.role == core.Owner // only the owner could use the grant
 	default:
@@ -221,6 +224,14 @@ func (r *reboots) decide(e *trackedJob, p *pendingReboot, ran bool) bool {
 		r.inBackground(func() { r.markAndFire(p) })
 	}
 	return false
+}
+
+// leaderClaims reports whether the leader has to claim an @reboot job for its owner, because only the holder of a lease
+// can make claims. The leader then adds the job to its state, from which the owner starts it.
+func (r *reboots) leaderClaims(job *jobspec.Job, owner string) bool {
+	view := r.roles.view
+	onLease := view != nil && view.Lease() != nil
+	return onLease && job.ClusterPolicy == election.Leader && owner != "" && owner != view.Leader()
 }
 
 // inBackground is like spawn, but makes Drain wait for f.

@@ -45,7 +45,8 @@ func haveSameOwner(j, other *jobspec.Job, v *election.View) bool {
 		return false
 	}
 	anyNode := len(j.Nodes) == 0 && len(other.Nodes) == 0
-	return anyNode && j.ClusterPolicy == other.ClusterPolicy && j.Excluded == other.Excluded
+	eitherSpreads := j.Distribution == election.Spread || other.Distribution == election.Spread
+	return anyNode && !eitherSpreads && j.ClusterPolicy == other.ClusterPolicy && j.Excluded == other.Excluded
 }
 
 // Role implements core.Cluster.
@@ -81,6 +82,21 @@ func (r *roles) ownerIsShutOut(key string, e *trackedJob) bool {
 	}
 	namesake := r.plan.configured(core.Name(key))
 	return namesake == nil || namesake.chain != e.chain
+}
+
+// Alternates implements core.Cluster.
+func (r *roles) Alternates(job string) core.Alternates {
+	e := r.plan.configured(job)
+	if e == nil || e.chain == nil || e.chain.lane != sharedLane {
+		return core.Alternates{}
+	}
+	all := core.Alternates{Nodes: e.job.Alternates(r.view)}
+	isInformed := r.reachable && !r.unconfirmed && !e.held && !r.plan.lacks(e.chain.key())
+	canStart := r.phase == phaseRunning && e.job.Enabled && !e.job.Excluded
+	if isInformed && canStart && len(all.Nodes) > 0 && !r.view.Stopping() {
+		all.Self = r.node()
+	}
+	return all
 }
 
 // Fallback implements core.Cluster.
@@ -185,7 +201,8 @@ func (r *roles) assignChain(c *jobChain) {
 		held := r.holds(e.job)
 		changed := e.role != role || e.held != held
 		e.role, e.held = role, held
-		if changed || e.awaitsRecord { // the node with the awaited run may have left
+		// The node with the awaited run may have left, and the alternates for a retry may have changed.
+		if changed || e.awaitsRecord || e.job.RetriesElsewhere() && len(r.loop.Rounds(c.key())) > 0 {
 			needsPlan = true
 		}
 		if e.name == c.name {

@@ -34,7 +34,7 @@ func readCluster(d *decoder, s *node) *Cluster {
 	r.tags()
 	if c.Backend != backendGossip && c.Distribution == election.Spread {
 		r.fail(s.get("distribution").pos, "cluster.distribution", "distribution spread needs the gossip backend: with a lease backend, only the node that holds the lease runs Leader jobs",
-			"use single-leader, or remove the key")
+			"remove the key, and set distribution: spread for the jobs or in defaults instead")
 	}
 	for _, block := range []string{backendEtcd, backendKubernetes, backendConsul} {
 		if n := s.get(block); n != nil && block != c.Backend {

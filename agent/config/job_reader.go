@@ -69,7 +69,7 @@ func (jr *jobReader) read(raw []rawJob) {
 		c.link(&raw[i])
 	}
 	assignEntryIDs(raw)
-	jobspec.Confine(jr.cfg.Jobs)
+	jobspec.Link(jr.cfg.Jobs)
 	warnSimultaneous(jr.collector, raw)
 	jr.warnNoDataDir(raw)
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -94,27 +95,28 @@ type canonical struct {
 	Statsd             *report.Statsd  `json:"statsd"`
 
 	// Optional keys are omitted unless set, so that adding one does not change existing IDs.
-	OnMissed            jobspec.OnMissed     `json:"onMissed,omitempty"`
-	After               []string             `json:"after,omitempty"`
-	TriggerRule         jobspec.TriggerRule  `json:"triggerRule,omitempty"`
-	Approval            bool                 `json:"approval,omitempty"`
-	RejectSkips         bool                 `json:"rejectSkips,omitempty"`
-	Parameters          []canonicalParameter `json:"parameters,omitempty"`
-	Nice                int                  `json:"nice,omitempty"`
-	Nodes               []string             `json:"nodes,omitempty"`
-	Uses                []history.Limit      `json:"uses,omitempty"`
-	MemoryLimit         int64                `json:"memoryLimit,omitempty"`
-	CPULimit            float64              `json:"cpuLimit,omitempty"`
-	MissedWithin        time.Duration        `json:"startingDeadlineSeconds,omitempty,string"`
-	CatchupJitter       time.Duration        `json:"catchupJitterSeconds,omitempty,string"`
-	OnlyIfLastSucceeded bool                 `json:"onlyIfLastSucceeded,omitempty"`
-	Healthchecks        string               `json:"healthchecks,omitempty"`
-	SLA                 *jobspec.SLA         `json:"sla,omitempty"`
-	OnLate              *canonicalHooks      `json:"onLate,omitempty"`
-	OnApproval          *canonicalHooks      `json:"onApproval,omitempty"`
-	SuccessCodes        []int                `json:"failsWhen.exceptCodes,omitempty"`
-	Splay               time.Duration        `json:"splay,omitempty,string"`
-	LostAfter           time.Duration        `json:"lostAfter,omitempty,string"`
+	OnMissed            jobspec.OnMissed      `json:"onMissed,omitempty"`
+	After               []string              `json:"after,omitempty"`
+	TriggerRule         jobspec.TriggerRule   `json:"triggerRule,omitempty"`
+	Approval            bool                  `json:"approval,omitempty"`
+	RejectSkips         bool                  `json:"rejectSkips,omitempty"`
+	Parameters          []canonicalParameter  `json:"parameters,omitempty"`
+	Nice                int                   `json:"nice,omitempty"`
+	Nodes               []string              `json:"nodes,omitempty"`
+	Uses                []history.Limit       `json:"uses,omitempty"`
+	MemoryLimit         int64                 `json:"memoryLimit,omitempty"`
+	CPULimit            float64               `json:"cpuLimit,omitempty"`
+	MissedWithin        time.Duration         `json:"startingDeadlineSeconds,omitempty,string"`
+	CatchupJitter       time.Duration         `json:"catchupJitterSeconds,omitempty,string"`
+	OnlyIfLastSucceeded bool                  `json:"onlyIfLastSucceeded,omitempty"`
+	Healthchecks        string                `json:"healthchecks,omitempty"`
+	SLA                 *jobspec.SLA          `json:"sla,omitempty"`
+	OnLate              *canonicalHooks       `json:"onLate,omitempty"`
+	OnApproval          *canonicalHooks       `json:"onApproval,omitempty"`
+	SuccessCodes        []int                 `json:"failsWhen.exceptCodes,omitempty"`
+	Splay               time.Duration         `json:"splay,omitempty,string"`
+	LostAfter           time.Duration         `json:"lostAfter,omitempty,string"`
+	Distribution        election.Distribution `json:"distribution,omitempty"`
 }
 
 type canonicalParameter struct {
@@ -130,6 +132,7 @@ type canonicalRetry struct {
 	Jitter       string        `json:"jitter"`
 	ExceptCodes  []int         `json:"exceptCodes,omitempty"`
 	Interrupted  bool          `json:"interrupted,omitempty"`
+	Elsewhere    bool          `json:"elsewhere,omitempty"`
 }
 
 // variableNames returns the sorted names in a job's environment. The result is never nil.
@@ -163,6 +166,7 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 		ExecutionTimeout: j.ExecutionTimeout,
 		KillTimeout:      j.KillTimeout,
 		LostAfter:        j.LostAfter,
+		Distribution:     j.Distribution,
 		FailsWhen:        [4]bool{j.FailsWhen.ProducesStdout, j.FailsWhen.ProducesStderr, j.FailsWhen.NonzeroReturn, j.FailsWhen.Always},
 		SuccessCodes:     j.FailsWhen.ExceptCodes,
 		Retry: canonicalRetry{
@@ -173,6 +177,7 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 			Jitter:       number(j.Retry.Jitter),
 			ExceptCodes:  j.Retry.ExceptCodes,
 			Interrupted:  j.Retry.Interrupted,
+			Elsewhere:    j.Retry.Elsewhere,
 		},
 	}
 	if j.Version != 0 && len(j.Nodes) > 0 {

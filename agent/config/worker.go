@@ -72,7 +72,7 @@ func (jr *jobReader) withheldJobs(raw []rawJob) map[string]bool {
 		return nil
 	}
 	outlines := lists.Map(raw, jr.outline)
-	jobspec.Confine(outlines)
+	jobspec.Link(outlines)
 	c := jr.cfg.Cluster
 	withheld := make(map[string]bool)
 	for _, job := range outlines {

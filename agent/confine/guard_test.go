@@ -121,7 +121,7 @@ func TestNewStepShutsTheWorkerOutAtOnce(t *testing.T) {
 	v.change(func() {
 		v.holdings = map[string][]string{"web1": {"sitemap"}}
 		v.jobs[2].After = []string{"sitemap"}
-		jobspec.Confine(v.jobs)
+		jobspec.Link(v.jobs)
 	})
 	if keys := v.Scope("web1").Keys; len(keys) > 0 {
 		t.Errorf("web1 can start backup through %v", keys)

@@ -8,6 +8,7 @@
 //	deadline.go, grace.go          whether the job has succeeded in time
 //	suspensions.go, slots.go       the time that does not count: pauses, drains and waits behind healthy jobs
 //	longrun.go, interrupted.go     whether a run hangs, or its node does not answer
+//	failing_host.go                whether retries on other hosts hide a host on which jobs fail
 //	unaccounted.go                 whether a firing has no record
 //	sla*.go                        the limits of the job's sla
 //	verdict.go                     the conditions that follow, with their causes and advice

@@ -40,7 +40,7 @@ var derivedKeys = []string{"name", "clusterPolicy", "schedule", "dayMatch", "exc
 // hostOnlyKeys are not sent to the other nodes.
 var hostOnlyKeys = []string{
 	"command", "shell", "environment", "env_file", "parameters", "user", "group", "workingDirectory",
-	"nodes", "uses", "nice", "memoryLimit", "cpuLimit", "killTimeout", "lostAfter", "failsWhen",
+	"nodes", "uses", "nice", "memoryLimit", "cpuLimit", "killTimeout", "lostAfter", "distribution", "failsWhen",
 	"saveLimit", "maxLineLength", "maskSecrets", "streamPrefix", "onReject",
 	"startingDeadline", "onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "onlyIfLastSucceeded",
 	"onPermanentFailure", "onSuccess", "onMiss", "onLate", "onApproval", "statsd", "healthchecks",

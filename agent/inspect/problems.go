@@ -9,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -100,8 +101,30 @@ func (s *snapshot) troubles() health.List {
 			list.Add(health.MemberTroubles(&cluster)...)
 		}
 		list.Add(health.WorkerTroubles(&cluster)...)
+		list.Add(health.FailingHostTroubles(s.jobsOfFailingHosts())...)
 	}
 	return list
+}
+
+// jobsOfFailingHosts returns, for each host, the jobs that succeed only because their retries leave that host.
+func (s *snapshot) jobsOfFailingHosts() map[string][]string {
+	jobs := make(map[string][]string)
+	for _, job := range s.local.Config().Jobs {
+		if !job.RetriesElsewhere() || job.SwitchedOff() {
+			continue
+		}
+		runs := s.cfg.History.ClusterRunRefs(job.Name, history.DefaultLimits().RunsPerJob)
+		if !slices.ContainsFunc(runs, func(run *history.Run) bool { return run.Attempt > 1 }) {
+			continue
+		}
+		for _, host := range health.FailingHosts(runs, job.Decide(s.elect, s.view).Owner) {
+			isSelected := slices.ContainsFunc(s.placesOf(job, ""), func(p health.Place) bool { return p.Name == host })
+			if isSelected && !s.view.Drained(host) {
+				jobs[host] = append(jobs[host], job.Name)
+			}
+		}
+	}
+	return jobs
 }
 
 func (s *snapshot) addMissingHosts(list *health.List) {

@@ -31,8 +31,8 @@ func (p placement) selectsConfined(name string, tags []string) bool {
 	return p.nodes.NamesConfined(name, tags)
 }
 
-// Confine sets Job.Confinement for each of the given jobs that is part of a chain with several jobs.
-func Confine(jobs []*Job) {
+// Link sets Job.Chain and Job.Confinement for each of the given jobs that is part of a chain with several jobs.
+func Link(jobs []*Job) {
 	inChain := func(j *Job) bool { return j.IsStep() || j.DAG != "" }
 	if !slices.ContainsFunc(jobs, inChain) {
 		return
@@ -44,7 +44,7 @@ func Confine(jobs []*Job) {
 		c := new(Confinement)
 		for _, job := range chain.Members {
 			c.add(job)
-			job.Confinement = c
+			job.Chain, job.Confinement = chain.Name, c
 		}
 	}
 }

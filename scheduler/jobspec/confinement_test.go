@@ -31,7 +31,7 @@ func TestWhichJobsAConfinedWorkerGets(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c.job.Name = "job"
 			c.step.Name = "step"
-			Confine([]*Job{&c.job, &c.step})
+			Link([]*Job{&c.job, &c.step})
 			got := c.job.RefusesConfined("web1", web)
 			if (got == "") != (c.refusal == "") || !strings.Contains(got, c.refusal) {
 				t.Errorf("got %q, want %q", got, c.refusal)

@@ -24,6 +24,7 @@ type Retry struct {
 	Jitter       float64 // the fraction of the delay that is random, from 0 to 1
 	ExceptCodes  []int   // exit codes after which a failure is not retried; sorted
 	Interrupted  bool    // a run that is lost, or cancelled at shutdown, counts as a failed attempt
+	Elsewhere    bool    `json:",omitempty"` // the next attempt should run on a different node
 }
 
 // TotalDelay returns an upper bound of the sum of the delays before all retries. It is 0 if the retries are endless.

@@ -44,11 +44,13 @@ type Job struct {
 
 	ConcurrencyPolicy ConcurrencyPolicy
 	ClusterPolicy     election.Policy
-	Local             bool              // set for clusterPolicy Local and crontab jobs; ClusterPolicy is then EveryNode
-	Uses              []history.Limit   // a run takes one slot of each; sorted by name, at most 8
-	Nodes             election.Selector // where it may run
-	Excluded          bool              // this node does not match Nodes; RunAs is then not resolved
-	Confinement       *Confinement      `json:"-"` // shared by the jobs of a chain; nil for an independent job
+	Local             bool                  // set for clusterPolicy Local and crontab jobs; ClusterPolicy is then EveryNode
+	Uses              []history.Limit       // a run takes one slot of each; sorted by name, at most 8
+	Nodes             election.Selector     // where it may run
+	Distribution      election.Distribution `json:",omitempty"` // any value but election.Spread follows the cluster
+	Excluded          bool                  // this node does not match Nodes; RunAs is then not resolved
+	Chain             string                `json:"-"` // the name of its chain; "" for an independent job
+	Confinement       *Confinement          `json:"-"` // shared by the jobs of a chain; nil for an independent job
 
 	CaptureStdout bool
 	CaptureStderr bool

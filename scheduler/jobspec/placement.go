@@ -1,6 +1,10 @@
 package jobspec
 
-import "github.com/yacron2/yacron2/election"
+import (
+	"cmp"
+
+	"github.com/yacron2/yacron2/election"
+)
 
 // PolicyLocal is the clusterPolicy of a job that belongs to one host.
 const PolicyLocal = "Local"
@@ -24,10 +28,33 @@ func (j *Job) Matches(name string, tags []string, confined bool) bool {
 
 // Electorate returns the view to use for choosing the job's owner. A nil view is returned unchanged.
 func (j *Job) Electorate(v *election.View) *election.View {
-	if len(j.Nodes) == 0 {
+	switch {
+	case v != nil && j.Spreads(v.Lease() != nil):
+		return j.pool(v)
+	case len(j.Nodes) == 0:
 		return v
 	}
 	return j.Admitted(v).For(j.Name, j.Nodes)
+}
+
+// Spreads reports whether "distribution: spread" has an effect on the job. On a lease backend, only the leader can
+// claim an @reboot job.
+func (j *Job) Spreads(onLease bool) bool {
+	hasOwner := j.ClusterPolicy != election.EveryNode
+	return j.Distribution == election.Spread && hasOwner && !(onLease && j.Schedule.Reboot())
+}
+
+// RetriesElsewhere reports whether retry.elsewhere has an effect on the job in a cluster.
+func (j *Job) RetriesElsewhere() bool {
+	return j.Retry.Elsewhere && j.Retry.Maximum != 0 && j.ClusterPolicy != election.EveryNode
+}
+
+// Alternates returns the nodes that may take over a retry of the job, in the order of their rank. The view may be nil.
+func (j *Job) Alternates(v *election.View) []string { return j.pool(v).Alternates(j.Name) }
+
+// pool hashes the name of the chain, so that the steps of a chain normally share a host.
+func (j *Job) pool(v *election.View) *election.View {
+	return j.Admitted(v).Pool(cmp.Or(j.Chain, j.Name), j.Name, j.Nodes)
 }
 
 // PrefersReadyNodes reports whether this node's readiness affects who owns the job. If so, another node takes

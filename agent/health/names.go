@@ -1,0 +1,24 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+)
+
+// listedNames is how many hosts or jobs the cause of a problem names.
+const listedNames = 5
+
+// distinct sorts names in place, and removes the duplicates.
+func distinct(names []string) []string {
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// namesText counts names and lists the first few, as in "7 hosts (a, b, c, d, e and 2 more)".
+func namesText(names []string, noun string) string {
+	text := list(names[:min(len(names), listedNames)])
+	if more := len(names) - listedNames; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return countText(len(names), noun) + " (" + text + ")"
+}
