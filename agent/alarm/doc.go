@@ -22,5 +22,6 @@
 // onProblem uses the same records for the problems that package health lists. Only some nodes may have that setting,
 // so they choose their own sender; see [Watcher.ProblemSender]. Its messages stay in the records until the
 // receivers have accepted them, and the other nodes take over those that the sender cannot deliver.
-// Each [Route] has its own record of a problem, so the routes are notified independently.
+// Each [Route] has its own record of a problem, so the routes are notified independently. fold.go
+// combines the problems of several hosts into one alert.
 package alarm

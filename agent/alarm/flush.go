@@ -27,14 +27,16 @@ func (w *Watcher) finalNotices(list health.List, now time.Time) []Notice {
 	defer w.mu.Unlock()
 	w.role = role
 	w.updateAlerts(list, now)
+	folded := w.loadFolds()
 	for _, a := range w.problems.alerts {
 		if a.problem == nil || !w.isDueAtExit(*a.problem) {
 			continue
 		}
 		if r := w.currentRecord(a.problem); !r.Open() {
-			w.recordChange(problemChange{a, r}, now)
+			w.record(folded, problemChange{a, r}, now)
 		}
 	}
+	w.recordFolds(folded, true, now)
 	w.restartTransfers()
 	return w.startTransfers(0, now)
 }

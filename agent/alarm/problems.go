@@ -30,6 +30,7 @@ type ProblemSettings struct {
 	Except      []string      // patterns of job names
 	Group       time.Duration // the shortest time between two lists
 	HoldBack    time.Duration // how long a problem that has returned must be gone before its recovery is sent
+	Fold        bool          // the same problem of several hosts is one alert
 	Routes      []Route
 }
 
@@ -116,9 +117,13 @@ func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (not
 	}
 	w.updateAlerts(list, now)
 	changes := w.dueChanges(position == 0, now)
+	folded := w.loadFolds()
 	for _, route := range w.settings.Problems.allRoutes() {
-		w.recordChanges(route, changes[route.Name], now)
+		for _, change := range w.gatheredChanges(route, changes[route.Name], now) {
+			w.record(folded, change, now)
+		}
 	}
+	w.recordFolds(folded, position == 0, now)
 	w.saveProgress(now)
 	w.problems.steady = steadyState{inputs: current}
 	if current == before.inputs && len(changes) == 0 {
@@ -128,15 +133,15 @@ func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (not
 	return w.startTransfers(position, now), takenOver
 }
 
-// recordChanges stores the changes of a route as one list of messages, unless they should wait for further changes.
-// mu is held.
-func (w *Watcher) recordChanges(route Route, changes []problemChange, now time.Time) {
+// gatheredChanges returns the changes of a route, which become one list of messages. It returns nothing if the changes
+// should wait for further changes. mu is held.
+func (w *Watcher) gatheredChanges(route Route, changes []problemChange, now time.Time) []problemChange {
 	state := w.problems.route(route.Name)
 	if len(changes) == 0 {
 		if len(w.problems.suspended) == 0 {
 			state.gathering = time.Time{}
 		}
-		return
+		return nil
 	}
 	gather, group := gatherTime, route.Group
 	if w.inRestartLoop(now) {
@@ -145,16 +150,14 @@ func (w *Watcher) recordChanges(route Route, changes []problemChange, now time.T
 	}
 	state.gathering = cmp.Or(state.gathering, now)
 	if now.Sub(state.gathering) < gather {
-		return
+		return nil
 	}
 	if now.Sub(state.sent) < group {
 		w.postpone(changes, now)
-		return
+		return nil
 	}
 	state.gathering = time.Time{}
-	for _, change := range changes {
-		w.recordChange(change, now)
-	}
+	return changes
 }
 
 // postpone marks the new problems that have lasted long enough for a message. mu is held.
@@ -204,7 +207,7 @@ func (w *Watcher) firstSeen(key string, now time.Time) time.Time {
 func (w *Watcher) addResolvedAlerts(alerts map[string]alert, list health.List, now time.Time) {
 	isUnlisted := func(r *history.Alarm) bool {
 		id, ok := recordIDOf(r)
-		return ok && r.Open() && alerts[id.key].problem == nil
+		return ok && r.Open() && alerts[id.key].problem == nil && !id.isFold()
 	}
 	for _, r := range w.cfg.Store.Alarms.Select(isUnlisted) {
 		id, _ := recordIDOf(&r)
@@ -305,6 +308,8 @@ func (w *Watcher) problemIsDue(c problemChange, now time.Time) bool {
 		return false
 	case !c.record.SuspendedAt.IsZero(): // its silence has ended
 		return true
+	case isMember(&c.record): // The folded alert sends the reminders.
+		return false
 	}
 	wall := w.cfg.Clock.Now()
 	last := w.cfg.Clock.Adjust(c.record.At)
@@ -337,27 +342,48 @@ func isRelapse(r history.Alarm) bool {
 	return r.Since.After(r.ResolvedAt) && r.Since.Sub(r.ResolvedAt) <= relapseWindow
 }
 
+// record stores a change, with its message or as part of a folded alert. mu is held.
+func (w *Watcher) record(folded folds, c problemChange, now time.Time) {
+	if w.foldsChange(c) {
+		w.recordMember(folded, c, now)
+		return
+	}
+	c.record.Fold = history.AlarmFold{} // An earlier problem may have been folded.
+	w.recordChange(c, now)
+}
+
 // recordChange adds the message about a change to its record. mu is held.
 func (w *Watcher) recordChange(c problemChange, now time.Time) {
-	r := c.record
-	next := message{Reminder: c.problem != nil && r.Open(), Ending: c.ending, List: now.Unix()}
+	r, ok := w.changedRecord(c, now)
+	if !ok {
+		return
+	}
+	next := message{
+		Problem: r.Problem, Resolved: r.Resolved,
+		Reminder: c.problem != nil && c.record.Open(), Ending: c.ending, List: now.Unix(),
+	}
+	w.storeUnsent(r, append(unsentMessages(c.record), next))
+	w.problems.route(w.settings.Problems.destination(r)).sent = now
+}
+
+// changedRecord returns the record after a change. ok is false if this process must not change the record. mu is held.
+func (w *Watcher) changedRecord(c problemChange, now time.Time) (r history.Alarm, ok bool) {
+	r = c.record
 	var current *problem
 	if p := c.problem; p != nil {
 		current = &problem{id: fmt.Sprint("revision ", r.Revision+1, " ", p.RunID)}
 		r.Subject = history.AlarmSubject{Kind: p.Kind, Code: p.Code, Job: p.Job, Node: p.Node, Cause: fmt.Sprintf("%.200s", p.Cause)}
-		if next.Reminder {
-			r.Resolved = true // so that the record is reopened with a new ID
+		if r.Open() {
+			r.Resolved = true // so that a reminder reopens the record with a new ID
 		} else {
 			r.Since = w.cfg.Clock.Now().UTC()
 		}
 	}
 	if w.conflictsWithAuthor(r, now) {
-		return
+		return r, false
 	}
 	r = w.reverse(r, current, now)
 	r.By = w.cfg.Process
 	r.SuspendedAt = time.Time{}
-	next.Problem, next.Resolved = r.Problem, r.Resolved
-	w.storeUnsent(r, append(unsentMessages(c.record), next))
-	w.problems.route(w.settings.Problems.destination(r)).sent = now
+	return r, true
 }

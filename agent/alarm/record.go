@@ -63,6 +63,9 @@ func hasUnsentMessages(r *history.Alarm) bool { return !r.Notified && isProblem(
 
 // problemOf returns the problem of a record, with its details if the problem is still listed. mu is held.
 func (w *Watcher) problemOf(r history.Alarm) health.Problem {
+	if id, _ := recordIDOf(&r); id.isFold() {
+		return w.foldedProblem(w.foldOf(w.loadFolds(), id))
+	}
 	recorded := recordedProblem(r)
 	if listed := w.problems.alerts[recorded.Key].problem; listed != nil && r.Open() {
 		return *listed

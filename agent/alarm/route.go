@@ -37,6 +37,14 @@ func (s *ProblemSettings) allRoutes() []Route {
 	return append(slices.Clip(s.Routes), Route{Name: defaultRoute, Group: s.Group})
 }
 
+// groupOf returns the shortest time between two lists of a route.
+func (s *ProblemSettings) groupOf(name string) time.Duration {
+	if i := slices.IndexFunc(s.Routes, func(r Route) bool { return r.Name == name }); i >= 0 {
+		return s.Routes[i].Group
+	}
+	return s.Group
+}
+
 func (s *ProblemSettings) hasRoute(name string) bool {
 	return name == defaultRoute || slices.ContainsFunc(s.Routes, func(r Route) bool { return r.Name == name })
 }
@@ -55,7 +63,7 @@ func (s *ProblemSettings) destination(r history.Alarm) string {
 func (w *Watcher) isRerouted(r history.Alarm) bool {
 	id, _ := recordIDOf(&r)
 	route := w.settings.Problems.RouteOf(r.Subject.Job)
-	if route == id.route {
+	if route == id.route || id.isFold() { // The members of a folded alert move to a new alert by themselves.
 		return false
 	}
 	if r.Open() { // the new route is about to be notified, or has been

@@ -54,7 +54,7 @@ func (w *Watcher) steadyUntil(now time.Time) time.Time {
 	}
 	isUnsettled := func(r *history.Alarm) bool {
 		id, ok := recordIDOf(r)
-		mayBeResolved := r.Open() && w.problems.alerts[id.key].problem == nil
+		mayBeResolved := r.Open() && w.problems.alerts[id.key].problem == nil && !id.isFold()
 		return ok && (mayBeResolved || !r.Notified)
 	}
 	if len(w.cfg.Store.Alarms.Select(isUnsettled)) > 0 {
@@ -69,8 +69,16 @@ func (w *Watcher) steadyUntil(now time.Time) time.Time {
 		if !record.Open() || !record.SuspendedAt.IsZero() {
 			return time.Time{}
 		}
-		if settings.RemindAfter > 0 {
+		if settings.RemindAfter > 0 && !isMember(&record) {
 			until = timing.Earlier(until, w.cfg.Clock.Adjust(record.At).Add(settings.RemindAfter))
+		}
+	}
+	for _, f := range w.loadFolds() {
+		if f.record.Open() != (len(f.open) > 0) {
+			return time.Time{}
+		}
+		if at := w.nextUpdate(f); f.record.Open() && !at.IsZero() {
+			until = timing.Earlier(until, at)
 		}
 	}
 	return until

@@ -13,6 +13,7 @@ type OnProblem struct {
 	Hooks       *report.Hooks // never nil
 	RemindAfter time.Duration // at least a minute; 0: never
 	Except      []string      // patterns of job names
+	Fold        bool
 	Routes      []Route
 }
 

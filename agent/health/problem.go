@@ -27,6 +27,8 @@ type Problem struct {
 	// These decide which silences cover the problem of a job.
 	PerHost bool     `json:"-"` // as in Policy
 	Hosts   []string `json:"-"` // several if the problems of different hosts have the same key
+
+	FoldedHosts int `json:"-"` // the number of hosts if Fold has combined several
 }
 
 // Quiet reports whether the problem is worth no message at present. If one was sent before, the problem stays open.

@@ -65,12 +65,23 @@ var troubleTitles = map[string]titles{
 	api.CodeUnstableNetwork: {"Node HOST keeps losing its network connection", "Node HOST no longer loses its network connection"},
 }
 
+// foldedTitles replaces troubleTitles for a result of Fold that concerns several hosts, or several jobs. HOST stands
+// for the host or for the number of hosts.
+var foldedTitles = map[string]titles{
+	api.CodeMemberMissing: {"HOST do not answer", "HOST are no longer listed as missing"},
+	api.CodeMemberRemoved: {"HOST were removed", "HOST were removed"},
+	api.Down:              {"Jobs missed firings during an outage of HOST", "The jobs of HOST no longer miss firings"},
+}
+
 // Title names the job or host of an open problem and says what has happened.
 func (p *Problem) Title() string { return p.title(p.titles().open) }
 
 // EndTitle is Title for a problem that is over.
 func (p *Problem) EndTitle(ending Ending) string {
 	if p.Code == api.CodeInterrupted && ending == EndSucceeded { // the success may be older than the run
+		ending = ""
+	}
+	if p.Job == "" && p.isFolded() { // The hosts and jobs may have recovered for different reasons.
 		ending = ""
 	}
 	onAllHosts := strings.HasPrefix(p.Key+keySeparator, Key(p.Kind, p.Job, "", ""))
@@ -83,6 +94,8 @@ func (p *Problem) EndTitle(ending Ending) string {
 func (p *Problem) titles() titles {
 	unknown := "Trouble on HOST (" + cmp.Or(p.Code, "unknown") + ")" // a different version may have sent the code
 	switch {
+	case p.Job == "" && p.isFolded():
+		return foldedTitles[p.Code]
 	case p.Job == "":
 		return cmp.Or(troubleTitles[p.Code], titles{unknown, unknown + " is over"})
 	case p.Code == api.CodeInterrupted:
@@ -91,12 +104,19 @@ func (p *Problem) titles() titles {
 	return jobTitles[p.Kind]
 }
 
+// isFolded reports whether a problem without a job stands for several hosts or jobs.
+func (p *Problem) isFolded() bool { return p.FoldedHosts > 0 || p.Kind == api.ConditionMissed }
+
 func (p *Problem) title(text string) string {
+	where := p.Node
+	if p.FoldedHosts > 0 {
+		where = countText(p.FoldedHosts, "host")
+	}
 	switch {
 	case p.Job == "":
-		return strings.Replace(text, "HOST", cmp.Or(p.Node, "the cluster"), 1)
-	case p.Node == "":
+		return strings.Replace(text, "HOST", cmp.Or(where, "the cluster"), 1)
+	case where == "":
 		return "Job " + p.Job + " " + text
 	}
-	return "Job " + p.Job + " " + text + " on " + p.Node
+	return "Job " + p.Job + " " + text + " on " + where
 }

@@ -14,7 +14,7 @@ import (
 // ProblemSettings converts the onProblem section, which must exist, to the settings of an alarm.Watcher.
 func ProblemSettings(cfg *config.Config) *alarm.ProblemSettings {
 	p := cfg.OnProblem
-	settings := &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group, HoldBack: cfg.Health.MinGrace}
+	settings := &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group, HoldBack: cfg.Health.MinGrace, Fold: p.Fold}
 	for _, route := range p.Routes {
 		settings.Routes = append(settings.Routes, alarm.Route{Name: route.Name, Jobs: route.Jobs, Group: route.Hooks.Group})
 	}

@@ -35,6 +35,18 @@ type Alarm struct {
 	Unsent string `json:"unsent,omitempty"`
 	// Subject is set in the records of onProblem.
 	Subject AlarmSubject `json:"subject,omitzero"`
+	// Fold is set in the records of onProblem.fold.
+	Fold AlarmFold `json:"fold,omitzero"`
+}
+
+// AlarmFold links the record of one host's problem to the record of the alert that reports several such problems.
+type AlarmFold struct {
+	// Into is the key of the alert. It is empty in the alert's own record.
+	Into string `json:"into,omitempty"`
+	// Messages counts the alert's messages. In a host's record, it counts those from before the host was added.
+	Messages int `json:"messages,omitempty"`
+	// SentAt is when the alert's latest message was recorded.
+	SentAt time.Time `json:"sent,omitzero"`
 }
 
 // AlarmSubject describes a problem, so that a node that has never seen the problem can report the recovery.

@@ -117,6 +117,9 @@ func (e *Entry) size() int {
 	}
 	if a := e.Alarm; a != nil {
 		n += 410 + textSize(a.Job, a.Node, a.Problem, a.Unsent) + a.Subject.size()
+		if a.Fold != (AlarmFold{}) {
+			n += 90 + textSize(a.Fold.Into)
+		}
 	}
 	if note := e.Note; note != nil {
 		n += 100 + textSize(note.ID, note.Kind, note.Job, note.Node) + len(note.Data)

@@ -182,7 +182,7 @@ func wellFormedMiss(m *history.Missed) bool {
 }
 
 func wellFormedAlarm(a *history.Alarm) bool {
-	validKey := election.Printable(a.Check, maxName) && len(a.Job) <= 4*maxName && len(a.Node) <= 4*maxName
+	validKey := election.Printable(a.Check, maxName) && max(len(a.Job), len(a.Node), len(a.Fold.Into)) <= 4*maxName
 	validState := len(a.Problem) <= maxName && len(a.By) <= maxName && len(a.Unsent) <= maxText
 	return validKey && validState
 }

@@ -1,0 +1,207 @@
+package alarm
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+)
+
+func newFoldWorld(t *testing.T, s ProblemSettings) *problemWorld {
+	s.Fold = true
+	return newProblemWorld(t, "abc", s)
+}
+
+// addOnHosts adds a problem of a job that each host runs for itself.
+func (w *problemWorld) addOnHosts(kind, code, job, cause string, hosts ...string) {
+	for _, host := range hosts {
+		w.list.Problems = append(w.list.Problems, health.Problem{PerHost: true, Hosts: []string{host}, OpenProblem: api.OpenProblem{
+			Key: health.Key(kind, job, host), Kind: kind, Code: code, Job: job, Node: host, Cause: "on " + host + ": " + cause,
+		}})
+	}
+}
+
+func (w *problemWorld) failOn(job string, hosts ...string) {
+	w.addOnHosts(api.ConditionFailing, api.OutcomeFailure, job, "exited with code 1", hosts...)
+}
+
+func (w *problemWorld) recoverOn(hosts ...string) {
+	w.list.Problems = slices.DeleteFunc(slices.Clone(w.list.Problems), func(p health.Problem) bool { return slices.Contains(hosts, p.Node) })
+}
+
+// silenceHosts silences exactly the given hosts.
+func (w *problemWorld) silenceHosts(hosts ...string) {
+	silences := health.Silences{Match: func(string, string) bool { return false }}
+	for _, host := range hosts {
+		silences.Active = append(silences.Active, api.Silence{Node: host})
+	}
+	silences.Mark(w.list.Problems)
+	for _, m := range w.nodes {
+		m.watcher.cfg.Silenced = func(p *health.Problem) bool { return silences.CoverRecorded(p, true) }
+	}
+}
+
+func (w *problemWorld) newest() *health.Problem { return &w.notices[0].Problem }
+
+func TestOneJobOnManyHostsIsOneAlert(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.addOnHosts(api.ConditionFailing, api.OutcomeFailure, "x", "timed out", "h1")
+	w.failOn("x", "h2", "h3", "h4", "h5", "h6", "h7")
+	w.expect(30*time.Second, "a +x")
+	key := w.newest().Key
+	assert.Equal(t, "Job x failed on 7 hosts", w.newest().Title(), "title")
+	assert.Equal(t, "7 hosts (h1, h2, h3, h4, h5 and 2 more). The most common cause (6 of 7): on h2: exited with code 1", w.newest().Cause, "cause")
+
+	w.recoverOn("h1", "h2", "h3", "h4", "h5", "h6")
+	w.expect(2 * time.Hour)
+	w.recoverOn("h7")
+	w.expect(time.Minute, "a -x")
+	assert.Equal(t, key, w.newest().Key, "key of the recovery")
+	assert.Equal(t, "Job x is no longer listed as failing on 7 hosts", w.newest().EndTitle(""), "title of the recovery")
+}
+
+func TestFoldedAlertOfOneHostReadsAsUsual(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.failOn("x", "h1")
+	w.expect(30*time.Second, "a +x")
+	assert.Equal(t, "Job x failed on h1", w.newest().Title(), "title")
+	assert.Equal(t, "on h1: exited with code 1", w.newest().Cause, "cause")
+}
+
+func TestUpdatesComeWithGrowingPauses(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.failOn("x", "h")
+	w.expect(30*time.Second, "a +x")
+	for _, minutes := range []time.Duration{5, 10, 20, 40, 60, 60} {
+		w.failOn("x", "early"+w.now.String())
+		w.expect(minutes * time.Minute / 2)
+		w.failOn("x", "late"+w.now.String())
+		w.expect(minutes*time.Minute/2 - time.Minute)
+		w.expect(time.Minute+listInterval, "a *x")
+	}
+	assert.Equal(t, "Job x failed on 13 hosts", w.newest().Title(), "title of the last update")
+	w.expect(5 * time.Hour)
+}
+
+func TestFoldingHidesNothing(t *testing.T) {
+	t.Run("a different job", func(t *testing.T) {
+		w := newFoldWorld(t, ProblemSettings{})
+		w.failOn("x", "h1")
+		w.expect(30*time.Second, "a +x")
+		w.failOn("y", "h1", "h2")
+		w.expect(30*time.Second, "a +y")
+	})
+	t.Run("a host that fails more than an hour later", func(t *testing.T) {
+		w := newFoldWorld(t, ProblemSettings{})
+		w.failOn("x", "h1")
+		w.expect(61*time.Minute, "a +x")
+		first := w.newest().Key
+		w.failOn("x", "h2")
+		w.expect(30*time.Second, "a +x")
+		assert.NotEqual(t, first, w.newest().Key, "key of the second alert")
+		w.recoverOn("h1")
+		w.expect(time.Minute, "a -x")
+		assert.Equal(t, first, w.newest().Key, "key of the recovery")
+	})
+	t.Run("a host that recovers before the update", func(t *testing.T) {
+		w := newFoldWorld(t, ProblemSettings{})
+		w.failOn("x", "h1")
+		w.expect(30*time.Second, "a +x")
+		w.failOn("x", "h2")
+		w.expect(time.Minute)
+		w.recoverOn("h2")
+		w.expect(5*time.Minute, "a *x")
+		assert.Equal(t, "on h1: exited with code 1. Resolved on 1 host (h2)", w.newest().Cause, "cause")
+	})
+	t.Run("a host whose state is unknown", func(t *testing.T) {
+		w := newFoldWorld(t, ProblemSettings{})
+		w.failOn("x", "h1", "h2")
+		w.expect(30*time.Second, "a +x")
+		w.recoverOn("h1", "h2")
+		w.list.AddChecks(health.UnknownCheck(api.ConditionFailing, "x", "h2"))
+		w.expect(10 * time.Minute)
+	})
+	t.Run("a silence that ends", func(t *testing.T) {
+		w := newFoldWorld(t, ProblemSettings{})
+		w.failOn("x", "h1", "h2", "h3")
+		w.silenceHosts("h3")
+		w.expect(30*time.Second, "a +x")
+		assert.Equal(t, []string{"h1", "h2"}, w.newest().Hosts, "hosts of the alert")
+		w.silenceHosts("h1", "h2", "h3")
+		w.expect(10 * time.Minute)
+		w.silenceHosts("h3")
+		w.expect(30*time.Second, "a *x")
+	})
+}
+
+func TestOutageIsOneAlertAndItsMissesAreOneForEachRoute(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{Routes: []Route{{Name: "db", Jobs: []string{"dump-*"}}}})
+	for _, host := range []string{"h1", "h2"} {
+		w.list.Problems = append(w.list.Problems, health.MissingHost(&health.Host{Name: host}, []string{"x"}, health.Membership{}))
+	}
+	w.expect(6*time.Minute, "a +")
+	assert.Equal(t, "2 hosts do not answer", w.newest().Title(), "title of the outage")
+	w.recoverOn("h1", "h2")
+	w.expect(time.Minute, "a -")
+
+	w.addOnHosts(api.ConditionMissed, api.Down, "dump-a", "no agent was running", "h1")
+	w.addOnHosts(api.ConditionMissed, api.Down, "dump-b", "no agent was running", "h2")
+	w.addOnHosts(api.ConditionMissed, api.Down, "x", "no agent was running", "h1", "h2")
+	w.expect(30*time.Second, "a +x +@db")
+	assert.Equal(t, "Jobs missed firings during an outage of 2 hosts", w.notices[1].Problem.Title(), "title for the route")
+}
+
+func TestFoldedAlertHasOneReminder(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{RemindAfter: time.Hour})
+	w.failOn("x", "h1", "h2")
+	w.expect(150*time.Minute, "a +x", "a *x", "a *x")
+}
+
+func TestFoldedAlertSurvivesItsSender(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.failOn("x", "h1")
+	w.expect(time.Minute, "a +x")
+	key := w.newest().Key
+	w.nodes[0].up = false
+	w.failOn("x", "h2")
+	w.expect(5*time.Minute, "b *x")
+	assert.Equal(t, key, w.newest().Key, "key of the update")
+	w.recoverOn("h1", "h2")
+	w.expect(time.Minute, "b -x")
+}
+
+func TestChangingTheOptionLeavesNoAlertOpen(t *testing.T) {
+	w := newProblemWorld(t, "abc", ProblemSettings{})
+	w.failOn("x", "h1")
+	w.expect(30*time.Second, "a +x")
+	w.onProblem.Fold = true
+	w.failOn("x", "h2", "h3")
+	w.expect(30*time.Second, "a +x")
+	w.onProblem.Fold = false
+	w.failOn("x", "h4")
+	w.expect(30*time.Second, "a +x")
+
+	w.recoverOn("h1", "h2", "h3", "h4")
+	w.expect(time.Minute, "a -x -x -x")
+	assert.Empty(t, w.nodes[0].watcher.cfg.Store.Alarms.Select(isOpenProblem), "open records")
+
+	w.expect(2 * time.Hour)
+	w.failOn("x", "h2")
+	w.expect(30*time.Second, "a +x")
+	assert.Equal(t, health.Key(api.ConditionFailing, "x", "h2"), w.newest().Key, "key without the option")
+}
+
+func TestNewAlertForgetsTheHostsOfTheEarlierOne(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.failOn("x", "h1")
+	w.expect(30*time.Second, "a +x")
+	w.recoverOn("h1")
+	w.expect(time.Minute, "a -x")
+	w.failOn("x", "h2")
+	w.expect(10*time.Minute, "a +x")
+	assert.Equal(t, "on h2: exited with code 1", w.newest().Cause, "cause")
+}
