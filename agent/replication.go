@@ -35,6 +35,7 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 		Compared:   c.storage.archive.CatchUp,
 		Overflowed: c.storage.archive.CatchUpConfined,
 		Distant:    func() map[string]string { return distantOrigins(c.view()) },
+		Members:    func() []string { return peerNames(c.view()) },
 		Jobs:       func() []string { return jobNames(b.config.Load()) },
 		Output: func(job, id string) ([]history.Line, error) {
 			if log, newest, ok := c.dispatcher.Logs(job); ok && newest == id { // the run may still be in progress
@@ -73,4 +74,15 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 			c.losses.OnRemoteRecords(news)
 		},
 	})
+}
+
+// peerNames returns the names of the other members. The view may be nil.
+func peerNames(view *election.View) (names []string) {
+	if view == nil {
+		return nil
+	}
+	for _, p := range view.Peers() {
+		names = append(names, p.NodeName)
+	}
+	return names
 }

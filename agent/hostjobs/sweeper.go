@@ -59,7 +59,11 @@ func (s *Sweeper) sweep(now time.Time) {
 		return
 	}
 	// A host that joins again does not repeat its younger notes.
-	s.History.ForgetHosts(now.Add(-renewAfter), func(node string) bool {
+	before := now.Add(-renewAfter)
+	if s.History.HostJobsAreFull() { // The members need the room.
+		before = now
+	}
+	s.History.ForgetHosts(before, func(node string) bool {
 		s.gone[node] = !listed[node]
 		return s.gone[node] && goneBefore[node]
 	})

@@ -15,7 +15,11 @@ func (h *DB) ForgetHosts(before time.Time, gone func(node string) bool) {
 		return node != "" && isOld && gone(node)
 	}
 	_ = h.change(func() {
-		h.records.others.runs.expire(func(r *Run) bool { return r.HostJob && obsolete(r.Node, r.FinishedAt) })
+		for list := range h.records.others.runs.byJob {
+			if isHostList(list) {
+				h.records.others.runs.remove(list, func(k *record[Run]) bool { return obsolete(k.value.Node, k.value.FinishedAt) })
+			}
+		}
 		h.records.others.missed.expire(func(m *Missed) bool { return m.HostJob && obsolete(m.Node, m.At) })
 		for _, index := range h.notes.indexes {
 			index.expire(func(n *Note) bool { return n.aboutHostJob() && obsolete(n.Node, n.At) })

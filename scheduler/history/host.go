@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // Several hosts can each have their own job with the same name, and the cluster can have a shared job with that name
@@ -17,6 +18,27 @@ func (n *Note) aboutHostJob() bool { return n.HostJob || n.Kind == HostJobKind }
 
 // hostList names the part of a list that belongs to a host.
 func hostList(list, node string) string { return list + "\x00" + node }
+
+// isHostList reports whether a list of runs or missed firings belongs to a host.
+func isHostList(list string) bool { return strings.Contains(list, "\x00") }
+
+// listOfLastFailure keeps each host's newest failure of a job that runs on every node. All hosts share the job's list,
+// so the failure moves to the host's list once the runs of the other hosts displace it.
+func listOfLastFailure(k *record[Run], later []*record[Run]) string {
+	run := &k.value
+	wasOwnFiring := run.Holder == 0 && run.AloneSince.IsZero() && !run.Inferred && run.Node != ""
+	isReplaced := func(next *record[Run]) bool { return replacesFailure(&next.value, run) }
+	if run.Outcome != Failure || !wasOwnFiring || slices.ContainsFunc(later, isReplaced) {
+		return ""
+	}
+	return hostList(run.Job, run.Node)
+}
+
+// replacesFailure reports whether a later run takes the place of a failure as the result of the failure's host.
+func replacesFailure(later, failure *Run) bool {
+	hasResult := later.Outcome == Success || later.Outcome == Failure
+	return later.Node == failure.Node && hasResult && supersedesRun(later, failure)
+}
 
 func ofOtherHost(k *record[Run]) bool { return k.origin != "" && k.value.HostJob }
 
@@ -129,9 +151,11 @@ func (h *DB) HostJobs() (jobs []HostJob) {
 			jobs = append(jobs, HostJob{r.Node, r.Job})
 		}
 	}
-	for _, list := range h.notes.indexes[1].byJob {
-		if n := &list.items[len(list.items)-1].value; n.aboutHostJob() {
-			jobs = append(jobs, HostJob{n.Node, n.Job})
+	for _, index := range h.notes.indexes[withJob:] {
+		for _, list := range index.byJob {
+			if n := &list.items[len(list.items)-1].value; n.aboutHostJob() {
+				jobs = append(jobs, HostJob{n.Node, n.Job})
+			}
 		}
 	}
 	h.mu.RUnlock()

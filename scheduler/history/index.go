@@ -2,6 +2,8 @@ package history
 
 import (
 	"container/list"
+	"iter"
+	"maps"
 	"slices"
 	"time"
 )
@@ -26,8 +28,7 @@ func byValue[T any](compare func(a, b *T) int) func(a, b *record[T]) int {
 // with the most records loses its oldest record, so that a job that runs every second cannot evict the records of a
 // monthly job.
 type jobIndex[T any] struct {
-	perJob, total int
-
+	perJob int
 	// compare orders the records of a job. If it is nil, records stay in the order in which they were added.
 	compare func(a, b *record[T]) int
 	// evicted is called for each record that is removed.
@@ -36,52 +37,129 @@ type jobIndex[T any] struct {
 	// essential, and is kept no matter how many records follow. supersedes may be nil.
 	supersedes func(later, earlier *T) bool
 
-	count   int
+	// moveTo returns the list to which a record moves instead of being evicted from its full list, or "". later holds the
+	// records after it. moveTo may be nil.
+	moveTo func(k *record[T], later []*record[T]) string
+
+	// The lists of other hosts' own jobs have a separate limit, so that a large fleet cannot evict the records of the
+	// cluster's jobs. isHostList may be nil.
+	jobs, hostJobs budget
+	isHostList     func(list string) bool
+
 	changes uint64
 	byJob   map[string]*jobRecords[T]
+	// byOrigin counts the records of each other store in each list.
+	byOrigin map[string]map[*jobRecords[T]]int
+}
 
-	// bySize[n] lists the jobs with n records, least recently changed first, to find the largest quickly.
+// budget limits the total number of records in some lists.
+type budget struct {
+	total int
+	// perList raises the limit to this many records for each list on average, up to maxGrowth times total.
+	perList int
+
+	count, lists int
+	// bySize[n] holds the lists with n records, least recently changed first, to find the largest quickly.
 	bySize []*list.List
 }
 
+// maxGrowth bounds budget.perList.
+const maxGrowth = 8
+
+func (b *budget) limit() int { return min(max(b.total, b.perList*b.lists), maxGrowth*b.total) }
+
+// assured returns how many records of each list are safe from the limit, with the present number of lists.
+func (b *budget) assured() int { return b.limit() / max(1, b.lists) }
+
 // jobRecords holds the records of one job.
 type jobRecords[T any] struct {
-	job   string
-	items []*record[T]
-	at    *list.Element // in bySize[size]
-	size  int
+	job    string
+	items  []*record[T]
+	budget *budget
+	at     *list.Element // in budget.bySize[size]
+	size   int
 
 	version uint64 // value of changes at the last change to this job
 	trimmed bool   // a record was evicted because of a limit
 }
 
+// recordsPerHostJob is budget.perList for the jobs of other hosts. It leaves room for a success, and the failures since.
+const recordsPerHostJob = 4
+
 func newJobIndex[T any](perJob, total int, evicted func(*record[T])) *jobIndex[T] {
 	perJob, total = max(1, perJob), max(1, total)
 	return &jobIndex[T]{
-		perJob:  perJob,
-		total:   total,
-		evicted: evicted,
-		byJob:   make(map[string]*jobRecords[T]),
+		perJob:   perJob,
+		jobs:     budget{total: total},
+		hostJobs: budget{total: total, perList: recordsPerHostJob},
+		evicted:  evicted,
+		byJob:    make(map[string]*jobRecords[T]),
+		byOrigin: make(map[string]map[*jobRecords[T]]int),
 	}
 }
 
 // add inserts a record and evicts those that exceed a limit.
 func (s *jobIndex[T]) add(job string, item *record[T]) {
+	r := s.insert(job, item)
+	for b := r.budget; len(r.items) > s.perJob || b.count > b.limit(); {
+		r = s.fullest(b)
+		r.trimmed = true
+		i := s.oldestDispensable(r)
+		oldest := r.items[i]
+		if to := s.destination(r, i); to != "" {
+			s.detach(r, i)
+			s.add(to, oldest)
+		} else {
+			s.evict(r, i)
+		}
+	}
+}
+
+// destination returns the result of moveTo for a record. Records do not move out of the lists of hosts.
+func (s *jobIndex[T]) destination(r *jobRecords[T], i int) string {
+	if s.moveTo == nil || r.budget == &s.hostJobs {
+		return ""
+	}
+	return s.moveTo(r.items[i], r.items[i+1:])
+}
+
+// insert adds a record to its list, regardless of the limits.
+func (s *jobIndex[T]) insert(job string, item *record[T]) *jobRecords[T] {
 	r := s.byJob[job]
 	if r == nil {
-		r = &jobRecords[T]{job: job}
+		r = &jobRecords[T]{job: job, budget: &s.jobs}
+		if s.isHostList != nil && s.isHostList(job) {
+			r.budget = &s.hostJobs
+		}
+		r.budget.lists++
 		s.byJob[job] = r
 	}
 	r.items = append(r.items, item)
 	for i := len(r.items) - 1; s.compare != nil && i > 0 && s.compare(r.items[i-1], r.items[i]) > 0; i-- {
 		r.items[i-1], r.items[i] = r.items[i], r.items[i-1]
 	}
-	s.count++
+	s.tally(r, item, 1)
+	return r
+}
+
+// tally updates the counts after a record was added to a list or removed from it.
+func (s *jobIndex[T]) tally(r *jobRecords[T], k *record[T], change int) {
+	r.budget.count += change
 	s.reindex(r)
-	for len(r.items) > s.perJob || s.count > s.total {
-		r = s.fullest()
-		r.trimmed = true
-		s.evict(r, s.oldestDispensable(r))
+	if k.origin == "" {
+		return
+	}
+	lists := s.byOrigin[k.origin]
+	if lists == nil {
+		lists = make(map[*jobRecords[T]]int)
+		s.byOrigin[k.origin] = lists
+	}
+	lists[r] += change
+	if lists[r] == 0 {
+		delete(lists, r)
+	}
+	if len(lists) == 0 {
+		delete(s.byOrigin, k.origin)
 	}
 }
 
@@ -103,30 +181,32 @@ func (s *jobIndex[T]) isEssential(r *jobRecords[T], i int) bool {
 }
 
 // assured returns how many records of each job are safe from the limits, with the present number of jobs.
-func (s *jobIndex[T]) assured() int { return min(s.perJob, s.total/max(1, len(s.byJob))) }
+func (s *jobIndex[T]) assured() int { return min(s.perJob, s.jobs.assured(), s.hostJobs.assured()) }
 
 // reindex moves r to its list in bySize after a change, or removes it if it is empty.
 func (s *jobIndex[T]) reindex(r *jobRecords[T]) {
+	b := r.budget
 	s.changes++
 	r.version = s.changes
 	if r.at != nil {
-		s.bySize[r.size].Remove(r.at)
+		b.bySize[r.size].Remove(r.at)
 		r.at = nil
 	}
 	r.size = len(r.items)
-	if r.size > 0 {
-		for len(s.bySize) <= r.size {
-			s.bySize = append(s.bySize, list.New())
-		}
-		r.at = s.bySize[r.size].PushBack(r)
-	} else {
+	if r.size == 0 {
 		delete(s.byJob, r.job)
+		b.lists--
+		return
 	}
+	for len(b.bySize) <= r.size {
+		b.bySize = append(b.bySize, list.New())
+	}
+	r.at = b.bySize[r.size].PushBack(r)
 }
 
-func (s *jobIndex[T]) fullest() *jobRecords[T] {
-	for n := len(s.bySize) - 1; n > 0; n-- {
-		if e := s.bySize[n].Front(); e != nil {
+func (s *jobIndex[T]) fullest(b *budget) *jobRecords[T] {
+	for n := len(b.bySize) - 1; n > 0; n-- {
+		if e := b.bySize[n].Front(); e != nil {
 			return e.Value.(*jobRecords[T])
 		}
 	}
@@ -135,9 +215,14 @@ func (s *jobIndex[T]) fullest() *jobRecords[T] {
 
 func (s *jobIndex[T]) evict(r *jobRecords[T], i int) {
 	s.evicted(r.items[i])
+	s.detach(r, i)
+}
+
+// detach removes a record from its list.
+func (s *jobIndex[T]) detach(r *jobRecords[T], i int) {
+	k := r.items[i]
 	r.items = slices.Delete(r.items, i, i+1)
-	s.count--
-	s.reindex(r)
+	s.tally(r, k, -1)
 }
 
 // remove drops the records of a job for which match returns true.
@@ -201,13 +286,30 @@ func (s *jobIndex[T]) all(yield func(*record[T]) bool) {
 	}
 }
 
+// from iterates over the records of one origin, which is "" for this store.
+func (s *jobIndex[T]) from(origin string) iter.Seq[*record[T]] {
+	lists := maps.Keys(s.byOrigin[origin])
+	if origin == "" {
+		lists = maps.Values(s.byJob)
+	}
+	return func(yield func(*record[T]) bool) {
+		for r := range lists {
+			for _, k := range r.items {
+				if k.origin == origin && !yield(k) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // full reports whether older records of a job may have been evicted. Evictions by an earlier agent are not recorded, so
 // every job that is at a limit counts as full.
 func (s *jobIndex[T]) full(r *jobRecords[T]) bool {
 	if r.trimmed || r.size >= s.perJob {
 		return true
 	}
-	return s.count >= s.total && r.size >= s.fullest().size-1
+	return r.budget.count >= r.budget.limit() && r.size >= s.fullest(r.budget).size-1
 }
 
 // oldestOfFull iterates over the oldest record of each job that is full.

@@ -16,8 +16,17 @@ const MaxNoteData = 16 << 10
 // their own limits.
 type notes struct {
 	*changes
-	indexes [2]*jobIndex[Note] // without and with a job
+	indexes [3]*jobIndex[Note]
 }
+
+// The positions in notes.indexes.
+const (
+	withoutJob = iota
+	withJob
+	// jobValues holds the current values about jobs. They are never evicted, because a host that is still a member would
+	// lose its jobs. MaxHostJobs bounds them instead.
+	jobValues
+)
 
 // SkipKind is the Note.Kind of firings that were skipped on purpose. Package outcome defines the data.
 const SkipKind = "skip"
@@ -27,15 +36,25 @@ const NotesPerJob = 50
 
 func newNotes(c *changes) notes {
 	evicted := func(k *record[Note]) { c.evict(noteKey(k), Record{Note: &k.value}) }
-	withoutJob := newJobIndex(1000, 5000, evicted)
-	withJob := newJobIndex(NotesPerJob, 20_000, evicted)
-	n := notes{c, [2]*jobIndex[Note]{withoutJob, withJob}}
-	n.indexes[0].compare = byValue(compareNotes)
-	n.indexes[1].compare = byValue(compareNotes)
+	n := notes{changes: c}
+	n.indexes[withoutJob] = newJobIndex(1000, 5000, evicted)
+	n.indexes[withJob] = newJobIndex(NotesPerJob, 20_000, evicted)
+	n.indexes[jobValues] = newJobIndex(2*MaxHostJobs, 2*MaxHostJobs, evicted)
+	for _, index := range n.indexes {
+		index.compare = byValue(compareNotes)
+	}
 	return n
 }
 
-func (n notes) indexOf(note *Note) *jobIndex[Note] { return n.indexes[min(len(note.Job), 1)] }
+func (n notes) indexOf(note *Note) *jobIndex[Note] {
+	switch {
+	case note.Job == "":
+		return n.indexes[withoutJob]
+	case note.isCurrentValue():
+		return n.indexes[jobValues]
+	}
+	return n.indexes[withJob]
+}
 
 func (n notes) all(yield func(*record[Note]) bool) {
 	for _, index := range n.indexes {
@@ -117,7 +136,7 @@ func (n notes) add(k *record[Note]) bool {
 		}
 		index.remove(list, same)
 	}
-	if !n.makeRoomFor(k) {
+	if !n.makeRoomFor(k) || n.refuses(k) {
 		return false
 	}
 	k.arrival = n.nextArrival()

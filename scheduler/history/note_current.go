@@ -53,6 +53,23 @@ func (n notes) makeRoomFor(k *record[Note]) bool {
 	return true
 }
 
+// MaxHostJobs is how many descriptions and pauses of hosts' jobs a DB keeps.
+const MaxHostJobs = 100_000
+
+// refuses reports whether there is no room for a further current value of another node; mu is held.
+func (n notes) refuses(k *record[Note]) bool {
+	return k.origin != "" && n.indexOf(&k.value) == n.indexes[jobValues] && n.isFull()
+}
+
+func (n notes) isFull() bool { return n.indexes[jobValues].jobs.count >= MaxHostJobs }
+
+// HostJobsAreFull reports whether MaxHostJobs is reached, so that further jobs of other hosts remain unknown.
+func (h *DB) HostJobsAreFull() bool {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.notes.isFull()
+}
+
 // SetNote replaces a current value of this node, and sets the time of the note. See AddNote for the errors.
 func (h *DB) SetNote(n Note) error {
 	n.At = h.now()

@@ -162,7 +162,7 @@ func (h *DB) Records() []Record {
 func (h *DB) AssuredPerJob() int {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	assured := min(h.notes.indexes[0].assured(), h.notes.indexes[1].assured())
+	assured := min(h.notes.indexes[withoutJob].assured(), h.notes.indexes[withJob].assured())
 	for _, r := range h.records.both() {
 		assured = min(assured, r.runs.assured(), r.missed.assured())
 	}

@@ -32,6 +32,8 @@ func newRecordSet(c *changes, n notes, limits Limits) *recordSet {
 		r.started = startedRuns{byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run])}
 	}
 	b.others.runs.compare = compareEnds
+	b.others.runs.isHostList, b.others.missed.isHostList = isHostList, isHostList
+	b.others.runs.moveTo = listOfLastFailure
 	b.others.missed.compare = byValue(compareMissed)
 	// Only inferred runs are sorted by time. Other runs keep their order even if the clock is set back.
 	b.own.runs.compare = func(earlier, added *record[Run]) int {
@@ -72,7 +74,17 @@ func (b *recordSet) keepRun(k *record[Run], output []Line) {
 		b.outputs.add(k.value.ID, output)
 		b.writer.put(key{bucketOutput, k.value.ID}, output)
 	}
-	b.recordsOf(k.origin).runs.add(runList(k), k) // This comes last, because add may evict the record immediately.
+	b.indexRun(k) // This comes last, because the record may be evicted immediately.
+}
+
+// indexRun adds an ended run to its list. The run replaces an earlier failure that listOfLastFailure has kept.
+func (b *recordSet) indexRun(k *record[Run]) {
+	if k.origin != "" && !k.value.HostJob {
+		b.others.runs.remove(hostList(k.value.Job, k.value.Node), func(kept *record[Run]) bool {
+			return !kept.value.HostJob && compareEnds(kept, k) < 0 && replacesFailure(&k.value, &kept.value)
+		})
+	}
+	b.recordsOf(k.origin).runs.add(runList(k), k)
 }
 
 func (b *recordSet) evictRun(k *record[Run]) {
@@ -255,7 +267,7 @@ func (b *recordSet) loadRun(name string, data []byte) error {
 		return nil
 	}
 	b.setOrder(k, false)
-	b.recordsOf(k.origin).runs.add(runList(k), k)
+	b.indexRun(k)
 	return nil
 }
 

@@ -73,6 +73,8 @@ type Replica struct {
 	alarms  *Alarms
 	sweep   func()               // drops what is too old
 	marks   map[string]watermark // by origin
+
+	marksLeft int // by the last DropOldMarks
 }
 
 // watermark records how far this store has received the changes of one origin.
@@ -129,24 +131,37 @@ func (r *Replica) Marks() map[string]uint64 {
 	return marks
 }
 
-// MarksKept is how many origins DropOldMarks leaves.
+// MarksKept is how many origins DropOldMarks leaves, besides those of the members.
 const MarksKept = 512
 
 // DropOldMarks deletes the watermarks of the origins that have been silent longest, and returns those origins. Their
 // records are kept. The limit is needed because nodes exchange all their watermarks, and a node without a data
-// directory gets a new origin at each start.
-func (r *Replica) DropOldMarks() (origins []string) {
+// directory gets a new origin at each start. The newest origin of each member is exempt, or that member would keep
+// sending its history again. members is called only if a further origin has appeared, and must not call the DB.
+func (r *Replica) DropOldMarks(members func() []string) (origins []string) {
 	_ = r.change(func() {
-		if len(r.marks) <= MarksKept {
+		if len(r.marks) <= max(MarksKept, r.marksLeft) {
 			return
 		}
 		origins = slices.SortedFunc(maps.Keys(r.marks), func(a, b string) int {
 			return cmp.Or(r.marks[b].Received.Compare(r.marks[a].Received), cmp.Compare(a, b))
-		})[MarksKept:]
+		})
+		unseen := make(map[string]bool)
+		for _, name := range members() {
+			unseen[name] = true
+		}
+		origins = slices.DeleteFunc(origins, func(origin string) bool {
+			node := r.marks[origin].Node
+			isNewestOfMember := unseen[node]
+			delete(unseen, node)
+			return isNewestOfMember
+		})
+		origins = origins[min(len(origins), MarksKept):]
 		for _, origin := range origins {
 			delete(r.marks, origin)
 			r.writer.delete(clusterKey(kindWatermark, origin))
 		}
+		r.marksLeft = len(r.marks)
 	})
 	return origins
 }
@@ -205,8 +220,8 @@ func (r *Replica) running(origin string) (ids []string) {
 	if origin != "" { // This store's own batches are frequent, and need not search the runs of all hosts.
 		// Include the runs that LoseRuns has marked. That change is not replicated, so the receiver has to mark them
 		// itself.
-		for k := range r.records.others.runs.all {
-			if k.origin == origin && k.value.endUnknown() {
+		for k := range r.records.others.runs.from(origin) {
+			if k.value.endUnknown() {
 				ids = append(ids, k.value.ID)
 			}
 		}
@@ -245,20 +260,22 @@ func (r *Replica) search(origin string, after, upto uint64) (entries []Entry) {
 	for _, k := range of.started.byID {
 		add(k.origin, Entry{Number: k.number, Run: &k.value})
 	}
-	for k := range of.runs.all {
+	for k := range of.runs.from(origin) {
 		add(k.origin, Entry{Number: k.number, Run: &k.value})
 	}
 	for _, e := range r.records.corrections() {
 		add("", e)
 	}
-	for k := range of.missed.all {
+	for k := range of.missed.from(origin) {
 		add(k.origin, Entry{Number: k.number, Missed: &k.value})
 	}
 	for _, a := range r.alarms.byKey {
 		add(a.Origin, Entry{Number: a.Number, Alarm: &a.Alarm})
 	}
-	for k := range r.notes.all {
-		add(k.origin, Entry{Number: k.number, Note: &k.value})
+	for _, index := range r.notes.indexes {
+		for k := range index.from(origin) {
+			add(k.origin, Entry{Number: k.number, Note: &k.value})
+		}
 	}
 	slices.SortFunc(entries, byNumber)
 	return entries

@@ -183,6 +183,7 @@ func configOf(name string, store *history.DB) Config {
 		Answer:          func(string, json.RawMessage) (json.RawMessage, error) { return nil, nil },
 		Votes:           func(string) bool { return true },
 		Compared:        func(string) {},
+		Members:         func() []string { return nil },
 		Removed:         func(string) bool { return false },
 		Paused:          func([]history.ClusterPause) {},
 		Jobs:            func() []string { return nil },

@@ -64,6 +64,8 @@ type Config struct {
 	Compared func(node string)
 	// Overflowed is called instead of Compared for a confined worker that may have evicted records before sending them.
 	Overflowed func(node string)
+	// Members returns the names of the other nodes that are known to belong to the cluster. It must not call Store.
+	Members func() []string
 	// Removed reports whether a node is no longer a member, so that its runs are lost.
 	Removed func(node string) bool
 	// GivenUpAfter returns a shorter silence than a day after which a run counts as lost, or 0. It may be nil.
@@ -201,7 +203,8 @@ const goneAfter = 24 * time.Hour
 // lost: a node without a data directory forgets its runs when it restarts.
 func (r *Replicator) markSynced(node, origin string) {
 	r.synced.Store(origin, time.Now())
-	for _, old := range r.cfg.Store.Replica.DropOldMarks() { // Dropping marks during a fetch could make the fetch endless.
+	// Dropping marks during a fetch could make the fetch endless.
+	for _, old := range r.cfg.Store.Replica.DropOldMarks(r.cfg.Members) {
 		r.synced.Delete(old)
 	}
 	own, _ := r.cfg.Store.Origin()
