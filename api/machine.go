@@ -10,6 +10,10 @@ type Node struct {
 	Disk         *Disk         `json:"disk,omitempty"`         // absent without a dataDir
 	// LogBlocked says that the agent's log, or the output that it forwards for jobs, cannot be written at present.
 	LogBlocked bool `json:"log_blocked,omitempty"`
+	// TooManyHostJobs says that the agent has reached its limit for the hosts' own jobs, so further ones are unknown to it.
+	TooManyHostJobs bool `json:"too_many_host_jobs,omitempty"`
+	// Unfolded says that the agent has onProblem, but not onProblem.fold.
+	Unfolded bool `json:"unfolded,omitempty"`
 	// Undelivered lists the newest undelivered report of each receiver. An entry is removed after a successful
 	// delivery, after a day, or when the agent restarts.
 	Undelivered []Undelivered `json:"undelivered,omitempty"`

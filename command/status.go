@@ -115,6 +115,9 @@ func affectsExitCode(c *api.Condition) bool {
 	return c.IsProblem() && !c.Silenced && c.Kind != api.ConditionLongRunning
 }
 
+// foldFrom is the number of members above which status advises onProblem.fold.
+const foldFrom = 10
+
 func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, error) {
 	cluster, err := client.Cluster(ctx)
 	if err != nil {
@@ -132,6 +135,9 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	}
 	s.addJobs(jobs, e.Now())
 	s.Notes = append(s.Notes, expiringTokens(ctx, client, &cluster, e.Now())...)
+	if members := len(cluster.Peers) + 1; members > foldFrom && s.Node != nil && s.Node.Unfolded {
+		s.Notes = append(s.Notes, "a job that fails on many hosts sends one alert for each host; to get a single alert, set `fold: true` in onProblem")
+	}
 	switch {
 	case len(s.Troubles) > 0:
 		s.State = stateTrouble

@@ -79,6 +79,7 @@ func TestStatus(t *testing.T) {
 			c.Peers[0].CertificateExpires, c.Peers[0].CertificateRenewAt = inDays(7), inDays(4)
 		}), exitOK, "All is well."},
 		{"/node", api.Node{LogBlocked: true}, exitTrouble, "output is blocked"},
+		{"/node", api.Node{TooManyHostJobs: true}, exitTrouble, "more than 100,000 jobs"},
 		{"/ready", api.Health{Reason: "the agent is stopping"}, exitTrouble, "stopping"},
 	} {
 		answers := map[string]any{"/cluster": threeNodes(), "/jobs": job(api.Job{}), "/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{}}
@@ -93,6 +94,23 @@ func TestStatus(t *testing.T) {
 	}
 	run(t, map[string]string{envAddress: nobody}, "status").expect(t, exitTrouble, nil, []string{"cannot reach an agent"})
 	run(t, map[string]string{envAddress: nobody}, "status", "-format=json").expect(t, exitTrouble, []string{`"state": "trouble"`}, []string{"cannot reach an agent"})
+}
+
+func TestStatusAdvisesFoldingInALargeCluster(t *testing.T) {
+	t.Parallel()
+	for members, wantsAdvice := range map[int]bool{10: false, 11: true} {
+		large := threeNodes()
+		for len(large.Peers) < members-1 {
+			large.Peers = append(large.Peers, large.Peers[0])
+		}
+		answers := map[string]any{
+			"/cluster": large, "/node": api.Node{Unfolded: true}, "/jobs": []api.Job{},
+			"/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{},
+		}
+		r := run(t, map[string]string{envAddress: serve(t, answers)}, "status")
+		assert.Equal(t, exitOK, r.code, "exit code with %d members", members)
+		assert.Equal(t, wantsAdvice, strings.Contains(r.out, "fold: true"), "advice with %d members: %s", members, r.out)
+	}
 }
 
 func TestStatusShowsALostReportUntilOneArrives(t *testing.T) {

@@ -30,6 +30,7 @@ const (
 	codeDiskFull    = "disk-full"
 	codeOutput      = "output-dropped"
 	codeLog         = "log-blocked"
+	codeHostJobs    = "too-many-host-jobs"
 	codeIgnored     = "not-in-effect"
 	codeUndelivered = "undelivered"
 	codeMember      = "member"
@@ -60,6 +61,10 @@ func NodeTroubles(node *api.Node, warnings []api.Problem) (troubles []Problem) {
 	}
 	if node.LogBlocked {
 		add(codeLog, "The agent's log or standard output is blocked, so lines are dropped, and jobs that write there directly hang. Check the program that reads it.")
+	}
+	if node.TooManyHostJobs {
+		add(codeHostJobs, "The hosts have more than 100,000 jobs of their own, so further ones are not listed or monitored. "+
+			"Replace the jobs that many hosts have in common with EveryNode jobs.")
 	}
 	for _, w := range warnings {
 		if w.Ignored {

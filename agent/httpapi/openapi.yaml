@@ -1785,6 +1785,8 @@ components:
         certificates: {type: array, items: {$ref: "#/components/schemas/Certificate"}}
         disk: {$ref: "#/components/schemas/Disk"}
         log_blocked: {type: boolean, description: The log or the forwarded output of jobs cannot be written at present.}
+        too_many_host_jobs: {type: boolean, description: "The agent has reached its limit for the hosts' own jobs, so further ones are unknown to it."}
+        unfolded: {type: boolean, description: "The agent has `onProblem`, but not `onProblem.fold`."}
         undelivered: {type: array, items: {$ref: "#/components/schemas/Undelivered"}}
     Undelivered:
       type: object

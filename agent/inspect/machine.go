@@ -31,6 +31,10 @@ func (s LoadStatus) Errors() []api.Problem {
 // Machine returns the state of this node's disk, log, certificates and reports.
 func (in *Inspector) Machine() api.Node {
 	out := api.Node{Name: in.cfg.Node(), Certificates: in.cfg.Certificates(), LogBlocked: in.cfg.LogBlocked()}
+	out.TooManyHostJobs = in.cfg.History.HostJobsAreFull()
+	if onProblem := in.cfg.Current().OnProblem; onProblem != nil {
+		out.Unfolded = !onProblem.Fold
+	}
 	if u := in.cfg.Archive.Usage(); in.cfg.Durable {
 		out.Disk = &api.Disk{Used: u.Used, Limit: u.Limit, Free: u.Free, Full: u.DiskFull, Error: errorText(u.Err)}
 		out.Disk.OutputError = errorText(in.cfg.OutputError())

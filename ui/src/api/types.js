@@ -40,6 +40,8 @@
  * @property {Array<Certificate>} [certificates]
  * @property {Disk} [disk]
  * @property {boolean} [log_blocked]
+ * @property {boolean} [too_many_host_jobs]
+ * @property {boolean} [unfolded]
  * @property {Array<Undelivered>} [undelivered]
  */
 
