@@ -84,12 +84,13 @@ var mayImport = map[string][]string{
 	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},
 	"lease/consul":     {"lease", "internal/timing", "internal/lists"},
 	"lease/leasetest":  {"core", "store", "store/storetest", "election", "lease", "test/realstore", "test/testcluster", "test/testutil", "internal/timing"},
-	"scheduler":        {"core", "election", "scheduler/...", "store", "internal/notify", "internal/timing", "internal/sensitive", "internal/readfile", "internal/safefile", "internal/wallclock"},
+	"scheduler":        {"core", "election", "scheduler/...", "store", "internal/lists", "internal/notify", "internal/timing", "internal/sensitive", "internal/readfile", "internal/safefile", "internal/wallclock"},
 	// These two work on values, and can start nothing.
 	"scheduler/outcome": {"core", "election", "scheduler/history", "internal/timing"},
 	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/outcome", "internal/timing"},
 
-	"scheduler/jobspec": {"election", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/readfile", "internal/safefile", "internal/sensitive"},
+	"scheduler/jobspec":   {"election", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/lazyregexp", "internal/readfile", "internal/safefile", "internal/sensitive"},
+	"scheduler/valuefile": {"scheduler/history", "scheduler/jobspec", "scheduler/run", "internal/readfile"},
 
 	"scheduler/history/replication": {"election", "scheduler/history", "internal/notify", "internal/lists"},
 

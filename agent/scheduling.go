@@ -52,6 +52,7 @@ func newScheduling(b *base, c schedulingConfig, down *cleanupStack) (scheduling,
 		Durable:  b.durable(),
 		Events:   c.observe,
 
+		Archived:  c.storage.archive.RunsOfFiring,
 		BeforeEnd: c.readiness.CheckStepsAfter,
 	})
 	if err != nil {

@@ -25,6 +25,7 @@ const (
 	ConditionApproval  = "approval"   // a round waits for a decision
 	ConditionPaused    = "paused"     // a pause keeps the job from running
 	ConditionNodePause = "node-pause" // some nodes have paused the job, and another one runs it
+	ConditionWaiting   = "waiting"    // the job polls, and has found nothing yet
 	ConditionBlocked   = "blocked"    // a step does not run, because an earlier job has a problem
 
 	// ConditionLongRunning is a problem, but does not change the exit code of "yacron2 status": the run may be a service.
@@ -62,7 +63,8 @@ const (
 type Condition struct {
 	Kind   string  `json:"kind"`
 	Detail string  `json:"detail"`
-	At     Instant `json:"at,omitzero"` // when a failed run ended
+	At     Instant `json:"at,omitzero"`    // when a failed run ended
+	Until  Instant `json:"until,omitzero"` // for ConditionWaiting, the estimated time of the last poll
 	// Command is the command line that resolves the condition. Advice is the text to show before the command,
 	// such as "Once the cause is fixed".
 	Advice  string `json:"advice"`
@@ -80,7 +82,7 @@ type Condition struct {
 	BlockedBy string `json:"blocked_by,omitempty"`
 }
 
-// IsProblem reports whether something is wrong with the job. Pauses, approvals and blocked steps are not problems.
+// IsProblem reports whether something is wrong with the job. Pauses, approvals, polls and blocked steps are not problems.
 func (c *Condition) IsProblem() bool {
 	switch c.Kind {
 	case ConditionStopped, ConditionFailing, ConditionMissed, ConditionOverdue, ConditionLongRunning:

@@ -1,6 +1,9 @@
 package api
 
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // Job is one entry of GET /jobs.
 type Job struct {
@@ -107,8 +110,10 @@ type Parameter struct {
 	Name        string   `json:"name"`
 	Default     string   `json:"default"`
 	Description string   `json:"description,omitempty"`
-	Pattern     string   `json:"pattern,omitempty"` // a regular expression that the whole value must match, if set
-	Values      []string `json:"values,omitempty"`  // the allowed values; absent if any value is allowed
+	Pattern     string   `json:"pattern,omitempty"`  // a regular expression that the whole value must match, if set
+	Values      []string `json:"values,omitempty"`   // the allowed values; absent if any value is allowed
+	From        string   `json:"from,omitempty"`     // the earlier job that supplies the value in a round
+	Required    bool     `json:"required,omitempty"` // the job does not start without a value
 }
 
 // Owed are firings that could not run when they were due, and that are still to run.
@@ -143,6 +148,8 @@ const (
 	OutcomeCancelled = "cancelled"
 	// OutcomeLost marks a run that was in progress when the agent died. Its result is unknown.
 	OutcomeLost = "lost"
+	// OutcomeNotYet marks an attempt of a job with "poll" that has found nothing, and after which the job is polled again.
+	OutcomeNotYet = "not-yet"
 )
 
 // Run is one finished run.
@@ -172,6 +179,20 @@ type Run struct {
 	MaxRSSBytes int64    `json:"max_rss_bytes,omitempty"` // for the largest process; known only if it exceeds the agent's own usage
 	OutputLines uint64   `json:"output_lines,omitempty"`  // the number of captured lines; 0 if unknown
 	OutOfMemory bool     `json:"out_of_memory,omitempty"` // it failed, and exceeded its memoryLimit
+
+	Values *Values `json:"values,omitempty"`
+	// PollUntil is set if the job is polled again after this run. It estimates the time of the last poll.
+	PollUntil Instant `json:"poll_until,omitzero"`
+}
+
+// Values are the values that a run was started with, and the values that it has written.
+type Values struct {
+	Set      map[string]string `json:"set,omitempty"`      // the parameters that a user has set
+	Received map[string]string `json:"received,omitempty"` // the parameters that came from earlier jobs
+	Output   map[string]string `json:"output,omitempty"`   // from $YACRON2_OUTPUT
+	// Unknown lists the parameters that a user has set to values that are secret or too large. A repeat needs them again.
+	// The name "*" stands for all parameters without a value in Set.
+	Unknown []string `json:"unknown,omitempty"`
 }
 
 // Missed is a firing that did not run, and why.
@@ -190,7 +211,7 @@ type Missed struct {
 // Runs is the response to GET /jobs/{name}/runs.
 type Runs struct {
 	Name  string `json:"name"`
-	Runs  []Run  `json:"runs"` // 50 at most, oldest first
+	Runs  []Run  `json:"runs"` // 50 at most, oldest first, and then the newest poll of each firing without a result
 	Stats Stats  `json:"stats"`
 	// Missed is absent if nothing was missed.
 	Missed []Missed `json:"missed,omitempty"`
@@ -225,8 +246,9 @@ type Stats struct {
 	LastDuration *float64 `json:"last_duration"`
 }
 
-// StatsOf sums up runs, oldest first.
+// StatsOf sums up runs, oldest first. Polls do not count.
 func StatsOf(runs []Run) Stats {
+	runs = slices.DeleteFunc(slices.Clone(runs), func(r Run) bool { return !r.PollUntil.IsZero() })
 	s := Stats{Total: len(runs)}
 	var sum, lowest, highest float64
 	timed := 0

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timetext"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // flagSet holds the options of a command, and adds the kinds of values that several commands have.
@@ -64,6 +65,9 @@ func (f flagSet) parameters(usage string) map[string]string {
 	set := map[string]string{}
 	f.Func("set", usage, func(text string) error {
 		name, value, ok := strings.Cut(text, "=")
+		if !ok && jobspec.IsVariableName(name) {
+			return errors.New("expected NAME=VALUE: add the value of " + name)
+		}
 		if !ok || name == "" {
 			return errors.New("expected NAME=VALUE")
 		}

@@ -40,6 +40,7 @@
 //	upstream.go, catchup.go, retry*.go, last_failure.go  after, onMissed, retries, onlyIfLastSucceeded
 //	activity.go, presence.go                             whether a job counts as running
 //	loop_contact.go, loop_absence.go, recorded_end.go    lostAfter
+//	values.go, loop_values.go                            which record a step takes its values from
 //	replace.go                                           how a newer run cancels an older one
 //	request*.go, never_started.go                        manual starts, backfills and approvals
 //	slots.go, loop_slots.go                              shared limits
@@ -100,6 +101,7 @@
 //     the missed firings that follow these runs are not recorded.
 //   - The nodes on which earlier attempts have failed. If their records arrive late, a retry that moves to a
 //     different node starts slightly later.
+//   - The values that a step receives. The state says which attempt counts, and the step waits for its record.
 //   - A manual run in another lane. If its record arrives late, a retry runs that was no longer needed.
 //
 // # Glossary
@@ -107,6 +109,7 @@
 //   - Firing: an instant at which a job is due.
 //   - Chain: a job with a schedule and all steps after it. A job without steps is a chain of one.
 //   - First job: a job that starts its chain on a schedule. Step: a job with "after".
+//   - Source: an earlier job from which a step receives values.
 //   - Timetable: a schedule with its checksum.
 //   - Splay: a fixed delay between the time of a firing and when it becomes due.
 //   - State: what the nodes agree on about a chain. Copy: a state as one node last saw it.

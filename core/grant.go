@@ -102,7 +102,7 @@ func (p *planner) grant(r *Round, w *Work, j *Job) {
 	w.GrantTo(p.in.Agent.Holder, p.state.Token)
 	p.out.Starts = append(p.out.Starts, Start{
 		Entry:  Entry{Run: p.chain.run(r, w), Asked: w.Asked, Token: w.Token, Uses: j.Uses, ContactLimit: j.ContactLimit},
-		Origin: w.Origin, NotAfter: w.NotAfter,
+		Origin: w.Origin, NotAfter: w.NotAfter, Sources: p.chain.sourcesOf(r, w, j.Sources, p.in.Facts),
 	})
 	if j.needsSlots() {
 		p.out.Tickets = append(p.out.Tickets, p.ticket(r, w, j))

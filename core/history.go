@@ -14,18 +14,22 @@ type JobFacts struct {
 	// Ended lists the job's recent finished runs, oldest first, and Running lists its runs in progress. For a
 	// job that runs on every node, both contain only this node's runs.
 	Ended, Running []Record
+	// Kept lists further records of a source, in any order. They belong to open rounds, but may no longer be recent.
+	Kept []Record
 	// RunsHere is set if this agent is running the job, regardless of which state granted the run.
 	RunsHere bool
 }
 
 // Record is a run in the history.
 type Record struct {
+	ID             string
 	Firing, Asked  Time // as in Round and Work
 	Attempt        int
 	Node           string
 	Started, Ended Time   // Started is 0 if no start is known
 	Result         Result // 0 while it is running
 	Manual         bool   // a person has started it
+	RetryFollows   bool   // the run's node expected another attempt
 	NoRetry        bool   // as in Entry
 	Request        uint64 // as in Work
 	Inferred       bool   // another node has written the record from an outcome, so its times are estimates
@@ -64,6 +68,16 @@ func (f JobFacts) all(yield func(*Record) bool) {
 			}
 		}
 	}
+}
+
+// allWithKept is like all, and also yields Kept.
+func (f JobFacts) allWithKept(yield func(*Record) bool) {
+	for r := range f.all {
+		if !yield(r) {
+			return
+		}
+	}
+	JobFacts{Ended: f.Kept}.all(yield)
 }
 
 // standsFor returns the firings that this record proves to have been decided.

@@ -35,6 +35,8 @@ type Input struct {
 	Slots Slots
 	// Delivered holds the outcomes that have reached the history.
 	Delivered map[Outcome]bool
+	// ValuesAwaitedFor says how long each run has been in Decision.AwaitedValues.
+	ValuesAwaitedFor map[Run]Time
 	// Requests lists the user requests that this node has received and not yet answered.
 	Requests []Request
 

@@ -11,6 +11,10 @@ type Job struct {
 	Approval     bool     // the step waits for a user's approval and runs no process
 	SkipOnReject bool     // a rejected approval counts as skipped, not as failed
 
+	Sources       []string // the earlier jobs from which the step receives values
+	IsSource      bool     // a later step receives values from this job
+	HasParameters bool
+
 	Concurrency         Concurrency
 	OnMissed            OnMissed
 	Deadline            Time // startingDeadline: how late a firing may start; positive
@@ -52,6 +56,14 @@ func (j *Job) contactLimit() ContactLimit {
 		return ContactLimit{}
 	}
 	return j.ContactLimit
+}
+
+// sources returns nil for a removed job, for which j is nil.
+func (j *Job) sources() []string {
+	if j == nil {
+		return nil
+	}
+	return j.Sources
 }
 
 // queues reports whether a firing may wait beyond its deadline, either in the catch-up queue or for a slot.

@@ -33,6 +33,9 @@ func (f JobFacts) lastTellingRun(j *Job) (last *Record) {
 	var successStarted, successFiring Time // the latest values among the successful runs so far
 	for i := range f.Ended {
 		r := &f.Ended[i]
+		if j.Retry.Polls && r.RetryFollows {
+			continue
+		}
 		switch r.Result {
 		case Succeeded:
 			successStarted = max(successStarted, r.Started)

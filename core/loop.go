@@ -46,6 +46,7 @@ type Effects struct {
 	Cancel    []Run
 	Interrupt []Interruption
 	Confirm   []Holder // ask a majority how long these holders have been absent, then call Loop.AbsenceConfirmed
+	Recall    []Mark   // search the archive for the records of these jobs and firings, and call Loop.Touch if there are any
 	Forget    []Run    // remove from the journal; this needs no sync
 	Update    []string // update these keys in their stores; see Loop.Change
 	Sleep     Time     // the longest time until Ready must be called again; 0 means wait for an event
@@ -84,6 +85,7 @@ type trackedChain struct {
 	tickets       []Ticket
 	endsReported  []Run
 	foreignGrants []foreignGrant
+	valueWaits    map[Run]valueWait
 	awaitsRecords bool // see Decision.AwaitsRecords
 	decidedEarly  bool // the state has ClockRepair.DecidedEarly
 }

@@ -36,6 +36,7 @@ func (l *Loop) input(t *trackedChain, s *State) Input {
 		Roles: l.roles(t.chain, s), Facts: l.facts(t, s), OtherLanes: l.otherLanes(t),
 		Journal: t.journal, UnusedGrants: t.unusedGrants, Slots: l.slots.held, Delivered: t.published, Requests: t.requests,
 		AssignedFirings: t.assignedFirings, AssignmentRequests: t.assignmentRequests, JobIsInOtherChain: l.inOtherChain[t.key],
+		ValuesAwaitedFor: t.valuesAwaitedFor(l.clock),
 	}
 	if t.chain.lane() == Shared {
 		in.OutvotedUntil = l.cluster.OutvotedUntil()
@@ -102,6 +103,9 @@ func (l *Loop) facts(t *trackedChain, s *State) (facts map[string]JobFacts) {
 	for r, w := range s.Rounds.all() {
 		if w.Phase != Settled && (anyJobMayStart || !t.chain.isOutOfReach(r, w)) {
 			add(w.Job)
+			for _, source := range t.chain.jobOf(r, w).sources() {
+				add(source)
+			}
 		}
 	}
 	return facts

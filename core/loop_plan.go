@@ -101,6 +101,7 @@ func (l *Loop) plan(t *trackedChain, s State, leaseToken uint64) Decision {
 	t.endsReported = t.endedRuns()
 	t.decidedEarly = len(d.State.Clocks.DecidedEarly) > 0
 	t.awaitsRecords = d.AwaitsRecords
+	l.updateValueWaits(t, d.AwaitedValues)
 	t.wake = d.Wake
 	if d.OwnsState {
 		t.nextFiring = t.chain.dueAt(d.State.Progress.Next)

@@ -26,6 +26,8 @@ type Decision struct {
 	OwnsState bool
 	// AwaitsRecords is set if the record of another node's run could change the decision.
 	AwaitsRecords bool
+	// AwaitedValues holds the runs that are ready except for values, with the jobs whose records they lack.
+	AwaitedValues map[Run][]string
 	// Wake is when to plan again if nothing else changes. 0 means never.
 	Wake Time
 }
@@ -35,6 +37,7 @@ type Start struct {
 	Entry
 	Origin   Origin
 	NotAfter Time // as in Work
+	Sources  []Source
 }
 
 // Plan returns the next state of a chain. It changes none of its arguments, and equal arguments give equal

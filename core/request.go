@@ -53,11 +53,16 @@ type Request struct {
 	// depends on several of these jobs runs only once. If With includes Job, the request starts nothing
 	// itself, and so never waits for a slot.
 	With []string
-	// NoRetry is set if the job has parameters, because only this request has their values.
+	// NoRetry is set if the user has set parameters, unless the job polls.
 	NoRetry bool `json:"Once"`
 	// Ended holds the results of the other jobs in the round of Firing, in case the state no longer has that
 	// round.
 	Ended map[string]Result
+	// EndedAsked holds the Work.Asked of the results in Ended, for the jobs that are sources. A source is absent if
+	// its result is only presumed from the lack of a record.
+	EndedAsked map[string]Time `json:",omitempty"`
+	// Sources lists the sources of Job whose values the user has not supplied.
+	Sources []string `json:",omitempty"`
 	// PassedOver is set if the history records that the job did not start in the round of Firing. It is used
 	// when the state no longer contains that round.
 	PassedOver bool `json:"Passed"`
@@ -89,6 +94,7 @@ const (
 	NotWaiting   // the approval is not pending, or there is no pending retry
 	NotReached   // the step depends on unfinished work or a missing approval, so a Backfill needs Again
 	Unconfirmed  // the store did not answer within RequestLimit, or has lost writes; the request may have been applied
+	NoValues     // the node lacks the record of one of Request.Sources
 )
 
 // Answer is the reply to a request.

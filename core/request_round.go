@@ -108,6 +108,11 @@ func (p *planner) requestedRound(q Request) *Round {
 	if r := p.state.Rounds.At(q.Firing); r != nil {
 		return r
 	}
+	return p.state.Rounds.Insert(p.restoredRound(q))
+}
+
+// restoredRound returns the round of a request whose firing has no open round.
+func (p *planner) restoredRound(q Request) Round {
 
 	r := Round{Firing: q.Firing}
 	for _, j := range p.chain.Jobs {
@@ -115,6 +120,11 @@ func (p *planner) requestedRound(q Request) *Round {
 		switch {
 		case q.Ended[j.Name] != 0:
 			w.Phase, w.Result = Settled, q.Ended[j.Name]
+			asked, isRecorded := q.EndedAsked[j.Name]
+			w.Asked = asked
+			if j.IsSource && !isRecorded && w.Result.provesNoStart() {
+				w.Cause = NoTrace
+			}
 		case q.Action == StartRound && !j.Disabled:
 			w.Asked, w.AfterSum = p.in.Now, AfterSum(j.After)
 			if !j.isStep() {
@@ -125,7 +135,7 @@ func (p *planner) requestedRound(q Request) *Round {
 		}
 		r.Work = append(r.Work, w)
 	}
-	return p.state.Rounds.Insert(r)
+	return r
 }
 
 // moveRequestedWorkLast restores the dependency order of a round that began with different job definitions.

@@ -11,6 +11,9 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 		}
 	}
 	if !leftToOwner {
+		if p.lacksValues(q) {
+			return nil, NoValues
+		}
 		if reply := p.replaceForRequest(q, j); reply != Accepted {
 			return nil, reply
 		}

@@ -12,6 +12,7 @@ type Retry struct {
 	Multiplier                 float64
 	Jitter                     float64 // the fraction of the delay that varies between runs, from 0 to 1
 	Interrupted                bool    // the job is safe to repeat, so a lost run counts as a failed attempt
+	Polls                      bool    // an attempt that is retried has only said "not yet"
 	Elsewhere                  bool    // a different node should run the next attempt
 }
 

@@ -21,6 +21,7 @@ var waitRules = []struct {
 	{"wait-delayed-run", waitsForDelayedRun},
 	{"wait-replace", cancelsRunsAndWaits},
 	{"wait-running", waitsForRunningJob},
+	{"wait-values", waitsForValues},
 }
 
 // mustWait applies the waitRules.

@@ -59,9 +59,11 @@ func (p *planner) conclude(r *Round, w *Work) {
 	if !w.WasGranted && p.state.Fence.covers(r, w) {
 		w.end(Unknown, Fenced) // A lost write may have started or ended this work.
 	}
-	p.updateLastFailure(r, w)
 	j := p.chain.jobOf(r, w)
 	retried := isRetried(r, w, j, w.Result)
+	if isPoll := retried && j.Retry.Polls; !isPoll {
+		p.updateLastFailure(r, w)
+	}
 	p.addOutcome(r, w, !retried)
 	if retried {
 		*w = nextAttempt(r, w, j)

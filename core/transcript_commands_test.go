@@ -46,6 +46,8 @@ func (w *world) command(name string, args []string) {
 		w.clusterChanged()
 	case "cancel":
 		w.cancel(args[0])
+	case "replicate":
+		w.replicate(slices.Contains(args, "inferred"))
 	case "backup":
 		w.backUp()
 	case "lose-writes":
@@ -111,6 +113,15 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 			j.every = hours(w.parseDuration(value) / hour)
 		case "after":
 			j.After = strings.Split(value, ",")
+		case "from":
+			j.Sources = strings.Split(value, ",")
+			for _, source := range w.jobs {
+				source.IsSource = source.IsSource || slices.Contains(j.Sources, source.Name)
+			}
+		case "polls":
+			j.Retry.Polls, j.Retry.Interrupted = true, true
+		case "parameters":
+			j.HasParameters = true
 		case "allDone":
 			j.AllDone = true
 		case "approval":
@@ -164,12 +175,26 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 	return j
 }
 
-// parseRequest reads ACTION JOB [FIRING [again]].
+// parseRequest reads ACTION JOB [FIRING [again] [JOB=RESULT[@[ASKED]]]...].
 func (w *world) parseRequest(args []string) Request {
 	actions := map[string]Action{"start": StartJob, "backfill": Backfill, "approve": Approve, "reject": Reject, "cancel-retries": CancelRetries}
 	q := Request{Action: actions[args[0]], Job: args[1], At: w.now, Again: slices.Contains(args, "again")}
 	if len(args) > 2 {
 		q.Firing = w.parseTime(args[2])
+	}
+	results := map[string]Result{"succeeded": Succeeded, "failed": Failed, "skipped": Skipped}
+	for _, arg := range args {
+		job, text, isResult := strings.Cut(arg, "=")
+		if !isResult {
+			continue
+		}
+		result, asked, isRecorded := strings.Cut(text, "@")
+		put(&q.Ended, job, results[result])
+		if isRecorded && asked != "" {
+			put(&q.EndedAsked, job, w.parseTime(asked))
+		} else if isRecorded {
+			put(&q.EndedAsked, job, 0)
+		}
 	}
 	return q
 }
@@ -237,6 +262,6 @@ var (
 	}
 	replyNames = map[Reply]string{
 		Accepted: "accepted", NoSuchJob: "no such job", StillRunning: "still running", HasRun: "has run", MayHaveRun: "may have run",
-		NotWaiting: "not waiting", NotReached: "not reached", Unconfirmed: "unconfirmed",
+		NotWaiting: "not waiting", NotReached: "not reached", Unconfirmed: "unconfirmed", NoValues: "no values",
 	}
 )

@@ -2,6 +2,7 @@ package core
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
 	"slices"
 )
@@ -110,7 +111,7 @@ func (n *node) ask(q Request) {
 		if c.job(q.Job) == nil {
 			continue
 		}
-		q.ID, q.Chain = n.newID(), c.Key
+		q.ID, q.Chain, q.Sources = n.newID(), c.Key, c.job(q.Job).Sources
 		if n.cutOff {
 			q.Chain = Alone.Key(name)
 		}
@@ -157,6 +158,9 @@ func (n *node) Facts(_ Lane, job string) JobFacts {
 	for _, r := range n.runs {
 		arrived := r.node == n || r.node.stillHeard || r.AloneSince != 0 && !r.node.cutOff && !n.cutOff
 		record := r.Record
+		if r.run.Job == job && r.copied != nil {
+			facts.Kept = append(facts.Kept, *r.copied)
+		}
 		switch {
 		case r.run.Job != job || !arrived:
 		case r.Result != 0:
@@ -250,12 +254,17 @@ func (n *node) interrupt(i Interruption) {
 }
 
 func (n *node) start(s Start) {
-	n.print(n, "start", formatRun(s.Run, s.Firing))
+	text := formatRun(s.Run, s.Firing)
+	for _, source := range s.Sources {
+		text += fmt.Sprintf(" [%s: %s]", source.Job, []string{"did not run", source.Record, "not arrived", "never known"}[source.Status])
+	}
+	n.print(n, "start", text)
 	j := n.loaded[s.Job]
 	r := &testRun{
 		Record: Record{Firing: s.Firing, Asked: s.Asked, Attempt: s.Attempt, Started: n.now, Manual: s.Origin == Manual, Node: n.name, Request: s.Request},
 		run:    s.Run, node: n, endsAt: n.uptime + j.takes, result: Succeeded,
 	}
+	r.ID = "run of " + formatTime(n.now) + " on " + n.name
 	if j.fails > 0 {
 		j.fails--
 		r.result = Failed
@@ -274,6 +283,7 @@ func (n *node) endRuns() (ended bool) {
 			continue
 		}
 		r.Result, r.Ended = r.result, n.now
+		r.RetryFollows = n.loop.NextAttempt(r.run, r.result, n.now) != 0
 		r.SeenToEnd = r.AloneSince == 0 && !n.loaded[r.run.Job].escapes()
 		if e, ok := n.journal[r.run]; ok {
 			e.Result, e.EndedAt = r.result, n.now

@@ -52,6 +52,7 @@ type testRun struct {
 	node   *node
 	endsAt Time // an uptime
 	result Result
+	copied *Record // what the other nodes have of it in JobFacts.Kept
 }
 
 func newWorld(t *testing.T) *world {
@@ -155,6 +156,15 @@ func (w *world) passTime(until Time) {
 		w.countAbsence(step)
 		w.settle()
 	}
+}
+
+// replicate gives the other nodes the present records, or inferred ones.
+func (w *world) replicate(inferred bool) {
+	for _, r := range w.runs {
+		r.copied = new(r.Record)
+		r.copied.Inferred = inferred
+	}
+	w.clusterChanged()
 }
 
 func (w *world) cancel(job string) {

@@ -112,7 +112,7 @@ func (cs Chains) requestFor(a *Approval, open *openRounds) (core.Request, histor
 		if allowed, replaces := past.mayDecideAgain(gate); allowed && isInformed {
 			q.Again = true
 			q.Replaces = millis(replaces)
-			q.Ended = past.results()
+			past.describeIn(&q)
 		}
 	}
 	record := a.record(gate.OnReject, cs.now())
@@ -183,7 +183,8 @@ func (cs Chains) notWaiting(e *trackedJob, at time.Time) error {
 	if decision := cs.decisionOn(e, at); decision != nil {
 		return fmt.Errorf("%w: %s", ErrNotWaiting, cmp.Or(decision.FailReason, cmp.Or(decision.Notes...)))
 	}
-	if past := cs.plan.pastRound(e.chain, at); past.wasFenced(e.name) && past.mayHaveWaitedAt(e.job, past.results()) {
+	past := cs.plan.pastRound(e.chain, at)
+	if ended, _ := past.results(); past.wasFenced(e.name) && past.mayHaveWaitedAt(e.job, ended) {
 		return fmt.Errorf("%w: the cluster has lost data, so this round may already have been decided. "+
 			"If the steps after it have not run, add -again", ErrNotWaiting)
 	}

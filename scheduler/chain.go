@@ -142,6 +142,8 @@ func rulesOf(j *jobspec.Job, l core.Lane) *core.Job {
 		Concurrency:  concurrencies[j.ConcurrencyPolicy], OnMissed: catchUps[j.OnMissed], Uses: limitNames(j.Uses),
 		ContactLimit: contactLimitOf(j, l),
 	}
+	out.Sources, out.IsSource, out.HasParameters = j.Sources(), j.IsSource, len(j.Parameters) > 0
+	out.Retry.Polls = j.Poll != nil
 	out.Retry.Elsewhere = j.RetriesElsewhere()
 	out.Retry.Interrupted = retriesInterrupted(j, l)
 	return out

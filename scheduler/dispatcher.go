@@ -39,7 +39,9 @@ type DispatcherConfig struct {
 	Stdout, Stderr io.Writer
 	// Output stores the complete captured output of runs. If it is nil, only the last lines are kept.
 	Output *output.Store
-	// TempDir is the directory for very long lines of output; "" means the system's.
+	// Archived returns the archived runs of a job for a firing. It may be nil.
+	Archived func(ctx context.Context, job string, firing time.Time) ([]*history.Run, error)
+	// TempDir is the directory for very long lines of output, and for values that jobs write; "" means the system's.
 	TempDir string
 	// Synced reports whether this node has the records and pauses of all reachable nodes. Legacy returns the
 	// most recent scheduling progress that a version before 0.3 saved on any node. Neither may block, and both

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"os"
 	"os/user"
 	"runtime"
@@ -11,12 +12,14 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/valuefile"
 )
 
 // ownNames are the variables that the agent sets for its jobs. If the agent was itself started as a job,
 // the values that it inherited do not apply to its own jobs.
 var ownNames = []string{
 	"YACRON2_JOB_NAME", "YACRON2_FIRING", "YACRON2_ATTEMPT", run.IDVariable, "YACRON2_NODE", "YACRON2_FENCING_TOKEN",
+	"YACRON2_DATE", valuefile.Variable,
 }
 
 // serviceNames are systemd's variables for the agent. With them a job could send notifications as the
@@ -82,13 +85,13 @@ func mergeVariables(env []string) []string {
 
 // environment returns the full environment of an instance, layered in this order: inherited variables, account
 // variables, configured variables, and variables set by the agent.
-func (inst *instance) environment(host runHost) []string {
+func (inst *instance) environment(host runHost, started time.Time) []string {
 	job, r := inst.job, &inst.record
 	inherited, account := host.environ, accountVariables(job.RunAs)
 	if job.Crontab != nil {
 		inherited, account = nil, nil
 	}
-	configured := slices.Concat(account, job.Environment, inst.parameters)
+	configured := slices.Concat(account, job.Environment, inst.received, inst.parameters)
 	env := make([]string, 0, len(inherited)+len(configured)+len(ownNames))
 	env = withoutVariables(append(env, inherited...), job.WithheldEnv)
 	for _, v := range configured {
@@ -96,6 +99,8 @@ func (inst *instance) environment(host runHost) []string {
 	}
 	env = append(env, "YACRON2_JOB_NAME="+job.Name, "YACRON2_ATTEMPT="+strconv.Itoa(r.Attempt),
 		run.IDVariable+"="+r.ID, "YACRON2_NODE="+host.node)
+	date := cmp.Or(r.Firing, started).In(cmp.Or(job.Location, time.UTC)).Format(time.DateOnly)
+	env = append(env, "YACRON2_DATE="+date, valuefile.Variable+"="+cmp.Or(r.OutputFile, os.DevNull))
 	if !r.Firing.IsZero() {
 		env = append(env, "YACRON2_FIRING="+r.Firing.Format(time.RFC3339))
 	}
@@ -113,7 +118,7 @@ func (inst *instance) reportedEnvironment(host runHost) []string {
 	if !hasRunReports(inst.job) || len(inst.job.Environment) == 0 {
 		return nil
 	}
-	return inst.environment(host)
+	return inst.environment(host, inst.record.StartedAt)
 }
 
 // hasRunReports reports whether any outcome of a run is reported anywhere.

@@ -21,7 +21,7 @@ func TestEnvironment(t *testing.T) {
 	at := time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC)
 	h.cfg.Environ = inheritedEnvironment([]string{"A=1", "B=2", "A=3", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "NOTHING", "=x",
 		"NOTIFY_SOCKET=/run/x", "WATCHDOG_USEC=1", "WATCHDOG_PID=1", "LISTEN_FDS=1", "LISTEN_PID=1", "LISTEN_FDNAMES=x",
-		"YACRON2_FIRING=old", "YACRON2_FENCING_TOKEN=9", "YACRON2_HTTP_TOKEN=kept"})
+		"YACRON2_FIRING=old", "YACRON2_OUTPUT=/old", "YACRON2_FENCING_TOKEN=9", "YACRON2_HTTP_TOKEN=kept"})
 	for name, c := range map[string]struct {
 		job  jobspec.Job
 		inst *instance
@@ -29,26 +29,26 @@ func TestEnvironment(t *testing.T) {
 	}{
 		"manual": {jobspec.Job{Name: "j"}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
-			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
+			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b", "YACRON2_DATE=2031-02-05", "YACRON2_OUTPUT=" + os.DevNull}},
 		"everything": {jobspec.Job{Name: "j", RunAs: &jobspec.RunAs{UID: &uid, Login: "joe", Home: "/home/joe", Shell: "/bin/zsh"},
 			Environment: []jobspec.EnvVar{{Key: "B", Value: "5"}, {Key: "C", Value: "x=y"}, {Key: "HOME", Value: "/srv"}, {Key: "YACRON2_NODE", Value: "forged"}}},
 			&instance{record: history.Run{ID: "r1", Attempt: 3, Token: 12, Firing: at}}, []string{
 				"A=3", "B=5", "HOME=/srv", "LOGNAME=joe", "SHELL=/bin/zsh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "USER=joe",
 				"C=x=y", "YACRON2_NODE=b", "YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=3", "YACRON2_RUN_ID=r1",
-				"YACRON2_FIRING=2031-02-03T04:05:06Z", "YACRON2_FENCING_TOKEN=12"}},
+				"YACRON2_DATE=2031-02-03", "YACRON2_OUTPUT=" + os.DevNull, "YACRON2_FIRING=2031-02-03T04:05:06Z", "YACRON2_FENCING_TOKEN=12"}},
 		"no account": {jobspec.Job{Name: "j", RunAs: &jobspec.RunAs{UID: &uid}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
-			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
+			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b", "YACRON2_DATE=2031-02-05", "YACRON2_OUTPUT=" + os.DevNull}},
 		"secrets of the agent": {jobspec.Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box",
-			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
+			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b", "YACRON2_DATE=2031-02-05", "YACRON2_OUTPUT=" + os.DevNull}},
 		"a secret that the job lists": {jobspec.Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []jobspec.EnvVar{{Key: "A", Value: "9"}}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "A=9",
-			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b"}},
+			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b", "YACRON2_DATE=2031-02-05", "YACRON2_OUTPUT=" + os.DevNull}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.inst.job = &c.job
-			got := c.inst.environment(h.runs.runHost())
+			got := c.inst.environment(h.runs.runHost(), at.AddDate(0, 0, 2))
 			equal(t, "environment", got, c.want)
 		})
 	}

@@ -93,28 +93,36 @@ func (r pastRound) isFirstPass(asked time.Time) bool {
 	})
 }
 
-// results returns core.Request.Ended. Only a job with evidence of a success lets the steps after it run.
-func (r pastRound) results() map[string]core.Result {
-	ended := make(map[string]core.Result, len(r.chain.members))
+// describeIn adds the results of the round to a request that may reopen it.
+func (r pastRound) describeIn(q *core.Request) { q.Ended, q.EndedAsked = r.results() }
+
+// results returns core.Request.Ended and EndedAsked. Only a job with evidence of a success lets the steps after it run.
+func (r pastRound) results() (ended map[string]core.Result, sources map[string]core.Time) {
+	ended, sources = make(map[string]core.Result, len(r.chain.members)), make(map[string]core.Time)
 	repeated := make(map[string]time.Time, len(r.chain.members))
 	for _, e := range r.chain.members {
 		var since time.Time // A repeat of a job voids the earlier results of the steps after it.
 		for _, before := range e.job.After {
 			since = timing.Later(since, repeated[before])
 		}
-		result, asked := r.newestResult(e.job, since)
+		result, asked := r.recordedResult(e.job, since)
 		repeated[e.name] = asked
+		if result != 0 && e.job.IsSource {
+			sources[e.name] = millis(asked)
+		}
+		if result == 0 {
+			result = r.presumedResult(e.job)
+		}
 		if result != 0 {
 			ended[e.name] = result
 		}
 	}
-	return ended
+	return ended, sources
 }
 
-// newestResult returns the job's latest result in the round, and the time at which that execution was
-// requested. It ignores executions requested before since. The result is 0 if its record may have been
-// dropped.
-func (r pastRound) newestResult(job *jobspec.Job, since time.Time) (result core.Result, asked time.Time) {
+// recordedResult returns the job's latest result in the round, and the time at which that execution was
+// requested. It ignores executions requested before since. The result is 0 if no record shows it.
+func (r pastRound) recordedResult(job *jobspec.Job, since time.Time) (result core.Result, asked time.Time) {
 	for _, o := range slices.Backward(r.outbox) {
 		if o.Job == job.Name && o.Firing == millis(r.at) && o.Final && o.Asked >= millis(since) {
 			return o.Result, timeOf(o.Asked)
@@ -134,18 +142,27 @@ func (r pastRound) newestResult(job *jobspec.Job, since time.Time) (result core.
 		return core.Blocked, since
 	case job.SwitchedOff(), slices.ContainsFunc(skips, isSkipped):
 		return core.Skipped, since
-	case !r.history.RunsSince(job.Name).Before(r.at):
-		return 0, since
-	case job.IsStep() && r.miss(job.Name) == nil: // It may have joined the chain later.
-		return core.Skipped, since
+	case r.miss(job.Name) != nil && r.history.RunsSince(job.Name).Before(r.at):
+		return core.Missed, since
 	}
-	return core.Missed, since
+	return 0, since
+}
+
+// presumedResult returns the result of a job without a record in the round. It is 0 if the record may have been dropped.
+func (r pastRound) presumedResult(job *jobspec.Job) core.Result {
+	switch {
+	case !r.history.RunsSince(job.Name).Before(r.at):
+		return 0
+	case job.IsStep(): // It may have joined the chain later.
+		return core.Skipped
+	}
+	return core.Missed
 }
 
 // mayDecideAgain implements "with -again, you can replace a rejection, or decide a round that has stopped at the approval
 // without asking". It also returns core.Request.Replaces.
 func (r pastRound) mayDecideAgain(gate *jobspec.Job) (allowed bool, replaces time.Time) {
-	ended := r.results()
+	ended, _ := r.results()
 	for _, before := range gate.After {
 		if run := r.history.Attempt(before, r.at, r.scope); run != nil {
 			replaces = timing.Later(replaces, run.Repeat)

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -30,12 +31,7 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 		facts.RunsHere = facts.RunsHere || inst.request == nil
 	}
 	r.history.VisitRuns(e.name, r.plan.scope(e.lastJob), func(run *history.Run) {
-		record := core.Record{
-			Firing: millis(run.Firing), Asked: millis(run.Repeat), Attempt: run.Attempt,
-			Started: millis(run.StartedAt), Ended: millis(run.FinishedAt), Result: outcome.ResultOf(run.Outcome),
-			Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
-			Node: run.Node, Request: run.Request, SeenToEnd: run.SeenToEnd,
-		}
+		record := recordOf(run)
 		if run.Outcome != "" {
 			record.NoRetry = isFinalAttempt(e.lastJob, run, e.chained())
 			facts.Ended = append(facts.Ended, record)
@@ -45,7 +41,19 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 		record.FormerState = run.Local || run.StartedAt.Before(e.moved)
 		facts.Running = append(facts.Running, record)
 	})
+	for _, k := range e.kept {
+		facts.Kept = append(facts.Kept, recordOf(k.Run))
+	}
 	return facts
+}
+
+func recordOf(run *history.Run) core.Record {
+	return core.Record{
+		ID: run.ID, Firing: millis(run.Firing), Asked: millis(run.Repeat), Attempt: run.Attempt,
+		Started: millis(run.StartedAt), Ended: millis(run.FinishedAt), Result: outcome.ResultOf(run.Outcome),
+		Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
+		Node: run.Node, Request: run.Request, SeenToEnd: run.SeenToEnd, RetryFollows: !run.RetryAt.IsZero() || run.IsPoll(),
+	}
 }
 
 // contactWith returns core.Record.Contact for a run of a job on a node.
@@ -104,6 +112,7 @@ func (r *roles) runsUnseenOn(job string, l core.Lane) string {
 func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	sources := make(map[*trackedJob][]*history.Run)
 	for _, n := range news {
 		if n.Run == nil {
 			continue
@@ -115,14 +124,25 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 		if n.Run.SeenToEnd && d.loop.RecordArrived(e.chain.key(), d.clock.reading()) {
 			d.wakeLoop()
 		}
+		if e.job.IsSource && !n.Dropped {
+			sources[e] = append(sources[e], n.Run)
+		}
 		usesFallback := !n.Run.AloneSince.IsZero() || e.chain.fallback.Used()
 		mayBeOfLostState := !n.Run.Firing.IsZero() && millis(n.Run.Firing) <= e.chain.loaded
-		if usesFallback || mayBeOfLostState || n.Dropped || e.awaitsRecord {
+		if usesFallback || mayBeOfLostState || n.Dropped || e.awaitsRecord || d.awaitsValues(e.chain) {
 			e.awaitsRecord = false
 			d.plan.touch(e.chain)
 			d.wakeLoop()
 		}
 	}
+	for e, runs := range sources {
+		d.plan.keep(e, runs...)
+	}
+}
+
+// awaitsValues reports whether work of a chain waits for a record. Only a chain with steps has such work.
+func (d *Dispatcher) awaitsValues(c *jobChain) bool {
+	return len(c.members) > 1 && slices.ContainsFunc(c.keys(), d.loop.AwaitsValues)
 }
 
 // RecordDelay implements core.Cluster.

@@ -263,10 +263,11 @@ func withJobSet(id string, v *election.View) *election.View {
 // cluster has three agents. Those that are connected get each other's states and records after a millisecond.
 type cluster struct {
 	*sharedStore
-	a, b, c *harness
-	t       *testing.T
-	jobs    []*jobspec.Job
-	apart   []*harness // each is cut off from all others
+	a, b, c      *harness
+	t            *testing.T
+	jobs         []*jobspec.Job
+	apart        []*harness // each is cut off from all others
+	losesRecords bool       // the nodes share only the states
 }
 
 // inCluster runs a test in fake time with three agents that begin has yet to start.
@@ -301,12 +302,15 @@ func (c *cluster) nodes() []*harness { return []*harness{c.a, c.b, c.c} }
 
 // exchange does the work of the replicator and of the store's watch.
 func (c *cluster) exchange() {
-	var connected []*harness
+	var connected, senders []*harness
 	c.locked(func() {
 		connected = slices.DeleteFunc(c.nodes(), func(h *harness) bool { return slices.Contains(c.apart, h) })
+		if !c.losesRecords {
+			senders = connected
+		}
 	})
 	for _, to := range connected {
-		for _, from := range connected {
+		for _, from := range senders {
 			for origin := range from.history.Replica.Marks() {
 				b := from.history.Replica.Batch(origin, to.history.Replica.Marks()[origin], 1<<30)
 				b.Node = cmp.Or(b.Node, from.node())

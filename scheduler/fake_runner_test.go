@@ -1,12 +1,14 @@
 package scheduler
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/valuefile"
 )
 
 // start is one process that a fakeRunner was asked for.
@@ -16,6 +18,7 @@ type start struct {
 	attempt string
 	token   string
 	at      time.Time
+	env     []string
 }
 
 func (s start) String() string { return s.job + "@" + s.at.Format("15:04:05") }
@@ -24,6 +27,7 @@ func (s start) String() string { return s.job + "@" + s.at.Format("15:04:05") }
 type behaviour struct {
 	lasts    time.Duration // 0: it ends at once
 	code     int
+	writes   string        // to its file of values
 	stubborn time.Duration // how long it outlives Cancel
 	escapes  bool          // some of its processes are not seen to end after Cancel
 	result   run.Result    // further fields
@@ -59,7 +63,7 @@ func variable(env []string, name string) string {
 }
 
 func (r *fakeRunner) Start(spec run.Spec) Process {
-	if spec.Refusal == startHangsText {
+	if spec.Refusal != "" {
 		return run.Start(spec)
 	}
 	r.mu.Lock()
@@ -67,12 +71,15 @@ func (r *fakeRunner) Start(spec run.Spec) Process {
 	n := r.counts[spec.JobName]
 	r.starts = append(r.starts, start{
 		job: spec.JobName, firing: variable(spec.Env, "YACRON2_FIRING"), attempt: variable(spec.Env, "YACRON2_ATTEMPT"),
-		token: variable(spec.Env, "YACRON2_FENCING_TOKEN"), at: time.Now().UTC(),
+		token: variable(spec.Env, "YACRON2_FENCING_TOKEN"), at: time.Now().UTC(), env: spec.Env,
 	})
 	r.live[spec.JobName]++
 	r.peak[spec.JobName] = max(r.peak[spec.JobName], r.live[spec.JobName])
 	r.mu.Unlock()
 	b := r.behave(spec.JobName, n)
+	if b.writes != "" {
+		_ = os.WriteFile(variable(spec.Env, valuefile.Variable), []byte(b.writes), 0o600) // The test notices a missing value.
+	}
 	if b.hang != nil {
 		<-b.hang
 	}

@@ -25,7 +25,8 @@ func (s *supervisor) finish(inst *instance) {
 		result = inst.process.Result()
 	}
 	record := inst.outcome(result, s.now())
-	inst.output.Finish(record == nil || record.Outcome == history.Success)
+	inst.collectValues(record)
+	inst.output.Finish(record == nil || record.Outcome == history.Success || record.Code == history.NotReady && record.IsPoll())
 	environ := inst.reportedEnvironment(s.runHost())
 	if s.cfg.BeforeEnd != nil {
 		s.cfg.BeforeEnd(inst.job.Name)
@@ -44,9 +45,13 @@ func (s *supervisor) finish(inst *instance) {
 		} else {
 			record.RetryAt = timeOf(s.loop.NextAttempt(inst.run, ending, millis(event.At)))
 		}
+		concludePoll(inst.job, record)
 		record.Unreported = notifiesOutcome(inst.job, record)
 		event.RetryAt, event.Permanent = record.RetryAt, record.Outcome == history.Failure && record.RetryAt.IsZero()
 		s.outcomes.logHistoryError(inst.job, s.history.AddRun(*record))
+		if inst.job.IsSource {
+			s.plan.keep(inst.tracked)
+		}
 	}
 	if inst.process != nil && inst.tracked.job != nil {
 		s.logs.keep(inst.tracked, inst.record.ID, inst.process.Log())
@@ -79,6 +84,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	reason := failReason(inst.job.FailsWhen, inst.job.WithoutKeptOutput(result))
 	record := new(inst.record)
 	record.Token, record.Uses, record.Process, record.Local = 0, nil, nil, false
+	record.OutputFile = ""
 	if inst.process == nil {
 		record.FinishedAt = now
 	} else {
@@ -106,6 +112,9 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		record.Outcome, record.FailReason = history.Failure, history.InterruptedText
 	case cancelled.Code != "":
 		record.Outcome, record.FailReason = history.Cancelled, cancelled.Text
+	case isNotReady(inst.job, result):
+		record.Outcome, record.Code = history.Failure, history.NotReady
+		record.FailReason = notReadyText(record.Attempt, result.ExitCode)
 	case reason != "" && result.OutOfMemory:
 		record.Outcome, record.FailReason = history.Failure, reason+history.OutOfMemorySuffix
 		record.OutOfMemory = true
@@ -191,6 +200,10 @@ func (inst *instance) logEnd(log hclog.Logger, record *history.Run) {
 		log.Info("job succeeded", args...)
 		return
 	}
+	if record.IsPoll() {
+		log.Info("job is polled again", append(args, "at", record.RetryAt.UTC().Format(time.RFC3339))...)
+		return
+	}
 	cause, notes := record.Explain()
 	args = append(args, "reason", cause)
 	if len(notes) > 0 {
@@ -201,6 +214,9 @@ func (inst *instance) logEnd(log hclog.Logger, record *history.Run) {
 
 // notifiesOutcome reports whether the job has a notification configured for the outcome of r.
 func notifiesOutcome(j *jobspec.Job, r *history.Run) bool {
+	if r.IsPoll() {
+		return false
+	}
 	switch r.Outcome {
 	case history.Success:
 		return j.OnSuccess != nil || j.Healthchecks != nil

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/valuefile"
 )
 
 // suspendWait is how long Suspend lets scheduling continue while grants are being written.
@@ -139,6 +141,8 @@ func (d *Dispatcher) Resume(h *Handover) {
 			unread = append(unread, inst)
 		}
 	}
+	valuefile.RemoveOthers(d.cfg.TempDir, lists.Map(runs, func(r HandedRun) string { return r.Record.OutputFile }))
+
 	// No agent is reading the output pipes of these runs. Wait until the pipes are open, because buffered
 	// output is lost if the process exits first.
 	d.mu.unlocked(func() {

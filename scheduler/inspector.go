@@ -34,10 +34,20 @@ func (v *inspector) showRounds(open *openRounds) *display.Chain {
 	}
 	for _, e := range c.members {
 		job := v.describeJob(e)
+		job.AwaitedRecords = v.awaitedRecords(open, e)
 		job.LegacyRounds = v.upgrade.heldRounds(open, e.name)
 		shown.Jobs = append(shown.Jobs, job)
 	}
 	return shown
+}
+
+// awaitedRecords returns display.Job.AwaitedRecords.
+func (v *inspector) awaitedRecords(open *openRounds, e *trackedJob) []string {
+	if len(e.job.Parameters) == 0 {
+		return nil
+	}
+	firing := open.Rounds.OldestWaiting(e.name)
+	return v.loop.AwaitedRecords(open.runOf(e.name, firing).Chain, firing, e.name)
 }
 
 func (v *inspector) describeNode(open *openRounds) display.Node {
@@ -66,7 +76,7 @@ func (v *inspector) describeNode(open *openRounds) display.Node {
 
 func (v *inspector) describeJob(e *trackedJob) *display.Job {
 	job := &display.Job{
-		Definition: placeInRound(e.job), Replaces: e.job.ConcurrencyPolicy == jobspec.Replace, Queues: queuesFirings(e.job), Uses: e.job.Uses,
+		Definition: placeInRound(e.job), Replaces: e.job.ConcurrencyPolicy == jobspec.Replace, Queues: queuesFirings(e.job), Uses: e.job.Uses, Polls: e.job.Poll != nil,
 		Owner: *e.owner, MayGrant: e.role == core.Owner, AwaitsHistory: e.held, Pause: v.roles.pauseText(e.name),
 	}
 	switch {

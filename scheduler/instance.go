@@ -57,11 +57,13 @@ type cancellation struct {
 // instance is one run of a job, from its request or grant until its end is recorded.
 type instance struct {
 	tracked     *trackedJob
-	job         *jobspec.Job // the definition at the time of the start
-	record      history.Run  // the fields that the records of its start and its end have in common
-	bootSum     uint32       // see bootSumOf; for an adopted process, the sum of its original job
-	parameters  []jobspec.EnvVar
-	startedWith []string // the environment of an adopted process or of a Trial, used to find secrets to mask
+	job         *jobspec.Job     // the definition at the time of the start
+	record      history.Run      // the fields that the records of its start and its end have in common
+	bootSum     uint32           // see bootSumOf; for an adopted process, the sum of its original job
+	parameters  []jobspec.EnvVar // set by a user
+	received    []jobspec.EnvVar // from earlier jobs
+	valueError  string           // why the instance fails without starting, or ""
+	startedWith []string         // the environment of an adopted process or of a Trial, used to find secrets to mask
 
 	request *core.Request     // the request of a manual start, until it is answered
 	refusal error             // why the request was not accepted

@@ -25,7 +25,7 @@ func retriesInterrupted(j *jobspec.Job, l core.Lane) bool {
 
 // failsAtShutdown reports whether the instance counts as a failed attempt if the agent cancels it at shutdown.
 func (inst *instance) failsAtShutdown() bool {
-	isManual := inst.record.Trigger == string(TriggerManual)
+	isManual := inst.record.Trigger == string(TriggerManual) && inst.record.PollUntil.IsZero()
 	return retriesInterrupted(inst.job, core.LaneOf(inst.run.Chain)) && !isManual && !inst.noRetry.Load()
 }
 
@@ -37,6 +37,8 @@ func RetryFollowsInterruption(r jobspec.Retry, trigger string, attempt int) bool
 // isFinalAttempt reports whether a run must not be retried, regardless of how many attempts are left.
 func isFinalAttempt(j *jobspec.Job, r *history.Run, chained bool) bool {
 	switch {
+	case j.Poll != nil:
+		return endsPolling(r)
 	case r.Outcome == history.Failure:
 		return r.Ending() != history.Shutdown && r.ExitCode != nil && j.IsFinalExit(*r.ExitCode)
 	case !j.Retry.Interrupted:

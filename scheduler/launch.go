@@ -72,6 +72,8 @@ func (s *supervisor) granted(g core.Start) {
 	case fallbackLane:
 		r.AloneSince = timeOf(e.chain.fallback.AloneSince(s.loop, g))
 	}
+	s.markAsPoll(inst)
+	s.supplyValues(inst, g)
 	if len(e.instances) > 1 && job.ConcurrencyPolicy == jobspec.Allow {
 		e.logOverlap(s.log)
 	}

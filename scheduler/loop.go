@@ -125,6 +125,7 @@ func (d *Dispatcher) carryOut() time.Duration {
 		d.runs.interrupt(e.Interrupt)
 		d.contact.confirm(e.Confirm)
 		d.contact.maintain()
+		d.runs.recallAll(e.Recall)
 		d.runs.forget(e.Forget)
 		updated := d.stores.update(e.Update)
 

@@ -104,7 +104,7 @@ func (cs Chains) StartRound(ctx context.Context, name string, at time.Time, watc
 // start submits a request, and waits as StartJob describes. mu is not held.
 func (s *manualStarts) start(ctx context.Context, q core.Request, watch time.Duration) (runID string, err error) {
 	s.mu.Lock()
-	inst, err := s.admit(ctx, q)
+	inst, err := s.admit(ctx, q, s.prepareValues(ctx, q))
 	if err == nil {
 		runID, inst.awaited = inst.record.ID, true
 	}

@@ -44,8 +44,8 @@ func (p *jobTable) startable(name string) error {
 	return nil
 }
 
-// admit checks a manual start, and submits it.
-func (s *manualStarts) admit(ctx context.Context, q core.Request) (*instance, error) {
+// admit checks a manual start, and submits it. secrets is the result of prepareValues.
+func (s *manualStarts) admit(ctx context.Context, q core.Request, secrets []string) (*instance, error) {
 	if err := s.plan.startable(q.Job); err != nil {
 		return nil, err
 	}
@@ -62,22 +62,24 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request) (*instance, er
 	case e.job.ConcurrencyPolicy == jobspec.Forbid && (len(e.instances) > 0 || s.roles.runsUnseenOn(e.name, sharedLane) != ""):
 		return nil, s.forbidden(e)
 	}
-	parameters, err := parameterValues(ctx, e.job)
+	if len(parametersIn(ctx)) > 0 && len(q.With) > 0 {
+		return nil, &NotStartedError{Reason: "parameters cannot be set when several jobs are repeated"}
+	}
+	parameters, err := s.parametersFor(ctx, e, q)
 	if err != nil {
 		return nil, err
 	}
-	q.NoRetry = len(parameters) > 0
-	if q.NoRetry && len(q.With) > 0 {
-		return nil, &NotStartedError{Reason: "parameters cannot be set when several jobs are repeated"}
-	}
+	q.NoRetry = len(parameters) > 0 && e.job.Poll == nil
+	q.Sources = e.job.Sources(parameters...)
 	if len(q.With) > 0 && (e.job.UsesLimits() || e.job.ConcurrencyPolicy == jobspec.Replace) { // let the owner start this job, so that its wait does not block the others
 		q.With = append(slices.Clip(q.With), q.Job)
 	}
 	record := history.Run{ID: newRunID(s.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
+	record.Values = recordedParameters(parameters, secrets)
 	if q.Action == core.Backfill && e.chained() {
 		past := s.plan.pastRound(e.chain, at)
 		q.PassedOver = past.hasPassedOver(e.job, s.hasCaughtUp())
-		q.Ended = past.results()
+		past.describeIn(&q)
 	}
 	if err := s.route(&q, e); err != nil {
 		return nil, err
@@ -182,6 +184,8 @@ func (s *manualStarts) answer(a core.Answer) {
 		inst.refusal = ErrMayHaveRun
 	case core.NotReached:
 		inst.refusal = &NotStartedError{Reason: "a job before it has not ended, or an approval before it was not given; -again runs it anyway"}
+	case core.NoValues:
+		inst.refusal = unreceivedError(inst.job, inst.parameters)
 	case core.StillRunning:
 		inst.refusal = s.forbidden(inst.tracked)
 	case core.Unconfirmed:

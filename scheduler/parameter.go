@@ -3,9 +3,13 @@ package scheduler
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -18,9 +22,120 @@ func WithParameters(ctx context.Context, values map[string]string) context.Conte
 	return context.WithValue(ctx, parametersKey{}, values)
 }
 
-// parameterValues returns the variables that a context sets for a run of the job, in the order of its parameters.
-func parameterValues(ctx context.Context, j *jobspec.Job) (set []jobspec.EnvVar, err error) {
+func parametersIn(ctx context.Context) map[string]string {
 	values, _ := ctx.Value(parametersKey{}).(map[string]string)
+	return values
+}
+
+// prepareValues does the slow parts of a manual start with parameters. It recalls the records that the start needs, and
+// returns the secrets that its record must not contain. It releases mu temporarily.
+func (s *manualStarts) prepareValues(ctx context.Context, q core.Request) (secrets []string) {
+	e := s.plan.configured(q.Job)
+	if e == nil || len(e.job.Parameters) == 0 {
+		return nil
+	}
+	job := e.job
+	if q.Action == core.Backfill {
+		for _, name := range append(job.Sources(), job.Name) {
+			s.runs.recall(ctx, name, timeOf(q.Firing))
+		}
+	}
+	s.mu.unlocked(func() { secrets = (&instance{job: job}).secrets(nil) })
+	return secrets
+}
+
+// parametersFor returns the variables that a manual start sets. A repeat also gets the values of the run that it repeats.
+func (s *manualStarts) parametersFor(ctx context.Context, e *trackedJob, q core.Request) ([]jobspec.EnvVar, error) {
+	values := make(map[string]string)
+	maps.Copy(values, parametersIn(ctx))
+	var unknown []string
+	if q.Again {
+		earlier := s.plan.valuesToRepeat(e, timeOf(q.Firing))
+		for _, p := range e.job.Parameters {
+			_, isGiven := values[p.Name]
+			value, wasSet := earlier.Set[p.Name]
+			switch {
+			case isGiven:
+			case wasSet:
+				values[p.Name] = value
+			case needsValueAgain(&p, earlier):
+				unknown = append(unknown, p.Name)
+			}
+		}
+	}
+	if len(unknown) > 0 {
+		return nil, unknownValuesError(unknown)
+	}
+	return parameterValues(e.job, values, q.Firing != 0)
+}
+
+// valuesToRepeat returns the values with which a job was last started in a round.
+func (p *jobTable) valuesToRepeat(e *trackedJob, at time.Time) *history.RunValues {
+	last := p.lastStart(e, at)
+	newest := p.history.Attempt(e.name, at, p.scope(e.job))
+	startIsUnrecorded := newest != nil && newest.Inferred && !newest.Repeat.IsZero() && (last == nil || newest.Repeat.After(last.Repeat))
+	beganManualRound := !e.job.IsStep() && !firesAt(e.job, at)
+	switch {
+	case startIsUnrecorded, last == nil && beganManualRound:
+		return &history.RunValues{Unknown: []string{history.AllUnknown}}
+	case last == nil:
+		return new(history.RunValues)
+	}
+	return last.RecordedValues()
+}
+
+// HasSetValues reports whether a user may have set parameters of a job in a round.
+func (cs Chains) HasSetValues(job string, at time.Time) bool {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	e := cs.plan.configured(job)
+	if e == nil || len(e.job.Parameters) == 0 {
+		return false
+	}
+	values := cs.plan.valuesToRepeat(e, at)
+	mayBeDropped := !cs.plan.history.RunsSince(job).Before(at)
+	return len(values.Set)+len(values.Unknown) > 0 || mayBeDropped
+}
+
+// needsValueAgain reports whether a repeat must be given a parameter, because the record lacks the value. If nothing is
+// known about the start, a parameter with a source gets its value from there.
+func needsValueAgain(p *jobspec.Parameter, earlier *history.RunValues) bool {
+	return earlier.IsUnknown(p.Name) && (p.From == "" || slices.Contains(earlier.Unknown, p.Name))
+}
+
+func unknownValuesError(names []string) error {
+	return &jobspec.ParameterError{Reason: fmt.Sprintf("the run was started with a value for %s that is secret or no longer known: set it again, as in -set %s=VALUE",
+		strings.Join(names, ", "), names[0])}
+}
+
+// unreceivedError refuses a manual start whose sources lack a record. set holds the parameters of the start.
+func unreceivedError(j *jobspec.Job, set []jobspec.EnvVar) error {
+	sources := j.Sources(set...)
+	i := slices.IndexFunc(j.Parameters, func(p jobspec.Parameter) bool { return slices.Contains(sources, p.From) })
+	return &jobspec.ParameterError{Reason: fmt.Sprintf("this node lacks the values of %s in that round: try again later, or set them, as in -set %s=VALUE",
+		strings.Join(sources, " or "), j.Parameters[max(0, i)].Name)}
+}
+
+// recordedParameters returns history.Run.Values for a manual start. Values that contain a secret are unknown.
+func recordedParameters(parameters []jobspec.EnvVar, secrets []string) *history.RunValues {
+	secrets = slices.Clone(secrets)
+	for _, v := range parameters {
+		secrets = append(secrets, v.Secrets()...)
+	}
+	values := history.RunValues{Set: make(map[string]string)}
+	for _, v := range parameters {
+		if maskedVariable(v, secrets) == v.Key+"="+v.Value {
+			values.Set[v.Key] = v.Value
+		} else {
+			values.Unknown = append(values.Unknown, v.Key)
+		}
+	}
+	return values.Fitted()
+}
+
+// parameterValues checks the values of a start, and returns their variables in the order of the job's parameters.
+// inRound says that earlier jobs can supply parameters.
+func parameterValues(j *jobspec.Job, values map[string]string, inRound bool) (set []jobspec.EnvVar, err error) {
 	if err := j.CheckParameterSize(values); err != nil {
 		return nil, err
 	}
@@ -44,7 +159,7 @@ func parameterValues(ctx context.Context, j *jobspec.Job) (set []jobspec.EnvVar,
 			return nil, &jobspec.ParameterError{Reason: fmt.Sprintf("the job has no parameter %s: it has %s", name, strings.Join(names, ", "))}
 		}
 	}
-	return set, nil
+	return set, j.CheckRequired(values, inRound)
 }
 
 // parameterNotes returns the values that were set for a run, as its record shows them. Secrets are masked
@@ -55,7 +170,7 @@ func (inst *instance) parameterNotes() (notes []string) {
 	}
 	secrets := inst.secrets(nil)
 	for _, v := range inst.parameters {
-		notes = append(notes, "started with "+maskedVariable(v, secrets))
+		notes = append(notes, history.ParameterNote+maskedVariable(v, secrets))
 	}
 	return notes
 }

@@ -3,6 +3,8 @@ package scheduler
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -21,10 +23,12 @@ func TestRecordHasNoSecretParameter(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			job := &jobspec.Job{MaskSecrets: false, Parameters: []jobspec.Parameter{c.parameter}}
-			set, err := parameterValues(WithParameters(t.Context(), map[string]string{c.parameter.Name: c.value}), job)
+			set, err := parameterValues(job, map[string]string{c.parameter.Name: c.value}, false)
 			must(t, err)
 			inst := instance{job: job, parameters: set}
 			equal(t, "notes", inst.parameterNotes(), []string{"started with " + c.parameter.Name + "=" + c.want})
+			_, isCarried := recordedParameters(set, nil).Set[c.parameter.Name]
+			assert.Equal(t, c.want == c.value, isCarried, "the record should carry only a value without a secret")
 		})
 	}
 }

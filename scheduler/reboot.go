@@ -324,7 +324,7 @@ func (r *reboots) take(ctx context.Context, name string) {
 		return
 	}
 	e := r.plan.byName[name]
-	if _, err := parameterValues(ctx, e.job); err != nil {
+	if _, err := parameterValues(e.job, parametersIn(ctx), false); err != nil {
 		return // the start will be refused
 	}
 	delete(r.pending, name)

@@ -128,7 +128,7 @@ func (s *recorder) endWithoutProcess(e *trackedJob, r *history.Run) {
 // Event.Failed.
 func (s *recorder) reportRun(e *trackedJob, kind EventKind, r, failed *history.Run) {
 	job := e.lastJob
-	r.Unreported = notifiesOutcome(job, r) || (kind == RunAbandoned && job.OnPermanentFailure != nil)
+	r.Unreported = notifiesOutcome(job, r) || kind == RunAbandoned && notifiesAbandoned(job)
 	s.logHistoryError(job, s.history.AddRun(*r))
 	s.events.add(Event{
 		Kind: kind, At: r.FinishedAt, Job: job, Chained: e.chained(),
@@ -136,6 +136,11 @@ func (s *recorder) reportRun(e *trackedJob, kind EventKind, r, failed *history.R
 		Run: r, Failed: failed, Result: &run.Result{StartedAt: r.FinishedAt, FinishedAt: r.FinishedAt},
 		RetryAt: r.RetryAt, Permanent: r.Outcome != history.Success && r.RetryAt.IsZero(),
 	})
+}
+
+// notifiesAbandoned reports whether the job has a notification for a dropped retry. The polls before it have sent nothing.
+func notifiesAbandoned(j *jobspec.Job) bool {
+	return j.OnPermanentFailure != nil || j.Poll != nil && j.OnFailure != nil
 }
 
 func (s *recorder) logHistoryError(job *jobspec.Job, err error) {

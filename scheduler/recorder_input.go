@@ -44,7 +44,7 @@ func (s *recorder) describeJob(e *trackedJob) outcome.Job {
 		After: job.After, Replaces: job.ConcurrencyPolicy == jobspec.Replace, RunsOnce: job.OnMissed == jobspec.MissedRunOnce,
 		Queues: queuesFirings(job), QueuedUntil: e.queued,
 		StartingDeadline: job.StartingDeadline, MissedWithin: job.MissedWithin, RetryDelay: job.Retry.InitialDelay,
-		MayRunUnseen: s.roles.mayRunUnseen(e.chain), Decisions: e.decided.rows,
+		Polls: job.Poll != nil, MayRunUnseen: s.roles.mayRunUnseen(e.chain), Decisions: e.decided.rows,
 	}
 	if e.chain != nil {
 		described.Chain = e.chain.name

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"io"
 	"os"
 	"time"
@@ -62,7 +63,7 @@ func (inst *instance) spec(host runHost, now time.Time) run.Spec {
 	spec := run.Spec{
 		JobName: job.Name,
 		Argv:    argv(job),
-		Env:     inst.environment(host),
+		Env:     inst.environment(host, now),
 		Dir:     job.WorkingDirectory,
 		Cred:    credential(job.RunAs),
 		Nice:    job.Nice,
@@ -96,6 +97,7 @@ func (inst *instance) spec(host runHost, now time.Time) run.Spec {
 		spec.Session, spec.Refusal = c.Session, c.Refusal(now)
 	}
 	readFileVariables(job, &spec)
+	spec.Refusal = cmp.Or(inst.valueError, spec.Refusal)
 	return spec
 }
 

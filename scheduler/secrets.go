@@ -65,7 +65,7 @@ func (inst *instance) secrets(inherited []string) (values []string) {
 			values = append(values, classifyVariable(job, pair).Secrets()...)
 		}
 	}
-	for _, v := range slices.Concat(job.Environment, inst.parameters) {
+	for _, v := range slices.Concat(job.Environment, inst.received, inst.parameters) {
 		values = append(values, v.Secrets()...)
 	}
 	for _, hooks := range []*report.Hooks{job.OnFailure, job.OnPermanentFailure, job.OnSuccess, job.OnMiss, job.OnLate, {Healthchecks: job.Healthchecks}} {

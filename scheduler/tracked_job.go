@@ -31,6 +31,9 @@ type trackedJob struct {
 
 	awaitsRecord bool // a decision has depended on a run that only the history shows
 
+	kept       map[string]keptRun              // by ID; see values_kept.go
+	unrecorded map[roundStart][]jobspec.EnvVar // see rememberForPolls
+
 	instances []*instance
 	decided   decisionRing
 }

@@ -40,6 +40,7 @@ func (t Trial) Run(ctx context.Context) (Event, error) {
 	if err != nil {
 		return Event{}, err
 	}
+	inst.record.OutputFile = inst.createValueFile(t.host())
 	inst.process = run.Start(t.spec(inst))
 	stop := context.AfterFunc(ctx, inst.process.Cancel)
 	defer stop()
@@ -54,6 +55,7 @@ func (t Trial) Run(ctx context.Context) (Event, error) {
 	}
 	event := inst.event(RunFinished, time.Now())
 	event.Run = inst.outcome(result, event.At)
+	inst.collectValues(event.Run)
 	event.Result = &result
 	event.Permanent = event.Run.Outcome == history.Failure
 	event.Environ = inst.reportedEnvironment(t.host())
@@ -86,7 +88,7 @@ func (t Trial) host() runHost {
 }
 
 func (t Trial) instance(ctx context.Context) (*instance, error) {
-	parameters, err := parameterValues(WithParameters(ctx, t.Parameters), t.Job)
+	parameters, err := parameterValues(t.Job, t.Parameters, false)
 	if err != nil {
 		return nil, err
 	}

@@ -61,6 +61,11 @@ func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
 
 	var process Process
 	s.mu.unlocked(func() {
+		if path := inst.createValueFile(s.runHost()); path != "" {
+			s.mu.Lock()
+			inst.record.OutputFile = path
+			s.mu.Unlock()
+		}
 		at := s.now()
 		spec := inst.spec(s.runHost(), at)
 		spec.Abort = p.abort

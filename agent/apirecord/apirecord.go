@@ -36,12 +36,26 @@ func Run(r history.Run) api.Run {
 		RetryAt:     api.At(r.RetryAt),
 		MaxRSSBytes: r.MaxRSS,
 		OutOfMemory: r.FailedOutOfMemory(),
+		Values:      Values(&r),
+		PollUntil:   api.At(r.PollUntil),
 	}
 	out.OutputLines, _ = r.Printed()
 	if cpu := r.UserCPU + r.SystemCPU; cpu > 0 {
 		out.CPUSeconds = new(cpu.Seconds())
 	}
 	return out
+}
+
+// Values returns nil if a run has no values.
+func Values(r *history.Run) *api.Values {
+	if r.Values == nil && len(r.Notes) == 0 {
+		return nil
+	}
+	v := r.RecordedValues()
+	if v.IsEmpty() {
+		return nil
+	}
+	return &api.Values{Set: v.Set, Received: v.Received, Output: v.Output, Unknown: v.Unknown}
 }
 
 // Missed converts a missed firing.

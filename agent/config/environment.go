@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
@@ -269,70 +268,4 @@ func usedVariables(command string, names []string) (used []string) {
 	}
 	slices.Sort(used)
 	return slices.Compact(used)
-}
-
-// variableName matches portable shell variable names.
-var variableName = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
-
-// maxVariable is the length of NAME=value, in bytes, at which Linux refuses to start a program.
-const maxVariable = 128 << 10
-
-// parameters reads the variables that can be set when the job is started by hand.
-func (b *jobBuilder) parameters() {
-	items := b.all.get("parameters").elements()
-	if len(items) == 0 {
-		return
-	}
-	secrecy := map[string]jobspec.Secrecy{}
-	for _, v := range b.job.Environment {
-		secrecy[v.Key] = v.Secrecy
-	}
-	known := map[string]bool{}
-	for _, item := range items {
-		name := item.get("name")
-		if !name.is(scalar) {
-			continue // reported by the checker
-		}
-		p := jobspec.Parameter{Name: name.text, Default: item.str("default"), Description: item.str("description"), Secrecy: secrecy[name.text]}
-		switch {
-		case !variableName().MatchString(p.Name):
-			b.fail(name.pos, "parameters.name", quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
-			continue
-		case known[p.Name]:
-			b.fail(name.pos, "parameters.name", "duplicate parameter "+p.Name, "rename one of them")
-			continue
-		}
-		p.Values = append(p.Values, texts(item.get("values").elements())...)
-		if v := item.get("pattern"); v.is(scalar) {
-			var err error
-			if p.Pattern, err = jobspec.WholeMatch(v.text); err != nil {
-				b.fail(v.pos, "parameters.pattern", quote(v.text)+" is not a valid regular expression: "+err.Error(), "")
-				continue
-			}
-		}
-		if v := item.get("default"); v != nil {
-			if err := p.Check(p.Default); err != nil {
-				b.fail(v.pos, "parameters.default", "invalid default: "+err.Error(), "")
-			}
-			if len(p.Name)+len("=")+len(p.Default) >= maxVariable {
-				b.warn(v.pos, "parameters.default", "the default of "+p.Name+" is too long: Linux does not start a job with a variable of 128 KiB or more", "pass the data in a file")
-			}
-		} else if err := p.Check(""); err != nil && b.startsByItself() {
-			b.note(name.pos, "parameters.default", p.Name+" has no default, so scheduled runs get an empty value, which is not valid: "+err.Error(),
-				"set a default, or write schedule: manual")
-		}
-		b.job.Parameters = append(b.job.Parameters, p)
-		known[p.Name] = true
-	}
-	// Other jobs may share the environment.
-	b.job.Environment = slices.DeleteFunc(slices.Clone(b.job.Environment), func(v jobspec.EnvVar) bool { return known[v.Key] })
-	for _, p := range b.job.Parameters {
-		b.job.Environment = append(b.job.Environment, p.Variable(p.Default))
-	}
-}
-
-// startsByItself reports whether the job has runs that no user starts.
-func (b *jobBuilder) startsByItself() bool {
-	j := b.job
-	return j.Enabled && (len(j.After) > 0 || j.Schedule != nil && !j.Schedule.Manual() && j.ScheduleText != manualOnly)
 }

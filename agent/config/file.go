@@ -49,10 +49,11 @@ type file struct {
 type rawJob struct {
 	own      *node
 	defaults *node
-	dag      string       // name of the DAG of which it is a task
-	sensor   bool         // the task has the type sensor
-	retain   int          // retainRuns of that DAG
-	job      *jobspec.Job // set by build
+	dag      string           // name of the DAG of which it is a task
+	sources  map[string]*node // the key "from" of each parameter that has one
+	sensor   bool             // the task has the type sensor
+	retain   int              // retainRuns of that DAG
+	job      *jobspec.Job     // set by build
 }
 
 // directory reads the files of one directory, by name. Unless b is nil, they are packed into it.

@@ -55,6 +55,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.excludeAllButOne()
 	b.environment()
 	b.parameters()
+	b.poll()
 	b.uses()
 	b.resources()
 	b.account()

@@ -68,6 +68,10 @@ func (jr *jobReader) read(raw []rawJob) {
 	for i := range raw {
 		c.link(&raw[i])
 	}
+	c.precedence = map[[2]string]bool{}
+	for i := range raw {
+		c.checkSources(&raw[i])
+	}
 	assignEntryIDs(raw)
 	jobspec.Link(jr.cfg.Jobs)
 	warnSimultaneous(jr.collector, raw)
@@ -154,7 +158,8 @@ type chains struct {
 	done   map[*rawJob]bool // false while the job is on path
 	path   []string         // from a job to its dependencies
 
-	detached map[*rawJob]string // the arguments of detach
+	detached   map[*rawJob]string // the arguments of detach
+	precedence map[[2]string]bool // the results of precedes
 }
 
 // link gives a job the schedule of the jobs before it, and returns whether it has one.

@@ -117,11 +117,14 @@ type canonical struct {
 	Splay               time.Duration         `json:"splay,omitempty,string"`
 	LostAfter           time.Duration         `json:"lostAfter,omitempty,string"`
 	Distribution        election.Distribution `json:"distribution,omitempty"`
+	Poll                *jobspec.Poll         `json:"poll,omitempty"`
 }
 
 type canonicalParameter struct {
 	Name, Default, Pattern string
 	Values                 []string
+	From                   string `json:",omitempty"`
+	Required               bool   `json:",omitempty"`
 }
 
 type canonicalRetry struct {
@@ -191,8 +194,9 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 	c.Nodes, c.Uses = slices.Clone(j.Nodes), j.Uses
 	slices.Sort(c.Nodes)
 	for _, p := range j.Parameters {
-		c.Parameters = append(c.Parameters, canonicalParameter{p.Name, p.Default, p.Expression(), p.Values})
+		c.Parameters = append(c.Parameters, canonicalParameter{p.Name, p.Default, p.Expression(), p.Values, p.From, p.Required})
 	}
+	c.Poll = j.Poll
 	if len(j.After) > 0 {
 		c.After, c.TriggerRule, c.Approval = slices.Sorted(slices.Values(j.After)), j.TriggerRule, j.Approval
 		c.RejectSkips, c.OnApproval = j.OnReject == jobspec.RejectSkip, canonicalHook(j.OnApproval)

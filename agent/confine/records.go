@@ -190,6 +190,10 @@ func (s *sender) mayUseID(job, id string) bool {
 func (s *sender) ownRun(run *history.Run) bool {
 	run.Process = nil
 	run.Uses = nil
+	run.OutputFile = ""
+	if run.Values.Size() > history.MaxValues {
+		run.Values = &history.RunValues{Unknown: []string{history.AllUnknown}}
+	}
 	run.Unreported = false
 	run.Order = 0 // The voter computes the order itself.
 	bound(run)

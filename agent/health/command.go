@@ -43,11 +43,11 @@ func (s subject) history() string {
 }
 
 // runOnce returns the command that runs only this job, on a node that it allows.
-func (s subject) runOnce() string {
+func (s subject) runOnce(options ...string) string {
 	if host := s.startHost(); host != "" {
-		return commandLine("job run", s.Name, "-node", host)
+		options = append(options, "-node", host)
 	}
-	return commandLine("job run", s.Name)
+	return commandLine("job run", s.Name, options...)
 }
 
 // startHost returns a host for a manual start, or "" if every node accepts one.
@@ -88,12 +88,12 @@ func (s subject) startOn(node string) string {
 }
 
 // runOn is runOnce for a condition on a node, which may be "". A run on another host would not end that condition.
-func (s subject) runOn(node string) string {
+func (s subject) runOn(node string, options ...string) string {
 	needsNode := s.PerHost && !s.Alone && node != ""
 	if needsNode {
-		return commandLine("job run", s.Name, "-node", node)
+		return commandLine("job run", s.Name, append(options, "-node", node)...)
 	}
-	return s.runOnce()
+	return s.runOnce(options...)
 }
 
 func (s subject) forwardsTo(host string) bool {

@@ -15,7 +15,7 @@ import (
 // outstanding returns the oldest firing since the job's last success, or nil. It also returns nil while that firing is
 // within its grace period whatever health.minGrace is, and if the user has asked for the gap.
 func (e *evaluator) outstanding() *Outstanding {
-	if !e.hasDeadlines() {
+	if !e.hasDeadlines() || e.keepsPolling() {
 		return nil
 	}
 	since := e.latest(e.lastResult(), e.watchedSince())

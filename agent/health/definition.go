@@ -18,6 +18,7 @@ type Definition struct {
 	SwitchedOff      bool // disabled by its configuration
 	Approval         bool
 	Sensor           bool
+	Polls            bool
 	RunsAfterFailure bool // a step with the triggerRule all_done
 	InMachineCrontab bool
 
@@ -36,7 +37,7 @@ func DefinitionOf(job *jobspec.Job) Definition {
 	isLeader := job.ClusterPolicy == election.Leader
 	return Definition{
 		Schedule: job.Schedule, Location: job.Location, After: job.After,
-		SwitchedOff: job.SwitchedOff(), Approval: job.Approval, Sensor: job.Sensor,
+		SwitchedOff: job.SwitchedOff(), Approval: job.Approval, Sensor: job.Sensor, Polls: job.Poll != nil,
 		RunsAfterFailure: job.TriggerRule == jobspec.AllDone, InMachineCrontab: job.Crontab != nil,
 		ConcurrencyPolicy: job.ConcurrencyPolicy, ExecutionTimeout: job.ExecutionTimeout, SLA: job.SLA, Retry: job.Retry,
 		HasLostAfter: isLeader && job.LostAfter > 0, HoldsSlots: isLeader && len(job.Uses) > 0,

@@ -191,6 +191,9 @@ func (v Verdict) Report() JobReport {
 				ID: run.ID, Node: run.Node, Outcome: run.Outcome, Cause: run.Cause, Attempt: run.Attempt,
 				Firing: run.Firing, FinishedAt: run.FinishedAt, RetryAt: run.RetryAt,
 			}
+			if v := run.Values; v != nil { // The advice repeats them.
+				report.Failed.Values = &api.Values{Set: v.Set, Unknown: v.Unknown}
+			}
 			break
 		}
 	}

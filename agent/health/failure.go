@@ -3,10 +3,12 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
 )
 
 // failing finds the latest runs that have failed.
@@ -52,7 +54,7 @@ func (s subject) failure(run *api.Run) condition {
 		}
 	}
 	f.retryAhead = slices.Contains(s.Retrying, run.ID) && !slices.Contains(s.FailedAgain, run.ID)
-	f.manual = run.Firing.IsZero() && !slices.Contains(s.FailedAgain, run.ID)
+	f.manual = run.Firing.IsZero() && !slices.Contains(s.StopsRound, run.ID) && !s.Blocked
 	if run.Outcome == api.OutcomeLost {
 		f.mayHaveRun = !s.Definition.Retry.Interrupted
 		f.loss = lossID(run.ID, run.Firing, run.Attempt)
@@ -126,11 +128,29 @@ func (s subject) isApproval() bool { return s.Definition.Approval || s.Command =
 func (s subject) repeat(run *api.Run) string {
 	switch {
 	case !s.Chained || run.Firing.IsZero():
-		return s.runOn(run.Node)
+		return s.runOn(run.Node, setOptions(run.Values)...)
 	case s.isApproval():
 		return s.inRound("chain approve", run.Firing, "-again")
 	}
 	return s.inRound("chain retry", run.Firing) // -from would repeat the job if a retry has succeeded meanwhile
+}
+
+// setOptions returns the options that start a job with the values of an earlier run. For a value that is unknown or cannot
+// be printed, the option has only the name, so the command is refused until the user adds the value.
+func setOptions(v *api.Values) (options []string) {
+	if v == nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(v.Set)) {
+		if value := v.Set[name]; !strings.ContainsFunc(value, election.Misleads) {
+			name += "=" + value
+		}
+		options = append(options, "-set", name)
+	}
+	for _, name := range v.Unknown {
+		options = append(options, "-set", name)
+	}
+	return options
 }
 
 // failureText joins the node and the cause of a failure. Either may be "".

@@ -58,7 +58,7 @@ func (e *evaluator) graceOf(firing time.Time) GraceInput {
 func (e *evaluator) runTimesOf(ended []*history.Run) GraceInput {
 	g := GraceInput{Limit: e.Definition.timeLimit(), RetryDelays: e.Definition.Retry.TotalDelay()}
 	g.Retries = max(0, e.Definition.Retry.Maximum)
-	if e.Definition.Sensor { // Each poll counts as a result, so only the delay before the next poll matters.
+	if e.Definition.Sensor || e.Definition.Polls { // Each poll is a sign of life, so only the delay before the next poll matters.
 		g.Retries, g.RetryDelays = 1, 2*e.Definition.Retry.MaximumDelay
 	}
 	for _, run := range slices.Backward(ended) {

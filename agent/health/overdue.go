@@ -68,6 +68,9 @@ func (v *Verdict) addOverdueOn(node string, o *Outstanding) {
 	}
 	known := &v.conditions[i]
 	known.overdue = true
+	if known.manual && s.Steps != nil { // The rounds do not succeed either.
+		known.Blocks = s.Steps()
+	}
 	if known.isQuiet() {
 		known.retryAhead, known.tolerated, known.drained = false, false, false
 		known.Detail += "; the job is overdue, because " + detail

@@ -27,7 +27,9 @@ type Results struct {
 	Slow        []SlowRun
 	Reassigned  bool // see mayBeReassigned
 	Misses      []Miss
-	Misdated    bool // the newest run is dated in the future, and was ignored
+	Polls       []*history.Run // the newest poll of each firing that is still being polled, oldest first
+	StopsRound  []string       // the IDs of the runs in Latest that follow a failure in a round, with no success in between
+	Misdated    bool           // the newest run is dated in the future, and was ignored
 
 	Shared      FiringReport // about the firings of a job that one node runs for the cluster
 	SwitchedOff bool         // the job is disabled by its configuration, and not because a machine cannot run it
@@ -58,6 +60,7 @@ func (e *evaluator) evaluateResults() {
 	e.addReportedMisses()
 	e.addInterrupted()
 	e.addSlowRuns()
+	e.addPolls()
 	if running := e.Entry.RunningOn; len(e.Runs) == 0 && len(running) > 0 {
 		e.results.ServiceIsUp = e.hasStayedUp(outage{node: running[0].Node})
 	}
@@ -162,6 +165,19 @@ func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*his
 	if e.followsPermanentFailure(run, before) {
 		found.FailedAgain = append(found.FailedAgain, run.ID)
 	}
+	if e.Chained && e.followsFailedRound(run, before) {
+		found.StopsRound = append(found.StopsRound, run.ID)
+	}
+}
+
+// followsFailedRound reports whether the job has not succeeded in a round since its last success before a run.
+func (e *evaluator) followsFailedRound(run *history.Run, before []*history.Run) bool {
+	for _, earlier := range slices.Backward(before) {
+		if e.replaces(earlier.Node, run) && (succeeded(earlier) || !earlier.Firing.IsZero()) {
+			return !succeeded(earlier)
+		}
+	}
+	return false
 }
 
 // followsPermanentFailure reports whether one of the runs before a run has failed for good, with no success since.

@@ -37,6 +37,7 @@ type Timeline struct {
 
 	Runs   []*history.Run   // the ended runs, with the latest result last
 	Misses []history.Missed // oldest first
+	Polls  []*history.Run   // oldest first; they are not among the Runs
 	// Grants is set on a lease backend, where a new node does not receive all records of the nodes before it.
 	Grants []scheduler.Grant
 	// SucceededElsewhere is set in the timeline of one host if the job has succeeded on any host.

@@ -129,7 +129,7 @@ func (s *script) apply(words []string) {
 	}
 	node := cmp.Or(options["on"], "a")
 	switch event := words[0]; event {
-	case "running", "success", "failure", "lost", "cancelled", "killed":
+	case "running", "success", "failure", "lost", "cancelled", "killed", "not-yet":
 		s.addRun(event, period, node, options)
 	case "missed":
 		s.misses = append(s.misses, history.Missed{Firing: period.First, At: period.First, Node: node, Code: cmp.Or(options["code"], "down"), Reason: "no agent was running"})
@@ -195,10 +195,21 @@ func (s *script) addRun(event string, period history.Span, node string, options 
 		Backfill: options["backfill"] != "", RetryAt: s.time(options["retry"]),
 	}
 	run.ID = fmt.Sprint(run.Job, node, period.First.Unix())
+	if _, isManual := options["manual"]; isManual {
+		run.Firing = time.Time{}
+	}
+	if name, value, isSet := strings.Cut(options["set"], ":"); isSet {
+		run.Values = &history.RunValues{Set: map[string]string{name: value}, Unknown: strings.Fields(options["unknown"])}
+	}
+	if node != "" && s.status.Job.ClusterPolicy != election.EveryNode && event == "not-yet" {
+		run.Holder = 1
+	}
 	run.Attempt, _ = strconv.Atoi(cmp.Or(options["attempt"], "1"))
 	switch event {
 	case "running":
 		run.FollowsSuccess = slices.ContainsFunc(s.runs, func(r *history.Run) bool { return r.Job == run.Job && r.Outcome == history.Success })
+	case "not-yet":
+		run.Outcome, run.PollUntil = history.NotYet, s.status.Job.Poll.Deadline(run.Attempt, run.FinishedAt)
 	case "killed":
 		run.Outcome, run.FailReason = history.Cancelled, history.ShutdownText
 	default:
@@ -236,6 +247,8 @@ func (s *script) timeline() health.Timeline {
 		isFollowed := run.Node == "a" || !s.policy().PerHost
 		switch {
 		case run.Job != "j":
+		case run.IsPoll():
+			t.Polls = append(t.Polls, run)
 		case run.Outcome == "":
 			t.Entry.RunningOn = append(t.Entry.RunningOn, api.RunningRun{
 				ID: run.ID, Node: run.Node, StartedAt: api.At(run.StartedAt), Firing: api.At(run.Firing), Attempt: run.Attempt,
@@ -329,6 +342,9 @@ func (s *script) report(now time.Time, d *datadriven.TestData) string {
 			s.open[key] = before[key]
 			lines = append(lines, "unknown: "+before[key])
 		}
+	}
+	if waiting := verdict.Health().Condition(api.ConditionWaiting); waiting != nil {
+		lines = append(lines, "waiting: "+waiting.Detail)
 	}
 	text := cmp.Or(strings.Join(lines, "\n"), "passing")
 	if d.HasArg("next") {

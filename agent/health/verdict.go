@@ -45,7 +45,7 @@ var rules = []func(subject) []condition{
 }
 
 // remarks find the conditions that are no problems. Each returns nil if it has nothing to say.
-var remarks = []func(subject) *api.Condition{subject.awaitingApproval, subject.paused, subject.pausedOnNodes}
+var remarks = []func(subject) *api.Condition{subject.awaitingApproval, subject.polling, subject.paused, subject.pausedOnNodes}
 
 // explain turns the placement and the results of a job into conditions.
 func explain(s subject) Verdict {
@@ -73,7 +73,7 @@ func (v *Verdict) add(f condition) {
 		f.Advice = "Check first whether the work was done. " + f.Advice
 	}
 	blocksSteps := f.Kind != api.ConditionOverdue || f.Code == api.CodeNoSuccess
-	if blocksSteps && v.subject.Steps != nil {
+	if blocksSteps && !f.manual && v.subject.Steps != nil {
 		f.Blocks = v.subject.Steps()
 	}
 	v.conditions = append(v.conditions, f)

@@ -56,6 +56,7 @@ type Summary struct {
 	SLA     jobspec.SLA   `json:"sla,omitzero"`
 	Retry   jobspec.Retry `json:"retry,omitzero"` // zero for a job without retries
 	Sensor  bool          `json:"sensor,omitempty"`
+	Poll    *jobspec.Poll `json:"poll,omitempty"`
 	AllDone bool          `json:"all_done,omitempty"`
 	Exempt  bool          `json:"exempt,omitempty"` // the job matches the host's health.except
 
@@ -74,7 +75,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 		Chained: status.Chained, Approval: j.Approval, Crontab: j.Crontab != nil,
 		CaptureStdout: j.CaptureStdout, CaptureStderr: j.CaptureStderr, KeepStdout: j.KeepStdout,
 		Late: status.Late, Blocked: status.Blocked, Awaiting: status.Awaiting[:min(1, len(status.Awaiting))],
-		Timeout: j.ExecutionTimeout, SLA: j.SLA, Sensor: j.Sensor, AllDone: j.TriggerRule == jobspec.AllDone, Exempt: status.ExemptOnHost,
+		Timeout: j.ExecutionTimeout, SLA: j.SLA, Sensor: j.Sensor, Poll: j.Poll, AllDone: j.TriggerRule == jobspec.AllDone, Exempt: status.ExemptOnHost,
 	}
 	if j.Retry.Maximum != 0 {
 		s.Retry = j.Retry
@@ -120,7 +121,7 @@ func (s Summary) job(name string) *jobspec.Job {
 		Name: name, Local: true, ClusterPolicy: election.EveryNode, Enabled: !s.Disabled, Description: s.Description,
 		ScheduleText: s.Text, Timezone: s.Zone, UTC: s.Zone == "UTC", After: s.After, Approval: s.Approval,
 		ConcurrencyPolicy: s.Concurrency, CaptureStdout: s.CaptureStdout, CaptureStderr: s.CaptureStderr, KeepStdout: s.KeepStdout,
-		ExecutionTimeout: s.Timeout, SLA: s.SLA, Retry: s.Retry, Sensor: s.Sensor,
+		ExecutionTimeout: s.Timeout, SLA: s.SLA, Retry: s.Retry, Sensor: s.Sensor, Poll: s.Poll,
 	}
 	if s.AllDone {
 		j.TriggerRule = jobspec.AllDone

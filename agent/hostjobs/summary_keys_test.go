@@ -31,6 +31,7 @@ var sharedKeys = map[string]any{
 	"executionTimeout":  time.Hour,
 	"triggerRule":       jobspec.AllDone,
 	"timezone":          "UTC",
+	"poll":              &jobspec.Poll{Every: time.Minute, For: time.Hour, Codes: []int{1}},
 	"sla":               jobspec.SLA{MaxConsecutiveFailures: 2},
 }
 
@@ -77,7 +78,7 @@ func TestHealthDefinitionReachesOtherNodes(t *testing.T) {
 	testutil.Must(t, err)
 	job := &jobspec.Job{
 		Schedule: daily, Timezone: "UTC", Location: time.UTC, ClusterPolicy: election.EveryNode, Crontab: new(jobspec.Crontab),
-		After: []string{"dump"}, Approval: true, Sensor: true, TriggerRule: jobspec.AllDone,
+		After: []string{"dump"}, Approval: true, Sensor: true, Poll: new(jobspec.Poll), TriggerRule: jobspec.AllDone,
 		ConcurrencyPolicy: jobspec.Forbid, ExecutionTimeout: time.Hour, SLA: jobspec.SLA{MaxRuntime: time.Minute},
 		Retry: jobspec.Retry{Maximum: 2, InitialDelay: time.Second, Interrupted: true},
 	}

@@ -143,7 +143,9 @@ func (h *controlRoutes) startFiring(w response, r *http.Request) error {
 				return badRequest("the parameter 'with' requires again=true, and may list only jobs of the same chain that are not approval steps")
 			}
 		}
-		if !h.ownersAcceptStarts(r.Context(), append(with, jobName(r))) {
+		// Only a start of its own can refuse a job whose values are unknown.
+		hasValues := slices.ContainsFunc(with, func(name string) bool { return h.dispatcher.Chains.HasSetValues(name, at) })
+		if hasValues || !h.ownersAcceptStarts(r.Context(), append(with, jobName(r))) {
 			with = nil // The answer lacks Together, so the client asks for each job by itself.
 		}
 	}
@@ -205,6 +207,9 @@ func (h *controlRoutes) divideParameters(starts []peer.RunRequest) error {
 				starts[i].Parameters[p.Name] = value
 				delete(unknown, p.Name)
 			}
+		}
+		if err := job.Job.CheckRequired(starts[i].Parameters, false); err != nil {
+			return badRequest(q.Job + ": " + err.Error())
 		}
 	}
 	if len(unknown) > 0 {

@@ -1753,7 +1753,15 @@ components:
     StringOrNull: {type: [string, "null"]}
     NumberOrNull: {type: [number, "null"]}
     Fingerprint: {type: string, pattern: '^v1:[0-9a-f]{64}$'}
-    Outcome: {type: string, enum: [success, failure, cancelled, lost]}
+    Outcome: {type: string, enum: [success, failure, cancelled, lost, not-yet], description: "`not-yet` is an attempt of a job with `poll` that is repeated."}
+    Values:
+      type: object
+      additionalProperties: false
+      properties:
+        set: {type: object, additionalProperties: {type: string}, description: The parameters that a user has set.}
+        received: {type: object, additionalProperties: {type: string}, description: The parameters that came from earlier jobs.}
+        output: {type: object, additionalProperties: {type: string}, description: "What the run wrote to `$YACRON2_OUTPUT`."}
+        unknown: {type: array, items: {type: string}, description: "The parameters that were set to secret or large values, which a repeat needs again. `*` stands for all that are not in `set`."}
     Trigger: {type: string, enum: [schedule, late, retry, reboot, manual, after]}
     Error:
       type: object
@@ -2014,7 +2022,8 @@ components:
             required: [kind, detail, advice, command]
             additionalProperties: false
             properties:
-              kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, approval, paused, node-pause, blocked]}
+              kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, approval, paused, node-pause, blocked, waiting]}
+              until: {$ref: "#/components/schemas/Instant", description: "For `waiting`, the estimated time of the last poll."}
               blocked_by: {type: string, description: "For the kind `blocked`: the earlier job that has a problem, unless the token may not see that job."}
               silenced: {type: boolean, description: Silences cover the problem on all affected nodes.}
               detail: {type: string}
@@ -2165,6 +2174,8 @@ components:
         notes: {type: array, items: {type: string}}
         retry_at: {$ref: "#/components/schemas/Instant"}
         version: {type: integer, minimum: 1, description: Of the applied files that defined the job.}
+        values: {$ref: "#/components/schemas/Values"}
+        poll_until: {$ref: "#/components/schemas/Instant", description: "Set if the job is polled again: the estimated time of the last poll."}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
         out_of_memory: {type: boolean, description: "The run failed, and exceeded its memoryLimit."}
@@ -2175,7 +2186,7 @@ components:
       additionalProperties: false
       properties:
         job: {type: string}
-        status: {type: string, enum: [success, failure, cancelled, lost, missed, running]}
+        status: {type: string, enum: [success, failure, cancelled, lost, not-yet, missed, running]}
         time: {$ref: "#/components/schemas/Instant"}
         run: {$ref: "#/components/schemas/Run"}
         missed: {$ref: "#/components/schemas/Missed"}
@@ -2253,7 +2264,7 @@ components:
       required: [status, from, to, count]
       additionalProperties: false
       properties:
-        status: {type: string, enum: [success, failure, cancelled, lost, missed]}
+        status: {type: string, enum: [success, failure, cancelled, lost, not-yet, missed]}
         from: {$ref: "#/components/schemas/Instant"}
         to: {$ref: "#/components/schemas/Instant"}
         count: {type: integer}
@@ -2437,6 +2448,8 @@ components:
               default: {type: string}
               description: {type: string}
               pattern: {type: string, description: A regular expression for the whole value.}
+              from: {type: string, description: The earlier job that supplies the value in a round.}
+              required: {type: boolean, description: The job does not start without a value.}
               values: {type: array, description: The only ones that are allowed., items: {type: string}}
         running_on: {type: array, description: The active runs on all nodes; with scope=cluster., items: {$ref: "#/components/schemas/RunningRun"}}
         concurrencyPolicy: {type: string, enum: [Allow, Forbid, Replace], description: How to handle a start while the job runs.}

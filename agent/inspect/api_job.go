@@ -56,7 +56,9 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		if p.Secret() {
 			p.Default = "***"
 		}
-		out.Parameters = append(out.Parameters, api.Parameter{Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values})
+		out.Parameters = append(out.Parameters, api.Parameter{
+			Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values, From: p.From, Required: p.Required,
+		})
 	}
 	if recent := runs.Recent(j.Job.Name, shownHistory); len(recent) > 0 {
 		out.LastRun = new(apirecord.Run(*recent[len(recent)-1]))

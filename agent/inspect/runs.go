@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -38,6 +39,7 @@ type History interface {
 	ClusterRuns(job string, n int) []history.Run
 	ClusterRunRefs(job string, n int) []*history.Run
 	ClusterMissed(job string, n int) []history.Missed
+	Polls(job string) []*history.Run
 	Running(job string) []history.Run
 	ClusterStarted() []history.Run
 	Host(node string) history.Host
@@ -96,13 +98,22 @@ func (c Runs) Recent(job string, n int) []*history.Run {
 	return history.LatestLast(c.RecentRunRefs(job, n))
 }
 
-// Recorded returns the finished runs and the missed firings of a job.
+// Recorded returns the finished runs and the missed firings of a job. The polls of a firing appear as one run, until the
+// firing has a result.
 func (c Runs) Recorded(job string) ([]api.Run, []api.Missed) {
+	polls := history.OpenPolls(c.Polls(job), c.ClusterRunRefs(job, math.MaxInt))
+	if !c.Cluster {
+		polls = slices.DeleteFunc(polls, func(r *history.Run) bool { return r.Node != c.Node })
+	}
+	var polled []api.Run
+	for _, poll := range polls {
+		polled = append(polled, apirecord.Run(*poll))
+	}
 	if c.Cluster {
 		runs := lists.Map(c.Recent(job, ShownRuns), func(r *history.Run) api.Run { return apirecord.Run(*r) })
-		return runs, lists.Map(c.ClusterMissed(job, ShownMissed), apirecord.ClusterMissed)
+		return append(runs, polled...), lists.Map(c.ClusterMissed(job, ShownMissed), apirecord.ClusterMissed)
 	}
-	return lists.Map(c.Runs(job), apirecord.Run), lists.Map(c.Missed(job, ShownMissed), apirecord.Missed)
+	return append(lists.Map(c.Runs(job), apirecord.Run), polled...), lists.Map(c.Missed(job, ShownMissed), apirecord.Missed)
 }
 
 // RunningOn returns the active runs of a job on all nodes; nil with node scope.

@@ -28,6 +28,9 @@ func (s *snapshot) evaluateJob(entry *api.Job, status *scheduler.JobStatus) heal
 	isOwn := s.runs.alone || s.runs.HostOf(*status) == s.runs.Node
 	s.addRecords(&t, s.runs.Of(*status), isOwn)
 	s.addMovedRecords(&t)
+	if status.Job.Poll != nil {
+		t.Polls = s.runs.Of(*status).Polls(status.Job.Name)
+	}
 	verdict := s.evaluate(t)
 	s.completeEntry(&t, verdict.Results())
 	return verdict

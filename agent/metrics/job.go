@@ -32,14 +32,14 @@ func newJobCounts(bounds int) *jobCounts { return &jobCounts{buckets: make([]uin
 func (c *jobCounts) observe(e scheduler.Event, bounds []float64) {
 	switch e.Kind {
 	case scheduler.RunStarted, scheduler.StartFailed:
-		if e.Trigger == scheduler.TriggerRetry {
+		if isPoll := e.Job != nil && e.Job.Poll != nil; e.Trigger == scheduler.TriggerRetry && !isPoll {
 			c.retries++
 		}
 		if e.Kind == scheduler.StartFailed {
 			c.startFailures++
 		}
 	case scheduler.RunFinished, scheduler.RunAbandoned:
-		if e.Run != nil {
+		if e.Run != nil && !e.Run.IsPoll() {
 			c.recorded(e.Run, bounds)
 		}
 		if e.Permanent {

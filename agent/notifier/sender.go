@@ -36,6 +36,9 @@ type Sender struct {
 func (r Sender) Observe(e scheduler.Event) {
 	switch e.Kind {
 	case scheduler.RunStarted:
+		if e.Job.Poll != nil { // A monitor would take a start without an end for a failure.
+			return
+		}
 		r.Reporter.RunStarted(e.Job.Statsd, e.Job.Name)
 		if e.Job.Healthchecks != nil {
 			out := r.about(report.OnStart, e.Job)
@@ -65,7 +68,7 @@ func (r Sender) receipt(unreported bool, key string) *report.Receipt {
 // statsd sends the end of a process to statsd. Success means the same as in the history:
 // a run that was replaced did not succeed.
 func (r Sender) statsd(e scheduler.Event) {
-	if e.Result == nil || !e.Result.Started() {
+	if e.Result == nil || !e.Result.Started() || e.Run != nil && e.Run.IsPoll() {
 		return
 	}
 	success := e.Run != nil && e.Run.Outcome == history.Success
@@ -84,6 +87,9 @@ func (r Sender) finished(e scheduler.Event) {
 	}
 	receipt := r.receipt(e.Run.Unreported, e.Run.ID)
 	defer receipt.Release()
+	if e.Run.IsPoll() {
+		return
+	}
 	switch e.Run.Outcome {
 	case history.Success:
 		r.sendFinal(report.OnSuccess, e.Job.OnSuccess, e, receipt)
@@ -110,6 +116,9 @@ func (r Sender) abandoned(e scheduler.Event) {
 	if last := e.Failed; last != nil {
 		e.Attempt = last.Attempt
 	}
+	if e.Job.Poll != nil { // No attempt has been reported yet.
+		r.send(report.OnFailure, e.Job.OnFailure, e, receipt)
+	}
 	r.sendFinal(report.OnPermanentFailure, e.Job.OnPermanentFailure, e, receipt)
 }
 
@@ -134,6 +143,7 @@ func (r Sender) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, r
 		out.RanOn = "unknown"
 	}
 	out.Environ = e.Environ
+	out.Values = e.Run.RecordedValues().All()
 	if e.Result != nil {
 		result := e.Job.WithoutKeptOutput(*e.Result)
 		out.Stdout = report.Output{Captured: result.Stdout.Captured, Text: result.Stdout.Text}

@@ -88,6 +88,7 @@ type Job struct {
 	Definition
 	Replaces bool // its concurrencyPolicy is Replace
 	Queues   bool // its firings can wait beyond their deadline
+	Polls    bool
 	Uses     []history.Limit
 
 	// Owner says which node runs it. MayGrant says that this one does, and can use its state.
@@ -95,6 +96,8 @@ type Job struct {
 	MayGrant bool
 	// AwaitsHistory says that this node has just returned, and starts nothing until it has the records of the others.
 	AwaitsHistory bool
+	// AwaitedRecords lists the jobs whose values its oldest waiting round needs, and whose records this node lacks.
+	AwaitedRecords []string
 	// Pause describes the pause that applies now; "": none does.
 	Pause string
 	// Pauses has the periods in which a first job was paused on each node that may have run it.

@@ -57,7 +57,18 @@ func hasOpenWork(q *inquiry) bool {
 }
 
 func (q *inquiry) isRetriedAt(at core.Time) bool {
+	if q.chain.job(q.job.Name).Polls {
+		return q.is(Waiting, q.pollText(at))
+	}
 	return q.is(Retrying, "the next attempt is due at "+timeText(at))
+}
+
+func (q *inquiry) pollText(next core.Time) string {
+	text := "not ready; the next poll is at " + timeText(next)
+	if q.Run != nil && !q.Run.PollUntil.IsZero() {
+		text += ", and the last at about " + timeText(core.TimeOf(q.Run.PollUntil))
+	}
+	return text
 }
 
 func hasRecordedRun(q *inquiry) bool {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -168,6 +169,8 @@ func (c *Chain) obstacle(j *Job, w *core.Work) string {
 		return "it will start at " + timeText(w.NotBefore)
 	case j.Pause != "":
 		return j.Pause
+	case len(j.AwaitedRecords) > 0:
+		return "it needs values from " + strings.Join(j.AwaitedRecords, ", ") + ", and the record of that run has not arrived; it fails after ten minutes"
 	case j.AwaitsHistory:
 		return "waiting for the history of other nodes"
 	case c.Shared && !c.InFallback:

@@ -23,6 +23,7 @@ const (
 	Shutdown     Ending = "shutdown"       // cancelled by a stopping agent; retry.interrupted makes this a failure
 	OutOfContact Ending = "out-of-contact" // ended by its node because of lostAfter
 	ExitUnknown  Ending = "exit-unknown"   // it ended by itself, but under an agent that could not get its exit code
+	NotReady     Ending = "not-ready"      // it has exited with one of poll.codes
 	Unobserved   Ending = "unobserved"     // no record says how it ended
 )
 

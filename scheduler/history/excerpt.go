@@ -43,7 +43,10 @@ func (r *Replica) excerpt(from map[string]uint64) Excerpt {
 
 	own, others := &r.records.own, &r.records.others
 	for job, position := range from {
-		for _, k := range arrivedFrom(position, own.started.byJob[job], others.started.byJob[job], own.runs.of(job), others.runs.of(job)) {
+		polls := pollList(job)
+		runs := arrivedFrom(position,
+			own.started.byJob[job], others.started.byJob[job], own.runs.of(job), others.runs.of(job), own.runs.of(polls), others.runs.of(polls))
+		for _, k := range runs {
 			if !k.value.HostJob {
 				add(job, k.origin, Entry{Number: k.number, Run: &k.value})
 			}

@@ -26,12 +26,16 @@ func isHostList(list string) bool { return strings.Contains(list, "\x00") }
 // so the failure moves to the host's list once the runs of the other hosts displace it.
 func listOfLastFailure(k *record[Run], later []*record[Run]) string {
 	run := &k.value
-	wasOwnFiring := run.Holder == 0 && run.AloneSince.IsZero() && !run.Inferred && run.Node != ""
 	isReplaced := func(next *record[Run]) bool { return replacesFailure(&next.value, run) }
-	if run.Outcome != Failure || !wasOwnFiring || slices.ContainsFunc(later, isReplaced) {
+	if run.Outcome != Failure || !run.isOwnFiring() || slices.ContainsFunc(later, isReplaced) {
 		return ""
 	}
 	return hostList(run.Job, run.Node)
+}
+
+// isOwnFiring reports whether an unsuccessful run is of a job whose hosts each have their own firings.
+func (r *Run) isOwnFiring() bool {
+	return r.Holder == 0 && r.AloneSince.IsZero() && !r.Inferred && r.Node != ""
 }
 
 // replacesFailure reports whether a later run takes the place of a failure as the result of the failure's host.
@@ -43,10 +47,14 @@ func replacesFailure(later, failure *Run) bool {
 func ofOtherHost(k *record[Run]) bool { return k.origin != "" && k.value.HostJob }
 
 func runList(k *record[Run]) string {
-	if ofOtherHost(k) {
-		return hostList(k.value.Job, k.value.Node)
+	list := k.value.Job
+	if k.value.IsPoll() {
+		list = pollList(list)
 	}
-	return k.value.Job
+	if ofOtherHost(k) {
+		return hostList(list, k.value.Node)
+	}
+	return list
 }
 
 func missedList(k *record[Missed]) string {

@@ -45,3 +45,18 @@ func EndingInText(reason string) Ending {
 	}
 	return ""
 }
+
+// ParameterNote begins the note that shows a parameter which a user has set. NAME=value follows.
+const ParameterNote = "started with "
+
+// namesInNotes returns the parameters that a user has set, according to a record from a version up to 0.8. The notes may
+// be masked or shortened, so their values cannot be used.
+func namesInNotes(notes []string) (names []string) {
+	for _, note := range notes {
+		pair, isParameter := strings.CutPrefix(note, ParameterNote)
+		if name, _, hasValue := strings.Cut(pair, "="); isParameter && hasValue {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -135,7 +135,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			run.Code, run.FailReason = ending, cancelled.Text
 		}
 		if run.Code != Unobserved && run.Code != OutOfContact {
-			run.Outcome = Cancelled
+			run.Outcome, run.PollUntil = Cancelled, time.Time{}
 		}
 		// Other processes of the run may have outlived its first process, but not the machine.
 		run.SeenToEnd = run.Outcome == Lost && run.Holder != 0 && machineHasRebooted

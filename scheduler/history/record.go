@@ -176,6 +176,9 @@ func (h *DB) Trimmed() map[string]time.Time {
 	since := make(map[string]time.Time)
 	eachOldest(h.records, h.notes, func(_ string, _ uint64, r Record) {
 		at := r.Time()
+		if r.Run != nil && r.Run.IsPoll() { // The firing also has a final record.
+			return
+		}
 		if r.Run != nil {
 			at = timing.Later(at, r.Run.FinishedAt) // An evicted run ended earlier, but may have started later.
 		}

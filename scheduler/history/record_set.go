@@ -163,9 +163,10 @@ func (b *recordSet) dropOthers(run *Run) {
 	if i := slices.IndexFunc(b.others.started.byJob[run.Job], same); i >= 0 {
 		b.endRemote(b.others.started.byJob[run.Job][i].value.ID)
 	}
-	b.others.runs.remove(run.Job, same)
-	b.others.runs.remove(hostList(run.Job, run.Node), same)
-	b.own.runs.remove(run.Job, func(other *record[Run]) bool { return run.replaces(&other.value) })
+	for _, list := range runLists(run.Job, run.Node) {
+		b.others.runs.remove(list, same)
+		b.own.runs.remove(list, func(other *record[Run]) bool { return run.replaces(&other.value) })
+	}
 }
 
 // mergeMissed merges a missed firing of another store, and reports whether it was kept. This node's own record of the
@@ -229,6 +230,7 @@ func (b *recordSet) allRuns(job, host string) iter.Seq[*record[Run]] {
 	return func(yield func(*record[Run]) bool) {
 		lists := [][]*record[Run]{
 			b.own.runs.of(job), b.others.runs.of(job), b.others.runs.of(hostList(job, host)),
+			b.own.runs.of(pollList(job)), b.others.runs.of(pollList(job)), b.others.runs.of(hostList(pollList(job), host)),
 			b.own.started.byJob[job], b.others.started.byJob[job],
 		}
 		for _, runs := range lists {

@@ -292,7 +292,8 @@ func (r *Replica) outgoing(e Entry, text int) Entry {
 		return e
 	}
 	e.Run.Process, e.Run.Token, e.Run.Unreported = nil, 0, false
-	if e.Run.Outcome != Success && e.Run.Outcome != "" {
+	e.Run.OutputFile = ""
+	if e.Run.Outcome != Success && e.Run.Outcome != NotYet && e.Run.Outcome != "" {
 		e.Output = r.records.outputs.get(e.Run.ID)
 	}
 	return e

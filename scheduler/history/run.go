@@ -22,6 +22,8 @@ const (
 	// FinishedAt is when the agent was last known to be alive, or the end of the process if a later
 	// agent took it over.
 	Lost Outcome = "lost"
+	// NotYet is an attempt of a job with "poll" that has found nothing or was interrupted, and that will be repeated.
+	NotYet Outcome = "not-yet"
 )
 
 // Run is one finished run, or one that was given up before it started.
@@ -41,6 +43,11 @@ type Run struct {
 	RetryAt    time.Time `json:"retry_at,omitzero"`     // when the next attempt is due; zero if there is none
 	Notes      []string  `json:"notes,omitempty"`
 	Version    int64     `json:"version,omitempty"` // the applied version that defined the job; 0 for the host's own files
+
+	// Values is nil if the run has none. Read it with RecordedValues.
+	Values *RunValues `json:"values,omitempty"`
+	// PollUntil estimates when the polling ends. It is set only if the job is polled again unless this run has a result.
+	PollUntil time.Time `json:"poll_until,omitzero"`
 
 	// Code says why the run was cancelled, lost or interrupted. Read it with Ending.
 	Code Ending `json:"code,omitempty"`
@@ -89,6 +96,8 @@ type Run struct {
 	// the fencing token of the firing.
 	Process *run.Identity `json:"process,omitempty"`
 	Token   uint64        `json:"token,omitempty"`
+	// OutputFile is the file to which a run in progress writes its values, or "".
+	OutputFile string `json:"output_file,omitempty"`
 	// Holder is the core.Holder to which the cluster granted the run. Successes omit it. See Grant.
 	Holder uint64 `json:"holder,omitempty"`
 	// Local is set for a run in progress that is tracked only in its own node's state, and not in the cluster's state.
@@ -155,7 +164,7 @@ func (r *Run) Grant() string {
 
 // markLost turns a run in progress into a lost run.
 func (r *Run) markLost() {
-	r.Process, r.Token = nil, 0
+	r.Process, r.Token, r.OutputFile = nil, 0, ""
 	r.Outcome, r.Code = Lost, Unobserved
 	r.FinishedAt = r.StartedAt
 	r.FailReason = "the agent ended while the job was running"

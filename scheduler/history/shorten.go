@@ -108,6 +108,12 @@ func (e *Entry) size() int {
 	n := 64
 	if r := e.Run; r != nil {
 		n += 320 + textSize(r.Job, r.FailReason, r.By, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
+		if r.Values != nil {
+			n += 64 + r.Values.Size()
+		}
+		if !r.PollUntil.IsZero() {
+			n += 50
+		}
 		for _, limit := range r.Uses {
 			n += 32 + textSize(limit.Name)
 		}

@@ -56,7 +56,7 @@ func (b *recordSet) applyTombstone(n *Note) {
 		return
 	}
 	for _, r := range b.both() {
-		for _, list := range []string{n.Job, hostList(n.Job, n.Node)} {
+		for _, list := range runLists(n.Job, n.Node) {
 			r.runs.remove(list, func(k *record[Run]) bool { return n.disproves(Record{Run: &k.value}) })
 			r.missed.remove(list, func(k *record[Missed]) bool { return n.disproves(Record{Missed: &k.value}) })
 		}

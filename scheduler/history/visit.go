@@ -10,7 +10,7 @@ func InScope(scope, node string, hostJob bool) bool {
 	return node == scope || scope == "" && !hostJob
 }
 
-// VisitRuns calls visit for the recent runs of a job without copying them: first for the ended runs, oldest first, and
+// VisitRuns calls visit for the recent runs and polls of a job without copying them: first for the ended runs, oldest first, and
 // then for the active runs. If node is the name of this node, the runs of other nodes are omitted. visit must not keep
 // or change a run, or call the DB.
 func (h *DB) VisitRuns(job, node string, visit func(*Run)) {
@@ -32,7 +32,8 @@ func (h *DB) VisitRuns(job, node string, visit func(*Run)) {
 	if former := h.records.others.runs.of(hostList(job, node)); len(former) > 0 { // from an earlier data directory
 		others = slices.Concat(others, former)
 	}
-	for _, k := range merged(h.records.own.runs.of(job), others) {
+	polls := merged(h.records.own.runs.of(pollList(job)), h.records.others.runs.of(pollList(job)))
+	for _, k := range merged(merged(h.records.own.runs.of(job), others), polls) {
 		if node != "" || !k.value.HostJob {
 			visit(&k.value)
 		}

@@ -31,7 +31,7 @@ func (p placement) selectsConfined(name string, tags []string) bool {
 	return p.nodes.NamesConfined(name, tags)
 }
 
-// Link sets Job.Chain and Job.Confinement for each of the given jobs that is part of a chain with several jobs.
+// Link sets Job.Chain, Job.IsSource and Job.Confinement for each of the given jobs that is part of a chain with several jobs.
 func Link(jobs []*Job) {
 	inChain := func(j *Job) bool { return j.IsStep() || j.DAG != "" }
 	if !slices.ContainsFunc(jobs, inChain) {
@@ -41,8 +41,14 @@ func Link(jobs []*Job) {
 		if len(chain.Members) == 1 {
 			continue
 		}
-		c := new(Confinement)
+		c, sources := new(Confinement), make(map[string]bool)
 		for _, job := range chain.Members {
+			for _, name := range job.Sources() {
+				sources[name] = true
+			}
+		}
+		for _, job := range chain.Members {
+			job.IsSource = sources[job.Name]
 			c.add(job)
 			job.Chain, job.Confinement = chain.Name, c
 		}

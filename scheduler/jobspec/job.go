@@ -50,6 +50,7 @@ type Job struct {
 	Distribution      election.Distribution `json:",omitempty"` // any value but election.Spread follows the cluster
 	Excluded          bool                  // this node does not match Nodes; RunAs is then not resolved
 	Chain             string                `json:"-"` // the name of its chain; "" for an independent job
+	IsSource          bool                  `json:"-"` // a step names this job in Parameter.From
 	Confinement       *Confinement          `json:"-"` // shared by the jobs of a chain; nil for an independent job
 
 	CaptureStdout bool
@@ -98,6 +99,7 @@ type Job struct {
 	KillTimeout         time.Duration // from SIGTERM to SIGKILL
 	LostAfter           time.Duration // how long the node of a Leader run may be out of contact; 0, or MinLostAfter to MaxLostAfter
 	Retry               Retry
+	Poll                *Poll `json:",omitempty"` // if set, Retry is the result of Poll.Retry
 
 	SLA SLA
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Parameter is a variable of a job's environment that can be set when the job is started manually. Other runs
-// use the default.
+// Parameter is a variable of a job's environment that can be set when the job is started manually, or that receives a
+// value from an earlier job. Other runs use the default.
 type Parameter struct {
 	Name        string
 	Default     string
@@ -17,6 +17,8 @@ type Parameter struct {
 	Pattern     *regexp.Regexp // the result of WholeMatch; nil allows any value
 	Values      []string       // the allowed values; an empty list allows any value
 	Secrecy     Secrecy        // copied from the variable that the parameter overrides
+	From        string         `json:",omitempty"` // the earlier job that supplies the value
+	Required    bool           `json:",omitempty"` // the job does not start without a value
 }
 
 // WholeMatch compiles a regular expression, anchored so that it must match the whole value.
@@ -62,10 +64,41 @@ func (p *Parameter) Check(value string) error {
 	return nil
 }
 
+// Parameter returns the job's parameter with the given name, or nil.
+func (j *Job) Parameter(name string) *Parameter {
+	if i := slices.IndexFunc(j.Parameters, func(p Parameter) bool { return p.Name == name }); i >= 0 {
+		return &j.Parameters[i]
+	}
+	return nil
+}
+
+// Sources returns the earlier jobs that supply parameters, except for the parameters in set.
+func (j *Job) Sources(set ...EnvVar) (jobs []string) {
+	for _, p := range j.Parameters {
+		isSet := slices.ContainsFunc(set, func(v EnvVar) bool { return v.Key == p.Name })
+		if p.From != "" && !isSet && !slices.Contains(jobs, p.From) {
+			jobs = append(jobs, p.From)
+		}
+	}
+	return jobs
+}
+
 // ParameterError says why a job cannot be started with the given parameters.
 type ParameterError struct{ Reason string }
 
 func (e *ParameterError) Error() string { return e.Reason }
+
+// CheckRequired returns a *ParameterError if the values of a manual start lack a required parameter. inRound says that
+// earlier jobs can supply parameters.
+func (j *Job) CheckRequired(values map[string]string, inRound bool) error {
+	for _, p := range j.Parameters {
+		isSupplied := values[p.Name] != "" || inRound && p.From != ""
+		if p.Required && !isSupplied {
+			return &ParameterError{fmt.Sprintf("%s is required: set it, as in -set %s=VALUE", p.Name, p.Name)}
+		}
+	}
+	return nil
+}
 
 // MaxParameterBytes limits the total size of the parameter names and values in one start. It is half of what
 // Linux allows for one variable, and fits into a request to another node. Values that equal their default do

@@ -3,6 +3,7 @@ package jobspec
 import (
 	"fmt"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/internal/sensitive"
@@ -14,6 +15,11 @@ type EnvVar struct {
 	FromFile   string  `json:",omitempty"` // if set, each start reads the value from this file
 	Secrecy    Secrecy `json:",omitempty"`
 }
+
+var variableName = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
+
+// IsVariableName reports whether a name is a portable name of a shell variable.
+func IsVariableName(name string) bool { return variableName().MatchString(name) }
 
 // Secrecy says whether the value of a variable is a secret.
 type Secrecy uint8

@@ -35,6 +35,7 @@ func inferRun(in *Input) Record {
 	if !in.Final {
 		run.RetryAt = in.Agent.Now.Add(in.Job.RetryDelay)
 	}
+	in.markIfPoll(run)
 
 	if !isLost(in) {
 		run.FinishedAt = cmp.Or(in.Ended.UTC(), in.earliestEnd(run))
@@ -45,6 +46,18 @@ func inferRun(in *Input) Record {
 		run.Holder = cmp.Or(run.Holder, uint64(in.Holder)) // All nodes derive the ID of the report from the holder.
 	}
 	return Record{Record: history.Record{Run: run}, Report: true}
+}
+
+// markIfPoll makes an inferred record a poll if the job polls and another attempt follows.
+func (in *Input) markIfPoll(run *history.Run) {
+	if !in.Job.Polls || in.Final {
+		run.PollUntil = time.Time{}
+		return
+	}
+	run.PollUntil = timing.Later(run.PollUntil, run.RetryAt)
+	if run.Outcome == history.Failure {
+		run.Outcome, run.FailReason = history.NotYet, "not ready"
+	}
 }
 
 // WasGivenUp reports whether the outcome is the loss of another node's run after lostAfter.
@@ -70,7 +83,7 @@ func (in *Input) inferredRun() *history.Run {
 		*run = *in.Known.Attempt
 	}
 	run.Inferred = true
-	run.Uses = nil
+	run.Uses, run.OutputFile = nil, ""
 	run.Outcome, run.FailReason = in.inferredResult(run)
 	run.Code, run.SeenToEnd = "", false
 	if run.Outcome == history.Lost || run.Outcome == history.Cancelled {

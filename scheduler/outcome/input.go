@@ -76,6 +76,7 @@ type Job struct {
 	// MayRunUnseen is set if an unreachable node may run the job without a majority, so that the run's record is
 	// missing here.
 	MayRunUnseen bool
+	Polls        bool // the job has the key "poll"
 	HasLostAfter bool // the job sets lostAfter, and the key applies
 	// Decisions lists this node's decisions about the job's recent firings, oldest first.
 	Decisions []Decided

@@ -190,6 +190,8 @@ func (in *Input) whyAbandoned() string {
 		return "its newest run did not succeed, and onlyIfLastSucceeded is set"
 	case !in.isRetry():
 		return in.Job.DisabledReason
+	case in.Cause == core.Superseded && in.Job.Polls:
+		return "still not ready when a newer firing of the job started"
 	case in.Cause == core.Superseded:
 		return "retry abandoned: a newer firing of the job started"
 	case in.Cause == core.CancelledByUser:

@@ -57,7 +57,7 @@ func ResultOf(o history.Outcome) core.Result {
 	switch o {
 	case history.Success:
 		return core.Succeeded
-	case history.Failure:
+	case history.Failure, history.NotYet:
 		return core.Failed
 	case history.Cancelled:
 		return core.Cancelled

@@ -60,6 +60,7 @@ func (r *Report) variables() templateData {
 		"stdout":      orNil(r.Stdout.plain(), r.Stdout.Captured),
 		"stderr":      orNil(r.Stderr.plain(), r.Stderr.Captured),
 		"environment": orNil(environ(r.Environ), r.Environ != nil),
+		"values":      valuesOf(r.Values),
 		"run_id":      r.RunID,
 		"report_id":   r.ID(),
 		"url":         orNil(r.URL, r.URL != ""),
@@ -121,6 +122,14 @@ func orNil(value any, present bool) any {
 
 func instant(t time.Time) any {
 	return orNil(rfc3339(t), !t.IsZero())
+}
+
+func valuesOf(values map[string]string) variables {
+	v := make(variables, len(values))
+	for name, value := range values {
+		v[name] = value
+	}
+	return v
 }
 
 func environ(entries []string) variables {

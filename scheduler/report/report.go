@@ -39,6 +39,8 @@ type Report struct {
 	Schedule string   // as five to seven fields or a nickname
 	Environ  []string // the run's whole environment, KEY=value; nil if the job sets no variables
 
+	Values map[string]string // those that the run was started with, has received, or has written
+
 	Description string // of the job; may be ""
 
 	Success    bool

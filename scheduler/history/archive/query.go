@@ -1,6 +1,8 @@
 package archive
 
 import (
+	"cmp"
+	"context"
 	"encoding/hex"
 	"errors"
 	"iter"
@@ -145,6 +147,21 @@ func (a *Archive) All(q Query) iter.Seq2[history.Record, error] {
 			}
 		}
 	}
+}
+
+// RunsOfFiring returns the runs of a job for a firing. It reads all later records of the job, because a repeat can come
+// at any time.
+func (a *Archive) RunsOfFiring(ctx context.Context, job string, firing time.Time) (runs []*history.Run, err error) {
+	const clockSkew = time.Minute
+	for r, err := range a.All(Query{From: firing.Add(-clockSkew), Allow: func(name string) bool { return name == job }}) {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		if r.Run != nil && r.Run.Firing.Equal(firing) {
+			runs = append(runs, r.Run)
+		}
+	}
+	return runs, nil
 }
 
 // recent returns the records of the history that a query selects below a position, newest first.

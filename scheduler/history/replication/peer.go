@@ -298,7 +298,7 @@ func (r *Replicator) Output(ctx context.Context, run history.Run) ([]history.Lin
 		return lines, err
 	}
 	m := message{Output: &outputOf{Job: run.Job, Run: run.ID}}
-	shared := run.Outcome != "" && run.Outcome != history.Success
+	shared := run.Outcome != "" && run.Outcome != history.Success && run.Outcome != history.NotYet
 	peers := r.reachable()
 	if i := slices.IndexFunc(peers, func(p Peer) bool { return p.Node == run.Node }); i >= 0 && !shared {
 		peers = peers[i : i+1] // Without a match, all peers are asked, because the node may have been renamed.

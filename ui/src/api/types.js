@@ -12,7 +12,15 @@
 
 /** @typedef {string} Fingerprint */
 
-/** @typedef {"success"|"failure"|"cancelled"|"lost"} Outcome */
+/** @typedef {"success"|"failure"|"cancelled"|"lost"|"not-yet"} Outcome */
+
+/**
+ * @typedef {object} Values
+ * @property {Record<string, string>} [set]
+ * @property {Record<string, string>} [received]
+ * @property {Record<string, string>} [output]
+ * @property {Array<string>} [unknown]
+ */
 
 /** @typedef {"schedule"|"late"|"retry"|"reboot"|"manual"|"after"} Trigger */
 
@@ -356,6 +364,8 @@
  * @property {Array<string>} [notes]
  * @property {Instant} [retry_at]
  * @property {number} [version]
+ * @property {Values} [values]
+ * @property {Instant} [poll_until]
  * @property {number} [cpu_seconds]
  * @property {number} [max_rss_bytes]
  * @property {boolean} [out_of_memory]
@@ -365,7 +375,7 @@
 /**
  * @typedef {object} RunRecord
  * @property {string} job
- * @property {"success"|"failure"|"cancelled"|"lost"|"missed"|"running"} status
+ * @property {"success"|"failure"|"cancelled"|"lost"|"not-yet"|"missed"|"running"} status
  * @property {Instant} time
  * @property {Run} [run]
  * @property {Missed} [missed]
@@ -426,7 +436,7 @@
 
 /**
  * @typedef {object} RunSpan
- * @property {"success"|"failure"|"cancelled"|"lost"|"missed"} status
+ * @property {"success"|"failure"|"cancelled"|"lost"|"not-yet"|"missed"} status
  * @property {Instant} from
  * @property {Instant} to
  * @property {number} count
@@ -834,7 +844,8 @@
 
 /**
  * @typedef {object} Condition
- * @property {"stopped"|"failing"|"missed"|"overdue"|"long-running"|"approval"|"paused"|"node-pause"|"blocked"} kind
+ * @property {"stopped"|"failing"|"missed"|"overdue"|"long-running"|"approval"|"paused"|"node-pause"|"blocked"|"waiting"} kind
+ * @property {Instant} [until]
  * @property {string} [blocked_by]
  * @property {boolean} [silenced]
  * @property {string} detail
@@ -891,6 +902,8 @@
  * @property {string} default
  * @property {string} [description]
  * @property {string} [pattern]
+ * @property {string} [from]
+ * @property {boolean} [required]
  * @property {Array<string>} [values]
  */
 

@@ -1,0 +1,155 @@
+package config
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
+
+// maxVariable is the length of NAME=value, in bytes, at which Linux refuses to start a program.
+const maxVariable = 128 << 10
+
+// parameters reads the variables that a user or an earlier job can set.
+func (b *jobBuilder) parameters() {
+	items := b.all.get("parameters").elements()
+	if len(items) == 0 {
+		return
+	}
+	secrecy := map[string]jobspec.Secrecy{}
+	for _, v := range b.job.Environment {
+		secrecy[v.Key] = v.Secrecy
+	}
+	known := map[string]bool{}
+	for _, item := range items {
+		name := item.get("name")
+		if !name.is(scalar) {
+			continue // reported by the checker
+		}
+		p := jobspec.Parameter{Name: name.text, Default: item.str("default"), Description: item.str("description"), Secrecy: secrecy[name.text]}
+		switch {
+		case !jobspec.IsVariableName(p.Name):
+			b.fail(name.pos, "parameters.name", quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
+			continue
+		case known[p.Name]:
+			b.fail(name.pos, "parameters.name", "duplicate parameter "+p.Name, "rename one of them")
+			continue
+		}
+		p.Values = append(p.Values, texts(item.get("values").elements())...)
+		if v := item.get("pattern"); v.is(scalar) {
+			var err error
+			if p.Pattern, err = jobspec.WholeMatch(v.text); err != nil {
+				b.fail(v.pos, "parameters.pattern", quote(v.text)+" is not a valid regular expression: "+err.Error(), "")
+				continue
+			}
+		}
+		if v := item.get("from"); v.is(scalar) {
+			p.From = v.text
+			b.noteSource(p.Name, v)
+		}
+		if v := item.get("required"); v.is(scalar) {
+			b.requiredParameter(&p, v)
+		}
+		if v := item.get("default"); v != nil {
+			if err := p.Check(p.Default); err != nil {
+				b.fail(v.pos, "parameters.default", "invalid default: "+err.Error(), "")
+			}
+			if len(p.Name)+len("=")+len(p.Default) >= maxVariable {
+				b.warn(v.pos, "parameters.default", "the default of "+p.Name+" is too long: Linux does not start a job with a variable of 128 KiB or more", "pass the data in a file")
+			}
+		} else if err := p.Check(""); err != nil && b.startsByItself() && p.From == "" && !p.Required {
+			b.note(name.pos, "parameters.default", p.Name+" has no default, so scheduled runs get an empty value, which is not valid: "+err.Error(),
+				"set a default, or write schedule: manual")
+		}
+		b.job.Parameters = append(b.job.Parameters, p)
+		known[p.Name] = true
+	}
+	// Other jobs may share the environment.
+	b.job.Environment = slices.DeleteFunc(slices.Clone(b.job.Environment), func(v jobspec.EnvVar) bool { return known[v.Key] })
+	for _, p := range b.job.Parameters {
+		b.job.Environment = append(b.job.Environment, p.Variable(p.Default))
+	}
+}
+
+// startsByItself reports whether the job has runs that no user starts.
+func (b *jobBuilder) startsByItself() bool {
+	j := b.job
+	return j.Enabled && (len(j.After) > 0 || j.Schedule != nil && !j.Schedule.Manual() && j.ScheduleText != manualOnly)
+}
+
+// noteSource keeps the key "from" of a parameter for checkSources.
+func (b *jobBuilder) noteSource(parameter string, n *node) {
+	if n.blank() {
+		b.fail(n.pos, "parameters.from", "from is blank", "name an earlier job, or remove the key")
+	}
+	if b.rawJob.sources == nil {
+		b.rawJob.sources = make(map[string]*node)
+	}
+	b.rawJob.sources[parameter] = n
+}
+
+// requiredParameter checks that a user or an earlier job can supply a required parameter.
+func (b *jobBuilder) requiredParameter(p *jobspec.Parameter, n *node) {
+	boolOf(n, &p.Required)
+	j := b.job
+	isManual := !j.IsStep() && (j.Schedule == nil || j.Schedule.Manual() || j.ScheduleText == manualOnly)
+	if p.Required && p.From == "" && !isManual {
+		b.fail(n.pos, "parameters.required", p.Name+" is required, but the job starts without a user who could set it",
+			"write schedule: manual, add from, or replace required by a default")
+	}
+}
+
+// checkSources checks the parameters that receive a value from an earlier job. In a DAG, it completes the names of tasks.
+func (c *chains) checkSources(r *rawJob) {
+	job := r.job
+	if _, isDetached := c.detached[r]; isDetached {
+		return
+	}
+	c.inJob = job.Name
+	defer func() { c.inJob = "" }()
+	for i := range job.Parameters {
+		p := &job.Parameters[i]
+		if p.From == "" {
+			continue
+		}
+		if task := job.DAG + "." + p.From; job.DAG != "" && c.byName[task] != nil {
+			p.From = task
+		}
+		if message, hint := c.sourceProblem(job, p); message != "" {
+			c.fail(r.sources[p.Name].pos, "parameters.from", message, hint)
+		}
+	}
+}
+
+func (c *chains) sourceProblem(job *jobspec.Job, p *jobspec.Parameter) (message, hint string) {
+	source := c.byName[p.From]
+	switch {
+	case source == nil:
+		return "unknown job " + quote(p.From), suggest(c.collector, p.From, c.byName, "")
+	case !c.precedes(p.From, job):
+		return quote(p.From) + " does not run before this job", "add it to after, or name a job that precedes this one"
+	case source.job.Approval:
+		return quote(p.From) + " is an approval, and has no values", "name a job with a command"
+	case holdsSecret(p) || holdsSecret(source.job.Parameter(p.Name)):
+		return p.Name + " is a secret, and values from earlier jobs are stored and shown in clear text",
+			"pass the path of a file instead; if it is no secret, list the variable in environment with secret: false"
+	}
+	return "", ""
+}
+
+// holdsSecret reports whether every value of a parameter counts as a secret. p may be nil.
+func holdsSecret(p *jobspec.Parameter) bool {
+	return p != nil && (len(p.Variable("any value").Secrets()) > 0 || p.Secret())
+}
+
+// precedes reports whether a job depends on the named job, directly or not.
+func (c *chains) precedes(name string, job *jobspec.Job) bool {
+	key := [2]string{name, job.Name}
+	if answer, isKnown := c.precedence[key]; isKnown {
+		return answer
+	}
+	c.precedence[key] = false // This ends a cycle, which link reports.
+	c.precedence[key] = slices.Contains(job.After, name) || slices.ContainsFunc(job.After, func(before string) bool {
+		return c.byName[before] != nil && c.precedes(name, c.byName[before].job)
+	})
+	return c.precedence[key]
+}

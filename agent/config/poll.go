@@ -1,0 +1,31 @@
+package config
+
+import "github.com/yacron2/yacron2/scheduler/jobspec"
+
+var pollKeys = jobKeys.key("poll")
+
+// poll reads the key "poll", which takes the place of any retries from the defaults.
+func (b *jobBuilder) poll() {
+	n := b.own.get("poll")
+	if !n.is(mapping) {
+		return
+	}
+	p := &jobspec.Poll{Codes: []int{1}}
+	b.overlay(n, pollKeys, "poll.", p)
+	ownRetry := b.own.get("onFailure").get("retry")
+	switch {
+	case p.Every <= 0 || p.For <= 0: // reported by the checker
+	case b.job.Approval:
+		b.fail(n.pos, "poll", "an approval has no command to poll with", "remove poll")
+	case b.job.Sensor:
+		b.fail(n.pos, "poll", "a sensor already polls", "remove either poll or the type sensor")
+	case ownRetry != nil && (b.job.DAG == "" || b.job.Retry.Maximum != 0): // Each task of a DAG gets this key.
+		b.fail(n.pos, "poll", "poll and onFailure.retry are mutually exclusive", "remove onFailure.retry, and list further exit codes in poll.codes")
+	case p.For < p.Every:
+		b.fail(n.get("for").pos, "poll.for", "for is shorter than every, so the command would run only once", "increase for")
+	case len(p.Codes) == 0:
+		b.fail(n.get("codes").pos, "poll.codes", "codes is an empty list", "list the exit codes that mean \"not yet\", or remove the key")
+	default:
+		b.job.Poll, b.job.Retry = p, p.Retry()
+	}
+}

@@ -1,0 +1,52 @@
+package core
+
+// valueWait is the time that a run has spent in Decision.AwaitedValues. Its fields are uptimes.
+type valueWait struct{ since, recalled Time }
+
+// valuesAwaitedFor returns Input.ValuesAwaitedFor.
+func (t *trackedChain) valuesAwaitedFor(now Clock) (waited map[Run]Time) {
+	for run, w := range t.valueWaits {
+		put(&waited, run, now.Uptime-w.since)
+	}
+	return waited
+}
+
+// updateValueWaits keeps the timers of the runs that a plan lets wait for records, and asks for these records.
+func (l *Loop) updateValueWaits(t *trackedChain, awaited map[Run][]string) {
+	before, now := t.valueWaits, l.clock.Uptime
+	t.valueWaits = nil
+	for run, jobs := range awaited {
+		w, isKnown := before[run]
+		if !isKnown {
+			w.since = now
+		}
+		if !isKnown || now-w.recalled >= recallEvery {
+			w.recalled = now
+			for _, job := range jobs {
+				l.out.Recall = append(l.out.Recall, Mark{job, run.Firing})
+			}
+		}
+		put(&t.valueWaits, run, w)
+	}
+}
+
+// AwaitedRecords returns the jobs whose records this node would need to start a job in a round. It returns nil unless
+// the job waits in that round, and the jobs before it allow its start.
+func (l *Loop) AwaitedRecords(key string, firing Time, job string) []string {
+	j := l.Reached(key, firing, job)
+	if j == nil {
+		return nil
+	}
+	facts := make(map[string]JobFacts)
+	for _, name := range append([]string{job}, j.Sources...) {
+		facts[name] = l.cluster.Facts(LaneOf(key), name)
+	}
+	r := l.Rounds(key).At(firing)
+	return l.chains[key].chain.awaitedRecords(r, r.Of(job), j, facts)
+}
+
+// AwaitsValues reports whether the newest plan of a chain lets work wait for a record.
+func (l *Loop) AwaitsValues(key string) bool {
+	t := l.chains[key]
+	return t != nil && len(t.valueWaits) > 0
+}

@@ -1,0 +1,165 @@
+package core
+
+import (
+	"cmp"
+)
+
+// A step can receive values from earlier jobs of its round, which are its sources. The values are in the records of
+// the runs, and records are replicated without consensus. The state therefore decides which attempt counts, and the step
+// waits for the record of exactly that attempt.
+
+const (
+	// ValueWait is how long an owner lets work wait for a record. The work is then granted, and fails without starting.
+	ValueWait Time = 10 * 60_000
+	// recallEvery is how often the Loop asks for a search of the archive meanwhile.
+	recallEvery Time = 30_000
+)
+
+// Source says where a run finds the values of an earlier job.
+type Source struct {
+	Job    string
+	Status SourceStatus
+	Record string // the ID of the record, if Status is Recorded
+}
+
+// SourceStatus says what is known about the values of a Source.
+type SourceStatus uint8
+
+// The values of SourceStatus.
+const (
+	DidNotRun  SourceStatus = iota // the job has no values in this round
+	Recorded                       // this node has the record of the job's last attempt
+	NotArrived                     // this node lacks that record, or has only an inferred one
+	NeverKnown                     // the last attempt was lost or replaced, so it has left no values
+)
+
+// sourceOf returns the Source for a job that precedes a step.
+func (c *Chain) sourceOf(r *Round, step *Work, job string, facts JobFacts) Source {
+	w := c.work(r, job)
+	isFinal := func(record *Record) bool { return record.Result != 0 && !record.RetryFollows }
+	wanted := isFinal
+	switch {
+	case w == nil && (c.isDisabled(job) || step.isScheduled() && c.lane() != Alone):
+		return Source{Job: job, Status: DidNotRun} // The round began without that job.
+	case w == nil || w.mayHaveRunUnseen():
+	case w.Phase != Settled:
+		return Source{Job: job, Status: NotArrived}
+	case w.Result == Lost || w.Result == Unknown || w.WasGranted && w.Cause == Superseded:
+		return Source{Job: job, Status: NeverKnown}
+	case w.isRestoredResult():
+		wanted = func(record *Record) bool {
+			return isFinal(record) && record.Result == w.Result && record.Asked >= w.Asked
+		}
+	case w.isRetry() || w.WasGranted && w.Result.isOfProcess():
+		wanted = func(record *Record) bool { return record.isEndOf(w.Asked, w.Attempt) && record.Result != Lost }
+	default:
+		return Source{Job: job, Status: DidNotRun}
+	}
+
+	last := c.newestRecord(facts, r.Firing, wanted)
+	if last != nil && last.isDroppedRetry() {
+		last = c.newestRecord(facts, r.Firing, func(record *Record) bool { return record.isEndOf(last.Asked, last.Attempt-1) })
+	}
+	switch {
+	case last != nil && last.Result == Lost:
+		return Source{Job: job, Status: NeverKnown}
+	case last == nil || last.Inferred:
+		return Source{Job: job, Status: NotArrived}
+	}
+	return Source{Job: job, Status: Recorded, Record: last.ID}
+}
+
+// mayHaveRunUnseen reports whether the job may have run although w says that it did not: the result was only presumed
+// when the round was reopened, or a different lane has started the job.
+func (w *Work) mayHaveRunUnseen() bool {
+	return w.Result.provesNoStart() && w.Cause == NoTrace || w.Result == Skipped && w.WasGranted
+}
+
+// isRestoredResult reports whether w stands for a run from before its round was reopened; see Request.Ended.
+func (w *Work) isRestoredResult() bool {
+	return w.Origin == Requested && !w.WasGranted && !w.isRetry() && w.Result.isOfProcess() && w.Cause == 0
+}
+
+func (r *Record) isEndOf(asked Time, attempt int) bool {
+	return r.Asked == asked && r.Attempt == attempt && r.Result != 0
+}
+
+func (r *Record) isDroppedRetry() bool {
+	return r.Result == Cancelled && r.Attempt > 1 && r.Started == 0 && !r.Inferred
+}
+
+// newestRecord returns the record of the newest wanted attempt in a round, or nil. If an attempt has run both with and
+// without a majority, the run of the chain's own lane counts.
+func (c *Chain) newestRecord(facts JobFacts, firing Time, wanted func(*Record) bool) (newest *Record) {
+	for r := range facts.allWithKept {
+		if r.Firing != firing || !wanted(r) {
+			continue
+		}
+		order := 1
+		if newest != nil {
+			order = cmp.Or(cmp.Compare(r.Asked, newest.Asked), cmp.Compare(r.Attempt, newest.Attempt))
+		}
+		isOfOwnLane := (r.AloneSince != 0) == (c.lane() == Alone)
+		if order > 0 || order == 0 && isOfOwnLane && !r.Inferred {
+			newest = r
+		}
+	}
+	return newest
+}
+
+// sourcesOf returns the given sources of work. Work outside of a round has none.
+func (c *Chain) sourcesOf(r *Round, w *Work, jobs []string, facts map[string]JobFacts) (sources []Source) {
+	if r.Firing == 0 {
+		return nil
+	}
+	for _, job := range jobs {
+		sources = append(sources, c.sourceOf(r, w, job, facts[job]))
+	}
+	return sources
+}
+
+// awaitedRecords returns the jobs whose records work still needs. A poll that a person has started needs the record of
+// an earlier attempt, because that record has the values of the start.
+func (c *Chain) awaitedRecords(r *Round, w *Work, j *Job, facts map[string]JobFacts) []string {
+	jobs := notArrived(c.sourcesOf(r, w, j.Sources, facts))
+	if !j.Retry.Polls || !j.HasParameters || !w.isRetry() || w.Asked == 0 || r.Firing == 0 {
+		return jobs
+	}
+	hasStarted := func(record *Record) bool { return record.Asked == w.Asked && record.Started != 0 }
+	if c.newestRecord(facts[j.Name], r.Firing, hasStarted) == nil {
+		jobs = append(jobs, j.Name)
+	}
+	return jobs
+}
+
+func notArrived(sources []Source) (jobs []string) {
+	for _, s := range sources {
+		if s.Status == NotArrived {
+			jobs = append(jobs, s.Job)
+		}
+	}
+	return jobs
+}
+
+// waitsForValues implements "a record that has not arrived is not a missing value".
+func waitsForValues(c *candidate) bool {
+	jobs := c.chain.awaitedRecords(c.round, c.work, c.job, c.in.Facts)
+	if len(jobs) == 0 {
+		return false
+	}
+	run := c.chain.run(c.round, c.work)
+	put(&c.out.AwaitedValues, run, jobs)
+	left := ValueWait - c.in.ValuesAwaitedFor[run]
+	c.wakeAt(c.in.Now + min(left, recallEvery))
+	return left > 0
+}
+
+// lacksValues reports whether a manual start needs a record that this node does not have. Such a start is refused
+// instead of waiting, so that the user can supply the values.
+func (p *planner) lacksValues(q Request) bool {
+	r := p.state.Rounds.At(q.Firing)
+	if r == nil {
+		r = new(p.restoredRound(q))
+	}
+	return len(notArrived(p.chain.sourcesOf(r, &Work{Origin: Manual}, q.Sources, p.in.Facts))) > 0
+}

@@ -1,0 +1,152 @@
+package scheduler
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
+
+func pollsFor(d time.Duration) func(*jobspec.Job) {
+	return func(j *jobspec.Job) {
+		j.Poll = &jobspec.Poll{Every: time.Minute, For: d, Codes: []int{1}}
+		j.Retry = j.Poll.Retry()
+	}
+}
+
+// readyAt makes the job "await" exit with 1 until the given start, and then with the given code.
+func (h *harness) readyAt(start, code int) {
+	h.runner.behave = func(job string, n int) behaviour {
+		switch {
+		case job != "await":
+			return behaviour{}
+		case n < start:
+			return behaviour{code: 1}
+		}
+		return behaviour{code: code}
+	}
+}
+
+func (h *harness) permanentFailures() (n int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, e := range h.events {
+		if e.Permanent {
+			n++
+		}
+	}
+	return n
+}
+
+func TestEndOfPolling(t *testing.T) {
+	const everyFourHours = "0 1/4 * * *"
+	for name, c := range map[string]struct {
+		limit, takes  time.Duration
+		readyAt, code int
+		want          string
+		wantFailures  int
+	}{
+		"success":       {3 * time.Hour, 4 * time.Hour, 100, 0, "success 100", 0},
+		"other failure": {3 * time.Hour, 4 * time.Hour, 3, 2, "failure 3 failsWhen=nonzeroReturn and retcode=2", 1},
+		"deadline":      {150 * time.Second, 4 * time.Hour, 100, 0, "failure 3 not ready after 3 attempts (exit code 1)", 1},
+		"newer firing":  {5 * time.Hour, 301 * time.Minute, 1000, 0, "cancelled 241 still not ready when a newer firing of the job started", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				h.readyAt(c.readyAt, c.code)
+				job := testJob(t, "await", everyFourHours, pollsFor(c.limit))
+				job.Retry.InitialDelay += time.Millisecond // No poll is due together with the next firing.
+				job.Retry.MaximumDelay += time.Millisecond
+				h.begin(false, nil, job)
+				wait(c.takes)
+				assert.Equal(t, []string{c.want}, h.history.of("await"), "recent runs")
+				assert.Equal(t, c.wantFailures, h.permanentFailures(), "permanent failures")
+			})
+		})
+	}
+}
+
+func TestPollsHaveADeadlineAndDisplaceNoRuns(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(_ string, n int) behaviour { return behaviour{code: min(1, n-1)} }
+		h.begin(false, nil, linked(testJob(t, "await", "0 1 * * *", pollsFor(4*time.Hour)), testJob(t, "load", "0 1 * * *", after("await")))...)
+		wait(27*time.Hour + time.Second)
+		assert.Equal(t, []string{"success 1"}, h.history.of("await"), "recent runs after 120 polls")
+
+		polls := history.OpenPolls(h.history.Polls("await"), h.history.ClusterRunRefs("await", 50))
+		require.Len(t, polls, 1, "open polls")
+		assert.Equal(t, history.NotYet, polls[0].Outcome, "outcome")
+		assert.WithinDuration(t, oneOClock.Add(28*time.Hour), polls[0].PollUntil, 0, "deadline")
+		round, _ := h.Chains.Round("await", time.Time{})
+		assert.Equal(t, StepWaiting, round.Steps[0].State, "state in the round")
+	})
+}
+
+func TestManualRunOfAPollMakesOneAttempt(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.readyAt(100, 0)
+		h.begin(false, nil, testJob(t, "await", "manual", pollsFor(time.Hour)))
+		_, err := h.Dispatcher.StartJob(t.Context(), "await", 0)
+		require.NoError(t, err)
+		wait(time.Hour)
+		assert.Equal(t, []string{"failure 1 not ready (exit code 1)"}, h.history.of("await"), "runs")
+	})
+}
+
+func TestEachPollGetsTheValuesOfTheStart(t *testing.T) {
+	set := map[string]string{"CUSTOMER": "4711", "API_TOKEN": "a-long-secret", "IDS": strings.Repeat("1,", 1000)}
+	for name, value := range set {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				h.readyAt(3, 0)
+				h.begin(false, nil, linked(
+					testJob(t, "await", "manual", pollsFor(time.Hour), parameters(jobspec.Parameter{Name: name})),
+					testJob(t, "load", "manual", after("await")),
+				)...)
+				h.startRoundWith("await", map[string]string{name: value})
+				wait(time.Hour)
+				assert.Equal(t, []string{value, value, value}, h.saw("await", name), "values of the attempts")
+				assert.Len(t, h.firings("load"), 1, "starts of the step")
+			})
+		})
+	}
+}
+
+func TestPollsOnAnotherNodeGetOnlyRecordedValues(t *testing.T) {
+	for name, want := range map[string][]string{"CUSTOMER": {"12345678"}, "API_TOKEN": nil} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(t *testing.T, c *cluster) {
+				c.b.readyAt(100, 0)
+				c.begin(linked(
+					testJob(t, "await", "manual", leader, pollsFor(time.Hour), parameters(jobspec.Parameter{Name: name, Default: "all"})),
+					testJob(t, "load", "manual", leader, after("await")),
+				)...)
+				wait(time.Minute)
+				c.b.startRoundWith("await", map[string]string{name: "12345678"})
+				wait(time.Hour)
+				assert.Equal(t, want, c.a.saw("await", name), "values on the owner")
+				assert.Len(t, c.a.history.of("await"), 1, "the polling should have ended")
+			})
+		})
+	}
+}
+
+func TestInterruptedPollIsRepeated(t *testing.T) {
+	job := testJob(t, "await", "0 1 * * *", pollsFor(time.Hour))
+	lives := []func(*harness){func(h *harness) {
+		h.lasts("await", time.Hour)
+		h.begin(false, nil, job)
+		wait(61 * time.Minute)
+	}, func(h *harness) {
+		h.begin(false, nil, job)
+		wait(5 * time.Minute)
+		assert.Equal(h.t, []string{"success 2"}, h.history.of("await"), "the interrupted attempt should not be among the runs")
+	}}
+	t.Run("shutdown", func(t *testing.T) { agents(t, 0, lives...) })
+	t.Run("crash", func(t *testing.T) { crashing(t, lives...) })
+}

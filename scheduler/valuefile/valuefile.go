@@ -1,0 +1,140 @@
+// Package valuefile manages the file to which a job writes the values for later steps, as lines of NAME=value.
+//
+// The job controls the content, and may run as a different user than the agent. Each file is therefore alone in a
+// directory that belongs to the agent, and [Read] neither follows a link nor waits for a pipe.
+package valuefile
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// Variable is the environment variable that has the path of the file.
+const Variable = "YACRON2_OUTPUT"
+
+const (
+	dirPrefix = "yacron2-values-"
+	fileName  = "values"
+)
+
+// Create makes an empty file, and returns its path. It prefers a directory below dataDir, which may be "". A job that
+// runs as a different user cannot enter dataDir, and gets a directory below the system's temporary directory.
+func Create(dataDir string, user *run.Credential) (path string, err error) {
+	if dataDir != "" && user == nil {
+		if path, err = createIn(dataDir, nil); err == nil {
+			return path, nil
+		}
+	}
+	return createIn(os.TempDir(), user)
+}
+
+func createIn(parent string, user *run.Credential) (path string, err error) {
+	if parent, err = filepath.Abs(parent); err != nil {
+		return "", err
+	}
+	dir, err := os.MkdirTemp(parent, dirPrefix)
+	if err != nil {
+		return "", err
+	}
+	path = filepath.Join(dir, fileName)
+	err = os.WriteFile(path, nil, 0o600)
+	if err == nil && user != nil {
+		err = errors.Join(
+			os.Chmod(path, 0o600), // The umask may have removed permissions.
+			os.Chown(path, int(user.UID), int(user.GID)),
+			os.Chmod(dir, 0o711), //nolint:gosec // The user must reach the file, but cannot replace it.
+		)
+	}
+	if err != nil {
+		Remove(path)
+		return "", err
+	}
+	return path, nil
+}
+
+// Remove deletes a file from Create, and its directory.
+func Remove(path string) {
+	if dir := filepath.Dir(path); strings.HasPrefix(filepath.Base(dir), dirPrefix) {
+		_ = os.RemoveAll(dir) // A leftover does no harm.
+	}
+}
+
+// RemoveOthers deletes the files below dataDir that are not in use. A crash leaves such files behind.
+func RemoveOthers(dataDir string, inUse []string) {
+	entries, _ := os.ReadDir(dataDir) // There may be no dataDir.
+	for _, entry := range entries {
+		isUsed := func(path string) bool { return filepath.Base(filepath.Dir(path)) == entry.Name() }
+		if !slices.ContainsFunc(inUse, isUsed) {
+			Remove(filepath.Join(dataDir, entry.Name(), fileName))
+		}
+	}
+}
+
+// Read returns the values in a file from Create. An error is a sentence for the record of the run.
+func Read(path string) (map[string]string, error) {
+	text, err := readfile.Within(path, func() ([]byte, error) { return readText(path) })
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, errors.New("$" + Variable + " was removed")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("$%s cannot be read: %w", Variable, err)
+	}
+	return parse(text)
+}
+
+var errNotRegular = errors.New("it was replaced by something other than a regular file")
+
+func readText(path string) ([]byte, error) {
+	file, err := open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, errNotRegular
+	}
+	return io.ReadAll(io.LimitReader(file, history.MaxValues+1))
+}
+
+var errTooLarge = errors.New("$" + Variable + " has more than 1 KiB of values: pass larger data in a file, and write its path")
+
+// parse ignores empty lines. If a name occurs twice, the last value counts.
+func parse(text []byte) (map[string]string, error) {
+	if len(text) > history.MaxValues {
+		return nil, errTooLarge
+	}
+	values := make(map[string]string)
+	for i, line := range strings.Split(string(readfile.UTF8(text)), "\n") {
+		line = strings.TrimSuffix(line, "\r")
+		name, value, hasValue := strings.Cut(line, "=")
+		switch {
+		case strings.TrimSpace(line) == "":
+			continue
+		case !hasValue || !jobspec.IsVariableName(name):
+			return nil, fmt.Errorf("line %d of $%s is not NAME=value", i+1, Variable)
+		case !utf8.ValidString(value) || strings.Contains(value, "\x00"):
+			return nil, fmt.Errorf("line %d of $%s is not UTF-8 text", i+1, Variable)
+		}
+		values[name] = value
+	}
+	if (&history.RunValues{Output: values}).Size() > history.MaxValues {
+		return nil, errTooLarge
+	}
+	return values, nil
+}
