@@ -82,6 +82,7 @@ func TestScopeCluster(t *testing.T) {
 	assert.Equal(t, "manual", running.RunningOn[0].Trigger, "trigger of the long job")
 	assert.True(t, running.Running, "the long job should be running")
 	assert.Nil(t, running.ScheduledIn, "next firing of the long job")
+	assert.NotNil(t, running.NextIn, "next_in of the long job")
 
 	why, err := all.Why(ctx, "long", time.Time{})
 	require.NoError(t, err)
@@ -146,6 +147,7 @@ func TestRunsOfUnreachableNodes(t *testing.T) {
 	long := jobs[1]
 	assert.False(t, long.Running, "a run on an unreachable node should not count as running")
 	assert.NotNil(t, long.ScheduledIn, "next firing")
+	assert.Nil(t, long.NextIn, "next_in of a job that is not running")
 	require.Len(t, long.RunningOn, 1, "unfinished runs")
 	assert.True(t, long.RunningOn[0].Unreachable, "the run should be marked as unreachable")
 }

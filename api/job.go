@@ -34,6 +34,8 @@ type Job struct {
 	// ScheduledIn is the time to the next firing in seconds; null if disabled,
 	// running, @reboot or never.
 	ScheduledIn *float64 `json:"scheduled_in"`
+	// NextIn takes the place of ScheduledIn while the job is running, and is absent otherwise.
+	NextIn *float64 `json:"next_in,omitempty"`
 	// LastRun is the newest finished run, null before the first.
 	LastRun *Run `json:"last_run"`
 	// History holds the last 20 finished runs at most, oldest first. It must not be nil when encoded.

@@ -73,9 +73,8 @@ func (h *jobRoutes) job(w response, r *http.Request, job scheduler.JobStatus) er
 	answer, now := h.describer(r)(job), time.Now()
 	if delayed, node := h.withSplayOfNode(r, job, now); node != "" {
 		answer.Delay, answer.DelayNode = delayed.Delay.Seconds(), node
-		if answer.ScheduledIn != nil {
-			answer.ScheduledIn = inspect.ScheduledIn(&delayed, now)
-		}
+		delayed.Running = answer.Running // which may include other nodes
+		answer.ScheduledIn, answer.NextIn = inspect.ScheduledIn(&delayed, now), inspect.NextIn(&delayed, now)
 	}
 	return w.json(answer)
 }

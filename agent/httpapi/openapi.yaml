@@ -2401,6 +2401,7 @@ components:
         running: {type: boolean}
         pids: {type: array, items: {type: integer}}
         scheduled_in: {$ref: "#/components/schemas/NumberOrNull"}
+        next_in: {type: number, description: "Seconds to the next firing of a running job, whose scheduled_in is null. Absent otherwise."}
         last_run:
           anyOf:
             - {$ref: "#/components/schemas/Run"}

@@ -40,6 +40,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Running:       j.Running,
 		PIDs:          append([]int{}, j.PIDs...),
 		ScheduledIn:   ScheduledIn(&j, now),
+		NextIn:        NextIn(&j, now),
 		History:       []api.HistoryEntry{},
 		Paused:        APIPause(j.Pause),
 		RunningOn:     on,
@@ -79,7 +80,22 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 // ScheduledIn returns the seconds to the next firing. There is none while the job runs, is
 // disabled, or never fires again.
 func ScheduledIn(j *scheduler.JobStatus, now time.Time) *float64 {
-	if j.Running || !j.Job.Enabled || j.NextAt.IsZero() {
+	if j.Running {
+		return nil
+	}
+	return secondsToNextStart(j, now)
+}
+
+// NextIn is the counterpart of ScheduledIn for a job that is running.
+func NextIn(j *scheduler.JobStatus, now time.Time) *float64 {
+	if !j.Running {
+		return nil
+	}
+	return secondsToNextStart(j, now)
+}
+
+func secondsToNextStart(j *scheduler.JobStatus, now time.Time) *float64 {
+	if !j.Job.Enabled || j.NextAt.IsZero() {
 		return nil
 	}
 	return new(max(j.NextAt.Add(j.Delay).Sub(now), 0).Seconds())

@@ -30,6 +30,21 @@ func TestUpcoming(t *testing.T) {
 	p.SeeText(jobPage, "yearly")
 }
 
+// A running job has a next firing too, and the page moves on when that firing passes during the run.
+func TestUpcomingListsRunningJobs(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	defer g.open(t) // The agent waits for the run before it stops.
+	n := alone(t, testcluster.Job{Name: "sync", Schedule: "*/2 * * * * * *", Command: g.wait(), More: "concurrencyPolicy: Forbid"})
+	p := open(t, n, browser.Options{})
+	p.SeeText(row("sync"), "running")
+	fromMenu(p, "view-upcoming")
+	p.SeeText("upcoming-page", "1 job is scheduled", "sync")
+	const nextFiring = "document.querySelector('upcoming-page [data-at]').dataset.at"
+	first := browser.Eval[string](p, nextFiring)
+	p.Await("a later firing", fmt.Sprintf("%s > %q", nextFiring, first))
+}
+
 // The wall display is healthy only with current data: not when a job fails, the agent is down, or polling is
 // off.
 func TestWallboard(t *testing.T) {

@@ -530,6 +530,7 @@
  * @property {boolean} running
  * @property {Array<number>} pids
  * @property {NumberOrNull} scheduled_in
+ * @property {number} [next_in]
  * @property {Run|null} last_run
  * @property {Array<HistoryEntry>} history
  * @property {Array<"maxTimeSinceSuccess"|"lateAfter"|"maxRuntime"|"maxChainRuntime"|"maxConsecutiveFailures">} [overdue]

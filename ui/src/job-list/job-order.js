@@ -10,7 +10,8 @@ import { missingHost, usual } from '../health/job-health.js';
 export const orders = {
   '': ['As configured', () => 0],
   name: ['By name', ({ job }) => job.name],
-  next: ['By next run', ({ nextAt }) => nextAt ?? Number.MAX_VALUE],
+  // The list does not show the next run of a running job.
+  next: ['By next run', ({ job, nextAt }) => (job.running || nextAt === null ? Number.MAX_VALUE : nextAt)],
   last: ['By last run', ({ job }) => (job.last_run ? -Date.parse(job.last_run.finished_at) : 0)],
   slow: ['Slowest first', ({ job }) => -(usual(job.history) ?? job.last_run?.duration ?? -1)],
 };

@@ -339,7 +339,7 @@ class Store {
     }
     const now = this.now() - overdueEvery / 2;
     const names = this.list()
-      .filter(({ job, nextAt }) => job.waiting || (nextAt !== null && nextAt < now && !job.running))
+      .filter(({ job, nextAt }) => job.waiting || (nextAt !== null && nextAt < now))
       .map(({ job }) => job.name);
     if (names.length > 0) {
       this.#overdueAt = Date.now();
@@ -641,10 +641,9 @@ class Store {
       before.order = order; // the rest of this response is outdated
       return;
     }
+    const seconds = job.next_in ?? job.scheduled_in;
     let nextAt =
-      job.scheduled_in === null || job.blocked || job.host_away || runsNowhere(job)
-        ? null
-        : this.now() + 1000 * job.scheduled_in;
+      seconds === null || job.blocked || job.host_away || runsNowhere(job) ? null : this.now() + 1000 * seconds;
     // Ignore small differences, so that countdowns do not jump.
     if (nextAt !== null && before?.nextAt && Math.abs(before.nextAt - nextAt) < 1500) {
       nextAt = before.nextAt;
