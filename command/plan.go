@@ -21,6 +21,8 @@ func planCommand(c *command) action {
 Compares the jobs in a directory, or in files, with those of the connected
 agent. Lists the jobs that would be added, changed or removed, how their next
 firings would move, and what work would be dropped. Nothing is sent to the agent.
+For a value with several lines, such as a script, it shows the changed lines, or
+both versions in full if they have more than 2,000 lines.
 
 Other sections, and the contents of env_file and fromFile, are not compared.
 Possible secrets appear as ***. Comparing them needs the scope operate.
@@ -263,6 +265,8 @@ func printPlan(e Env, p plan) {
 		for _, k := range j.Keys {
 			before, after := settingText(k.Before), settingText(k.After)
 			switch {
+			case k.hasSeveralLines():
+				printLineDifference(e, k)
 			case j.Action == actionAdd:
 				e.printf("    %s: %s\n", plain(k.Key), after)
 			case before == after:
