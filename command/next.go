@@ -21,6 +21,8 @@ Lists when jobs will run, in UTC and in each job's time zone, and notes the
 effects of daylight saving time. PATH is a file or a directory. Disabled jobs
 are listed only with -job.
 
+-to lists all firings of a period, which may contain at most 10,000 of them.
+
 With -address or YACRON2_HTTP_ADDR, the table starts with the past firings that
 are still waiting to run according to that agent.
 
@@ -30,9 +32,10 @@ To try a schedule without a configuration:
 
 Add a PATH to also see jobs with the same schedule or start times.`)
 	source := c.sourceFlags()
-	n := c.flags.Int("n", 10, "List `COUNT` firings, 10 by default.")
+	n := c.flags.Int("n", 10, "List at most `COUNT` firings. The default is 10, unless -to is given.")
 	name := c.flags.String("job", "", "List only this `JOB`. With -schedule: the job name used to compute hashed (H) fields.")
 	from := c.flags.bound("from", "List firings after this `TIME` in RFC 3339 form, or from this date on in each job's zone. Now by default.")
+	to := c.flags.bound("to", "List firings up to and including this `TIME`, or this date in each job's zone.")
 	var given []config.Given // a schedule to try; empty: none
 	keyFlag := func(option, key, usage string) {
 		c.flags.Func(option, usage, func(text string) error {
@@ -47,16 +50,19 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 	c.formatFlag()
 	c.clientFlags()
 	return func(ctx context.Context) (err error) {
-		const most = 10_000
 		switch {
-		case *n < 1 || *n > most:
-			return usagef("-n=%d: must be 1 to %d", *n, most)
+		case *n < 1 || *n > maxUpcoming:
+			return usagef("-n=%d: must be 1 to %d", *n, maxUpcoming)
 		case len(given) > 0 && !slices.ContainsFunc(given, func(g config.Given) bool { return g.Key == "schedule" }):
 			return usagef("-timezone, -utc and -day-match require -schedule: for jobs, set them in the configuration")
 		case len(given) > 0 && *name != "" && !slices.ContainsFunc(given, hashed):
 			return usagef("-job and -schedule are mutually exclusive, unless the schedule has an H")
 		case from.IsZero():
 			from.Time = c.Now()
+		}
+		window := firingWindow{from: *from, to: *to, limit: *n}
+		if !to.IsZero() && !c.flags.given("n") {
+			window.limit = maxUpcoming + 1 // enough to notice that the period is too long
 		}
 		cfg := &config.Config{}
 		if len(given) == 0 || source.given() || len(c.args) > 0 {
@@ -70,7 +76,11 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			}
 			zone := time.UTC
 			if job, _ := config.Try(given, nil); job != nil { // Preview reports errors
-				zone = job.Location
+				firings, err := window.list([]*jobspec.Job{job})
+				if err != nil {
+					return err
+				}
+				zone, *n = job.Location, len(firings)
 			}
 			preview, diags := describe.Schedule(given, cfg.Jobs, from.exclusive(zone), *n)
 			if diags.HasErrors() {
@@ -87,7 +97,10 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			}
 			jobs = []*jobspec.Job{job}
 		}
-		firings := nextFirings(jobs, *from, *n)
+		firings, err := window.list(jobs)
+		if err != nil {
+			return err
+		}
 		return c.show(firings, nil, func() {
 			c.printOwed(ctx, *name)
 			c.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "JOB", "NOTE"}, each(firings, func(f firing) []string {
@@ -122,15 +135,44 @@ func localText(local string) string {
 	return at.Format("Mon 2006-01-02 15:04:05 -07:00")
 }
 
-// nextFirings returns the first n firings of all jobs together, by instant and then in the
-// order of the jobs.
-func nextFirings(jobs []*jobspec.Job, from bound, n int) []firing {
-	list := []firing{}
+// maxUpcoming is the largest number of firings that next lists.
+const maxUpcoming = 10_000
+
+// firingWindow selects the firings to list.
+type firingWindow struct {
+	from, to bound // to is zero if only limit ends the list
+	limit    int
+}
+
+// list is like firings, but returns an error if the period is reversed or too long.
+func (w firingWindow) list(jobs []*jobspec.Job) ([]firing, error) {
+	// Dates depend on the zone, so the period can be empty for only some of the jobs.
+	hasPeriod := func(j *jobspec.Job) bool { return !w.endsBefore(w.from.first(j.Location), j.Location) }
+	if len(jobs) > 0 && !slices.ContainsFunc(jobs, hasPeriod) {
+		return nil, usagef("-to is before the start of the period").withHint("set -from to list past firings")
+	}
+	list := w.firings(jobs)
+	if len(list) > maxUpcoming {
+		return nil, usagef("the period has more than %d firings", maxUpcoming).withHint("choose a shorter period, or limit the list with -job or -n")
+	}
+	return list, nil
+}
+
+func (w firingWindow) endsBefore(at time.Time, zone *time.Location) bool {
+	return !w.to.IsZero() && w.to.last(zone).Before(at)
+}
+
+// firings returns the first firings of all jobs together, by instant and then in the order of the jobs.
+func (w firingWindow) firings(jobs []*jobspec.Job) []firing {
+	list, n := []firing{}, w.limit
 	var cutoff time.Time // the list has enough firings up to this instant; zero: not yet
 	for _, j := range jobs {
-		for after, left := from.exclusive(j.Location), n; left > 0 && !j.Schedule.Reboot(); left-- {
+		for after, left := w.from.exclusive(j.Location), n; left > 0 && !j.Schedule.Reboot(); left-- {
 			next := schedule.Upcoming(j.Schedule, j.Location, after, 1)
-			if len(next) == 0 || !cutoff.IsZero() && !next[0].At.Before(cutoff) {
+			if len(next) == 0 || w.endsBefore(next[0].At, j.Location) {
+				break
+			}
+			if !cutoff.IsZero() && !next[0].At.Before(cutoff) {
 				break
 			}
 			o := next[0]

@@ -160,7 +160,7 @@ func hourlyJobs(n int) (jobs []*jobspec.Job) {
 func TestNextMergesManyJobs(t *testing.T) {
 	from := time.Date(2026, 3, 27, 12, 0, 0, 0, time.UTC)
 	var got []string
-	for _, f := range nextFirings(hourlyJobs(180), bound{Time: from}, 5) {
+	for _, f := range (firingWindow{from: bound{Time: from}, limit: 5}).firings(hourlyJobs(180)) {
 		got = append(got, f.At.Format("15:04=")+f.Job)
 	}
 	if want := "12:01=58 12:01=118 12:01=178 12:02=57 12:02=117"; strings.Join(got, " ") != want {
@@ -171,4 +171,31 @@ func TestNextMergesManyJobs(t *testing.T) {
 func TestNextTriesH(t *testing.T) {
 	run(t, nil, "next", "-schedule=H 3 * * *", "-job=backup", "-n=1").expect(t, exitOK, []string{"2026-03-02 03:27:00Z"}, nil)
 	run(t, nil, "next", "-schedule=H 3 * * *").expect(t, exitFailed, nil, []string{"H is computed from the name of the job"})
+}
+
+func TestNextListsAPeriod(t *testing.T) {
+	dir := jobsDir(t, `
+jobs:
+  - {name: hourly, schedule: "0 * * * *", command: "true"}
+  - {name: evening, schedule: "30 23 * * *", timezone: America/New_York, command: "true"}
+`)
+	for options, want := range map[string]int{
+		"-to=2026-03-01T14:00:00Z":                            2,
+		"-to=2026-03-01":                                      11 + 1, // That evening in New York is the next day in UTC.
+		"-from=2026-03-03 -to=2026-03-04":                     48 + 2,
+		"-to=2030-01-01 -n=3":                                 3,
+		"-from=2026-03-02T01:00:00Z -to=2026-03-01":           1,
+		"-from=2026-03-02T01:10:00Z -to=2026-03-02T01:20:00Z": 0,
+	} {
+		var firings []firing
+		run(t, nil, append([]string{"next", dir, "-format=json"}, strings.Fields(options)...)...).decode(t, &firings)
+		assert.Len(t, firings, want, "firings with %s", options)
+	}
+	var preview api.SchedulePreview
+	run(t, nil, "next", "-schedule=@hourly", "-to=2026-03-02", "-format=json").decode(t, &preview)
+	assert.Len(t, preview.Firings, 11+24, "firings of a schedule")
+
+	run(t, nil, "next", dir, "-to=2030-01-01").expect(t, exitMisuse, nil, []string{"more than 10000 firings"})
+	run(t, nil, "next", "-schedule=@hourly", "-to=9999-01-01").expect(t, exitMisuse, nil, []string{"more than 10000 firings"})
+	run(t, nil, "next", dir, "-to=2026-02-01").expect(t, exitMisuse, nil, []string{"-to is before the start"})
 }
