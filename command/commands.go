@@ -152,7 +152,8 @@ var helpFlags = []string{"-h", "-help", "--help"}
 
 // everyday has the commands that the overview lists first.
 var everyday = []string{
-	"agent", "status", "why", "job list", "job logs", "job run", "job pause", "job resume", "chain retry", "runs", "validate", "reload",
+	"agent", "status", "why", "job list", "job logs", "job run", "job pause", "job resume", "chain retry", "runs",
+	"validate", "reload", "plan", "apply",
 }
 
 // overview lists the commands of everyday use, and then the others under their headings.
