@@ -76,10 +76,14 @@ func chainShowCommand(c *command) action {
 Shows the latest round of the chain that contains JOB: the state and node of
 each job, and what pending jobs are waiting for. It also lists all rounds that
 wait for an approval. A round is one pass through all jobs of a chain.`)
-	at := c.flags.instant("at", "Show the round that began at this `TIME`, in RFC 3339 format or as printed by other commands.")
+	at := c.flags.bound("at", "Show the round that began at this `TIME`, in RFC 3339 format or as printed by other commands."+dateHelp)
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		chain, err := c.client.ChainWithArchive(ctx, c.job, *at)
+		round, err := c.resolveAt(ctx, *at, recordedRound)
+		if err != nil {
+			return err
+		}
+		chain, err := c.client.ChainWithArchive(ctx, c.job, round)
 		return c.show(&chain, err, func() {
 			pairs(c.Stdout, [][2]string{{"Chain", cmp.Or(chain.DAG, chain.Name)}, {"Round", instantText(chain.Firing)}, {"State", chainText(&chain)}})
 			c.printSection([]string{"JOB", "STATE", "NODE", "STARTED", "TOOK", "REASON"}, chainRows(chain.Steps))
@@ -143,13 +147,22 @@ func chainRunCommand(c *command) action {
 Starts a round of a chain now. JOB is its first job, or the name of a DAG. Each
 job runs on the node that owns it.
 
-Exit codes: 0 started, 1 not started, 2 invalid usage.`)
+-wait prints the result of each job, and continues to wait through approvals and
+retries. Skipped jobs do not count as failures. Ctrl-C does not stop the round.
+
+Exit codes: 0 started, 1 not started, 2 invalid usage. With -wait: 0 the round
+succeeded, 1 it did not, or its state was unknown for a minute.`)
+	wait := c.flags.Bool("wait", false, "Follow the round until all its jobs have ended.")
 	set := c.flags.parameters("Set a parameter of the first job, as `NAME=VALUE`. Can be repeated.")
 	return func(ctx context.Context) error {
 		if err := c.checkParameters(ctx, set, true); err != nil {
 			return err
 		}
-		return c.printRound(c.client.StartChainWith(ctx, c.job, set))
+		start, err := c.client.StartChainWith(ctx, c.job, set)
+		if err := c.printRound(start, err); err != nil || !*wait {
+			return err
+		}
+		return c.followRound(ctx, start.Firing)
 	}
 }
 

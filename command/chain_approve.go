@@ -15,12 +15,16 @@ Approves a round that is waiting for the approval job JOB, so that the following
 jobs run. If several rounds are waiting, the command asks you to choose one, or
 takes the oldest if it is not run on a terminal. yacron2 chain show lists the
 waiting rounds.`)
-	at := c.flags.instant("at", "Approve or reject the round that began at this `TIME`.")
+	at := c.flags.bound("at", "Approve or reject the round that began at this `TIME`."+dateHelp)
 	reject := c.flags.Bool("reject", false, "Reject the round instead, so that the following jobs do not run.")
 	again := c.flags.Bool("again", false, "Override an earlier rejection, or repeat a decision that was lost when its node failed. Use this option with -at.")
 	reason := c.flags.String("reason", "", "`TEXT` to record as the reason.")
-	return func(ctx context.Context) (err error) {
-		request, done := api.DecisionRequest{Decision: api.Approve, Reason: *reason, Firing: api.At(*at), Again: *again}, "Approved"
+	return func(ctx context.Context) error {
+		round, err := c.resolveAt(ctx, *at, recordedRound)
+		if err != nil {
+			return err
+		}
+		request, done := api.DecisionRequest{Decision: api.Approve, Reason: *reason, Firing: api.At(round), Again: *again}, "Approved"
 		if *reject {
 			request.Decision, done = api.Reject, "Rejected"
 		}

@@ -14,14 +14,23 @@ func chainRetryCommand(c *command) action {
 	c.describe("Repeat part of a round of a chain", "[options] JOB", `
 Repeats the jobs that are failed, lost, missed or unknown in the newest round of a
 chain, and all jobs after them. An unknown job may still be running on its node,
-so the command prints a warning and, on a terminal, asks for confirmation.
+so the command prints a warning and, on a terminal, asks for confirmation. It also
+names the other recent rounds that have failed.
 
 Exit codes: 0 started or nothing to do, 1 a job did not start or the round is not
 known, 2 invalid usage.`)
-	at := c.flags.instant("at", "Repeat the round that began at this `TIME`.")
+	at := c.flags.bound("at", "Repeat the round that began at this `TIME`."+dateHelp)
 	from := c.flags.String("from", "", "Repeat this `JOB` and all jobs after it, even if they have succeeded.")
 	return func(ctx context.Context) error {
-		chain, err := c.client.Chain(ctx, c.job, *at)
+		target := recordedRound
+		if *from != "" {
+			target = startableRound
+		}
+		round, err := c.resolveAt(ctx, *at, target)
+		if err != nil {
+			return err
+		}
+		chain, err := c.client.Chain(ctx, c.job, round)
 		steps := startingPoints(&chain, *from)
 		switch {
 		case err != nil:
@@ -31,11 +40,12 @@ known, 2 invalid usage.`)
 		case len(steps) == 0 && *from != "":
 			return failf("%s is not a job of this chain", *from)
 		case len(steps) == 0:
-			return c.explainNoRetry(&chain)
+			return c.explainNoRetry(ctx, &chain)
 		}
 		if err := c.confirmSecondCopy(&chain, steps); err != nil {
 			return err
 		}
+		defer c.noteFailedRounds(ctx, &chain)
 		code := exitOK
 		var names []string
 		for _, s := range steps {
@@ -99,7 +109,7 @@ func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string) 
 }
 
 // explainNoRetry says why a round has nothing to repeat.
-func (c *command) explainNoRetry(chain *api.Chain) error {
+func (c *command) explainNoRetry(ctx context.Context, chain *api.Chain) error {
 	if name, ok := stepIn(chain, ""); ok {
 		return failf("the agent has no recent record of %s in the round of %s", name, instantText(chain.Firing)).
 			withHint("use yacron2 runs to list older runs, or -from JOB to repeat a job that has no recent record")
@@ -108,6 +118,7 @@ func (c *command) explainNoRetry(chain *api.Chain) error {
 	if name, ok := stepIn(chain, api.StepRetrying); ok {
 		c.hintf("%s waits for a retry; %s starts it now", name, inRound(chain.Firing, "retry", name, "-from", name))
 	}
+	c.noteFailedRounds(ctx, chain)
 	return nil
 }
 

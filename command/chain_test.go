@@ -3,7 +3,6 @@ package command
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -87,7 +86,7 @@ jobs:
 `, "DIR", dir))
 	shows := func(pattern string, args ...string) {
 		t.Helper()
-		testutil.Await(t, pattern, func() bool { return regexp.MustCompile(pattern).MatchString(run(t, env, args...).out) })
+		awaitOutput(t, env, pattern, args...)
 	}
 	run(t, env, "chain", "run", "first").expect(t, exitOK, []string{"Started"}, nil)
 	shows(`"retry":`, "job", "show", "-format=json", "b")

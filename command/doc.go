@@ -36,6 +36,7 @@
 //
 //	client.go        the connection to the agent, and its options
 //	source.go        finding and loading the configuration files
+//	firing_date.go   finding the firing or round of a date in -at
 //	hosts.go         choosing a host when several have a job of the same name
 //	parameters.go    checking the values of job parameters
 //	legacy_agent.go  support for agents that run an older version

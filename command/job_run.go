@@ -14,7 +14,7 @@ import (
 // jobRun starts a job now, or runs past firings.
 type jobRun struct {
 	*command
-	at          *time.Time // zero: not given
+	at          *bound
 	from, to    *bound
 	again, wait bool
 	set         map[string]string // parameters
@@ -33,7 +33,8 @@ job is running on any node; -from waits up to 30 seconds for its end.
 
 -at and -from run past firings that have not run on any node. The job receives
 the scheduled time in YACRON2_FIRING. A date such as 2026-03-29 in -from and -to
-is that whole day in the job's time zone.
+is that whole day in the job's time zone. In a chain, the later steps run too,
+but the command does not wait for them.
 
 The command waits for the result only with -wait or -from. With -wait, Ctrl-C
 asks whether to cancel the job.
@@ -50,7 +51,7 @@ Exit codes:
 
 With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing.`)
 	j := &jobRun{command: c}
-	j.at = c.flags.instant("at", "Run the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands.")
+	j.at = c.flags.bound("at", "Run the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands."+dateHelp)
 	j.from = c.flags.bound("from", "Run all firings from this `TIME` or date on, one after the other.")
 	j.to = c.flags.bound("to", "The `TIME` or date of the last firing to run. Now by default.")
 	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
@@ -92,6 +93,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 		}
 		c.node = node
 	}
+	defer c.noteLaterSteps(ctx)
 	switch err := c.checkParameters(ctx, c.set, at || from); {
 	case err != nil:
 		return err
@@ -100,11 +102,15 @@ func (c *jobRun) execute(ctx context.Context) error {
 	case from:
 		return c.backfill(ctx)
 	}
-	start, err := c.start(ctx, *c.at)
+	firing, err := c.resolveAt(ctx, *c.at, anyFiring)
 	if err != nil {
 		return err
 	}
-	c.recordStart(c.node, *c.at, start, nil)
+	start, err := c.start(ctx, firing)
+	if err != nil {
+		return err
+	}
+	c.recordStart(c.node, firing, start, nil)
 	switch {
 	case start.Code == api.StartExcluded:
 		refusal := failf("%s did not start: %s", c.job, start.Reason)
@@ -157,9 +163,8 @@ func (c *jobRun) span(ctx context.Context) (from, to time.Time, err error) {
 		if err != nil {
 			return from, to, err
 		}
-		// A zone without a name is that of the agent's machine, which is usually this one.
-		if zone, err = time.LoadLocation(cmp.Or(string(job.Timezone), "Local")); err != nil {
-			return from, to, failf("the time zone of %s is not known here: %v", c.job, err).withHint("give times instead of dates")
+		if zone, err = zoneOf(&job); err != nil {
+			return from, to, err
 		}
 	}
 	from, to = c.from.first(zone), c.to.last(zone)

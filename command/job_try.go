@@ -27,7 +27,7 @@ const servicePath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbi
 type jobTry struct {
 	*command
 	source   *source
-	at       *time.Time        // zero: not given
+	at       *bound
 	set      map[string]string // parameters
 	printEnv bool
 	inherit  bool
@@ -45,7 +45,7 @@ regardless of enabled, nodes, after, uses and concurrencyPolicy.
 
 Exit codes: 0 the job succeeded, 1 it did not, 2 invalid usage, 130 interrupted.`)
 	t := &jobTry{command: c, source: c.sourceFlags()}
-	t.at = c.flags.instant("at", "Scheduled `TIME` to pass to the job in YACRON2_FIRING. The default is now, if the job has a schedule.")
+	t.at = c.flags.bound("at", "Scheduled `TIME` to pass to the job in YACRON2_FIRING. A date selects that day's first firing in the job's time zone. The default is now, if the job has a schedule.")
 	t.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
 	c.flags.BoolVar(&t.printEnv, "env", false, "Only print the job's environment, with *** for secrets.")
 	c.flags.BoolVar(&t.inherit, "inherit", false, "Let the job inherit the environment and working directory of this command. Useful inside the agent's container.")
@@ -106,7 +106,7 @@ func (c *jobTry) load() (*config.Config, *jobspec.Job, error) {
 
 // trial describes the run.
 func (c *jobTry) trial(cfg *config.Config, job *jobspec.Job) scheduler.Trial {
-	t := scheduler.Trial{Job: job, Firing: c.at.UTC(), Parameters: c.set, Sources: os.Environ(), Stdout: c.Stdout, Stderr: c.Stderr}
+	t := scheduler.Trial{Job: job, Firing: c.firing(job).UTC(), Parameters: c.set, Sources: os.Environ(), Stdout: c.Stdout, Stderr: c.Stderr}
 	hasFirings := job.Schedule.Timed() || len(job.After) > 0
 	if t.Firing.IsZero() && hasFirings {
 		t.Firing = c.Now().UTC().Truncate(time.Second)
@@ -123,6 +123,24 @@ func (c *jobTry) trial(cfg *config.Config, job *jobspec.Job) scheduler.Trial {
 		t.Dir = "/"
 	}
 	return t
+}
+
+// firing returns the time that -at names, or the zero time without that option. A trial accepts any time, so a date
+// is not an error if the job has several firings on that day, or none.
+func (c *jobTry) firing(job *jobspec.Job) time.Time {
+	if !c.at.day {
+		return c.at.Time
+	}
+	d := day{date: *c.at, zone: job.Location, job: job.Name}
+	atMidnight := job.Schedule.Next(c.at.Add(-time.Second), d.zone)
+	first := job.Schedule.Next(c.at.exclusive(d.zone), d.zone)
+	switch due := d.filter([]time.Time{atMidnight, first}); {
+	case d.hasExactMatch(due):
+		return c.at.Time
+	case len(due) > 0:
+		return due[0]
+	}
+	return c.at.first(d.zone)
 }
 
 func (c *jobTry) printEnvironment(ctx context.Context, trial scheduler.Trial) error {

@@ -23,16 +23,21 @@ Only the job's owner knows why a firing is pending, so run this on that node too
 -format=json covers other nodes only with -cluster. For an old firing, -at finds
 the records from the 24 hours after it.
 
-Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`)
-	at := c.flags.instant("at", "Explain only the firing at this `TIME`, in RFC 3339 format or as printed by other commands.")
+Exit codes: 0 success, 1 unknown job, a date with several firings, or the request
+failed, 2 invalid usage.`)
+	at := c.flags.bound("at", "Explain only the firing at this `TIME`, in RFC 3339 format or as printed by other commands."+dateHelp)
 	verbose := c.flags.Bool("verbose", false, "List all known runs and missed firings, and each decision of the connected node.")
 	c.clusterFlag()
 	c.formatFlag()
 	return c.withHostFlag(func(ctx context.Context) error {
-		why, err := queryScoped(c, func(a *api.Client) (api.Why, error) { return a.Why(ctx, c.job, *at) })
+		firing, err := c.resolveAt(ctx, *at, anyFiring)
+		if err != nil {
+			return err
+		}
+		why, err := queryScoped(c, func(a *api.Client) (api.Why, error) { return a.Why(ctx, c.job, firing) })
 		return c.show(&why, err, func() {
 			facts := factsOf(&why, c.Now())
-			printAnswer(c.Env, &why, facts, *at)
+			printAnswer(c.Env, &why, facts, firing)
 			if *verbose {
 				printDecisions(c.Env, &why)
 			} else {

@@ -1,0 +1,131 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
+)
+
+const (
+	// roundPollInterval is how often "chain run -wait" asks for the state of its round.
+	roundPollInterval = 500 * time.Millisecond
+	// roundPatience is how long the agent may be unable to tell that state, for example during a restart.
+	roundPatience = time.Minute
+)
+
+// The states of a job that has ended in its round.
+var (
+	goodEnds = []string{api.StepSucceeded, api.StepSkipped}
+	badEnds  = []string{api.StepFailed, api.StepLost, api.StepMissed, api.StepBlocked}
+)
+
+func endedBadly(s api.Step) bool { return slices.Contains(badEnds, s.State) }
+
+func hasEnded(s api.Step) bool { return endedBadly(s) || slices.Contains(goodEnds, s.State) }
+
+func isInProgress(s api.Step) bool { return s.State != "" && !hasEnded(s) }
+
+// roundFollower prints the progress of one round.
+type roundFollower struct {
+	*command
+	firing   api.Instant
+	previous map[string]api.Step // the agent's previous answer, by job
+	printed  map[[2]string]bool  // by job and state
+}
+
+// followRound prints the progress of a round until all its jobs have ended. It returns an error unless the round has
+// succeeded.
+func (c *command) followRound(ctx context.Context, firing api.Instant) error {
+	f := roundFollower{command: c, firing: firing, printed: map[[2]string]bool{}}
+	for lastKnown := c.Now(); ; {
+		chain, err := f.fetch(ctx)
+		switch {
+		case err == nil:
+			lastKnown = c.Now()
+			if ended := f.update(chain.Steps); ended {
+				return f.result(&chain)
+			}
+		case !mayRecover(err) || c.Now().Sub(lastKnown) > roundPatience:
+			return c.explain(err).withHint("the round may still be running: %s shows it", inRound(firing, "show", c.job))
+		}
+		if err := timing.Sleep(ctx, roundPollInterval); err != nil {
+			return err
+		}
+	}
+}
+
+var errRoundNotKnown = errors.New("the agent lacks the records of the round")
+
+// fetch returns the round. It returns errRoundNotKnown if the agent cannot tell whether the round has ended.
+func (f *roundFollower) fetch(ctx context.Context) (api.Chain, error) {
+	chain, err := f.client.ChainWithArchive(ctx, f.job, f.firing.Time)
+	_, lacksRecords := stepIn(&chain, "")
+	if lacksRecords && !slices.ContainsFunc(chain.Steps, isInProgress) {
+		return chain, errRoundNotKnown
+	}
+	return chain, err
+}
+
+// mayRecover reports whether a request that has failed can succeed later.
+func mayRecover(err error) bool {
+	status := api.StatusOf(err)
+	return status == 0 || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
+}
+
+// update prints what is new in an answer of the agent, and reports whether the round has ended. An end or a wait counts
+// only when two answers in a row show it, because the agent's records and its state do not change at the same time.
+func (f *roundFollower) update(steps []api.Step) (ended bool) {
+	ended = true
+	current := make(map[string]api.Step, len(steps))
+	for _, s := range steps {
+		current[s.Name] = s
+		before := f.previous[s.Name]
+		confirmed := s.State == before.State && s.Reason == before.Reason
+		ended = ended && confirmed && hasEnded(s)
+		waitsForEarlierJob := s.State == api.StepWaiting && slices.ContainsFunc(s.After, func(name string) bool { return !hasEnded(current[name]) })
+		if s.State == api.StepRetrying || (confirmed && !waitsForEarlierJob) {
+			f.printOnce(s)
+		}
+	}
+	f.previous = current
+	return ended
+}
+
+// printOnce prints the state of a job, unless the job was in that state before. A job that runs or is about to start is
+// not printed.
+func (f *roundFollower) printOnce(s api.Step) {
+	key := [2]string{s.Name, s.State}
+	nothingToSay := !hasEnded(s) && s.Reason == ""
+	if f.printed[key] || nothingToSay {
+		return
+	}
+	f.printed[key] = true
+	line := s.Name + " " + s.State
+	if hasEnded(s) && s.Run != nil && !s.Approval {
+		line += prefixed(" on ", s.Node) + prefixed(", took ", secondsText(s.Run.Duration))
+	}
+	f.printf("%s\n", plain(line+prefixed(": ", s.Reason)))
+	if s.Approval && s.State == api.StepWaiting {
+		f.hintf("%s continues the round", inRound(f.firing, "approve", s.Name))
+	}
+}
+
+// result prints or returns the outcome of a round that has ended.
+func (f *roundFollower) result(chain *api.Chain) error {
+	i := slices.IndexFunc(chain.Steps, endedBadly)
+	if i < 0 {
+		f.printf("The round of %s succeeded.\n", instantText(f.firing))
+		return nil
+	}
+	step := chain.Steps[i]
+	repair := inRound(f.firing, "retry", f.job)
+	if step.Approval {
+		repair = inRound(f.firing, "approve", step.Name, "-again")
+	}
+	return failf("the round of %s did not succeed: %s %s", instantText(f.firing), step.Name, step.State).withHint("%s continues it", repair)
+}

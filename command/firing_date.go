@@ -1,0 +1,199 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// dateHelp ends the help of each option that resolveAt reads.
+const dateHelp = " A date selects that day in the job's time zone."
+
+// dateTarget says what a date in -at can select.
+type dateTarget int
+
+const (
+	// anyFiring is a firing that was due according to the schedule, or that has a record.
+	anyFiring dateTarget = iota
+	// recordedRound is a round that has a record. The schedule counts only if the day has no such round.
+	recordedRound
+	// startableRound is like recordedRound, but an exact match needs no record, because the command can start it.
+	startableRound
+)
+
+// resolveAt returns the firing or round that the option -at names. A time names itself. For a date, see day.choose.
+func (c *command) resolveAt(ctx context.Context, at bound, target dateTarget) (time.Time, error) {
+	if !at.day {
+		return at.Time, nil
+	}
+	chain, err := c.client.Chain(ctx, c.job, time.Time{})
+	if err != nil { // This agent cannot show the chain of another host's job. The next request reports other errors.
+		chain = api.Chain{Name: c.job, Steps: []api.Step{{Name: c.job}}}
+	}
+	job, err := c.client.Job(ctx, chain.Name)
+	if err != nil {
+		return time.Time{}, err
+	}
+	zone, err := zoneOf(&job)
+	if err != nil {
+		return time.Time{}, err
+	}
+	d := day{date: at, zone: zone, job: c.job}
+
+	due, err := c.dueFirings(ctx, job.Name, d)
+	if err != nil {
+		return time.Time{}, err
+	}
+	if target != recordedRound && d.hasExactMatch(due) {
+		return at.Time, nil
+	}
+	archived, err := c.archivedFirings(ctx, &chain, job.Host, d, due)
+	if err != nil {
+		return time.Time{}, err
+	}
+	found := d.filter(append(archived, each(chain.Rounds, timeOf)...))
+	if target == anyFiring || len(found) == 0 {
+		found = d.filter(append(found, due...))
+	}
+	if len(found) == 0 {
+		c.hintf("%s has no past firing or round on %s", c.job, d)
+		return at.Time, nil // The command explains an unknown time in its own way, and with its own exit code.
+	}
+	return d.choose(found)
+}
+
+func timeOf(i api.Instant) time.Time { return i.Time }
+
+// zoneOf returns the time zone of a job. A step has the zone of its chain's first job.
+func zoneOf(job *api.Job) (*time.Location, error) {
+	// A zone without a name is that of the agent's machine, which is usually this one.
+	zone, err := time.LoadLocation(cmp.Or(string(job.Timezone), "Local"))
+	if err != nil {
+		return nil, failf("the time zone of %s is not known here: %v", job.Name, err).withHint("give times instead of dates")
+	}
+	return zone, nil
+}
+
+// day is a date in the time zone of a job.
+type day struct {
+	date bound // Its time is midnight UTC, which is the exact match.
+	zone *time.Location
+	job  string
+}
+
+func (d day) String() string { return d.date.Format(time.DateOnly) + " (" + d.zone.String() + ")" }
+
+func (d day) hasExactMatch(firings []time.Time) bool {
+	return slices.ContainsFunc(firings, d.date.Equal)
+}
+
+// filter returns the firings that the date can select, oldest first and without duplicates.
+func (d day) filter(firings []time.Time) []time.Time {
+	first, last := d.date.first(d.zone), d.date.last(d.zone)
+	firings = slices.DeleteFunc(firings, func(at time.Time) bool {
+		onAnotherDay := at.Before(first) || at.After(last)
+		return onAnotherDay && !at.Equal(d.date.Time)
+	})
+	slices.SortFunc(firings, time.Time.Compare)
+	return slices.CompactFunc(firings, time.Time.Equal)
+}
+
+// listedFirings is how many firings of a day an error lists.
+const listedFirings = 24
+
+// choose returns the firing at midnight UTC, or else the only firing of the day. If there are several, the error lists
+// them. firings must come from filter, and must not be empty.
+func (d day) choose(firings []time.Time) (time.Time, error) {
+	if d.hasExactMatch(firings) {
+		return d.date.Time, nil
+	}
+	if len(firings) == 1 {
+		return firings[0], nil
+	}
+	several := failf("%s has several firings or rounds on %s: choose one", d.job, d)
+	for _, at := range firings[:min(len(firings), listedFirings)] {
+		local := textIf(d.zone != time.UTC, at.In(d.zone).Format(" (15:04:05 MST)"))
+		several = several.withHint("-at %s%s", at.UTC().Format(time.RFC3339), local)
+	}
+	if len(firings) > listedFirings {
+		several = several.withHint("only the first %d are listed", listedFirings)
+	}
+	return time.Time{}, several
+}
+
+// apiPageSize is the largest number of firings or records that an agent returns for one request.
+const apiPageSize = 1000
+
+// dueFirings returns the past firings of a job's schedule that a date can select.
+func (c *command) dueFirings(ctx context.Context, job string, d day) ([]time.Time, error) {
+	atMidnight, err := c.client.Next(ctx, job, 1, d.date.Add(-time.Second))
+	if err != nil {
+		return nil, err
+	}
+	onDay, err := c.client.Next(ctx, job, apiPageSize, d.date.exclusive(d.zone))
+	if err != nil {
+		return nil, err
+	}
+	due := each(append(atMidnight.Firings, onDay.Firings...), func(f api.Firing) time.Time { return f.At.Time })
+	return d.filter(slices.DeleteFunc(due, c.Now().Before)), nil
+}
+
+// archivedFirings returns the firings of a chain's first jobs that have a record in the archive and may be on a day.
+// host is "" for a shared job.
+func (c *command) archivedFirings(ctx context.Context, chain *api.Chain, host string, d day, due []time.Time) ([]time.Time, error) {
+	// The archive is ordered by the start of a run. The margin covers splay, and an exact match outside the day.
+	const margin = 24 * time.Hour
+	from, to := d.date.first(d.zone).Add(-margin), d.date.last(d.zone).Add(margin)
+	var queries []api.RunQuery
+	for _, s := range chain.Steps {
+		if len(s.After) == 0 {
+			aroundTheDay := api.RunQuery{Job: s.Name, Node: host, From: from, To: to}
+			startedLater := api.RunQuery{Job: s.Name, Node: host, From: to, Trigger: []string{"manual", "late"}}
+			queries = append(queries, aroundTheDay, startedLater)
+		}
+	}
+	var firings []time.Time
+	for _, q := range queries {
+		err := c.forEachRecord(ctx, q, func(r *api.RunRecord) { firings = append(firings, firingsOf(r, due)...) })
+		if err != nil && api.StatusOf(err) != http.StatusNotFound { // A very old agent has no archive.
+			return nil, err
+		}
+	}
+	return firings, nil
+}
+
+// forEachRecord visits the records on all pages of a query for one job.
+func (c *command) forEachRecord(ctx context.Context, q api.RunQuery, visit func(*api.RunRecord)) error {
+	q.Limit = apiPageSize
+	for {
+		page, err := c.client.QueryRuns(ctx, q)
+		for _, r := range page.Runs {
+			if r.Job == q.Job { // The agent treats the name as a pattern.
+				visit(&r)
+			}
+		}
+		if err != nil || page.NextCursor == "" {
+			return err
+		}
+		q.Cursor = page.NextCursor
+	}
+}
+
+// firingsOf returns the firings that a record is about. The record of several missed firings names a period and its last
+// firing, so the others are taken from due.
+func firingsOf(r *api.RunRecord, due []time.Time) []time.Time {
+	switch m := r.Missed; {
+	case r.Run != nil:
+		return []time.Time{r.Run.Firing.Time}
+	case m == nil, m.Code == api.StartForbidden: // A refused manual start is recorded as missed, but is not a firing.
+		return nil
+	default:
+		first := cmp.Or(m.First.Time, m.Firing.Time)
+		between := slices.DeleteFunc(slices.Clone(due), func(at time.Time) bool { return at.Before(first) || at.After(m.Firing.Time) })
+		return append(between, m.Firing.Time)
+	}
+}
