@@ -186,9 +186,16 @@ func (a *Agent) Start(ctx context.Context) error {
 	return nil
 }
 
+// jobsForSweeper counts a shared job as removed only if the nodes that control the cluster lack it too.
+func (a *Agent) jobsForSweeper() history.JobNames {
+	cfg, view := a.config.Load(), a.coordination.View()
+	agreed := cfg.Cluster == nil || view != nil && view.Quorate() && !view.Outvoted()
+	return history.JobNames{Configured: jobNames(cfg), Complete: !cfg.Incomplete, Agreed: agreed}
+}
+
 // startSweeper starts the background removal of data about hosts that have left the member list.
 func (a *Agent) startSweeper() {
-	sweeper := &hostjobs.Sweeper{History: a.history, Members: func() map[string]string {
+	sweeper := &hostjobs.Sweeper{History: a.history, Jobs: a.jobsForSweeper, Members: func() map[string]string {
 		if a.config.Load().Confined {
 			return nil
 		}

@@ -195,6 +195,7 @@ func (x *contractRun) answers() {
 		{"GET", "/calendar.ics?days=31&match=*", asJSON, "", 200, mediaJSON, `{"from":"`},
 		{"GET", "/problems?kind=trouble", nil, "", 200, mediaJSON, `[]`},
 		{"GET", "/overview", nil, "", 200, mediaJSON, `{"jobs":`},
+		{"GET", "/removed-runs", nil, "", 200, mediaJSON, `[]`},
 		{"GET", "/problems?kind=other", asJSON, "", 400, mediaJSON, `{`},
 		{"GET", "/node", nil, "", 200, mediaJSON, `{"name":"node-a"}`},
 		{"GET", "/actions", nil, "", 200, mediaJSON, `{"actions":[`},

@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
@@ -227,9 +228,7 @@ func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
 	if !sameIdentities(old.Jobs, cfg.Jobs) {
 		a.unpaused = findRemovedPauses(a.history, old.Jobs, cfg.Jobs, a.clock.Now())
 	}
-	forget := pauseMover{a.log, a.history, a.dispatcher}.move(old.Jobs, cfg.Jobs)
 	a.install(ctx, cfg, plan, web)
-	forget()
 	a.unpaused = a.unpaused.withoutInherited(a.history)
 	return nil
 }
@@ -246,7 +245,9 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	if c := cfg.Cluster; c != nil && c.ElectLeader {
 		jobs.Elect, jobs.Backend = true, c.Backend
 	}
+	a.history.ForgetRemovedJobs(history.JobNames{}) // A new job must not see the records of a namesake from long ago.
 	a.dispatcher.Apply(jobs)
+	a.history.ForgetRemovedJobs(history.JobNames{Configured: jobNames(cfg), Complete: !cfg.Incomplete, Agreed: cfg.Cluster == nil})
 	a.readiness.Apply(electedByGossip(cfg))
 	a.preflight.Apply(cfg.Jobs)
 	a.reports.Reloaded()

@@ -32,8 +32,7 @@ func inheritsPause(job, old *jobspec.Job, pause history.Pause) bool {
 	if pause.EntryID != "" {
 		return job.EntryID == pause.EntryID
 	}
-	bothInMachineCrontabs := job.Crontab != nil && old.Crontab != nil
-	return job.Name == old.Name || bothInMachineCrontabs && job.Command.Line == old.Command.Line && entryOf(job) == entryOf(old)
+	return job.Name == old.Name
 }
 
 // withoutInherited drops the pauses that edited crontab entries have taken over. It must be called after the new jobs were
@@ -41,7 +40,7 @@ func inheritsPause(job, old *jobspec.Job, pause history.Pause) bool {
 func (r removedPauses) withoutInherited(db *history.DB) removedPauses {
 	return slices.DeleteFunc(r, func(pause history.Pause) bool {
 		unused, _ := db.Pause(pause.EntryID) // A pause without an entry is stored under the entry's ID.
-		return unused.EntryID != pause.EntryID
+		return unused.EntryID != pause.EntryID || db.PresentName(pause.Job, pause.EntryID) != ""
 	})
 }
 

@@ -51,6 +51,12 @@ const (
 	CodeMemberMissing = "member-missing" // a node is not responding; used with KindTrouble
 	CodeMemberRemoved = "member-removed" // only in onProblem: the voters have removed a worker with jobs of its own
 
+	// CodeJobRemoved is used only in onProblem, for a run that has failed after its job was removed or renamed.
+	CodeJobRemoved = "job-removed"
+	// CodeDatesEnd and CodeTokenExpires mean that a file in except, or a reusable token, runs out. They are used with
+	// KindTrouble, but do not change the exit code of status.
+	CodeDatesEnd     = "dates-end"
+	CodeTokenExpires = "token-expires"
 	// CodeFailsOnHost means that jobs keep failing on one node, while their retries succeed on other nodes. It is used with
 	// KindTrouble, but does not change the exit code of status.
 	CodeFailsOnHost = "fails-on-host"

@@ -16,3 +16,14 @@ type Overview struct {
 func (c *Client) Overview(ctx context.Context) (Overview, error) {
 	return get[Overview](ctx, c, "/overview")
 }
+
+// RemovedRun is a run in progress whose job is no longer configured.
+type RemovedRun struct {
+	Job string `json:"job"`
+	RunningRun
+}
+
+// RemovedRuns returns the runs on all nodes that have outlived their jobs. Agents before 0.9 answer with 404.
+func (c *Client) RemovedRuns(ctx context.Context) ([]RemovedRun, error) {
+	return get[[]RemovedRun](ctx, c, "/removed-runs")
+}

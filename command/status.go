@@ -134,7 +134,6 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		return nil, err
 	}
 	s.addJobs(jobs, e.Now())
-	s.Notes = append(s.Notes, expiringTokens(ctx, client, &cluster, e.Now())...)
 	if members := len(cluster.Peers) + 1; members > foldFrom && s.Node != nil && s.Node.Unfolded {
 		s.Notes = append(s.Notes, "a job that fails on many hosts sends one alert for each host; to get a single alert, set `fold: true` in onProblem")
 	}

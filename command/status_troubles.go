@@ -26,7 +26,7 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 		s.Node = &node
 	}
 
-	problems = s.noteWarnings(problems)
+	problems = s.noteWarnings(s.noteTokens(ctx, client, problems, now))
 	s.addClusterTroubles(stuckNodes(problems))
 	if len(s.Troubles) > 0 {
 		differences, _ := client.Differences(ctx) // the other advice is of use without it
@@ -54,7 +54,7 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 // problems.
 func (s *overall) noteWarnings(problems []api.OpenProblem) (others []api.OpenProblem) {
 	for _, p := range problems {
-		if p.Code == api.CodeUnstableNetwork || p.Code == api.CodeFailsOnHost {
+		if health.IsWarning(p.Code) {
 			s.Notes = append(s.Notes, join(" ", p.Cause, p.Repair)+textIf(p.Silenced, silencedMark))
 		} else {
 			others = append(others, p)

@@ -46,6 +46,7 @@ func (s *supervisor) finish(inst *instance) {
 			record.RetryAt = timeOf(s.loop.NextAttempt(inst.run, ending, millis(event.At)))
 		}
 		concludePoll(inst.job, record)
+		record.Outlived = s.outlived(inst)
 		record.Unreported = notifiesOutcome(inst.job, record)
 		event.RetryAt, event.Permanent = record.RetryAt, record.Outcome == history.Failure && record.RetryAt.IsZero()
 		s.outcomes.logHistoryError(inst.job, s.history.AddRun(*record))

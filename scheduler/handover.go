@@ -141,6 +141,7 @@ func (d *Dispatcher) Resume(h *Handover) {
 			unread = append(unread, inst)
 		}
 	}
+	d.runs.passRunsToSuccessors()
 	valuefile.RemoveOthers(d.cfg.TempDir, lists.Map(runs, func(r HandedRun) string { return r.Record.OutputFile }))
 
 	// No agent is reading the output pipes of these runs. Wait until the pipes are open, because buffered
@@ -161,7 +162,7 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 	name := r.Record.Job
 	e := s.plan.byName[name]
 	if e == nil { // the job was removed since
-		e = &trackedJob{name: name, lastJob: &jobspec.Job{Name: name, FailsWhen: jobspec.FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
+		e = &trackedJob{name: name, lastJob: &jobspec.Job{Name: name, Local: r.Record.HostJob, FailsWhen: jobspec.FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
 		e.lastJob.OnFailure, e.lastJob.OnSuccess = UnknownHooks, UnknownHooks
 		s.plan.byName[name] = e
 	}

@@ -202,14 +202,13 @@ func (d *Dispatcher) CancelAll() {
 func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.byName[name]
+	instances := d.runs.instancesNamed(name)
 	switch {
-	case e == nil:
+	case len(instances) == 0 && d.plan.byName[name] == nil:
 		return ErrUnknownJob
-	case len(e.instances) == 0:
+	case len(instances) == 0:
 		return ErrNotRunning
 	}
-	instances := slices.Clone(e.instances)
 	cause := cancelError{Text: "cancelled via " + via, Code: history.Requested}
 	for _, inst := range instances {
 		if inst.cancelled().Ending() == history.Replaced {
@@ -221,7 +220,7 @@ func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 		d.runs.stop(inst, cause)
 	}
 	return d.mu.await(ctx, func() bool {
-		return !slices.ContainsFunc(e.instances, func(inst *instance) bool { return slices.Contains(instances, inst) })
+		return !slices.ContainsFunc(instances, func(inst *instance) bool { return slices.Contains(inst.tracked.instances, inst) })
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // pauseOf returns the pause that keeps a job from firing now, or nil. A pause does not end runs and does not
@@ -22,17 +21,6 @@ func (r *roles) pauseText(name string) string {
 		return PauseText(*p)
 	}
 	return ""
-}
-
-// crontabEntries returns the Entry of each job that has one.
-func crontabEntries(jobs []*jobspec.Job) []history.CrontabEntry {
-	entries := []history.CrontabEntry{}
-	for _, job := range jobs {
-		if job.Entry != nil {
-			entries = append(entries, *job.Entry)
-		}
-	}
-	return entries
 }
 
 // PauseJob pauses a job on this node, replacing any earlier pause, and waits until the pause is stored. A

@@ -72,6 +72,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 	}
 	d.history.SetEntries(crontabEntries(plan.Jobs)) // under mu, so that jobs and pauses change their names together
 	d.plan.load(plan)
+	d.runs.passRunsToSuccessors()
 	d.roles.assign()
 	d.ticker.restart(d.now())
 	d.plan.configure()

@@ -39,6 +39,8 @@ type JobStatus struct {
 	// ExemptOnHost is set if that node lists the job in health.except.
 	ExemptOnHost bool
 
+	history.Lineage // of an entry of a machine's crontab
+
 	Chain      string // the name of its chain's first job, or its own
 	Retries    int    // the number of pending retries, on any node
 	OpenRounds int    // the number of multi-job rounds in which the job has not started
@@ -78,10 +80,13 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 	return s, true
 }
 
-// completeStatus adds LastRun and Late. mu is not held.
+// completeStatus adds LastRun, Lineage and Late. mu is not held.
 func (d *Dispatcher) completeStatus(s *JobStatus) {
 	if last, ok := d.history.LastRun(s.Job.Name); ok {
 		s.LastRun = new(last) // &last would allocate for a job without runs too
+	}
+	if s.Job.Crontab != nil {
+		s.Lineage = d.history.LineageOf(s.Job.Name)
 	}
 	if d.cfg.Late != nil && s.Job.SLA != (jobspec.SLA{}) {
 		s.Late = d.cfg.Late(s.Job.Name)

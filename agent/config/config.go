@@ -23,6 +23,8 @@ type Config struct {
 	// Confined says that they were loaded for a confined worker.
 	Confined bool
 
+	DateFiles []DateFile // the files that the enabled jobs name in except
+
 	Version int64 // of the applied Bundle; 0: none
 	// Incomplete is set by an agent that starts without the current version of its applied jobs, because that cannot be loaded.
 	Incomplete bool

@@ -31,14 +31,31 @@ func assignEntryIDs(jobs []rawJob) {
 				r.job.EntryID = command
 			}
 			r.job.Entry = &history.CrontabEntry{Name: r.job.Name, ID: r.job.EntryID, Command: command, Exact: exact, Position: entryPosition(r)}
+			r.job.Entry.Kind = checksum(filepath.Base(r.own.src.path), r.own.str("user"), schedule, programOf(r.own.str("command")))
 		}
 	}
 }
 
 // entryPosition returns history.CrontabEntry.Position. The job's name consists of the file and the line number.
 func entryPosition(r rawJob) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q", []string{r.job.Name, r.own.str("user"), r.own.str("schedule"), programOf(r.own.str("command"))}))
+	return checksum(r.job.Name, r.own.str("user"), r.own.str("schedule"), programOf(r.own.str("command")))
+}
+
+func checksum(parts ...string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
 	return fmt.Sprintf("%x", sum[:6])
+}
+
+// machineEntry returns jobspec.Job.Entry for an entry of the machine's crontabs. repeats counts the equal lines so far.
+func machineEntry(r rawJob, repeats map[string]int) *history.CrontabEntry {
+	job, file, user := r.job, r.own.src.path, r.own.str("user")
+	command := checksum(file, user, job.Command.Line, job.Crontab.Input)
+	line := checksum(command, job.ScheduleText, fmt.Sprintf("%q", job.Environment))
+	repeats[line]++
+	return &history.CrontabEntry{
+		Name: job.Name, ID: job.Name, Command: command, Exact: checksum(line, strconv.Itoa(repeats[line])),
+		Kind: checksum(file, user, job.ScheduleText, programOf(job.Command.Line)),
+	}
 }
 
 // entryID returns the name of an entry's file, followed by a checksum of its account, its command and further details.

@@ -107,7 +107,7 @@ func machineJobName(path, suffix string) string {
 // addJobs adds the jobs to the configuration with unique names of the form FILE:PROGRAM, and a checksum
 // of the command on collisions. Names omit line numbers and schedules, so they survive most edits.
 func (m *machineCrontabs) addJobs() {
-	taken, repeats := map[string]int{}, map[string]int{}
+	taken, repeats, equalLines := map[string]int{}, map[string]int{}, map[string]int{}
 	for _, j := range m.cfg.Jobs {
 		taken[j.Name]++
 	}
@@ -126,6 +126,7 @@ func (m *machineCrontabs) addJobs() {
 			taken[name]++
 		}
 		j.job.Name = name
+		j.job.Entry = machineEntry(j, equalLines)
 		m.cfg.Jobs = append(m.cfg.Jobs, j.job)
 	}
 }

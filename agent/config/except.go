@@ -3,12 +3,14 @@ package config
 import (
 	"errors"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 	"unicode"
 
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -33,12 +35,22 @@ type exceptions struct {
 type exceptValue struct {
 	dates    *schedule.Dates
 	problems []fileProblem // of its files
+	files    []DateFile    // without their jobs
+}
+
+// DateFile is a file of dates in the key `except`. A file is listed twice if both Local and other jobs use it.
+type DateFile struct {
+	Name  string // as written
+	Last  time.Time
+	Local bool // the jobs belong to this host
+	Jobs  []string
 }
 
 // exceptFile is a file of dates.
 type exceptFile struct {
 	set     *schedule.DateSet
 	problem *fileProblem // nil: it can be used
+	last    time.Time    // zero if it has no dates
 }
 
 // except removes the job's excepted dates from its schedule.
@@ -66,9 +78,27 @@ func (b *jobBuilder) except() {
 		b.warn(n.pos, "except", "except has no effect on a job that runs only on request", "remove it")
 	default:
 		b.job.Schedule = s.Except(value.dates)
+		b.useDateFiles(value.files)
 		if b.job.Schedule.NeverFires(b.host.now, b.job.Location) && !s.NeverFires(b.host.now, b.job.Location) {
 			b.warn(n.pos, "except", "except excludes all future firings", "")
 		}
+	}
+}
+
+// useDateFiles adds the job to Config.DateFiles.
+func (b *jobBuilder) useDateFiles(files []DateFile) {
+	if !b.job.Enabled || !b.job.Schedule.Timed() || b.job.IsStep() {
+		return
+	}
+	for _, f := range files {
+		f.Local = b.all.str("clusterPolicy") == jobspec.PolicyLocal
+		i := slices.IndexFunc(b.cfg.DateFiles, func(known DateFile) bool {
+			return known.Name == f.Name && known.Local == f.Local && known.Last.Equal(f.Last)
+		})
+		if i < 0 {
+			i, b.cfg.DateFiles = len(b.cfg.DateFiles), append(b.cfg.DateFiles, f)
+		}
+		b.cfg.DateFiles[i].Jobs = append(b.cfg.DateFiles[i].Jobs, b.job.Name)
 	}
 }
 
@@ -85,8 +115,13 @@ func (x *exceptions) dates(n *node) exceptValue {
 	}
 	var set schedule.DateSet
 	var problems []fileProblem
-	add := func(f exceptFile) {
+	var files []DateFile
+	add := func(item *node, path string) {
+		f := x.file(item, path)
 		set.Merge(f.set)
+		if !f.last.IsZero() {
+			files = append(files, DateFile{Name: item.text, Last: f.last})
+		}
 		if f.problem != nil {
 			problems = append(problems, *f.problem)
 		}
@@ -96,19 +131,19 @@ func (x *exceptions) dates(n *node) exceptValue {
 		case item.bad || item.kind != scalar:
 		case n.src.bundle != nil && (filepath.IsAbs(item.text) || strings.ContainsFunc(item.text, unicode.IsLetter)):
 			if name := within(x.collector, item, "except"); name != "" {
-				add(x.file(item, name))
+				add(item, name)
 			}
 		case filepath.IsAbs(item.text):
-			add(x.file(item, filepath.Clean(item.text)))
+			add(item, filepath.Clean(item.text))
 		case strings.ContainsFunc(item.text, unicode.IsLetter):
-			add(x.file(item, filepath.Join(dir, item.text)))
+			add(item, filepath.Join(dir, item.text))
 		default:
 			if bad, ok := errors.AsType[*schedule.DateError](set.Add(item.text)); ok {
 				x.fail(item.pos, "except", "except: "+bad.Reason, bad.Hint)
 			}
 		}
 	}
-	x.byText[key] = exceptValue{set.Dates(), problems}
+	x.byText[key] = exceptValue{set.Dates(), problems, files}
 	return x.byText[key]
 }
 
@@ -130,7 +165,8 @@ func (x *exceptions) file(n *node, path string) exceptFile {
 		x.fail(n.pos, "except", "the configuration uses more than "+strconv.Itoa(maxExceptFiles)+" except files", "share files between jobs")
 		return exceptFile{set: set}
 	}
-	x.files[path] = exceptFile{set, x.addFile(set, n, path, read)}
+	problem := x.addFile(set, n, path, read)
+	x.files[path] = exceptFile{set, problem, set.Last()}
 	return x.files[path]
 }
 

@@ -125,7 +125,7 @@ func (s subject) undecidable() (checks []Check) {
 	isPaused := s.Pause != nil || len(s.PausedOn) > 0
 	for _, p := range s.Places {
 		if p.Down && s.PerHost {
-			checks = append(checks, UnknownOnHost(s.Name, p.Name)...)
+			checks = append(checks, UnknownOnHost(s.nameInKeys(), p.Name)...)
 		}
 		if isPaused {
 			checks = append(checks, s.unknown(api.ConditionOverdue, p.Name, api.CodeNoSuccess))

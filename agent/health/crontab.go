@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -16,7 +17,7 @@ func (e *evaluator) isOfOtherEntry(entryID string) bool {
 // crontab entry. A success then says nothing about that problem.
 func (e *evaluator) mayBeReassigned() bool {
 	for _, run := range slices.Backward(e.Runs) {
-		if e.isOfOtherEntry(run.EntryID) || run.Job != e.Entry.Name {
+		if e.isOfOtherEntry(run.EntryID) || run.Job != e.Entry.Name && len(e.EntryIDs) > 0 {
 			return true
 		}
 		if !succeeded(run) || len(e.EntryIDs) == 0 {
@@ -56,4 +57,14 @@ func (s subject) failureAdvice(run *api.Run) string {
 		return ifNormal + "append `|| [ $? = 1 ]` to its command. " + afterFix
 	}
 	return afterFix
+}
+
+// FailureOfRemovedJob returns the message about a run that has failed after its job was removed or renamed.
+func FailureOfRemovedJob(run *history.Run) Problem {
+	return Problem{Past: true, HostJob: run.HostJob, Hosts: []string{run.Node}, PerHost: run.Holder == 0, OpenProblem: api.OpenProblem{
+		Key: Key(api.ConditionFailing, run.Job, run.Node, run.ID), Kind: api.ConditionFailing, Code: api.CodeJobRemoved,
+		Job: run.Job, Node: run.Node, RunID: run.ID, Since: api.At(run.FinishedAt),
+		Cause:  failureText(run.Node, run.Cause()) + "; the job was removed or renamed during the run",
+		Repair: "To see the run: yacron2 runs " + shell.Join("-job="+run.Job),
+	}}
 }

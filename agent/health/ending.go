@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -23,7 +24,7 @@ func (e Ending) JobIsGone() bool { return e == EndDisabled || e == EndRemoved ||
 
 // jobStatus has the facts about a job that EndingOf needs.
 type jobStatus struct {
-	name, host                         string
+	name, nameInKeys, host             string
 	alone, switchedOff, paused, hasRun bool
 	byHost                             bool     // each host has its own problems
 	places                             []string // only with byHost
@@ -32,7 +33,7 @@ type jobStatus struct {
 
 func (s subject) status() jobStatus {
 	st := jobStatus{
-		name: s.Name, host: s.Host, alone: s.Alone, switchedOff: s.SwitchedOff, paused: s.Pause != nil, hasRun: s.LastRun != nil && !s.Reassigned,
+		name: s.Name, nameInKeys: s.nameInKeys(), host: s.Host, alone: s.Alone, switchedOff: s.SwitchedOff, paused: s.Pause != nil, hasRun: s.LastRun != nil && !s.Reassigned,
 		byHost: s.hasProblemsByHost(),
 	}
 	if st.byHost {
@@ -55,6 +56,9 @@ func (l *List) EndingOf(p *Problem) Ending {
 		return ""
 	}
 	namesakes := l.jobs[p.Job]
+	if parts := strings.Split(p.Key, keySeparator); len(parts) > 1 && parts[1] != p.Job { // The job has been renamed.
+		namesakes = slices.Concat(l.jobs[parts[1]], namesakes)
+	}
 	i := slices.IndexFunc(namesakes, func(s jobStatus) bool { return s.host == p.Node })
 	if i < 0 {
 		i = slices.IndexFunc(namesakes, func(s jobStatus) bool { return s.host == "" || s.alone })

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -20,7 +21,7 @@ type Problem struct {
 	Grace time.Duration `json:"grace,omitempty"`
 	// HostJob is set if Job belongs to Node alone.
 	HostJob bool `json:"-"`
-	// Past is set for a removed host, and a lost run that later runs have followed. It is
+	// Past is set for a removed host or job, and a lost run that later runs have followed. It is
 	// worth a message, but status does not show it.
 	Past bool `json:"-"`
 
@@ -35,7 +36,9 @@ type Problem struct {
 func (p *Problem) Quiet() bool { return p.RetryAhead || p.Tolerated || p.Drained || p.Silenced }
 
 // IsEvent reports whether the problem is something that has happened once, and so needs no reminder or recovery.
-func (p *Problem) IsEvent() bool { return p.Code == api.CodeMemberRemoved }
+func (p *Problem) IsEvent() bool {
+	return p.Code == api.CodeMemberRemoved || p.Code == api.CodeJobRemoved
+}
 
 // List is what one node knows about the problems of all nodes at one instant.
 type List struct {
@@ -121,7 +124,9 @@ func (l *List) AddJob(job JobChecks) {
 	if l.jobs == nil {
 		l.jobs = make(map[string][]jobStatus)
 	}
-	l.jobs[job.status.name] = append(l.jobs[job.status.name], job.status)
+	for _, name := range slices.Compact([]string{job.status.name, job.status.nameInKeys}) {
+		l.jobs[name] = append(l.jobs[name], job.status)
+	}
 	if job.link != nil {
 		l.chains.add(job.link)
 	}
@@ -152,8 +157,11 @@ func (s subject) scope(node string) string {
 	return ""
 }
 
+// nameInKeys returns the name under which the job's problems are tracked.
+func (s subject) nameInKeys() string { return cmp.Or(s.FirstName, s.Name) }
+
 func (s subject) keyOf(f *condition) string {
-	key := Key(f.Kind, s.Name, s.scope(f.Node))
+	key := Key(f.Kind, s.nameInKeys(), s.scope(f.Node))
 	switch {
 	case f.loss != "":
 		return Key(key, boundedPart(f.loss))

@@ -18,7 +18,8 @@ type Policy struct {
 
 	// EntryIDs is set for an entry of a crontab among this node's configuration files. It lists the IDs under which the
 	// entry's records may be stored.
-	EntryIDs []string
+	EntryIDs  []string
+	FirstName string // see history.Lineage
 
 	MinGrace time.Duration // health.minGrace of the evaluating node
 	Exempt   bool          // the job matches health.except on the evaluating node, or on the host that owns the job

@@ -61,6 +61,7 @@ type Summary struct {
 	Exempt  bool          `json:"exempt,omitempty"` // the job matches the host's health.except
 
 	// These are as in scheduler.JobStatus. The other records do not show them.
+	history.Lineage
 	Late     []string            `json:"late,omitempty"`
 	Blocked  bool                `json:"blocked,omitempty"`
 	Awaiting []scheduler.Awaited `json:"awaiting,omitempty"` // only the oldest
@@ -74,7 +75,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 		Description: j.Description, After: j.After, Concurrency: j.ConcurrencyPolicy, Disabled: !j.Enabled,
 		Chained: status.Chained, Approval: j.Approval, Crontab: j.Crontab != nil,
 		CaptureStdout: j.CaptureStdout, CaptureStderr: j.CaptureStderr, KeepStdout: j.KeepStdout,
-		Late: status.Late, Blocked: status.Blocked, Awaiting: status.Awaiting[:min(1, len(status.Awaiting))],
+		Lineage: status.Lineage, Late: status.Late, Blocked: status.Blocked, Awaiting: status.Awaiting[:min(1, len(status.Awaiting))],
 		Timeout: j.ExecutionTimeout, SLA: j.SLA, Sensor: j.Sensor, Poll: j.Poll, AllDone: j.TriggerRule == jobspec.AllDone, Exempt: status.ExemptOnHost,
 	}
 	if j.Retry.Maximum != 0 {
@@ -107,12 +108,23 @@ func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, b
 	job := s.job(name)
 	status := scheduler.JobStatus{
 		Job: job, Host: host.Node(), Delay: s.Delay, Chained: s.Chained, Late: s.Late, Blocked: s.Blocked, Awaiting: s.Awaiting,
-		ExemptOnHost: s.Exempt,
+		ExemptOnHost: s.Exempt, Lineage: s.bounded(),
 	}
 	if len(s.After) == 0 {
 		status.NextAt = timing.Later(job.Schedule.Next(now.Add(-s.Delay), job.Location), s.Resumes)
 	}
 	return status, true
+}
+
+// maxFormerNames bounds the work that a summary from a confined worker can cause.
+const maxFormerNames = 16
+
+func (s Summary) bounded() history.Lineage {
+	l := history.Lineage{FormerNames: s.FormerNames[:min(len(s.FormerNames), maxFormerNames)]}
+	if election.Printable(s.FirstName, history.MaxName) {
+		l.FirstName = s.FirstName
+	}
+	return l
 }
 
 // job returns a job that can be shown, but not run. It has no firings if this node cannot compute them.

@@ -17,11 +17,14 @@ const KeptAfterRemoval = time.Hour
 // ForgottenAfter is how long they are known at most.
 const ForgottenAfter = renewAfter + 2*KeptAfterRemoval
 
-// Sweeper makes the history forget removed hosts. Where hosts come and go, they would use up its limits.
+// Sweeper makes the history forget removed hosts and jobs. Where these come and go, they would use up its limits.
 type Sweeper struct {
 	History *history.DB
 	// Members returns the addresses of all members by name, or none if this node has no complete list.
 	Members func() map[string]string
+
+	// Jobs describes this node's jobs.
+	Jobs func() history.JobNames
 
 	gone   map[string]bool // at the previous sweep
 	cancel context.CancelFunc
@@ -35,6 +38,7 @@ func (s *Sweeper) Start() {
 	s.loop.Go(func() {
 		for timing.Sleep(ctx, KeptAfterRemoval) == nil {
 			s.sweep(time.Now())
+			s.History.ForgetRemovedJobs(s.Jobs())
 		}
 	})
 }

@@ -58,6 +58,10 @@ type controlRoutes struct {
 // dispatch carries out a RunRequest on the node that the parameter node names, or else on its default node.
 func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api.Start, err error) {
 	job, ok := h.catalog.find(r, q.Job)
+	if !ok && q.Cancel { // A run can outlive its job.
+		job.Job = &jobspec.Job{Name: q.Job}
+		ok = slices.ContainsFunc(h.catalog.RemovedRuns(), func(run api.RemovedRun) bool { return run.Job == q.Job })
+	}
 	if !ok {
 		return answer, scheduler.ErrUnknownJob
 	}

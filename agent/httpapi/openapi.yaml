@@ -182,6 +182,17 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /removed-runs:
+    get:
+      operationId: listRemovedRuns
+      tags: [agent]
+      summary: The runs in progress on all nodes whose jobs have been removed or renamed.
+      responses:
+        "200": {description: The runs., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/RemovedRun"}}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /node:
     get:
       operationId: getNode
@@ -2375,6 +2386,21 @@ components:
         by: {type: string, description: Who asked for a manual start.}
         firing: {$ref: "#/components/schemas/Instant"}
         unreachable: {type: boolean, description: "The node cannot be reached, so that the run may have ended."}
+    RemovedRun:
+      type: object
+      description: A RunningRun with the name that its job had.
+      required: [job, run_id, node, started_at, trigger, attempt]
+      additionalProperties: false
+      properties:
+        job: {type: string}
+        run_id: {type: string}
+        node: {type: string}
+        started_at: {$ref: "#/components/schemas/Instant"}
+        trigger: {$ref: "#/components/schemas/Trigger"}
+        attempt: {type: integer, minimum: 1}
+        by: {type: string}
+        firing: {$ref: "#/components/schemas/Instant"}
+        unreachable: {type: boolean}
     RunOutput:
       type: object
       required: [run_id, node, lines]

@@ -84,3 +84,8 @@ func hideOtherJobs(r *http.Request, job *api.Job) {
 		}
 	}
 }
+
+// removedRuns serves the runs in progress whose jobs are gone.
+func (h *jobRoutes) removedRuns(w response, r *http.Request) error {
+	return w.json(append([]api.RemovedRun{}, visible(r, h.catalog.RemovedRuns(), func(run api.RemovedRun) string { return run.Job })...))
+}

@@ -35,6 +35,7 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/status", handler: jobs.status, limited: filters},
 		{method: http.MethodGet, pattern: "/problems", handler: jobs.problems, limited: filters},
 		{method: http.MethodGet, pattern: "/overview", handler: jobs.overview, limited: filters},
+		{method: http.MethodGet, pattern: "/removed-runs", handler: jobs.removedRuns, limited: filters},
 		{method: http.MethodGet, pattern: "/jobs", handler: scoped(jobs.jobs), limited: filters},
 		{method: http.MethodGet, pattern: "/jobs/{name}", handler: withScopedJob(known, jobs.job)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: withJob(known, jobs.next)},

@@ -16,6 +16,7 @@ import (
 
 func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.View, runs Runs) api.Job {
 	runs = runs.Of(j)
+	runs.History = withPredecessors(runs.History, &j)
 	on := runs.RunningOn(j.Job.Name)
 	j.Running = j.Running || slices.ContainsFunc(on, func(r api.RunningRun) bool { return !r.Unreachable })
 	out := api.Job{

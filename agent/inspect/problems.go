@@ -30,6 +30,7 @@ func (s *snapshot) problems(jobs *health.List) health.List {
 	list := s.troubles()
 	list.SetJobs(jobs)
 	s.addRemovedHosts(&list)
+	s.addFailuresOfRemovedJobs(&list)
 	s.addUnknown(&list)
 	s.Silences().Mark(list.Problems)
 	return list
@@ -85,7 +86,7 @@ func (s *snapshot) troubles() health.List {
 	for _, host := range s.hosts {
 		for _, p := range host.Report.Troubles {
 			p.Node = host.Name
-			p.SelfReported = true
+			p.SelfReported = !health.IsWarning(p.Code) // The status command of older versions fails for the others.
 			if host.Down {
 				list.AddChecks(health.UnknownCheck(p.Key))
 			} else {
@@ -103,6 +104,8 @@ func (s *snapshot) troubles() health.List {
 		list.Add(health.WorkerTroubles(&cluster)...)
 		list.Add(health.FailingHostTroubles(s.jobsOfFailingHosts())...)
 	}
+	list.Add(s.endingDateFiles(false)...)
+	list.Add(s.expiringTokens()...)
 	return list
 }
 

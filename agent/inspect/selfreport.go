@@ -31,7 +31,7 @@ func (in *Inspector) SelfReport() health.SelfReport {
 		own := health.JobReport{Lacks: s.lacks(job)}
 		if s.perHost(job) {
 			if status, ok := in.cfg.Dispatcher.Job(job.Name); ok {
-				own = s.jobReport(&status, s.firings(job))
+				own = s.jobReport(&status, s.firings(&status))
 			}
 		}
 		if !own.IsZero() {
@@ -133,6 +133,7 @@ func (in *Inspector) ownTroubles() []health.Problem {
 		p.Repair = fmt.Sprintf("Give the agent the capability CAP_KILL. To end the run, as root on %s: kill -KILL -%d", node.Name, r.PID)
 		list.Add(p)
 	}
+	list.Add(in.endingDateFiles(true)...)
 	list.Add(health.NodeTroubles(&node, in.ignoredParts(loaded.Problems))...)
 	return list.Problems
 }

@@ -36,7 +36,7 @@ func (s *snapshot) findBusyPeriods() map[string][]history.Span {
 func (s *snapshot) slotUser(job *jobspec.Job) health.SlotUser {
 	user := health.SlotUser{Definition: health.DefinitionOf(job)}
 	running := s.cfg.History.Running(job.Name)
-	runs := s.endedRuns(job.Name, "")
+	runs := endedRuns(s.cfg.History, job.Name, "")
 	for i := range running {
 		runs = append(runs, &running[i])
 	}

@@ -20,7 +20,7 @@ import (
 func (s *snapshot) evaluateJob(entry *api.Job, status *scheduler.JobStatus) health.Verdict {
 	t := health.Timeline{Entry: entry, Status: status}
 	if follows := s.addPlacement(&t); follows {
-		t.Firings = s.firings(status.Job)
+		t.Firings = s.firings(status)
 	}
 	if s.view != nil && s.view.Lease() != nil {
 		t.Grants = status.Grants
@@ -42,7 +42,7 @@ func (s *snapshot) evaluate(t health.Timeline) health.Verdict {
 	policy := health.Policy{
 		Definition: health.DefinitionOf(job), Splay: t.Status.Delay, Chained: t.Status.Chained, PerHost: s.perHost(job),
 		MinGrace: settings.MinGrace, Exempt: t.Status.ExemptOnHost || history.MatchAny(settings.Except, job.Name),
-		EntryIDs: s.cfg.History.EntryIDs(job.EntryID),
+		EntryIDs: s.cfg.History.EntryIDs(job.EntryID), FirstName: t.Status.FirstName,
 	}
 	t.Clock = s.clock.Corrections(t.Timestamps)
 	for {
@@ -60,6 +60,7 @@ func (s *snapshot) evaluate(t health.Timeline) health.Verdict {
 // addRecords adds the runs and the missed firings. isOwn says that all of them are about this host.
 func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 	job := t.Status.Job
+	records.History = withPredecessors(records.History, t.Status)
 	t.Runs = records.Recent(job.Name, math.MaxInt)
 	t.Misses = records.ClusterMissed(job.Name, ShownMissed)
 	if !s.perHost(job) {
@@ -67,7 +68,7 @@ func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 	}
 	nodes := nodesWithProblems(t)
 	if isOwn && len(nodes) > 0 {
-		t.OwnRuns = s.cfg.History.RecentRunRefs(job.Name, math.MaxInt)
+		t.OwnRuns = withPredecessors(s.cfg.History, t.Status).RecentRunRefs(job.Name, math.MaxInt)
 	}
 	for _, node := range nodes {
 		if records.leftOut(s.view, node, job) {
@@ -116,15 +117,16 @@ func (s *snapshot) scopeOf(job *jobspec.Job) (records History, scope string) {
 }
 
 // endedRuns returns all ended runs of a job that the history has in a scope, oldest first.
-func (s *snapshot) endedRuns(job, scope string) []*history.Run {
+func endedRuns(records History, job, scope string) []*history.Run {
 	if scope != "" {
-		return s.cfg.History.RecentRunRefs(job, math.MaxInt)
+		return records.RecentRunRefs(job, math.MaxInt)
 	}
-	return s.cfg.History.ClusterRunRefs(job, math.MaxInt)
+	return records.ClusterRunRefs(job, math.MaxInt)
 }
 
 // firings returns nil if a reload has just removed the job.
-func (s *snapshot) firings(job *jobspec.Job) *health.Firings {
+func (s *snapshot) firings(status *scheduler.JobStatus) *health.Firings {
+	job := status.Job
 	progress := s.cfg.Dispatcher.Progress(job.Name)
 	if progress == nil {
 		return nil
@@ -132,8 +134,8 @@ func (s *snapshot) firings(job *jobspec.Job) *health.Firings {
 	records, scope := s.scopeOf(job)
 	f := &health.Firings{Progress: progress, AgentStarted: s.startedAt, JobsLoaded: s.cfg.Loaded().LoadedAt, JustStarted: s.justStarted()}
 	f.Lateness = health.LatenessOf(job)
-	f.Running = records.Running(job.Name) // These are read first, so that a run that ends now is in one of the lists.
-	f.Ended = s.endedRuns(job.Name, scope)
+	f.Running = withPredecessors(records, status).Running(job.Name) // These are read first, so that a run that ends now is in one of the lists.
+	f.Ended = endedRuns(withPredecessors(s.cfg.History, status), job.Name, scope)
 	s.noteForeignTimes(f.Ended)
 	if round := progress.OldestReady; !round.IsZero() {
 		f.Upstream = lists.Map(job.After, func(before string) health.Upstream { return s.upstream(before, scope, round) })
@@ -154,7 +156,7 @@ func (s *snapshot) noteForeignTimes(runs []*history.Run) {
 }
 
 func (s *snapshot) upstream(job, scope string, round time.Time) health.Upstream {
-	for _, run := range slices.Backward(s.endedRuns(job, scope)) {
+	for _, run := range slices.Backward(endedRuns(s.cfg.History, job, scope)) {
 		if run.Firing.Equal(round) {
 			return health.Upstream{EndedAt: run.FinishedAt}
 		}

@@ -19,7 +19,8 @@ type Invitation struct {
 	Name    string    `json:"name"` // a pattern if it is reusable
 	Hash    string    `json:"hash"` // see hashOf
 	Expires time.Time `json:"expires"`
-	Max     int       `json:"max,omitempty"` // the limit on members at one time; 0 unless the invitation is reusable
+	Issued  time.Time `json:"issued,omitzero"` // set only if it is reusable
+	Max     int       `json:"max,omitempty"`   // the limit on members at one time; 0 unless the invitation is reusable
 
 	// The new Member gets these fields.
 	Replaces    bool          `json:"replaces,omitempty"`
@@ -88,6 +89,7 @@ func (t Terms) invitation(name string, now time.Time) Invitation {
 	}
 	if t.Reusable {
 		i.Max = cmp.Or(t.Max, DefaultMax)
+		i.Issued = now.UTC().Truncate(time.Millisecond)
 	}
 	return i
 }
@@ -217,6 +219,18 @@ func (n *Node) Invitations() ([]Invitation, error) {
 	return s.Roster.open(n.cfg.Now()), nil
 }
 
+// expiredKept is how long the roster keeps a reusable invitation after its end, as health.TokenNotice requires.
+const expiredKept = 7 * 24 * time.Hour
+
+// ReusableInvitations returns the reusable invitations that this node knows, including recently expired ones.
+func (n *Node) ReusableInvitations() []Invitation {
+	s, err := n.member()
+	if err != nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.Roster.Invitations), func(i Invitation) bool { return !i.Reusable() })
+}
+
 // Revoke withdraws the invitation for a name. See Invite for the errors.
 func (n *Node) Revoke(ctx context.Context, name string) error {
 	seen := false
@@ -234,9 +248,13 @@ func (r *Roster) open(now time.Time) []Invitation {
 	return slices.DeleteFunc(slices.Clone(r.Invitations), func(i Invitation) bool { return !now.Before(i.Expires) })
 }
 
-// revoke deletes and returns the invitation for a name. It also deletes all expired invitations.
+// revoke deletes and returns the invitation for a name. It also deletes the expired invitations, except for
+// reusable ones whose end is still being reported.
 func (r *Roster) revoke(name string, now time.Time) (revoked Invitation, found bool) {
-	r.Invitations = r.open(now)
+	r.Invitations = slices.DeleteFunc(slices.Clone(r.Invitations), func(i Invitation) bool {
+		isReported := i.Reusable() && i.Expires.Sub(i.Issued) > 2*expiredKept && now.Sub(i.Expires) <= expiredKept
+		return !now.Before(i.Expires) && !isReported
+	})
 	i := slices.IndexFunc(r.Invitations, func(i Invitation) bool { return i.Name == name })
 	if i >= 0 {
 		revoked = r.Invitations[i]

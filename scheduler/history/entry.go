@@ -27,7 +27,7 @@ func (x entryIndex) resolve(p Pause) Pause {
 	}
 	entry := x.byName[p.Job]
 	if p.EntryID != "" {
-		entry = cmp.Or(x.byID[p.EntryID], x.byReplaced[p.EntryID], x.byPosition[p.Position])
+		entry = cmp.Or(x.byID[p.EntryID], x.byPosition[p.Position])
 	}
 	switch {
 	case p.Pattern:
@@ -58,12 +58,33 @@ func (s *Pauses) configuredEntries() entryIndex {
 	return s.entries
 }
 
-func (s *Pauses) setEntries(entries entryIndex) {
+func (s *Pauses) setEntries(entries, machine entryIndex) {
 	_ = s.change(func() { // fails only after Close
-		s.entries = entries
+		s.entries, s.machine = entries, machine
+		s.movePausesOfMachine()
 		s.moveOwnPauses()
 		s.moveClusterPauses()
 	})
+}
+
+// movePausesOfMachine gives each renamed entry of the machine's crontabs the pause of its predecessor, as a pause of this
+// node. A pause of all nodes also stays under the old name, which other hosts may use; mu is held.
+func (s *Pauses) movePausesOfMachine() {
+	now, moved := s.now(), make(map[string]Pause)
+	for name, e := range s.machine.byName {
+		if p, found := s.current(e.previousID); found && e.previousID != "" && e.previousID != name && p.Active(now) && !p.Pattern {
+			moved[name] = p
+		}
+	}
+	for _, p := range moved {
+		s.end(p.Job, now)
+	}
+	for name, p := range moved {
+		p.Job, p.Everywhere = name, false
+		s.own[name] = p
+		s.writer.put(key{bucketPauses, name}, p)
+		s.touch(name)
+	}
 }
 
 // moveOwnPauses removes all affected pauses before it stores any, because two entries may swap their names; mu is held.

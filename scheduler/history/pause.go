@@ -95,6 +95,7 @@ type Pauses struct {
 	jobs     []string                // sorted, from the last Prune
 	prunedTo time.Time               // zero before the first Prune
 	entries  entryIndex              // see SetEntries
+	machine  entryIndex              // the entries of the machine's crontabs
 }
 
 // pauseKept is how long the ended pauses of a removed job are kept. It equals the maximum length of a pause, so a
@@ -199,6 +200,11 @@ func (s *Pauses) Ended(job string) []Span {
 func (s *Pauses) of(job string) (Pause, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+	return s.current(job)
+}
+
+// current is of while mu is held.
+func (s *Pauses) current(job string) (Pause, bool) {
 	p, ok := s.own[job]
 	if len(s.cluster) == 0 || ok && p.Active(s.now()) {
 		return p, ok

@@ -13,7 +13,8 @@ type recordSet struct {
 	*changes
 	own, others recordIndexes
 	outputs     outputs
-	notes       notes // for the tombstones
+	notes       notes  // for the tombstones
+	orphans     []*Run // see noteOrphan
 }
 
 // recordIndexes indexes the runs and missed firings of this node, or those of all other nodes.
@@ -84,6 +85,7 @@ func (b *recordSet) indexRun(k *record[Run]) {
 			return !kept.value.HostJob && compareEnds(kept, k) < 0 && replacesFailure(&k.value, &kept.value)
 		})
 	}
+	b.noteOrphan(&k.value)
 	b.recordsOf(k.origin).runs.add(runList(k), k)
 }
 

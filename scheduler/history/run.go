@@ -73,6 +73,8 @@ type Run struct {
 	// EntryID is set for an entry of a crontab among the configuration files. See IsOtherEntry.
 	EntryID string `json:"entry,omitempty"`
 
+	// Outlived is set if the job was renamed or removed during the run.
+	Outlived Outlived `json:"outlived,omitempty"`
 	// Owed is set if the firing could not run when it was due.
 	Owed bool `json:"owed,omitempty"`
 	// AloneSince is set if the run started without a majority. The run's node has then decided all firings after

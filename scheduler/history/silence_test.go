@@ -65,11 +65,11 @@ func TestSilenceFromTheFutureIsNotActive(t *testing.T) {
 
 func TestSilenceFollowsItsEntryAndItsHost(t *testing.T) {
 	h, now := NewMemory(), time.Now()
-	h.SetEntries([]CrontabEntry{uniqueEntry("crontab:1", "backup"), uniqueEntry("crontab:2", "invoices")})
+	h.SetEntries([]CrontabEntry{uniqueEntry("crontab:1", "backup"), uniqueEntry("crontab:2", "invoices")}, nil)
 	_, err := h.Silences().Set(Silence{Match: "crontab:2", Node: "old", Since: now, Until: now.Add(time.Hour)})
 	must(t, err)
 
-	h.SetEntries([]CrontabEntry{uniqueEntry("crontab:2", "backup"), uniqueEntry("crontab:3", "invoices")})
+	h.SetEntries([]CrontabEntry{uniqueEntry("crontab:2", "backup"), uniqueEntry("crontab:3", "invoices")}, nil)
 	h.Silences().MoveTo("new")
 	moved := h.Silences().Active()
 	require.Len(t, moved, 1, "active silences")

@@ -33,5 +33,8 @@ func (c *changes) touchRecord(r Record) {
 	if r.Note != nil && r.Note.Kind == HostJobKind { // The list of jobs may have changed.
 		c.touch(AllJobs)
 	}
+	if r.Run != nil && r.Run.Outlived != "" { // The run may concern a job with a different name.
+		c.touch(AllJobs)
+	}
 	c.touch(r.Job())
 }

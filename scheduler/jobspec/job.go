@@ -78,7 +78,7 @@ type Job struct {
 	// EntryID identifies the command of an entry in a crontab among the configuration files. Unlike the entry's name,
 	// it does not depend on the line number. It is empty for all other jobs.
 	EntryID string `json:"-"`
-	// Entry has the further checksums by which such an entry is recognised after an edit. It is nil for other jobs.
+	// Entry has the checksums by which an entry of any crontab is recognised after an edit. It is nil for other jobs.
 	Entry *history.CrontabEntry `json:"-"`
 
 	// Splay is the upper bound of the per-node delay before a scheduled first attempt. 0 disables the delay.

@@ -150,6 +150,7 @@ func TestRecoverySaysWhatHappenedToTheJob(t *testing.T) {
 		}
 		failAnd(func() { define("own", "0", true) }, time.Minute, "Job own no longer fails on a")
 		failAnd(func() { define("own", failsSoon, false) }, time.Minute, "Job own was disabled")
+		sleep(5 * time.Second) // The job is removed between two runs, because a run that outlives its job has its own message.
 		failAnd(func() { define("renamed", "0", true) }, time.Minute, "Job own was removed")
 
 		sender := f.voters()[0]

@@ -38,8 +38,8 @@ type report struct {
 
 // problem has what the API and the messages of onProblem both say about a problem.
 type problem struct {
-	Key, Job, Cause string
-	Jobs            []string
+	Key, Code, Job, Cause string
+	Jobs                  []string
 }
 
 func (r report) String() string {

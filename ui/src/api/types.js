@@ -509,6 +509,19 @@
  */
 
 /**
+ * @typedef {object} RemovedRun
+ * @property {string} job
+ * @property {string} run_id
+ * @property {string} node
+ * @property {Instant} started_at
+ * @property {Trigger} trigger
+ * @property {number} attempt
+ * @property {string} [by]
+ * @property {Instant} [firing]
+ * @property {boolean} [unreachable]
+ */
+
+/**
  * @typedef {object} RunOutput
  * @property {string} run_id
  * @property {string} node

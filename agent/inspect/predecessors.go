@@ -1,0 +1,107 @@
+package inspect
+
+import (
+	"math"
+	"slices"
+	"sync"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// This file deals with runs whose jobs were renamed or removed.
+
+// lineageHistory adds the records of a crontab entry's predecessors to the queries that the rules of health use.
+type lineageHistory struct {
+	History
+	formerNames []string
+}
+
+// withPredecessors returns records in which a renamed entry of a machine's crontab also has those of its former names.
+func withPredecessors(records History, job *scheduler.JobStatus) History {
+	if len(job.FormerNames) == 0 {
+		return records
+	}
+	return lineageHistory{records, job.FormerNames}
+}
+
+// underAllNames returns the last n results of a query for all names of a job.
+func underAllNames[T any](h lineageHistory, job string, n int, query func(string, int) []T, compare func(a, b T) int) []T {
+	all := query(job, n)
+	for _, name := range h.formerNames {
+		all = append(all, query(name, n)...)
+	}
+	slices.SortStableFunc(all, compare)
+	return all[max(0, len(all)-n):]
+}
+
+func byEnd(a, b *history.Run) int { return a.FinishedAt.Compare(b.FinishedAt) }
+
+func (h lineageHistory) ClusterRunRefs(job string, n int) []*history.Run {
+	return underAllNames(h, job, n, h.History.ClusterRunRefs, byEnd)
+}
+
+func (h lineageHistory) RecentRunRefs(job string, n int) []*history.Run {
+	return underAllNames(h, job, n, h.History.RecentRunRefs, byEnd)
+}
+
+func (h lineageHistory) ClusterMissed(job string, n int) []history.Missed {
+	return underAllNames(h, job, n, h.History.ClusterMissed, func(a, b history.Missed) int { return a.Firing.Compare(b.Firing) })
+}
+
+func (h lineageHistory) Running(job string) []history.Run {
+	running := func(name string, _ int) []history.Run { return h.History.Running(name) }
+	return underAllNames(h, job, math.MaxInt, running, func(a, b history.Run) int { return a.StartedAt.Compare(b.StartedAt) })
+}
+
+// RemovedRuns returns the runs in progress on all nodes that no job shows any more.
+func (in *Inspector) RemovedRuns() []api.RemovedRun {
+	runs, self := in.Runs(true), in.local.Name()
+	lacksSharedJobs := in.local.View() != nil && in.local.View().Worker()
+	configured := make(map[string]bool)
+	for _, job := range in.local.Config().Jobs {
+		configured[job.Name] = true
+	}
+	formerNames := sync.OnceValue(in.formerNamesOfOtherHosts)
+	isShown := func(r *history.Run) bool {
+		switch {
+		case runs.alone || r.Node == self:
+			return configured[r.Job] || r.EntryID == "" && in.cfg.History.PresentName(r.Job, "") != ""
+		case !r.HostJob:
+			return configured[r.Job] || lacksSharedJobs
+		}
+		// A host without any note about the job has not published it yet.
+		note, _, isNoted := in.cfg.History.Host(r.Node).Current(history.HostJobKind, r.Job)
+		return !isNoted || len(note.Data) > 0 || formerNames()[hostJob{r.Node, r.Job}]
+	}
+
+	removed := []api.RemovedRun{}
+	for _, r := range runs.ClusterStarted() {
+		if !isShown(&r) {
+			removed = append(removed, api.RemovedRun{Job: r.Job, RunningRun: runs.APIRunning(r)})
+		}
+	}
+	return removed
+}
+
+func (in *Inspector) formerNamesOfOtherHosts() map[hostJob]bool {
+	names := make(map[hostJob]bool)
+	for _, job := range in.OfOtherHosts() {
+		for _, name := range job.FormerNames {
+			names[hostJob{job.Host, name}] = true
+		}
+	}
+	return names
+}
+
+// addFailuresOfRemovedJobs adds the recent failures of runs that have outlived their jobs.
+func (s *snapshot) addFailuresOfRemovedJobs(list *health.List) {
+	for _, run := range s.cfg.History.FailuresOfRemovedJobs(s.now.Add(-removalListed)) {
+		_, isConfigured := s.cfg.Dispatcher.Job(run.Job)
+		if isJudgedAsJob := isConfigured && !run.HostJob && run.EntryID == ""; !isJudgedAsJob {
+			list.Add(health.FailureOfRemovedJob(run))
+		}
+	}
+}
