@@ -409,6 +409,8 @@ func TestSilentNodeKeepsItsSlotsButDoesNotBlockForbid(t *testing.T) {
 		if s, _ := c.b.Job("limited"); s.Waiting != "waiting for a slot of limit db, in use by limited on a (unreachable)" || !slices.Equal(s.WaitsFor, []string{"a"}) {
 			t.Errorf("waiting: %q", s.Waiting)
 		}
+		c.b.co.set(viewOf("b")) // Node b stops leading before it learns that the slot is free.
+		wait(time.Second)
 		c.cut()
 		wait(time.Second)
 		c.ran("limited", "a 00:01/1", "a 00:03/1")
