@@ -43,6 +43,8 @@ type Step struct {
 	Approval bool `json:"approval,omitempty"`
 	// Awaiting is the same as Job.Awaiting, so it also lists other rounds.
 	Awaiting []Instant `json:"awaiting,omitempty"`
+	// Parameters is as in Job, for the definition that applies to this round.
+	Parameters []Parameter `json:"parameters,omitempty"`
 }
 
 // Chain returns the round of a job's chain that began at the given time, or the newest round if the time

@@ -82,6 +82,8 @@ type Job struct {
 	// Retry is the oldest pending retry, if any. For a job that runs on every node, it covers only the
 	// answering node.
 	Retry *PendingRetry `json:"retry,omitempty"`
+	// Polls is set if the job has the key "poll". Retry is then its next poll.
+	Polls bool `json:"polls,omitempty"`
 	// Awaiting lists the rounds that wait for a decision on this approval job, oldest first.
 	Awaiting []Instant `json:"awaiting,omitempty"`
 	// Parameters lists the parameters that a manual start can set; absent if empty.

@@ -32,12 +32,15 @@ type RunRecord struct {
 type RunQuery struct {
 	Job      string // a pattern, in which * stands for any text
 	Node     string
-	Status   []string  // success, failure, cancelled, lost or missed
+	Status   []string  // success, failure, cancelled, lost, not-yet or missed
 	Trigger  []string  // see Run.Trigger; missed firings have none
 	From, To time.Time // From <= RunRecord.Time < To
 
 	Limit  int    // the page size, from 1 to 1,000; the default is 100
 	Cursor string // RunPage.NextCursor of the page before
+
+	// FoldPolls limits a page to the newest of the consecutive polls that a node has made for a firing.
+	FoldPolls bool
 }
 
 // RunPage is the response to GET /runs.
@@ -89,7 +92,11 @@ type RunBucket struct {
 
 // QueryRuns returns one page of the ended runs and missed firings of all nodes.
 func (c *Client) QueryRuns(ctx context.Context, q RunQuery) (RunPage, error) {
-	return get[RunPage](ctx, c, q.path("/runs", "limit", countParam(q.Limit), "cursor", q.Cursor))
+	var foldPolls string
+	if q.FoldPolls {
+		foldPolls = "true"
+	}
+	return get[RunPage](ctx, c, q.path("/runs", "limit", countParam(q.Limit), "cursor", q.Cursor, "fold_polls", foldPolls))
 }
 
 // path appends the query's filters and additional name-value pairs to a route.

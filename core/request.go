@@ -53,7 +53,7 @@ type Request struct {
 	// depends on several of these jobs runs only once. If With includes Job, the request starts nothing
 	// itself, and so never waits for a slot.
 	With []string
-	// NoRetry is set if the user has set parameters, unless the job polls.
+	// NoRetry is set if the start makes only one attempt, for example because the user has set parameters.
 	NoRetry bool `json:"Once"`
 	// Ended holds the results of the other jobs in the round of Firing, in case the state no longer has that
 	// round.

@@ -69,7 +69,10 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request, secrets []stri
 	if err != nil {
 		return nil, err
 	}
-	q.NoRetry = len(parameters) > 0 && e.job.Poll == nil
+	q.NoRetry = len(parameters) > 0
+	if e.job.Poll != nil { // Only a new round and a repeat poll.
+		q.NoRetry = q.Action == core.Backfill && !q.Again
+	}
 	q.Sources = e.job.Sources(parameters...)
 	if len(q.With) > 0 && (e.job.UsesLimits() || e.job.ConcurrencyPolicy == jobspec.Replace) { // let the owner start this job, so that its wait does not block the others
 		q.With = append(slices.Clip(q.With), q.Job)

@@ -134,7 +134,7 @@ func (s *recorder) reportRun(e *trackedJob, kind EventKind, r, failed *history.R
 		Kind: kind, At: r.FinishedAt, Job: job, Chained: e.chained(),
 		RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: r.Attempt,
 		Run: r, Failed: failed, Result: &run.Result{StartedAt: r.FinishedAt, FinishedAt: r.FinishedAt},
-		RetryAt: r.RetryAt, Permanent: r.Outcome != history.Success && r.RetryAt.IsZero(),
+		RetryAt: r.RetryAt, Permanent: r.Outcome != history.Success && r.RetryAt.IsZero() && !r.IsPoll(),
 	})
 }
 

@@ -17,7 +17,7 @@ func Duration(r *history.Run) *float64 {
 // Run converts a finished run.
 func Run(r history.Run) api.Run {
 	out := api.Run{
-		Outcome:    string(r.Outcome),
+		Outcome:    string(r.ShownOutcome()),
 		ExitCode:   r.ExitCode,
 		StartedAt:  api.At(r.StartedAt),
 		FinishedAt: api.At(r.FinishedAt),

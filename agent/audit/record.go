@@ -38,15 +38,17 @@ type Record struct {
 	Inferred   bool
 	Backfill   bool
 	Manual     bool
+	Poll       bool
 }
 
 // RunRecord returns the record of a run, which may be in progress.
 func RunRecord(r *history.Run) Record {
 	out := Record{
 		First: r.Firing, Last: r.Firing, Written: r.StartedAt, Node: r.Node, ID: r.ID, Attempt: r.Attempt, Repeat: r.Repeat, AloneSince: r.AloneSince,
-		HostJob: r.HostJob, Inferred: r.Inferred, Backfill: r.Backfill, Manual: r.Trigger == string(scheduler.TriggerManual),
+		HostJob: r.HostJob, Inferred: r.Inferred, Backfill: r.Backfill, Manual: r.Trigger == string(scheduler.TriggerManual), Poll: r.IsPoll(),
 	}
 	switch {
+	case r.IsPoll() && !r.StartedAt.IsZero(): // Its result does not matter, because it is repeated.
 	case r.Outcome == history.Lost:
 		out.Kind = Lost
 	case r.Outcome == history.Cancelled && r.StartedAt.IsZero() && !r.Inferred:
@@ -77,6 +79,7 @@ type firingIndex struct {
 	late      map[int64]int64 // when those were written, if that was later
 	alone     []span          // see history.Run.AloneSince
 	doubles   []double
+	polls     bool // the job polls, so not all of its attempts keep a record
 }
 
 // entry says what became of the firings in a span.
@@ -108,6 +111,7 @@ func newFiringIndex(records []Record, perNode bool) *firingIndex {
 	var runs []Record
 	var ranges, points []entry
 	for _, r := range records {
+		b.polls = b.polls || r.Poll
 		if r.scheduled() {
 			b.scheduled = append(b.scheduled, r.First.Unix(), r.Last.Unix())
 			if first := r.First.Unix(); r.Attempt <= 1 && r.Written.Unix() > first {
@@ -146,7 +150,7 @@ func (b *firingIndex) firing(runs []Record, perNode bool) entry {
 		if r.Kind < e.kind {
 			e.kind, e.cause = r.Kind, r.Cause
 		}
-		if r.scheduled() {
+		if r.scheduled() && !b.polls {
 			e.incomplete, attempts = e.incomplete || r.Attempt > attempts+1, r.Attempt
 		}
 		ids := []string{r.ID}

@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -26,4 +29,16 @@ func TestInferredLossCountsAsAStartIfThatIsKnown(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPollsLeaveNoFinding(t *testing.T) {
+	at := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+	nextDay := at.AddDate(0, 0, 1)
+	result := history.Run{ID: "1", Attempt: 200, Firing: at, StartedAt: at, Outcome: history.Success}
+	lostPoll := history.Run{ID: "2", Attempt: 1, Firing: nextDay, StartedAt: nextDay, Outcome: history.Lost, PollUntil: nextDay.Add(time.Hour)}
+
+	entries := newFiringIndex([]Record{RunRecord(&result), RunRecord(&lostPoll)}, false).entries
+	require.Len(t, entries, 2, "firings")
+	assert.False(t, entries[0].incomplete, "a result should not need the records of its polls")
+	assert.Equal(t, Ran, entries[1].kind, "a firing whose poll was interrupted")
 }

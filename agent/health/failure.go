@@ -19,9 +19,10 @@ func (s subject) failing() (found []condition) {
 		}
 	}
 	if len(found) == 0 && s.Blocked {
+		last := cmp.Or(s.LastRun, new(api.Run))
 		found = append(found, condition{Condition: api.Condition{
 			Kind: api.ConditionFailing, Code: api.CodeBlocked, Node: s.Host,
-			Detail: "skipped until a manual run succeeds (onlyIfLastSucceeded)", Advice: afterFix, Command: s.runOnce(),
+			Detail: "skipped until a manual run succeeds (onlyIfLastSucceeded)", Advice: afterFix, Command: s.runOnce(setOptions(last.Values)...),
 		}})
 	}
 	return found

@@ -46,20 +46,20 @@ func (e *evaluator) keepsPolling() bool {
 }
 
 func (s subject) polling() *api.Condition {
-	if len(s.Polls) == 0 {
+	if len(s.Results.Polls) == 0 {
 		return nil
 	}
-	poll := s.Polls[len(s.Polls)-1]
+	poll := s.Results.Polls[len(s.Results.Polls)-1]
 	detail := fmt.Sprintf("not ready after %s; polling until about %s", countText(poll.Attempt, "attempt"), instantText(api.At(poll.PollUntil)))
 	var hosts []string
-	for _, p := range s.Polls {
+	for _, p := range s.Results.Polls {
 		hosts = append(hosts, p.Node)
 	}
 	if s.onSeveralHosts() {
 		detail += " on " + namesText(distinct(hosts), "host")
 	}
 	return &api.Condition{
-		Kind: api.ConditionWaiting, Detail: detail, At: api.At(poll.FinishedAt), Until: api.At(poll.PollUntil),
-		Advice: "To see the attempts", Command: s.history(),
+		Kind: api.ConditionWaiting, Detail: detail, Node: poll.Node, RunID: poll.ID, Until: api.At(poll.PollUntil),
+		Advice: "To see the last attempt", Command: commandLine("job logs", s.Name, "-run", poll.ID),
 	}
 }

@@ -82,6 +82,7 @@ func (h *jobRoutes) archivedRound(ctx context.Context, c scheduler.Chain) (recor
 
 func apiStep(s scheduler.Step) api.Step {
 	out := api.Step{Name: s.Job.Name, After: s.Job.After, Approval: s.Job.Approval, State: string(s.State), Reason: s.Reason, Awaiting: inspect.APIAwaiting(s.Awaiting)}
+	out.Parameters = each(s.Job.Parameters, inspect.APIParameter)
 	if s.Run != nil {
 		out.Node, out.StartedAt = s.Run.Node, api.At(s.Run.StartedAt)
 		if s.Run.Outcome != "" {

@@ -68,7 +68,9 @@ func findOnHosts(records inspect.History, job, id string) (history.Run, bool) {
 	runs := records.ClusterStarted() // first, so that a run that ends now is in one of the lists
 	for _, known := range records.HostJobs() {
 		if known.Job == job {
-			runs = append(runs, records.Host(known.Node).ClusterRuns(job, inspect.ShownRuns)...)
+			host := records.Host(known.Node)
+			runs = append(runs, host.ClusterRuns(job, inspect.ShownRuns)...)
+			runs = append(runs, pollsOf(host, job)...)
 		}
 	}
 	i := slices.IndexFunc(runs, func(r history.Run) bool { return r.ID == id && r.Job == job })

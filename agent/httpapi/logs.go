@@ -47,17 +47,17 @@ func (h *runRoutes) logs(w response, r *http.Request, job scheduler.JobStatus) e
 		if log, id, ok := h.dispatcher.Logs(name); ok && !elsewhere {
 			return newCursor(r, id+liveLine).follow(s, log, !follow)
 		}
-		runs := h.history.RecentRuns(name, 1)
-		if len(runs) == 0 || elsewhere {
+		newest, ok := newestOf(h.history.RecentRuns(name, 1), pollsOf(h.history.Host(h.local.Name()), name))
+		if !ok || elsewhere {
 			s.add("", api.EventEnd, feed.JSON(api.LogEnd{Reason: api.LogEndNoOutput}))
 			return s.flush()
 		}
-		runs[0].Node = h.local.Name() // it may have had another name
-		lines, err := h.lastLines(s.ctx, runs[0])
+		newest.Node = h.local.Name() // it may have had another name
+		lines, err := h.lastLines(s.ctx, newest)
 		if err != nil {
 			return errors.Join(err, s.flush())
 		}
-		return newCursor(r, runs[0].ID+storedLine).replay(s, lines, api.LogEnd{})
+		return newCursor(r, newest.ID+storedLine).replay(s, lines, api.LogEnd{})
 	})
 }
 
@@ -163,12 +163,23 @@ func (h *runRoutes) remoteRun(r *http.Request, status scheduler.JobStatus) (newe
 	} else if !clusterScope(r) || status.Job.Local {
 		return newest, false
 	}
-	for _, run := range slices.Concat(records.ClusterRuns(job, inspect.ShownRuns), records.Running(job)) {
+	newest, ok = newestOf(records.ClusterRuns(job, inspect.ShownRuns), pollsOf(records, job), records.Running(job))
+	return newest, ok && newest.Node != h.local.Name()
+}
+
+// newestOf returns the run that has started last.
+func newestOf(lists ...[]history.Run) (newest history.Run, ok bool) {
+	for _, run := range slices.Concat(lists...) {
 		if !run.StartedAt.Before(newest.StartedAt) {
 			newest, ok = run, true
 		}
 	}
-	return newest, ok && newest.Node != h.local.Name()
+	return newest, ok
+}
+
+// pollsOf returns copies of a job's recent polls, which are not among its recent runs.
+func pollsOf(records inspect.History, job string) []history.Run {
+	return each(records.Polls(job), func(r *history.Run) history.Run { return *r })
 }
 
 // tailEvery is the time between polls that return no lines.

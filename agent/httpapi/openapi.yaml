@@ -600,6 +600,7 @@ paths:
         - {$ref: "#/components/parameters/RunsTo"}
         - {name: limit, in: query, description: Records in the page., schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
         - {name: cursor, in: query, description: The next_cursor of the page before., schema: {type: string}}
+        - {name: fold_polls, in: query, description: List only the newest of the consecutive polls that a node has made for a firing., schema: {type: boolean, default: false}}
       responses:
         "200": {description: One page., content: {application/json: {schema: {$ref: "#/components/schemas/RunPage"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1708,7 +1709,7 @@ components:
     RunsJob: {name: job, in: query, description: "A job name pattern, in which * stands for any text.", schema: {type: string}}
     RunsName: {name: name, in: query, description: "Exactly one job, instead of a pattern.", schema: {type: string}}
     RunsNode: {name: node, in: query, description: "The node of a run, or the one that recorded a missed firing.", schema: {type: string}}
-    RunsStatus: {name: status, in: query, description: "A comma-separated list of success, failure, cancelled, lost and missed.", schema: {type: string}}
+    RunsStatus: {name: status, in: query, description: "A comma-separated list of success, failure, cancelled, lost, not-yet and missed.", schema: {type: string}}
     RunsTrigger: {name: trigger, in: query, description: A comma-separated list of triggers. Missed firings have none., schema: {type: string}}
     RunsFrom: {name: from, in: query, description: "The earliest time: a duration ago such as 2h, a time of day, a date or RFC 3339. UTC unless it has an offset.", schema: {type: string}}
     RunsTo: {name: to, in: query, description: "The end of the period, exclusive, written like from.", schema: {type: string}}
@@ -1765,6 +1766,18 @@ components:
     NumberOrNull: {type: [number, "null"]}
     Fingerprint: {type: string, pattern: '^v1:[0-9a-f]{64}$'}
     Outcome: {type: string, enum: [success, failure, cancelled, lost, not-yet], description: "`not-yet` is an attempt of a job with `poll` that is repeated."}
+    Parameter:
+      type: object
+      required: [name, default]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        default: {type: string}
+        description: {type: string}
+        pattern: {type: string, description: A regular expression for the whole value.}
+        from: {type: string, description: The earlier job that supplies the value in a round.}
+        required: {type: boolean, description: The job does not start without a value.}
+        values: {type: array, description: The only ones that are allowed., items: {type: string}}
     Values:
       type: object
       additionalProperties: false
@@ -2353,6 +2366,7 @@ components:
               started_at: {$ref: "#/components/schemas/Instant"}
               reason: {type: string}
               run: {$ref: "#/components/schemas/Run"}
+              parameters: {type: array, items: {$ref: "#/components/schemas/Parameter"}}
     Owed:
       type: object
       description: Firings that could not run when they were due, and that are still to run.
@@ -2465,19 +2479,8 @@ components:
         parameters:
           type: array
           description: The variables that a manual start can set.
-          items:
-            title: Parameter
-            type: object
-            required: [name, default]
-            additionalProperties: false
-            properties:
-              name: {type: string}
-              default: {type: string}
-              description: {type: string}
-              pattern: {type: string, description: A regular expression for the whole value.}
-              from: {type: string, description: The earlier job that supplies the value in a round.}
-              required: {type: boolean, description: The job does not start without a value.}
-              values: {type: array, description: The only ones that are allowed., items: {type: string}}
+          items: {$ref: "#/components/schemas/Parameter"}
+        polls: {type: boolean, description: "The job has the key `poll`, so `retry` is its next poll."}
         running_on: {type: array, description: The active runs on all nodes; with scope=cluster., items: {$ref: "#/components/schemas/RunningRun"}}
         concurrencyPolicy: {type: string, enum: [Allow, Forbid, Replace], description: How to handle a start while the job runs.}
         missed: {$ref: "#/components/schemas/Missed"} # the newest, unless the job has run since; with scope=cluster

@@ -141,7 +141,7 @@ func (h *runRoutes) lastLines(ctx context.Context, run history.Run) ([]history.L
 // findRun returns the record of a run of any node.
 func (h *runRoutes) findRun(job, id string) (history.Run, bool) {
 	running := h.history.Running(job) // first, so that a run that ends now is in one of the lists
-	for _, run := range slices.Concat(h.history.Runs(job), h.history.ClusterRuns(job, 2*inspect.ShownRuns), running) {
+	for _, run := range slices.Concat(h.history.Runs(job), h.history.ClusterRuns(job, 2*inspect.ShownRuns), pollsOf(h.history, job), running) {
 		if run.ID == id {
 			return run, true
 		}

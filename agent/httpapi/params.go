@@ -121,7 +121,7 @@ func (p *params) records(t *token) archive.Query {
 // runs is records with the parameters status and trigger.
 func (p *params) runs(t *token) archive.Query {
 	q := p.records(t)
-	q.Status = p.list("status", "success", "failure", "cancelled", "lost", history.StatusMissed)
+	q.Status = p.list("status", "success", "failure", "cancelled", "lost", "not-yet", history.StatusMissed)
 	q.Trigger = p.list("trigger", "schedule", "late", "retry", "reboot", "manual", "after")
 	return q
 }

@@ -40,6 +40,7 @@ type archiveRoutes struct {
 func (h *archiveRoutes) allRuns(w response, r *http.Request) error {
 	p := paramsOf(r)
 	q, limit := p.runs(tokenOf(r)), p.count("limit", defaultPage, maxPage)
+	q.FoldPolls = p.bool("fold_polls", false)
 	if p.err != nil {
 		return p.err
 	}

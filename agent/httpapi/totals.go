@@ -118,7 +118,7 @@ func (h *archiveRoutes) runTimeline(w response, r *http.Request) error {
 func countLane(out *api.RunTimeline, lane archive.Lane) {
 	out.Jobs++
 	for _, span := range lane.Spans {
-		if span.Status != history.StatusMissed {
+		if span.Status != history.StatusMissed && span.Status != api.OutcomeNotYet {
 			out.Runs += span.Count
 		}
 		if span.Status == string(history.Failure) {

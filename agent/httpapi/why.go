@@ -167,12 +167,19 @@ func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error 
 	records, err := h.archived(q, func(r history.Record) bool {
 		return ofFiring(r, at) && (why.Host != "" || !h.ofOtherHost(r, why.Node))
 	})
+	var runs, polls []*history.Run
 	for _, r := range records {
-		if r.Run != nil {
-			why.Runs = append(why.Runs, apirecord.Run(*r.Run))
-		} else {
+		switch {
+		case r.Run == nil:
 			why.Missed = append(why.Missed, missed(*r.Missed))
+		case r.Run.IsPoll():
+			polls = append(polls, r.Run)
+		default:
+			runs = append(runs, r.Run)
 		}
+	}
+	for _, r := range append(runs, history.OpenPolls(polls, runs)...) {
+		why.Runs = append(why.Runs, apirecord.Run(*r))
 	}
 	return err
 }

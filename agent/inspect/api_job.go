@@ -47,6 +47,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		RunningOn:     on,
 		Owed:          APIOwed(j.Owed),
 		Retry:         APIRetry(j.Retry),
+		Polls:         j.Job.Poll != nil,
 		Awaiting:      APIAwaiting(j.Awaiting),
 
 		ConcurrencyPolicy: string(j.Job.ConcurrencyPolicy),
@@ -54,14 +55,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 	out.Host, out.Remote = runs.HostOf(j), j.Host != ""
 	out.Crontab = out.Host != "" && j.Job.Crontab != nil
 	out.Uses = lists.Map(j.Job.Uses, func(l history.Limit) string { return l.Name })
-	for _, p := range j.Job.Parameters {
-		if p.Secret() {
-			p.Default = "***"
-		}
-		out.Parameters = append(out.Parameters, api.Parameter{
-			Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values, From: p.From, Required: p.Required,
-		})
-	}
+	out.Parameters = lists.Map(j.Job.Parameters, APIParameter)
 	if recent := runs.Recent(j.Job.Name, shownHistory); len(recent) > 0 {
 		out.LastRun = new(apirecord.Run(*recent[len(recent)-1]))
 		if runs.brief {
@@ -115,6 +109,16 @@ func commandText(c jobspec.Command) string {
 		return strings.Join(c.Argv, " ")
 	}
 	return c.Line
+}
+
+// APIParameter converts a parameter, without a secret default.
+func APIParameter(p jobspec.Parameter) api.Parameter {
+	if p.Secret() {
+		p.Default = "***"
+	}
+	return api.Parameter{
+		Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values, From: p.From, Required: p.Required,
+	}
 }
 
 // APIOwed converts the backlog of a job, which may be nil.

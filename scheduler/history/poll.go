@@ -11,6 +11,15 @@ import (
 // IsPoll reports whether the run has ended without a result, and the job is polled again.
 func (r *Run) IsPoll() bool { return r.Outcome != "" && !r.PollUntil.IsZero() }
 
+// ShownOutcome returns the outcome for users. A poll that was lost keeps the Outcome Lost, so that a better record can
+// replace it, but is shown like any other poll.
+func (r *Run) ShownOutcome() Outcome {
+	if r.IsPoll() {
+		return NotYet
+	}
+	return r.Outcome
+}
+
 // pollList names the list of a job's polls.
 func pollList(job string) string { return job + "\x01" }
 

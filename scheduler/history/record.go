@@ -53,11 +53,11 @@ func (r Record) Node() string {
 	return r.Note.Node
 }
 
-// Status returns the outcome of a run, StatusMissed, or "" for a note.
+// Status returns Run.ShownOutcome, StatusMissed, or "" for a note.
 func (r Record) Status() string {
 	switch {
 	case r.Run != nil:
-		return string(r.Run.Outcome)
+		return string(r.Run.ShownOutcome())
 	case r.Missed != nil:
 		return StatusMissed
 	}

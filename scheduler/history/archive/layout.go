@@ -56,6 +56,7 @@ type series struct {
 func seriesOf(r history.Record) series {
 	s := series{Job: r.Job(), Status: r.Status(), Node: r.Node()}
 	if r.Run != nil {
+		s.Status = string(r.Run.Outcome) // Older versions must find a lost poll in the same series.
 		s.Trigger = r.Run.Trigger
 	} else if r.Note != nil {
 		s.Kind = r.Note.Kind

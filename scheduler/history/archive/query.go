@@ -29,6 +29,9 @@ type Query struct {
 	From    time.Time // the earliest history.Record.Time
 	To      time.Time // exclusive
 
+	// FoldPolls limits a page to the newest of the consecutive polls that a node has made for a firing.
+	FoldPolls bool
+
 	// Shared reports whether a name belongs to a shared job. Unless Node is set, Totals, Timeline and Summary ignore a
 	// host's own job that has the name of a shared job.
 	Shared func(job string) bool
@@ -70,11 +73,18 @@ func (q *Query) selectsKind(s series) bool {
 		return false
 	case q.Node != "" && q.Node != s.Node:
 		return false
-	case len(q.Status) > 0 && !slices.Contains(q.Status, s.Status):
+	case !q.selectsStatus(s.Status) && !(mayHideAPoll(s.Status) && q.selectsStatus(string(history.NotYet))):
 		return false
 	}
 	return len(q.Trigger) == 0 || slices.Contains(q.Trigger, s.Trigger)
 }
+
+func (q *Query) selectsStatus(status string) bool {
+	return len(q.Status) == 0 || slices.Contains(q.Status, status)
+}
+
+// mayHideAPoll reports whether a series with this status can contain polls as well as other runs.
+func mayHideAPoll(status string) bool { return status == string(history.Lost) }
 
 // end returns the exclusive upper bound of the positions that the query selects.
 func (q *Query) end() position {
@@ -95,27 +105,28 @@ func (a *Archive) Page(q Query, cursor string, limit int) (records []history.Rec
 		}
 		below = slices.MinFunc([]position{below, position(data)}, comparePositions)
 	}
+	p := page{limit: limit, foldsPolls: q.FoldPolls}
 	if !a.hasFile() {
-		records = a.recent(&q, below)
-	} else {
-		err = a.read(func(t *txn) error {
-			for h := range t.scan(&q, below) {
-				r, ok := t.load(h.number())
-				records = append(records, r.Record)
-				if !ok || len(records) > limit {
-					break
-				}
+		for _, r := range a.recent(&q, below) {
+			if !p.add(r) {
+				break
 			}
-			return nil
-		})
+		}
+		return p.records, p.next, nil
 	}
+	err = a.read(func(t *txn) error {
+		for h := range t.scan(&q, below) {
+			r, ok := t.load(h.number())
+			if !ok || q.selectsStatus(r.Status()) && !p.add(r.Record) {
+				break
+			}
+		}
+		return nil
+	})
 	if err != nil {
 		return nil, "", err
 	}
-	if len(records) > limit {
-		return records[:limit], CursorAfter(records[limit-1]), nil
-	}
-	return records, "", nil
+	return p.records, p.next, nil
 }
 
 // CursorAfter returns the cursor of the page that follows a record.
@@ -172,7 +183,7 @@ func (a *Archive) recent(q *Query, below position) []history.Record {
 	}
 	var found []placed
 	for _, r := range a.cfg.Recent.Records() {
-		if !q.selectsKind(seriesOf(r)) || r.Time().Before(q.From) || !q.SelectsJob(r.Job()) {
+		if !q.selectsKind(seriesOf(r)) || !q.selectsStatus(r.Status()) || r.Time().Before(q.From) || !q.SelectsJob(r.Job()) {
 			continue
 		}
 		if p := positionOf(r); comparePositions(p, below) < 0 && !a.isDuplicate(r) {
@@ -235,9 +246,13 @@ type Sum struct {
 }
 
 // Summary summarizes n consecutive periods that start at q.From. width is the length of a period, and must be positive.
+// Polls do not count.
 func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 	sums := make([]Sum, n)
 	add := func(at time.Time, status string, amount int64) {
+		if status == string(history.NotYet) || !q.selectsStatus(status) {
+			return
+		}
 		period := int(max(0, at.Sub(q.From)) / width)
 		s := &sums[min(period, n-1)]
 		if s.Count == nil {
@@ -263,6 +278,10 @@ func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 	}
 	return sums, a.read(func(t *txn) error {
 		for h := range t.scan(&q, q.end()) {
+			if mayHideAPoll(h.status) {
+				r, _ := t.load(h.number()) // The transaction has the error.
+				h.status = r.Status()
+			}
 			add(h.position.time(), h.status, h.amount())
 		}
 		return nil

@@ -30,7 +30,7 @@ func (s sample) duration() (time.Duration, bool) {
 	return time.Duration(s.amount) * time.Microsecond, true
 }
 
-// eachSample visits the records of a query, newest first. It decodes only one record of each series.
+// eachSample visits the records of a query, newest first. It decodes only one record of most series.
 func (a *Archive) eachSample(q Query, visit func(sample)) error {
 	if !a.hasFile() {
 		for _, r := range a.recent(&q, q.end()) {
@@ -50,12 +50,13 @@ func (t *txn) eachSample(q *Query, visit func(sample)) {
 	heads := make(map[seriesID]*history.Record) // nil: the series does not count
 	for h := range t.scan(q, q.end()) {
 		head, known := heads[h.series()]
-		if !known {
+		if !known || mayHideAPoll(h.status) {
 			loaded, ok := t.load(h.number())
 			if !ok {
 				return // the transaction has the error
 			}
-			if q.counts(loaded.Record) {
+			head = nil
+			if q.selectsStatus(loaded.Status()) && q.counts(loaded.Record) {
 				head = &loaded.Record
 			}
 			heads[h.series()] = head

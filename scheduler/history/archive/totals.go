@@ -19,10 +19,13 @@ type Total struct {
 }
 
 // Totals summarizes the records of a query in groups, sorted by descending median duration. groupOf is
-// history.Record.Job or history.Record.Node.
+// history.Record.Job or history.Record.Node. Polls do not count.
 func (a *Archive) Totals(q Query, groupOf func(history.Record) string) ([]Total, error) {
 	tallies := make(map[string]*tally)
 	err := a.eachSample(q, func(s sample) {
+		if s.head.Status() == string(history.NotYet) {
+			return
+		}
 		name := groupOf(s.head)
 		if tallies[name] == nil {
 			tallies[name] = &tally{count: make(map[string]int64)}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -69,6 +70,53 @@ func TestTotals(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLostPollIsAPoll(t *testing.T) {
+	poll := func(r *history.Run) { r.PollUntil = minute(60) }
+	a := open(t, Config{})
+	fill(t, a,
+		with(lasted("await", "node-a", 1, 1, history.NotYet), poll),
+		lasted("await", "node-a", 2, 2, history.Lost),
+		with(lasted("await", "node-a", 3, 3, history.Lost), poll),
+	)
+	for status, want := range map[string]int{"not-yet": 2, "lost": 1} {
+		records, _, err := a.Page(Query{Status: []string{status}}, "", 10)
+		require.NoError(t, err)
+		assert.Len(t, records, want, "records with the status %s", status)
+	}
+
+	onlyTheRun := map[string]int64{"lost": 1}
+	assert.Equal(t, onlyTheRun, must(a.Totals(Query{}, history.Record.Job))[0].Count, "totals")
+	assert.Equal(t, onlyTheRun, must(a.Summary(Query{From: minute(0)}, time.Hour, 1))[0].Count, "summary")
+}
+
+func TestPageFoldsConsecutivePolls(t *testing.T) {
+	attempt := func(job string, firing, at int, outcome history.Outcome) history.Record {
+		return with(lasted(job, "node-a", at, 0, outcome), func(r *history.Run) {
+			r.Firing, r.Attempt = minute(firing), 1+at-firing
+			if outcome == history.NotYet {
+				r.PollUntil = minute(60)
+			}
+		})
+	}
+	a := open(t, Config{})
+	fill(t, a,
+		attempt("await", 0, 0, history.NotYet),
+		attempt("await", 1, 1, history.NotYet), attempt("await", 1, 2, history.NotYet), attempt("await", 1, 3, history.Success),
+		attempt("await", 4, 4, history.NotYet), attempt("other", 5, 5, history.Success), attempt("await", 4, 6, history.NotYet),
+	)
+	var pages [][]int
+	for cursor := ""; cursor != "" || pages == nil; {
+		records, next, err := a.Page(Query{FoldPolls: true}, cursor, 2)
+		require.NoError(t, err)
+		var minutes []int
+		for _, r := range records {
+			minutes = append(minutes, r.Time().Minute())
+		}
+		pages, cursor = append(pages, minutes), next
+	}
+	assert.Equal(t, [][]int{{6, 5}, {3, 2}, {0}}, pages, "the minutes of the records on each page")
 }
 
 func TestTimelineJoinsCloseRunsOfOneStatus(t *testing.T) {
