@@ -74,8 +74,8 @@ func stepIn(chain *api.Chain, state string) (name string, ok bool) {
 func chainShowCommand(c *command) action {
 	c.describe("Show a round of a chain", "[options] JOB", `
 Shows the latest round of the chain that contains JOB: the state and node of
-each job, and what pending jobs are waiting for. It also lists all rounds that
-wait for an approval. A round is one pass through all jobs of a chain.`)
+each job, their values, and what pending jobs are waiting for. It also lists all
+rounds that wait for an approval. A round is one pass through all jobs of a chain.`)
 	at := c.flags.bound("at", "Show the round that began at this `TIME`, in RFC 3339 format or as printed by other commands."+dateHelp)
 	c.formatFlag()
 	return func(ctx context.Context) error {
@@ -87,6 +87,7 @@ wait for an approval. A round is one pass through all jobs of a chain.`)
 		return c.show(&chain, err, func() {
 			pairs(c.Stdout, [][2]string{{"Chain", cmp.Or(chain.DAG, chain.Name)}, {"Round", instantText(chain.Firing)}, {"State", chainText(&chain)}})
 			c.printSection([]string{"JOB", "STATE", "NODE", "STARTED", "TOOK", "REASON"}, chainRows(chain.Steps))
+			c.printSection([]string{"JOB", "NAME", "SOURCE", "VALUE"}, stepValueRows(chain.Steps))
 			var waiting [][]string
 			for _, s := range chain.Steps {
 				for _, at := range s.Awaiting {

@@ -17,10 +17,14 @@ chain, and all jobs after them. An unknown job may still be running on its node,
 so the command prints a warning and, on a terminal, asks for confirmation. It also
 names the other recent rounds that have failed.
 
+A job gets the values that it was started with. If one of them is secret or no
+longer known, the command asks for it with -set.
+
 Exit codes: 0 started or nothing to do, 1 a job did not start or the round is not
 known, 2 invalid usage.`)
 	at := c.flags.bound("at", "Repeat the round that began at this `TIME`."+dateHelp)
 	from := c.flags.String("from", "", "Repeat this `JOB` and all jobs after it, even if they have succeeded.")
+	set := c.flags.parameters("Set a parameter of the jobs at which the repeat begins, as `NAME=VALUE`. Can be repeated.")
 	return func(ctx context.Context) error {
 		target := recordedRound
 		if *from != "" {
@@ -42,6 +46,10 @@ known, 2 invalid usage.`)
 		case len(steps) == 0:
 			return c.explainNoRetry(ctx, &chain)
 		}
+		values, err := c.valuesForRepeat(ctx, steps, set)
+		if err != nil {
+			return err
+		}
 		if err := c.confirmSecondCopy(&chain, steps); err != nil {
 			return err
 		}
@@ -56,7 +64,7 @@ known, 2 invalid usage.`)
 				names = append(names, s.Name)
 			}
 		}
-		return exitCode(max(code, c.repeatJobs(ctx, chain.Firing.Time, names)))
+		return exitCode(max(code, c.repeatJobs(ctx, chain.Firing.Time, names, values)))
 	}
 }
 
@@ -91,12 +99,18 @@ func (c *command) confirmSecondCopy(chain *api.Chain, firsts []api.Step) error {
 	return nil
 }
 
-// repeatJobs repeats jobs of a round, and returns the exit code. That takes one request, unless a job is refused or the
-// agent is older than 0.3.
-func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string) (code int) {
+// repeatJobs repeats jobs of a round, and returns the exit code. That takes one request, unless a job has values or is
+// refused, or the agent is older than 0.3. values is the result of valuesForRepeat.
+func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string, values map[string]map[string]string) (code int) {
 	for i, name := range names {
 		c.job = name // for the messages
-		start, err := c.client.RepeatJobs(ctx, at, name, names[i+1:]...)
+		var start api.Start
+		var err error
+		if len(values) > 0 {
+			start, err = c.client.StartFiringWith(ctx, name, at, true, values[name])
+		} else {
+			start, err = c.client.RepeatJobs(ctx, at, name, names[i+1:]...)
+		}
 		if code = max(code, c.report(c.printRound(start, err))); start.Together {
 			c.printf("Also repeated, unless disabled: %s.\n", plain(strings.Join(names[i+1:], ", ")))
 			break

@@ -87,7 +87,7 @@ func runEventText(e *api.Event) string {
 	if r := e.Run; r != nil {
 		text += ", " + exitText(r.Outcome, r.ExitCode) + prefixed(" after ", secondsText(r.Duration)) + prefixed(": ", causeText(r))
 	}
-	return text + prefixed(", by ", e.By) + prefixed(", retry at ", instantText(e.RetryAt))
+	return text + prefixed(", by ", e.By) + prefixed(", "+pollTrigger("retry", isPoll(e.Run))+" at ", instantText(e.RetryAt))
 }
 
 // roleText describes a node's role in its cluster.

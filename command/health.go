@@ -13,7 +13,7 @@ import (
 var conditionLabels = map[string]string{
 	api.ConditionStopped: "Stopped", api.ConditionFailing: "Failing", api.ConditionMissed: "Missed", api.ConditionOverdue: "Overdue",
 	api.ConditionLongRunning: "Long run", api.ConditionApproval: "To approve", api.ConditionPaused: "Paused", api.ConditionNodePause: "Node pause",
-	api.ConditionBlocked: "Blocked",
+	api.ConditionBlocked: "Blocked", api.ConditionWaiting: "Waiting",
 }
 
 // silencedMark follows the name or the description of a silenced problem.

@@ -100,7 +100,10 @@ func printJob(e Env, job *api.Job) {
 	add("Command", cmp.Or(job.Command, textIf(job.Remote, "(only its host shows it)")))
 	add("Captures", capturesText(job))
 	add("State", stateText(job, e.Now()))
-	rows = append(rows, each(job.RunningOn, runningRow)...)
+	for _, r := range job.RunningOn {
+		r.Trigger = pollTrigger(r.Trigger, job.Polls)
+		rows = append(rows, runningRow(r))
+	}
 	add("Description", job.Description)
 	if job.Health != nil {
 		rows = append(rows, conditionRows(job.Health, e.Now())...)
@@ -111,7 +114,7 @@ func printJob(e Env, job *api.Job) {
 		}
 	}
 	for _, p := range job.Parameters {
-		add("Parameter", p.Name+"="+p.Default+prefixed(": ", p.Description))
+		add("Parameter", parameterText(p))
 	}
 	switch {
 	case job.Health.Condition(api.ConditionApproval) != nil: // that has the rounds
@@ -132,8 +135,9 @@ func printJob(e Env, job *api.Job) {
 	} else {
 		add("Last run", runText(last, e.Now())+prefixed(", took ", secondsText(last.Duration)))
 		add("Reason", causeText(last))
+		rows = append(rows, valueRows("Values", last)...)
 	}
-	add("Retry", retryText(pendingRetry(job.Retry, job.LastRun, e.Now())))
+	add(retryLabel(job.Polls), retryText(pendingRetry(job.Retry, job.LastRun, e.Now())))
 	pairs(e.Stdout, rows)
 }
 
@@ -146,7 +150,7 @@ cancellation continues in the background.
 
 Exit codes: 0 cancelled, 1 nothing to cancel or the request failed, 2 invalid usage.`)
 	node := c.flags.String("node", "", "Cancel the runs on this `NODE`. Use -node=all for all nodes.")
-	retries := c.flags.Bool("retries", false, "Only drop the retries that are pending. The job need not be running.")
+	retries := c.flags.Bool("retries", false, "Only drop the retries and polls that are pending. The job need not be running.")
 	return func(ctx context.Context) error {
 		if *retries && *node != "" {
 			return usagef("-retries cannot be combined with -node")
@@ -168,7 +172,7 @@ Exit codes: 0 cancelled, 1 nothing to cancel or the request failed, 2 invalid us
 					return c.explain(err).withHint("it runs on %s: use -node", strings.Join(nodes, ", "))
 				}
 				if job, _ := c.client.Job(ctx, c.job); job.Retry != nil {
-					return c.explain(err).withHint("a retry is pending: -retries drops it")
+					return c.explain(err).withHint("a retry or poll is pending: -retries drops it")
 				}
 			}
 			return err

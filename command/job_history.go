@@ -14,8 +14,9 @@ func jobHistoryCommand(c *command) action {
 	c.describe("List a job's runs and missed firings", "[options] JOB", `
 Lists a job's finished runs on all nodes, oldest first, and its missed firings
 with their reasons. The number after a trigger is the attempt, so "retry 2" is
-the first retry. With -format=json, prints the response of GET /jobs/JOB/runs,
-which covers other nodes only with -cluster.`)
+the first retry. The polls of a firing are one row, until its result replaces
+them. With -format=json, prints the response of GET /jobs/JOB/runs, which covers
+other nodes only with -cluster.`)
 	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and 50 in JSON.")
 	c.clusterFlag()
 	c.formatFlag()
@@ -76,6 +77,7 @@ func (c *command) addOlder(ctx context.Context, recent *api.Runs, n int) error {
 			}
 		}
 	}
+	all.Runs = append(all.Runs, slices.DeleteFunc(recent.Runs, func(r api.Run) bool { return !isPoll(&r) })...)
 	all.Stats = all.Sum()
 	*recent = all
 	return nil
@@ -97,7 +99,7 @@ func printRuns(e Env, runs []api.Run) {
 		}
 		memory := textIf(r.MaxRSSBytes != 0, fmt.Sprintf("%.1f MB", float64(r.MaxRSSBytes)/1e6))
 		return []string{instantText(r.Firing), instantText(r.StartedAt), secondsText(r.Duration), r.Outcome, exit, secondsText(r.CPUSeconds), memory,
-			triggerText(r.Trigger, r.Attempt), r.Node, reasonText(&r)}
+			runTriggerText(&r), r.Node, reasonText(&r)}
 	}))
 }
 

@@ -117,7 +117,8 @@ func (c *jobRun) execute(ctx context.Context) error {
 		if c.node == api.OwnerNode {
 			return refusal
 		}
-		return refusal.withHint("%s starts the job on the node where it is scheduled to run", shellJoin("yacron2", "job", "run", c.job, "-node", api.OwnerNode))
+		return refusal.withHint("%s starts the job on the node where it is scheduled to run",
+			shellJoin("yacron2", "job", "run", c.job, "-node", api.OwnerNode)+textIf(len(c.set) > 0, " with the same -set options"))
 	case start.State == api.StartFailed:
 		return failf("%s did not start: %s", c.job, start.Reason).withHint("%s lists the attempt", shellJoin("yacron2", "why", c.job))
 	case c.wait:

@@ -89,6 +89,9 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 		return exitOK
 	}
 	c.errorf("%s%s: %s", prefix, run.Outcome, causeText(run))
+	if isPoll(run) {
+		c.hintf("the round keeps polling until about %s: %s shows it", instantText(run.PollUntil), inRound(run.Firing, "show", c.job))
+	}
 	if run.ExitCode != nil && *run.ExitCode > 0 {
 		return *run.ExitCode
 	}
@@ -181,6 +184,10 @@ func (c *jobRun) waitForRun(ctx context.Context, start api.Start, take func(api.
 		if i := slices.IndexFunc(runs.Runs, func(r api.Run) bool { return r.ID == start.RunID }); i >= 0 {
 			c.recordEnd(&runs.Runs[i])
 			return &runs.Runs[i], nil
+		}
+		if record, _ := c.client.RunRecord(ctx, c.job, start.RunID); isPoll(record.Run) { // The list has only the newest poll.
+			c.recordEnd(record.Run)
+			return record.Run, nil
 		}
 		if err := timing.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return nil, err

@@ -25,7 +25,7 @@ func stateText(j *api.Job, now time.Time) string {
 }
 
 func activityText(j *api.Job, now time.Time) string {
-	pause := pauseOf(j)
+	pause, polling := pauseOf(j), j.Health.Condition(api.ConditionWaiting)
 	switch retry := pendingRetry(j.Retry, j.LastRun, now); {
 	case j.Waiting != "" && len(j.PIDs)+len(j.RunningOn) == 0:
 		return "waiting for a slot of " + strings.Join(j.Uses, ", ")
@@ -37,6 +37,8 @@ func activityText(j *api.Job, now time.Time) string {
 		return "will not run"
 	case j.HostAway:
 		return "host is away"
+	case polling != nil && pause == nil:
+		return "waiting until about " + instantText(polling.Until)
 	case len(j.Awaiting) > 0:
 		return "waiting for approval in " + count(len(j.Awaiting), "round")
 	case j.Owed != nil && len(j.After) > 0:
@@ -45,6 +47,8 @@ func activityText(j *api.Job, now time.Time) string {
 		return "owes " + count(int(j.Owed.Count), "firing") + textIf(pause != nil, ", paused")
 	case pause != nil:
 		return "paused" + textIf(pause.Everywhere, " on all nodes") + textIf(pause.Node != "", " on "+pausedNodes(j)) + prefixed(" until ", instantText(pause.Until))
+	case retry != nil && j.Polls:
+		return "waiting for the next poll"
 	case retry != nil && retry.At.After(now):
 		return "retry " + dueText(retry.At.Sub(now).Seconds())
 	case retry != nil:
@@ -80,6 +84,9 @@ func pendingRetry(shown *api.PendingRetry, newest *api.Run, now time.Time) *api.
 	}
 	return shown
 }
+
+// retryLabel is the label of retryText.
+func retryLabel(polls bool) string { return cmp.Or(textIf(polls, "Next poll"), "Retry") }
 
 // retryText describes a pending retry and what it is waiting for; "" for nil.
 func retryText(r *api.PendingRetry) string {
@@ -149,7 +156,8 @@ func reasonText(r *api.Run) string {
 	if len(notes) > 0 && (notes[0] == r.Cause || strings.HasPrefix(r.Cause, "timed out after ")) {
 		notes = notes[1:]
 	}
-	return join("; ", causeText(r), strings.Join(notes, "; "))
+	deadline := prefixed("polling until about ", instantText(r.PollUntil))
+	return join("; ", causeText(r), deadline, strings.Join(notes, "; "))
 }
 
 // codeText formats an exit code, or says what it stands for.
@@ -172,6 +180,22 @@ func exitText(outcome string, code *int) string {
 func triggerText(trigger string, attempt int) string {
 	return trigger + textIf(attempt > 1, " "+strconv.Itoa(attempt))
 }
+
+// pollTrigger renames the trigger "retry" if the attempt is a poll.
+func pollTrigger(trigger string, isPoll bool) string {
+	if isPoll && trigger == "retry" {
+		return "poll"
+	}
+	return trigger
+}
+
+// runTriggerText is triggerText for a run that has ended.
+func runTriggerText(r *api.Run) string {
+	return triggerText(pollTrigger(r.Trigger, isPoll(r)), r.Attempt)
+}
+
+// isPoll reports whether a run was "not yet". r may be nil.
+func isPoll(r *api.Run) bool { return r != nil && r.Outcome == api.OutcomeNotYet }
 
 // statsText sums up the runs that the agent keeps.
 func statsText(s *api.Stats) string {

@@ -3,6 +3,8 @@ package command
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"maps"
 	"os"
 	"os/signal"
 	"runtime"
@@ -14,10 +16,12 @@ import (
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
 	reporting "github.com/yacron2/yacron2/agent/notifier"
+	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/scheduler/valuefile"
 )
 
 // servicePath is the PATH that systemd gives to a service.
@@ -39,14 +43,15 @@ Runs a job once on this machine, as an agent would: with its user, directory,
 shell, secrets, time limit and failsWhen. The job gets the bare environment of a
 service, not that of this terminal. The files may be a directory for apply.
 
-Prints the output, and then on standard error the result and the reports that an
-agent would send. Nothing is recorded, sent or retried. The command really runs,
-regardless of enabled, nodes, after, uses and concurrencyPolicy.
+Prints the output, and then on standard error the result, the values that the job
+wrote for later steps, and the reports that an agent would send. Nothing is
+recorded, sent, retried or polled. The command really runs, regardless of
+enabled, nodes, after, uses and concurrencyPolicy.
 
 Exit codes: 0 the job succeeded, 1 it did not, 2 invalid usage, 130 interrupted.`)
 	t := &jobTry{command: c, source: c.sourceFlags()}
 	t.at = c.flags.bound("at", "Scheduled `TIME` to pass to the job in YACRON2_FIRING. A date selects that day's first firing in the job's time zone. The default is now, if the job has a schedule.")
-	t.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
+	t.set = c.flags.parameters("Set a parameter, or a value that an earlier job would supply, as `NAME=VALUE`. Can be repeated.")
 	c.flags.BoolVar(&t.printEnv, "env", false, "Only print the job's environment, with *** for secrets.")
 	c.flags.BoolVar(&t.inherit, "inherit", false, "Let the job inherit the environment and working directory of this command. Useful inside the agent's container.")
 	return t.execute
@@ -156,22 +161,43 @@ func (c *jobTry) printVerdict(finished scheduler.Event, reports []report.Preview
 	record := finished.Run
 	cause, notes := record.Explain()
 	took := secondsText(new(record.FinishedAt.Sub(record.StartedAt).Seconds()))
+	outcome, repeats := record.Outcome, labelledLines("Would retry", retriesText(finished.Job, record))
+	sends := cmp.Or(strings.Join(each(reports, previewText), "\n"), "no report")
+	if record.Ending() == history.NotReady {
+		outcome, repeats = history.NotYet, labelledLines("Would poll", pollText(finished.Job.Poll))
+		sends = textIf(len(reports) > 0, "nothing now; after the last poll:\n") + sends
+	}
 	rows := slices.Concat(
-		labelledLines("Result", exitText(string(record.Outcome), record.ExitCode)+", took "+took),
+		labelledLines("Result", exitText(string(outcome), record.ExitCode)+", took "+took),
 		labelledLines("Reason", cause),
 		labelledLines("Notes", strings.Join(notes, "\n")),
-		labelledLines("Would retry", retriesText(finished.Job, record)),
-		labelledLines("Would send", cmp.Or(strings.Join(each(reports, previewText), "\n"), "no report")),
+		labelledLines("Wrote", writtenText(finished.Job, record)),
+		repeats,
+		labelledLines("Would send", sends),
 	)
 	c.notef("")
 	pairs(c.Stderr, rows)
+}
+
+// writtenText lists the values that a run has written, one per line.
+func writtenText(job *jobspec.Job, record *history.Run) string {
+	if !job.IsSource && strings.Contains(job.Command.Line, valuefile.Variable) {
+		return "nothing is kept, because no step names this job in from"
+	}
+	written := record.RecordedValues().Output
+	return strings.Join(each(slices.Sorted(maps.Keys(written)), func(name string) string { return name + "=" + written[name] }), "\n")
+}
+
+// pollText explains the outcome not-yet.
+func pollText(p *jobspec.Poll) string {
+	return fmt.Sprintf(`every %s for up to %s: "not yet" is a failure only in the last poll`, timetext.FormatDuration(p.Every), timetext.FormatDuration(p.For))
 }
 
 // retriesText says how often an agent would repeat a scheduled run that ends like this one; "" for never.
 func retriesText(job *jobspec.Job, record *history.Run) string {
 	finalExit := record.ExitCode != nil && job.IsFinalExit(*record.ExitCode)
 	switch {
-	case record.Outcome != history.Failure, finalExit, job.Retry.Maximum == 0:
+	case record.Outcome != history.Failure, finalExit, job.Retry.Maximum == 0, job.Poll != nil:
 		return ""
 	case job.Retry.Maximum < 0:
 		return "without a limit; only onFailure is sent between attempts"

@@ -46,6 +46,9 @@ func TestJobTry(t *testing.T) {
 		"uncaptured":                {keys: "command: echo a; echo oops >&2, captureStderr: false, failsWhen: {producesStdout: true}", out: "a\n", err: "oops"},
 		"time limit":                {keys: "command: exec sleep 600, executionTimeout: 0.01", code: exitFailed, err: "timed out"},
 		"retries":                   {keys: "command: echo ran; false, onFailure: {retry: {maximumRetries: 2}}", code: exitFailed, out: "ran\n", err: "up to 2 times"},
+		"not yet":                   {keys: "command: exit 1, poll: {every: 1m, for: 4h}", code: exitFailed, err: `every 1m for up to 4h: "not yet"`},
+		"failed poll":               {keys: "command: exit 2, poll: {every: 1m, for: 4h}", code: exitFailed, err: "code 2\nWould send"},
+		"unused values":             {keys: "command: echo A=1 >$YACRON2_OUTPUT", err: "no step names this job"},
 		"missing account":           {keys: "command: echo ran, user: no-such-account, enabled: false", code: exitFailed, err: "cannot run here"},
 		"mail":                      {keys: "command: echo a, captureStdout: true, onSuccess: " + mail, out: "a\n", err: "onSuccess: mail"},
 		"mail without a body":       {keys: "command: exit 0, captureStdout: true, onSuccess: " + mail, err: "no report"},
@@ -60,6 +63,16 @@ func TestJobTry(t *testing.T) {
 			assert.Contains(t, got.err, test.err, "standard error")
 		})
 	}
+}
+
+func TestJobTryPassesValuesByHand(t *testing.T) {
+	dir := jobsDir(t, `
+jobs:
+  - {name: load, schedule: "@daily", command: echo ROWS=42 >>$YACRON2_OUTPUT}
+  - {name: announce, after: load, command: echo $ROWS, parameters: [{name: ROWS, from: load, required: true}]}
+`)
+	run(t, nil, "job", "try", "-config-dir", dir, "load").expect(t, exitOK, nil, []string{"Wrote       ROWS=42\n"})
+	run(t, nil, "job", "try", "-config-dir", dir, "announce", "-set", "ROWS=7").expect(t, exitOK, []string{"7\n"}, []string{"success"})
 }
 
 func TestJobTryRecordsAndSendsNothing(t *testing.T) {

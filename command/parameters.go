@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -10,7 +11,7 @@ import (
 )
 
 // checkParameters refuses values that the agent would ignore, because the job has no parameters. If the start is
-// part of a round, it warns that the rest of the round does not get them.
+// part of a round, it warns about the runs of that round that do not get the values.
 func (c *command) checkParameters(ctx context.Context, set map[string]string, inRound bool) error {
 	if len(set) == 0 {
 		return nil
@@ -26,14 +27,80 @@ func (c *command) checkParameters(ctx context.Context, set map[string]string, in
 		}
 	}
 	started = slices.DeleteFunc(started, func(name string) bool { return name == chain.DAG })
-	if !slices.ContainsFunc(started, func(name string) bool {
+
+	var unretried []string
+	hasParameters := false
+	for _, name := range started {
 		job, err := c.client.Job(ctx, name)
-		return err != nil || job.Remote || len(job.Parameters) > 0
-	}) {
+		hasParameters = hasParameters || err != nil || job.Remote || len(job.Parameters) > 0
+		if !job.Polls && len(declared(job.Parameters, set)) > 0 {
+			unretried = append(unretried, name)
+		}
+	}
+	if !hasParameters {
 		return failf("%s has no parameters", c.job)
 	}
-	if len(chain.Steps) > 1 {
-		c.warnf("-set applies to %s only, and not to its retries; later steps use their default parameters", strings.Join(started, ", "))
+	if len(chain.Steps) > 1 && len(unretried) > 0 {
+		c.warnf("-set applies to one attempt of %s: a failure is not retried", strings.Join(unretried, ", "))
 	}
+	c.warnOfDefaults(&chain, started, set)
 	return nil
+}
+
+// warnOfDefaults names the later steps that have a parameter in set, but do not receive its value.
+func (c *command) warnOfDefaults(chain *api.Chain, started []string, set map[string]string) {
+	runs := slices.Clone(started)
+	for _, s := range chain.Steps {
+		if !slices.ContainsFunc(s.After, func(name string) bool { return slices.Contains(runs, name) }) {
+			continue
+		}
+		runs = append(runs, s.Name)
+		for _, p := range s.Parameters {
+			if _, isSet := set[p.Name]; isSet && p.From == "" {
+				c.warnf("%s uses its default for %s: add from to that parameter to pass the value on", s.Name, p.Name)
+			}
+		}
+	}
+}
+
+// declared returns the values in set that belong to one of the parameters.
+func declared(parameters []api.Parameter, set map[string]string) map[string]string {
+	values := make(map[string]string)
+	for _, p := range parameters {
+		if value, isSet := set[p.Name]; isSet {
+			values[p.Name] = value
+		}
+	}
+	return values
+}
+
+// valuesForRepeat divides the values of -set among the jobs to repeat. It checks that no value is left over and that none
+// is lacking, so that a mistake repeats none of the jobs.
+func (c *command) valuesForRepeat(ctx context.Context, steps []api.Step, set map[string]string) (map[string]map[string]string, error) {
+	byJob, unused := make(map[string]map[string]string), maps.Clone(set)
+	var lacking error
+	for _, s := range steps {
+		unknown := unknownValues(s.Run)
+		if len(set)+len(unknown) == 0 {
+			continue
+		}
+		job, err := c.client.Job(ctx, s.Name) // A repeat uses the current definition.
+		if err != nil {
+			return nil, err
+		}
+		byJob[s.Name] = declared(job.Parameters, set)
+		for _, p := range job.Parameters {
+			delete(unused, p.Name)
+			if _, isSet := set[p.Name]; !isSet && slices.Contains(unknown, p.Name) && lacking == nil {
+				lacking = failf("%s was started with a value for %s that is secret or no longer known", s.Name, p.Name).
+					withHint("set it again, as in -set %s=VALUE", p.Name)
+			}
+		}
+	}
+	if len(unused) > 0 {
+		names := each(steps, func(s api.Step) string { return s.Name })
+		return nil, failf("%s is not a parameter of %s", slices.Min(slices.Collect(maps.Keys(unused))), strings.Join(names, " or ")).
+			withHint("-set applies to the jobs at which the repeat begins, and -from selects a different job")
+	}
+	return byJob, lacking
 }

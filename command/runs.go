@@ -22,7 +22,8 @@ const runsPerPage = 1000
 func runsCommand(c *command) action {
 	c.describe("List the runs and missed firings of all jobs", "[options]", `
 Lists the finished runs and missed firings of all jobs and nodes, newest first.
-A run is listed at its start, and a missed firing at its scheduled time.
+A run is listed at its start, and a missed firing at its scheduled time. The
+table shows only the newest of consecutive polls, and -summary ignores polls.
 
 TIME is a duration ago (2h, 7d), a time of day (02:00), a date (2026-03-29) or
 RFC 3339. Without an offset it is in UTC. For example:
@@ -33,7 +34,7 @@ RFC 3339. Without an offset it is in UTC. For example:
 	var q api.RunQuery
 	c.flags.StringVar(&q.Job, "job", "", "Only jobs that match `PATTERN`, in which * stands for any text.")
 	c.flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
-	c.flags.list(&q.Status, "status", "Only records whose status is in this comma-separated `LIST`: success, failure, cancelled, lost or missed.")
+	c.flags.list(&q.Status, "status", "Only records whose status is in this comma-separated `LIST`: success, failure, cancelled, lost, not-yet or missed.")
 	c.flags.list(&q.Trigger, "trigger", "Only runs whose trigger is in this comma-separated `LIST`: schedule, late, retry, reboot, manual or after.")
 	c.flags.period(&q.From, &q.To, c.Now, "Only records from this `TIME` on.",
 		"Only records before this `TIME`. If you give a date, that day is not included.")
@@ -49,6 +50,7 @@ RFC 3339. Without an offset it is in UTC. For example:
 		if *summary {
 			return c.printRunSummary(ctx, q, *n)
 		}
+		q.FoldPolls = c.format == formatTable
 		out := &runPrinter{Writer: bufio.NewWriter(c.Stdout), format: c.format}
 		for {
 			if q.Limit = runsPerPage; *n > 0 {
@@ -154,7 +156,7 @@ func runCells(r api.RunRecord) []string {
 	}
 	run := cmp.Or(r.Run, new(api.Run))
 	return []string{
-		instantText(r.Time), r.Job, exitText(r.Status, run.ExitCode), secondsText(run.Duration), triggerText(run.Trigger, run.Attempt), run.Node, run.ID,
+		instantText(r.Time), r.Job, exitText(r.Status, run.ExitCode), secondsText(run.Duration), runTriggerText(run), run.Node, run.ID,
 		reasonText(run),
 	}
 }

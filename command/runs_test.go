@@ -47,7 +47,7 @@ func someRuns() api.RunPage {
 func TestRunsFollowsPages(t *testing.T) {
 	env, queries := serveRuns(t, someRuns())
 	r := run(t, env, "runs", "-job=b*", "-node=a", "-status=failure,lost", "-status=missed", "-trigger=retry", "-from=1h", "-to=11:59")
-	if got, want := <-queries, "from=2026-03-01T11%3A00%3A00Z&job=b%2A&limit=1000&node=a&status=failure%2Clost%2Cmissed&to=2026-03-01T11%3A59%3A00Z&trigger=retry"; got != want {
+	if got, want := <-queries, "fold_polls=true&from=2026-03-01T11%3A00%3A00Z&job=b%2A&limit=1000&node=a&status=failure%2Clost%2Cmissed&to=2026-03-01T11%3A59%3A00Z&trigger=retry"; got != want {
 		t.Errorf("the query is %s, want %s", got, want)
 	}
 	r.expect(t, exitOK, []string{"TIME"}, nil)

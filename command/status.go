@@ -26,8 +26,8 @@ Shows the quorum, the nodes, the jobs that are stopped, failing, missed or
 overdue on any node, pauses, waiting approvals and certificates, and the command
 that repairs each problem. It also shows what each node says about itself: its
 disk, lost reports, and files or settings that are not in effect.
-Pauses, approvals and drained nodes are not problems. Silenced problems, long
-runs and unstable networks are shown, but do not change the exit code.
+Pauses, approvals, polls and drained nodes are not problems. Silenced problems,
+long runs and unstable networks are shown, but do not change the exit code.
 
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, 2 invalid usage.`)
@@ -83,6 +83,7 @@ type overall struct {
 	Paused      []jobNote `json:"paused,omitempty"`
 	NodePauses  []jobNote `json:"node_pauses,omitempty"` // of jobs that run on another node
 	Approvals   []jobNote `json:"approvals,omitempty"`
+	Waiting     []jobNote `json:"waiting,omitempty"` // jobs that poll
 
 	Node    *api.Node    `json:"node,omitempty"` // absent for an agent before 0.3
 	Cluster *api.Cluster `json:"cluster,omitempty"`
@@ -239,6 +240,7 @@ func (s *overall) lists() []noteList {
 		{api.ConditionOverdue, &s.Overdue},
 		{api.ConditionLongRunning, &s.LongRunning},
 		{api.ConditionApproval, &s.Approvals},
+		{api.ConditionWaiting, &s.Waiting},
 		{api.ConditionPaused, &s.Paused},
 		{api.ConditionNodePause, &s.NodePauses},
 	}

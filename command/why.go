@@ -148,11 +148,12 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	rows = append(rows, conditionRows(why.Health, e.Now())...)
 	rows = append(rows, changeRows(why.FailsSince)...)
 	owed := textIf(why.Health.Condition(api.ConditionApproval) == nil, owedText(why.Owed))
-	retry := why.Retry
+	var newest *api.Run
 	if len(why.Runs) > 0 {
-		retry = pendingRetry(retry, &why.Runs[len(why.Runs)-1], e.Now())
+		newest = &why.Runs[len(why.Runs)-1]
 	}
-	rows = append(rows, [2]string{"Retry", retryText(retry)}, [2]string{"Yet to run", owed},
+	retry := pendingRetry(why.Retry, newest, e.Now())
+	rows = append(rows, [2]string{retryLabel(isPoll(newest)), retryText(retry)}, [2]string{"Yet to run", owed},
 		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + prefixed(" of host ", why.Host) + ", as node " + why.Node + " sees it"})
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
 }

@@ -1,0 +1,91 @@
+package command
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// This file describes parameters and the values of runs.
+
+// unknownValues returns the parameters that a user has set for a run, and that a repeat needs again. r may be nil.
+func unknownValues(r *api.Run) []string {
+	switch {
+	case r == nil:
+		return nil
+	case r.Values != nil:
+		return r.Values.Unknown
+	}
+	return (&history.Run{Notes: r.Notes}).RecordedValues().Unknown // An agent before 0.9 would repeat the run with the defaults.
+}
+
+// parameterText describes a parameter of a job.
+func parameterText(p api.Parameter) string {
+	text := p.Name + textIf(!p.Required, "="+p.Default)
+	if rules := ruleText(p); rules != "" {
+		text += " (" + rules + ")"
+	}
+	return text + prefixed(": ", p.Description)
+}
+
+// ruleText says where the value of a parameter must come from. It is "" for an ordinary parameter.
+func ruleText(p api.Parameter) string {
+	return join(", ", prefixed("from ", p.From), textIf(p.Required, "required"))
+}
+
+// shownValue is one value of a run, or a parameter that does not have a value yet.
+type shownValue struct{ name, text, source string }
+
+// valuesOf lists the values that a run was started with, and then those that it has written. It includes the parameters
+// that are required or have a source, even if they lack a value. r may be nil.
+func valuesOf(r *api.Run, parameters []api.Parameter) (list []shownValue) {
+	var values api.Values
+	if r != nil && r.Values != nil {
+		values = *r.Values
+	}
+	add := func(texts map[string]string, source func(name string) string) {
+		for _, name := range slices.Sorted(maps.Keys(texts)) {
+			list = append(list, shownValue{name, cmp.Or(texts[name], `""`), source(name)})
+		}
+	}
+	rules := make(map[string]string)
+	for _, p := range parameters {
+		rules[p.Name] = ruleText(p)
+	}
+
+	add(values.Set, func(string) string { return "set" })
+	for _, name := range values.Unknown {
+		list = append(list, shownValue{name: name, source: "set, but not recorded"})
+	}
+	add(values.Received, func(name string) string { return cmp.Or(rules[name], "received") })
+	for _, p := range parameters {
+		isListed := slices.ContainsFunc(list, func(v shownValue) bool { return v.name == p.Name })
+		if !isListed && rules[p.Name] != "" {
+			list = append(list, shownValue{name: p.Name, source: rules[p.Name]})
+		}
+	}
+	add(values.Output, func(string) string { return "written" })
+	return list
+}
+
+// stepValueRows returns a table row for each value in a round.
+func stepValueRows(steps []api.Step) (rows [][]string) {
+	for _, s := range steps {
+		for _, v := range valuesOf(s.Run, s.Parameters) {
+			rows = append(rows, []string{s.Name, v.name, v.source, v.text})
+		}
+	}
+	return rows
+}
+
+// valueRows returns a row of pairs for each value of a run, with the label in the first.
+func valueRows(label string, r *api.Run) (rows [][2]string) {
+	for _, v := range valuesOf(r, nil) {
+		rows = append(rows, [2]string{label, v.name + prefixed("=", v.text) + " (" + v.source + ")"})
+		label = ""
+	}
+	return rows
+}
