@@ -1,7 +1,10 @@
-// The views that load at the first visit to one of them. They need an agent that answers anyway.
+// The views and dialogs that load at the first visit to one of them. They need an agent that answers anyway.
 
 // This import keeps all other modules in one file: see tools/ui/bundle.js.
 import './app.js';
+
+export { openMitigation } from './actions/bulk-dialog.js';
+export { askRetry } from './chains/round-dialogs.js';
 
 import './actions/action-list.js';
 import './chains/chain-list.js';

@@ -1,13 +1,13 @@
 // Actions on jobs and on the agent. Each reports its result in a toast.
 
-/** @import {Chain, DecisionRequest, Job, Silence, SilenceRequest, SilenceResult, Start} from '../api/types.js' */
-import { chainAddress, startAddress } from '../routing/fragments.js';
+/** @import {DecisionRequest, Job, Silence, SilenceRequest, SilenceResult, Start} from '../api/types.js' */
+import { failedRun, wereSet } from './earlier-values.js';
+import { startAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
-import { confirmed, open } from '../widgets/dialog.js';
+import { confirmed } from '../widgets/dialog.js';
 import { h, isolated } from '../lib/dom.js';
-import { count, errorText, listed, when } from '../lib/format.js';
+import { count, errorText, when } from '../lib/format.js';
 import { activeRuns } from '../health/job-health.js';
-import { downstream } from '../chains/chains.js';
 import { stoppedRound } from '../chains/stopped-round.js';
 import { store } from '../state/store.js';
 import { toast } from '../widgets/toasts.js';
@@ -26,12 +26,17 @@ async function attempt(failed, act) {
     return true;
   } catch (error) {
     toast(`${failed}: ${errorText(error)}`, 'bad');
-    if (error instanceof api.SignInError) {
-      store.refresh(); // which shows the banner
-    } else if (error instanceof api.APIError && error.status === 401) {
-      document.dispatchEvent(new CustomEvent('locked'));
-    }
+    askToSignIn(error);
     return false;
+  }
+}
+
+/** Asks the user to sign in or for a token, if that is the cause of an error. @param {unknown} error */
+export function askToSignIn(error) {
+  if (error instanceof api.SignInError) {
+    store.refresh(); // which shows the banner
+  } else if (error instanceof api.APIError && error.status === 401) {
+    document.dispatchEvent(new CustomEvent('locked'));
   }
 }
 
@@ -99,7 +104,7 @@ export async function confirmStart(job, node, ask = false) {
  * @param {string} verb past participle
  * @param {() => Promise<Start|Response>} act
  */
-async function actOnJob(name, verb, act) {
+export async function actOnJob(name, verb, act) {
   const done = await attempt(`${name} was not ${verb}`, async () => {
     const answer = await act();
     return `${name}: ${'reason' in answer ? answer.reason : verb}`;
@@ -111,11 +116,15 @@ async function actOnJob(name, verb, act) {
 /**
  * Starts a job on this node, or opens the form if it has parameters or cannot run here.
  * @param {string} name
- * @param {{ask?: boolean}} [options] as for confirmStart
+ * @param {object} [options]
+ * @param {boolean} [options.ask] as for confirmStart
+ * @param {string} [options.repeated] the ID of the run whose values the form begins with; by default, the run that failed
  */
-export async function run(name, { ask } = {}) {
+export async function run(name, { ask, repeated } = {}) {
   const job = store.entries.get(name)?.job;
-  if (!job || job.parameters || !store.allows(job, store.node)) {
+  if (job && (job.parameters || wereSet(job.last_run?.values))) {
+    location.hash = startAddress(name, repeated || failedRun(job));
+  } else if (!job || !store.allows(job, store.node)) {
     location.hash = startAddress(name);
   } else if (await confirmStart(job, store.node, ask)) {
     await actOnJob(name, 'started', () => api.start(name, ''));
@@ -156,42 +165,21 @@ export async function askCancel(name, shown) {
     return;
   }
   const node = nodeToStop(name, shown);
-  const effect = job.running ? `This ends its runs${node && ` on ${node}`}.` : 'This drops its pending retry.';
+  const effect = job.running
+    ? `This ends its runs${node && ` on ${node}`}.`
+    : `This drops its pending ${job.polls ? 'poll' : 'retry'}.`;
   if (await confirmed(`Stop ${name}?`, 'stop-dialog', [h('p', {}, isolated(effect))], 'Stop')) {
     await cancel(name, node);
   }
 }
 
-/** Starts a round and shows it. @param {string} name */
-export async function runChain(name) {
-  const from = location.hash;
-  if ((await actOnJob(name, 'started', () => api.startChain(name))) && location.hash === from) {
-    location.hash = chainAddress(name);
-  }
-}
-
-/** Asks before a step and those after it run again. @param {Chain} round @param {string} name of the step */
-export function askRetry({ firing = '', steps }, name) {
-  const following = downstream(steps, name).map((step) => step.name);
-  open(
-    `Retry from ${name}?`,
-    'retry-dialog',
-    [
-      h(
-        'p',
-        {},
-        isolated(
-          `Runs ${name} again in the round of ${when(firing, store.now(), true)}${following.length > 0 ? `, then ${listed(following)}` : ''}. Other steps keep their results.`,
-        ),
-      ),
-      steps.some((step) => step.name === name && step.state === 'unknown') &&
-        h('p', { class: 'remark' }, 'The node of this step is not responding, so the step may still be running there.'),
-    ],
-    'Retry',
-    () => {
-      void actOnJob(name, 'started', () => api.retryStep(name, firing));
-      return true;
-    },
+/**
+ * Opens a dialog whose code is loaded on demand.
+ * @param {(dialogs: typeof import('../on-demand.js')) => void} show
+ */
+export function openLoaded(show) {
+  import('../on-demand.js').then(show, () =>
+    toast('The dialog could not be loaded. The agent may be down, or it may have been upgraded.', 'bad'),
   );
 }
 

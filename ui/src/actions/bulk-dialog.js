@@ -2,6 +2,7 @@
 
 import * as api from '../api/client.js';
 import { copy, overlaps, sendCancel } from './actions.js';
+import { failedRun, valuesOfRun } from './earlier-values.js';
 import { open } from '../widgets/dialog.js';
 import { button, h, isolated, setText } from '../lib/dom.js';
 import * as format from '../lib/format.js';
@@ -16,10 +17,15 @@ const stagger = 400;
 // A cancellation blocks until the job exits, so requests overlap. Browsers allow few connections.
 const maxConcurrent = 3;
 
-/** @param {string} name */
-function start(name) {
+/** Starts a job with the values of the run that failed. @param {string} name */
+async function start(name) {
   const job = store.entries.get(name)?.job;
-  return api.start(name, job && !store.allows(job, store.node) ? 'owner' : '');
+  const failed = job && (job.parameters || job.remote) && failedRun(job);
+  const { set, unknown } = failed ? await valuesOfRun(name, failed) : {};
+  if (unknown) {
+    throw new Error('the run that failed had values that are secret or no longer known: start the job from its page');
+  }
+  return api.start(name, job && !store.allows(job, store.node) ? 'owner' : '', set);
 }
 
 /** @param {string[]} names */

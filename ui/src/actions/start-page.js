@@ -1,8 +1,10 @@
 // The form that starts a job with parameters on a chosen node.
 
-/** @import {Job, Parameter} from '../api/types.js' */
+/** @import {Job} from '../api/types.js' */
 import { confirmStart } from './actions.js';
-import { jobAddress, segments } from '../routing/fragments.js';
+import { valuesOfRun, wereSet } from './earlier-values.js';
+import { ParameterFields } from './parameter-fields.js';
+import { jobAddress, runAddress, segments, startAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { h, isolated, redraw, replace, setText } from '../lib/dom.js';
 import { errorText, listed, shellWord } from '../lib/format.js';
@@ -61,8 +63,10 @@ function targets(job) {
 class StartPage extends HTMLElement {
   /** @type {Job|undefined} */
   #job;
-  /** The values that the user has changed. @type {Map<string, string>} */
-  #values = new Map();
+  /** null while the values of an earlier run are being loaded. @type {ParameterFields|null} */
+  #values = new ParameterFields();
+  /** The ID of the run whose values the form repeats, or ''. */
+  #repeated = '';
   /** '' means this agent. */
   #node = '';
   #head = h('div');
@@ -84,7 +88,7 @@ class StartPage extends HTMLElement {
     ),
     this.#preview,
   );
-  /** Counts the visits: each starts with the defaults. */
+  /** Counts the visits: each starts with a new form. */
   #visit = 0;
 
   connectedCallback() {
@@ -95,25 +99,30 @@ class StartPage extends HTMLElement {
     );
     store.on('jobs', () => this.#draw());
     store.on('cluster', () => this.#draw());
-    document.addEventListener('route', () => {
-      this.#visit++;
-      this.#values.clear();
-      this.#node = '';
-      setText(this.#error, '');
+    document.addEventListener('route', () => void this.#begin());
+  }
+
+  /** Resets the form. If the address names a run, the form begins with the values of that run. */
+  async #begin() {
+    const [view, name = '', run] = segments();
+    const visit = ++this.#visit;
+    [this.#values, this.#repeated, this.#node] = [new ParameterFields(), '', ''];
+    setText(this.#error, '');
+    if (view === 'start' && run) {
+      this.#values = null;
       this.#draw();
-    });
+      const earlier = await valuesOfRun(name, run);
+      if (visit !== this.#visit) {
+        return;
+      }
+      [this.#values, this.#repeated] = [new ParameterFields(earlier), wereSet(earlier) ? run : ''];
+    }
+    this.#draw();
   }
 
-  /** @param {Parameter} parameter */
-  #value(parameter) {
-    return this.#values.get(parameter.name) ?? parameter.default;
-  }
-
-  /** Names and values that differ from the defaults. */
+  /** Names and values to send. */
   #changed() {
-    return (this.#job?.parameters ?? [])
-      .filter((p) => this.#value(p) !== p.default)
-      .map((p) => [p.name, this.#value(p)]);
+    return this.#job && this.#values ? this.#values.chosen(this.#values.parametersOf(this.#job)) : [];
   }
 
   #draw() {
@@ -127,7 +136,7 @@ class StartPage extends HTMLElement {
       : store.loaded
         ? 'There is no such job.'
         : 'Loading …';
-    redraw(this.#head, [name, lead], () => [
+    redraw(this.#head, [name, lead, this.#repeated], () => [
       h(
         'nav',
         { class: 'crumbs', 'aria-label': 'Breadcrumb' },
@@ -138,22 +147,32 @@ class StartPage extends HTMLElement {
       ),
       h('h1', {}, 'Start ', isolated(name)),
       h('p', { class: 'lead' }, lead),
+      this.#repeated !== '' &&
+        h(
+          'p',
+          { class: 'remark' },
+          'The form has the values of ',
+          h('a', { href: runAddress(name, this.#repeated) }, 'an earlier run'),
+          '. ',
+          h('a', { href: startAddress(name) }, 'Use the defaults'),
+        ),
     ]);
-    this.#body.hidden = !job;
-    if (!job) {
+    const values = this.#values;
+    this.#body.hidden = !job || !values;
+    if (!job || !values) {
       return;
     }
-    const { parameters = [] } = job;
-    redraw(this.#fields, [this.#visit, parameters], () => parameters.map((parameter) => this.#field(parameter)));
+    const parameters = values.parametersOf(job);
+    redraw(this.#fields, [this.#visit, parameters], () => parameters.map((parameter) => values.field(parameter)));
     this.#drawNodes(job);
     const words = [
       ...(this.#node ? ['-node', this.#node] : []),
-      ...this.#changed().flatMap((pair) => ['-set', pair.join('=')]),
+      ...values.options(parameters),
       '-wait',
       ...(name.startsWith('-') ? ['--'] : []),
       name,
     ];
-    const script = [...parameters.map((p) => `${p.name}=${shellWord(this.#value(p))}`), job.command].join('\n');
+    const script = [...parameters.map((p) => `${p.name}=${shellWord(values.value(p))}`), job.command].join('\n');
     redraw(this.#preview, [words, script], () => [
       h('h2', {}, 'What will run'),
       h('code', { class: 'command' }, script),
@@ -196,24 +215,6 @@ class StartPage extends HTMLElement {
     setText(
       this.#send,
       `Start on ${this.#node === 'owner' ? 'the owning node' : this.#node === 'all' ? 'all nodes' : this.#node || 'this node'}`,
-    );
-  }
-
-  /** The agent checks the pattern: its syntax differs from that of browsers. @param {Parameter} parameter */
-  #field(parameter) {
-    const { name, description, pattern, values } = parameter;
-    const input = values
-      ? h('select', {}, ...values.map((value) => h('option', { value }, value)))
-      : h('input', { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' });
-    input.id = `parameter-${name}`;
-    input.value = this.#value(parameter);
-    input.addEventListener('input', () => this.#values.set(name, input.value));
-    return h(
-      'label',
-      {},
-      h('span', {}, isolated(description ?? ''), ' ', h('code', { class: description && 'dim' }, name)),
-      input,
-      pattern && h('span', { class: 'dim' }, 'Must match ', h('code', {}, pattern)),
     );
   }
 

@@ -218,7 +218,7 @@ export const output = (name, run, signal) => get(jobPath(name, `runs/${encodeURI
 /** @param {string} name @param {string} run @returns {Promise<RunRecord>} */
 export const record = (name, run) => get(jobPath(name, `runs/${encodeURIComponent(run)}`));
 /** @param {URLSearchParams} query @returns {Promise<RunPage>} */
-export const history = (query) => get(`runs?${recordQuery(query)}`);
+export const history = (query) => get(`runs?${recordQuery(query)}&fold_polls=true`);
 /** @param {URLSearchParams} query @returns {Promise<RunSummary>} */
 export const summary = (query) => get(`runs/summary?${recordQuery(query)}`);
 /** @param {URLSearchParams} query @returns {Promise<RunTotals>} */
@@ -305,11 +305,11 @@ export const cancelOn = (name, node) => postAction(jobPath(name, 'cancel', onNod
 
 /** @param {string} name @param {string} round '' for the newest @returns {Promise<Chain>} */
 export const chain = (name, round) => get(jobPath(name, 'chain', round && `at=${encodeURIComponent(round)}`));
-/** @param {string} name */
-export const startChain = (name) => postAction(jobPath(name, 'chain/start'));
-/** @param {string} name @param {string} round */
-export const retryStep = (name, round) =>
-  postAction(jobPath(name, `firings/${encodeURIComponent(round)}/start`, 'again=true'));
+/** @param {string} name @param {Record<string, string>} [parameters] */
+export const startChain = (name, parameters) => postAction(jobPath(name, 'chain/start'), parameters && { parameters });
+/** @param {string} name @param {string} round @param {Record<string, string>} parameters */
+export const retryStep = (name, round, parameters) =>
+  postAction(jobPath(name, `firings/${encodeURIComponent(round)}/start`, 'again=true'), { parameters });
 /** @param {string} name @param {DecisionRequest} approval */
 export const decide = (name, approval) => post(jobPath(name, 'decision'), approval);
 

@@ -15,6 +15,17 @@
 /** @typedef {"success"|"failure"|"cancelled"|"lost"|"not-yet"} Outcome */
 
 /**
+ * @typedef {object} Parameter
+ * @property {string} name
+ * @property {string} default
+ * @property {string} [description]
+ * @property {string} [pattern]
+ * @property {string} [from]
+ * @property {boolean} [required]
+ * @property {Array<string>} [values]
+ */
+
+/**
  * @typedef {object} Values
  * @property {Record<string, string>} [set]
  * @property {Record<string, string>} [received]
@@ -566,6 +577,7 @@
  * @property {Array<string>} [after]
  * @property {Array<Instant>} [awaiting]
  * @property {Array<Parameter>} [parameters]
+ * @property {boolean} [polls]
  * @property {Array<RunningRun>} [running_on]
  * @property {"Allow"|"Forbid"|"Replace"} [concurrencyPolicy]
  * @property {Missed} [missed]
@@ -902,23 +914,13 @@
  * @property {Instant} [started_at]
  * @property {string} [reason]
  * @property {Run} [run]
+ * @property {Array<Parameter>} [parameters]
  */
 
 /**
  * @typedef {object} HistoryEntry
  * @property {Outcome} outcome
  * @property {NumberOrNull} duration
- */
-
-/**
- * @typedef {object} Parameter
- * @property {string} name
- * @property {string} default
- * @property {string} [description]
- * @property {string} [pattern]
- * @property {string} [from]
- * @property {boolean} [required]
- * @property {Array<string>} [values]
  */
 
 /**

@@ -6,6 +6,7 @@ import * as api from '../api/client.js';
 import { chains, stopped } from './chains.js';
 import { h, isolated, redraw } from '../lib/dom.js';
 import { count } from '../lib/format.js';
+import { condition } from '../health/job-health.js';
 import { sentence } from '../health/status-text.js';
 import { mark } from '../health/status-icons.js';
 import { store } from '../state/store.js';
@@ -65,6 +66,7 @@ class ChainList extends HTMLElement {
           entries.find(({ health }) => health === 'blocked') ??
           entries.find(({ job }) => job.awaiting) ??
           entries.find(({ job }) => job.running) ??
+          entries.find(({ job }) => condition(job, 'waiting')) ??
           entries[entries.length - 1];
         const stop = hasProblem(entry) ? undefined : this.#stop(entries);
         return {

@@ -5,13 +5,15 @@ import * as actions from '../actions/actions.js';
 import { chainAddress, jobAddress, segments } from '../routing/fragments.js';
 import { plain } from '../output/ansi.js';
 import * as api from '../api/client.js';
-import { needsApproval, roundWords, stages, stepLook, stepState, stopped } from './chains.js';
+import { isPolling, needsApproval, pollingWords, roundWords, stages, stepLook, stepState, stopped } from './chains.js';
+import { askRetry, runChain } from './round-dialogs.js';
 import { open } from '../widgets/dialog.js';
 import { actionButton, button, h, isolated, labelledTable, redraw } from '../lib/dom.js';
 import { duration, errorText, listed, when } from '../lib/format.js';
 import { unusual, usual } from '../health/job-health.js';
 import { explanation } from '../health/status-text.js';
 import { mark } from '../health/status-icons.js';
+import { otherNotes, valueLines } from '../runs/values.js';
 import { store } from '../state/store.js';
 
 // Each earlier round costs a request.
@@ -95,7 +97,7 @@ class ChainPage extends HTMLElement {
         h(
           'div',
           { class: 'acts' },
-          actionButton('Run the chain', () => void actions.runChain(chain.name), {
+          actionButton('Run the chain', () => void runChain(chain), {
             id: 'run-chain',
             class: 'operates',
           }),
@@ -144,8 +146,10 @@ function stepBox(chain, step, branched, now) {
   const running = job?.running_on?.find((one) => one.firing === chain.firing);
   const shown = running ?? run;
   const failure = run?.outcome === 'failure' && explanation(run, job);
+  const reason = isPolling(step) ? pollingWords(step, now) : step.reason;
   const detail =
-    needsApproval(step) || state === 'running' ? '' : plain(failure || step.reason || run?.notes?.join('; ') || '');
+    needsApproval(step) || state === 'running' ? '' : plain(failure || reason || otherNotes(run ?? {}).join('; '));
+  const values = running ? [] : valueLines(run?.values);
   const action = (/** @type {string} */ label, /** @type {() => void} */ act, /** @type {string} */ look) =>
     button(label, act, { class: look, 'aria-label': `${label}: ${name}` });
   return h(
@@ -162,12 +166,18 @@ function stepBox(chain, step, branched, now) {
       'p',
       {},
       stepState(step),
-      !running && run?.duration ? ` in ${duration(run.duration)}` : '',
+      !running && !isPolling(step) && run?.duration ? ` in ${duration(run.duration)}` : '',
       (shown?.attempt ?? 1) > 1 && `, attempt ${shown?.attempt}`,
     ),
     shown?.started_at && h('p', {}, when(shown.started_at, now), ' on ', isolated(shown.node ?? '')),
     branched && h('p', {}, 'after ', isolated(listed(step.after ?? []))),
     detail && h(stopped(step) ? 'code' : 'p', {}, isolated(detail)),
+    values.length > 0 &&
+      h(
+        'dl',
+        { class: 'values' },
+        ...values.flatMap(([label, text]) => [h('dt', {}, label), h('dd', {}, isolated(text))]),
+      ),
     h(
       'div',
       { class: 'acts' },
@@ -176,11 +186,7 @@ function stepBox(chain, step, branched, now) {
       // An approval has no command that could run again.
       job?.command &&
         (stopped(step) || state === 'succeeded') &&
-        action(
-          'Retry from here',
-          () => actions.askRetry(chain, name),
-          `operates ${stopped(step) ? 'primary' : 'small'}`,
-        ),
+        action('Retry from here', () => askRetry(chain, name), `operates ${stopped(step) ? 'primary' : 'small'}`),
     ),
   );
 }

@@ -18,11 +18,18 @@ const looks = {
 /** @param {Step} step */
 export const needsApproval = (step) => step.state === 'waiting' && step.reason === 'it waits for an approval';
 
+/** Whether a step waits for its next poll. @param {Step} step */
+export const isPolling = (step) => step.state === 'waiting' && step.run?.outcome === 'not-yet';
+
+/** @param {Step} step one that is polling @param {number} now */
+export const pollingWords = ({ run }, now) => `not ready, polling until about ${when(run?.poll_until ?? now, now)}`;
+
 /** Whether a round cannot continue at this step without an operator. @param {Step} step */
 export const stopped = (step) => ['failed', 'missed', 'unknown', 'lost'].includes(step.state ?? '');
 
 /** @param {Step} step @returns {Health} */
-export const stepLook = (step) => (needsApproval(step) ? 'approval' : (looks[step.state ?? ''] ?? 'pending'));
+export const stepLook = (step) =>
+  needsApproval(step) ? 'approval' : isPolling(step) ? 'waiting' : (looks[step.state ?? ''] ?? 'pending');
 
 /** @param {Step} step */
 export const stepState = (step) =>
@@ -111,6 +118,6 @@ export function roundWords({ name: first, dag, firing, steps }, now) {
   const what =
     step.state === 'failed' && step.run
       ? `failed at ${when(step.run.finished_at, now)} on ${step.run.node}`
-      : `is ${stepState(step)}`;
+      : `is ${isPolling(step) ? pollingWords(step, now) : stepState(step)}`;
   return [`${name} ${stopped(step) ? 'stopped' : 'is'} at ${place}`, `${step.name} ${what}.${rest}`];
 }

@@ -26,7 +26,14 @@ export const healths = {
 };
 
 /** @type {Record<string, Health>} */
-const outcomes = { success: 'ok', failure: 'failed', cancelled: 'cancelled', lost: 'lost', missed: 'missed' };
+const outcomes = {
+  success: 'ok',
+  failure: 'failed',
+  cancelled: 'cancelled',
+  lost: 'lost',
+  missed: 'missed',
+  'not-yet': 'waiting',
+};
 
 /**
  * @param {string} outcome
@@ -122,7 +129,7 @@ export function missingHost(job) {
 export const runsNowhere = (job) => condition(job, 'stopped') !== undefined && !job.health?.runs_on;
 
 /**
- * The ID of the run that a job's page shows: the active one, the cause of its problem, or the newest.
+ * The ID of the run that a job's page shows: the active one, the cause of its problem, or the newest run or poll.
  * @param {Job} job
  */
 export function featuredRun(job) {
@@ -130,7 +137,7 @@ export function featuredRun(job) {
   // A run on a healthy host must not hide the failure on another.
   const host = job.failing_on && problem?.node;
   const active = activeRuns(job).findLast((run) => !host || run.node === host);
-  return (active ?? problem ?? job.last_run)?.run_id;
+  return (active ?? problem ?? condition(job, 'waiting') ?? job.last_run)?.run_id;
 }
 
 /** A pause of a job on any node. @param {Job} job */
@@ -186,7 +193,7 @@ export function healthOf(job) {
   if (job.awaiting) {
     return 'approval';
   }
-  if ((job.owed && !job.after) || job.waiting || job.waits_for) {
+  if ((job.owed && !job.after) || job.waiting || job.waits_for || condition(job, 'waiting')) {
     return 'waiting';
   }
   return settledLook(job.last_run?.outcome ?? '');

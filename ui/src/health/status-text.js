@@ -42,11 +42,11 @@ function failure(job, last, now) {
   }
   if (last.outcome !== 'failure' && on.length === 0) {
     return droppedRetry(job)
-      ? `Failed, and its retry was dropped at ${when(last.finished_at, now)}.`
+      ? `${job.polls ? 'Polling ended without success' : 'Failed, and its retry was dropped'} at ${when(last.finished_at, now)}.`
       : outcome(last, now, null);
   }
   const [tries, rounds] = [last.attempt ?? 1, streak(job)];
-  if (tries > 1) {
+  if (tries > 1 && !job.polls) {
     return `Failed ${tries} times since ${when(last.firing ?? last.started_at ?? last.finished_at, now)}.`;
   }
   return rounds > 1
@@ -56,8 +56,15 @@ function failure(job, last, now) {
 
 const needsManualRun = 'Skipped until a manual run succeeds.';
 
+/** @param {Job} job @param {number} now */
+const pollingSentence = (job, now) =>
+  `Waiting: polling until about ${when(condition(job, 'waiting')?.until ?? now, now)}.`;
+
 /** What comes after a failure. @param {Job} job @param {Run} last @param {number} now */
 function follows(job, last, now) {
+  if (condition(job, 'waiting') && !pauseOf(job)) {
+    return pollingSentence(job, now);
+  }
   const [run] = activeRuns(job);
   const beganBeforeFailure = run && Date.parse(run.started_at) < Date.parse(last.started_at ?? last.finished_at);
   if (beganBeforeFailure) {
@@ -67,7 +74,7 @@ function follows(job, last, now) {
     return `${run.trigger === 'retry' ? 'Retrying now' : 'Running again'} on ${run.node}.`;
   }
   const due = job.retry?.at ?? last.retry_at; // only the record shows another node's retry of an EveryNode job
-  if (!due) {
+  if (!due || job.polls) {
     return job.blocked ? needsManualRun : '';
   }
   if (job.retry?.waits && !pauseOf(job)) {
@@ -243,6 +250,9 @@ function state(job, now) {
       if (job.overdue) {
         return job.overdue.map((limit) => limits[limit] ?? limit).join(' ') + (job.awaiting ? ' Needs approval.' : '');
       }
+      if (condition(job, 'waiting') && !job.waiting) {
+        return pollingSentence(job, now);
+      }
       return job.waiting
         ? `Waiting for a slot: ${job.waiting}.`
         : `${count(job.owed?.count ?? 1, 'firing')} waiting to run since ${when(job.owed?.first ?? now, now)}.`;
@@ -266,7 +276,7 @@ function state(job, now) {
 }
 
 /** @type {Record<string, string>} */
-const verbs = { success: 'Done', failure: 'Failed', cancelled: 'Cancelled', lost: 'Lost' };
+const verbs = { success: 'Done', failure: 'Failed', cancelled: 'Cancelled', lost: 'Lost', 'not-yet': 'Not ready' };
 
 /**
  * How a run ended.
@@ -325,8 +335,11 @@ export const triggers = {
   after: 'its chain',
 };
 
-/** Who or what started a run. @param {{trigger?: string, by?: string}} run */
-export const starter = ({ trigger, by }) => by || (triggers[trigger ?? ''] ?? trigger ?? '–');
+/** Who or what started a run. @param {{trigger?: string, by?: string, outcome?: string}} run */
+export function starter({ trigger, by, outcome: result }) {
+  const isPoll = trigger === 'retry' && result === 'not-yet';
+  return by || (isPoll ? 'a poll' : (triggers[trigger ?? ''] ?? trigger ?? '–'));
+}
 
 /** The time zone of a job's schedule. @param {Job} job */
 export const zoneOf = (job) => job.timezone ?? (job.utc ? 'UTC' : 'local');

@@ -14,7 +14,7 @@ import { byHost, orders, sorted } from './job-order.js';
 import { FoldRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
 import { labelled } from '../health/status-icons.js';
 import { roleOf } from '../cluster/members.js';
-import { openMitigation } from '../actions/bulk-dialog.js';
+import { openLoaded } from '../actions/actions.js';
 import { openTail } from '../output/multi-tail.js';
 import { stopsCluster } from '../health/node-problems.js';
 import { RowMoves } from './row-moves.js';
@@ -105,7 +105,7 @@ export class JobList extends HTMLElement {
     title: 'Follow the output of failing jobs',
     'data-testid': 'tail-button',
   });
-  #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), {
+  #mitigate = button('Start or stop …', () => openLoaded((dialogs) => dialogs.openMitigation(this.#failing())), {
     class: 'operates',
     title: 'Start or cancel failing jobs one by one',
     'data-testid': 'mitigate-button',

@@ -10,6 +10,7 @@ import { plain } from '../output/ansi.js';
 import { actionButton, button, h, isolated, redraw, replace, setAttribute, setText } from '../lib/dom.js';
 import * as format from '../lib/format.js';
 import { featuredRun, healthOfOutcome, unusual, usual } from '../health/job-health.js';
+import { failedRun } from '../actions/earlier-values.js';
 import { HostTable } from './host-table.js';
 import { nameOn, split } from '../api/qualified-names.js';
 import { conditionLines } from './job-conditions.js';
@@ -20,6 +21,7 @@ import { MonthPlot } from './month-plot.js';
 import { chained, stoppedRound } from '../chains/stopped-round.js';
 import { askSilence, drawSilencesOf } from '../actions/silences.js';
 import { store } from '../state/store.js';
+import { otherNotes, valueLines } from '../runs/values.js';
 import { splitURLs } from '../lib/find-urls.js';
 
 /** @typedef {'output'|'history'|'schedule'|'definition'|'why'} Part */
@@ -57,11 +59,15 @@ export class JobPage extends HTMLElement {
   #name = h('h1', { tabindex: '-1', id: 'job-name' }, isolated(''));
   #lead = h('p', { class: 'lead' }, isolated(''));
   #error = h('code', { class: 'last' }, isolated(''));
-  #retry = button('Retry from here', () => this.#round && actions.askRetry(this.#round, this.job), {
-    class: 'primary operates',
-    hidden: true,
-    'data-testid': 'retry-button',
-  });
+  #retry = button(
+    'Retry from here',
+    () => actions.openLoaded(({ askRetry }) => this.#round && askRetry(this.#round, this.job)),
+    {
+      class: 'primary operates',
+      hidden: true,
+      'data-testid': 'retry-button',
+    },
+  );
   #repair = h(
     'p',
     { class: 'dim repair operates', hidden: true },
@@ -70,7 +76,7 @@ export class JobPage extends HTMLElement {
   #commands = h('div', { class: 'dim repair', 'data-testid': 'repair-commands' });
   #silences = h('ul', { class: 'paused', 'aria-label': 'Silences', hidden: true, 'data-testid': 'job-silences' });
   // Buttons keep their position in every state, so that none moves under the pointer.
-  #start = actionButton('Run now', () => void actions.run(this.job), {
+  #start = actionButton('Run now', () => void actions.run(this.job, { repeated: this.run }), {
     class: 'primary operates',
     'data-testid': 'run-button',
   });
@@ -82,7 +88,8 @@ export class JobPage extends HTMLElement {
   #form = button(
     'Run on …',
     () => {
-      location.hash = startAddress(this.job);
+      const job = store.entries.get(this.job)?.job;
+      location.hash = startAddress(this.job, job?.parameters && (this.run || failedRun(job)));
     },
     { class: 'operates', 'data-testid': 'start-button' },
   );
@@ -427,9 +434,12 @@ function runFacts(run, typical) {
     if (run.max_rss_bytes) {
       list.push(['Peak memory', format.bytes(run.max_rss_bytes), '']);
     }
+    valueLines(run.values).forEach(([label, text]) => list.push([label, text, '']));
     // After a timeout or a signal, the first note is the cause.
-    const notes = run.notes?.slice((run.exit_code ?? 0) < 0 ? 1 : 0).filter((note) => note !== run.cause);
-    if (notes?.length) {
+    const notes = otherNotes(run)
+      .slice((run.exit_code ?? 0) < 0 ? 1 : 0)
+      .filter((note) => note !== run.cause);
+    if (notes.length > 0) {
       list.push(['Notes', notes.join('; '), '']);
     }
   }
@@ -496,7 +506,7 @@ function runList({ job }, answer, shown) {
       'Recent runs',
       h('span', { class: 'dim' }, typical === null ? '' : ` usually ${format.duration(typical)}`),
     ),
-    runs.length === 0
+    stats.total === 0
       ? h('p', { class: 'dim' }, 'No run has ended yet.')
       : h(
           'p',

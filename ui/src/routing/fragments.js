@@ -20,8 +20,9 @@ export function segments(hash = location.hash) {
 /** @param {string} name of any job of the chain @param {string} [round] its start; the newest by default */
 export const chainAddress = (name, round = '') => `#chain/${encodeURIComponent(name)}${round && `/${round}`}`;
 
-/** @param {string} name of a job */
-export const startAddress = (name) => `#start/${encodeURIComponent(name)}`;
+/** @param {string} name of a job @param {string} [run] the ID of the run whose values are repeated */
+export const startAddress = (name, run = '') =>
+  `#start/${encodeURIComponent(name)}${run && `/${encodeURIComponent(run)}`}`;
 
 /**
  * @param {string} name of a job

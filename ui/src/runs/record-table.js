@@ -10,12 +10,12 @@ import { healthOfOutcome } from '../health/job-health.js';
 import { nameOn } from '../api/qualified-names.js';
 import { cause, starter, triggers } from '../health/status-text.js';
 import { labelled } from '../health/status-icons.js';
-import { resultName, results } from './run-plot.js';
+import { resultName, statuses } from './run-plot.js';
 import { store } from '../state/store.js';
 
 /** @returns {Filter[]} */
 export const recordFilters = () => [
-  ['status', 'Result', ['failure,missed,lost', ...results]],
+  ['status', 'Result', ['failure,missed,lost', ...statuses]],
   ['node', 'Node', store.nodes],
   ['trigger', 'Trigger', Object.keys(triggers)],
   ['from', 'From', 'datetime-local'],

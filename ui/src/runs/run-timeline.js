@@ -9,7 +9,7 @@ import { count, dayOfMonth, time, when } from '../lib/format.js';
 import { healthOfOutcome } from '../health/job-health.js';
 import { day } from '../lib/periods.js';
 import { coverageNote } from './record-table.js';
-import { resultName, results } from './run-plot.js';
+import { resultName, statuses } from './run-plot.js';
 import { store } from '../state/store.js';
 
 const maxLanes = 100;
@@ -73,7 +73,7 @@ function summary(answer, untilNow) {
 }
 
 /** The results that occur in some spans, the most severe first. @param {RunSpan[]} spans */
-const resultsIn = (spans) => results.filter((result) => spans.some((span) => span.status === result));
+const resultsIn = (spans) => statuses.filter((result) => spans.some((span) => span.status === result));
 
 /** @param {RunLane[]} lanes */
 function legend(lanes) {
@@ -140,7 +140,7 @@ function laneRow({ job, spans }, from, to, filters) {
 function bar(span, from, to) {
   const [left, right] = [span.from, span.to].map((at) => width * share(Date.parse(at), from, to));
   const [start, end] = [span.from, span.to].map((at) => when(at, store.now(), true));
-  const inset = span.status === 'success' || span.status === 'cancelled' ? height / 4 : 0;
+  const inset = ['success', 'cancelled', 'not-yet'].includes(span.status) ? height / 4 : 0;
   return svg(
     'rect',
     {

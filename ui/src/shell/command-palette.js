@@ -5,7 +5,6 @@ import { jobAddress } from '../routing/fragments.js';
 import { h, isolated, replace, setAttribute } from '../lib/dom.js';
 import { anyPause, healths } from '../health/job-health.js';
 import { openHelp } from './shortcuts-dialog.js';
-import { openMitigation } from '../actions/bulk-dialog.js';
 import { openTail } from '../output/multi-tail.js';
 import { pref, setPref } from '../state/preferences.js';
 import { openSettings } from './settings-dialog.js';
@@ -107,7 +106,7 @@ function commands() {
           label: `Start or stop the ${what} jobs …`,
           hint: `${names.length}`,
           operates: true,
-          act: () => openMitigation(names),
+          act: () => actions.openLoaded((dialogs) => dialogs.openMitigation(names)),
         },
       ]),
   ];
