@@ -4,10 +4,13 @@ import (
 	"context"
 	"fmt"
 	"hash/crc32"
+	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -19,8 +22,9 @@ type process struct {
 	id, command string
 	on          *machine
 	limited     bool
-	ahead       time.Duration // the error of the wall clock at its start
-	loaded      time.Time     // of the last reload before it
+	received    map[string]string // by the job that has written the value; see valuePrefix
+	ahead       time.Duration     // the error of the wall clock at its start
+	loaded      time.Time         // of the last reload before it
 	cancel      context.CancelFunc
 	kill        context.CancelFunc
 	cancelled   atomic.Bool // by the agent
@@ -31,6 +35,9 @@ type process struct {
 
 // memoryOfARun is what each run needs. Under a lower limit, the run loses a process but keeps its exit code.
 const memoryOfARun = 64 << 20
+
+// valuePrefix precedes the name of a job in the variable to which each of its runs writes its random ID.
+const valuePrefix = "OF_"
 
 // stubborn begins the names of the jobs that ignore SIGTERM.
 const stubborn = "stubborn"
@@ -59,6 +66,12 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	p.ahead = time.Duration(m.ahead.Load())
 	p.firing, _ = time.Parse(time.RFC3339, env["YACRON2_FIRING"])
 	p.number, _ = strconv.Atoi(env["YACRON2_ATTEMPT"])
+	p.received = make(map[string]string)
+	for key, value := range env {
+		if source, isValue := strings.CutPrefix(key, valuePrefix); isValue {
+			p.received[source] = value
+		}
+	}
 	var lasts, fails uint32
 	p.command = spec.Argv[len(spec.Argv)-1]
 	_, _ = fmt.Sscan(p.command, &lasts, &fails, &p.limited)
@@ -81,6 +94,7 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 		close(p.done)
 		return p
 	}
+	assert.NoError(m.t, os.WriteFile(env["YACRON2_OUTPUT"], []byte(valuePrefix+p.job+"="+p.id), 0o600), "value of %v", p)
 	if m.alive.Err() == nil {
 		m.locked(func() { m.processes, p.loaded = append(m.processes, p), m.loaded })
 		m.note("start of %v", p)

@@ -118,6 +118,7 @@ func report(t *testing.T, e *judge.Evidence, findings []judge.Finding) {
 	}
 	t.Logf("%d runs, %d requests, %d reports, %d messages of onProblem, faults %v", len(e.Runs), len(e.Requests), len(e.Reports), len(e.Messages), faults)
 	logGaps(t, e)
+	logPipeline(t, e.Pipeline)
 	for _, b := range slices.Concat(e.Backups, e.Mirrors) {
 		t.Logf("attempt %d of the %s ran on %s from %s to %s", b.Attempt, b.Job, b.Node, b.Start.Format(time.TimeOnly), b.End.Format(time.TimeOnly))
 	}

@@ -214,8 +214,8 @@ func (j job) keys(hook object) object {
 }
 
 // jobsFile returns a configuration file with the shared jobs. extra adds one that changes only the job-set ID.
-func jobsFile(jobs []job, limits map[string]int, hook object, extra bool) string {
-	var list []object
+func (s setup) jobsFile(jobs []job, limits map[string]int, hook object, extra bool) string {
+	list := s.pipelineJobs()
 	for _, j := range jobs {
 		if !j.Local {
 			list = append(list, j.keys(hook))
@@ -252,13 +252,21 @@ func readJournal(path string) ([]judge.Run, error) {
 	for line := range strings.Lines(string(data)) {
 		var r judge.Run
 		var at int64
-		var firing string
+		var firing, source, value string
 		if !strings.HasSuffix(line, "\n") {
 			break // still being written
 		}
 		if _, err := fmt.Sscanf(line, "end %s %d %d\n", &r.ID, &at, &r.Exit); err == nil {
 			started := &runs[index[r.ID]]
 			started.End, started.Exit = time.Unix(0, at).UTC(), r.Exit
+			continue
+		}
+		if _, err := fmt.Sscanf(line, "got %s %s %s\n", &r.ID, &source, &value); err == nil {
+			step := &runs[index[r.ID]]
+			if step.Received == nil {
+				step.Received = map[string]string{}
+			}
+			step.Received[source] = value
 			continue
 		}
 		if _, err := fmt.Sscanf(line, "start %s %d %s %s %d %s\n", &r.ID, &at, &r.Job, &firing, &r.Attempt, &r.Node); err != nil {

@@ -93,6 +93,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 		r.cluster = testcluster.New(t, options)
 	}
 	r.must(os.WriteFile(r.file(journalFile), nil, 0o600))
+	r.must(os.WriteFile(r.file(pipelineJournal), nil, 0o600))
 	for _, n := range r.cluster.Nodes {
 		r.configure(n)
 	}
@@ -126,6 +127,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 		r.background.Go(r.approve)
 	}
 	r.background.Go(r.watchHistory)
+	r.background.Go(r.repairPipeline)
 	return r
 }
 
@@ -169,7 +171,7 @@ func (r *run) writeJobs(n *testcluster.Node) {
 	if r.setup.soak {
 		jobs = append(jobs, changingJobs(r.reloads)...)
 	}
-	n.WriteFile("jobs.yaml", jobsFile(jobs, r.evidence.Limits, hook(), r.version[extraJob]))
+	n.WriteFile("jobs.yaml", r.setup.jobsFile(jobs, r.evidence.Limits, hook(), r.version[extraJob]))
 }
 
 // awaitHealthy waits until all agents are connected, and a Leader job has started after an instant.
@@ -271,6 +273,8 @@ func (r *run) snapshot() *judge.Evidence {
 	// The journal is read last, so that it has the runs of all records and reports.
 	var err error
 	e.Runs, err = readJournal(r.file(journalFile))
+	r.must(err)
+	e.Pipeline, err = readJournal(r.file(pipelineJournal))
 	r.must(err)
 	if r.setup.finish {
 		e.Backups = r.attemptsOf(judge.BackupJob)

@@ -120,6 +120,8 @@ func parseSetup(name string) (setup, error) {
 	if s.Volatile && (s.wipe || s.hasDisks() || s.apply) {
 		return s, fmt.Errorf("setup %q: +wipe, +join, +disk, +full, +tiny and +apply need a dataDir", name)
 	}
+	// The rules about the pipeline make no exceptions for wrong clocks and failing disks.
+	s.Pipeline = s.Rules == nil && !s.upgrade && !s.clock && !s.hasDisks()
 	return s, nil
 }
 

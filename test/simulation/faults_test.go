@@ -33,6 +33,7 @@ type scenario struct {
 	elected     election.Distribution // of the real election; "": a model takes its place
 	recordDelay Time                  // see core.Cluster
 	records     bool                  // the core gets the records of runs, late; otherwise none ever arrives
+	values      bool                  // a chain passes values on; it needs records
 	compromised bool                  // the first confined worker sends arbitrary messages
 	splay       Time                  // of all jobs
 
@@ -83,7 +84,7 @@ var scenarios = append(withVariants([]scenario{
 	{name: "store, mixed jobs, regrouped", store: shared, size: 3, mixed: true, regroups: true},
 	{name: "single, records, splay", store: local, size: 1, records: true, splay: 700},
 	{name: "store, records, down during retries", store: shared, size: 2, records: true, only: (*world).interruptRetries},
-}), slices.Concat(workerScenarios, readinessScenarios, confinedScenarios)...)
+}), slices.Concat(workerScenarios, readinessScenarios, confinedScenarios, valueScenarios)...)
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
 func withVariants(list []scenario) []scenario {
@@ -120,6 +121,9 @@ func (s scenario) recoverAfter() Time {
 
 func (w *world) script() {
 	w.at(begin+1000, w.approve)
+	if w.values {
+		w.at(faultsFrom+1000, w.retryPipeline)
+	}
 	if w.ignore != nil {
 		w.ignore(w)
 	}

@@ -67,6 +67,8 @@ var mutants = []mutant{
 	{"scheduleCountsFrom", "return p.chain.Loaded - 5000", "single"},
 	{"addOutcome", "if !final { return }", "single"},
 	{"pauses", "return nil", "store"},
+	{"waitsForValues", "return false", "store, values"},
+	{"isEndOf", "return r.Result != 0", "store, values"},
 	{"skipAttemptsMadeAlone", "return", "store, records, down during retries"},
 
 	// The loop.

@@ -325,13 +325,17 @@ func (a *agent) start(e core.Start) {
 	if core.LaneOf(e.Chain) == core.Alone {
 		p.record.AloneSince = a.fallbacks[e.Job].AloneSince(a.loop, e)
 	}
+	hasValues := a.checkValues(e)
+	p.record.ID = recordID(p)
 	a.started(p)
 	a.addRecord(p)
 	a.recordStart(p)
 	a.running = append(a.running, p)
 	j, result := a.jobs[e.Job], core.Succeeded
 	lasts := j.lasts
-	if a.mixed && a.time > relief {
+	if !hasValues {
+		result, p.noRetry, lasts = core.Failed, true, 0
+	} else if a.mixed && a.time > relief {
 		lasts = 10
 	} else if j.fails > 0 && a.oneIn(j.fails) {
 		result, p.noRetry = core.Failed, a.records && a.oneIn(5)
@@ -359,6 +363,7 @@ func (p *process) end(result core.Result) {
 func (a *agent) reap(p *process) {
 	a.recordEnd(p, p.result)
 	p.record.Result, p.record.Ended, p.record.NoRetry = p.result, a.now(), p.noRetry
+	p.record.RetryFollows = a.jobs[p.Job].IsSource && !p.noRetry && a.loop.NextAttempt(p.Run, p.result, a.now()) != 0
 	p.arrived[a.index].end = a.time
 	if p.result == core.Cancelled { // A replaced run leaves no record.
 		p.arrived = [machines]arrival{}

@@ -88,6 +88,7 @@ func (n *node) submit(q core.Request) {
 				q.Ended[j.Name] = core.Succeeded
 			}
 		}
+		n.describeValues(&q)
 	}
 	n.note("request", n.name, q)
 	n.requests[q.ID] = &request{Request: q, agent: a, at: n.time}

@@ -22,7 +22,10 @@ func (w *world) addRecord(p *process) {
 	}
 	p.arrived[p.node.index].start = w.time
 	recent := append(w.recent[p.Job], p)
-	w.recent[p.Job] = recent[max(0, len(recent)-recordsKept):]
+	if !w.jobs[p.Job].IsSource { // The scheduler keeps the records of a source, or finds them in the archive.
+		recent = recent[max(0, len(recent)-recordsKept):]
+	}
+	w.recent[p.Job] = recent
 }
 
 // pullRecords copies the records of another node.
@@ -38,7 +41,7 @@ func (a *agent) pullRecords(from *node) {
 			if other.end != 0 {
 				own.end = cmp.Or(own.end, a.time)
 			}
-			if *own != before && a.jobs[job].preferLeader {
+			if *own != before && (a.jobs[job].preferLeader || a.jobs[job].IsSource) {
 				a.touchStatesOf(job)
 			}
 		}
@@ -68,7 +71,7 @@ func (a *agent) Facts(_ core.Lane, job string) (facts core.JobFacts) {
 		r, arrived := p.record, p.arrived[a.index]
 		switch {
 		case arrived.end != 0:
-			facts.Ended = append(slices.Grow(facts.Ended, recordsKept-len(facts.Ended)), r)
+			facts.Ended = append(slices.Grow(facts.Ended, len(a.recent[job])-len(facts.Ended)), r)
 		case arrived.start != 0 && p.result == 0:
 			r.Result, r.Ended = 0, 0
 			if p.node != a.node && a.hears(p.node) {

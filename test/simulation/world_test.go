@@ -80,6 +80,9 @@ func simulate(s scenario, seed uint64) *world {
 	if w.jobSet = standard; s.mixed {
 		w.jobSet = w.drawJobs()
 	}
+	if s.values {
+		w.jobSet = w.withPipeline()
+	}
 	if s.confined > 0 {
 		w.jobSet = w.withTagged()
 	}

@@ -19,6 +19,7 @@ type Evidence struct {
 	Runs     []Run // by start time
 	Backups  []Run // the attempts of BackupJob, which is not among the Jobs; End is the last sign of life
 	Mirrors  []Run // the attempts of MirrorJob, in the same form
+	Pipeline []Run // the attempts of AwaitJob and its steps, which are not among the Jobs, by start time
 	Faults   []Fault
 	Roles    []RoleChange // oldest first
 	Requests []Request
@@ -58,6 +59,8 @@ type Setup struct {
 	Workers []string
 	// Confined are those of the Nodes that are confined workers. They are not among the Workers.
 	Confined []string
+	// Pipeline is set if the nodes have AwaitJob and its steps.
+	Pipeline bool
 	// Volatile: the nodes have no dataDir.
 	Volatile bool
 	// NoReserve is set if the disks are too small for the space that the write-ahead log reserves.
@@ -139,6 +142,8 @@ type Run struct {
 	Attempt       int
 	Start, End    time.Time // End is zero if it still runs or was killed
 	Exit          int
+	// Received holds the values of a step of the pipeline, by the job that has written them.
+	Received map[string]string `json:",omitempty"`
 }
 
 func (r Run) succeeded() bool { return !r.End.IsZero() && r.Exit == 0 }

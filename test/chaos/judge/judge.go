@@ -86,6 +86,8 @@ var rules = []rule{
 	{"chain-order", true, chainOrder},
 	{"chain-stalled", true, chainStalled},
 	{"two-decisions", false, twoDecisions},
+	{"wrong-value", false, wrongValue},
+	{"unfinished-round", true, unfinishedRound},
 
 	{"false-report", false, falseReport},
 	{"repeated-report", false, repeatedReport},

@@ -288,6 +288,11 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"chain-stalled", func(w *world) { w.erase("ship") }},
 		{"chain-stalled", func(w *world) { w.moveDuringRetry() }}, // without a reload
 		{"chain-stalled", func(w *world) { w.moveDuringRun() }},
+		{"wrong-value", func(w *world) { w.piped("first", 0) }},
+		{"wrong-value", func(w *world) { w.piped("of a later round", 0) }},
+		{"wrong-value", func(w *world) { w.piped("", 0) }},
+		{"unfinished-round", func(w *world) { w.piped("second", 1).fault(Wipe, 90, 95, "b") }},
+		{"unfinished-round", func(w *world) { w.Setup.Pipeline = true }},
 		{"two-decisions", func(w *world) { w.Requests = append(w.Requests, w.Requests[0]) }},
 		{"false-report", func(w *world) { w.Reports[0].Hook = onFailure }},
 		{"false-report", func(w *world) { w.miss("tick", "no quorum") }},

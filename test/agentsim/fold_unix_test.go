@@ -1,0 +1,46 @@
+//go:build unix
+
+package agentsim
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// One voter opens a folded alert. A different voter adds the hosts that fail later, and resolves the alert.
+func TestFoldedAlertSurvivesAChangeOfTheSender(t *testing.T) {
+	inPlaces(t, "voter lease", func(f *fleet) {
+		f.setFile("problems.yaml", object{"onProblem": edited(hook(), object{"fold": true})})
+		job := object{"schedule": notDue, "command": failsSoon, "clusterPolicy": everyNode}
+		f.setOnlyJob(job)
+		sleep(3 * time.Second)
+		f.victim.mustPost("/jobs/j/start", nil)
+		f.expectTitles(time.Minute, "Job j failed")
+
+		f.restartSender()
+		sleep(30 * time.Second)
+		for _, n := range f.hosts[1:] {
+			n.mustPost("/jobs/j/start", nil)
+		}
+		f.expectTitles(7*time.Minute, "Still open: Job j failed on 3 hosts")
+		sent := f.received("onProblem")
+		require.Len(f.t, sent, 2, "the first message and the update")
+		assert.NotEqual(f.t, sent[0].from.name, sent[1].from.name, "sender of the update")
+		assert.Len(f.t, f.sentProblems(), 1, "open alerts")
+
+		f.setOnlyJob(edited(job, object{"command": "0"}))
+		sleep(3 * time.Second)
+		for _, n := range f.hosts[1:] {
+			n.mustPost("/jobs/j/start", nil)
+		}
+		sleep(time.Minute)
+		assert.Len(f.t, f.sentProblems(), 1, "open alerts while one host still fails")
+		f.victim.mustPost("/jobs/j/start", nil)
+		f.expectTitles(time.Minute, "Job j no longer fails")
+		assert.Empty(f.t, f.sentProblems(), "open alerts at the end")
+		f.expectOpen(0)
+	})
+}

@@ -1,0 +1,100 @@
+package simulation
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// In the scenarios with values, a chain polls and passes values on. The value of a run is the ID of its record. No disk is
+// lost, because a step would wait for a lost record for longer than the scenario lasts.
+
+var valueScenarios = []scenario{
+	{name: "single, values", store: local, size: 1, records: true, values: true},
+	{name: "store, values", store: shared, size: 3, records: true, recordDelay: 2000, values: true},
+	{name: "gossip, values", store: gossip, size: 3, records: true, recordDelay: 2000, values: true},
+}
+
+// withPipeline adds the chain with values.
+func (s jobSet) withPipeline() jobSet {
+	polls := core.Retry{Maximum: 3, InitialDelay: 400, MaximumDelay: 400, Multiplier: 1, Interrupted: true, Polls: true}
+	return newJobSet(append(slices.Clone(s.chains), periodic(4000,
+		&job{Job: core.Job{Name: "await", Retry: polls, IsSource: true}, lasts: 50, fails: 2},
+		&job{Job: core.Job{Name: "load", After: after("await"), Retry: retry, Sources: after("await"), IsSource: true}, lasts: 200, fails: 3, pinned: true},
+		&job{Job: core.Job{Name: "announce", After: after("load"), Sources: after("await", "load")}, lasts: 50, fails: 4},
+	)))
+}
+
+// retryPipeline repeats recent rounds of that chain from any of its jobs, while the faults last.
+func (w *world) retryPipeline() {
+	if !w.faulty {
+		return
+	}
+	c, n := w.chainOf["await"], w.member()
+	round := every(c.periods[0]).Prev(n.now() - w.upTo(12_000))
+	n.submit(core.Request{Action: core.Backfill, Job: c.jobs[w.rand.IntN(len(c.jobs))].Name, Firing: round, Again: true})
+	w.after(w.upTo(2000), nil, w.retryPipeline)
+}
+
+// describeValues completes a request with the results of the sources, as far as this node has their records.
+func (n *node) describeValues(q *core.Request) {
+	q.Sources = n.jobs[q.Job].Sources
+	q.EndedAsked = make(map[string]Time)
+	var repeated Time // A repeat voids the earlier results of the steps after it.
+	for _, j := range n.chainOf[q.Job].jobs {
+		if !j.IsSource {
+			continue
+		}
+		q.Ended[j.Name] = core.Missed
+		for _, p := range n.processes {
+			isKnown := p.Job == j.Name && p.Firing == q.Firing && p.arrived[n.index].end != 0
+			if isKnown && p.Asked >= repeated {
+				q.Ended[j.Name], q.EndedAsked[j.Name], repeated = p.result, p.Asked, p.Asked
+			}
+		}
+	}
+}
+
+// lastAttempt returns the process of a job that was granted last in a round, or nil.
+func (w *world) lastAttempt(job string, firing Time) (last *process) {
+	for _, p := range w.processes {
+		if p.Job == job && p.Firing == firing && (last == nil || p.Token > last.Token) {
+			last = p
+		}
+	}
+	return last
+}
+
+// checkValues checks that a step gets exactly the value of its own round's last attempt. It reports whether the step
+// starts, which it does only if all values are known.
+func (w *world) checkValues(e core.Start) (starts bool) {
+	starts = true
+	for _, source := range e.Sources {
+		last := w.lastAttempt(source.Job, e.Firing)
+		switch source.Status {
+		case core.Recorded:
+			isLast := last != nil && source.Record == recordID(last)
+			w.check(isLast || w.wasReopenedWithout(e, last) || last != nil && last.Token > e.Token, "wrong value", []any{e.Run, source})
+		case core.DidNotRun:
+			w.check(last == nil || w.wasReopenedWithout(e, last), "default instead of a value", []any{e.Run, source})
+		default:
+			starts = false
+		}
+	}
+	w.check(starts || e.Firing < calmFrom, "no value in the calm phase", e.Run)
+	return starts
+}
+
+// wasReopenedWithout reports whether a run belongs to a repeat whose node lacked the result of an earlier run. The state does
+// not have a closed round, so such a repeat follows the newest record that its node has.
+func (w *world) wasReopenedWithout(e core.Start, earlier *process) bool {
+	q := w.requests[e.Request]
+	if q == nil || earlier == nil || earlier.Request == q.ID {
+		return false
+	}
+	arrived := earlier.arrived[q.agent.index].end
+	return arrived == 0 || arrived > q.at
+}
+
+func recordID(p *process) string { return p.Job + " " + strconv.FormatUint(p.Token, 10) }
