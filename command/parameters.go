@@ -75,23 +75,25 @@ func declared(parameters []api.Parameter, set map[string]string) map[string]stri
 }
 
 // valuesForRepeat divides the values of -set among the jobs to repeat. It checks that no value is left over and that none
-// is lacking, so that a mistake repeats none of the jobs.
+// is lacking, so that a mistake repeats none of the jobs. It adds the values of the earlier start, because the job's
+// owner may be an agent before 0.9, which would use the defaults.
 func (c *command) valuesForRepeat(ctx context.Context, steps []api.Step, set map[string]string) (map[string]map[string]string, error) {
 	byJob, unused := make(map[string]map[string]string), maps.Clone(set)
 	var lacking error
 	for _, s := range steps {
-		unknown := unknownValues(s.Run)
-		if len(set)+len(unknown) == 0 {
+		earlier := startValues(s.Run)
+		if len(set)+len(earlier.Set)+len(earlier.Unknown) == 0 {
 			continue
 		}
 		job, err := c.client.Job(ctx, s.Name) // A repeat uses the current definition.
 		if err != nil {
 			return nil, err
 		}
-		byJob[s.Name] = declared(job.Parameters, set)
+		byJob[s.Name] = declared(job.Parameters, earlier.Set)
+		maps.Copy(byJob[s.Name], declared(job.Parameters, set))
 		for _, p := range job.Parameters {
 			delete(unused, p.Name)
-			if _, isSet := set[p.Name]; !isSet && slices.Contains(unknown, p.Name) && lacking == nil {
+			if _, isSet := set[p.Name]; !isSet && slices.Contains(earlier.Unknown, p.Name) && lacking == nil {
 				lacking = failf("%s was started with a value for %s that is secret or no longer known", s.Name, p.Name).
 					withHint("set it again, as in -set %s=VALUE", p.Name)
 			}

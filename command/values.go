@@ -11,15 +11,15 @@ import (
 
 // This file describes parameters and the values of runs.
 
-// unknownValues returns the parameters that a user has set for a run, and that a repeat needs again. r may be nil.
-func unknownValues(r *api.Run) []string {
+// startValues returns the values of a run, which may be nil. An agent before 0.9 supplies only the names that were set.
+func startValues(r *api.Run) api.Values {
 	switch {
 	case r == nil:
-		return nil
+		return api.Values{}
 	case r.Values != nil:
-		return r.Values.Unknown
+		return *r.Values
 	}
-	return (&history.Run{Notes: r.Notes}).RecordedValues().Unknown // An agent before 0.9 would repeat the run with the defaults.
+	return api.Values{Unknown: (&history.Run{Notes: r.Notes}).RecordedValues().Unknown}
 }
 
 // parameterText describes a parameter of a job.

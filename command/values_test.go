@@ -1,6 +1,9 @@
 package command
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -123,6 +126,26 @@ func TestChainRetryOnAnOlderAgentAsksForTheValues(t *testing.T) {
 	})}
 	run(t, env, "chain", "retry", "a").expect(t, exitFailed, nil, []string{"-set CUSTOMER=VALUE"})
 	run(t, env, "chain", "retry", "a", "-set", "CUSTOMER=4711").expect(t, exitOK, []string{"Started a"}, nil)
+}
+
+func TestReportHasTheValuesOfItsRun(t *testing.T) {
+	bodies := make(chan string, 1)
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		bodies <- string(body)
+	}))
+	t.Cleanup(receiver.Close)
+	w := newWorkshop(t, `
+  - {name: load, schedule: manual, command: 'echo "ROWS={{ 6*7 }}" >>$YACRON2_OUTPUT'}
+  - name: announce
+    after: load
+    command: exit 0
+    parameters: [{name: ROWS, from: load}]
+    onSuccess: {report: {webhook: {url: {value: "`+receiver.URL+`"}, body: "{{ values.ROWS }} rows"}}}
+`)
+	w.run("chain run load").requireCode(t, exitOK)
+	testutil.Await(t, "the report", func() bool { return len(bodies) > 0 })
+	assert.Equal(t, "{{ 6*7 }} rows", <-bodies, "body")
 }
 
 func TestRoundShowsItsValuesAsText(t *testing.T) {

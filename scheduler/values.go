@@ -114,7 +114,7 @@ func (s *supervisor) receiveValues(inst *instance, sources []core.Source) error 
 		switch {
 		case err != nil:
 			return fmt.Errorf("the value of %s is not known, because %w", p.Name, err)
-		case found:
+		case found && (value != "" || !p.Required): // As in a manual start, a required value must not be empty.
 			if err := p.Check(value); err != nil {
 				return fmt.Errorf("the value from %s is not valid: %w", p.From, err)
 			}

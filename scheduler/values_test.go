@@ -108,6 +108,8 @@ func TestValueOfAStep(t *testing.T) {
 		"default of the source":  {loadDefault: "3", want: []string{"3"}},
 		"default of the step":    {step: jobspec.Parameter{Default: "4"}, want: []string{"4"}},
 		"required":               {step: jobspec.Parameter{Default: "4", Required: true}, wantCause: "ROWS is required, and load has no such value"},
+		"empty":                  {writes: "ROWS=", step: jobspec.Parameter{Default: "4"}, want: []string{""}},
+		"required, but empty":    {writes: "ROWS=", step: jobspec.Parameter{Required: true}, wantCause: "ROWS is required"},
 		"against the pattern":    {writes: "ROWS=many", step: jobspec.Parameter{Pattern: digits}, wantCause: `ROWS must match [0-9]+, and "many" does not`},
 		"too large to pass on":   {set: map[string]string{"ROWS": large}, wantCause: "secret or too large"},
 		"displaced by an output": {writes: "X=" + large[:900], set: map[string]string{"ROWS": large[:500]}, wantCause: "secret or too large"},

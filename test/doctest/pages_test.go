@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -37,6 +38,29 @@ func TestQuickStartAndGoProgram(t *testing.T) {
 func TestCluster(t *testing.T) {
 	t.Parallel()
 	buildCluster(t, testcluster.Binary(t), readGuide(t, "cluster.md"))
+}
+
+func TestPipelineOnThreeNodes(t *testing.T) {
+	testutil.Long(t, "it builds a cluster")
+	t.Parallel()
+	m := newMachines(t, testcluster.Binary(t))
+	m.follow(workstation, readGuide(t, "cluster.md")...)
+	inbox := t.TempDir()
+	polling := readSection(t, "chains.md", "Wait for a file")
+	replaceText(polling, "/srv/in", inbox)
+	replaceText(polling, "every: 1m", "every: 1s")
+	replaceText(polling, "load-orders", "echo 42")
+	replaceText(polling, `notify "$ROWS rows loaded"`, `test "$ROWS" = 42`)
+	replaceText(polling, "    after: await-orders\n", "    after: await-orders\n    nodes: [yacron-c]\n")
+	m.follow(workstation, polling...)
+
+	round, err := m.client(nodes[0]).Chain(t.Context(), "await-orders", time.Time{})
+	testutil.Must(t, err)
+	berlin, err := time.LoadLocation("Europe/Berlin")
+	testutil.Must(t, err)
+	orders := "orders-" + round.Firing.In(berlin).Format(time.DateOnly) + ".csv"
+	testutil.Must(t, os.WriteFile(filepath.Join(inbox, orders), nil, 0o600))
+	m.follow(workstation, readSection(t, "chains.md", "Pass values on")...)
 }
 
 func TestGuidesForOneMachine(t *testing.T) {
