@@ -50,6 +50,18 @@ func TestStoppingAgentStartsDelayedFiringsInTurn(t *testing.T) {
 	}
 }
 
+// The agent calls CancelAll as soon as AwaitJobs returns.
+func TestAwaitJobsOutlastsTheGapsBetweenDelayedFirings(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("j", time.Second)
+		h.loseMajority(9500*time.Millisecond, testJob(t, "j", everyTwoOfIt, prefer, concurrency(jobspec.Forbid)))
+		h.Quiesce()
+		require.NoError(t, h.AwaitJobs(t.Context(), func([]string) {}))
+		h.CancelAll()
+		assert.Len(t, h.history.Runs("j"), 5, "finished runs")
+	})
+}
+
 func TestCancelledStopRecordsTheDelayedFirings(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.lasts("j", time.Second)

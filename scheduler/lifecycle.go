@@ -67,7 +67,10 @@ func (d *Dispatcher) Drain(ctx context.Context) error {
 	return d.mu.await(ctx, d.drained)
 }
 
-func (d *Dispatcher) drained() bool { return d.busy+d.stores.granting+len(d.plan.finishing) == 0 }
+func (d *Dispatcher) drained() bool { return d.unfinished() == 0 }
+
+// unfinished counts what a stopping agent waits for: runs, grants that are being written, and chains with delayed firings.
+func (d *Dispatcher) unfinished() int { return d.busy + d.stores.granting + len(d.plan.finishing) }
 
 // AwaitRuns applies the newest cluster view, and then waits until the runs granted to this node so far have
 // finished or ctx ends. After Suspend the error is ErrStopping, because the runs may go on under the next

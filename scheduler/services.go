@@ -45,7 +45,7 @@ func (d *Dispatcher) LeaveServices(services Services) {
 func (d *Dispatcher) AwaitJobs(ctx context.Context, waitingFor func(jobs []string)) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	isOver := func() bool { return d.busy+d.stores.granting == d.runs.servicesNotLeft() }
+	isOver := func() bool { return d.unfinished() == d.runs.servicesNotLeft() }
 	for !isOver() {
 		jobs := d.runs.awaitedJobs()
 		if len(jobs) > 0 {
