@@ -101,7 +101,8 @@ func (p *planner) returnDelayedFirings() {
 	p.state.Progress.Decided = oldest - 1
 }
 
-// HasDelayedFirings reports whether a firing of the named chain is waiting for its turn in the Alone lane.
+// HasDelayedFirings reports whether a firing of the named chain is waiting in the Alone lane for the end of a local run.
+// A firing that waits for anything else, such as the end of a pause, does not count.
 func (l *Loop) HasDelayedFirings(name string) bool {
 	t := l.chains[Alone.Key(name)]
 	if t == nil {
@@ -110,9 +111,14 @@ func (l *Loop) HasDelayedFirings(name string) bool {
 	for r, w := range l.Rounds(t.key).all() {
 		j := t.chain.jobOf(r, w)
 		isFiring := j != nil && !j.isStep() && w.isScheduled() && w.IsWaitingFirstAttempt()
-		if isFiring && l.clock.Wall <= r.Firing+j.Deadline {
+		if isFiring && l.mayStartNext(j, r.Firing) {
 			return true
 		}
 	}
 	return false
+}
+
+// mayStartNext reports whether the job is running on this node, and the firing is still within its deadline.
+func (l *Loop) mayStartNext(j *Job, firing Time) bool {
+	return l.clock.Wall <= firing+j.Deadline && l.cluster.Facts(Alone, j.Name).RunsHere
 }

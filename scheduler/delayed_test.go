@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -59,6 +60,17 @@ func TestAwaitJobsOutlastsTheGapsBetweenDelayedFirings(t *testing.T) {
 		require.NoError(t, h.AwaitJobs(t.Context(), func([]string) {}))
 		h.CancelAll()
 		assert.Len(t, h.history.Runs("j"), 5, "finished runs")
+	})
+}
+
+func TestStopDoesNotWaitForAPausedFiring(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.loseMajority(4*time.Second, testJob(t, "j", minuteOne, prefer, startsWithin(5*time.Minute)))
+		signalled := time.Now()
+		require.NoError(t, h.PauseJob(history.Pause{Job: "j", Since: signalled, Until: signalled.Add(24 * time.Hour)}))
+		require.NoError(t, h.Stop(t.Context()))
+		assert.Zero(t, time.Since(signalled), "duration of the stop")
+		assert.Equal(t, []string{"00:01:00 stopping"}, h.history.missedOf("j"), "missed firings")
 	})
 }
 
