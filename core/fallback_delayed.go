@@ -115,7 +115,9 @@ func (l *Loop) HasDelayedFirings(name string) bool {
 			return true
 		}
 	}
-	return false
+
+	backlog := l.State(t.key).Backlog // With onMissed, a firing gets no round while an older firing runs.
+	return !backlog.isEmpty() && slices.ContainsFunc(t.chain.firstJobs(), func(j *Job) bool { return l.mayStartNext(j, backlog.newest()) })
 }
 
 // mayStartNext reports whether the job is running on this node, and the firing is still within its deadline.

@@ -74,6 +74,16 @@ func TestStopDoesNotWaitForAPausedFiring(t *testing.T) {
 	})
 }
 
+func TestStoppingAgentStartsDelayedFiringsThatQueue(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("j", time.Second)
+		h.loseMajority(6*time.Second, testJob(t, "j", everyTwoOfIt, prefer, concurrency(jobspec.Forbid), onMissed(jobspec.MissedRunAll)))
+		require.NoError(t, h.Stop(t.Context()))
+		h.started("j@00:01:05 j@00:01:06 j@00:01:07")
+		assert.Empty(t, h.history.missedOf("j"), "missed firings")
+	})
+}
+
 func TestCancelledStopRecordsTheDelayedFirings(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.lasts("j", time.Second)
