@@ -45,12 +45,14 @@ func (p *jobTable) restoreDelayed() {
 	}
 }
 
+// isDelaying reports whether firings may be waiting because of an outage of the shared store.
+func (d *Dispatcher) isDelaying() bool {
+	return d.phase == phaseRunning && d.plan.applied && !d.roles.outageBegan.IsZero()
+}
+
 // startDelayed ends the wait for the shared store, because the agent is about to stop. Firings that have to start in
 // turn keep their chain in the fallback lane until finishDelayed releases it.
 func (d *Dispatcher) startDelayed() {
-	if d.phase != phaseRunning || !d.plan.applied || d.hasSuccessor || d.roles.outageBegan.IsZero() {
-		return
-	}
 	d.plan.finishing = make(map[string]bool)
 	d.roles.leaving = true
 	d.roles.assign()
@@ -61,6 +63,17 @@ func (d *Dispatcher) startDelayed() {
 			d.plan.finishing[c.name] = true
 		}
 	}
+}
+
+// leaveDelayed removes the delayed firings from the fallback lane before an upgrade in place. The next agent starts them,
+// so this agent must not report them as missed when it abandons that lane.
+func (d *Dispatcher) leaveDelayed() {
+	for _, c := range d.plan.chains {
+		if c.inFallback() {
+			d.roles.switchLane(c)
+		}
+	}
+	d.carryOut()
 }
 
 // finishDelayed abandons the fallback lane of each chain whose delayed firings have all started. It reports whether

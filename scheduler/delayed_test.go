@@ -84,6 +84,22 @@ func TestStoppingAgentStartsDelayedFiringsThatQueue(t *testing.T) {
 	})
 }
 
+func TestUpgradeLeavesDelayedFiringsToTheNextAgent(t *testing.T) {
+	job := testJob(t, "j", everyTwoOfIt, prefer, concurrency(jobspec.Forbid))
+	agents(t, 0, func(h *harness) {
+		h.lasts("j", time.Second)
+		h.loseMajority(10500*time.Millisecond, job)
+		h.Suspend(h.t.Context())
+		h.HandOver()
+		h.started("j@00:01:09")
+		assert.Empty(h.t, h.history.missedOf("j"), "missed firings")
+	}, func(h *harness) {
+		h.begin(true, newFakeCoordinator(cutOff()), job)
+		wait(time.Minute)
+		assert.Len(h.t, h.history.Runs("j"), 5, "runs of both agents")
+	})
+}
+
 func TestCancelledStopRecordsTheDelayedFirings(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.lasts("j", time.Second)

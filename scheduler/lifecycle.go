@@ -53,7 +53,13 @@ func (d *Dispatcher) quiesce() {
 	if d.phase > phaseRunning {
 		return
 	}
-	d.startDelayed()
+	switch {
+	case !d.isDelaying():
+	case d.hasSuccessor:
+		d.leaveDelayed()
+	default:
+		d.startDelayed()
+	}
 	d.phase = phaseQuiesced
 	d.runs.cancelWaiting()
 	d.reboots.stop()
