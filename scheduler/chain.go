@@ -26,6 +26,7 @@ type jobChain struct {
 	delayedAfter                core.Time
 	mayHaveDelayed              bool
 	fallback                    core.Fallback
+	stopsWaiting                bool // it no longer waits for the shared store before it falls back
 }
 
 func (c *jobChain) key() string { return c.lane.Key(c.name) }
@@ -66,7 +67,11 @@ func (c *jobChain) timetable() core.Timetable {
 	if i < 0 || !c.firsts[i].job.Schedule.Timed() {
 		return core.Never
 	}
-	job := c.firsts[i].job
+	return timetableOf(c.firsts[i].job)
+}
+
+// timetableOf returns the firings of a job that has a timed schedule.
+func timetableOf(job *jobspec.Job) core.Timetable {
 	times, except, _ := strings.Cut(job.Schedule.Canonical(), " except ")
 	sum := max(crc32.ChecksumIEEE([]byte(times+"\x00"+job.ZoneName())), uint32(core.Never.Sum)+1) //nolint:gosec // a small constant
 	return core.Timetable{Schedule: firings{job.Schedule, job.Location}, Sum: uint64(crc32.ChecksumIEEE([]byte(except)))<<32 | uint64(sum)}

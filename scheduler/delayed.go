@@ -5,10 +5,11 @@ import (
 	"maps"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// This file keeps the end of an agent from losing the PreferLeader firings that wait for the shared store. A stopping
-// agent starts them first. After a crash or an upgrade in place, the next agent starts them.
+// This file keeps a reload or the end of an agent from losing the PreferLeader firings that wait for the shared store. A
+// stopping agent starts them first. After a crash or an upgrade in place, the next agent starts them.
 
 // delayedValue is the key in history.DB.Values for core.Chain.DelayedAfter. The value exists only during an outage.
 const delayedValue = "delayed firings"
@@ -50,13 +51,33 @@ func (d *Dispatcher) isDelaying() bool {
 	return d.phase == phaseRunning && d.plan.applied && !d.roles.outageBegan.IsZero()
 }
 
+// endWait ends the wait for the shared store for the selected chains, and starts their delayed firings.
+func (d *Dispatcher) endWait(selects func(*jobChain) bool) {
+	for _, c := range d.plan.chains {
+		c.stopsWaiting = selects(c)
+	}
+	d.roles.assign()
+	d.carryOut()
+}
+
+// startRescheduled starts the delayed firings of the chains to which a plan gives a different schedule. The fallback
+// lane would know only the firings of the new schedule.
+func (d *Dispatcher) startRescheduled(next Plan) {
+	jobs := make(map[string]*jobspec.Job, len(next.Jobs))
+	for _, job := range next.Jobs {
+		jobs[job.Name] = job
+	}
+	d.endWait(func(c *jobChain) bool {
+		job := jobs[c.name]
+		return job != nil && job.Schedule.Timed() && timetableOf(job).Sum != c.table.Sum
+	})
+}
+
 // startDelayed ends the wait for the shared store, because the agent is about to stop. Firings that have to start in
 // turn keep their chain in the fallback lane until finishDelayed releases it.
 func (d *Dispatcher) startDelayed() {
 	d.plan.finishing = make(map[string]bool)
-	d.roles.leaving = true
-	d.roles.assign()
-	d.carryOut()
+	d.endWait(func(*jobChain) bool { return true })
 	for _, c := range d.plan.chains {
 		if c.inFallback() && d.loop.HasDelayedFirings(c.name) {
 			c.fallback.Close(d.loop, c.name)

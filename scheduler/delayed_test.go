@@ -100,6 +100,16 @@ func TestUpgradeLeavesDelayedFiringsToTheNextAgent(t *testing.T) {
 	})
 }
 
+func TestNewScheduleDoesNotDropDelayedFirings(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		unchanged := testJob(t, "unchanged", minuteOne, prefer)
+		h.loseMajority(4*time.Second, testJob(t, "j", minuteOne, prefer), unchanged)
+		h.Apply(Plan{Elect: true, Jobs: []*jobspec.Job{testJob(t, "j", "2 * * * *", prefer), unchanged}})
+		wait(2 * time.Minute)
+		h.started("j@00:01:03 unchanged@00:01:09 j@00:02:00")
+	})
+}
+
 func TestCancelledStopRecordsTheDelayedFirings(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.lasts("j", time.Second)

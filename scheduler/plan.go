@@ -61,6 +61,9 @@ func (d *Dispatcher) Apply(plan Plan) {
 	d.pass() // what is due starts under the old plan
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.isDelaying() {
+		d.startRescheduled(plan)
+	}
 	if plan.Node != "" {
 		d.name.Store(&plan.Node)
 	}

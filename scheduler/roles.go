@@ -26,7 +26,6 @@ type roles struct {
 	connecting bool      // storeDue is in the future
 
 	outageBegan time.Time // since when the shared store is unreachable or stalled; zero if it works
-	leaving     bool      // the agent is about to stop, so no chain waits for the store any longer
 	fallbackDue time.Time // when the next chain stops waiting for the store; zero if no chain waits
 
 	// returned is when this node started, woke up or regained a majority. It is cleared when the wait for the

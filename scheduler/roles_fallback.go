@@ -45,7 +45,7 @@ func (r *roles) mayFallBack(c *jobChain) bool {
 	switch {
 	case !c.mayRunAlone():
 		return false
-	case c.inFallback(), r.leaving, r.outageBegan.IsZero(): // Without an outage, waiting would not change the node's role.
+	case c.inFallback(), c.stopsWaiting, r.outageBegan.IsZero(): // Without an outage, waiting would not change the node's role.
 		return true
 	}
 	outage := lengthOf(time.Since(r.outageBegan))
