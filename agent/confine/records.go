@@ -211,7 +211,9 @@ func (s *sender) endsEarlierRun(run *history.Run) bool {
 	if start == nil || start.Node != s.name || start.Certainty() > history.LostAfterStart {
 		return false
 	}
-	return start.HostJob == run.HostJob && start.Firing.Equal(run.Firing) && start.AloneSince.Equal(run.AloneSince)
+	// With a different attempt or request, the record could end the run of another node; see history.Run.SeenToEnd.
+	sameGrant := start.Firing.Equal(run.Firing) && start.Attempt == run.Attempt && start.Request == run.Request
+	return sameGrant && start.HostJob == run.HostJob && start.AloneSince.Equal(run.AloneSince)
 }
 
 // inferredRun handles the record that the owner of a job writes for a node that is gone. The firing may have no other,

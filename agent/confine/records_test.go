@@ -62,6 +62,8 @@ func TestEntries(t *testing.T) {
 	leftOut := map[string]history.Entry{
 		"nothing":                        {},
 		"run of another job":             run(history.Run{ID: fresh, Job: "backup", Node: "web1"}),
+		"end of its retry elsewhere":     run(history.Run{ID: begun, Job: "backup", Node: "web1", Attempt: 2, SeenToEnd: true}),
+		"end of a backfill elsewhere":    run(history.Run{ID: begun, Job: "backup", Node: "web1", Request: 7, SeenToEnd: true}),
 		"run of another node":            run(history.Run{ID: fresh, Job: "sitemap", Node: "web2"}),
 		"run with another node's ID":     run(history.Run{ID: ofWeb2, Job: "sitemap", Node: "web1"}),
 		"own job with that ID":           run(history.Run{ID: ofWeb2, Job: "mine", Node: "web1", HostJob: true}),
