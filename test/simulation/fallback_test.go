@@ -17,14 +17,21 @@ var preferred = []chain{
 }
 
 // withPreferred adds those jobs. They stay out of jobSet.chains, which has the jobs that people operate.
-func (s jobSet) withPreferred() jobSet {
-	all := newJobSet(slices.Concat(s.chains, preferred))
+func (s jobSet) withPreferred(delays bool) jobSet {
+	list := slices.Concat(s.chains, preferred)
+	if delays {
+		list = append(list, delayed...)
+	}
+	all := newJobSet(list)
 	all.chains, all.preferred = all.chains[:len(s.chains)], all.chains[len(s.chains):]
 	return all
 }
 
-func (n *node) sharedChain(c chain) *core.Chain {
-	return &core.Chain{Key: c.key(), Jobs: []*core.Job{&c.jobs[0].Job}, Timetable: timetable(c.periods[0]), Loaded: n.loaded, MaxWaiting: maxWaiting}
+func (a *agent) sharedChain(c chain) *core.Chain {
+	return &core.Chain{
+		Key: c.key(), Jobs: []*core.Job{&c.jobs[0].Job}, Timetable: timetable(c.periods[0]), MaxWaiting: core.MaxWork,
+		Loaded: a.booted + a.offset, NeedsNoMajority: true, DelayedAfter: a.delayedAfter[c.key()],
+	}
 }
 
 // preferredChains returns the chains of those jobs in both lanes.
@@ -40,16 +47,30 @@ func (a *agent) preferredChains() (list []*core.Chain) {
 
 func (a *agent) Fallback(name string) core.Fallback { return a.fallbacks[name] }
 
-// fallBack begins or ends the use of the lane Alone.
-func (a *agent) fallBack(alone bool) {
+// trackOutage notes when an outage began, and saves Chain.DelayedAfter for the next agent while the outage lasts.
+func (a *agent) trackOutage(cutOff bool) {
+	switch {
+	case !cutOff:
+		a.outageBegan, a.disk.delayed = 0, nil
+	case a.outageBegan == 0:
+		a.outageBegan, a.disk.delayed = a.time, make(map[string]Time)
+		for _, c := range a.preferred {
+			a.disk.delayed[c.key()] = a.fallbacks[c.key()].Handled(a.loop, a.sharedChain(c))
+		}
+	}
+}
+
+// fallBack begins the use of the lane Alone once the wait for the store is over, or ends that use.
+func (a *agent) fallBack(cutOff bool) {
+	a.trackOutage(cutOff)
 	for _, c := range a.preferred {
 		f := a.fallbacks[c.key()]
+		alone := cutOff && (f.Active() || f.Delay(a.loop, a.sharedChain(c), a.time-a.outageBegan, a.now()) == 0)
 		if f.Active() == alone {
 			continue
 		}
 		if alone {
 			f.Begin(a.loop, a.sharedChain(c), a.now())
-			a.aloneSince = a.time
 		} else {
 			f.End(a.loop, c.key())
 		}
@@ -57,7 +78,7 @@ func (a *agent) fallBack(alone bool) {
 		a.loop.Set(f.Chain(a.sharedChain(c)))
 		a.loop.Touch(c.key())
 	}
-	if alone && len(a.preferred) > 0 {
+	if cutOff && len(a.preferred) > 0 {
 		a.checkRunsAlone()
 	}
 }
@@ -72,10 +93,10 @@ func (a *agent) updateAlone(key string) {
 
 // checkRunsAlone checks that a firing has run if this agent has been awake and without a majority around its time.
 func (a *agent) checkRunsAlone() {
-	firing := every(a.chainOf["poll"].periods[0]).Prev(a.now() - electEvery)
+	firing := every(a.chainOf["poll"].periods[0]).Prev(a.now() - deadline/2 - 2*electEvery) // Its wait is over.
 	// The shared state may still have been decided by a node that this one has heard in one direction.
 	decidedElsewhere := a.newest["poll"].Progress.Decided >= firing
-	if firing > max(a.aloneSince, a.frozen)+2*skew && !decidedElsewhere {
+	if firing > max(a.outageBegan, a.frozen)+2*skew && !decidedElsewhere {
 		a.check(len(a.preferredRuns[core.Run{Job: "poll", Firing: firing, Attempt: 1}]) > 0, "not run without a majority", firing)
 	}
 }
@@ -97,6 +118,7 @@ func (w *world) startedPreferred(p *process) {
 		}
 		w.check(!known || !slices.Contains(w.recent[p.Job], earlier), "repeated although its record had arrived", p.Run)
 	}
+	w.checkTurn(p)
 	if p.Attempt > 1 {
 		failed := func(before *process) bool { return before.result == core.Failed }
 		w.check(slices.ContainsFunc(w.preferredRuns[attempt(key, p.Job, p.Attempt-1)], failed), "retry without a failure", p.Run)

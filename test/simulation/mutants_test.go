@@ -70,6 +70,12 @@ var mutants = []mutant{
 	{"waitsForValues", "return false", "store, values"},
 	{"isEndOf", "return r.Result != 0", "store, values"},
 	{"skipAttemptsMadeAlone", "return", "store, records, down during retries"},
+	{"waitsForDelayedRun", "return false", "store, outages delay firings"},
+	{"returnDelayedFirings", "return", "store, outages delay firings"},
+	{"aloneAfter", "return c.Loaded", "store, restarts during the wait"},
+	{"fenceExemption", "return 0", "gossip, disks lost during the wait"},
+	{"acceptRecordedEnd", "return", halfConnectedScenario.name},
+	{"isOf", "return true", halfConnectedScenario.name},
 
 	// The loop.
 	{"backOff", "if t := l.chains[key]; t != nil && t.decision != nil { l.act(t) }", "store"},

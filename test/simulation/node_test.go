@@ -45,6 +45,7 @@ type disk struct {
 	local           map[string][]byte
 	acceptor        register.Disk
 	cells           map[string]register.Cell
+	delayed         map[string]Time // by key; nil unless there is an outage
 
 	history *history.DB // nil in a scenario without records
 	origin  string      // of that history
@@ -67,9 +68,10 @@ type agent struct {
 	offered []core.Run      // the grants that it has proposed
 	watched map[string]int  // the revisions of the shared store that it has seen
 
-	outvoted, aloneSince Time
-	fallbacks            map[string]core.Fallback
-	memory               map[string][]byte // the states of the lane Alone
+	outvoted, outageBegan Time
+	delayedAfter          map[string]Time // disk.delayed of the previous agent
+	fallbacks             map[string]core.Fallback
+	memory                map[string][]byte // the states of the lane Alone
 
 	incomplete []publishedOutcome
 	merged     [machines]Time // when it last fetched the history of each node
@@ -152,7 +154,7 @@ func (n *node) boot() {
 		n.loaded, n.reloaded, n.emptied = n.now(), 0, n.time
 	}
 	a := &agent{node: n, booted: n.time, lacks: n.missing, planned: make(map[string]plan), watched: make(map[string]int),
-		fallbacks: make(map[string]core.Fallback), memory: make(map[string][]byte),
+		fallbacks: make(map[string]core.Fallback), memory: make(map[string][]byte), delayedAfter: n.disk.delayed,
 		roster: core.PresenceTracker{SuspectAfter: suspectAfter, SilentAfter: silentAfter, GoneAfter: goneAfter}}
 	n.agent, a.loop = a, core.NewLoop(n.disk.holder, a, n.disk.journal, a.clock())
 	a.loop.Configure(n.configuration(), sizes[n.edition], a.clock())
@@ -321,7 +323,10 @@ type process struct {
 
 func (a *agent) start(e core.Start) {
 	p := &process{Entry: e.Entry, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
-	p.record = core.Record{Firing: e.Firing, Asked: e.Asked, Attempt: e.Attempt, Started: a.now(), Manual: e.Origin == core.Manual, Node: a.name}
+	p.record = core.Record{
+		Firing: e.Firing, Asked: e.Asked, Request: e.Request, Attempt: e.Attempt,
+		Started: a.now(), Manual: e.Origin == core.Manual, Node: a.name,
+	}
 	if core.LaneOf(e.Chain) == core.Alone {
 		p.record.AloneSince = a.fallbacks[e.Job].AloneSince(a.loop, e)
 	}
@@ -364,6 +369,7 @@ func (a *agent) reap(p *process) {
 	a.recordEnd(p, p.result)
 	p.record.Result, p.record.Ended, p.record.NoRetry = p.result, a.now(), p.noRetry
 	p.record.RetryFollows = a.jobs[p.Job].IsSource && !p.noRetry && a.loop.NextAttempt(p.Run, p.result, a.now()) != 0
+	p.record.SeenToEnd = core.LaneOf(p.Chain) == core.Shared
 	p.arrived[a.index].end = a.time
 	if p.result == core.Cancelled { // A replaced run leaves no record.
 		p.arrived = [machines]arrival{}

@@ -92,6 +92,7 @@ func (w *world) checkOutcome(run core.Run, o core.Outcome) {
 // finish runs the checks that need the whole run.
 func (w *world) finish() {
 	w.finishPreferred()
+	w.finishDelayed()
 	w.finishHistories()
 	slices.SortFunc(w.processes, func(a, b *process) int {
 		return cmp.Or(cmp.Compare(a.plan.order, b.plan.order), cmp.Compare(a.Token, b.Token))

@@ -41,6 +41,9 @@ func (a *agent) pullRecords(from *node) {
 			if other.end != 0 {
 				own.end = cmp.Or(own.end, a.time)
 			}
+			if own.end != before.end && p.record.SeenToEnd {
+				a.loop.RecordArrived(a.keyOf(a.chainOf[job]))
+			}
 			if *own != before && (a.jobs[job].preferLeader || a.jobs[job].IsSource) {
 				a.touchStatesOf(job)
 			}

@@ -90,7 +90,7 @@ func simulate(s scenario, seed uint64) *world {
 		w.jobSet = w.regrouped()
 	}
 	if s.records && s.store != local && !s.regroups && !s.ahead && !s.clocks {
-		w.jobSet = w.withPreferred()
+		w.jobSet = w.withPreferred(s.delays)
 	}
 	var members []string
 	for i := range machines {
