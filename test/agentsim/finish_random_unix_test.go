@@ -12,13 +12,14 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
+var spreadPlace = place{setup: setup{name: "spread", size: 5, spread: true}}
+
 // TestInterruptedJobsFinish gives jobs with lostAfter and retry.interrupted random faults, most of which last longer than
 // lostAfter. It checks that the attempts of a job never overlap, and that each firing that has started also succeeds.
 func TestInterruptedJobsFinish(t *testing.T) {
 	const minutesOfFaults = 8
-	spread := place{setup: setup{name: "spread", size: 5, spread: true}}
 	for _, seed := range testutil.Seeds(1) {
-		for _, p := range append(slices.Clone(places), spread) {
+		for _, p := range append(slices.Clone(places), spreadPlace) {
 			t.Run(fmt.Sprint(p.name, "-", seed), func(t *testing.T) {
 				if p.size > 1 {
 					testutil.Long(t, "a cluster takes seconds")
@@ -34,6 +35,41 @@ func TestInterruptedJobsFinish(t *testing.T) {
 			})
 		}
 	}
+}
+
+// TestHealthyMajorityFinishesJobs cuts a node that runs jobs off from all nodes but one voter, and never heals that cut. The
+// faults and checks of TestInterruptedJobsFinish follow.
+func TestHealthyMajorityFinishesJobs(t *testing.T) {
+	testutil.Long(t, "a cluster takes seconds")
+	const minutesOfFaults = 5
+	for _, seed := range testutil.Seeds(1) {
+		for _, p := range []place{places[2], places[3], {setup: setup{name: "five", size: 5}}, spreadPlace} {
+			t.Run(fmt.Sprint(p.name, "-", seed), func(t *testing.T) {
+				p.scripted = true
+				play(t, p.setup, seed, func(w *world) {
+					f := newFleet(w, p)
+					f.jobs = f.repeatableJobs(minutesOfFaults)
+					f.form()
+
+					// A grant that is being written during the cut would have no run, and so no record that could end it.
+					minute := time.Duration(1+w.rand.IntN(2)) * time.Minute
+					sleep(time.Until(w.began.Add(minute + 5*time.Second + w.upTo(40*time.Second))))
+					f.halfConnect(pick(w, f.startsSince(0)...).on.node)
+
+					w.repeat(minutesOfFaults*time.Minute-minute, 2*time.Minute, f.longFault)
+					w.after((minutesOfFaults+8)*time.Minute, f.checkRepeatableJobs)
+				})
+			})
+		}
+	}
+}
+
+// halfConnect leaves a node only its link to one voter.
+func (f *fleet) halfConnect(n *node) {
+	f.absent = n
+	kept := pick(f.world, f.voters()...)
+	f.note("FAULT: %s reaches only %s from now on", n, kept)
+	f.net.cut([]*node{n}, f.others(n, kept))
 }
 
 // repeatableJobs returns jobs that keep a fleet busy for some minutes. Most fire only once, so that no newer firing can
@@ -56,6 +92,7 @@ func (f *fleet) repeatableJobs(minutes int) (jobs []object) {
 	add("-forbid", object{"schedule": fmt.Sprintf("1-%d * * * *", minutes), "concurrencyPolicy": "Forbid"})
 	add("-step", object{"after": []string{stubborn + "-2"}})
 	if !f.victim.confined {
+		add("-slot-0", object{"schedule": "1 * * * *", "uses": []string{limit}, "command": "80000 0 true"})
 		add("-slot-1", object{"schedule": "3 * * * *", "uses": []string{limit}, "command": "80000 0 true"})
 		add("-slot-2", object{"schedule": "3 * * * *", "uses": []string{limit}, "command": "80000 0 true"})
 	}
@@ -67,6 +104,9 @@ func (f *fleet) longFault() {
 	w := f.world
 	n := pick(w, f.victim, pick(w, f.hosts...))
 	kind := pick(w, "cut", "cut", "link", "inbound", "outbound", "power", "reboot")
+	if n == f.absent && kind == "power" { // Its next agent would not have seen the runs end, so they would wait for the node.
+		kind = "reboot"
+	}
 	length := w.upTo(pick(w, 2*lostAfter, 2*time.Minute, 2*time.Minute))
 	undo := n.start
 	switch kind {

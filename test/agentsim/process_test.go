@@ -113,6 +113,7 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 			case <-living.Done():
 			}
 			p.result.ExitCode, p.result.Cancelled, p.killed = -15, true, m.alive.Err() != nil
+			p.result.AllEnded = true
 		}
 		m.awaitThaw()
 		p.result.FinishedAt = time.Now()
