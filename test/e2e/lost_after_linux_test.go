@@ -8,17 +8,22 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-const lostAfter, lostKillTimeout, lostRetryDelay = 20 * time.Second, time.Second, time.Second
+const lostAfter, lostKillTimeout, lostRetryDelay = 40 * time.Second, time.Second, time.Second
+
+// adoptionLimit is the least time that an agent has to make contact for an adopted run.
+const adoptionLimit = 10 * time.Second
 
 // startBackup starts three voters and a job with lostAfter, and returns once the job runs on the first voter. Attempt N
 // writes its process ID to the file pid-N, and ignores SIGTERM. It ends when the file end exists.
-func startBackup(tb testing.TB) (*testcluster.Cluster, stage) {
+func startBackup(tb testing.TB, options testcluster.Options, lostAfter time.Duration) (*testcluster.Cluster, stage) {
 	s := newStage(tb)
-	c := testcluster.New(tb, testcluster.Options{Durable: true})
+	c := testcluster.New(tb, options)
 	c.Start()
 	c.AwaitAgreement(c.Nodes[0].NodeName)
 	firing := time.Now().UTC().Add(5 * time.Second)
@@ -36,46 +41,72 @@ func startBackup(tb testing.TB) (*testcluster.Cluster, stage) {
 	return c, s
 }
 
-func TestRestartKeepsARunWithLostAfter(t *testing.T) {
-	testutil.Long(t, "it outlasts lostAfter")
+// forEachRestart runs a test for each way in which the next agent adopts the backup of the first voter.
+func forEachRestart(t *testing.T, test func(t *testing.T, c *testcluster.Cluster, s stage, restart func())) {
 	t.Parallel()
-	for name, restart := range map[string]func(*testing.T, *testcluster.Node){
-		"upgrade": upgrade,
-		"crash":   func(_ *testing.T, n *testcluster.Node) { n.Kill(); n.Start() },
+	for name, kind := range map[string]struct {
+		durable bool
+		restart func(*testing.T, *testcluster.Node)
+	}{
+		"upgrade":                   {true, upgrade},
+		"upgrade without a dataDir": {false, upgrade},
+		"crash":                     {true, func(_ *testing.T, n *testcluster.Node) { n.Kill(); n.Start() }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, s := startBackup(t)
-			restart(t, c.Nodes[0])
-			testcluster.SleepUntil(time.Now().Add(lostAfter + 2*lostKillTimeout))
-			s.touch("end")
-			s.await("done-1")
+			c, s := startBackup(t, testcluster.Options{Durable: kind.durable}, lostAfter)
+			testcluster.Eventually(t, "the start is recorded", seesRunning(t, c.Nodes[1], "backup"))
+			test(t, c, s, func() { kind.restart(t, c.Nodes[0]) })
 		})
 	}
 }
 
-func TestAdoptedRunWithoutContactIsKilled(t *testing.T) {
-	testutil.Long(t, "the agent tries to make contact for ten seconds")
-	t.Parallel()
-	c, s := startBackup(t)
-	a := c.Nodes[0]
-	testcluster.Eventually(t, "the start is recorded", seesRunning(t, c.Nodes[1], "backup"))
-	c.Kill()
-	a.Start()
-	testcluster.Eventually(t, "the interruption", a.Logged("ending a run with lostAfter"))
+// The next agent makes its first contact well after adoptionLimit, as it would on a busy link.
+func TestRestartKeepsARunWithLostAfter(t *testing.T) {
+	testutil.Long(t, "it outlasts lostAfter")
+	forEachRestart(t, func(t *testing.T, c *testcluster.Cluster, s stage, restart func()) {
+		outage := time.Now()
+		c.Nodes[1].Pause()
+		c.Nodes[2].Pause()
+		restart()
+		testcluster.SleepUntil(time.Now().Add(adoptionLimit + 3*time.Second))
+		c.Nodes[1].Resume()
+		c.Nodes[2].Resume()
 
-	c.Nodes[1].Start()
-	s.await("pid-2")
-	s.touch("end")
-	s.await("done-2")
+		testcluster.SleepUntil(outage.Add(lostAfter + 2*lostKillTimeout))
+		s.touch("end")
+		s.await("done-1")
+	})
+}
+
+// The restart neither shortens lostAfter to adoptionLimit, nor lets it begin again.
+func TestAdoptedRunGetsTheRestOfLostAfter(t *testing.T) {
+	testutil.Long(t, "it outlasts lostAfter")
+	forEachRestart(t, func(t *testing.T, c *testcluster.Cluster, s stage, restart func()) {
+		const restartAfter, tolerance = 12 * time.Second, 8 * time.Second
+		outage := time.Now()
+		c.Nodes[1].Pause()
+		c.Nodes[2].Pause()
+		testcluster.SleepUntil(outage.Add(restartAfter))
+		restart()
+		testcluster.EventuallyWithin(t, 2*lostAfter, "the interruption", c.Nodes[0].Logged("ending a run with lostAfter"))
+		assert.WithinDuration(t, outage.Add(lostAfter), time.Now(), tolerance, "time of the interruption")
+
+		c.Nodes[1].Resume()
+		c.Nodes[2].Resume()
+		s.await("pid-2")
+		s.touch("end")
+		s.await("done-2")
+	})
 }
 
 // BenchmarkPowerCut measures the time until the next attempt of a job whose gossip leader has lost power. A stopped
 // process stands in for the dead host, because neither closes its connections.
 func BenchmarkPowerCut(b *testing.B) {
+	const shortestLostAfter = 20 * time.Second
 	var total time.Duration
 	for b.Loop() {
-		c, s := startBackup(b)
+		c, s := startBackup(b, testcluster.Options{Durable: true}, shortestLostAfter)
 		pid, err := strconv.Atoi(strings.TrimSpace(s.read("pid-1")))
 		testutil.Must(b, err)
 		cut := time.Now()
@@ -89,6 +120,6 @@ func BenchmarkPowerCut(b *testing.B) {
 	}
 	mean := total / time.Duration(b.N)
 	b.ReportMetric(mean.Seconds(), "s-to-next-attempt")
-	b.ReportMetric((mean - lostAfter - lostKillTimeout - lostRetryDelay).Seconds(), "s-beyond-the-settings")
+	b.ReportMetric((mean - shortestLostAfter - lostKillTimeout - lostRetryDelay).Seconds(), "s-beyond-the-settings")
 	b.ReportMetric(0, "ns/op")
 }
