@@ -18,7 +18,7 @@ const (
 	backupJournal = "backup-journal"
 	backupEndFile = "backup-may-end"
 	// backupLead is the time between writing the configuration and the job's firing.
-	backupLead = 25 * time.Second
+	backupLead = 35 * time.Second
 	// mirrorWait is how long the mirror's retry still waits after the first power failure has ended. That is enough time
 	// for onProblem to report a lost run.
 	mirrorWait = 45 * time.Second
@@ -33,6 +33,15 @@ log end 0`
 
 const mirrorCommand = `[ "$YACRON2_ATTEMPT" = 1 ] || touch "$` + dirVariable + `/$YACRON2_JOB_NAME-retried"; ` + backupCommand
 
+// addFinish adds +finish to a setup. On gossip, the backup runs on workers, because one of three voters has a majority
+// as long as it reaches any other voter.
+func (s *setup) addFinish() {
+	s.finish = true
+	if s.gossip() {
+		s.addWorkers()
+	}
+}
+
 // configureBackup gives all nodes the two jobs.
 func (r *run) configureBackup() {
 	r.must(os.WriteFile(r.file(backupJournal), nil, 0o600))
@@ -42,6 +51,9 @@ func (r *run) configureBackup() {
 		"schedule":  fmt.Sprintf("%d %d %d * * * *", firing.Second(), firing.Minute(), firing.Hour()),
 		"lostAfter": judge.LostAfter.Seconds(), "killTimeout": judge.KillTimeout.Seconds(),
 		"onFailure": object{"retry": object{"maximumRetries": 100, "maximumDelay": judge.RetryDelay.Seconds(), "interrupted": true}},
+	}
+	if r.setup.hasWorkers() {
+		backup["nodes"] = []string{tag}
 	}
 	delay := (r.setup.RetryLimit() + mirrorWait).Seconds()
 	mirror := object{
@@ -71,22 +83,65 @@ func (r *run) backupNode() string {
 	return runs[len(runs)-1].Node
 }
 
-// withInterruptions precedes a plan with faults of the backup's node. In a cluster, the other nodes must retry the backup
-// while each fault lasts.
+// withInterruptions precedes a plan with faults of the backup's node, and with a restart during the wait for the store.
 func (p planner) withInterruptions(plan []step) (steps []step) {
-	kinds, length := []judge.Kind{judge.Cut, judge.PowerOff}, p.setup.RetryLimit()+time.Second
-	if p.setup.single() {
-		kinds, length = []judge.Kind{judge.Stop, judge.PowerOff}, 12*time.Second
-	}
 	beat, _ := p.setup.beat()
 	var at time.Duration
-	for _, i := range p.Perm(len(kinds)) {
-		steps = append(steps, step{at: at, length: length, fault: kinds[i], atBackup: true, waits: true})
-		at += (length + p.setup.Failover).Truncate(beat) + 2*beat
+	add := func(phase []step) {
+		for _, s := range phase {
+			s.at += at
+			steps = append(steps, s)
+		}
 	}
-	for _, s := range plan {
-		s.at += at
-		steps = append(steps, s)
+	addAndRecover := func(phase ...step) {
+		add(phase)
+		at += (phase[0].length + p.setup.Failover).Truncate(beat) + 2*beat
+	}
+	interruptions := p.interruptions()
+	for _, i := range p.Perm(len(interruptions)) {
+		s := interruptions[i]
+		s.atBackup, s.waits = true, true
+		addAndRecover(s)
+	}
+	if !p.setup.single() {
+		addAndRecover(p.restartDuringWait()...)
+	}
+	add(plan)
+	return steps
+}
+
+// interruptions returns the faults of the backup's node. In a cluster, the other nodes must retry the backup while each
+// fault lasts. On gossip, that includes a cut after which one voter still hears the node.
+func (p planner) interruptions() []step {
+	if p.setup.single() {
+		const length = 12 * time.Second
+		return []step{{fault: judge.Stop, length: length}, {fault: judge.PowerOff, length: length}}
+	}
+	length := p.setup.RetryLimit() + time.Second
+	steps := []step{{fault: judge.Cut, length: length}, {fault: judge.PowerOff, length: length}}
+	if p.setup.gossip() {
+		steps = append(steps, step{fault: judge.Cut, length: length, spares: p.shuffledVoters()[0]})
 	}
 	return steps
+}
+
+// restartDuringWait leaves one voter alone, and restarts its agent while PreferLeader firings wait for the store. The first
+// step is the outage. It outlasts the deadlines of those firings, so that no other node can start them.
+func (p planner) restartDuringWait() []step {
+	const outage = 40 * time.Second
+	survivor := p.shuffledVoters()[0]
+	others := slices.DeleteFunc(slices.Clone(p.setup.Nodes), func(name string) bool { return name == survivor })
+	steps := []step{{fault: judge.Kill, nodes: others, length: outage}}
+	restart := step{at: judge.NoticeTime + time.Second, fault: judge.Kill, nodes: []string{survivor}, length: time.Second}
+	if p.setup.Store != "" {
+		steps = append(steps, step{fault: judge.StoreDown, nodes: p.setup.Nodes, length: outage - time.Second})
+	} else if p.IntN(2) == 0 {
+		restart.fault = judge.Stop
+	}
+	return append(steps, restart)
+}
+
+// shuffledVoters returns the nodes that begin with a vote.
+func (p planner) shuffledVoters() []string {
+	return slices.DeleteFunc(p.shuffled(), func(name string) bool { return slices.Contains(p.setup.Workers, name) })
 }

@@ -47,6 +47,8 @@ func (s step) affects(l *link) bool {
 	switch {
 	case s.oneWay && l.to != s.nodes[0]:
 		return false
+	case s.spares != "" && (l.from == s.spares || l.to == s.spares):
+		return false
 	case s.oneLink:
 		return leaves && enters
 	}

@@ -77,7 +77,7 @@ func parseSetup(name string) (setup, error) {
 		case options == "hang":
 			s.hang = true
 		case options == "finish":
-			s.finish = true
+			s.addFinish()
 		case option == "clock" && !s.single():
 			s.clock = true
 		case option == "burst":

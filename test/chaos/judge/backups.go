@@ -38,7 +38,8 @@ func attemptsOverlap(e *Evidence) []Finding {
 	return fs
 }
 
-// unfinishedFiring checks that BackupJob succeeds in the end, and that its retry does not wait for a silent node.
+// unfinishedFiring checks that BackupJob succeeds in the end, and that its retry does not wait for a node that is
+// down, or is cut off from the majority.
 func unfinishedFiring(e *Evidence) []Finding {
 	var fs findings
 	if len(e.Backups) > 0 && !slices.ContainsFunc(e.Backups, Run.succeeded) {
@@ -49,7 +50,7 @@ func unfinishedFiring(e *Evidence) []Finding {
 			deadline := f.From.Add(e.Setup.RetryLimit())
 			retried := i+1 < len(e.Backups) && e.Backups[i+1].Start.Before(deadline)
 			if !retried && !r.succeeded() && f.To.After(deadline) && e.quorate(f.From, deadline) {
-				fs.run(r, "was not retried by %s, although its node had been silent since %s", deadline, f.From)
+				fs.run(r, "was not retried by %s, although its node had been down or cut off since %s", deadline, f.From)
 			}
 		}
 	}

@@ -71,6 +71,7 @@ var rules = []rule{
 
 	{UnrecordedFiring, true, unrecordedFiring},
 	{"not-run", true, notRun},
+	{"lost-in-wait", true, lostInWait},
 	{"no-catch-up", true, noCatchUp},
 	{"no-retry", true, noRetry},
 	{"unfinished-firing", true, unfinishedFiring},

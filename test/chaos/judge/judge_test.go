@@ -198,6 +198,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"attempts-overlap", func(w *world) { w.fault(Cut, 20, 100, "a").retriedBackup(101, 58) }},
 		{"unfinished-firing", func(w *world) { w.Backups = w.retriedBackup(41, 58).Backups[:1] }},
 		{"unfinished-mirror", func(w *world) { w.retriedBackup(41, 58).Setup.Rules = []string{"unfinished-mirror"} }},
+		{"lost-in-wait", func(w *world) { w.leftAlone(55).fault(Stop, 63, 64, "a") }},
 		{"retried-loss-sent", func(w *world) { w.sentLoss("a") }},
 		{"unreported-long-run", func(w *world) { w.longRun() }},
 		{"ran-twice", func(w *world) { w.withoutReserve().run("tick", "a", 60, 1, 71, 0); w.Jobs[0].Policy = EveryNode }},

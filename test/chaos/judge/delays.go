@@ -1,0 +1,54 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+const (
+	// NoticeTime is how long an agent may take to notice that it has lost the majority or the store.
+	NoticeTime = 6 * time.Second
+	// storeWait is how long an agent then waits before it runs PreferLeader jobs alone.
+	storeWait = 10 * time.Second
+)
+
+// lostInWait checks that a PreferLeader firing runs if the only remaining agent is restarted while it delays that firing.
+func lostInWait(e *Evidence) []Finding {
+	var fs findings
+	e.absent(func(j Job, firing time.Time, _ string) {
+		if j.Policy != PreferLeader || e.recorded(j, firing, anyNode, api.OutcomeLost) {
+			return
+		}
+		deadline := firing.Add(j.Deadline)
+		for _, node := range e.runners(j, firing, deadline) {
+			if e.restartedInWait(node, firing, deadline) {
+				fs.add(j.Name, firing, node, firing, "did not run, because its agent was restarted during the wait%s", reasonOf(e.missed(j, firing, node)))
+			}
+		}
+	})
+	return fs
+}
+
+// restartedInWait reports whether a node was alone from a firing until its agent was restarted, and had no other fault.
+func (e *Evidence) restartedInWait(node string, firing, deadline time.Time) bool {
+	faults := e.faults(node, firing.Add(-e.Setup.Failover), deadline, slices.Concat(downs, []Kind{Freeze, DiskHang, DiskFull, WrongClock})...)
+	if len(faults) != 1 || !within(faults[0].From, firing, firing.Add(storeWait)) {
+		return false
+	}
+	restart := faults[0]
+	// A stopping agent starts the firing. After a crash, the next agent needs the time to do so.
+	canStart := restart.Kind == Stop || restart.Kind == Kill && restart.To.Add(storeWait).Before(deadline)
+	return canStart && e.wasAlone(node, firing, restart.From) && e.wasAlone(node, restart.From.Add(-NoticeTime), restart.From)
+}
+
+// wasAlone reports whether all other agents of a cluster, and its store, were down during a whole period.
+func (e *Evidence) wasAlone(node string, from, to time.Time) bool {
+	lasted := func(node string, kind Kind) bool {
+		return slices.ContainsFunc(e.faults(node, from, from, kind), func(f Fault) bool { return f.Undoing.After(to) })
+	}
+	mayBeUp := func(other string) bool { return other != node && !lasted(other, Kill) }
+	storeMayBeUp := e.Setup.Store != "" && !lasted(anyNode, StoreDown)
+	return len(e.Setup.Nodes) > 1 && !storeMayBeUp && !slices.ContainsFunc(e.Setup.Nodes, mayBeUp)
+}

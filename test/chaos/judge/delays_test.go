@@ -1,0 +1,33 @@
+package judge
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// leftAlone kills nodes b and c at the given second, and removes the run of the PreferLeader job.
+func (w *world) leftAlone(from float64) *world {
+	w.Setup.Rules = []string{"lost-in-wait"}
+	w.Jobs[slices.IndexFunc(w.Jobs, func(j Job) bool { return j.Name == "prefer" })].Deadline = 30 * time.Second
+	return w.erase("prefer").fault(Kill, from, 100, "b").fault(Kill, from, 100, "c")
+}
+
+func TestLostInWait(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*world)
+		passes bool
+	}{
+		"a crash":                     {func(w *world) { w.leftAlone(55).fault(Kill, 63, 64, "a") }, false},
+		"a long stop":                 {func(w *world) { w.leftAlone(55).fault(Stop, 63, 99, "a") }, false},
+		"a crash until the deadline":  {func(w *world) { w.leftAlone(55).fault(Kill, 63, 89, "a") }, true},
+		"an outage that is too young": {func(w *world) { w.leftAlone(59).fault(Kill, 61, 62, "a") }, true},
+		"an agent that was down":      {func(w *world) { w.leftAlone(50).fault(Stop, 58, 62, "a") }, true},
+	} {
+		w := healthy()
+		c.change(w)
+		assert.Equal(t, c.passes, w.broken() == nil, "whether the rule accepts %s", name)
+	}
+}
