@@ -54,7 +54,7 @@ var mayImport = map[string][]string{
 	"agent/health":      {"agent/apirecord", "api", "election", "store", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/lists", "internal/shell", "internal/timing", "internal/wallclock"},
 	"agent/apirecord":   {"api", "scheduler/history"},
 	"agent/hostjobs":    {"agent/health", "election", "scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/schedule", "internal/timing", "internal/wallclock"},
-	"agent/logging":     {"agent/config", "agent/feed", "api", "internal/safefile"},
+	"agent/logging":     {"agent/config", "agent/feed", "api", "scheduler/run", "scheduler/run/stdio", "internal/safefile"},
 	"agent/readiness":   {"election", "scheduler", "scheduler/jobspec", "scheduler/run", "internal/timing"},
 	"agent/drain":       {"election", "store", "internal/notify", "internal/retry"},
 	"agent/roster":      {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/timing", "internal/version", "internal/lists", "internal/safefile"},
@@ -100,7 +100,8 @@ var mayImport = map[string][]string{
 
 	"scheduler/run/cgroup": {},
 	"scheduler/run/stall":  {},
-	"scheduler/run":        {"scheduler/run/cgroup", "scheduler/run/stall"},
+	"scheduler/run/stdio":  {},
+	"scheduler/run":        {"scheduler/run/cgroup", "scheduler/run/stall", "scheduler/run/stdio"},
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp"},
 	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/diskspace", "internal/notify", "internal/timing", "internal/wallclock"},
 	"scheduler/output":     {"scheduler/run", "scheduler/run/stall", "scheduler/history", "internal/notify"},

@@ -3,8 +3,6 @@ package agent
 import (
 	"context"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"time"
 
@@ -88,7 +86,7 @@ func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring,
 }
 
 func newSender(b *base, s storage, dispatcher *scheduler.Dispatcher) notifier.Sender {
-	delivery := report.Config{Logger: b.logs.Root, Version: version.Version, Stdout: fileOf(b.opts.Stdout), Stderr: fileOf(b.opts.Stderr)}
+	delivery := report.Config{Logger: b.logs.Root, Version: version.Version, Stdout: b.opts.Stdout, Stderr: b.opts.Stderr}
 	if b.opts.Machine != nil {
 		delivery.Dial = b.opts.Machine.Dial
 	}
@@ -165,10 +163,4 @@ func alarmSettings(cfg *config.Config) alarm.Settings {
 		s.Problems = notifier.ProblemSettings(cfg)
 	}
 	return s
-}
-
-// fileOf returns the file behind w, nil if there is none.
-func fileOf(w io.Writer) *os.File {
-	f, _ := w.(*os.File)
-	return f
 }

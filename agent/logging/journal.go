@@ -40,26 +40,3 @@ func (w journalWriter) LevelWrite(level hclog.Level, text []byte) (int, error) {
 	}
 	return len(text), nil
 }
-
-// JobOutput returns where jobs write in place of the agent's standard output and error. Only a writer
-// that is connected to the journal is replaced, by a connection of its own.
-//
-// On that connection, "<3>" at the start of a line is text, and every line has the priority debug.
-// journald applies its rate limit to each priority of a unit separately, so the output of jobs cannot
-// suppress the log. After an error, the writers are returned unchanged.
-func JobOutput(stdout, stderr io.Writer) (jobStdout, jobStderr io.Writer, err error) {
-	if !isJournal(stdout) && !isJournal(stderr) {
-		return stdout, stderr, nil
-	}
-	stream, err := openJobStream()
-	if err != nil {
-		return stdout, stderr, err
-	}
-	if isJournal(stdout) {
-		stdout = stream
-	}
-	if isJournal(stderr) {
-		stderr = stream
-	}
-	return stdout, stderr, nil
-}

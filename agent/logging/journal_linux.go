@@ -5,15 +5,13 @@ import (
 	"io"
 	"os"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
-const (
-	journalSocket = "/run/systemd/journal/stdout"
-
-	// jobStreamHeader has one setting a line: the identifier, no unit, facility daemon with priority
-	// debug, no priority prefixes, and no additional forwarding to syslog, the kernel log or the console.
-	jobStreamHeader = "yacron2\n\n31\n0\n0\n0\n0\n"
-)
+// jobStreamHeader has one setting a line: the identifier, no unit, facility daemon with priority
+// debug, no priority prefixes, and no additional forwarding to syslog, the kernel log or the console.
+const jobStreamHeader = "yacron2\n\n31\n0\n0\n0\n0\n"
 
 // isJournal reports whether w is the stream that systemd has connected to the journal.
 func isJournal(w io.Writer) bool {
@@ -29,20 +27,31 @@ func isJournal(w io.Writer) bool {
 	return os.Getenv("JOURNAL_STREAM") == fmt.Sprintf("%d:%d", stat.Dev, stat.Ino)
 }
 
-// openJobStream connects to journald. Jobs inherit the socket, so it must be blocking, unlike those of package net.
-func openJobStream() (*os.File, error) {
-	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+// openJobStream connects to journald. It fails instead of waiting if journald has stopped accepting connections. Jobs
+// inherit the socket, so the result must be blocking, unlike the sockets of package net.
+func openJobStream(socket string) (*os.File, error) {
+	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC|syscall.SOCK_NONBLOCK, 0)
 	if err != nil {
-		return nil, fmt.Errorf("connect to %s: %w", journalSocket, err)
+		return nil, fmt.Errorf("connect to %s: %w", socket, err)
 	}
-	f := os.NewFile(uintptr(fd), journalSocket)
-	err = syscall.Connect(fd, &syscall.SockaddrUnix{Name: journalSocket})
-	if err == nil {
-		_, err = f.WriteString(jobStreamHeader)
+	if err := startJobStream(fd, socket); err != nil {
+		syscall.Close(fd)
+		return nil, fmt.Errorf("connect to %s: %w", socket, err)
 	}
-	if err != nil {
-		f.Close()
-		return nil, fmt.Errorf("connect to %s: %w", journalSocket, err)
+	return os.NewFile(uintptr(fd), socket), nil
+}
+
+func startJobStream(fd int, socket string) error {
+	if err := syscall.Connect(fd, &syscall.SockaddrUnix{Name: socket}); err != nil {
+		return err
 	}
-	return f, nil
+	if _, err := syscall.Write(fd, []byte(jobStreamHeader)); err != nil {
+		return err
+	}
+	return syscall.SetNonblock(fd, false)
+}
+
+func isBlocking(f *os.File) bool {
+	flags, err := unix.FcntlInt(f.Fd(), unix.F_GETFL, 0)
+	return err == nil && flags&unix.O_NONBLOCK == 0
 }

@@ -10,4 +10,6 @@ import (
 
 func isJournal(io.Writer) bool { return false }
 
-func openJobStream() (*os.File, error) { return nil, errors.ErrUnsupported }
+func openJobStream(string) (*os.File, error) { return nil, errors.ErrUnsupported }
+
+func isBlocking(*os.File) bool { return true }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/run/stdio"
 )
 
 const (
@@ -87,7 +89,7 @@ func (q *queue) work() {
 		e := q.waiting[0]
 		q.waiting[0], q.waiting, q.began = entry{}, q.waiting[1:], time.Now()
 		q.mu.Unlock()
-		_, _ = e.to.Write(e.text) // there is no other place for an error
+		_ = stdio.Write(e.to, e.text) // there is no other place for an error
 		q.mu.Lock()
 		q.size -= len(e.text)
 		if len(q.waiting) == 0 && q.dropped > 0 {

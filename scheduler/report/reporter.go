@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -55,7 +56,7 @@ type Config struct {
 	// Environ is the environment of shell reporters; nil is this process's own.
 	Environ []string
 	// Stdout and Stderr receive the output of shell reporters. They default to the streams of this process.
-	Stdout, Stderr *os.File
+	Stdout, Stderr io.Writer
 	// RootCAs are trusted in place of the system's.
 	RootCAs *x509.CertPool
 	// Dial replaces TCP for HTTP requests.
@@ -98,8 +99,8 @@ func New(cfg Config) *Reporter {
 	if cfg.Environ == nil {
 		cfg.Environ = os.Environ()
 	}
-	cfg.Stdout = cmp.Or(cfg.Stdout, os.Stdout)
-	cfg.Stderr = cmp.Or(cfg.Stderr, os.Stderr)
+	cfg.Stdout = cmp.Or[io.Writer](cfg.Stdout, os.Stdout)
+	cfg.Stderr = cmp.Or[io.Writer](cfg.Stderr, os.Stderr)
 	ctx, cancel := context.WithCancel(context.Background())
 	running, stop := context.WithCancel(ctx)
 	return &Reporter{

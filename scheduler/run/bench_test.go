@@ -76,6 +76,7 @@ func BenchmarkCancel500(b *testing.B) {
 }
 
 func benchmarkStart(b *testing.B, starters int) {
+	_, stdout := newOutputPipe(b)
 	spec := Spec{
 		JobName:       "bench",
 		Argv:          []string{"/bin/sh", "-c", "true"},
@@ -84,6 +85,7 @@ func benchmarkStart(b *testing.B, starters int) {
 		SaveLimit:     4096,
 		MaxLineLength: 16 << 20,
 		KillTimeout:   30 * time.Second,
+		Stdout:        stdout, // as in a container
 	}
 	processes := make([]*Process, startJobs)
 	benchmarkStarts(b, starters, func(i int) error {

@@ -43,9 +43,7 @@ func (p *Process) prepare(l *launch) error {
 			p.streams[tag] = s
 			continue
 		}
-		if f, ok := unshared(l.spec.output(uint8(tag))).(*os.File); ok && f != nil && int(f.Fd()) >= 0 { // not closed
-			l.files[1+tag] = f
-		}
+		l.files[1+tag] = p.inherit(l, l.spec.output(uint8(tag)))
 	}
 	return p.prepareLimits(l)
 }

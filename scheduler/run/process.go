@@ -1,6 +1,7 @@
 package run
 
 import (
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -39,6 +40,10 @@ type Process struct {
 	blocked  atomic.Bool // see Blocked
 
 	unkillable atomic.Bool // see Unkillable
+
+	// The result of Lender.Lend; nil if the run has not borrowed a file.
+	borrowed *os.File
+	giveBack func()
 
 	// Only the goroutine that waits for the process uses these fields.
 	awaited      bool // awaitAll has waited
@@ -127,6 +132,7 @@ func (p *Process) fail(spec *Spec, err error) {
 			p.streams[tag] = nil
 		}
 	}
+	p.returnBorrowed()
 	p.result.FinishedAt = time.Now()
 	p.result.ExitCode, p.result.StartError = explain(spec, err)
 	p.result.Refused = spec.Refusal != ""
@@ -213,6 +219,7 @@ func (p *Process) finish(e exit, notes []string) {
 	r.TimedOut, r.Cancelled = p.timedOut, p.cancelled
 	p.mu.Unlock()
 	p.child.release()
+	p.returnBorrowed()
 	r.OutOfMemory = p.cgroup.Close()
 
 	r.FinishedAt, r.ExitCode = e.at, e.code

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/yacron2/yacron2/scheduler/run/stall"
+	"github.com/yacron2/yacron2/scheduler/run/stdio"
 )
 
 // Shared is a value for Spec.Stdout or Spec.Stderr whose reader may stop reading. Captured lines are not forwarded
@@ -25,10 +26,7 @@ func unshared(w io.Writer) io.Writer {
 // forward writes whole lines to the output of the stream. It returns false if their buffer may still be in use.
 func (s *stream) forward(lines []byte) (free bool) {
 	out := s.out
-	write := func() error {
-		_, err := out.Write(lines)
-		return err
-	}
+	write := func() error { return stdio.Write(unshared(out), lines) }
 	shared, ok := out.(*Shared)
 	if !ok {
 		s.stopForwarding(write())

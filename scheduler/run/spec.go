@@ -52,11 +52,10 @@ type Spec struct {
 	ExecutionTimeout time.Duration // 0: none
 	KillTimeout      time.Duration // from SIGTERM to SIGKILL; 0: SIGKILL at once
 
-	// Stdout and Stderr receive the re-emitted lines of captured streams, and are
-	// inherited by streams that are not captured when they are an *os.File; otherwise
-	// such a stream goes to /dev/null. Each Write carries whole lines. Runs share these
-	// writers, so Write must be safe for concurrent use. nil re-emits nothing. A Write that blocks holds up this run's output, but
-	// never its end; see also Shared.
+	// Stdout and Stderr receive the re-emitted lines of captured streams. A stream that is not captured goes directly to
+	// its writer if that is an *os.File or a Lender, and otherwise to /dev/null. If both are Lenders, they must be the
+	// same one. Each Write carries whole lines. Runs share these writers, so Write must be safe for concurrent use. nil
+	// re-emits nothing. A Write that blocks holds up this run's output, but never its end; see also Shared.
 	Stdout, Stderr io.Writer
 
 	// Logger gets warnings about dropped lines and pipes left open; it may be nil.

@@ -1,0 +1,105 @@
+package logging
+
+import (
+	"io"
+	"os"
+	"sync"
+
+	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/run/stdio"
+)
+
+const (
+	journalSocket = "/run/systemd/journal/stdout"
+
+	// maxLent limits the connections that runs borrow, because journald accepts as few as 4,096 for the whole machine.
+	maxLent = 256
+)
+
+// JobOutput returns where jobs write in place of the agent's standard output and error. Only a writer
+// that is connected to the journal is replaced, by separate connections.
+//
+// On those connections, "<3>" at the start of a line is text, and every line has the priority debug.
+// journald applies its rate limit to each priority of a unit separately, so the output of jobs cannot
+// suppress the log. After an error, the writers are returned unchanged.
+func JobOutput(stdout, stderr io.Writer) (jobStdout, jobStderr io.Writer, err error) {
+	if !isJournal(stdout) && !isJournal(stderr) {
+		return stdout, stderr, nil
+	}
+	streams, err := newJobStreams(journalSocket)
+	if err != nil {
+		return stdout, stderr, err
+	}
+	if isJournal(stdout) {
+		stdout = streams
+	}
+	if isJournal(stderr) {
+		stderr = streams
+	}
+	return stdout, stderr, nil
+}
+
+// jobStreams is a pool of connections to journald. Each run borrows a connection, so that a
+// job which makes its output non-blocking does not affect the others. Connections are reused, because accepting one is
+// costly for journald.
+type jobStreams struct {
+	socket string
+	common *os.File // for captured lines, and for the runs that cannot borrow a connection
+
+	mu   sync.Mutex // guards what follows
+	idle []*os.File
+	lent int
+}
+
+var _ run.Lender = (*jobStreams)(nil)
+
+func newJobStreams(socket string) (*jobStreams, error) {
+	common, err := openJobStream(socket)
+	if err != nil {
+		return nil, err
+	}
+	return &jobStreams{socket: socket, common: common}, nil
+}
+
+// Write forwards captured lines.
+func (s *jobStreams) Write(lines []byte) (int, error) {
+	if err := stdio.Write(s.common, lines); err != nil {
+		return 0, err
+	}
+	return len(lines), nil
+}
+
+// Lend returns a connection that no other run is using. If none is available, it returns the common connection.
+func (s *jobStreams) Lend() (stream *os.File, giveBack func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	stream = s.take()
+	if stream == nil {
+		_ = stdio.SetBlocking(s.common) // an earlier run may have left it non-blocking
+		return s.common, func() {}
+	}
+	s.lent++
+	return stream, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.lent--
+		s.idle = append(s.idle, stream)
+	}
+}
+
+// take returns an idle connection or a new one, or else nil; mu is held.
+func (s *jobStreams) take() *os.File {
+	for len(s.idle) > 0 {
+		stream := s.idle[0]
+		s.idle = s.idle[1:]
+		if isBlocking(stream) {
+			return stream
+		}
+		stream.Close() // a background process of an earlier run may still be using it
+	}
+	if s.lent >= maxLent {
+		return nil
+	}
+	stream, _ := openJobStream(s.socket) // nil after an error
+	return stream
+}
