@@ -166,7 +166,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	if cfg.Environ == nil {
 		cfg.Environ = os.Environ()
 	}
-	cfg.Environ = inheritedEnvironment(cfg.Environ)
+	cfg.Environ = withDirectory(inheritedEnvironment(cfg.Environ), "")
 	d := &Dispatcher{
 		self: newSelf(cfg), tasks: new(tasks), cfg: cfg,
 		history: cfg.History, events: newEventQueue(cfg.Events), clock: new(newClock(cfg.Now)),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"os"
 	"os/user"
+	"path"
 	"runtime"
 	"slices"
 	"strconv"
@@ -22,10 +23,27 @@ var ownNames = []string{
 	"YACRON2_DATE", valuefile.Variable,
 }
 
-// serviceNames are systemd's variables for the agent. With them a job could send notifications as the
-// agent or take over its sockets.
-var serviceNames = []string{"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PIDFDID",
-	"YACRON2_RESTART_SIGNAL"}
+// serviceNames are systemd's variables for the agent, which jobs do not inherit.
+var serviceNames = []string{
+	// With these, a job could send notifications as the agent or take over its sockets.
+	"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PIDFDID",
+	"YACRON2_RESTART_SIGNAL",
+	// With these, a program would format its output for the journal, or keep its files in the agent's directories.
+	"INVOCATION_ID", "JOURNAL_STREAM",
+	"RUNTIME_DIRECTORY", "STATE_DIRECTORY", "CACHE_DIRECTORY", "LOGS_DIRECTORY", "CONFIGURATION_DIRECTORY",
+}
+
+// cronShell is the value that cron gives to SHELL.
+const cronShell = "/bin/sh"
+
+// usableShell replaces the shell of an account that cannot log in, because programs such as flock and ssh run their
+// commands with $SHELL.
+func usableShell(shell string) string {
+	if name := path.Base(shell); name == "nologin" || name == "false" {
+		return cronShell
+	}
+	return shell
+}
 
 // inheritedEnvironment returns what every job inherits. It adds HOSTNAME if that is missing. It also adds
 // HOME, LOGNAME and SHELL, which systemd does not set for a service without a user.
@@ -41,7 +59,12 @@ func inheritedEnvironment(environ []string) []string {
 		}
 	}
 	if runtime.GOOS != "windows" {
-		setDefault("SHELL", "/bin/sh")
+		setDefault("SHELL", cronShell)
+		for i, pair := range env {
+			if shell, ok := strings.CutPrefix(pair, "SHELL="); ok {
+				env[i] = "SHELL=" + usableShell(shell)
+			}
+		}
 		if missing("HOME") || missing("LOGNAME") {
 			if account, err := user.LookupId(strconv.Itoa(os.Geteuid())); err == nil { // a container may have no account
 				setDefault("HOME", account.HomeDir)
@@ -51,6 +74,19 @@ func inheritedEnvironment(environ []string) []string {
 	}
 	if host, err := os.Hostname(); err == nil {
 		setDefault("HOSTNAME", host)
+	}
+	return env
+}
+
+// withDirectory returns env with PWD set to dir, or else to the working directory of this process. An inherited PWD is
+// out of date if a program other than a shell has changed the directory.
+func withDirectory(env []string, dir string) []string {
+	if dir == "" {
+		dir, _ = os.Getwd() // "" if the directory was removed
+	}
+	env = withoutVariables(env, []string{"PWD"})
+	for _, v := range directoryVariables(dir) {
+		env = append(env, v.Key+"="+v.Value)
 	}
 	return env
 }
@@ -84,14 +120,15 @@ func mergeVariables(env []string) []string {
 }
 
 // environment returns the full environment of an instance, layered in this order: inherited variables, account
-// variables, configured variables, and variables set by the agent.
+// variables and PWD, configured variables, and variables set by the agent.
 func (inst *instance) environment(host runHost, started time.Time) []string {
 	job, r := inst.job, &inst.record
-	inherited, account := host.environ, accountVariables(job.RunAs)
+	inherited := host.environ
+	implied := append(accountVariables(job.RunAs), directoryVariables(job.WorkingDirectory)...)
 	if job.Crontab != nil {
-		inherited, account = nil, nil
+		inherited, implied = nil, nil
 	}
-	configured := slices.Concat(account, job.Environment, inst.received, inst.parameters)
+	configured := slices.Concat(implied, job.Environment, inst.received, inst.parameters)
 	env := make([]string, 0, len(inherited)+len(configured)+len(ownNames))
 	env = withoutVariables(append(env, inherited...), job.WithheldEnv)
 	for _, v := range configured {
@@ -133,7 +170,16 @@ func accountVariables(as *jobspec.RunAs) []jobspec.EnvVar {
 	}
 	vars := []jobspec.EnvVar{{Key: "HOME", Value: as.Home}, {Key: "USER", Value: as.Login}, {Key: "LOGNAME", Value: as.Login}}
 	if as.Shell != "" {
-		vars = append(vars, jobspec.EnvVar{Key: "SHELL", Value: as.Shell})
+		vars = append(vars, jobspec.EnvVar{Key: "SHELL", Value: usableShell(as.Shell)})
 	}
 	return vars
+}
+
+// directoryVariables returns PWD for a working directory, which may be "". Some programs prefer this variable to the
+// actual directory.
+func directoryVariables(dir string) []jobspec.EnvVar {
+	if dir == "" || runtime.GOOS == "windows" {
+		return nil
+	}
+	return []jobspec.EnvVar{{Key: "PWD", Value: dir}}
 }

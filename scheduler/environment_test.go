@@ -21,6 +21,8 @@ func TestEnvironment(t *testing.T) {
 	at := time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC)
 	h.cfg.Environ = inheritedEnvironment([]string{"A=1", "B=2", "A=3", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "NOTHING", "=x",
 		"NOTIFY_SOCKET=/run/x", "WATCHDOG_USEC=1", "WATCHDOG_PID=1", "LISTEN_FDS=1", "LISTEN_PID=1", "LISTEN_FDNAMES=x",
+		"INVOCATION_ID=1", "JOURNAL_STREAM=8:1", "RUNTIME_DIRECTORY=/run/x", "STATE_DIRECTORY=/x", "CACHE_DIRECTORY=/x",
+		"LOGS_DIRECTORY=/x", "CONFIGURATION_DIRECTORY=/x",
 		"YACRON2_FIRING=old", "YACRON2_OUTPUT=/old", "YACRON2_FENCING_TOKEN=9", "YACRON2_HTTP_TOKEN=kept"})
 	for name, c := range map[string]struct {
 		job  jobspec.Job
@@ -56,6 +58,36 @@ func TestEnvironment(t *testing.T) {
 	must(t, err)
 	host, _ := os.Hostname()
 	equal(t, "of nothing", inheritedEnvironment(nil), []string{"SHELL=/bin/sh", "HOME=" + account.HomeDir, "LOGNAME=" + account.Username, "HOSTNAME=" + host})
+}
+
+// environmentOf returns the variables of a job under an agent with the given environment and working directory.
+func environmentOf(t *testing.T, job jobspec.Job, dir string, environ ...string) []string {
+	t.Helper()
+	env, err := Trial{Job: &job, Environ: environ, Dir: dir}.Environment(t.Context())
+	must(t, err)
+	return env
+}
+
+func TestShellVariableCanRunCommands(t *testing.T) {
+	for _, shell := range []string{"/usr/sbin/nologin", "/sbin/nologin", "/bin/false"} {
+		asService := jobspec.Job{RunAs: &jobspec.RunAs{Login: "www-data", Shell: shell}}
+		assert.Contains(t, environmentOf(t, asService, "", "SHELL=/bin/zsh"), "SHELL=/bin/sh", "the job's account has %s", shell)
+		assert.Contains(t, environmentOf(t, jobspec.Job{}, "", "SHELL="+shell), "SHELL=/bin/sh", "the agent's account has %s", shell)
+
+		asService.Environment = []jobspec.EnvVar{{Key: "SHELL", Value: shell}}
+		assert.Contains(t, environmentOf(t, asService, ""), "SHELL="+shell, "the job sets %s", shell)
+	}
+}
+
+func TestPWDNamesTheWorkingDirectory(t *testing.T) {
+	assert.Contains(t, environmentOf(t, jobspec.Job{WorkingDirectory: "/srv/shop"}, "/", "PWD=/old"), "PWD=/srv/shop", "with workingDirectory")
+	assert.Contains(t, environmentOf(t, jobspec.Job{}, "/", "PWD=/old"), "PWD=/", "in the directory of a service")
+
+	dir := t.TempDir()
+	t.Chdir(dir)
+	env := environmentOf(t, jobspec.Job{}, "", "PWD=/old")
+	assert.Contains(t, env, "PWD="+dir, "in the agent's directory")
+	assert.NotContains(t, env, "PWD=/old", "in the agent's directory")
 }
 
 func TestArgvAndCredential(t *testing.T) {

@@ -84,7 +84,8 @@ func (t Trial) Environment(ctx context.Context) ([]string, error) {
 }
 
 func (t Trial) host() runHost {
-	return runHost{node: t.Node, environ: inheritedEnvironment(t.Environ), stdout: t.Stdout, stderr: t.Stderr}
+	environ := withDirectory(inheritedEnvironment(t.Environ), t.Dir)
+	return runHost{node: t.Node, environ: environ, stdout: t.Stdout, stderr: t.Stderr}
 }
 
 func (t Trial) instance(ctx context.Context) (*instance, error) {
