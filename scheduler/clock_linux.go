@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -17,10 +16,10 @@ func WatchClock() (*ClockWatch, error) {
 	if err != nil {
 		return nil, fmt.Errorf("timerfd_create: %w", err)
 	}
-	// The timer is set far in the future and is not meant to expire. It exists because the kernel reports a
-	// cancellation whenever the clock is set or the machine wakes. The timer stays armed afterwards.
-	timer := unix.ItimerSpec{Value: unix.NsecToTimespec(time.Now().AddDate(10, 0, 0).UnixNano())}
-	if err := unix.TimerfdSettime(fd, unix.TFD_TIMER_ABSTIME|unix.TFD_TIMER_CANCEL_ON_SET, &timer, nil); err != nil {
+	// The kernel reports a cancellation whenever the clock is set or the machine wakes, even for a timer that is not
+	// armed. The timer therefore needs no expiry time, which would overflow on 32-bit systems.
+	var unarmed unix.ItimerSpec
+	if err := unix.TimerfdSettime(fd, unix.TFD_TIMER_ABSTIME|unix.TFD_TIMER_CANCEL_ON_SET, &unarmed, nil); err != nil {
 		return nil, errors.Join(fmt.Errorf("timerfd_settime: %w", err), unix.Close(fd))
 	}
 	file := os.NewFile(uintptr(fd), "timerfd") // non-blocking: Close ends a Read

@@ -16,11 +16,9 @@ func TestClockWatch(t *testing.T) {
 	w, err := WatchClock()
 	must(t, err)
 	defer w.Close()
-	for _, ns := range []int64{1, -1} {
-		step := unix.Timex{Modes: unix.ADJ_SETOFFSET | unix.ADJ_NANO}
-		// A negative step is a whole second back and the rest forward.
-		step.Time.Sec = time.Duration(ns).Nanoseconds() >> 63
-		step.Time.Usec = ns - step.Time.Sec*1e9
+	// Usec holds nanoseconds here. A negative step is a whole second back and the rest forward.
+	for _, offset := range []unix.Timeval{{Usec: 1}, {Sec: -1, Usec: 1e9 - 1}} {
+		step := unix.Timex{Modes: unix.ADJ_SETOFFSET | unix.ADJ_NANO, Time: offset}
 		if _, err := unix.Adjtimex(&step); errors.Is(err, unix.EPERM) {
 			testutil.Missing(t, "the right to set the clock")
 		} else if err != nil {
@@ -32,6 +30,16 @@ func TestClockWatch(t *testing.T) {
 			t.Fatal("not told that the clock was set")
 		}
 	}
+}
+
+// A timer that is set relative to a late date overflows on 32-bit systems.
+func TestClockWatchDoesNotDependOnTheDate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2037, 1, 1, 0, 0, 0, 0, time.UTC)))
+		w, err := WatchClock()
+		must(t, err)
+		w.Close()
+	})
 }
 
 func TestClockWatchCloses(t *testing.T) {
