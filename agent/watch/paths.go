@@ -28,8 +28,8 @@ type watchPaths struct {
 	names map[string]bool
 }
 
-// newWatchPaths watches the directories that cfg lists, and those that contain one of its files or a
-// symbolic link that leads to one.
+// newWatchPaths watches the directories that cfg lists, and those that contain one of its files, a
+// symbolic link that leads to one, or the target of such a link.
 func newWatchPaths(cfg *config.Config) watchPaths {
 	p := watchPaths{dirs: map[string]dirRole{}, names: map[string]bool{}}
 	visited := map[string]bool{}
@@ -65,7 +65,9 @@ func (p watchPaths) addElements(path string, visited map[string]bool) {
 			if dir := p.addDir(filepath.Dir(path), parentDir); !filepath.IsAbs(target) {
 				target = filepath.Join(dir, target)
 			}
-			p.addElements(filepath.Clean(target), visited)
+			target = filepath.Clean(target)
+			p.addDir(filepath.Dir(target), parentDir)
+			p.addElements(target, visited)
 		}
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/config"
 )
 
@@ -31,4 +34,18 @@ func TestWatchPathsMatch(t *testing.T) {
 			}
 		}
 	}
+}
+
+// Capistrano and Deployer link each release's .env to one shared file.
+func TestTargetOfALinkIsWatched(t *testing.T) {
+	root, err := filepath.EvalSymlinks(t.TempDir())
+	require.NoError(t, err)
+	at := func(name string) string { return filepath.Join(root, name) }
+	require.NoError(t, errors.Join(os.MkdirAll(at("releases/1"), 0o700), os.Mkdir(at("shared"), 0o700),
+		os.Symlink("../../shared/.env", at("releases/1/.env")), os.Symlink("releases/1", at("current"))))
+
+	p := newWatchPaths(&config.Config{Files: []string{at("current/.env")}})
+	assert.Contains(t, p.dirs, at("shared"), "watched directories")
+	assert.True(t, p.match(at("shared/.env")), "an event for the target should match")
+	assert.False(t, p.match(at("shared/app.log")), "an event for a different file should not match")
 }
