@@ -104,10 +104,13 @@ func identityOf(text string) *jobspec.Identity {
 }
 
 // lookupUser is a cached Host.LookupUser. It accepts a numeric ID without an account, which has neither a
-// group nor a login name.
+// group nor a login name. If the account may only be hidden by an outage, lookupUser returns the error instead, because
+// the job would run with the wrong groups.
 func (h *hostCache) lookupUser(id *jobspec.Identity) (Account, error) {
 	as, err := h.users.get(cmp.Or(id.Name, strconv.FormatUint(uint64(id.ID), 10)), h.userOrLast)
-	if id.IsID && as.UID == nil {
+	mayExist := errors.Is(err, ErrNoAnswer) || errors.Is(err, errVanished)
+	groupsMatter := h.Root() // other agents cannot switch accounts
+	if id.IsID && as.UID == nil && !(mayExist && groupsMatter) {
 		return Account{UID: &id.ID}, nil
 	}
 	return as, err

@@ -40,6 +40,10 @@ func (h *hostCache) userOrLast(key string) (Account, error) {
 		return last.value, last.err
 	}
 	account, err := h.LookupUser(key, h.scope())
+	hasExisted := last.value.UID != nil || errors.Is(last.err, errVanished)
+	if hasExisted && errors.Is(err, errNoEntry) {
+		return account, errVanished
+	}
 	if !errors.Is(err, ErrNoAnswer) {
 		return account, err
 	}

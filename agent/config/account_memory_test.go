@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // directoryHost is a machine on which all accounts but root come from a directory.
@@ -73,6 +75,34 @@ func TestCrontabsDuringADirectoryOutage(t *testing.T) {
 			t.Errorf("%s: reported is %v, want %v: %v", name, reported, tt.reported, diags)
 		}
 	}
+}
+
+func TestNumericUserDuringADirectoryOutage(t *testing.T) {
+	for name, tt := range map[string]struct {
+		loads   []error
+		enabled bool
+	}{
+		"timeout at the start":    {[]error{ErrNoAnswer}, false},
+		"timeout":                 {[]error{nil, ErrNoAnswer}, true},
+		"no longer found":         {[]error{nil, errNoEntry, ErrNoAnswer, errNoEntry}, false},
+		"returned":                {[]error{nil, errNoEntry, nil}, true},
+		"no account":              {[]error{errNoEntry, errNoEntry}, true},
+		"no account, then outage": {[]error{errNoEntry, ErrNoAnswer}, true},
+	} {
+		host := newDirectoryHost()
+		var cfg *Config
+		for _, host.err = range tt.loads {
+			cfg, _ = host.load(t, "jobs: [{name: j, schedule: manual, command: x, user: 1001}]", cfg)
+		}
+		assert.Equal(t, tt.enabled, cfg.Jobs[0].Enabled, "%s: whether the job is enabled", name)
+	}
+}
+
+func TestOwnNumericUserNeedsNoDirectory(t *testing.T) {
+	host := newDirectoryHost()
+	host.root, host.self, host.err = false, 1001, ErrNoAnswer
+	cfg, _ := host.load(t, "jobs: [{name: j, schedule: manual, command: x, user: 1001}]", nil)
+	assert.True(t, cfg.Jobs[0].Enabled, "a job of the agent's own account should be enabled")
 }
 
 func TestAccountsChanged(t *testing.T) {

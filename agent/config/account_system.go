@@ -22,6 +22,10 @@ const getentTimeout = 3 * time.Second
 // errNoEntry means that the account or group does not exist, or that getent is missing.
 var errNoEntry = errors.New("no such entry")
 
+// errVanished is errNoEntry for an account that an earlier load has found. During an outage, some directory services
+// answer as if the account had been deleted.
+var errVanished = fmt.Errorf("%w any more", errNoEntry)
+
 // ErrNoAnswer means that a lookup has timed out or failed, so that it is unknown whether the account or group exists.
 var ErrNoAnswer = errors.New("the name service does not answer")
 
