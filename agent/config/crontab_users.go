@@ -70,6 +70,28 @@ func (r *crontabReader) detectUsers() {
 			"write the account between the time fields and the command in all entries, or in none")
 		r.takeUsers(maybeUser)
 	}
+	for i := range r.entries {
+		r.adviseAmbiguousWord(&r.entries[i])
+	}
+}
+
+// adviseAmbiguousWord reports an entry whose first word is run as a program, although an account has the same name. It
+// warns if the next word can only be the beginning of a command.
+func (r *crontabReader) adviseAmbiguousWord(e *crontabEntry) {
+	if e.user != nil || e.first != maybeProgram {
+		return
+	}
+	const hint = "for the account, write the job in a YAML or HCL file with the key user; for the program, write its absolute path"
+	word, rest := cutWord(e.command)
+	message := quote(word) + " is both an account and a program: it is run as the program, under the agent's account"
+	next, _ := cutWord(rest)
+	commandFollows := next == "cd" || next == "[" || next == "[["
+	switch {
+	case commandFollows && r.isLogin(word):
+		r.warn(e.commandAt, "user", message, hint)
+	case r.isLocalLogin(word): // Most entries get here, and must not wait for a directory.
+		r.note(e.commandAt, "user", message, hint)
+	}
 }
 
 // firstWord classifies the first word of an entry's command.
@@ -138,6 +160,12 @@ func (r *crontabReader) takeUsers(least firstWord) {
 // isLogin reports whether an account has this name. Directory services have names such as bob@example.org.
 func (r *crontabReader) isLogin(word string) bool {
 	as, _ := r.host.lookupUser(&jobspec.Identity{Name: word})
+	return as.Login == word
+}
+
+// isLocalLogin is isLogin for the accounts in /etc/passwd.
+func (r *crontabReader) isLocalLogin(word string) bool {
+	as, _ := r.host.LookupUser(word, LocalFilesOnly)
 	return as.Login == word
 }
 
