@@ -24,7 +24,8 @@ func (m *machineCrontabs) mailHooks(e crontabEntry, vars *node, as *jobspec.RunA
 	}
 	mail := &report.CronMail{
 		Login: as.Login, Home: as.Home, UID: as.UID, GID: as.GID, Groups: as.Groups,
-		ContentType: vars.str("CONTENT_TYPE"), Server: m.mailer, OnlyNonzeroExit: e.quiet,
+		ContentType: vars.str("CONTENT_TYPE"), TransferEncoding: vars.str("CONTENT_TRANSFER_ENCODING"),
+		Server: m.mailer, OnlyNonzeroExit: e.quiet,
 	}
 	for _, name := range []string{"SHELL", "HOME", "PATH", "LOGNAME"} {
 		mail.Variables = append(mail.Variables, name+"="+vars.str(name))

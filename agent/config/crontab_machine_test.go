@@ -200,6 +200,12 @@ func TestMailRecipients(t *testing.T) {
 	}
 }
 
+func TestMailHasTheTransferEncodingOfTheCrontab(t *testing.T) {
+	dir := directoryWith(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": "CONTENT_TRANSFER_ENCODING=base64\n@daily x\n"})
+	cfg, _ := loadMachine(t, dir, berlinRoot, "")
+	assert.Equal(t, "base64", jobNamed(t, cfg, "alice:x").OnSuccess.CronMail.TransferEncoding, "transfer encoding")
+}
+
 func TestNamesOfMachineJobs(t *testing.T) {
 	names := func(lines string) []string {
 		dir := directoryWith(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": lines})

@@ -3,14 +3,18 @@ package report
 import (
 	"bytes"
 	"cmp"
+	"encoding/base64"
 	"fmt"
+	"io"
 	"mime"
+	"mime/quotedprintable"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -21,6 +25,9 @@ type CronMail struct {
 	From        string   // "" is root; validated like To
 	ContentType string   // "" is plain text in UTF-8
 	Variables   []string // of the run, shown in the headers: NAME=value
+
+	// TransferEncoding names the encoding that the job has applied to its output, such as base64. "" is 8bit.
+	TransferEncoding string
 
 	// OnlyNonzeroExit is cronie's option -n. As in cronie, the exit code decides, regardless of the job's failsWhen.
 	OnlyNonzeroExit bool
@@ -70,7 +77,7 @@ func (c *CronMail) prepare(o *outgoing) (sender, error) {
 		server.From = c.From
 	}
 	server.HTML = strings.HasPrefix(c.ContentType, "text/html")
-	return server.transfer(o, subject, report.Stdout.Text)
+	return server.transfer(o, subject, c.decoded(report.Stdout.Text))
 }
 
 // subject returns the subject that cron uses, which names the account, the host and the command.
@@ -102,7 +109,7 @@ func (c *CronMail) sendmail(program string, report *Report, subject string) run.
 	header("Date", report.FinishedAt.Format(time.RFC1123Z))
 	header("MIME-Version", "1.0")
 	header("Content-Type", c.contentType())
-	header("Content-Transfer-Encoding", "8bit")
+	header("Content-Transfer-Encoding", c.transferEncoding())
 	header("Auto-Submitted", "auto-generated")
 	if report.URL != "" { // the body is the output alone, as with cron
 		header("X-Yacron2-URL", report.URL)
@@ -122,4 +129,34 @@ func (c *CronMail) contentType() string {
 		}
 	}
 	return "text/plain; charset=UTF-8"
+}
+
+// encodingName matches a value that is safe in the header Content-Transfer-Encoding.
+var encodingName = lazyregexp.New(`^[a-z0-9-]{1,64}$`)
+
+// transferEncoding returns the configured encoding in lower case if it is valid, otherwise 8bit.
+func (c *CronMail) transferEncoding() string {
+	if name := strings.ToLower(c.TransferEncoding); encodingName().MatchString(name) {
+		return name
+	}
+	return "8bit"
+}
+
+// decoded undoes the transfer encoding of the output, because a message to a server gets an encoding of its own. Output
+// that cannot be decoded, such as an error message, is returned unchanged.
+func (c *CronMail) decoded(output string) string {
+	var decoder io.Reader
+	switch c.transferEncoding() {
+	case "base64":
+		decoder = base64.NewDecoder(base64.StdEncoding, strings.NewReader(output))
+	case "quoted-printable":
+		decoder = quotedprintable.NewReader(strings.NewReader(output))
+	default:
+		return output
+	}
+	text, err := io.ReadAll(decoder)
+	if err != nil {
+		return output
+	}
+	return string(text)
 }

@@ -67,6 +67,26 @@ func TestCronMail(t *testing.T) {
 	assert.Equal(t, ".\nfirst\nlast\n", body, "body")
 }
 
+func TestCronMailNamesTheTransferEncoding(t *testing.T) {
+	for encoding, want := range map[string]string{"": "8bit", "Base64": "base64", "7bit\nBcc: x": "8bit"} {
+		mail := CronMail{TransferEncoding: encoding}
+		message := mail.sendmail("sendmail", cronReport("NDIK\n"), "subject").Input
+		assert.Contains(t, message, "\nContent-Transfer-Encoding: "+want+"\n", "message with the encoding %q", encoding)
+	}
+}
+
+func TestCronMailIsDecodedForAServer(t *testing.T) {
+	for _, c := range []struct{ encoding, output, want string }{
+		{"", "NDIK\n", "NDIK\n"},
+		{"base64", "NDIg\nb3JkZXJz\n", "42 orders"},
+		{"base64", "report: not found\n", "report: not found\n"},
+		{"quoted-printable", "gr=C3=BCn\n", "grün\n"},
+	} {
+		mail := CronMail{TransferEncoding: c.encoding}
+		assert.Equal(t, c.want, mail.decoded(c.output), "%q in the encoding %q", c.output, c.encoding)
+	}
+}
+
 func TestCronMailNeedsOutput(t *testing.T) {
 	record := fakeSendmail(t, "0")
 	b := newFixture(t, Config{})
