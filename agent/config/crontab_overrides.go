@@ -106,6 +106,7 @@ func (m *machineCrontabs) mergeIntoMatches(byName map[string]*node, pattern, set
 func (m *machineCrontabs) override(entry rawJob, settings *node) {
 	b := &jobBuilder{m.jobReader, &entry, settings}
 	b.readKeys()
+	b.noteBackground()
 	for _, e := range settings.entries {
 		entry.own.set(e) // for config show
 	}

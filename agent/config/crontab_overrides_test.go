@@ -61,6 +61,14 @@ func TestOverridesChangeOnlyTheGivenKeys(t *testing.T) {
 	}
 }
 
+func TestOverrideOfAnEntryInTheBackgroundIsNoted(t *testing.T) {
+	_, diags := loadOverrides(t, berlinRoot, "@daily dump\n@daily worker &\n", `{jobs: ["*"], concurrencyPolicy: Forbid}`)
+	require.Len(t, diags, 1, "diagnostics")
+	assert.Equal(t, Note, diags[0].Severity, "severity")
+	assert.Equal(t, 2, diags[0].Line, "line of the crontab")
+	assert.Contains(t, diags[0].Message, "ends in &", "message")
+}
+
 func TestMistakesInOverrides(t *testing.T) {
 	for name, c := range map[string]struct {
 		override string

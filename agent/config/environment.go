@@ -22,6 +22,7 @@ type envFile struct {
 	quoted    []string // the value is in quotes, which are kept
 	commented []string // a comment follows the value, and is kept
 	expanding []string // the value has a ${NAME}, which is kept
+	pathRefs  []string // the value of PATH has a $NAME, which is kept
 	continued []string // a backslash ends the value, and is kept
 	invisible string   // describes the first invisible character in a name or around a value; "": none
 }
@@ -55,6 +56,7 @@ func (b *jobBuilder) environment() {
 	if b.added == problems { // problems are counted for each job
 		b.lastEnv = sharedEnv{file, items, b.job.Environment}
 	}
+	b.noteUnexpandedPath(items) // afterwards, so that the jobs still share the environment
 }
 
 // variable reads one entry of environment: a name with a value, or with the source of its value.
@@ -182,6 +184,7 @@ func (b *jobBuilder) noteForeignSyntax(n *node, f envFile) {
 	}
 	note(f.commented, "the # and the text after it are part of the value", "if that is a comment, move it to a line of its own")
 	note(f.expanding, "${...} is not expanded", "write the value itself")
+	note(f.pathRefs, unexpandedPath, "write the whole list of directories")
 	note(f.continued, "the backslash is part of the value, and does not continue the line", "write the value on one line")
 }
 
@@ -236,6 +239,8 @@ func readEnvFile(path string) (f envFile, err error) {
 		}
 		if strings.Contains(value, "${") {
 			f.expanding = append(f.expanding, strconv.Itoa(i+1))
+		} else if hasUnexpandedPath(v.Key, v.Value) {
+			f.pathRefs = append(f.pathRefs, strconv.Itoa(i+1))
 		}
 		if strings.HasSuffix(value, `\`) {
 			f.continued = append(f.continued, strconv.Itoa(i+1))

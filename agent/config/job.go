@@ -44,6 +44,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 		b.job.Version = b.own.src.bundle.Version
 	}
 	b.readKeys()
+	b.noteBackground()
 	b.replacedLists()
 	b.zone()
 	b.schedule()
@@ -128,6 +129,7 @@ func (b *jobBuilder) key(key string, n *node) {
 		}
 	case "shell":
 		b.noNUL(n, key)
+		b.noteShellArguments(n, key)
 	case "streamPrefix":
 		b.streamPrefix(n)
 	case "workingDirectory":

@@ -153,6 +153,7 @@ func (d *decoder) shellReport(parent *node, key string) *report.Shell {
 	}
 	s := &report.Shell{Shell: defaultShell()}
 	d.overlay(n, reportKeys.key("shell"), key+".", s)
+	d.noteShellArguments(n.get("shell"), key+".shell")
 	s.Line, s.Argv = d.commandOf(c, key+".command")
 	if s.Line == "" && len(s.Argv) == 0 {
 		return nil
