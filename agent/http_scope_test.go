@@ -283,6 +283,49 @@ func TestDifferences(t *testing.T) {
 	})
 }
 
+func TestDifferencesNameTheEnvFile(t *testing.T) {
+	t.Parallel()
+	const jobs = "jobs: [{name: migrate, schedule: manual, command: x, env_file: app.env}]"
+	agents := startCluster(t, 2, scopeJobs, "")
+	awaitLeader(t, agents)
+	for i, variables := range []string{"A=1\n", "A=1\nB=2\n"} {
+		agents[i].write("app.env", variables)
+		agents[i].write("jobs.yaml", jobs)
+		require.NoError(t, agents[i].Reload(t.Context()))
+	}
+	var changed api.ChangedJob
+	testutil.Await(t, "the changed job", func() bool {
+		got, err := agents[0].client.Differences(t.Context())
+		require.NoError(t, err)
+		if len(got) == 0 || len(got[0].Changed) == 0 {
+			return false
+		}
+		changed = got[0].Changed[0]
+		return true
+	})
+	assert.Equal(t, []string{"environment"}, changed.Keys, "keys that differ")
+	assert.Equal(t, "app.env", changed.EnvFile, "file of the job")
+}
+
+// The history keeps only the last lines of a run, but every node must be able to quote the exception.
+func TestProblemHasTheFirstLinesOfALongTrace(t *testing.T) {
+	t.Parallel()
+	agents := startCluster(t, 2, "jobs: [{name: fail, schedule: manual, command: 'seq 200 >&2; exit 1'}]", "")
+	awaitLeader(t, agents)
+	_, err := agents[0].client.StartRun(t.Context(), "fail")
+	require.NoError(t, err)
+	for _, a := range agents {
+		var problems []api.OpenProblem
+		testutil.Await(t, "the problem", func() bool {
+			problems, err = a.client.Problems(t.Context(), api.ConditionFailing)
+			require.NoError(t, err)
+			return len(problems) == 1 && len(problems[0].LastLines) > 0
+		})
+		assert.Equal(t, []string{"1", "2", "3", "4", "5", "…"}, problems[0].FirstLines, "first lines")
+		assert.Equal(t, []string{"196", "197", "198", "199", "200"}, problems[0].LastLines, "last lines")
+	}
+}
+
 // Nodes that know only a store learn of each other's runs and pauses through it, and say which
 // node has what is not there.
 func TestScopeOverALease(t *testing.T) {

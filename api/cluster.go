@@ -236,6 +236,9 @@ type Differences struct {
 type ChangedJob struct {
 	Job  string   `json:"job"`
 	Keys []string `json:"keys"` // the configuration keys that differ
+	// EnvFile is the job's env_file, as configured on the agent's node. It is set only if Keys contains "environment",
+	// which covers the names of the variables in that file.
+	EnvFile string `json:"env_file,omitempty"`
 }
 
 // Differences returns the differing jobs of each node whose job set is not the same as the agent's.

@@ -25,6 +25,9 @@ type OpenProblem struct {
 	// RunID names the run that caused the problem, and LastLines is the end of its error output.
 	RunID     string   `json:"run_id,omitempty"`
 	LastLines []string `json:"last_lines,omitempty"`
+	// FirstLines is the beginning of that output, if LastLines does not contain all of it. It ends with "…" if lines
+	// are left out between the two.
+	FirstLines []string `json:"first_lines,omitempty"`
 	// Repair says what to do. It is absent if Cause already includes the remedy.
 	Repair string `json:"repair,omitempty"`
 

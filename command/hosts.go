@@ -161,3 +161,24 @@ func lackedJobsAdvice(differences []api.Differences) string {
 	return textIf(len(jobs) > 0, "The nodes differ only because these jobs are missing on some of them: "+namesText(jobs, listedHosts)+
 		". Copy these jobs to the other nodes, or give them clusterPolicy: Local if they belong to one host. Then reload.")
 }
+
+// envFileAdvice names the jobs and their files if the nodes differ only in the variables of jobs that have an env_file.
+// Otherwise it returns "".
+func envFileAdvice(differences []api.Differences) string {
+	var jobs []string
+	for _, d := range differences {
+		if len(d.Missing)+len(d.Extra) > 0 {
+			return ""
+		}
+		for _, changed := range d.Changed {
+			if changed.EnvFile == "" || len(changed.Keys) > 1 {
+				return ""
+			}
+			jobs = append(jobs, changed.Job+" (env_file "+changed.EnvFile+")")
+		}
+	}
+	slices.Sort(jobs)
+	jobs = slices.Compact(jobs)
+	return textIf(len(jobs) > 0, "The nodes differ only in the names of the variables of these jobs: "+namesText(jobs, listedHosts)+
+		". Set the same variables on all nodes, in that file and in the job's environment. The values may differ.")
+}

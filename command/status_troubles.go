@@ -31,6 +31,7 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 	if len(s.Troubles) > 0 {
 		differences, _ := client.Differences(ctx) // the other advice is of use without it
 		s.trouble("", lackedJobsAdvice(differences))
+		s.trouble("", envFileAdvice(differences))
 	}
 	if !ready.OK {
 		s.trouble(node.Name, "The agent is not ready: "+ready.Reason+".")

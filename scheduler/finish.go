@@ -128,6 +128,9 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	default:
 		record.Outcome, record.Holder = history.Success, 0
 	}
+	if record.Outcome == history.Failure {
+		record.KeepFirstErrors(result)
+	}
 	return record
 }
 

@@ -131,6 +131,7 @@ func (b *jobBuilder) envFile(n *node) []jobspec.EnvVar {
 	if !filepath.IsAbs(path) && n.src != nil {
 		path = filepath.Join(filepath.Dir(n.src.path), path)
 	}
+	b.job.EnvFile = n.text
 	f, err := b.envFiles.get(path, func(path string) (envFile, error) { return b.loadEnvFile(n, path) })
 	switch {
 	case err != nil:

@@ -99,6 +99,7 @@ jobs:
 		UTC: true, Timezone: "Asia/Kathmandu",
 		ConcurrencyPolicy: jobspec.Replace, ClusterPolicy: election.EveryNode,
 		CaptureStdout: true, SaveLimit: 1000, MaxLineLength: 20, MaskSecrets: true,
+		EnvFile: "vars.env",
 		Environment: []jobspec.EnvVar{{Key: "A", Value: "d"}, {Key: "E", Value: "x=y"}, {Key: "", Value: "odd"},
 			{Key: "F", Value: `"q"`}, {Key: "B", Value: "j"}, {Key: "C", Value: "j2"}},
 		User: &jobspec.Identity{Name: "alice"}, Group: &jobspec.Identity{ID: 7, IsID: true},

@@ -144,8 +144,17 @@ func Differences(jobs []*jobspec.Job, d config.JobDifferences) api.Differences {
 	out := api.Differences{Missing: d.Missing, Extra: d.Extra}
 	for _, name := range slices.Sorted(maps.Keys(d.Changed)) {
 		if i := slices.IndexFunc(jobs, func(j *jobspec.Job) bool { return j.Name == name }); i >= 0 {
-			out.Changed = append(out.Changed, api.ChangedJob{Job: name, Keys: config.ChangedKeys(jobs[i], d.Changed[name])})
+			out.Changed = append(out.Changed, changedJob(jobs[i], d.Changed[name]))
 		}
 	}
 	return out
+}
+
+// changedJob compares a job with the fingerprints of its keys on another node.
+func changedJob(job *jobspec.Job, theirs map[string]string) api.ChangedJob {
+	changed := api.ChangedJob{Job: job.Name, Keys: config.ChangedKeys(job, theirs)}
+	if slices.Contains(changed.Keys, "environment") {
+		changed.EnvFile = job.EnvFile
+	}
+	return changed
 }

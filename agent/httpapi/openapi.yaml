@@ -1619,6 +1619,7 @@ paths:
                         properties:
                           job: {type: string}
                           keys: {type: array, description: The keys that differ., items: {type: string}}
+                          env_file: {type: string, description: The job's env_file as configured on this node. Present if the names of the job's variables differ.}
                     error: {type: string, description: Why the comparison failed.}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "421": {$ref: "#/components/responses/Misdirected"}
@@ -2082,6 +2083,7 @@ components:
         since: {$ref: "#/components/schemas/Instant"}
         cause: {type: string}
         run_id: {type: string, description: The run that has caused it.}
+        first_lines: {type: array, description: 'The beginning of that run''s error output, if last_lines does not contain all of it. Ends with "…" if lines are left out between the two.', items: {type: string}}
         last_lines: {type: array, description: The end of that run's error output., items: {type: string}}
         repair: {type: string}
         self_reported: {type: boolean, description: The node says this about itself.}

@@ -148,7 +148,7 @@ func (s *snapshot) evaluateOne(status scheduler.JobStatus) cachedJob {
 	job := cachedJob{hostJob: hostJob{status.Host, status.Job.Name}, checks: verdict.Checks(), next: verdict.Next}
 	for _, check := range job.checks.Checks {
 		if p := check.Problem; p != nil && p.RunID != "" {
-			p.LastLines = s.LastErrors(p.Job, p.RunID)
+			p.FirstLines, p.LastLines = s.cfg.History.ErrorLines(p.Job, p.RunID)
 		}
 	}
 	return job

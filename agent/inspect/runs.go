@@ -4,7 +4,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/apirecord"
@@ -15,7 +14,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
-	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // Limits of the lists in answers.
@@ -158,36 +156,6 @@ func (c Runs) leftOut(view *election.View, node string, job *jobspec.Job) bool {
 	return slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
 		tagsAreCurrent := p.Status.Fresh() || p.Confined
 		return p.NodeName == node && tagsAreCurrent && refuses(p.Tags)
-	})
-}
-
-// How many of the last lines of a failed run are shown, and how many characters of each.
-const (
-	shownErrors = 5
-	maxError    = 300
-)
-
-// LastErrors returns the last lines that a run has printed, if possible on the standard error output.
-func (in *Inspector) LastErrors(job, id string) []string {
-	lines, _ := in.cfg.History.Output(job, id) // what cannot be read is left out
-	var errors, others []string
-	for _, line := range lines {
-		switch text := strings.TrimSpace(line.Text); {
-		case text == "":
-		case line.Stream == run.StderrName:
-			errors = append(errors, text)
-		default:
-			others = append(others, text)
-		}
-	}
-	if len(errors) == 0 {
-		errors = others
-	}
-	return lists.Map(errors[max(0, len(errors)-shownErrors):], func(text string) string {
-		if runes := []rune(text); len(runes) > maxError {
-			return string(runes[:maxError]) + " …"
-		}
-		return text
 	})
 }
 

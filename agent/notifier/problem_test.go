@@ -46,7 +46,8 @@ func TestProblemCannotForgeLines(t *testing.T) {
 	notice := func(key, job string) alarm.Notice {
 		n := alarm.Notice{Tracker: untracked{}, Done: func() {}}
 		n.Problem.OpenProblem = api.OpenProblem{
-			Key: key, Code: forged, Job: job, Jobs: []string{forged}, Node: forged, Cause: forged, Repair: forged, LastLines: []string{forged},
+			Key: key, Code: forged, Job: job, Jobs: []string{forged}, Node: forged, Cause: forged, Repair: forged,
+			FirstLines: []string{forged}, LastLines: []string{forged},
 		}
 		return n
 	}
@@ -57,6 +58,15 @@ func TestProblemCannotForgeLines(t *testing.T) {
 	for _, forbidden := range []string{"\nforged", "\x1b", "\a", "\r", "\u2028"} {
 		assert.NotContains(t, got[0], forbidden, "body of the message")
 	}
+}
+
+func TestProblemQuotesBothEndsOfTheErrorOutput(t *testing.T) {
+	n := alarm.Notice{Tracker: untracked{}, Done: func() {}}
+	n.Problem.OpenProblem = api.OpenProblem{Job: "j", Cause: "exit code 1", FirstLines: []string{"boom", "…"}, LastLines: []string{"at main"}}
+	got := bodiesOf(t, "{{ problem_text }};{{ problems[0].first_lines }};{{ problems[0].last_lines }};{{ stderr }}", func(s Sender, _ *report.Hooks) {
+		s.Problems([]alarm.Notice{n})
+	})
+	assert.Equal(t, []string{"Cause: exit code 1\n| boom\n| …\n| at main;boom\n…;at main;at main"}, got, "messages")
 }
 
 func TestEndOfAnEventOnlyResolvesItsAlert(t *testing.T) {

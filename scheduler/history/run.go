@@ -68,6 +68,10 @@ type Run struct {
 	// Lines is how many lines of output were captured; see Printed.
 	Lines *uint64 `json:"lines,omitempty"`
 
+	// FirstErrors holds the first lines of the error output of a failed run, if they are not part of Output. Read it
+	// with DB.ErrorLines.
+	FirstErrors string `json:"first_errors,omitempty"`
+
 	// HostJob is set if the job belongs only to Node. Jobs with the same name on other nodes are different jobs.
 	HostJob bool `json:"host_job,omitempty"`
 	// EntryID is set for an entry of a crontab among the configuration files. See IsOtherEntry.

@@ -65,6 +65,7 @@ type Job struct {
 	KeepStdout bool
 
 	Environment      []EnvVar // merged from env_file, defaults, the job and Parameters, in that order; may be shared
+	EnvFile          string   `json:"-"` // env_file as configured, if this node reads one for the job
 	Parameters       []Parameter
 	User, Group      *Identity
 	WithheldEnv      []string // variables of the agent that the job does not inherit

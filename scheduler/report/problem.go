@@ -22,6 +22,9 @@ type Problem struct {
 	ListURL  string  // replaces Report.URL in a list
 	Tracker  Tracker // required by ReportProblems
 
+	// FirstErrors is the beginning of the error output. It precedes Report.Stderr, which has the last lines.
+	FirstErrors Output
+
 	StillSilenced bool // the problem is over, but its silence is not
 }
 
@@ -73,7 +76,7 @@ func (r *Report) problemText(limit int) string {
 	return listText(r.Group, limit)
 }
 
-// problemDetails returns the cause, the last error lines and the repair of one problem.
+// problemDetails returns the cause, the first and last error lines and the repair of one problem.
 func (r *Report) problemDetails() string {
 	if r.recovered() {
 		text := "The cause was: " + r.cause()
@@ -86,8 +89,10 @@ func (r *Report) problemDetails() string {
 	if jobs := r.Problem.Jobs; len(jobs) > 0 {
 		lines = append(lines, "Jobs affected: "+SingleLine(shorten(strings.Join(jobs, ", "), maxSlackText/2)))
 	}
-	for line := range strings.Lines(printable(unicodeLineBreaks.Replace(r.Stderr.plain()))) {
-		lines = append(lines, "| "+strings.TrimSuffix(line, "\n"))
+	for _, output := range []Output{r.Problem.FirstErrors, r.Stderr} {
+		for line := range strings.Lines(printable(unicodeLineBreaks.Replace(output.plain()))) {
+			lines = append(lines, "| "+strings.TrimSuffix(line, "\n"))
+		}
 	}
 	lines = append(lines, r.Problem.Repair, r.Description)
 	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n")
@@ -106,7 +111,8 @@ func (r *Report) addProblemVariables(v templateData) {
 		p := one.Problem
 		return map[string]any{
 			"key": one.Alarm.Check, "kind": p.Kind, "code": p.Code, "job": one.Job, "jobs": append([]string{}, p.Jobs...), "node": one.RanOn,
-			"cause": one.cause(), "run_id": one.RunID, "last_lines": one.Stderr.plain(), "repair": p.Repair, "url": one.URL,
+			"cause": one.cause(), "run_id": one.RunID, "repair": p.Repair, "url": one.URL,
+			"first_lines": p.FirstErrors.plain(), "last_lines": one.Stderr.plain(),
 		}
 	})
 }

@@ -266,6 +266,7 @@
  * @property {Instant} [since]
  * @property {string} cause
  * @property {string} [run_id]
+ * @property {Array<string>} [first_lines]
  * @property {Array<string>} [last_lines]
  * @property {string} [repair]
  * @property {boolean} [self_reported]
@@ -992,7 +993,7 @@
  * @property {string} node
  * @property {Array<string>} [missing]
  * @property {Array<string>} [extra]
- * @property {Array<{job: string, keys: Array<string>}>} [changed]
+ * @property {Array<{job: string, keys: Array<string>, env_file?: string}>} [changed]
  * @property {string} [error]
  */
 

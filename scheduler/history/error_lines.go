@@ -1,0 +1,106 @@
+package history
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+const (
+	quotedLines  = 5   // from each end of the error output
+	quotedLength = 300 // characters of each line
+
+	// omittedLines stands for the lines between the first and the last ones.
+	omittedLines = "…"
+)
+
+// ErrorLines returns the two ends of a run's error output, or of its standard output if it has printed no errors. Both
+// matter, because some languages print an exception before its stack trace and others after it. first is empty if last
+// is the whole output, and ends with "…" if lines are left out between the two.
+func (h *DB) ErrorLines(job, id string) (first, last []string) {
+	output, _ := h.Output(job, id) // what cannot be read is left out
+	kept := errorLines(output)
+	split := max(0, len(kept)-quotedLines)
+	first, last = kept[:split:split], kept[split:]
+	if recorded := h.firstErrors(job, id); recorded != "" {
+		return append(strings.Split(recorded, "\n"), omittedLines), last
+	}
+	if len(first) > quotedLines {
+		return append(first[:quotedLines], omittedLines), last
+	}
+	return first, last
+}
+
+// firstErrors returns Run.FirstErrors of a retained run.
+func (h *DB) firstErrors(job, id string) string {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	for _, runs := range [...][]*record[Run]{h.records.own.runs.of(job), h.records.others.runs.of(job)} {
+		if i := slices.IndexFunc(runs, func(k *record[Run]) bool { return k.value.ID == id }); i >= 0 {
+			return runs[i].value.FirstErrors
+		}
+	}
+	return ""
+}
+
+// KeepFirstErrors sets FirstErrors if the error output of a result begins before the lines in Output.
+func (r *Run) KeepFirstErrors(result run.Result) {
+	printed, _ := r.Printed()
+	isShortened := func(line Line) bool { return line.Shortened }
+	if printed == uint64(len(r.Output)) && !slices.ContainsFunc(r.Output, isShortened) {
+		return
+	}
+	first := firstQuoted(result.Stderr.Text)
+	if len(first) == 0 {
+		first = firstQuoted(result.Stdout.Text)
+	}
+	kept := errorLines(r.Output)
+	isKept := len(kept) >= len(first) && slices.Equal(kept[:len(first)], first)
+	if !isKept {
+		r.FirstErrors = strings.Join(first, "\n")
+	}
+}
+
+// firstQuoted returns the first lines of a text that are not blank.
+func firstQuoted(text string) (lines []string) {
+	for line := range strings.Lines(text) {
+		lines = appendQuoted(lines, line)
+		if len(lines) == quotedLines {
+			break
+		}
+	}
+	return lines
+}
+
+// errorLines returns the lines of the standard error that are not blank, or else those of the standard output.
+func errorLines(output []Line) []string {
+	var stderr, stdout []string
+	for _, line := range output {
+		if line.Stream == run.StderrName {
+			stderr = appendQuoted(stderr, line.Text)
+		} else {
+			stdout = appendQuoted(stdout, line.Text)
+		}
+	}
+	if len(stderr) == 0 {
+		return stdout
+	}
+	return stderr
+}
+
+// appendQuoted appends the beginning of a line, unless the line is blank.
+func appendQuoted(lines []string, line string) []string {
+	line = strings.TrimSpace(line)
+	if line == "" {
+		return lines
+	}
+	characters := 0
+	for offset := range line {
+		if characters == quotedLength {
+			return append(lines, line[:offset]+" …")
+		}
+		characters++
+	}
+	return append(lines, line)
+}

@@ -1,0 +1,61 @@
+package history
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// numbered returns the lines of a stream, such as e1 to e3 for the standard error.
+func numbered(stream string, count int) (lines []Line) {
+	for i := range count {
+		lines = append(lines, Line{Stream: stream, Text: fmt.Sprint(stream[len("std"):][:1], i+1)})
+	}
+	return lines
+}
+
+func textOf(lines []Line, stream string) run.Stream {
+	var text strings.Builder
+	for _, line := range lines {
+		if line.Stream == stream {
+			text.WriteString(line.Text + "\n")
+		}
+	}
+	return run.Stream{Captured: true, Text: text.String()}
+}
+
+func TestErrorLines(t *testing.T) {
+	const stdout, stderr = run.StdoutName, run.StderrName
+	long := "boom" + strings.Repeat("x", OutputBytes)
+	for name, c := range map[string]struct {
+		printed     []Line
+		first, last string
+	}{
+		"short":                  {numbered(stderr, 5), "", "e1 e2 e3 e4 e5"},
+		"nothing left out":       {numbered(stderr, 7), "e1 e2", "e3 e4 e5 e6 e7"},
+		"stack trace":            {numbered(stderr, 11), "e1 e2 e3 e4 e5 …", "e7 e8 e9 e10 e11"},
+		"more than is kept":      {numbered(stderr, 200), "e1 e2 e3 e4 e5 …", "e196 e197 e198 e199 e200"},
+		"only standard output":   {numbered(stdout, 200), "o1 o2 o3 o4 o5 …", "o196 o197 o198 o199 o200"},
+		"errors after much else": {append(numbered(stdout, 200), numbered(stderr, 6)...), "e1", "e2 e3 e4 e5 e6"},
+		"one long line":          {[]Line{{Stream: stderr, Text: long}}, long[:quotedLength] + " … …", strings.Repeat("x", quotedLength) + " …"},
+	} {
+		record := Run{ID: "r", Job: "j", Outcome: Failure, Output: LastOutput(c.printed), Lines: new(uint64(len(c.printed)))}
+		record.KeepFirstErrors(run.Result{Stdout: textOf(c.printed, stdout), Stderr: textOf(c.printed, stderr)})
+		db := NewMemory()
+		require.NoError(t, db.AddRun(record))
+		first, last := db.ErrorLines("j", "r")
+		assert.Equal(t, c.first, strings.Join(first, " "), "%s: first lines", name)
+		assert.Equal(t, c.last, strings.Join(last, " "), "%s: last lines", name)
+	}
+}
+
+// Other nodes reject a record with a longer text.
+func TestFirstErrorsAreShortenedForOtherNodes(t *testing.T) {
+	record := Record{Run: &Run{FirstErrors: strings.Repeat("語", quotedLines*quotedLength)}}
+	assert.LessOrEqual(t, len(record.Shortened().Run.FirstErrors), MaxText, "bytes of the first errors")
+}
