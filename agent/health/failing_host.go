@@ -21,10 +21,14 @@ type attempts struct {
 	succeededOn string
 }
 
-// attemptsByFiring returns the attempts of each firing, oldest first. A run without a firing counts by itself.
+// attemptsByFiring returns the attempts of each firing, oldest first. A run without a firing counts only if it
+// has succeeded, because a manual run is not retried.
 func attemptsByFiring(runs []*history.Run) (all []*attempts) {
 	byFiring := make(map[int64]*attempts)
 	for _, run := range runs {
+		if run.Firing.IsZero() && !succeeded(run) {
+			continue
+		}
 		firing := byFiring[run.Firing.UnixMilli()]
 		if firing == nil || run.Firing.IsZero() {
 			firing = new(attempts)

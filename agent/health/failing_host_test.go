@@ -11,11 +11,15 @@ import (
 )
 
 // runsOnHosts reads firings that are separated by spaces. Each letter is an attempt on that host, and an upper-case
-// letter is a success.
+// letter is a success. "!" marks a manual run.
 func runsOnHosts(firings string) (runs []*history.Run) {
 	for i, firing := range strings.Fields(firings) {
-		for _, host := range strings.Split(firing, "") {
+		hosts, manual := strings.CutPrefix(firing, "!")
+		for _, host := range strings.Split(hosts, "") {
 			run := &history.Run{Firing: time.Unix(int64(i+1), 0), Node: strings.ToLower(host), Outcome: history.Failure}
+			if manual {
+				run.Firing = time.Time{}
+			}
 			if run.Node != host {
 				run.Outcome = history.Success
 			}
@@ -38,6 +42,8 @@ func TestFailingHosts(t *testing.T) {
 		"the next firing is in progress":      {"aB aB aB a", "a", []string{"a"}},
 		"retries on the same host":            {"aA aA aA", "a", nil},
 		"it succeeds there again":             {"aB aB aB A", "a", nil},
+		"a manual run fails there too":        {"aB aB !a aB", "a", []string{"a"}},
+		"a manual run succeeds there":         {"aB aB aB !A", "a", nil},
 		"two hosts":                           {"abC abC abC", "a", []string{"a", "b"}},
 		"the job has moved":                   {"aB aB aB B", "b", nil},
 		"the owner was away for a firing":     {"aB aB aB B", "a", []string{"a"}},
