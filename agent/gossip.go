@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -97,10 +98,14 @@ func (b *gossipBackend) Replication() (replication.Network, replication.Board) {
 // AwaitPage returns false, because gossip has no Board.
 func (*gossipBackend) AwaitPage(context.Context, func([]byte) bool) bool { return false }
 
-// electedByGossip returns the jobs of a configuration if gossip elects their owners, and otherwise nil.
-func electedByGossip(cfg *config.Config) []*jobspec.Job {
-	if c := cfg.Cluster; c == nil || c.Gossip == nil || !c.ElectLeader {
+// jobsToCheck returns the jobs for which the readiness of this node can matter. A lease backend ignores readiness when it
+// chooses owners.
+func jobsToCheck(cfg *config.Config) []*jobspec.Job {
+	switch c := cfg.Cluster; {
+	case c == nil || !c.ElectLeader:
 		return nil
+	case c.Gossip == nil:
+		return slices.DeleteFunc(slices.Clone(cfg.Jobs), func(j *jobspec.Job) bool { return !j.RetriesElsewhere() })
 	}
 	return cfg.Jobs
 }

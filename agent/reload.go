@@ -248,7 +248,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.history.ForgetRemovedJobs(history.JobNames{}) // A new job must not see the records of a namesake from long ago.
 	a.dispatcher.Apply(jobs)
 	a.history.ForgetRemovedJobs(history.JobNames{Configured: jobNames(cfg), Complete: !cfg.Incomplete, Agreed: cfg.Cluster == nil})
-	a.readiness.Apply(electedByGossip(cfg))
+	a.readiness.Apply(jobsToCheck(cfg))
 	a.preflight.Apply(cfg.Jobs)
 	a.reports.Reloaded()
 	a.schedules.Apply(followedJobs(cfg), jobs.Backend)

@@ -54,6 +54,7 @@ func newScheduling(b *base, c schedulingConfig, down *cleanupStack) (scheduling,
 
 		Archived:  c.storage.archive.RunsOfFiring,
 		BeforeEnd: c.readiness.CheckStepsAfter,
+		Lacks:     c.readiness.Lacks,
 	})
 	if err != nil {
 		return scheduling{}, fmt.Errorf("scheduler: %w", err)

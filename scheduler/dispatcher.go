@@ -58,6 +58,9 @@ type DispatcherConfig struct {
 	// BeforeEnd is called without a lock when the process of a job has ended. The steps after the job wait until it
 	// returns. May be nil.
 	BeforeEnd func(job string)
+	// Lacks reports whether this node is not ready for a job, so that it must not take over the job's retries. It must
+	// not block. May be nil.
+	Lacks func(job string) bool
 	// Durable is set if the history persists after this process exits.
 	Durable bool
 	// Events receives events, in order, from one goroutine, never while the Dispatcher holds a lock. If
@@ -162,6 +165,9 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	}
 	if cfg.Legacy == nil {
 		cfg.Legacy = cfg.History.Values.Legacy
+	}
+	if cfg.Lacks == nil {
+		cfg.Lacks = func(string) bool { return false }
 	}
 	if cfg.Environ == nil {
 		cfg.Environ = os.Environ()

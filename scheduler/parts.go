@@ -36,7 +36,7 @@ func (d *Dispatcher) buildKnowledge(logs *finishedLogs) {
 		self: d.self, history: d.history, loop: d.loop, clock: d.clock, cluster: cluster, logs: logs,
 		byName: make(map[string]*trackedJob),
 	}
-	*d.roles = roles{clusterView: cluster, plan: d.plan}
+	*d.roles = roles{clusterView: cluster, plan: d.plan, lacks: d.cfg.Lacks}
 	d.upgrade = &upgrade{
 		self: d.self, history: d.history, loop: d.loop, plan: d.plan, roles: d.roles,
 		clusterProgress: d.cfg.Legacy, synced: d.cfg.Synced,

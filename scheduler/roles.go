@@ -13,7 +13,8 @@ import (
 // core.Cluster.
 type roles struct {
 	*clusterView
-	plan *jobTable
+	plan  *jobTable
+	lacks func(job string) bool // DispatcherConfig.Lacks
 
 	shutOut shutOut
 	leads   bool
@@ -91,7 +92,7 @@ func (r *roles) Alternates(job string) core.Alternates {
 	}
 	all := core.Alternates{Nodes: e.job.Alternates(r.view)}
 	isInformed := r.reachable && !r.unconfirmed && !e.held && !r.plan.lacks(e.chain.key())
-	canStart := r.phase == phaseRunning && e.job.Enabled && !e.job.Excluded
+	canStart := r.phase == phaseRunning && e.job.TakesRetriesHere() && !r.lacks(job)
 	if isInformed && canStart && len(all.Nodes) > 0 && !r.view.Stopping() {
 		all.Self = r.node()
 	}

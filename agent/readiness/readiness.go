@@ -1,6 +1,7 @@
 // Package readiness finds the jobs that this node cannot start, for example because a program or an account is
-// missing. [Monitor] checks repeatedly, so that the election can prefer another node. [Preflight] checks jobs
-// when they are loaded, so that "yacron2 status" can show the problem before a run fails.
+// missing. [Monitor] checks repeatedly, so that the election can prefer another node, and so that this node takes
+// over no retry that it cannot start. [Preflight] checks jobs when they are loaded, so that "yacron2 status" can show the
+// problem before a run fails.
 package readiness
 
 import (
@@ -32,15 +33,17 @@ type Monitor struct {
 	Obstacle func(run.Spec) string // see scheduler.FindLacks
 	Logger   hclog.Logger
 
-	mu      sync.Mutex
-	lacks   election.Lacks
-	changed time.Time            // when lacks last changed
-	backend func(election.Lacks) // nil before Attach
-	checks  checks
+	mu        sync.Mutex
+	lacks     election.Lacks
+	announced election.Lacks       // the part of lacks that affects the election
+	changed   time.Time            // when announced last changed
+	backend   func(election.Lacks) // nil before Attach
+	checks    checks
 }
 
 // checks belongs to the goroutine that checks the jobs of one configuration.
 type checks struct {
+	elected    map[string]bool           // the jobs whose owners depend on readiness
 	stepsAfter map[string][]*jobspec.Job // by the name of the job that they follow
 	requests   chan request
 	cancel     context.CancelFunc // nil before Apply
@@ -57,15 +60,23 @@ func (m *Monitor) Attach(backend func(election.Lacks)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.backend = backend
-	backend(m.lacks)
+	backend(m.announced)
+}
+
+// Lacks reports whether this node cannot start a job, according to the last check.
+func (m *Monitor) Lacks(job string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.lacks[job] != ""
 }
 
 // Apply replaces the jobs. It waits for their first check, so that the peers learn the result no later than the jobs.
 func (m *Monitor) Apply(jobs []*jobspec.Job) {
-	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *jobspec.Job) bool { return !j.PrefersReadyNodes() })
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *jobspec.Job) bool { return !j.PrefersReadyNodes() && !j.TakesRetriesHere() })
 	ctx, cancel := context.WithCancel(context.Background())
-	c := checks{stepsAfter: make(map[string][]*jobspec.Job), requests: make(chan request), cancel: cancel}
+	c := checks{elected: make(map[string]bool), stepsAfter: make(map[string][]*jobspec.Job), requests: make(chan request), cancel: cancel}
 	for _, j := range jobs {
+		c.elected[j.Name] = j.PrefersReadyNodes()
 		for _, before := range j.After {
 			c.stepsAfter[before] = append(c.stepsAfter[before], j)
 		}
@@ -161,7 +172,7 @@ func (m *Monitor) lacksAfterChecking(jobs []*jobspec.Job) election.Lacks {
 func (m *Monitor) publish(ctx context.Context, jobs []*jobspec.Job, lacks election.Lacks) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if ctx.Err() != nil || maps.Equal(lacks, m.lacks) {
+	if ctx.Err() != nil {
 		return
 	}
 	for _, j := range jobs {
@@ -173,8 +184,15 @@ func (m *Monitor) publish(ctx context.Context, jobs []*jobspec.Job, lacks electi
 			m.Logger.Warn("this node is not ready for a job", "job", j.Name, "reason", reason)
 		}
 	}
-	m.lacks, m.changed = lacks, time.Now()
+	m.lacks = lacks
+
+	announced := maps.Clone(lacks)
+	maps.DeleteFunc(announced, func(job, _ string) bool { return !m.checks.elected[job] })
+	if maps.Equal(announced, m.announced) {
+		return
+	}
+	m.announced, m.changed = announced, time.Now()
 	if m.backend != nil {
-		m.backend(lacks)
+		m.backend(announced)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -95,6 +96,19 @@ func TestWhatIsNoLack(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The list for the other nodes is limited, so such a job could move jobs with nodes to different owners.
+func TestLackOfAJobWithoutNodesIsNotAnnounced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		job := newJob()
+		job.Nodes = nil
+		job.Retry = jobspec.Retry{Maximum: 1, Elsewhere: true}
+		m, results := newMonitor(t, func(run.Spec) string { return "missing" })
+		m.Apply([]*jobspec.Job{job})
+		assert.True(t, m.Lacks("j"), "the node should know that it cannot take over a retry")
+		assert.Empty(t, results, "results for the other nodes")
+	})
 }
 
 func TestCheckThatHangsBlocksNoReload(t *testing.T) {

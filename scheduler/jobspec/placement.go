@@ -49,6 +49,9 @@ func (j *Job) RetriesElsewhere() bool {
 	return j.Retry.Elsewhere && j.Retry.Maximum != 0 && j.ClusterPolicy != election.EveryNode
 }
 
+// TakesRetriesHere reports whether this node may take over the job's retries from other nodes.
+func (j *Job) TakesRetriesHere() bool { return j.RetriesElsewhere() && j.Enabled && !j.Excluded }
+
 // Alternates returns the nodes that may take over a retry of the job, in the order of their rank. The view may be nil.
 func (j *Job) Alternates(v *election.View) []string { return j.pool(v).Alternates(j.Name) }
 
