@@ -33,7 +33,7 @@ func readCluster(d *decoder, s *node) *Cluster {
 	r.nodeName()
 	r.tags()
 	if c.Backend != backendGossip && c.Distribution == election.Spread {
-		r.fail(s.get("distribution").pos, "cluster.distribution", "distribution spread needs the gossip backend: with a lease backend, only the node that holds the lease runs Leader jobs",
+		r.fail(s.get("distribution").pos, "cluster.distribution", "distribution spread needs the gossip backend: a lease backend always has a leader",
 			"remove the key, and set distribution: spread for the jobs or in defaults instead")
 	}
 	for _, block := range []string{backendEtcd, backendKubernetes, backendConsul} {

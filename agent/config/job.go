@@ -52,6 +52,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 	b.local()
 	b.splay()
 	b.nodes()
+	b.notePoolKeys()
 	b.excludeFromWorker()
 	b.excludeAllButOne()
 	b.environment()
