@@ -46,6 +46,8 @@ type Cluster struct {
 	// Agreeing counts the nodes in mutual agreement, including this one. Quorum is based on this count,
 	// which is not the number of peers with status agreed.
 	Agreeing int `json:"agreeing,omitempty"`
+	// OwnedJobs counts the enabled Leader and PreferLeader jobs that each node owns. It omits the nodes that own none.
+	OwnedJobs map[string]int `json:"owned_jobs,omitempty"`
 	// Drained lists the nodes that are out of service, whatever the backend.
 	Drained []Drain `json:"drained,omitempty"`
 	// Certificates lists the certificates that this node uses, on any backend.

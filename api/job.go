@@ -55,8 +55,8 @@ type Job struct {
 	// ClusterPolicy is absent unless leader election is configured.
 	ClusterPolicy string `json:"clusterPolicy,omitempty"`
 	// ClusterOwner is the node that owns the job, or null (empty) if the job currently has no owner. It is
-	// present only if the backend is running and chooses an owner per job, because the distribution is spread
-	// or Nodes is set.
+	// present only if the backend is running and chooses an owner per job, because the distribution of the
+	// cluster or of the job is spread, or Nodes is set.
 	ClusterOwner *NullString `json:"clusterOwner,omitempty"`
 	// Nodes lists the names and tags of the nodes on which the job may run. A leading "!" excludes nodes. The
 	// field is absent if the job has no such restriction.

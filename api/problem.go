@@ -17,7 +17,8 @@ type OpenProblem struct {
 	// Code names the cause for programs. Later versions may add codes.
 	Code string `json:"code"`
 	Job  string `json:"job,omitempty"` // absent for KindTrouble
-	// Jobs lists the jobs that the problem blocks: the steps after Job, or the jobs of a missing host.
+	// Jobs lists the jobs that the problem blocks: the steps after Job, or the jobs of a missing host. With CodeFailsOnHost,
+	// it lists the jobs that fail on Node.
 	Jobs  []string `json:"jobs,omitempty"`
 	Node  string   `json:"node,omitempty"` // the affected node, if the problem concerns a single node
 	Since Instant  `json:"since,omitzero"` // absent if no record shows it

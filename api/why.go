@@ -31,6 +31,9 @@ type Why struct {
 	Missed []Missed `json:"missed"`
 	// Runs are the recorded runs, oldest first.
 	Runs []Run `json:"runs"`
+	// Placements says why a retry has moved to a different node, or has not moved despite retry.elsewhere. Its keys are the
+	// IDs of entries in Runs and Running.
+	Placements map[string]string `json:"placements,omitempty"`
 	// RecordsFrom is set if there are no Runs, and the node may lack records from before that instant.
 	RecordsFrom Instant `json:"records_from,omitzero"`
 	// FailsSince is the applied version that changed the job between its last success and the failure that

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -32,6 +34,8 @@ they differ, any problems, and how to fix them.
 In a cluster that was made by "cluster init", ROLE is voter, worker or confined
 (a confined worker). Only voters count toward the quorum.
 
+OWNS counts the Leader and PreferLeader jobs that each node is to run.
+
 CLOCK shows how far a node's clock is ahead. Leader jobs need clocks within 2
 seconds of each other. A quorum needs agreement in both directions, so read the
 Quorum line instead of counting rows.
@@ -45,6 +49,7 @@ configured cluster is not running, 2 invalid usage.`)
 			Enabled: cluster.Enabled, Error: cluster.Error, Backend: cluster.Backend, Node: cluster.NodeName,
 			ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Quorate: cluster.Quorate,
 			Leader: cluster.Leader, Members: members(&cluster), Drained: cluster.Drained, Advice: advice(&cluster),
+			OwnedJobs: cluster.OwnedJobs,
 		}
 		if slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSyncing || p.Status == api.PeerDrifted }) ||
 			slices.ContainsFunc(cluster.Roster, func(m api.RosterMember) bool { return m.JobSetID != "" && m.JobSetID != cluster.JobSetID }) {
@@ -60,8 +65,9 @@ configured cluster is not running, 2 invalid usage.`)
 		return cmp.Or(c.show(result, err, func() {
 			if !clusterOff(c.Env, &cluster) {
 				printHeadline(c.Env, &cluster)
-				header := []string{"HOST", "NODE", "STATUS", "ROLE", "VERSION", "JOB SET", "LAST SEEN", "CLOCK", "TAGS", "LAST ERROR"}
-				table(c.Stdout, header, each(result.Members, func(m member) []string { return memberRow(m, c.Now()) }), "ROLE", "VERSION", "TAGS")
+				header := []string{"HOST", "NODE", "STATUS", "ROLE", "VERSION", "JOB SET", "LAST SEEN", "CLOCK", "OWNS", "TAGS", "LAST ERROR"}
+				rows := each(result.Members, func(m member) []string { return memberRow(m, cluster.OwnedJobs, c.Now()) })
+				table(c.Stdout, header, rows, "ROLE", "VERSION", "OWNS", "TAGS")
 				printDifferences(c.Env, result.Differences)
 				advise(c.Env, result.Advice)
 			}
@@ -103,6 +109,7 @@ type membership struct {
 	Quorate     bool           `json:"quorate"`
 	Leader      api.NullString `json:"leader"`
 	Members     []member       `json:"members"`
+	OwnedJobs   map[string]int `json:"owned_jobs,omitempty"` // by node name
 	Drained     []api.Drain    `json:"drained,omitempty"`
 	Advice      []string       `json:"advice,omitempty"` // what is wrong, and what to do
 
@@ -153,7 +160,7 @@ func members(cluster *api.Cluster) []member {
 	return list
 }
 
-func memberRow(m member, now time.Time) []string {
+func memberRow(m member, ownedJobs map[string]int, now time.Time) []string {
 	switch {
 	case m.Stopping && m.Status == api.PeerUnreachable:
 		m.Status += ", was stopped"
@@ -169,7 +176,8 @@ func memberRow(m member, now time.Time) []string {
 	if m.Host == "" {
 		host, seen = "(asked)", "now"
 	}
-	return []string{host, string(m.Node), m.Status, m.Role, m.Version, jobSet, seen, clockText(m.Clock), strings.Join(m.Tags, ","), string(m.LastError)}
+	owns := textIf(len(ownedJobs) > 0, strconv.Itoa(ownedJobs[string(m.Node)]))
+	return []string{host, string(m.Node), m.Status, m.Role, m.Version, jobSet, seen, clockText(m.Clock), owns, strings.Join(m.Tags, ","), string(m.LastError)}
 }
 
 // printDifferences lists the jobs in which nodes differ from the connected one.
@@ -200,11 +208,20 @@ func clockText(c *api.Clock) string {
 	return fmt.Sprintf("%+.3fs", c.Ahead) + textIf(c.Within >= 0.001, fmt.Sprintf(" ±%.3fs", c.Within))
 }
 
+// ownersText says how many jobs each node owns, as in "a (2 jobs), b (1 job)".
+func ownersText(ownedJobs map[string]int) string {
+	nodes := slices.Sorted(maps.Keys(ownedJobs))
+	return strings.Join(each(nodes, func(node string) string { return node + " (" + count(ownedJobs[node], "job") + ")" }), ", ")
+}
+
 func printHeadline(e Env, cluster *api.Cluster) {
 	rows := [][2]string{
 		{"Asked", cluster.NodeName + ", backend " + cluster.Backend},
 		{"Quorum", quorumText(cluster)},
 		{"Leader", leaderText(cluster)},
+	}
+	if cluster.Lease != nil && len(cluster.OwnedJobs) > 0 { // The table lacks the other nodes.
+		rows = append(rows, [2]string{"Owners", ownersText(cluster.OwnedJobs)})
 	}
 	for _, d := range cluster.Drained {
 		rows = append(rows, [2]string{"Drained", drainText(cluster, d)})
@@ -218,5 +235,5 @@ func printHeadline(e Env, cluster *api.Cluster) {
 		}
 	}
 	pairs(e.Stdout, rows)
-	e.printf("%s\n", textIf(cluster.Lease != nil, "\nA lease backend shows only the leader, not the other nodes.\n"))
+	e.printf("%s\n", textIf(cluster.Lease != nil, "\nA lease backend has no list of the other nodes.\n"))
 }

@@ -43,6 +43,7 @@ func troubled() api.Cluster {
 func spread() api.Cluster {
 	c := threeNodes()
 	c.Distribution, c.Leader, c.IsLeader = api.Spread, "", false
+	c.OwnedJobs = map[string]int{"yacron-a": 2, "yacron-c": 1}
 	return c
 }
 
@@ -51,6 +52,7 @@ func byLease() api.Cluster {
 	c.Backend, c.ClusterSize, c.Quorum, c.Agreeing, c.Peers = "etcd", 1, 1, 0, nil
 	c.Leader, c.IsLeader = "yacron-b", false
 	c.Lease = &api.Lease{Identity: "yacron-a", Holder: "yacron-b"}
+	c.OwnedJobs = map[string]int{"yacron-b": 2, "yacron-c": 1}
 	return c
 }
 

@@ -93,6 +93,9 @@ func TestStatusOfNodesAndClusters(t *testing.T) {
 			a.node.Certificates = []api.Certificate{{Use: "cluster_ca", Expires: api.At(noon.Add(72 * time.Hour))}}
 		}},
 		{"an unstable network", func(a *agentAnswers) { a.addProblem(api.CodeUnstableNetwork, "yacron-b", "yacron-b keeps timing out.") }},
+		{"jobs that fail on one host", func(a *agentAnswers) {
+			a.problems = append(a.problems, health.FailingHostTroubles(map[string][]string{"yacron-b": {"export", "backup"}})[0].OpenProblem)
+		}},
 	} {
 		a := agentAnswers{cluster: threeNodes(), node: api.Node{Name: "yacron-a"}}
 		c.change(&a)

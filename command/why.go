@@ -67,7 +67,8 @@ func factsOf(why *api.Why, now time.Time) (facts []fact) {
 	}
 	attempt := func(n int) string { return textIf(n > 1, fmt.Sprint(" (attempt ", n, ")")) }
 	for _, r := range why.Runs {
-		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), r.Outcome + attempt(r.Attempt), r.Node, reasonText(&r)})
+		reason := join("; ", reasonText(&r), why.Placements[r.ID])
+		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), r.Outcome + attempt(r.Attempt), r.Node, reason})
 	}
 	ahead := func(f fact) bool { return f.at.Sub(now) > time.Minute }
 	for i := len(facts) - 2; i >= 0; i-- { // a run stays before its repair, even if its end was noticed later
@@ -82,7 +83,7 @@ func factsOf(why *api.Why, now time.Time) (facts []fact) {
 	var running []fact
 	for _, r := range why.Running {
 		f := fact{r.StartedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), "running" + attempt(r.Attempt), r.Node,
-			"since " + instantText(r.StartedAt) + textIf(r.Unreachable, unreachableText)}
+			"since " + instantText(r.StartedAt) + textIf(r.Unreachable, unreachableText) + prefixed("; ", why.Placements[r.ID])}
 		if r.Unreachable {
 			facts = append(facts, f)
 		} else {

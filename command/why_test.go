@@ -117,6 +117,16 @@ func TestWhyFitsAScreen(t *testing.T) {
 	assert.Regexp(t, `-verbose lists 46 more\.\n$`, r.out, "last line")
 }
 
+func TestWhySaysWhyAnAttemptHasMoved(t *testing.T) {
+	why := api.Why{
+		Runs:       []api.Run{{ID: "ended", Outcome: api.OutcomeFailure, Firing: api.At(noon), Node: "b", Attempt: 2, Cause: "timed out"}},
+		Running:    []api.RunningRun{{ID: "running", Firing: api.At(noon), StartedAt: api.At(noon), Node: "c", Attempt: 3}},
+		Placements: map[string]string{"ended": "moved from a", "running": "moved from b"},
+	}
+	r := run(t, nil, "why", "backup", "-address", serve(t, map[string]any{"/jobs/backup/why": why}))
+	r.expect(t, exitOK, []string{"timed out; moved from a", "on c: since 2026-03-01 12:00:00Z; moved from b"}, nil)
+}
+
 // A follower has one decision for all firings that it has left to the leader.
 func TestWhyOnAFollower(t *testing.T) {
 	why := someReasons()

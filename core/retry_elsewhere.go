@@ -11,8 +11,8 @@ const (
 	alternateStep Time = 500
 	// failedWait is how long a node that has failed in the round leaves a due retry to the nodes that have not.
 	failedWait Time = 3000
-	// ownerWait is how long the owner leaves a due retry to the other nodes.
-	ownerWait Time = 5000
+	// OwnerWait is how long the owner leaves a due retry to the other nodes.
+	OwnerWait Time = 5000
 )
 
 // Alternates lists the nodes that may take over a job's retry, in the order of their rank.
@@ -66,11 +66,11 @@ func (p *planner) retryDelayHere(r *Round, w *Work) (delay Time, ok bool) {
 		if len(fresh) > 0 {
 			delay += failedWait
 		}
-		if delay < ownerWait {
+		if delay < OwnerWait {
 			return delay, true
 		}
 	}
-	return ownerWait, p.owns(w.Job)
+	return OwnerWait, p.owns(w.Job)
 }
 
 // retryDue returns when a retry is due, which is after any pause that has held it back.

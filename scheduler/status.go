@@ -66,6 +66,20 @@ func (d *Dispatcher) Jobs() []JobStatus {
 	return jobs
 }
 
+// OwnedJobs counts the enabled Leader and PreferLeader jobs by their owners. It counts only the jobs that pass the filter.
+func (d *Dispatcher) OwnedJobs(filter func(job string) bool) map[string]int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	counts := make(map[string]int)
+	for _, e := range d.plan.jobs {
+		runsCommand := !e.job.SwitchedOff() && !e.job.Approval
+		if owner := e.owner.Owner; owner != "" && runsCommand && filter(e.name) {
+			counts[owner]++
+		}
+	}
+	return counts
+}
+
 // Job returns one job.
 func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 	d.mu.Lock()

@@ -16,12 +16,14 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // clusterRoutes show the cluster and drain its nodes.
 type clusterRoutes struct {
 	local        localNode
+	dispatcher   *scheduler.Dispatcher
 	drains       *drain.List
 	history      inspect.History
 	peers        *peer.Client
@@ -39,6 +41,7 @@ func (h *clusterRoutes) cluster(w response, r *http.Request) error {
 		h.addDriftAge(c.Peers)
 		h.local.MarkAway(c.Peers)
 		c.Drained = h.apiDrains(r)
+		c.OwnedJobs = h.dispatcher.OwnedJobs(tokenOf(r).sees)
 		inspect.AddRoster(&c, h.local.Members.Status())
 		if loaded := h.loaded(); loaded.Failure != nil {
 			c.Troubles = append(c.Troubles, "the last reload failed, and "+health.AfterFailedReload(loaded.SettingsLoaded)+": run yacron2 reload to see the errors")

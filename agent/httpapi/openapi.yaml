@@ -2078,7 +2078,7 @@ components:
         kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, trouble]}
         code: {type: string, description: "The cause, for programs. Later versions may add codes."}
         job: {type: string, description: Absent for a trouble.}
-        jobs: {type: array, description: "The steps after the job, or the jobs of a missing host.", items: {type: string}}
+        jobs: {type: array, description: "The steps after the job, or the affected jobs of a host.", items: {type: string}}
         node: {type: string}
         since: {$ref: "#/components/schemas/Instant"}
         cause: {type: string}
@@ -2594,6 +2594,10 @@ components:
         retry: {$ref: "#/components/schemas/PendingRetry"}
         health: {$ref: "#/components/schemas/JobHealth"}
         records_from: {$ref: "#/components/schemas/Instant"}
+        placements:
+          type: object
+          description: By run ID, why a retry has moved to a different node, or has not moved despite `retry.elsewhere`.
+          additionalProperties: {type: string}
         fails_since:
           type: object
           description: The applied version that has changed the job after its last success, and before its first failure.
@@ -2774,6 +2778,10 @@ components:
         stopping: {type: boolean}
         tags: {type: array, minItems: 1, description: cluster.tags of this node., items: {type: string}}
         agreeing: {type: integer, description: "Nodes in mutual agreement, this one included."}
+        owned_jobs:
+          type: object
+          description: The number of enabled Leader and PreferLeader jobs of each node that owns any.
+          additionalProperties: {type: integer, minimum: 1}
         certificates:
           type: array
           description: When the certificates that this node uses expire. Absent if it uses none.

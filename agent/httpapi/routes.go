@@ -19,7 +19,10 @@ func routes(c Config) router {
 	silences := &silenceRoutes{local: local, catalog: known, peers: c.Peers, actions: actions, now: c.Clock.Now, durable: c.Durable}
 	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
 	records := &archiveRoutes{local: local, archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger, scans: newThrottle()}
-	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
+	cluster := &clusterRoutes{
+		local: local, dispatcher: d, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions,
+		certificates: c.Certificates, loaded: c.Loaded,
+	}
 	members := &memberRoutes{local: local, depart: c.Leave, actions: actions, ready: c.Ready, reload: c.Reload}
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
 	node := &nodeRoutes{dispatcher: d, inspector: c.Inspector, answers: answers, local: local, ready: c.Ready, contact: c.Contact, scrape: c.Metrics, log: c.Logger}

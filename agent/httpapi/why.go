@@ -49,6 +49,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 			why.RecordsFrom = h.catalog.RecordsFrom(j.Name)
 		}
 		why.FailsSince = h.failsSince(r, j, why.Runs)
+		why.Placements = placements(&why, j)
 		return w.json(why)
 	}
 
@@ -75,6 +76,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		why.Decisions = []api.Decision{apiDecision(scheduler.Decided{First: at, Firing: at, At: at, Count: 1,
 			Trigger: scheduler.TriggerSchedule, Outcome: scheduler.DecidedSkipped, Code: codeExcept, Reason: exceptReason(j, at)})}
 	}
+	why.Placements = placements(&why, j)
 	return w.json(why)
 }
 

@@ -98,7 +98,11 @@ func secondsToNextStart(j *scheduler.JobStatus, now time.Time) *float64 {
 
 // clusterOwner returns the node that owns a job under spread or among certain nodes, nil otherwise.
 func clusterOwner(j *jobspec.Job, view *election.View) *api.NullString {
-	if view == nil || j.ClusterPolicy == election.EveryNode || view.Distribution() != election.Spread && len(j.Nodes) == 0 {
+	if view == nil || j.ClusterPolicy == election.EveryNode {
+		return nil
+	}
+	spreads := view.Distribution() == election.Spread || j.Spreads(view.Lease() != nil)
+	if !spreads && len(j.Nodes) == 0 {
 		return nil
 	}
 	return new(api.NullString(j.Decide(true, view).Owner))

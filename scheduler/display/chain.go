@@ -90,6 +90,8 @@ type Job struct {
 	Queues   bool // its firings can wait beyond their deadline
 	Polls    bool
 	Uses     []history.Limit
+	// RetriesElsewhere says that its retries are first left to other nodes.
+	RetriesElsewhere bool
 
 	// Owner says which node runs it. MayGrant says that this one does, and can use its state.
 	Owner    election.Decision

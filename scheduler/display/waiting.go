@@ -173,10 +173,18 @@ func (c *Chain) obstacle(j *Job, w *core.Work) string {
 		return "it needs values from " + strings.Join(j.AwaitedRecords, ", ") + ", and the record of that run has not arrived; it fails after ten minutes"
 	case j.AwaitsHistory:
 		return "waiting for the history of other nodes"
+	case c.isLeftToOtherNodes(j, w):
+		return "it waits for a different node to start it"
 	case c.Shared && !c.InFallback:
 		return c.obstacleInCluster(j)
 	}
 	return ""
+}
+
+// isLeftToOtherNodes reports whether w is a retry that the job's owner does not start yet. w may be nil.
+func (c *Chain) isLeftToOtherNodes(j *Job, w *core.Work) bool {
+	mayMove := c.Shared && !c.InFallback && j.RetriesElsewhere && w != nil && w.IsWaitingRetry()
+	return mayMove && core.TimeOf(c.Node.Now) < w.NotBefore+core.OwnerWait
 }
 
 func (c *Chain) obstacleInOtherRound(j *Job, w *core.Work) string {
