@@ -146,7 +146,7 @@ func TestSpreadOwners(t *testing.T) {
 		p.SeeText(row("everywhere"), ranOn)
 	}
 	p.Press("2")
-	p.SeeText(panel, "spread", "owns")
+	p.SeeText(panel, "spread", "owns", "Owns")
 }
 
 // Each job is listed once, with its newest run on any node.

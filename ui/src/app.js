@@ -10,7 +10,7 @@ import './job-page/job-why.js';
 import './output/log-view.js';
 import * as actions from './actions/actions.js';
 import { jobAddress, segments } from './routing/fragments.js';
-import { openSandbox } from './schedule/sandbox.js';
+import { toast } from './widgets/toasts.js';
 import { button, find, h, replace } from './lib/dom.js';
 import { HeaderBar } from './shell/header-bar.js';
 import { openHelp } from './shell/shortcuts-dialog.js';
@@ -87,6 +87,14 @@ function route() {
   show(Object.hasOwn(views, what) && what !== 'job' ? what : 'jobs');
   // Shortcuts use pushState, which fires no hashchange.
   document.dispatchEvent(new Event('route'));
+}
+
+/** Loads the schedule sandbox, and opens it. @param {() => void} closed */
+function openSandbox(closed) {
+  import('./on-demand.js').then(
+    (loaded) => loaded.openSandbox(closed),
+    () => toast('The sandbox could not be loaded. The agent may be down, or it may have been upgraded.', 'bad'),
+  );
 }
 
 /** Creates the element of a view, and loads its code if necessary. @param {string} tag */

@@ -13,3 +13,5 @@ import './actions/maintenance-page.js';
 import './runs/runs-page.js';
 import './actions/start-page.js';
 import './schedule/upcoming-page.js';
+
+export { openSandbox } from './schedule/sandbox.js';

@@ -655,6 +655,7 @@
  * @property {PendingRetry} [retry]
  * @property {JobHealth} [health]
  * @property {Instant} [records_from]
+ * @property {Record<string, string>} [placements]
  * @property {{version: number, time: Instant, changed: Array<string>, key?: string, signer?: string, note?: string}} [fails_since]
  * @property {{action: string, code: string, reason: string, owner: StringOrNull}} [now]
  * @property {Array<Decision>} decisions
@@ -859,6 +860,7 @@
  * @property {boolean} [stopping]
  * @property {Array<string>} [tags]
  * @property {number} [agreeing]
+ * @property {Record<string, number>} [owned_jobs]
  * @property {Array<Certificate>} [certificates]
  * @property {Drained} [drained]
  * @property {Array<string>} [troubles]

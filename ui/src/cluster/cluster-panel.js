@@ -8,7 +8,7 @@ import * as format from '../lib/format.js';
 import { leaseGraph, membersGraph } from './members-graph.js';
 import { remaining, role, roleOf, standbys, statuses } from './members.js';
 import './node-differences.js';
-import { hasBanner, heldUp, stopsCluster, unhealthyPeers } from '../health/node-problems.js';
+import { hasBanner, heldUp, isWarning, stopsCluster, unhealthyPeers } from '../health/node-problems.js';
 import { askSilence } from '../actions/silences.js';
 import { store } from '../state/store.js';
 import { agreement } from '../health/summary.js';
@@ -81,9 +81,9 @@ class ClusterPanel extends HTMLElement {
       );
       return;
     }
-    const owned = cluster.distribution === 'spread' ? owners() : null;
+    const owned = cluster.owned_jobs ? new Map(Object.entries(cluster.owned_jobs)) : null;
     // #tick updates the time-dependent fields in place, to avoid flicker.
-    const key = JSON.stringify([cluster, owned && [...owned]], (name, value) =>
+    const key = JSON.stringify(cluster, (name, value) =>
       name === 'last_seen' || name === 'ahead' || name === 'within' || name === 'expiry' ? undefined : value,
     );
     if (key !== this.#drawn) {
@@ -108,7 +108,7 @@ class ClusterPanel extends HTMLElement {
           'div',
           { class: 'details' },
           ...notes(cluster).map(([text, kind]) => h('p', { class: `remark ${kind}`, text })),
-          cluster.lease ? leaseTable(cluster) : peerTable(cluster, owned),
+          cluster.lease ? leaseTable(cluster, owned) : peerTable(cluster, owned),
           certificates(cluster),
         ),
       );
@@ -155,14 +155,15 @@ const jobsLink = (name) =>
   h('a', { href: `?node=${encodeURIComponent(name)}#jobs`, title: 'Show its jobs' }, isolated(name));
 
 /** @param {OpenProblem} problem */
-function problemRemark({ node, cause, jobs, repair, silenced }) {
+function problemRemark({ code, node, cause, jobs, repair, silenced }) {
+  const warning = isWarning({ code });
   const place = node ? jobsLink(node) : 'Cluster';
   return h(
     'div',
-    { class: silenced ? 'remark' : 'remark bad' },
+    { class: silenced || warning ? 'remark' : 'remark bad' },
     h('strong', {}, node === store.node ? 'On this node' : place),
     silenced ? ' (silenced): ' : ': ',
-    isolated(cause.replace(/[^.?]$/, '$&.') + heldUp(jobs)),
+    isolated(cause.replace(/[^.?]$/, '$&.') + (warning ? '' : heldUp(jobs))),
     repair && h('p', { class: 'dim' }, isolated(repair)),
     node &&
       !silenced &&
@@ -172,18 +173,6 @@ function problemRemark({ node, cause, jobs, repair, silenced }) {
         button('Silence', () => askSilence('', node), { class: 'small' }),
       ),
   );
-}
-
-/** How many jobs each node owns. */
-function owners() {
-  /** @type {Map<string, number>} */
-  const n = new Map();
-  for (const { job } of store.entries.values()) {
-    if (job.clusterOwner) {
-      n.set(job.clusterOwner, (n.get(job.clusterOwner) ?? 0) + 1);
-    }
-  }
-  return n;
 }
 
 /**
@@ -353,7 +342,7 @@ function peerRow(peer, cluster, owned, skews, certs) {
       peer.impaired ? h('span', { class: 'chip is-warning' }, 'disk failing') : null,
     ),
     h('td', { class: 'tight' }, isolated(peer.host, 'mono')),
-    owned ? h('td', { class: 'tight' }, String(owned.get(peer.node_name ?? '') ?? '–')) : null,
+    owned ? h('td', { class: 'tight' }, String(owned.get(peer.node_name ?? '') ?? 0)) : null,
     h(
       'td',
       { class: `${peer.away ? 'dim' : kind} roomy`, title: words },
@@ -427,9 +416,13 @@ function certificates(cluster) {
       );
 }
 
-/** @param {Cluster} cluster */
-function leaseTable(cluster) {
-  const lease = Object.entries(cluster.lease ?? {}).filter(([, value]) => value !== null);
+/**
+ * @param {Cluster} cluster
+ * @param {Map<string, number>|null} owned
+ */
+function leaseTable(cluster, owned) {
+  const owners = owned && [...owned].map(([name, jobs]) => `${name} owns ${jobs}`).join(', ');
+  const lease = Object.entries({ ...cluster.lease, jobs: owners }).filter(([, value]) => value !== null);
   return h(
     'dl',
     { class: 'pairs' },

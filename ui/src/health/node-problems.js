@@ -4,7 +4,7 @@
 import { listed } from '../lib/format.js';
 import { standbys, statuses } from '../cluster/members.js';
 
-/** @typedef {{name: string, text: string, detail: string}} TroubledNode */
+/** @typedef {{name: string, text: string, detail: string, warning: boolean}} TroubledNode */
 
 // On the node that serves the page, these problems have banners.
 const bannerCodes = ['reload-failed', 'not-in-effect', 'undelivered'];
@@ -38,6 +38,9 @@ export function hasBanner({ code, node }, cluster) {
   return here && bannerCodes.includes(code);
 }
 
+/** Whether a problem stops no job, so that "yacron2 status" only notes it. @param {{code: string}} problem */
+export const isWarning = ({ code }) => code === 'fails-on-host' || code === 'unstable-network';
+
 /** @param {string[]} [jobs] */
 export const heldUp = (jobs) => (jobs ? ` This blocks ${listed(jobs)}.` : '');
 
@@ -52,7 +55,8 @@ export function troubledNodes(cluster, problems) {
   /** @type {Map<string, TroubledNode>} */
   const nodes = new Map();
   const missing = problems.filter(isMissing);
-  for (const problem of [...missing, ...problems]) {
+  const faults = problems.filter((problem) => !isWarning(problem));
+  for (const problem of [...missing, ...faults, ...problems]) {
     const { node: name = '', cause, jobs } = problem;
     if (nodes.has(name) || hasBanner(problem, cluster)) {
       continue;
@@ -61,7 +65,9 @@ export function troubledNodes(cluster, problems) {
     const [state, detail] = isMissing(problem)
       ? [statuses[peer?.status ?? 'unreachable'].words, peer?.last_error ?? '']
       : ['has a problem', cause];
-    nodes.set(name, { name, text: `The ${name ? 'node' : 'cluster'} ${state}.${heldUp(jobs)}`, detail });
+    const warning = isWarning(problem);
+    const text = `The ${name ? 'node' : 'cluster'} ${state}.${warning ? '' : heldUp(jobs)}`;
+    nodes.set(name, { name, text, detail, warning });
   }
   return [...nodes.values()];
 }

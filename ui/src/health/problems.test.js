@@ -109,6 +109,21 @@ test('a lease has no peers, but its nodes have problems', () => {
   );
 });
 
+test('a host whose jobs succeed elsewhere is only a warning, and hides no fault of that host', () => {
+  const nodes = troubledNodes({ enabled: true, node_name: 'here', peers: [] }, [
+    { code: 'fails-on-host', node: 'web1', jobs: ['a'] },
+    { code: 'fails-on-host', node: 'web2', jobs: ['b'] },
+    { code: 'disk', node: 'web2' },
+  ]);
+  assert.deepEqual(
+    nodes.map(({ name, text, warning }) => [name, text, warning]),
+    [
+      ['web2', 'The node has a problem.', false],
+      ['web1', 'The node has a problem.', true],
+    ],
+  );
+});
+
 test('a slow or waiting job needs attention only if the agent says so', () => {
   const history = [1, 2, 3].map(() => ({ outcome: 'success', duration: 1 }));
   const hanging = { running: true, history, running_on: [{ started_at: '2026-10-01T00:00:00Z' }] };

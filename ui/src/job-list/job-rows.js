@@ -171,7 +171,7 @@ export class NodeRow {
   draw({ node }) {
     if (node) {
       redraw(this.element, node, () => [
-        h('span', { class: 'sign' }, mark('failed')),
+        h('span', { class: 'sign' }, node.warning ? mark('lost', true) : mark('failed')),
         h('a', { class: 'name', href: '#nodes' }, isolated(node.name || 'Cluster')),
         h('p', { class: 'what' }, isolated(node.text, 'text'), node.detail && h('code', {}, isolated(node.detail))),
       ]);

@@ -30,8 +30,11 @@ export const leftToOthers = ['not-leader', 'not-owner', 'excluded'];
  * @param {boolean} perNode each node runs every firing, so the record of one node says nothing about another
  * @returns {FiringResult[]}
  */
-export function firingResults({ node: here, runs, running = [], missed, decisions }, perNode) {
+export function firingResults({ node: here, runs, running = [], missed, decisions, placements = {} }, perNode) {
   const results = [...missed.map(ofMissed), ...runs.map(ofRun), ...running.map(ofRunning)];
+  for (const result of results) {
+    result.reason = [result.reason, placements[result.run ?? '']].filter(Boolean).join('; ');
+  }
   /** @type {{firing?: string|null, node?: string}[]} */
   const records = [...missed, ...runs, ...running];
   const all = decisions.map((decision) => ({ ...decision, node: decision.node ?? here }));

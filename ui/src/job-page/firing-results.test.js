@@ -15,6 +15,12 @@ const skips = (first, last, code, more) => ({
 });
 const leftToOwner = skips(1, 2, 'not-owner', { owner: 'db1' });
 
+test('a retry says why it has moved', () => {
+  const runs = [{ ...failure(1), run_id: 'second', attempt: 2, cause: 'timed out' }];
+  const why = { node: 'a', runs, missed: [], decisions: [], placements: { second: 'moved from a' } };
+  assert.equal(firingResults(why, false)[0].reason, 'timed out; moved from a');
+});
+
 const cases = [
   [
     'runs replace the skips of this node',
