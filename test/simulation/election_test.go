@@ -115,6 +115,11 @@ func (a *agent) modelRoles(heard []*node) map[string]core.Role {
 			roles[name] = core.Recorder
 		}
 	}
+	if a.pools && decides {
+		a.addPoolRoles(a.leaseView(agreeing), roles)
+	} else {
+		a.addPoolRoles(nil, roles)
+	}
 	return roles
 }
 

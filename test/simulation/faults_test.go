@@ -27,6 +27,7 @@ type scenario struct {
 	unready  bool     // nodes lose and regain what the pinned jobs need
 	rolling  bool     // one node after the other restarts without its disk
 	regroups bool     // each reload gives all jobs other states, also while nodes are frozen or cut off
+	pools    bool     // some jobs are spread, or are retried elsewhere
 	mixed    bool     // the settings of the jobs are random
 	quiet    bool     // nothing else goes wrong, and all must run on time throughout
 
@@ -85,7 +86,8 @@ var scenarios = append(withVariants([]scenario{
 	{name: "store, mixed jobs, regrouped", store: shared, size: 3, mixed: true, regroups: true},
 	{name: "single, records, splay", store: local, size: 1, records: true, splay: 700},
 	{name: "store, records, down during retries", store: shared, size: 2, records: true, only: (*world).interruptRetries},
-}), slices.Concat(workerScenarios, readinessScenarios, confinedScenarios, valueScenarios, delayScenarios, []scenario{halfConnectedScenario})...)
+}), slices.Concat(poolScenarios, workerScenarios, readinessScenarios, confinedScenarios, valueScenarios, delayScenarios,
+	[]scenario{halfConnectedScenario})...)
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
 func withVariants(list []scenario) []scenario {

@@ -49,6 +49,7 @@ type job struct {
 	lasts        Time
 	fails        int  // one run in so many fails; 0: none
 	pinned       bool // only one node may run it
+	spreads      bool // it has distribution: spread
 	preferLeader bool
 	second       bool // only the second edition has it
 

@@ -76,6 +76,9 @@ var mutants = []mutant{
 	{"fenceExemption", "return 0", "gossip, disks lost during the wait"},
 	{"acceptRecordedEnd", "return", halfConnectedScenario.name},
 	{"isOf", "return true", halfConnectedScenario.name},
+	{"waitsForOtherNodes", "return false", "quiet, pool, drains"},
+	{"retryQueue", "return p.in.Alternates[w.Job].Nodes, nil", "store, pool, a node stays cut off"},
+	{"mayTakeRetry", "return false", "gossip, pool, links stay cut"},
 
 	// The loop.
 	{"backOff", "if t := l.chains[key]; t != nil && t.decision != nil { l.act(t) }", "store"},

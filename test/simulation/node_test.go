@@ -73,6 +73,7 @@ type agent struct {
 	fallbacks             map[string]core.Fallback
 	memory                map[string][]byte // the states of the lane Alone
 
+	alternates map[string][]string // by job
 	incomplete []publishedOutcome
 	merged     [machines]Time // when it last fetched the history of each node
 }
@@ -105,8 +106,6 @@ func (a *agent) Presence(h core.Holder) core.Presence {
 }
 
 // Holders returns the journals of all nodes. The agent learns of them from the history.
-func (a *agent) Alternates(string) core.Alternates { return core.Alternates{} }
-
 func (a *agent) Holders(Time) (holders []core.Holder) {
 	for _, n := range a.nodes {
 		if n.disk != nil && a.store == gossip && !n.isConfined() {
@@ -344,6 +343,8 @@ func (a *agent) start(e core.Start) {
 		lasts = 10
 	} else if j.fails > 0 && a.oneIn(j.fails) {
 		result, p.noRetry = core.Failed, a.records && a.oneIn(5)
+	} else if a.isSickFor(j) {
+		result = core.Failed
 	}
 	a.after(lasts, nil, func() { p.end(result) })
 }

@@ -94,6 +94,7 @@ func (w *world) finish() {
 	w.finishPreferred()
 	w.finishDelayed()
 	w.finishHistories()
+	w.finishPools()
 	slices.SortFunc(w.processes, func(a, b *process) int {
 		return cmp.Or(cmp.Compare(a.plan.order, b.plan.order), cmp.Compare(a.Token, b.Token))
 	})

@@ -75,6 +75,7 @@ func (a *agent) electedRoles() map[string]core.Role {
 			roles[name] = core.Recorder
 		}
 	}
+	a.addPoolRoles(view, roles)
 	return roles
 }
 

@@ -86,10 +86,13 @@ func simulate(s scenario, seed uint64) *world {
 	if s.confined > 0 {
 		w.jobSet = w.withTagged()
 	}
+	if s.pools {
+		w.jobSet = w.withPools(s.confined > 0)
+	}
 	if s.regroups {
 		w.jobSet = w.regrouped()
 	}
-	if s.records && s.store != local && !s.regroups && !s.ahead && !s.clocks {
+	if s.records && s.store != local && !s.regroups && !s.ahead && !s.clocks && !s.pools {
 		w.jobSet = w.withPreferred(s.delays)
 	}
 	var members []string
