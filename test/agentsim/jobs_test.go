@@ -29,6 +29,22 @@ func retries(n, delay int) object {
 	return object{"retry": object{"maximumRetries": n, "initialDelay": delay, "maximumDelay": delay}}
 }
 
+func retriesElsewhere(n, delay int) object {
+	onFailure := retries(n, delay)
+	onFailure["retry"].(object)["elsewhere"] = true
+	return onFailure
+}
+
+// addPools spreads some jobs of the first edition, and lets their retries move.
+func (e edition) addPools() {
+	for _, name := range []string{"all", "forbid", "flaky", "slot-1", "prefer", "prefer-all", "boot", "dump", "left", "right"} {
+		e[name]["distribution"] = "spread"
+	}
+	for _, name := range []string{"flaky", "prefer-all", "boot", "left"} {
+		e[name]["onFailure"] = retriesElsewhere(2, 1)
+	}
+}
+
 func firstEdition() edition {
 	e := edition{
 		"tick":   {"schedule": every(5), "sla": object{"maxTimeSinceSuccessSeconds": 12}},

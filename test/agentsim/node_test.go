@@ -35,6 +35,7 @@ type node struct {
 	timeout int      // a change of it restarts the backend
 	samples []sample
 	ahead   atomic.Int64 // the error of its wall clock
+	sick    atomic.Bool  // all runs fail on it
 	worker  bool         // it joins without a vote
 
 	// These are for its invitation.

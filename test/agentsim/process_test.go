@@ -81,6 +81,9 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	if m.behave != nil {
 		lasts, fails = m.behave(p.attempt)
 	}
+	if m.sick.Load() {
+		fails = 1
+	}
 	living, kill := context.WithCancel(m.alive)
 	ctx, cancel := context.WithCancel(living)
 	p.cancel, p.kill = cancel, kill

@@ -34,6 +34,7 @@ type setup struct {
 	leases   bool // it has a store instead of gossip
 	page     int  // bytes of a page in that store; 0: as in etcd
 	spread   bool
+	pools    bool // some jobs are spread, and their retries move
 	wipes    bool // crashes lose the disk
 	slow     bool // wires and disks also become slow, and a store refuses pages
 	volatile bool // no node has a dataDir
@@ -107,6 +108,9 @@ func simulate(t *testing.T, s setup, seed uint64, plan func(*world)) *world {
 		net: network{listeners: make(map[string]*listener)}}
 	if s.maintained {
 		w.editions[0].addBeats()
+	}
+	if s.pools {
+		w.editions[0].addPools()
 	}
 	if s.mixed {
 		w.editions[0] = w.drawEdition()
