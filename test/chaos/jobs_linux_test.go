@@ -105,6 +105,9 @@ func workload(s setup) []job {
 	if s.Confined != nil {
 		jobs = pinToConfined(jobs)
 	}
+	if !s.single() && !s.upgrade {
+		jobs = append(jobs, poolJobs(s)...)
+	}
 	if s.edit {
 		jobs = append(jobs, job{Job: spec{Name: movingJob, Joins: firstStep, Period: 5 * second, OnMissed: judge.RunAll, Lasts: second / 5}})
 	}
@@ -188,12 +191,16 @@ func (j job) keys(hook object) object {
 		if j.FinalCode != 0 {
 			retry["exceptCodes"] = []int{j.FinalCode}
 		}
+		if j.Elsewhere {
+			retry["elsewhere"] = true
+		}
 		onFailure["retry"] = retry
 	}
 	set(j.Period > 0, "schedule", fmt.Sprintf("*/%g * * * * * *", j.Period.Seconds()))
 	set(j.Period > 0, "startingDeadline", (j.Deadline - j.Splay).Seconds())
 	set(j.Splay > 0, "splay", j.Splay.Seconds())
 	set(j.Local, "clusterPolicy", "Local")
+	set(j.Spread, "distribution", "spread")
 	set(j.OnMissed != "", "onMissed", j.OnMissed)
 	set(j.Forbid, "concurrencyPolicy", "Forbid")
 	set(j.Replace, "concurrencyPolicy", "Replace")

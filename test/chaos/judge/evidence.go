@@ -100,6 +100,9 @@ type Job struct {
 	Nodes    []string // that match its key nodes, without confined workers that it refuses; nil for all
 	Unready  string   // the one of them that lacks its program; "" for none
 
+	Spread    bool // distribution
+	Elsewhere bool // retry.elsewhere
+
 	Local bool          // only the one node in Nodes has it; it is judged like an EveryNode job
 	Splay time.Duration // Deadline includes it
 

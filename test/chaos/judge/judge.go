@@ -67,6 +67,7 @@ var rules = []rule{
 	{"ran-after-failure", true, ranAfterFailure},
 	{"limit-exceeded", false, limitExceeded},
 	{"wrong-retry", true, wrongRetry},
+	{"retry-stays", false, retryStays},
 	{"attempts-overlap", false, attemptsOverlap},
 
 	{UnrecordedFiring, true, unrecordedFiring},
