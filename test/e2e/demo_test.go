@@ -57,6 +57,7 @@ func TestDemo(t *testing.T) {
 		`(?m)^yacron-c \| tick-every-node, `,
 		`(?m)^yacron-w \| tick-every-node, `,
 		`(?m)^yacron-w \| tick-on-worker, `,
+		`(?m)^yacron-c \| tick-spread, `,
 	} {
 		testcluster.Eventually(t, "the demo's output", func() error {
 			if regexp.MustCompile(pattern).MatchString(out.String()) {

@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// jobs are the same on all nodes: one job of each cluster policy, one for the worker, and one that outlives its node.
+// jobs are the same on all nodes: one job of each cluster policy, one for the worker, one that is spread, and one that
+// outlives its node.
 const jobs = `defaults:
   streamPrefix: ""
 jobs: # seven fields in a schedule: the first one is the second
@@ -28,6 +29,10 @@ jobs: # seven fields in a schedule: the first one is the second
   - name: tick-on-worker
     schedule: "*/5 * * * * * *"
     nodes: [yacron-w]
+    command: echo "$YACRON2_JOB_NAME, ${YACRON2_FIRING:+the firing of }${YACRON2_FIRING:-started by hand}"
+  - name: tick-spread
+    schedule: "*/5 * * * * * *"
+    distribution: spread
     command: echo "$YACRON2_JOB_NAME, ${YACRON2_FIRING:+the firing of }${YACRON2_FIRING:-started by hand}"
   - name: backup
     schedule: "* * * * *"
@@ -95,9 +100,10 @@ func (d *demo) guide(leader string, agents []*agent) string {
 	a, b, dir := d.address(0), d.address(1), d.relative(d.dir)
 	token := "\n  export YACRON2_HTTP_TOKEN=" + d.token + "   # needed to start jobs, also in the browser"
 	return fmt.Sprintf(`
-Three voters and a worker run, and %[1]s leads them. Four jobs fire every five seconds:
-tick-leader-only and tick-prefer-leader on the leader, tick-on-worker on yacron-w, and
-tick-every-node on all nodes. A backup starts each minute, and takes 50 seconds.
+Three voters and a worker run, and %[1]s leads them. Five jobs fire every five seconds:
+tick-leader-only and tick-prefer-leader on the leader, tick-spread on the voter that a hash
+chooses, tick-on-worker on yacron-w, and tick-every-node on all nodes.
+A backup starts each minute, and takes 50 seconds.
 Their output appears here; the agents' logs are %[5]s/yacron-?/log.
 
 Open the dashboard at %[2]s
