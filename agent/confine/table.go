@@ -197,6 +197,7 @@ var (
 		"offered": allow,
 		"records": allowIf(typed((*sender).ownArchivedRecords)),
 		"began":   ignore,
+		"expired": ignore,
 		"pruned":  ignore,
 		"gaps":    ignore,
 	}

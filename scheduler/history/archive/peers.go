@@ -40,7 +40,10 @@ type cursor struct {
 type Reply struct {
 	Cursor cursor    `json:"cursor,omitzero"` // after the last of Offers or Records
 	Began  time.Time `json:"began,omitzero"`  // see Coverage
-	More   bool      `json:"more,omitempty"`  // the reply was truncated, so another request is needed
+	// Expired is the time from which the archive once had records. The records from then until Began have expired.
+	// Versions before 0.9 do not send it.
+	Expired time.Time `json:"expired,omitzero"`
+	More    bool      `json:"more,omitempty"` // the reply was truncated, so another request is needed
 
 	Offers  []offerList          `json:"offered,omitempty"`
 	Records []history.Record     `json:"records,omitempty"`
@@ -93,6 +96,9 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 	err = a.readForPeer(func(t *txn) error {
 		r.Cursor.Archive = string(t.get(bucketMeta, keyID))
 		r.Began = timing.Later(t.time(keyBegan), a.oldest(t))
+		if began := t.time(keyBegan); began.Before(r.Began) {
+			r.Expired = began
+		}
 		switch {
 		case q.Marks != nil:
 			r.Pruned = make(map[string]time.Time)
@@ -164,6 +170,10 @@ type puller struct {
 	// pruned may never have arrived here. Only the goroutine of run uses synced and drained.
 	synced  time.Time
 	drained bool // this process has read a log to its end
+	// downtime is the time from before this process until it first read a log to its end. compared has the nodes whose logs
+	// it has read since. Only the goroutine of run uses them.
+	downtime history.Span
+	compared map[string]bool
 
 	failures map[string]int // consecutive failures of each confined worker; used only by run
 
@@ -242,6 +252,7 @@ func (p *puller) pull(node string) error {
 				err = p.pullCoverage(node)
 			}
 			if err == nil {
+				p.noteExpired(node, r, now)
 				p.synced = now
 				p.drained = true
 			}
@@ -315,6 +326,24 @@ func (p *puller) pullCoverage(node string) error {
 			return errors.Join(p.inherit(c, p.cfg.Now()), p.adoptMarks(c.Pruned))
 		}
 		after = slices.Max(slices.Collect(maps.Keys(r.Pruned)))
+	}
+}
+
+// noteExpired records a gap if a peer's records have expired before this node could copy them. This node cannot tell that
+// from its own age limit, because its retention time catches up only slowly after a long downtime.
+func (p *puller) noteExpired(node string, r Reply, now time.Time) {
+	away := history.Span{First: p.synced, Last: now}
+	if !p.drained {
+		p.downtime = away
+		p.compared = make(map[string]bool)
+	}
+	if !p.compared[node] { // The nodes that were read before may have been down too.
+		p.compared[node] = true
+		away = p.downtime
+	}
+	from, to := timing.Later(away.First, r.Expired), timing.Earlier(away.Last, r.Began)
+	if !r.Expired.IsZero() && from.Before(to) {
+		p.SetGap(history.Gap{ID: "expired " + away.First.UTC().Format(time.RFC3339), From: from, To: to})
 	}
 }
 

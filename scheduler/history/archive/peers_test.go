@@ -92,6 +92,22 @@ func TestPrunedRecordsAreNotFetched(t *testing.T) {
 	}
 }
 
+func TestRecordsThatExpiredDuringADowntimeAreAGap(t *testing.T) {
+	away, alsoAway, running, joined := openOld(t), openOld(t), openOld(t), open(t, Config{})
+	away.puller.synced = minute(3)
+	limit(t, running, Limits{MaxAge: today.Sub(minute(10))})
+
+	pull(t, away, alsoAway)
+	pull(t, away, joined)
+	assert.Empty(t, must(away.Coverage()).Gaps, "gaps after reading nodes whose records have not expired")
+
+	pull(t, away, running)
+	gaps := must(away.Coverage()).Gaps
+	require.Len(t, gaps, 1, "gaps")
+	assert.WithinDuration(t, minute(3), gaps[0].From, 0, "start of the gap")
+	assert.WithinDuration(t, minute(10), gaps[0].To, 0, "end of the gap")
+}
+
 func TestRecordsWithLongTextsAreShortened(t *testing.T) {
 	a, b := openOld(t), openOld(t)
 	fill(t, a, with(ran("a", 1, history.Failure), func(r *history.Run) { r.FailReason = strings.Repeat("x", 1<<20) }))
