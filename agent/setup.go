@@ -156,7 +156,7 @@ func (a *Agent) apiConfig() httpapi.Config {
 		Apply:     a.applied,
 		Auditor: &trail.Auditor{
 			Schedules: a.schedules, Job: a.dispatcher.Job, Progress: a.dispatcher.Progress, View: a.coordination.View,
-			Synced: a.replicator.Synced, Volatile: a.replicator.Volatile, Durable: a.durable(),
+			Synced: a.replicator.Synced, Volatile: a.replicator.Volatile,
 		},
 		Drains:      a.drains,
 		Leave:       a.leave,

@@ -1,7 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"context"
+	"io"
+	"net/http"
 	"time"
 )
 
@@ -60,9 +63,66 @@ type AuditPeriod struct {
 
 // Audit compares the firings that were due in the interval [from, to) with the records. The job argument is a
 // name, a pattern with *, or "" for all jobs. The end of the interval defaults to now, and its start to 30
-// days before the end.
+// days before the end. Audit waits for as long as the agent works on the request and ctx allows.
 func (c *Client) Audit(ctx context.Context, job string, from, to time.Time) (Audit, error) {
-	return get[Audit](ctx, c, withQuery("/audit", "job", job, "from", timeParam(from), "to", timeParam(to)))
+	return c.AuditWithProgress(ctx, job, from, to, func(AuditProgress) {})
+}
+
+// EventProgress is the event with an AuditProgress. An EventEnd with an AuditEnd follows the last one.
+const EventProgress = "progress"
+
+// AuditProgress says how far an audit has come.
+type AuditProgress struct {
+	// Done and Total count jobs. A job counts once for each node that decides its own firings. Total is 0 while the
+	// audit waits for another audit or reads the schedules.
+	Done    int64 `json:"done"`
+	Total   int64 `json:"total"`
+	Records int64 `json:"records"` // that were read
+}
+
+// AuditEnd is the last event of an audit. One of its fields is set.
+type AuditEnd struct {
+	Audit *Audit `json:"audit,omitempty"`
+	Error string `json:"error,omitempty"`
+}
+
+// AuditWithProgress is like Audit, and calls report about twice a second. Agents before 0.9 do not send their progress.
+func (c *Client) AuditWithProgress(ctx context.Context, job string, from, to time.Time, report func(AuditProgress)) (Audit, error) {
+	ctx, stop := c.whileResponsive(ctx)
+	defer stop()
+	patient := c.withoutTimeout()
+	defer patient.Close()
+	path := withQuery("/audit", "job", job, "from", timeParam(from), "to", timeParam(to))
+	resp, err := patient.open(ctx, http.MethodGet, path, map[string]string{"Accept": "application/json, " + eventStreamType}, nil)
+	if err != nil {
+		return Audit{}, err
+	}
+	defer resp.Body.Close()
+	if !isEventStream(resp) {
+		body, err := c.readBody(ctx, path, resp)
+		if err != nil {
+			return Audit{}, err
+		}
+		return decode[Audit](c.address+path, body)
+	}
+
+	var end AuditEnd
+	err = c.readEvents(ctx, resp, "", func(m message) (err error) {
+		switch m.name {
+		case EventProgress:
+			progress, err := decode[AuditProgress](c.address, m.data)
+			report(progress)
+			return err
+		case EventEnd:
+			end, err = decode[AuditEnd](c.address, m.data)
+			return cmp.Or(err, io.EOF)
+		}
+		return nil
+	})
+	if end.Audit == nil {
+		return Audit{}, cmp.Or(err, error(&Error{Method: http.MethodGet, Path: path, StatusCode: http.StatusInternalServerError, Body: end.Error}))
+	}
+	return *end.Audit, err
 }
 
 // AuditPending is the AuditPeriod.Reason of the newest firings, whose records are still to come.

@@ -13,6 +13,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 	"unicode"
 )
@@ -149,6 +150,18 @@ func (c *Client) Jobs(ctx context.Context) ([]Job, error) {
 	return get[[]Job](ctx, c, c.scoped("/jobs"))
 }
 
+// JobQuery selects jobs. Fields with their zero value do not filter the result.
+type JobQuery struct {
+	Name  string // exactly this name
+	Match string // a pattern, in which * stands for any text
+	Host  string // omits the Local jobs and crontab entries of all other hosts
+}
+
+// QueryJobs returns some of the jobs in configuration order. Agents before 0.9 ignore the query, and return all jobs.
+func (c *Client) QueryJobs(ctx context.Context, q JobQuery) ([]Job, error) {
+	return get[[]Job](ctx, c, c.scoped(withQuery("/jobs", "name", q.Name, "match", q.Match, "host", q.Host)))
+}
+
 // Job returns one job.
 func (c *Client) Job(ctx context.Context, job string) (Job, error) {
 	return get[Job](ctx, c, c.scoped(jobPath(job, "")))
@@ -191,7 +204,7 @@ const (
 // ErrNodeOnly means that the agent's version does not support cluster scope.
 var ErrNodeOnly = errors.New("the agent is too old to return data for all nodes of the cluster")
 
-// AllNodes returns a client whose Jobs, Job, Runs, Why, Logs and Events cover all nodes of the cluster instead
+// AllNodes returns a client whose Jobs, QueryJobs, Job, Runs, Why, Logs and Events cover all nodes of the cluster instead
 // of only the connected agent. Without a cluster there is no difference. These methods return ErrNodeOnly if
 // the agent is too old.
 func (c *Client) AllNodes() *Client {
@@ -238,4 +251,28 @@ func (c *Client) withoutTimeout() *Client {
 	patient := *c
 	patient.http = &httpClient
 	return &patient
+}
+
+// whileResponsive returns a context for a request without a timeout. The context ends if the agent stops answering other
+// requests.
+func (c *Client) whileResponsive(ctx context.Context) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var prober sync.WaitGroup
+	prober.Go(func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(c.http.Transport.(*http.Transport).ResponseHeaderTimeout / 2):
+			}
+			_, err := c.Version(ctx)
+			if _, gone := errors.AsType[*UnreachableError](err); gone {
+				cancel(err)
+			}
+		}
+	})
+	return ctx, func() {
+		cancel(nil)
+		prober.Wait()
+	}
 }

@@ -119,14 +119,25 @@ type message struct {
 // events reads a stream of server-sent events, starting after the given ID, until take returns an error. The
 // callback returns io.EOF to stop normally.
 func (c *Client) events(ctx context.Context, path, after string, take func(message) error) error {
-	resp, err := c.open(ctx, http.MethodGet, path, map[string]string{"Accept": "text/event-stream", "Last-Event-ID": after}, nil)
+	resp, err := c.open(ctx, http.MethodGet, path, map[string]string{"Accept": eventStreamType, "Last-Event-ID": after}, nil)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	if !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream") {
+	if !isEventStream(resp) {
 		return fmt.Errorf("%s%s: %w: no event stream", c.address, path, ErrNotAgent)
 	}
+	return c.readEvents(ctx, resp, after, take)
+}
+
+const eventStreamType = "text/event-stream"
+
+func isEventStream(resp *http.Response) bool {
+	return strings.HasPrefix(resp.Header.Get("Content-Type"), eventStreamType)
+}
+
+// readEvents is events for a response that has already arrived.
+func (c *Client) readEvents(ctx context.Context, resp *http.Response, after string, take func(message) error) error {
 	scanner := bufio.NewScanner(resp.Body)
 	scanner.Buffer(nil, maxEventSize)
 	m := message{id: after}
@@ -153,7 +164,7 @@ func (c *Client) events(ctx context.Context, path, after string, take func(messa
 			return err
 		}
 	}
-	err = c.unreachable(ctx, cmp.Or(scanner.Err(), io.ErrUnexpectedEOF))
+	err := c.unreachable(ctx, cmp.Or(scanner.Err(), io.ErrUnexpectedEOF))
 	if gone, ok := errors.AsType[*UnreachableError](err); ok {
 		gone.Began = true
 	}

@@ -98,6 +98,10 @@ func (c *Client) do(ctx context.Context, method, path, accept string, content an
 		return nil, err
 	}
 	defer resp.Body.Close()
+	return c.readBody(ctx, path, resp)
+}
+
+func (c *Client) readBody(ctx context.Context, path string, resp *http.Response) ([]byte, error) {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize+1))
 	switch {
 	case err != nil:

@@ -38,7 +38,7 @@ request failed, 2 invalid usage.`)
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		c.noteEmptyPeriod(from, to)
-		result, err := c.client.Audit(ctx, *job, from, to)
+		result, err := c.auditWithProgress(ctx, *job, from, to)
 		if err == nil && *job != "" && len(result.Jobs) == 0 {
 			return failf("no job with a schedule matches %q", *job).withHint("yacron2 job list shows all jobs")
 		}
@@ -47,6 +47,26 @@ request failed, 2 invalid usage.`)
 		}
 		return failedIf(slices.ContainsFunc(result.Jobs, func(j api.JobAudit) bool { return j.Unaccounted+j.Twice > 0 }))
 	}
+}
+
+// auditWithProgress shows the progress in one line of a terminal, and erases the line at the end.
+func (c *command) auditWithProgress(ctx context.Context, job string, from, to time.Time) (api.Audit, error) {
+	const eraseLine = "\r\x1b[K"
+	shown := false
+	result, err := c.client.AuditWithProgress(ctx, job, from, to, func(p api.AuditProgress) {
+		if shown = c.Terminal(c.Stderr); shown {
+			_, _ = fmt.Fprint(c.Stderr, eraseLine+progressText(p))
+		}
+	})
+	_, _ = fmt.Fprint(c.Stderr, textIf(shown, eraseLine))
+	return result, err
+}
+
+func progressText(p api.AuditProgress) string {
+	if p.Total == 0 {
+		return "Auditing: preparing"
+	}
+	return fmt.Sprintf("Auditing: %d%% of the jobs, %s read", 100*p.Done/p.Total, count(int(p.Records), "record"))
 }
 
 func printAudit(e Env, a *api.Audit, all bool) {

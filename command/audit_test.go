@@ -1,8 +1,13 @@
 package command
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -54,4 +59,17 @@ func TestActions(t *testing.T) {
 	run(t, env, "actions", "-n=-1").expect(t, exitMisuse, nil, []string{"-n=-1"})
 	run(t, map[string]string{envAddress: serve(t, map[string]any{"/actions": api.ActionPage{}})}, "actions", "-format=json").expect(t, exitOK, []string{"[]"}, nil)
 	run(t, map[string]string{envAddress: nobody}, "actions").expect(t, exitFailed, nil, []string{"cannot reach an agent"})
+}
+
+func TestAuditShowsItsProgressOnlyOnATerminal(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/event-stream")
+		_, _ = io.WriteString(w, "event: progress\ndata: {\"done\": 1, \"total\": 4, \"records\": 70}\n\nevent: end\ndata: {\"audit\": {}}\n\n")
+	}))
+	defer server.Close()
+	for terminal, want := range map[string]string{"": "", "xterm": "\r\x1b[KAuditing: 25% of the jobs, 70 records read\r\x1b[K"} {
+		got := run(t, map[string]string{"TERM": terminal}, "audit", "-address", server.URL)
+		got.requireCode(t, exitOK)
+		assert.Equal(t, want, got.err, "standard error with TERM=%s", terminal)
+	}
 }

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"iter"
 	"slices"
 	"sort"
 	"strings"
@@ -19,7 +20,7 @@ type Gap struct {
 	Reason string
 }
 
-// Evidence is what is known about one job.
+// Evidence is what is known about one [Part].
 type Evidence struct {
 	Period   // that is audited
 	Now      time.Time
@@ -27,8 +28,9 @@ type Evidence struct {
 	Progress *scheduler.Progress // read before the records; nil if Node does not have the job
 	// Gaps returns the gaps in the records of a node, or with "" in those of any node.
 	Gaps func(node string) []Gap
-	// Records returns the records of a job about the firings of Period, the next ones of each node, and perhaps others.
-	Records func(job string) []Record
+	// Records yields the records of [Part.Jobs] on [Part.Nodes] about the firings of Period, the next ones of each node,
+	// and perhaps others. The records without Record.Filed come first, and the others follow newest first.
+	Records iter.Seq[Record]
 }
 
 // The reasons for which firings are not judged, besides those of Evidence.Gaps.
@@ -46,54 +48,42 @@ const (
 // slack, in seconds, covers the way of a record to another node and the difference between two clocks.
 const slack = 10
 
-// Audit returns the result for a job. It lists at most maxListed findings and periods.
-func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
-	out := api.JobAudit{Name: job}
-	loaded := make(map[string][]Record)
-	shared := t.isShared(job, between(e.From, e.To))
-	for _, s := range append([]*scope{t.cluster}, t.nodes...) {
-		if s.confined && shared { // A job of its own with that name must not change the result.
-			continue
-		}
-		eras, changes := t.eras(job, s)
-		if len(eras) == 0 {
-			continue
-		}
-		records := func(job string) []Record {
-			if _, ok := loaded[job]; !ok {
-				loaded[job] = e.Records(job)
-			}
-			return slices.DeleteFunc(slices.Clone(loaded[job]), s.excludes)
-		}
-		a := auditRun{out: &out, firingIndex: newFiringIndex(records(job), s.node != "")}
-		if len(t.nodes) > 1 {
-			a.node = s.node
-		}
-		for _, outvoted := range t.outvoted(job, s) {
-			a.excuses = append(a.excuses, excuse{outvoted, reasonOutvoted})
-		}
-		a.weigh(e, s, eras[len(eras)-1], changes)
-		for i, era := range eras {
-			within := era.and(between(e.From, e.To))
-			if within.empty() {
-				continue
-			}
-			if strict := within; era.strict {
-				if i+1 == len(eras) && era.last < e.Now.Unix() || i+1 < len(eras) && !eras[i+1].strict {
-					strict.last = min(strict.last, era.last-1) // a node notes a new policy just after it applies it
-				}
-				a.findTwice(strict)
-			}
-			a.count(era, t.firingsOf(era.Definition, a.firingIndex, records), within)
-		}
+// Audit returns the result for a part. It lists at most maxListed findings and periods.
+func (t *Timeline) Audit(p Part, e Evidence) api.JobAudit { return t.auditInBatches(p, e, batchSize) }
+
+func (t *Timeline) auditInBatches(p Part, e Evidence, size int) api.JobAudit {
+	var results []api.JobAudit
+	for b := range p.batches(e.Records, size) {
+		results = append(results, t.auditBatch(p, e, b))
 	}
-	return out
+	slices.Reverse(results)
+	return Sum(p.Job, results)
 }
 
-// isShared reports whether the nodes have shared the firings of a job at some time in a span.
-func (t *Timeline) isShared(job string, within span) bool {
-	eras, _ := t.eras(job, t.cluster)
-	return slices.ContainsFunc(eras, func(e era) bool { return !e.and(within).empty() })
+func (t *Timeline) auditBatch(p Part, e Evidence, b batch) api.JobAudit {
+	var out api.JobAudit
+	a := auditRun{out: &out, firingIndex: newFiringIndex(b.of(p.Job), p.scope.node != "")}
+	if len(t.nodes) > 1 {
+		a.node = p.scope.node
+	}
+	for _, outvoted := range t.outvoted(p.Job, p.scope) {
+		a.excuses = append(a.excuses, excuse{outvoted, reasonOutvoted})
+	}
+	a.weigh(e, p.scope, p.eras[len(p.eras)-1], slices.Clip(p.changes))
+	for i, era := range p.eras {
+		within := era.and(between(e.From, e.To)).and(b.span)
+		if within.empty() {
+			continue
+		}
+		if strict := within; era.strict {
+			if i+1 == len(p.eras) && era.last < e.Now.Unix() || i+1 < len(p.eras) && !p.eras[i+1].strict {
+				strict.last = min(strict.last, era.last-1) // a node notes a new policy just after it applies it
+			}
+			a.findTwice(strict)
+		}
+		a.count(era, t.firingsOf(era.Definition, a.firingIndex, b.of), within)
+	}
+	return out
 }
 
 // firingsOf returns the firings of a definition; nil if they cannot be computed. A step is due when a job before
@@ -191,20 +181,14 @@ func (a *auditRun) count(era era, due firings, within span) {
 }
 
 func (a *auditRun) tally(e entry, n int64) {
-	add := func(to *map[string]int64) {
-		if *to == nil {
-			*to = make(map[string]int64)
-		}
-		(*to)[e.cause] += n
-	}
 	switch a.out.Due += n; {
 	case n == 0:
 	case e.kind == Ran:
 		a.out.Ran += n
 	case e.kind == Missed:
-		add(&a.out.Missed)
+		addCause(&a.out.Missed, e.cause, n)
 	case e.kind == Skipped:
-		add(&a.out.Skipped)
+		addCause(&a.out.Skipped, e.cause, n)
 	default:
 		a.out.Unknown += n
 	}
@@ -259,28 +243,19 @@ func (a *auditRun) findTwice(within span) {
 	}
 }
 
-// maxListed bounds the findings of a job, and its periods that are not judged.
-const maxListed = 100
-
 func (a *auditRun) find(kind string, s span, n int64, runs []string) {
 	if len(a.out.Findings) < maxListed {
 		a.out.Findings = append(a.out.Findings, api.AuditFinding{Kind: kind, First: instant(s.first), Last: instant(s.last), Count: n, Node: a.node, Runs: runs})
 	}
 }
 
-// unjudged lists a span. It extends the last period instead if both are pending, or if the list is full.
+// unjudged lists a span. It extends the last period instead if both are pending.
 func (a *auditRun) unjudged(s span, n int64, reason string) {
-	list, node := a.out.NotJudged, a.node
-	if len(list) > 0 {
-		last := list[len(list)-1]
-		if same := last.Reason == reason && last.Node == node; same && reason == reasonPending || len(list) == maxListed {
-			s, n, list = span{min(last.From.Unix(), s.first), max(last.To.Unix(), s.last)}, last.Count+n, list[:len(list)-1]
-			if !same {
-				node, reason = "", "there are several reasons"
-			}
-		}
+	list := append(a.out.NotJudged, api.AuditPeriod{From: instant(s.first), To: instant(s.last), Count: n, Node: a.node, Reason: reason})
+	if before := len(list) - 2; before >= 0 && reason == reasonPending && list[before].Reason == reasonPending {
+		list = mergeFrom(list, before)
 	}
-	a.out.NotJudged = append(list, api.AuditPeriod{From: instant(s.first), To: instant(s.last), Count: n, Node: node, Reason: reason})
+	a.out.NotJudged = limitPeriods(list)
 }
 
 func instant(seconds int64) api.Instant { return api.At(time.Unix(seconds, 0)) }

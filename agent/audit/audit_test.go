@@ -82,11 +82,38 @@ func (w *world) pass(kind Kind, cause string, first, last float64) {
 	w.records["tick"] = append(w.records["tick"], Record{Kind: kind, Cause: cause, First: at(first), Last: at(last), Node: "a"})
 }
 
+// timeline returns the timeline for an audit up to a minute.
+func (w *world) timeline(until float64) *Timeline {
+	setOf := func(id string) (Set, bool) {
+		set, known := w.sets[id]
+		return set, known
+	}
+	return NewTimeline(w.loads, setOf, at(until), at(w.now))
+}
+
+func (w *world) period() Period { return Period{at(-100), at(w.now)} }
+
+func (w *world) evidence(p Part) Evidence {
+	var records []Record
+	for _, job := range p.Jobs() {
+		for _, r := range w.records[job] {
+			r.Job = job
+			records = append(records, r)
+		}
+	}
+	return Evidence{
+		Period: w.period(), Now: at(w.now), Node: "a", Progress: w.progress,
+		Gaps: func(string) []Gap { return w.gaps }, Records: slices.Values(records),
+	}
+}
+
 func (w *world) audit(job string) api.JobAudit {
-	return NewTimeline(w.loads, w.sets, at(w.now)).Audit(job, Evidence{
-		Period: Period{at(-100), at(w.now)}, Now: at(w.now), Node: "a", Progress: w.progress,
-		Gaps: func(string) []Gap { return w.gaps }, Records: func(job string) []Record { return slices.Clone(w.records[job]) },
-	})
+	timeline := w.timeline(w.now)
+	var results []api.JobAudit
+	for _, part := range timeline.Parts(job, w.period()) {
+		results = append(results, timeline.Audit(part, w.evidence(part)))
+	}
+	return Sum(job, results)
 }
 
 // summary has the numbers of a result that are not 0.
@@ -374,7 +401,7 @@ func BenchmarkLargeCluster(b *testing.B) {
 		w.load(1+float64(n)/10, Stopped, every(1), fmt.Sprint(n))
 		w.load(1.05+float64(n)/10, Started, every(1), fmt.Sprint(n))
 	}
-	timeline := NewTimeline(w.loads, w.sets, at(w.now))
+	timeline := w.timeline(w.now)
 	for b.Loop() {
 		timeline.eras("tick", timeline.cluster)
 	}

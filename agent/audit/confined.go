@@ -42,13 +42,17 @@ func (t *Timeline) limitSegments(s *scope) {
 
 // addConfinedSets adds the sets that the scope of a confined worker uses, within maxConfinedJobs. It leaves out the jobs
 // whose firings the nodes share, because those belong to the scope of the cluster.
-func (t *Timeline) addConfinedSets(s *scope, sets map[string]Set) {
+func (t *Timeline) addConfinedSets(s *scope, setOf func(id string) (Set, bool)) {
 	quota := jobQuota{room: maxConfinedJobs, counted: make(map[string]int)}
 	for _, seg := range slices.Backward(s.segments) {
 		for _, of := range seg.sets {
-			if set, known := sets[of.set]; known && t.sets[of.set] == nil {
-				jobs, complete := quota.take(set)
-				t.sets[of.set] = jobs
+			if _, tried := t.sets[of.set]; tried {
+				continue
+			}
+			t.sets[of.set] = nil
+			if set, known := setOf(of.set); known {
+				allowed, complete := quota.take(set)
+				t.addSet(of.set, allowed)
 				if !complete {
 					t.omit(s.node, seg.last)
 				}
@@ -63,9 +67,9 @@ type jobQuota struct {
 	counted map[string]int // how often each job counts
 }
 
-// take returns the definitions of the jobs that fit, and whether all did.
-func (q *jobQuota) take(set Set) (jobs map[string]Definition, complete bool) {
-	jobs, complete = make(map[string]Definition), true
+// take returns the jobs that fit, and whether all did.
+func (q *jobQuota) take(set Set) (allowed Set, complete bool) {
+	complete = true
 	for _, g := range set {
 		if g.Backend != "" {
 			continue
@@ -79,8 +83,8 @@ func (q *jobQuota) take(set Set) (jobs map[string]Definition, complete bool) {
 			}
 			q.room -= cost
 			q.counted[job] += cost
-			jobs[job] = g.Definition
+			allowed = append(allowed, Group{g.Definition, []string{job}})
 		}
 	}
-	return jobs, complete
+	return allowed, complete
 }

@@ -23,6 +23,8 @@ const (
 
 // Record is what the audit needs of a run, or of some firings that were missed or skipped.
 type Record struct {
+	Job         string
+	Filed       time.Time // see history.Record.Time; may be zero
 	Kind        Kind
 	First, Last time.Time // the oldest and the newest firing
 	Written     time.Time // when the run started, or the firings were missed; zero: on time
@@ -44,7 +46,7 @@ type Record struct {
 // RunRecord returns the record of a run, which may be in progress.
 func RunRecord(r *history.Run) Record {
 	out := Record{
-		First: r.Firing, Last: r.Firing, Written: r.StartedAt, Node: r.Node, ID: r.ID, Attempt: r.Attempt, Repeat: r.Repeat, AloneSince: r.AloneSince,
+		Job: r.Job, First: r.Firing, Last: r.Firing, Written: r.StartedAt, Node: r.Node, ID: r.ID, Attempt: r.Attempt, Repeat: r.Repeat, AloneSince: r.AloneSince,
 		HostJob: r.HostJob, Inferred: r.Inferred, Backfill: r.Backfill, Manual: r.Trigger == string(scheduler.TriggerManual), Poll: r.IsPoll(),
 	}
 	switch {
@@ -62,7 +64,7 @@ func MissedRecord(m *history.Missed) Record {
 	if m.IsManual() {
 		return Record{Kind: Missed, Manual: true}
 	}
-	out := Record{Kind: Missed, First: cmp.Or(m.First, m.Firing), Last: m.Firing, Written: m.At, Node: m.Node, HostJob: m.HostJob, Cause: m.Code}
+	out := Record{Job: m.Job, Kind: Missed, First: cmp.Or(m.First, m.Firing), Last: m.Firing, Written: m.At, Node: m.Node, HostJob: m.HostJob, Cause: m.Code}
 	if m.Code == scheduler.CodeFenced {
 		out.Kind = Fenced
 	}

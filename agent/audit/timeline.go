@@ -31,12 +31,18 @@ const (
 
 // Timeline says which schedules were in force when.
 type Timeline struct {
-	sets    map[string]map[string]Definition // by ID and job
-	tables  map[Definition]firings
-	cluster *scope
-	nodes   []*scope
-	omitted map[string]time.Time // see Omitted
+	sets        map[string]jobSet          // by ID; nil if a set is not known
+	definitions map[Definition]*Definition // shared by all sets
+	nodesOf     map[string][]*scope        // the nodes that have had each job, in the order of nodes
+	needed      map[string]bool            // the IDs of the sets that are read; see NewTimeline
+	tables      map[Definition]firings
+	cluster     *scope
+	nodes       []*scope
+	omitted     map[string]time.Time // see Omitted
 }
+
+// jobSet is a Set by job.
+type jobSet map[string]*Definition
 
 // scope is the nodes that share the firings of a job: all, or a single one.
 type scope struct {
@@ -85,30 +91,61 @@ func (s *segment) add(set string) {
 	s.sets = append(s.sets, share{set, agents})
 }
 
-// NewTimeline returns the timeline up to now. sets has the sets by ID; some may be missing.
-func NewTimeline(loads []Load, sets map[string]Set, now time.Time) *Timeline {
-	t := &Timeline{sets: make(map[string]map[string]Definition), tables: make(map[Definition]firings), cluster: &scope{}}
-	t.sets[noJobs] = make(map[string]Definition)
-	t.omitted = make(map[string]time.Time)
-	ofConfined := make(map[string]bool)
-	for _, l := range loads {
-		ofConfined[l.Set] = l.Confined
+// NewTimeline returns the timeline for an audit of a period that ends at until. setOf returns a set by its ID, and false
+// if the set is missing. Of the sets that were first loaded after the period, only the newest one of each node is read. It
+// shows whether a job still has the definition that it had in the period.
+func NewTimeline(loads []Load, setOf func(id string) (Set, bool), until, now time.Time) *Timeline {
+	loads = slices.SortedStableFunc(slices.Values(loads), func(a, b Load) int { return a.At.Compare(b.At) })
+	t := &Timeline{
+		sets: map[string]jobSet{noJobs: {}}, definitions: make(map[Definition]*Definition), nodesOf: make(map[string][]*scope),
+		needed: neededSets(loads, until), tables: make(map[Definition]firings), cluster: &scope{}, omitted: make(map[string]time.Time),
 	}
-	for id, set := range sets {
-		if ofConfined[id] {
-			continue
-		}
-		t.sets[id] = make(map[string]Definition)
-		for _, g := range set {
-			for _, job := range g.Jobs {
-				t.sets[id][job] = g.Definition
+	for _, l := range loads {
+		if _, tried := t.sets[l.Set]; !tried && t.needed[l.Set] && !l.Confined {
+			t.sets[l.Set] = nil
+			if set, known := setOf(l.Set); known {
+				t.addSet(l.Set, set)
 			}
 		}
 	}
-	loads = slices.SortedStableFunc(slices.Values(loads), func(a, b Load) int { return a.At.Compare(b.At) })
 	t.readCluster(loads, now)
-	t.readNodes(loads, sets, now)
+	t.readNodes(loads, setOf, now)
 	return t
+}
+
+// neededSets returns the IDs of the sets that NewTimeline reads. The loads are oldest first.
+func neededSets(loads []Load, until time.Time) map[string]bool {
+	needed := map[string]bool{noJobs: true}
+	newest := make(map[string]string) // by node
+	for _, l := range loads {
+		if l.Event == Removed || l.Event == Returned {
+			continue
+		}
+		newest[l.Node] = l.Set
+		if !l.At.After(until) {
+			needed[l.Set] = true
+		}
+	}
+	for _, id := range newest {
+		needed[id] = true
+	}
+	return needed
+}
+
+// addSet stores a set. Most definitions are the same in all versions of a configuration, so the sets share them.
+func (t *Timeline) addSet(id string, set Set) {
+	jobs := make(jobSet)
+	for _, g := range set {
+		d := t.definitions[g.Definition]
+		if d == nil {
+			d = new(g.Definition)
+			t.definitions[*d] = d
+		}
+		for _, job := range g.Jobs {
+			jobs[job] = d
+		}
+	}
+	t.sets[id] = jobs
 }
 
 // readCluster fills the scope of all nodes. The loads are oldest first.
@@ -120,25 +157,48 @@ func (t *Timeline) readCluster(loads []Load, now time.Time) {
 		tenures = append(tenures, s.read(byNode[node], now)...)
 		t.cluster.starts = append(t.cluster.starts, s.starts...)
 	}
-	t.cluster.segments = segments(slices.DeleteFunc(tenures, func(t tenure) bool { return t.noVote }))
+	t.cluster.segments = t.segments(slices.DeleteFunc(tenures, func(t tenure) bool { return t.noVote }))
 }
 
 // readNodes adds the scope of each node. Confined workers come last, so that their findings displace no others.
-func (t *Timeline) readNodes(loads []Load, sets map[string]Set, now time.Time) {
+func (t *Timeline) readNodes(loads []Load, setOf func(id string) (Set, bool), now time.Time) {
 	byNode := loadsByNode(loads)
 	var confined []*scope
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		s := &scope{node: node, names: make(map[string]bool), confined: slices.ContainsFunc(byNode[node], isConfined)}
-		s.segments = segments(s.read(byNode[node], now))
+		s.segments = t.segments(s.read(byNode[node], now))
 		if s.confined {
 			t.limitSegments(s)
-			t.addConfinedSets(s, sets)
+			t.addConfinedSets(s, setOf)
 			confined = append(confined, s)
 		} else {
 			t.nodes = append(t.nodes, s)
 		}
 	}
 	t.nodes = append(t.nodes, confined...)
+	for _, s := range t.nodes {
+		t.indexJobs(s)
+	}
+}
+
+// indexJobs adds a node to nodesOf.
+func (t *Timeline) indexJobs(s *scope) {
+	seen := make(map[string]bool)
+	for _, seg := range s.segments {
+		for _, of := range seg.sets {
+			if seen[of.set] {
+				continue
+			}
+			seen[of.set] = true
+			for job, d := range t.sets[of.set] {
+				nodes := t.nodesOf[job]
+				isListed := len(nodes) > 0 && nodes[len(nodes)-1] == s
+				if d.Backend == "" && !isListed {
+					t.nodesOf[job] = append(nodes, s)
+				}
+			}
+		}
+	}
 }
 
 func isConfined(l Load) bool { return l.Confined }
@@ -194,8 +254,10 @@ func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
 	return tenures
 }
 
-// segments divides the time from the first to the last tenure. No agent runs in a segment without sets.
-func segments(tenures []tenure) []segment {
+// segments divides the time from the first to the last tenure. A segment has no sets if no agent was running, or if its sets
+// are not needed. The definitions from before such a segment stay in force.
+func (t *Timeline) segments(tenures []tenure) []segment {
+	tenures = slices.DeleteFunc(tenures, func(one tenure) bool { return !t.needed[one.set] })
 	slices.SortStableFunc(tenures, func(a, b tenure) int { return cmp.Compare(a.first, b.first) })
 	var edges instants
 	for _, t := range tenures {
@@ -234,7 +296,7 @@ func (t *Timeline) Unknown() (periods []Period) {
 
 // Jobs returns the sorted names of all jobs that have had firings.
 func (t *Timeline) Jobs() []string {
-	names := make(map[string]Definition)
+	names := make(jobSet)
 	for _, set := range t.sets {
 		maps.Copy(names, set)
 	}
@@ -300,9 +362,9 @@ func (t *Timeline) vote(job string, s *scope, sets []share) (winner era, dispute
 		if agents += of.agents; t.sets[of.set] == nil {
 			continue
 		}
-		d := t.sets[of.set][job]
-		if (d.Backend != "") != (s.node == "") { // it belongs to another scope
-			d = Definition{}
+		var d Definition
+		if known := t.sets[of.set][job]; known != nil && (known.Backend != "") == (s.node == "") { // otherwise it belongs to another scope
+			d = *known
 		}
 		votes[d] += of.agents
 		if strict = strict && d.Leader; votes[d] >= most && d != (Definition{}) {

@@ -255,7 +255,7 @@ func TestSchedulesOfAWorkerDoNotStallTheAudit(t *testing.T) {
 		},
 		View: func() *election.View { return nil },
 	}
-	result, err := auditor.Audit(t.Context(), start, time.Now(), func(string) bool { return true })
+	result, err := auditor.Audit(t.Context(), trail.Request{From: start, To: time.Now(), Selects: func(string) bool { return true }})
 	testutil.Must(t, err)
 	if audited != maxSubjects || !slices.ContainsFunc(result.NotJudged, func(p api.AuditPeriod) bool { return p.Node == "web1" }) {
 		t.Errorf("the audit has %d jobs of one worker, and does not judge %+v", audited, result.NotJudged)

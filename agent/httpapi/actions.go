@@ -9,7 +9,6 @@ import (
 	"os/user"
 	"path"
 	"strconv"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -130,22 +129,4 @@ func (h *archiveRoutes) listActions(w response, r *http.Request) error {
 	}
 	page, err := h.actions.store.Page(q, tokenOf(r).filter())
 	return w.result(page, cursorError(err))
-}
-
-// auditedByDefault is the period of an audit without the parameter from.
-const auditedByDefault = 30 * 24 * time.Hour
-
-// audit compares the firings that were due with the records.
-func (h *archiveRoutes) audit(w response, r *http.Request) error {
-	p := paramsOf(r)
-	q := p.records(tokenOf(r))
-	to := cmp.Or(q.To, time.Now())
-	if p.require(!to.Before(q.From), "from must not be in the future"); p.err != nil {
-		return p.err
-	}
-	result, err := h.auditor.Audit(r.Context(), cmp.Or(q.From, to.Add(-auditedByDefault)), to, q.SelectsJob)
-	if errors.Is(err, context.Canceled) { // the client has left
-		return nil
-	}
-	return w.result(result, err)
 }

@@ -33,6 +33,7 @@ type archiveRoutes struct {
 	auditor *trail.Auditor
 	actions actionLog
 	log     hclog.Logger
+	streams streams
 	scans   throttle // not that of the jobs, whose answers must not wait for the disk
 }
 

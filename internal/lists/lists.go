@@ -1,4 +1,4 @@
-// Package lists provides two slice functions that the standard library lacks: [Map] and [Parallel].
+// Package lists provides slice functions that the standard library lacks.
 package lists
 
 import "sync"
@@ -19,4 +19,25 @@ func Parallel[T any](list []T, do func(i int, element T)) {
 		calls.Go(func() { do(i, element) })
 	}
 	calls.Wait()
+}
+
+// Group returns the elements that have the same key as one list. The lists are in the order of their first elements.
+func Group[T any, K comparable](list []T, keyOf func(T) K) (groups [][]T) {
+	index := make(map[K]int)
+	for _, element := range list {
+		key := keyOf(element)
+		i, known := index[key]
+		if !known {
+			i = len(groups)
+			index[key] = i
+			groups = append(groups, nil)
+		}
+		groups[i] = append(groups[i], element)
+	}
+	return groups
+}
+
+// Distinct returns the first occurrence of each element, in order.
+func Distinct[T comparable](list []T) []T {
+	return Map(Group(list, func(element T) T { return element }), func(same []T) T { return same[0] })
 }

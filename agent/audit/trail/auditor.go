@@ -6,11 +6,13 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/audit"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -24,7 +26,6 @@ type Auditor struct {
 	View     func() *election.View // nil: no cluster is running
 	Synced   func() bool           // this node has the recent records of the peers that it reaches
 	Volatile func() int            // how many peers have no data directory
-	Durable  bool                  // the archive has a file
 
 	turn sync.Mutex // an audit takes a processor
 }
@@ -33,40 +34,90 @@ type Auditor struct {
 // ago would be unaccounted.
 const recordWait = 5 * time.Second
 
-// Audit audits the firings from one time on and before another, of the jobs that selected accepts. In a cluster it takes
-// some seconds longer if a record is absent.
-func (a *Auditor) Audit(ctx context.Context, from, to time.Time, selected func(job string) bool) (api.Audit, error) {
+// Request says what to audit.
+type Request struct {
+	From, To time.Time // To is exclusive
+	Selects  func(job string) bool
+	Meter    *Meter // may be nil
+}
+
+// Meter measures the progress of an audit. It is safe for concurrent use.
+type Meter struct{ done, total, records atomic.Int64 }
+
+// Read returns the progress so far.
+func (m *Meter) Read() api.AuditProgress {
+	return api.AuditProgress{Done: m.done.Load(), Total: m.total.Load(), Records: m.records.Load()}
+}
+
+// task is the audit of one part of a job.
+type task struct {
+	part     audit.Part
+	progress *scheduler.Progress
+	result   api.JobAudit
+}
+
+// Audit compares the firings that were due with the records. In a cluster it takes some seconds longer if a record is
+// absent.
+func (a *Auditor) Audit(ctx context.Context, q Request) (api.Audit, error) {
 	a.turn.Lock()
 	defer a.turn.Unlock()
-	timeline, now, err := a.timeline(a.View() == nil)
+	timeline, now, err := a.timeline(audit.Period{From: q.From, To: q.To}, a.View() == nil)
 	if err != nil {
 		return api.Audit{}, err
 	}
-	in := &inquiry{Auditor: a, timeline: timeline, period: audit.Period{From: from, To: timing.Earlier(to, now)}, now: now}
-	jobs := slices.DeleteFunc(timeline.Jobs(), func(job string) bool { return !selected(job) })
-	progress := make(map[string]*scheduler.Progress, len(jobs))
+	period := audit.Period{From: q.From, To: timing.Earlier(q.To, now)}
+	in := &inquiry{Auditor: a, timeline: timeline, period: period, now: now, meter: cmp.Or(q.Meter, new(Meter))}
+
+	jobs := slices.DeleteFunc(timeline.Jobs(), func(job string) bool { return !q.Selects(job) })
+	isConfigured := make(map[string]bool)
+	var tasks []*task
 	for _, job := range jobs {
-		progress[job] = a.Progress(job)
+		progress := a.Progress(job)
+		isConfigured[job] = progress != nil
+		for _, part := range timeline.Parts(job, period) {
+			tasks = append(tasks, &task{part: part, progress: progress})
+		}
 	}
-	results := make([]api.JobAudit, len(jobs))
-	for again := false; ; again = true {
-		in.prepare()
-		absent := false
-		for i, job := range jobs {
-			in.err = cmp.Or(in.err, ctx.Err())
-			if in.err == nil && (!again || results[i].Unaccounted > 0) {
-				results[i] = in.audit(job, progress[job])
-				absent = absent || results[i].Unaccounted > 0
-			}
-		}
-		if again || !absent || a.View() == nil {
-			break
-		}
-		_ = timing.Sleep(ctx, recordWait)
+	in.meter.total.Store(int64(len(tasks)))
+
+	in.run(ctx, tasks)
+	incomplete := slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool { return t.result.Unaccounted == 0 })
+	if len(incomplete) > 0 && a.View() != nil {
+		in.meter.done.Add(-int64(len(incomplete)))
+		_ = timing.Sleep(ctx, recordWait) // run reports the end of ctx
+		in.run(ctx, incomplete)
 	}
 	// A removed job is of interest only if it had firings.
-	results = slices.DeleteFunc(results, func(j api.JobAudit) bool { return progress[j.Name] == nil && j.Due+j.Twice == 0 && j.NotJudged == nil })
-	return api.Audit{Node: a.Node(), From: api.At(from), To: api.At(in.period.To), Jobs: results, NotJudged: in.notJudged()}, in.err
+	results := slices.DeleteFunc(in.sum(jobs, tasks), func(j api.JobAudit) bool { return !isConfigured[j.Name] && j.Due+j.Twice == 0 && j.NotJudged == nil })
+	return api.Audit{Node: a.Node(), From: api.At(q.From), To: api.At(period.To), Jobs: results, NotJudged: in.notJudged()}, in.err
+}
+
+// run sets the results of some tasks from the present records.
+func (in *inquiry) run(ctx context.Context, tasks []*task) {
+	in.prepare()
+	for _, t := range tasks {
+		if in.err = cmp.Or(in.err, ctx.Err()); in.err != nil {
+			return
+		}
+		t.result = in.audit(ctx, t.part, t.progress)
+		in.meter.done.Add(1)
+	}
+}
+
+// sum returns the result of each job.
+func (in *inquiry) sum(jobs []string, tasks []*task) []api.JobAudit {
+	results := make(map[string][]api.JobAudit)
+	for _, t := range tasks {
+		results[t.part.Job] = append(results[t.part.Job], t.result)
+	}
+	return lists.Map(jobs, func(job string) api.JobAudit {
+		var pruned api.JobAudit
+		from, to := timing.Later(in.period.From, in.coverage.Began), timing.Earlier(in.coverage.Since(job), in.period.To.Add(-1))
+		if from.Before(to) {
+			pruned.NotJudged = []api.AuditPeriod{{From: api.At(from), To: api.At(to), Reason: "records of that time are pruned"}}
+		}
+		return audit.Sum(job, slices.Insert(results[job], 0, pruned))
+	})
 }
 
 // inquiry is one audit.
@@ -75,12 +126,13 @@ type inquiry struct {
 	timeline *audit.Timeline
 	period   audit.Period
 	now      time.Time
+	meter    *Meter
 	err      error // the first one
 
-	coverage  archive.Coverage
-	gaps      []recordGap
-	trimmed   map[string]time.Time      // by job: what this node has missed before that time, its peers may not keep
-	preloaded map[string][]audit.Record // by job: the runs in progress and the late ones; without a file, all records
+	coverage archive.Coverage
+	gaps     []recordGap
+	trimmed  map[string]time.Time          // by job: what this node has missed before that time, its peers may not keep
+	sources  map[string]map[string]*source // by job and node
 }
 
 // recordGap is a period in which the records of a node, or with "" of any node, may be incomplete.
@@ -114,24 +166,25 @@ func (in *inquiry) prepare() {
 	if view != nil && in.Volatile() > 0 {
 		in.trimmed = in.History.Trimmed()
 	}
-	in.preload()
+	in.findSources()
 }
 
 // others stands for all nodes but this one. No node has this name.
 const others = "\x00"
 
-func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit {
+func (in *inquiry) audit(ctx context.Context, part audit.Part, progress *scheduler.Progress) api.JobAudit {
+	job := part.Job
 	period, complete := in.period, in.coverage.Since(job)
 	period.From, period.To = timing.Later(period.From, complete.Add(1)), period.To.Add(-1)
 	judge := func(d depth) api.JobAudit {
-		return in.timeline.Audit(job, audit.Evidence{
+		return in.timeline.Audit(part, audit.Evidence{
 			Period: period, Now: in.now, Node: in.Node(), Progress: progress,
-			Records: func(job string) []audit.Record { return in.records(job, d) },
+			Records: in.records(ctx, part, d),
 			Gaps:    func(node string) []audit.Gap { return in.gapsOf(job, node) },
 		})
 	}
 	var out api.JobAudit
-	endsNow := in.now.Sub(in.period.To) < lookBack // so few records follow
+	endsNow := in.now.Sub(in.period.To) < audit.LookBack // so few records follow
 	if !endsNow {
 		out = judge(nextRecords)
 	}
@@ -144,11 +197,8 @@ func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit 
 		in.err = cmp.Or(in.err, err)
 		if coverage.Since(job).After(complete) && slices.ContainsFunc(out.Findings, pruned) {
 			in.coverage = coverage
-			return in.audit(job, progress)
+			return in.audit(ctx, part, progress)
 		}
-	}
-	if from, to := timing.Later(in.period.From, in.coverage.Began), timing.Earlier(complete, period.To); from.Before(to) {
-		out.NotJudged = slices.Insert(out.NotJudged, 0, api.AuditPeriod{From: api.At(from), To: api.At(to), Reason: "records of that time are pruned"})
 	}
 	return out
 }

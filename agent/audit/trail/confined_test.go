@@ -40,14 +40,19 @@ func (s NoteStore) noteOf(node, kind string, at time.Time, value any) {
 	s.note(history.Note{Kind: kind, At: at, HostJob: node == confinedWorker}, value)
 }
 
+func packSet(tb testing.TB, set audit.Set) []byte {
+	tb.Helper()
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	testutil.Must(tb, json.NewEncoder(z).Encode(set))
+	testutil.Must(tb, z.Close())
+	return packed.Bytes()
+}
+
 // noteStart notes that a node starts with an hourly job. All nodes use the same origin.
 func (s NoteStore) noteStart(t *testing.T, node string, at time.Time, set, backend string, jobs ...string) {
 	hourly := audit.Definition{Schedule: schedule.Saved{Text: "@every 1h"}, Zone: "UTC", Backend: backend, Deadline: time.Minute}
-	var packed bytes.Buffer
-	z := gzip.NewWriter(&packed)
-	testutil.Must(t, json.NewEncoder(z).Encode(audit.Set{{Definition: hourly, Jobs: jobs}}))
-	testutil.Must(t, z.Close())
-	s.noteOf(node, setKind, at, SetPart{Set: set, Data: packed.Bytes()})
+	s.noteOf(node, setKind, at, SetPart{Set: set, Data: packSet(t, audit.Set{{Definition: hourly, Jobs: jobs}})})
 	s.noteOf(node, loadKind, at, audit.Load{Origin: "origin", Set: set, Event: audit.Started})
 }
 
@@ -56,14 +61,21 @@ func TestLoadsOfAConfinedWorkerAffectOnlyItself(t *testing.T) {
 	s.noteStart(t, "b", lastDay(1), "set", "gossip", "backup")
 	s.noteOf("b", loadKind, lastDay(20), audit.Load{Origin: "origin", Set: "set"})
 	auditBackup := func() (api.JobAudit, []string) {
-		timeline, now, err := s.timeline(false)
+		period := audit.Period{From: lastDay(3), To: lastDay(10)}
+		timeline, now, err := s.timeline(audit.Period{To: period.To}, false) // with all earlier loads
 		testutil.Must(t, err)
-		skipped := func(at time.Time) audit.Record { return audit.Record{Kind: audit.Skipped, First: at, Last: at} }
-		return timeline.Audit("backup", audit.Evidence{
-			Period: audit.Period{From: lastDay(3), To: lastDay(10)}, Now: now,
-			Gaps:    func(string) []audit.Gap { return nil },
-			Records: func(string) []audit.Record { return []audit.Record{skipped(lastDay(3)), skipped(lastDay(10))} },
-		}), timeline.Jobs()
+		skipped := func(at time.Time) audit.Record {
+			return audit.Record{Job: "backup", Kind: audit.Skipped, First: at, Last: at}
+		}
+		var results []api.JobAudit
+		for _, part := range timeline.Parts("backup", period) {
+			results = append(results, timeline.Audit(part, audit.Evidence{
+				Period: period, Now: now,
+				Gaps:    func(string) []audit.Gap { return nil },
+				Records: slices.Values([]audit.Record{skipped(lastDay(3)), skipped(lastDay(10))}),
+			}))
+		}
+		return audit.Sum("backup", results), timeline.Jobs()
 	}
 	before, _ := auditBackup()
 	if before.Unaccounted != 6 {

@@ -2,21 +2,18 @@ package trail
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
+	"iter"
+	"maps"
 	"slices"
-	"time"
 
 	"github.com/yacron2/yacron2/agent/audit"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
-
-// lookBack is how long before its period an audit begins to read records.
-const lookBack = time.Hour
-
-// recordKinds are the values of archive.Query.Kind for runs and missed firings, and for skips.
-var recordKinds = []string{"", scheduler.SkipKind}
 
 // depth says how far an audit reads the records after its period. It always reads all runs for the period's firings.
 type depth int
@@ -28,45 +25,84 @@ const (
 	allRanges
 )
 
-// preload reads the records that are cheaper to find for all jobs at once.
-func (in *inquiry) preload() {
-	in.preloaded = make(map[string][]audit.Record)
-	for _, r := range in.History.ClusterStarted() {
-		in.preloaded[r.Job] = append(in.preloaded[r.Job], audit.RunRecord(&r))
-	}
-	keep := func(r history.Record) { in.preloaded[r.Job()] = append(in.preloaded[r.Job()], recordOf(r)) }
-	from := in.period.From.Add(-lookBack)
-	if !in.Durable { // each query would read all records
-		for _, kind := range recordKinds {
-			in.scan(archive.Query{Kind: kind, From: from}, keep)
-		}
-		return
-	}
-	late, err := in.Archive.LateRuns(from, in.period.To)
-	in.err = cmp.Or(in.err, err)
-	for _, r := range late {
-		keep(r)
-	}
+// source has the records of one job on one node.
+type source struct {
+	archived  archive.Subset
+	preloaded []audit.Record // the runs in progress, and the late ones
 }
 
-// records returns the records of a job. Some may be listed twice.
-func (in *inquiry) records(job string, d depth) []audit.Record {
-	list := slices.Clone(in.preloaded[job])
-	if !in.Durable {
-		return list
+// findSources locates the records of all jobs, and reads those that are cheaper to find for all jobs at once.
+func (in *inquiry) findSources() {
+	in.sources = make(map[string]map[string]*source)
+	preload := func(r *history.Run) {
+		s := in.source(r.Job, r.Node)
+		s.preloaded = append(s.preloaded, audit.RunRecord(r))
 	}
-	keep := func(r history.Record) { list = append(list, recordOf(r)) }
-	isJob := func(name string) bool { return name == job } // its name may look like a pattern
-	for _, kind := range recordKinds {
-		q := archive.Query{Job: job, Allow: isJob, Kind: kind, From: in.period.From.Add(-lookBack), To: in.period.To}
-		in.scan(q, keep)
-		following, err := in.Archive.Following(q, func(r history.Record) bool { return in.endsSearch(r, d) })
-		in.err = cmp.Or(in.err, err)
-		for _, r := range following {
-			keep(r)
+	for _, r := range in.History.ClusterStarted() { // first, so that a run that ends now is in one of the lists
+		preload(&r)
+	}
+	subsets, splitErr := in.Archive.Split("", scheduler.SkipKind)
+	for key, subset := range subsets {
+		in.source(key.Job, key.Node).archived = subset
+	}
+	late, lateErr := in.Archive.LateRuns(in.period.From.Add(-audit.LookBack), in.period.To)
+	for _, r := range late {
+		preload(r.Run)
+	}
+	in.err = cmp.Or(in.err, splitErr, lateErr)
+}
+
+// source returns an entry of in.sources, and creates it if necessary.
+func (in *inquiry) source(job, node string) *source {
+	if in.sources[job] == nil {
+		in.sources[job] = make(map[string]*source)
+	}
+	if in.sources[job][node] == nil {
+		in.sources[job][node] = new(source)
+	}
+	return in.sources[job][node]
+}
+
+// sourceOf combines the sources that the audit of a part needs.
+func (in *inquiry) sourceOf(part audit.Part) (all source) {
+	for _, job := range part.Jobs() {
+		nodes := part.Nodes()
+		if len(nodes) == 0 {
+			nodes = slices.Collect(maps.Keys(in.sources[job]))
+		}
+		for _, node := range nodes {
+			if s := in.sources[job][node]; s != nil {
+				all.archived.Add(s.archived)
+				all.preloaded = append(all.preloaded, s.preloaded...)
+			}
 		}
 	}
-	return list
+	return all
+}
+
+// records yields the records of a part, as audit.Evidence describes. Some may be listed twice.
+func (in *inquiry) records(ctx context.Context, part audit.Part, d depth) iter.Seq[audit.Record] {
+	return func(yield func(audit.Record) bool) {
+		s := in.sourceOf(part)
+		following, err := in.Archive.Following(s.archived, in.period.To, func(r history.Record) bool { return in.endsSearch(r, d) })
+		in.err = cmp.Or(in.err, err)
+		for _, r := range append(s.preloaded, lists.Map(following, recordOf)...) {
+			if !yield(r) {
+				return
+			}
+		}
+		for r, err := range in.Archive.Read(s.archived, in.period.From.Add(-audit.LookBack), in.period.To) {
+			if in.err = cmp.Or(in.err, err, ctx.Err()); in.err != nil {
+				return
+			}
+			in.meter.records.Add(1)
+			record := recordOf(r)
+			record.Filed = r.Time()
+			if !yield(record) {
+				return
+			}
+		}
+	}
 }
 
 // endsSearch reports whether the audit needs no later records with the node, status and trigger of r.
@@ -79,15 +115,6 @@ func (in *inquiry) endsSearch(r history.Record, d depth) bool {
 	return scheduledLater || record.Manual
 }
 
-func (in *inquiry) scan(q archive.Query, visit func(history.Record)) {
-	for r, err := range in.Archive.All(q) {
-		in.err = cmp.Or(in.err, err)
-		if err == nil {
-			visit(r)
-		}
-	}
-}
-
 func recordOf(r history.Record) audit.Record {
 	switch {
 	case r.Run != nil:
@@ -97,5 +124,5 @@ func recordOf(r history.Record) audit.Record {
 	}
 	var skip scheduler.Skip
 	_ = json.Unmarshal(r.Note.Data, &skip) // without its data, the note still accounts for one firing
-	return audit.Record{Kind: audit.Skipped, First: cmp.Or(skip.First, r.Note.At), Last: r.Note.At, Node: r.Note.Node, HostJob: r.Note.HostJob, Cause: skip.Code, Repeat: skip.Repeat}
+	return audit.Record{Job: r.Note.Job, Kind: audit.Skipped, First: cmp.Or(skip.First, r.Note.At), Last: r.Note.At, Node: r.Note.Node, HostJob: r.Note.HostJob, Cause: skip.Code, Repeat: skip.Repeat}
 }

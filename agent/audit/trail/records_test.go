@@ -2,6 +2,7 @@ package trail
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -41,12 +42,13 @@ func oldPeriod(t *testing.T, more ...history.Record) *inquiry {
 		records.Keep(r)
 	}
 	hourly := audit.Definition{Schedule: schedule.Saved{Text: "@every 1h"}, Zone: "UTC", Leader: true, Deadline: time.Minute}
-	sets := map[string]audit.Set{"set": {{Definition: hourly, Jobs: []string{"sync"}}}}
+	setOf := func(string) (audit.Set, bool) { return audit.Set{{Definition: hourly, Jobs: []string{"sync"}}}, true }
 	loads := []audit.Load{{Node: "a", At: hour(0), Set: "set"}, {Node: "a", At: hour(500), Set: "set"}}
 	notes := NoteStore{Node: func() string { return "a" }, History: recent, Archive: records}
 	in := &inquiry{
-		Auditor:  &Auditor{Schedules: &Schedules{NoteStore: notes}, View: func() *election.View { return nil }, Durable: true},
-		timeline: audit.NewTimeline(loads, sets, hour(500)),
+		Auditor:  &Auditor{Schedules: &Schedules{NoteStore: notes}, View: func() *election.View { return nil }},
+		timeline: audit.NewTimeline(loads, setOf, hour(20), hour(500)),
+		meter:    new(Meter),
 		period:   audit.Period{From: hour(10), To: hour(20)},
 		now:      hour(500),
 	}
@@ -70,7 +72,7 @@ func TestAuditOfAnOldPeriodFindsLaterRecords(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			in := oldPeriod(t, c.later...)
-			out := in.audit("sync", nil)
+			out := in.audit(t.Context(), in.timeline.Parts("sync", in.period)[0], nil)
 			testutil.Must(t, in.err)
 			if got := (counts{out.Ran, out.Missed["down"], out.Unaccounted, out.Twice}); got != c.want {
 				t.Errorf("got %+v, want %+v", out, c.want)
@@ -82,7 +84,7 @@ func TestAuditOfAnOldPeriodFindsLaterRecords(t *testing.T) {
 func TestAuditOfAnOldPeriodSkipsLaterRuns(t *testing.T) {
 	in := oldPeriod(t)
 	for _, d := range []depth{nextRecords, allRanges} {
-		if n := len(in.records("sync", d)); n != 11 {
+		if n := len(slices.Collect(in.records(t.Context(), in.timeline.Parts("sync", in.period)[0], d))); n != 11 {
 			t.Errorf("depth %d: read %d records, want the period's nine and one on each side", d, n)
 		}
 	}

@@ -7,14 +7,12 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"io"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/audit"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
@@ -31,10 +29,8 @@ type SetPart struct {
 	Data  []byte `json:"data"`
 }
 
-const (
-	partSize = 8 << 10   // bytes; with base64, a part fits a note
-	maxSet   = 256 << 20 // bytes of JSON
-)
+// partSize is the length of SetPart.Data in bytes. With base64, a part fits a note.
+const partSize = 8 << 10
 
 // Schedules notes which schedules this node has, as package audit describes.
 type Schedules struct {
@@ -128,98 +124,4 @@ func (s *Schedules) write(event string, now time.Time) {
 func (s *Schedules) load(event string, now time.Time) audit.Load {
 	origin, _ := s.History.Origin()
 	return audit.Load{Node: s.Node(), At: now, Origin: origin, Set: s.id, Event: event, NoVote: s.noVote}
-}
-
-// timeline returns the schedules of all nodes up to now. isSingle is set if no cluster is running.
-func (s *Schedules) timeline(isSingle bool) (_ *audit.Timeline, now time.Time, err error) {
-	s.mu.Lock()
-	now = time.Now()
-	loads := []audit.Load{s.load("", now)}
-	parts := map[string]map[int][]byte{s.id: {0: s.packed}}
-	s.mu.Unlock()
-	used := map[string]bool{loads[0].Set: true}
-	for r, err := range s.Archive.All(archive.Query{Kind: loadKind}) {
-		if err != nil {
-			return nil, now, err
-		}
-		if l, ok := loadIn(r.Note); ok {
-			loads = append(loads, l)
-			used[l.Set] = true
-		}
-	}
-	for r, err := range s.Archive.All(archive.Query{Kind: setKind}) {
-		if err != nil {
-			return nil, now, err
-		}
-		var p SetPart
-		if json.Unmarshal(r.Note.Data, &p) != nil {
-			continue
-		}
-		p.Set = idIn(r.Note, p.Set)
-		if !used[p.Set] || p.Set == loads[0].Set {
-			continue
-		}
-		if parts[p.Set] == nil {
-			parts[p.Set] = make(map[int][]byte)
-		}
-		parts[p.Set][p.Index] = p.Data
-	}
-	if isSingle {
-		audit.JoinFormerNames(loads)
-	}
-	sets := unpackSets(loads, parts)
-	removals, err := s.removals()
-	if err != nil {
-		return nil, now, err
-	}
-	return audit.NewTimeline(append(loads, removals...), sets, now), now, nil
-}
-
-// loadIn decodes the configuration load that a note records, and reports whether the note could be decoded.
-func loadIn(n *history.Note) (audit.Load, bool) {
-	l := audit.Load{Node: n.Node, At: n.At}
-	err := json.Unmarshal(n.Data, &l)
-	if ofConfined(n) {
-		confineLoad(&l, n)
-	}
-	return l, err == nil
-}
-
-// unpackSets returns the sets of some loads by ID, without those that are incomplete, damaged or too large. The loads
-// are newest first, so a confined worker beyond its limit loses the oldest.
-func unpackSets(loads []audit.Load, parts map[string]map[int][]byte) map[string]audit.Set {
-	sets := make(map[string]audit.Set)
-	tried := make(map[string]bool)
-	unpacked := make(map[string]int) // bytes, by node
-	for _, l := range loads {
-		if tried[l.Set] {
-			continue
-		}
-		tried[l.Set] = true
-
-		limit := maxSet
-		if l.Confined {
-			limit = maxConfinedSets - unpacked[l.Node]
-		}
-		data, err := unpack(parts[l.Set], limit)
-		unpacked[l.Node] += len(data)
-		var set audit.Set
-		if err == nil && json.Unmarshal(data, &set) == nil {
-			sets[l.Set] = set
-		}
-	}
-	return sets
-}
-
-// unpack joins the parts of a set, and returns up to limit bytes of its JSON.
-func unpack(parts map[int][]byte, limit int) ([]byte, error) {
-	var packed bytes.Buffer
-	for i := range len(parts) {
-		packed.Write(parts[i])
-	}
-	z, err := gzip.NewReader(&packed)
-	if err != nil {
-		return nil, err
-	}
-	return io.ReadAll(io.LimitReader(z, int64(limit)))
 }
