@@ -194,6 +194,7 @@ func (x *contractRun) answers() {
 		{"GET", "/calendar.ics", nil, "", 200, "text/calendar; charset=utf-8", "BEGIN:VCALENDAR\r\nVERSION:2.0\r\n"},
 		{"GET", "/calendar.ics?days=31&match=*", asJSON, "", 200, mediaJSON, `{"from":"`},
 		{"GET", "/problems?kind=trouble", nil, "", 200, mediaJSON, `[]`},
+		{"GET", "/job-groups", nil, "", 200, mediaJSON, `{"jobs":[{`},
 		{"GET", "/overview", nil, "", 200, mediaJSON, `{"jobs":`},
 		{"GET", "/removed-runs", nil, "", 200, mediaJSON, `[]`},
 		{"GET", "/problems?kind=other", asJSON, "", 400, mediaJSON, `{`},
@@ -538,6 +539,8 @@ func (x *contractRun) withoutRoom() {
 			x.t.Errorf("%s without room: %d", path, got.status)
 		}
 	}
+	asStream := http.Header{"Accept": {"application/json, text/event-stream"}}
+	assert.Equal(x.t, 503, x.exchange(a.transport(), "GET", "/audit", asStream, "").status, "status of a streamed audit without room")
 	f.cancel()
 	testutil.Await(x.t, "there is room again", func() bool {
 		return x.exchange(a.transport(), "GET", "/jobs/long/logs", nil, "").status == 200

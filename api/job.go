@@ -221,6 +221,8 @@ type Runs struct {
 	Missed []Missed `json:"missed,omitempty"`
 	// RecordsFrom is as in Why. It is present only with cluster scope, and only if the job has no records.
 	RecordsFrom Instant `json:"records_from,omitzero"`
+	// OnNode is as in Why.
+	OnNode string `json:"on_node,omitempty"`
 }
 
 // MarshalJSON implements json.Marshaler.

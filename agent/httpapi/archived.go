@@ -10,12 +10,15 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
+// outcomes are the values of archive.Query.Status that select runs.
+var outcomes = []string{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCancelled, api.OutcomeLost}
+
 // archivedRuns returns the newest runs of a job that has no recent ones, as after a restore. The oldest comes first.
 func (h *jobRoutes) archivedRuns(job scheduler.JobStatus, scope inspect.Runs) (runs []api.Run) {
 	name := job.Job.Name
 	q := archive.Query{
 		Job: name, Allow: func(other string) bool { return other == name }, Node: scope.HostOf(job),
-		Status: []string{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCancelled, api.OutcomeLost},
+		Status: outcomes,
 	}
 	if !scope.Cluster {
 		q.Node = scope.Node

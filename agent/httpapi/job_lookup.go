@@ -63,10 +63,14 @@ func (n localNode) checkConnected(node string) error {
 	return nil
 }
 
-// findOnHosts returns a recent run of a job that belongs to any host.
-func findOnHosts(records inspect.History, job, id string) (history.Run, bool) {
+// findOnHosts returns a recent run of a job that belongs to a node, or with "" to any host.
+func findOnHosts(records inspect.History, job, id, node string) (history.Run, bool) {
 	runs := records.ClusterStarted() // first, so that a run that ends now is in one of the lists
-	for _, known := range records.HostJobs() {
+	candidates := []history.HostJob{{Node: node, Job: job}}
+	if node == "" {
+		candidates = records.HostJobs()
+	}
+	for _, known := range candidates {
 		if known.Job == job {
 			host := records.Host(known.Node)
 			runs = append(runs, host.ClusterRuns(job, inspect.ShownRuns)...)

@@ -52,22 +52,6 @@ func jobStatus(j scheduler.JobStatus, now time.Time) api.JobStatus {
 	return s
 }
 
-// jobs serves all jobs that the token may see.
-func (h *jobRoutes) jobs(w response, r *http.Request) error {
-	return h.answers.json(w, r, func() any {
-		jobs := h.visibleStatus(r)
-		if clusterScope(r) {
-			jobs = append(jobs, h.visibleOfOtherHosts(r)...)
-		}
-		describe := h.describer(r)
-		list := make([]api.Job, len(jobs))
-		for i, j := range jobs {
-			list[i] = describe(j)
-		}
-		return list
-	})
-}
-
 // job serves one entry of GET /jobs.
 func (h *jobRoutes) job(w response, r *http.Request, job scheduler.JobStatus) error {
 	answer, now := h.describer(r)(job), time.Now()
@@ -87,9 +71,13 @@ func (h *jobRoutes) visibleStatus(r *http.Request) []scheduler.JobStatus {
 func (h *jobRoutes) runs(w response, r *http.Request, job scheduler.JobStatus) error {
 	answer := api.Runs{Name: job.Job.Name}
 	scope := h.catalog.Runs(clusterScope(r) || job.Host != "").Of(job)
-	answer.Runs, answer.Missed = scope.Recorded(answer.Name)
-	if len(answer.Runs) == 0 {
-		answer.Runs = h.archivedRuns(job, scope)
+	if answer.OnNode = h.selectedNode(r, job); answer.OnNode != "" {
+		answer.Runs, answer.Missed = h.recordedOn(answer.OnNode, answer.Name)
+	} else {
+		answer.Runs, answer.Missed = scope.Recorded(answer.Name)
+		if len(answer.Runs) == 0 {
+			answer.Runs = h.archivedRuns(job, scope)
+		}
 	}
 	if scope.Cluster && len(answer.Runs)+len(answer.Missed) == 0 {
 		answer.RecordsFrom = h.catalog.RecordsFrom(answer.Name)

@@ -396,14 +396,22 @@ paths:
       operationId: getAudit
       tags: [cluster]
       summary: Compare the firings that were due with the records.
-      description: In a cluster the answer takes five seconds longer if a record is absent, because it may be on its way.
+      description: >
+        In a cluster the answer takes five seconds longer if a record is absent, because it may be on its way.
+        A client that accepts text/event-stream gets server-sent events instead: progress with an AuditProgress
+        twice a second, and finally end with an AuditEnd.
       parameters:
         - {name: job, in: query, description: "A job name, or a pattern with *.", schema: {type: string}}
         - {name: from, in: query, description: "The earliest firing: 2h (ago), a date or RFC 3339.", schema: {type: string, default: 30d}}
         - {name: to, in: query, description: "The end, exclusive, in the same forms.", schema: {type: string, default: now}}
       responses:
-        "200": {description: The account of each job., content: {application/json: {schema: {$ref: "#/components/schemas/Audit"}}}}
+        "200":
+          description: The account of each job.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Audit"}}
+            text/event-stream: {schema: {oneOf: [{$ref: "#/components/schemas/AuditProgress"}, {$ref: "#/components/schemas/AuditEnd"}]}}
         "400": {$ref: "#/components/responses/BadRequest"}
+        "503": {$ref: "#/components/responses/Unavailable"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
@@ -504,12 +512,29 @@ paths:
     get:
       operationId: listJobs
       tags: [jobs]
-      summary: All jobs, in the order of the configuration.
+      summary: The jobs, in the order of the configuration.
       parameters:
+        - {name: name, in: query, description: Only the jobs with exactly this name., schema: {type: string}}
+        - {name: match, in: query, description: "Only the jobs that match this pattern, in which * stands for any text.", schema: {type: string, maxLength: 256}}
+        - {name: host, in: query, description: Omits the Local jobs and crontab entries of all other hosts., schema: {type: string}}
         - {$ref: "#/components/parameters/Scope"}
       responses:
         "200": {description: The jobs., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Job"}}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /job-groups:
+    get:
+      operationId: listJobGroups
+      tags: [jobs]
+      summary: The jobs of all nodes, with a summary in place of the jobs that many hosts have.
+      parameters:
+        - {name: open, in: query, description: Lists all jobs of the group with this name. May be repeated., schema: {type: string}}
+        - {name: host, in: query, description: Lists all jobs of this host. May be repeated., schema: {type: string}}
+      responses:
+        "200": {description: The jobs and their groups., content: {application/json: {schema: {$ref: "#/components/schemas/GroupedJobs"}}}}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
@@ -1698,7 +1723,8 @@ components:
       in: query
       description: >
         Selects the Local job or crontab entry of that node, if it has one of this name. For other
-        jobs, it names the node whose output is read, or on which the job is paused or resumed.
+        jobs, it names the node whose output is read, or on which the job is paused or resumed. For
+        a job that runs on every node, it also selects the node whose runs and decisions are listed.
       schema: {type: string}
     Scope:
       name: scope
@@ -1892,6 +1918,20 @@ components:
         to: {$ref: "#/components/schemas/Instant"}
         jobs: {type: array, items: {$ref: "#/components/schemas/JobAudit"}}
         not_judged: {type: array, items: {$ref: "#/components/schemas/AuditPeriod"}, description: For any job.}
+    AuditProgress:
+      type: object
+      required: [done, total, records]
+      additionalProperties: false
+      properties:
+        done: {type: integer, description: The jobs that were audited. A job counts once for each node that decides its own firings.}
+        total: {type: integer, description: Zero while the audit waits for another audit or reads the schedules.}
+        records: {type: integer, description: The records that were read.}
+    AuditEnd:
+      type: object
+      additionalProperties: false
+      properties:
+        audit: {$ref: "#/components/schemas/Audit"}
+        error: {type: string}
     JobAudit:
       type: object
       required: [name, due, ran, unknown, unaccounted, ran_twice]
@@ -2059,6 +2099,25 @@ components:
               node: {type: string, description: The node that it is about.}
               run_id: {type: string, description: The run that has caused it.}
               blocks: {type: array, description: The nearest 20 steps that need the job's success., items: {type: string}}
+    GroupedJobs:
+      type: object
+      required: [jobs, groups]
+      additionalProperties: false
+      properties:
+        jobs: {type: array, description: "All jobs, except the jobs of a group that are on another node and have no condition.", items: {$ref: "#/components/schemas/Job"}}
+        groups: {type: array, items: {$ref: "#/components/schemas/JobGroup"}}
+    JobGroup:
+      type: object
+      description: The Local jobs and crontab entries that six or more hosts have under one name.
+      required: [name, hosts, sample, running]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        hosts: {type: array, items: {type: string}}
+        sample: {$ref: "#/components/schemas/Job"}
+        schedules_differ: {type: boolean}
+        running: {type: integer, description: On how many hosts.}
+
     Overview:
       type: object
       required: [jobs, running]
@@ -2497,6 +2556,7 @@ components:
       required: [name, runs, stats]
       additionalProperties: false
       properties:
+        on_node: {type: string, description: As in Why.}
         records_from: {$ref: "#/components/schemas/Instant"}
         name: {type: string}
         runs: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/Run"}}
@@ -2590,6 +2650,7 @@ components:
         host: {type: string, description: As in Job.}
         delay: {type: number, description: As in Job.}
         delay_node: {type: string, description: As in Job.}
+        on_node: {type: string, description: "Set if the job runs on every node, and the answer covers only the node that the request has named."}
         owed: {$ref: "#/components/schemas/Owed"}
         retry: {$ref: "#/components/schemas/PendingRetry"}
         health: {$ref: "#/components/schemas/JobHealth"}

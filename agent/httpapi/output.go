@@ -39,7 +39,7 @@ func (h *runRoutes) requestedRun(r *http.Request) (history.Run, error) {
 	id := r.PathValue("id")
 	node := r.URL.Query().Get("node")
 
-	run, recorded := h.findRun(job, id)
+	run, recorded := h.findRun(job, id, node)
 	_, configured := h.catalog.find(r, job)
 	switch {
 	case !recorded && !configured:
@@ -138,15 +138,15 @@ func (h *runRoutes) lastLines(ctx context.Context, run history.Run) ([]history.L
 	return lines, err
 }
 
-// findRun returns the record of a run of any node.
-func (h *runRoutes) findRun(job, id string) (history.Run, bool) {
+// findRun returns the record of a run of any node. node is where the run is expected, or "".
+func (h *runRoutes) findRun(job, id, node string) (history.Run, bool) {
 	running := h.history.Running(job) // first, so that a run that ends now is in one of the lists
 	for _, run := range slices.Concat(h.history.Runs(job), h.history.ClusterRuns(job, 2*inspect.ShownRuns), pollsOf(h.history, job), running) {
 		if run.ID == id {
 			return run, true
 		}
 	}
-	if run, ok := findOnHosts(h.history, job, id); ok {
+	if run, ok := findOnHosts(h.history, job, id, node); ok {
 		return run, true
 	}
 	return h.archive.Run(job, id)
@@ -159,7 +159,7 @@ func unknownRun(id string) error {
 // runRecord serves one run by its ID. The job need not exist any more, so that links stay valid.
 func (h *runRoutes) runRecord(w response, r *http.Request) error {
 	job, id := jobName(r), r.PathValue("id")
-	run, ok := h.findRun(job, id)
+	run, ok := h.findRun(job, id, r.URL.Query().Get("node"))
 	if !ok {
 		return unknownRun(id)
 	}
@@ -172,7 +172,7 @@ func (h *runRoutes) runRecord(w response, r *http.Request) error {
 
 // output serves the last output lines of a run on any node.
 func (h *runRoutes) output(w response, r *http.Request, job scheduler.JobStatus) error {
-	run, ok := h.findRun(job.Job.Name, r.PathValue("id"))
+	run, ok := h.findRun(job.Job.Name, r.PathValue("id"), job.Host)
 	if !ok {
 		return unknownRun(r.PathValue("id"))
 	}

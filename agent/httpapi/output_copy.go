@@ -130,7 +130,7 @@ type recordedTail struct {
 }
 
 func (c *outputCopy) readTail() recordedTail {
-	run, found := c.from.findRun(c.run.Job, c.run.ID) // it may have ended meanwhile
+	run, found := c.from.findRun(c.run.Job, c.run.ID, c.run.Node) // it may have ended meanwhile
 	total, counted := run.Printed()
 	tail := recordedTail{counted: counted, running: run.Outcome == ""}
 

@@ -49,6 +49,11 @@ func (h *jobRoutes) describer(r *http.Request) func(scheduler.JobStatus) api.Job
 	if !h.aboutCluster(r) {
 		return h.catalog.Describer()
 	}
+	return h.clusterDescriber(r)
+}
+
+// clusterDescriber is describer with cluster scope.
+func (h *jobRoutes) clusterDescriber(r *http.Request) func(scheduler.JobStatus) api.Job {
 	entryOf := h.catalog.ClusterDescriber(r.Context())
 	return func(status scheduler.JobStatus) api.Job {
 		job := entryOf(status)

@@ -40,6 +40,7 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/overview", handler: jobs.overview, limited: filters},
 		{method: http.MethodGet, pattern: "/removed-runs", handler: jobs.removedRuns, limited: filters},
 		{method: http.MethodGet, pattern: "/jobs", handler: scoped(jobs.jobs), limited: filters},
+		{method: http.MethodGet, pattern: "/job-groups", handler: jobs.jobGroups, limited: filters},
 		{method: http.MethodGet, pattern: "/jobs/{name}", handler: withScopedJob(known, jobs.job)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: withJob(known, jobs.next)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/definition", handler: known.notRemote(jobs.definition)},

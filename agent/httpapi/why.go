@@ -32,7 +32,12 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	delayed, delayNode := h.withSplayOfNode(r, job, time.Now())
 	why.Host, why.Delay, why.DelayNode = runs.HostOf(job), delayed.Delay.Seconds(), delayNode
 	why.Runs, why.Missed = runs.Recorded(j.Name)
-	for _, v := range h.decisions(job, at) {
+	decider := job
+	if node := h.selectedNode(r, job); node != "" {
+		h.narrowWhy(&why, node)
+		decider.Host = h.local.otherNode(r)
+	}
+	for _, v := range h.decisions(decider, at) {
 		d := apiDecision(v)
 		if runs.Cluster {
 			d.Node = cmp.Or(v.Node, why.Node)
@@ -42,7 +47,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	if at.IsZero() {
 		why.Now = h.whyNow(job, runs)
 		why.Health = h.describer(r)(job).Health
-		if len(why.Runs) == 0 {
+		if len(why.Runs) == 0 && why.OnNode == "" {
 			why.Runs = h.archivedRuns(job, runs)
 		}
 		if len(why.Runs) == 0 {
@@ -163,6 +168,7 @@ func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error 
 	if !cluster {
 		q.Node, missed = why.Node, apirecord.Missed
 	}
+	q.Node = cmp.Or(why.OnNode, q.Node)
 	if h.isSingleAgent() {
 		q.Node = ""
 	}

@@ -25,13 +25,18 @@ func (in *Inspector) OfThisNode() []scheduler.JobStatus {
 }
 
 // OfOtherHosts returns the host-specific jobs of the other cluster members, sorted by node and name.
-func (in *Inspector) OfOtherHosts() (jobs []scheduler.JobStatus) {
+func (in *Inspector) OfOtherHosts() []scheduler.JobStatus {
+	return in.SomeOfOtherHosts(func(_, _ string) bool { return true })
+}
+
+// SomeOfOtherHosts is like OfOtherHosts, but reads only the selected jobs.
+func (in *Inspector) SomeOfOtherHosts(selects func(host, name string) bool) (jobs []scheduler.JobStatus) {
 	if in.local.Config().Cluster == nil {
 		return nil
 	}
 	isMember := in.local.memberTest()
 	for _, known := range in.cfg.History.HostJobs() {
-		if known.Node == in.local.Name() || !isMember(known.Node) {
+		if known.Node == in.local.Name() || !selects(known.Node, known.Job) || !isMember(known.Node) {
 			continue
 		}
 		if job, ok := in.OnHost(known.Node, known.Job); ok {

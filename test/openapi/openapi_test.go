@@ -79,6 +79,7 @@ func TestOpenAPIHasEveryField(t *testing.T) {
 		"Pause": api.Pause{}, "PauseRequest": api.PauseRequest{}, "ClusterPause": api.ClusterPause{}, "RunningRun": api.RunningRun{}, "RemovedRun": api.RemovedRun{}, "RunOutput": api.RunOutput{}, "Run": api.Run{}, "Missed": api.Missed{},
 		"Job": api.Job{}, "Job history": api.HistoryEntry{}, "Runs": api.Runs{}, "Runs stats": api.Stats{},
 		"JobHealth": api.JobHealth{}, "JobHealth conditions": api.Condition{}, "OpenProblem": api.OpenProblem{}, "Overview": api.Overview{},
+		"GroupedJobs": api.GroupedJobs{}, "JobGroup": api.JobGroup{}, "AuditProgress": api.AuditProgress{}, "AuditEnd": api.AuditEnd{},
 		"Next": api.Next{}, "Firing": api.Firing{}, "SchedulePreview": api.SchedulePreview{}, "ScheduleError": api.ScheduleError{}, "Why": api.Why{}, "Why fails_since": api.JobChange{}, "Why now": api.WhyNow{}, "Why decisions": api.Decision{},
 		"RunTotals": api.RunTotals{}, "RunTotal": api.RunTotal{}, "RunTimeline": api.RunTimeline{}, "RunTimeline lanes": api.RunLane{}, "RunSpan": api.RunSpan{},
 		"LogLine": api.LogLine{}, "LogEnd": api.LogEnd{}, "Event": api.Event{}, "AgentLine": api.AgentLine{}, "Role": api.Role{}, "Event member": api.Member{}, "Event reload": api.Reload{},

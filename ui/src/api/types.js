@@ -128,6 +128,19 @@
  */
 
 /**
+ * @typedef {object} AuditProgress
+ * @property {number} done
+ * @property {number} total
+ * @property {number} records
+ */
+
+/**
+ * @typedef {object} AuditEnd
+ * @property {Audit} [audit]
+ * @property {string} [error]
+ */
+
+/**
  * @typedef {object} JobAudit
  * @property {string} name
  * @property {number} due
@@ -245,6 +258,21 @@
  * @property {Array<{nodes: Array<string>, reason: string}>} [withheld]
  * @property {Array<string>} [runs_on]
  * @property {Array<Condition>} [conditions]
+ */
+
+/**
+ * @typedef {object} GroupedJobs
+ * @property {Array<Job>} jobs
+ * @property {Array<JobGroup>} groups
+ */
+
+/**
+ * @typedef {object} JobGroup
+ * @property {string} name
+ * @property {Array<string>} hosts
+ * @property {Job} sample
+ * @property {boolean} [schedules_differ]
+ * @property {number} running
  */
 
 /**
@@ -592,6 +620,7 @@
 
 /**
  * @typedef {object} Runs
+ * @property {string} [on_node]
  * @property {Instant} [records_from]
  * @property {string} name
  * @property {Array<Run>} runs
@@ -651,6 +680,7 @@
  * @property {string} [host]
  * @property {number} [delay]
  * @property {string} [delay_node]
+ * @property {string} [on_node]
  * @property {Owed} [owed]
  * @property {PendingRetry} [retry]
  * @property {JobHealth} [health]

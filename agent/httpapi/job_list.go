@@ -1,0 +1,103 @@
+package httpapi
+
+import (
+	"net/http"
+	"slices"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// jobs serves the jobs that the token may see, narrowed by the parameters name, match and host.
+func (h *jobRoutes) jobs(w response, r *http.Request) error {
+	selects, err := jobSelection(r)
+	if err != nil {
+		return err
+	}
+	return h.answers.json(w, r, func() any { return h.describeSelected(r, selects) })
+}
+
+// jobSelection returns a test for the jobs that a request asks for. The host of a shared job is "".
+func jobSelection(r *http.Request) (selects func(host, name string) bool, err error) {
+	p, t := paramsOf(r), tokenOf(r)
+	onlyName, onlyHost, pattern := p.Get("name"), p.Get("host"), "*"
+	if p.Get("match") != "" {
+		pattern = p.pattern()
+	}
+	return func(host, name string) bool {
+		onHost := onlyHost == "" || host == "" || host == onlyHost
+		named := onlyName == "" || name == onlyName
+		return onHost && named && history.Match(pattern, name) && t.sees(name)
+	}, p.err
+}
+
+// describeSelected returns the entries of some jobs, those of this node first.
+func (h *jobRoutes) describeSelected(r *http.Request, selects func(host, name string) bool) []api.Job {
+	scope := h.catalog.Runs(false)
+	jobs := slices.DeleteFunc(h.catalog.OfThisNode(), func(j scheduler.JobStatus) bool { return !selects(scope.HostOf(j), j.Job.Name) })
+	if clusterScope(r) {
+		jobs = append(jobs, h.catalog.SomeOfOtherHosts(selects)...)
+	}
+	return lists.Map(jobs, h.describer(r))
+}
+
+// jobGroups serves the jobs of all nodes, with a summary in place of the jobs that many hosts have. The parameters open
+// and host name the groups and the hosts whose jobs are listed nevertheless.
+func (h *jobRoutes) jobGroups(w response, r *http.Request) error {
+	query := r.URL.Query()
+	isWanted := func(job api.Job) bool {
+		return slices.Contains(query["host"], job.Host) || slices.Contains(query["open"], job.Name)
+	}
+	return h.answers.json(w, r, func() any {
+		all := lists.Map(append(h.visibleStatus(r), h.visibleOfOtherHosts(r)...), h.clusterDescriber(r))
+		return groupJobs(all, isWanted)
+	})
+}
+
+// manyHosts is the number of hosts from which their jobs of one name form a group.
+const manyHosts = 6
+
+// groupJobs sums up the jobs that many hosts have under one name. Of these jobs, the result lists only the wanted ones,
+// those of this node, and those with a condition.
+func groupJobs(all []api.Job, isWanted func(api.Job) bool) api.GroupedJobs {
+	result := api.GroupedJobs{Groups: []api.JobGroup{}}
+	grouped := make(map[string]bool)
+	ofHosts := slices.DeleteFunc(slices.Clone(all), func(job api.Job) bool { return job.Host == "" })
+	for _, same := range lists.Group(ofHosts, func(job api.Job) string { return job.Name }) {
+		if len(same) >= manyHosts {
+			grouped[same[0].Name] = true
+			result.Groups = append(result.Groups, groupOf(same))
+		}
+	}
+	result.Jobs = slices.DeleteFunc(all, func(job api.Job) bool {
+		inGroup := job.Remote && grouped[job.Name]
+		return inGroup && len(job.Health.Conditions) == 0 && !isWanted(job)
+	})
+	return result
+}
+
+func groupOf(jobs []api.Job) api.JobGroup {
+	group := api.JobGroup{Name: jobs[0].Name, Sample: jobs[0]}
+	for _, job := range jobs {
+		group.Hosts = append(group.Hosts, job.Host)
+		group.SchedulesDiffer = group.SchedulesDiffer || job.Schedule != jobs[0].Schedule
+		if isBetterSample(job, group.Sample) {
+			group.Sample = job
+		}
+		if job.Running {
+			group.Running++
+		}
+	}
+	return group
+}
+
+// isBetterSample prefers a job that will run, and then the job that has run last.
+func isBetterSample(job, other api.Job) bool {
+	willRun := func(j api.Job) bool { return j.Enabled && !j.HostAway && len(j.Health.Conditions) == 0 }
+	if willRun(job) != willRun(other) {
+		return willRun(job)
+	}
+	return job.LastRun != nil && (other.LastRun == nil || job.LastRun.FinishedAt.After(other.LastRun.FinishedAt.Time))
+}

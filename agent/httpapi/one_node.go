@@ -1,0 +1,54 @@
+package httpapi
+
+import (
+	"net/http"
+	"slices"
+
+	"github.com/yacron2/yacron2/agent/apirecord"
+	"github.com/yacron2/yacron2/agent/inspect"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+)
+
+// This file narrows the answers about a job that runs on every node to the node in the parameter node.
+
+// selectedNode returns the parameter node if each node of a cluster decides its own firings of a shared job, and
+// otherwise "".
+func (h *jobRoutes) selectedNode(r *http.Request, job scheduler.JobStatus) string {
+	node := r.URL.Query().Get("node")
+	isShared := job.Host == "" && !job.Job.Local && !h.isSingleAgent()
+	onEachNode := job.Job.ClusterPolicy == election.EveryNode || !h.local.Elects()
+	if !isShared || !onEachNode || node == api.OwnerNode {
+		return ""
+	}
+	return node
+}
+
+// recordedOn returns the newest runs and missed firings of a job on one node, oldest first. It reads the archive, because
+// all nodes share one list of recent records.
+func (h *jobRoutes) recordedOn(node, job string) (runs []api.Run, missed []api.Missed) {
+	q := archive.Query{Job: job, Allow: func(other string) bool { return other == job }, Node: node, Status: outcomes}
+	records, _, _ := h.archive.Page(q, "", inspect.ShownRuns) // RecordsFrom covers a file that cannot be read
+	for _, r := range slices.Backward(records) {
+		runs = append(runs, apirecord.Run(*r.Run))
+	}
+	q.Status = []string{history.StatusMissed}
+	records, _, _ = h.archive.Page(q, "", inspect.ShownMissed)
+	for _, r := range slices.Backward(records) {
+		missed = append(missed, apirecord.ClusterMissed(*r.Missed))
+	}
+	return runs, missed
+}
+
+// narrowWhy replaces the records in an answer with those of one node.
+func (h *jobRoutes) narrowWhy(why *api.Why, node string) {
+	why.OnNode = node
+	why.Runs, why.Missed = h.recordedOn(node, why.Name)
+	why.Running = slices.DeleteFunc(why.Running, func(r api.RunningRun) bool { return r.Node != node })
+	if node != why.Node { // Only the node itself knows what it has yet to run.
+		why.Owed, why.Retry = nil, nil
+	}
+}
