@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // applying is a run of the apply command.
@@ -222,17 +223,35 @@ func (a *applying) confirm(question string) bool {
 	return answer == "yes"
 }
 
-// printFindings prints what the checks of the nodes have found.
+// printFindings prints what the checks of the nodes have found. Many nodes with the same findings are listed together.
 func printFindings(e Env, r api.ApplyResult) {
-	for _, n := range r.Nodes {
-		if len(n.Warnings) > 0 || !r.Applied && n.Error != "" {
-			e.notef("node %s: %s", n.Node, cmp.Or(textIf(!r.Applied, n.Error), count(len(n.Warnings), "warning")))
-			writeProblems(e, config.Error, n.Errors)
-			if len(n.Errors) == 0 {
-				writeProblems(e, config.Warning, n.Warnings)
-			}
+	nodes := slices.DeleteFunc(slices.Clone(r.Nodes), func(n api.ApplyNode) bool { return len(n.Warnings) == 0 && (r.Applied || n.Error == "") })
+	findings := func(n api.ApplyNode) string {
+		var text strings.Builder
+		printNodeFindings(Env{Stderr: &text}, "", n, r.Applied)
+		return withoutName(text.String(), n.Node)
+	}
+	for _, same := range lists.Group(nodes, findings) {
+		if len(same) > fewHosts {
+			printNodeFindings(e, nodeListText(applyNodeNames(same)), same[0], r.Applied)
+			continue
+		}
+		for _, n := range same {
+			printNodeFindings(e, "node "+n.Node, n, r.Applied)
 		}
 	}
+}
+
+func printNodeFindings(e Env, label string, n api.ApplyNode, applied bool) {
+	e.notef("%s: %s", label, cmp.Or(textIf(!applied, n.Error), count(len(n.Warnings), "warning")))
+	writeProblems(e, config.Error, n.Errors)
+	if len(n.Errors) == 0 {
+		writeProblems(e, config.Warning, n.Warnings)
+	}
+}
+
+func applyNodeNames(nodes []api.ApplyNode) []string {
+	return each(nodes, func(n api.ApplyNode) string { return n.Node })
 }
 
 func printApplied(e Env, r api.ApplyResult) {
@@ -247,14 +266,37 @@ func printApplied(e Env, r api.ApplyResult) {
 		e.errorf("version %d was rejected: nothing has changed on any node", r.Version)
 		return
 	}
-	e.printf("Applied version %d%s.\n", r.Version, prefixed(" on ", plain(strings.Join(switched, ", "))))
+	e.printf("Applied version %d%s.\n", r.Version, prefixed(" on ", plain(namesText(switched, manyMembers))))
 	warnOutdated(e, r.Version, r.Nodes)
 }
 
 func warnOutdated(e Env, version int64, nodes []api.ApplyNode) {
-	for _, text := range behind(version, nodes) {
+	for _, text := range behindInShort(version, nodes) {
 		e.warnf("%s", text)
 	}
+}
+
+// behindInShort is like behind, but has a single text for many nodes that are behind for the same reason.
+func behindInShort(version int64, nodes []api.ApplyNode) (list []string) {
+	type reason struct {
+		unreachable bool
+		text        string
+	}
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n api.ApplyNode) bool { return !n.Behind || version == 0 })
+	reasonOf := func(n api.ApplyNode) reason {
+		return reason{n.Unreachable, textIf(!n.Unreachable, withoutName(n.Error, n.Node))}
+	}
+	for _, same := range lists.Group(nodes, reasonOf) {
+		switch names := nodeListText(applyNodeNames(same)); {
+		case len(same) <= fewHosts:
+			list = append(list, behind(version, same)...)
+		case same[0].Unreachable:
+			list = append(list, fmt.Sprintf("%s have not answered and may be behind: they fetch version %d as soon as they can", names, version))
+		default:
+			list = append(list, fmt.Sprintf("%s are behind: they do not run version %d yet%s", names, version, prefixed(": ", same[0].Error)))
+		}
+	}
+	return list
 }
 
 // behind describes the nodes that are not known to run a version.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"strings"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -21,18 +20,25 @@ func (a *applying) sendDryRun(ctx context.Context, signed api.Bundle, p *plan) e
 
 func printDryRun(e Env, r api.ApplyResult) {
 	printFindings(e, r)
-	var loaded []string
+	var loaded, unchecked []string
 	for _, n := range r.Nodes {
 		if n.Unreachable {
-			e.warnf("%s has not checked the jobs: it is unreachable, or is not configured for apply", n.Node)
+			unchecked = append(unchecked, n.Node)
 		}
 		if n.JobSetID != "" {
 			loaded = append(loaded, n.Node)
+		}
+	}
+	if len(unchecked) > fewHosts {
+		e.warnf("%s have not checked the jobs: they have not answered in time, or are not configured for apply", nodeListText(unchecked))
+	} else {
+		for _, node := range unchecked {
+			e.warnf("%s has not checked the jobs: it is unreachable, or is not configured for apply", node)
 		}
 	}
 	if !r.Passed {
 		e.errorf("version %d would be rejected", r.Version)
 		return
 	}
-	e.printf("Dry run: the jobs load on %s. Nothing has changed.\n", plain(strings.Join(loaded, ", ")))
+	e.printf("Dry run: the jobs load on %s. Nothing has changed.\n", plain(namesText(loaded, manyMembers)))
 }

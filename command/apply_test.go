@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -202,4 +203,19 @@ func TestApplyKeepsToItsProject(t *testing.T) {
 
 	apply(shop, "-replace-project").expect(t, exitOK, []string{"- two", "Applied version 4"}, nil)
 	run(t, nil, "job", "try", "-config-dir", shop, "one").expect(t, exitOK, nil, []string{"success"})
+}
+
+func TestApplySumsUpTheWorkers(t *testing.T) {
+	result := api.ApplyResult{Applied: true, Version: 2, Nodes: []api.ApplyNode{{Node: "a", Version: 2}}}
+	for n := 10; n < 40; n++ {
+		node := api.ApplyNode{Node: fmt.Sprint("web", n), Behind: true, Unreachable: n < 35, Version: 1}
+		if !node.Unreachable {
+			node.Warnings = []api.Problem{{Job: "backup", Message: "the account is missing on " + node.Node}}
+		}
+		result.Nodes = append(result.Nodes, node)
+	}
+	result.Nodes[len(result.Nodes)-1].Error = "the disk is full"
+	var out strings.Builder
+	printApplied(Env{Stdout: &out, Stderr: &out}, result)
+	golden(t, "apply-large.txt", out.String())
 }

@@ -106,12 +106,12 @@ func ownerToken(address string) string {
 }
 
 // fetchJobs lists the agent's jobs, for commands that have no client.
-func (c *command) fetchJobs(ctx context.Context) ([]api.Job, error) {
+func (c *command) fetchJobs(ctx context.Context, q api.JobQuery) ([]api.Job, error) {
 	if err := c.connect(); err != nil {
 		return nil, err
 	}
 	defer c.client.Close()
-	return c.client.Jobs(ctx)
+	return queryJobs(ctx, c.client, q)
 }
 
 // clusterFlag adds the -cluster option, which includes all nodes. By default, tables include all nodes and JSON

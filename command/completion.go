@@ -104,6 +104,6 @@ func predictValue(f *flag.Flag) complete.Predictor {
 func (c *command) predictJobs(complete.Args) []string {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	jobs, _ := c.fetchJobs(ctx) // a shell cannot show errors
+	jobs, _ := c.fetchJobs(ctx, api.JobQuery{}) // a shell cannot show errors
 	return slices.Sorted(slices.Values(jobNames(jobs)))
 }

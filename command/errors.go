@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
-	"slices"
 	"strconv"
 
 	"github.com/yacron2/yacron2/agent/config"
@@ -110,7 +109,7 @@ func (c *command) explain(err error) *failure {
 // orTooOld explains a 404 for a job that exists: the agent does not have the route for the action.
 func (c *command) orTooOld(ctx context.Context, err error, action string) error {
 	if api.StatusOf(err) == http.StatusNotFound {
-		if jobs, _ := c.client.Jobs(ctx); slices.Contains(jobNames(jobs), c.job) {
+		if jobs, _ := queryJobs(ctx, c.client, api.JobQuery{Name: c.job}); len(jobs) > 0 {
 			return tooOld("to " + action)
 		}
 	}

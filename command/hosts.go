@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +13,13 @@ import (
 
 // listedHosts is the maximum number of host or job names that a message lists.
 const listedHosts = 10
+
+const (
+	// manyMembers is the largest cluster whose nodes are all named.
+	manyMembers = 20
+	// fewHosts is the largest number of hosts that each get their own line for the same problem.
+	fewHosts = 3
+)
 
 const confinedHint = "this confined worker shows only its own host: ask a voter to see the other hosts"
 
@@ -26,8 +34,8 @@ func (c *command) namesakes(ctx context.Context, node string) []api.Job {
 	if err == nil && own.Host == "" && node == "" {
 		return []api.Job{own}
 	}
-	jobs, _ := c.client.AllNodes().Jobs(ctx)
-	return slices.DeleteFunc(jobs, func(j api.Job) bool { return j.Name != c.job })
+	jobs, _ := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Name: c.job})
+	return jobs
 }
 
 // hostsOf returns the hosts of some jobs, sorted.
@@ -44,9 +52,13 @@ func hostsOf(jobs []api.Job) (hosts []string) {
 // chooseNode points the client to the node that a command is about, and returns its name. That is the value of -node,
 // or else the other host to which the job belongs, or "".
 func (c *command) chooseNode(ctx context.Context, node string) (string, error) {
+	named := node != "" && node != api.OwnerNode
+	if named && c.belongsTo(ctx, node) {
+		c.client = c.client.OnNode(node)
+		return node, nil
+	}
 	jobs := c.namesakes(ctx, node)
 	hosts := hostsOf(jobs)
-	named := node != "" && node != api.OwnerNode
 	switch {
 	case len(jobs) == 0 || jobs[0].Host == "" || slices.Contains(hosts, node):
 	case jobs[0].Crontab && !jobs[0].Remote && named: // nodes before 0.4 do not show their entries
@@ -67,6 +79,12 @@ func (c *command) chooseNode(ctx context.Context, node string) (string, error) {
 	return node, nil
 }
 
+// belongsTo reports whether a host has its own job with the name in the arguments. This is cheaper than namesakes.
+func (c *command) belongsTo(ctx context.Context, host string) bool {
+	job, _ := c.client.OnNode(host).Job(ctx, c.job) // the next request reports an error
+	return job.Host == host
+}
+
 // chooseNodeStrictly is like chooseNode, but fails if a node is selected and the agent is older than version 0.4. It
 // is used for requests in which such an agent would ignore the node.
 func (c *command) chooseNodeStrictly(ctx context.Context, node string) (string, error) {
@@ -84,9 +102,15 @@ func (c *command) chooseNodeStrictly(ctx context.Context, node string) (string, 
 	return node, err
 }
 
+// The help texts of -node in commands that show one job.
+const (
+	hostFlagUsage = "Select the Local job or crontab entry of this `NODE`, if several hosts have a job with the same name."
+	nodeFlagUsage = hostFlagUsage + " For an EveryNode job, show only this node."
+)
+
 // withHostFlag adds -node to a command that shows one job.
-func (c *command) withHostFlag(run action) action {
-	node := c.flags.String("node", "", "Select the Local job or crontab entry of this `NODE`, if several hosts have a job with the same name.")
+func (c *command) withHostFlag(usage string, run action) action {
+	node := c.flags.String("node", "", usage)
 	return func(ctx context.Context) error {
 		if _, err := c.chooseNodeStrictly(ctx, *node); err != nil {
 			return err
@@ -97,12 +121,8 @@ func (c *command) withHostFlag(run action) action {
 
 // unknownJob explains that the connected agent does not have the job in the arguments.
 func (c *command) unknownJob(ctx context.Context) *failure {
-	jobs, err := c.client.AllNodes().Jobs(ctx) // only for the suggestion
-	if err != nil {
-		jobs, _ = c.client.Jobs(ctx)
-	}
-	names := jobNames(jobs)
-	hosts := hostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return j.Name != c.job || !j.Remote }))
+	jobs, _ := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Name: c.job}) // only for the wording
+	hosts := hostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return !j.Remote }))
 	if len(hosts) > 0 {
 		return failf("the job %q belongs to %s", c.job, namesText(hosts, listedHosts)).withHint("run this command there, or ask that agent with -address")
 	}
@@ -110,7 +130,19 @@ func (c *command) unknownJob(ctx context.Context) *failure {
 	if c.asksConfined(ctx) {
 		hint = confinedHint
 	}
-	return failf("the agent has no job %q%s", c.job, didYouMean(c.job, names)).withHint("%s", hint)
+	return failf("the agent has no job %q%s", c.job, didYouMean(c.job, c.knownJobNames(ctx))).withHint("%s", hint)
+}
+
+// knownJobNames returns the names of the jobs of all hosts, as far as the agent's version can tell.
+func (c *command) knownJobNames(ctx context.Context) []string {
+	if grouped, err := c.client.GroupedJobs(ctx); err == nil {
+		return append(jobNames(grouped.Jobs), each(grouped.Groups, func(g api.JobGroup) string { return g.Name })...)
+	}
+	jobs, err := c.client.AllNodes().Jobs(ctx)
+	if err != nil {
+		jobs, _ = c.client.Jobs(ctx)
+	}
+	return jobNames(jobs)
 }
 
 // asksConfined reports whether the connected agent is known to be a confined worker.
@@ -122,6 +154,17 @@ func (c *command) asksConfined(ctx context.Context) bool {
 // placeText says where a request was carried out. node is "" for the connected one.
 func (c *command) placeText(node string) string {
 	return cmp.Or(prefixed("on ", plain(node)), "at "+c.client.Address())
+}
+
+// nodeListText counts some nodes, and names the first ones.
+func nodeListText(nodes []string) string {
+	return count(len(nodes), "node") + " (" + namesText(nodes, listedHosts) + ")"
+}
+
+// withoutName removes the name of a host from a text, so that the texts of different hosts can be compared. It leaves
+// longer words that contain the name.
+func withoutName(text, host string) string {
+	return regexp.MustCompile(`\b`+regexp.QuoteMeta(strings.ToValidUTF8(host, ""))+`\b`).ReplaceAllString(text, "")
 }
 
 // policyText names the clusterPolicy of a job. The API has EveryNode for crontab entries, as before 0.4.

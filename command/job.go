@@ -12,39 +12,6 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-func jobListCommand(c *command) action {
-	c.describe("List the jobs", "[options]", `
-Lists the jobs in configuration order, with their current runs and latest
-results on all nodes. With -format=json, prints the response of GET /jobs, which
-covers other nodes only with -cluster.`)
-	c.clusterFlag()
-	c.formatFlag()
-	return func(ctx context.Context) error {
-		jobs, err := queryScoped(c, func(a *api.Client) ([]api.Job, error) { return a.Jobs(ctx) })
-		return c.show(append([]api.Job{}, jobs...), err, func() { printJobs(c.Env, jobs) })
-	}
-}
-
-func printJobs(e Env, jobs []api.Job) {
-	if len(jobs) == 0 {
-		e.printf("This agent has no jobs.\n")
-		return
-	}
-	running, disabled := 0, 0
-	rows := make([][]string, len(jobs))
-	for i, j := range jobs {
-		if j.Running {
-			running++
-		}
-		if !j.Enabled {
-			disabled++
-		}
-		rows[i] = []string{j.Name, j.Host, j.Schedule, zoneText(&j), stateText(&j, e.Now()), runText(j.LastRun, e.Now()), problemsText(j.Health), policyText(&j), ownerText(&j, "-")}
-	}
-	e.printf("%s, %d running, %d disabled\n\n", count(len(jobs), "job"), running, disabled)
-	table(e.Stdout, []string{"JOB", "HOST", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "PROBLEM", "POLICY", "OWNER"}, rows, "HOST", "PROBLEM", "POLICY", "OWNER")
-}
-
 func jobShowCommand(c *command) action {
 	c.describe("Show one job", "[options] JOB", `
 Shows a job with its current runs and latest result on all nodes, and all keys
@@ -52,7 +19,7 @@ that its files set. With -format=json, prints the response of GET /jobs/JOB,
 which covers other nodes only with -cluster.`)
 	c.clusterFlag()
 	c.formatFlag()
-	return c.withHostFlag(func(ctx context.Context) error {
+	return c.withHostFlag(hostFlagUsage, func(ctx context.Context) error {
 		job, err := queryScoped(c, func(a *api.Client) (api.Job, error) { return a.Job(ctx, c.job) })
 		return c.show(&job, err, func() {
 			printJob(c.Env, &job)

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -20,18 +21,16 @@ other nodes only with -cluster.`)
 	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and 50 in JSON.")
 	c.clusterFlag()
 	c.formatFlag()
-	return c.withHostFlag(func(ctx context.Context) error {
+	return c.withHostFlag(nodeFlagUsage, func(ctx context.Context) error {
 		if *n < 1 {
 			return usagef("-n=%d: must be a number above 0", *n)
 		}
-		runs, err := queryScoped(c, func(a *api.Client) (api.Runs, error) { return a.Runs(ctx, c.job) })
-		if err == nil && *n > recentRecords && max(len(runs.Runs), len(runs.Missed)) >= recentRecords {
-			err = c.addOlder(ctx, &runs, *n)
-		}
+		node := c.selectedNode(ctx)
+		runs, err := c.fetchRuns(ctx, node, *n)
 		if c.format != formatJSON || c.flags.given("n") {
-			runs.Runs, runs.Missed = runs.Runs[max(0, len(runs.Runs)-*n):], runs.Missed[max(0, len(runs.Missed)-*n):]
+			runs.Runs, runs.Missed = lastOf(runs.Runs, *n), lastOf(runs.Missed, *n)
 		}
-		if err == nil && c.format == formatJSON && c.cluster == nil {
+		if err == nil && c.format == formatJSON && c.cluster == nil && node == "" {
 			if cluster, _ := c.client.Cluster(ctx); cluster.Enabled && !cluster.IsLeader { // only for the hint
 				c.hintf("these are the runs of node %s only: -cluster covers all nodes", cluster.NodeName)
 			}
@@ -41,7 +40,7 @@ other nodes only with -cluster.`)
 			if !runs.RecordsFrom.IsZero() {
 				summary = lacksRecordsText(runs.RecordsFrom)
 			}
-			c.printf("%s: %s\n", plain(c.job), summary)
+			c.printf("%s: %s\n", plain(c.job+prefixed(" on ", node)), summary)
 			printRuns(c.Env, runs.Runs)
 			printMissed(c.Env, runs.Missed)
 		})
@@ -51,17 +50,40 @@ other nodes only with -cluster.`)
 // recentRecords is how many runs, and how many missed firings, GET /jobs/JOB/runs has at most.
 const recentRecords = 50
 
+// fetchRuns returns the newest runs and missed firings of the job, at least n of each if there are so many. node is the
+// result of selectedNode.
+func (c *command) fetchRuns(ctx context.Context, node string, n int) (api.Runs, error) {
+	runs, err := queryScoped(c, func(a *api.Client) (api.Runs, error) { return a.Runs(ctx, c.job) })
+	needsOlder := n > recentRecords && max(len(runs.Runs), len(runs.Missed)) >= recentRecords
+	ignoredNode := runs.OnNode != node // by an agent before 0.9
+	switch {
+	case err != nil:
+		return runs, err
+	case node != "" && (needsOlder || ignoredNode):
+		err = c.readRuns(ctx, &runs, api.RunQuery{Node: node}, max(n, recentRecords))
+	case needsOlder:
+		err = c.addOlder(ctx, &runs, n)
+	}
+	return runs, cmp.Or(err, c.checkNodeOfNoRecords(ctx, node, len(runs.Runs)+len(runs.Missed)))
+}
+
 // addOlder replaces the recent runs and missed firings of the job with up to n of each from the whole history.
 func (c *command) addOlder(ctx context.Context, recent *api.Runs, n int) error {
-	all, q := api.Runs{Name: recent.Name}, api.RunQuery{Job: c.job, Limit: runsPerPage}
 	job, _ := c.client.Job(ctx, c.job) // the next request reports the error
-	q.Node = job.Host
+	q := api.RunQuery{Node: job.Host}
 	if c.nodeOnly() && job.Host == "" {
 		why, err := c.client.Why(ctx, c.job, time.Time{})
 		if q.Node = why.Node; err != nil {
 			return err
 		}
 	}
+	return c.readRuns(ctx, recent, q, n)
+}
+
+// readRuns replaces the runs and missed firings of the job with the newest n of each that a query selects.
+func (c *command) readRuns(ctx context.Context, recent *api.Runs, q api.RunQuery, n int) error {
+	all := api.Runs{Name: recent.Name, OnNode: recent.OnNode}
+	q.Job, q.Limit = c.job, min(n, runsPerPage)
 	for _, q.Status = range [][]string{{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCancelled, api.OutcomeLost}, {api.RecordMissed}} {
 		records, err := recordsOf(ctx, c.client, q, n)
 		if api.StatusOf(err) == http.StatusNotFound { // an agent before version 0.3 has no more

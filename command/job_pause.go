@@ -11,7 +11,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // maxPause is the limit of the API.
@@ -164,10 +163,10 @@ func (c *command) explainPause(ctx context.Context, node string) {
 
 // explainPausedSteps names the steps of chains that a pattern covers. They have no firings to skip.
 func (c *command) explainPausedSteps(ctx context.Context, pattern string) {
-	jobs, _ := c.client.Jobs(ctx) // they are paused in any case
+	jobs, _ := queryJobs(ctx, c.client, api.JobQuery{Match: pattern}) // they are paused in any case
 	var steps []string
 	for _, j := range jobs {
-		if len(j.After) > 0 && history.Match(pattern, j.Name) {
+		if len(j.After) > 0 {
 			steps = append(steps, j.Name)
 		}
 	}
@@ -246,7 +245,7 @@ func (c *command) resumeHere(ctx context.Context) error {
 
 // printRemainingPauses confirms that the pause of a pattern has ended, and lists the other pauses of its jobs.
 func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, where string) error {
-	jobs, err := c.client.AllNodes().Jobs(ctx)
+	jobs, err := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Match: pattern})
 	if err != nil {
 		return fmt.Errorf("the pause of %s has ended, but other pauses could not be listed: %w", selected, err)
 	}
@@ -257,7 +256,7 @@ func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, w
 		if len(j.PausedOn) > 0 {
 			pause = &j.PausedOn[0]
 		}
-		if pause == nil || !history.Match(pattern, j.Name) {
+		if pause == nil {
 			continue
 		}
 		paused++

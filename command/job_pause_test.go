@@ -21,6 +21,10 @@ func TestJobPause(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
+		if r.URL.Path == "/job-groups" {
+			http.NotFound(w, r)
+			return
+		}
 		if r.Method == http.MethodGet && r.URL.Path != "/jobs" { // is it a step?
 			_, _ = io.WriteString(w, map[bool]string{true: `{"after": ["dump"]}`, false: `{}`}[r.URL.Path == "/jobs/upload"])
 			return
@@ -29,7 +33,7 @@ func TestJobPause(t *testing.T) {
 			asked, body = r.Method+" "+r.URL.EscapedPath(), string(data)
 		}
 		switch {
-		case r.URL.Query().Has("match"):
+		case r.Method == http.MethodPost && r.URL.Query().Has("match"):
 			asked += "?" + r.URL.RawQuery
 			answer, err := api.Marshal(api.ClusterPause{Pause: &api.Pause{Since: api.At(noon), Until: api.At(noon.Add(time.Hour))}})
 			if err != nil {

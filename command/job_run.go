@@ -20,6 +20,8 @@ type jobRun struct {
 	set         map[string]string // parameters
 	node        string            // "": that of the connected agent
 	several     bool              // node is "all" or a tag
+	batch       int               // how many hosts run the job at a time; 0: all at once, without waiting
+	maxFailures int               // how many hosts of a roll may fail before it stops
 	giveUp      time.Time         // when -from stops waiting for Forbid; zero: nothing was refused since the last start
 	output      sync.Mutex        // held while runs are followed and something is printed
 	results     []startResult     // for -format=json
@@ -36,12 +38,18 @@ the scheduled time in YACRON2_FIRING. A date such as 2026-03-29 in -from and -to
 is that whole day in the job's time zone. In a chain, the later steps run too,
 but the command does not wait for them.
 
-The command waits for the result only with -wait or -from. With -wait, Ctrl-C
-asks whether to cancel the job.
+With -node all or a tag, the job starts on all hosts at once. -batch runs it on a
+few hosts at a time instead, in the order of their names, and names the hosts
+that were not tried. A host that cannot be reached has failed, unless it is a
+worker that may be away. A job with Forbid is allowed with -batch 1.
+
+The command waits for the result only with -wait, -from or -batch. With -wait
+alone, Ctrl-C asks whether to cancel the job.
 
 -format=json prints one object, or a list with -from and with -node all or a tag.
 If the command has waited, the key "run" contains the result, and the job's
-output goes to standard error.
+output goes to standard error. With -batch, the list has every host, and the key
+"result" is succeeded, failed, running, away or not-tried.
 
 Exit codes:
   0    started or queued; with -from, all firings succeeded or had already run
@@ -49,7 +57,8 @@ Exit codes:
   2    invalid usage
   130  interrupted; the job continues
 
-With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing.`)
+With -wait and without -batch, a failed job's own exit code is returned, or 1 if
+it is 0 or missing.`)
 	j := &jobRun{command: c}
 	j.at = c.flags.bound("at", "Run the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands."+dateHelp)
 	j.from = c.flags.bound("from", "Run all firings from this `TIME` or date on, one after the other.")
@@ -57,6 +66,8 @@ With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing
 	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
 	j.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
 	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`. Give a node name, 'owner' for the node that is scheduled to run the job, 'all' for all eligible nodes, or a tag for the eligible nodes with that tag.")
+	c.flags.IntVar(&j.batch, "batch", 0, "Run the job on at most `N` of the hosts of -node at a time, and wait for them.")
+	c.flags.IntVar(&j.maxFailures, "max-failures", 0, "With -batch, start no more hosts once more than `N` have failed. The default is 0.")
 	c.flags.BoolVar(&j.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
@@ -68,6 +79,9 @@ With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing
 }
 
 func (c *jobRun) execute(ctx context.Context) error {
+	if err := c.checkRollOptions(); err != nil {
+		return err
+	}
 	at, from, to := !c.at.IsZero(), !c.from.IsZero(), !c.to.IsZero()
 	switch {
 	case at && (from || to):
@@ -76,7 +90,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 		return usagef("-to needs -from")
 	case c.again && !at && !from:
 		return usagef("-again needs -at or -from")
-	case c.node != "" && (at || from) && !slices.Contains(hostsOf(c.namesakes(ctx, c.node)), c.node):
+	case c.node != "" && (at || from) && !c.belongsTo(ctx, c.node):
 		return usagef("-node cannot be combined with -at or -from")
 	case c.wait && from:
 		return usagef("-from already waits for each run: omit -wait")
@@ -86,6 +100,11 @@ func (c *jobRun) execute(ctx context.Context) error {
 		return err
 	}
 	c.several = c.node == allNodes || len(tagged) > 0
+	if c.batch > 0 {
+		if err := c.checkRollTarget(ctx); err != nil {
+			return err
+		}
+	}
 	if !c.several {
 		node, err := c.chooseNode(ctx, c.node)
 		if err != nil {
@@ -239,10 +258,11 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 		return "did not start: " + start.Reason, false
 	}
 	c.giveUp = time.Time{}
-	r, err := c.waitForRun(ctx, start, func(api.LogLine) error { return nil })
+	r, err := c.waitForRun(ctx, start, c.outputOf(ctx, start))
 	if err != nil {
 		return "started, result unknown: " + err.Error(), false
 	}
+	c.recordEnd(r)
 	return exitText(r.Outcome, r.ExitCode) + prefixed(", took ", secondsText(r.Duration)), r.Outcome == api.OutcomeSuccess
 }
 

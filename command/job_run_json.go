@@ -13,7 +13,8 @@ import (
 // startResult is the JSON output of "job run" for one node or firing.
 type startResult struct {
 	api.Start
-	Run *api.Run `json:"run,omitempty"` // if the command has waited for the end
+	Run    *api.Run `json:"run,omitempty"`    // if the command has waited for the end
+	Result string   `json:"result,omitempty"` // only with -batch
 }
 
 // executeAsJSON is execute with -format=json. It prints a list if the options can start several runs.
@@ -21,7 +22,7 @@ func (c *jobRun) executeAsJSON(ctx context.Context) error {
 	stdout := c.Stdout
 	backfills := !c.from.IsZero()
 	c.Stdout = io.Discard
-	if c.wait || backfills {
+	if c.wait || backfills || c.batch > 0 {
 		c.Stdout = c.Stderr // for the job's output and the progress
 	}
 	c.results = []startResult{} // never null in JSON

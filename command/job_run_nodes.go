@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
@@ -27,12 +28,21 @@ func checkMember(cluster *api.Cluster) error {
 	return nil
 }
 
-// runOnAll starts the job at once on every node on which it may run. tagged is the result of taggedNodes.
+var errNoConnections = errors.New("the nodes of a lease backend have no connections to each other: ask each agent with -address")
+
+// runOnAll starts the job on every node on which it may run, at once or in batches. tagged is the result of taggedNodes.
 func (c *jobRun) runOnAll(ctx context.Context, tagged []string) error {
-	nodes, err := c.allowedNodes(ctx, tagged)
-	if err != nil {
+	to, err := c.findTargets(ctx, tagged)
+	switch {
+	case err != nil:
 		return err
+	case to.exclusive && len(to.nodes) > 1 && c.batch != 1:
+		return failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", c.job).
+			withHint("specify one node, use -batch 1, or set the job's clusterPolicy to EveryNode")
+	case c.batch > 0:
+		return c.roll(ctx, to)
 	}
+	nodes := to.nodes
 	starts, errs := make([]api.Start, len(nodes)), make([]error, len(nodes))
 	lists.Parallel(nodes, func(i int, node string) { starts[i], errs[i] = c.client.StartWith(ctx, c.job, node, c.set) })
 	code := exitOK
@@ -57,53 +67,64 @@ func (c *jobRun) runOnAll(ctx context.Context, tagged []string) error {
 	return exitCode(code)
 }
 
-// allowedNodes returns the nodes on which runOnAll starts the job.
-func (c *jobRun) allowedNodes(ctx context.Context, tagged []string) ([]string, error) {
-	if hosts := hostsOf(c.namesakes(ctx, "")); len(hosts) > 0 {
-		cluster, _ := c.client.Cluster(ctx) // the start reports an error
-		if cluster.Confined {
-			return nil, failf(confinedHint)
-		}
-		return c.narrowTo(tagged, withoutAway(&cluster, hosts))
-	}
-	job, err := c.client.Job(ctx, c.job)
-	if err != nil {
-		return nil, err
-	}
-	cluster, err := c.client.Cluster(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if err := checkMember(&cluster); err != nil {
-		return nil, err
-	}
-	nodes, err := matchingNodes(&cluster, job.Nodes)
-	if err == nil {
-		nodes, err = c.withoutWithheld(ctx, &cluster, nodes)
-	}
-	if err == nil {
-		nodes, err = c.narrowTo(tagged, withoutAway(&cluster, nodes))
-	}
-	if err != nil {
-		return nil, err
-	}
-	if len(nodes) > 1 && job.ConcurrencyPolicy == "Forbid" && job.ClusterPolicy != "" && job.ClusterPolicy != string(election.EveryNode) {
-		return nil, failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", job.Name).
-			withHint("specify one node, or set the job's clusterPolicy to EveryNode")
-	}
-	return nodes, nil
+// targets are the nodes on which runOnAll starts a job.
+type targets struct {
+	nodes     []string // sorted
+	away      []string // the workers that are skipped; none if all are away, so that the starts fail
+	exclusive bool     // Forbid allows only one run in the whole cluster
 }
 
-// withoutAway removes the workers that have probably left permanently. If no node would remain, it returns the list
-// unchanged, so that the start fails.
-func withoutAway(cluster *api.Cluster, nodes []string) []string {
-	present := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool {
-		return slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == node && p.Away })
-	})
-	if len(present) == 0 {
-		return nodes
+func (c *jobRun) findTargets(ctx context.Context, tagged []string) (to targets, err error) {
+	cluster, err := c.client.Cluster(ctx)
+	if err != nil {
+		return to, err
 	}
-	return present
+	if cluster.Confined {
+		return to, failf(confinedHint)
+	}
+	all := hostsOf(c.namesakes(ctx, ""))
+	if len(all) == 0 {
+		var job api.Job
+		job, all, err = c.nodesOfSharedJob(ctx, &cluster)
+		to.exclusive = job.ConcurrencyPolicy == "Forbid" && !runsOnEachNode(&job)
+	}
+	if err == nil {
+		all, err = c.narrowTo(tagged, all)
+	}
+	for _, node := range all {
+		if isAway(&cluster, node) {
+			to.away = append(to.away, node)
+		} else {
+			to.nodes = append(to.nodes, node)
+		}
+	}
+	if len(to.nodes) == 0 {
+		to.nodes, to.away = to.away, nil
+	}
+	return to, err
+}
+
+// runsOnEachNode reports whether each node decides its own firings of a shared job.
+func runsOnEachNode(job *api.Job) bool {
+	return job.ClusterPolicy == "" || job.ClusterPolicy == string(election.EveryNode)
+}
+
+// nodesOfSharedJob returns the job in the arguments, and the nodes on which it may run.
+func (c *jobRun) nodesOfSharedJob(ctx context.Context, cluster *api.Cluster) (job api.Job, nodes []string, err error) {
+	job, err = c.client.Job(ctx, c.job)
+	if err = cmp.Or(err, checkMember(cluster)); err != nil {
+		return job, nil, err
+	}
+	nodes, err = matchingNodes(cluster, job.Nodes)
+	if err == nil {
+		nodes, err = c.withoutWithheld(ctx, cluster, nodes)
+	}
+	return job, nodes, err
+}
+
+// isAway reports whether a node is a worker that has probably left permanently.
+func isAway(cluster *api.Cluster, node string) bool {
+	return slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == node && p.Away })
 }
 
 // withoutWithheld removes the confined workers that do not get the job from the nodes that it matches.
@@ -140,18 +161,18 @@ func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []st
 	case !cluster.Enabled:
 		return []string{""}, nil
 	case cluster.Lease != nil:
-		return nil, errors.New("the nodes of a lease backend have no connections to each other: ask each agent with -address")
+		return nil, errNoConnections
 	case selector.Matches(cluster.NodeName, cluster.Tags):
 		nodes = append(nodes, cluster.NodeName)
 	}
 	for _, p := range cluster.Peers {
 		if name := string(p.NodeName); p.Status != string(election.StatusSelf) && !p.NoSharedJobs && (name == "" || selector.Matches(name, p.Tags)) {
-			nodes = append(nodes, cmp.Or(name, p.Host))
+			nodes = append(nodes, cmp.Or(name, health.HostOf(cluster, &p)))
 		}
 	}
 	for _, m := range cluster.Roster { // version 0.3 has no session without a vote, so their tags are not known
 		connected := slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == m.Name })
-		if !connected && m.Name != cluster.NodeName && selector.Matches(m.Name, nil) {
+		if !connected && m.Name != cluster.NodeName && selector.Matches(m.Name, m.Tags) {
 			nodes = append(nodes, m.Name)
 		}
 	}
@@ -208,7 +229,8 @@ func isConfined(cluster *api.Cluster, peer string) bool {
 	return slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == peer && p.Confined })
 }
 
-// tagsByNode returns the tags of the nodes that have answered, and the names or else the addresses of the others.
+// tagsByNode returns the known tags of the nodes. unseen has the names, or else the addresses, of the nodes that have
+// never answered. These may have more tags than the member list says.
 func tagsByNode(cluster *api.Cluster) (tags map[string][]string, unseen []string) {
 	tags = map[string][]string{cluster.NodeName: cluster.Tags}
 	for _, p := range cluster.Peers {
@@ -222,6 +244,7 @@ func tagsByNode(cluster *api.Cluster) (tags map[string][]string, unseen []string
 	}
 	for _, m := range cluster.Roster {
 		if _, seen := tags[m.Name]; !seen {
+			tags[m.Name] = m.Tags
 			unseen = append(unseen, m.Name)
 		}
 	}

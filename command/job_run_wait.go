@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/signal"
 	"slices"
@@ -75,9 +76,10 @@ func (c *jobRun) offerCancel(ctx context.Context, runs []api.Start) bool {
 
 // follow prints the output of one run until it ends, and returns its exit code.
 func (c *jobRun) follow(ctx context.Context, start api.Start) int {
-	prefix := textIf(c.several, plain(start.Node)+": ")
-	out := runOutput{jobRun: c, run: start.RunID, prefix: prefix}
-	run, err := c.waitForRun(ctx, start, func(line api.LogLine) error { return out.take(ctx, line) })
+	run, err := c.waitForRun(ctx, start, c.outputOf(ctx, start))
+	if err == nil {
+		c.recordEnd(run)
+	}
 	c.output.Lock()
 	defer c.output.Unlock()
 	switch {
@@ -88,7 +90,7 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 	case run.Outcome == api.OutcomeSuccess:
 		return exitOK
 	}
-	c.errorf("%s%s: %s", prefix, run.Outcome, causeText(run))
+	c.errorf("%s%s: %s", c.prefixOf(start), run.Outcome, causeText(run))
 	if isPoll(run) {
 		c.hintf("the round keeps polling until about %s: %s shows it", instantText(run.PollUntil), inRound(run.Firing, "show", c.job))
 	}
@@ -96,6 +98,18 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 		return *run.ExitCode
 	}
 	return exitFailed
+}
+
+// prefixOf returns the text that precedes the lines about a run.
+func (c *jobRun) prefixOf(start api.Start) string { return textIf(c.several, plain(start.Node)+": ") }
+
+// outputOf returns the function that takes the lines of a run. It prints them only with -wait.
+func (c *jobRun) outputOf(ctx context.Context, start api.Start) func(api.LogLine) error {
+	if !c.wait {
+		return func(api.LogLine) error { return nil }
+	}
+	out := runOutput{jobRun: c, run: start.RunID, prefix: c.prefixOf(start)}
+	return func(line api.LogLine) error { return out.take(ctx, line) }
 }
 
 // runOutput prints the lines of one run.
@@ -174,24 +188,36 @@ func (c *jobRun) waitForRun(ctx context.Context, start api.Start, take func(api.
 	case err != nil:
 		return nil, err
 	case end.Reason == api.LogEndRunning:
-		return nil, fmt.Errorf("node %s is not responding: the result of run %s is unknown", start.Node, start.RunID)
+		return nil, resultUnknown(start)
 	}
-	for since := time.Now(); time.Since(since) < recordTimeout; {
-		runs, err := c.client.AllNodes().OnNode(start.Node).Runs(ctx, c.job)
-		if err != nil {
-			return nil, err
-		}
-		if i := slices.IndexFunc(runs.Runs, func(r api.Run) bool { return r.ID == start.RunID }); i >= 0 {
-			c.recordEnd(&runs.Runs[i])
-			return &runs.Runs[i], nil
-		}
-		if record, _ := c.client.RunRecord(ctx, c.job, start.RunID); isPoll(record.Run) { // The list has only the newest poll.
+	return c.awaitRecord(ctx, start)
+}
+
+func resultUnknown(start api.Start) error {
+	return fmt.Errorf("node %s is not responding: the result of run %s is unknown", start.Node, start.RunID)
+}
+
+// awaitRecord returns the record of a run whose output has ended. The record may still be on its way from the run's node.
+func (c *jobRun) awaitRecord(ctx context.Context, start api.Start) (*api.Run, error) {
+	client := c.client.OnNode(start.Node)
+	giveUp := time.Now().Add(recordTimeout)
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		record, err := client.RunRecord(ctx, c.job, start.RunID)
+		switch {
+		case record.Run != nil:
 			c.recordEnd(record.Run)
 			return record.Run, nil
+		case record.Running != nil && record.Running.Unreachable:
+			return nil, resultUnknown(start)
+		case record.Running != nil:
+			giveUp = time.Now().Add(recordTimeout)
+		case err != nil && api.StatusOf(err) != http.StatusNotFound:
+			return nil, err
+		case time.Now().After(giveUp):
+			return nil, fmt.Errorf("run %s has ended without a record: a newer start may have replaced it", start.RunID)
 		}
-		if err := timing.Sleep(ctx, 50*time.Millisecond); err != nil {
+		if err := timing.Sleep(ctx, pause); err != nil {
 			return nil, err
 		}
 	}
-	return nil, fmt.Errorf("run %s has ended without a record: a newer start may have replaced it", start.RunID)
 }

@@ -202,13 +202,13 @@ func (c *command) printOwed(ctx context.Context, job string) {
 	if c.address == "" {
 		return
 	}
-	jobs, err := c.fetchJobs(ctx)
+	jobs, err := c.fetchJobs(ctx, api.JobQuery{Name: job})
 	if err != nil {
 		c.warnf("cannot list the firings that are waiting to run: %v", err)
 	}
 	var rows [][]string
 	for _, j := range jobs {
-		if j.Owed != nil && (job == "" || job == j.Name) {
+		if j.Owed != nil {
 			rows = append(rows, []string{j.Name, owedText(j.Owed)})
 		}
 	}

@@ -85,7 +85,7 @@ func awaitDrain(ctx context.Context, e Env, client *api.Client, node string, lim
 
 // warnOfManualRuns names the jobs that were started on a node after it was drained.
 func warnOfManualRuns(ctx context.Context, e Env, client *api.Client, node string) {
-	jobs, _ := client.AllNodes().Jobs(ctx) // the node is drained in any case
+	jobs, _ := client.AllNodes().QueryJobs(ctx, api.JobQuery{Host: node}) // the node is drained in any case
 	for _, j := range jobs {
 		if slices.ContainsFunc(j.RunningOn, func(r api.RunningRun) bool { return r.Node == node && r.Trigger == "manual" }) {
 			e.warnf("a manual run of %s is still recorded as running on %s", plain(j.Name), plain(node))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // exitTrouble is the exit code of status if the cluster or the agent is in trouble.
@@ -88,7 +89,8 @@ type overall struct {
 	Node    *api.Node    `json:"node,omitempty"` // absent for an agent before 0.3
 	Cluster *api.Cluster `json:"cluster,omitempty"`
 
-	pausedHere []jobNote // those of NodePauses that the connected node has
+	pausedHere []jobNote          // those of NodePauses that the connected node has
+	subjects   map[string]subject // of the troubles and notes, by text
 }
 
 // jobNote says why status lists a job.
@@ -108,6 +110,8 @@ type jobNote struct {
 	Silenced bool `json:"silenced,omitempty"` // all of the job's conditions of this kind are silenced
 
 	repair      string // Command with the words before it
+	cause       string // Detail without times
+	hosts       int    // how many hosts the note stands for after foldJobs; 0 for a single one
 	failsStatus bool   // one of the conditions affects the exit code
 }
 
@@ -128,7 +132,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	if err != nil {
 		return nil, err
 	}
-	s := &overall{State: stateOK, Cluster: &cluster}
+	s := &overall{State: stateOK, Cluster: &cluster, subjects: make(map[string]subject)}
 	// An older agent or a proxy may refuse the route. The problems of all hosts then count as not silenced.
 	s.Silences, _ = client.Silences(ctx)
 	if err := s.addTroubles(ctx, client, e.Now()); err != nil {
@@ -282,7 +286,7 @@ func noteOn(j *api.Job, health *api.JobHealth, kind string, now time.Time) (note
 	}
 	note = jobNote{
 		Job: j.Name, Host: j.Host, Code: first.Code, Node: first.Node, RunID: first.RunID, Blocks: first.Blocks,
-		Command: first.Command, repair: repairText(*first), Silenced: true,
+		Command: first.Command, repair: repairText(*first), cause: first.Detail, Silenced: true,
 	}
 	for _, c := range health.Conditions {
 		if c.Kind == kind {
@@ -307,8 +311,8 @@ func (c *command) printStatus(s *overall) {
 	c.printf("%s\n\n", s.headline())
 	pairs(c.Stdout, s.summaryRows(c.client.Address(), c.Now()))
 	c.printSection([]string{"STATE", "JOB", "DETAIL"}, s.jobRows())
-	advise(c.Env, s.Troubles)
-	printList(c.Env, "Silenced problems", s.SilencedTroubles)
+	advise(c.Env, s.fold(s.Troubles))
+	printList(c.Env, "Silenced problems", s.fold(s.SilencedTroubles))
 	c.printSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, each(s.Silences, silenceRow))
 	c.printRepairs(s)
 }
@@ -340,7 +344,7 @@ func (s *overall) summaryRows(address string, now time.Time) [][2]string {
 	if s.Node != nil {
 		rows = append(rows, [2]string{"Disk", diskUsageText(s.Node)})
 	}
-	for _, note := range s.Notes {
+	for _, note := range s.fold(s.Notes) {
 		rows = append(rows, [2]string{"Note", note})
 	}
 	return rows
@@ -361,8 +365,8 @@ func (s *overall) jobCounts() string {
 func (s *overall) jobRows() (rows [][]string) {
 	for _, list := range s.lists() {
 		open, silenced := list.bySilence()
-		rows = append(rows, noteRows(list.label(), open)...)
-		rows = append(rows, noteRows(list.label()+silencedMark, silenced)...)
+		rows = append(rows, noteRows(list.label(), foldJobs(open))...)
+		rows = append(rows, noteRows(list.label()+silencedMark, foldJobs(silenced))...)
 	}
 	return rows
 }
@@ -383,23 +387,36 @@ func diskUsageText(node *api.Node) string {
 // printRepairs prints the commands for the first jobs of each list, each command once.
 func (c *command) printRepairs(s *overall) {
 	var lines []string
+	listHosts := ""
 	if problems := s.problems(); len(problems) > 0 {
 		lines = append(lines, "Ask next: "+problems[0].whyCommand())
 	}
 	for _, list := range s.lists() {
 		limit := len(lines) + listedNotes
-		for _, note := range *list.notes {
-			if len(lines) < limit && !note.Silenced && !slices.Contains(lines, note.repair) {
+		open, _ := list.bySilence()
+		for _, note := range foldJobs(open) {
+			if len(lines) < limit && !slices.Contains(lines, note.repair) {
 				lines = append(lines, note.repair)
 			}
+			if note.hosts > 0 && listHosts == "" {
+				listHosts = "To list all hosts of a job: " + shellJoin("yacron2", "job", "list", "-match", note.Job)
+			}
 		}
+	}
+	if listHosts != "" {
+		lines = append(lines, listHosts)
 	}
 	if len(lines) > 0 {
 		c.printf("\n%s\n", strings.Join(each(lines, plain), "\n"))
 	}
 }
 
-func (n jobNote) jobOnHost() string { return n.Job + prefixed(" on ", n.Host) }
+func (n jobNote) jobOnHost() string {
+	if n.hosts > 0 {
+		return n.Job + " on " + count(n.hosts, "host")
+	}
+	return n.Job + prefixed(" on ", n.Host)
+}
 
 func (n jobNote) whyCommand() string {
 	words := []string{"yacron2", "why", n.Job}
@@ -415,25 +432,20 @@ func clusterRows(c *api.Cluster) [][2]string {
 	}
 	rows := [][2]string{{"Quorum", quorumText(c)}, {"Leader", leaderText(c)}}
 	if c.Lease == nil {
-		nodes := each(members(c), memberSummary)
-		rows = append(rows, [2]string{"Nodes", strings.Join(nodes, ", ")})
+		rows = append(rows, [2]string{"Nodes", nodesText(c)})
 	}
 	if c.Confined {
 		rows = append(rows, [2]string{"Confined", confinedHint})
 	}
-	for _, d := range c.Drained {
-		rows = append(rows, [2]string{"Drained", drainText(c, d)})
+	for _, text := range drainTexts(c) {
+		rows = append(rows, [2]string{"Drained", text})
 	}
 	return rows
 }
 
 // memberSummary names a node, with its status if that needs attention.
 func memberSummary(m member) string {
-	name := cmp.Or(string(m.Node), string(m.Host))
-	if m.Status == api.PeerAgreed || m.Status == api.PeerSelf {
-		return name
-	}
-	return name + " (" + m.Status + ")"
+	return m.name() + textIf(!m.agrees(), " ("+m.Status+")")
 }
 
 // noteRows returns table rows for some notes. If there are too many, jobs with the same detail share a row.
@@ -441,18 +453,11 @@ func noteRows(state string, notes []jobNote) (rows [][]string) {
 	if len(notes) <= listedNotes {
 		return each(notes, func(n jobNote) []string { return []string{state, n.jobOnHost(), n.Detail} })
 	}
-	var details []string
-	jobs := make(map[string][]string)
-	for _, n := range notes {
-		if jobs[n.Detail] == nil {
-			details = append(details, n.Detail)
-		}
-		jobs[n.Detail] = append(jobs[n.Detail], n.jobOnHost())
-	}
+	groups := lists.Group(notes, func(n jobNote) string { return n.Detail })
 	left := len(notes)
-	for _, detail := range details[:min(len(details), listedNotes)] {
-		rows = append(rows, []string{state, namesText(jobs[detail], 2), detail})
-		left -= len(jobs[detail])
+	for _, same := range groups[:min(len(groups), listedNotes)] {
+		rows = append(rows, []string{state, namesText(each(same, jobNote.jobOnHost), 2), same[0].Detail})
+		left -= len(same)
 	}
 	if left > 0 {
 		rows = append(rows, []string{state, fmt.Sprint(left, " more"), "yacron2 job list shows all jobs"})

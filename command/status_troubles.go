@@ -45,7 +45,7 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 		s.trouble(p.Node, p.Cause)
 	}
 	for _, p := range problems {
-		s.trouble(p.Node, hostTroubleText(p, node.Name))
+		s.troubleOf(subject{host: p.Node, absent: p.Code == api.CodeMemberMissing, jobs: p.Jobs}, hostTroubleText(p, node.Name))
 	}
 	s.addMaskedTroubles(problems)
 	return nil
@@ -56,7 +56,9 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 func (s *overall) noteWarnings(problems []api.OpenProblem) (others []api.OpenProblem) {
 	for _, p := range problems {
 		if health.IsWarning(p.Code) {
-			s.Notes = append(s.Notes, join(" ", p.Cause, p.Repair)+textIf(p.Silenced, silencedMark))
+			note := join(" ", p.Cause, p.Repair) + textIf(p.Silenced, silencedMark)
+			s.Notes = append(s.Notes, note)
+			s.subjects[note] = subject{host: p.Node}
 		} else {
 			others = append(others, p)
 		}
@@ -77,13 +79,16 @@ func (s *overall) isSilenced(host string) bool {
 }
 
 // trouble adds a problem of a host, or with "" of the cluster. It ignores an empty or repeated text.
-func (s *overall) trouble(host, text string) {
+func (s *overall) trouble(host, text string) { s.troubleOf(subject{host: host}, text) }
+
+func (s *overall) troubleOf(about subject, text string) {
 	list := &s.Troubles
-	if s.isSilenced(host) {
+	if s.isSilenced(about.host) {
 		list = &s.SilencedTroubles
 	}
 	if text != "" && !slices.Contains(*list, text) {
 		*list = append(*list, text)
+		s.subjects[text] = about
 	}
 }
 
@@ -104,7 +109,7 @@ func (s *overall) addMaskedTroubles(problems []api.OpenProblem) {
 func (s *overall) addFailedReloads(nodes []string) {
 	nodes = slices.DeleteFunc(nodes, s.isSilenced)
 	if len(nodes) > 0 {
-		s.trouble("", "The last reload failed on "+strings.Join(nodes, ", ")+". Run `yacron2 reload` there to see the errors.")
+		s.trouble("", "The last reload failed on "+namesText(nodes, manyMembers)+". Run `yacron2 reload` there to see the errors.")
 	}
 }
 
@@ -156,7 +161,7 @@ func hostTroubleText(p api.OpenProblem, connected string) string {
 func (s *overall) addClusterTroubles(stuck []string) {
 	c := s.Cluster
 	for _, t := range health.Advise(c, stuck) {
-		s.trouble(t.Host, t.Text)
+		s.troubleOf(subject{host: t.Host, absent: t.Unreachable}, t.Text)
 	}
 	disagrees := func(p api.Peer) bool {
 		return p.Status != api.PeerAgreed && p.Status != api.PeerSelf && !s.isSilenced(health.HostOf(c, &p))

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -29,12 +28,17 @@ failed, 2 invalid usage.`)
 	verbose := c.flags.Bool("verbose", false, "List all known runs and missed firings, and each decision of the connected node.")
 	c.clusterFlag()
 	c.formatFlag()
-	return c.withHostFlag(func(ctx context.Context) error {
+	return c.withHostFlag(nodeFlagUsage, func(ctx context.Context) error {
 		firing, err := c.resolveAt(ctx, *at, anyFiring)
 		if err != nil {
 			return err
 		}
+		node := c.selectedNode(ctx)
 		why, err := queryScoped(c, func(a *api.Client) (api.Why, error) { return a.Why(ctx, c.job, firing) })
+		if err == nil && why.OnNode != node {
+			err = c.narrowWhy(ctx, &why, node, firing)
+		}
+		err = cmp.Or(err, c.checkNodeOfNoRecords(ctx, node, len(why.Runs)+len(why.Missed)))
 		return c.show(&why, err, func() {
 			facts := factsOf(&why, c.Now())
 			printAnswer(c.Env, &why, facts, firing)
@@ -142,9 +146,7 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 		rows = append(rows, [2]string{"If due now", dueNowText(why)})
 		hint = textIf(now.Action != "run" && slices.Contains(clusterCodes, now.Code), "yacron2 members lists the cluster's problems and suggested fixes")
 	}
-	if failing := why.Health.Condition(api.ConditionFailing); failing != nil && hint == "" {
-		hint = "yacron2 job logs " + shellJoin(why.Name) + cmp.Or(prefixed(" -run ", failing.RunID), prefixed(" -node ", why.Host))
-	}
+	hint = cmp.Or(hint, logsCommand(why))
 	rows = append(rows, [2]string{"Splay", delayText(why.Delay, cmp.Or(why.DelayNode, why.Host, why.Node))})
 	rows = append(rows, conditionRows(why.Health, e.Now())...)
 	rows = append(rows, changeRows(why.FailsSince)...)
@@ -155,8 +157,23 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	}
 	retry := pendingRetry(why.Retry, newest, e.Now())
 	rows = append(rows, [2]string{retryLabel(isPoll(newest)), retryText(retry)}, [2]string{"Yet to run", owed},
-		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + prefixed(" of host ", why.Host) + ", as node " + why.Node + " sees it"})
+		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + prefixed(" of host ", why.Host) + prefixed(" on ", why.OnNode) + ", as node " + why.Node + " sees it"})
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
+}
+
+// logsCommand returns the command that prints the output of a failing job, or "" if the job is not failing.
+func logsCommand(why *api.Why) string {
+	logs := "yacron2 job logs " + shellJoin(why.Name)
+	failing := why.Health.Condition(api.ConditionFailing)
+	switch {
+	case failing == nil:
+		return ""
+	case why.OnNode == "":
+		return logs + cmp.Or(prefixed(" -run ", failing.RunID), prefixed(" -node ", why.Host))
+	case len(why.Runs) == 0 || why.Runs[len(why.Runs)-1].Outcome == api.OutcomeSuccess: // It fails on other nodes.
+		return ""
+	}
+	return logs + " -run " + why.Runs[len(why.Runs)-1].ID
 }
 
 func lacksRecordsText(from api.Instant) string {
@@ -184,8 +201,13 @@ func dueNowText(why *api.Why) string {
 		return "does not run (stopped)"
 	case health.Condition(api.ConditionPaused) != nil:
 		return "does not run (paused)"
+	case why.OnNode != "" && health != nil && (why.OnNode != why.Node || now.Action == "run"):
+		if !slices.Contains(health.RunsOn, why.OnNode) {
+			return "does not run on " + why.OnNode
+		}
+		return "runs on " + why.OnNode
 	case health != nil && len(health.RunsOn) > 0 && (onlyHere || now.Action == "run"):
-		return "runs on " + strings.Join(health.RunsOn, ", ") + " (" + now.Reason + ")"
+		return "runs on " + namesText(health.RunsOn, manyMembers) + " (" + now.Reason + ")"
 	case health == nil && leftToOwner && now.Owner != "" && string(now.Owner) != why.Node:
 		return "runs on " + string(now.Owner)
 	}

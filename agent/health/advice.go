@@ -15,6 +15,8 @@ import (
 type Advice struct {
 	Host string // whose silence covers the problem; "" if the problem cannot be silenced
 	Text string
+	// Unreachable is set if the problem is that Host does not respond.
+	Unreachable bool
 }
 
 // Advise lists what is wrong with a cluster, as one node sees it, and what to do about it:
@@ -26,7 +28,7 @@ func Advise(c *api.Cluster, stuck []string) (list []Advice) {
 	}
 	add := func(host, text string) {
 		if text != "" {
-			list = append(list, Advice{host, text})
+			list = append(list, Advice{Host: host, Text: text})
 		}
 	}
 	for _, text := range c.Troubles {
@@ -54,7 +56,9 @@ func Advise(c *api.Cluster, stuck []string) (list []Advice) {
 	}
 	add("", adviceOnJobs(c, stuck...))
 	for _, p := range JudgedPeers(c) {
-		add(HostOf(c, &p), adviceOnPeer(c, &p))
+		if text := adviceOnPeer(c, &p); text != "" {
+			list = append(list, Advice{Host: HostOf(c, &p), Text: text, Unreachable: p.Status == api.PeerUnreachable})
+		}
 	}
 	switch {
 	case c.Lease != nil && !c.Quorate:

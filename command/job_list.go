@@ -1,0 +1,118 @@
+package command
+
+import (
+	"context"
+	"slices"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+func jobListCommand(c *command) action {
+	c.describe("List the jobs", "[options]", `
+Lists the jobs in configuration order, with their current runs and latest
+results on all nodes. With -format=json, prints the response of GET /jobs, which
+covers other nodes only with -cluster or -node.`)
+	node := c.flags.String("node", "", "List only the jobs that this `NODE` may run: its own jobs, and the shared jobs that select it.")
+	match := c.flags.String("match", "", "List only the jobs that match this `PATTERN`, such as backup-*.")
+	c.clusterFlag()
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		if *node != "" && c.cluster == nil {
+			c.cluster = new(true)
+		}
+		q := api.JobQuery{Match: *match, Host: *node}
+		jobs, err := queryScoped(c, func(a *api.Client) ([]api.Job, error) { return queryJobs(ctx, a, q) })
+		if err == nil && *node != "" {
+			jobs, err = c.mayRunOn(ctx, *node, jobs)
+		}
+		return c.show(append([]api.Job{}, jobs...), err, func() {
+			if len(jobs) == 0 && q != (api.JobQuery{}) {
+				c.printf("No job matches.\n")
+			} else {
+				printJobs(c.Env, jobs)
+			}
+		})
+	}
+}
+
+// queryJobs is api.Client.QueryJobs, but also filters the answer of an agent that ignores the query.
+func queryJobs(ctx context.Context, client *api.Client, q api.JobQuery) ([]api.Job, error) {
+	jobs, err := client.QueryJobs(ctx, q)
+	return slices.DeleteFunc(jobs, func(j api.Job) bool {
+		otherName := q.Name != "" && j.Name != q.Name || q.Match != "" && !history.Match(q.Match, j.Name)
+		otherHost := q.Host != "" && j.Host != "" && j.Host != q.Host
+		return otherName || otherHost
+	}), err
+}
+
+// mayRunOn removes the shared jobs that do not select a node.
+func (c *command) mayRunOn(ctx context.Context, node string, jobs []api.Job) ([]api.Job, error) {
+	host, err := c.findHost(ctx, node)
+	if err != nil || host == nil {
+		return jobs, err
+	}
+	return slices.DeleteFunc(jobs, func(j api.Job) bool { return j.Host == "" && !getsSharedJob(host, &j) }), nil
+}
+
+// findHost returns a member of a gossip cluster, and an error if no member has the name. It returns nil if the agent has
+// no list of members.
+func (c *command) findHost(ctx context.Context, node string) (*health.Host, error) {
+	cluster, err := c.client.Cluster(ctx)
+	switch {
+	case err != nil:
+		return nil, err
+	case !cluster.Enabled || cluster.Lease != nil:
+		return nil, nil
+	case node == cluster.NodeName:
+		return &health.Host{Name: node, Tags: cluster.Tags, Worker: cluster.Worker, Confined: cluster.Confined}, nil
+	case cluster.Confined:
+		return nil, failf(confinedHint)
+	}
+	for _, p := range cluster.Peers {
+		if string(p.NodeName) == node {
+			return &health.Host{Name: node, Tags: p.Tags, Worker: p.Worker, Confined: p.Confined, NoSharedJobs: p.NoSharedJobs}, nil
+		}
+	}
+	for _, m := range cluster.Roster {
+		if m.Name == node {
+			return &health.Host{Name: node, Tags: m.Tags, Worker: !m.Vote, Confined: m.Confined}, nil
+		}
+	}
+	return nil, failf("no node has the name %q", node).withHint("yacron2 members lists the nodes")
+}
+
+// getsSharedJob reports whether a host may run a shared job.
+func getsSharedJob(host *health.Host, job *api.Job) bool {
+	selector := election.Selector(job.Nodes)
+	withheld := slices.ContainsFunc(healthOf(job, false).Withheld, func(w api.Withheld) bool { return slices.Contains(w.Nodes, host.Name) })
+	switch {
+	case host.NoSharedJobs || withheld:
+		return false
+	case host.Confined && !runsOnEachNode(job):
+		return selector.NamesConfined(host.Name, host.Tags)
+	}
+	return host.Matches(selector, runsOnEachNode(job))
+}
+
+func printJobs(e Env, jobs []api.Job) {
+	if len(jobs) == 0 {
+		e.printf("This agent has no jobs.\n")
+		return
+	}
+	running, disabled := 0, 0
+	rows := make([][]string, len(jobs))
+	for i, j := range jobs {
+		if j.Running {
+			running++
+		}
+		if !j.Enabled {
+			disabled++
+		}
+		rows[i] = []string{j.Name, j.Host, j.Schedule, zoneText(&j), stateText(&j, e.Now()), runText(j.LastRun, e.Now()), problemsText(j.Health), policyText(&j), ownerText(&j, "-")}
+	}
+	e.printf("%s, %d running, %d disabled\n\n", count(len(jobs), "job"), running, disabled)
+	table(e.Stdout, []string{"JOB", "HOST", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "PROBLEM", "POLICY", "OWNER"}, rows, "HOST", "PROBLEM", "POLICY", "OWNER")
+}

@@ -1,0 +1,222 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
+)
+
+// What has become of a host in a roll. These are the values of startResult.Result.
+const (
+	rollSucceeded = "succeeded"
+	rollFailed    = "failed"
+	rollRunning   = "running" // the command was interrupted while it waited for the run
+	rollAway      = "away"
+	rollNotTried  = "not-tried"
+)
+
+// rolledHost is one host of a roll.
+type rolledHost struct {
+	startResult
+	detail string // explains Result
+}
+
+// checkRollOptions rejects invalid uses of -batch and -max-failures.
+func (c *jobRun) checkRollOptions() error {
+	rolls := c.flags.given("batch")
+	switch {
+	case !rolls && c.flags.given("max-failures"):
+		return usagef("-max-failures needs -batch")
+	case !rolls:
+		return nil
+	case c.batch < 1:
+		return usagef("-batch=%d: must be a number above 0", c.batch)
+	case c.maxFailures < 0:
+		return usagef("-max-failures=%d: must not be negative", c.maxFailures)
+	case !c.at.IsZero() || !c.from.IsZero():
+		return usagef("-batch cannot be combined with -at or -from")
+	case c.node == "" || c.node == api.OwnerNode:
+		return usagef("-batch needs -node with a tag or all")
+	}
+	return nil
+}
+
+// checkRollTarget returns an error unless -node selects hosts that the connected agent can reach.
+func (c *jobRun) checkRollTarget(ctx context.Context) error {
+	cluster, err := c.client.Cluster(ctx)
+	switch {
+	case err != nil:
+		return err
+	case cluster.Lease != nil:
+		return errNoConnections
+	case !c.several:
+		return cmp.Or(checkMember(&cluster), error(usagef("-batch needs -node with a tag or all, but %q is not a tag", c.node)))
+	}
+	return nil
+}
+
+// roll runs the job on its hosts in the order of their names, on at most -batch of them at a time.
+func (c *jobRun) roll(ctx context.Context, to targets) error {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	context.AfterFunc(ctx, stop) // A second signal ends the process at once.
+	if c.wait {
+		c.noteUncaptured(ctx)
+	}
+
+	c.printf("Running %s on %s, %d at a time.\n", plain(c.job), count(len(to.nodes), "host"), c.batch)
+	hosts := c.runInBatches(ctx, to)
+	for _, node := range to.away {
+		hosts = append(hosts, notStartedOn(node, rollAway))
+	}
+	slices.SortFunc(hosts, func(a, b rolledHost) int { return cmp.Compare(a.Node, b.Node) })
+	c.results = each(hosts, func(h rolledHost) startResult { return h.startResult })
+	return c.reportRoll(hosts, ctx.Err() != nil)
+}
+
+// runInBatches starts the next host whenever a run ends. It starts no more hosts after too many failures or after ctx
+// has ended. The result lists all nodes.
+func (c *jobRun) runInBatches(ctx context.Context, to targets) (hosts []rolledHost) {
+	nodes := to.nodes
+	ended := make(chan rolledHost)
+	started, failures := 0, 0
+	for {
+		mayStart := started < len(nodes) && failures <= c.maxFailures && ctx.Err() == nil
+		running := started - len(hosts)
+		if mayStart && running < c.batch {
+			node := nodes[started]
+			takesOver := to.exclusive && started > 0
+			started++
+			go func() { ended <- c.runOnHost(ctx, node, takesOver) }()
+			continue
+		}
+		if running == 0 {
+			break
+		}
+
+		host := <-ended
+		hosts = append(hosts, host)
+		if host.Result == rollFailed {
+			failures++
+		}
+		if ctx.Err() == nil {
+			c.printProgress("[%d/%d] %s: %s", len(hosts), len(nodes), host.Node, join(": ", host.Result, host.detail))
+		}
+	}
+	for _, node := range nodes[started:] {
+		hosts = append(hosts, notStartedOn(node, rollNotTried))
+	}
+	return hosts
+}
+
+func notStartedOn(node, result string) rolledHost {
+	return rolledHost{startResult: startResult{Start: api.Start{State: result, Node: node}, Result: result}}
+}
+
+// runOnHost starts the job on one host, and waits until the run or ctx has ended.
+func (c *jobRun) runOnHost(ctx context.Context, node string, takesOver bool) rolledHost {
+	start, err := c.startOnHost(ctx, node, takesOver)
+	switch {
+	case errors.Is(err, context.Canceled):
+		return notStartedOn(node, rollNotTried)
+	case err != nil && c.hasGoneAway(ctx, node):
+		return notStartedOn(node, rollAway)
+	case err != nil:
+		start = api.Start{State: api.StartFailed, Node: node, Code: api.CodeOf(err), Reason: c.explain(err).text}
+	}
+	host := rolledHost{startResult: startResult{Start: start, Result: rollFailed}}
+	if start.State == api.StartFailed {
+		host.detail = "the job did not start: " + start.Reason
+		return host
+	}
+
+	c.printProgress("%s: %s", start.Node, cmp.Or(start.Reason, start.State))
+	host.Run, err = c.waitForRun(ctx, start, c.outputOf(ctx, start))
+	switch {
+	case err != nil && ctx.Err() != nil:
+		host.Result = rollRunning
+	case err != nil:
+		host.Reason = c.explain(err).text
+		host.detail = host.Reason
+	case host.Run.Outcome == api.OutcomeSuccess:
+		host.Result = rollSucceeded
+		host.detail = prefixed("took ", secondsText(host.Run.Duration))
+	default:
+		host.detail = cmp.Or(causeText(host.Run), host.Run.Outcome)
+	}
+	return host
+}
+
+// handoverPauses are the waits before the attempts to start a job with Forbid on the next host. The cluster learns of the end
+// of the previous run a moment after this command, and would record an earlier start as refused.
+var handoverPauses = []time.Duration{250 * time.Millisecond, time.Second, 5 * time.Second}
+
+// startOnHost starts the job on one host. takesOver is set if Forbid makes the start wait for the previous host.
+func (c *jobRun) startOnHost(ctx context.Context, node string, takesOver bool) (start api.Start, err error) {
+	pauses := []time.Duration{0}
+	if takesOver {
+		pauses = handoverPauses
+	}
+	for _, pause := range pauses {
+		if timing.Sleep(ctx, pause) != nil {
+			return start, context.Canceled
+		}
+		// An interrupt must not abandon the request, because only the response says whether the job has started.
+		start, err = c.client.StartWith(context.WithoutCancel(ctx), c.job, node, c.set)
+		if start.Code != api.StartForbidden {
+			break
+		}
+	}
+	return start, err
+}
+
+// hasGoneAway reports whether a node is a worker that may be away, and has left since the roll began.
+func (c *jobRun) hasGoneAway(ctx context.Context, node string) bool {
+	cluster, _ := c.client.Cluster(ctx) // If the agent cannot be asked, the host has failed.
+	return isAway(&cluster, node)
+}
+
+// printProgress prints one line between the lines of the runs' output.
+func (c *jobRun) printProgress(format string, args ...any) {
+	c.output.Lock()
+	defer c.output.Unlock()
+	c.printf("%s\n", plain(fmt.Sprintf(format, args...)))
+}
+
+// reportRoll names all hosts on which the job has not succeeded, and returns the exit code.
+func (c *jobRun) reportRoll(hosts []rolledHost, interrupted bool) error {
+	byResult := make(map[string][]string)
+	for _, host := range hosts {
+		byResult[host.Result] = append(byResult[host.Result], host.Node)
+	}
+	c.printf("\n%s succeeded on %d of %s.\n", plain(c.job), len(byResult[rollSucceeded]), count(len(hosts), "host"))
+	for _, line := range [][2]string{{"Failed", rollFailed}, {"Still running", rollRunning}, {"Away", rollAway}, {"Not tried", rollNotTried}} {
+		if nodes := byResult[line[1]]; len(nodes) > 0 {
+			c.printf("%s: %s\n", line[0], plain(strings.Join(nodes, ", ")))
+		}
+	}
+
+	failures := len(byResult[rollFailed])
+	switch {
+	case interrupted:
+		for _, node := range byResult[rollRunning] {
+			c.hintf("the run continues: %s ends it", shellJoin("yacron2", "job", "cancel", c.job, "-node", node))
+		}
+		return exitCode(exitInterrupted)
+	case len(byResult[rollNotTried]) > 0:
+		return failf("stopped, because %s failed and -max-failures is %d", count(failures, "host"), c.maxFailures)
+	case len(byResult[rollAway]) == len(hosts):
+		return failf("%s has not run, because all of its hosts are away", c.job)
+	}
+	return failedIf(failures > 0)
+}

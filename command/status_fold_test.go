@@ -1,0 +1,70 @@
+package command
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// largeCluster has three voters and the confined workers web01 to web40.
+func largeCluster() api.Cluster {
+	cluster := threeNodes()
+	for n := 1; n <= 40; n++ {
+		name := fmt.Sprintf("web%02d", n)
+		cluster.Peers = append(cluster.Peers, api.Peer{
+			Host: name, NodeName: api.NullString(name), Status: api.PeerAgreed, Worker: true, Confined: true, Tags: []string{"web"}, LastSeen: api.At(noon),
+		})
+	}
+	return cluster
+}
+
+func failingOn(job, host, cause string) api.Job {
+	failure := api.Condition{Kind: api.ConditionFailing, Node: host, Detail: host + ": " + cause, Advice: "Once the cause is fixed", Command: "yacron2 job run " + job + " -node " + host}
+	return api.Job{Name: job, Host: host, Health: &api.JobHealth{Conditions: []api.Condition{failure}}}
+}
+
+func TestStatusOfALargeCluster(t *testing.T) {
+	a := agentAnswers{cluster: largeCluster(), node: api.Node{Name: "yacron-a"}}
+	overview := api.Overview{Jobs: 80}
+	for i := 2; i < len(a.cluster.Peers); i++ {
+		peer := &a.cluster.Peers[i]
+		switch host := peer.Host; {
+		case i < 14:
+			peer.Status = api.PeerUnreachable
+			a.addProblem(api.CodeMemberMissing, host, "the node does not answer").Jobs = []string{"ship-logs", "backup-" + host}
+		case i < 20:
+			a.addProblem("disk", host, fmt.Sprint("the disk has only ", i, " MiB free")).SelfReported = true
+		case i == 20:
+			a.addProblem("disk", host, "the disk is read-only").SelfReported = true
+			overview.Notable = append(overview.Notable, failingOn("ship-logs", host, "timed out"))
+		default:
+			overview.Notable = append(overview.Notable, failingOn("ship-logs", host, "exit code 1"))
+		}
+	}
+	overview.Notable = append(overview.Notable, failingOn("zfs-backup", "web40", "exit code 2"))
+	env := map[string]string{envAddress: serve(t, map[string]any{
+		"/cluster": a.cluster, "/node": a.node, "/config/status": a.config, "/problems": a.problems, "/overview": overview, "/ready": api.Health{OK: true},
+	})}
+
+	got := run(t, env, "status")
+	got.requireCode(t, exitTrouble)
+	golden(t, "status-large.txt", got.out)
+
+	whole := runJSON[overall](t, env, "status", exitTrouble)
+	assert.Len(t, whole.Failing, len(overview.Notable), "failing jobs in JSON")
+	assert.Len(t, whole.Troubles, 2*12+7, "troubles in JSON")
+}
+
+func TestJobsOfFewHostsShareARowOnlyToMakeRoom(t *testing.T) {
+	var notes []jobNote
+	for _, job := range []string{"a", "b", "c"} {
+		for _, host := range []string{"h1", "h2", "h3"} {
+			notes = append(notes, jobNote{Job: job, Host: host})
+		}
+	}
+	assert.Len(t, foldJobs(notes[:6]), 6, "rows for six notes")
+	assert.Equal(t, []string{"a on 3 hosts", "b on 3 hosts", "c on 3 hosts"}, each(foldJobs(notes), jobNote.jobOnHost), "rows for nine notes")
+}
