@@ -205,7 +205,6 @@ func (c *jobRun) awaitRecord(ctx context.Context, start api.Start) (*api.Run, er
 		record, err := client.RunRecord(ctx, c.job, start.RunID)
 		switch {
 		case record.Run != nil:
-			c.recordEnd(record.Run)
 			return record.Run, nil
 		case record.Running != nil && record.Running.Unreachable:
 			return nil, resultUnknown(start)

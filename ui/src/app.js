@@ -26,6 +26,7 @@ import { store } from './state/store.js';
 import { startTheme, themes } from './shell/theme.js';
 import { startTokens } from './shell/token-dialog.js';
 import { closeWallboard, openWallboard } from './health/wallboard.js';
+import { split } from './api/qualified-names.js';
 
 /** The views by their addresses, and the elements that show them. @type {Record<string, string>} */
 const views = {
@@ -66,6 +67,7 @@ function route() {
     history.replaceState(null, '', address);
   }
   const [what = '', name = '', part = '', run = ''] = segments();
+  store.want('page', { host: split(name).host });
   const over = what === 'tv' ? openWallboard : what === 'sandbox' ? openSandbox : null;
   if (over) {
     over(() => segments()[0] === what && go(below || '#jobs')); // unless the user has already navigated

@@ -9,7 +9,7 @@ import { mark } from '../health/status-icons.js';
 import { matches } from '../lib/name-patterns.js';
 import { askSilence, noteAndAuthor } from './silences.js';
 import { store } from '../state/store.js';
-import { pausedWords, pauses } from '../health/summary.js';
+import { foldedJobs, pausedWords, pauses } from '../health/summary.js';
 
 const hour = 3600;
 const shownFirings = 6;
@@ -148,9 +148,10 @@ class MaintenancePage extends HTMLElement {
     const { job, match } = this.#chosen();
     const [now, seconds] = [store.now(), this.#seconds()];
     const end = now + 1000 * seconds;
-    const chosen = store
-      .list()
-      .filter((entry) => (job === undefined ? matches(match ?? '', entry.job.name) : entry.job.name === job));
+    const chosen =
+      job === undefined
+        ? foldedJobs().filter((entry) => matches(match ?? '', entry.group?.name ?? entry.job.name))
+        : store.list().filter((entry) => entry.job.name === job);
     const due = chosen
       .filter((entry) => entry.nextAt !== null && entry.nextAt < end && entry.job.enabled)
       .sort((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0));

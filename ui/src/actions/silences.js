@@ -9,6 +9,7 @@ import { count, when } from '../lib/format.js';
 import { split } from '../api/qualified-names.js';
 import { matches } from '../lib/name-patterns.js';
 import { store } from '../state/store.js';
+import { foldedJobs } from '../health/summary.js';
 
 const hour = 3600;
 const day = 24 * hour;
@@ -40,8 +41,8 @@ export const noteAndAuthor = ({ note, by }) =>
 /** Says what a new silence would cover. @param {string} match @param {string} node */
 function coverage(match, node) {
   if (match) {
-    const jobs = store.list().filter(({ job }) => {
-      const ofOtherHost = node && job.host && job.host !== node;
+    const jobs = foldedJobs().filter(({ job, group }) => {
+      const ofOtherHost = node && job.host && !(group?.hosts ?? [job.host]).includes(node);
       return !ofOtherHost && matches(match, split(job.name).name);
     });
     return jobs.length === 0 ? 'No job matches.' : `Covers ${count(jobs.length, 'job')}${node && ` on ${node}`}.`;

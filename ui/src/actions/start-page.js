@@ -133,7 +133,7 @@ class StartPage extends HTMLElement {
     const job = (this.#job = store.entries.get(name)?.job);
     const lead = job
       ? 'Starts one extra run. The schedule does not change.'
-      : store.loaded
+      : store.loaded && !store.omits(name)
         ? 'There is no such job.'
         : 'Loading …';
     redraw(this.#head, [name, lead, this.#repeated], () => [

@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, Job, LogLine, Machine, Next, OpenProblem, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
 import { allQualified, nameOn, qualified, split } from './qualified-names.js';
 
 const tokenKey = 'yacron2.token';
@@ -207,8 +207,8 @@ export async function version() {
 // Job queries cover all nodes.
 const everywhere = 'scope=cluster';
 
-/** @returns {Promise<Job[]>} */
-export const jobs = () => get(`jobs?${everywhere}`).then(allQualified);
+/** @param {URLSearchParams} wanted the groups and hosts whose jobs are all listed @returns {Promise<GroupedJobs>} */
+export const jobs = (wanted) => get(`job-groups?${wanted}`).then(allQualified);
 /** @param {string} name @returns {Promise<Job>} */
 export const job = (name) => get(jobPath(name, '', everywhere)).then(qualified);
 /** @param {string} name @returns {Promise<Runs>} */

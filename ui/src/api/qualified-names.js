@@ -1,7 +1,7 @@
 // Several hosts can each have their own job under one name. The dashboard tells them apart by calling
 // the job of another host "NAME @ HOST". Only client.js translates between that and the agent's names.
 
-/** @import {Job} from './types.js' */
+/** @import {GroupedJobs, Job} from './types.js' */
 
 // The spaces are no-break spaces, so that ordinary names do not contain this.
 const separator = '\u00a0@\u00a0';
@@ -9,22 +9,37 @@ const separator = '\u00a0@\u00a0';
 /** The qualified names in the newest list of jobs. @type {Set<string>} */
 let known = new Set();
 
+/** The dashboard's name for the job of another host. @param {string} name @param {string} [host] */
+export const qualify = (name, host = '') => name + separator + host;
+
 /** Gives the job of another host its qualified name. @param {Job} job @returns {Job} */
 export function qualified(job) {
-  const qualify = (/** @type {string} */ name) => name + separator + job.host;
-  return job.remote ? { ...job, name: qualify(job.name), after: job.after?.map(qualify) } : job;
+  const onHost = (/** @type {string} */ name) => qualify(name, job.host);
+  return job.remote ? { ...job, name: onHost(job.name), after: job.after?.map(onHost) } : job;
 }
 
-/** Qualifies a list of all jobs, and remembers it for nameOn. @param {Job[]} jobs */
-export function allQualified(jobs) {
-  const list = jobs.map(qualified);
-  known = new Set(list.filter((job) => job.remote).map((job) => job.name));
-  return list;
+/** Qualifies all jobs, and remembers their names for nameOn. @param {GroupedJobs} all @returns {GroupedJobs} */
+export function allQualified({ jobs, groups }) {
+  known = new Set(groups.flatMap(({ name, hosts }) => hosts.map((host) => qualify(name, host))));
+  for (const { name, host, remote } of jobs) {
+    if (remote) {
+      known.add(qualify(name, host));
+    } else {
+      known.delete(qualify(name, host));
+    }
+  }
+  return {
+    jobs: jobs.map(qualified),
+    groups: groups.map((group) => ({ ...group, sample: qualified(group.sample) })),
+  };
 }
+
+/** Whether another host has a job, even if the list of jobs has it only as part of a group. @param {string} long */
+export const isKnown = (long) => known.has(long);
 
 /** The dashboard's name for a job that ran on a node. @param {string} name @param {string} [node] */
 export function nameOn(name, node = '') {
-  const long = name + separator + node;
+  const long = qualify(name, node);
   return known.has(long) ? long : name;
 }
 

@@ -5,10 +5,14 @@
 /** @import {Pause} from '../api/types.js' */
 import { count, time, when } from '../lib/format.js';
 import { anyPause, isBlocked, isSilenced, problemsOf } from './job-health.js';
+import { foldGroups } from './job-groups.js';
 import { pausedOn } from './status-text.js';
 import { roleOf } from '../cluster/members.js';
 import { stopsCluster, troubledNodes } from './node-problems.js';
 import { store } from '../state/store.js';
+
+/** All jobs, with one entry for each group. */
+export const foldedJobs = () => foldGroups(store.list(), store.groups);
 
 /** Whether the agent reports a problem with a job. @param {Entry} entry */
 export const hasProblem = ({ job }) => problemsOf(job).length > 0;
@@ -70,7 +74,7 @@ export function agreement() {
 export const ignored = () => store.config?.warnings.filter((warning) => warning.ignored) ?? [];
 
 /** The number of unsilenced steps that cannot run because of an earlier job. */
-const blockedSteps = () => store.list().filter(({ job }) => isBlocked(job) && !isSilenced(job)).length;
+const blockedSteps = () => foldedJobs().filter(({ job }) => isBlocked(job) && !isSilenced(job)).length;
 
 /** Whether nothing needs attention. */
 export function allHealthy() {
@@ -121,7 +125,7 @@ export function headline() {
   if (staleness()) {
     return 'This data is out of date';
   }
-  const jobs = store.list().filter(needsAttention).length;
+  const jobs = foldedJobs().filter(needsAttention).length;
   const nodes = nodesToCheck().filter(({ name }) => name).length;
   if (jobs + nodes > 0) {
     return `${[nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} attention`;
@@ -143,5 +147,5 @@ export function headline() {
   if (blocked > 0) {
     return `${count(blocked, 'job is', 'jobs are')} blocked`;
   }
-  return store.entries.size === 0 ? 'No jobs are configured' : 'All is well';
+  return store.entries.size + store.groups.size === 0 ? 'No jobs are configured' : 'All is well';
 }

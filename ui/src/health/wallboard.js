@@ -2,6 +2,7 @@
 // without problems.
 
 /** @import {Entry} from '../state/store.js' */
+/** @import {Folded} from './job-groups.js' */
 import { h, isolated, replace, setText } from '../lib/dom.js';
 import * as format from '../lib/format.js';
 import { healths, isSilenced, pauseOf } from './job-health.js';
@@ -9,7 +10,8 @@ import { sentence } from './status-text.js';
 import { mark } from './status-icons.js';
 import { pref } from '../state/preferences.js';
 import { store } from '../state/store.js';
-import { hasProblem, headline, needsAttention, staleness, allHealthy } from './summary.js';
+import { allHealthy, foldedJobs, hasProblem, headline, needsAttention, staleness } from './summary.js';
+import { groupSentence } from './job-groups.js';
 
 // The width of a tile, and the room between two.
 const smallest = 150;
@@ -99,7 +101,7 @@ export function openWallboard(closed) {
     setText(signal, wrong);
     dialog.classList.toggle('old', wrong !== '');
     wellSince = allHealthy() && !wrong ? wellSince || Date.now() : 0;
-    const list = store.list();
+    const list = foldedJobs();
     setText(
       counts,
       `${store.node || 'yacron2'} · ${format.count(list.length, 'job')} · ${list.filter((entry) => entry.job.running).length} running · ${list.filter(needsAttention).length} with problems · ${list.filter((entry) => pauseOf(entry.job)).length} paused`,
@@ -164,13 +166,16 @@ export function openWallboard(closed) {
   draw();
 }
 
-/** @param {Entry} entry @param {number} now */
+/** @param {Folded} entry @param {number} now */
 function tile(entry, now) {
-  const { job, health, nextAt } = entry;
+  const { job, health, nextAt, group } = entry;
+  const name = group?.name ?? job.name;
 
   const words =
     hasProblem(entry) || ['blocked', 'paused', 'approval'].includes(health)
-      ? sentence(job, now)
+      ? group
+        ? groupSentence(entry, group)
+        : sentence(job, now)
       : job.running
         ? 'running'
         : nextAt === null
@@ -178,9 +183,9 @@ function tile(entry, now) {
           : format.countdown(nextAt - now);
   return h(
     'div',
-    { class: isSilenced(job) ? 'wall-tile silenced' : `wall-tile is-${health}`, 'data-job': job.name },
+    { class: isSilenced(job) ? 'wall-tile silenced' : `wall-tile is-${health}`, 'data-job': name },
     h('span', { class: 'sign' }, mark(health, true)),
-    isolated(job.name, 'name'),
+    isolated(name, 'name'),
     h('span', { class: 'words', text: words }),
   );
 }

@@ -4,14 +4,15 @@
 /** @import {Health} from '../health/job-health.js' */
 /** @import {Item} from './job-rows.js' */
 /** @import {Entry} from '../state/store.js' */
+/** @import {Folded} from '../health/job-groups.js' */
 /** @import {Condition} from '../api/types.js' */
 import { drawDayLine } from './day-timeline.js';
 import { button, h, redraw, replace, setAttribute, setText } from '../lib/dom.js';
 import { count } from '../lib/format.js';
 import { OutputSearch } from './output-search.js';
-import { anyPause, condition, healths, isSilenced, missingHost, problemsOf } from '../health/job-health.js';
+import { anyPause, condition, healths, isBlocked, isSilenced, missingHost, problemsOf } from '../health/job-health.js';
 import { byHost, orders, sorted } from './job-order.js';
-import { FoldRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
+import { FoldRow, HostsRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
 import { labelled } from '../health/status-icons.js';
 import { roleOf } from '../cluster/members.js';
 import { openLoaded } from '../actions/actions.js';
@@ -20,10 +21,12 @@ import { stopsCluster } from '../health/node-problems.js';
 import { RowMoves } from './row-moves.js';
 import { ignoreClickAfterMove, reactionTime } from '../widgets/misclick-guard.js';
 import { store } from '../state/store.js';
-import { agreement, hasProblem, headline, nodesToCheck, silencedNodes } from '../health/summary.js';
+import { agreement, foldedJobs, hasProblem, headline, nodesToCheck, silencedNodes } from '../health/summary.js';
+import { foldGroups } from '../health/job-groups.js';
+import { split } from '../api/qualified-names.js';
 
 /** @typedef {{text: string, show: string, node: string, sort: string}} Query */
-/** @typedef {JobRow|NodeRow|TitleRow|FoldRow} Row */
+/** @typedef {JobRow|NodeRow|TitleRow|FoldRow|HostsRow} Row */
 /** @typedef {'problems'|'stranded'|'blocked'|'silenced'|'approval'|'other'|'crontabs'|'disabled'} Group */
 
 /** @param {Entry} entry @param {Condition['kind']} kind */
@@ -71,6 +74,8 @@ export class JobList extends HTMLElement {
   #rows = new Map();
   /** The hosts whose folded jobs are listed. @type {Set<string>} */
   #unfolded = new Set();
+  /** The groups whose hosts are listed. @type {Set<string>} */
+  #openGroups = new Set();
   #moved = -Infinity;
   #due = false;
   #drawing = false;
@@ -281,7 +286,7 @@ export class JobList extends HTMLElement {
 
   /**
    * Starting a run does not change the group of a job.
-   * @param {Entry} entry
+   * @param {Folded} entry
    * @returns {Group}
    */
   #group(entry) {
@@ -296,20 +301,27 @@ export class JobList extends HTMLElement {
     if (entry.health === 'blocked' || entry.health === 'disabled' || entry.health === 'approval') {
       return entry.health;
     }
-    return folds && entry.job.crontab && !entry.paused ? 'crontabs' : 'other';
+    return folds && entry.job.crontab && !entry.paused && !entry.group ? 'crontabs' : 'other';
   }
 
-  /** The jobs that pass the filters, in the chosen order. */
+  /** The jobs that pass the filters, in the chosen order. A job that many hosts have is one entry. @returns {Folded[]} */
   #matching() {
     const { text, show, node, sort } = this.query;
     const words = text.toLowerCase().split(/\s+/).filter(Boolean);
     const [, inState] = shows[show];
-    const entries = store
-      .list()
-      .filter(inState)
-      .filter((entry) => !node || isOn(entry, node))
-      .filter((entry) => words.every((word) => entry.text.includes(word)));
-    return sorted(entries, sort);
+    const selects = (/** @type {Entry} */ entry) => inState(entry) && words.every((word) => entry.text.includes(word));
+    const entries = store.list().filter(selects);
+    if (node) {
+      return sorted(
+        entries.filter((entry) => isOn(entry, node)),
+        sort,
+      );
+    }
+    // The jobs of hosts that are not responding are listed under these hosts.
+    const isStranded = (/** @type {Entry} */ entry) => this.#group(entry) === 'stranded';
+    const others = entries.filter((entry) => !isStranded(entry));
+    const folded = foldGroups(others, store.groups, (sample) => selects(sample) && !isStranded(sample));
+    return sorted([...folded, ...entries.filter(isStranded)], sort);
   }
 
   /** Lists the rows from top to bottom, without their positions. */
@@ -321,6 +333,7 @@ export class JobList extends HTMLElement {
     const tall = pixels('--tall');
 
     const matching = this.#matching();
+    const stranded = matching.filter((entry) => this.#group(entry) === 'stranded');
     let items = this.#nodeItems('problems', tall, low);
     for (const [group, heading] of groups) {
       const entries = matching.filter((entry) => this.#group(entry) === group);
@@ -335,9 +348,32 @@ export class JobList extends HTMLElement {
       }
       const height = troubled || group === 'stranded' || group === 'blocked' ? tall : low;
       const folded = group === 'crontabs' || group === 'stranded';
-      items = items.concat(nodes, folded ? this.#foldItems(group, entries, low, height) : jobItems(entries, height));
+      const rows = folded
+        ? this.#foldItems(group, entries, low, height)
+        : entries.flatMap((entry) => this.#itemsOf(entry, stranded, height, low));
+      items = items.concat(nodes, rows);
     }
     return items;
+  }
+
+  /**
+   * The row of a job, followed by those of its hosts if it is an open group.
+   * @param {Folded} entry
+   * @param {Entry[]} stranded the jobs on hosts that are not responding
+   * @param {number} height
+   * @param {number} low the height of a host without a problem
+   * @returns {Omit<Item, 'top'>[]}
+   */
+  #itemsOf(entry, stranded, height, low) {
+    const { group, members = [] } = entry;
+    if (!group) {
+      return jobItems([entry], height);
+    }
+    const open = this.#openGroups.has(group.name);
+    const ofGroup = stranded.filter(({ job }) => job.host && split(job.name).name === group.name);
+    const head = { key: `\nhosts ${group.name}`, height, hosts: { entry, group, stranded: ofGroup.length, open } };
+    const heightOf = (/** @type {Entry} */ member) => (hasProblem(member) || isBlocked(member.job) ? height : low);
+    return [head, ...(open ? members : []).flatMap((member) => jobItems([member], heightOf(member), true))];
   }
 
   /**
@@ -377,18 +413,21 @@ export class JobList extends HTMLElement {
     });
   }
 
-  /** @param {string} host */
-  #toggleFold(host) {
-    if (!this.#unfolded.delete(host)) {
-      this.#unfolded.add(host);
+  /** @param {Set<string>} unfolded @param {string} name */
+  #toggle(unfolded, name) {
+    if (!unfolded.delete(name)) {
+      unfolded.add(name);
     }
     this.#arrange();
   }
 
   /** @param {Item} item */
-  #createRow({ key, entry, node, fold }) {
+  #createRow({ key, entry, node, fold, hosts }) {
+    if (hosts) {
+      return new HostsRow(hosts.group.name, () => this.#toggle(this.#openGroups, hosts.group.name));
+    }
     if (fold) {
-      return new FoldRow(fold.host, () => this.#toggleFold(fold.host));
+      return new FoldRow(fold.host, () => this.#toggle(this.#unfolded, fold.host));
     }
     if (entry) {
       return new JobRow(key);
@@ -398,6 +437,7 @@ export class JobList extends HTMLElement {
 
   /** Filters, sorts and positions the rows. */
   #arrange() {
+    store.want('list', { groups: [...this.#openGroups], host: this.query.node });
     this.#due = false;
     this.shown = [];
     this.#items = [];
@@ -411,11 +451,14 @@ export class JobList extends HTMLElement {
     }
     this.style.setProperty(
       '--letters',
-      String(store.list().reduce((most, { job }) => Math.max(most, job.name.length), 0)),
+      String(foldedJobs().reduce((most, { job }) => Math.max(most, job.name.length), 0)),
     );
     this.#rowsAt.style.height = `${top}px`;
     this.#empty.hidden = this.#items.length > 0 || !store.loaded;
-    setText(this.#empty, store.entries.size === 0 ? 'No jobs are configured.' : 'No job matches the filter.');
+    setText(
+      this.#empty,
+      store.entries.size + store.groups.size === 0 ? 'No jobs are configured.' : 'No job matches the filter.',
+    );
     this.#found.search(this.query.text.trim());
     this.#summary();
     this.#draw();
@@ -423,7 +466,7 @@ export class JobList extends HTMLElement {
 
   /** Updates the headline and the count of each filter. */
   #summary() {
-    const list = store.list();
+    const list = foldedJobs();
     setText(this.#head, headline());
     drawDayLine(this.#day, list, store.now());
     const inState = (/** @type {Health[]} */ ...states) => list.filter(({ health }) => states.includes(health)).length;
@@ -445,7 +488,7 @@ export class JobList extends HTMLElement {
     redraw(this.#legend, looks, () => looks.map((look) => labelled(look)));
     Object.entries(shows).forEach(([show, [label, fits]], i) => {
       const b = /** @type {HTMLElement} */ (this.#shows[i]);
-      const n = list.filter(fits).length;
+      const n = foldGroups(store.list().filter(fits), store.groups, fits).length;
       setText(b, `${label} ${n.toLocaleString('en')}`);
       b.classList.toggle('none', n === 0);
       setAttribute(b, 'aria-pressed', show === this.query.show);

@@ -29,7 +29,8 @@ function compareKeys(a, b) {
 
 /**
  * Sorts jobs. Those with equal keys keep the order of the configuration.
- * @param {Entry[]} entries
+ * @template {Entry} T
+ * @param {T[]} entries
  * @param {string} order a key of orders
  */
 export function sorted(entries, order) {

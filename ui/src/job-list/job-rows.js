@@ -1,6 +1,7 @@
 // The rows of the job list.
 
-/** @import {Entry} from '../state/store.js' */
+/** @import {Entry, Group} from '../state/store.js' */
+/** @import {Folded} from '../health/job-groups.js' */
 /** @import {TroubledNode} from '../health/node-problems.js' */
 import { jobAddress } from '../routing/fragments.js';
 import { plain } from '../output/ansi.js';
@@ -13,9 +14,10 @@ import { mark } from '../health/status-icons.js';
 import { store } from '../state/store.js';
 import { drawTrend, trend } from './trend-bars.js';
 import { hasProblem } from '../health/summary.js';
+import { groupSentence, mostCommon } from '../health/job-groups.js';
 
 /**
- * What a row shows. One of title, entry, node and fold is set.
+ * What a row shows. One of title, entry, node, fold and hosts is set.
  * @typedef {object} Item
  * @property {string} key the name of a job, or else a line feed, which no name has, and a label
  * @property {number} top
@@ -23,9 +25,10 @@ import { hasProblem } from '../health/summary.js';
  * @property {string} [title]
  * @property {Entry} [entry]
  * @property {number} [at] the position among the jobs, from 1
- * @property {boolean} [folded] the job is listed under its host
+ * @property {boolean} [folded] the job is listed under its host or its group
  * @property {TroubledNode} [node]
  * @property {{host: string, entries: Entry[], open: boolean}} [fold]
+ * @property {{entry: Folded, group: Group, stranded: number, open: boolean}} [hosts]
  */
 
 // Up to this many nodes are drawn as squares.
@@ -160,6 +163,74 @@ export class JobRow {
       setText(this.#at, at);
       setText(this.#left, left);
     }
+  }
+}
+
+/** The row that stands for a job that many hosts have. It unfolds the rows of the hosts. */
+export class HostsRow {
+  /** @type {Entry|null} */
+  #sample = null;
+  #sign = h('span', { class: 'sign' });
+  #text = isolated('', 'text');
+  #detail = h('code', {}, isolated(''));
+  #hosts = h('span', { class: 'nodes' });
+  #trend = trend();
+  #schedule = h('span', { class: 'schedule' });
+  #next = h('strong', {});
+  #button;
+
+  /**
+   * @param {string} name
+   * @param {() => void} toggle
+   */
+  constructor(name, toggle) {
+    this.#button = h('button', { type: 'button', class: 'name', title: name, onclick: toggle }, isolated(name));
+    this.element = h(
+      'li',
+      {
+        class: name.length > shortName ? 'row grouped long' : 'row grouped',
+        'data-testid': 'hosts-row',
+        'data-group': name,
+      },
+      this.#sign,
+      this.#button,
+      h('p', { class: 'what' }, this.#text, this.#detail),
+      this.#hosts,
+      h('span', { class: 'took' }, this.#trend),
+      this.#schedule,
+      h('span', { class: 'next' }, this.#next),
+    );
+  }
+
+  /** @param {Item} item */
+  draw({ hosts }) {
+    if (!hosts) {
+      return;
+    }
+    const { entry, group, stranded, open } = hosts;
+    const troubled = hasProblem(entry) || isBlocked(entry.job);
+    const alike = (entry.members ?? []).filter(({ health }) => troubled && health === entry.health);
+    const message = mostCommon(alike.map(({ job }) => plain(detail(job))));
+    const text = groupSentence(entry, group) + (stranded > 0 ? ` Will not run on ${stranded}.` : '');
+    setAttribute(this.#button, 'aria-expanded', open);
+    this.element.classList.toggle('trouble', troubled);
+    redraw(this.#sign, entry.health, () => [mark(entry.health)]);
+    setText(this.#text, text);
+    this.#text.title = text;
+    setText(/** @type {Element} */ (this.#detail.firstElementChild), message);
+    this.#detail.hidden = message === '';
+    setText(this.#hosts, count(group.hosts.length, 'host'));
+    drawTrend(this.#trend, entry.job.history);
+    setText(this.#schedule, group.schedules_differ ? 'varies by host' : entry.job.schedule);
+    this.#sample = group.schedules_differ ? null : group.sample;
+    this.tick(store.now());
+  }
+
+  /** @param {number} now */
+  tick(now) {
+    // The sample is not fetched again after each run.
+    const nextAt = this.#sample?.nextAt ?? 0;
+    setText(this.#next, nextAt > now ? when(nextAt, now) : '');
   }
 }
 

@@ -293,7 +293,9 @@ export class JobPage extends HTMLElement {
       const ended = run?.outcome ? outcome(/** @type {Run} */ (run), now, null) : notStored;
       setText(
         /** @type {Element} */ (this.#lead.firstElementChild),
-        store.loaded ? `${ended || ''} There is no such job. It may have been renamed or removed.` : 'Loading …',
+        store.loaded && !store.omits(this.job)
+          ? `${ended || ''} There is no such job. It may have been renamed or removed.`
+          : 'Loading …',
       );
       redraw(this.#facts, run, () => pairs(runFacts(run, null)));
       return;

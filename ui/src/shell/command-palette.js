@@ -11,6 +11,7 @@ import { openSettings } from './settings-dialog.js';
 import { askSilence, showSilences } from '../actions/silences.js';
 import { themes } from './theme.js';
 import { store } from '../state/store.js';
+import { qualify } from '../api/qualified-names.js';
 
 /** @typedef {{label: string, hint: string, job?: string, operates?: boolean, act: () => void}} Command */
 
@@ -157,11 +158,28 @@ function jobCommands() {
   });
 }
 
+/** The commands that open the jobs of groups which have no entry. @returns {Command[]} */
+function groupCommands() {
+  return [...store.groups.values()]
+    .flatMap(({ name, hosts }) => hosts.map((host) => qualify(name, host)))
+    .filter((job) => store.omits(job))
+    .map((job) => ({
+      label: 'Open',
+      hint: '',
+      job,
+      act: () => {
+        location.hash = jobAddress(job);
+      },
+    }));
+}
+
 export function openPalette() {
   if (document.querySelector('[data-testid="palette"][open]')) {
     return;
   }
-  const all = [...commands(), ...jobCommands()].filter((command) => !command.operates || store.may('operate'));
+  const all = [...commands(), ...jobCommands(), ...groupCommands()].filter(
+    (command) => !command.operates || store.may('operate'),
+  );
   const input = h('input', {
     type: 'text',
     placeholder: 'Type a command or a job',

@@ -10,7 +10,7 @@ import { openPalette } from './command-palette.js';
 import { openSettings } from './settings-dialog.js';
 import { askToken } from './token-dialog.js';
 import { store } from '../state/store.js';
-import { needsAttention } from '../health/summary.js';
+import { foldedJobs, needsAttention } from '../health/summary.js';
 
 /** @type {[string, string][]} hash, label */
 const views = [
@@ -117,7 +117,7 @@ class HeaderBar extends HTMLElement {
 
   /** Puts the most severe problem into the title, where a background tab shows it. */
   #title() {
-    const bad = store.list().filter(needsAttention).length;
+    const bad = foldedJobs().filter(needsAttention).length;
     const { cluster } = store;
     const halted =
       cluster?.enabled && cluster.elect_leader && !cluster.no_vote && (cluster.conflict || !cluster.quorate);

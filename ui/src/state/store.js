@@ -1,9 +1,10 @@
 // Fetches and caches the state that views share. Views subscribe to its changes.
 
-/** @import {Access, AgentEvent, Cluster, ConfigStatus, Job, Machine, OpenProblem, Silence} from '../api/types.js' */
+/** @import {Access, AgentEvent, Cluster, ConfigStatus, GroupedJobs, Job, JobGroup, Machine, OpenProblem, Silence} from '../api/types.js' */
 /** @import {Health} from '../health/job-health.js' */
 import * as api from '../api/client.js';
 import { activeRuns, anyPause, condition, failing, healthOf, runsNowhere } from '../health/job-health.js';
+import { isKnown } from '../api/qualified-names.js';
 import { allows } from '../lib/name-patterns.js';
 import { onPref, pref } from './preferences.js';
 
@@ -22,6 +23,11 @@ import { onPref, pref } from './preferences.js';
  */
 
 /**
+ * The jobs that many hosts have under one name. The store has entries only for some of them; see Store.want.
+ * @typedef {Omit<JobGroup, 'sample'> & {sample: Entry}} Group
+ */
+
+/**
  * jobs: passes the changed names, or null if the list changed; link: the connection state changed;
  * tick: once a second.
  * @typedef {'jobs'|'cluster'|'config'|'access'|'machine'|'link'|'events'|'tick'} Topic
@@ -35,11 +41,16 @@ const batchDelay = 250;
 const eventsKept = 4000;
 // All jobs are fetched periodically even while the event stream is open.
 const fullEvery = 30_000;
+// While the event stream reports changes of members, each member adds this much to the time between polls of the cluster.
+const clusterPausePerMember = 80;
 const overdueEvery = 3000;
 // A hidden page still polls, to keep its title current.
 const hiddenEvery = 30_000;
 const retryFrom = 500;
 const retryTo = 10_000;
+
+/** Whether an event leaves a healthy job healthy. @param {AgentEvent} event */
+const isRoutine = ({ kind, run }) => kind === 'run-started' || run?.outcome === 'success';
 
 /** Discards a response if that of a later request has already arrived. */
 class Latest {
@@ -64,6 +75,8 @@ class Latest {
 class Store {
   /** @type {Map<string, Entry>} */
   entries = new Map();
+  /** @type {Map<string, Group>} by name */
+  groups = new Map();
   /** @type {Cluster|null} */
   cluster = null;
   /** @type {ConfigStatus|null} */
@@ -121,6 +134,8 @@ class Store {
   #batchTimer;
   /** @type {ReturnType<typeof setTimeout>|undefined} */
   #pollTimer;
+  /** The query parameters of want, by view. @type {Map<string, [string, string][]>} */
+  #wanted = new Map();
   #fullBusy = false;
   #fullAgain = false;
   #lastID = '';
@@ -169,6 +184,30 @@ class Store {
   /** The entries in the order of the configuration. */
   list() {
     return [...this.entries.values()];
+  }
+
+  /** Whether a job exists, but has no entry because it is a healthy job of a group. @param {string} name */
+  omits(name) {
+    return !this.entries.has(name) && isKnown(name);
+  }
+
+  /**
+   * Says which healthy jobs of groups a view needs entries for.
+   * @param {string} view
+   * @param {{groups?: string[], host?: string}} jobs all jobs of some groups, and of a host
+   */
+  want(view, { groups = [], host = '' }) {
+    /** @type {[string, string][]} */
+    const parameters = groups.map((name) => ['open', name]);
+    if (host) {
+      parameters.push(['host', host]);
+    }
+    const before = (this.#wanted.get(view) ?? []).map(String);
+    this.#wanted.set(view, parameters);
+    const mayLack = this.loaded ? this.groups.size > 0 : this.#fullBusy;
+    if (mayLack && parameters.some((parameter) => !before.includes(String(parameter)))) {
+      void this.#fetchJobs();
+    }
   }
 
   /** The name of the node that answers, '' for one that is alone. */
@@ -304,6 +343,8 @@ class Store {
       if (before) {
         this.#put(job, before.order, asked);
         this.#emit('jobs', new Set([name]));
+      } else if (this.omits(name) && job.health?.conditions) {
+        void this.#fetchJobs();
       }
       this.#onSuccess();
     } catch (error) {
@@ -356,8 +397,10 @@ class Store {
     }
     if (this.link !== 'locked') {
       const jobsDue = all || Date.now() - this.jobsAt > fullEvery;
+      const members = this.cluster?.peers.length ?? 0;
+      const clusterDue = all || Date.now() - this.clusterAt > members * clusterPausePerMember;
       await Promise.all([
-        this.#ask('cluster'),
+        clusterDue ? this.#ask('cluster') : undefined,
         this.#askProblems(),
         this.#askSilences(),
         this.#tryRequest(async () => this.#setReady(await api.notReady())),
@@ -492,7 +535,11 @@ class Store {
           break;
         default:
           if (fresh && event.job !== undefined) {
-            this.#dirty.add(event.job);
+            if (this.omits(event.job)) {
+              all ||= !isRoutine(event);
+            } else {
+              this.#dirty.add(event.job);
+            }
           }
           all ||= fresh && event.pause?.match !== undefined;
       }
@@ -548,7 +595,8 @@ class Store {
     this.#fullBusy = true;
     const began = performance.now();
     const asked = ++this.#asked;
-    await this.#tryRequest(async () => this.#setJobs(await api.jobs(), asked));
+    const wanted = new URLSearchParams([...this.#wanted.values()].flat());
+    await this.#tryRequest(async () => this.#setJobs(await api.jobs(wanted), asked));
     setTimeout(
       () => {
         this.#fullBusy = false;
@@ -641,6 +689,17 @@ class Store {
       before.order = order; // the rest of this response is outdated
       return;
     }
+    this.entries.set(job.name, this.#entryOf(job, order, asked, before));
+  }
+
+  /**
+   * @param {Job} job
+   * @param {number} order
+   * @param {number} asked
+   * @param {Entry} [before]
+   * @returns {Entry}
+   */
+  #entryOf(job, order, asked, before) {
     const seconds = job.next_in ?? job.scheduled_in;
     let nextAt =
       seconds === null || job.blocked || job.host_away || runsNowhere(job) ? null : this.now() + 1000 * seconds;
@@ -648,7 +707,7 @@ class Store {
     if (nextAt !== null && before?.nextAt && Math.abs(before.nextAt - nextAt) < 1500) {
       nextAt = before.nextAt;
     }
-    this.entries.set(job.name, {
+    return {
       job,
       health: healthOf(job),
       failing: failing(job),
@@ -664,13 +723,25 @@ class Store {
       text: `${job.name}\n${job.description ?? ''}\n${job.command}\n${job.last_error ?? ''}`.toLowerCase(),
       order,
       asked,
-    });
+    };
   }
 
-  /** @param {Job[]} jobs @param {number} asked */
-  #setJobs(jobs, asked) {
+  /** @param {JobGroup} group @param {number} order @param {number} asked @returns {Group} */
+  #groupOf(group, order, asked) {
+    const sample = this.#entryOf(group.sample, order, asked, this.groups.get(group.name)?.sample);
+    sample.text += `\n${group.hosts.join('\n')}`.toLowerCase();
+    if (group.running > 0) {
+      sample.job = { ...sample.job, running: true };
+      sample.health = 'running';
+    }
+    return { ...group, sample };
+  }
+
+  /** @param {GroupedJobs} all @param {number} asked */
+  #setJobs({ jobs, groups }, asked) {
     const names = new Set(jobs.map((job) => job.name));
-    let list = this.entries.size !== names.size;
+    let list = this.entries.size !== names.size || this.groups.size !== groups.length;
+    this.groups = new Map(groups.map((group, i) => [group.name, this.#groupOf(group, jobs.length + i, asked)]));
     for (const name of this.entries.keys()) {
       if (!names.has(name)) {
         this.entries.delete(name);
