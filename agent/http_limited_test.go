@@ -115,6 +115,7 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 	}{
 		{"GET", "/jobs", 200, "mine-job"},
 		{"GET", "/jobs?scope=cluster", 200, "etl.load"},
+		{"GET", "/job-groups", 200, "etl.load"},
 		{"GET", "/status", 200, "mine-job"},
 		{"GET", "/silences", 200, `"match":"*"`},
 		{"GET", "/calendar.ics", 200, "mine-job"},
