@@ -15,7 +15,7 @@ func (v *View) HasConfined() bool { return len(v.confined) > 0 }
 func (v *View) TagsOf(node string) []string { return v.tags[node] }
 
 func (s *State) confinedNames() names {
-	confined := make(names)
+	confined := make(names, len(s.Peers))
 	if s.Confined {
 		confined[s.NodeName] = true
 	}

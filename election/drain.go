@@ -13,8 +13,8 @@ func (v *View) drainedNames() []string {
 		return v.state.Drained
 	}
 	return slices.DeleteFunc(slices.Clone(v.state.Drained), func(node string) bool {
-		return slices.ContainsFunc(v.state.Peers, func(p Peer) bool {
-			return p.NodeName == node && node != v.state.NodeName && p.Status.Fresh() && 1+len(p.MutualAgreeing) < v.quorum
+		return slices.ContainsFunc(v.named[node], func(p *Peer) bool {
+			return node != v.state.NodeName && p.Status.Fresh() && 1+len(p.MutualAgreeing) < v.quorum
 		})
 	})
 }
@@ -24,7 +24,7 @@ func (v *View) Knows(node string) bool {
 	if l := v.state.Lease; l != nil && slices.ContainsFunc(l.Others, func(c Candidate) bool { return c.NodeName == node }) {
 		return true
 	}
-	return node == v.state.NodeName || slices.ContainsFunc(v.state.Peers, func(p Peer) bool { return p.NodeName == node })
+	return node == v.state.NodeName || len(v.named[node]) > 0
 }
 
 // NeedsNode reports whether the given node can run the job and no other available, undrained node can.

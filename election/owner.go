@@ -23,18 +23,22 @@ func (v *View) choose(job string, nodes []string) string {
 
 // avoiding returns nodes minus the names listed in some. If no node would remain, it returns nodes unchanged.
 func avoiding(nodes, some []string) []string {
-	if len(some) > 0 {
-		if others := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(some, node) }); len(others) > 0 {
-			return others
-		}
+	if len(some) == 0 {
+		return nodes
 	}
-	return nodes
+	avoided := setOf(some)
+	others := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return avoided[node] })
+	if len(others) == 0 {
+		return nodes
+	}
+	return others
 }
 
 // impairedNames lists the nodes that are known to be impaired. A node's own report overrides what other nodes
 // report about it.
 func (s *State) impairedNames() []string {
-	impaired := names{s.NodeName: s.Impaired}
+	impaired := make(names, len(s.Peers))
+	impaired[s.NodeName] = s.Impaired
 	for i := range s.Peers {
 		if p := &s.Peers[i]; p.Status.Fresh() && p.NodeName != s.NodeName {
 			impaired[p.NodeName] = p.Impaired
@@ -141,7 +145,7 @@ func (s Selector) Unavailable() Decision {
 // On a lease backend, the view is unchanged if the leader matches or is unknown. Otherwise the first matching
 // candidate owns the job without the lease, so the result has no Lease.
 func (v *View) Among(s Selector) *View {
-	if v == nil || len(s) == 0 {
+	if v == nil || len(s) == 0 || slices.Equal(s, v.selector) {
 		return v
 	}
 	if l := v.state.Lease; l != nil {
@@ -159,6 +163,7 @@ func (v *View) Among(s Selector) *View {
 	among.selector = s
 	among.electorate = matching(v.electorate, v.eligibleWorkers)
 	among.availableElectorate = matching(v.availableElectorate, v.availableWorkers)
+	among.eligibleWorkers, among.availableWorkers = nil, nil // Those that match are in the electorates now.
 	if !v.Quorate() && len(v.workers) > 0 {
 		among.settled = v.state.converged() // Without a quorum, a worker not yet contacted could also run the job.
 	}
@@ -167,6 +172,18 @@ func (v *View) Among(s Selector) *View {
 		among.twins = append(among.twins, twin{t.instanceID, matching(t.electorate)})
 	}
 	return &among
+}
+
+// Essence returns the part of a result of Among that Decide depends on. Unlike the rows, that part does not change with
+// every exchange, so views can be compared by it. It returns nil if Decide depends on the rows too.
+func (v *View) Essence() any {
+	if !v.Quorate() || len(v.lacking) > 0 {
+		return nil
+	}
+	essence := *v
+	essence.state.Peers, essence.state.Rounds = nil, 0
+	essence.voters, essence.named, essence.tags, essence.workers, essence.confined = nil, nil, nil, nil, nil
+	return essence
 }
 
 // withoutLease returns the view of a lease backend in which the matching candidates own jobs without holding the lease.
@@ -196,7 +213,7 @@ func (v *View) Selects(s Selector, node string, tags []string) bool {
 
 // tagsByNode collects the tags of the nodes. A node's own report overrides what other nodes report about it.
 func (s *State) tagsByNode() map[string][]string {
-	tags := make(map[string][]string)
+	tags := make(map[string][]string, len(s.Peers))
 	for i := range s.Peers {
 		for _, m := range s.Peers[i].members() {
 			if len(m.Tags) > 0 {

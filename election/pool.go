@@ -36,9 +36,10 @@ func (v *View) Alternates(job string) []string {
 		return nil
 	}
 	digest := digestOf(job)
+	avoided := setOf(slices.Concat(v.state.Drained, v.impaired))
 	isUnfit := func(node string) bool {
 		readiness := v.lacking[node]
-		return v.Drained(node) || slices.Contains(v.impaired, node) || readiness.Truncated || readiness.lists(digest)
+		return avoided[node] || readiness.Truncated || readiness.lists(digest)
 	}
 	nodes := slices.DeleteFunc(slices.Clone(v.electorate), isUnfit)
 

@@ -74,7 +74,11 @@ func (s *State) lackingNodes() map[string]Readiness {
 		}
 	}
 	for i := range s.Peers {
-		if p := &s.Peers[i]; p.Status.Fresh() {
+		switch p := &s.Peers[i]; {
+		case !p.Status.Fresh():
+		case p.Readiness.Unready == "":
+			delete(nodes, p.NodeName)
+		default:
 			nodes[p.NodeName] = p.Readiness
 		}
 	}
@@ -134,8 +138,8 @@ func (v *View) lacksOf(node string) Lacks {
 	if node == v.state.NodeName {
 		return v.state.Lacks
 	}
-	for i := range v.state.Peers {
-		if p := &v.state.Peers[i]; p.NodeName == node && p.Status.Fresh() {
+	for _, p := range v.named[node] {
+		if p.Status.Fresh() {
 			return p.Lacks
 		}
 	}

@@ -17,6 +17,14 @@ const holdRounds = 3
 // names is a set of node names or instance IDs.
 type names map[string]bool
 
+func setOf(list []string) names {
+	set := make(names, len(list))
+	for _, name := range list {
+		set[name] = true
+	}
+	return set
+}
+
 func (n names) sorted() []string { return slices.Sorted(maps.Keys(n)) }
 
 // sortedSet sorts a list and removes its duplicates, in place.

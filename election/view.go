@@ -113,6 +113,7 @@ type View struct {
 
 	size, claimSize, quorum int
 
+	named            map[string][]*Peer // by Peer.NodeName
 	voters           []Peer
 	workers          names
 	confined         names
@@ -143,6 +144,7 @@ func NewView(s State) *View {
 		v.wrongClock = s.Lease.WrongClock
 		return v
 	}
+	v.named = s.peersByName()
 	v.tags, v.impaired = s.tagsByNode(), s.impairedNames()
 	v.lacking = s.lackingNodes()
 	v.confined = s.confinedNames()
@@ -208,6 +210,18 @@ func (v *View) Stopping() bool { return v.state.Stopping }
 
 // Peers returns the peer rows in configured order, with the workers; none on a lease backend.
 func (v *View) Peers() []Peer { return v.state.Peers }
+
+// PeersNamed returns the rows with a node name. The name "" selects the peers that have never answered.
+func (v *View) PeersNamed(node string) []*Peer { return v.named[node] }
+
+func (s *State) peersByName() map[string][]*Peer {
+	named := make(map[string][]*Peer, len(s.Peers))
+	for i := range s.Peers {
+		p := &s.Peers[i]
+		named[p.NodeName] = append(named[p.NodeName], p)
+	}
+	return named
+}
 
 // Lease returns the lease, nil on gossip.
 func (v *View) Lease() *Lease { return v.state.Lease }

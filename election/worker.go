@@ -29,7 +29,7 @@ func (v *View) ownVotes() int {
 
 // withoutWorkers returns a copy of the state whose peers are all voters, and the names of the workers.
 func (s State) withoutWorkers() (State, names) {
-	workers := make(names)
+	workers := make(names, len(s.Peers))
 	if s.Worker {
 		workers[s.NodeName] = true
 	}
@@ -38,9 +38,16 @@ func (s State) withoutWorkers() (State, names) {
 			workers[s.Peers[i].NodeName] = true
 		}
 	}
-	if len(workers) > 0 {
-		s.Peers = slices.DeleteFunc(slices.Clone(s.Peers), func(p Peer) bool { return p.Worker })
+	if len(workers) == 0 {
+		return s, workers
 	}
+	var voters []Peer
+	for i := range s.Peers {
+		if !s.Peers[i].Worker {
+			voters = append(voters, s.Peers[i])
+		}
+	}
+	s.Peers = voters
 	return s, workers
 }
 
@@ -79,7 +86,7 @@ func (v *View) findWorkers(mutual []*Peer) {
 
 // workersSeenBy counts for each worker how many of the given voters report that it can run their jobs.
 func (v *View) workersSeenBy(voters []*Peer) map[string]int {
-	seen := make(map[string]int)
+	seen := make(map[string]int, len(v.workers))
 	for _, p := range voters {
 		for _, m := range p.members() {
 			if v.workers[m.NodeName] && m.Agreed && !m.Stopping && !m.NoSharedJobs {

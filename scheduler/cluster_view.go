@@ -99,7 +99,7 @@ func (r *clusterView) hears(node string) bool {
 
 // connected reports whether a node is a peer that answers.
 func (r *clusterView) connected(node string) bool {
-	return r.view != nil && slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() })
+	return r.view != nil && slices.ContainsFunc(r.view.PeersNamed(node), func(p *election.Peer) bool { return p.Status.Fresh() })
 }
 
 // Reaches reports whether the named node's agent is known to be alive, and therefore to be supervising its
@@ -122,10 +122,8 @@ func Removed(view *election.View, node string) bool {
 	case !view.Quorate(), view.Conflict(), node == view.NodeName():
 		return false
 	}
-	mayBeIt := func(p election.Peer) bool {
-		return p.Status != election.StatusSelf && (p.NodeName == "" || p.NodeName == node)
-	}
-	return !slices.ContainsFunc(view.Peers(), mayBeIt)
+	isOther := func(p *election.Peer) bool { return p.Status != election.StatusSelf }
+	return !slices.ContainsFunc(view.PeersNamed(node), isOther) && !slices.ContainsFunc(view.PeersNamed(""), isOther)
 }
 
 // GivenUp reports whether the runs of a node count as lost, because the node was removed or its heartbeat has expired. The

@@ -16,6 +16,7 @@ type roles struct {
 	plan  *jobTable
 	lacks func(job string) bool // DispatcherConfig.Lacks
 
+	owners  jobspec.Owners
 	shutOut shutOut
 	leads   bool
 	stale   bool // the roles of the jobs must be computed again
@@ -178,12 +179,13 @@ func (r *roles) refreshApprovals() {
 
 // electOwners sets trackedJob.owner. Most jobs have the same owner, so consecutive jobs share one decision.
 func (r *roles) electOwners() {
+	r.owners.Update(r.plan.elect, r.view)
 	owner := undecided
 	var previous *jobspec.Job
 	for _, c := range r.plan.chains {
 		for _, e := range c.members {
 			if !haveSameOwner(e.job, previous, r.view) {
-				if decision := e.job.Decide(r.plan.elect, r.view); decision != *owner {
+				if decision := r.owners.Decide(e.job); decision != *owner {
 					owner = new(decision)
 				}
 			}

@@ -63,13 +63,14 @@ func (n *Node) beat() {
 		}
 	}
 	slices.Sort(to)
+	queued := len(n.out.Send) // The messages that this loop adds go to different nodes, and need not be searched.
 	for _, node := range slices.Compact(to) {
 		p := n.peers[node]
 		if !n.hears(node) {
 			p = &peer{confirmed: n.changes} // it gets no copies, and is not told that it has all
 		}
 		b := &Beat{Process: n.cfg.Process, Configured: n.configured, SeenProcess: p.process, SeenUpto: p.upto, Fetch: p.fetch}
-		n.message(node).Beat = b
+		n.messageAmong(queued, node).Beat = b
 		if n.isWorker(n.cfg.Name) {
 			continue // It offers no copies, although it may have some from its time as a member.
 		}

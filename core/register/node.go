@@ -152,8 +152,11 @@ func (n *Node) Receive(m Message, now core.Clock) {
 }
 
 // message returns the next message to a node.
-func (n *Node) message(to string) *Message {
-	i := slices.IndexFunc(n.out.Send, func(m Message) bool { return m.To == to })
+func (n *Node) message(to string) *Message { return n.messageAmong(len(n.out.Send), to) }
+
+// messageAmong is like message, but searches only the first count messages.
+func (n *Node) messageAmong(count int, to string) *Message {
+	i := slices.IndexFunc(n.out.Send[:count], func(m Message) bool { return m.To == to })
 	if i < 0 {
 		i, n.out.Send = len(n.out.Send), append(n.out.Send, Message{From: n.cfg.Name, To: to})
 	}

@@ -12,6 +12,15 @@ func Map[T, U any](list []T, convert func(T) U) []U {
 	return out
 }
 
+// Set returns the set of the elements.
+func Set[T comparable](list []T) map[T]bool {
+	set := make(map[T]bool, len(list))
+	for _, element := range list {
+		set[element] = true
+	}
+	return set
+}
+
 // Parallel calls do for each element in its own goroutine, and waits for all of them.
 func Parallel[T any](list []T, do func(i int, element T)) {
 	var calls sync.WaitGroup

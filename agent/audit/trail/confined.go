@@ -52,7 +52,7 @@ func (in *inquiry) withheldFrom(node, job string) bool {
 		return false
 	}
 	status, configured := in.Job(job)
-	return configured && slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
-		return p.NodeName == node && status.Job.RefusesConfined(node, p.Tags) != ""
+	return configured && slices.ContainsFunc(view.PeersNamed(node), func(p *election.Peer) bool {
+		return status.Job.RefusesConfined(node, p.Tags) != ""
 	})
 }
