@@ -50,6 +50,7 @@ var (
 		"type":    allowIf(typed((*sender).knownRequestType)),
 		"version": allow,
 		"known":   allow,
+		"pool":    allow, // It only selects whether the answer has the whole pool or its changes.
 		"ballot":  allowIf(typed((*sender).ownOneShots)),
 		"records": allowParts(recordsMessage),
 	}
@@ -106,29 +107,30 @@ var (
 		"from":    refuse,
 	}
 	membersRequest = section{
-		"protocol":         allow,
-		"program":          allow,
-		"knows_workers":    allow,
-		"knows_confined":   allow,
-		"listed_in":        allow,
-		"leave":            allow, // It removes the sender alone.
-		"job_set":          allow,
-		"as_worker":        allow,
-		"join":             allow, // It repeats a join that was interrupted.
-		"body":             allowParts(section{}),
-		"removed":          ignore,
-		"roster":           ignore,
-		"settings":         ignore,
-		"reaches_majority": ignore,
-		"duplicate":        ignore,
-		"away":             ignore,
-		"later":            ignore,
-		"distribution":     ignore,
-		"signers":          ignore,
-		"error":            ignore,
-		"refused":          ignore,
-		"received":         ignore,
-		"answered":         ignore,
+		"protocol":            allow,
+		"program":             allow,
+		"knows_workers":       allow,
+		"knows_confined":      allow,
+		"knows_large_rosters": ignore,
+		"listed_in":           allow,
+		"leave":               allow, // It removes the sender alone.
+		"job_set":             allow,
+		"as_worker":           allow,
+		"join":                allow, // It repeats a join that was interrupted.
+		"body":                allowParts(section{}),
+		"removed":             ignore,
+		"roster":              ignore,
+		"settings":            ignore,
+		"reaches_majority":    ignore,
+		"duplicate":           ignore,
+		"away":                ignore,
+		"later":               ignore,
+		"distribution":        ignore,
+		"signers":             ignore,
+		"error":               ignore,
+		"refused":             ignore,
+		"received":            ignore,
+		"answered":            ignore,
 	}
 )
 
@@ -141,6 +143,7 @@ var (
 		"answer":  ignore,
 		"votes":   ignore,
 		"brief":   ignore,
+		"pool":    ignore,
 
 		"unchanged": allow,
 		"summaries": allow,

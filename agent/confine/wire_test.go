@@ -40,6 +40,7 @@ func (onlyWeb1) NameOf(*x509.Certificate) string            { return "web1" }
 func (onlyWeb1) Barred() string                             { return "" }
 func (onlyWeb1) TLSConfig(*tls.ClientHelloInfo) *tls.Config { return nil }
 func (onlyWeb1) Serve(context.Context, *tls.Conn)           {}
+func (onlyWeb1) Invited() int                               { return 0 }
 func (onlyWeb1) Changed()                                   {}
 
 // rogue speaks the wire protocol as web1 to a real voter. Both ends echo the bodies of gossip.Manager.Ask, so a test

@@ -58,10 +58,11 @@ func (n *Node) absent() map[Key]time.Duration {
 		return n.absences.observe(nil, false, time.Now())
 	}
 	present := append([]string{s.Name}, n.cfg.Cluster().Connected...)
+	isPresent := lists.Set(present)
 	var absent []Key
 	for _, m := range s.Roster.Members {
 		removable := m.isWorker() && (m.RemoveAfter > 0 || m.AdmittedBy != "")
-		if removable && !slices.Contains(present, m.Name) {
+		if removable && !isPresent[m.Name] {
 			absent = append(absent, m.Key)
 		}
 	}

@@ -39,6 +39,9 @@ func (r *Roster) admit(m Member, secret string, now time.Time) error {
 	if len(r.Members) >= maxMembers {
 		return refuse("the cluster has %d members, which is the limit", len(r.Members))
 	}
+	if !invitation.Confined && len(r.dialable()) >= maxDialable {
+		return refuse("the cluster has %d members that are not confined workers, which is the limit: invite this node with -confined", maxDialable)
+	}
 
 	m.Replaces = invitation.Replaces
 	m.Worker = invitation.Worker
@@ -105,19 +108,25 @@ func (n *Node) admit(ctx context.Context, key Key, request, answer *message) err
 // compatible.
 func (n *Node) addApplicant(r *Roster, key Key, request *message) error {
 	a := request.Join
+	sizeBefore := len(r.Members)
 	if err := r.admit(Member{Name: a.Name, Key: key, Address: a.Address}, a.Secret, n.cfg.Now()); err != nil {
 		return err
 	}
 	if r.byKey(key).Confined && n.checkNoVersion04(r) != nil { // That error names a member.
 		return Refusal("a member runs a version that does not support confined workers: upgrade that member first")
 	}
-	return r.checkApplicantVersion(request, n.cfg.Now())
+	if sizeBefore <= smallRoster && len(r.Members) > smallRoster {
+		if err := n.checkNoVersion08(r, key); err != nil {
+			return err
+		}
+	}
+	return r.checkApplicantVersion(key, request, n.cfg.Now())
 }
 
 // commitJoin stores a new member. predecessor is the member whose name the new member takes over with a reusable
 // invitation, or nil.
 func (n *Node) commitJoin(ctx context.Context, m Member, predecessor *Member, request *message) error {
-	if m.AdmittedBy != "" && !n.reusableJoins.Allow() {
+	if quota := n.quotaFor(request); quota != nil && !quota.joins.Allow() {
 		return errTooManyJoins
 	}
 	var replaced Key
@@ -127,7 +136,7 @@ func (n *Node) commitJoin(ctx context.Context, m Member, predecessor *Member, re
 		}
 		replaced = predecessor.Key
 	}
-	err := n.change(ctx, func(r *Roster) error {
+	err := n.admissions.change(ctx, func(r *Roster) error {
 		holder := r.byName(m.Name)
 		joinedMeanwhile := holder != nil && holder.Key != m.Key && holder.Key != replaced
 		if m.AdmittedBy != "" && joinedMeanwhile {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -99,7 +100,8 @@ func (n *Node) advance(ctx context.Context) error {
 	}
 	next := s.Roster.clone()
 	_ = step(next)
-	if bytes.Equal(next.encode(), s.Roster.encode()) {
+	sameVote := func(a, b Member) bool { return a.Vote == b.Vote && a.Leaving == b.Leaving }
+	if reflect.DeepEqual(next.Store, s.Roster.Store) && slices.EqualFunc(next.Members, s.Roster.Members, sameVote) {
 		return nil
 	}
 	return n.try(ctx, step)

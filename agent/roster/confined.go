@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"io"
-	"slices"
 
 	"golang.org/x/time/rate"
 
@@ -31,8 +30,13 @@ func (id *Identity) IsConfined() bool { return id.IsMember() && id.Roster.byName
 func (m *Member) isConfined() bool { return m != nil && m.Confined }
 
 // dialable returns the members that are not confined, and so have an address.
-func (r *Roster) dialable() []Member {
-	return slices.DeleteFunc(slices.Clone(r.Members), func(m Member) bool { return m.Confined })
+func (r *Roster) dialable() (members []Member) {
+	for _, m := range r.Members {
+		if !m.Confined {
+			members = append(members, m)
+		}
+	}
+	return members
 }
 
 // serveConfined reads and answers the request of a confined worker.

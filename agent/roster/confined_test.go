@@ -198,7 +198,7 @@ func TestInvalidTerms(t *testing.T) {
 			"needs -confined":       {Reusable: true, Worker: true},
 			"needs -reusable":       {Max: 1},
 			"needs -worker":         {RemoveAfter: time.Hour},
-			"from 1 to 255":         {Reusable: true, Confined: true, Max: -1},
+			"from 1 to 1023":        {Reusable: true, Confined: true, Max: -1},
 			"a host name":           {Reusable: true, Confined: true},
 			"listed twice":          {Tags: []string{"a", "a"}},
 			"must not begin with !": {Tags: []string{"!a"}},
@@ -216,7 +216,7 @@ func TestNewOptionsNeedVersion05(t *testing.T) {
 			t.Error("version 0.4 would admit a trusted worker")
 		}
 		older := &message{Program: "0.4.0", KnowsWorkers: true}
-		wantError(t, f.roster().checkApplicantVersion(older, time.Now()), "upgrade this node")
+		wantError(t, f.roster().checkApplicantVersion("", older, time.Now()), "upgrade this node")
 		f.stop(f.c)
 		pass(time.Second)
 		f.a.noteProgram(f.c.Seat().Key, older)

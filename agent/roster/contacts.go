@@ -40,6 +40,7 @@ type result struct {
 
 	hint     string        // on a confined worker: the voter's hint before the exchange
 	requests *rate.Limiter // limits a confined worker; nil before its first request
+	version  string        // the program version of a confined worker
 
 	duplicate   string // message.Duplicate of the newest request that had one
 	duplicateAt time.Time
@@ -263,6 +264,7 @@ type program struct {
 	version  string
 	legacy   bool // the version does not support workers
 	before05 bool // the version does not support confined workers
+	before09 bool // the version rejects a roster with more than smallRoster members
 }
 
 // noteProgram records the program version of a message's sender.
@@ -270,15 +272,15 @@ func (n *Node) noteProgram(from Key, m *message) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	s := *n.state.Load()
-	if !s.IsMember() || s.Roster.byKey(from) == nil {
+	if !s.IsMember() || s.Roster.byKey(from) == nil || !election.Printable(m.Program, maxName) {
 		return
 	}
-	p := program{version: m.Program}
-	if !s.Roster.byKey(from).Confined { // The claims of a confined worker must not block a change.
-		p.legacy = !m.KnowsWorkers
-		p.before05 = !m.KnowsConfined
+	if s.Roster.byKey(from).Confined { // The claims of a confined worker must not block a change.
+		n.contacts.update(from, func(r *result) { r.version = m.Program })
+		return
 	}
-	if s.programs[from] == p || !election.Printable(p.version, maxName) {
+	p := program{version: m.Program, legacy: !m.KnowsWorkers, before05: !m.KnowsConfined, before09: !m.KnowsLargeRosters}
+	if s.programs[from] == p {
 		return
 	}
 	programs := make(map[Key]program)

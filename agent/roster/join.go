@@ -97,9 +97,12 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	closePort := sync.OnceFunc(answerProbes(a.Port, cert))
 	defer closePort()
 	var signers atomic.Pointer[[]byte]
+	expectsCrowd := false // Once a member has answered, a timeout is more likely caused by other hosts than by a firewall.
 	ask := func(to contact, commit bool) (*message, error) {
 		answer, err := a.apply(ctx, cert, to, application{id.Name, a.Address, a.Token.Secret, commit})
 		switch {
+		case expectsCrowd && errors.Is(err, errTimedOut):
+			return nil, stalledError{err}
 		case errors.Is(err, errUnknown), err == nil && answer.Roster == nil:
 			return nil, errToken
 		case err == nil && !commit && answer.ahead.Abs() > election.ClockSkew:
@@ -110,16 +113,23 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 		}
 		return answer, err
 	}
-	_, answer, err := askAny(ctx, a.Token.Contacts, func(to contact) (*message, error) { return ask(to, false) })
+	_, answer, err := askAnyPatiently(ctx, a.Token.Contacts, func(to contact) (*message, error) { return ask(to, false) })
 	if err != nil {
 		return nil, err
 	}
-	contacts, unchecked, err := checkAll(ctx, answer.Roster, func(to contact) (*message, error) {
+	expectsCrowd = a.Token.Reusable
+	check := func(to contact) (*message, error) {
 		answer, err := ask(to, false)
 		if errors.Is(err, errToken) { // another member has accepted the token, so it is worth asking again
 			err = errors.New("it does not have the invitation")
 		}
 		return answer, err
+	}
+	var contacts []contact
+	var unchecked []string
+	err = repeatWhile[stalledError](ctx, stallLimit, func() (err error) {
+		contacts, unchecked, err = checkAll(ctx, answer.Roster, check)
+		return err
 	})
 	if err != nil {
 		return nil, err
@@ -131,7 +141,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	if err := a.Save(id); err != nil {
 		return nil, err
 	}
-	member, answer, err := askAny(ctx, contacts, func(to contact) (*message, error) { return ask(to, true) })
+	member, answer, err := askAnyPatiently(ctx, contacts, func(to contact) (*message, error) { return ask(to, true) })
 	if err != nil {
 		return nil, err
 	}
@@ -145,19 +155,43 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	return admission, a.Save(id)
 }
 
-// apply sends an application. It retries while the member postpones the application, because many hosts may start at
-// once.
-func (a *Applicant) apply(ctx context.Context, cert tls.Certificate, to contact, request application) (*message, error) {
-	const timeout, meanPause = 2 * time.Minute, 2 * time.Second
+// Many hosts may start at once. These are the times for which a step of a join is repeated.
+const (
+	postponeLimit = 20 * time.Minute // while a member postpones it; enough for maxMembers at reusableJoinsPerSecond
+	stallLimit    = 3 * time.Minute  // while the members accept connections, but answer too slowly
+)
+
+// repeatWhile calls try until it returns no error of the type E, or the limit is over. The pauses are random, and grow.
+func repeatWhile[E error](ctx context.Context, limit time.Duration, try func() error) error {
+	const firstPause, longestPause = 2 * time.Second, 15 * time.Second
 	for began := time.Now(); ; {
-		answer, err := a.Dial.call(ctx, cert, to, &message{Join: &request}, a.Now)
-		if !errors.As(err, new(postponement)) || time.Since(began) > timeout {
-			return answer, err
+		err := try()
+		if !errors.As(err, new(E)) || time.Since(began) > limit {
+			return err
 		}
+		meanPause := min(firstPause+time.Since(began)/4, longestPause)
 		if timing.Sleep(ctx, meanPause/2+rand.N(meanPause)) != nil { //nolint:gosec // no secret
-			return nil, err
+			return err
 		}
 	}
+}
+
+// apply sends an application, and repeats it while the member postpones it.
+func (a *Applicant) apply(ctx context.Context, cert tls.Certificate, to contact, request application) (answer *message, err error) {
+	err = repeatWhile[postponement](ctx, postponeLimit, func() (err error) {
+		answer, err = a.Dial.call(ctx, cert, to, &message{Join: &request}, a.Now)
+		return err
+	})
+	return answer, err
+}
+
+// askAnyPatiently repeats askAny while the members answer too slowly.
+func askAnyPatiently(ctx context.Context, members []contact, ask func(contact) (*message, error)) (by contact, answer *message, err error) {
+	err = repeatWhile[stalledError](ctx, stallLimit, func() (err error) {
+		by, answer, err = askAny(ctx, members, ask)
+		return err
+	})
+	return by, answer, err
 }
 
 // askAny asks the members in turn, and returns the first answer. It retries for a while, because a member restarts its
@@ -170,7 +204,7 @@ func askAny(ctx context.Context, members []contact, ask func(contact) (*message,
 		for _, by = range members {
 			answer, err = ask(by)
 			switch {
-			case errors.Is(err, errToken): // this member may be behind
+			case errors.Is(err, errToken), errors.Is(err, errSmallRosterFull): // A different member may be more up to date.
 				refusal = err
 			case err == nil, errors.As(err, new(Refusal)):
 				return true
@@ -204,7 +238,9 @@ func checkAll(ctx context.Context, r *Roster, check func(contact) (*message, err
 			return nil, nil, errs[i]
 		default:
 			unchecked = append(unchecked, name)
-			err = errs[i]
+			if !errors.As(err, new(stalledError)) {
+				err = errs[i]
+			}
 		}
 	}
 	if !(register.Members{Nodes: voters}).Majority(func(name string) bool { return reached[name] }) {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // Version 0.3 has gossip sessions only between voters, and would give a vote to each worker.
@@ -45,13 +46,16 @@ func (n *Node) Outside(name string) bool {
 
 // Outsiders returns the members for which Outside holds, and that have answered the newest exchange.
 func (n *Node) Outsiders() (names []string) {
-	if s := n.state.Load(); s.IsMember() {
-		for _, m := range s.Roster.Members {
-			if n.Outside(m.Name) && n.contacts.get(m.Key).roster != nil {
-				names = append(names, m.Name)
-			}
+	s := n.state.Load()
+	for key, p := range s.programs {
+		if !p.legacy {
+			continue
+		}
+		if m := s.Roster.byKey(key); m != nil && n.Outside(m.Name) && n.contacts.get(key).roster != nil {
+			names = append(names, m.Name)
 		}
 	}
+	slices.Sort(names)
 	return names
 }
 

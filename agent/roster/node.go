@@ -1,7 +1,6 @@
 package roster
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -97,9 +96,10 @@ type Node struct {
 	mu       sync.Mutex // serialises changes of state
 	contacts contacts
 
-	absences      absences
-	absencePolls  *rate.Limiter // limits removeAbsent while another voter still sees a worker
-	reusableJoins *rate.Limiter
+	absences     absences
+	absencePolls *rate.Limiter // limits removeAbsent while another voter still sees a worker
+	tokenQuotas  tokenQuotas
+	admissions   *batcher
 }
 
 // state is an immutable snapshot of a Node.
@@ -110,7 +110,7 @@ type state struct {
 	cert      tls.Certificate
 	problem   string          // why there is no identity
 	unsaved   error           // why the identity file is out of date
-	programs  map[Key]program // of the members that have sent a message to this process
+	programs  map[Key]program // of the members that have sent a message to this process, except confined workers
 	departing bool            // see BeginLeave
 	addressClaim
 }
@@ -120,9 +120,9 @@ func New(cfg Config) *Node {
 	n := &Node{
 		cfg: cfg, log: cfg.Logger, unknownKeyRequests: rate.NewLimiter(unknownKeyRate, unknownKeyBurst),
 		wake: make(chan struct{}, 1), recheck: make(chan struct{}, 1),
-		absencePolls:  rate.NewLimiter(rate.Every(exchangeEvery), 2),
-		reusableJoins: rate.NewLimiter(reusableJoinsPerSecond, reusableJoinsBurst),
+		absencePolls: rate.NewLimiter(rate.Every(exchangeEvery), 2),
 	}
+	n.admissions = newBatcher(n.change)
 	n.state.Store(new(state))
 	return n
 }
@@ -208,6 +208,7 @@ func (n *Node) load(o Options) state {
 	if s := n.state.Load(); s.Identity != nil && s.self == id.key() {
 		return state{Options: o, Identity: s.Identity, self: s.self, cert: s.cert, unsaved: s.unsaved} // the file may not record the removal yet
 	}
+	id.Roster = id.Roster.indexed()
 	s := state{Options: o, Identity: id, self: id.key(), cert: id.certificate()}
 	if s.IsMember() {
 		s.claimed = s.own().Address
@@ -242,12 +243,12 @@ func (n *Node) replace(r *Roster, removed bool) error {
 	before := n.state.Load()
 	s, id := *before, *before.Identity
 	s.Identity = &id
-	id.Roster = r
+	id.Roster = r.indexed()
 	id.Removed = removed || r.byKey(s.self) == nil
 	if id.Removed && before.IsWorker() {
 		id.WasWorker = true
 	}
-	changed := id.Removed != before.Removed || !bytes.Equal(r.encode(), before.Roster.encode())
+	changed := id.Removed != before.Removed || !r.equal(before.Roster)
 	if !changed && s.unsaved == nil {
 		return nil
 	}
@@ -263,8 +264,8 @@ func (n *Node) replace(r *Roster, removed bool) error {
 		n.log.Info("the members have changed", "members", text, "version", r.Version)
 	}
 	if changed {
-		n.contacts.keepOnly(r)
-		n.contacts.reset(before.removalNoticesFor(r)...)
+		n.contacts.keepOnly(id.Roster)
+		n.contacts.reset(before.removalNoticesFor(id.Roster)...)
 		n.Changed()
 		notify.Send(n.recheck)
 	}
@@ -280,10 +281,19 @@ func (s *state) removalNoticesFor(next *Roster) []Member {
 	return slices.DeleteFunc(s.Roster.dialable(), func(m Member) bool { return next.byKey(m.Key) != nil || m.Key == s.self })
 }
 
-// String lists the members.
+// maxConfinedListed is the number of confined workers up to which Roster.String names them.
+const maxConfinedListed = 20
+
+// String lists the members. It only counts the confined workers if there are many.
 func (r *Roster) String() string {
+	listed := r.dialable()
+	confined := len(r.Members) - len(listed)
+	if confined <= maxConfinedListed {
+		listed = r.Members
+	}
+
 	var list []string
-	for _, m := range r.Members {
+	for _, m := range listed {
 		if m.Confined {
 			list = append(list, election.ConfinedHost(m.Name))
 			continue
@@ -294,6 +304,9 @@ func (r *Roster) String() string {
 		} else if !m.Vote {
 			list[len(list)-1] += " (no vote)"
 		}
+	}
+	if confined > maxConfinedListed {
+		list = append(list, fmt.Sprintf("%d confined workers", confined))
 	}
 	return strings.Join(list, ", ")
 }

@@ -5,7 +5,10 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 // The token of a reusable invitation is on many hosts that are not trusted, so its holder is not trusted either.
@@ -13,12 +16,56 @@ import (
 const (
 	// DefaultMax is the default of Terms.Max.
 	DefaultMax = 50
-	// The rate at which one voter admits nodes with reusable invitations. Each join makes all members store the roster.
+	// The rate at which one voter admits nodes with one reusable invitation. The burst grows with Invitation.Max.
 	reusableJoinsPerSecond, reusableJoinsBurst = 1, DefaultMax
+	// requestsPerJoin is how many requests a join sends to the same member.
+	requestsPerJoin = 3
 	// replaceAfter is how long a member must be away to count as disconnected. A restart of its agent, or of the only
 	// voter, must not free its name.
 	replaceAfter = 10 * time.Second
 )
+
+// tokenQuota limits the use of one reusable invitation on one voter. All hosts of the token can join at once, but
+// hosts that come and go are slowed down.
+type tokenQuota struct{ requests, joins *rate.Limiter }
+
+// tokenQuotas holds the quotas of the open invitations. The zero value is empty.
+type tokenQuotas struct {
+	mu     sync.Mutex
+	byHash map[string]*tokenQuota
+}
+
+// of returns the quota of one of the open invitations.
+func (q *tokenQuotas) of(invitation Invitation, open []Invitation) *tokenQuota {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if quota := q.byHash[invitation.Hash]; quota != nil {
+		return quota
+	}
+
+	burst := max(invitation.Max, reusableJoinsBurst)
+	quota := &tokenQuota{requests: rate.NewLimiter(unknownKeyRate, requestsPerJoin*burst), joins: rate.NewLimiter(reusableJoinsPerSecond, burst)}
+	kept := make(map[string]*tokenQuota)
+	for _, i := range open {
+		kept[i.Hash] = q.byHash[i.Hash]
+	}
+	kept[invitation.Hash] = quota
+	q.byHash = kept
+	return quota
+}
+
+// quotaFor returns nil unless a request is an application with a valid reusable token. request may be nil.
+func (n *Node) quotaFor(request *message) *tokenQuota {
+	s, now := n.state.Load(), n.cfg.Now()
+	if request == nil || request.Join == nil || !s.IsMember() {
+		return nil
+	}
+	invitation, valid := s.Roster.invitationFor(request.Join.Name, request.Join.Secret, now)
+	if !valid || !invitation.Reusable() {
+		return nil
+	}
+	return n.tokenQuotas.of(invitation, s.Roster.open(now))
+}
 
 // Reusable reports whether the invitation admits several nodes.
 func (i Invitation) Reusable() bool { return i.Max > 0 }

@@ -18,7 +18,8 @@ import (
 
 // The limits of a roster. A larger one would not fit into a message.
 const (
-	maxMembers     = 256
+	maxMembers     = 1024
+	maxDialable    = 256 // members that are not confined; they all connect to each other
 	maxInvitations = 256
 	maxRemoved     = 1024 // older keys are refused like unknown ones
 	maxName        = 256  // characters in a name or an address
@@ -35,6 +36,8 @@ type Roster struct {
 	// Store is the store's own list of members when it last matched the voters. A node with an empty disk starts
 	// from it, so that new nodes cannot form a majority of their own.
 	Store register.Members `json:"store"`
+
+	index *index // nil while the roster may be edited
 }
 
 // Member is one node.
@@ -116,7 +119,7 @@ func checkAddress(address string) error {
 
 // validate checks a roster from a file or another node.
 func (r *Roster) validate() error {
-	if !election.Printable(r.ID, maxName) || len(r.Members) > maxMembers || len(r.voters()) == 0 {
+	if !election.Printable(r.ID, maxName) || len(r.Members) > maxMembers || len(r.dialable()) > maxDialable || len(r.voters()) == 0 {
 		return errors.New("the member list is invalid: it lacks an ID, lacks a voter, or has too many members")
 	}
 	names := make(map[string]bool)
@@ -149,6 +152,7 @@ func decode(data []byte) *Roster {
 
 func (r *Roster) clone() *Roster {
 	c := *r
+	c.index = nil
 	c.Members = slices.Clone(r.Members)
 	c.Invitations = slices.Clone(r.Invitations)
 	c.Removed = slices.Clone(r.Removed)
@@ -168,10 +172,19 @@ func (r *Roster) merge(other *Roster) *Roster {
 	}
 	a := r.withAddresses(other)
 	b := other.withAddresses(r)
-	if cmp.Or(a.compare(b), bytes.Compare(a.encode(), b.encode())) < 0 {
+	order := a.compare(b)
+	if order == 0 {
+		order = bytes.Compare(a.encode(), b.encode())
+	}
+	if order < 0 {
 		return b
 	}
 	return a
+}
+
+// equal reports whether two rosters have the same content.
+func (r *Roster) equal(other *Roster) bool {
+	return r.compare(other) == 0 && bytes.Equal(r.encode(), other.encode())
 }
 
 func (r *Roster) withAddresses(other *Roster) *Roster {
@@ -200,9 +213,35 @@ func (r *Roster) find(match func(Member) bool) *Member {
 	return nil
 }
 
-func (r *Roster) byKey(key Key) *Member { return r.find(func(m Member) bool { return m.Key == key }) }
+// index speeds up the searches in a roster.
+type index struct {
+	byKey  map[Key]*Member
+	byName map[string]*Member
+}
+
+// indexed returns a copy of the roster with an index. The copy must not be edited.
+func (r *Roster) indexed() *Roster {
+	c := r.clone()
+	c.index = &index{byKey: make(map[Key]*Member, len(c.Members)), byName: make(map[string]*Member, len(c.Members))}
+	for i := range c.Members {
+		m := &c.Members[i]
+		c.index.byKey[m.Key] = m
+		c.index.byName[m.Name] = m
+	}
+	return c
+}
+
+func (r *Roster) byKey(key Key) *Member {
+	if r.index != nil {
+		return r.index.byKey[key]
+	}
+	return r.find(func(m Member) bool { return m.Key == key })
+}
 
 func (r *Roster) byName(name string) *Member {
+	if r.index != nil {
+		return r.index.byName[name]
+	}
 	return r.find(func(m Member) bool { return m.Name == name })
 }
 

@@ -10,8 +10,20 @@ import (
 	"time"
 )
 
-// The rate limit for requests with unknown keys. A join sends three requests to the same member.
+// The rate limit for requests with unknown keys. Reusable tokens have their own limits; see tokenQuota.
 const unknownKeyRate, unknownKeyBurst = 5, 30
+
+// Invited returns how many more nodes the open invitations can admit at most.
+func (n *Node) Invited() (count int) {
+	s := n.state.Load()
+	if !s.IsMember() {
+		return 0
+	}
+	for _, i := range s.Roster.open(n.cfg.Now()) {
+		count += max(i.Max, 1)
+	}
+	return min(count, maxMembers-len(s.Roster.Members))
+}
 
 // NameOf returns the member that has the key of a certificate; "" if there is none.
 func (n *Node) NameOf(leaf *x509.Certificate) string {
@@ -81,7 +93,7 @@ func (n *Node) serveUnknownKey(ctx context.Context, conn io.Reader, r *Roster, l
 	case wasConfined, slices.Contains(r.Removed, keyOf(leaf)):
 		answer.Removed = true
 		return nil
-	case !n.unknownKeyRequests.Allow():
+	case !n.allowsUnknownKey(request):
 		return errTooManyJoins
 	case err != nil:
 		return err
@@ -89,6 +101,14 @@ func (n *Node) serveUnknownKey(ctx context.Context, conn io.Reader, r *Roster, l
 		return errUnknown
 	}
 	return n.admit(ctx, keyOf(leaf), request, answer)
+}
+
+// allowsUnknownKey applies the rate limit to a request, which is nil if it could not be read.
+func (n *Node) allowsUnknownKey(request *message) bool {
+	if quota := n.quotaFor(request); quota != nil {
+		return quota.requests.Allow()
+	}
+	return n.unknownKeyRequests.Allow()
 }
 
 // serveMember reads and answers the request of a member that is not confined.

@@ -1,11 +1,13 @@
 package roster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/version"
 )
 
@@ -48,7 +50,7 @@ func (n *Node) Status() (out Status) {
 	} else if other := s.addressHolder(); other != nil {
 		out.Troubles = append(out.Troubles, fmt.Sprintf("cluster.advertise is not in effect: %s is the address of the member %s", s.Address, other.Name))
 	}
-	results := make(map[Key]result)
+	results := make(map[Key]result, len(s.Roster.Members))
 	jobSet := ""
 	for _, m := range s.Roster.Members {
 		r := n.contacts.get(m.Key)
@@ -69,14 +71,16 @@ func (n *Node) Status() (out Status) {
 	}
 	cluster := n.cfg.Cluster()
 	store := cluster.Store
+	connected := lists.Set(cluster.Connected)
+	out.Members = make([]MemberStatus, 0, len(s.Roster.Members))
 	for _, m := range s.Roster.Members {
 		r := results[m.Key]
-		status := MemberStatus{Member: m, Note: s.note(m, r, jobSet), Version: s.programs[m.Key].version}
+		status := MemberStatus{Member: m, Note: s.note(m, r, jobSet), Version: cmp.Or(r.version, s.programs[m.Key].version)}
 		status.Foreign = s.Roster.isForeignAgent(r.err)
 		if m.Key == s.self {
 			status.Version = version.Version
 		}
-		if r.roster != nil || m.Confined && slices.Contains(cluster.Connected, m.Name) {
+		if r.roster != nil || m.Confined && connected[m.Name] {
 			status.JobSet = r.jobSet
 		}
 		missingFromStore := store.Version > 0 && !slices.Contains(store.Nodes, m.Name)

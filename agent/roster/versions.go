@@ -2,6 +2,7 @@ package roster
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -56,14 +57,48 @@ func (n *Node) checkNoVersion04(r *Roster) error {
 	return nil
 }
 
+// Versions before 0.9 reject a roster with more than smallRoster members. Confined workers get only an extract of the
+// roster, so their version does not matter.
+
+const smallRoster = 256
+
+const (
+	errVersion08 = Refusal("a cluster with more than 256 members needs version 0.9 or later, except on confined workers: upgrade this node first")
+	// errSmallRosterFull is how a voter of such a version refuses a further member.
+	errSmallRosterFull = Refusal("the cluster has 256 members, which is the limit")
+)
+
+// checkNoVersion08 returns a Refusal if a member other than the applicant may reject a large roster. Only the step beyond
+// smallRoster needs this check, because no older node can join afterwards.
+func (n *Node) checkNoVersion08(r *Roster, applicant Key) error {
+	s := n.state.Load()
+	var obstacles []string
+	for _, m := range r.dialable() {
+		switch p, known := s.programs[m.Key]; {
+		case m.Key == s.self, m.Key == applicant:
+		case !known:
+			obstacles = append(obstacles, m.Name+" (does not answer)")
+		case p.before09:
+			obstacles = append(obstacles, m.Name+" (version "+p.version+")")
+		}
+	}
+	if len(obstacles) == 0 {
+		return nil
+	}
+	return refuse("the cluster has %d members, and can grow further only if all members except confined workers run version 0.9 or later: "+
+		"upgrade, start or remove %s", smallRoster, strings.Join(obstacles, ", "))
+}
+
 // checkApplicantVersion returns a Refusal if the sender of a request is too old for a roster that includes it.
-func (r *Roster) checkApplicantVersion(request *message, now time.Time) error {
+func (r *Roster) checkApplicantVersion(applicant Key, request *message, now time.Time) error {
 	expectsWorker := slices.ContainsFunc(r.Invitations, func(i Invitation) bool { return i.Worker })
 	switch {
 	case !request.KnowsConfined && r.needsVersion05(now):
 		return errVersion04
 	case !request.KnowsWorkers && (r.hasWorkers() || expectsWorker):
 		return errLegacyJoin
+	case !request.KnowsLargeRosters && len(r.Members) > smallRoster && !r.byKey(applicant).Confined:
+		return errVersion08
 	}
 	return nil
 }

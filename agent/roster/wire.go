@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"sync"
 	"syscall"
@@ -53,6 +54,8 @@ type message struct {
 
 	KnowsConfined bool `json:"knows_confined,omitempty"` // set from version 0.5 on
 	Leave         bool `json:"leave,omitempty"`          // the sender is a worker, and asks for its removal
+	// KnowsLargeRosters says that the sender accepts more than smallRoster members. It is set from version 0.9 on.
+	KnowsLargeRosters bool `json:"knows_large_rosters,omitempty"`
 	// ListedIn is the version of a confined sender's extract; see Roster.hasDropped.
 	ListedIn *rosterVersion `json:"listed_in,omitempty"`
 	// Away is the result of Node.absent, between voters.
@@ -91,6 +94,7 @@ func (m *message) write(conn io.Writer) error {
 		m.Program = version.Version
 		m.KnowsWorkers = true
 		m.KnowsConfined = true
+		m.KnowsLargeRosters = true
 	}
 	return json.NewEncoder(conn).Encode(m)
 }
@@ -135,6 +139,13 @@ func (p postponement) Error() string { return string(p) }
 
 const errTooManyJoins = postponement("too many requests to join")
 
+// stalledError is a timeout although the node can be reached. That node, or this one, may only be overloaded.
+type stalledError struct{ error }
+
+func (e stalledError) Unwrap() error { return e.error }
+
+var errTimedOut = errors.New("timed out")
+
 // wrongKeyError means that the node at an address has a different key than expected.
 type wrongKeyError struct{ found Key }
 
@@ -178,8 +189,10 @@ func (open Dialer) dial(ctx context.Context, own tls.Certificate, to contact) (*
 		return nil, err
 	case errors.As(err, new(*net.DNSError)):
 		return nil, fmt.Errorf("the lookup of %s timed out: check the name servers", host)
+	case plain != nil:
+		return nil, stalledError{errTimedOut}
 	}
-	return nil, errors.New("timed out")
+	return nil, errTimedOut
 }
 
 // systemDialer returns the Dialer of the real network. It sets the timer to lookupTimeout, and to exchangeTimeout once
@@ -209,6 +222,8 @@ func (open Dialer) call(ctx context.Context, own tls.Certificate, to contact, re
 	switch {
 	case err != nil && strings.HasSuffix(err.Error(), "tls: bad certificate"): // package tls does not export its alerts
 		return nil, errUnknown
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return nil, stalledError{fmt.Errorf("no answer: %w", err)}
 	case err != nil && !errors.As(err, new(Refusal)):
 		return nil, fmt.Errorf("no answer: %w", err)
 	case err != nil:

@@ -32,7 +32,8 @@ var (
 	version050 = &program{pkg: "github.com/yacron2/yacron2", commit: "8c36d9a4", static: true}
 	version060 = &program{pkg: "github.com/yacron2/yacron2", commit: "998aeafa", static: true}
 	version070 = &program{pkg: "github.com/yacron2/yacron2", commit: "a6b83405", static: true}
-	previous   = &program{pkg: "github.com/yacron2/yacron2", commit: "3e91a6ba", static: true}
+	version080 = &program{pkg: "github.com/yacron2/yacron2", commit: "3e91a6ba", static: true}
+	previous   = version080
 	static     = &program{pkg: "github.com/yacron2/yacron2", static: true}
 )
 
@@ -82,6 +83,9 @@ func BinaryOf060(tb testing.TB) string { return version060.get(tb) }
 // BinaryOf070 is ReleasedBinary for version 0.7.0.
 func BinaryOf070(tb testing.TB) string { return version070.get(tb) }
 
+// BinaryOf080 is ReleasedBinary for version 0.8.0.
+func BinaryOf080(tb testing.TB) string { return version080.get(tb) }
+
 // PreviousVersion is the newest release, which is the only one to which a downgrade is supported.
 const PreviousVersion = "0.8.0"
 
@@ -99,7 +103,7 @@ func StaticBinary(tb testing.TB) string { return static.get(tb) }
 
 // removeBinaries deletes all programs that were built.
 func removeBinaries() error {
-	for _, p := range []*program{agent, demo, released, version020, version030, version040, version050, version060, version070, previous, static} {
+	for _, p := range []*program{agent, demo, released, version020, version030, version040, version050, version060, version070, version080, static} {
 		if p.dir == "" {
 			continue
 		}

@@ -1,0 +1,75 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// joinWithoutAgent makes a host that never starts its agent join as a confined worker.
+func joinWithoutAgent(c *testcluster.Cluster, binary, name, token string) error {
+	dir := filepath.Join(c.Dir, name)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(dir, "agent.yaml"), []byte("dataDir: "+filepath.Join(dir, "data")), 0o600); err != nil {
+		return err
+	}
+	if output, err := exec.Command(binary, "cluster", "join", "-config-dir", dir, "-name", name, token).CombinedOutput(); err != nil {
+		return fmt.Errorf("%w: %s", err, output)
+	}
+	return nil
+}
+
+func TestClusterGrowsBeyond256WithWorkersOf080(t *testing.T) {
+	version080, current := testcluster.BinaryOf080(t), testcluster.Binary(t)
+	c := testcluster.New(t, testcluster.Options{
+		Names: []string{"a", "b", "c", "web1", "web2", "web3"}, Joined: true,
+		Jobs: func(j testcluster.Journal) []testcluster.Job { return []testcluster.Job{namedJob(j, "web")} },
+	})
+	voters, workers := c.Nodes[:3], c.Nodes[3:]
+	oldVoter, oldWorker := voters[2], workers[1]
+	oldVoter.UseBinary(version080)
+	oldWorker.UseBinary(version080)
+	testcluster.Form(voters...)
+	token := strings.TrimSpace(inviteWebHosts(voters[0], "-max", "1000"))
+	for _, n := range workers {
+		n.Confined = true
+		n.Join(token)
+	}
+
+	// Each worker must notice that the one before it has stopped or returned.
+	passJobAlong := func() {
+		for _, n := range slices.Backward(workers) {
+			n.Start()
+			awaitRunOn(t, c, "named", n)
+		}
+		for _, n := range workers {
+			awaitRunOn(t, c, "named", n)
+			n.Stop()
+		}
+	}
+	passJobAlong()
+
+	for member := len(c.Nodes) + 1; member <= 256; member++ {
+		require.NoError(t, joinWithoutAgent(c, current, fmt.Sprint("web", member), token))
+	}
+	assert.ErrorContains(t, joinWithoutAgent(c, current, "web257", token), "upgrade, start or remove c (version 0.8.0)")
+
+	oldVoter.Stop()
+	oldVoter.UseBinary(current)
+	oldVoter.Start()
+	testcluster.Eventually(t, "the 257th member joins", func() error { return joinWithoutAgent(c, current, "web257", token) })
+	require.NoError(t, joinWithoutAgent(c, version080, "web258", token))
+	passJobAlong()
+	mustNotRunTwice(t, c, "named")
+}
