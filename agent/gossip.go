@@ -188,11 +188,27 @@ func (b *backends) checkGossip(before, cluster *config.Cluster, pinned *gossip.P
 
 func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
 
-// Reachable and Ask implement replication.Network.
+// The following methods implement replication.Network.
 func (b *gossipBackend) Reachable() []replication.Peer {
-	return lists.Map(b.Manager.Reachable(), func(m gossip.Member) replication.Peer {
-		return replication.Peer{Process: m.InstanceID, Node: m.NodeName, Confined: m.Confined, Confining: m.Confining}
-	})
+	return lists.Map(b.Manager.Reachable(), replicationPeer)
+}
+
+func (b *gossipBackend) Trusted() []replication.Peer {
+	return lists.Map(b.Manager.Trusted(), replicationPeer)
+}
+
+func (b *gossipBackend) Find(process string) (replication.Peer, bool) {
+	member, found := b.Manager.Find(process)
+	return replicationPeer(member), found
+}
+
+func (b *gossipBackend) FindConfined(node string) (replication.Peer, bool) {
+	member, found := b.Manager.FindConfined(node)
+	return replicationPeer(member), found
+}
+
+func replicationPeer(m gossip.Member) replication.Peer {
+	return replication.Peer{Process: m.InstanceID, Node: m.NodeName, Confined: m.Confined, Confining: m.Confining}
 }
 
 // Ask sends a request to a peer. It returns replication.ErrSilent if the peer does not support history

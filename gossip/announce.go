@@ -73,7 +73,7 @@ func (a *announcer) run(ctx context.Context) {
 		changed := a.table.changed()
 		if now := a.table.reportNow(); now.Version != last.Version {
 			delayed = nil
-			delay := perExtraPeers(len(a.registry.links()), joinDelay)
+			delay := perExtraPeers(len(a.registry.dialledLinks()), joinDelay)
 			joined, only := joinedSince(last, now)
 			// A worker has no vote of its own, so joinedSince cannot tell when it gains a quorum.
 			workerMetVoter := a.table.viewNow.Load().Worker() && len(now.MutualAgreeing) > len(last.MutualAgreeing)
@@ -87,7 +87,7 @@ func (a *announcer) run(ctx context.Context) {
 			}
 			last = now
 		}
-		_ = timing.Sleep(ctx, paceGap(len(a.registry.links())))
+		_ = timing.Sleep(ctx, paceGap(len(a.registry.dialledLinks())))
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -112,10 +112,8 @@ func joinedSince(then, now wireState) (joined []wireMember, only bool) {
 // toAll sends a version over all open sessions, and for a while through memberlist's gossip.
 func (a *announcer) toAll(version uint64) {
 	a.broadcasts.QueueBroadcast(announcement(appendAnnouncement(nil, a.self, version)))
-	for _, l := range a.registry.links() {
-		if !l.toConfined() { // see announceBriefings
-			a.to(l.instance(), version)
-		}
+	for _, l := range a.registry.dialledLinks() { // For the others, see announceBriefings.
+		a.to(l.instance(), version)
 	}
 }
 
@@ -145,7 +143,7 @@ func (a *announcer) push(ctx context.Context) error {
 		a.pushing.Lock()
 		defer a.pushing.Unlock()
 		a.nextPush.Forget("")
-		return nil, a.pushNow()
+		return nil, a.syncWith(context.Background(), a.registry.outgoing())
 	})
 	select {
 	case r := <-result:
@@ -155,11 +153,11 @@ func (a *announcer) push(ctx context.Context) error {
 	}
 }
 
-func (a *announcer) pushNow() error {
-	ctx, cancel := context.WithTimeout(context.Background(), a.timeout)
+// syncWith makes the peers of some sessions fetch this node's state. The error names the peers that have not.
+func (a *announcer) syncWith(ctx context.Context, sessions []*session) error {
+	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
 	q := &request{Type: typeSync, Version: a.table.reportNow().Version}
-	sessions := a.registry.outgoing()
 	errs := make([]error, len(sessions))
 	lists.Parallel(sessions, func(i int, s *session) {
 		if _, err := s.ask(ctx, q); err != nil {

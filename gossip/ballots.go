@@ -13,10 +13,9 @@ import (
 type ballots struct {
 	voter    *Voter
 	table    *table
-	registry *registry
-	workerAt func(host string) bool
-	timeout  time.Duration   // of one poll
-	wg       *sync.WaitGroup // tracks the requests that are still running when their poll returns
+	sessions func() []*session // Manager.voterSessions
+	timeout  time.Duration     // of one poll
+	wg       *sync.WaitGroup   // tracks the requests that are still running when their poll returns
 }
 
 // poll asks all voters at once. This node's own vote is cast last, when it would make the majority.
@@ -27,7 +26,7 @@ func (x *ballots) poll(ctx context.Context, jobs []string, probe bool) []electio
 	ctx, cancel := context.WithTimeout(ctx, x.timeout)
 	defer cancel()
 	v := x.table.view()
-	voters := slices.DeleteFunc(x.registry.outgoing(), func(s *session) bool { return x.workerAt(s.host) })
+	voters := x.sessions()
 	b := election.Ballot{JobSetID: v.JobSetID(), Size: v.ClaimSize(), Probe: probe, Jobs: jobs}
 	if v.Worker() {
 		b.AppliedID = x.table.appliedID()

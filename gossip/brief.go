@@ -7,9 +7,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
@@ -18,64 +20,127 @@ import (
 // brief is the information that a voter sends to a confined worker in addition to the voter's state.
 type brief struct {
 	Scope
+	// Rivals are the other workers of the Pool. They are sent only to versions before 0.9; see poolList.
+	Rivals []election.Distant `json:"rivals,omitempty"`
 	// RosterHint changes when the worker has to ask the voter for the member list again.
 	RosterHint string `json:"roster_hint"`
 }
 
 // briefing is everything that a confined worker learns about the election from one voter.
 type briefing struct {
-	state wireState
+	state wireState // its members are the voters and the worker
 	brief brief
+	pool  *poolList
+}
+
+// hasContentOf reports whether two briefings differ at most in the version of the state.
+func (b briefing) hasContentOf(other briefing) bool {
+	b.state.Version = other.state.Version
+	return other.pool != nil && b.pool.sum == other.pool.sum && reflect.DeepEqual(b.state, other.state) &&
+		b.brief.RosterHint == other.brief.RosterHint && slices.Equal(b.brief.Keys, other.brief.Keys)
+}
+
+// briefer holds the parts that the briefings of all workers share, for one version of this voter's state and one member
+// list.
+type briefer struct {
+	pinned  *Pinned
+	state   wireState             // its members are the voters
+	workers map[string]wireMember // the reachable workers, by name
+	voters  string                // describes the voters, for brief.RosterHint
+
+	mu    sync.Mutex
+	pools map[*Pool]*poolList
+}
+
+func newBriefer(state wireState, pinned *Pinned) *briefer {
+	b := &briefer{pinned: pinned, state: state, workers: make(map[string]wireMember), pools: make(map[*Pool]*poolList)}
+	b.state.Members = nil
+	b.state.Lacks = nil
+	for _, member := range state.Members {
+		if pinned.isWorker(member.NodeName) && member.NodeName != state.NodeName {
+			b.workers[member.NodeName] = member
+		} else {
+			b.state.Members = append(b.state.Members, member)
+		}
+	}
+
+	byAddress := maps.Clone(pinned.Names)
+	maps.DeleteFunc(byAddress, func(_, name string) bool { return pinned.isWorker(name) })
+	b.voters = fmt.Sprint(state.InstanceID, byAddress, pinned.Voters)
+	return b
+}
+
+// currentBriefer returns the briefer for the newest state of this voter.
+func (m *Manager) currentBriefer() *briefer {
+	m.brieferMu.Lock()
+	defer m.brieferMu.Unlock()
+	state, pinned := m.table.reportNow(), m.creds.pinned.Load()
+	if b := m.briefer; b == nil || b.state.Version != state.Version || b.pinned != pinned {
+		m.briefer = newBriefer(state, pinned)
+	}
+	return m.briefer
 }
 
 // briefingFor reduces the state of this voter to the nodes and jobs that concern a confined worker.
-func (m *Manager) briefingFor(worker string) briefing {
-	state := m.table.reportNow()
-	scope := m.cfg.Guard.Scope(worker)
-	pinned := m.creds.pinned.Load()
-
-	concerns := map[string]bool{worker: true, m.cfg.NodeName: true}
-	voters := make(map[string]string) // by address
-	for host, name := range pinned.Names {
-		if !pinned.isWorker(name) {
-			concerns[name] = true
-			voters[host] = name
-		}
+func (b *briefer) briefingFor(worker string, scope Scope) briefing {
+	state := b.state
+	if own, reachable := b.workers[worker]; reachable {
+		state.Members = append(slices.Clip(state.Members), own)
 	}
-	for _, rival := range scope.Rivals {
-		concerns[rival.Name] = true
-	}
-
-	state.Members = slices.DeleteFunc(slices.Clone(state.Members), func(m wireMember) bool { return !concerns[m.NodeName] })
 	state.RanRebootJobs = slices.DeleteFunc(slices.Clone(state.RanRebootJobs), func(job string) bool { return !scope.hasKey(job) })
 	state.RebootHolders = holdersOf(state.RanRebootJobs, state.RebootHolders)
-	state.Lacks = nil
 
-	hint := sha256.Sum256(fmt.Append(nil, m.cfg.InstanceID, voters, pinned.Voters, pinned.Confined[worker]))
-	return briefing{state, brief{scope, hex.EncodeToString(hint[:8])}}
+	hint := checksum(fmt.Append(nil, b.voters, b.pinned.Confined[worker]))
+	return briefing{state, brief{Scope: scope, RosterHint: hint}, b.listOf(scope.Pool)}
+}
+
+// listOf returns what this voter knows about the workers of a pool, which may be nil.
+func (b *briefer) listOf(pool *Pool) *poolList {
+	if pool == nil {
+		return emptyPoolList
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.pools[pool] == nil {
+		b.pools[pool] = newPoolList(pool, b.workers)
+	}
+	return b.pools[pool]
+}
+
+func checksum(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:8])
 }
 
 // answerState answers a request of typeState.
-func (m *Manager) answerState(s *session) *response {
+func (m *Manager) answerState(s *session, q *request) *response {
 	if s.checkpoint == nil {
-		return &response{State: m.publisher.stateJSON(false, inlineLimit(s))}
+		r := &response{State: m.publisher.stateJSON(false, inlineLimit(s))}
+		return r.unlessKnown(q.Known)
 	}
-	b, hasOtherKeys := m.fetchBriefing(s.checkpoint)
-	if r := m.replica; r != nil && hasOtherKeys {
+	b, before := m.fetchBriefing(s.checkpoint)
+	if r := m.replica; r != nil && !slices.Equal(before.brief.Keys, b.brief.Keys) {
 		r.do(s.ctx, func() { r.beatWithin(beatSoon) }) // The beat offers the states of the worker's new jobs.
 	}
+	if q.Pool == "" {
+		r := b.legacyAnswer(s.checkpoint.worker)
+		s.checkpoint.charge(r) // Building the answer takes time, even if the worker already has it.
+		return r.unlessKnown(q.Known)
+	}
+
 	state, err := b.state.encode()
 	if err != nil {
 		return &response{Error: err.Error()}
 	}
-	return &response{State: state, Brief: &b.brief}
+	r := (&response{State: state, Brief: &b.brief}).unlessKnown(q.Known)
+	r.Pool = b.pool.changesFor(q.Pool, before.pool)
+	return r
 }
 
 // stateSum returns a checksum of an answer to a request of typeState.
 func (r *response) stateSum() string {
 	data, _ := json.Marshal(r) // State is valid JSON.
-	sum := sha256.Sum256(data)
-	return hex.EncodeToString(sum[:8])
+	return checksum(data)
 }
 
 // unlessKnown shortens an answer that the peer already has.
@@ -86,31 +151,34 @@ func (r *response) unlessKnown(sum string) *response {
 	return r
 }
 
-// fetchBriefing returns the current briefing for a worker, and records it as sent.
-func (m *Manager) fetchBriefing(c *checkpoint) (b briefing, hasOtherKeys bool) {
+// fetchBriefing records the current briefing for a worker as sent. It returns that briefing and the one sent before.
+func (m *Manager) fetchBriefing(c *checkpoint) (current, before briefing) {
 	c.briefing.Lock()
 	defer c.briefing.Unlock()
-	before := c.fetched
-	c.fetched = m.briefingFor(c.worker)
-	return c.fetched, !slices.Equal(before.brief.Keys, c.fetched.brief.Keys)
+	before = c.fetched
+	c.fetched = m.currentBriefer().briefingFor(c.worker, c.guard.Scope(c.worker))
+	return c.fetched, before
 }
 
 // askState requests the peer's state on a duplex link, where memberlist does not run.
 func (l *link) askState() (state, error) {
-	r, err := l.session.ask(l.ctx, &request{Type: typeState, Known: l.lastState.stateSum()})
+	q := &request{Type: typeState, Known: l.lastState.stateSum()}
+	if !l.toConfined() {
+		q.Pool = l.pool.sum
+	}
+	r, err := l.session.ask(l.ctx, q)
 	if err != nil {
 		return state{}, err
 	}
 	if !r.Unchanged {
 		l.lastState = response{State: r.State, Brief: r.Brief}
 	}
-	s, err := decodeState(l.lastState.State)
+	s, err := decodeState(l.lastState.State, smallStateBytes)
 	if err != nil {
 		return state{}, err
 	}
 	if !l.toConfined() {
-		s.brief = l.lastState.Brief
-		return s, nil
+		return l.withBrief(s, r.Pool)
 	}
 
 	s.report.InstanceID = l.session.instance
@@ -121,13 +189,31 @@ func (l *link) askState() (state, error) {
 	return s, err
 }
 
+// withBrief adds the brief and the pool to the state that this confined worker has received from a voter.
+func (l *link) withBrief(s state, poolChanges json.RawMessage) (state, error) {
+	if l.lastState.Brief == nil {
+		return s, nil
+	}
+	pool, err := l.pool.updated(poolChanges)
+	if err != nil {
+		l.pool = emptyPoolList
+		return state{}, err
+	}
+	l.pool = pool
+
+	s.brief = new(*l.lastState.Brief)
+	rivals, reachable := pool.rivalsOf(l.m.cfg.NodeName)
+	s.brief.Rivals = slices.Concat(s.brief.Rivals, rivals)
+	s.report.Members = append(s.report.Members, validMembers(reachable)...)
+	return s, nil
+}
+
 // ErrImpostor is wrapped by an error of Guard.Report that makes the worker untrusted, and not merely unreachable.
 var ErrImpostor = errors.New("it has the data of another node")
 
 // announceBriefings notifies each confined worker when its briefing changes, until ctx ends. Workers that a change does
 // not concern are not notified.
 func (m *Manager) announceBriefings(ctx context.Context) {
-
 	for ctx.Err() == nil {
 		changed := m.table.changed()
 		m.announceChangedBriefings()
@@ -146,9 +232,8 @@ func (m *Manager) announceChangedBriefings() {
 		}
 		c := l.checkpoint
 		c.briefing.Lock()
-		next := m.briefingFor(l.name)
-		c.fetched.state.Version = next.state.Version
-		outdated := !reflect.DeepEqual(next, c.fetched)
+		next := m.currentBriefer().briefingFor(l.name, c.guard.Scope(l.name))
+		outdated := !next.hasContentOf(c.fetched)
 		c.briefing.Unlock()
 
 		if outdated {

@@ -78,13 +78,34 @@ func (p *Pinned) distantFrom(node string) (distant []election.Distant) {
 	return distant
 }
 
-// dialledPeers counts the peers that are not confined workers.
-func (m *Manager) dialledPeers() int {
-	n := len(m.links())
-	if p := m.creds.pinned.Load(); p != nil && !p.isWorker(m.cfg.NodeName) {
-		n -= len(p.Confined)
+// dialledPeers counts the peers that are not confined workers. Only they form a full mesh, so only they slow down the
+// exchanges between voters.
+func (m *Manager) dialledPeers() int { return len(m.registry.dialledLinks()) }
+
+// pacedPeers returns the number of peers that determines the pace of the link's exchanges.
+func (l *link) pacedPeers() int {
+	if l.toConfined() {
+		return len(l.m.links())
 	}
-	return n
+	return l.m.dialledPeers()
+}
+
+// confinedViewGap is the least time between two views that the rows of confined workers cause, per confined worker.
+const confinedViewGap = 500 * time.Microsecond
+
+// publishConfinedRows updates the view after the rows of confined workers have changed, until ctx ends. A view costs
+// time in proportion to the number of rows, so one view covers many changes if many workers connect at once.
+func (m *Manager) publishConfinedRows(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.table.confinedChanged:
+		}
+		m.table.refresh()
+		confined := len(m.links()) - m.dialledPeers()
+		_ = timing.Sleep(ctx, time.Duration(confined)*confinedViewGap)
+	}
 }
 
 // trusts reports whether a client may use all protocols of the listener. Without a Guard, no member is confined.

@@ -35,7 +35,7 @@ func (d delegate) MergeRemoteState(received []byte, _ bool) {
 	if stream == nil || stream.fetch == nil || len(payload) == 0 {
 		return
 	}
-	stream.fetch.state, stream.fetch.err = decodeState(trimTrailer(payload))
+	stream.fetch.state, stream.fetch.err = decodeState(trimTrailer(payload), maxStateBytes)
 }
 
 // NotifyMsg receives a user message: an announcement in a packet, a digest on a stream that the peer has opened, or a

@@ -139,4 +139,5 @@
 //	confined.go               the session of a confined worker
 //	guard.go                  the [Guard] that checks all its input, and its rate limit
 //	brief.go                  the part of a voter's state that it receives
+//	pool.go                   the other workers that it must know, and their changes
 package gossip

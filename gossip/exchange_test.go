@@ -25,7 +25,7 @@ func TestChanges(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := decodeState(data)
+		s, err := decodeState(data, maxStateBytes)
 		if err != nil {
 			t.Fatal(err)
 		}

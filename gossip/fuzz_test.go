@@ -68,7 +68,7 @@ func FuzzPayload(f *testing.F) {
 	f.Add([]byte(`{"node_name":"a","job_summaries":{"j":{"scheduled_in":1e999,"last":{"outcome":"odd"}}}}`))
 	f.Add([]byte(strings.Repeat("[", 20000)))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s, err := decodeState(data)
+		s, err := decodeState(data, maxStateBytes)
 		if err != nil {
 			return
 		}
@@ -83,7 +83,7 @@ func FuzzPayload(f *testing.F) {
 		if len(encoded) > maxStateBytes {
 			return
 		}
-		back, err := decodeState(encoded)
+		back, err := decodeState(encoded, maxStateBytes)
 		if err != nil {
 			t.Fatalf("can't be read again: %v", err)
 		}

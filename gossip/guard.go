@@ -42,9 +42,13 @@ type Scope struct {
 	Keys []string `json:"keys,omitempty"`
 	// Readable lists all keys that the worker may read, including Keys. It is sorted.
 	Readable []string `json:"-"`
-	// Rivals are the other workers that may run one of those jobs.
-	Rivals []election.Distant `json:"rivals,omitempty"`
+	// Pool is nil if the worker has no Keys.
+	Pool *Pool `json:"-"`
 }
+
+// Pool lists the workers that may run one of the jobs of a confined worker, including that worker. A Pool is never
+// changed. A voter prepares its part of the briefings once for all workers that share the same pointer.
+type Pool struct{ Workers []election.Distant }
 
 func (s Scope) hasKey(key string) bool {
 	_, found := slices.BinarySearch(s.Keys, key)
@@ -88,7 +92,7 @@ func (c *checkpoint) await(ctx context.Context, message []byte) error {
 // charge counts the size of a response against the worker's rate limit, which delays its next messages.
 func (c *checkpoint) charge(r *response) {
 	if c != nil {
-		c.budget.ReserveN(time.Now(), len(r.Records)+len(r.State))
+		c.budget.ReserveN(time.Now(), len(r.Records)+len(r.State)+len(r.Pool))
 	}
 }
 

@@ -572,7 +572,7 @@ func TestPeerPage(t *testing.T) {
 	assert.Len(t, state.Members, 3, "members")
 	assert.Equal(t, []string{"b", "c"}, state.MutualAgreeing, "agreeing nodes")
 	assert.Equal(t, "v1", state.SchemeVersion, "scheme version")
-	if _, err := decodeState(body); err != nil {
+	if _, err := decodeState(body, maxStateBytes); err != nil {
 		t.Errorf("the page is not what peers read: %v", err)
 	}
 	if res := get(http.MethodPost, "/peer"); res.StatusCode != http.StatusMethodNotAllowed {

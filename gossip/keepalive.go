@@ -67,7 +67,7 @@ func (m *Manager) untilPing(interval time.Duration) time.Duration {
 // untilDuplexPing returns the pause before the next ping between a voter and a confined worker.
 func (l *link) untilDuplexPing() time.Duration {
 	if l.toConfined() {
-		return l.m.untilPing(max(confinedPingEvery, pingInterval(len(l.m.links()), keepAliveEvery)))
+		return l.m.untilPing(confinedPingEvery)
 	}
 	return confinedIdleLimit
 }

@@ -29,6 +29,19 @@ func decodeJobSet(sent string) (string, election.Legacy) {
 	return id, election.Legacy{Older: !current}
 }
 
+// legacyAnswer returns the answer to a request of typeState for a confined worker before version 0.9. Such a worker
+// expects its rivals in the state and in the brief.
+func (b briefing) legacyAnswer(worker string) *response {
+	rivals, reachable := b.pool.rivalsOf(worker)
+	b.brief.Rivals = rivals
+	b.state.Members = slices.Concat(b.state.Members, reachable)
+	state, err := b.state.encode()
+	if err != nil || len(state) > smallStateBytes {
+		return &response{Error: "this worker shares its jobs with more workers than its version supports: upgrade it"}
+	}
+	return &response{State: state, Brief: &b.brief}
+}
+
 // Versions before 0.6 require a trailer after the delegate state: the length of the state (32 bits) and a marker.
 const (
 	trailerLen  = 8

@@ -57,8 +57,9 @@ type link struct {
 	round       *roundCall    // taken from rounds, not yet completed
 	failed      int           // failures since the last successful exchange
 	dialled     time.Time
-	lastAddress string   // resolved address of the latest session
-	lastState   response // the latest full answer to askState
+	lastAddress string    // resolved address of the latest session
+	lastState   response  // the latest full answer to askState
+	pool        *poolList // on a confined worker: the list that the voter has sent
 
 	// Reset with each session.
 	session *session
@@ -75,7 +76,7 @@ type roundCall struct {
 
 func newLink(m *Manager, host, name string, peers int) *link {
 	return &link{
-		m: m, host: host, name: name, pace: newPace(peers),
+		m: m, host: host, name: name, pace: newPace(peers), pool: emptyPoolList,
 		row:  &row{peer: election.Peer{Host: host, NodeName: name, Status: election.StatusUnknown}},
 		kick: make(chan struct{}, 1), want: make(chan struct{}, 1), renew: make(chan struct{}, 1),
 		compare: make(chan struct{}, 1), rounds: make(chan *roundCall, 1), ended: make(chan struct{}),
@@ -143,7 +144,7 @@ func (l *link) pause(ctx context.Context, self bool) {
 	var kick <-chan struct{}
 	if !self {
 		kick = l.kick
-		expired = time.After(backoff(l.failed, paceInterval(len(l.m.links()), longestPause), rand.Float64())) //nolint:gosec // jitter
+		expired = time.After(backoff(l.failed, paceInterval(l.pacedPeers(), longestPause), rand.Float64())) //nolint:gosec // jitter
 	}
 	select {
 	case <-ctx.Done():
@@ -166,6 +167,9 @@ func backoff(n int, longest time.Duration, random float64) time.Duration {
 func (l *link) replaceSession(next *session, reason error) {
 	old := l.session
 	l.session, l.stale, l.known = next, false, state{}
+	if next != nil && next.instance != l.instance() {
+		l.pool = emptyPoolList // The new process may have a version that sends no changes.
+	}
 	if next != nil {
 		l.bind(next.instance, pki.ExpiryOf(next.chain[0]))
 		l.m.registry.add(next)
@@ -199,8 +203,8 @@ func (l *link) serve(ctx context.Context) error {
 		case <-l.want:
 			if due == nil {
 				// Cap the delay, because earlier sessions may have reserved tokens without using them.
-				token := min(l.pace.Reserve().Delay(), paceInterval(len(l.m.links()), paceEvery))
-				wait := max(token, paceGap(len(l.m.links()))-time.Since(exchanged))
+				token := min(l.pace.Reserve().Delay(), paceInterval(l.pacedPeers(), paceEvery))
+				wait := max(token, paceGap(l.pacedPeers())-time.Since(exchanged))
 				due = time.After(wait + rand.N(jitterMax)) //nolint:gosec // jitter
 			}
 			continue

@@ -37,7 +37,17 @@ type listener struct {
 }
 
 func newListener(m *Manager, ln net.Listener) *listener {
-	return &listener{Listener: ln, m: m, gate: gate{max: max(maxHandshakes, 2*len(m.links()))}, https: make(chan net.Conn)}
+	return &listener{Listener: ln, m: m, https: make(chan net.Conn)}
+}
+
+// handshakeLimit returns how many connections may be unauthenticated. All peers and all invited nodes may connect at
+// once.
+func (l *listener) handshakeLimit() int {
+	expected := len(l.m.links())
+	if p := l.m.cfg.Pinned; p != nil {
+		expected += p.Roster.Invited()
+	}
+	return max(maxHandshakes, 2*expected)
 }
 
 // Accept returns the next authenticated connection that is not a session.
@@ -77,7 +87,7 @@ func (l *listener) run(ctx context.Context) {
 			continue
 		}
 		delay = 0
-		left := l.gate.enter(conn)
+		left := l.gate.enter(conn, l.handshakeLimit())
 		wg.Go(func() {
 			defer left()
 			l.serve(ctx, conn, config, left)
@@ -142,7 +152,7 @@ func (l *listener) serveSession(conn *tls.Conn, authenticated func()) {
 	m.count("session", "accepted")
 	m.registry.add(s)
 	// An incoming session proves that the peer is up, so dial it now.
-	for _, l := range m.links() {
+	for _, l := range m.registry.dialledLinks() {
 		if l.certified(s.chain[0]) {
 			notify.Send(l.kick)
 		} else if l.instance() == instance {
@@ -198,22 +208,20 @@ func linger(conn net.Conn) {
 // gate limits unauthenticated connections. At the limit it evicts the oldest, so a flood delays
 // legitimate clients but does not lock them out.
 type gate struct {
-	max int
-
 	mu     sync.Mutex
 	closed bool
 	conns  list.List
 }
 
 // enter admits a connection; the function returned takes it out again.
-func (g *gate) enter(conn net.Conn) (leave func()) {
+func (g *gate) enter(conn net.Conn, limit int) (leave func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.closed {
 		conn.Close()
 		return func() {}
 	}
-	if g.conns.Len() >= g.max {
+	for g.conns.Len() >= limit {
 		g.conns.Remove(g.conns.Front()).(net.Conn).Close()
 	}
 	e := g.conns.PushBack(conn)

@@ -47,6 +47,9 @@ type Manager struct {
 
 	voterSlots, workerSlots linkSlots
 
+	brieferMu sync.Mutex
+	briefer   *briefer // see currentBriefer
+
 	updates chan struct{}
 
 	life    sync.Mutex // serialises Start, Stop and SetPeers
@@ -88,14 +91,14 @@ func New(cfg Config) (*Manager, error) {
 	voter := cmp.Or(cfg.Voter, new(Voter))
 	voter.change(func(o *election.OneShots) { o.SetJobSet(cfg.JobSetID) })
 	m.table = newTable(&cfg, voter.ran.Load)
-	m.registry = &registry{meter: m.meter, creds: m.creds, verifyNames: cfg.VerifyPeerNames, log: m.log}
+	m.registry = &registry{meter: m.meter, creds: m.creds, verifyNames: cfg.VerifyPeerNames, log: m.log, sessionsOf: make(map[string][]*session)}
 	m.SetPeers(cfg.Peers, cfg.Pinned)
 	m.announcer = &announcer{self: cfg.InstanceID, table: m.table, registry: m.registry, activity: &m.activity,
 		timeout:    cfg.timeouts.sync,
-		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.links()) + 1 }}}
+		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return m.dialledPeers() + 1 }}}
 	m.publisher = &publisher{table: m.table, source: cfg.Summaries, activity: &m.activity, log: m.log}
 	m.publisher.summaries.Store(&snapshot{})
-	m.ballots = &ballots{voter: voter, table: m.table, registry: m.registry, workerAt: m.workerAt,
+	m.ballots = &ballots{voter: voter, table: m.table, sessions: m.voterSessions,
 		timeout: min(cfg.ConnectTimeout, cfg.timeouts.request), wg: &m.wg}
 	m.views = &watcher{m: m, log: m.log}
 	m.views.noteHolders(m.View())
@@ -151,6 +154,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	m.wg.Go(func() { m.rounds.run(ctx) })
 	m.wg.Go(func() { m.announcer.run(ctx) })
 	m.wg.Go(func() { m.announceBriefings(ctx) })
+	m.wg.Go(func() { m.publishConfinedRows(ctx) })
 	m.wg.Go(func() { m.views.run(ctx) })
 	m.warnOfEvenSize()
 	m.log.Info("gossip started", "node", m.cfg.NodeName, "instance", m.cfg.InstanceID,
@@ -195,10 +199,15 @@ func (m *Manager) serveStream(kind byte, stream *muxStream) {
 }
 
 // Resign announces that this node is stopping, so that leadership moves immediately. It returns when all
-// reachable peers have been notified or ctx ends. The node continues to answer and vote.
+// reachable voters have been notified or ctx ends. Workers are notified in the background. The node continues to answer
+// and vote.
 func (m *Manager) Resign(ctx context.Context) error {
 	m.table.update(func(s *ownState) { s.Stopping = true })
-	return m.announcer.push(ctx)
+	if !m.enter() {
+		return nil
+	}
+	defer m.leave()
+	return m.announcer.syncWith(ctx, m.voterSessions())
 }
 
 // Stop resigns if necessary, leaves the cluster and stops all goroutines. No callback runs after it

@@ -30,8 +30,8 @@ func (m *Manager) startMembers() (err error) {
 	c.Transport = m.transport
 	c.BindPort, c.AdvertisePort = labelPort, labelPort
 	c.TCPTimeout = m.cfg.ConnectTimeout
-	c.ProbeInterval = pingInterval(len(m.links()), probeEvery)
-	c.ProbeTimeout = pingInterval(len(m.links()), probeTimeout)
+	c.ProbeInterval = pingInterval(m.dialledPeers(), probeEvery)
+	c.ProbeTimeout = pingInterval(m.dialledPeers(), probeTimeout)
 	c.SuspicionMult = 2
 	c.RetransmitMult = 2
 	c.AwarenessMaxMultiplier = 1 // do not probe more slowly after failures

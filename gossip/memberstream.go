@@ -17,10 +17,14 @@ import (
 // The limits on a message that arrives on a stream. memberlist allocates the sizes in a header before it reads the
 // rest, and its own limits are far higher.
 const (
-	maxStateBytes  = 256 << 10 // of the delegate state, as sent and as received
+	maxStateBytes  = 1536 << 10 // of the delegate state, which lists up to 1,024 members
 	maxPushNodes   = 4096
 	maxHeaderBytes = 1024
 )
+
+// smallStateBytes limits a state that lists up to MaxPeers peers, and the states on the session of a confined worker.
+// Versions before 0.9 reject all larger states.
+const smallStateBytes = 256 << 10
 
 // tagLen is the length of the tag of a memberStream.
 const tagLen = 32

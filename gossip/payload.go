@@ -85,7 +85,7 @@ func wireReport(r election.Report) wireState {
 // maxRanBytes limits the encoded names of the @reboot jobs in a state, which contains each name twice.
 const maxRanBytes = 96 << 10
 
-// advertisedOneShots returns as many of the @reboot jobs as fit into a state. A state that exceeds maxStateBytes cannot
+// advertisedOneShots returns as many of the @reboot jobs as fit into a state. A state that exceeds its limit cannot
 // be sent, which would make this node unreachable for all its peers.
 func advertisedOneShots(jobs []string) []string {
 	size := 0
@@ -118,11 +118,15 @@ func orEmpty(s []string) []string {
 	return s
 }
 
-// encode returns the JSON of w within maxStateBytes, leaving summaries out (and saying
+// encode returns the JSON of w within its size limit, leaving summaries out (and saying
 // so) if they do not fit.
 func (w wireState) encode() ([]byte, error) {
+	limit := smallStateBytes
+	if len(w.Members) > MaxPeers+1 {
+		limit = maxStateBytes
+	}
 	data, err := json.Marshal(w)
-	if len(data) > maxStateBytes {
+	if len(data) > limit {
 		w.Summaries, w.SummariesTruncated = nil, true
 		w.Lacks = nil // These are only for display too.
 		data, err = json.Marshal(w)
@@ -130,8 +134,8 @@ func (w wireState) encode() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the state: %w", err)
 	}
-	if len(data) > maxStateBytes {
-		return nil, fmt.Errorf("the state has %d bytes: at most %d may be sent", len(data), maxStateBytes)
+	if len(data) > limit {
+		return nil, fmt.Errorf("the state has %d bytes: at most %d may be sent", len(data), limit)
 	}
 	return data, nil
 }
@@ -151,9 +155,9 @@ type state struct {
 
 // decodeState reads a peer's state. It must be a JSON object with a node name; other invalid fields count
 // as not reported.
-func decodeState(data []byte) (state, error) {
-	if len(data) > maxStateBytes {
-		return state{}, fmt.Errorf("the peer's state has %d bytes: at most %d are allowed", len(data), maxStateBytes)
+func decodeState(data []byte, limit int) (state, error) {
+	if len(data) > limit {
+		return state{}, fmt.Errorf("the peer's state has %d bytes: at most %d are allowed", len(data), limit)
 	}
 	var w receivedState
 	return w.decode(data)

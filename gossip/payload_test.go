@@ -38,7 +38,7 @@ func TestStateRoundTrip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := decodeState(data)
+	s, err := decodeState(data, maxStateBytes)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestStateDegrades(t *testing.T) {
 		{`"job_summaries": {"b": {"last": {"outcome": "lost"}}}`, func(s state) any { return decodeSummaries(s.summaries) }, map[string]api.JobSummary{"b": {Last: &api.LastSummary{Outcome: "lost"}}}},
 		{`"job_summaries": {"b": {"scheduled_in": 1e999, "last": {"outcome": "success", "finished_at": 3, "duration": NaN}}}`, nil, nil},
 	} {
-		s, err := decodeState([]byte(`{"node_name": "b", ` + test.field + `}`))
+		s, err := decodeState([]byte(`{"node_name": "b", `+test.field+`}`), maxStateBytes)
 		if test.get == nil {
 			if err == nil {
 				t.Errorf("%.60s is no JSON and was read", test.field)
@@ -101,7 +101,7 @@ func TestStateDegrades(t *testing.T) {
 	}
 	for _, bad := range []string{``, `null`, `[]`, `7`, `{`, `{}`, `{"node_name": 3}`, `{"node_name": ""}`, `{"node_name": "\u0007"}`,
 		`{"node_name": "` + strings.Repeat(" ", maxStateBytes) + `"}`} {
-		if _, err := decodeState([]byte(bad)); err == nil {
+		if _, err := decodeState([]byte(bad), maxStateBytes); err == nil {
 			t.Errorf("%.60s was read", bad)
 		}
 	}
@@ -119,28 +119,50 @@ func TestStateTooLong(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := decodeState(data)
+	s, err := decodeState(data, maxStateBytes)
 	require.NoError(t, err)
 	assert.Len(t, decodeSummaries(s.summaries), maxSummaries, "summaries of the maximum size in a state of %d bytes", len(data))
 	assert.False(t, s.truncated, "a state without members should not be truncated")
-	for i := range 400 {
-		w.Members = append(w.Members, wireMember{NodeName: strings.Repeat("m", 256), InstanceID: fmt.Sprint(i)})
-	}
+	w.Members = largestMembers(MaxPeers / 2)
 	data, err = w.encode()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err = decodeState(data)
+	s, err = decodeState(data, maxStateBytes)
 	require.NoError(t, err)
-	assert.Nil(t, decodeSummaries(s.summaries), "summaries in a state with many members")
+	assert.Empty(t, s.summaries, "summaries in a state with many members")
 	assert.True(t, s.truncated, "a state with many members should be truncated")
-	assert.Len(t, s.report.Members, 400, "members in the truncated state")
-	for i := range 600 {
-		w.Members = append(w.Members, wireMember{NodeName: strings.Repeat("m", 256), InstanceID: fmt.Sprint(i)})
-	}
+	assert.Len(t, s.report.Members, MaxPeers/2, "members in the truncated state")
+	w.Members = largestMembers(maxSetLen)
 	if _, err := w.encode(); err == nil {
 		t.Error("more than may be sent was encoded")
 	}
+}
+
+// largestMembers returns members whose names, tags and lists of jobs are as long as possible.
+func largestMembers(count int) (members []wireMember) {
+	for i := range count {
+		members = append(members, wireMember{
+			NodeName: fmt.Sprintf("%0*d", maxNameLen, i), InstanceID: NewInstanceID(), Tags: strings.Repeat("t", election.MaxTagsLength),
+			Holder: math.MaxUint64, Agreed: true, Stopping: true, Impaired: true, NoSharedJobs: true,
+			wireReadiness: wireReadiness{Reported: true, Unready: strings.Repeat("j", maxUnreadyLen), Truncated: true},
+		})
+	}
+	return members
+}
+
+// Confined workers choose their names and their lists of jobs. A voter that could not send its state would lose its
+// quorum.
+func TestStateHasRoomForTheLargestCluster(t *testing.T) {
+	w := wireReport(election.Report{NodeName: "a"})
+	w.Members = largestMembers(1024)
+	data, err := w.encode()
+	require.NoError(t, err)
+
+	s, err := decodeState(data, maxStateBytes)
+	require.NoError(t, err)
+	assert.Len(t, s.report.Members, 1024, "members")
+	assert.Less(t, len(data), maxStreamBytes, "size of the state")
 }
 
 func TestCapSummaries(t *testing.T) {

@@ -13,21 +13,23 @@ func (m *Manager) links() []*link { return m.registry.links() }
 func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 	m.life.Lock()
 	defer m.life.Unlock()
+	dialled := len(hosts)
 	hosts, pinned = m.cfg.withConfinedHosts(hosts, pinned)
 	m.creds.pinned.Store(pinned)
 	before, links, rows := m.links(), make([]*link, len(hosts)), make([]*row, len(hosts))
 	for i, host := range hosts {
 		l, name := m.registry.linkAt(host), pinned.nameAt(host)
 		if l == nil || l.name != name {
-			l = newLink(m, host, name, len(hosts))
+			l = newLink(m, host, name, dialled)
 			if pinned.isConfined(name) {
+				l.pace = newPace(len(hosts))
 				l.checkpoint = newCheckpoint(m.cfg.Guard, name)
 				l.arrivals = make(chan arrival)
 			}
 		}
 		links[i], rows[i] = l, l.row
 	}
-	m.registry.all.Store(&links)
+	m.registry.setLinks(links)
 	gone, added := without(before, links), without(links, before)
 	m.table.setRows(rows, func(s *ownState) {
 		if slices.ContainsFunc(added, func(l *link) bool { return !l.toConfined() }) {

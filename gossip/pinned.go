@@ -37,6 +37,8 @@ type Roster interface {
 	TLSConfig(*tls.ClientHelloInfo) *tls.Config
 	// Serve handles such a client, and closes the connection.
 	Serve(context.Context, *tls.Conn)
+	// Invited returns how many nodes may join at present.
+	Invited() int
 	// Changed is called after the view or the result of Manager.StoreMembers has changed.
 	Changed()
 }

@@ -28,6 +28,7 @@ func (l keyList) NameOf(leaf *x509.Certificate) string {
 func (keyList) TLSConfig(*tls.ClientHelloInfo) *tls.Config { return nil }
 func (keyList) Serve(context.Context, *tls.Conn)           {}
 func (keyList) Barred() string                             { return "" }
+func (keyList) Invited() int                               { return 0 }
 func (keyList) Changed()                                   {}
 
 // pinned prepares a, b and c with certificates that expired long ago, and name nobody.

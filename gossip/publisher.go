@@ -101,7 +101,7 @@ func (p *publisher) deltaJSON(digestJSON []byte, inline int) (_ []byte, err erro
 		}
 	}
 	data, err := json.Marshal(d)
-	if len(data) > maxStateBytes {
+	if len(data) > smallStateBytes {
 		return nil, errors.New("the changes are too large")
 	}
 	return data, err

@@ -28,7 +28,7 @@ func TestReadinessOfAllMembersFits(t *testing.T) {
 
 	data, err := wireReport(report).encode()
 	testutil.Must(t, err)
-	got, err := decodeState(data)
+	got, err := decodeState(data, maxStateBytes)
 	testutil.Must(t, err)
 	if last := got.report.Members[members-1]; last.Readiness != own.Readiness || len(got.report.Lacks) != election.MaxLacks {
 		t.Errorf("%d lacks, and %+v", len(got.report.Lacks), last.Readiness)

@@ -40,20 +40,38 @@ type Member struct {
 }
 
 // Reachable lists the processes that Ask can reach now, one per peer.
-func (m *Manager) Reachable() []Member {
-	connected := make(map[string]bool)
-	for _, s := range m.registry.list(m.registry.authentic) {
-		connected[s.instance] = true
-	}
-	delete(connected, m.cfg.InstanceID)
+func (m *Manager) Reachable() []Member { return m.reachableAmong(m.links()) }
 
-	members := make([]Member, 0, len(connected))
-	for _, l := range m.links() {
+// Trusted is like Reachable, but omits confined workers.
+func (m *Manager) Trusted() []Member { return m.reachableAmong(m.registry.dialledLinks()) }
+
+// Find returns the element of Reachable that has an instance ID.
+func (m *Manager) Find(instance string) (_ Member, found bool) {
+	members := m.reachableAmong(m.registry.linksTo(instance))
+	if len(members) == 0 || members[0].InstanceID != instance {
+		return Member{}, false
+	}
+	return members[0], true
+}
+
+// FindConfined returns the element of Reachable for the confined worker with a name.
+func (m *Manager) FindConfined(node string) (_ Member, found bool) {
+	l := m.registry.linkAt(election.ConfinedHost(node))
+	if l == nil {
+		return Member{}, false
+	}
+	return m.Find(l.instance())
+}
+
+func (m *Manager) reachableAmong(links []*link) []Member {
+	members := make([]Member, 0, len(links))
+	seen := map[string]bool{m.cfg.InstanceID: true} // Two hosts can lead to one process.
+	for _, l := range links {
 		instance := l.instance()
-		if !connected[instance] {
+		if seen[instance] || m.registry.route(instance) == nil {
 			continue
 		}
-		delete(connected, instance) // Two hosts can lead to one process.
+		seen[instance] = true
 		name := l.name
 		if name == "" {
 			name = nodeName(m.View(), instance)

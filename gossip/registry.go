@@ -17,7 +17,7 @@ const (
 
 // registry holds the open sessions, and knows which of them belong to configured hosts.
 type registry struct {
-	all   atomic.Pointer[[]*link]
+	all   atomic.Pointer[linkSet]
 	meter meter
 	log   hclog.Logger
 
@@ -25,27 +25,44 @@ type registry struct {
 	verifyNames bool // Config.VerifyPeerNames
 
 	mu         sync.Mutex
-	sessions   []*session // oldest first
-	byInstance sync.Map   // instance ID → []*link; written with mu held
+	sessions   []*session            // oldest first
+	sessionsOf map[string][]*session // the same, by instance ID
+	byInstance sync.Map              // instance ID → []*link; written with mu held
+}
+
+// linkSet has one link for each configured peer. It is never changed.
+type linkSet struct {
+	all     []*link
+	dialled []*link // without the links to confined workers
+	byHost  map[string]*link
+}
+
+func (r *registry) setLinks(links []*link) {
+	set := &linkSet{all: links, byHost: make(map[string]*link, len(links))}
+	for _, l := range links {
+		set.byHost[l.host] = l
+		if !l.toConfined() {
+			set.dialled = append(set.dialled, l)
+		}
+	}
+	r.all.Store(set)
+}
+
+func (r *registry) linkSet() linkSet {
+	if set := r.all.Load(); set != nil {
+		return *set
+	}
+	return linkSet{}
 }
 
 // links returns one link for each configured peer. The caller must not change the slice.
-func (r *registry) links() []*link {
-	if all := r.all.Load(); all != nil {
-		return *all
-	}
-	return nil
-}
+func (r *registry) links() []*link { return r.linkSet().all }
+
+// dialledLinks is like links, but omits the links to confined workers.
+func (r *registry) dialledLinks() []*link { return r.linkSet().dialled }
 
 // linkAt returns the link to a host, nil if that is not a configured peer.
-func (r *registry) linkAt(host string) *link {
-	for _, l := range r.links() {
-		if l.host == host {
-			return l
-		}
-	}
-	return nil
-}
+func (r *registry) linkAt(host string) *link { return r.linkSet().byHost[host] }
 
 // linksTo returns the links that are bound to the instance: usually one, and none if it is not a configured
 // peer. It does not take r.mu, because memberlist calls it while holding its own lock.
@@ -60,13 +77,17 @@ func (r *registry) bind(l *link, instance string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := l.instance()
+	if before == instance {
+		return
+	}
 	l.bound.Store(instance)
-	for _, id := range []string{instance, before} {
-		if links := slices.DeleteFunc(slices.Clone(r.links()), func(l *link) bool { return l.instance() != id }); id != "" && len(links) > 0 {
-			r.byInstance.Store(id, slices.Clone(links))
-		} else {
-			r.byInstance.Delete(id)
-		}
+	if others := without(r.linksTo(before), []*link{l}); len(others) > 0 {
+		r.byInstance.Store(before, others)
+	} else {
+		r.byInstance.Delete(before)
+	}
+	if instance != "" && r.linkAt(l.host) == l {
+		r.byInstance.Store(instance, append(slices.Clip(r.linksTo(instance)), l))
 	}
 }
 
@@ -84,6 +105,7 @@ func (r *registry) authentic(s *session) bool {
 func (r *registry) add(s *session) {
 	r.mu.Lock()
 	r.sessions = append(r.sessions, s)
+	r.sessionsOf[s.instance] = append(r.sessionsOf[s.instance], s)
 	r.count()
 	r.mu.Unlock()
 	if s.outgoing {
@@ -105,7 +127,12 @@ func (r *registry) remove(s *session) {
 	s.wait()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.sessions = slices.DeleteFunc(r.sessions, func(o *session) bool { return o == s })
+	isIt := func(o *session) bool { return o == s }
+	r.sessions = slices.DeleteFunc(r.sessions, isIt)
+	r.sessionsOf[s.instance] = slices.DeleteFunc(r.sessionsOf[s.instance], isIt)
+	if len(r.sessionsOf[s.instance]) == 0 {
+		delete(r.sessionsOf, s.instance)
+	}
 	r.count()
 }
 
@@ -136,7 +163,12 @@ func (r *registry) list(match func(*session) bool) (open []*session) {
 // route returns the newest authentic session to an instance, preferably an outgoing one; nil if there is
 // none.
 func (r *registry) route(instance string) (best *session) {
-	for _, s := range r.list(func(s *session) bool { return s.instance == instance && r.authentic(s) }) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range r.sessionsOf[instance] {
+		if s.over() || !r.authentic(s) {
+			continue
+		}
 		if best == nil || s.outgoing || !best.outgoing {
 			best = s
 		}

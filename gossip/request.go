@@ -27,6 +27,8 @@ type request struct {
 	Version uint64           `json:"version,omitempty"` // for typeSync and typeSummaries
 	Known   string           `json:"known,omitempty"`   // for typeState: the stateSum of the previous answer
 	Records json.RawMessage  `json:"records,omitempty"`
+	// Pool is the poolList.sum that a confined worker has, for typeState. Versions before 0.9 neither send nor read it.
+	Pool string `json:"pool,omitempty"`
 }
 
 type response struct {
@@ -39,6 +41,7 @@ type response struct {
 
 	Unchanged bool            `json:"unchanged,omitempty"` // replaces State and Brief if they match request.Known
 	Summaries *summaryChanges `json:"summaries,omitempty"`
+	Pool      json.RawMessage `json:"pool,omitempty"` // a poolChanges; absent if request.Pool is current
 }
 
 // The types of requests.
@@ -145,7 +148,7 @@ func (m *Manager) answer(s *session, stream io.Reader) *response {
 	case typeSync:
 		return m.announcer.answerSync(s, q.Version)
 	case typeState:
-		return m.answerState(s).unlessKnown(q.Known)
+		return m.answerState(s, &q)
 	case typeSummaries:
 		return &response{Summaries: m.publisher.cachedSummaries().changesSince(q.Version)}
 	case typeRecords:

@@ -29,10 +29,10 @@ const (
 
 // The limits of one session.
 const (
-	packetQueue    = 256       // packets waiting to be sent
-	maxPacket      = 2048      // bytes; memberlist fills 1400
-	maxStreams     = 24        // streams that the peer has open at a time
-	maxStreamBytes = 512 << 10 // read from one stream
+	packetQueue    = 256                     // packets waiting to be sent
+	maxPacket      = 2048                    // bytes; memberlist fills 1400
+	maxStreams     = 24                      // streams that the peer has open at a time
+	maxStreamBytes = maxStateBytes + 256<<10 // read from one stream
 	kindTimeout    = 5 * time.Second
 )
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/pki"
 )
 
@@ -28,6 +29,8 @@ type table struct {
 	closed   bool
 	viewNow  atomic.Pointer[election.View]
 	outdated atomic.Bool // viewNow does not include the latest change
+
+	confinedChanged chan struct{} // see Manager.publishConfinedRows
 }
 
 // ownState is the part of a view that does not come from the peers.
@@ -65,6 +68,8 @@ func newTable(c *Config, ran func() *oneShots) *table {
 		}},
 		reports: make([]wireState, reportsKept+len(c.Peers)),
 		newer:   make(chan struct{}),
+
+		confinedChanged: make(chan struct{}, 1),
 	}
 }
 
@@ -90,6 +95,15 @@ func (t *table) invalidate() {
 	t.outdated.Store(true)
 	close(t.newer)
 	t.newer = make(chan struct{})
+}
+
+// rowChanged is invalidate for the change of a row. t.mu is held.
+func (t *table) rowChanged(r *row) {
+	if r.peer.Confined {
+		notify.Send(t.confinedChanged)
+	} else {
+		t.invalidate()
+	}
 }
 
 // current returns an up-to-date view. t.mu is held.
@@ -136,7 +150,7 @@ func (t *table) update(change func(*ownState)) {
 	t.invalidate()
 }
 
-// refresh computes the view again because the records of one-shots changed.
+// refresh marks the view as outdated.
 func (t *table) refresh() { t.update(func(*ownState) {}) }
 
 // close freezes the rows, so that this node's shutdown is not recorded as a failure of its peers.
@@ -231,11 +245,12 @@ func (t *table) succeed(r *row, instance string, s state, scheduled bool) {
 	sameReport := version != 0 && version == r.version && before.JobSetID == r.peer.JobSetID && reflect.DeepEqual(r.brief, s.brief)
 	r.brief = s.brief
 	stillAgreed := before.Status == election.StatusAgreed && r.peer.Status == election.StatusAgreed
-	if sameReport && stillAgreed {
+	switch {
+	case !sameReport || !stillAgreed:
+		t.rowChanged(r)
+	case !r.peer.Confined: // The LastSeen of a confined worker can wait for the end of the round.
 		t.outdated.Store(true) // only LastSeen changed, so skip the notification
-		return
 	}
-	t.invalidate()
 }
 
 // mismatchText describes a name or scheme conflict with a reachable peer; "" if there is none.
@@ -263,7 +278,7 @@ func (t *table) recordSkew(r *row, instance string, ahead, maxError time.Duratio
 	before := r.shownSkew
 	p.Skew = election.Compare(p.Skew, ahead, maxError)
 	if before == nil || before.Excessive != p.Skew.Excessive || (p.Skew.Ahead/2-before.Ahead/2).Abs() >= clockMinChange/2 { // halved to avoid overflow
-		t.invalidate()
+		t.rowChanged(r)
 	}
 }
 
@@ -278,7 +293,7 @@ func (t *table) fail(r *row, f election.Failure, scheduled bool) {
 	r.refusal = ""
 	r.peer = election.Observe(r.peer, t.self(), election.Observation{At: time.Now(), Scheduled: scheduled, Failure: &f})
 	if r.peer.Status != before.Status || r.peer.LastError != before.LastError {
-		t.invalidate()
+		t.rowChanged(r)
 	}
 }
 

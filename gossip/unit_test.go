@@ -159,13 +159,13 @@ func TestFrameGuard(t *testing.T) {
 }
 
 func TestGate(t *testing.T) {
-	g := gate{max: 2}
+	g := new(gate)
 	var conns []*closeCounter
 	var leave []func()
 	for range 4 {
 		c := &closeCounter{}
 		conns = append(conns, c)
-		leave = append(leave, g.enter(c))
+		leave = append(leave, g.enter(c, 2))
 	}
 	for i, want := range []int{1, 1, 0, 0} {
 		assert.Equal(t, want, conns[i].closed, "how often connection %d was closed; only the two oldest should be", i)
@@ -177,10 +177,10 @@ func TestGate(t *testing.T) {
 	if n := g.conns.Len(); n != 0 {
 		t.Errorf("%d are still inside", n)
 	}
-	g.enter(conns[2])
+	g.enter(conns[2], 2)
 	g.closeAll()
 	last := &closeCounter{}
-	g.enter(last)()
+	g.enter(last, 2)()
 	if conns[2].closed != 1 || last.closed != 1 {
 		t.Error("a closed gate lets connections live")
 	}

@@ -48,7 +48,7 @@ func (w *watcher) run(ctx context.Context) {
 			p.Roster.Changed()
 		}
 		w.logChanges(v)
-		_ = timing.Sleep(ctx, perExtraPeers(len(v.Peers()), viewGap))
+		_ = timing.Sleep(ctx, perExtraPeers(m.dialledPeers(), viewGap))
 		select {
 		case <-ctx.Done():
 			return

@@ -1,6 +1,10 @@
 package gossip
 
-import "github.com/yacron2/yacron2/store"
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/store"
+)
 
 // reservedKeys are the keys of the store that workers cannot write.
 var reservedKeys = []string{store.SettingKey(store.RosterSetting), store.SettingKey(store.ApplySetting)}
@@ -23,6 +27,11 @@ func (m *Manager) isWorker(node string) bool { return m.creds.pinned.Load().isWo
 // workerAt reports whether the peer at a host is a worker.
 func (m *Manager) workerAt(host string) bool { return m.isWorker(m.creds.pinned.Load().nameAt(host)) }
 
+// voterSessions returns one open outgoing session for each other voter.
+func (m *Manager) voterSessions() []*session {
+	return slices.DeleteFunc(m.registry.outgoing(), func(s *session) bool { return m.workerAt(s.host) })
+}
+
 // linkSlots limits the dials and exchanges of a group of links.
 type linkSlots struct{ dials, exchanges slots }
 
@@ -42,7 +51,7 @@ func (l *link) slots() linkSlots {
 func (m *Manager) pingedPeers(host string) int {
 	v := m.table.viewNow.Load()
 	if host == "" || v.Worker() || m.workerAt(host) {
-		return len(m.links())
+		return m.dialledPeers()
 	}
 	return len(v.Voters())
 }

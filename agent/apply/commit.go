@@ -209,7 +209,7 @@ func (n *Node) checkHere(ctx context.Context, b api.Bundle) (r checkResult) {
 func (n *Node) checkOn(ctx context.Context, p Peer, q Request) (r checkResult) {
 	q.From = n.cfg.Name()
 	retry.Until(ctx, func() bool {
-		if !slices.Contains(reachable(n.cfg.Cluster().Peers), p.Name) {
+		if !n.stillReaches(p) {
 			r = checkResult{unreachable: true}
 			return true
 		}
@@ -222,6 +222,15 @@ func (n *Node) checkOn(ctx context.Context, p Peer, q Request) (r checkResult) {
 		return finished
 	})
 	return r
+}
+
+// stillReaches reports whether a peer is reachable. Listing the peers again for each confined worker would take
+// quadratic time, and the wait for these workers is short anyway.
+func (n *Node) stillReaches(p Peer) bool {
+	if p.Confined {
+		return p.Reachable
+	}
+	return slices.Contains(reachable(n.cfg.Cluster().Peers), p.Name)
 }
 
 // differing names some of the jobs that differ, for a message.

@@ -9,6 +9,7 @@
 //	table.go    the table: start here
 //	filter.go   how a message passes it
 //	rights.go   the jobs of each worker
+//	pools.go    the other workers that it must know
 //	store.go    the checks of the states of jobs
 //	records.go  the checks of records
 //	notes.go    the checks of each kind of note

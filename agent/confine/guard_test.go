@@ -81,11 +81,11 @@ func (v *voter) change(edit func()) {
 func TestScope(t *testing.T) {
 	v := newVoter(t)
 	web1 := v.Scope("web1")
-	rivals := lists.Map(web1.Rivals, func(d election.Distant) string { return d.Name })
-	if !slices.Equal(web1.Keys, []string{"sitemap"}) || !slices.Equal(rivals, []string{"db", "web2"}) {
+	pool := lists.Map(web1.Pool.Workers, func(d election.Distant) string { return d.Name })
+	if !slices.Equal(web1.Keys, []string{"sitemap"}) || !slices.Equal(pool, []string{"db", "web1", "web2"}) {
 		t.Errorf("web1 has %+v", web1)
 	}
-	if mail := v.Scope("mail"); len(mail.Keys)+len(mail.Rivals) > 0 {
+	if mail := v.Scope("mail"); len(mail.Keys) > 0 || mail.Pool != nil {
 		t.Errorf("the name of mail has selected a job: %+v", mail)
 	}
 	assert.False(t, v.Trusts("web1"), "a confined worker should not be trusted")
@@ -174,4 +174,21 @@ func TestOriginBelongsToOneNode(t *testing.T) {
 	if err := v.sender("web1").claimOrigin(web1Origin); !errors.Is(err, errUninformed) {
 		t.Errorf("before the voter knows the origins of the others: %v", err)
 	}
+}
+
+// Gossip prepares the briefings once for each pointer.
+func TestWorkersWithTheSameJobsShareTheirPool(t *testing.T) {
+	v := newVoter(t)
+	pool := v.Scope("web1").Pool
+	assert.Same(t, pool, v.Scope("web2").Pool, "pool of the other worker")
+	v.Refresh()
+	assert.Same(t, pool, v.Scope("web1").Pool, "pool after a review without changes")
+}
+
+// Otherwise the other workers would consider the run lost.
+func TestPoolHasAWorkerThatStillRunsTheJob(t *testing.T) {
+	v := newVoter(t)
+	v.change(func() { v.holdings = map[string][]string{"mail": {"sitemap"}} })
+	names := lists.Map(v.Scope("web1").Pool.Workers, func(d election.Distant) string { return d.Name })
+	assert.Equal(t, []string{"db", "web1", "web2", "mail"}, names, "pool of web1")
 }

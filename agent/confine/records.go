@@ -117,9 +117,7 @@ func (s *sender) awaitsReload(entries []history.Entry) bool {
 // agrees reports whether the worker is known to have the jobs of this node.
 func (s *sender) agrees() bool {
 	view := s.cfg.View()
-	return view != nil && slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
-		return p.NodeName == s.name && p.Status == election.StatusAgreed
-	})
+	return view != nil && slices.ContainsFunc(view.PeersNamed(s.name), func(p *election.Peer) bool { return p.Status == election.StatusAgreed })
 }
 
 // withinRunningLimit leaves out the starts beyond maxRunning. The ends of those runs are still recorded.

@@ -2,7 +2,6 @@ package confine
 
 import (
 	"maps"
-	"reflect"
 	"slices"
 	"time"
 
@@ -37,12 +36,18 @@ func (r *rights) isForeign(job string) bool { return r.shared[job] && !r.hasReco
 // review returns the confined workers with their present rights.
 func (g *Guard) review(before map[string]*sender, now time.Time) map[string]*sender {
 	members := g.cfg.Members()
+	confined := make(map[string]bool)
+	for _, m := range members {
+		if m.Confined {
+			confined[m.Name] = true
+		}
+	}
 	for name, s := range before {
-		if !slices.ContainsFunc(members, func(m Member) bool { return m.Name == name && m.Confined }) {
+		if !confined[name] {
 			g.spare = append(g.spare, s.budget)
 		}
 	}
-	if !slices.ContainsFunc(members, func(m Member) bool { return m.Confined }) {
+	if len(confined) == 0 {
 		return nil
 	}
 	jobs := slices.DeleteFunc(slices.Clone(g.cfg.Jobs()), func(j *jobspec.Job) bool { return j.Local })
@@ -70,9 +75,7 @@ func (g *Guard) review(before map[string]*sender, now time.Time) map[string]*sen
 		s.scope = ScopeOf(slices.Collect(maps.Keys(s.states)))
 		senders[m.Name] = s
 	}
-	for _, s := range senders {
-		s.scope.Rivals = s.rivalsAmong(members, senders)
-	}
+	assignPools(members, senders, before)
 	return senders
 }
 
@@ -156,7 +159,7 @@ func (s *sender) dropExtended(chains map[string][]*jobspec.Job) {
 	}
 }
 
-// ScopeOf returns the scope of a worker that may write some keys of the store. It has no rivals.
+// ScopeOf returns the scope of a worker that may write some keys of the store. It has no pool.
 func ScopeOf(keys []string) gossip.Scope {
 	settings := []string{store.SettingKey(store.ApplySetting), store.SettingKey(store.DrainedSetting)}
 	return gossip.Scope{
@@ -165,22 +168,6 @@ func ScopeOf(keys []string) gossip.Scope {
 	}
 }
 
-// rivalsAmong returns the workers that may write one of the worker's states, or have a run in one. Those that are not
-// confined may write all.
-func (s *sender) rivalsAmong(members []Member, confined map[string]*sender) (rivals []election.Distant) {
-	if len(s.states) == 0 {
-		return nil
-	}
-	for _, m := range members {
-		if m.Voter || m.Name == s.name {
-			continue
-		}
-		other := confined[m.Name]
-		if other == nil || slices.ContainsFunc(s.scope.Keys, other.hasState) || slices.ContainsFunc(other.holds, s.hasState) {
-			rivals = append(rivals, election.Distant{Name: m.Name, Tags: m.Tags, Confined: m.Confined})
-		}
-	}
-	return rivals
+func (s *sender) hasScopeOf(other *sender) bool {
+	return s.scope.Pool == other.scope.Pool && slices.Equal(s.scope.Keys, other.scope.Keys)
 }
-
-func (s *sender) hasScopeOf(other *sender) bool { return reflect.DeepEqual(s.scope, other.scope) }

@@ -70,7 +70,7 @@ func (h *jobRoutes) aboutCluster(r *http.Request) bool {
 // overview serves the number of jobs, and the jobs that have a condition.
 func (h *jobRoutes) overview(w response, r *http.Request) error {
 	return h.answers.json(w, r, func() any {
-		overview := h.catalog.Overview(r.Context(), append(h.visibleStatus(r), h.visibleOfOtherHosts(r)...))
+		overview := h.catalog.Overview(r.Context(), tokenOf(r).sees)
 		for _, job := range overview.Notable {
 			hideOtherJobs(r, &job)
 		}

@@ -24,32 +24,53 @@ const (
 	loadSettles = 15 * time.Second
 )
 
-// cache keeps the problems of each job until something happens to the job, or its verdict can change by itself.
+// cache keeps the problems of each job until something happens to the job or its host, or its verdict can change by
+// itself.
 type cache struct {
 	viewChanges atomic.Uint64
 
 	mu      sync.Mutex // guards the fields below
 	setting setting
-	filled  time.Time // by the monotonic clock
-	jobs    []cachedJob
-	next    time.Time    // no verdict can change by itself before this time
+	filled  time.Time    // by the monotonic clock
+	groups  []*jobGroup  // that of this node first, and then those of the other hosts by name
 	all     *health.List // of all jobs; it is replaced, and never changed
 }
 
 // setting has the facts that the verdicts of all jobs depend on.
 type setting struct {
-	viewChanges        uint64
-	clockSet, loaded   time.Time
-	hosts              []health.Host
-	dispute            *health.Dispute
-	cutOff             string
-	starting, settling bool
+	clockSet, loaded  time.Time
+	cutOff            string
+	starting          bool
+	quorate, conflict bool
+	voters            health.Membership
+	drained           []string
+	leaseChanges      uint64 // counts the views of a lease backend
+}
+
+// jobGroup holds the jobs that this node has, or the own jobs of one other host.
+type jobGroup struct {
+	host  string // as in hostJob
+	facts groupFacts
+	jobs  []cachedJob
+	next  time.Time // no verdict can change by itself before this time; zero until the group has been judged
+}
+
+// groupFacts has the facts that the verdicts of one jobGroup depend on, besides the setting.
+type groupFacts struct {
+	hosts             []health.Host // on which its jobs may run
+	member, reachable bool
+
+	// These are set only for the jobs that this node has.
+	viewChanges uint64
+	dispute     *health.Dispute
+	settling    bool
 }
 
 type cachedJob struct {
-	hostJob
+	name   string
 	checks health.JobChecks
 	next   time.Time // health.Verdict.Next
+	plain  bool      // the job is not running, is not in a chain, and has no condition
 }
 
 // ViewChanged tells the Inspector that the view of the cluster has changed.
@@ -60,53 +81,160 @@ func (s *snapshot) cachedJobProblems() *health.List {
 	c := &s.cache
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	changed := s.cfg.History.TakeChangedJobs()
+	s.updateCache()
+	if c.all == nil {
+		c.all = listOf(c.groups)
+	}
+	return c.all
+}
+
+// triageOtherHosts counts the visible jobs of the other hosts that are plain, and returns their other visible jobs.
+func (s *snapshot) triageOtherHosts(visible func(job string) bool) (plain int, others []scheduler.JobStatus) {
+	if s.local.Config().Cluster == nil {
+		return 0, nil
+	}
+	c := &s.cache
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s.updateCache()
+	for _, group := range c.groups[1:] {
+		for i := range group.jobs {
+			switch job := &group.jobs[i]; {
+			case !visible(job.name):
+			case job.plain:
+				plain++
+			default:
+				if status, exists := s.OnHost(group.host, job.name); exists {
+					others = append(others, status)
+				}
+			}
+		}
+	}
+	return plain, others
+}
+
+// updateCache judges the jobs whose verdicts may have changed. cache.mu is held.
+func (s *snapshot) updateCache() {
+	c := &s.cache
+	changed := newChangeSet(s.cfg.History.TakeChangedJobs())
 	setting := s.setting()
 	expired := time.Since(c.filled) >= cacheLife
-	if expired || changed[history.AllJobs] || setting.settling || !reflect.DeepEqual(setting, c.setting) {
+	if expired || changed.lists[history.AllNodes] || !reflect.DeepEqual(setting, c.setting) {
 		c.setting, c.filled = setting, time.Now()
-		c.jobs, c.next = s.evaluateAll(), s.now
-		c.all = listOf(c.jobs)
-		return c.all
+		c.groups = nil
+	}
+	if c.groups == nil || len(changed.lists) > 0 {
+		c.groups = s.regroup(c.groups, changed.lists)
+		c.all = nil
 	}
 
-	if len(changed) == 0 && s.now.Before(c.next) {
-		return c.all
+	for _, group := range c.groups {
+		if s.updateGroup(group, changed) {
+			c.all = nil
+		}
 	}
-	differs := false
-	c.next = s.now.Add(cacheLife)
-	for i := range c.jobs {
-		old := &c.jobs[i]
-		isCurrent := old.next.IsZero() || s.now.Before(old.next)
-		if isCurrent && !changed[old.name] {
-			c.next = timing.Earlier(c.next, cmp.Or(old.next, c.next))
+}
+
+// changeSet sorts the result of history.DB.TakeChangedJobs.
+type changeSet struct {
+	lists  map[string]bool            // the nodes whose lists of jobs may have changed
+	byNode map[string]map[string]bool // the changed jobs of each node, and of history.AllNodes
+	names  map[string]bool            // the changed jobs of any node
+}
+
+func newChangeSet(changed map[history.HostJob]bool) changeSet {
+	set := changeSet{lists: make(map[string]bool), byNode: make(map[string]map[string]bool), names: make(map[string]bool)}
+	for change := range changed {
+		if change.Job == history.AllJobs {
+			set.lists[change.Node] = true
 			continue
 		}
-		c.next = s.now
-		if status, ok := s.statusOf(old.hostJob); ok {
+		if set.byNode[change.Node] == nil {
+			set.byNode[change.Node] = make(map[string]bool)
+		}
+		set.byNode[change.Node][change.Job] = true
+		set.names[change.Job] = true
+	}
+	return set
+}
+
+// regroup returns one group for this node, and one for each host with jobs of its own. It keeps the earlier groups of
+// the hosts that have not changed. The other groups have not been judged yet.
+func (s *snapshot) regroup(earlier []*jobGroup, changed map[string]bool) []*jobGroup {
+	kept := make(map[string]*jobGroup)
+	for _, group := range earlier {
+		if !changed[cmp.Or(group.host, s.runs.Node)] {
+			kept[group.host] = group
+		}
+	}
+	hosts := append([]string{""}, slices.Sorted(maps.Keys(s.hostJobs()))...)
+	return lists.Map(hosts, func(host string) *jobGroup { return cmp.Or(kept[host], &jobGroup{host: host}) })
+}
+
+// updateGroup judges the jobs of a group whose verdicts may have changed, and reports whether any has changed.
+func (s *snapshot) updateGroup(group *jobGroup, changed changeSet) (differs bool) {
+	facts := s.factsOf(group.host)
+	if group.next.IsZero() || facts.settling || !reflect.DeepEqual(facts, group.facts) {
+		*group = *s.evaluateGroup(group.host)
+		group.facts = facts
+		return true
+	}
+
+	here, everywhere := changed.byNode[group.host], changed.byNode[history.AllNodes]
+	if group.host == "" {
+		here = changed.names
+	}
+	if len(here)+len(everywhere) == 0 && s.now.Before(group.next) {
+		return false
+	}
+	group.next = s.now.Add(cacheLife)
+	for i := range group.jobs {
+		old := &group.jobs[i]
+		isCurrent := old.next.IsZero() || s.now.Before(old.next)
+		if isCurrent && !here[old.name] && !everywhere[old.name] {
+			group.next = timing.Earlier(group.next, cmp.Or(old.next, group.next))
+			continue
+		}
+		group.next = s.now
+		if status, ok := s.statusOf(hostJob{group.host, old.name}); ok {
 			next := s.evaluateOne(status)
 			differs = differs || !reflect.DeepEqual(next.checks, old.checks)
 			*old = next
 		}
 	}
-	if differs {
-		c.all = listOf(c.jobs)
-	}
-	return c.all
+	return differs
 }
 
 func (s *snapshot) setting() setting {
-	hosts := slices.Clone(s.hosts)
-	for i := range hosts {
-		hosts[i].LastSeen = time.Time{}
-		hosts[i].Report.Troubles = nil
-		hosts[i].Report.Jobs = s.withoutWaits(hosts[i].Report.Jobs)
+	facts := setting{clockSet: s.clock.LastSet(), loaded: s.cfg.Loaded().At, cutOff: s.cutOff, starting: s.justStarted()}
+	if s.view == nil {
+		return facts
 	}
-	loaded := s.cfg.Loaded().At
-	return setting{
-		clockSet: s.clock.LastSet(), loaded: loaded, hosts: hosts, dispute: s.dispute, cutOff: s.cutOff,
-		viewChanges: s.viewChanges, starting: s.justStarted(), settling: s.now.Sub(s.clock.Adjust(loaded)) < loadSettles,
+	facts.quorate, facts.conflict = s.view.Quorate(), s.view.Conflict()
+	facts.drained = s.view.State().Drained
+	facts.voters = s.membership()
+	facts.voters.Untrusted = lists.Map(facts.voters.Untrusted, s.steadyPartOf)
+	if s.view.Lease() != nil {
+		facts.leaseChanges = s.viewChanges
 	}
+	return facts
+}
+
+// factsOf returns the facts of the group with a jobGroup.host.
+func (s *snapshot) factsOf(host string) groupFacts {
+	if host == "" {
+		settling := s.now.Sub(s.clock.Adjust(s.cfg.Loaded().At)) < loadSettles
+		return groupFacts{hosts: lists.Map(s.hosts, s.steadyPartOf), viewChanges: s.viewChanges, dispute: s.dispute, settling: settling}
+	}
+	return groupFacts{hosts: lists.Map(s.otherHosts[host], s.steadyPartOf), member: s.isMember()(host), reachable: s.runs.Reachable(host)}
+}
+
+// steadyPartOf omits the facts about a host that change all the time, or do not concern jobs.
+func (s *snapshot) steadyPartOf(host health.Host) health.Host {
+	host.LastSeen = time.Time{}
+	host.Report.Troubles = nil
+	host.Report.Jobs = s.withoutWaits(host.Report.Jobs)
+	return host
 }
 
 // withoutWaits returns a copy of a host's job reports in which each growing wait is reduced to whether it is too long.
@@ -130,22 +258,36 @@ func (s *snapshot) statusOf(job hostJob) (scheduler.JobStatus, bool) {
 	return s.cfg.Dispatcher.Job(job.name)
 }
 
-func listOf(jobs []cachedJob) *health.List {
+func listOf(groups []*jobGroup) *health.List {
 	list := new(health.List)
-	for i := range jobs {
-		list.AddJob(jobs[i].checks)
+	for _, group := range groups {
+		for i := range group.jobs {
+			list.AddJob(group.jobs[i].checks)
+		}
 	}
 	return list
 }
 
-func (s *snapshot) evaluateAll() []cachedJob {
-	return lists.Map(append(s.OfThisNode(), s.OfOtherHosts()...), s.evaluateOne)
+// evaluateAll judges the jobs of all hosts without the cache.
+func (s *snapshot) evaluateAll() []*jobGroup {
+	return lists.Map(s.regroup(nil, nil), func(group *jobGroup) *jobGroup { return s.evaluateGroup(group.host) })
+}
+
+func (s *snapshot) evaluateGroup(host string) *jobGroup {
+	var jobs []scheduler.JobStatus
+	if host == "" {
+		jobs = s.OfThisNode()
+	} else {
+		jobs = s.jobsOf(host)
+	}
+	return &jobGroup{host: host, jobs: lists.Map(jobs, s.evaluateOne), next: s.now}
 }
 
 func (s *snapshot) evaluateOne(status scheduler.JobStatus) cachedJob {
 	entry := s.briefJob(status)
 	verdict := s.evaluateJob(&entry, &status)
-	job := cachedJob{hostJob: hostJob{status.Host, status.Job.Name}, checks: verdict.Checks(), next: verdict.Next}
+	job := cachedJob{name: status.Job.Name, checks: verdict.Checks(), next: verdict.Next}
+	job.plain = !entry.Running && !status.Chained && len(verdict.Health().Conditions) == 0
 	for _, check := range job.checks.Checks {
 		if p := check.Problem; p != nil && p.RunID != "" {
 			p.FirstLines, p.LastLines = s.cfg.History.ErrorLines(p.Job, p.RunID)

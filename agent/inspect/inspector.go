@@ -9,6 +9,7 @@ package inspect
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/audit/trail"
@@ -91,11 +92,15 @@ func (s *snapshot) briefJob(status scheduler.JobStatus) api.Job {
 	return apiJob(status, s.now, s.elect, s.view, runs)
 }
 
-// Overview judges some jobs, and returns the entries of only those that have a condition.
-func (in *Inspector) Overview(ctx context.Context, jobs []scheduler.JobStatus) api.Overview {
+// Overview counts the visible jobs of all hosts, and returns the entries of only those that have a condition.
+func (in *Inspector) Overview(ctx context.Context, visible func(job string) bool) api.Overview {
 	s := in.clusterSnapshot(ctx)
+	own := slices.DeleteFunc(s.OfThisNode(), func(status scheduler.JobStatus) bool { return !visible(status.Job.Name) })
+	plain, others := s.triageOtherHosts(visible)
+	jobs := append(own, others...)
+
 	reader := s.healthReader()
-	overview := api.Overview{Jobs: len(jobs)}
+	overview := api.Overview{Jobs: plain + len(jobs)}
 	for _, status := range jobs {
 		job := s.briefJob(status)
 		reader.addHealth(&job, &status)

@@ -40,8 +40,8 @@ func (s *snapshot) forwardsTo(name string) bool {
 	if web := s.local.Config().Web; name == s.runs.Node {
 		return web == nil || web.RemoteStart
 	}
-	return !s.view.Confined() && !slices.ContainsFunc(s.hosts, func(h health.Host) bool {
-		return h.Name == name && (h.Report.NoRemoteStart || h.Confined && s.view.Worker())
+	return !s.view.Confined() && !slices.ContainsFunc(s.otherHosts[name], func(h health.Host) bool {
+		return h.Report.NoRemoteStart || h.Confined && s.view.Worker()
 	})
 }
 

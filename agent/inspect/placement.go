@@ -45,7 +45,9 @@ func (s *snapshot) addPlaces(placement *health.Placement, status *scheduler.JobS
 	placement.Places = s.placesOf(status.Job, status.Host)
 	placement.Excluded = status.Job.Excluded
 	placement.Unmatched = len(status.Job.Nodes) > 0 && len(placement.Places) == 0 && s.knowsMembers()
-	placement.Withheld = describe.Withheld(s.hosts, status.Job)
+	if !status.Job.Local {
+		placement.Withheld = describe.Withheld(s.hosts, status.Job)
+	}
 	for i, p := range placement.Places {
 		if p.Name == s.runs.Node {
 			placement.Places[i].JobReport = s.jobReport(status, nil)

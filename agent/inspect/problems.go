@@ -145,8 +145,8 @@ func (s *snapshot) addMissingHosts(list *health.List) {
 		}
 	}
 	for _, m := range s.local.Members.Status().Members {
-		isMissing := func(h health.Host) bool { return h.Name == m.Name && h.Down && !h.Away }
-		if m.Foreign && slices.ContainsFunc(s.hosts, isMissing) {
+		isMissing := func(h health.Host) bool { return h.Down && !h.Away }
+		if m.Foreign && slices.ContainsFunc(s.otherHosts[m.Name], isMissing) {
 			list.Add(health.SecondCluster(m.Name, m.Address))
 		}
 	}
@@ -197,8 +197,15 @@ func (s *snapshot) addRemovedHosts(list *health.List) {
 
 // jobsOfMissingHosts returns, for each host that is down, the jobs that no other one takes over.
 func (s *snapshot) jobsOfMissingHosts() map[string][]string {
+	affected := s.definitionsOn("")
+	for name, hosts := range s.otherHosts {
+		if slices.ContainsFunc(hosts, func(h health.Host) bool { return h.Down }) {
+			affected = append(affected, s.definitionsOn(name)...)
+		}
+	}
+
 	jobs := make(map[string][]string)
-	for _, status := range s.allJobs() {
+	for _, status := range affected {
 		places := s.placesOf(status.Job, status.Host)
 		takenOver := !s.perHost(status.Job) && !health.AllDown(places)
 		if takenOver || status.Job.SwitchedOff() || s.local.LeavesToVoters(status.Job) {

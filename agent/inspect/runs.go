@@ -153,9 +153,9 @@ func (c Runs) leftOut(view *election.View, node string, job *jobspec.Job) bool {
 			return other.NodeName == node && refuses(other.Tags)
 		})
 	}
-	return slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+	return slices.ContainsFunc(view.PeersNamed(node), func(p *election.Peer) bool {
 		tagsAreCurrent := p.Status.Fresh() || p.Confined
-		return p.NodeName == node && tagsAreCurrent && refuses(p.Tags)
+		return tagsAreCurrent && refuses(p.Tags)
 	})
 }
 

@@ -17,26 +17,30 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// snapshot has the facts that are the same for all jobs, as they are at one instant.
+// snapshot has the facts that are the same for all jobs, as they are at one instant. It is not safe for concurrent use.
 type snapshot struct {
 	*Inspector
 	now     time.Time
 	view    *election.View // may be nil
 	elect   bool
 	runs    Runs
-	hosts   []health.Host // this node first
+	hosts   []health.Host // this node first; see setHosts
 	dispute *health.Dispute
 	cutOff  string
 
 	viewChanges  uint64 // read before view, so that the cache misses no change
 	clockOffsets []election.ClockOffset
 
+	otherHosts map[string][]health.Host // by name, which several hosts can claim
+	hostJobs   func() map[string][]string
+	isMember   func() func(node string) bool
+
 	// Only jobs with problems need these.
 	drains      func() map[string]health.Drains
 	busyPeriods func() map[string][]history.Span
 	entries     func() map[string]history.EntryRecords
 	membership  func() health.Membership
-	followers   func() map[hostJob][]string
+	followers   map[string]map[string][]string // see followersOn
 }
 
 // snapshot asks no other node.
@@ -51,16 +55,26 @@ func (in *Inspector) snapshot() *snapshot {
 	s.entries = sync.OnceValue(in.cfg.History.RecordsByEntry)
 	s.drains = sync.OnceValue(s.findDrains)
 	s.membership = sync.OnceValue(s.findMembership)
-	s.followers = sync.OnceValue(s.findFollowers)
+	s.followers = make(map[string]map[string][]string)
+	s.hostJobs = sync.OnceValue(s.findHostJobs)
+	s.isMember = sync.OnceValue(in.local.memberTest)
 	return s
 }
 
 // clusterSnapshot adds the other nodes to a snapshot. It may wait for one of them for a second.
 func (in *Inspector) clusterSnapshot(ctx context.Context) *snapshot {
 	s := in.snapshot()
-	s.hosts = s.findHosts()
+	s.setHosts(s.findHosts())
 	s.dispute = in.disputes.current(ctx)
 	return s
+}
+
+func (s *snapshot) setHosts(hosts []health.Host) {
+	s.hosts = hosts
+	s.otherHosts = make(map[string][]health.Host, len(hosts))
+	for _, host := range hosts[1:] {
+		s.otherHosts[host.Name] = append(s.otherHosts[host.Name], host)
+	}
 }
 
 // justStarted reports whether the agent has had too little time to tell that a record or a heartbeat is missing.
@@ -69,7 +83,7 @@ func (s *snapshot) justStarted() bool { return time.Since(s.started) < health.Re
 // Members returns all nodes that could run a job, this node first. It returns nil if some are not known.
 func (in *Inspector) Members() []health.Host {
 	s := in.snapshot()
-	s.hosts = s.findHosts()
+	s.setHosts(s.findHosts())
 	if !s.knowsMembers() {
 		return nil
 	}
@@ -170,8 +184,12 @@ func (s *snapshot) placesOf(job *jobspec.Job, owner string) (places []health.Pla
 	if s.perHost(job) && s.local.Confined() { // It gets no records of the other hosts.
 		return places
 	}
-	for i := 1; i < len(s.hosts); i++ {
-		host := &s.hosts[i]
+	candidates := s.otherHosts[owner]
+	if !job.Local && len(s.hosts) > 0 {
+		candidates = s.hosts[1:]
+	}
+	for i := range candidates {
+		host := &candidates[i]
 		sharesJob := !job.Local && !host.NoSharedJobs && describe.Gets(host, job, s.perHost(job))
 		if host.Name != owner && !sharesJob {
 			continue
@@ -188,22 +206,54 @@ func (s *snapshot) placesOf(job *jobspec.Job, owner string) (places []health.Pla
 // hostJob identifies a job. The host is "" for the jobs that this node has.
 type hostJob struct{ host, name string }
 
-// allJobs returns the definitions of the jobs of all hosts. It does not read their states.
-func (s *snapshot) allJobs() []scheduler.JobStatus {
-	own := lists.Map(s.local.Config().Jobs, func(j *jobspec.Job) scheduler.JobStatus { return scheduler.JobStatus{Job: j} })
-	return append(own, s.OfOtherHosts()...)
-}
-
-// findFollowers returns the steps that directly need the success of each job.
-func (s *snapshot) findFollowers() map[hostJob][]string {
-	followers := make(map[hostJob][]string)
-	for _, step := range s.allJobs() {
-		definition := health.DefinitionOf(step.Job)
-		for _, before := range definition.Prerequisites() {
-			key := hostJob{step.Host, before}
-			followers[key] = append(followers[key], step.Job.Name)
+// findHostJobs returns the sorted names of the own jobs of each other node that the history knows.
+func (s *snapshot) findHostJobs() map[string][]string {
+	if s.local.Config().Cluster == nil {
+		return nil
+	}
+	names := make(map[string][]string)
+	for _, known := range s.cfg.History.HostJobs() {
+		if known.Node != s.runs.Node && known.Node != "" {
+			names[known.Node] = append(names[known.Node], known.Job)
 		}
 	}
+	return names
+}
+
+// jobsOf returns the part of OfOtherHosts that belongs to one host.
+func (s *snapshot) jobsOf(host string) (jobs []scheduler.JobStatus) {
+	if !s.isMember()(host) {
+		return nil
+	}
+	for _, name := range s.hostJobs()[host] {
+		if job, exists := s.OnHost(host, name); exists {
+			jobs = append(jobs, job)
+		}
+	}
+	return jobs
+}
+
+// definitionsOn returns the jobs with a hostJob.host. It does not read the states of this node's jobs.
+func (s *snapshot) definitionsOn(host string) []scheduler.JobStatus {
+	if host != "" {
+		return s.jobsOf(host)
+	}
+	return lists.Map(s.local.Config().Jobs, func(j *jobspec.Job) scheduler.JobStatus { return scheduler.JobStatus{Job: j} })
+}
+
+// followersOn returns the steps that directly need the success of each job with a hostJob.host.
+func (s *snapshot) followersOn(host string) map[string][]string {
+	if known := s.followers[host]; known != nil {
+		return known
+	}
+	followers := make(map[string][]string)
+	for _, step := range s.definitionsOn(host) {
+		definition := health.DefinitionOf(step.Job)
+		for _, before := range definition.Prerequisites() {
+			followers[before] = append(followers[before], step.Job.Name)
+		}
+	}
+	s.followers[host] = followers
 	return followers
 }
 
@@ -214,7 +264,7 @@ const shownSteps = 20
 func (s *snapshot) stepsAfter(job *scheduler.JobStatus) []string {
 	found := []string{job.Job.Name}
 	for i := 0; i < len(found); i++ {
-		for _, step := range s.followers()[hostJob{job.Host, found[i]}] {
+		for _, step := range s.followersOn(job.Host)[found[i]] {
 			if len(found) <= shownSteps && !slices.Contains(found, step) {
 				found = append(found, step)
 			}

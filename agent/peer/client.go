@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/apply"
@@ -84,8 +83,10 @@ func unsupported(node, what string) error {
 func (c *Client) askAll(ctx context.Context, q request) ([]string, []reply) {
 	nodes := c.Members.Outsiders()
 	if view := c.Cluster.View(); view != nil {
+		listed := lists.Set(nodes)
 		for _, p := range view.Peers() {
-			if p.Status.Fresh() && !slices.Contains(nodes, p.NodeName) {
+			if p.Status.Fresh() && !listed[p.NodeName] {
+				listed[p.NodeName] = true
 				nodes = append(nodes, p.NodeName)
 			}
 		}

@@ -36,11 +36,26 @@ type relayedMessage struct {
 }
 
 func (n withNonVoters) Reachable() []replication.Peer {
-	peers := n.Network.Reachable()
-	for _, name := range n.members.Outsiders() {
-		peers = append(peers, replication.Peer{Process: memberPrefix + name, Node: name})
+	return append(n.Network.Reachable(), n.outsiders()...)
+}
+
+func (n withNonVoters) Trusted() []replication.Peer {
+	return append(n.Network.Trusted(), n.outsiders()...)
+}
+
+func (n withNonVoters) Find(process string) (replication.Peer, bool) {
+	for _, p := range n.outsiders() {
+		if p.Process == process {
+			return p, true
+		}
 	}
-	return peers
+	return n.Network.Find(process)
+}
+
+func (n withNonVoters) outsiders() []replication.Peer {
+	return lists.Map(n.members.Outsiders(), func(name string) replication.Peer {
+		return replication.Peer{Process: memberPrefix + name, Node: name}
+	})
 }
 
 func (n withNonVoters) Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error) {

@@ -131,7 +131,7 @@ func (h *DB) AddStarted(run Run) error {
 		k := &record[Run]{number: h.nextNumber(), value: run}
 		k.arrival = h.nextArrival()
 		h.records.own.started.add(k)
-		h.touch(run.Job)
+		h.touch(run.Node, run.Job)
 		h.writer.put(key{bucketStarted, run.ID}, &k.value)
 		if run.Process != nil {
 			h.writer.appendSoon()

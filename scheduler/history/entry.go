@@ -102,7 +102,7 @@ func (s *Pauses) moveOwnPauses() {
 	maps.Copy(s.own, moved)
 	for name, p := range moved {
 		s.writer.put(key{bucketPauses, name}, p)
-		s.touch(AllJobs)
+		s.touch(AllNodes, AllJobs)
 	}
 }
 

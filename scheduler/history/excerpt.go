@@ -133,13 +133,8 @@ func (r *Replica) RunWithID(id string, jobs []string) *Run {
 }
 
 // RunningOn counts the runs in progress on another node.
-func (r *Replica) RunningOn(node string) (n int) {
+func (r *Replica) RunningOn(node string) int {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	for _, k := range r.records.others.started.byID {
-		if k.value.Node == node {
-			n++
-		}
-	}
-	return n
+	return len(r.records.others.started.byNode[node])
 }

@@ -342,14 +342,19 @@ func refs[T any](records []*record[T]) []*T {
 
 // startedRuns indexes the runs in progress.
 type startedRuns struct {
-	byID  map[string]*record[Run]
-	byJob map[string][]*record[Run] // the same runs, for a quick lookup when a job is due
+	byID   map[string]*record[Run]
+	byJob  map[string][]*record[Run]          // the same runs, for a quick lookup when a job is due
+	byNode map[string]map[string]*record[Run] // the same runs, by node and ID
 }
 
 func (s *startedRuns) add(k *record[Run]) {
 	s.end(k.value.ID)
 	s.byID[k.value.ID] = k
 	s.byJob[k.value.Job] = append(s.byJob[k.value.Job], k)
+	if s.byNode[k.value.Node] == nil {
+		s.byNode[k.value.Node] = make(map[string]*record[Run])
+	}
+	s.byNode[k.value.Node][k.value.ID] = k
 }
 
 // end removes a run and returns it; nil if it is not there.
@@ -363,6 +368,10 @@ func (s *startedRuns) end(id string) *record[Run] {
 	s.byJob[job] = slices.DeleteFunc(s.byJob[job], func(other *record[Run]) bool { return other == k })
 	if len(s.byJob[job]) == 0 {
 		delete(s.byJob, job)
+	}
+	delete(s.byNode[k.value.Node], id)
+	if len(s.byNode[k.value.Node]) == 0 {
+		delete(s.byNode, k.value.Node)
 	}
 	return k
 }

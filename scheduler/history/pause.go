@@ -173,7 +173,7 @@ func (s *Pauses) Clear(job string, now time.Time) (found bool, err error) {
 
 // end ends this node's pause of a job, and reports whether there was one; mu is held.
 func (s *Pauses) end(job string, at time.Time) bool {
-	s.touch(job)
+	s.touch(AllNodes, job)
 	p, found := s.own[job]
 	if !found {
 		return false

@@ -169,7 +169,7 @@ func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
 
 func (s *Pauses) apply(p ClusterPause) {
 	s.index(p)
-	s.touch(AllJobs)
+	s.touch(AllNodes, AllJobs)
 	s.writer.put(clusterKey(kindPause, p.key()), &p)
 	resumesOneJob := p.Over && !p.Pattern
 	if own, here := s.own[p.Job]; here && resumesOneJob && !own.Since.After(p.Since) {

@@ -30,7 +30,9 @@ func newRecordSet(c *changes, n notes, limits Limits) *recordSet {
 		r.runs = newJobIndex(limits.RunsPerJob, limits.Runs, b.evictRun)
 		r.runs.supersedes = supersedesRun
 		r.missed = newJobIndex(limits.MissedPerJob, limits.Missed, func(k *record[Missed]) { c.evict(missedKey(k), Record{Missed: &k.value}) })
-		r.started = startedRuns{byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run])}
+		r.started = startedRuns{
+			byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run]), byNode: make(map[string]map[string]*record[Run]),
+		}
 	}
 	b.others.runs.compare = compareEnds
 	b.others.runs.isHostList, b.others.missed.isHostList = isHostList, isHostList
@@ -130,7 +132,7 @@ func (b *recordSet) mergeRun(k *record[Run], output []Line) bool {
 		k.arrival = b.nextArrival()
 		b.writer.put(runKey(k), &k.value)
 		b.others.started.add(k)
-		b.touch(k.value.Job)
+		b.touch(k.value.Node, k.value.Job)
 	} else {
 		b.keepRun(k, LastOutput(output))
 	}

@@ -131,6 +131,16 @@ func (r *Replica) Marks() map[string]uint64 {
 	return marks
 }
 
+// Mark returns the entry of Marks for one origin.
+func (r *Replica) Mark(origin string) uint64 {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	if origin == r.origin {
+		return r.number
+	}
+	return r.marks[origin].Upto
+}
+
 // MarksKept is how many origins DropOldMarks leaves, besides those of the members.
 const MarksKept = 512
 

@@ -88,18 +88,28 @@ func (r *Replica) mergeEntry(origin string, e Entry) bool {
 
 // LoseRuns marks the active runs of other nodes as lost if isLost returns true. It returns those runs.
 func (r *Replica) LoseRuns(isLost func(run *Run, origin string) bool) (lost []Run) {
-	_ = r.change(func() {
-		for _, k := range slices.Collect(maps.Values(r.records.others.started.byID)) {
-			if !isLost(&k.value, k.origin) {
-				continue
-			}
-			run := k.value
-			run.markLost()
-			r.records.endRemote(run.ID)
-			if r.records.mergeRun(&record[Run]{origin: k.origin, number: k.number, value: run}, nil) {
-				lost = append(lost, run)
-			}
+	_ = r.change(func() { lost = r.loseAmong(r.records.others.started.byID, isLost) })
+	return lost
+}
+
+// LoseRunsOn is like LoseRuns, but looks only at the runs on one node.
+func (r *Replica) LoseRunsOn(node string, isLost func(run *Run, origin string) bool) (lost []Run) {
+	_ = r.change(func() { lost = r.loseAmong(r.records.others.started.byNode[node], isLost) })
+	return lost
+}
+
+// loseAmong implements LoseRuns; mu is held.
+func (r *Replica) loseAmong(started map[string]*record[Run], isLost func(run *Run, origin string) bool) (lost []Run) {
+	for _, k := range slices.Collect(maps.Values(started)) {
+		if !isLost(&k.value, k.origin) {
+			continue
 		}
-	})
+		run := k.value
+		run.markLost()
+		r.records.endRemote(run.ID)
+		if r.records.mergeRun(&record[Run]{origin: k.origin, number: k.number, value: run}, nil) {
+			lost = append(lost, run)
+		}
+	}
 	return lost
 }

@@ -1,40 +1,46 @@
 package history
 
-// AllJobs is the name in the result of TakeChangedJobs for a change that can concern any job.
-const AllJobs = ""
+// In a key of the result of TakeChangedJobs, AllNodes and AllJobs stand for a change that can concern any node or any job.
+const (
+	AllNodes = ""
+	AllJobs  = ""
+)
 
 // maxTouched bounds changes.touched, in case TakeChangedJobs is not called again.
-const maxTouched = 20_000
+const maxTouched = 50_000
 
-// TakeChangedJobs returns the names of the jobs whose records or pauses have changed since the previous call. A DB
-// supports only one caller.
-func (h *DB) TakeChangedJobs() map[string]bool {
+// TakeChangedJobs returns the jobs whose records or pauses have changed since the previous call, each with the node of
+// the record. A DB supports only one caller.
+func (h *DB) TakeChangedJobs() map[HostJob]bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	changed := h.touched
-	h.touched = make(map[string]bool)
+	h.touched = make(map[HostJob]bool)
 	if changed == nil {
-		return map[string]bool{AllJobs: true}
+		return map[HostJob]bool{{AllNodes, AllJobs}: true}
 	}
 	return changed
 }
 
 // touch notes a change for TakeChangedJobs; mu is held.
-func (c *changes) touch(job string) {
+func (c *changes) touch(node, job string) {
 	if len(c.touched) >= maxTouched {
 		c.touched = nil
 	} else if c.touched != nil {
-		c.touched[job] = true
+		c.touched[HostJob{node, job}] = true
 	}
 }
 
 // touchRecord is touch for a record that is added or removed; mu is held.
 func (c *changes) touchRecord(r Record) {
-	if r.Note != nil && r.Note.Kind == HostJobKind { // The list of jobs may have changed.
-		c.touch(AllJobs)
+	switch {
+	case r.Note != nil && (r.Note.Kind == HostJobKind || r.Note.Kind == SelfReportKind): // The node's jobs may have changed.
+		c.touch(r.Node(), AllJobs)
+	case r.Job() == "": // The note may be about a different node, as the note of a drain is.
+		c.touch(AllNodes, AllJobs)
 	}
 	if r.Run != nil && r.Run.Outlived != "" { // The run may concern a job with a different name.
-		c.touch(AllJobs)
+		c.touch(r.Node(), AllJobs)
 	}
-	c.touch(r.Job())
+	c.touch(r.Node(), r.Job())
 }

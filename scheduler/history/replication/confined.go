@@ -4,8 +4,8 @@ import (
 	"context"
 	"maps"
 	"math"
-	"slices"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -69,9 +69,7 @@ func (r *Replicator) mergeExcerpt(records []history.Essential) {
 
 // serveExcerpt completes the reply to a message with an ExcerptQuery.
 func (r *Replicator) serveExcerpt(process string, m *message, out *reply) {
-	if p := r.peer(process); p != nil {
-		p.follows.Store(&m.Excerpt.From) // Store this first, so that any later record triggers a reminder.
-	}
+	r.follow(process, m.Excerpt.From) // This comes first, so that any later record triggers a reminder.
 	if m.Changes != nil && out.Has >= m.Changes.Upto {
 		r.markSynced(m.Changes.Node, m.Changes.Origin)
 	}
@@ -108,28 +106,52 @@ func (r *Replicator) remind(ctx context.Context, p *peer) error {
 	return err
 }
 
-// followers returns the confined workers that have asked this node for an excerpt.
-func (r *Replicator) followers() (list []*peer) {
+// follow records the jobs whose records a confined worker fetches.
+func (r *Replicator) follow(process string, jobs map[string]uint64) {
+	p := r.peer(process)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, p := range r.peers {
-		if p.follows.Load() != nil {
-			list = append(list, p)
+	if p != nil && r.peers[process] == p { // Otherwise the exchange has ended.
+		r.setFollowed(p, jobs)
+	}
+}
+
+// setFollowed replaces peer.follows, and updates Replicator.followers; mu is held.
+func (r *Replicator) setFollowed(p *peer, jobs map[string]uint64) {
+	for job := range p.follows {
+		delete(r.followers[job], p)
+		if len(r.followers[job]) == 0 {
+			delete(r.followers, job)
 		}
 	}
-	return list
+	for job := range jobs {
+		if r.followers[job] == nil {
+			r.followers[job] = make(map[*peer]bool)
+		}
+		r.followers[job][p] = true
+	}
+	p.follows = jobs
 }
 
 // remindFollowers tells each confined worker to fetch an excerpt if one of its jobs has new entries.
 func (r *Replicator) remindFollowers(news []history.Entry) {
-	for _, p := range r.followers() {
-		jobs := *p.follows.Load()
-		followed := func(e history.Entry) bool {
-			_, found := jobs[e.Job()]
-			return found
+	jobs := lists.Set(lists.Map(news, history.Entry.Job))
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for job := range jobs {
+		for p := range r.followers[job] {
+			p.refetch()
 		}
-		if slices.ContainsFunc(news, followed) {
-			r.Met(p.process)
+	}
+}
+
+// remindAll tells each confined worker that has fetched an excerpt to fetch another.
+func (r *Replicator) remindAll() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, p := range r.peers {
+		if p.follows != nil {
+			p.refetch()
 		}
 	}
 }
@@ -137,7 +159,10 @@ func (r *Replicator) remindFollowers(news []history.Entry) {
 // remindOfOwnChanges is remindFollowers for the changes of this node after a number. It returns the newest number.
 func (r *Replicator) remindOfOwnChanges(after uint64) uint64 {
 	origin, newest := r.cfg.Store.Origin()
-	if newest > after && len(r.followers()) > 0 {
+	r.mu.Lock()
+	hasFollowers := len(r.followers) > 0
+	r.mu.Unlock()
+	if newest > after && hasFollowers {
 		r.remindFollowers(r.cfg.Store.Replica.Batch(origin, after, math.MaxInt).Entries)
 	}
 	return newest
@@ -147,9 +172,7 @@ func (r *Replicator) remindOfOwnChanges(after uint64) uint64 {
 // worker that cannot reach them.
 func (r *Replicator) pausesArrived(news []history.ClusterPause) {
 	r.cfg.Paused(news)
-	for _, p := range r.followers() {
-		r.Met(p.process)
-	}
+	r.remindAll()
 }
 
 // checkOverflow requests the archive of a confined worker whose backlog is so large that its recent history may have
@@ -166,5 +189,8 @@ func (r *Replicator) checkOverflow(process string, changes *history.Batch, has u
 
 // trusted returns the reachable peers that are not confined workers. Only they get all records.
 func (r *Replicator) trusted() []Peer {
-	return slices.DeleteFunc(slices.Clone(r.reachable()), func(p Peer) bool { return p.Confined })
+	if n := r.connected(); n != nil {
+		return n.Trusted()
+	}
+	return nil
 }

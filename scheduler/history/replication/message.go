@@ -88,7 +88,7 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 		if missing && len(m.Changes.Entries) > 0 {
 			r.Met(process) // asks for what is missing
 		}
-		out.Has = store.Replica.Marks()[m.Changes.Origin]
+		out.Has = store.Replica.Mark(m.Changes.Origin)
 		r.checkOverflow(process, m.Changes, out.Has)
 	}
 	if m.Excerpt != nil {

@@ -99,6 +99,18 @@ func (n *node) Reachable() (peers []Peer) {
 	return peers
 }
 
+// Trusted implements Network.
+func (n *node) Trusted() []Peer { return n.Reachable() }
+
+// Find implements Network.
+func (n *node) Find(process string) (Peer, bool) {
+	p := Peer{Process: process, Node: process}
+	return p, slices.Contains(n.Reachable(), p)
+}
+
+// FindConfined implements Network.
+func (n *node) FindConfined(string) (Peer, bool) { return Peer{}, false }
+
 // Ask implements Network.
 func (n *node) Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error) {
 	n.net.mu.Lock()

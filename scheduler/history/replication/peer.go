@@ -26,8 +26,8 @@ type peer struct {
 	acked      atomic.Uint64 // up to which number the peer has this node's changes
 	silent     atomic.Bool   // a request has returned ErrSilent
 
-	follows   atomic.Pointer[map[string]uint64] // the newest ExcerptQuery.From of a confined worker
-	positions map[string]uint64                 // this node's next ExcerptQuery.From; used only by exchange
+	follows   map[string]uint64 // the newest ExcerptQuery.From of a confined worker; guarded by Replicator.mu
+	positions map[string]uint64 // this node's next ExcerptQuery.From; used only by exchange
 
 	sending, receiving batchSize // used only by exchange
 }
@@ -36,6 +36,14 @@ type peer struct {
 func (p *peer) notify() {
 	if p != nil {
 		notify.Send(p.wake)
+	}
+}
+
+// refetch schedules a comparison of records with the peer. p may be nil.
+func (p *peer) refetch() {
+	if p != nil {
+		p.needsFetch.Store(true)
+		p.notify()
 	}
 }
 
@@ -58,6 +66,7 @@ func (r *Replicator) peer(process string) *peer {
 func (r *Replicator) exchange(p *peer) {
 	defer func() {
 		r.mu.Lock()
+		r.setFollowed(p, nil)
 		delete(r.peers, p.process)
 		delete(r.seen, p.process)
 		r.mu.Unlock()
@@ -280,13 +289,12 @@ func (r *Replicator) Question(ctx context.Context, node string, question any) (j
 	if err != nil || len(body) > maxBody {
 		return nil, errors.New("the request is too large")
 	}
-	for _, p := range r.reachable() {
-		if p.Node == node {
-			out, err := r.send(ctx, p.Process, body)
-			return out.Answer, err
-		}
+	other, found := r.findNode(node)
+	if !found {
+		return nil, fmt.Errorf("node %s is not reachable from this node", node)
 	}
-	return nil, fmt.Errorf("node %s is not reachable from this node", node)
+	out, err := r.send(ctx, other.Process, body)
+	return out.Answer, err
 }
 
 // Output returns the last output lines of a run of any node. It asks other nodes if this node does not have the lines.

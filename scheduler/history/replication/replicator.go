@@ -40,6 +40,12 @@ type Peer struct {
 type Network interface {
 	// Reachable lists the nodes that can be asked now.
 	Reachable() []Peer
+	// Trusted is like Reachable, but omits confined workers.
+	Trusted() []Peer
+	// Find returns the element of Reachable that belongs to a process.
+	Find(process string) (Peer, bool)
+	// FindConfined is like Find, for the confined worker with a name.
+	FindConfined(node string) (Peer, bool)
 	// Ask sends a message to the process and returns the answer. It fails if the transfer stops making progress.
 	Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error)
 }
@@ -99,6 +105,8 @@ type Replicator struct {
 	seen    map[string]history.Seen // reports of other nodes, by process, or by node for pages
 	network Network                 // nil: there is none
 	peers   map[string]*peer        // by process
+	// followers has the confined workers that fetch the records of each job. A job without any has no entry.
+	followers map[string]map[*peer]bool
 
 	// cached is the newest message with changes. Without it, each change would be encoded once per peer.
 	cached struct {
@@ -114,6 +122,7 @@ func New(cfg Config) *Replicator {
 	r := &Replicator{
 		cfg: cfg, log: cfg.Logger.Named("replication"), changed: make(chan struct{}, 1), began: time.Now(),
 		seen: map[string]history.Seen{}, peers: map[string]*peer{}, turn: make(chan struct{}, 1),
+		followers: map[string]map[*peer]bool{},
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.pauses = &pauses{store: cfg.Store.Pauses, onNews: r.pausesArrived, changed: r.changed}
@@ -151,12 +160,7 @@ func (r *Replicator) listen() {
 }
 
 // Met schedules a comparison of records with a process, for example because a connection to it was made.
-func (r *Replicator) Met(process string) {
-	if p := r.peer(process); p != nil {
-		p.needsFetch.Store(true)
-		notify.Send(p.wake)
-	}
-}
+func (r *Replicator) Met(process string) { r.peer(process).refetch() }
 
 // run sends changes to the peers and compares records with each peer in turn.
 func (r *Replicator) run() {
@@ -202,32 +206,31 @@ const goneAfter = 24 * time.Hour
 // markSynced records that all of a node's changes have been merged. Active runs of its earlier stores are then
 // lost: a node without a data directory forgets its runs when it restarts.
 func (r *Replicator) markSynced(node, origin string) {
+	replica := r.cfg.Store.Replica
 	r.synced.Store(origin, time.Now())
 	// Dropping marks during a fetch could make the fetch endless.
-	for _, old := range r.cfg.Store.Replica.DropOldMarks(r.cfg.Members) {
+	for _, old := range replica.DropOldMarks(r.cfg.Members) {
 		r.synced.Delete(old)
 	}
+	orphan := r.page.orphansByNode()[node]
+	r.announceLost(replica.LoseRunsOn(node, func(_ *history.Run, runOrigin string) bool {
+		return runOrigin != origin && !orphan.awaits(runOrigin)
+	}))
 	own, _ := r.cfg.Store.Origin()
-	orphans := r.page.orphansByNode()
-	r.markLost(func(run *history.Run, runOrigin string) bool {
-		replaced := run.Node == node && runOrigin != origin
-		if replaced && !orphans[run.Node].awaits(runOrigin) {
-			return true
-		}
-		return run.Node == r.cfg.Node() && runOrigin != own
-	})
+	r.announceLost(replica.LoseRunsOn(r.cfg.Node(), func(_ *history.Run, runOrigin string) bool { return runOrigin != own }))
 }
 
-// markLost records some active runs of other stores as lost.
-func (r *Replicator) markLost(isLost func(run *history.Run, origin string) bool) {
-	if lost := r.cfg.Store.Replica.LoseRuns(isLost); len(lost) > 0 {
-		news := make([]history.Entry, len(lost))
-		for i := range lost {
-			news[i].Run = &lost[i]
-		}
-		r.cfg.OnRemoteRecords(news)
-		r.remindFollowers(news)
+// announceLost passes on the runs of other stores that this node has recorded as lost.
+func (r *Replicator) announceLost(lost []history.Run) {
+	if len(lost) == 0 {
+		return
 	}
+	news := make([]history.Entry, len(lost))
+	for i := range lost {
+		news[i].Run = &lost[i]
+	}
+	r.cfg.OnRemoteRecords(news)
+	r.remindFollowers(news)
 }
 
 // expire marks the active runs of permanently departed nodes as lost, and also the runs that the cluster has given up.
@@ -248,7 +251,7 @@ func (r *Replicator) expire() {
 		}
 	}
 	orphans := r.page.orphansByNode()
-	r.markLost(func(run *history.Run, origin string) bool {
+	lost := r.cfg.Store.Replica.LoseRuns(func(run *history.Run, origin string) bool {
 		if o := orphans[run.Node]; o.Origin == origin {
 			return !o.awaits(origin)
 		}
@@ -258,6 +261,7 @@ func (r *Replicator) expire() {
 		}
 		return removed[run.Node] || time.Since(last) > cmp.Or(silenceLimits[run.ID], goneAfter)
 	})
+	r.announceLost(lost)
 }
 
 // Synced reports whether this node has the records of all reachable nodes or, with a Board, has read all pages.
@@ -278,10 +282,11 @@ func (r *Replicator) Shared(peers int) uint64 {
 		return upto
 	}
 	confirmed := []uint64{math.MaxUint64} // by this node
+	trusted := r.trusted()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, p := range r.peers {
-		if r.cfg.Votes(p.process) {
+	for _, other := range trusted {
+		if p := r.peers[other.Process]; p != nil && r.cfg.Votes(p.process) {
 			confirmed = append(confirmed, p.acked.Load())
 		}
 	}
@@ -294,7 +299,7 @@ func (r *Replicator) Shared(peers int) uint64 {
 
 // Volatile returns how many of the reachable nodes have no data directory.
 func (r *Replicator) Volatile() (n int) {
-	peers := r.reachable()
+	peers := r.trusted()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, p := range peers {
@@ -342,12 +347,24 @@ func (r *Replicator) reachable() []Peer {
 
 // find returns the peer with a process, if it is reachable.
 func (r *Replicator) find(process string) (Peer, bool) {
-	for _, other := range r.reachable() {
-		if other.Process == process {
+	if n := r.connected(); n != nil {
+		return n.Find(process)
+	}
+	return Peer{}, false
+}
+
+// findNode returns the peer with a node name, if it is reachable.
+func (r *Replicator) findNode(node string) (Peer, bool) {
+	n := r.connected()
+	if n == nil {
+		return Peer{}, false
+	}
+	for _, other := range n.Trusted() {
+		if other.Node == node {
 			return other, true
 		}
 	}
-	return Peer{}, false
+	return n.FindConfined(node)
 }
 
 // ask sends a message and decodes the answer.

@@ -6,7 +6,7 @@ import "time"
 // Board, the result may include nodes that have stopped.
 func (r *Replicator) ProblemSenders() map[string]time.Time {
 	nodeOf := make(map[string]string)
-	for _, p := range r.reachable() {
+	for _, p := range r.trusted() {
 		nodeOf[p.Process] = p.Node
 	}
 	board, _ := r.page.target()
@@ -28,7 +28,7 @@ func (r *Replicator) ProblemSenders() map[string]time.Time {
 
 // SeenChanged sends the result of Config.Seen to the other nodes without the usual delay.
 func (r *Replicator) SeenChanged() {
-	for _, p := range r.reachable() {
+	for _, p := range r.trusted() {
 		r.Met(p.Process)
 	}
 	r.page.hurry()

@@ -111,9 +111,7 @@ func (r *Replicator) mergeSilences(theirs []history.Silence) {
 		return
 	}
 	r.page.hurry()
-	for _, p := range r.followers() {
-		r.Met(p.process)
-	}
+	r.remindAll()
 }
 
 func malformedSilence(s history.Silence) bool {
