@@ -37,7 +37,7 @@ UNRACED_PKGS += ./agent/config
 # Whole agents in simulated time only compute, and would take ten times as long. ./agent and ./test/e2e run the same code.
 UNRACED_PKGS += ./test/agentsim
 # These tests drive other processes, or read files. make race-long runs ./test/e2e with the detector in the agents.
-UNRACED_PKGS += ./test/browser ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/hosttest ./test/monitoring \
+UNRACED_PKGS += ./test/browser ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/fleet ./test/hosttest ./test/monitoring \
 	./test/netcluster ./test/nettest ./test/realstore ./test/smoke ./test/backends ./test/testcluster ./test/uitest
 # Generators and other programs for developers, which no release contains.
 UNRACED_PKGS += ./tools/...
@@ -51,7 +51,8 @@ FUZZPKGS    ?= $(shell grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n 
 # Selection, duration and repetitions of benchmarks. TABLE=columns prints plain text with
 # allocations instead of Markdown.
 BENCH       ?= .
-BENCHSKIP   ?= ^BenchmarkScale$$
+# Fleet needs the whole machine for a quarter of an hour, so it runs only if BENCH selects it.
+BENCHSKIP   ?= ^BenchmarkScale$$$(if $(filter .,$(BENCH)),|^BenchmarkFleet$$)
 BENCHPKGS   ?= $(shell grep -rl --include='*_test.go' '^func Benchmark' . | xargs -n 1 dirname | sort -u)
 BENCHTIME   ?= 1s
 BENCHCOUNT  ?= 1
@@ -77,6 +78,8 @@ CHAOS_PARALLEL ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 MINUTES     ?= 4
 # How many nodes the clusters have that make scale runs in one process.
 SCALE       ?= 3,9,25,51,101
+# How many confined workers the fleets of make bench BENCH=Fleet have.
+FLEET       ?= 1000
 # The container engine, its options and the image name. If BASE names a Debian suite, the base
 # image is built from Debian's packages instead of being pulled from a registry.
 ENGINE      ?= $(notdir $(firstword $(foreach e,docker podman,$(shell command -v $(e) 2>/dev/null))))
@@ -220,7 +223,7 @@ GOBENCH = $(GO) test -run '^$$' -benchtime $(BENCHTIME) -count $(BENCHCOUNT) -be
 
 .PHONY: bench
 bench: ## Run the benchmarks (BENCH, BENCHTIME, BENCHCOUNT) and print one table
-	@$(GOBENCH) -bench '$(BENCH)' -skip '$(BENCHSKIP)' $(BENCHPKGS) | $(GO) run ./tools/benchtable -$(TABLE)
+	@YACRON2_FLEET=$(FLEET) $(GOBENCH) -bench '$(BENCH)' -skip '$(BENCHSKIP)' $(BENCHPKGS) | $(GO) run ./tools/benchtable -$(TABLE)
 
 .PHONY: figures
 figures: ## Like bench, but faster: the benchmarks that mostly wait run side by side

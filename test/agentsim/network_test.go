@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -118,7 +119,19 @@ func (m *machine) Dial(ctx context.Context, _, address string) (net.Conn, error)
 	if l == nil || !l.IsOpen() || m.alive.Err() != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
-	return l.Connect(m.endTowards(l.on.node), l.on.endTowards(m.node)), nil
+	return countedConn{l.Connect(m.endTowards(l.on.node), l.on.endTowards(m.node)), &m.bytesRead}, nil
+}
+
+// countedConn counts the bytes that are read from a connection.
+type countedConn struct {
+	net.Conn
+	count *atomic.Int64
+}
+
+func (c countedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.count.Add(int64(n))
+	return n, err
 }
 
 // endTowards returns the machine's end of a connection with another node.

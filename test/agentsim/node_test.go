@@ -38,6 +38,8 @@ type node struct {
 	sick    atomic.Bool  // all runs fail on it
 	worker  bool         // it joins without a vote
 
+	bytesRead atomic.Int64 // from the connections that it has opened
+
 	// These are for its invitation.
 	confined    bool
 	tags        []string

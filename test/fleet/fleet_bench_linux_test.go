@@ -1,0 +1,168 @@
+package fleet
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// BenchmarkFleet takes about 15 minutes for each of the numbers of workers in YACRON2_FLEET.
+func BenchmarkFleet(b *testing.B) {
+	for size := range strings.SplitSeq(cmp.Or(os.Getenv("YACRON2_FLEET"), "1000"), ",") {
+		workers, err := strconv.Atoi(size)
+		require.NoError(b, err, "YACRON2_FLEET")
+		b.Run(size, func(b *testing.B) { newFleet(b, workers).measure() })
+	}
+}
+
+const (
+	// warmUp is the time for starting the workers, and for the first run of their frequent jobs.
+	warmUp = 2 * time.Minute
+	// steadyTime covers each job that runs more often than hourly. It ends before the top of the hour.
+	steadyTime = 5 * time.Minute
+	// quietSecond is a time within each minute at which the runs of that minute have been recorded.
+	quietSecond = 45 * time.Second
+)
+
+func (f *fleet) measure() {
+	f.report("join-s", f.timeOf("joining", f.join).Seconds(), 300)
+	f.timeOf("tagging", f.tag)
+	f.top = time.Now().UTC().Add(warmUp + steadyTime).Truncate(time.Minute).Add(time.Minute)
+	f.apply(1)
+	f.report("start-s", f.timeOf("starting", func() {
+		f.startWorkers()
+		f.awaitAgreement(0)
+	}).Seconds(), 0)
+
+	steadyFrom := f.top.Add(quietSecond - time.Minute - steadyTime)
+	testcluster.SleepUntil(steadyFrom)
+	historyBefore := f.historySize()
+	f.measureSteadyCosts(steadyFrom.Add(steadyTime))
+	f.measureTicks("top", func() { testcluster.SleepUntil(f.top.Add(time.Minute + quietSecond)) })
+	f.measureStatus()
+	runs := f.measureAudit(steadyFrom)
+	f.report("history-B/run", float64(f.historySize()-historyBefore)/float64(runs), 0)
+	f.measureIncidents()
+	f.report("peak-rss-MB", float64(f.voters[1].PeakRSS())/1e6, 0)
+	f.report("stop-s", f.timeOf("stopping the leader", f.voters[0].Stop).Seconds(), 0)
+	f.b.ReportMetric(0, "ns/op")
+}
+
+// report adds a figure to the results. A goal of 0 is omitted.
+func (f *fleet) report(unit string, value, goal float64) {
+	fmt.Fprintf(os.Stderr, "%s %s: %.4g\n", time.Now().Format(time.TimeOnly), unit, value)
+	f.b.ReportMetric(value, unit)
+	if goal > 0 {
+		f.b.ReportMetric(goal, "goal:"+unit)
+	}
+}
+
+// timeOf announces a step, and returns how long it takes.
+func (f *fleet) timeOf(name string, step func()) time.Duration {
+	began := time.Now()
+	fmt.Fprintln(os.Stderr, began.Format(time.TimeOnly), name)
+	step()
+	return time.Since(began)
+}
+
+func (f *fleet) measureSteadyCosts(end time.Time) {
+	leader := f.voters[0]
+	cpu, written := leader.CPU(), leader.DiskWrites()
+	took := f.timeOf("steady state", func() { testcluster.SleepUntil(end) })
+
+	f.report("cpu-%", 100*(leader.CPU()-cpu).Seconds()/took.Seconds(), 25)
+	f.report("private-MB", float64(leader.DataRSS())/1e6, 500)
+	f.report("written-GB/day", float64(leader.DiskWrites()-written)/1e9*24/took.Hours(), 0)
+}
+
+// measureStatus uses a voter that does not lead, as the next two functions do.
+func (f *fleet) measureStatus() {
+	voter := f.voters[1]
+	cpu := voter.CPU()
+	status, _, _ := voter.Command("status") // It fails if the machine was too busy to start all jobs in time.
+	f.report("status-cpu-s", (voter.CPU() - cpu).Seconds(), 0.5)
+	f.b.Log(strings.SplitN(status, "\n", 2)[0])
+}
+
+// measureAudit returns the number of runs since a time.
+func (f *fleet) measureAudit(from time.Time) (ran int64) {
+	var text string
+	took := f.timeOf("audit", func() { text, _, _ = f.voters[1].Command("audit", "-format=json", "-from", from.Format(time.RFC3339)) })
+	var audit api.Audit
+	require.NoError(f.b, json.Unmarshal([]byte(text), &audit), "the output of audit")
+	var missed, unaccounted int64
+	for _, job := range audit.Jobs {
+		ran += job.Ran
+		unaccounted += job.Unaccounted
+		for _, count := range job.Missed {
+			missed += count
+		}
+	}
+	f.report("runs", float64(ran), 0)
+	f.report("missed-runs", float64(missed), 0)
+	f.report("unaccounted-runs", float64(unaccounted), 0)
+	f.report("audit-s", took.Seconds(), 0)
+	return ran
+}
+
+// historySize returns the bytes that count toward history.maxSize.
+func (f *fleet) historySize() int64 {
+	node, err := f.voters[1].Client.Node(f.b.Context())
+	require.NoError(f.b, err)
+	return node.Disk.Used
+}
+
+func (f *fleet) measureIncidents() {
+	f.measureTicks("apply", func() {
+		f.apply(2)
+		f.awaitAgreement(0)
+	})
+
+	leader := f.voters[0]
+	f.measureTicks("kill", func() {
+		leader.Kill()
+		testcluster.SleepUntil(time.Now().Add(3 * tickEvery))
+		leader.Start()
+		f.awaitAgreement(0)
+	})
+
+	lost := f.racks[0]
+	f.measureTicks("loss", func() {
+		require.NoError(f.b, lost.process.Freeze()) // As after a power cut, its connections stay open.
+		f.awaitAgreement(len(lost.hosts))
+		kill(lost.process)
+		f.launch(lost, "run")
+		f.awaitAgreement(0)
+	})
+}
+
+// measureTicks reports how the job "tick" fares during an incident, and shortly after it.
+func (f *fleet) measureTicks(incident string, during func()) {
+	const aftermath, grace = 3 * tickEvery, 2 * tickEvery
+	began := time.Now()
+	f.report(incident+"-s", f.timeOf(incident, during).Seconds(), 0)
+	end := time.Now().Add(aftermath)
+	testcluster.SleepUntil(end.Add(grace))
+
+	delays := f.tickDelays()
+	missed, latest := 0, time.Duration(0)
+	for firing := began.Truncate(tickEvery); firing.Before(end); firing = firing.Add(tickEvery) {
+		delay, ran := delays[firing.Unix()]
+		latest = max(latest, delay)
+		if !ran {
+			missed++
+		}
+	}
+	f.report(incident+"-missed", float64(missed), 0)
+	f.report(incident+"-late-s", latest.Seconds(), 0)
+}

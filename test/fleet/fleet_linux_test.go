@@ -1,0 +1,209 @@
+package fleet
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// fleet is three voters and their workers.
+type fleet struct {
+	workload
+	b      *testing.B
+	voters []*testcluster.Node // the first one leads while it runs
+	racks  []*rack
+	dir    string // in memory
+	key    string // signs the jobs
+}
+
+// rack is a fifth of the workers.
+type rack struct {
+	hosts   []string // their directories
+	process *testcluster.Run
+}
+
+const rackCount = 5
+
+// patience is how long the fleet may take to reach a state.
+const patience = 10 * time.Minute
+
+// tagOf returns the tag of the worker with a number.
+func tagOf(worker int) string {
+	return []string{"web", "web", "web", "db", "batch"}[worker/rackCount%5]
+}
+
+func nameOf(worker int) string { return fmt.Sprintf("host%04d", worker) }
+
+// newFleet starts the voters, and prepares the files of the workers.
+func newFleet(b *testing.B, workers int) *fleet {
+	dir, err := os.MkdirTemp("/dev/shm", "yacron2-fleet-")
+	require.NoError(b, err)
+	b.Cleanup(func() { _ = os.RemoveAll(dir) })
+	f := &fleet{b: b, dir: dir, key: testutil.SSHKey(b, "deploy"), workload: workload{ticks: filepath.Join(dir, "ticks")}}
+	f.startVoters()
+
+	for range rackCount {
+		f.racks = append(f.racks, new(rack))
+	}
+	for i := range workers {
+		host := filepath.Join(dir, nameOf(i))
+		f.write(filepath.Join(configDir(host), "agent.yaml"), "dataDir: "+filepath.Join(host, "data")+"\nweb: {listen: []}\n")
+		r := f.racks[i%rackCount]
+		r.hosts = append(r.hosts, host)
+	}
+	return f
+}
+
+func (f *fleet) startVoters() {
+	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	f.b.Cleanup(receiver.Close)
+	c := testcluster.New(f.b, testcluster.Options{Names: []string{"a", "b", "c"}, Joined: true, OmitLogs: true})
+	f.b.Cleanup(c.Kill)
+	f.voters = c.Nodes
+	for _, n := range f.voters {
+		n.WriteFile("jobs.yaml", fmt.Sprintf("onProblem: {fold: true, report: {webhook: {url: {value: %q}}}}\n", receiver.URL))
+	}
+
+	first := f.voters[0]
+	first.Init("-signer", f.key+".pub")
+	first.Start()
+	for _, n := range f.voters[1:] {
+		n.Join(first.Invite(n))
+		n.Start()
+	}
+	testcluster.Eventually(f.b, "all voters have a vote", testcluster.Vote(f.voters...))
+}
+
+func (f *fleet) write(path, text string) {
+	require.NoError(f.b, os.MkdirAll(filepath.Dir(path), 0o700))
+	require.NoError(f.b, os.WriteFile(path, []byte(text), 0o600))
+}
+
+func (f *fleet) size() (workers int) {
+	for _, r := range f.racks {
+		workers += len(r.hosts)
+	}
+	return workers
+}
+
+// launch starts the process of a rack for one of the rackTasks.
+func (f *fleet) launch(r *rack, task string, env ...string) {
+	self, err := os.Executable()
+	require.NoError(f.b, err)
+	cmd := exec.Command("nice", append([]string{self}, r.hosts...)...)
+	cmd.Env = append(cmd.Environ(), append(env, rackVariable+"="+task)...)
+	cmd.SysProcAttr = testcluster.ProcessAttributes()
+	process, err := testcluster.Launch(cmd, f.rackLog(), nil)
+	require.NoError(f.b, err)
+	r.process = process
+	f.b.Cleanup(func() { kill(process) })
+}
+
+func (f *fleet) rackLog() string { return filepath.Join(f.dir, "racks.log") }
+
+func kill(process *testcluster.Run) {
+	_ = process.Cmd.Process.Kill() // It may have exited.
+	<-process.Exited
+}
+
+// join admits all workers with one token. No join may fail.
+func (f *fleet) join() {
+	token := f.voters[0].MustCommand("cluster", "invite", "-confined", "-reusable", "-tags", "web", "-max", strconv.Itoa(f.size()), "host*")
+	for _, r := range f.racks {
+		f.launch(r, "join", tokenVariable+"="+strings.TrimSpace(token))
+	}
+	for _, r := range f.racks {
+		<-r.process.Exited
+	}
+	f.checkRacks()
+}
+
+// checkRacks fails the benchmark if a rack has reported an error.
+func (f *fleet) checkRacks() {
+	failures, err := os.ReadFile(f.rackLog())
+	require.NoError(f.b, err)
+	require.Empty(f.b, fmt.Sprintf("%.2000s", failures), "errors of the racks")
+}
+
+// tag gives the workers their tags.
+func (f *fleet) tag() {
+	for i := range f.size() {
+		if tag := tagOf(i); tag != "web" {
+			f.voters[0].MustCommand("cluster", "tag", nameOf(i), tag)
+		}
+	}
+}
+
+// startWorkers gives the workers their own jobs, and starts them.
+func (f *fleet) startWorkers() {
+	jobs := testcluster.Jobs(f.ownJobs()...)
+	for _, r := range f.racks {
+		for _, host := range r.hosts {
+			f.write(filepath.Join(configDir(host), "own.yaml"), jobs)
+		}
+		f.launch(r, "run")
+	}
+}
+
+func (f *fleet) apply(version int) {
+	dir := filepath.Join(f.dir, "jobs")
+	f.write(filepath.Join(dir, "jobs.yaml"), testcluster.Jobs(f.sharedJobs(version)...))
+	f.voters[0].MustCommand("apply", "-key", f.key, "-auto-approve", dir)
+}
+
+// awaitAgreement waits until each voter agrees with all other nodes, except for a number of absent ones.
+func (f *fleet) awaitAgreement(absent int) {
+	want := len(f.voters) + f.size() - 1 - absent
+	agrees := func(n *testcluster.Node) error {
+		f.checkRacks()
+		view, err := n.Cluster()
+		if err != nil {
+			return err
+		}
+		agreed := 0
+		for _, p := range view.Peers {
+			if p.Status == api.PeerAgreed {
+				agreed++
+			}
+		}
+		return testcluster.Expect("the number of peers that agree with "+n.NodeName, agreed, want)
+	}
+	for _, n := range f.voters {
+		if n.Running() {
+			testutil.Within(patience, testutil.Every(time.Second)).Eventually(f.b, "agreement", func() error { return agrees(n) })
+		}
+	}
+}
+
+// tickDelays returns how late the job "tick" has started for each of its firings.
+func (f *fleet) tickDelays() map[int64]time.Duration {
+	text, err := os.ReadFile(f.ticks)
+	require.NoError(f.b, err)
+	delays := make(map[int64]time.Duration) // by Unix time
+	for line := range strings.Lines(string(text)) {
+		var (
+			firingText string
+			started    int64
+		)
+		_, err := fmt.Sscan(line, &firingText, &started)
+		require.NoError(f.b, err, "the line %q", line)
+		firing, err := time.Parse(time.RFC3339, firingText)
+		require.NoError(f.b, err)
+		require.NotContains(f.b, delays, firing.Unix(), "a firing must not run twice")
+		delays[firing.Unix()] = time.UnixMilli(started).Sub(firing)
+	}
+	return delays
+}

@@ -1,0 +1,81 @@
+package fleet
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// workload has the jobs of a company's hosts. It moves the top of the hour, at which most jobs are due, to a time that
+// suits the benchmark.
+type workload struct {
+	top   time.Time // a whole minute, in UTC
+	ticks string    // the file in which the job "tick" notes its firings
+}
+
+const tickEvery = 5 * time.Second
+
+func (w workload) everyFiveMinutes() string { return fmt.Sprintf("%d-59/5 * * * *", w.top.Minute()%5) }
+
+func (w workload) hourly(minutesLater int) string {
+	return fmt.Sprintf("%d * * * *", (w.top.Minute()+minutesLater)%60)
+}
+
+func (w workload) daily(hoursLater int) string {
+	return fmt.Sprintf("%d %d * * *", w.top.Minute(), (w.top.Hour()+hoursLater)%24)
+}
+
+func job(name, schedule, policy, more string) testcluster.Job {
+	return testcluster.Job{Name: name, Schedule: schedule, Policy: policy, Command: "echo done", More: more}
+}
+
+// ownJobs returns the 20 Local jobs of each worker, which make 3,900 runs a day.
+func (w workload) ownJobs() (jobs []testcluster.Job) {
+	add := func(name, schedule string) { jobs = append(jobs, job(name, schedule, "Local", "")) }
+	for _, name := range []string{"check-disk", "ship-logs"} {
+		add(name, "* * * * *")
+	}
+	for _, name := range []string{"sysstat", "puppet", "queue-sweep"} {
+		add(name, w.everyFiveMinutes())
+	}
+	for i, later := range []int{0, 0, 0, 0, 17, 39} {
+		add(fmt.Sprint("hourly-", i), w.hourly(later))
+	}
+	for i, later := range []int{0, 0, 0, 2, 3, 4, 6, 6, 12} {
+		add(fmt.Sprint("daily-", i), w.daily(later))
+	}
+	return jobs
+}
+
+// sharedJobs returns the 30 applied jobs. One of them differs from one version to the next.
+func (w workload) sharedJobs(version int) []testcluster.Job {
+	const (
+		leader, everyNode = "Leader", "EveryNode"
+		web, db, batch    = "nodes: [web]\n", "nodes: [db]\n", "nodes: [batch]\n"
+		allTags           = "nodes: [web, db, batch]\n"
+	)
+	jobs := []testcluster.Job{
+		{Name: "tick", Schedule: "*/5 * * * * * *", Command: `echo "$YACRON2_FIRING $(date +%s%3N)" >>` + w.ticks},
+		job("web-tick", "30 * * * * * *", leader, web),
+		job("sitemap", w.hourly(0), leader, web),
+		job("vacuum", w.hourly(0), leader, db),
+		job("reindex", w.daily(0), leader, batch),
+		job("inventory", w.hourly(0), everyNode, fmt.Sprint(allTags, "executionTimeout: ", 600+version)),
+		job("rotate-logs", w.daily(0), everyNode, ""),
+		job("purge-sessions", w.everyFiveMinutes(), everyNode, web+"splay: 4m"),
+		job("cert-check", w.daily(0), everyNode, web),
+		job("db-backup", w.hourly(0), everyNode, db),
+		job("scratch-clean", w.hourly(0), everyNode, batch),
+		job("updates", w.daily(3), everyNode, "splay: 30m"),
+		job("restart-app", "manual", everyNode, allTags),
+	}
+	for i := range 17 {
+		schedule := w.hourly(i / 9 * i)
+		if i < 3 {
+			schedule = w.everyFiveMinutes()
+		}
+		jobs = append(jobs, job(fmt.Sprint("report-", i), schedule, leader, ""))
+	}
+	return jobs
+}

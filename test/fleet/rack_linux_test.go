@@ -1,0 +1,123 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/command"
+	"github.com/yacron2/yacron2/gossip/states"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// rackTasks are the things that a rack does. Their argument has one directory for each host, named like the host.
+var rackTasks = map[string]func(hosts []string) error{"join": joinAll, "run": runAll}
+
+// tokenVariable passes the token to joinAll.
+const tokenVariable = "YACRON2_RACK_TOKEN"
+
+func configDir(host string) string { return filepath.Join(host, "config") }
+
+// bootGap is the time from one host of a rack to the next. Real hosts read their configuration with their own processors.
+const bootGap = 100 * time.Millisecond
+
+// boot calls do for each host in its own goroutine, and waits for all of them.
+func boot(hosts []string, do func(host string) error) error {
+	errs := make([]error, len(hosts))
+	lists.Parallel(hosts, func(i int, host string) {
+		<-time.After(time.Duration(i) * bootGap)
+		if err := do(host); err != nil {
+			errs[i] = fmt.Errorf("%s: %w", filepath.Base(host), err)
+		}
+	})
+	return errors.Join(errs...)
+}
+
+// joinAll runs "cluster join" once for each host.
+func joinAll(hosts []string) error {
+	return boot(hosts, func(host string) error {
+		var output strings.Builder
+		env := command.ProcessEnv()
+		env.Stdout, env.Stderr = &output, &output
+		args := []string{"cluster", "join", "-config-dir", configDir(host), "-name", filepath.Base(host), os.Getenv(tokenVariable)}
+		if command.Run(args, env) != 0 {
+			return errors.New(output.String())
+		}
+		return nil
+	})
+}
+
+// runAll runs the agents of the hosts until the process is killed.
+func runAll(hosts []string) error {
+	if err := boot(hosts, startAgent); err != nil {
+		return err
+	}
+	select {}
+}
+
+func startAgent(host string) error {
+	log, err := os.OpenFile(filepath.Join(host, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	a, err := agent.New(agent.Options{ConfigDirs: []string{configDir(host)}, LogLevel: "warn", Stdout: log, Stderr: log, Machine: machine{}})
+	if err != nil {
+		return err
+	}
+	return a.Start(context.Background())
+}
+
+// machine is an agent.Machine with the real clock, network and disk. Its jobs succeed after runTime.
+type machine struct{}
+
+func (machine) Start(run.Spec) scheduler.Process {
+	p := &process{result: run.Result{PID: 1, StartedAt: time.Now()}, done: make(chan struct{})}
+	time.AfterFunc(runTime, func() {
+		p.result.FinishedAt = time.Now()
+		close(p.done)
+	})
+	return p
+}
+
+func (machine) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
+func (machine) Bind(string) (net.Listener, error)            { return nil, errors.ErrUnsupported }
+func (machine) Now() time.Time                               { return time.Now() }
+func (machine) BootID() string                               { return "rack" }
+func (machine) Obstacle(run.Spec) string                     { return "" }
+func (machine) Host() config.Host                            { return config.System{} }
+func (machine) AwaitDisk()                                   {}
+func (machine) WrapStates(log states.Log) states.Log         { return log }
+func (machine) WrapWAL(file history.WALFile) history.WALFile { return file }
+func (machine) Connect(*lease.Config)                        {}
+func (machine) Serve(http.Handler)                           {}
+
+// runTime is how long a job takes. The worker then sends the start and the end of a run in separate messages.
+const runTime = 200 * time.Millisecond
+
+type process struct {
+	result run.Result
+	done   chan struct{}
+}
+
+func (p *process) PID() int              { return 1 }
+func (p *process) GivenPID() int         { return 1 }
+func (p *process) Done() <-chan struct{} { return p.done }
+func (p *process) Result() run.Result    { return p.result }
+func (p *process) Cancel()               {}
+func (p *process) Kill()                 {}
+func (p *process) Log() *run.Log         { return nil }
