@@ -83,7 +83,7 @@ func (s *Pauses) movePausesOfMachine() {
 		p.Job, p.Everywhere = name, false
 		s.own[name] = p
 		s.writer.put(key{bucketPauses, name}, p)
-		s.touch(name)
+		s.touch(AllNodes, name)
 	}
 }
 

@@ -42,7 +42,7 @@ func (a *agent) pullRecords(from *node) {
 				own.end = cmp.Or(own.end, a.time)
 			}
 			if own.end != before.end && p.record.SeenToEnd {
-				a.loop.RecordArrived(a.keyOf(a.chainOf[job]))
+				a.loop.RecordArrived(a.keyOf(a.chainOf[job]), a.clock())
 			}
 			if *own != before && (a.jobs[job].preferLeader || a.jobs[job].IsSource) {
 				a.touchStatesOf(job)
