@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"github.com/yacron2/yacron2/agent/health"
@@ -34,6 +35,7 @@ covers other nodes only with -cluster or -node.`)
 			} else {
 				printJobs(c.Env, jobs)
 			}
+			printRemovedRuns(c.Env, removedRuns(ctx, c.client, q), math.MaxInt)
 		})
 	}
 }

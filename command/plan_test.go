@@ -32,14 +32,22 @@ func jobsDir(t *testing.T, text string) string {
 // returns the environment for commands with the token operate.
 func runningAgent(t *testing.T, text string) map[string]string {
 	t.Helper()
-	a, err := agent.New(agent.Options{NodeName: "a", Stdout: io.Discard, Stderr: io.Discard, ConfigDirs: []string{jobsDir(t, text+`
+	return agentIn(t, jobsDir(t, text+apiWithTokens))
+}
+
+const apiWithTokens = `
 web:
   listen: ["http://127.0.0.1:0"]
   tokens:
     - {name: read, scope: read, value: read}
     - {name: operate, scope: operate, value: operate}
     - {name: admin, scope: admin, value: admin}
-`)}})
+`
+
+// agentIn is runningAgent for a directory whose files include apiWithTokens.
+func agentIn(t *testing.T, configDir string) map[string]string {
+	t.Helper()
+	a, err := agent.New(agent.Options{NodeName: "a", Stdout: io.Discard, Stderr: io.Discard, ConfigDirs: []string{configDir}})
 	if err != nil {
 		t.Fatal(err)
 	}

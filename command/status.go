@@ -86,6 +86,8 @@ type overall struct {
 	Approvals   []jobNote `json:"approvals,omitempty"`
 	Waiting     []jobNote `json:"waiting,omitempty"` // jobs that poll
 
+	RemovedRuns []api.RemovedRun `json:"removed_runs,omitempty"` // in progress; Running does not count them
+
 	Node    *api.Node    `json:"node,omitempty"` // absent for an agent before 0.3
 	Cluster *api.Cluster `json:"cluster,omitempty"`
 
@@ -139,6 +141,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		return nil, err
 	}
 	s.addJobs(jobs, e.Now())
+	s.RemovedRuns = removedRuns(ctx, client, api.JobQuery{})
 	if members := len(cluster.Peers) + 1; members > foldFrom && s.Node != nil && s.Node.Unfolded {
 		s.Notes = append(s.Notes, "a job that fails on many hosts sends one alert for each host; to get a single alert, set `fold: true` in onProblem")
 	}
@@ -311,6 +314,7 @@ func (c *command) printStatus(s *overall) {
 	c.printf("%s\n\n", s.headline())
 	pairs(c.Stdout, s.summaryRows(c.client.Address(), c.Now()))
 	c.printSection([]string{"STATE", "JOB", "DETAIL"}, s.jobRows())
+	printRemovedRuns(c.Env, s.RemovedRuns, listedNotes)
 	advise(c.Env, s.fold(s.Troubles))
 	printList(c.Env, "Silenced problems", s.fold(s.SilencedTroubles))
 	c.printSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, each(s.Silences, silenceRow))

@@ -28,6 +28,23 @@ func TestReloadError(t *testing.T) {
 	p.Gone(row("job"))
 }
 
+func TestRunOfARemovedJobCanBeStopped(t *testing.T) {
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "old", Schedule: never, Command: newGate(t).wait()})
+	command(t, n, "job", "run", "old")
+	p := open(t, n, browser.Options{})
+	p.See(row("old"))
+
+	n.WriteJobs(testcluster.Job{Name: "new", Schedule: never, Command: "true"})
+	n.Reload()
+	p.SeeText(banner("removed"), "1 run of a removed job", "old on")
+	examineEverywhere(t, p, "removed-run")
+
+	p.Click(banner("removed") + " button")
+	p.Click(browser.TestID("stop-dialog") + " button[type=submit]")
+	p.Gone(banner("removed"))
+}
+
 // A hidden page shows no false alarm in its title, and updates as soon as it is visible.
 func TestBackground(t *testing.T) {
 	t.Parallel()

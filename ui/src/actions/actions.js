@@ -1,6 +1,6 @@
 // Actions on jobs and on the agent. Each reports its result in a toast.
 
-/** @import {DecisionRequest, Job, Silence, SilenceRequest, SilenceResult, Start} from '../api/types.js' */
+/** @import {DecisionRequest, Job, RemovedRun, Silence, SilenceRequest, SilenceResult, Start} from '../api/types.js' */
 import { failedRun, wereSet } from './earlier-values.js';
 import { startAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
@@ -170,6 +170,15 @@ export async function askCancel(name, shown) {
     : `This drops its pending ${job.polls ? 'poll' : 'retry'}.`;
   if (await confirmed(`Stop ${name}?`, 'stop-dialog', [h('p', {}, isolated(effect))], 'Stop')) {
     await cancel(name, node);
+  }
+}
+
+/** Asks whether to stop the runs of a removed job on one node. @param {RemovedRun} removed */
+export async function askCancelRemoved({ job, node }) {
+  if (
+    await confirmed(`Stop ${job}?`, 'stop-dialog', [h('p', {}, isolated(`This ends its runs on ${node}.`))], 'Stop')
+  ) {
+    await actOnJob(job, 'stopped', () => api.cancelOn(job, node));
   }
 }
 

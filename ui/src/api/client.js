@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, Problem, RemovedRun, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
 import { allQualified, nameOn, qualified, split } from './qualified-names.js';
 
 const tokenKey = 'yacron2.token';
@@ -346,6 +346,8 @@ const pausePath = ({ job: name, match = '' }, action) =>
 
 /** @returns {Promise<Silence[]>} */
 export const silences = () => get('silences');
+/** @returns {Promise<RemovedRun[]>} */
+export const removedRuns = () => get('removed-runs');
 /** @param {SilenceRequest} body @returns {Promise<SilenceResult>} */
 export const silence = async (body) => readBody((await post('silence', body)).json());
 /** @param {Silence} ended @returns {Promise<SilenceResult>} */

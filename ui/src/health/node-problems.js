@@ -39,7 +39,8 @@ export function hasBanner({ code, node }, cluster) {
 }
 
 /** Whether a problem stops no job, so that "yacron2 status" only notes it. @param {{code: string}} problem */
-export const isWarning = ({ code }) => code === 'fails-on-host' || code === 'unstable-network';
+export const isWarning = ({ code }) =>
+  ['fails-on-host', 'unstable-network', 'dates-end', 'token-expires'].includes(code);
 
 /** @param {string[]} [jobs] */
 export const heldUp = (jobs) => (jobs ? ` This blocks ${listed(jobs)}.` : '');

@@ -275,6 +275,27 @@ function standbyAlerts() {
     : [];
 }
 
+/** Runs that continue although their jobs were renamed or removed. @returns {Alert[]} */
+function removedRunAlerts() {
+  const runs = store.removedRuns;
+  const [first] = runs;
+  return first
+    ? [
+        {
+          id: 'removed-banner',
+          kind: 'warning',
+          title: `${format.count(runs.length, 'run of a removed job is', 'runs of removed jobs are')} in progress.`,
+          text: format.listed(runs.map(({ job, node }) => `${job} on ${node}`)),
+          acts: store.may('operate')
+            ? runs
+                .slice(0, maxProblems)
+                .map((run) => [`Stop ${run.job} on ${run.node}`, () => void actions.askCancelRemoved(run)])
+            : [],
+        },
+      ]
+    : [];
+}
+
 /** All alerts, the most urgent first. */
 function currentAlerts() {
   /** @type {Record<Alert['kind'], number>} */
@@ -284,6 +305,7 @@ function currentAlerts() {
     ...agentAlerts(),
     ...hostAlerts(),
     ...problemAlerts(),
+    ...removedRunAlerts(),
     ...standbyAlerts(),
   ].sort((a, b) => weight[a.kind] - weight[b.kind]);
   // Without a connection, all other alerts may be out of date.

@@ -1,6 +1,6 @@
 // Fetches and caches the state that views share. Views subscribe to its changes.
 
-/** @import {Access, AgentEvent, Cluster, ConfigStatus, GroupedJobs, Job, JobGroup, Machine, OpenProblem, Silence} from '../api/types.js' */
+/** @import {Access, AgentEvent, Cluster, ConfigStatus, GroupedJobs, Job, JobGroup, Machine, OpenProblem, RemovedRun, Silence} from '../api/types.js' */
 /** @import {Health} from '../health/job-health.js' */
 import * as api from '../api/client.js';
 import { activeRuns, anyPause, condition, failing, healthOf, runsNowhere } from '../health/job-health.js';
@@ -89,6 +89,8 @@ class Store {
   problems = [];
   /** @type {Silence[]} */
   silences = [];
+  /** The runs in progress whose jobs no longer exist. @type {RemovedRun[]} */
+  removedRuns = [];
   /** Whether the last request for the problems succeeded; undefined until the first one has ended. @type {boolean|undefined} */
   problemsKnown;
   /** @type {AgentEvent[]} oldest first */
@@ -125,6 +127,7 @@ class Store {
     machine: new Latest(),
     problems: new Latest(),
     silences: new Latest(),
+    removedRuns: new Latest(),
   };
   /** Sequence number of the last request for one or all jobs. */
   #asked = 0;
@@ -403,6 +406,7 @@ class Store {
         clusterDue ? this.#ask('cluster') : undefined,
         this.#askProblems(),
         this.#askSilences(),
+        this.removedRuns.length > 0 ? this.#askRemovedRuns() : undefined,
         this.#tryRequest(async () => this.#setReady(await api.notReady())),
         jobsDue ? this.#fetchJobs() : undefined,
         jobsDue ? this.#ask('machine') : undefined,
@@ -459,6 +463,13 @@ class Store {
       }
     };
     await this.#tryRequest(() => this.#latest.silences.run(api.silences, take));
+  }
+
+  async #askRemovedRuns() {
+    const take = (/** @type {RemovedRun[]} */ runs) => {
+      this.removedRuns = runs; // The banners are drawn every second.
+    };
+    await this.#tryRequest(() => this.#latest.removedRuns.run(api.removedRuns, take));
   }
 
   /** Streams events and reconnects with backoff, until #unfollow. */
@@ -597,6 +608,7 @@ class Store {
     const asked = ++this.#asked;
     const wanted = new URLSearchParams([...this.#wanted.values()].flat());
     await this.#tryRequest(async () => this.#setJobs(await api.jobs(wanted), asked));
+    void this.#askRemovedRuns();
     setTimeout(
       () => {
         this.#fullBusy = false;

@@ -1,0 +1,30 @@
+package command
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestRunOfARenamedJobStaysVisible(t *testing.T) {
+	t.Parallel()
+	const before = "jobs: [{name: old, schedule: manual, command: sleep 600}, {name: idle, schedule: manual, command: exit 0}]"
+	const after = "jobs: [{name: new, schedule: manual, command: sleep 600}]"
+	dir := jobsDir(t, before+apiWithTokens)
+	w := workshop{t, dir, agentIn(t, dir)}
+	w.run("job run old").requireCode(t, exitOK)
+
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(after+apiWithTokens), 0o600))
+	w.run("plan "+dir).expect(t, exitOK, []string{"- old", "- idle"}, []string{"these jobs are running: old\n"})
+
+	w.run("reload").requireCode(t, exitOK)
+	w.run("status").expect(t, exitOK, []string{"All is well.", "REMOVED JOB", "still running on"}, nil)
+	assert.NotContains(t, w.run("job list -match new").out, "REMOVED JOB", "the list of a different job")
+	advice := w.await("job list", `old +still running on .* yacron2 (.*)`)[1]
+
+	w.run(advice).requireCode(t, exitOK)
+	assert.NotContains(t, w.run("status").out, "REMOVED JOB", "the status after the run has ended")
+}
