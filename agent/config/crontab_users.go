@@ -78,11 +78,11 @@ func (r *crontabReader) detectUsers() {
 // adviseAmbiguousWord reports an entry whose first word is run as a program, although an account has the same name. It
 // warns if the next word can only be the beginning of a command.
 func (r *crontabReader) adviseAmbiguousWord(e *crontabEntry) {
-	if e.user != nil || e.first != maybeProgram {
+	word, rest := cutWord(e.command)
+	if e.user != nil || e.first != maybeProgram || !r.mayBeProgram(e, word) {
 		return
 	}
 	const hint = "for the account, write the job in a YAML or HCL file with the key user; for the program, write its absolute path"
-	word, rest := cutWord(e.command)
 	message := quote(word) + " is both an account and a program: it is run as the program, under the agent's account"
 	next, _ := cutWord(rest)
 	commandFollows := next == "cd" || next == "[" || next == "[["
@@ -105,7 +105,7 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 		shell != nil && shell.text != "" && !isPOSIXShell(shell.text) || e.settings.get("BASH_ENV") != nil || e.settings.get("ENV") != nil {
 		return aProgram
 	}
-	if r.isProgram(e, word) || wrapperProgram().MatchString(word) {
+	if r.mayBeProgram(e, word) {
 		return maybeProgram
 	}
 	if knownUser().MatchString(word) {
@@ -124,6 +124,11 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 
 // programPath matches absolute paths that are typical of programs.
 var programPath = lazyregexp.New(`^/(?:.*/)?(?:s?bin|libexec)/[^/]+$|^/.*\.(?:sh|pl|py|php|rb)$`)
+
+// mayBeProgram is like isProgram, but also accepts common programs that this machine lacks.
+func (r *crontabReader) mayBeProgram(e *crontabEntry, word string) bool {
+	return r.isProgram(e, word) || wrapperProgram().MatchString(word)
+}
 
 // isProgram reports whether a word names a program in the PATH of an entry or of the agent.
 func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {
@@ -165,7 +170,7 @@ func (r *crontabReader) isLogin(word string) bool {
 
 // isLocalLogin is isLogin for the accounts in /etc/passwd.
 func (r *crontabReader) isLocalLogin(word string) bool {
-	as, _ := r.host.LookupUser(word, LocalFilesOnly)
+	as, _ := r.host.localUsers.get(word, func(word string) (Account, error) { return r.host.LookupUser(word, LocalFilesOnly) })
 	return as.Login == word
 }
 

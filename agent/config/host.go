@@ -54,6 +54,7 @@ type hostCache struct {
 	zones      memo[string, *time.Location]
 	knownZones memo[string, bool]
 	zoneHints  memo[string, string]
+	localUsers memo[string, Account] // from the local files only
 
 	lookups
 	last       lookups // of the previous load
