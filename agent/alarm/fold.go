@@ -45,7 +45,10 @@ type folds map[recordID]*fold
 // loadFolds reads the folded alerts from the records. mu is held.
 func (w *Watcher) loadFolds() folds {
 	all := make(folds)
-	isFolded := func(r *history.Alarm) bool { return r.Fold != history.AlarmFold{} && isProblem(r) }
+	isFolded := func(r *history.Alarm) bool {
+		id, ok := recordIDOf(r)
+		return ok && (isMember(r) || id.isFold()) // The key counts, because a node of 0.8.0 relays records without Fold.
+	}
 	for _, r := range w.cfg.Store.Alarms.Select(isFolded) {
 		id, _ := recordIDOf(&r)
 		id.key = cmp.Or(r.Fold.Into, id.key)
@@ -115,7 +118,7 @@ func (w *Watcher) foldsChange(c problemChange) bool {
 	return w.settings.Problems.Fold && c.problem.FoldKey() != ""
 }
 
-// recordMember stores a change of a member. A member whose silence has ended is added again. mu is held.
+// recordMember stores a change of a member. A member whose silence has ended is news again. mu is held.
 func (w *Watcher) recordMember(all folds, c problemChange, now time.Time) {
 	r, ok := w.changedRecord(c, now)
 	if !ok {
@@ -138,7 +141,6 @@ func (w *Watcher) recordMember(all folds, c problemChange, now time.Time) {
 		f.resolved = append(f.resolved, r)
 		f.ending = c.ending
 	} else {
-		r.Since = w.cfg.Clock.Now().UTC()
 		r.Fold = history.AlarmFold{Into: id.key, Messages: f.messages()}
 		f.open = append(f.open, r)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 func newFoldWorld(t *testing.T, s ProblemSettings) *problemWorld {
@@ -107,6 +108,17 @@ func TestFoldingHidesNothing(t *testing.T) {
 		w.expect(time.Minute, "a -x")
 		assert.Equal(t, first, w.newest().Key, "key of the recovery")
 	})
+	t.Run("a host that fails just after the silence of an old failure has ended", func(t *testing.T) {
+		w := newFoldWorld(t, ProblemSettings{})
+		w.failOn("x", "h1")
+		w.expect(30*time.Second, "a +x")
+		w.silenceHosts("h1")
+		w.expect(2 * time.Hour)
+		w.silenceHosts()
+		w.expect(30*time.Second, "a *x")
+		w.failOn("x", "h2")
+		w.expect(30*time.Second, "a +x")
+	})
 	t.Run("a host that recovers before the update", func(t *testing.T) {
 		w := newFoldWorld(t, ProblemSettings{})
 		w.failOn("x", "h1")
@@ -172,6 +184,21 @@ func TestFoldedAlertSurvivesItsSender(t *testing.T) {
 	assert.Equal(t, key, w.newest().Key, "key of the update")
 	w.recoverOn("h1", "h2")
 	w.expect(time.Minute, "b -x")
+}
+
+func TestFoldedAlertEndsAfterAnOlderNodeHasRelayedIt(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.failOn("x", "h1", "h2")
+	w.expect(30*time.Second, "a +x")
+	alarms := w.nodes[0].watcher.cfg.Store.Alarms
+	for _, r := range alarms.Select(isOpenProblem) {
+		r.Fold = history.AlarmFold{}
+		alarms.Set(r)
+	}
+
+	w.recoverOn("h1", "h2")
+	w.expect(time.Minute, "a -x", "a -x -x")
+	assert.Empty(t, alarms.Select(isOpenProblem), "open records")
 }
 
 func TestChangingTheOptionLeavesNoAlertOpen(t *testing.T) {
