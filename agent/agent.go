@@ -189,7 +189,7 @@ func (a *Agent) Start(ctx context.Context) error {
 // jobsForSweeper counts a shared job as removed only if the nodes that control the cluster lack it too.
 func (a *Agent) jobsForSweeper() history.JobNames {
 	cfg, view := a.config.Load(), a.coordination.View()
-	agreed := cfg.Cluster == nil || view != nil && view.Quorate() && !view.Outvoted()
+	agreed := cfg.Cluster == nil || view.HasJobsOfCluster()
 	return history.JobNames{Configured: jobNames(cfg), Complete: !cfg.Incomplete, Agreed: agreed}
 }
 

@@ -26,6 +26,19 @@ func (v *View) Outvoted() bool {
 	})
 }
 
+// HasJobsOfCluster reports whether this node is known to have the same shared jobs as the majority, or as the holder of
+// the lease. v may be nil.
+func (v *View) HasJobsOfCluster() bool {
+	if v == nil {
+		return false
+	}
+	if l := v.Lease(); l != nil {
+		knowsLeader := l.Own || len(l.Candidates) > 0
+		return l.Fresh && knowsLeader && !slices.Contains(l.Differing, v.NodeName())
+	}
+	return v.Quorate()
+}
+
 // Predates reports whether the view is still based on the jobs that this node had before it loaded the given
 // job set. After a reload, this is true until a majority has agreed on the new jobs or every voter has been
 // contacted. A lease does not depend on jobs. v may be nil.

@@ -1,6 +1,10 @@
 package election
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
 
 // After cluster init, peers declare no size.
 func TestOutvotedByAMajorityWithOtherJobs(t *testing.T) {
@@ -14,5 +18,21 @@ func TestOutvotedByAMajorityWithOtherJobs(t *testing.T) {
 				t.Errorf("size %d, b agrees with %v: outvoted is %t", declared, agreeing, !want)
 			}
 		}
+	}
+}
+
+func TestFollowerOfALeaseKnowsThatItHasTheJobsOfTheCluster(t *testing.T) {
+	leader := []Candidate{{NodeName: "b"}}
+	for name, c := range map[string]struct {
+		lease Lease
+		want  bool
+	}{
+		"holder":            {Lease{Fresh: true, Own: true, Holder: "a"}, true},
+		"same jobs":         {Lease{Fresh: true, Holder: "b", Candidates: leader}, true},
+		"different jobs":    {Lease{Fresh: true, Holder: "b", Candidates: leader, Differing: []string{"a"}}, false},
+		"unknown leader":    {Lease{Fresh: true, Holder: "b"}, false},
+		"unreachable store": {Lease{Holder: "b", Candidates: leader}, false},
+	} {
+		assert.Equal(t, c.want, NewView(State{NodeName: "a", Lease: &c.lease}).HasJobsOfCluster(), name)
 	}
 }

@@ -79,7 +79,7 @@ func (v Verdict) repeatsResult(c *condition) bool {
 
 // unknown returns an unknown check for the job's problems of one kind on a node.
 func (s subject) unknown(kind, node string, rest ...string) Check {
-	return UnknownCheck(append([]string{kind, s.Name, s.scope(node)}, rest...)...)
+	return UnknownCheck(append([]string{kind, s.nameInKeys(), s.scope(node)}, rest...)...)
 }
 
 // inhibitedBy returns the checks whose place a condition has taken.

@@ -21,14 +21,24 @@ const (
 	JobRemoved Outlived = "removed" // no job has
 )
 
-// maxOrphans bounds recordSet.orphans.
-const maxOrphans = 1000
+// The limits of recordSet.orphans. The second one keeps a confined worker from displacing the failures of other hosts.
+const maxOrphans, maxOrphansPerNode = 1000, 100
 
 // noteOrphan remembers a failure that no job's health will show.
 func (b *recordSet) noteOrphan(r *Run) {
-	if r.Outlived == JobRemoved && (r.Outcome == Failure || r.Outcome == Lost) {
-		b.orphans = tail(append(b.orphans, r), maxOrphans)
+	if r.Outlived != JobRemoved || r.Outcome != Failure && r.Outcome != Lost {
+		return
 	}
+	var ofNode []int
+	for i, other := range b.orphans {
+		if other.Node == r.Node {
+			ofNode = append(ofNode, i)
+		}
+	}
+	if len(ofNode) >= maxOrphansPerNode {
+		b.orphans = slices.Delete(b.orphans, ofNode[0], ofNode[0]+1)
+	}
+	b.orphans = tail(append(b.orphans, r), maxOrphans)
 }
 
 // FailuresOfRemovedJobs returns the runs on any node that have failed since the given time, and whose jobs were removed

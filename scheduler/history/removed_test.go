@@ -1,6 +1,7 @@
 package history
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -29,4 +30,16 @@ func TestRecordsOfARemovedJobAreForgotten(t *testing.T) {
 		_, isKept := h.LastRun("j")
 		assert.Equal(t, c.forgotten, !isKept, "%s: whether the run is forgotten", name)
 	}
+}
+
+func TestOneNodeCannotDisplaceTheFailuresOfOthers(t *testing.T) {
+	h := NewMemory()
+	fail := func(id, node string) {
+		must(t, h.AddRun(Run{ID: id, Job: "j", Node: node, Outcome: Failure, Outlived: JobRemoved, StartedAt: minute(1), FinishedAt: minute(2)}))
+	}
+	fail("first", "quiet")
+	for i := range maxOrphans {
+		fail(strconv.Itoa(i), "noisy")
+	}
+	assert.Equal(t, "quiet", h.FailuresOfRemovedJobs(minute(0))[0].Node, "node of the oldest failure")
 }
