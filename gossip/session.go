@@ -29,11 +29,12 @@ const (
 
 // The limits of one session.
 const (
-	packetQueue    = 256                     // packets waiting to be sent
-	maxPacket      = 2048                    // bytes; memberlist fills 1400
-	maxStreams     = 24                      // streams that the peer has open at a time
-	maxStreamBytes = maxStateBytes + 256<<10 // read from one stream
-	kindTimeout    = 5 * time.Second
+	packetQueue            = 256                       // packets waiting to be sent
+	maxPacket              = 2048                      // bytes; memberlist fills 1400
+	maxStreams             = 24                        // streams that the peer has open at a time
+	maxStreamBytes         = maxStateBytes + 256<<10   // read from one stream
+	maxConfinedStreamBytes = smallStateBytes + 256<<10 // the same, if the peer is a confined worker
+	kindTimeout            = 5 * time.Second
 )
 
 // minCloseTimeout is the least time that a peer gets to read a stream after this node has closed it.
@@ -313,7 +314,11 @@ type muxStream struct {
 // newStream returns a stream that the end of the session interrupts. Its first Close calls release.
 func (s *session) newStream(st *yamux.Stream, release func()) *muxStream {
 	s.streams.Store(st, nil)
-	return &muxStream{Stream: st, session: s, budget: maxStreamBytes, release: sync.OnceFunc(func() {
+	budget := int64(maxStreamBytes)
+	if s.checkpoint != nil {
+		budget = maxConfinedStreamBytes
+	}
+	return &muxStream{Stream: st, session: s, budget: budget, release: sync.OnceFunc(func() {
 		s.streams.Delete(st)
 		release()
 	})}

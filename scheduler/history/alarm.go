@@ -93,7 +93,7 @@ type storedAlarm struct {
 	own     *Alarm // this node's open problem, if open problems of other nodes have replaced it
 }
 
-// endedPerNode is how many ended problems of each node trim keeps.
+// endedPerNode is how many ended problems of each node trim keeps at most.
 const endedPerNode = 100
 
 // Alarms holds the newest state of each check.
@@ -201,10 +201,11 @@ func (s *Alarms) trim() {
 			ended[k.Subject.Node] = append(ended[k.Subject.Node], &k.Alarm)
 		}
 	}
+	kept := min(endedPerNode, s.limit/2/max(len(ended), 1))
 	excess := make(map[*Alarm]bool)
 	for _, list := range ended {
 		slices.SortFunc(list, func(a, b *Alarm) int { return cmp.Or(b.At.Compare(a.At), strings.Compare(a.Job, b.Job)) })
-		for _, a := range list[min(len(list), endedPerNode):] {
+		for _, a := range list[min(len(list), kept):] {
 			excess[a] = true
 		}
 	}

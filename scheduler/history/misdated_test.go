@@ -45,3 +45,15 @@ func TestEndedProblemsOfOneNodeLeaveRoomForOthers(t *testing.T) {
 	assert.NotNil(t, h.Alarms.Of("open"), "the open alarm should be kept")
 	assert.NotNil(t, h.Alarms.Of("other"), "the other node's alarm should be kept")
 }
+
+func TestEndedProblemsOfManyNodesLeaveRoom(t *testing.T) {
+	h := NewMemory()
+	h.Alarms.limit = 100
+	for n := range h.Alarms.limit {
+		subject := AlarmSubject{Kind: "trouble", Node: fmt.Sprint("web", n%10)}
+		h.Alarms.Set(Alarm{Job: fmt.Sprint(n), Problem: "1", Resolved: true, Notified: true, Subject: subject})
+	}
+	h.swept = time.Time{}
+	must(t, h.change(h.sweep))
+	assert.Len(t, h.Alarms.byKey, h.Alarms.limit/2, "remaining alarms")
+}

@@ -273,8 +273,10 @@ func (r *Replica) search(origin string, after, upto uint64) (entries []Entry) {
 	for k := range of.runs.from(origin) {
 		add(k.origin, Entry{Number: k.number, Run: &k.value})
 	}
-	for _, e := range r.records.corrections() {
-		add("", e)
+	if origin == "" { // Finding the corrections takes time in proportion to the runs of all origins.
+		for _, e := range r.records.corrections() {
+			add("", e)
+		}
 	}
 	for k := range of.missed.from(origin) {
 		add(k.origin, Entry{Number: k.number, Missed: &k.value})

@@ -36,11 +36,15 @@ func (c *changes) touchRecord(r Record) {
 	switch {
 	case r.Note != nil && (r.Note.Kind == HostJobKind || r.Note.Kind == SelfReportKind): // The node's jobs may have changed.
 		c.touch(r.Node(), AllJobs)
+	case r.Job() == "" && r.Note != nil && r.Note.HostJob: // A confined worker's note concerns only that worker.
+		c.touch(r.Node(), AllJobs)
 	case r.Job() == "": // The note may be about a different node, as the note of a drain is.
 		c.touch(AllNodes, AllJobs)
-	}
-	if r.Run != nil && r.Run.Outlived != "" { // The run may concern a job with a different name.
+	case r.Run == nil || r.Run.Outlived == "":
+	case r.Run.HostJob: // The run may concern a job with a different name.
 		c.touch(r.Node(), AllJobs)
+	default:
+		c.touch(AllNodes, AllJobs)
 	}
 	c.touch(r.Node(), r.Job())
 }

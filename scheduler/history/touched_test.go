@@ -18,16 +18,24 @@ func TestChangedJobsNameTheirNode(t *testing.T) {
 			map[HostJob]bool{{"web1", "backup"}: true},
 		},
 		"description of a job": {
-			Entry{Note: &Note{Kind: HostJobKind, Job: "backup", Node: "web1", At: now}},
+			Entry{Note: &Note{ID: "1", Kind: HostJobKind, Job: "backup", Node: "web1", At: now}},
 			map[HostJob]bool{{"web1", "backup"}: true, {"web1", AllJobs}: true},
 		},
 		"self-report": {
-			Entry{Note: &Note{Kind: SelfReportKind, Node: "web1", At: now}},
+			Entry{Note: &Note{ID: "1", Kind: SelfReportKind, Node: "web1", At: now}},
 			map[HostJob]bool{{"web1", AllJobs}: true},
 		},
 		"action": {
-			Entry{Note: &Note{Kind: "action", Node: "web1", At: now}},
+			Entry{Note: &Note{ID: "1", Kind: "action", Node: "web1", At: now}},
 			map[HostJob]bool{{"web1", AllJobs}: true, {AllNodes, AllJobs}: true},
+		},
+		"action of a confined worker": {
+			Entry{Note: &Note{ID: "1", Kind: "action", Node: "web1", At: now, HostJob: true}},
+			map[HostJob]bool{{"web1", AllJobs}: true},
+		},
+		"end of a renamed shared job": {
+			Entry{Run: &Run{ID: "1", Job: "backup", Node: "web1", StartedAt: now, FinishedAt: now, Outcome: Failure, Outlived: JobRenamed}},
+			map[HostJob]bool{{"web1", "backup"}: true, {AllNodes, AllJobs}: true},
 		},
 	} {
 		h := NewMemory()

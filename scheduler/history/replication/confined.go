@@ -108,6 +108,9 @@ func (r *Replicator) remind(ctx context.Context, p *peer) error {
 
 // follow records the jobs whose records a confined worker fetches.
 func (r *Replicator) follow(process string, jobs map[string]uint64) {
+	if jobs == nil { // A worker without shared jobs still needs reminders of pauses and silences.
+		jobs = make(map[string]uint64)
+	}
 	p := r.peer(process)
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -25,4 +26,14 @@ func TestManyLostRunsFitIntoAMessage(t *testing.T) {
 	if _, data, err := r.batch("web1", runs-1, maxBody); err != nil || len(data) > maxBody {
 		t.Errorf("%d bytes, %v", len(data), err)
 	}
+}
+
+// The guard omits the empty list of jobs of such a worker.
+func TestWorkerWithoutSharedJobsIsRemindedOfPauses(t *testing.T) {
+	worker := &peer{process: "web1", wake: make(chan struct{}, 1)}
+	r := &Replicator{peers: map[string]*peer{worker.process: worker}}
+	r.follow(worker.process, nil)
+
+	r.remindAll()
+	assert.True(t, worker.needsFetch.Load(), "the worker should be told to fetch")
 }
