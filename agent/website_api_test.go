@@ -14,7 +14,7 @@ import (
 // The page about the metrics has every series of this program, and no other.
 func TestSeriesAreDocumented(t *testing.T) {
 	t.Parallel()
-	page := readPage(t, "metrics.md")
+	page := readPage(t, "metrics.md") + readPage(t, "../example/monitoring/README.md")
 	agents := startCluster(t, 3, countedJobs, "")
 	awaitLeader(t, agents)
 	a := agents[0]

@@ -86,9 +86,10 @@ func (s snippet) name() string {
 // machineFiles moves the crontabs that a page names away from those of this machine.
 var machineFiles = strings.NewReplacer("/etc/cron", "/nonexistent/cron", "/var/spool/cron", "/nonexistent/cron")
 
-// installed adds the dataDir that a file in /etc/yacron2.d gets from the installation.
+// installed adds the dataDir of the installation to a file in /etc/yacron2.d, and to a file that is applied to such an agent.
 func (s snippet) installed() snippet {
-	if strings.HasPrefix(s.text, "# /etc/yacron2.d/") && !strings.Contains(s.text, "dataDir:") {
+	isInstalled := strings.HasPrefix(s.text, "# /etc/yacron2.d/") || strings.HasPrefix(s.text, "# jobs/")
+	if isInstalled && !strings.Contains(s.text, "dataDir:") {
 		s.text += "dataDir: /var/lib/yacron2\n"
 	}
 	return s

@@ -37,5 +37,5 @@ var parts = []part{
 		intro: "This section makes the agent run the machine's crontabs [in place](from-cron.md#replace-cron-in-place)."},
 	{title: "logging", path: "logging",
 		omit:  []string{"version", "incremental", "disable_existing_loggers", "formatters", "filters", "handlers", "loggers", "root"},
-		intro: "With `version: 1`, this section is a [Python dictConfig](from-others.md#changed-behaviour) instead."},
+		intro: "With `version: 1`, this section is a [Python dictConfig](../example/migrate-from-yacron2/README.md#changed-behaviour) instead."},
 }
