@@ -22,6 +22,7 @@ func TestRecipeTimers(t *testing.T) {
 	_, recipe, _ := strings.Cut(string(page), "## Watch systemd timers\n\n```yaml\n")
 	recipe, _, _ = strings.Cut(recipe, "```")
 	m.write("/etc/yacron2.d/timers.yaml", strings.Replace(recipe, "*/5 * * * *", "0 0 1 1 * 2099", 1))
+	m.write("/etc/yacron2.d/problems.yaml", `onProblem: {report: {shell: {command: "env >>/run/alerts"}}}`)
 	for _, name := range []string{"cleanup", "export", "untimed"} {
 		m.write("/etc/systemd/system/"+name+".service", "[Service]\nType=oneshot\nExecStart=test -e /run/repaired\n")
 	}
@@ -40,7 +41,7 @@ func TestRecipeTimers(t *testing.T) {
 	assert.Contains(t, output, "cleanup.service has failed", "output of the job")
 	assert.Contains(t, output, "export.service has failed", "output of the job")
 	assert.NotContains(t, output, "untimed", "output of the job")
-	m.await("yacron2 status | grep 'failing  *timers .*service has failed'")
+	m.await("grep 'cleanup.service has failed' /run/alerts")
 
 	m.run("touch /run/repaired; systemctl start cleanup; systemctl reset-failed export")
 	_, err = m.try(check)
