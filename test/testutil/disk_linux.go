@@ -25,6 +25,14 @@ func MountDisk(t *testing.T, dir string, size int) {
 	mountImage(t, newImage(t, size), dir, "loop")
 }
 
+// MountBtrfs is like MountDisk for a LargeDisk with btrfs.
+func MountBtrfs(t *testing.T, dir string) {
+	t.Helper()
+	image := newImage(t, LargeDisk)
+	runDiskTool(t, Program(t, "mkfs.btrfs", "btrfs-progs"), "-q", "--force", image)
+	mountImage(t, image, dir, "loop")
+}
+
 // newImage returns the path of a file that contains an empty file system.
 func newImage(t *testing.T, size int) string {
 	t.Helper()
@@ -44,7 +52,7 @@ func mountImage(t *testing.T, image, dir, options string) {
 func runDiskTool(t *testing.T, program string, args ...string) {
 	t.Helper()
 	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
-		Missing(t, fmt.Sprintf("a loop device with ext4 (%s: %v: %s)", program, err, out))
+		Missing(t, fmt.Sprintf("a file system on a loop device (%s: %v: %s)", program, err, out))
 	}
 }
 
