@@ -182,7 +182,7 @@ type Run struct {
 	CPUSeconds  *float64 `json:"cpu_seconds,omitempty"`
 	MaxRSSBytes int64    `json:"max_rss_bytes,omitempty"` // for the largest process; known only if it exceeds the agent's own usage
 	OutputLines uint64   `json:"output_lines,omitempty"`  // the number of captured lines; 0 if unknown
-	OutOfMemory bool     `json:"out_of_memory,omitempty"` // it failed, and exceeded its memoryLimit
+	OutOfMemory bool     `json:"out_of_memory,omitempty"` // it failed, and the kernel killed a process for lack of memory
 
 	Values *Values `json:"values,omitempty"`
 	// PollUntil is set if the job is polled again after this run. It estimates the time of the last poll.

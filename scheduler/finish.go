@@ -154,6 +154,8 @@ func causeOf(job *jobspec.Job, result run.Result) string {
 		return notStartedNote + result.StartError
 	case result.TimedOut:
 		return history.TimeoutNote + job.ExecutionTimeout.String()
+	case result.BelowMemoryLimit:
+		return "out of memory: the kernel killed a process (the machine, container or service ran out of memory)"
 	case result.OutOfMemory:
 		return fmt.Sprintf("out of memory: the kernel killed a process (memoryLimit is %d MiB)", job.MemoryLimit>>20)
 	case result.ExitCode < 0 && result.ExitCode != run.ExitUnknown:

@@ -66,6 +66,7 @@ func TestCauseOfRecordedRuns(t *testing.T) {
 		{usual, run.Result{ExitCode: -9, OutOfMemory: true}, "out of memory: the kernel killed a process (memoryLimit is 64 MiB)"},
 		{usual, run.Result{OutOfMemory: true}, "out of memory: the kernel killed a process (memoryLimit is 64 MiB)"},
 		{usual, run.Result{ExitCode: run.ExitUnknown, OutOfMemory: true}, "out of memory: the kernel killed a process (memoryLimit is 64 MiB)"},
+		{usual, run.Result{OutOfMemory: true, BelowMemoryLimit: true}, "out of memory: the kernel killed a process (the machine, container or service ran out of memory)"},
 		{usual, run.Result{ExitCode: 127, StartError: "no such file"}, "not started: no such file"},
 		{usual, run.Result{Stderr: text}, "exited with code 0, but wrote to standard error; set failsWhen.producesStderr: false to allow that"},
 		{jobspec.FailsWhen{ProducesStdout: true}, run.Result{Stdout: text}, "exited with code 0, but wrote to standard output; set failsWhen.producesStdout: false to allow that"},

@@ -2263,7 +2263,7 @@ components:
         poll_until: {$ref: "#/components/schemas/Instant", description: "Set if the job is polled again: the estimated time of the last poll."}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
-        out_of_memory: {type: boolean, description: "The run failed, and exceeded its memoryLimit."}
+        out_of_memory: {type: boolean, description: "The run failed, and the kernel killed one of its processes for lack of memory, usually because of memoryLimit."}
         output_lines: {type: integer, minimum: 1, description: How many lines were captured. Absent if none were or if that is not known.}
     RunRecord:
       type: object

@@ -38,7 +38,7 @@ func TestLimits(t *testing.T) {
 		if r := finish(t, Start(limited("exec "+hog))); !r.OutOfMemory || r.ExitCode != -9 {
 			t.Errorf("first process: %+v", r)
 		}
-		if r := finish(t, Start(limited(hog+"; true"))); !r.OutOfMemory {
+		if r := finish(t, Start(limited(hog+"; true"))); !r.OutOfMemory || r.BelowMemoryLimit {
 			t.Errorf("its child: %+v", r)
 		}
 	})

@@ -220,7 +220,7 @@ func (p *Process) finish(e exit, notes []string) {
 	p.mu.Unlock()
 	p.child.release()
 	p.returnBorrowed()
-	r.OutOfMemory = p.cgroup.Close()
+	r.OutOfMemory, r.BelowMemoryLimit = p.cgroup.Close()
 
 	r.FinishedAt, r.ExitCode = e.at, e.code
 	if r.TimedOut {

@@ -140,6 +140,9 @@ type Result struct {
 	Notes      []string // e.g. pipes closed under a grandchild
 
 	OutOfMemory bool // the kernel killed one of its processes; known only with a memory limit
+	// BelowMemoryLimit is set with OutOfMemory if the machine or a parent cgroup ran out of memory, and the run did not
+	// exhaust its own limit. It is known only with cgroup version 2.
+	BelowMemoryLimit bool
 
 	// AllEnded is set if the run was cancelled or timed out, and this agent then saw every process of the run end.
 	// It is false whenever that is not proven: a process survived SIGKILL or could not be signalled, /proc did not

@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -59,6 +61,24 @@ func TestSweep(t *testing.T) {
 	}
 	g.dirs[0].Close()
 	testutil.Await(t, "removal of the abandoned cgroup", func() bool { return !survives() })
+}
+
+func TestMemoryKills(t *testing.T) {
+	for name, c := range map[string]struct {
+		counters           string
+		killed, belowLimit bool
+	}{
+		"no memory controller":    {"", false, false},
+		"no kill":                 {"low 0\nhigh 0\nmax 7\noom 0\noom_kill 0\noom_group_kill 0\n", false, false},
+		"own limit":               {"low 0\nhigh 0\nmax 35\noom 1\noom_kill 1\noom_group_kill 0\n", true, false},
+		"machine":                 {"low 0\nhigh 0\nmax 7\noom 0\noom_kill 1\noom_group_kill 0\n", true, true},
+		"version 1 without kills": {"oom_kill_disable 0\nunder_oom 0\noom_kill 0\n", false, false},
+		"version 1 with a kill":   {"oom_kill_disable 0\nunder_oom 0\noom_kill 1\n", true, false},
+	} {
+		killed, belowLimit := memoryKills(c.counters)
+		assert.Equal(t, c.killed, killed, "%s: killed", name)
+		assert.Equal(t, c.belowLimit, belowLimit, "%s: below the limit", name)
+	}
 }
 
 func TestWeight(t *testing.T) {

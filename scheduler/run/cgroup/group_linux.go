@@ -132,19 +132,30 @@ func ignore(errno unix.Errno, err error) error {
 }
 
 // Close removes the cgroup and reports whether the kernel killed one of its processes for lack of
-// memory. Processes that are still in it keep their limits; a later Close of any Group removes
-// their cgroup once it is empty.
-func (g Group) Close() (outOfMemory bool) {
+// memory. belowLimit is set if the cgroup's own limit is known not to be the cause. Processes that
+// are still in the cgroup keep their limits; a later Close of any Group removes their cgroup once
+// it is empty.
+func (g Group) Close() (outOfMemory, belowLimit bool) {
 	for _, f := range g.dirs {
-		_, kills, found := strings.Cut(read(f.Name(), "memory.events")+read(f.Name(), "memory.oom_control"), "\noom_kill ")
-		outOfMemory = outOfMemory || found && !strings.HasPrefix(kills, "0")
+		if !outOfMemory {
+			outOfMemory, belowLimit = memoryKills(read(f.Name(), "memory.events") + read(f.Name(), "memory.oom_control"))
+		}
 		_ = whileBusy(func() error { return unix.Rmdir(f.Name()) }) // else left to sweep
 		f.Close()
 	}
 	if len(g.dirs) > 0 {
 		sweeps.Do(sweep)
 	}
-	return outOfMemory
+	return outOfMemory, belowLimit
+}
+
+// memoryKills interprets a cgroup's memory counters. oom_kill also counts the kills that a parent's limit or the
+// machine's memory caused, whereas oom counts only how often the cgroup's own limit was exhausted. Version 1 has no
+// oom counter.
+func memoryKills(counters string) (killed, belowLimit bool) {
+	_, kills, found := strings.Cut(counters, "\noom_kill ")
+	killed = found && !strings.HasPrefix(kills, "0")
+	return killed, killed && strings.Contains(counters, "\noom 0\n")
 }
 
 // whileBusy repeats an action for a quarter of a second while it returns EBUSY: a process that is

@@ -18,5 +18,5 @@ func UsesScopes() bool { return false }
 // Create always returns an error on this system.
 func Create(ID, Limits) (Group, error) { return Group{}, errUnsupported }
 
-// Close returns false.
-func (Group) Close() (outOfMemory bool) { return false }
+// Close does nothing on this system.
+func (Group) Close() (outOfMemory, belowLimit bool) { return false, false }
