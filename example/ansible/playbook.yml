@@ -1,9 +1,57 @@
-# Installs yacron2 on Debian or Ubuntu, builds a cluster and deploys its jobs. A second run changes nothing.
+# Installs or upgrades yacron2 on Debian or Ubuntu, builds a cluster and deploys its jobs. A second run changes nothing.
 #
 #     ansible-playbook -i inventory.ini playbook.yml -e yacron2_package=/path/to/yacron2.deb
 #
+# To be notified of problems, set yacron2_slack_url to a Slack webhook, preferably in an Ansible vault.
+#
 # A reinstalled host has lost its key, so the playbook fails there. To revoke the old key and let the
 # host join again, add -e yacron2_replace=HOST. Do not use --limit unless it includes a working voter.
+- name: Prepare the hosts
+  hosts: voters:workers
+  gather_facts: false
+  tasks:
+    - name: Copy the package
+      ansible.builtin.copy:
+        src: "{{ yacron2_package }}"
+        dest: /var/cache/yacron2.deb
+        mode: "0644"
+
+    - name: Look for the node's key
+      ansible.builtin.stat:
+        path: /var/lib/yacron2/cluster.json
+      register: node_key
+
+    # Stop if a voter is unreachable, because that voter may belong to an existing cluster.
+    - name: Check that all voters respond
+      ansible.builtin.assert:
+        that: groups.voters | intersect(ansible_play_hosts_all) is subset(ansible_play_hosts)
+        fail_msg: A voter has failed. To continue without that voter, use --limit.
+        quiet: true
+
+# The cluster keeps its quorum, and the playbook stops at the first voter that fails.
+- name: Install or upgrade one voter at a time
+  hosts: voters
+  gather_facts: false
+  serial: 1
+  tasks:
+    - name: Install the package
+      ansible.builtin.apt:
+        deb: /var/cache/yacron2.deb
+      register: package
+      # The installation also succeeds if the running agent refuses the upgrade.
+      failed_when: package is failed or 'was not upgraded' in package.stderr | default('')
+      notify: Wait until the voter has rejoined
+
+  handlers:
+    - name: Wait until the voter has rejoined
+      ansible.builtin.command: yacron2 leader
+      when: node_key.stat.exists
+      register: leader
+      until: leader is succeeded
+      retries: 60
+      delay: 2
+      changed_when: false
+
 - name: Run yacron2 as a cluster
   hosts: voters:workers
   gather_facts: false
@@ -16,27 +64,12 @@
     replaces: "{{ inventory_hostname == yacron2_replace | default('') and not node_key.stat.exists }}"
 
   tasks:
-    - name: Copy the package
-      ansible.builtin.copy:
-        src: "{{ yacron2_package }}"
-        dest: /var/cache/yacron2.deb
-        mode: "0644"
-
-    - name: Install the package
+    - name: Install the package on the workers
       ansible.builtin.apt:
         deb: /var/cache/yacron2.deb
-
-    # Stop if a voter is unreachable, because that voter may belong to an existing cluster.
-    - name: Check that all voters respond
-      ansible.builtin.assert:
-        that: groups.voters | intersect(ansible_play_hosts_all) is subset(ansible_play_hosts)
-        fail_msg: A voter has failed. To continue without that voter, use --limit.
-        quiet: true
-
-    - name: Look for the node's key
-      ansible.builtin.stat:
-        path: /var/lib/yacron2/cluster.json
-      register: node_key
+      when: inventory_hostname not in groups.voters
+      register: package
+      failed_when: package is failed or 'was not upgraded' in package.stderr | default('')
 
     - name: Collect the existing members
       ansible.builtin.group_by:
@@ -55,25 +88,33 @@
       ansible.builtin.systemd: {name: yacron2, state: started}
       when: inventory_hostname == inviter
 
-    - name: Invite the other hosts
-      ansible.builtin.command: >-
-        yacron2 cluster invite {{ '-replace' if replaces | bool else '-if-needed' }}
-        {{ '-worker -tags worker' if 'workers' in group_names else '' }} {{ inventory_hostname }}
+    # Without no_log, Ansible would write the token to its output and to the host's syslog.
+    # no_log also hides errors, so the rescue task shows them.
+    - name: Add the other hosts
       when: inventory_hostname != inviter
-      delegate_to: "{{ inviter }}"
-      throttle: 1
-      register: token
-      changed_when: false
-      no_log: "{{ ansible_verbosity > 0 }}" # -v would print the token
+      block:
+        - name: Invite the host
+          ansible.builtin.command: >-
+            yacron2 cluster invite {{ '-replace' if replaces | bool else '-if-needed' }}
+            {{ '-worker -tags worker' if 'workers' in group_names else '' }} {{ inventory_hostname }}
+          delegate_to: "{{ inviter }}"
+          throttle: 1
+          register: token
+          changed_when: false
+          no_log: true
 
-    - name: Join the cluster
-      ansible.builtin.command:
-        cmd: yacron2 cluster join {{ node_options }} -
-        stdin: "{{ token.stdout }}"
-      when: inventory_hostname != inviter
-      throttle: 1
-      register: join
-      changed_when: "'Nothing was changed' not in join.stdout"
+        - name: Join the cluster
+          ansible.builtin.command:
+            cmd: yacron2 cluster join {{ node_options }} -
+            stdin: "{{ token.stdout }}"
+          throttle: 1
+          register: join
+          changed_when: "'Nothing was changed' not in join.stdout"
+          no_log: true
+      rescue:
+        - name: Show why the host could not join
+          ansible.builtin.fail:
+            msg: "{{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) }}"
 
     # This must follow the join, because an agent outside the cluster would run all jobs itself.
     - name: Deploy the jobs
@@ -83,6 +124,28 @@
         mode: "0644"
         validate: yacron2 validate -as /etc/yacron2.d/jobs.yaml %s
       notify: Reload the agent
+
+    # One of the voters sends the notifications for all hosts.
+    - name: Set up notifications
+      when: yacron2_slack_url is defined and 'voters' in group_names
+      block:
+        - name: Create the directory for secrets
+          ansible.builtin.file: {path: /etc/yacron2, state: directory}
+
+        - name: Store the Slack webhook
+          ansible.builtin.copy:
+            content: "{{ yacron2_slack_url }}"
+            dest: /etc/yacron2/slack-url
+            mode: "0600"
+          diff: false # --diff would print the secret
+
+        - name: Deploy the notification settings
+          ansible.builtin.copy:
+            src: problems.yaml
+            dest: /etc/yacron2.d/problems.yaml
+            mode: "0644"
+            validate: yacron2 validate -as /etc/yacron2.d/problems.yaml %s
+          notify: Reload the agent
 
     - name: Start and enable the agent
       ansible.builtin.systemd: {name: yacron2, state: started, enabled: true}

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -25,6 +27,9 @@ pipelining = true
 usetty = false
 `
 
+// webhook is the Slack URL of the hosts. Nothing listens there.
+const webhook = "http://127.0.0.1:9/secret-webhook"
+
 // controller is the machine that runs Ansible. Its bridge connects the hosts to each other, and to nothing else.
 type controller struct{ *machine }
 
@@ -36,7 +41,7 @@ func bootController(t *testing.T) controller {
 	c.addHostNames()
 	c.write("/etc/ansible/ansible.cfg", ansibleConfig)
 	c.run("ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519")
-	for _, name := range []string{"playbook.yml", "inventory.ini", "jobs.yaml"} {
+	for _, name := range []string{"playbook.yml", "inventory.ini", "jobs.yaml", "problems.yaml"} {
 		c.copy(sourceTree+"/example/ansible/"+name, "/root/"+name)
 	}
 	return c
@@ -73,7 +78,7 @@ func (c controller) bootHost(index int) *machine {
 // play runs the playbook, and returns its output.
 func (c controller) play(options string, wantSuccess bool) string {
 	c.t.Helper()
-	script := "cd /root; rm -rf .ansible/cp; ansible-playbook -i inventory.ini playbook.yml -e yacron2_package=yacron2.deb " + options
+	script := "cd /root; rm -rf .ansible/cp; ansible-playbook -i inventory.ini playbook.yml -e yacron2_package=yacron2.deb -e yacron2_slack_url=" + webhook + " " + options
 	out, err := c.try(script)
 	if (err == nil) != wantSuccess {
 		c.t.Fatalf("the playbook with the options %q: want success to be %v:\n%s", options, wantSuccess, out)
@@ -89,18 +94,23 @@ func TestAnsiblePlaybook(t *testing.T) {
 		hosts = append(hosts, c.bootHost(i))
 	}
 	survivor := hosts[1]
-	c.play("", true)
+	output := c.play("-vvv --diff", true)
 	survivor.await(healthy)
+	expectNoSecrets(t, output, hosts)
+	survivor.run("grep 'fold: true' /etc/yacron2.d/problems.yaml; yacron2 report test 2>&1 | grep 'onProblem *slack'")
 	survivor.await(`yacron2 job run sitemap -node owner -wait -format=json | grep '"node": "web1"'`)
 
 	if out := c.play("", true); strings.Count(out, "changed=0") != len(inventory) {
 		t.Errorf("the second run has changed something:\n%s", out)
 	}
 
+	testUpgradeOfVoters(c, hosts[:3])
+	survivor.await(healthy)
+
 	hosts[0].run("systemctl stop yacron2")
 	c.ip("link delete %s", inventory[0])
 	rebuilt := c.bootHost(0)
-	for _, options := range []string{"--limit yacron-a", ""} { // The first run fails in init, and the second in join.
+	for _, options := range []string{"--limit yacron-a", "", "-v"} { // The first run fails in init, and the others in join.
 		if out := c.play(options, false); !strings.Contains(out, "invite -replace yacron-a") {
 			t.Errorf("the error does not explain how the rebuilt voter returns:\n%s", out)
 		}
@@ -114,5 +124,38 @@ func TestAnsiblePlaybook(t *testing.T) {
 	survivor.run("yacron2 job show reminders")
 	if survivor.agentPID() != pid {
 		t.Error("a change of the jobs has restarted the agent")
+	}
+}
+
+// expectNoSecrets checks the playbook's output and the journals of the hosts.
+func expectNoSecrets(t *testing.T, output string, hosts []*machine) {
+	t.Helper()
+	tokenPrefix := hosts[0].run("yacron2 cluster invite unused 2>/dev/null | cut -c 1-12")
+	texts := map[string]string{"the output": output}
+	for i, host := range hosts {
+		host.run("journalctl | grep -q 'ansible.*Invoked with'")
+		texts["the journal of "+inventory[i]] = host.run("journalctl --all")
+	}
+	for place, text := range texts {
+		assert.False(t, strings.Contains(text, tokenPrefix), "%s should not contain a join token", place)
+		assert.False(t, strings.Contains(text, webhook), "%s should not contain the webhook", place)
+	}
+}
+
+// testUpgradeOfVoters checks that the playbook leaves the other voters alone if one voter's upgrade fails.
+func testUpgradeOfVoters(c controller, voters []*machine) {
+	const version = "dpkg-query --show --showformat '${Version}' yacron2"
+	c.run(`cd /root; dpkg-deb --raw-extract yacron2.deb newer; sed -i 's/^Version: .*/Version: 9.8.8/' newer/DEBIAN/control
+		rm newer/DEBIAN/conffiles; dpkg-deb --build -Znone newer yacron2.deb`) // dpkg-deb rejects the blank line in conffiles
+
+	voters[0].write("/etc/yacron2.d/bad.yaml", "surprise: 1")
+	assert.Contains(c.t, c.play("", false), "upgrade refused", "the playbook should say why the old agent stays")
+	voters[1].expect(version, "9.8.7")
+	voters[0].run("rm /etc/yacron2.d/bad.yaml")
+
+	assert.Regexp(c.t, `(?s)changed: \[yacron-b\]\s+RUNNING HANDLER \[Wait until.*ok: \[yacron-b\].*Install the package.*changed: \[yacron-c\]`,
+		c.play("", true), "the playbook should wait for yacron-b before it upgrades yacron-c")
+	for _, voter := range voters {
+		voter.expect(version, "9.8.8")
 	}
 }
