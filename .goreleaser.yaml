@@ -55,6 +55,8 @@ nfpms:
       - {dst: /usr/share/doc/yacron2, type: dir}
       - {src: .cache/release/files/package/agent.yaml, dst: /usr/share/yacron2/agent.yaml}
       - {src: .cache/release/files/common/yacron2.service, dst: /usr/lib/systemd/system/yacron2.service}
+      - {dst: /usr/lib/systemd/system/yacron2.service.d, type: dir}
+      - {src: .cache/release/files/common/yacron2.service.d/ordering.conf, dst: /usr/lib/systemd/system/yacron2.service.d/ordering.conf}
       - {src: .cache/release/files/common/yacron2.1.gz, dst: /usr/share/man/man1/yacron2.1.gz}
       - {src: .cache/release/files/common/completion/yacron2.bash, dst: /usr/share/bash-completion/completions/yacron2}
       - {src: .cache/release/files/common/completion/yacron2.fish, dst: /usr/share/fish/vendor_completions.d/yacron2.fish}

@@ -7,11 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// systemd-analyze reports no problem with the unit.
+// systemd-analyze reports no problem with the unit and its drop-in.
 func TestUnit(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root, "example", "systemd", "yacron2.service"))
 	if err != nil {
@@ -26,6 +29,7 @@ func TestUnit(t *testing.T) {
 	if strings.Count(unit, "/usr/bin/yacron2 ") != 2 {
 		t.Errorf("the unit does not name the program twice")
 	}
+	assert.NotRegexp(t, `(?m)^After=.*\.service`, unit, "users cannot remove an ordering from the unit, so it belongs in the drop-in")
 	// These restrict jobs too. Most also create a mount namespace, which hides a job's mounts from the host.
 	for line := range strings.Lines(unit) {
 		for _, prefix := range []string{"Protect", "Private", "Restrict", "SystemCall", "LockPersonality", "NoNewPrivileges", "ReadOnly", "Inaccessible", "Device", "Capability"} {
@@ -39,6 +43,7 @@ func TestUnit(t *testing.T) {
 	if err := os.WriteFile(file, []byte(strings.ReplaceAll(unit, "/usr/bin/yacron2", testcluster.Binary(t))), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	require.NoError(t, os.CopyFS(file+".d", os.DirFS(filepath.Join(root, "example", "systemd", "yacron2.service.d"))))
 	// Ignore findings about other units.
 	out, err := exec.Command("systemd-analyze", "verify", "--man=no", file).CombinedOutput()
 	for line := range strings.Lines(string(out)) {

@@ -41,6 +41,7 @@ func TestPackageLifeCycle(t *testing.T) {
 				yacron2 validate doc/yacron2/examples/jobs.hcl; yacron2 validate -strict /etc/yacron2.d/agent.yaml`)
 			m.expect("systemctl is-active yacron2", "inactive")
 			m.expect("systemd-analyze verify yacron2.service", "")
+			m.expect(`systemctl show -P After yacron2 | tr ' ' '\n' | grep -Fx docker.service`, "docker.service")
 
 			m.run("mv /etc/yacron2.d/agent.yaml /root; " + p.upgrade)
 			m.expect("ls /etc/yacron2.d; systemctl is-active yacron2", "inactive")
@@ -66,4 +67,14 @@ func TestPackageLifeCycle(t *testing.T) {
 			m.expect("ls /etc/yacron2.d", "jobs.yaml\nmine.yaml")
 		})
 	}
+}
+
+func TestOrderingCanBeMasked(t *testing.T) {
+	t.Parallel()
+	m := installed(t)
+	m.write("/etc/systemd/system/docker.service", "[Service]\nType=notify\nTimeoutStartSec=0\nExecStart=sleep infinity\n") // never ready
+	// Run the commands that the drop-in recommends. The mask must survive an upgrade.
+	m.run(`sed -n 's/^#     //p' /usr/lib/systemd/system/yacron2.service.d/ordering.conf | sh -e; dpkg --install /root/yacron2.deb`)
+	m.run("systemctl start --no-block docker; systemctl start yacron2")
+	m.expect("systemctl is-active docker yacron2", "activating\nactive")
 }

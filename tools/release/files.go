@@ -18,7 +18,7 @@ func (f files) addSources() error {
 	for from, to := range map[string]string{
 		"LICENSE": "common/LICENSE", "README.md": "common/README.md",
 		"CHANGELOG.md": "common/CHANGELOG.md", "CHANGELOG-OLDER.md": "common/CHANGELOG-OLDER.md",
-		"example": "common/example", "example/systemd/yacron2.service": "common/yacron2.service",
+		"example": "common/example", "example/systemd": "common",
 		"tools/release/package": "package",
 	} {
 		err := fs.WalkDir(tree, from, func(name string, d fs.DirEntry, err error) error {

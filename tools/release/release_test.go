@@ -132,7 +132,8 @@ func checkArchive(t *testing.T, content []byte) {
 	}
 	want := []string{
 		"CHANGELOG-OLDER.md", "CHANGELOG.md", "LICENSE", "README.md", "THIRD_PARTY_LICENSES.txt",
-		"completion/yacron2.bash", "completion/yacron2.fish", "completion/yacron2.zsh", "example/jobs.yaml", "yacron2.1.gz", "yacron2.service", "yacron2",
+		"completion/yacron2.bash", "completion/yacron2.fish", "completion/yacron2.zsh", "example/jobs.yaml", "yacron2.1.gz",
+		"yacron2.service", "yacron2.service.d/ordering.conf", "yacron2",
 	}
 	if !slices.Equal(names, want) {
 		t.Errorf("files %q, want %q", names, want)
