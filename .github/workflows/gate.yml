@@ -27,14 +27,14 @@ jobs:
       # Tests create namespaces, mounts and cgroups, and expect that orphans are reaped.
       options: --privileged --cgroupns=host --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           fetch-depth: 0 # tests build older versions from the history
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - id: go
         run: echo "version=$(go env GOVERSION)" >>"$GITHUB_OUTPUT"
-      - uses: actions/cache@v5
+      - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: |
             ~/.cache/go-build
@@ -52,7 +52,7 @@ jobs:
     runs-on: ubuntu-24.04 # has Docker and Compose
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
       - run: sh scripts/quickstart
@@ -68,10 +68,10 @@ jobs:
       CGO_ENABLED: "0"
       YACRON2_E2E_BINARY: ${{ github.workspace }}/bin/yacron2${{ startsWith(matrix.os, 'windows') && '.exe' || '' }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: go.mod
       - run: go build -o bin/ .

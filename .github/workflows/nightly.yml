@@ -21,7 +21,7 @@ jobs:
         - /tmp
         - /var/lib/containers
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           fetch-depth: 0 # tests build older versions from the history
           persist-credentials: false
@@ -41,10 +41,10 @@ jobs:
     env:
       YACRON2_TEST_CONSUL_ADDR: http://127.0.0.1:8500
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: go.mod
       - run: >-

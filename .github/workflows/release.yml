@@ -18,7 +18,7 @@ jobs:
       image: golang:1.26-bookworm
       options: --privileged # mmdebstrap mounts file systems
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
       - uses: ./.github/actions/prepare
@@ -26,7 +26,7 @@ jobs:
         run: grep -Fx "const Source = \"${GITHUB_REF_NAME#v}\"" internal/version/version.go
       - run: .ci/install release
       - run: make release
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6
         with:
           name: dist
           path: dist
@@ -39,11 +39,17 @@ jobs:
     timeout-minutes: 15
     permissions:
       contents: write
+      attestations: write
+      id-token: write # to sign the attestation
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7
         with:
           name: dist
           path: dist
+      - name: Attest the files
+        uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
+        with:
+          subject-path: dist/*
       - name: Attach the files to a draft release
         env:
           GH_TOKEN: ${{ github.token }}
@@ -59,10 +65,12 @@ jobs:
     timeout-minutes: 15
     permissions:
       packages: write
+      attestations: write
+      id-token: write # to sign the attestation
     env:
       REGISTRY: ghcr.io
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7
         with:
           name: dist
           path: dist
@@ -71,6 +79,7 @@ jobs:
           TOKEN: ${{ github.token }}
         run: podman login --username "$GITHUB_ACTOR" --password-stdin "$REGISTRY" <<<"$TOKEN"
       - name: Publish the image
+        id: publish
         run: |
           version=${GITHUB_REF_NAME#v}
           image=$REGISTRY/${GITHUB_REPOSITORY,,}:$version # image names must be lower-case
@@ -78,4 +87,10 @@ jobs:
           for arch in amd64 arm64; do
             podman manifest add "$image" "oci-archive:$PWD/dist/yacron2_${version}_linux_$arch.oci.tar"
           done
-          podman manifest push --all --format oci "$image" "docker://$image"
+          podman manifest push --all --format oci --digestfile digest "$image" "docker://$image"
+          printf 'name=%s\ndigest=%s\n' "${image%:*}" "$(cat digest)" >>"$GITHUB_OUTPUT"
+      - name: Attest the image
+        uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
+        with:
+          subject-name: ${{ steps.publish.outputs.name }}
+          subject-digest: ${{ steps.publish.outputs.digest }}

@@ -4,7 +4,7 @@ description: Prepares a container of the Go image for .ci/install and make.
 runs:
   using: composite
   steps:
-    - uses: mamba-org/setup-micromamba@v3
+    - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3
       with:
         micromamba-binary-path: /usr/local/bin/micromamba
         init-shell: none
