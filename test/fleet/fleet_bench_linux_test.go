@@ -39,10 +39,7 @@ func (f *fleet) measure() {
 	f.timeOf("tagging", f.tag)
 	f.top = time.Now().UTC().Add(warmUp + steadyTime).Truncate(time.Minute).Add(time.Minute)
 	f.apply(1)
-	f.report("start-s", f.timeOf("starting", func() {
-		f.startWorkers()
-		f.awaitAgreement(0)
-	}).Seconds(), 0)
+	f.report("start-s", f.timeOf("starting", f.startWorkers).Seconds(), 0)
 
 	steadyFrom := f.top.Add(quietSecond - time.Minute - steadyTime)
 	testcluster.SleepUntil(steadyFrom)

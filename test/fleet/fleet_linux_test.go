@@ -103,7 +103,7 @@ func (f *fleet) size() (workers int) {
 func (f *fleet) launch(r *rack, task string, env ...string) {
 	self, err := os.Executable()
 	require.NoError(f.b, err)
-	cmd := exec.Command("nice", append([]string{self}, r.hosts...)...)
+	cmd := exec.Command("nice", append([]string{"-n", "3", self}, r.hosts...)...)
 	cmd.Env = append(cmd.Environ(), append(env, rackVariable+"="+task)...)
 	cmd.SysProcAttr = testcluster.ProcessAttributes()
 	process, err := testcluster.Launch(cmd, f.rackLog(), nil)
@@ -147,14 +147,18 @@ func (f *fleet) tag() {
 	}
 }
 
-// startWorkers gives the workers their own jobs, and starts them.
+// startWorkers gives the workers their own jobs, and starts one rack after the other. If all racks started at once, they
+// would lack the CPU time to answer the voters.
 func (f *fleet) startWorkers() {
 	jobs := testcluster.Jobs(f.ownJobs()...)
+	absent := f.size()
 	for _, r := range f.racks {
 		for _, host := range r.hosts {
 			f.write(filepath.Join(configDir(host), "own.yaml"), jobs)
 		}
 		f.launch(r, "run")
+		absent -= len(r.hosts)
+		f.awaitAgreement(absent)
 	}
 }
 

@@ -59,24 +59,29 @@ func joinAll(hosts []string) error {
 	})
 }
 
-// runAll runs the agents of the hosts until the process is killed.
+// runAll runs the agents of the hosts until the process is killed. All of them read their configuration before the first
+// one starts, because an agent that lacks CPU time gives up reading.
 func runAll(hosts []string) error {
-	if err := boot(hosts, startAgent); err != nil {
+	agents := make(map[string]*agent.Agent)
+	for _, host := range hosts {
+		a, err := newAgent(host)
+		if err != nil {
+			return fmt.Errorf("%s: %w", filepath.Base(host), err)
+		}
+		agents[host] = a
+	}
+	if err := boot(hosts, func(host string) error { return agents[host].Start(context.Background()) }); err != nil {
 		return err
 	}
 	select {}
 }
 
-func startAgent(host string) error {
+func newAgent(host string) (*agent.Agent, error) {
 	log, err := os.OpenFile(filepath.Join(host, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	a, err := agent.New(agent.Options{ConfigDirs: []string{configDir(host)}, LogLevel: "warn", Stdout: log, Stderr: log, Machine: machine{}})
-	if err != nil {
-		return err
-	}
-	return a.Start(context.Background())
+	return agent.New(agent.Options{ConfigDirs: []string{configDir(host)}, LogLevel: "warn", Stdout: log, Stderr: log, Machine: machine{}})
 }
 
 // machine is an agent.Machine with the real clock, network and disk. Its jobs succeed after runTime.
