@@ -274,17 +274,24 @@ func (t *table) distantWorkers() []election.Distant {
 	if !t.own.Confined {
 		return t.own.distant
 	}
+	known := make(map[string]bool)
+	for _, r := range t.rows { // During a change of roles, a voter can be listed as a rival.
+		known[r.peer.NodeName] = true
+	}
 	var rivals []election.Distant
-	hasRow := make(map[string]bool)
 	for _, r := range t.rows {
-		hasRow[r.peer.NodeName] = true
-		if r.brief != nil && r.peer.Status.Fresh() {
-			rivals = append(rivals, r.brief.Rivals...)
+		if r.brief == nil || !r.peer.Status.Fresh() {
+			continue
+		}
+		for _, rival := range r.brief.Rivals {
+			if !known[rival.Name] {
+				known[rival.Name] = true
+				rivals = append(rivals, rival)
+			}
 		}
 	}
-	rivals = slices.DeleteFunc(rivals, func(d election.Distant) bool { return hasRow[d.Name] }) // during a change of roles
-	slices.SortStableFunc(rivals, func(a, b election.Distant) int { return strings.Compare(a.Name, b.Name) })
-	return slices.CompactFunc(rivals, func(a, b election.Distant) bool { return a.Name == b.Name })
+	slices.SortFunc(rivals, func(a, b election.Distant) int { return strings.Compare(a.Name, b.Name) })
+	return rivals
 }
 
 // RosterHints returns an opaque value for each voter that this confined worker reaches. The value changes when the
