@@ -35,7 +35,7 @@ func TestClockWatch(t *testing.T) {
 // A timer that is set relative to a late date overflows on 32-bit systems.
 func TestClockWatchDoesNotDependOnTheDate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(time.Date(2037, 1, 1, 0, 0, 0, 0, time.UTC)))
+		time.Sleep(time.Until(time.Date(2037, 1, 1, 0, 0, 0, 0, time.UTC))) //nolint:forbidigo // nothing else moves the clock of a bubble
 		w, err := WatchClock()
 		must(t, err)
 		w.Close()

@@ -137,8 +137,8 @@ func expectNoSecrets(t *testing.T, output string, hosts []*machine) {
 		texts["the journal of "+inventory[i]] = host.run("journalctl --all")
 	}
 	for place, text := range texts {
-		assert.False(t, strings.Contains(text, tokenPrefix), "%s should not contain a join token", place)
-		assert.False(t, strings.Contains(text, webhook), "%s should not contain the webhook", place)
+		assert.NotContains(t, text, tokenPrefix, "%s should not contain a join token", place)
+		assert.NotContains(t, text, webhook, "%s should not contain the webhook", place)
 	}
 }
 
