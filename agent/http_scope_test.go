@@ -286,7 +286,7 @@ func TestDifferences(t *testing.T) {
 func TestDifferencesNameTheEnvFile(t *testing.T) {
 	t.Parallel()
 	const jobs = "jobs: [{name: migrate, schedule: manual, command: x, env_file: app.env}]"
-	agents := startCluster(t, 2, scopeJobs, "")
+	agents := startCluster(t, 3, scopeJobs, "")
 	awaitLeader(t, agents)
 	for i, variables := range []string{"A=1\n", "A=1\nB=2\n"} {
 		agents[i].write("app.env", variables)
@@ -310,7 +310,7 @@ func TestDifferencesNameTheEnvFile(t *testing.T) {
 // The history keeps only the last lines of a run, but every node must be able to quote the exception.
 func TestProblemHasTheFirstLinesOfALongTrace(t *testing.T) {
 	t.Parallel()
-	agents := startCluster(t, 2, "jobs: [{name: fail, schedule: manual, command: 'seq 200 >&2; exit 1'}]", "")
+	agents := startCluster(t, 3, "jobs: [{name: fail, schedule: manual, command: 'seq 200 >&2; exit 1'}]", "")
 	awaitLeader(t, agents)
 	_, err := agents[0].client.StartRun(t.Context(), "fail")
 	require.NoError(t, err)

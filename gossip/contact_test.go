@@ -31,7 +31,9 @@ const (
 	confinedHost = "confined"
 )
 
-func TestContactConformance(t *testing.T) {
+func TestContactConformance(t *testing.T) { simnet.InOwnProcess(t, testContactConformance) }
+
+func testContactConformance(t *testing.T) {
 	for name, c := range map[string]struct {
 		runner, observer string
 		workers          []string

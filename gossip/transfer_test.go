@@ -66,7 +66,9 @@ func TestRequestWithoutProgressTimesOut(t *testing.T) {
 }
 
 // A peer must not keep a request open by sending a byte now and then.
-func TestOnlyRealProgressExtendsARequest(t *testing.T) {
+func TestOnlyRealProgressExtendsARequest(t *testing.T) { simnet.InOwnProcess(t, testOnlyRealProgress) }
+
+func testOnlyRealProgress(t *testing.T) {
 	const timeout, pause, pieces = 5 * time.Second, 2 * time.Second, 10
 	for name, c := range map[string]struct {
 		piece    int
