@@ -58,8 +58,8 @@ func borrowedRetryIsReturned(c *candidate) verdict {
 	return undecided
 }
 
-// waitsForBorrowedRetry holds back a retry in the shared state while this node's Alone lane has borrowed it,
-// or while any node is running it.
+// waitsForBorrowedRetry holds back a retry in the shared state while this node's Alone lane has borrowed it or
+// has its own retry of the firing, and while any node is running it.
 func waitsForBorrowedRetry(c *candidate) bool {
 	if c.chain.lane() != Shared || !c.work.isRetry() {
 		return false
@@ -67,7 +67,18 @@ func waitsForBorrowedRetry(c *candidate) bool {
 	facts := c.in.Facts[c.work.Job]
 	running := newestAloneAttempt(facts.Running, c.round, c.work)
 	runsOnLiveNode := running != nil && (running.Contact != NoContact || facts.RunsHere)
-	return c.isBorrowed() || runsOnLiveNode
+	return c.isBorrowed() || c.isRetriedAlone() || runsOnLiveNode
+}
+
+// isRetriedAlone reports whether this node has also run the firing without a majority, and will retry it in that lane.
+// Both retries would become due at the same time, and neither would see the run of the other.
+func (c *candidate) isRetriedAlone() bool {
+	r := c.in.OtherLanes.Alone.At(c.round.Firing)
+	if r == nil || r.Firing == 0 {
+		return false
+	}
+	twin := r.Of(c.work.Job)
+	return twin != nil && twin.isRetry() && twin.Phase != Settled && twin.Asked == c.work.Asked
 }
 
 // skipAttemptsMadeAlone moves a waiting retry of the shared state past the attempts that ran in the Alone
@@ -109,13 +120,14 @@ func (l *Loop) borrowed(name string) map[Mark]bool {
 }
 
 // updateBorrowed remembers the retries that a stored decision has borrowed. The list is kept while the
-// Fallback is active, because the copy of the shared state still shows those retries as waiting.
+// Fallback is active, because the copy of the shared state still shows those retries as waiting. Afterwards, it
+// wakes the shared state, whose retries may have waited for the Alone lane.
 func (l *Loop) updateBorrowed(t *trackedChain) {
 	d := t.decision
 	for _, retry := range d.Borrowed {
 		put(&t.borrowed, retry, true)
 	}
-	if len(t.borrowed) > 0 && t.chain.Timetable.isNever() {
+	if t.chain.lane() == Alone && t.chain.Timetable.isNever() {
 		maps.DeleteFunc(t.borrowed, func(retry Mark, _ bool) bool { return d.State.Rounds.At(retry.At) == nil })
 		l.Touch(Shared.Key(t.chain.name()))
 	}

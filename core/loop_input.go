@@ -155,6 +155,8 @@ type OtherLanes struct {
 	StrandedRetries Rounds
 	// Borrowed holds the retries that the Alone lane has already borrowed, by job and firing.
 	Borrowed map[Mark]bool
+	// Alone holds the open rounds of the Alone lane. It is set only for a shared chain.
+	Alone Rounds
 }
 
 func (l *Loop) otherLanes(t *trackedChain) (other OtherLanes) {
@@ -162,6 +164,7 @@ func (l *Loop) otherLanes(t *trackedChain) (other OtherLanes) {
 	other.Borrowed = l.borrowed(name)
 	switch t.chain.lane() {
 	case Shared:
+		other.Alone = l.State(Alone.Key(name)).Rounds
 		if period := l.cluster.Fallback(name).decided(); !period.isEmpty() {
 			other.Decided = []Span{period}
 		}
