@@ -75,9 +75,9 @@ func (w *world) checkValues(e core.Start) (starts bool) {
 		switch source.Status {
 		case core.Recorded:
 			isLast := last != nil && source.Record == recordID(last)
-			w.check(isLast || w.wasReopenedWithout(e, last) || last != nil && last.Token > e.Token, "wrong value", []any{e.Run, source})
+			w.check(isLast || w.wasReopenedWithout(e, source, last) || last != nil && last.Token > e.Token, "wrong value", []any{e.Run, source})
 		case core.DidNotRun:
-			w.check(last == nil || w.wasReopenedWithout(e, last), "default instead of a value", []any{e.Run, source})
+			w.check(last == nil || w.wasReopenedWithout(e, source, last), "default instead of a value", []any{e.Run, source})
 		default:
 			starts = false
 		}
@@ -86,15 +86,25 @@ func (w *world) checkValues(e core.Start) (starts bool) {
 	return starts
 }
 
-// wasReopenedWithout reports whether a run belongs to a repeat whose node lacked the result of an earlier run. The state does
-// not have a closed round, so such a repeat follows the newest record that its node has.
-func (w *world) wasReopenedWithout(e core.Start, earlier *process) bool {
-	q := w.requests[e.Request]
-	if q == nil || earlier == nil || earlier.Request == q.ID {
+// wasReopenedWithout reports whether a run belongs to a round that a node reopened while it lacked the result of an earlier
+// run. The state does not have a closed round, so the reopened round follows the newest record that this node had. So does a
+// further repeat that finds the round still open.
+func (w *world) wasReopenedWithout(e core.Start, source core.Source, earlier *process) bool {
+	if e.Request == 0 || earlier == nil {
 		return false
 	}
-	arrived := earlier.arrived[q.agent.index].end
-	return arrived == 0 || arrived > q.at
+	hadTheRecord := func(q *request) bool {
+		return slices.ContainsFunc(w.recent[source.Job], func(p *process) bool {
+			return recordID(p) == source.Record && p.Asked == q.EndedAsked[source.Job] && p.result == q.Ended[source.Job]
+		})
+	}
+	for _, q := range w.requests {
+		reopened := q.ID == e.Request || q.Again && q.Firing == e.Firing && q.at > earlier.plan.at && hadTheRecord(q)
+		if arrived := earlier.arrived[q.agent.index].end; reopened && earlier.Request != q.ID && (arrived == 0 || arrived > q.at) {
+			return true
+		}
+	}
+	return false
 }
 
 func recordID(p *process) string { return p.Job + " " + strconv.FormatUint(p.Token, 10) }
