@@ -33,6 +33,7 @@ func TestRunOfARemovedJobCanBeStopped(t *testing.T) {
 	n := alone(t, testcluster.Job{Name: "old", Schedule: never, Command: newGate(t).wait()})
 	command(t, n, "job", "run", "old")
 	p := open(t, n, browser.Options{})
+	p.Expect(`/jobs/old\?.*404|404.*/jobs/old\?`) // The events of the run make the page ask for its job.
 	p.See(row("old"))
 
 	n.WriteJobs(testcluster.Job{Name: "new", Schedule: never, Command: "true"})

@@ -156,9 +156,9 @@ func TestLateAnswer(t *testing.T) {
 	p.Inject(noTimeouts)
 	p.Visit(x.URL + "/")
 	p.SeeText(row("job"), "has not run yet")
-	const answers = `performance.getEntriesByType('resource').filter((e) => e.name.includes('/jobs?') && e.responseEnd > 0).length`
+	const answers = `performance.getEntriesByType('resource').filter((e) => e.name.includes('/job-groups?') && e.responseEnd > 0).length`
 	before := browser.Eval[int](p, answers)
-	given, pass := x.holdNext("/jobs")
+	given, pass := x.holdNext("/job-groups")
 	defer pass()
 	p.Press("g")
 	given()

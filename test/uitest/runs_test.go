@@ -40,7 +40,7 @@ func TestRunsPage(t *testing.T) {
 	p.Click(browser.TestID("view-runs"))
 	seeCount(p, runs, 50)
 	for _, request := range p.Requests() {
-		if strings.Contains(request, "/runs") && !strings.HasSuffix(request, "/runs?limit=50") {
+		if strings.Contains(request, "/runs") && !strings.HasSuffix(request, "/runs?limit=50&fold_polls=true") {
 			t.Errorf("the first page asks for more than its rows: %s", request)
 		}
 	}
