@@ -24,7 +24,7 @@ func InOwnProcess(t *testing.T, test func(*testing.T)) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), self, "-test.run=^"+t.Name()+"$", fmt.Sprint("-test.short=", testing.Short()))
+	cmd := exec.CommandContext(t.Context(), self, "-test.run=^"+t.Name()+"$", fmt.Sprint("-test.short=", testing.Short())) //nolint:gosec // the test binary itself
 	cmd.Env = append(cmd.Environ(), ownProcessVariable+"=1")
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("the test should pass in its own process, but: %v\n%s", err, output)
