@@ -2,8 +2,10 @@ package run
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -25,6 +27,8 @@ type members struct {
 	sessions map[int]*trackedSession // by ID, including first; nil until the run is being ended
 	running  map[int][]procStat      // the running processes of the latest search, by session
 	unproven bool                    // a process may have been missed, or could not be signalled
+
+	lackedFiles bool // the current search could not read a process, because no file descriptor was free
 }
 
 // memberList is the result of a search.
@@ -60,6 +64,7 @@ func (m *members) search() memberList {
 		return memberList{all: flatten(m.running)}
 	}
 
+	m.lackedFiles = false
 	found := make(map[int][]procStat)
 	for id, session := range m.tracked() {
 		if list := m.readSession(table, id); m.isSameSession(session, list) {
@@ -68,6 +73,9 @@ func (m *members) search() memberList {
 	}
 	m.addMoved(found, table)
 	m.addNested(found, table)
+	if m.lackedFiles { // The processes that could not be read must not count as ended.
+		return memberList{all: flatten(m.running)}
+	}
 
 	m.running = make(map[int][]procStat)
 	for id, list := range found {
@@ -109,6 +117,7 @@ func (m *members) readSession(table sessionTable, id int) (list []procStat) {
 			list = append(list, p)
 		} else if isFailure(err) {
 			m.unproven = true
+			m.lackedFiles = m.lackedFiles || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 		}
 	}
 	return list
