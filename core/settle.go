@@ -60,6 +60,11 @@ func (p *planner) conclude(r *Round, w *Work) {
 		w.end(Unknown, Fenced) // A lost write may have started or ended this work.
 	}
 	j := p.chain.jobOf(r, w)
+	if j != nil && p.announcedPollInVain(r, w, j) {
+		p.addOutcome(r, w, false)
+		*w = nextAttempt(r, w, j)
+		w.end(Cancelled, Superseded)
+	}
 	retried := isRetried(r, w, j, w.Result)
 	if isPoll := retried && j.Retry.Polls; !isPoll {
 		p.updateLastFailure(r, w)
@@ -70,6 +75,24 @@ func (p *planner) conclude(r *Round, w *Work) {
 	} else {
 		w.settle()
 	}
+}
+
+// announcedPollInVain reports whether a newer firing has ended the polling before the node of the last poll could learn
+// of that. The node has then recorded "not yet" and reported nothing, so the owner must report the dropped poll.
+func (p *planner) announcedPollInVain(r *Round, w *Work, j *Job) bool {
+	if !j.Retry.Polls || !w.NoRetry || !w.WasGranted || w.Cause == NoTrace {
+		return false
+	}
+	announced := false
+	for record := range p.in.Facts[w.Job].all {
+		if record.Firing == r.Firing && record.Asked == w.Asked && record.Attempt > w.Attempt {
+			return false // The node has gone on polling without a majority.
+		}
+		if record.RetryFollows && record.isOf(p.chain.run(r, w)) {
+			announced = true
+		}
+	}
+	return announced
 }
 
 // closeRounds removes the rounds that have nothing left to do.

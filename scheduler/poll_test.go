@@ -150,3 +150,34 @@ func TestInterruptedPollIsRepeated(t *testing.T) {
 	t.Run("shutdown", func(t *testing.T) { agents(t, 0, lives...) })
 	t.Run("crash", func(t *testing.T) { crashing(t, lives...) })
 }
+
+func TestNewerFiringEndsThePollingOfANodeThatIsCutOff(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.runner.behave = func(string, int) behaviour { return behaviour{lasts: 10 * time.Second, code: 1} }
+		c.begin(testJob(t, "await", "0 1,2 * * *", leader, pollsFor(3*time.Hour)))
+		wait(time.Hour + 5*time.Second)
+		c.cut(c.a)
+		wait(70 * time.Minute)
+		c.cut()
+		wait(time.Minute)
+
+		c.ran("await", "a 01:00/1", "b 02:00/1")
+		assert.Contains(t, c.a.history.of("await"), "cancelled 2 still not ready when a newer firing of the job started", "recent runs")
+		assert.Equal(t, 1, c.a.permanentFailures()+c.b.permanentFailures()+c.c.permanentFailures(), "permanent failures")
+	})
+}
+
+func TestPollsWithoutAMajorityAreNotCalledUnfinished(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.runner.behave = func(_ string, n int) behaviour { return behaviour{lasts: 10 * time.Second, code: max(0, 2-n)} }
+		c.begin(testJob(t, "await", "0 1,2 * * *", prefer, pollsFor(3*time.Hour)))
+		wait(time.Hour + 5*time.Second)
+		c.cut(c.a)
+		wait(70 * time.Minute)
+		c.cut()
+		wait(time.Minute)
+
+		assert.Contains(t, c.a.firings("await"), "01:00/2", "starts on the node that was cut off")
+		assert.Zero(t, c.a.permanentFailures()+c.b.permanentFailures()+c.c.permanentFailures(), "permanent failures")
+	})
+}
