@@ -153,7 +153,7 @@ func (c *Client) Jobs(ctx context.Context) ([]Job, error) {
 // JobQuery selects jobs. Fields with their zero value do not filter the result.
 type JobQuery struct {
 	Name  string // exactly this name
-	Match string // a pattern, in which * stands for any text
+	Match string // a pattern, in which * matches any text
 	Host  string // omits the Local jobs and crontab entries of all other hosts
 }
 

@@ -195,7 +195,7 @@ type Values struct {
 	Received map[string]string `json:"received,omitempty"` // the parameters that came from earlier jobs
 	Output   map[string]string `json:"output,omitempty"`   // from $YACRON2_OUTPUT
 	// Unknown lists the parameters that a user has set to values that are secret or too large. A repeat needs them again.
-	// The name "*" stands for all parameters without a value in Set.
+	// The name "*" means all parameters without a value in Set.
 	Unknown []string `json:"unknown,omitempty"`
 }
 

@@ -54,7 +54,7 @@ func (c *command) narrowWhy(ctx context.Context, why *api.Why, node string, at t
 	return nil
 }
 
-// recordedOn returns the newest records of the job on a node, or those of the firing at a time unless that is zero.
+// recordedOn returns the job's records on a node for the firing at a time, or its newest records if at is zero.
 func (c *command) recordedOn(ctx context.Context, node string, at time.Time) (recorded api.Runs, err error) {
 	if at.IsZero() {
 		err = c.readRuns(ctx, &recorded, api.RunQuery{Node: node}, recentRecords)

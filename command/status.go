@@ -91,7 +91,7 @@ type overall struct {
 	Node    *api.Node    `json:"node,omitempty"` // absent for an agent before 0.3
 	Cluster *api.Cluster `json:"cluster,omitempty"`
 
-	pausedHere []jobNote          // those of NodePauses that the connected node has
+	pausedHere []jobNote          // the NodePauses of the connected node
 	subjects   map[string]subject // of the troubles and notes, by text
 }
 
@@ -113,7 +113,7 @@ type jobNote struct {
 
 	repair      string // Command with the words before it
 	cause       string // Detail without times
-	hosts       int    // how many hosts the note stands for after foldJobs; 0 for a single one
+	hosts       int    // how many hosts the note covers after foldJobs; 0 for a single one
 	failsStatus bool   // one of the conditions affects the exit code
 }
 

@@ -75,7 +75,7 @@ func (w *Work) mayHaveRunUnseen() bool {
 	return w.Result.provesNoStart() && w.Cause == NoTrace || w.Result == Skipped && w.WasGranted
 }
 
-// isRestoredResult reports whether w stands for a run from before its round was reopened; see Request.Ended.
+// isRestoredResult reports whether w represents a run from before its round was reopened; see Request.Ended.
 func (w *Work) isRestoredResult() bool {
 	return w.Origin == Requested && !w.WasGranted && !w.isRetry() && w.Result.isOfProcess() && w.Cause == 0
 }

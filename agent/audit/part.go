@@ -9,8 +9,8 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// Part is the firings of a job in one scope: those that the nodes share, or those of a single node. Each part is audited
-// by itself, and [Sum] combines the results.
+// Part is either the firings of a job that the nodes share, or its firings on a single node. Each part is audited
+// separately, and [Sum] combines the results.
 type Part struct {
 	Job     string
 	scope   *scope

@@ -12,7 +12,7 @@ import (
 // Config is the whole effective configuration of one agent: merged, validated and
 // resolved. It is never changed after Load.
 type Config struct {
-	Jobs     []*jobspec.Job // in order of the files, includes first, then those of this machine's crontabs; never nil elements
+	Jobs     []*jobspec.Job // in order of the files, includes first, then this machine's crontab entries; no element is nil
 	JobSetID string         // the fingerprint of Jobs; see jobSetID
 
 	// AppliedID is a fingerprint in which the applied version stands for the variables of its jobs, or "" without one.

@@ -24,7 +24,7 @@ type jobReader struct {
 	onlyJob    string      // see Sources
 	defaultJob jobspec.Job // with the built-in defaults
 	secretEnv  []string    // variables of the agent that hold secrets, sorted
-	sourceEnv  []string    // those of them that are sources of secret keys
+	sourceEnv  []string    // the subset of secretEnv that secret keys are read from
 	limits     sharedLimits
 
 	lacksVersion bool            // jobs can be applied, but no version was read

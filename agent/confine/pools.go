@@ -37,7 +37,7 @@ func assignPools(members []Member, senders, before map[string]*sender) {
 }
 
 // involvedWorkers returns the workers that are not confined, and for each key the confined workers that may write its
-// state or have a run in it. In each set, bit i stands for members[i].
+// state or have a run in it. In each set, bit i represents members[i].
 func involvedWorkers(members []Member, senders map[string]*sender) (unconfined *big.Int, byKey map[string]*big.Int) {
 	unconfined = new(big.Int)
 	byKey = make(map[string]*big.Int)

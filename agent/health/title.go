@@ -107,7 +107,7 @@ func (p *Problem) titles() titles {
 	return jobTitles[p.Kind]
 }
 
-// isFolded reports whether a problem without a job stands for several hosts or jobs.
+// isFolded reports whether a problem without a job covers several hosts or jobs.
 func (p *Problem) isFolded() bool { return p.FoldedHosts > 0 || p.Kind == api.ConditionMissed }
 
 func (p *Problem) title(text string) string {

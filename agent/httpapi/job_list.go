@@ -33,7 +33,7 @@ func jobSelection(r *http.Request) (selects func(host, name string) bool, err er
 	}, p.err
 }
 
-// describeSelected returns the entries of some jobs, those of this node first.
+// describeSelected returns the entries of the selected jobs. This node's jobs come first.
 func (h *jobRoutes) describeSelected(r *http.Request, selects func(host, name string) bool) []api.Job {
 	scope := h.catalog.Runs(false)
 	jobs := slices.DeleteFunc(h.catalog.OfThisNode(), func(j scheduler.JobStatus) bool { return !selects(scope.HostOf(j), j.Job.Name) })
@@ -60,7 +60,7 @@ func (h *jobRoutes) jobGroups(w response, r *http.Request) error {
 const manyHosts = 6
 
 // groupJobs sums up the jobs that many hosts have under one name. Of these jobs, the result lists only the wanted ones,
-// those of this node, and those with a condition.
+// this node's jobs, and jobs that have a condition.
 func groupJobs(all []api.Job, isWanted func(api.Job) bool) api.GroupedJobs {
 	result := api.GroupedJobs{Groups: []api.JobGroup{}}
 	grouped := make(map[string]bool)

@@ -43,7 +43,7 @@ func (h *jobRoutes) recordedOn(node, job string) (runs []api.Run, missed []api.M
 	return runs, missed
 }
 
-// narrowWhy replaces the records in an answer with those of one node.
+// narrowWhy limits the records in an answer to one node.
 func (h *jobRoutes) narrowWhy(why *api.Why, node string) {
 	why.OnNode = node
 	why.Runs, why.Missed = h.recordedOn(node, why.Name)

@@ -32,7 +32,7 @@ type cache struct {
 	mu      sync.Mutex // guards the fields below
 	setting setting
 	filled  time.Time    // by the monotonic clock
-	groups  []*jobGroup  // that of this node first, and then those of the other hosts by name
+	groups  []*jobGroup  // this node's group first, and then the other hosts' groups by name
 	all     *health.List // of all jobs; it is replaced, and never changed
 }
 

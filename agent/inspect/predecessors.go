@@ -19,7 +19,7 @@ type lineageHistory struct {
 	formerNames []string
 }
 
-// withPredecessors returns records in which a renamed entry of a machine's crontab also has those of its former names.
+// withPredecessors adds the records of a crontab entry's former names to the records of the entry.
 func withPredecessors(records History, job *scheduler.JobStatus) History {
 	if len(job.FormerNames) == 0 {
 		return records

@@ -40,7 +40,7 @@ type changes struct {
 	number   uint64 // the sequence number of the newest shared change
 	arrivals uint64 // counts the records of all origins that were stored since the start
 
-	touched map[HostJob]bool // see TakeChangedJobs; nil stands for all jobs
+	touched map[HostJob]bool // see TakeChangedJobs; nil means all jobs
 
 	// awaited is the number up to which AwaitStored has waited.
 	awaited uint64

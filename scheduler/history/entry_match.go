@@ -34,8 +34,8 @@ type CrontabEntry struct {
 	Position string `json:"position,omitempty"` // also covers the line number; "" in a crontab of the machine
 
 	// SetEntries sets these.
-	FormerIDs []string `json:"former,omitempty"` // those of its predecessors, oldest first
-	FirstID   string   `json:"first,omitempty"`  // that of its first predecessor
+	FormerIDs []string `json:"former,omitempty"` // the IDs of its predecessors, oldest first
+	FirstID   string   `json:"first,omitempty"`  // the ID of its first predecessor
 	Moved     bool     `json:"moved,omitempty"`  // the entry, or a line before it at this Position, came from elsewhere
 
 	// Replaced is read only from version 0.8, which stored the ID of an edited line here.
@@ -44,7 +44,7 @@ type CrontabEntry struct {
 	previousID string // the ID before the last call of SetEntries
 }
 
-// SetEntries sets the entries of the crontabs among the configuration files, and those of the machine's crontabs. Each
+// SetEntries sets the crontab entries from the configuration files and from the machine's crontabs. Each
 // list is in the order of the files, and is kept. Pauses move to the new names of their entries.
 func (h *DB) SetEntries(configured, ofMachine []CrontabEntry) {
 	h.follow(entriesValue, configured, func(_ string, r *Run) string { return r.EntryID })

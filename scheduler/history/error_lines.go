@@ -11,7 +11,7 @@ const (
 	quotedLines  = 5   // from each end of the error output
 	quotedLength = 300 // characters of each line
 
-	// omittedLines stands for the lines between the first and the last ones.
+	// omittedLines replaces the lines between the first and the last ones.
 	omittedLines = "…"
 )
 
@@ -73,7 +73,7 @@ func firstQuoted(text string) (lines []string) {
 	return lines
 }
 
-// errorLines returns the lines of the standard error that are not blank, or else those of the standard output.
+// errorLines returns the non-blank lines of the standard error, or of the standard output if there are none.
 func errorLines(output []Line) []string {
 	var stderr, stdout []string
 	for _, line := range output {

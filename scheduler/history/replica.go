@@ -141,7 +141,7 @@ func (r *Replica) Mark(origin string) uint64 {
 	return r.marks[origin].Upto
 }
 
-// MarksKept is how many origins DropOldMarks leaves, besides those of the members.
+// MarksKept is how many origins DropOldMarks leaves, besides the members' origins.
 const MarksKept = 512
 
 // DropOldMarks deletes the watermarks of the origins that have been silent longest, and returns those origins. Their

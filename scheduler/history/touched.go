@@ -1,6 +1,6 @@
 package history
 
-// In a key of the result of TakeChangedJobs, AllNodes and AllJobs stand for a change that can concern any node or any job.
+// In a key of the result of TakeChangedJobs, AllNodes and AllJobs mark a change that can concern any node or any job.
 const (
 	AllNodes = ""
 	AllJobs  = ""

@@ -204,7 +204,7 @@ func (p *Process) watch() {
 	}()
 }
 
-// finish completes the Result and publishes it. The notes are those of drain.
+// finish completes the Result and publishes it. The notes come from drain.
 func (p *Process) finish(e exit, notes []string) {
 	p.mu.Lock()
 	if p.detached {

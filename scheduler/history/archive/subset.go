@@ -96,7 +96,7 @@ func (a *Archive) readPage(series selection, from position, below *position, lim
 	return page, err
 }
 
-// within returns those of s.records that Read yields.
+// within returns the elements of s.records that Read yields.
 func (s Subset) within(from, to time.Time) []history.Record {
 	records := slices.DeleteFunc(slices.Clone(s.records), func(r history.Record) bool {
 		return r.Time().Before(from) || !to.IsZero() && !r.Time().Before(to)
