@@ -116,16 +116,21 @@ func (s *supervisor) receiveValues(inst *instance, sources []core.Source) error 
 			return fmt.Errorf("the value of %s is not known, because %w", p.Name, err)
 		case found && (value != "" || !p.Required): // As in a manual start, a required value must not be empty.
 			if err := p.Check(value); err != nil {
-				return fmt.Errorf("the value from %s is not valid: %w", p.From, err)
+				return fmt.Errorf("the value from %s is not valid: %w; %s", p.From, err, howToRepeat(p.From))
 			}
 			inst.received = append(inst.received, p.Variable(value))
 		case p.Required && p.From != "":
-			return fmt.Errorf("%s is required, and %s has no such value in this round", p.Name, p.From)
+			return fmt.Errorf("%s is required, and %s has no such value in this round; %s", p.Name, p.From, howToRepeat(p.From))
 		case p.Required:
 			return fmt.Errorf("%s is required, and was not set", p.Name)
 		}
 	}
 	return nil
+}
+
+// howToRepeat is the advice for a bad value. A repeat of the step alone would get the same value again.
+func howToRepeat(source string) string {
+	return "to get a new value, add -from " + source + " to chain retry"
 }
 
 // valueFrom returns the value that a source has written, or else the value of the source's parameter with that name.

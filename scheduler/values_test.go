@@ -107,7 +107,7 @@ func TestValueOfAStep(t *testing.T) {
 		"set for the source":     {set: map[string]string{"ROWS": "2"}, loadDefault: "3", want: []string{"2"}},
 		"default of the source":  {loadDefault: "3", want: []string{"3"}},
 		"default of the step":    {step: jobspec.Parameter{Default: "4"}, want: []string{"4"}},
-		"required":               {step: jobspec.Parameter{Default: "4", Required: true}, wantCause: "ROWS is required, and load has no such value"},
+		"required":               {step: jobspec.Parameter{Default: "4", Required: true}, wantCause: "ROWS is required, and load has no such value in this round; to get a new value, add -from load"},
 		"empty":                  {writes: "ROWS=", step: jobspec.Parameter{Default: "4"}, want: []string{""}},
 		"required, but empty":    {writes: "ROWS=", step: jobspec.Parameter{Required: true}, wantCause: "ROWS is required"},
 		"against the pattern":    {writes: "ROWS=many", step: jobspec.Parameter{Pattern: digits}, wantCause: `ROWS must match [0-9]+, and "many" does not`},

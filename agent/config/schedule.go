@@ -108,10 +108,10 @@ func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
 // scheduleNotes adds notes about schedules that yacron2 1.2 understood differently.
 func (b *jobBuilder) scheduleNotes(n *node, fields []string) {
 	if n.kind == scalar && len(fields) == 7 && fields[0] != "0" {
-		b.note(n.pos, "schedule", "the seconds field takes effect; yacron2 up to 1.2.2 checked schedules only once a minute, at second 0", "")
+		b.note(n.pos, "schedule", "the seconds field takes effect; the Python program yacron2 up to 1.2.2 checked schedules only once a minute, at second 0", "")
 	}
 	if y := n.get("year"); y != nil {
-		b.note(y.pos, "schedule.year", "the year field takes effect; yacron2 1.2 ignored the year in schedules of this form", "")
+		b.note(y.pos, "schedule.year", "the year field takes effect; the Python program yacron2 1.2 ignored the year in schedules of this form", "")
 	}
 }
 

@@ -188,3 +188,38 @@ func TestLeapAheadDeletesNoRecord(t *testing.T) {
 		}
 	})
 }
+
+func TestEachVoterShowsTheMissesOfClockJumps(t *testing.T) {
+	testutil.Long(t, "a cluster takes seconds")
+	job := object{"name": "each", "schedule": every(10), "command": "0", "clusterPolicy": everyNode}
+	play(t, setup{size: 3, scripted: true}, 1, func(w *world) {
+		for _, n := range w.nodes {
+			n.write("jobs.yaml", object{"jobs": []object{job}})
+			n.start()
+		}
+		sleep(time.Minute)
+		for _, n := range w.nodes {
+			n.setClock(90 * time.Second)
+			sleep(40 * time.Second)
+			n.setClock(0)
+			sleep(7 * time.Second)
+		}
+		sleep(3 * time.Minute)
+
+		for _, host := range w.nodes {
+			want := host.missedOn(host.name)
+			require.NotEmpty(w.t, want, "the jump should skip firings on %s", host.name)
+			for _, reader := range w.nodes {
+				assert.Equal(w.t, want, reader.missedOn(host.name), "missed firings of %s according to %s", host.name, reader.name)
+			}
+		}
+	})
+}
+
+// missedOn returns the missed firings that a node knows of a host.
+func (n *node) missedOn(host string) (missed []api.Missed) {
+	for _, record := range get[api.RunPage](n, "/runs?status=missed&node="+host).Runs {
+		missed = append(missed, *record.Missed)
+	}
+	return missed
+}
