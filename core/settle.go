@@ -78,9 +78,10 @@ func (p *planner) conclude(r *Round, w *Work) {
 }
 
 // announcedPollInVain reports whether a newer firing has ended the polling before the node of the last poll could learn
-// of that. The node has then recorded "not yet" and reported nothing, so the owner must report the dropped poll.
+// of that. The node's record then says "not yet", and causes no report, so the owner must record the dropped poll.
 func (p *planner) announcedPollInVain(r *Round, w *Work, j *Job) bool {
-	if !j.Retry.Polls || !w.NoRetry || !w.WasGranted || w.Cause == NoTrace {
+	wouldBeRepeated := w.Result == Failed || w.Result == Lost
+	if !j.Retry.Polls || !w.NoRetry || !wouldBeRepeated {
 		return false
 	}
 	announced := false

@@ -164,3 +164,21 @@ func TestNewerFiringThatEndsThePollingIsReported(t *testing.T) {
 		assert.ElementsMatch(f.t, []string{"onFailure", "onPermanentFailure", "onProblem"}, f.reportedHooks(), "reports after the newer firing")
 	})
 }
+
+func TestNewerFiringEndsThePollingOfACrashedNode(t *testing.T) {
+	inPlaces(t, "voter lease", func(f *fleet) {
+		f.startPolling(object{"schedule": "3,5 * * * *"})
+		for polls := f.startsSince(0); len(f.startsSince(0)) == len(polls); {
+			sleep(time.Second)
+		}
+		f.victim.crash(false) // during a poll
+		sleep(2 * time.Minute)
+		f.victim.start()
+		sleep(time.Minute)
+
+		ended := get[api.RunPage](f.victim, "/runs?job=j&status=cancelled").Runs
+		require.Len(f.t, ended, 1, "records of the end of the polling")
+		assert.Equal(f.t, 3, ended[0].Run.Firing.Minute(), "minute of the firing")
+		assert.Contains(f.t, f.reportedHooks(), "onPermanentFailure", "reports")
+	})
+}
