@@ -33,10 +33,10 @@ type briefing struct {
 	pool  *poolList
 }
 
-// hasContentOf reports whether two briefings differ at most in the version of the state.
-func (b briefing) hasContentOf(other briefing) bool {
+// equalsApartFromPool reports whether two briefings differ at most in the pool and in the version of the state.
+func (b briefing) equalsApartFromPool(other briefing) bool {
 	b.state.Version = other.state.Version
-	return other.pool != nil && b.pool.sum == other.pool.sum && reflect.DeepEqual(b.state, other.state) &&
+	return other.pool != nil && reflect.DeepEqual(b.state, other.state) &&
 		b.brief.RosterHint == other.brief.RosterHint && slices.Equal(b.brief.Keys, other.brief.Keys)
 }
 
@@ -213,11 +213,20 @@ var ErrImpostor = errors.New("it has the data of another node")
 
 // announceBriefings notifies each confined worker when its briefing changes, until ctx ends. Workers that a change does
 // not concern are not notified.
+//
+// A change of one worker concerns its whole pool. The first few such changes are announced at once. While many workers
+// keep changing, as after an apply, the others hear of them only at the pace of a link.
 func (m *Manager) announceBriefings(ctx context.Context) {
+	poolPace := newPace(len(m.links()))
 	for ctx.Err() == nil {
 		changed := m.table.changed()
-		m.announceChangedBriefings()
-		_ = timing.Sleep(ctx, paceGap(len(m.links())))
+		peers := len(m.links())
+		resizePace(poolPace, peers)
+		postponed := m.announceChangedBriefings(sync.OnceValue(poolPace.Allow))
+		_ = timing.Sleep(ctx, paceGap(peers))
+		if postponed {
+			continue
+		}
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -225,21 +234,28 @@ func (m *Manager) announceBriefings(ctx context.Context) {
 	}
 }
 
-func (m *Manager) announceChangedBriefings() {
+// announceChangedBriefings reports whether it has left out a change of a pool, because mayAnnouncePool returned false.
+func (m *Manager) announceChangedBriefings(mayAnnouncePool func() bool) (postponed bool) {
 	for _, l := range m.links() {
-		if !l.toConfined() {
+		if !l.toConfined() || m.registry.route(l.instance()) == nil {
 			continue
 		}
 		c := l.checkpoint
 		c.briefing.Lock()
-		next := m.currentBriefer().briefingFor(l.name, c.guard.Scope(l.name))
-		outdated := !next.hasContentOf(c.fetched)
+		next, fetched := m.currentBriefer().briefingFor(l.name, c.guard.Scope(l.name)), c.fetched
 		c.briefing.Unlock()
 
-		if outdated {
+		switch {
+		case !next.equalsApartFromPool(fetched):
 			m.announcer.to(l.instance(), next.state.Version)
+		case next.pool.sum == fetched.pool.sum:
+		case mayAnnouncePool():
+			m.announcer.to(l.instance(), next.state.Version)
+		default:
+			postponed = true
 		}
 	}
+	return postponed
 }
 
 // briefs maps the name of each voter to the brief that this confined worker has received from it.

@@ -39,8 +39,17 @@ const (
 	paceEvery = 100 * time.Millisecond
 )
 
-func newPace(peers int) *rate.Limiter {
-	return rate.NewLimiter(rate.Every(paceInterval(peers, paceEvery)), max(paceBurst*pacePeers/max(peers, pacePeers), 4))
+func newPace(peers int) *rate.Limiter { return rate.NewLimiter(paceLimits(peers)) }
+
+func paceLimits(peers int) (limit rate.Limit, burst int) {
+	return rate.Every(paceInterval(peers, paceEvery)), max(paceBurst*pacePeers/max(peers, pacePeers), 4)
+}
+
+// resizePace adapts a result of newPace to a different number of peers, and keeps its tokens.
+func resizePace(pace *rate.Limiter, peers int) {
+	limit, burst := paceLimits(peers)
+	pace.SetLimit(limit)
+	pace.SetBurst(burst)
 }
 
 // paceGap returns the least time between two exchanges with one peer, and between two announcements.

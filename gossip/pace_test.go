@@ -31,6 +31,16 @@ func TestPace(t *testing.T) {
 	}
 }
 
+func TestResizedPaceGetsNoNewTokens(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPace(100)
+		p.AllowN(time.Now(), p.Burst())
+		resizePace(p, 1000)
+		assert.Equal(t, newPace(1000).Limit(), p.Limit(), "rate")
+		assert.False(t, p.Allow(), "an exchange beyond the burst should wait")
+	})
+}
+
 // A few dials at a time; those that take too long do not count.
 func TestSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
