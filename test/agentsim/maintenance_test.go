@@ -78,6 +78,16 @@ func (w *world) drain(asked *machine, n *node) {
 	}
 }
 
+// usualDelay is the latest that a job starts without any fault. If a pool shares a lease store, each other node may
+// write twice before this node's turn: for its starts, and for its results.
+func (w *world) usualDelay() time.Duration {
+	write := 20 * w.net.latency
+	if w.pools && w.leases {
+		write *= time.Duration(1 + 2*(len(w.nodes)-1))
+	}
+	return 100*time.Millisecond + write
+}
+
 // checkMaintenance checks that planned changes cost nothing: each firing runs once and on time, and no run is lost.
 func (n *node) checkMaintenance(processes []*process, records []api.RunRecord) {
 	starts := make(map[attempt][]*process)
@@ -88,7 +98,7 @@ func (n *node) checkMaintenance(processes []*process, records []api.RunRecord) {
 		for at := maintenanceFrom; at <= faultsTo+maintenanceEvery && isBeat(name) && n == n.nodes[0]; at += time.Second {
 			if first := (attempt{name, n.began.Add(at).UTC(), 1}); len(starts[first]) != 1 {
 				n.broken("not once during maintenance", name, clock(first.firing), starts[first])
-			} else if p := starts[first][0]; p.result.StartedAt.Sub(first.firing) > 100*time.Millisecond+20*n.net.latency {
+			} else if p := starts[first][0]; p.result.StartedAt.Sub(first.firing) > n.usualDelay() {
 				n.broken("late during maintenance", n.net.latency, p)
 			}
 		}
