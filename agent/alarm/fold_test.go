@@ -167,6 +167,19 @@ func TestOutageIsOneAlertAndItsMissesAreOneForEachRoute(t *testing.T) {
 	assert.Equal(t, "Jobs missed firings during an outage of 2 hosts", w.notices[1].Problem.Title(), "title for the route")
 }
 
+func TestRunsThatAnOutageHasInterruptedAreOneAlert(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.addOnHosts(api.ConditionFailing, api.CodeInterrupted, "x", "the node stopped answering", "h1", "h2")
+	w.addOnHosts(api.ConditionFailing, api.OutcomeLost, "y", "the agent ended", "h3")
+	w.expect(time.Minute, "a +")
+	assert.Equal(t, "Runs were interrupted by an outage of 3 hosts", w.newest().Title(), "title")
+	assert.Contains(t, w.newest().Cause, "2 jobs (x, y)", "cause")
+
+	w.failOn("x", "h4")
+	w.expect(30*time.Second, "a +x")
+	assert.Equal(t, "Job x failed on h4", w.newest().Title(), "a real failure should have its own alert")
+}
+
 func TestFoldedAlertHasOneReminder(t *testing.T) {
 	w := newFoldWorld(t, ProblemSettings{RemindAfter: time.Hour})
 	w.failOn("x", "h1", "h2")

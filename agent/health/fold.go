@@ -20,6 +20,8 @@ func (p *Problem) FoldKey() string {
 		return ""
 	case p.Kind == api.ConditionMissed && p.Code == api.Down:
 		return Key(p.Kind, "", p.Code)
+	case p.Kind == api.ConditionFailing && (p.Code == api.CodeInterrupted || p.Code == api.OutcomeLost):
+		return Key(p.Kind, "", api.CodeInterrupted) // The cause is the host, and not the job.
 	case p.Kind == api.ConditionOverdue:
 		return Key(p.Kind, p.Job, boundedPart(p.Code))
 	}

@@ -109,3 +109,12 @@ func TestLargeSelfReportKeepsAStepThatCannotStart(t *testing.T) {
 		t.Errorf("got %v, want the step and some of the other jobs", short.Jobs)
 	}
 }
+
+func TestConditionNamesOnlyTheFirstOfManyHosts(t *testing.T) {
+	var v Verdict
+	for i := range 8 {
+		failure := api.Condition{Kind: api.ConditionFailing, Node: fmt.Sprint("h", i), Detail: "failed"}
+		v.conditions = append(v.conditions, condition{Condition: failure})
+	}
+	assert.Equal(t, "failed; also on h1, h2, h3, h4, h5 and 2 more", v.merged()[0].Detail)
+}

@@ -76,6 +76,9 @@ var foldedTitles = map[string]titles{
 	api.Down:              {"Jobs missed firings during an outage of HOST", "The jobs of HOST no longer miss firings"},
 }
 
+// outageTitles replaces foldedTitles for the runs of several jobs, whose codes may differ.
+var outageTitles = titles{"Runs were interrupted by an outage of HOST", "The interrupted jobs of HOST are no longer listed as failing"}
+
 // Title names the job or host of an open problem and says what has happened.
 func (p *Problem) Title() string { return p.title(p.titles().open) }
 
@@ -97,6 +100,8 @@ func (p *Problem) EndTitle(ending Ending) string {
 func (p *Problem) titles() titles {
 	unknown := "Trouble on HOST (" + cmp.Or(p.Code, "unknown") + ")" // a different version may have sent the code
 	switch {
+	case p.Job == "" && p.Kind == api.ConditionFailing:
+		return outageTitles
 	case p.Job == "" && p.isFolded():
 		return foldedTitles[p.Code]
 	case p.Job == "":
@@ -108,7 +113,9 @@ func (p *Problem) titles() titles {
 }
 
 // isFolded reports whether a problem without a job covers several hosts or jobs.
-func (p *Problem) isFolded() bool { return p.FoldedHosts > 0 || p.Kind == api.ConditionMissed }
+func (p *Problem) isFolded() bool {
+	return p.FoldedHosts > 0 || p.Kind == api.ConditionMissed || p.Kind == api.ConditionFailing
+}
 
 func (p *Problem) title(text string) string {
 	where := p.Node

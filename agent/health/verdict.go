@@ -119,7 +119,7 @@ func (v Verdict) merged() (conditions []api.Condition) {
 	}
 	for i, nodes := range others {
 		slices.Sort(nodes)
-		conditions[i].Detail += "; also on " + list(slices.Compact(nodes))
+		conditions[i].Detail += "; also on " + firstNames(slices.Compact(nodes))
 	}
 	return conditions
 }

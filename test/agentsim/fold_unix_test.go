@@ -44,3 +44,27 @@ func TestFoldedAlertSurvivesAChangeOfTheSender(t *testing.T) {
 		f.expectOpen(0)
 	})
 }
+
+func TestRunsThatAPowerCutInterruptsAreOneAlert(t *testing.T) {
+	inPlaces(t, "voter lease", func(f *fleet) {
+		f.setFile("problems.yaml", object{"onProblem": edited(hook(), object{"fold": true})})
+		setCommand := func(command string) {
+			job := object{"schedule": notDue, "command": command, "clusterPolicy": everyNode}
+			f.setFile("jobs.yaml", object{"jobs": []object{edited(job, object{"name": "x"}), edited(job, object{"name": "y"})}})
+			sleep(3 * time.Second)
+			f.victim.mustPost("/jobs/x/start", nil)
+			f.victim.mustPost("/jobs/y/start", nil)
+			sleep(3 * time.Second)
+		}
+		setCommand("600000")
+		f.victim.crash(false)
+		f.expectTitles(2*time.Minute, "Runs were interrupted by an outage of "+f.victim.name)
+
+		f.victim.start()
+		sleep(2 * time.Minute)
+		assert.Len(f.t, f.sentProblems(), 1, "open alerts after the host has returned")
+		setCommand("0")
+		sleep(11 * time.Minute) // The loss is a problem that has returned, so its recovery is held back.
+		assert.Empty(f.t, f.sentProblems(), "open alerts after the jobs have succeeded")
+	})
+}
