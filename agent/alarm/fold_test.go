@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -178,6 +179,14 @@ func TestRunsThatAnOutageHasInterruptedAreOneAlert(t *testing.T) {
 	w.failOn("x", "h4")
 	w.expect(30*time.Second, "a +x")
 	assert.Equal(t, "Job x failed on h4", w.newest().Title(), "a real failure should have its own alert")
+}
+
+func TestMissesOfSuspendedHostsAreOneAlert(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.addOnHosts(api.ConditionMissed, scheduler.CodeLate, "x", "2m late", "h1", "h2")
+	w.addOnHosts(api.ConditionMissed, scheduler.CodeSuperseded, "y", "noticed 2m late", "h2")
+	w.expect(time.Minute, "a +")
+	assert.Equal(t, "Jobs missed firings during an outage of 2 hosts", w.newest().Title(), "title")
 }
 
 func TestFoldedAlertHasOneReminder(t *testing.T) {

@@ -3,12 +3,17 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 // This file combines the problems of several hosts for onProblem.fold.
+
+// outageCodes are the codes of the firings that a host misses while its agent is down, suspended or stalled.
+var outageCodes = []string{api.Down, scheduler.CodeLate, scheduler.CodeSuperseded}
 
 // FoldKey returns a key that is equal for the problems that probably have one cause. It returns "" for a problem that
 // is never folded.
@@ -18,8 +23,8 @@ func (p *Problem) FoldKey() string {
 		return Key(p.Kind, "", p.Code)
 	case p.Job == "", p.Node == "", !p.PerHost:
 		return ""
-	case p.Kind == api.ConditionMissed && p.Code == api.Down:
-		return Key(p.Kind, "", p.Code)
+	case p.Kind == api.ConditionMissed && slices.Contains(outageCodes, p.Code):
+		return Key(p.Kind, "", api.Down)
 	case p.Kind == api.ConditionFailing && (p.Code == api.CodeInterrupted || p.Code == api.OutcomeLost):
 		return Key(p.Kind, "", api.CodeInterrupted) // The cause is the host, and not the job.
 	case p.Kind == api.ConditionOverdue:

@@ -68,16 +68,17 @@ var troubleTitles = map[string]titles{
 	api.CodeUnstableNetwork: {"Node HOST keeps losing its network connection", "Node HOST no longer loses its network connection"},
 }
 
-// foldedTitles replaces troubleTitles for a result of Fold that concerns several hosts, or several jobs. HOST stands
-// for the host or for the number of hosts.
+// foldedTitles replaces troubleTitles for a result of Fold that concerns several hosts. HOST is replaced by their number.
 var foldedTitles = map[string]titles{
 	api.CodeMemberMissing: {"HOST do not answer", "HOST are no longer listed as missing"},
 	api.CodeMemberRemoved: {"HOST were removed", "HOST were removed"},
-	api.Down:              {"Jobs missed firings during an outage of HOST", "The jobs of HOST no longer miss firings"},
 }
 
-// outageTitles replaces foldedTitles for the runs of several jobs, whose codes may differ.
-var outageTitles = titles{"Runs were interrupted by an outage of HOST", "The interrupted jobs of HOST are no longer listed as failing"}
+// outageTitles has the titles of each kind of problem for a result of Fold that concerns several jobs.
+var outageTitles = map[string]titles{
+	api.ConditionMissed:  {"Jobs missed firings during an outage of HOST", "The jobs of HOST no longer miss firings"},
+	api.ConditionFailing: {"Runs were interrupted by an outage of HOST", "The interrupted jobs of HOST are no longer listed as failing"},
+}
 
 // Title names the job or host of an open problem and says what has happened.
 func (p *Problem) Title() string { return p.title(p.titles().open) }
@@ -100,8 +101,8 @@ func (p *Problem) EndTitle(ending Ending) string {
 func (p *Problem) titles() titles {
 	unknown := "Trouble on HOST (" + cmp.Or(p.Code, "unknown") + ")" // a different version may have sent the code
 	switch {
-	case p.Job == "" && p.Kind == api.ConditionFailing:
-		return outageTitles
+	case p.Job == "" && p.isOutage():
+		return outageTitles[p.Kind]
 	case p.Job == "" && p.isFolded():
 		return foldedTitles[p.Code]
 	case p.Job == "":
@@ -113,9 +114,10 @@ func (p *Problem) titles() titles {
 }
 
 // isFolded reports whether a problem without a job covers several hosts or jobs.
-func (p *Problem) isFolded() bool {
-	return p.FoldedHosts > 0 || p.Kind == api.ConditionMissed || p.Kind == api.ConditionFailing
-}
+func (p *Problem) isFolded() bool { return p.FoldedHosts > 0 || p.isOutage() }
+
+// isOutage reports whether a problem without a job covers several jobs.
+func (p *Problem) isOutage() bool { return outageTitles[p.Kind] != titles{} }
 
 func (p *Problem) title(text string) string {
 	where := p.Node
