@@ -81,6 +81,7 @@ func (s *site) start(name, address string) *Node {
 func (s *site) stop(n *Node) {
 	s.nodes.CompareAndDelete(n.state.Load().Address, n)
 	n.Stop(s.t.Context())
+	synctest.Wait() // A request that dial is still serving may write to the data directory.
 }
 
 // settles checks that the nodes arrive at a member list, and take part without troubles.
