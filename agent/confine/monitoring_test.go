@@ -217,10 +217,9 @@ func TestJoiningAgainDisplacesNoRecordOfAnotherHost(t *testing.T) {
 func TestSchedulesOfAWorkerDoNotStallTheAudit(t *testing.T) {
 	v, start := newVoter(t), time.Now().Add(-12*time.Hour)
 	var entries []history.Entry
-	note := func(kind string, value any) {
+	note := func(kind string, at time.Time, value any) {
 		n := len(entries) + 1
 		data, _ := json.Marshal(value)
-		at := start.Add(time.Duration(n) * 10 * time.Second)
 		entries = append(entries, history.Entry{Number: uint64(n), Note: &history.Note{ID: fmt.Sprint(n), Kind: kind, Node: "web1", At: at, Data: data}})
 	}
 	var names []string
@@ -232,11 +231,12 @@ func TestSchedulesOfAWorkerDoNotStallTheAudit(t *testing.T) {
 	yearly := audit.Definition{Schedule: schedule.Saved{Text: "@yearly"}, Zone: "UTC", Deadline: time.Minute}
 	testutil.Must(t, json.NewEncoder(z).Encode(audit.Set{{Definition: yearly, Jobs: names}}))
 	testutil.Must(t, z.Close())
+	// An agent stores a set with the time of its first load. The audit does not look for the set on an earlier day.
 	for i, part := range slices.Collect(slices.Chunk(packed.Bytes(), 8<<10)) {
-		note("schedules", map[string]any{"set": "large", "index": i, "data": part})
+		note("schedules", start, map[string]any{"set": "large", "index": i, "data": part})
 	}
 	for n := range 1000 {
-		note("load", audit.Load{Origin: web1Origin, Set: []string{"large", "other"}[n%2]})
+		note("load", start.Add(time.Duration(n)*10*time.Second), audit.Load{Origin: web1Origin, Set: []string{"large", "other"}[n%2]})
 	}
 	kept, err := v.submit(entries...)
 	testutil.Must(t, err)
