@@ -94,6 +94,14 @@ func TestAdoptedRunGetsTheRestOfLostAfter(t *testing.T) {
 
 		c.Nodes[1].Resume()
 		c.Nodes[2].Resume()
+		if c.Nodes[0].DataDir == "" {
+			// The next agent has no copy of the job's state. If it reaches only one peer at first, it sets a fence.
+			isFenced := c.Nodes[0].Logged("run lost", "attempt=2", "stored state was lost")
+			testcluster.Eventually(t, "the retry, or the record of its fence", func() error {
+				return testcluster.Expect("decided", s.read("pid-2") != "" || isFenced() == nil, true)
+			})
+			return
+		}
 		s.await("pid-2")
 		s.touch("end")
 		s.await("done-2")
