@@ -115,7 +115,7 @@ func (b *Buckets) writeAll(ctx context.Context, u *bucketUpdate) error {
 		start := time.Now()
 		mustRead := !b.loaded || refusals > 0
 		if mustRead {
-			if err := b.refresh(ctx); err != nil {
+			if err := b.refreshAfter(ctx, refusals); err != nil {
 				return err
 			}
 		}

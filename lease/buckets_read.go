@@ -70,6 +70,15 @@ func (b *Buckets) refresh(ctx context.Context) error {
 	return b.readAll(ctx)
 }
 
+// refreshAfter is refresh for a write that was refused a number of times. Repeated refusals show that other processes
+// keep writing. The write can then succeed only if it follows the read closely, so the read must be a single request.
+func (b *Buckets) refreshAfter(ctx context.Context, refusals int) error {
+	if refusals > 1 {
+		return b.readAll(ctx)
+	}
+	return b.refresh(ctx)
+}
+
 // readRecent reads the head and the buckets of the recent writes, and reports whether the copy is now current.
 func (b *Buckets) readRecent(ctx context.Context) (current bool, err error) {
 	stored, err := b.records.KV.Get(ctx, b.headKey())

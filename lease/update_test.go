@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/store"
@@ -233,6 +234,30 @@ func TestBusyWriterLetsOthersWrite(t *testing.T) {
 			b.swap(t, "other", "1")
 		}
 	})
+}
+
+// Each request between a read and the write gives the other processes of a pool more time to write first.
+func TestRefusedWriterReadsInOneRequest(t *testing.T) {
+	world := newMemory(false, simTTL)
+	writer, rival := world.open(0), world.open(1)
+	requests := 0
+	writer.toStore = func(context.Context) bool {
+		requests++
+		return true
+	}
+	var requestsAtAttempt []int
+	errs := writer.Update(t.Context(), nil, []string{"job"}, func(string, store.Read) ([]byte, error) {
+		requestsAtAttempt = append(requestsAtAttempt, requests)
+		if attempt := len(requestsAtAttempt); attempt <= 2 {
+			for i := range 3 {
+				rival.Update(t.Context(), nil, []string{fmt.Sprint(attempt, "-", i)}, set("1"))
+			}
+		}
+		return []byte("1"), nil
+	})
+	require.NoError(t, errs[0], "the write")
+	require.Len(t, requestsAtAttempt, 3, "attempts")
+	assert.Equal(t, 2, requestsAtAttempt[2]-requestsAtAttempt[1], "requests after the second attempt: its refused write and one read")
 }
 
 func TestOnlyTheLeaderHasAToken(t *testing.T) {

@@ -73,16 +73,19 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 	}
 	unknown := false
 	_, err = s.write(ctx, change{hold: hold, unanswered: &unknown, edit: func(l *coordination.Lease) (_ bool, err error) {
-		if !unknown && time.Since(p.made) > maxPlanAge {
+		// A follower reads the Lease before each attempt. If it left the lock to plan again, it would need another read,
+		// and a busy leader would nearly always write first.
+		followerIsBehind := hold == nil && !p.isBasedOn(l)
+		if !unknown && (followerIsBehind || time.Since(p.made) > maxPlanAge) {
 			p, err = s.plan(ctx, hold, keys, update, errs)
 			if p == nil {
 				return false, err
 			}
 		}
-		switch text := l.Annotations[statesKey]; {
-		case text == p.next.text: // stored by an attempt whose response was lost
+		switch {
+		case l.Annotations[statesKey] == p.next.text: // stored by an attempt whose response was lost
 			return false, nil
-		case text != p.old.text || l.UID != p.base.UID || l.Annotations[claimsKey] != p.base.Annotations[claimsKey]:
+		case !p.isBasedOn(l):
 			return false, errReplaced
 		}
 		annotate(l, statesKey, p.next.text)
@@ -106,6 +109,12 @@ type plan struct {
 	old, next *states
 	claims    string
 	made      time.Time
+}
+
+// isBasedOn reports whether a Lease still has the states and claims from which the write was computed.
+func (p *plan) isBasedOn(l *coordination.Lease) bool {
+	sameClaims := l.Annotations[claimsKey] == p.base.Annotations[claimsKey]
+	return l.UID == p.base.UID && l.Annotations[statesKey] == p.old.text && sameClaims
 }
 
 // plan computes a write from the newest copy of the Lease. It returns nil if there is nothing to write.

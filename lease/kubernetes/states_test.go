@@ -80,6 +80,20 @@ func TestLostResponses(t *testing.T) {
 	a.release(hold)
 }
 
+// A second read would give a busy leader the time to write first again.
+func TestOutdatedFollowerReadsOnce(t *testing.T) {
+	r := newRecord(t, kube.Get(t))
+	leader, follower := r.connect(t, "node-a", longTimes), r.connect(t, "node-b", longTimes)
+	hold := leader.acquire()
+	follower.put(nil, "job", "1")
+	leader.put(&hold, "job", "2")
+
+	before := follower.proxy.Requests()[http.MethodGet]
+	read := follower.put(nil, "job", "3")
+	assert.Equal(t, "2", string(read.Value), "the value that the follower has replaced")
+	assert.Equal(t, 1, follower.proxy.Requests()[http.MethodGet]-before, "reads of the follower")
+}
+
 func TestChangesOmitsOwnWrites(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	a, b := r.connect(t, "node-a", longTimes), r.connect(t, "node-b", longTimes)
