@@ -90,7 +90,7 @@ func (r *run) repairRound(n *testcluster.Node, round time.Time) {
 	defer cancel()
 	chain, _ := n.Client.Chain(ctx, judge.AwaitJob, round) // after an error it has no steps
 	i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.State != api.StepSucceeded })
-	if i < 0 || !slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed}, chain.Steps[i].State) {
+	if i < 0 || !slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepBlocked}, chain.Steps[i].State) {
 		return
 	}
 	job := chain.Steps[i].Name
