@@ -73,7 +73,7 @@ CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe gossip5+join gossip3+w
 CHAOS_TIME  ?= 3m
 CHAOS_SEED  ?= 0
 # How many of them run at once. The checker excuses what a node misses while it gets no CPU time, so more would prove less.
-CHAOS_PARALLEL ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
+CHAOS_PARALLEL ?= $(shell echo $$((3 * $$(getconf _NPROCESSORS_ONLN) / 2)))
 # How long make peers measures. A minute has five rounds; with cron, that takes one of them.
 MINUTES     ?= 4
 # How many nodes the clusters have that make scale runs in one process.
