@@ -383,6 +383,19 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 	}
 }
 
+func TestLossIsReportedAgainOnlyIfTheFirstSenderCouldNotSaySo(t *testing.T) {
+	for outage, allowed := range map[float64]bool{70.9: true, 80: false} {
+		w := healthy().fault(StoreDown, outage, 85, "a", "b", "c")
+		first := Report{At: at(70), Sender: "c", ID: "loss", Hook: onFailure, Job: "tick", Firing: at(60), Lost: true}
+		second := first
+		second.At, second.Sender = at(90), "b"
+		w.Reports = []Report{first, second}
+		if got := len(repeatedReport(&w.Evidence)) == 0; got != allowed {
+			t.Errorf("with an outage of the store from second %v, the repeat is allowed: %t, want %t", outage, got, allowed)
+		}
+	}
+}
+
 func TestRetryOfASuccessNeedsARemovalBeforeTheResultWasShared(t *testing.T) {
 	for name, c := range map[string]struct {
 		powerOff float64

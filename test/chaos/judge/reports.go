@@ -79,7 +79,7 @@ func (e *Evidence) mayResend(first, second Report) bool {
 	if !second.Lost {
 		return false
 	}
-	if e.hit(first.Sender, first.At, first.At.Add(slack), Cut, Freeze) {
+	if e.hit(first.Sender, first.At, first.At.Add(slack), Cut, StoreDown, Freeze) {
 		return true // The first sender could not inform the others.
 	}
 	// A node that was down learns of the first report only from a state.
