@@ -83,12 +83,17 @@ func (e *Evidence) wipedAfter(node string, t time.Time) bool { return e.hit(node
 
 // noticed returns when the agent of a node has certainly seen something that happened there at t.
 func (e *Evidence) noticed(node string, t time.Time, kinds ...Kind) time.Time {
-	for t = t.Add(slack); ; {
-		later := filter(e.faults(node, t.Add(-slack), t, kinds...), func(f Fault) bool { return f.To.Add(slack).After(t) })
+	return e.undisturbedFor(slack, node, t, kinds...)
+}
+
+// undisturbedFor returns the end of the first period of a given length after t in which a node had no fault of those kinds.
+func (e *Evidence) undisturbedFor(length time.Duration, node string, t time.Time, kinds ...Kind) time.Time {
+	for t = t.Add(length); ; {
+		later := filter(e.faults(node, t.Add(-length), t, kinds...), func(f Fault) bool { return f.To.Add(length).After(t) })
 		if len(later) == 0 {
 			return t
 		}
-		t = later[0].To.Add(slack)
+		t = later[0].To.Add(length)
 	}
 }
 

@@ -54,7 +54,7 @@ func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
 	return slices.ContainsFunc(runs, func(r Run) bool {
 		known := e.noticed(r.Node, e.aliveUntil(r), outages...)
 		if !e.steady(r.Start, known) {
-			known = known.Add(e.Setup.Failover)
+			known = e.undisturbedFor(e.Setup.Failover, r.Node, known, downs...) // The node needs a majority to store the end.
 		}
 		return r.Start.Before(decided) && known.After(firing)
 	})

@@ -368,6 +368,9 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"the record of a late run ends with a hung disk": func(w *world) {
 			w.unaccounted().fault(DiskHang, 79, 85, "a").fault(Kill, 84, 90, "a")
 		},
+		"Forbid skips until a node can tell of the end": func(w *world) {
+			w.erase("forbid").fault(Kill, 40, 45, "b").fault(Kill, 48, 58, "b").run("forbid", "b", 0, 1, 39.5, 0)
+		},
 		"Replace continues after a crash": func(w *world) {
 			w.erase("replace").hang("a", 60.3, Terminated).fault(Kill, 60.1, 80, "a").run("replace", "a", 60, 1, 80, 0)
 		},
