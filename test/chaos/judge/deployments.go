@@ -31,3 +31,21 @@ func (e *Evidence) endedWithoutRecord(j Job, round time.Time) bool {
 	})
 	return e.Setup.Deploys && e.Setup.Store != "" && (ran || decided)
 }
+
+// coverMayBeDeleted reports whether a run-once job has made up for a firing on a node whose record of that may have been
+// deleted. Such a firing is not reported, so that record is the only one.
+func (e *Evidence) coverMayBeDeleted(j Job, firing time.Time) bool {
+	if !e.Setup.Deploys || j.OnMissed != RunOnce {
+		return false
+	}
+	runs := e.runsOf(j.Name)
+	next := slices.IndexFunc(runs, func(r Run) bool { return r.Firing.After(firing) })
+	return next >= 0 && runs[next].Start.After(firing.Add(j.Deadline)) && e.recordMayBeDeleted(runs[next].Node, runs[next].Start)
+}
+
+// endedByDeployment reports whether a deployment has killed an attempt, and the record of that loss may have been deleted
+// on the node of the retry.
+func (e *Evidence) endedByDeployment(attempt, retry Run) bool {
+	killed := attempt.End.IsZero() && e.killedByDeployment(attempt.Node, attempt.Start, retry.Start)
+	return killed && e.recordMayBeDeleted(retry.Node, retry.Start)
+}

@@ -109,7 +109,8 @@ func (e *Evidence) aliveUntil(r Run) time.Time {
 		}
 	}
 	for _, f := range e.faults(r.Node, r.Start, end, PowerOff, Wipe) {
-		if f.From.Before(end) {
+		startedOnSuccessor := !f.Undoing.IsZero() && f.Undoing.Before(r.Start) // A deployment lasts until the old name is removed.
+		if f.From.Before(end) && !startedOnSuccessor {
 			end = f.From
 		}
 	}

@@ -92,14 +92,15 @@ func unrecordedFiring(e *Evidence) []Finding {
 	return fs
 }
 
-// missMayBeWiped reports whether the only record of a missed firing may have been lost with a dataDir.
+// missMayBeWiped reports whether the only record of a firing that did not run may have been lost with a dataDir.
 func (e *Evidence) missMayBeWiped(j Job, firing time.Time, node string) bool {
-	if j.Policy == EveryNode && e.wipedAfter(node, firing.Add(-slack)) {
+	if j.Policy == EveryNode && e.wipedAfter(node, firing.Add(-slack)) || e.coverMayBeDeleted(j, firing) {
 		return true
 	}
 	return slices.ContainsFunc(e.Reports, func(r Report) bool {
-		reportsMiss := r.Hook == onMiss && r.Job == j.Name && within(firing, r.firstMissed(), r.Firing)
-		return reportsMiss && e.wipedAfter(r.Sender, r.At)
+		reportsMiss := r.Hook == onMiss && within(firing, r.firstMissed(), r.Firing)
+		reportsLoss := r.Lost && r.Firing.Equal(firing)
+		return r.Job == j.Name && (reportsMiss || reportsLoss) && e.wipedAfter(r.Sender, r.At)
 	})
 }
 

@@ -176,7 +176,7 @@ func wrongRetry(e *Evidence) []Finding {
 			if !e.inChain(j) || !e.hit(anyNode, r.Firing, r.Start, silences...) {
 				fs.run(r, "has no attempt before it")
 			}
-		case e.inChain(j) && (e.lost(before[0]) || e.lostWithDisk(before[0])):
+		case e.inChain(j) && (e.lost(before[0]) || e.lostWithDisk(before[0]) || e.endedByDeployment(before[0], r)):
 		case e.inChain(j) && e.removedWithResult(before[0], r):
 		case before[0].End.IsZero() || before[0].succeeded():
 			fs.run(r, "follows an attempt that did not fail")
