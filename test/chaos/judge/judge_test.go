@@ -371,6 +371,10 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"Forbid skips until a node can tell of the end": func(w *world) {
 			w.erase("forbid").fault(Kill, 40, 45, "b").fault(Kill, 48, 58, "b").run("forbid", "b", 0, 1, 39.5, 0)
 		},
+		"a failure is recorded after a concurrent success": func(w *world) {
+			w.stillOpen("tick").run("tick", "a", 120, 1, 120, 1)
+			w.run("tick", "b", 0, 1, 120.05, 0)
+		},
 		"Replace continues after a crash": func(w *world) {
 			w.erase("replace").hang("a", 60.3, Terminated).fault(Kill, 60.1, 80, "a").run("replace", "a", 60, 1, 80, 0)
 		},

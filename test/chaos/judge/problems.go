@@ -18,14 +18,16 @@ func problemStays(e *Evidence) []Finding {
 	return fs
 }
 
-// hasRecovered reports whether the newest finished run of a job began after the faults, and succeeded.
+// hasRecovered reports whether the newest finished run of a job began after the faults, and succeeded. A failure on
+// another node at about the same time may have been recorded last, so such a success does not count.
 func (e *Evidence) hasRecovered(job string) bool {
-	for _, r := range slices.Backward(e.runsOf(job)) {
-		if !r.End.IsZero() {
-			return r.succeeded() && r.Start.After(e.Healed)
-		}
+	finished := filter(e.runsOf(job), func(r Run) bool { return !r.End.IsZero() })
+	if len(finished) == 0 {
+		return false
 	}
-	return false
+	last := finished[len(finished)-1]
+	mayEndLater := func(r Run) bool { return !r.succeeded() && r.Node != last.Node && r.End.Add(slack).After(last.End) }
+	return last.succeeded() && last.Start.After(e.Healed) && !slices.ContainsFunc(finished, mayEndLater)
 }
 
 // wrongRoute checks that each problem and each recovery is sent only to the route of its job.
