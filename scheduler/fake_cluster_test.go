@@ -27,6 +27,9 @@ type sharedStore struct {
 	values   map[string][]byte
 	fence    core.Time     // of keys without a value
 	changed  chan struct{} // nil unless a cluster passes the values on
+
+	// cutting is held while a cluster changes its links. Dispatchers cannot read their views meanwhile.
+	cutting sync.RWMutex
 }
 
 func newSharedStore() *sharedStore { return &sharedStore{values: map[string][]byte{}} }
@@ -79,6 +82,8 @@ func (c *fakeCoordinator) Stop(context.Context) error   { return nil }
 func (c *fakeCoordinator) Updates() <-chan struct{}     { return c.updates }
 
 func (c *fakeCoordinator) View() (v *election.View) {
+	c.cutting.RLock()
+	defer c.cutting.RUnlock()
 	c.locked(func() { v = c.view })
 	return v
 }
@@ -338,8 +343,11 @@ func (c *cluster) begin(jobs ...*jobspec.Job) {
 	}
 }
 
-// cut cuts nodes off, and connects the others.
+// cut cuts nodes off, and connects the others. All nodes get the records and the new views in one step. Otherwise, a
+// record could wake the previous leader, which would compete with the next leader for the work.
 func (c *cluster) cut(apart ...*harness) {
+	c.cutting.Lock()
+	defer c.cutting.Unlock()
 	c.locked(func() { c.apart = apart })
 	c.exchange()
 	for _, h := range c.nodes() {
