@@ -20,6 +20,7 @@ func (p *planner) settle() {
 	}
 	for r, w := range p.state.Rounds.all() {
 		if w.Phase == Ended {
+			p.cancelSupersededPoll(r, w)
 			p.conclude(r, w)
 		}
 	}
@@ -60,11 +61,6 @@ func (p *planner) conclude(r *Round, w *Work) {
 		w.end(Unknown, Fenced) // A lost write may have started or ended this work.
 	}
 	j := p.chain.jobOf(r, w)
-	if j != nil && p.announcedPollInVain(r, w, j) {
-		p.addOutcome(r, w, false)
-		*w = nextAttempt(r, w, j)
-		w.end(Cancelled, Superseded)
-	}
 	retried := isRetried(r, w, j, w.Result)
 	if isPoll := retried && j.Retry.Polls; !isPoll {
 		p.updateLastFailure(r, w)
@@ -77,13 +73,29 @@ func (p *planner) conclude(r *Round, w *Work) {
 	}
 }
 
-// announcedPollInVain reports whether a newer firing has ended the polling before the node of the last poll could learn
-// of that. The node's record then says "not yet", and causes no report, so the owner must record the dropped poll.
-func (p *planner) announcedPollInVain(r *Round, w *Work, j *Job) bool {
-	wouldBeRepeated := w.Result == Failed || w.Result == Lost
-	if !j.Retry.Polls || !w.NoRetry || !wouldBeRepeated {
-		return false
+// cancelSupersededPoll handles a newer firing that has ended the polling while the node of the last poll was cut off. That
+// node's record says "not yet", and causes no report, so the owner records the next poll as cancelled.
+func (p *planner) cancelSupersededPoll(r *Round, w *Work) {
+	j := p.chain.jobOf(r, w)
+	if j == nil || !j.Retry.Polls || j.isStep() {
+		return
 	}
+	pollingWasEnded := w.NoRetry && (w.Result == Failed || w.Result == Lost)
+	if pollingWasEnded && p.hasNewerFiring(r) && p.holderExpectsAnotherPoll(r, w) {
+		p.addOutcome(r, w, false)
+		*w = nextAttempt(r, w, j)
+		w.end(Cancelled, Superseded)
+	}
+}
+
+// hasNewerFiring reports whether a firing has become due since the round began.
+func (p *planner) hasNewerFiring(r *Round) bool {
+	next := p.chain.Timetable.Next(r.Firing)
+	return next != 0 && next <= p.in.Now
+}
+
+// holderExpectsAnotherPoll reports whether the record of a poll announces a further poll that has not started.
+func (p *planner) holderExpectsAnotherPoll(r *Round, w *Work) bool {
 	announced := false
 	for record := range p.in.Facts[w.Job].all {
 		if record.Firing == r.Firing && record.Asked == w.Asked && record.Attempt > w.Attempt {

@@ -181,3 +181,35 @@ func TestPollsWithoutAMajorityAreNotCalledUnfinished(t *testing.T) {
 		assert.Zero(t, c.a.permanentFailures()+c.b.permanentFailures()+c.c.permanentFailures(), "permanent failures")
 	})
 }
+
+func TestUserEndsThePollingOfANodeThatIsCutOff(t *testing.T) {
+	for name, end := range map[string]func(*cluster) error{
+		"by repeating the firing": func(c *cluster) error {
+			_, err := c.b.StartFiring(c.t.Context(), "await", oneOClock, true, 0)
+			return err
+		},
+		"with a manual run that succeeds": func(c *cluster) error {
+			_, err := c.b.Dispatcher.StartJob(c.t.Context(), "await", 0)
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(t *testing.T, c *cluster) {
+				c.a.runner.behave = func(string, int) behaviour { return behaviour{lasts: 10 * time.Second, code: 1} }
+				c.begin(testJob(t, "await", "0 1 * * *", leader, pollsFor(3*time.Hour)))
+				wait(time.Hour + 5*time.Second)
+				c.cut(c.a)
+				wait(time.Minute)
+				require.NoError(t, end(c), "the user's request")
+				wait(time.Minute)
+				c.cut()
+				wait(5 * time.Minute)
+
+				assert.Equal(t, []string{"01:00/1"}, c.a.firings("await"), "polls on the node that was cut off")
+				for _, run := range c.b.history.ClusterRuns("await", 9) {
+					assert.NotContains(t, run.FailReason, "newer firing", "reason of attempt %d on %s", run.Attempt, run.Node)
+				}
+			})
+		})
+	}
+}
