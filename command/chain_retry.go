@@ -132,6 +132,11 @@ func (c *command) explainNoRetry(ctx context.Context, chain *api.Chain) error {
 	if name, ok := stepIn(chain, api.StepRetrying); ok {
 		c.hintf("%s waits for a retry; %s starts it now", name, inRound(chain.Firing, "retry", name, "-from", name))
 	}
+	// An earlier job may have succeeded after it counted as lost. But an edit may also have removed a failed job or a
+	// rejected approval from the chain, so the user must decide whether the step may run.
+	if name, ok := stepIn(chain, api.StepBlocked); ok {
+		c.hintf("%s was blocked; if the work before it is done, %s starts it", name, inRound(chain.Firing, "retry", name, "-from", name))
+	}
 	c.noteFailedRounds(ctx, chain)
 	return nil
 }
@@ -144,26 +149,18 @@ func inRound(at api.Instant, args ...string) string {
 	return shellJoin(append([]string{"yacron2", "chain"}, args...)...)
 }
 
-// startingPoints returns the job named from or, without a name, the jobs at which the round has stopped. Their
+// startingPoints returns the job named from or, without a name, the first jobs that failed. Their
 // successors start automatically.
 func startingPoints(chain *api.Chain, from string) (steps []api.Step) {
-	repeated, succeeded := make(map[string]bool), make(map[string]bool)
+	repeated := make(map[string]bool)
 	for _, s := range chain.Steps {
-		succeeded[s.Name] = s.State == api.StepSucceeded
 		switch {
 		case slices.ContainsFunc(s.After, func(name string) bool { return repeated[name] }):
 			repeated[s.Name] = true
-		case s.Name == from, chain.DAG != "" && s.Name == chain.DAG+"."+from, from == "" && stopsRound(s, succeeded):
+		case s.Name == from, chain.DAG != "" && s.Name == chain.DAG+"."+from,
+			from == "" && slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State):
 			steps, repeated[s.Name] = append(steps, s), true
 		}
 	}
 	return steps
-}
-
-// stopsRound reports whether a round cannot continue unless a step is repeated. succeeded covers the jobs before the step.
-func stopsRound(s api.Step, succeeded map[string]bool) bool {
-	if s.State == api.StepBlocked { // The result of an earlier job may have arrived after its run counted as lost.
-		return !slices.ContainsFunc(s.After, func(name string) bool { return !succeeded[name] })
-	}
-	return slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State)
 }

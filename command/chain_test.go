@@ -63,6 +63,16 @@ func TestChainRetryWithoutAFailedJob(t *testing.T) {
 	run(t, env, "chain", "retry", "new").expect(t, exitOK, []string{"No job"}, []string{"chain retry a -from a -at 2026-03-01T12:00:00Z"})
 }
 
+func TestChainRetryStartsABlockedStepOnlyOnRequest(t *testing.T) {
+	steps := []api.Step{{Name: "a", State: api.StepSucceeded}, {Name: "b", After: []string{"a"}, State: api.StepBlocked}}
+	env := map[string]string{envAddress: serve(t, map[string]any{
+		"/jobs/b/chain": api.Chain{Firing: api.At(noon), Steps: steps},
+		"/jobs/b/firings/2026-03-01T12:00:00Z/start": api.Start{State: api.StartStarted},
+	})}
+	run(t, env, "chain", "retry", "b").expect(t, exitOK, []string{"No job"}, []string{"chain retry b -from b -at 2026-03-01T12:00:00Z"})
+	run(t, env, "chain", "retry", "b", "-from", "b", "-at", "2026-03-01T12:00:00Z").expect(t, exitOK, []string{"Started b"}, nil)
+}
+
 // Version 0.2.0 repeats one job per request.
 func TestChainRetryOfBranchesOnAnOlderAgent(t *testing.T) {
 	env := map[string]string{envAddress: serve(t, map[string]any{

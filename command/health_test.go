@@ -39,21 +39,6 @@ func TestRetryOfAStepThatMayStillRun(t *testing.T) {
 	}
 }
 
-func TestRetryBeginsAtABlockedStepOnlyAfterASuccess(t *testing.T) {
-	for state, want := range map[string][]string{api.StepSucceeded: {"upload"}, api.StepLost: {"dump"}, api.StepRunning: nil, "": nil} {
-		chain := api.Chain{Steps: []api.Step{
-			{Name: "dump", State: state},
-			{Name: "upload", After: []string{"dump"}, State: api.StepBlocked},
-			{Name: "notify", After: []string{"upload"}, State: api.StepBlocked},
-		}}
-		var got []string
-		for _, s := range startingPoints(&chain, "") {
-			got = append(got, s.Name)
-		}
-		assert.Equal(t, want, got, "the jobs at which the repeat begins if the first job is %q", state)
-	}
-}
-
 func TestLongCellWidensOnlyItsRow(t *testing.T) {
 	var out strings.Builder
 	long := strings.Repeat("x", 60)
