@@ -100,7 +100,9 @@ func TestAdoptedRunGetsTheRestOfLostAfter(t *testing.T) {
 			testcluster.Eventually(t, "the retry, or the record of its fence", func() error {
 				return testcluster.Expect("decided", s.read("pid-2") != "" || isFenced() == nil, true)
 			})
-			return
+			if isFenced() == nil {
+				return
+			}
 		}
 		s.await("pid-2")
 		s.touch("end")

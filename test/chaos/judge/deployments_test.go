@@ -29,13 +29,15 @@ func TestRecordMayBeMissingOnlyAfterItsNodeWasWiped(t *testing.T) {
 		"an attempt that a deployment has killed": {wrongRetry, func(w *world) {
 			w.Jobs = append(w.Jobs, Job{Name: "load", After: []string{"first"}, Retries: 1})
 			w.Runs = append(w.Runs, Run{Job: "load", Node: "c", ID: "killed", Firing: at(60), Attempt: 1, Start: at(62)})
-			w.fault(Wipe, 62.5, 65, "c").run("load", "b", 60, 2, 70, 0)
+			w.fault(Wipe, 62.5, 65, "c").run("load", "b", 60, 2, 100, 0)
 		}},
 	} {
 		w := deploying()
 		w.To = at(119)
 		c.plant(w)
 		assert.NotEmpty(t, c.rule(&w.Evidence), "%s: findings while b has its disk", name)
+		w.fault(Wipe, 110, 111, "b")
+		assert.NotEmpty(t, c.rule(&w.Evidence), "%s: findings if b is wiped at a different time", name)
 		w.fault(Wipe, 75, 125, "b")
 		assert.Empty(t, c.rule(&w.Evidence), "%s: findings after b was wiped", name)
 	}

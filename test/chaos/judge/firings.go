@@ -100,7 +100,8 @@ func (e *Evidence) missMayBeWiped(j Job, firing time.Time, node string) bool {
 	return slices.ContainsFunc(e.Reports, func(r Report) bool {
 		reportsMiss := r.Hook == onMiss && within(firing, r.firstMissed(), r.Firing)
 		reportsLoss := r.Lost && r.Firing.Equal(firing)
-		return r.Job == j.Name && (reportsMiss || reportsLoss) && e.wipedAfter(r.Sender, r.At)
+		deleted := reportsMiss && e.wipedAfter(r.Sender, r.At) || reportsLoss && e.deletedBeforeSharing(r.Sender, r.At)
+		return r.Job == j.Name && deleted
 	})
 }
 
