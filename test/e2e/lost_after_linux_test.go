@@ -1,7 +1,11 @@
 package e2e
 
 import (
+	"bytes"
+	"encoding/base64"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -56,8 +60,23 @@ func forEachRestart(t *testing.T, test func(t *testing.T, c *testcluster.Cluster
 			t.Parallel()
 			c, s := startBackup(t, testcluster.Options{Durable: kind.durable}, lostAfter)
 			testcluster.Eventually(t, "the start is recorded", seesRunning(t, c.Nodes[1], "backup"))
+			if kind.durable {
+				testcluster.Eventually(t, "the first contact is saved", hasSavedContact(c.Nodes[0]))
+			}
 			test(t, c, s, func() { kind.restart(t, c.Nodes[0]) })
 		})
+	}
+}
+
+// hasSavedContact checks that the next agent will know the time of a contact. Until then, it gets only adoptionLimit.
+func hasSavedContact(n *testcluster.Node) func() error {
+	return func() error {
+		log, err := os.ReadFile(filepath.Join(n.DataDir, "history.db.wal"))
+		if err != nil {
+			return err
+		}
+		key := base64.StdEncoding.AppendEncode(nil, []byte("last contact"))
+		return testcluster.Expect("saved", bytes.Contains(log, key), true)
 	}
 }
 
