@@ -588,7 +588,9 @@ class Store {
     }
     const names = [...this.#dirty];
     this.#dirty.clear();
-    if (names.length > maxSingle || this.#fullBusy) {
+    // An event can name another host's job without that host, for example if it arrives before the list of jobs.
+    const hasUnknown = names.some((name) => !this.entries.has(name));
+    if (names.length > maxSingle || hasUnknown || this.#fullBusy) {
       void this.#fetchJobs();
       return;
     }
