@@ -19,6 +19,8 @@ type start struct {
 	token   string
 	at      time.Time
 	env     []string
+
+	beforeSignal func(run.Termination)
 }
 
 func (s start) String() string { return s.job + "@" + s.at.Format("15:04:05") }
@@ -72,6 +74,7 @@ func (r *fakeRunner) Start(spec run.Spec) Process {
 	r.starts = append(r.starts, start{
 		job: spec.JobName, firing: variable(spec.Env, "YACRON2_FIRING"), attempt: variable(spec.Env, "YACRON2_ATTEMPT"),
 		token: variable(spec.Env, "YACRON2_FENCING_TOKEN"), at: time.Now().UTC(), env: spec.Env,
+		beforeSignal: spec.BeforeSignal,
 	})
 	r.live[spec.JobName]++
 	r.peak[spec.JobName] = max(r.peak[spec.JobName], r.live[spec.JobName])

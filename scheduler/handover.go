@@ -167,11 +167,13 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 		s.plan.byName[name] = e
 	}
 	inst := s.add(e, e.lastJob, r.Record)
-	inst.parameters, inst.run, inst.bootSum = r.Parameters, s.left[r.Record.ID].Run, s.left[r.Record.ID].BootSum
-	s.reclaim(inst, s.left[r.Record.ID].Left)
-	inst.limit = s.left[r.Record.ID].ContactLimit
-	inst.noRetry.Store(s.left[r.Record.ID].NoRetry)
+	entry := s.left[r.Record.ID]
 	delete(s.left, r.Record.ID)
+	inst.parameters = r.Parameters
+	inst.run, inst.bootSum = entry.Run, entry.BootSum
+	inst.limit, inst.termination = entry.ContactLimit, entry.Termination
+	inst.noRetry.Store(entry.NoRetry)
+	s.reclaim(inst, entry.Left)
 	if inst.run.Chain == "" { // no state tracks the run, but it may hold slots
 		inst.run = core.Run{Chain: fallbackLane.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
 		s.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})
@@ -188,10 +190,10 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 		inst.output = s.cfg.Output.Resume(name, r.Record.ID)
 		if r.Process != nil {
 			inst.startedWith = environOf(r.Process.Identity.PID)
-			s.attach(inst, run.Resume(inst.spec(s.runHost(), s.now()), r.Process), r.Record.StartedAt)
+			s.attach(inst, run.Resume(s.specOf(inst, s.now()), r.Process), r.Record.StartedAt)
 		} else {
 			inst.startedWith = environOf(r.Record.Process.PID)
-			s.attach(inst, run.Adopt(inst.spec(s.runHost(), s.now()), *r.Record.Process), r.Record.StartedAt)
+			s.attach(inst, run.Adopt(s.specOf(inst, s.now()), *r.Record.Process, entry.Termination), r.Record.StartedAt)
 		}
 		close(inst.begun)
 		s.finish(inst)

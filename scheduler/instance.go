@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/output"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // supervisor starts and tracks the instances of all jobs.
@@ -83,6 +84,7 @@ type instance struct {
 
 	// inheritedCancel is set if an earlier agent had begun to end the run, so that some processes may be unknown.
 	inheritedCancel bool
+	termination     *run.Termination // see noteTermination
 
 	// cancel ends the instance early. The first cause is recorded as the reason.
 	ctx    context.Context

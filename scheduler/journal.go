@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // The journal lists each run from the time it is granted until its result is stored in the state. The entry is
@@ -66,8 +67,8 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 		Run: inst.run, Asked: millis(inst.record.Repeat), Uses: limitNames(inst.record.Uses),
 		Result: result, EndedAt: at, NoRetry: inst.noRetry.Load(), ContactLimit: inst.limit,
 	}
-	run := history.JournalRun{ID: inst.record.ID, Cancellation: inst.cancelled(), Left: inst.leftRunning}
-	value, _ = json.Marshal(journaled{entry, run, inst.bootSum, inst.failsAtShutdown()}) // cannot fail for numbers and text
+	stored := history.JournalRun{ID: inst.record.ID, Cancellation: inst.cancelled(), Left: inst.leftRunning, Termination: inst.termination}
+	value, _ = json.Marshal(journaled{entry, stored, inst.bootSum, inst.failsAtShutdown()}) // cannot fail for numbers and text
 	return journalName(inst.run), value
 }
 
@@ -81,10 +82,22 @@ func (s *supervisor) rewrite(inst *instance, result core.Result, at core.Time) {
 	}
 }
 
+// noteTermination journals that a run is about to be signalled, and waits for the write. If this agent dies before all
+// the run's processes have ended, the next agent ends the remaining processes. mu is not held.
+func (s *supervisor) noteTermination(inst *instance, t run.Termination) {
+	s.mu.Lock()
+	if s.byRun[inst.run] == inst { // The entry of a run that has ended meanwhile must keep its result.
+		inst.termination = &t
+		s.rewrite(inst, 0, 0)
+	}
+	s.mu.Unlock()
+	s.history.AwaitLog()
+}
+
 // forget removes runs from the journal.
 func (s *supervisor) forget(runs []core.Run) {
-	for _, run := range runs {
-		s.history.Values.Set(journalName(run), nil)
+	for _, r := range runs {
+		s.history.Values.Set(journalName(r), nil)
 	}
 }
 

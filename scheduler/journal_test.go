@@ -16,6 +16,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 func openHistory(t *testing.T, path string) *history.DB {
@@ -80,6 +81,36 @@ func TestRunIsOnDiskBeforeItStarts(t *testing.T) {
 					t.Errorf("the journal still has %q", name)
 				}
 			}
+		})
+	}
+}
+
+func TestTerminationIsJournaledBeforeTheSignal(t *testing.T) {
+	for name, c := range map[string]struct {
+		lasts       time.Duration
+		isJournaled bool
+	}{
+		"of a run in progress":    {time.Hour, true},
+		"of a run that has ended": {time.Second, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				path := filepath.Join(t.TempDir(), "history.db")
+				h := newHarness(t, me, openHistory(t, path))
+				h.lasts("j", c.lasts)
+				h.begin(false, nil, testJob(t, "j", minuteOne))
+				wait(65 * time.Second)
+
+				h.runner.all()[0].beforeSignal(run.Termination{TimedOut: true})
+				afterCrash := t.TempDir()
+				require.NoError(t, os.CopyFS(afterCrash, os.DirFS(filepath.Dir(path))))
+
+				isJournaled := false
+				for _, value := range openHistory(t, filepath.Join(afterCrash, "history.db")).Values.All() {
+					isJournaled = isJournaled || strings.Contains(string(value), `"timed_out":true`)
+				}
+				assert.Equal(t, c.isJournaled, isJournaled, "whether the next agent finds the termination")
+			})
 		})
 	}
 }

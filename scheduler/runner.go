@@ -26,7 +26,7 @@ type Process interface {
 	GivenPID() int         // like PID, but also valid after exit; 0 if the start failed
 	Done() <-chan struct{} // closed when Result is final
 	Result() run.Result    // valid after Done
-	Cancel()               // ends the process group, returning at once
+	Cancel()               // signals the run's processes, and does not wait for their end
 	Kill()                 // like Cancel, but does not wait for the killTimeout
 	Log() *run.Log         // the last lines; may be kept when the Process is gone
 }
@@ -55,6 +55,13 @@ type runHost struct {
 // runHost returns the settings that runs inherit from this agent. It does not require mu.
 func (s *supervisor) runHost() runHost {
 	return runHost{node: s.node(), environ: s.cfg.Environ, tempDir: s.cfg.TempDir, stdout: s.cfg.Stdout, stderr: s.cfg.Stderr, log: s.log}
+}
+
+// specOf describes a run that this agent supervises. mu is not held.
+func (s *supervisor) specOf(inst *instance, now time.Time) run.Spec {
+	spec := inst.spec(s.runHost(), now)
+	spec.BeforeSignal = func(t run.Termination) { s.noteTermination(inst, t) }
+	return spec
 }
 
 // spec describes the run of an instance. It reads files, so mu is not held.

@@ -67,7 +67,7 @@ func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
 			s.mu.Unlock()
 		}
 		at := s.now()
-		spec := inst.spec(s.runHost(), at)
+		spec := s.specOf(inst, at)
 		spec.Abort = p.abort
 		if blocked {
 			spec.Refusal = startHangsText

@@ -122,6 +122,14 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 	return h.flushGrants(ctx)
 }
 
+// AwaitLog waits until the changes so far would survive a crash of this process. If the disk hangs, it returns after a
+// second at most.
+func (h *DB) AwaitLog() {
+	if h.writer != nil {
+		h.writer.awaitWAL()
+	}
+}
+
 // AddStarted records a run in progress, until AddRun or DropStarted ends the run. If the agent dies, the next agent
 // finds the run in Started if its process still exists, and otherwise records the run as Lost.
 func (h *DB) AddStarted(run Run) error {

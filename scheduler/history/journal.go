@@ -30,7 +30,8 @@ func (c Cancellation) Ending() Ending {
 type JournalRun struct {
 	ID string
 	Cancellation
-	Left *LeftRunning `json:",omitempty"`
+	Left        *LeftRunning     `json:",omitempty"`
+	Termination *run.Termination `json:",omitempty"` // set once the run is about to be signalled
 }
 
 // LeftRunning marks a run that an agent has deliberately left running when it stopped.
@@ -44,19 +45,19 @@ func (l *LeftRunning) endedWithMachine(boot string) bool {
 	return l != nil && (l.Boot != boot || boot == "")
 }
 
-// cancelsInJournal returns why runs were being cancelled, by their IDs. An orderly reboot counts as a cancellation of
-// the runs that were left running. mu is held.
-func (v *Values) cancelsInJournal(boot string) map[string]Cancellation {
-	reasons := make(map[string]Cancellation)
+// journalRuns returns the runs in the journal, by their IDs. An orderly reboot counts as a cancellation of the runs that
+// were left running. mu is held.
+func (v *Values) journalRuns(boot string) map[string]JournalRun {
+	runs := make(map[string]JournalRun)
 	for name, value := range v.byName {
 		var entry JournalRun
 		if !strings.HasPrefix(name, JournalPrefix) || json.Unmarshal(value, &entry) != nil {
 			continue
 		}
-		reasons[entry.ID] = entry.Cancellation
 		if entry.Left.endedWithMachine(boot) {
-			reasons[entry.ID] = Cancellation{Text: ShutdownText, Code: Shutdown}
+			entry.Cancellation = Cancellation{Text: ShutdownText, Code: Shutdown}
 		}
+		runs[entry.ID] = entry
 	}
-	return reasons
+	return runs
 }

@@ -100,13 +100,13 @@ func (h *DB) load(tx *bolt.Tx) error {
 	return nil
 }
 
-// recoverRuns ends each started run of the previous agent whose process no longer exists. Such a run is recorded as
+// recoverRuns ends each started run of the previous agent that cannot be adopted. Such a run is recorded as
 // lost, unless the journal shows that it was being cancelled. alive is the last heartbeat of the previous agent.
 func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 	log := h.writer.cfg.Logger
 	lost := 0
 	processes := sync.OnceValue(run.Find)
-	cancels := h.Values.cancelsInJournal(h.writer.cfg.Boot)
+	journal := h.Values.journalRuns(h.writer.cfg.Boot)
 	for _, id := range slices.Sorted(maps.Keys(started)) {
 		run := started[id]
 		if run.Outcome != "" { // version 0.3 stored results here while it started many jobs
@@ -117,11 +117,11 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			run.Process = processes()[id]
 			h.writer.put(key{bucketStarted, id}, run)
 		}
-		if h.writer.cfg.HandedOver[id] || run.Process != nil && run.Process.Alive() {
+		if h.writer.cfg.HandedOver[id] || run.Process != nil && run.Process.CanBeAdopted(journal[id].Termination) {
 			h.records.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
 			continue
 		}
-		cancelled := cancels[id]
+		cancelled := journal[id].Cancellation
 		if cancelled.Ending() == Replaced { // The scheduler writes the note about the replacement.
 			h.writer.delete(key{bucketStarted, id})
 			h.addTombstone(&run)

@@ -17,8 +17,16 @@ const reapWait = 5 * time.Second
 // Time limits count from its start, and its output is that in the Recorder and all that follows. The
 // exit code comes from the kernel (Linux 6.15 or later), otherwise it is ExitUnknown, as it
 // is if the process has ended before.
-func Adopt(spec Spec, id Identity) *Process {
+//
+// If the earlier agent had begun to end the run, t is what it has passed to Spec.BeforeSignal. The remaining processes
+// then get SIGTERM, and SIGKILL after a new KillTimeout. Otherwise t is nil.
+func Adopt(spec Spec, id Identity, t *Termination) *Process {
 	h := &Handover{Identity: id, Settings: spec.settings()}
+	if t != nil {
+		h.TimedOut, h.Cancelled = t.TimedOut, !t.TimedOut
+		h.DetachedAt, h.Sessions = t.LastSeen, t.Sessions
+		h.KillIn = spec.KillTimeout
+	}
 	if spec.Recorder != nil {
 		h.Log, h.Lines = spec.Recorder.Last()
 		h.replay = true
@@ -28,7 +36,11 @@ func Adopt(spec Spec, id Identity) *Process {
 			h.Streams[tag] = new(handedStream)
 		}
 	}
-	return Resume(spec, h)
+	p := Resume(spec, h)
+	if t != nil {
+		p.repeatSIGTERM()
+	}
+	return p
 }
 
 // reopen opens the pipe of a stream that an earlier agent captured; nil if that fails.

@@ -86,7 +86,7 @@ func TestAdoptCapturesWhatWasWrittenSince(t *testing.T) {
 	if !id.Alive() {
 		t.Fatalf("%+v is not alive", id)
 	}
-	p := Adopt(spec, id)
+	p := Adopt(spec, id, nil)
 	awaitLines(t, p, 2)
 	if p.PID() != id.PID || p.Identity() != id {
 		t.Errorf("pid %d, identity %+v, want %+v", p.PID(), p.Identity(), id)
@@ -111,7 +111,7 @@ func TestAdoptCapturesWhatWasWrittenSince(t *testing.T) {
 func TestAdoptFindsOutputOfTheSession(t *testing.T) {
 	t.Parallel()
 	spec, id := orphan(t, `(until [ -e go ]; do sleep 0.01; done; echo of a child) & exec >/dev/null; wait`)
-	p := Adopt(spec, id)
+	p := Adopt(spec, id, nil)
 	touch(t, spec.Dir, "go")
 	if r := finish(t, p); r.Stdout.Text != "of a child\n" {
 		t.Errorf("result %+v", r)
@@ -121,7 +121,7 @@ func TestAdoptFindsOutputOfTheSession(t *testing.T) {
 func TestAdoptedRunIsCancelled(t *testing.T) {
 	t.Parallel()
 	spec, id := orphan(t, `sleep 600 & exec sleep 600`)
-	p := Adopt(spec, id)
+	p := Adopt(spec, id, nil)
 	p.Cancel()
 	if r := finish(t, p); !r.Cancelled || groupHasMembers(id.PID) {
 		t.Errorf("result %+v", r)
@@ -133,7 +133,7 @@ func TestAdoptedRunKeepsItsTimeLimit(t *testing.T) {
 	spec, id := orphan(t, `touch begun; exec sleep 600`)
 	awaitFile(t, spec.Dir, "begun")
 	spec.ExecutionTimeout = sinceBoot() - id.Before // already expired
-	r := finish(t, Adopt(spec, id))
+	r := finish(t, Adopt(spec, id, nil))
 	assert.True(t, r.TimedOut, "the run should time out")
 	assert.Equal(t, ExitTimeout, r.ExitCode, "exit code")
 	assert.GreaterOrEqual(t, r.Duration(), spec.ExecutionTimeout, "duration")
@@ -159,7 +159,7 @@ func TestAdoptOnlyTheSameProcess(t *testing.T) {
 		if other.Alive() {
 			t.Errorf("%s: alive", what)
 		}
-		r := finish(t, Adopt(spec, other))
+		r := finish(t, Adopt(spec, other, nil))
 		if r.ExitCode != ExitUnknown || r.PID != other.PID {
 			t.Errorf("%s: result %+v", what, r)
 		}

@@ -39,7 +39,8 @@
 //
 // On Linux a captured stream has a reader even if the agent is killed, because the job holds
 // both ends of its pipe. The job continues, and waits once the pipe is full (64 KiB). A later
-// agent that knows its Identity takes it over with Adopt.
+// agent that knows its Identity takes it over with Adopt. If the run was being ended, that agent also needs its
+// Termination, because the first process may have exited already.
 //
 // To hand a run over, the old agent calls Detach and its successor calls Resume. A handover also preserves the output
 // so far and the state of a cancellation. If the successor is the same process after an exec, it inherits the pipes

@@ -7,8 +7,13 @@ import (
 )
 
 // Cancel ends the run: SIGTERM to its processes and, after KillTimeout, SIGKILL. It does
-// not wait; see Done. It has no effect on a run that has ended.
+// not wait for their end; see Done. It has no effect on a run that has ended.
 func (p *Process) Cancel() {
+	p.announceTermination(false)
+	p.cancel()
+}
+
+func (p *Process) cancel() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.over {
@@ -18,15 +23,16 @@ func (p *Process) Cancel() {
 	p.endAll()
 }
 
-// Kill is like Cancel, but sends SIGKILL at once.
+// Kill is like Cancel, but sends SIGKILL at once. It does not call Spec.BeforeSignal, which could delay the signal.
 func (p *Process) Kill() {
-	p.Cancel()
+	p.cancel()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.killAll()
 }
 
 func (p *Process) timeout() {
+	p.announceTermination(true)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	// A process that exited in time keeps its exit code, even if a background process keeps its pipes open.

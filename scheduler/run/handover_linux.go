@@ -199,7 +199,7 @@ func Resume(spec Spec, h *Handover) *Process {
 	if gone {
 		c.release()
 		c.reaped = cmp.Or(c.reaped, &exit{code: ExitUnknown, at: time.Now()})
-		mustBeEnded := wasBeingEnded && id.Boot == bootID() && len(c.members.search().all) > 0
+		mustBeEnded := wasBeingEnded && id.isOfThisBoot() && len(c.members.search().all) > 0
 		gone = !mustBeEnded
 	}
 	p.child = c

@@ -30,9 +30,11 @@ func (id *Identity) Alive() bool {
 	return alive
 }
 
+func (id *Identity) isOfThisBoot() bool { return id.Boot != "" && id.Boot == bootID() }
+
 // stat describes the process if it is alive.
 func (id *Identity) stat() (p procStat, alive bool) {
-	if id.PID <= 0 || id.Boot == "" || id.Boot != bootID() {
+	if id.PID <= 0 || !id.isOfThisBoot() {
 		return p, false
 	}
 	p, err := readStat(id.PID)

@@ -226,10 +226,13 @@ func (m *members) leaderEndedAt(at time.Duration) {
 }
 
 // leaderEnded reports whether the first process has ended, so that the ID of its session may have been reused.
-func (m *members) leaderEnded() bool {
+func (m *members) leaderEnded() bool { return m.firstLastSeen() != 0 }
+
+// firstLastSeen returns trackedSession.LastSeen of the first session.
+func (m *members) firstLastSeen() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.first.LastSeen != 0
+	return m.first.LastSeen
 }
 
 func (m *members) markUnproven() {

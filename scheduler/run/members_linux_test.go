@@ -120,7 +120,7 @@ func TestSessionOfAdoptedRunEnds(t *testing.T) {
 	t.Parallel()
 	spec, id := orphan(t, "until [ -e go ]; do sleep 0.01; done; "+stubbornSession)
 	spec.KillTimeout = 50 * time.Millisecond
-	p := Adopt(spec, id)
+	p := Adopt(spec, id, nil)
 	touch(t, spec.Dir, "go")
 	step := printedProcess(t, p)
 	p.Cancel()

@@ -61,6 +61,11 @@ func (c *child) identity([2]*stream) Identity { return Identity{PID: c.pid} }
 // Alive reports false: processes are found again on Linux only.
 func (id *Identity) Alive() bool { return false }
 
+// CanBeAdopted reports false: processes are found again on Linux only.
+func (id *Identity) CanBeAdopted(*Termination) bool { return false }
+
+func (c *child) termination() Termination { return Termination{} }
+
 // Kill does nothing: processes are found again on Linux only.
 func (id *Identity) Kill() {}
 
@@ -72,7 +77,7 @@ func Find() map[string]*Identity { return nil }
 
 // Adopt returns a run that has ended with ExitUnknown: processes of an earlier agent are
 // found again on Linux only.
-func Adopt(spec Spec, id Identity) *Process {
+func Adopt(spec Spec, id Identity, _ *Termination) *Process {
 	p := newProcess(&spec)
 	p.child = &child{pid: id.PID}
 	p.result.PID, p.result.StartedAt = id.PID, time.Now()
@@ -93,7 +98,7 @@ func (h *Handover) Inherit(bool) {}
 func (h *Handover) Release() {}
 
 // Resume is Adopt.
-func Resume(spec Spec, h *Handover) *Process { return Adopt(spec, h.Identity) }
+func Resume(spec Spec, h *Handover) *Process { return Adopt(spec, h.Identity, nil) }
 
 func newPipe() (r, w *os.File, err error) { return os.Pipe() }
 

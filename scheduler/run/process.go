@@ -39,7 +39,8 @@ type Process struct {
 	cgroup   cgroup.Group
 	blocked  atomic.Bool // see Blocked
 
-	unkillable atomic.Bool // see Unkillable
+	unkillable   atomic.Bool       // see Unkillable
+	beforeSignal func(Termination) // from Spec
 
 	// The result of Lender.Lend; nil if the run has not borrowed a file.
 	borrowed *os.File
@@ -111,6 +112,8 @@ func newProcess(spec *Spec) *Process {
 		ending:   make(chan struct{}),
 		killed:   make(chan struct{}),
 		done:     make(chan struct{}),
+
+		beforeSignal: spec.BeforeSignal,
 	}
 }
 

@@ -52,6 +52,10 @@ type Spec struct {
 	ExecutionTimeout time.Duration // 0: none
 	KillTimeout      time.Duration // from SIGTERM to SIGKILL; 0: SIGKILL at once
 
+	// BeforeSignal is called before Cancel or ExecutionTimeout signals the run, so that the caller can store its argument
+	// for Adopt. The signal waits until the call returns. It may be nil.
+	BeforeSignal func(Termination)
+
 	// Stdout and Stderr receive the re-emitted lines of captured streams. A stream that is not captured goes directly to
 	// its writer if that is an *os.File or a Lender, and otherwise to /dev/null. If both are Lenders, they must be the
 	// same one. Each Write carries whole lines. Runs share these writers, so Write must be safe for concurrent use. nil

@@ -59,7 +59,7 @@ func TestProcessWithoutMainThreadIsFoundAndAdopted(t *testing.T) {
 	require.NotNil(t, found, "the process should be found by its run ID")
 	assert.Equal(t, h.Identity.Pipes, found.Pipes, "pipes")
 
-	adopted := Adopt(shell(""), *found)
+	adopted := Adopt(shell(""), *found, nil)
 	require.NoError(t, program.signal(syscall.SIGUSR1))
 	assert.Equal(t, "alive", awaitLines(t, adopted, 1)[0].Text, "output after the adoption")
 	adopted.Kill()

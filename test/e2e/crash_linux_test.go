@@ -1,11 +1,15 @@
 package e2e
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -62,5 +66,52 @@ func TestJobThatStartedDuringACrashIsAdopted(t *testing.T) {
 	a.awaitRuns("long", 1)
 	if lines := a.output("long"); len(lines) != 1 || lines[0] != "done" {
 		t.Errorf("output %q", lines)
+	}
+}
+
+// The run's first process exits on SIGTERM. Its child kills the agent then, and exits only on a second SIGTERM.
+func TestNextAgentFinishesEndingARun(t *testing.T) {
+	for name, c := range map[string]struct {
+		keys     string
+		end      func(*api.Client, context.Context, string) error // nil if the agent ends the run by itself
+		outcomes []string
+	}{
+		"cancelled":  {"", (*api.Client).Cancel, []string{api.OutcomeCancelled}},
+		"replaced":   {"concurrencyPolicy: Replace\n", (*api.Client).Start, nil},
+		"time limit": {"executionTimeout: 3\n", nil, []string{api.OutcomeFailure}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if c.end == nil {
+				testutil.Long(t, "the job must set its trap within its time limit")
+			}
+			t.Parallel()
+			dir := t.TempDir()
+			write(t, filepath.Join(dir, "child"), `trap 'trap ": >ended; exit" TERM; kill -9 $1' TERM
+: >ready
+while [ -e child ]; do sleep 0.05; done`, 0o600)
+			exists := func(name string) func() error {
+				return func() error { _, err := os.Stat(filepath.Join(dir, name)); return err }
+			}
+			a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "j", Schedule: manualOnly,
+				More: "killTimeout: 600\n" + c.keys, Command: "cd " + dir + "; sh child $PPID 2>/dev/null & wait"})
+			a.begin()
+			require.NoError(t, a.Client.Start(t.Context(), "j"))
+			testcluster.Eventually(t, "the child's trap", exists("ready"))
+			if c.end != nil {
+				_ = c.end(a.Client, t.Context(), "j") // the agent does not live to answer
+			}
+			a.Await()
+
+			a.restart()
+			testcluster.Eventually(t, "the end of the child", exists("ended"))
+			testutil.Await(t, "the end of the run", func() bool { job, err := a.Job("j"); return err == nil && !job.Running })
+			var outcomes []string
+			for _, r := range a.runs("j") {
+				if !r.StartedAt.IsZero() { // The manual start that waited for Replace may have a record.
+					outcomes = append(outcomes, r.Outcome)
+				}
+			}
+			assert.Equal(t, c.outcomes, outcomes, "outcomes")
+		})
 	}
 }
