@@ -317,9 +317,16 @@ func (v *View) JobSetsAhead() int {
 	return len(ahead)
 }
 
-// Settled reports whether the first exchanges with all configured peers have finished. PreferLeader jobs wait
-// until the view has settled.
+// Settled reports whether the first exchanges with all voters have finished. PreferLeader jobs wait until the view has
+// settled.
 func (v *View) Settled() bool { return v.settled }
+
+// SettledWithWorkers is like Settled, but also requires that the first exchanges with the workers have finished.
+// Confined workers do not count, because this node cannot dial them.
+func (v *View) SettledWithWorkers() bool {
+	isUntried := func(p Peer) bool { return p.Status == StatusUnknown && !p.Confined }
+	return v.settled && !slices.ContainsFunc(v.state.Peers, isUntried)
+}
 
 // Conflict reports whether any conflict pauses Leader jobs.
 func (v *View) Conflict() bool {

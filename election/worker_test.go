@@ -91,3 +91,23 @@ func TestCombinedTags(t *testing.T) {
 		}
 	}
 }
+
+func TestSettledWithWorkers(t *testing.T) {
+	for name, c := range map[string]struct {
+		worker Peer
+		want   bool
+	}{
+		"an untried worker":          {Peer{Status: StatusUnknown}, false},
+		"an unreachable worker":      {Peer{Status: StatusUnreachable}, true},
+		"an untried confined worker": {Peer{Status: StatusUnknown, Confined: true}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := viewsWithWorkers("abxyz", "")["x"].State()
+			c.worker.NodeName, c.worker.Worker = "c", true
+			s.Peers = append(s.Peers, c.worker)
+			view := NewView(s)
+			assert.True(t, view.Settled(), "workers should not affect Settled")
+			assert.Equal(t, c.want, view.SettledWithWorkers(), "SettledWithWorkers")
+		})
+	}
+}

@@ -35,7 +35,7 @@ func (r *roles) continueAwaitingOthers(synced bool) time.Duration {
 	}
 	waited := time.Since(r.returned)
 	viewIsFresh := time.Since(r.woken) >= shortPausesWait
-	upToDate := r.view == nil || r.view.Settled() && viewIsFresh && synced
+	upToDate := r.view == nil || r.view.SettledWithWorkers() && viewIsFresh && synced
 	timedOut := waited >= pausesWait || time.Until(r.waitEnds) <= 0
 	if upToDate || timedOut {
 		r.returned, r.stale = time.Time{}, true
