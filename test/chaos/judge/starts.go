@@ -106,11 +106,19 @@ func (e *Evidence) overlaps(j Job, found func(old, r Run)) {
 	runs := e.runsOf(j.Name)
 	for i, r := range runs {
 		for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
-			if old.Node == r.Node || !e.mayBeUnheard(old, r) {
+			isExcused := e.mayBeUnheard(old, r) || e.startedTogetherWithoutMajority(old, r)
+			if old.Node == r.Node || !isExcused {
 				found(old, r)
 			}
 		}
 	}
+}
+
+// startedTogetherWithoutMajority reports whether a manual run and a second run may have started before either node could
+// hear of the other's run. Only a majority can order such starts.
+func (e *Evidence) startedTogetherWithoutMajority(old, r Run) bool {
+	eitherIsManual := e.manual(old) || e.manual(r)
+	return eitherIsManual && r.Start.Before(old.Start.Add(slack)) && !e.quorate(old.Start, r.Start)
 }
 
 // mayBeUnheard reports whether a fault may have kept the news of an older run from the node that started r.
