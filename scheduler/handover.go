@@ -189,10 +189,10 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 	s.workers.Go(func() {
 		inst.output = s.cfg.Output.Resume(name, r.Record.ID)
 		if r.Process != nil {
-			inst.startedWith = environOf(r.Process.Identity.PID)
+			inst.startedWith = environOf(&r.Process.Identity, entry.Termination)
 			s.attach(inst, run.Resume(s.specOf(inst, s.now()), r.Process), r.Record.StartedAt)
 		} else {
-			inst.startedWith = environOf(r.Record.Process.PID)
+			inst.startedWith = environOf(r.Record.Process, entry.Termination)
 			s.attach(inst, run.Adopt(s.specOf(inst, s.now()), *r.Record.Process, entry.Termination), r.Record.StartedAt)
 		}
 		close(inst.begun)

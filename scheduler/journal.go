@@ -91,7 +91,7 @@ func (s *supervisor) noteTermination(inst *instance, t run.Termination) {
 		s.rewrite(inst, 0, 0)
 	}
 	s.mu.Unlock()
-	s.history.AwaitLog()
+	s.history.AwaitWAL()
 }
 
 // forget removes runs from the journal.

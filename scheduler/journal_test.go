@@ -85,7 +85,7 @@ func TestRunIsOnDiskBeforeItStarts(t *testing.T) {
 	}
 }
 
-func TestTerminationIsJournaledBeforeTheSignal(t *testing.T) {
+func TestTerminationIsOnDiskWhenBeforeSignalReturns(t *testing.T) {
 	for name, c := range map[string]struct {
 		lasts       time.Duration
 		isJournaled bool

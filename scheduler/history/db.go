@@ -122,9 +122,9 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 	return h.flushGrants(ctx)
 }
 
-// AwaitLog waits until the changes so far would survive a crash of this process. If the disk hangs, it returns after a
+// AwaitWAL waits until the changes so far would survive a crash of this process. If the disk hangs, it returns after a
 // second at most.
-func (h *DB) AwaitLog() {
+func (h *DB) AwaitWAL() {
 	if h.writer != nil {
 		h.writer.awaitWAL()
 	}

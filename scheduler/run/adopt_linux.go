@@ -3,6 +3,7 @@ package run
 import (
 	"errors"
 	"os"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -18,8 +19,8 @@ const reapWait = 5 * time.Second
 // exit code comes from the kernel (Linux 6.15 or later), otherwise it is ExitUnknown, as it
 // is if the process has ended before.
 //
-// If the earlier agent had begun to end the run, t is what it has passed to Spec.BeforeSignal. The remaining processes
-// then get SIGTERM, and SIGKILL after a new KillTimeout. Otherwise t is nil.
+// t is nil unless the earlier agent had begun to end the run. In that case t is the value that Spec.BeforeSignal
+// received, and the remaining processes get SIGTERM, and SIGKILL after a new KillTimeout.
 func Adopt(spec Spec, id Identity, t *Termination) *Process {
 	h := &Handover{Identity: id, Settings: spec.settings()}
 	if t != nil {
@@ -45,7 +46,7 @@ func Adopt(spec Spec, id Identity, t *Termination) *Process {
 
 // reopen opens the pipe of a stream that an earlier agent captured; nil if that fails.
 func (p *Process) reopen(id Identity, tag int) *os.File {
-	fd, err := openPipe(id.PID, id.Pipes[tag])
+	fd, err := openPipe(id.PID, p.child.members.nestedSessions(), id.Pipes[tag])
 	if err != nil {
 		p.logger.warn("cannot read the output of an adopted job", "pid", id.PID, "stream", streamNames[tag], "error", err)
 	}
@@ -56,14 +57,19 @@ func (p *Process) reopen(id Identity, tag int) *os.File {
 }
 
 // openPipe opens the pipe for reading that a process was started with. The process may have
-// replaced its standard files since, while others of its session still write to the pipe.
-// Without an error, -1 means that nobody has it open any more.
-func openPipe(session int, inode uint64) (fd int, err error) {
+// replaced its standard files or exited since, while other processes of its session or of the
+// nested sessions still write to the pipe. Without an error, -1 means that nobody has it open any more.
+func openPipe(session int, nested []trackedSession, inode uint64) (fd int, err error) {
 	fd, err = openPipeOf(session, inode)
 	if fd >= 0 {
 		return fd, nil
 	}
-	for _, pid := range currentSessions().pids[session] {
+	table := currentSessions()
+	writers := slices.Clone(table.pids[session])
+	for _, s := range nested {
+		writers = append(writers, table.pids[s.ID]...)
+	}
+	for _, pid := range writers {
 		if fd, otherErr := openPipeOf(pid, inode); fd >= 0 {
 			return fd, nil
 		} else if otherErr != nil {

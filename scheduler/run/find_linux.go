@@ -21,7 +21,7 @@ func Find() map[string]*Identity {
 		if session, err := unix.Getsid(p.PID); err != nil || session != p.PID || isProtected(session) {
 			continue
 		}
-		for _, pair := range Environ(p.PID) {
+		for _, pair := range environ(p.PID) {
 			id, ok := strings.CutPrefix(pair, IDVariable+"=")
 			if !ok {
 				continue

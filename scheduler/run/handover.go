@@ -18,12 +18,14 @@ type Handover struct {
 	PIDFD int   `json:"pidfd,omitempty"`
 	Floor int64 `json:"floor,omitempty"` // see exitOf
 
-	Exit       *handedExit   `json:"exit,omitempty"` // nil: the process was not reaped
-	TimedOut   bool          `json:"timed_out,omitempty"`
-	Cancelled  bool          `json:"cancelled,omitempty"`
-	KillIn     time.Duration `json:"kill_in,omitempty"`     // time left until SIGKILL, if one of the two is set
-	DetachedAt time.Duration `json:"detached_at,omitempty"` // since the boot; 0 before version 0.8
-	Notes      []string      `json:"notes,omitempty"`
+	Exit      *handedExit   `json:"exit,omitempty"` // nil: the process was not reaped
+	TimedOut  bool          `json:"timed_out,omitempty"`
+	Cancelled bool          `json:"cancelled,omitempty"`
+	KillIn    time.Duration `json:"kill_in,omitempty"` // time left until SIGKILL, if one of the two is set
+	Notes     []string      `json:"notes,omitempty"`
+
+	// DetachedAt is when the first session was last known to belong to the run, since the boot. It is 0 before version 0.8.
+	DetachedAt time.Duration `json:"detached_at,omitempty"`
 
 	// Sessions are the further sessions that were found while the run was being ended. Version 0.8 ignores them.
 	Sessions []trackedSession `json:"sessions,omitempty"`

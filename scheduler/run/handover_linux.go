@@ -42,7 +42,7 @@ func (p *Process) Detach() *Handover {
 	p.over, p.detached = true, true
 	h := &Handover{
 		Identity: p.Identity(), Settings: p.settings, Child: c.adopted == nil, PIDFD: duplicate(c.pidfd), Floor: c.floor,
-		TimedOut: p.timedOut, Cancelled: p.cancelled, Notes: p.result.Notes, DetachedAt: sinceBoot(),
+		TimedOut: p.timedOut, Cancelled: p.cancelled, Notes: p.result.Notes, DetachedAt: c.members.firstLastSeen(),
 		Sessions: c.members.nestedSessions(),
 	}
 	if !p.killAt.IsZero() {

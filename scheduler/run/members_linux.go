@@ -226,13 +226,18 @@ func (m *members) leaderEndedAt(at time.Duration) {
 }
 
 // leaderEnded reports whether the first process has ended, so that the ID of its session may have been reused.
-func (m *members) leaderEnded() bool { return m.firstLastSeen() != 0 }
+func (m *members) leaderEnded() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.first.LastSeen != 0
+}
 
-// firstLastSeen returns trackedSession.LastSeen of the first session.
+// firstLastSeen returns when the ID of the first session was last known to belong to the run. While the first process
+// exists, that is the current time.
 func (m *members) firstLastSeen() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.first.LastSeen
+	return cmp.Or(m.first.LastSeen, sinceBoot())
 }
 
 func (m *members) markUnproven() {

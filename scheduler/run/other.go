@@ -70,7 +70,7 @@ func (c *child) termination() Termination { return Termination{} }
 func (id *Identity) Kill() {}
 
 // Environ returns nothing: processes are found again on Linux only.
-func Environ(int) []string { return nil }
+func (id *Identity) Environ(*Termination) []string { return nil }
 
 // Find returns nothing: processes are found again on Linux only.
 func Find() map[string]*Identity { return nil }

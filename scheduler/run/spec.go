@@ -52,8 +52,9 @@ type Spec struct {
 	ExecutionTimeout time.Duration // 0: none
 	KillTimeout      time.Duration // from SIGTERM to SIGKILL; 0: SIGKILL at once
 
-	// BeforeSignal is called before Cancel or ExecutionTimeout signals the run, so that the caller can store its argument
-	// for Adopt. The signal waits until the call returns. It may be nil.
+	// BeforeSignal, if set, is called before Cancel or ExecutionTimeout signals the run, so that the caller can store the
+	// Termination for Adopt. The signal waits until the call returns, and is not sent if the run has ended by then.
+	// Both causes can call the function at the same time.
 	BeforeSignal func(Termination)
 
 	// Stdout and Stderr receive the re-emitted lines of captured streams. A stream that is not captured goes directly to

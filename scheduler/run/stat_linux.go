@@ -85,9 +85,9 @@ func liveProcDir(pid int) string {
 	return dir
 }
 
-// Environ returns the environment that a process was started with. It returns nothing if the process has ended or
+// environ returns the environment that a process was started with. It returns nothing if the process has ended or
 // belongs to a different account.
-func Environ(pid int) []string {
+func environ(pid int) []string {
 	text, _ := os.ReadFile(liveProcDir(pid) + "/environ")
 	return strings.FieldsFunc(string(text), func(r rune) bool { return r == 0 })
 }

@@ -7,8 +7,9 @@ import "time"
 type Termination struct {
 	TimedOut bool `json:"timed_out,omitempty"` // otherwise the run was cancelled
 
-	// LastSeen and Sessions are as in trackedSession and Handover.
-	LastSeen time.Duration    `json:"last_seen"`
+	// LastSeen is when the first session was last known to belong to the run, since the boot.
+	LastSeen time.Duration `json:"last_seen"`
+	// Sessions are the further sessions that descend from the run.
 	Sessions []trackedSession `json:"sessions,omitempty"`
 }
 

@@ -1,31 +1,46 @@
 package run
 
-import "cmp"
-
 // termination searches for the run's sessions, and describes them for a later agent.
 func (c *child) termination() Termination {
-	now := sinceBoot()
 	c.members.search()
-	return Termination{LastSeen: cmp.Or(c.members.firstLastSeen(), now), Sessions: c.members.nestedSessions()}
+	return Termination{LastSeen: c.members.firstLastSeen(), Sessions: c.members.nestedSessions()}
 }
 
 // CanBeAdopted reports whether the run still has a process that Adopt would take over. If t is nil, only the first
 // process counts, because a run that ends by itself may leave background processes behind on purpose.
 func (id *Identity) CanBeAdopted(t *Termination) bool {
-	return id.Alive() || t != nil && id.hasSurvivors(t)
+	_, found := id.oldestProcess(t)
+	return found
 }
 
-// hasSurvivors reports whether a run that was being ended still has a running process.
-func (id *Identity) hasSurvivors(t *Termination) bool {
-	if !id.isOfThisBoot() {
-		return false
+// Environ returns the environment of the oldest process that Adopt would take over. It returns nothing if there is no
+// such process, or if the process belongs to a different account.
+func (id *Identity) Environ(t *Termination) []string {
+	if pid, found := id.oldestProcess(t); found {
+		return environ(pid)
+	}
+	return nil
+}
+
+// oldestProcess returns the run's first process if that is alive, and otherwise the oldest process that has survived t.
+func (id *Identity) oldestProcess(t *Termination) (pid int, found bool) {
+	if id.Alive() {
+		return id.PID, true
+	}
+	if t == nil || !id.isOfThisBoot() {
+		return 0, false
 	}
 	m := members{first: trackedSession{ID: id.PID, Before: id.Before, LastSeen: t.LastSeen}}
 	m.inherit(t.Sessions)
-	list := m.search()
-
-	// In a different PID namespace, the same ID can belong to a session that is older than the run.
-	return list.anyRunning() && list.all[0].started+clockTick > id.After
+	for _, p := range m.search().all {
+		if isOlderThanRun := p.started+clockTick <= id.After; isOlderThanRun {
+			return 0, false // The run was in a different PID namespace, where the session's ID had a different meaning.
+		}
+		if p.running {
+			return p.pid, true
+		}
+	}
+	return 0, false
 }
 
 // repeatSIGTERM sends SIGTERM to an adopted run that was being ended. The earlier agent may have died before it had

@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// crashWhileEnding starts and cancels a script, as an agent that dies when it has signalled only the first process. It
+// crashWhileEnding simulates an agent that cancels a script, and dies after signalling only the first process. It
 // returns the script's step, and what that agent has stored.
 func crashWhileEnding(t *testing.T, script string) (step procStat, id Identity, stored *Termination) {
 	var p *Process
@@ -54,6 +54,28 @@ func TestNextAgentEndsTheSurvivorsOfARun(t *testing.T) {
 			assert.False(t, id.CanBeAdopted(stored), "the run should not be adopted after its end")
 		})
 	}
+}
+
+func TestSurvivorsProvideOutputAndEnvironment(t *testing.T) {
+	const step = `sh -c 'trap "echo cleaning up; exit" TERM; echo $$; while :; do sleep 0.05; done' & wait`
+	for name, prefix := range map[string]string{"first session": "", "nested session": "setsid "} {
+		t.Run(name, func(t *testing.T) {
+			_, id, stored := crashWhileEnding(t, "export TOKEN=value; "+prefix+step)
+			assert.Contains(t, id.Environ(stored), "TOKEN=value", "environment, which the next agent needs to mask secrets")
+			result := finish(t, Adopt(Spec{KillTimeout: time.Hour, SaveLimit: 10}, id, stored))
+			assert.Equal(t, "cleaning up\n", result.Stdout.Text, "output after the adoption")
+		})
+	}
+}
+
+// An unrelated session may have received the ID of the first session while no agent was running.
+func TestHandoverDoesNotRenewAnEmptyFirstSession(t *testing.T) {
+	step, id, stored := crashWhileEnding(t, stubbornSession)
+	h := detach(t, Adopt(Spec{KillTimeout: time.Hour}, id, stored))
+	assert.Equal(t, stored.LastSeen, h.lastSeen(), "when the first session last belonged to the run")
+	h.Release()
+	h.KillIn = 0
+	expectEndsWithRun(t, Resume(Spec{}, h), step)
 }
 
 func TestOnlySurvivorsOfTheSameRunAreAdopted(t *testing.T) {

@@ -69,7 +69,7 @@ func TestJobThatStartedDuringACrashIsAdopted(t *testing.T) {
 	}
 }
 
-// The run's first process exits on SIGTERM. Its child kills the agent then, and exits only on a second SIGTERM.
+// The run's first process exits on SIGTERM. Its child then kills the agent, and cleans up only after a second SIGTERM.
 func TestNextAgentFinishesEndingARun(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys     string
@@ -86,16 +86,19 @@ func TestNextAgentFinishesEndingARun(t *testing.T) {
 			}
 			t.Parallel()
 			dir := t.TempDir()
-			write(t, filepath.Join(dir, "child"), `trap 'trap ": >ended; exit" TERM; kill -9 $1' TERM
+			write(t, filepath.Join(dir, "child"), `clean() { echo "$API_TOKEN"; : >cleaning; }
+trap 'trap clean TERM; kill -9 $1' TERM
 : >ready
 while [ -e child ]; do sleep 0.05; done`, 0o600)
 			exists := func(name string) func() error {
 				return func() error { _, err := os.Stat(filepath.Join(dir, name)); return err }
 			}
 			a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "j", Schedule: manualOnly,
-				More: "killTimeout: 600\n" + c.keys, Command: "cd " + dir + "; sh child $PPID 2>/dev/null & wait"})
+				More:    captured + "killTimeout: 600\nparameters: [{name: API_TOKEN}]\n" + c.keys,
+				Command: "cd " + dir + "; sh child $PPID 2>/dev/null & wait"})
 			a.begin()
-			require.NoError(t, a.Client.Start(t.Context(), "j"))
+			_, stderr, code := a.Command("job", "run", "j", "-set", "API_TOKEN=secret-value")
+			require.Zero(t, code, "exit code of job run: %s", stderr)
 			testcluster.Eventually(t, "the child's trap", exists("ready"))
 			if c.end != nil {
 				_ = c.end(a.Client, t.Context(), "j") // the agent does not live to answer
@@ -103,7 +106,12 @@ while [ -e child ]; do sleep 0.05; done`, 0o600)
 			a.Await()
 
 			a.restart()
-			testcluster.Eventually(t, "the end of the child", exists("ended"))
+			testcluster.Eventually(t, "the second SIGTERM", exists("cleaning"))
+			job, err := a.Job("j")
+			require.NoError(t, err)
+			assert.True(t, job.Running, "the job should count as running while the child cleans up")
+
+			require.NoError(t, os.Remove(filepath.Join(dir, "child")))
 			testutil.Await(t, "the end of the run", func() bool { job, err := a.Job("j"); return err == nil && !job.Running })
 			var outcomes []string
 			for _, r := range a.runs("j") {
@@ -112,6 +120,9 @@ while [ -e child ]; do sleep 0.05; done`, 0o600)
 				}
 			}
 			assert.Equal(t, c.outcomes, outcomes, "outcomes")
+			if c.outcomes != nil { // A replaced run has no record.
+				assert.Equal(t, []string{"***"}, a.output("j"), "output of the child")
+			}
 		})
 	}
 }
