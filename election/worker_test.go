@@ -111,3 +111,9 @@ func TestSettledWithWorkers(t *testing.T) {
 		})
 	}
 }
+
+func TestSettledWithWorkersWaitsUntilTheVotersKnowThisProcess(t *testing.T) {
+	s := viewsWithWorkers("abxyz", "")["x"].State()
+	s.InstanceID, s.Rounds = "restarted", 0
+	assert.False(t, NewView(s).SettledWithWorkers(), "the view should not have settled")
+}

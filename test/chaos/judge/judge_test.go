@@ -428,25 +428,30 @@ func TestRetryOfASuccessNeedsARemovalBeforeTheResultWasShared(t *testing.T) {
 }
 
 func TestForbidAllowsOnlySimultaneousManualStartsWithoutAMajority(t *testing.T) {
-	withoutMajority := func() *world { return healthy().erase("forbid").fault(DiskFull, 20, 80, "a").fault(Kill, 20, 80, "c") }
+	const manual, scheduled = 0, 60 // firings
 	for name, c := range map[string]struct {
-		world      *world
-		firing     float64 // of both runs; 0 for manual starts
-		secondNode string
-		after      float64
-		allowed    bool
+		hasMajority   bool
+		first, second float64
+		secondNode    string
+		after         float64
+		allowed       bool
 	}{
-		"simultaneous":    {withoutMajority(), 0, "b", 0.01, true},
-		"with a majority": {healthy().erase("forbid").fault(DiskFull, 20, 80, "a"), 0, "b", 0.01, false},
-		"seconds later":   {withoutMajority(), 0, "b", 2.5, false},
-		"on one node":     {withoutMajority(), 0, "a", 0.01, false},
-		"scheduled runs":  {withoutMajority(), 60, "b", 0.01, false},
+		"two manual runs":      {false, manual, manual, "b", 0.01, true},
+		"the first is manual":  {false, manual, scheduled, "b", 0.01, true},
+		"the second is manual": {false, scheduled, manual, "b", 0.01, true},
+		"two scheduled runs":   {false, scheduled, scheduled, "b", 0.01, false},
+		"with a majority":      {true, manual, manual, "b", 0.01, false},
+		"seconds later":        {false, manual, manual, "b", 2.5, false},
+		"on one node":          {false, manual, manual, "a", 0.01, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := c.world
-			w.run("forbid", "a", c.firing, 1, 60, 0)
+			w := healthy().erase("forbid").fault(DiskFull, 20, 80, "a")
+			if !c.hasMajority {
+				w.fault(Kill, 20, 80, "c")
+			}
+			w.run("forbid", "a", c.first, 1, 60, 0)
 			w.Runs[len(w.Runs)-1].End = at(65)
-			w.run("forbid", c.secondNode, c.firing, 1, 60+c.after, 0)
+			w.run("forbid", c.secondNode, c.second, 1, 60+c.after, 0)
 			if found := forbidOverlap(&w.Evidence); (len(found) == 0) != c.allowed {
 				t.Errorf("findings %v, want allowed = %t", found, c.allowed)
 			}
