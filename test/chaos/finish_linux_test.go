@@ -118,11 +118,12 @@ func (p planner) interruptions() []step {
 		return []step{{fault: judge.Stop, length: length}, {fault: judge.PowerOff, length: length}}
 	}
 	length := p.setup.RetryLimit() + time.Second
-	steps := []step{{fault: judge.Cut, length: length}, {fault: judge.PowerOff, length: length}}
-	if p.setup.gossip() {
-		steps = append(steps, step{fault: judge.Cut, length: length, spares: p.shuffledVoters()[0]})
+	powerOff := step{fault: judge.PowerOff, length: length}
+	if !p.setup.gossip() {
+		return []step{{fault: judge.Cut, length: length}, powerOff}
 	}
-	return steps
+	length += judge.FalseAlarmDelay
+	return []step{{fault: judge.Cut, length: length}, powerOff, {fault: judge.Cut, length: length, spares: p.shuffledVoters()[0]}}
 }
 
 // restartDuringWait leaves one voter alone, and restarts its agent while PreferLeader firings wait for the store. The first
