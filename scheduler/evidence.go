@@ -123,12 +123,16 @@ func (r pastRound) results() (ended map[string]core.Result, sources map[string]c
 // recordedResult returns the job's latest result in the round, and the time at which that execution was
 // requested. It ignores executions requested before since. The result is 0 if no record shows it.
 func (r pastRound) recordedResult(job *jobspec.Job, since time.Time) (result core.Result, asked time.Time) {
+	run := r.history.Attempt(job.Name, r.at, r.scope)
+	if run != nil { // Outcomes leave the outbox in any order, so the history may show a newer repeat than the outbox.
+		since = timing.Later(since, run.Repeat)
+	}
 	for _, o := range slices.Backward(r.outbox) {
 		if o.Job == job.Name && o.Firing == millis(r.at) && o.Final && o.Asked >= millis(since) {
 			return o.Result, timeOf(o.Asked)
 		}
 	}
-	if run := r.history.Attempt(job.Name, r.at, r.scope); run != nil && !run.Repeat.Before(since) {
+	if run != nil && !run.Repeat.Before(since) {
 		if job.Approval && run.Outcome == history.Cancelled { // by onReject: skip
 			return core.Skipped, run.Repeat
 		}

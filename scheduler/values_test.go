@@ -213,6 +213,24 @@ func TestValuesComeFromTheArchiveAfterARestart(t *testing.T) {
 	})
 }
 
+// The outcome of node c's repeat stays in the state, because its record does not arrive. The outcome of the next
+// repeat is removed first.
+func TestOutcomeOfAnOlderRepeatDoesNotHideANewerRepeat(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.countRows()
+		c.c.runner.behave = func(string, int) behaviour { return behaviour{code: 1, writes: "ROWS=stale\n"} }
+		c.begin(linked(testJob(t, "load", everyHour, leader), testJob(t, "announce", everyHour, leader, after("load"), parameters(rowsFromLoad)))...)
+		wait(61 * time.Minute)
+		c.locked(func() { c.apart = []*harness{c.c} })
+		require.NoError(t, c.c.repeatWith("load", oneOClock, nil))
+		require.NoError(t, c.a.repeatWith("load", oneOClock, nil))
+		wait(5 * time.Second)
+		require.NoError(t, c.a.repeatWith("announce", oneOClock, nil)) // This write removes the delivered outcomes.
+		require.NoError(t, c.a.repeatWith("announce", oneOClock, nil))
+		assert.Equal(t, []string{"1", "2", "2", "2"}, c.a.saw("announce", "ROWS"), "values of the step")
+	})
+}
+
 func TestRepeatOfAnOldRoundAsksForTheValues(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.countRows()
