@@ -185,6 +185,16 @@ func TestFirstFiringWaitsBrieflyForThePausesOfOthers(t *testing.T) {
 	})
 }
 
+func TestFirstFiringWaitsBrieflyForAnUntriedWorker(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		state := following().State()
+		state.Peers = append(state.Peers, election.Peer{Host: "w", NodeName: "w", Worker: true, Status: election.StatusUnknown})
+		h.begin(true, newFakeCoordinator(election.NewView(state)), testJob(t, "j", "1 0 0 * * * *"))
+		wait(time.Minute)
+		equal(t, "starts", h.runner.of("j"), []string{"00:00:02"})
+	})
+}
+
 func TestFiringsDuringAPauseWithoutMajorityAreNotOwed(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		co := newFakeCoordinator(cutOff())
