@@ -403,6 +403,54 @@ func TestLossIsReportedAgainOnlyIfTheFirstSenderCouldNotSaySo(t *testing.T) {
 	}
 }
 
+func TestReplacedNodeRepeatsALossOnlyIfTheLossStayedInTheState(t *testing.T) {
+	for name, c := range map[string]struct {
+		cut      float64 // of the first sender
+		replaced string
+		allowed  bool
+	}{
+		"the second sender is new": {75, "b", true},
+		"a different node is new":  {75, "a", false},
+		"the loss left the state":  {80, "b", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := healthy().fault(Cut, c.cut, 95, "c").fault(Retire, 82, 83, c.replaced)
+			w.Setup.Store = "etcd"
+			first := Report{At: at(70), Sender: "c", ID: "loss", Hook: onFailure, Job: "tick", Firing: at(60), Lost: true}
+			second := first
+			second.At, second.Sender = at(90), "b"
+			w.Reports = []Report{first, second}
+			if found := repeatedReport(&w.Evidence); (len(found) == 0) != c.allowed {
+				t.Errorf("findings %v, want allowed = %t", found, c.allowed)
+			}
+		})
+	}
+}
+
+func TestRecordFromTheStateNeedsAFaultAndAMatchingRun(t *testing.T) {
+	for name, c := range map[string]struct {
+		store, stopped, outcome string
+		allowed                 bool
+	}{
+		"the run's node was down":        {"", "a", api.OutcomeSuccess, true},
+		"a different node, on a store":   {"etcd", "b", api.OutcomeSuccess, true},
+		"a different node, on gossip":    {"", "b", api.OutcomeSuccess, false},
+		"no node was down":               {"etcd", "none", api.OutcomeSuccess, false},
+		"the run had a different result": {"etcd", "b", api.OutcomeFailure, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := healthy()
+			if w.Setup.Store = c.store; c.stopped != "none" {
+				w.fault(Stop, 62, 70, c.stopped)
+			}
+			w.Shown["tick"] = Records{Runs: []api.Run{{Node: "a", Attempt: 1, Outcome: c.outcome, Firing: api.At(at(60)), FinishedAt: api.At(at(99))}}}
+			if found := falseRecord(&w.Evidence); (len(found) == 0) != c.allowed {
+				t.Errorf("findings %v, want allowed = %t", found, c.allowed)
+			}
+		})
+	}
+}
+
 func TestRetryOfASuccessNeedsARemovalBeforeTheResultWasShared(t *testing.T) {
 	for name, c := range map[string]struct {
 		powerOff float64

@@ -142,7 +142,10 @@ func sameOutcome(r Run, s api.Run) bool { return r.succeeded() == (s.Outcome == 
 
 // writtenFromState reports whether another node has recorded one of the runs from the agreed state, which has no run IDs.
 func (e *Evidence) writtenFromState(s api.Run, runs []Run) bool {
-	if !s.StartedAt.IsZero() || !e.hit(s.Node, s.Firing.Time, written(s), outages...) {
+	nodeHadFault := e.hit(s.Node, s.Firing.Time, written(s), outages...)
+	// Through a store, a node that was away receives older records slowly, and may have to write the record meanwhile.
+	writerMayLackRecord := e.Setup.Store != "" && e.hit(anyNode, s.Firing.Time, written(s), outages...)
+	if !s.StartedAt.IsZero() || !nodeHadFault && !writerMayLackRecord {
 		return false
 	}
 	return slices.ContainsFunc(runs, func(r Run) bool {

@@ -68,6 +68,9 @@ func repeatedReport(e *Evidence) []Finding {
 	return fs
 }
 
+// lossKeptInState is how long a loss stays in its state on a store after it was reported.
+const lossKeptInState = 6*time.Second + slack
+
 // mayResend reports whether a fault explains a second report with the same ID.
 func (e *Evidence) mayResend(first, second Report) bool {
 	if first.ID != second.ID {
@@ -81,6 +84,10 @@ func (e *Evidence) mayResend(first, second Report) bool {
 	}
 	if e.hit(first.Sender, first.At, first.At.Add(slack), Cut, StoreDown, Freeze) {
 		return true // The first sender could not inform the others.
+	}
+	keptInState := e.Setup.Store != "" && e.hit(first.Sender, first.At, first.At.Add(lossKeptInState), Cut, StoreDown, Freeze)
+	if keptInState && e.hit(second.Sender, first.At, second.At, downs...) {
+		return true // The second sender has found the loss in the state, and has missed the first sender's record.
 	}
 	// A node that was down learns of the first report only from a state.
 	inNoState := second.Firing.IsZero() || e.job(second.Job).Policy == EveryNode
