@@ -35,6 +35,7 @@ func (p *planner) reportOwnRuns() {
 		case entry != nil:
 			w.Finish(entry.Result, entry.EndedAt)
 			w.NoRetry = w.NoRetry || entry.NoRetry
+			p.cancelSupersededPoll(r, w) // The owner may not have the poll's record yet.
 		case p.mayReturnGrant(r, w):
 			p.returnGrant(r, w)
 		default:

@@ -74,7 +74,7 @@ func (p *planner) conclude(r *Round, w *Work) {
 }
 
 // cancelSupersededPoll handles a newer firing that has ended the polling while the node of the last poll was cut off. That
-// node's record says "not yet", and causes no report, so the owner records the next poll as cancelled.
+// node's record says "not yet", and causes no report, so the next poll must end as cancelled.
 func (p *planner) cancelSupersededPoll(r *Round, w *Work) {
 	j := p.chain.jobOf(r, w)
 	if j == nil || !j.Retry.Polls || j.isStep() {
@@ -88,10 +88,11 @@ func (p *planner) cancelSupersededPoll(r *Round, w *Work) {
 	}
 }
 
-// hasNewerFiring reports whether a firing has become due since the round began.
+// hasNewerFiring reports whether the state has decided a firing after the round. This node's clock may not have reached
+// that firing yet.
 func (p *planner) hasNewerFiring(r *Round) bool {
 	next := p.chain.Timetable.Next(r.Firing)
-	return next != 0 && next <= p.in.Now
+	return next != 0 && next <= p.state.Progress.Decided
 }
 
 // holderExpectsAnotherPoll reports whether the record of a poll announces a further poll that has not started.

@@ -167,6 +167,28 @@ func TestNewerFiringEndsThePollingOfANodeThatIsCutOff(t *testing.T) {
 	})
 }
 
+// Node c stores the result of its poll before the owner has any record of that poll.
+func TestDroppedPollIsReportedWithoutTheRecordOfTheLastPoll(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.c.runner.behave = func(string, int) behaviour { return behaviour{lasts: 10 * time.Second, code: 1} }
+		c.begin(testJob(t, "await", "0 1,2 * * *", leader, pollsFor(3*time.Hour)), testJob(t, "load", "0 1,2 * * *", leader, after("await")))
+		wait(90 * time.Minute)
+		c.locked(func() { c.losesRecords = true })
+		require.NoError(t, c.c.repeatWith("await", oneOClock, nil))
+		c.cut(c.c)
+		wait(40 * time.Minute)
+		c.cut()
+		wait(20 * time.Second)
+		c.locked(func() { c.losesRecords = false })
+		c.cut()
+		wait(time.Minute)
+
+		c.ran("await", "a 01:00/1", "a 02:00/1", "c 01:00/1")
+		assert.Contains(t, c.a.history.of("await"), "cancelled 2 still not ready when a newer firing of the job started", "recent runs")
+		assert.Equal(t, 1, c.a.permanentFailures()+c.b.permanentFailures()+c.c.permanentFailures(), "permanent failures")
+	})
+}
+
 func TestPollsWithoutAMajorityAreNotCalledUnfinished(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.a.runner.behave = func(_ string, n int) behaviour { return behaviour{lasts: 10 * time.Second, code: max(0, 2-n)} }

@@ -68,6 +68,7 @@ var mutants = []mutant{
 	{"addOutcome", "if !final { return }", "single"},
 	{"pauses", "return nil", "store"},
 	{"waitsForValues", "return false", "store, values"},
+	{"cancelSupersededPoll", "return", "gossip, values"},
 	{"isEndOf", "return r.Result != 0", "store, values"},
 	{"skipAttemptsMadeAlone", "return", "store, records, down during retries"},
 	{"waitsForDelayedRun", "return false", "store, outages delay firings"},

@@ -95,6 +95,7 @@ func (w *world) finish() {
 	w.finishDelayed()
 	w.finishHistories()
 	w.finishPools()
+	w.finishPolls()
 	slices.SortFunc(w.processes, func(a, b *process) int {
 		return cmp.Or(cmp.Compare(a.plan.order, b.plan.order), cmp.Compare(a.Token, b.Token))
 	})

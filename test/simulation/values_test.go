@@ -20,7 +20,7 @@ var valueScenarios = []scenario{
 func (s jobSet) withPipeline() jobSet {
 	polls := core.Retry{Maximum: 3, InitialDelay: 400, MaximumDelay: 400, Multiplier: 1, Interrupted: true, Polls: true}
 	return newJobSet(append(slices.Clone(s.chains), periodic(4000,
-		&job{Job: core.Job{Name: "await", Retry: polls, IsSource: true}, lasts: 50, fails: 2},
+		&job{Job: core.Job{Name: "await", Retry: polls, IsSource: true}, lasts: 400, fails: 2},
 		&job{Job: core.Job{Name: "load", After: after("await"), Retry: retry, Sources: after("await"), IsSource: true}, lasts: 200, fails: 3, pinned: true},
 		&job{Job: core.Job{Name: "announce", After: after("load"), Sources: after("await", "load")}, lasts: 50, fails: 4},
 	)))
@@ -108,3 +108,18 @@ func (w *world) wasReopenedWithout(e core.Start, source core.Source, earlier *pr
 }
 
 func recordID(p *process) string { return p.Job + " " + strconv.FormatUint(p.Token, 10) }
+
+// finishPolls checks that polling never ends in silence. A poll whose record announces another poll is not reported, so
+// the next poll needs an outcome, unless a repeat of the round has taken its place or the poll was reported as lost.
+func (w *world) finishPolls() {
+	for _, p := range w.processes {
+		if !w.jobs[p.Job].Retry.Polls || !p.record.RetryFollows || p.plan.at > calmTo {
+			continue
+		}
+		next := p.Run
+		next.Attempt++
+		_, hasOutcome := w.outcomes[next]
+		isRepeated := w.lastAttempt(p.Job, p.Firing) != p
+		w.check(hasOutcome || isRepeated || w.outcomes[p.Run].Result == core.Lost, "polling ended without a report", p.Run)
+	}
+}
