@@ -42,6 +42,10 @@ func (c *Chain) sourceOf(r *Round, step *Work, job string, facts JobFacts) Sourc
 	case w == nil && (c.isDisabled(job) || step.isScheduled() && c.lane() != Alone):
 		return Source{Job: job, Status: DidNotRun} // The round began without that job.
 	case w == nil || w.mayHaveRunUnseen():
+		newest := c.newestRecord(facts, r.Firing, func(*Record) bool { return true })
+		if newest != nil && !isFinal(newest) { // The result of an older repeat is out of date.
+			return Source{Job: job, Status: NotArrived}
+		}
 	case w.Phase != Settled:
 		return Source{Job: job, Status: NotArrived}
 	case w.Result == Lost || w.Result == Unknown || w.WasGranted && w.Cause == Superseded:
