@@ -84,7 +84,8 @@ func (p planner) edits(duration time.Duration) []step {
 	return steps
 }
 
-// collectBlocked notes the steps that a node shows as blocked. Their records are not among those of runs.
+// collectBlocked notes the steps that a node shows as blocked, or as skipped by a move. Their records are not among
+// the records of runs.
 func (r *run) collectBlocked(n *testcluster.Node) {
 	if !r.setup.edit {
 		return
@@ -99,6 +100,24 @@ func (r *run) collectBlocked(n *testcluster.Node) {
 				if s.State == api.StepBlocked && !slices.ContainsFunc(e.Blocked[s.Name], round.Equal) {
 					e.Blocked[s.Name] = append(e.Blocked[s.Name], round)
 				}
+			}
+		})
+		for _, s := range chain.Steps {
+			if s.State == api.StepSkipped {
+				r.collectMove(n, s.Name, round)
+			}
+		}
+		r.collectMove(n, movingJob, round) // The job may have left the chain by now.
+	}
+}
+
+// collectMove notes a firing if the node has a record that the job was skipped because it was in a different chain.
+func (r *run) collectMove(n *testcluster.Node, job string, round time.Time) {
+	why, _ := n.Client.Why(r.ctx, job, round) // after an error it has no decisions
+	if slices.ContainsFunc(why.Decisions, func(d api.Decision) bool { return d.Outcome == "skipped" && d.Code == "removed" }) {
+		r.note(func(e *judge.Evidence) {
+			if !slices.ContainsFunc(e.Moved[job], round.Equal) {
+				e.Moved[job] = append(e.Moved[job], round)
 			}
 		})
 	}

@@ -166,11 +166,16 @@ func (e *Evidence) lastProgress(j Job, round time.Time) time.Time {
 	return last
 }
 
-// givenUp reports whether a step was missed in a round, was blocked by an edit, has used its last attempt without
+// skippedByMove reports whether a job has a record that it was skipped in a round from before it joined the chain.
+func (e *Evidence) skippedByMove(j Job, round time.Time) bool {
+	return slices.ContainsFunc(e.Moved[j.Name], round.Equal) && e.hit(anyNode, round.Add(-catchUpTime), e.To, Reload)
+}
+
+// givenUp reports whether a step was missed in a round, was blocked or skipped by an edit, has used its last attempt without
 // success, has a retry that a lost state may have started, or is not retried because it has moved to another chain.
 func (e *Evidence) givenUp(j Job, round time.Time) bool {
 	blocked := slices.ContainsFunc(e.Blocked[j.Name], round.Equal) && e.hit(anyNode, round.Add(-catchUpTime), e.To, Reload)
-	if blocked || len(e.missed(j, round, anyNode)) > 0 {
+	if blocked || e.skippedByMove(j, round) || len(e.missed(j, round, anyNode)) > 0 {
 		return true
 	}
 	return slices.ContainsFunc(e.Shown[j.Name].Runs, func(s api.Run) bool {

@@ -38,6 +38,9 @@ type Evidence struct {
 	Final map[string]map[string]Records
 	// Blocked has the rounds in which a node has shown a step as blocked, by job. It is empty without edits.
 	Blocked map[string][]time.Time
+	// Moved has the firings that a node has recorded as skipped because their job was in a different chain, by job. It
+	// is empty without edits.
+	Moved map[string][]time.Time
 	// Delays has the delay that each node shows for the job with splay.
 	Delays map[string]time.Duration
 	// Audits has what yacron2 audit says on each node after To. It is empty for a version without that command.

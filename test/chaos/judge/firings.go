@@ -28,7 +28,7 @@ func (e *Evidence) absent(found func(j Job, firing time.Time, node string)) {
 
 func (e *Evidence) mayBeSkipped(j Job, firing time.Time) bool {
 	return e.mayBePaused(j, firing) || e.mayBeForbidden(j, firing) ||
-		e.mayBeReplaced(j, firing) || e.mayFollowFailure(j, firing)
+		e.mayBeReplaced(j, firing) || e.mayFollowFailure(j, firing) || e.skippedByMove(j, firing)
 }
 
 // decided returns the latest time at which a firing can have been started or skipped.

@@ -115,6 +115,12 @@ func (w *world) moveDuringRun() *world {
 	return w.miss("mail", "it was pending when the job was moved to another chain, which may have run it")
 }
 
+// moved adds a record that a job was skipped because it was in a different chain.
+func (w *world) moved(job string) *world {
+	w.Moved = map[string][]time.Time{job: {at(60)}}
+	return w
+}
+
 func (w *world) fault(kind Kind, from, to float64, nodes ...string) *world {
 	w.Faults = append(w.Faults, Fault{Kind: kind, Nodes: nodes, From: at(from), Undoing: at(to), To: at(to)})
 	return w
@@ -290,6 +296,8 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"chain-stalled", func(w *world) { w.erase("ship") }},
 		{"chain-stalled", func(w *world) { w.moveDuringRetry() }}, // without a reload
 		{"chain-stalled", func(w *world) { w.moveDuringRun() }},
+		{"chain-stalled", func(w *world) { w.erase("ship").moved("ship") }}, // without a reload
+		{"chain-stalled", func(w *world) { w.erase("ship").fault(Reload, 61, 62, "a") }},
 		{"wrong-value", func(w *world) { w.piped("first", 0) }},
 		{"wrong-value", func(w *world) { w.piped("of a later round", 0) }},
 		{"wrong-value", func(w *world) { w.piped("", 0) }},
@@ -352,6 +360,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a failure behind a cut":       func(w *world) { w.careful(1).fault(Cut, 10, 70, "b") },
 		"a move drops a retry":         func(w *world) { w.moveDuringRetry().fault(Reload, 63, 64, "a", "b", "c") },
 		"no retry after a move":        func(w *world) { w.moveDuringRun().fault(Reload, 62, 63, "a", "b", "c") },
+		"a step that joins is skipped": func(w *world) { w.erase("ship").moved("ship").fault(Reload, 61, 62, "a") },
 		"no retry after a final code":  func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 2) },
 		"a retry":                      func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1); w.run("flaky", "a", 60, 2, 62, 0) },
 		"an alarm and its recovery":    func(w *world) { w.late(30, false).late(62, true) },
