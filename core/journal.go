@@ -35,13 +35,15 @@ func (p *planner) reportOwnRuns() {
 		case entry != nil:
 			w.Finish(entry.Result, entry.EndedAt)
 			w.NoRetry = w.NoRetry || entry.NoRetry
-			p.cancelSupersededPoll(r, w) // The owner may not have the poll's record yet.
 		case p.mayReturnGrant(r, w):
 			p.returnGrant(r, w)
 		default:
 			// An earlier agent process on this node received the grant and then died. The journal is not
 			// synced before a start, so the process may have started. The work must not be granted again.
 			w.lose(p.in.Now)
+		}
+		if w.Phase == Ended {
+			p.cancelSupersededPoll(r, w) // The owner may not have the poll's record yet.
 		}
 	}
 }

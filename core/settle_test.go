@@ -14,12 +14,15 @@ func TestNodeOfASupersededPollCancelsTheNextPoll(t *testing.T) {
 	s := State{Progress: Progress{Decided: 2 * hour}, Rounds: Rounds{{Firing: hour, Work: []Work{poll}}}}
 	run := c.run(&s.Rounds[0], &poll)
 
-	next := Plan(c, s, Input{
-		Now: 2*hour - 1, Agent: Agent{Holder: 7}, Roles: map[string]Role{"await": Bystander},
-		Journal: map[Run]*Entry{run: {Run: run, Result: Failed}},
-		Facts:   map[string]JobFacts{"await": {Ended: []Record{{Firing: hour, Attempt: 1, Result: Failed, RetryFollows: true}}}},
-	}).State.Rounds[0].Work[0]
+	for name, journal := range map[string]map[Run]*Entry{"not yet": {run: {Run: run, Result: Failed}}, "lost in a crash": nil} {
+		t.Run(name, func(t *testing.T) {
+			next := Plan(c, s, Input{
+				Now: 2*hour - 1, Agent: Agent{Holder: 7}, Roles: map[string]Role{"await": Bystander}, Journal: journal,
+				Facts: map[string]JobFacts{"await": {Ended: []Record{{Firing: hour, Attempt: 1, Result: Failed, RetryFollows: true}}}},
+			}).State.Rounds[0].Work[0]
 
-	assert.Equal(t, 2, next.Attempt, "attempt")
-	assert.Equal(t, verdict{Cancelled, Superseded}, verdict{next.Result, next.Cause}, "result and cause")
+			assert.Equal(t, 2, next.Attempt, "attempt")
+			assert.Equal(t, verdict{Cancelled, Superseded}, verdict{next.Result, next.Cause}, "result and cause")
+		})
+	}
 }

@@ -235,3 +235,28 @@ func TestUserEndsThePollingOfANodeThatIsCutOff(t *testing.T) {
 		})
 	}
 }
+
+// Such a round remains if the record of a poll arrives after the owner has given the poll up.
+func TestRoundWithOnlyAPollCanBeShown(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		wait(2 * time.Hour)
+		h.begin(false, nil, testJob(t, "await", everyHour, pollsFor(time.Hour)), testJob(t, "load", everyHour, after("await")))
+		require.NoError(t, h.history.AddRun(history.Run{
+			ID: "poll", Job: "await", Node: me, Firing: oneOClock, Attempt: 1, Outcome: history.Lost,
+			StartedAt: oneOClock, FinishedAt: oneOClock, PollUntil: oneOClock.Add(time.Hour),
+		}))
+		round, _ := h.Chains.Round("await", oneOClock)
+		assert.Equal(t, StepLost, round.Steps[0].State, "state of the job that polled")
+	})
+}
+
+func TestPollThatOutlastsItsResultDoesNotMakeTheRoundFail(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.readyAt(2, 0)
+		h.begin(false, nil, testJob(t, "await", everyHour, pollsFor(time.Hour)), testJob(t, "load", everyHour, after("await")))
+		wait(60 * time.Hour)
+		require.NotEmpty(t, h.history.Polls("await"), "polls of the first round")
+		round, _ := h.Chains.Round("await", oneOClock)
+		assert.Empty(t, round.Steps[0].State, "state, which only the archive can provide")
+	})
+}

@@ -9,16 +9,20 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Rounds returns the instants of the known rounds, the newest first. shown is among them if Archived has a run of it.
-// If retained is positive, only so many of those that are over are listed.
+// Rounds returns the instants of the known rounds, the newest first. shown is also listed if it has only polls or
+// archived runs. If retained is positive, only so many of those that are over are listed.
 func (c *Chain) Rounds(shown time.Time, retained int) (rounds []time.Time) {
-	var archived []time.Time
-	hasAttempt := func(j *Job) bool { return c.attempt(j.Name, shown) != nil }
-	if len(c.Archived) > 0 && slices.ContainsFunc(c.Jobs, hasAttempt) {
-		archived = append(archived, shown)
+	var requested []time.Time
+	hasAttempt := func(j *Job) bool {
+		// A recent poll can outlast the record of its result.
+		hasAllRecords := len(c.Archived) > 0 || c.Records.RunsSince(j.Name).Before(shown)
+		return hasAllRecords && c.attempt(j.Name, shown) != nil
+	}
+	if !shown.IsZero() && slices.ContainsFunc(c.Jobs, hasAttempt) {
+		requested = append(requested, shown)
 	}
 	over := 0
-	for _, at := range c.knownRounds(archived) {
+	for _, at := range c.knownRounds(requested) {
 		isOpen := c.State.Rounds.At(core.TimeOf(at)) != nil
 		if !isOpen {
 			over++
