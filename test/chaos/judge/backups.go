@@ -23,21 +23,6 @@ func (s Setup) RetryLimit() time.Duration {
 	return s.Failover + LostAfter + KillTimeout + margin + RetryDelay + slack
 }
 
-// FalseAlarmDelay is how much longer gossip takes to detect a cut of a link that has already timed out and recovered.
-const FalseAlarmDelay = 7 * time.Second
-
-// retryDeadline returns when BackupJob must have been retried after a fault of its node.
-func (e *Evidence) retryDeadline(f Fault) time.Time {
-	deadline := f.From.Add(e.Setup.RetryLimit())
-	followsTimeout := slices.ContainsFunc(e.faults(anyNode, e.From, f.From, Cut, Freeze), func(earlier Fault) bool {
-		return earlier.To.Before(f.From)
-	})
-	if f.Kind == Cut && e.Setup.Store == "" && followsTimeout {
-		return deadline.Add(FalseAlarmDelay)
-	}
-	return deadline
-}
-
 // attemptsOverlap checks that an attempt of BackupJob has ended before the next one starts, unless no agent was
 // supervising it.
 func attemptsOverlap(e *Evidence) []Finding {
@@ -62,7 +47,7 @@ func unfinishedFiring(e *Evidence) []Finding {
 	}
 	for i, r := range e.Backups {
 		for _, f := range e.faults(r.Node, r.Start, r.End.Add(slack), Cut, PowerOff) {
-			deadline := e.retryDeadline(f)
+			deadline := f.From.Add(e.Setup.RetryLimit() + e.detectionDelay(f))
 			retried := i+1 < len(e.Backups) && e.Backups[i+1].Start.Before(deadline)
 			if !retried && !r.succeeded() && f.To.After(deadline) && e.quorate(f.From, deadline) {
 				fs.run(r, "was not retried by %s, although its node had been down or cut off since %s", deadline, f.From)

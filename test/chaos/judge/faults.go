@@ -20,6 +20,8 @@ var (
 	halts = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Retire, Handover, Freeze, Stall}
 	// partitions keep a running agent from hearing the others. A frozen agent looks the same to them.
 	partitions = []Kind{Cut, StoreDown, Freeze, Stall, WrongClock}
+	// timeouts are noticed only because a node does not answer.
+	timeouts = []Kind{Cut, Freeze}
 	// silences keep a node from telling the others what it does.
 	silences = []Kind{Kill, Crash, PowerOff, Wipe, Cut, StoreDown, Freeze, Stall, DiskHang, WrongClock}
 	// outages are all faults of the cluster but reloads.
@@ -69,11 +71,27 @@ func (e *Evidence) isQuorum(n int, from, to time.Time) bool {
 	return n > size/2
 }
 
+// FalseAlarmDelay is how much longer gossip waits for an answer on a link that has timed out and recovered.
+const FalseAlarmDelay = 7 * time.Second
+
+// detectionDelay returns how much longer than Setup.Failover the cluster may take to notice that a fault has begun.
+func (e *Evidence) detectionDelay(f Fault) time.Duration {
+	if e.Setup.Store != "" || !slices.Contains(timeouts, f.Kind) {
+		return 0
+	}
+	if slices.ContainsFunc(e.faults(anyNode, e.From, f.From, timeouts...), func(earlier Fault) bool { return earlier.To.Before(f.From) }) {
+		return FalseAlarmDelay
+	}
+	return 0
+}
+
 // steady reports whether there was a quorum during a period, and no fault began or ended. Faults of a
 // minority may be in effect.
 func (e *Evidence) steady(from, to time.Time) bool {
 	since := from.Add(-e.Setup.Failover)
-	beginsOrEnds := func(f Fault) bool { return within(f.From, since, to) || within(f.To, since, to) }
+	beginsOrEnds := func(f Fault) bool {
+		return within(f.From, since.Add(-e.detectionDelay(f)), to) || within(f.To, since, to)
+	}
 	return e.quorate(from, to) && !e.hit(anyNode, since, to, Reload) &&
 		!slices.ContainsFunc(e.faults(anyNode, since, to, outages...), beginsOrEnds)
 }

@@ -230,6 +230,8 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"no-recovery", func(w *world) { w.message("", 30, false) }},
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(WrongClock, 10, 90, "a") }},
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(NoSecret, 59, 70, "a") }},
+		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(Cut, 52, 90, "a") }},
+		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(Cut, 10, 20, "b").fault(Cut, 47, 90, "a") }},
 		{"ran-in-pause", func(w *world) { w.pause("tick") }},
 		{"ran-in-pause", func(w *world) { w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 90, 0) }},
 		{"forbid-overlap", func(w *world) { w.run("forbid", "a", 0, 1, 60.5, 0) }},
@@ -369,6 +371,9 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a job goes on failing":        func(w *world) { w.stillOpen("tick").run("tick", "a", 120, 1, 120, 1) },
 		"a node that returns learns of a pause too late": func(w *world) {
 			w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 92.1, 0)
+		},
+		"a slow failover after a false alarm": func(w *world) {
+			w.erase("tick").miss("tick", "").fault(Cut, 10, 20, "b").fault(Cut, 52, 90, "a")
 		},
 		"PreferLeader before the nodes have connected": func(w *world) {
 			w.From = at(61)
