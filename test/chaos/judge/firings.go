@@ -94,7 +94,7 @@ func unrecordedFiring(e *Evidence) []Finding {
 
 // missMayBeWiped reports whether the only record of a firing that did not run may have been lost with a dataDir.
 func (e *Evidence) missMayBeWiped(j Job, firing time.Time, node string) bool {
-	if j.Policy == EveryNode && e.wipedAfter(node, firing.Add(-slack)) || e.coverMayBeDeleted(j, firing) {
+	if j.Policy == EveryNode && e.mayLackState(node, firing) || e.coverMayBeDeleted(j, firing) {
 		return true
 	}
 	return slices.ContainsFunc(e.Reports, func(r Report) bool {
@@ -103,6 +103,13 @@ func (e *Evidence) missMayBeWiped(j Job, firing time.Time, node string) bool {
 		deleted := reportsMiss && e.wipedAfter(r.Sender, r.At) || reportsLoss && e.deletedBeforeSharing(r.Sender, r.At)
 		return r.Job == j.Name && deleted
 	})
+}
+
+// mayLackState reports whether a node may never know that one of its own firings was due. Either the node has lost its
+// dataDir since, or its agent ended so soon after such a loss that the next start counts as the first load.
+func (e *Evidence) mayLackState(node string, firing time.Time) bool {
+	followsWipe := func(down Fault) bool { return e.hit(node, down.From.Add(-pausesWait-slack), down.From, wipes...) }
+	return e.wipedAfter(node, firing.Add(-slack)) || slices.ContainsFunc(e.faults(node, firing, firing, downs...), followsWipe)
 }
 
 // notRun checks that firings run unless a fault prevents it. A record is not enough.

@@ -465,6 +465,24 @@ func TestRecordFromTheStateNeedsAFaultAndAMatchingRun(t *testing.T) {
 	}
 }
 
+func TestOwnFiringsNeedARecordOnceANewNodeHasStoredItsStates(t *testing.T) {
+	for name, c := range map[string]struct {
+		powerOff float64
+		allowed  bool
+	}{
+		"the node fails at once": {40.1, true},
+		"the node fails later":   {45, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := healthy().fault(Retire, 30, 40, "a").fault(PowerOff, c.powerOff, 70, "a")
+			w.Jobs = []Job{{Name: "every", Policy: EveryNode, Period: time.Minute, Nodes: []string{"a"}}}
+			if found := unrecordedFiring(&w.Evidence); (len(found) == 0) != c.allowed {
+				t.Errorf("findings %v, want allowed = %t", found, c.allowed)
+			}
+		})
+	}
+}
+
 func TestRetryOfASuccessNeedsARemovalBeforeTheResultWasShared(t *testing.T) {
 	for name, c := range map[string]struct {
 		powerOff float64
