@@ -31,3 +31,20 @@ func TestLostInWait(t *testing.T) {
 		assert.Equal(t, c.passes, w.broken() == nil, "whether the rule accepts %s", name)
 	}
 }
+
+func TestPreferLeaderRepeatsOnlyIfTheNodesHaveNotMet(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*world)
+		passes bool
+	}{
+		"a node that goes down before the others return": {func(w *world) { w.fault(Kill, 40, 75, "b", "c").fault(Kill, 74, 90, "a") }, true},
+		"a node that goes down after the others return":  {func(w *world) { w.fault(Kill, 40, 65, "b", "c").fault(Kill, 74, 90, "a") }, false},
+		"a node that stays up":                           {func(w *world) { w.fault(Kill, 40, 75, "b", "c") }, false},
+		"a node that had a majority":                     {func(w *world) { w.fault(Kill, 40, 75, "b").fault(Kill, 74, 90, "a") }, false},
+	} {
+		w := healthy()
+		c.change(w)
+		w.run("prefer", "b", 60, 1, 76, 0)
+		assert.Equal(t, c.passes, len(preferLeaderTwice(&w.Evidence)) == 0, "whether the rule accepts a second run after %s", name)
+	}
+}

@@ -53,12 +53,20 @@ func preferLeaderTwice(e *Evidence) []Finding {
 			withoutData := e.unsettled(anyNode, from, to, Wipe) && (e.Setup.Joins || !e.quorate(from, to))
 			withoutSpace := e.unsettled(anyNode, from, to, DiskFull) && !e.quorate(from, to)
 			unannounced := e.hit(first.Node, from, first.Start.Add(slack), crashes...)
-			if !connecting && !partitioned && !withoutData && !withoutSpace && !unannounced {
+			if !connecting && !partitioned && !withoutData && !withoutSpace && !unannounced && !e.ranInTurns(first, second) {
 				fs.run(second, "had already started on %s at %s, without a partition or a crash", first.Node, first.Start)
 			}
 		}
 	}
 	return fs
+}
+
+// ranInTurns reports whether the node of the first run had no majority, and went down before the node of the second
+// run returned. The two nodes could not reach each other between the runs.
+func (e *Evidence) ranInTurns(first, second Run) bool {
+	beforeReturn := func(down Fault) bool { return e.hit(second.Node, down.From.Add(-slack), down.From, downs...) }
+	return !e.quorate(first.Start, first.Start) &&
+		slices.ContainsFunc(e.faults(first.Node, second.Start, second.Start, downs...), beforeReturn)
 }
 
 // wrongStart checks that each run was due or asked for, is on a matching node, and keeps its deadline.
