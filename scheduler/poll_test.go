@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,16 +33,18 @@ func (h *harness) readyAt(start, code int) {
 	}
 }
 
-func (h *harness) permanentFailures() (n int) {
+func (h *harness) permanentEvents() (events []Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, e := range h.events {
 		if e.Permanent {
-			n++
+			events = append(events, e)
 		}
 	}
-	return n
+	return events
 }
+
+func (h *harness) permanentFailures() int { return len(h.permanentEvents()) }
 
 func TestEndOfPolling(t *testing.T) {
 	const everyFourHours = "0 1/4 * * *"
@@ -185,7 +188,9 @@ func TestDroppedPollIsReportedWithoutTheRecordOfTheLastPoll(t *testing.T) {
 
 		c.ran("await", "a 01:00/1", "a 02:00/1", "c 01:00/1")
 		assert.Contains(t, c.a.history.of("await"), "cancelled 2 still not ready when a newer firing of the job started", "recent runs")
-		assert.Equal(t, 1, c.a.permanentFailures()+c.b.permanentFailures()+c.c.permanentFailures(), "permanent failures")
+		reports := slices.Concat(c.a.permanentEvents(), c.b.permanentEvents(), c.c.permanentEvents())
+		require.Len(t, reports, 1, "permanent failures")
+		assert.Nil(t, reports[0].Failed, "the last attempt in the report, which must not be the success before the repeat")
 	})
 }
 

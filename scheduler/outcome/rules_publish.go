@@ -102,7 +102,10 @@ func recordAbandoned(in *Input) Record {
 
 	record := Record{Record: history.Record{Run: run}, Report: true}
 	if in.isRetry() {
-		record.Failed = in.Known.Newest
+		// The last attempt's record may not have arrived. An earlier repeat's record may show a success.
+		if last := in.Known.Newest; last != nil && !last.Repeat.Before(run.Repeat) {
+			record.Failed = last
+		}
 		record.Decision = new(v.With(DecidedAbandoned, codeOfAbandonedRetry(in.Cause), run.FailReason))
 	}
 	return record
