@@ -59,7 +59,7 @@ type Request struct {
 	// round.
 	Ended map[string]Result
 	// EndedAsked holds the Work.Asked of the results in Ended, for the jobs that are sources. A source is absent if
-	// its result is only presumed from the lack of a record.
+	// its result is only presumed from the lack of a record, or of the record of its end.
 	EndedAsked map[string]Time `json:",omitempty"`
 	// Sources lists the sources of Job whose values the user has not supplied.
 	Sources []string `json:",omitempty"`

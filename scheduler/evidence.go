@@ -107,7 +107,8 @@ func (r pastRound) results() (ended map[string]core.Result, sources map[string]c
 		}
 		result, asked := r.recordedResult(e.job, since)
 		repeated[e.name] = asked
-		if result != 0 && e.job.IsSource {
+		lacksEnd := result == core.Missed && r.showsRunning(e.name) // The job has started, so it may have values.
+		if result != 0 && e.job.IsSource && !lacksEnd {
 			sources[e.name] = millis(asked)
 		}
 		if result == 0 {
@@ -118,6 +119,12 @@ func (r pastRound) results() (ended map[string]core.Result, sources map[string]c
 		}
 	}
 	return ended, sources
+}
+
+// showsRunning reports whether the job's newest record in the round is the record of a start.
+func (r pastRound) showsRunning(job string) bool {
+	run := r.history.Attempt(job, r.at, r.scope)
+	return run != nil && outcome.ResultOf(run.Outcome) == 0
 }
 
 // recordedResult returns the job's latest result in the round, and the time at which that execution was
@@ -135,6 +142,9 @@ func (r pastRound) recordedResult(job *jobspec.Job, since time.Time) (result cor
 	if run != nil && !run.Repeat.Before(since) {
 		if job.Approval && run.Outcome == history.Cancelled { // by onReject: skip
 			return core.Skipped, run.Repeat
+		}
+		if run.Outcome == history.NotYet && !r.history.RunsSince(job.Name).Before(r.at) {
+			return 0, run.Repeat // A recent poll can outlast the record of its result.
 		}
 		return cmp.Or(outcome.ResultOf(run.Outcome), core.Missed), run.Repeat
 	}

@@ -231,6 +231,52 @@ func TestOutcomeOfAnOlderRepeatDoesNotHideANewerRepeat(t *testing.T) {
 	})
 }
 
+// Node b has the start record of node c's repeat, and lacks the record of its end.
+func TestStartRecordOfASourceDoesNotGiveAStepItsDefault(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.countRows()
+		c.c.runner.behave = func(job string, _ int) behaviour {
+			if job == "load" {
+				return behaviour{lasts: 10 * time.Second, writes: "ROWS=repeated\n"}
+			}
+			return behaviour{}
+		}
+		c.begin(linked(testJob(t, "load", everyHour, leader), testJob(t, "announce", everyHour, leader, after("load"), parameters(rowsFromLoad)))...)
+		wait(61 * time.Minute)
+		require.NoError(t, c.c.repeatWith("load", oneOClock, nil))
+		c.locked(func() { c.apart = []*harness{c.b} })
+		wait(time.Minute)
+		require.NoError(t, c.a.repeatWith("announce", oneOClock, nil)) // This write removes the delivered outcomes.
+
+		assert.ErrorContains(t, c.b.repeatWith("announce", oneOClock, nil), "-set ROWS=", "a repeat on the node without the record")
+		assert.Empty(t, c.b.saw("announce", "ROWS"), "values of the step on that node")
+	})
+}
+
+func TestPollThatOutlastsItsResultDoesNotHideTheArchivedValues(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		var archived []*history.Run
+		h.cfg.Archived = func(context.Context, string, time.Time) ([]*history.Run, error) { return archived, nil }
+		h.runner.behave = func(job string, n int) behaviour {
+			if job == "load" && n == 1 {
+				return behaviour{code: 1}
+			}
+			return behaviour{writes: fmt.Sprintf("ROWS=%d\n", n)}
+		}
+		h.begin(false, nil, linked(
+			testJob(t, "load", everyHour, pollsFor(time.Hour)), testJob(t, "announce", everyHour, after("load"), parameters(rowsFromLoad)),
+		)...)
+		wait(90 * time.Minute)
+		archived = h.history.RecentRunRefs("load", 1)
+		wait(60 * time.Hour)
+		require.NotEmpty(t, h.history.Polls("load"), "polls of the first round")
+
+		require.NoError(t, h.repeatWith("announce", oneOClock, nil))
+		seen := h.saw("announce", "ROWS")
+		assert.Equal(t, "2", seen[len(seen)-1], "the value of the first round")
+	})
+}
+
 func TestRepeatOfAnOldRoundAsksForTheValues(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.countRows()
