@@ -48,3 +48,18 @@ func TestPreferLeaderRepeatsOnlyIfTheNodesHaveNotMet(t *testing.T) {
 		assert.Equal(t, c.passes, len(preferLeaderTwice(&w.Evidence)) == 0, "whether the rule accepts a second run after %s", name)
 	}
 }
+
+func TestForbidSkipsWhileANodeThatIsCutOffMayHoldAGrant(t *testing.T) {
+	for name, c := range map[string]struct {
+		cut, recorded float64
+		mayBeSkipped  bool
+	}{
+		"a cut during the write":        {60.1, 131, true},
+		"a cut before the firing":       {55, 131, false},
+		"a record before the cut's end": {60.1, 70, false},
+	} {
+		w := healthy().erase("forbid").miss("forbid", "").fault(Cut, c.cut, 130, "c")
+		w.Shown["forbid"].Missed[0].At.Time = at(c.recorded)
+		assert.Equal(t, c.mayBeSkipped, w.mayBeForbidden(w.job("forbid"), at(120)), "whether the next firing may be skipped after %s", name)
+	}
+}

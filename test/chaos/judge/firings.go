@@ -45,12 +45,7 @@ func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
 		return false
 	}
 	decided := e.decided(j, firing)
-	runs := slices.Clip(e.runsOf(j.Name))
-	for _, s := range e.Shown[j.Name].Runs { // other nodes can't tell that a grant never got its process
-		if s.Outcome == api.OutcomeLost && s.Firing.Before(firing) && len(e.attempts(j, s.Firing.Time, s.Node)) == 0 {
-			runs = append(runs, Run{Job: j.Name, Node: s.Node, Start: s.Firing.Time, End: e.decided(j, s.Firing.Time)})
-		}
-	}
+	runs := slices.Concat(e.runsOf(j.Name), e.unusedGrants(j, firing))
 	return slices.ContainsFunc(runs, func(r Run) bool {
 		known := e.noticed(r.Node, e.aliveUntil(r), outages...)
 		if !e.steady(r.Start, known) {
@@ -58,6 +53,31 @@ func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
 		}
 		return r.Start.Before(decided) && known.After(firing)
 	})
+}
+
+// unusedGrants returns a Run for each firing before the given one that may have been granted without getting a process.
+// The other nodes cannot tell such a grant from a run.
+func (e *Evidence) unusedGrants(j Job, before time.Time) (grants []Run) {
+	add := func(node string, firing time.Time) {
+		if firing.Before(before) && len(e.attempts(j, firing, node)) == 0 {
+			grants = append(grants, Run{Job: j.Name, Node: node, Start: firing, End: e.decided(j, firing)})
+		}
+	}
+	for _, s := range e.Shown[j.Name].Runs {
+		if s.Outcome == api.OutcomeLost {
+			add(s.Node, s.Firing.Time)
+		}
+	}
+	// A node that is cut off while it writes a grant gives the grant back when it returns. The firing is missed only then.
+	for _, m := range e.Shown[j.Name].Missed {
+		for _, node := range e.Setup.Nodes {
+			heldUntilReturn := func(cut Fault) bool { return !cut.From.Before(m.Firing.Time) && m.At.After(cut.Undoing) }
+			if slices.ContainsFunc(e.faults(node, m.Firing.Time, m.Firing.Add(slack), Cut), heldUntilReturn) {
+				add(node, m.Firing.Time)
+			}
+		}
+	}
+	return grants
 }
 
 // covers reports whether a record of missed firings includes a firing.
