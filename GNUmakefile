@@ -209,7 +209,7 @@ test-full: stores uitools ## Run all tests, for a release; needs Linux, root and
 # ./test/agentsim alone needs about 25 minutes of CPU time.
 .PHONY: test-long
 test-long: TIMEOUT = 60m
-test-long: ## Run the long tests of PKGS: real clusters, older versions, mutants, reproducible builds
+test-long: stores uitools ## Run the long tests of PKGS: real clusters, older versions, mutants, reproducible builds
 	$(GOTEST) -p 1 $(PKGS)
 
 # The long tests of these packages only compute, and would take minutes under the race detector.
