@@ -76,6 +76,8 @@ func TestDataOfThePreviousVersionOpens(t *testing.T) {
 	}{
 		"stop":           {testcluster.PreviousBinary, stop},
 		"crash":          {testcluster.PreviousBinary, kill},
+		"stop of 0.8.0":  {testcluster.BinaryOf080, stop},
+		"crash of 0.8.0": {testcluster.BinaryOf080, kill},
 		"stop of 0.7.0":  {testcluster.BinaryOf070, stop},
 		"crash of 0.7.0": {testcluster.BinaryOf070, kill},
 		"stop of 0.6.0":  {testcluster.BinaryOf060, stop},

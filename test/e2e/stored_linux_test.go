@@ -329,7 +329,7 @@ func TestStoredWorkOfASingleAgent(t *testing.T) {
 			h.mustContinue()
 
 			previous := testcluster.PreviousBinary(t)
-			for _, binary := range []string{previous, "", previous, testcluster.BinaryOf070(t), testcluster.BinaryOf060(t), testcluster.BinaryOf050(t), testcluster.BinaryOf040(t), testcluster.BinaryOf030(t), ""} {
+			for _, binary := range []string{previous, "", previous, testcluster.BinaryOf080(t), testcluster.BinaryOf070(t), testcluster.BinaryOf060(t), testcluster.BinaryOf050(t), testcluster.BinaryOf040(t), testcluster.BinaryOf030(t), ""} {
 				write(t, h.broken, "", 0o600)
 				waiting, failing := h.round("prepare"), h.round("dump")
 				h.awaitAttempt("check", failing, 1)

@@ -56,7 +56,7 @@ func TestUpgradeSkipsVersions(t *testing.T) {
 	t.Parallel()
 	for name, binary := range map[string]func(testing.TB) string{
 		"0.3.0": testcluster.BinaryOf030, "0.4.0": testcluster.BinaryOf040, "0.5.0": testcluster.BinaryOf050, "0.6.0": testcluster.BinaryOf060,
-		"0.7.0": testcluster.BinaryOf070,
+		"0.7.0": testcluster.BinaryOf070, "0.8.0": testcluster.BinaryOf080,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
