@@ -48,7 +48,8 @@ func (c *command) resolveAt(ctx context.Context, at bound, target dateTarget) (t
 	if err != nil {
 		return time.Time{}, err
 	}
-	if target != recordedRound && d.hasExactMatch(due) {
+	dueAtMidnight := target != recordedRound && d.hasExactMatch(due)
+	if dueAtMidnight && d.contains(at.Time) {
 		return at.Time, nil
 	}
 	archived, err := c.archivedFirings(ctx, &chain, job.Host, d, due)
@@ -56,7 +57,7 @@ func (c *command) resolveAt(ctx context.Context, at bound, target dateTarget) (t
 		return time.Time{}, err
 	}
 	found := d.filter(append(archived, each(chain.Rounds, timeOf)...))
-	if target == anyFiring || len(found) == 0 {
+	if target == anyFiring || dueAtMidnight || !slices.ContainsFunc(found, d.contains) {
 		found = d.filter(append(found, due...))
 	}
 	if len(found) == 0 {
@@ -91,13 +92,13 @@ func (d day) hasExactMatch(firings []time.Time) bool {
 	return slices.ContainsFunc(firings, d.date.Equal)
 }
 
-// filter returns the firings that the date can select, oldest first and without duplicates.
+func (d day) contains(at time.Time) bool {
+	return !at.Before(d.date.first(d.zone)) && !at.After(d.date.last(d.zone))
+}
+
+// filter returns the firings that the date can mean, oldest first and without duplicates.
 func (d day) filter(firings []time.Time) []time.Time {
-	first, last := d.date.first(d.zone), d.date.last(d.zone)
-	firings = slices.DeleteFunc(firings, func(at time.Time) bool {
-		onAnotherDay := at.Before(first) || at.After(last)
-		return onAnotherDay && !at.Equal(d.date.Time)
-	})
+	firings = slices.DeleteFunc(firings, func(at time.Time) bool { return !d.contains(at) && !at.Equal(d.date.Time) })
 	slices.SortFunc(firings, time.Time.Compare)
 	return slices.CompactFunc(firings, time.Time.Equal)
 }
@@ -106,23 +107,40 @@ func (d day) filter(firings []time.Time) []time.Time {
 const listedFirings = 24
 
 // choose returns the firing at midnight UTC, or else the only firing of the day. If there are several, the error lists
-// them. firings must come from filter, and must not be empty.
+// them. West of UTC, that midnight is on the day before, so the user must choose. firings must come from filter, and must
+// not be empty.
 func (d day) choose(firings []time.Time) (time.Time, error) {
-	if d.hasExactMatch(firings) {
+	switch exact := d.hasExactMatch(firings); {
+	case exact && d.contains(d.date.Time):
 		return d.date.Time, nil
-	}
-	if len(firings) == 1 {
+	case exact:
+		refusal := failf("the firing of %s at 00:00 UTC belongs to the day before %s: choose a time", d.job, d)
+		refusal = refusal.withHint("%s", d.option(d.date.Time))
+		return time.Time{}, d.list(refusal, firings[1:])
+	case len(firings) == 1:
 		return firings[0], nil
 	}
-	several := failf("%s has several firings or rounds on %s: choose one", d.job, d)
+	return time.Time{}, d.list(failf("%s has several firings or rounds on %s: choose one", d.job, d), firings)
+}
+
+// list adds a hint for each firing of the day to an error.
+func (d day) list(refusal *failure, firings []time.Time) *failure {
 	for _, at := range firings[:min(len(firings), listedFirings)] {
-		local := textIf(d.zone != time.UTC, at.In(d.zone).Format(" (15:04:05 MST)"))
-		several = several.withHint("-at %s%s", at.UTC().Format(time.RFC3339), local)
+		refusal = refusal.withHint("%s", d.option(at))
 	}
-	if len(firings) > listedFirings {
-		several = several.withHint("only the first %d are listed", listedFirings)
+	switch {
+	case len(firings) == 0:
+		return refusal.withHint("%s has no past firing or round on %s", d.job, d)
+	case len(firings) > listedFirings:
+		return refusal.withHint("only the first %d are listed", listedFirings)
 	}
-	return time.Time{}, several
+	return refusal
+}
+
+// option returns the option that selects a firing, followed by the local time.
+func (d day) option(at time.Time) string {
+	layout := " (" + textIf(!d.contains(at), "2006-01-02 ") + "15:04:05 MST)"
+	return "-at " + at.UTC().Format(time.RFC3339) + textIf(d.zone != time.UTC, at.In(d.zone).Format(layout))
 }
 
 // apiPageSize is the largest number of firings or records that an agent returns for one request.

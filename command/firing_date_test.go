@@ -88,16 +88,38 @@ func TestExactMatchOfADateComesFirst(t *testing.T) {
 jobs:
   - {name: hourly, schedule: "0 * * * * 2026", command: exit 0}
   - {name: step, after: hourly, command: exit 0}
-  - {name: evening, schedule: "0 19 * * * 2026", timezone: America/New_York, command: exit 0}
+  - {name: eastern, schedule: "0 1,9 * * * 2026", timezone: Asia/Tokyo, command: exit 0}
 `)
 	const date = "-at=2026-02-10"
 	midnight := time.Date(2026, 2, 10, 0, 0, 0, 0, time.UTC)
-	run(t, env, "why", "evening", date).expect(t, exitOK, []string{"2026-02-10 00:00:00Z"}, nil)
+	run(t, env, "why", "eastern", date).expect(t, exitOK, []string{"2026-02-10 00:00:00Z"}, nil)
 
 	run(t, env, "job", "run", "hourly", "-at=2026-02-10T05:00:00Z", "-wait").requireCode(t, exitOK)
 	assert.WithinDuration(t, midnight.Add(5*time.Hour), shownRound(t, env, "hourly", date), 0, "the round while midnight has none")
 	run(t, env, "chain", "retry", "hourly", "-from=hourly", date).expect(t, exitOK, []string{"in the round of 2026-02-10 00:00:00Z"}, nil)
 	assert.WithinDuration(t, midnight, shownRound(t, env, "hourly", date), 0, "the round after midnight has run")
+}
+
+func TestDateNeverSelectsTheDayBefore(t *testing.T) {
+	t.Parallel()
+	w := newWorkshop(t, `
+  - {name: evening, schedule: "0 19 * * * 2026", timezone: America/New_York, command: exit 0}
+  - {name: step, after: evening, command: exit 0}
+  - {name: mondays, schedule: "0 19 * * 1 2026", timezone: America/New_York, command: exit 0}
+`)
+	const dayBefore = "-at 2026-02-10T00:00:00Z (2026-02-09 19:00:00 EST)\n"
+	both := []string{"belongs to the day before 2026-02-10 (America/New_York)", dayBefore, "-at 2026-02-11T00:00:00Z (19:00:00 EST)\n"}
+	expectRefusals := func() {
+		t.Helper()
+		for _, command := range []string{"why evening", "job run evening -again", "chain show step", "chain retry evening", "chain retry evening -from step", "chain approve step"} {
+			w.run(command+" -at 2026-02-10").expect(t, exitFailed, nil, both)
+		}
+	}
+	expectRefusals()
+	w.run("job run evening -at 2026-02-10T00:00:00Z -wait").requireCode(t, exitOK)
+	expectRefusals() // Now only the day before has a round.
+
+	w.run("job run mondays -at 2026-02-10").expect(t, exitFailed, nil, []string{dayBefore, "no past firing or round on 2026-02-10"})
 }
 
 func TestDateFindsRoundsThatOnlyTheArchiveHas(t *testing.T) {
@@ -132,7 +154,7 @@ func TestJobTryWithADate(t *testing.T) {
 	for schedule, want := range map[string]string{
 		"30 2 * * *":    "2026-02-10T07:30:00Z",
 		"30 2,14 * * *": "2026-02-10T07:30:00Z",
-		"0 19 * * *":    "2026-02-10T00:00:00Z",
+		"0 19 * * *":    "2026-02-11T00:00:00Z",
 		"30 2 1 * *":    "2026-02-10T05:00:00Z",
 		"manual":        "2026-02-10T05:00:00Z",
 		"@reboot":       "2026-02-10T05:00:00Z",

@@ -139,11 +139,11 @@ func (c *jobTry) firing(job *jobspec.Job) time.Time {
 	d := day{date: *c.at, zone: job.Location, job: job.Name}
 	atMidnight := job.Schedule.Next(c.at.Add(-time.Second), d.zone)
 	first := job.Schedule.Next(c.at.exclusive(d.zone), d.zone)
-	switch due := d.filter([]time.Time{atMidnight, first}); {
-	case d.hasExactMatch(due):
-		return c.at.Time
-	case len(due) > 0:
-		return due[0]
+	switch {
+	case atMidnight.Equal(c.at.Time) && d.contains(atMidnight):
+		return atMidnight
+	case d.contains(first):
+		return first
 	}
 	return c.at.first(d.zone)
 }
