@@ -50,6 +50,10 @@ known, 2 invalid usage.`)
 		if err != nil {
 			return err
 		}
+		firsts := each(steps, func(s api.Step) string { return s.Name })
+		if err := c.printLaterInheritances(ctx, &chain, firsts, []time.Time{chain.Firing.Time}); err != nil {
+			return err
+		}
 		if err := c.confirmSecondCopy(&chain, steps); err != nil {
 			return err
 		}

@@ -38,6 +38,9 @@ the scheduled time in YACRON2_FIRING. A date such as 2026-03-29 in -from and -to
 is that whole day in the job's time zone. In a chain, the later steps run too,
 but the command does not wait for them.
 
+-again keeps the -set values of a run that did not succeed, and prints them. If a
+run succeeded with values other than the defaults, you must set them explicitly.
+
 With -node all or a tag, the job starts on all hosts at once. -batch runs it on a
 few hosts at a time instead, in the order of their names, and names the hosts
 that were not tried. A host that cannot be reached has failed, unless it is a
@@ -123,6 +126,9 @@ func (c *jobRun) execute(ctx context.Context) error {
 	}
 	firing, err := c.resolveAt(ctx, *c.at, anyFiring)
 	if err != nil {
+		return err
+	}
+	if err := c.checkRepeat(ctx, firing); err != nil {
 		return err
 	}
 	start, err := c.start(ctx, firing)
@@ -217,6 +223,9 @@ func (c *jobRun) backfill(ctx context.Context) error {
 		return nil
 	case len(firings) == maxBackfill:
 		return usagef("there are %d firings or more: specify a shorter time range", maxBackfill)
+	}
+	if err := c.checkRepeat(ctx, each(firings, func(f api.Firing) time.Time { return f.At.Time })...); err != nil {
+		return err
 	}
 	c.printf("%s of %s, from %s to %s:\n", count(len(firings), "firing"), plain(c.job), instantText(firings[0].At), instantText(firings[len(firings)-1].At))
 	for _, f := range firings {

@@ -75,10 +75,11 @@ func declared(parameters []api.Parameter, set map[string]string) map[string]stri
 }
 
 // valuesForRepeat divides the values of -set among the jobs to repeat. It checks that no value is left over and that none
-// is lacking, so that a mistake repeats none of the jobs. It adds the values of the earlier start, because the job's
+// is lacking, so that a mistake repeats none of the jobs. It adds and prints the values of the earlier start. The job's
 // owner may be an agent before 0.9, which would use the defaults.
 func (c *command) valuesForRepeat(ctx context.Context, steps []api.Step, set map[string]string) (map[string]map[string]string, error) {
 	byJob, unused := make(map[string]map[string]string), maps.Clone(set)
+	var inherited []inheritance
 	var lacking error
 	for _, s := range steps {
 		earlier := startValues(s.Run)
@@ -89,6 +90,7 @@ func (c *command) valuesForRepeat(ctx context.Context, steps []api.Step, set map
 		if err != nil {
 			return nil, err
 		}
+		inherited = append(inherited, inheritanceOf(&job, s.Run, set))
 		byJob[s.Name] = declared(job.Parameters, earlier.Set)
 		maps.Copy(byJob[s.Name], declared(job.Parameters, set))
 		for _, p := range job.Parameters {
@@ -104,5 +106,11 @@ func (c *command) valuesForRepeat(ctx context.Context, steps []api.Step, set map
 		return nil, failf("%s is not a parameter of %s", slices.Min(slices.Collect(maps.Keys(unused))), strings.Join(names, " or ")).
 			withHint("-set applies to the jobs at which the repeat begins, and -from selects a different job")
 	}
-	return byJob, lacking
+	if lacking != nil {
+		return nil, lacking
+	}
+	for _, i := range inherited {
+		c.printInheritance(i)
+	}
+	return byJob, nil
 }

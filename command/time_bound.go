@@ -9,6 +9,17 @@ type bound struct {
 	day bool // only its date counts
 }
 
+// option returns the arguments that give the bound to an option, or none if the bound is zero.
+func (b bound) option(name string) []string {
+	switch {
+	case b.IsZero():
+		return nil
+	case b.day:
+		return []string{name, b.Format(time.DateOnly)}
+	}
+	return []string{name, b.Format(time.RFC3339)}
+}
+
 // first returns the first instant of the bound in a zone.
 func (b bound) first(zone *time.Location) time.Time {
 	if !b.day {

@@ -110,7 +110,7 @@ func TestChainRetryDividesItsValues(t *testing.T) {
 
 	w.run("chain retry a").expect(t, exitFailed, nil, []string{"a was started with a value for API_TOKEN", "-set API_TOKEN=VALUE"})
 	w.run("chain retry a -set API_TOKEN=x -set LATER=1").expect(t, exitFailed, nil, []string{"LATER is not a parameter of a or b"})
-	w.run("chain retry a -set API_TOKEN=second-secret -set B=3").expect(t, exitOK, []string{"Started a", "Started b"}, nil)
+	w.run("chain retry a -set API_TOKEN=second-secret -set B=3").expect(t, exitOK, []string{"Started a", "Started b"}, []string{"a keeps -set A=1 from"})
 	w.await("chain show a", "State +succeeded")
 	assert.Equal(t, []string{"1", "first-secret", "1", "second-secret"}, w.words("a"), "values of a")
 	assert.Equal(t, []string{"2", "3"}, w.words("b"), "values of b")

@@ -1,0 +1,47 @@
+package command
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// placeholder stands for a value that the user must fill in. A shell rejects a line that ends with it.
+const placeholder = "<value>"
+
+// commandLine returns a "job run" command for the same job and agent, with the same kind of output. set is the result of
+// setOptions.
+func (c *jobRun) commandLine(options, set []string) string {
+	args := append([]string{"yacron2", "job", "run", c.job}, options...)
+	if c.wait {
+		args = append(args, "-wait")
+	}
+	for _, name := range []string{"format", "address", "ca-file"} {
+		if c.flags.given(name) {
+			args = append(args, "-"+name, c.flags.Lookup(name).Value.String())
+		}
+	}
+	words := append([]string{shellJoin(args...)}, set...)
+	if c.hasToken {
+		words = append(words, "-token "+placeholder)
+	}
+	return strings.Join(words, " ")
+}
+
+// setOptions returns -set options, quoted for a shell. The names in hidden and the values that cannot be printed get a
+// placeholder, and come last.
+func setOptions(values map[string]string, hidden []string) (options []string) {
+	hidden = slices.Clone(hidden)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if value := values[name]; plain(value) != value {
+			hidden = append(hidden, name)
+		} else {
+			options = append(options, shellJoin("-set", name+"="+value))
+		}
+	}
+	slices.Sort(hidden)
+	for _, name := range slices.Compact(hidden) {
+		options = append(options, shellJoin("-set", name+"=")+placeholder)
+	}
+	return options
+}

@@ -1,0 +1,115 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// checkRepeat prints the values that -again takes from earlier runs of some firings. It returns an error instead if it is
+// not clear whether the user wants these values.
+func (c *jobRun) checkRepeat(ctx context.Context, firings ...time.Time) error {
+	if !c.again {
+		return nil
+	}
+	job, err := c.client.AllNodes().Job(ctx, c.job)
+	if errors.Is(err, api.ErrNodeOnly) {
+		return nil // Such an old agent does not pass values on.
+	}
+	if err != nil {
+		return err
+	}
+	found, err := c.findInheritances(ctx, &job, c.nodeOfRepeat(ctx, &job), firings, c.set)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(found, inheritance.isAmbiguous) {
+		return c.refuseRepeat(found, len(firings))
+	}
+
+	for _, i := range found {
+		c.printInheritance(i)
+	}
+	for _, r := range job.RunningOn { // The API shows the values of a run only after its end.
+		if r.Trigger == "manual" && canInherit(&job, c.set) && slices.ContainsFunc(firings, r.Firing.Equal) {
+			c.warnf("a manual run of %s is still in progress: the repeat keeps any values that were set for that run", instantText(r.Firing))
+		}
+	}
+	chain, _ := c.client.Chain(ctx, c.job, time.Time{}) // This agent cannot show the chain of another host's job.
+	return c.printLaterInheritances(ctx, &chain, []string{c.job}, firings)
+}
+
+// nodeOfRepeat returns the node whose earlier runs count for a repeat, or "" if the runs of all nodes count.
+func (c *jobRun) nodeOfRepeat(ctx context.Context, job *api.Job) string {
+	if job.Host != "" || !runsOnEachNode(job) {
+		return job.Host
+	}
+	cluster, _ := c.client.Cluster(ctx) // the start reports an error
+	startsHere := cluster.Enabled && election.Selector(job.Nodes).Matches(cluster.NodeName, cluster.Tags)
+	return textIf(startsHere, cluster.NodeName)
+}
+
+// refuseRepeat returns an error with two commands: one repeats the earlier values, and one uses the defaults. found must
+// contain an ambiguous entry, and firings is the number of firings that the user has selected.
+func (c *jobRun) refuseRepeat(found []inheritance, firings int) error {
+	first := found[slices.IndexFunc(found, inheritance.isAmbiguous)]
+	same := maps.Clone(first.values)
+	defaults := make(map[string]string)
+	var lacking []string
+	allAlike := len(found) == firings
+	for _, i := range found {
+		allAlike = allAlike && maps.Equal(i.values, first.values)
+		for name := range i.values {
+			if value, ok := defaultOf(i.job, name); ok {
+				defaults[name] = value
+			} else {
+				lacking = append(lacking, name)
+			}
+		}
+	}
+
+	// A value on this command line may be secret, unless a record shows it.
+	recorded := startValues(first.run)
+	hidden := slices.DeleteFunc(slices.Clone(recorded.Unknown), func(name string) bool {
+		_, isGiven := c.set[name]
+		return isGiven || name == history.AllUnknown
+	})
+	for name, value := range c.set {
+		if value == recorded.Set[name] {
+			same[name], defaults[name] = value, value
+		} else {
+			hidden = append(hidden, name)
+		}
+	}
+
+	oneFiring := []string{"-at", first.run.Firing.UTC().Format(time.RFC3339)}
+	selected := oneFiring
+	if c.at.IsZero() {
+		selected = append(c.from.option("-from"), c.to.option("-to")...)
+	}
+	refusal := failf("the run of %s succeeded with %s: say which values the repeat should use", instantText(first.run.Firing), first.options())
+	if allAlike {
+		refusal = refusal.withHint("with the same values: %s", c.repeatCommand(selected, setOptions(same, hidden)))
+	} else {
+		refusal = refusal.withHint("with the same values, for that firing only: %s", c.repeatCommand(oneFiring, setOptions(same, hidden)))
+	}
+	label := "the defaults"
+	if len(lacking) > 0 {
+		label = "different values"
+	}
+	return refusal.withHint("with %s: %s", label, c.repeatCommand(selected, setOptions(defaults, append(lacking, hidden...))))
+}
+
+func (c *jobRun) repeatCommand(firings, set []string) string {
+	options := append(slices.Clone(firings), "-again")
+	if c.node != "" {
+		options = append(options, "-node", c.node)
+	}
+	return c.commandLine(options, set)
+}
