@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // survivesItsHost gives a job a lostAfter of a minute, a killTimeout of ten seconds, and a retry after one second.
@@ -77,5 +78,13 @@ func TestRetriesDoNotDependOnTheWordingOfRecords(t *testing.T) {
 			c.run.StartedAt = time.Unix(1, 0)
 			assert.Equal(t, c.isFinal, isFinalAttempt(job, &c.run, false), "whether the run is the last attempt")
 		})
+	}
+}
+
+func TestTimeoutProvesTheEndOnlyIfAllProcessesHaveEnded(t *testing.T) {
+	for _, allEnded := range []bool{false, true} {
+		inst := &instance{job: testJob(t, "j", never), record: history.Run{Holder: 1}, process: new(fakeProcess), ctx: t.Context()}
+		record := inst.outcome(run.Result{ExitCode: run.ExitTimeout, TimedOut: true, AllEnded: allEnded}, time.Now())
+		assert.Equal(t, allEnded, record.SeenToEnd, "whether the record proves the end")
 	}
 }
