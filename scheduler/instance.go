@@ -64,6 +64,7 @@ type instance struct {
 	parameters  []jobspec.EnvVar // set by a user
 	received    []jobspec.EnvVar // from earlier jobs
 	valueError  string           // why the instance fails without starting, or ""
+	unreadFile  string           // replaces record.OutputFile if no step reads the values
 	startedWith []string         // the environment of an adopted process or of a Trial, used to find secrets to mask
 
 	request *core.Request     // the request of a manual start, until it is answered

@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 	"github.com/yacron2/yacron2/scheduler/outcome"
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/valuefile"
 )
 
 // The journal lists each run from the time it is granted until its result is stored in the state. The entry is
@@ -149,6 +150,9 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		var j journaled
 		if !strings.HasPrefix(name, history.JournalPrefix) || json.Unmarshal(text, &j) != nil {
 			continue
+		}
+		if !running[j.ID] { // The run may have ended while no agent was running.
+			valuefile.RemoveUnread(j.ID)
 		}
 		runs := h.Runs(j.Job)
 		switch i := slices.IndexFunc(runs, func(r history.Run) bool { return r.ID == j.ID }); {

@@ -70,6 +70,8 @@ func (t Trial) Environment(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	inst.record.OutputFile = inst.createValueFile(t.host())
+	defer inst.collectValues(nil)
 	spec := t.spec(inst)
 	if spec.Refusal != "" {
 		return nil, errors.New(spec.Refusal)

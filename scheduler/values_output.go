@@ -5,10 +5,14 @@ import (
 	"github.com/yacron2/yacron2/scheduler/valuefile"
 )
 
-// createValueFile returns the file to which the instance writes its values, or "" if no step reads them. After an error,
-// the instance fails without starting. mu is not held.
+// createValueFile returns the file to which the instance writes its values. After an error, the instance fails without
+// starting. If no step reads the values, it sets unreadFile instead, and returns "". mu is not held.
 func (inst *instance) createValueFile(host runHost) string {
-	if !inst.job.IsSource || inst.valueError != "" {
+	if inst.valueError != "" {
+		return ""
+	}
+	if !inst.job.IsSource {
+		inst.unreadFile = valuefile.CreateUnread(inst.record.ID, credential(inst.job.RunAs))
 		return ""
 	}
 	path, err := valuefile.Create(host.tempDir, credential(inst.job.RunAs))
@@ -23,6 +27,7 @@ func (inst *instance) createValueFile(host runHost) string {
 func (inst *instance) collectValues(record *history.Run) {
 	path := inst.record.OutputFile
 	if path == "" {
+		valuefile.RemoveUnread(inst.record.ID)
 		return
 	}
 	defer valuefile.Remove(path)

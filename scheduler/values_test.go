@@ -3,7 +3,6 @@ package scheduler
 import (
 	"context"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -86,7 +85,9 @@ func TestStepReceivesOnlyWhatItDeclares(t *testing.T) {
 		wait(121 * time.Minute)
 		assert.Equal(t, []string{"1", "2"}, h.saw("announce", "ROWS"), "the value of each round")
 		assert.Equal(t, []string{"/bin", "/bin"}, h.saw("announce", "PATH"), "an undeclared value must not be passed on")
-		assert.Equal(t, []string{os.DevNull, os.DevNull}, h.saw("middle", "YACRON2_OUTPUT"), "the file of a job that no step names")
+		unread := h.saw("middle", "YACRON2_OUTPUT")
+		assert.NotEqual(t, unread[0], unread[1], "each run of a job that no step names should have its own file")
+		assert.NoFileExists(t, unread[0], "the unread file should be removed after the run")
 		assert.NoFileExists(t, h.saw("load", "YACRON2_OUTPUT")[0], "the file should be removed after the run")
 	})
 }
@@ -138,7 +139,8 @@ func TestBadValueFileFailsItsRun(t *testing.T) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{writes: "ROWS=1\n42 rows\n"} }
 		h.begin(false, nil, linked(testJob(t, "load", everyHour), testJob(t, "announce", everyHour, after("load"), parameters(rowsFromLoad)))...)
 		wait(61 * time.Minute)
-		assert.Equal(t, []string{"failure 1 line 2 of $YACRON2_OUTPUT is not NAME=value"}, h.history.of("load"), "runs of the source")
+		assert.Equal(t, []string{"failure 1 line 2 of $YACRON2_OUTPUT is not NAME=value: write one NAME=value per line, " +
+			"without export, comments or <<EOF; a name has letters, digits and _, and does not start with a digit"}, h.history.of("load"), "runs of the source")
 		assert.Empty(t, h.firings("announce"), "starts of the step")
 	})
 }

@@ -48,6 +48,11 @@ func createIn(parent string, user *run.Credential) (path string, err error) {
 	if err != nil {
 		return "", err
 	}
+	return createFile(dir, user)
+}
+
+// createFile makes the file in a new directory. After an error, it removes the directory.
+func createFile(dir string, user *run.Credential) (path string, err error) {
 	path = filepath.Join(dir, fileName)
 	err = os.WriteFile(path, nil, 0o600)
 	if err == nil && user != nil {
@@ -58,7 +63,7 @@ func createIn(parent string, user *run.Credential) (path string, err error) {
 		)
 	}
 	if err != nil {
-		Remove(path)
+		removeDir(dir)
 		return "", err
 	}
 	return path, nil
@@ -67,9 +72,12 @@ func createIn(parent string, user *run.Credential) (path string, err error) {
 // Remove deletes a file from Create, and its directory.
 func Remove(path string) {
 	if dir := filepath.Dir(path); strings.HasPrefix(filepath.Base(dir), dirPrefix) {
-		_ = os.RemoveAll(dir) // A leftover does no harm.
+		removeDir(dir)
 	}
 }
+
+// removeDir ignores errors, because a leftover does no harm.
+func removeDir(dir string) { _ = os.RemoveAll(dir) }
 
 // RemoveOthers deletes the files below dataDir that are not in use. A crash leaves such files behind.
 func RemoveOthers(dataDir string, inUse []string) {
@@ -112,7 +120,20 @@ func readText(path string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(file, history.MaxValues+1))
 }
 
-var errTooLarge = errors.New("$" + Variable + " has more than 1 KiB of values: pass larger data in a file, and write its path")
+const (
+	syntaxAdvice = "write one NAME=value per line, without export, comments or <<EOF; " +
+		"a name has letters, digits and _, and does not start with a digit"
+	sizeAdvice = "pass larger data in a file, and write its path"
+
+	// sizeRules describes history.RunValues.Size.
+	sizeRules = `<, >, & and control characters count as 6 bytes each, but ", \ and tab as 2, ` +
+		"characters outside ASCII as 2 to 6, and each value adds 6"
+)
+
+var (
+	errTooLarge       = errors.New("$" + Variable + " has more than 1 KiB of values: " + sizeAdvice)
+	errTooLargeStored = errors.New("$" + Variable + " has more than 1 KiB of values when stored (" + sizeRules + "): " + sizeAdvice)
+)
 
 // parse ignores empty lines. If a name occurs twice, the last value counts.
 func parse(text []byte) (map[string]string, error) {
@@ -127,14 +148,14 @@ func parse(text []byte) (map[string]string, error) {
 		case strings.TrimSpace(line) == "":
 			continue
 		case !hasValue || !jobspec.IsVariableName(name):
-			return nil, fmt.Errorf("line %d of $%s is not NAME=value", i+1, Variable)
+			return nil, fmt.Errorf("line %d of $%s is not NAME=value: %s", i+1, Variable, syntaxAdvice)
 		case !utf8.ValidString(value) || strings.Contains(value, "\x00"):
 			return nil, fmt.Errorf("line %d of $%s is not UTF-8 text", i+1, Variable)
 		}
 		values[name] = value
 	}
 	if (&history.RunValues{Output: values}).Size() > history.MaxValues {
-		return nil, errTooLarge
+		return nil, errTooLargeStored
 	}
 	return values, nil
 }

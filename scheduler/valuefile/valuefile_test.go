@@ -37,11 +37,11 @@ func TestRead(t *testing.T) {
 func TestBadContent(t *testing.T) {
 	for text, want := range map[string]string{
 		"A=1\nsecond line\n":              "line 2 of $YACRON2_OUTPUT is not NAME=value",
-		"export A=1":                      "line 1 of $YACRON2_OUTPUT is not NAME=value",
+		"export A=1":                      "line 1 of $YACRON2_OUTPUT is not NAME=value: write one NAME=value per line, without export",
 		"A=\xff":                          "not UTF-8 text",
 		"A=1\x002":                        "not UTF-8 text",
 		"A=" + strings.Repeat("x", 1<<20): "more than 1 KiB",
-		"A=" + strings.Repeat("<", 200):   "more than 1 KiB", // Each takes six bytes in a record.
+		"A=" + strings.Repeat("<", 200):   "more than 1 KiB of values when stored (<, >, & and control characters count as 6 bytes",
 	} {
 		path := newFile(t)
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
