@@ -47,7 +47,8 @@ func haveSameOwner(j, other *jobspec.Job, v *election.View) bool {
 	}
 	anyNode := len(j.Nodes) == 0 && len(other.Nodes) == 0
 	eitherSpreads := j.Distribution == election.Spread || other.Distribution == election.Spread
-	return anyNode && !eitherSpreads && j.ClusterPolicy == other.ClusterPolicy && j.Excluded == other.Excluded
+	samePolicy := j.ClusterPolicy == other.ClusterPolicy && j.NeedsMajority() == other.NeedsMajority()
+	return anyNode && !eitherSpreads && samePolicy && j.Excluded == other.Excluded
 }
 
 // Role implements core.Cluster.

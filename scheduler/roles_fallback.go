@@ -3,8 +3,6 @@ package scheduler
 import (
 	"slices"
 	"time"
-
-	"github.com/yacron2/yacron2/election"
 )
 
 // This file decides when PreferLeader jobs stop waiting for the shared store, and move to the fallback lane.
@@ -66,7 +64,7 @@ func (r *roles) untilFallback() time.Duration {
 
 // mayRunAlone reports whether a chain of the cluster has no job that needs a majority.
 func (c *jobChain) mayRunAlone() bool {
-	needsMajority := func(e *trackedJob) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.UsesLimits() }
+	needsMajority := func(e *trackedJob) bool { return e.job.NeedsMajority() }
 	return c.lane == sharedLane && !slices.ContainsFunc(c.members, needsMajority)
 }
 

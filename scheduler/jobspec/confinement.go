@@ -31,7 +31,8 @@ func (p placement) selectsConfined(name string, tags []string) bool {
 	return p.nodes.NamesConfined(name, tags)
 }
 
-// Link sets Job.Chain, Job.IsSource and Job.Confinement for each of the given jobs that is part of a chain with several jobs.
+// Link sets Job.Chain, Job.IsSource, Job.ChainNeedsMajority and Job.Confinement for each of the given jobs that is part of a
+// chain with several jobs.
 func Link(jobs []*Job) {
 	inChain := func(j *Job) bool { return j.IsStep() || j.DAG != "" }
 	if !slices.ContainsFunc(jobs, inChain) {
@@ -47,8 +48,10 @@ func Link(jobs []*Job) {
 				sources[name] = true
 			}
 		}
+		needsMajority := slices.ContainsFunc(chain.Members, (*Job).needsMajorityItself)
 		for _, job := range chain.Members {
 			job.IsSource = sources[job.Name]
+			job.ChainNeedsMajority = needsMajority
 			c.add(job)
 			job.Chain, job.Confinement = chain.Name, c
 		}

@@ -42,16 +42,17 @@ type Job struct {
 	// RetainRounds is the number of finished rounds of the DAG to list. 0 lists all rounds in the history.
 	RetainRounds int
 
-	ConcurrencyPolicy ConcurrencyPolicy
-	ClusterPolicy     election.Policy
-	Local             bool                  // set for clusterPolicy Local and crontab jobs; ClusterPolicy is then EveryNode
-	Uses              []history.Limit       // a run takes one slot of each; sorted by name, at most 8
-	Nodes             election.Selector     // where it may run
-	Distribution      election.Distribution `json:",omitempty"` // any value but election.Spread follows the cluster
-	Excluded          bool                  // this node does not match Nodes; RunAs is then not resolved
-	Chain             string                `json:"-"` // the name of its chain; "" for an independent job
-	IsSource          bool                  `json:"-"` // a step names this job in Parameter.From
-	Confinement       *Confinement          `json:"-"` // shared by the jobs of a chain; nil for an independent job
+	ConcurrencyPolicy  ConcurrencyPolicy
+	ClusterPolicy      election.Policy
+	Local              bool                  // set for clusterPolicy Local and crontab jobs; ClusterPolicy is then EveryNode
+	Uses               []history.Limit       // a run takes one slot of each; sorted by name, at most 8
+	Nodes              election.Selector     // where it may run
+	Distribution       election.Distribution `json:",omitempty"` // any value but election.Spread follows the cluster
+	Excluded           bool                  // this node does not match Nodes; RunAs is then not resolved
+	Chain              string                `json:"-"` // the name of its chain; "" for an independent job
+	IsSource           bool                  `json:"-"` // a step names this job in Parameter.From
+	ChainNeedsMajority bool                  `json:"-"` // a job of its chain needs a majority; false for an independent job
+	Confinement        *Confinement          `json:"-"` // shared by the jobs of a chain; nil for an independent job
 
 	CaptureStdout bool
 	CaptureStderr bool

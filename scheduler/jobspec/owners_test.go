@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // fleetState is the state of the voter a, which agrees with the voter b and with some confined workers on one tag.
@@ -116,5 +117,31 @@ func BenchmarkOwners(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func TestWhichJobsLeaveAWorkerWithoutAMajority(t *testing.T) {
+	state := fleetState(2)
+	state.Tags = nil
+	state.Peers[1].Confined, state.Peers[2].Confined = false, false
+	state.Peers[1].MutualAgreeing = []string{"a"}
+	view := election.NewView(state)
+
+	limits := []history.Limit{{Name: "db"}}
+	const prefer = election.PreferLeader
+	for name, c := range map[string]struct {
+		job, step Job
+		owner     string
+	}{
+		"a chain that can run alone": {Job{ClusterPolicy: prefer}, Job{ClusterPolicy: prefer, After: []string{"job"}}, "web0000"},
+		"an unrelated Leader job":    {Job{ClusterPolicy: prefer}, Job{ClusterPolicy: election.Leader}, "web0000"},
+		"a Leader step":              {Job{ClusterPolicy: prefer}, Job{ClusterPolicy: election.Leader, After: []string{"job"}}, "web0001"},
+		"a limit":                    {Job{ClusterPolicy: prefer, Uses: limits}, Job{}, "web0001"},
+		"a step with a limit":        {Job{ClusterPolicy: prefer}, Job{ClusterPolicy: prefer, Uses: limits, After: []string{"job"}}, "web0001"},
+	} {
+		c.job.Name, c.step.Name = "job", "step"
+		c.job.Nodes = election.Selector{"web"}
+		Link([]*Job{&c.job, &c.step})
+		assert.Equal(t, c.owner, c.job.Decide(true, view).Owner, "owner with %s", name)
 	}
 }

@@ -26,8 +26,24 @@ func (j *Job) Matches(name string, tags []string, confined bool) bool {
 	return j.Nodes.Matches(name, tags)
 }
 
+// NeedsMajority reports whether a job of the cluster can start only on a node that has a majority. The jobs of a chain
+// share one state, so if one of them needs a majority, all do.
+func (j *Job) NeedsMajority() bool { return j.needsMajorityItself() || j.ChainNeedsMajority }
+
+func (j *Job) needsMajorityItself() bool {
+	return j.ClusterPolicy != election.PreferLeader || j.UsesLimits()
+}
+
 // Electorate returns the view to use for choosing the job's owner. A nil view is returned unchanged.
 func (j *Job) Electorate(v *election.View) *election.View {
+	if j.ClusterPolicy == election.PreferLeader && j.NeedsMajority() {
+		return j.candidates(v).PreferringMajority()
+	}
+	return j.candidates(v)
+}
+
+// candidates narrows a view to the nodes that may run the job.
+func (j *Job) candidates(v *election.View) *election.View {
 	switch {
 	case v != nil && j.Spreads(v.Lease() != nil):
 		return j.pool(v)
