@@ -43,6 +43,9 @@ type Cluster struct {
 	InstanceID string   `json:"instance_id,omitempty"` // of this process
 	Stopping   bool     `json:"stopping,omitempty"`    // this node is shutting down
 	Tags       []string `json:"tags,omitempty"`        // cluster.tags of this node (gossip)
+	// Slow is set while this node's connection to the voters is too slow to start Leader jobs (gossip). The node then
+	// owns a job only if no other node can.
+	Slow bool `json:"slow,omitempty"`
 	// Agreeing counts the nodes in mutual agreement, including this one. Quorum is based on this count,
 	// which is not the number of peers with status agreed.
 	Agreeing int `json:"agreeing,omitempty"`
@@ -109,8 +112,10 @@ type Peer struct {
 	InstanceID string `json:"instance_id,omitempty"`
 	Stopping   bool   `json:"stopping,omitempty"`
 	// Impaired is set while the peer's disk fails or hangs. It then stores no states, and leads only if no other node can.
-	Impaired bool     `json:"impaired,omitempty"`
-	Tags     []string `json:"tags,omitempty"`
+	Impaired bool `json:"impaired,omitempty"`
+	// Slow is as in Cluster. It is not set together with Impaired.
+	Slow bool     `json:"slow,omitempty"`
+	Tags []string `json:"tags,omitempty"`
 	// Worker is as in Cluster. NoSharedJobs is set if the peer is a worker that has only local jobs. Such a
 	// worker counts as agreed.
 	Worker       bool `json:"worker,omitempty"`

@@ -202,12 +202,15 @@ func (v *View) decideByOwner(owner string) Decision {
 	default:
 		d.Code, d.Reason = CodeNotLeader, owner+" leads"
 	}
-	if v.Drained(owner) {
+	switch {
+	case v.Drained(owner):
 		d.Reason += ", although it is drained: no other node is available"
-	} else if v.Drained(v.NodeName()) {
+	case v.Drained(v.NodeName()):
 		d.Reason = "this node is drained; " + d.Reason
-	} else if v.state.Impaired && d.Action != Run {
+	case v.state.Impaired && d.Action != Run:
 		d.Reason = "the disk of this node fails; " + d.Reason
+	case v.state.Slow && d.Action != Run:
+		d.Reason = "the connection of this node is too slow; " + d.Reason
 	}
 	d.Reason += v.unreadyText()
 	return d

@@ -21,6 +21,7 @@
 //   - The hold is the wait after startup, while the view is still converging.
 //   - A twin is another process with this node's name.
 //   - A node is ready for a job if it has everything that the job needs, such as the job's account.
+//   - An impaired node has a failing disk or a slow link. It owns a job only if no healthy node can.
 //   - A worker is a node without a vote. It does not count toward N or the quorum, and is never a mutual
 //     peer, a bridge or a contender.
 //

@@ -38,7 +38,7 @@ func avoiding(nodes, some []string) []string {
 // report about it.
 func (s *State) impairedNames() []string {
 	impaired := make(names, len(s.Peers))
-	impaired[s.NodeName] = s.Impaired
+	impaired[s.NodeName] = s.Impaired || s.Slow
 	for i := range s.Peers {
 		if p := &s.Peers[i]; p.Status.Fresh() && p.NodeName != s.NodeName {
 			impaired[p.NodeName] = p.Impaired

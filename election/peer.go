@@ -42,7 +42,8 @@ type Member struct {
 	InstanceID string
 	Agreed     bool // the reporter lists this node as agreed
 	Stopping   bool // this node announced to the reporter that it is stopping
-	Impaired   bool // see State.Impaired
+	Impaired   bool // State.Impaired or State.Slow, so that nodes before version 0.10 avoid a slow node too
+	OnlySlow   bool // Impaired is set only because of State.Slow
 	Tags       []string
 	Holder     uint64 // see State.Holder
 	Readiness  Readiness
@@ -84,7 +85,8 @@ type Peer struct {
 	DeclaredPolicy      Distribution // empty if not reported
 	DeclaredElectLeader *bool        // nil if not reported
 	Stopping            bool
-	Impaired            bool
+	Impaired            bool // see Member
+	OnlySlow            bool // see Member
 	NoSharedJobs        bool // see Member
 	Readiness           Readiness
 	Lacks               Lacks
@@ -199,6 +201,7 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		DeclaredElectLeader: r.ElectLeader,
 		Stopping:            r.Stopping,
 		Impaired:            r.own().Impaired,
+		OnlySlow:            r.own().OnlySlow,
 		NoSharedJobs:        r.NoSharedJobs(),
 		Readiness:           r.own().Readiness,
 		Lacks:               r.Lacks,
@@ -241,7 +244,8 @@ func fail(row Peer, f Failure) Peer {
 	row.QuorateVouched = nil
 	row.Readiness = Readiness{}
 	row.Lacks = nil
-	row.Skew, row.Impaired = nil, false
+	row.Skew = nil
+	row.Impaired, row.OnlySlow = false, false
 	switch {
 	case row.Status == StatusSelf:
 		// The host still refers to this process, even if it is unreachable.

@@ -18,6 +18,7 @@ type State struct {
 	Distribution   Distribution
 	Stopping       bool // this node is handing its jobs over
 	Impaired       bool // the disk is failing or hanging, so other nodes are preferred as owners
+	Slow           bool // this node's grants come too late, so other nodes are preferred as owners
 	ConfiguredSize int  // the number of configured voters; 0 on lease backends
 	Rounds         int  // scheduled rounds completed with the present peers
 	Peers          []Peer
@@ -102,7 +103,7 @@ type View struct {
 	state State
 
 	tags     map[string][]string // by node name
-	impaired []string            // sorted; see State.Impaired
+	impaired []string            // sorted; see Member.Impaired
 	selector Selector            // the selector passed to Among
 	poolKey  string              // the key passed to Pool
 

@@ -10,6 +10,15 @@ import (
 // viewsWithWorkers returns the settled views of the workers a and b, which have the tag web, and the voters x, y and z.
 // Two nodes are connected if a word of links has both. Those in otherJobs have a second job set.
 func viewsWithWorkers(links, otherJobs string) map[string]*View {
+	return viewsWithStates(links, func(s *State) {
+		if strings.Contains(otherJobs, s.NodeName) {
+			s.JobSetID = "v1:other"
+		}
+	})
+}
+
+// viewsWithStates is like viewsWithWorkers, and lets edit change what each node knows about itself.
+func viewsWithStates(links string, edit func(*State)) map[string]*View {
 	all, views := strings.Split("abxyz", ""), map[string]*View{}
 	isWorker := func(node string) bool { return node < "x" }
 	for range 5 {
@@ -18,9 +27,7 @@ func viewsWithWorkers(links, otherJobs string) map[string]*View {
 			if s.Worker {
 				s.Tags = []string{"web"}
 			}
-			if strings.Contains(otherJobs, node) {
-				s.JobSetID = "v1:other"
-			}
+			edit(&s)
 			for _, peer := range all {
 				seen := Observation{Failure: new(Failure)}
 				for group := range strings.FieldsSeq(links) {

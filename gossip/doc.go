@@ -130,6 +130,7 @@
 //	update.go                 Update and Read, as a client of the register
 //	neighbours.go, stream.go  routing and sending the register's messages
 //	contact.go                acknowledgements by a majority, for lostAfter
+//	slow.go                   handing over the jobs while this node's link is too slow for writes
 //	claim.go, ballots.go      collecting and casting votes on one-shots
 //	voter.go                  remembering those votes
 //

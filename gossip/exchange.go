@@ -17,7 +17,7 @@ func (l *link) exchange() error {
 	if slot := l.slots().exchanges.acquire(s.ctx.Done(), slotExchange); slot != nil {
 		defer slot.release()
 	}
-	briefBefore := l.known.brief
+	briefBefore, began := l.known.brief, time.Now()
 	if err := l.updateKnown(); err != nil {
 		l.m.count("exchange", "failed")
 		return err
@@ -29,6 +29,7 @@ func (l *link) exchange() error {
 		r.Size = 0 // All nodes share one member list, so a different size is only temporary.
 	}
 	l.m.count("exchange", "done")
+	l.noteExchange(time.Since(began))
 	l.failed = 0
 	l.outages.exchanged()
 	known := l.known

@@ -38,6 +38,7 @@ type Manager struct {
 	ballots   *ballots
 	rounds    *rounds
 	views     *watcher
+	speed     *speedWatch
 	contacts  contacts
 	replica   *Replica // nil without an election
 
@@ -100,6 +101,7 @@ func New(cfg Config) (*Manager, error) {
 	m.publisher.summaries.Store(&snapshot{})
 	m.ballots = &ballots{voter: voter, table: m.table, sessions: m.voterSessions,
 		timeout: min(cfg.ConnectTimeout, cfg.timeouts.request), wg: &m.wg}
+	m.speed = &speedWatch{m: m, doubted: make(chan struct{}, 1)}
 	m.views = &watcher{m: m, log: m.log}
 	m.views.noteHolders(m.View())
 	return m, nil
@@ -143,6 +145,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	if m.replica != nil {
 		m.replica.attach(m)
 		m.wg.Go(func() { m.replica.run(ctx) })
+		m.wg.Go(func() { m.speed.run(ctx) })
 	}
 	m.setRunning(true)
 	if ln != nil {

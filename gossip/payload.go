@@ -54,6 +54,7 @@ type wireMember struct {
 	Agreed     bool   `json:"agreed"`
 	Stopping   bool   `json:"stopping,omitempty"`
 	Impaired   bool   `json:"impaired,omitempty"`
+	OnlySlow   bool   `json:"only_slow,omitempty"`
 	// Tags are separated by spaces, so that members are comparable, see changesOf.
 	Tags   string `json:"tags,omitempty"`
 	Holder uint64 `json:"holder,omitempty,string"`
@@ -75,7 +76,8 @@ func wireReport(r election.Report) wireState {
 		Members:       make([]wireMember, len(r.Members)),
 	}
 	for i, m := range r.Members {
-		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping, Impaired: m.Impaired,
+		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping,
+			Impaired: m.Impaired, OnlySlow: m.OnlySlow,
 			Tags: strings.Join(m.Tags, " "), Holder: m.Holder, NoSharedJobs: m.NoSharedJobs, wireReadiness: wireReadiness(m.Readiness)}
 	}
 	w.RebootHolders = holdersOf(w.RanRebootJobs, r.RebootHolders)
@@ -234,7 +236,8 @@ func validMembers(list []wireMember) []election.Member {
 		if !election.Printable(w.NodeName, maxNameLen) || !election.Printable(w.InstanceID, maxNameLen) {
 			continue
 		}
-		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping, Impaired: w.Impaired,
+		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping,
+			Impaired: w.Impaired, OnlySlow: w.OnlySlow,
 			Holder: w.Holder, NoSharedJobs: w.NoSharedJobs, Readiness: validReadiness(w.wireReadiness)}
 		if election.Printable(w.Tags, maxNameLen) {
 			m.Tags = strings.Fields(w.Tags)

@@ -225,6 +225,10 @@ func (r *Replica) step() core.Time {
 		r.beatWithin(beatLater)
 	}
 	e := r.node.Ready(r.now)
+	if r.failed {
+		r.failed = false
+		r.m.speed.noteFailedWrite()
+	}
 	check := r.disk.take(e, beats)
 	if r.survey() && parked > 0 || len(r.own) > 0 || len(r.again) > 0 {
 		return 0

@@ -125,6 +125,7 @@ type updates struct {
 	calls    map[string]*keyUpdate
 	again    []string // keys of calls that begin with the next step
 	timedOut bool     // an update has failed since the last beat
+	failed   bool     // an attempt to write has failed since the last step
 }
 
 // begin returns the keys whose update begins now. Without a majority, new calls wait until their deadline and then
@@ -176,6 +177,9 @@ func (u *updates) Change(key string, value []byte, fence core.Time, _ core.Clock
 // may have overlapped a write. An accept is never retried, because it may have been stored.
 func (u *updates) Failed(key string, now core.Clock) {
 	k := u.calls[key]
+	if !k.reads && k.err == nil {
+		u.failed = true
+	}
 	if !k.changed && k.retries < prepareRetries && (!k.reads || now.Uptime < k.deadline) {
 		k.retries, u.again = k.retries+1, append(u.again, key)
 		return

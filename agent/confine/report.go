@@ -55,6 +55,7 @@ func (s *sender) ownMember(r election.Report) (election.Member, error) {
 
 	return election.Member{
 		NodeName: s.name, InstanceID: r.InstanceID, Tags: s.tags, Agreed: true, Stopping: r.Stopping,
-		Holder: claimed.Holder, Impaired: claimed.Impaired, NoSharedJobs: claimed.NoSharedJobs, Readiness: derived.Readiness,
+		Impaired: claimed.Impaired, OnlySlow: claimed.OnlySlow,
+		Holder: claimed.Holder, NoSharedJobs: claimed.NoSharedJobs, Readiness: derived.Readiness,
 	}, nil
 }

@@ -2837,6 +2837,7 @@ components:
             expiry: {type: [string, "null"], description: While this node leads.}
         instance_id: {type: string}
         stopping: {type: boolean}
+        slow: {type: boolean, description: "This node's connection to the voters is too slow to start Leader jobs. It owns a job only if no other node can."}
         tags: {type: array, minItems: 1, description: cluster.tags of this node., items: {type: string}}
         agreeing: {type: integer, description: "Nodes in mutual agreement, this one included."}
         owned_jobs:
@@ -2942,6 +2943,7 @@ components:
         away: {type: boolean, description: "The peer does not answer, and the voters will remove it if that lasts. That alone is no problem."}
         no_shared_jobs: {type: boolean, description: "Such a peer has only jobs of its own, and counts as agreed."}
         impaired: {type: boolean, description: "The peer's disk fails or hangs. It stores no states, and leads only if no other node can."}
+        slow: {type: boolean, description: "The peer's connection to the voters is too slow to start Leader jobs. It owns a job only if no other node can."}
         older_version: {type: boolean, description: "The peer runs a version before 0.3, and counts as drifted."}
         certificate_renew_at: {$ref: "#/components/schemas/Instant"}
         certificate_expires: {$ref: "#/components/schemas/Instant"}

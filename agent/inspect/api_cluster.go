@@ -30,6 +30,7 @@ func APICluster(v *election.View, failure error) api.Cluster {
 		Quorate:             v.Quorate(),
 		InstanceID:          v.InstanceID(),
 		Stopping:            v.Stopping(),
+		Slow:                v.State().Slow,
 		Tags:                v.State().Tags,
 	}
 	c.SizeConflict = len(c.ConflictingSizes) > 0
@@ -65,7 +66,8 @@ func APICluster(v *election.View, failure error) api.Cluster {
 			MismatchStreak: p.MismatchStreak,
 			InstanceID:     p.InstanceID,
 			Stopping:       p.Stopping,
-			Impaired:       p.Impaired,
+			Impaired:       p.Impaired && !p.OnlySlow,
+			Slow:           p.OnlySlow,
 			Worker:         p.Worker,
 			Confined:       p.Confined,
 			Indirect:       p.Indirect,

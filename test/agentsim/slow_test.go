@@ -36,14 +36,15 @@ func TestSlowParts(t *testing.T) {
 		troubles []string      // that are reported
 		shownBy  int           // the node whose status has this text:
 		text     string
+		stranded int // firings whose grants have stayed with the slow node
 	}{
 		"leader's disk is slow":    {fault: disks(1200*time.Millisecond, 0), runner: "a", late: 100 * time.Millisecond},
-		"leader's disk hangs":      {disks(time.Hour, 0), "b", 100 * time.Millisecond, []string{"disk"}, 0, "has not completed a write"},
-		"follower's disk hangs":    {disks(time.Hour, 2), "a", 100 * time.Millisecond, []string{"disk"}, 2, "has not completed a write"},
+		"leader's disk hangs":      {disks(time.Hour, 0), "b", 100 * time.Millisecond, []string{"disk"}, 0, "has not completed a write", 0},
+		"follower's disk hangs":    {disks(time.Hour, 2), "a", 100 * time.Millisecond, []string{"disk"}, 2, "has not completed a write", 0},
 		"all disks are slow":       {fault: disks(1200*time.Millisecond, 0, 1, 2), runner: "a", late: 8 * time.Second},
-		"followers' disks hang":    {disks(time.Hour, 1, 2), "", 0, []string{"disk", "disk", "no-quorum"}, 0, "do not answer"},
+		"followers' disks hang":    {disks(time.Hour, 1, 2), "", 0, []string{"disk", "disk", "no-quorum"}, 0, "do not answer", 0},
 		"leader's link is slow":    {fault: wires(time.Second, time.Second), runner: "a", late: 8 * time.Second},
-		"leader's requests expire": {wires(2300*time.Millisecond, 0), "", 0, []string{"no-quorum"}, 0, "cannot write the states"},
+		"leader's requests expire": {fault: wires(2300*time.Millisecond, 0), runner: "b", late: 8 * time.Second, text: "cannot write the states", stranded: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			play(t, setup{size: 3}, 1, func(w *world) {
@@ -56,7 +57,7 @@ func TestSlowParts(t *testing.T) {
 				w.after(35*time.Second, func() { heal = c.fault(w) })
 				w.after(159*time.Second, func() {
 					starts := w.startsSince(40 * time.Second)
-					if c.runner == "" && len(starts) > 0 || c.runner != "" && (len(starts) != 12 || starts[11].on.name != c.runner) ||
+					if c.runner == "" && len(starts) > 0 || c.runner != "" && (len(starts) != 12-c.stranded || starts[len(starts)-1].on.name != c.runner) ||
 						slices.ContainsFunc(starts, func(p *process) bool { return p.result.StartedAt.Sub(p.firing) > c.late }) {
 						w.broken("starts", starts)
 					}
