@@ -87,6 +87,7 @@ type member struct {
 	LastError api.NullString `json:"last_error"`
 	Stopping  bool           `json:"stopping"`
 	Drained   bool           `json:"drained,omitempty"`
+	Slow      bool           `json:"slow,omitempty"`
 	NoVote    bool           `json:"no_vote,omitempty"`
 	Role      string         `json:"role,omitempty"`
 	Version   string         `json:"version,omitempty"` // of its program
@@ -128,13 +129,14 @@ func members(cluster *api.Cluster) []member {
 	if !slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return p.Status == api.PeerSelf }) {
 		list = append(list, member{
 			Node: api.NullString(cluster.NodeName), Status: api.PeerSelf,
-			JobSetID: api.NullString(cluster.JobSetID), Stopping: cluster.Stopping, Tags: cluster.Tags,
+			JobSetID: api.NullString(cluster.JobSetID), Stopping: cluster.Stopping, Slow: cluster.Slow, Tags: cluster.Tags,
 		})
 	}
 	for _, p := range cluster.Peers {
 		list = append(list, member{
 			Host: api.NullString(p.Host), Node: p.NodeName, Status: p.Status, JobSetID: p.JobSetID,
-			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Clock: p.Clock, Tags: p.Tags, NoSharedJobs: p.NoSharedJobs,
+			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Slow: p.Slow,
+			Clock: p.Clock, Tags: p.Tags, NoSharedJobs: p.NoSharedJobs,
 		})
 	}
 	for _, m := range cluster.Roster {
@@ -167,7 +169,7 @@ func memberRow(m member, ownedJobs map[string]int, now time.Time) []string {
 	case m.Stopping:
 		m.Status += ", stopping"
 	}
-	m.Status += textIf(m.NoVote && m.Status != statusNoVote, ", "+statusNoVote) + textIf(m.Drained, ", drained")
+	m.Status += textIf(m.NoVote && m.Status != statusNoVote, ", "+statusNoVote) + textIf(m.Drained, ", drained") + textIf(m.Slow, ", slow")
 	if m.Confined {
 		m.Role = "confined"
 	}

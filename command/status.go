@@ -142,6 +142,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	}
 	s.addJobs(jobs, e.Now())
 	s.RemovedRuns = removedRuns(ctx, client, api.JobQuery{})
+	s.noteSlowNodes()
 	if members := len(cluster.Peers) + 1; members > foldFrom && s.Node != nil && s.Node.Unfolded {
 		s.Notes = append(s.Notes, "a job that fails on many hosts sends one alert for each host; to get a single alert, set `fold: true` in onProblem")
 	}
@@ -152,6 +153,17 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		s.State = stateJobs
 	}
 	return s, nil
+}
+
+// noteSlowNodes names the nodes that have handed over their jobs because of a slow link.
+func (s *overall) noteSlowNodes() {
+	for _, m := range members(s.Cluster) {
+		if m.Slow {
+			note := "the connection of " + m.name() + " to the voters is too slow to start Leader jobs, so the node owns a job only if no other node can; check its network"
+			s.Notes = append(s.Notes, note)
+			s.subjects[note] = subject{host: m.name()}
+		}
+	}
 }
 
 // fetchOverview falls back on the list of all jobs if an older agent or a proxy refuses the route.

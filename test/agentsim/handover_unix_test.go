@@ -115,6 +115,7 @@ func TestPreferLeaderJobWithALimitLeavesAWorkerWithoutAMajority(t *testing.T) {
 
 func TestSlowWorkerHandsOverItsJobs(t *testing.T) {
 	testutil.Costly(t)
+	term := newTerminal(t)
 	jobs := []object{{"name": "export", "schedule": every(5), "command": "0", "nodes": []string{poolTag}}}
 	playPool(t, 2, jobs, func(p *pool) {
 		owner, other := p.workers[0], p.workers[1]
@@ -122,10 +123,10 @@ func TestSlowWorkerHandsOverItsJobs(t *testing.T) {
 		heal := p.congest(lateLink, owner)
 		sleep(time.Minute)
 
-		peers := get[api.Cluster](p.voters[0], "/cluster").Peers
-		row := peers[slices.IndexFunc(peers, func(row api.Peer) bool { return string(row.NodeName) == owner.name })]
-		assert.True(p.t, row.Slow, "a voter should show the worker as slow")
-		assert.False(p.t, row.Impaired, "a voter should not blame the disk of the worker")
+		status := term.run(p.voters[0], "yacron2 status")
+		assert.Contains(p.t, status.output, "the connection of "+owner.name+" to the voters is too slow", "status")
+		assert.NotContains(p.t, status.output, "The disk of", "status")
+		assert.Contains(p.t, term.run(p.voters[0], "yacron2 members").output, "agreed, slow", "members")
 
 		heal()
 		sleep(time.Minute)
