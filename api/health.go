@@ -84,6 +84,11 @@ type Condition struct {
 
 	Silenced bool `json:"silenced,omitempty"` // silences cover the problem on all affected nodes
 
+	// Group is as in OpenProblem. It is absent if the condition covers hosts with different errors.
+	Group string `json:"group,omitempty"`
+	// ErrorLine is the line of the error output that explains the failure. Agents before 0.10 do not send it.
+	ErrorLine string `json:"error_line,omitempty"`
+
 	// BlockedBy names the earlier job for ConditionBlocked, unless the token may not see that job.
 	BlockedBy string `json:"blocked_by,omitempty"`
 }

@@ -31,6 +31,9 @@ type OpenProblem struct {
 	FirstLines []string `json:"first_lines,omitempty"`
 	// Repair says what to do. It is absent if Cause already includes the remedy.
 	Repair string `json:"repair,omitempty"`
+	// Group is equal for the problems of different hosts that have the same error. The value has no other meaning, and
+	// can change with the agent's version. Agents before 0.10 do not send it.
+	Group string `json:"group,omitempty"`
 
 	SelfReported bool `json:"self_reported,omitempty"` // Node says this about itself
 	RetryAhead   bool `json:"retry_ahead,omitempty"`   // another attempt follows, and no failure since the last success was permanent

@@ -216,9 +216,9 @@ func (w *Watcher) foldedProblem(f *fold) health.Problem {
 	}
 	switch {
 	case len(current) > 0:
-		return health.Fold(id.key, current, resolved)
+		return health.Fold(id.key, current, resolved, 0)
 	case len(resolved) > 0:
-		return health.Fold(id.key, resolved, nil)
+		return health.Fold(id.key, resolved, nil, 0)
 	}
 	return recordedProblem(f.record)
 }

@@ -56,7 +56,7 @@ func TestOneJobOnManyHostsIsOneAlert(t *testing.T) {
 	w.expect(30*time.Second, "a +x")
 	key := w.newest().Key
 	assert.Equal(t, "Job x failed on 7 hosts", w.newest().Title(), "title")
-	assert.Equal(t, "7 hosts (h1, h2, h3, h4, h5 and 2 more). The most common cause (6 of 7): on h2: exited with code 1", w.newest().Cause, "cause")
+	assert.Equal(t, "7 hosts (h1, h2, h3, h4, h5 and 2 more). For example, on h1: timed out", w.newest().Cause, "cause")
 
 	w.recoverOn("h1", "h2", "h3", "h4", "h5", "h6")
 	w.expect(2 * time.Hour)

@@ -165,3 +165,16 @@ func TestExcerptHasOnlyItsJobs(t *testing.T) {
 		t.Errorf("it gets %v", q.From)
 	}
 }
+
+// The record of a folded problem quotes the output of a job, which may have run on a different host.
+func TestExcerptOmitsTheRecordsOfOnProblem(t *testing.T) {
+	const record = "\nproblem failing\tsitemap\tdb"
+	v := newVoter(t)
+	v.history.Alarms.Set(history.Alarm{Job: record, Check: "problem", Subject: history.AlarmSubject{Job: "sitemap"}, Fold: history.AlarmFold{Line: "secret"}})
+
+	q := replication.ExcerptQuery{From: map[string]uint64{record: 0, "sitemap": 0}}
+	testutil.Must(t, v.sender("web1").excerptOfOwnJobs(&q))
+	if records := v.history.Replica.Excerpt(q.From).ByJob; len(records) > 0 {
+		t.Errorf("the worker gets %v", records)
+	}
+}

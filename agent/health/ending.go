@@ -17,6 +17,7 @@ const (
 	EndRemoved   Ending = "removed"
 	EndMoved     Ending = "moved" // the job still exists, but not on the host that had the problem
 	EndPaused    Ending = "paused"
+	EndReplaced  Ending = "replaced" // the problem continues, and newer alerts cover the hosts of a folded alert
 )
 
 // JobIsGone reports whether the job will not run again where it had the problem.

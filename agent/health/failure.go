@@ -38,9 +38,10 @@ func (s subject) failed(run *api.Run) bool {
 }
 
 func (s subject) failure(run *api.Run) condition {
-	f := condition{since: run.FinishedAt, Condition: api.Condition{
+	cause := cmp.Or(run.Cause, string(run.FailReason), run.Outcome)
+	f := condition{since: run.FinishedAt, cause: cause, Condition: api.Condition{
 		Kind: api.ConditionFailing, Code: run.Outcome, Node: run.Node, RunID: run.ID, At: run.FinishedAt,
-		Detail: failureText(run.Node, cmp.Or(run.Cause, string(run.FailReason), run.Outcome)),
+		Detail: failureText(run.Node, cause),
 		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(run), Command: s.repeat(run),
 	}}
 	if retry := s.runningRetry(run); retry != nil {

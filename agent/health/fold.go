@@ -1,32 +1,28 @@
 package health
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/internal/errortext"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // This file combines the problems of several hosts for onProblem.fold.
 
-// outageCodes are the codes of the firings that a host misses while its agent is down, suspended or stalled.
-var outageCodes = []string{api.Down, scheduler.CodeLate, scheduler.CodeSuperseded}
-
-// FoldKey returns a key that is equal for the problems that probably have one cause. It returns "" for a problem that
-// is never folded.
+// FoldKey returns a key that is equal for the problems that can share an alert. It returns "" for a problem that is
+// never folded.
 func (p *Problem) FoldKey() string {
 	switch {
+	case p.OfVoter:
+		return ""
 	case p.Code == api.CodeMemberMissing, p.Code == api.CodeMemberRemoved:
 		return Key(p.Kind, "", p.Code)
 	case p.Job == "", p.Node == "", !p.PerHost:
 		return ""
-	case p.Kind == api.ConditionMissed && slices.Contains(outageCodes, p.Code):
-		return Key(p.Kind, "", api.Down)
-	case p.Kind == api.ConditionFailing && (p.Code == api.CodeInterrupted || p.Code == api.OutcomeLost):
-		return Key(p.Kind, "", api.CodeInterrupted) // The cause is the host, and not the job.
+	case p.outageKey() != "":
+		return p.outageKey()
 	case p.Kind == api.ConditionOverdue:
 		return Key(p.Kind, p.Job, boundedPart(p.Code))
 	}
@@ -34,10 +30,10 @@ func (p *Problem) FoldKey() string {
 }
 
 // Fold returns one problem that describes several with the same FoldKey. The list of current problems must not be empty.
-// The resolved problems are only mentioned.
-func Fold(key string, current, resolved []Problem) Problem {
-	typical, alike := mostCommon(current)
-	folded := typical
+// Their hosts and errors are named in the given order, and the first problem provides the details. The resolved problems
+// and the number of hosts in other alerts are only mentioned.
+func Fold(key string, current, resolved []Problem, otherHosts int) Problem {
+	folded := current[0]
 	folded.Key = key
 
 	var jobs, blocked []string
@@ -45,7 +41,7 @@ func Fold(key string, current, resolved []Problem) Problem {
 		jobs = append(jobs, p.Job)
 		blocked = append(blocked, p.Jobs...)
 	}
-	jobs = distinct(jobs)
+	jobs = lists.Distinct(jobs)
 	folded.Jobs = distinct(blocked)
 	folded.Hosts = hostsOf(current)
 
@@ -57,44 +53,57 @@ func Fold(key string, current, resolved []Problem) Problem {
 	}
 	if len(jobs) > 1 {
 		folded.Job, folded.RunID = "", ""
-		folded.Cause = typical.Job + " " + typical.Cause
+		folded.Cause = current[0].Job + " " + folded.Cause
 		summary = append(summary, namesText(jobs, "job"))
 	}
+	if byError := lists.Group(current, func(p Problem) string { return p.Group }); len(byError) > 1 {
+		folded.Cause = errorsText(byError)
+	} else if len(summary) > 0 {
+		folded.Cause = "For example, " + folded.Cause
+	}
 	if len(summary) > 0 {
-		folded.Cause = fmt.Sprintf("%s. The most common cause (%d of %d): %s", strings.Join(summary, "; "), alike, len(current), folded.Cause)
+		folded.Cause = strings.Join(summary, "; ") + ". " + folded.Cause
 	}
 	if len(resolved) > 0 {
 		folded.Cause += ". Resolved on " + namesText(hostsOf(resolved), "host")
 	}
+	if otherHosts > 0 {
+		folded.Cause += ". Other alerts are open for " + countText(otherHosts, "more host")
+	}
 	return folded
 }
 
-// mostCommon returns the first problem with the most common error, and how many problems have that error.
-func mostCommon(problems []Problem) (typical Problem, alike int) {
-	counts := make(map[string]int)
-	for i := range problems {
-		counts[problems[i].errorText()]++
+// errorsText describes the first few errors, each with its number of hosts and an example.
+func errorsText(byError [][]Problem) string {
+	var texts []string
+	quoted := make(map[string]bool)
+	for _, same := range byError[:min(len(byError), listedNames)] {
+		example := &same[0]
+		text := fmt.Sprintf("[%s] %s", countText(len(hostsOf(same)), "host"), example.Cause)
+		if line := example.newLine(quoted); line != "" {
+			text += ": " + line
+		}
+		texts = append(texts, text)
 	}
-	for _, p := range problems {
-		if count := counts[p.errorText()]; count > alike {
-			typical, alike = p, count
+	if more := len(byError) - listedNames; more > 0 {
+		texts = append(texts, fmt.Sprintf("and %d more", more))
+	}
+	return fmt.Sprintf("%d different errors: %s", len(byError), strings.Join(texts, "; "))
+}
+
+// newLine returns the last error line whose pattern is not in seen, or else ErrorLine. It adds the patterns of all
+// lines to seen. Many scripts end with the same line, whatever their error is.
+func (p *Problem) newLine(seen map[string]bool) string {
+	found := p.ErrorLine()
+	for _, line := range p.LastLines {
+		if pattern := errortext.Pattern(p.Node, line); !seen[pattern] {
+			found = line
+			seen[pattern] = true
 		}
 	}
-	return typical, alike
+	return found
 }
 
-// errorText returns the cause and the last error line of a problem, without the name of its host.
-func (p *Problem) errorText() string {
-	text := p.Cause
-	if n := len(p.LastLines); n > 0 {
-		text += "\n" + p.LastLines[n-1]
-	}
-	return strings.ReplaceAll(text, cmp.Or(p.Node, "\n"), "")
-}
-
-func hostsOf(problems []Problem) (hosts []string) {
-	for _, p := range problems {
-		hosts = append(hosts, p.Node)
-	}
-	return distinct(hosts)
+func hostsOf(problems []Problem) []string {
+	return lists.Distinct(lists.Map(problems, func(p Problem) string { return p.Node }))
 }

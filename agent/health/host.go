@@ -95,7 +95,7 @@ func (s subject) unready() (found []condition) {
 		if p.Lacks == "" || s.Pause != nil || !slices.Contains(s.unpausedRunners(), p.Name) {
 			continue
 		}
-		found = append(found, condition{Condition: api.Condition{
+		found = append(found, condition{cause: p.Lacks, Condition: api.Condition{
 			Kind: api.ConditionStopped, Code: api.CodeNotReady, Node: p.Name,
 			Detail: failureText(p.Name, p.Lacks), Advice: afterFix, Command: reload,
 		}})
@@ -110,6 +110,7 @@ func MissingHost(h *Host, jobs []string, m Membership) Problem {
 		p.Key = Key(api.KindTrouble, p.Code, h.Address)
 	}
 	p.Jobs = jobs
+	p.OfVoter = slices.Contains(m.Missing, h.Name)
 	p.Since = api.At(h.LastSeen)
 	advice, command := m.ifGone(h.Name)
 	p.Repair = "Start its agent. " + advice + ": " + command

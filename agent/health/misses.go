@@ -115,7 +115,7 @@ func (e *evaluator) isMisdated(firing, recorded time.Time) bool {
 
 func (s subject) missed() (found []condition) {
 	for _, m := range s.Misses {
-		f := condition{since: m.Firing, drained: m.Drained}
+		f := condition{since: m.Firing, cause: m.Reason, drained: m.Drained}
 		f.Condition = api.Condition{Kind: api.ConditionMissed, Code: m.Code, Detail: firingsText(&m.Missed), Advice: "To run it now"}
 		if s.PerHost || m.Code == scheduler.CodeDisabled { // otherwise the node has only written the record
 			f.Node = m.Node

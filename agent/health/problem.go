@@ -29,7 +29,8 @@ type Problem struct {
 	PerHost bool     `json:"-"` // as in Policy
 	Hosts   []string `json:"-"` // several if the problems of different hosts have the same key
 
-	FoldedHosts int `json:"-"` // the number of hosts if Fold has combined several
+	OfVoter     bool `json:"-"` // the problem is that a voter is missing
+	FoldedHosts int  `json:"-"` // the number of hosts if Fold has combined several
 }
 
 // Quiet reports whether the problem is worth no message at present. If one was sent before, the problem stays open.
@@ -60,6 +61,9 @@ func (l *List) Add(problems ...Problem) {
 		l.index = make(map[string]int)
 	}
 	for _, p := range problems {
+		if p.Kind == api.KindTrouble {
+			p.Group = p.groupOf(p.Cause)
+		}
 		i, known := l.index[p.Key]
 		if !known {
 			l.index[p.Key] = len(l.Problems)
@@ -178,6 +182,7 @@ func (s subject) problemOf(f *condition) Problem {
 	p := Problem{HostJob: s.Host != "", Past: f.hidden, OpenProblem: api.OpenProblem{
 		Key: s.keyOf(f), Kind: f.Kind, Code: f.Code, Job: s.Name, Jobs: f.Blocks, Node: f.Node, Since: f.since,
 		Cause: f.Detail, RunID: f.RunID, Repair: s.repairOf(&f.Condition),
+		Group: f.Group, FirstLines: f.firstLines, LastLines: f.lastLines,
 		RetryAhead: f.retryAhead, Tolerated: f.tolerated, Drained: f.drained,
 	}}
 	p.PerHost = s.PerHost

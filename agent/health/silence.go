@@ -66,17 +66,14 @@ func (s Silences) Mark(problems []Problem) {
 // silenced only if all of them are.
 func (s Silences) HealthOf(v Verdict) *api.JobHealth {
 	health := v.Health()
-	if len(s.Active) == 0 {
+	job := v.subject
+	if len(s.Active) == 0 || job.SwitchedOff {
 		return health
 	}
-	job := v.subject
-	for i := range health.Conditions {
+	isUncovered := func(f condition) bool { return !s.coverJob(job.Name, job.affectedHost(f.Node), job.PerHost) }
+	for i, part := range v.parts() { // The conditions begin with one for each part.
 		c := &health.Conditions[i]
-		isUncoveredPart := func(f condition) bool {
-			isPart := !f.hidden && f.Kind == c.Kind && f.Code == c.Code
-			return isPart && !s.coverJob(job.Name, job.affectedHost(f.Node), job.PerHost)
-		}
-		c.Silenced = c.IsProblem() && !slices.ContainsFunc(v.conditions, isUncoveredPart)
+		c.Silenced = c.IsProblem() && !slices.ContainsFunc(part, isUncovered)
 	}
 	return health
 }

@@ -85,6 +85,9 @@ func (p *Problem) Title() string { return p.title(p.titles().open) }
 
 // EndTitle is Title for a problem that is over.
 func (p *Problem) EndTitle(ending Ending) string {
+	if ending == EndReplaced {
+		return "A newer alert has replaced the alert about " + p.foldedTopic()
+	}
 	if p.Code == api.CodeInterrupted && ending == EndSucceeded { // the success may be older than the run
 		ending = ""
 	}
@@ -111,6 +114,14 @@ func (p *Problem) titles() titles {
 		return interruptedTitles
 	}
 	return jobTitles[p.Kind]
+}
+
+// foldedTopic names the subject of a folded alert, of which only the record is left.
+func (p *Problem) foldedTopic() string {
+	if p.Job == "" {
+		return "an outage of hosts"
+	}
+	return "job " + p.Job
 }
 
 // isFolded reports whether a problem without a job covers several hosts or jobs.

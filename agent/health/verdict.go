@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // subject is a job with everything that is known about it.
@@ -24,6 +25,9 @@ type condition struct {
 	api.Condition
 	since api.Instant
 	loss  string // see lossID
+
+	cause                 string   // the part of Detail that tells errors apart, if Code does not
+	firstLines, lastLines []string // as in api.OpenProblem; see Verdict.GroupByError
 
 	hidden     bool // it does not describe the job's present state, so it is not among the conditions
 	inhibited  bool // another problem already reports the cause
@@ -104,29 +108,52 @@ func (v Verdict) Health() *api.JobHealth {
 	return health
 }
 
-// merged returns the first condition of each kind and code, with the names of the other hosts that have one.
+// merged returns the first condition of each part, with the names of the other hosts in that part.
 func (v Verdict) merged() (conditions []api.Condition) {
-	others := make(map[int][]string)
-	for _, f := range v.conditions {
-		i := slices.IndexFunc(conditions, func(c api.Condition) bool { return c.Kind == f.Kind && c.Code == f.Code })
-		switch {
-		case f.hidden:
-		case i < 0:
-			conditions = append(conditions, f.Condition)
-		case f.Node != conditions[i].Node:
-			others[i] = append(others[i], f.Node)
+	for _, part := range v.parts() {
+		merged := part[0].Condition
+		var others []string
+		for _, f := range part {
+			if f.Node != merged.Node {
+				others = append(others, f.Node)
+			}
+			if f.Group != merged.Group {
+				merged.Group = ""
+			}
 		}
-	}
-	for i, nodes := range others {
-		slices.Sort(nodes)
-		conditions[i].Detail += "; also on " + firstNames(slices.Compact(nodes))
+		if len(others) > 0 {
+			merged.Detail += "; also on " + firstNames(distinct(others))
+		}
+		conditions = append(conditions, merged)
 	}
 	return conditions
 }
 
+// shownErrors is how many conditions of one kind and code the API shows for a job.
+const shownErrors = 5
+
+// parts divides the visible conditions by kind and code, and those of several hosts also by error. If there are too many
+// errors, the last part has the rest.
+func (v Verdict) parts() (parts [][]condition) {
+	visible := slices.DeleteFunc(slices.Clone(v.conditions), func(f condition) bool { return f.hidden })
+	for _, same := range lists.Group(visible, func(f condition) string { return Key(f.Kind, f.Code) }) {
+		hasSeveralHosts := slices.ContainsFunc(same, func(f condition) bool { return f.Node != same[0].Node })
+		if !hasSeveralHosts {
+			parts = append(parts, same)
+			continue
+		}
+		byError := lists.Group(same, func(f condition) string { return f.Group })
+		if last := shownErrors - 1; len(byError) > shownErrors {
+			byError = append(byError[:last], slices.Concat(byError[last:]...))
+		}
+		parts = append(parts, byError...)
+	}
+	return parts
+}
+
 // stopped returns the condition of a job that will not run.
 func stopped(code, node, detail, advice, command string) condition {
-	return condition{Condition: api.Condition{Kind: api.ConditionStopped, Code: code, Node: node, Detail: detail, Advice: advice, Command: command}}
+	return condition{cause: detail, Condition: api.Condition{Kind: api.ConditionStopped, Code: code, Node: node, Detail: detail, Advice: advice, Command: command}}
 }
 
 func (s subject) withoutState() (found []condition) {

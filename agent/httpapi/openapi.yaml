@@ -2098,6 +2098,8 @@ components:
               code: {type: string, description: "The cause of a problem, for programs."}
               node: {type: string, description: The node that it is about.}
               run_id: {type: string, description: The run that has caused it.}
+              error_line: {type: string, description: The line of that run's error output that explains the failure.}
+              group: {type: string, description: As in a problem. Absent if the condition covers hosts with different errors.}
               blocks: {type: array, description: The nearest 20 steps that need the job's success., items: {type: string}}
     GroupedJobs:
       type: object
@@ -2145,6 +2147,7 @@ components:
         first_lines: {type: array, description: 'The beginning of that run''s error output, if last_lines does not contain all of it. Ends with "…" if lines are left out between the two.', items: {type: string}}
         last_lines: {type: array, description: The end of that run's error output., items: {type: string}}
         repair: {type: string}
+        group: {type: string, description: "Equal for the problems of different hosts that have the same error. The value has no other meaning, and can change with the agent's version."}
         self_reported: {type: boolean, description: The node says this about itself.}
         retry_ahead: {type: boolean, description: Another attempt follows the failure.}
         tolerated: {type: boolean, description: The failures are within `sla.maxConsecutiveFailures`.}

@@ -40,6 +40,7 @@ func visibleProblem(r *http.Request, p api.OpenProblem) api.OpenProblem {
 		p.Key = health.Key(p.Kind, p.Code, p.Node)
 		p.Cause = hiddenTrouble
 		p.Repair = ""
+		p.Group = ""
 	}
 	return p
 }

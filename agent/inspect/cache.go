@@ -288,10 +288,5 @@ func (s *snapshot) evaluateOne(status scheduler.JobStatus) cachedJob {
 	verdict := s.evaluateJob(&entry, &status)
 	job := cachedJob{name: status.Job.Name, checks: verdict.Checks(), next: verdict.Next}
 	job.plain = !entry.Running && !status.Chained && len(verdict.Health().Conditions) == 0
-	for _, check := range job.checks.Checks {
-		if p := check.Problem; p != nil && p.RunID != "" {
-			p.FirstLines, p.LastLines = s.cfg.History.ErrorLines(p.Job, p.RunID)
-		}
-	}
 	return job
 }

@@ -32,6 +32,7 @@ func (s *snapshot) evaluateJob(entry *api.Job, status *scheduler.JobStatus) heal
 		t.Polls = s.runs.Of(*status).Polls(status.Job.Name)
 	}
 	verdict := s.evaluate(t)
+	verdict.GroupByError(s.cfg.History.ErrorLines)
 	s.completeEntry(&t, verdict.Results())
 	return verdict
 }

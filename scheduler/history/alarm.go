@@ -47,6 +47,23 @@ type AlarmFold struct {
 	Messages int `json:"messages,omitempty"`
 	// SentAt is when the alert's latest message was recorded.
 	SentAt time.Time `json:"sent,omitzero"`
+
+	// The remaining fields are absent from a record that version 0.9 has written or relayed.
+
+	// Error is the group of a host's problem when the host was added to the alert, and Line is the line of its output
+	// that explains the failure. Joined is set if the alert was already open.
+	Error  string `json:"error,omitempty"`
+	Line   string `json:"line,omitempty"`
+	Joined bool   `json:"joined,omitempty"`
+
+	// Errors lists the groups of the problems that an alert has reported, separated by spaces.
+	Errors string `json:"errors,omitempty"`
+	// Fewest is the lowest number of hosts that have had the problem since the alert was opened.
+	Fewest int `json:"fewest,omitempty"`
+	// ErrorAlerts counts the alerts that different errors have opened since the first alert about the problem.
+	ErrorAlerts int `json:"error_alerts,omitempty"`
+	// Replaced is set if the remaining hosts of an alert have moved to newer alerts.
+	Replaced bool `json:"replaced,omitempty"`
 }
 
 // AlarmSubject describes a problem, so that a node that has never seen the problem can report the recovery.

@@ -125,7 +125,7 @@ func (e *Entry) size() int {
 	if a := e.Alarm; a != nil {
 		n += 410 + textSize(a.Job, a.Node, a.Problem, a.Unsent) + a.Subject.size()
 		if a.Fold != (AlarmFold{}) {
-			n += 90 + textSize(a.Fold.Into)
+			n += 190 + textSize(a.Fold.Into, a.Fold.Error, a.Fold.Line, a.Fold.Errors)
 		}
 	}
 	if note := e.Note; note != nil {

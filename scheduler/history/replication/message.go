@@ -184,7 +184,8 @@ func wellFormedMiss(m *history.Missed) bool {
 func wellFormedAlarm(a *history.Alarm) bool {
 	validKey := election.Printable(a.Check, maxName) && max(len(a.Job), len(a.Node), len(a.Fold.Into)) <= 4*maxName
 	validState := len(a.Problem) <= maxName && len(a.By) <= maxName && len(a.Unsent) <= maxText
-	return validKey && validState
+	validFold := max(len(a.Fold.Error), len(a.Fold.Line), len(a.Fold.Errors)) <= maxText
+	return validKey && validState && validFold
 }
 
 func wellFormedRun(r *history.Run) bool {

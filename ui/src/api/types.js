@@ -297,6 +297,7 @@
  * @property {Array<string>} [first_lines]
  * @property {Array<string>} [last_lines]
  * @property {string} [repair]
+ * @property {string} [group]
  * @property {boolean} [self_reported]
  * @property {boolean} [retry_ahead]
  * @property {boolean} [tolerated]
@@ -916,6 +917,8 @@
  * @property {string} [code]
  * @property {string} [node]
  * @property {string} [run_id]
+ * @property {string} [error_line]
+ * @property {string} [group]
  * @property {Array<string>} [blocks]
  */
 
