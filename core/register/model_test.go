@@ -180,6 +180,7 @@ func (m *machine) clone() *machine {
 	c, n := new(*m), new(*m.node)
 	c.node, n.client, n.membership.n = n, c, n
 	n.registers, n.peers, n.ordered, n.asking = make(map[string]*register), make(map[string]*peer), nil, nil
+	n.slowReplies = maps.Clone(n.slowReplies)
 	for _, k := range m.node.ordered {
 		k = new(*k)
 		n.registers[k.cell.Key], n.ordered = k, append(n.ordered, k)

@@ -67,6 +67,8 @@ type Node struct {
 	valued    int         // how many of them have a value
 	asking    []*attempt  // by deadline; some are over
 	slowUntil core.Time   // uptime; see slowFactor
+	// slowReplies says how long the last reply of a member took, if that reply was slow.
+	slowReplies map[string]core.Time
 
 	members    Members
 	configured []string
@@ -78,7 +80,7 @@ type Node struct {
 // New returns the node of an agent that has just started. disk is the zero value if it has none.
 func New(cfg Config, disk Disk, client Client) *Node {
 	n := &Node{cfg: cfg, client: client, aged: disk.Age, members: disk.Members,
-		registers: make(map[string]*register), peers: make(map[string]*peer)}
+		registers: make(map[string]*register), peers: make(map[string]*peer), slowReplies: make(map[string]core.Time)}
 	n.membership.n = n
 	n.Configure(cfg.Nodes)
 	for _, c := range disk.Cells {

@@ -14,6 +14,10 @@ const keysPerTimeout = 4000
 // link or disk would fail each of them. A longer timeout at all times would delay the repetition of lost ones.
 const slowFactor, slowKept = 3, 30
 
+// maxFactor limits the wait for a member whose replies take even longer. A write that is stored, but whose replies come
+// after the timeout, leaves a grant that only a later successful write can release.
+const maxFactor = 15
+
 // register is this process's side of one key.
 type register struct {
 	number int    // counts the registers
@@ -138,7 +142,9 @@ func (n *Node) fail(k *register) {
 
 // replied counts a reply, and concludes the attempt if the other replies can't change its result.
 func (n *Node) replied(from string, r Reply) {
-	if n.now.Wall-r.Asked > n.cfg.Timeout/2 {
+	delete(n.slowReplies, from)
+	if took := n.now.Wall - r.Asked; took > n.cfg.Timeout/2 {
+		n.slowReplies[from] = took
 		n.slowUntil = n.now.Uptime + slowKept*n.cfg.Timeout
 	}
 	k := n.registers[r.Key]
@@ -238,10 +244,7 @@ func (n *Node) expire() (next core.Time) {
 		if k.asking == a && a.List < n.members.Version {
 			n.fail(k) // the acceptors that have the new list will not answer
 		}
-		deadline := a.deadline
-		if n.repliesAreSlow() {
-			deadline += (slowFactor - 1) * n.cfg.Timeout
-		}
+		deadline := a.deadline + n.extraTime(a)
 		if k.asking == a && deadline > n.now.Uptime {
 			return deadline
 		}
@@ -253,6 +256,21 @@ func (n *Node) expire() (next core.Time) {
 	}
 	n.asking = nil
 	return 0
+}
+
+// extraTime returns how long an attempt waits beyond its deadline. It allows for twice the time that the missing members
+// took for their last replies.
+func (n *Node) extraTime(a *attempt) core.Time {
+	if !n.repliesAreSlow() {
+		return 0
+	}
+	wait := slowFactor * n.cfg.Timeout
+	for i, member := range a.members.Nodes {
+		if a.replies[i].missing() {
+			wait = max(wait, 2*n.slowReplies[member])
+		}
+	}
+	return min(wait, maxFactor*n.cfg.Timeout) - n.cfg.Timeout
 }
 
 // repliesAreSlow reports whether a reply has recently arrived late, so that attempts get more time.

@@ -80,7 +80,7 @@ type repeater struct {
 func (r *repeater) Stored(string, core.Clock) { r.stored = true }
 
 func TestUpdateSucceedsAlthoughRepliesAreLate(t *testing.T) {
-	for _, oneWay := range []core.Time{100, 600, 1400} {
+	for _, oneWay := range []core.Time{100, 600, 1400, 1800} {
 		names, nodes, client := []string{"a", "b", "c"}, map[string]*Node{}, new(repeater)
 		for _, name := range names {
 			nodes[name] = New(Config{Name: name, Process: uint64(name[0]), Nodes: names, Owns: func(string) bool { return false },
