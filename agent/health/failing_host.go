@@ -83,7 +83,8 @@ func FailingHostTroubles(jobsByHost map[string][]string) (troubles []Problem) {
 		p := Trouble(api.CodeFailsOnHost, host, cause)
 		p.Jobs = jobs
 		p.Grace = 0
-		p.Repair = "Repair or drain that node. To see the errors: " + commandLine("job logs", jobs[0], "-failed")
+		p.Repair = "The cause can be that node, or input that arrives only after the first attempt. Before you drain the node, read the errors: " +
+			commandLine("job logs", jobs[0], "-failed")
 		troubles = append(troubles, p)
 	}
 	return troubles

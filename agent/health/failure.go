@@ -44,7 +44,10 @@ func (s subject) failure(run *api.Run) condition {
 		Detail: failureText(run.Node, cause),
 		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(run), Command: s.repeat(run),
 	}}
-	if retry := s.runningRetry(run); retry != nil {
+	waitsForNode := slices.Contains(s.StillGranted, run.ID)
+	if waitsForNode {
+		s.waitForNode(&f, run)
+	} else if retry := s.runningRetry(run); retry != nil {
 		f.Detail += fmt.Sprintf("; attempt %d is running", retry.Attempt)
 		f.Advice = "Wait for that attempt. " + afterRetries
 	} else {
@@ -56,6 +59,9 @@ func (s subject) failure(run *api.Run) condition {
 		}
 	}
 	f.retryAhead = slices.Contains(s.Retrying, run.ID) && !slices.Contains(s.FailedAgain, run.ID)
+	if waitsForNode && s.Now.Sub(run.FinishedAt.Time) >= DefaultGrace {
+		f.retryAhead = false
+	}
 	f.manual = run.Firing.IsZero() && !slices.Contains(s.StopsRound, run.ID) && !s.Blocked
 	if run.Outcome == api.OutcomeLost {
 		f.mayHaveRun = !s.Definition.Retry.Interrupted

@@ -44,6 +44,33 @@ func (e *evaluator) addInterrupted() {
 	}
 }
 
+// storeWait is how long the cluster may need to store the end of a run.
+const storeWait = 15 * time.Second
+
+// isStillGranted reports whether the cluster still counts an ended run as running. Its node cannot store the end, and
+// has not seen all the run's processes end, so no other node may continue the work.
+func (e *evaluator) isStillGranted(run *history.Run) bool {
+	isOfRun := func(g scheduler.Grant) bool {
+		return g.Firing.Equal(run.Firing) && g.Attempt == run.Attempt && g.Node == run.Node && !run.FinishedAt.Before(g.Asked)
+	}
+	if run.SeenToEnd || run.Inferred || !slices.ContainsFunc(e.Status.Grants, isOfRun) {
+		return false
+	}
+	if waited := e.since(run.FinishedAt); waited < storeWait {
+		e.wakeAt(e.now.Add(storeWait - waited))
+		return false
+	}
+	return true
+}
+
+// waitForNode changes a failure whose run is still granted, because no retry can start.
+func (s subject) waitForNode(f *condition, run *api.Run) {
+	f.Detail += "; the job waits for " + run.Node + ", which has no majority and cannot confirm that all processes of the run have ended"
+	advice, command := s.Membership.ifGone(run.Node)
+	f.Advice = "Repair the connections of " + run.Node + ", and the job continues. " + advice
+	f.Command = command
+}
+
 // hasRecordOf reports whether the start or the end of a granted run is on record.
 func (e *evaluator) hasRecordOf(grant scheduler.Grant) bool {
 	isRunning := func(run api.RunningRun) bool {

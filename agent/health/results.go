@@ -13,23 +13,24 @@ import (
 // Results holds what the rules have concluded from a timeline. If each host decides its own firings, Latest and Misses
 // have an element for each affected host, the newest first.
 type Results struct {
-	Latest      []api.Run            // the unsuccessful runs that no later run has replaced
-	FailedAgain []string             // the IDs of the runs in Latest that follow a permanent failure, with no success in between
-	Killed      []string             // the IDs of the runs in Latest that are a problem because the agent killed them at shutdown
-	Overlapping []string             // the IDs of the failures in Latest that started during an earlier run
-	JustLost    []api.Run            // the lost runs that left Latest less than LossKept ago
-	Interrupted []api.RunningRun     // the runs on nodes that do not answer
-	Unrecorded  []api.RunningRun     // the runs of which only the grant is known
-	GivenUpAt   map[string]time.Time // by node: when lostAfter ends the wait for its runs
-	GrantedTo   []string             // the other nodes on which the state of the cluster shows a run
-	Retrying    []string             // the IDs of the runs in Latest and JustLost that retry.interrupted is repeating
-	ServiceIsUp bool                 // no run has ended, but a run has stayed up for long enough to resolve any earlier problem
-	Slow        []SlowRun
-	Reassigned  bool // see mayBeReassigned
-	Misses      []Miss
-	Polls       []*history.Run // the newest poll of each firing that is still being polled, oldest first
-	StopsRound  []string       // the IDs of the runs in Latest that follow a failure in a round, with no success in between
-	Misdated    bool           // the newest run is dated in the future, and was ignored
+	Latest       []api.Run            // the unsuccessful runs that no later run has replaced
+	FailedAgain  []string             // the IDs of the runs in Latest that follow a permanent failure, with no success in between
+	Killed       []string             // the IDs of the runs in Latest that are a problem because the agent killed them at shutdown
+	Overlapping  []string             // the IDs of the failures in Latest that started during an earlier run
+	JustLost     []api.Run            // the lost runs that left Latest less than LossKept ago
+	Interrupted  []api.RunningRun     // the runs on nodes that do not answer
+	Unrecorded   []api.RunningRun     // the runs of which only the grant is known
+	GivenUpAt    map[string]time.Time // by node: when lostAfter ends the wait for its runs
+	GrantedTo    []string             // the other nodes on which the state of the cluster shows a run
+	Retrying     []string             // the IDs of the runs in Latest and JustLost that retry.interrupted is repeating
+	StillGranted []string             // the IDs of the runs in Latest whose end the cluster does not accept; see isStillGranted
+	ServiceIsUp  bool                 // no run has ended, but a run has stayed up for long enough to resolve any earlier problem
+	Slow         []SlowRun
+	Reassigned   bool // see mayBeReassigned
+	Misses       []Miss
+	Polls        []*history.Run // the newest poll of each firing that is still being polled, oldest first
+	StopsRound   []string       // the IDs of the runs in Latest that follow a failure in a round, with no success in between
+	Misdated     bool           // the newest run is dated in the future, and was ignored
 
 	Shared      FiringReport // about the firings of a job that one node runs for the cluster
 	SwitchedOff bool         // the job is disabled by its configuration, and not because a machine cannot run it
@@ -158,6 +159,9 @@ func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*his
 	}
 	if run.Outcome == history.Failure && e.overlapsEarlierRun(run) {
 		found.Overlapping = append(found.Overlapping, run.ID)
+	}
+	if e.isStillGranted(run) {
+		found.StillGranted = append(found.StillGranted, run.ID)
 	}
 	if e.wasKilled(run) {
 		found.Killed = append(found.Killed, run.ID)
