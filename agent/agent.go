@@ -127,6 +127,7 @@ func (a *Agent) installFirst(cfg *config.Config, diags config.Diagnostics) {
 	a.unpaused = findRemovedPauses(a.history, cfg.Jobs, cfg.Jobs, a.clock.Now())
 	logWarnings(a.log, a.unpaused.warnings(a.clock.Now()))
 	a.install(context.Background(), cfg, a.backends.plan(cfg), web)
+	logWarnings(a.log, crontabWarnings(a.history.LastEdit(), a.clock.Now()))
 
 	now := a.clock.Now()
 	status := inspect.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags}

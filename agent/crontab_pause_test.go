@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -68,6 +71,30 @@ func TestReloadWarnsOfARemovedPause(t *testing.T) {
 			warnings := a.loaded.Load().Problems.Warnings().Error()
 			if strings.Contains(warnings, "the pause no longer applies") != (c.stillPaused == "") {
 				t.Errorf("the warnings are %q", warnings)
+			}
+		})
+	}
+}
+
+func TestReloadWarnsOfAPauseThatMovesByAGuess(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ after, warning string }{
+		"a new release": {"@yearly /srv/2/rake billing\n", ""},
+		"a new task":    {"@yearly /srv/2/rake mail\n", "has taken over the pause of a removed entry"},
+		"two new tasks": {"@yearly /srv/2/rake mail\n@yearly /srv/2/rake cache\n", "the pause no longer applies"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := startNode(t, "a", "", "", map[string]string{"crontab": "@yearly /srv/1/rake billing\n"})
+			require.NoError(t, a.dispatcher.PauseJob(history.Pause{Job: "crontab:1", Since: time.Now()}))
+			a.write("crontab", c.after)
+			for range 2 { // The agent's own reload precedes the user's.
+				require.NoError(t, a.Reload(t.Context()))
+			}
+			warnings := a.loaded.Load().Problems.Warnings()
+			if c.warning == "" {
+				assert.Empty(t, warnings, "warnings")
+			} else {
+				assert.ErrorContains(t, warnings, c.warning)
 			}
 		})
 	}

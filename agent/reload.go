@@ -158,6 +158,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	diags = append(diags, left.diagnostics(cfg)...)
 	diags = append(diags, lostApplySection(cfg, a.dataInUse, a.seen)...)
 	diags = append(diags, a.unpaused.warnings(a.clock.Now())...)
+	diags = append(diags, crontabWarnings(a.history.LastEdit(), a.clock.Now())...)
 	logWarnings(a.log, diags)
 	a.log.Info("configuration loaded", "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID,
 		"job-set-changed", old.JobSetID != cfg.JobSetID)

@@ -17,7 +17,7 @@ type removedPauses []history.Pause
 func findRemovedPauses(db *history.DB, before, after []*jobspec.Job, now time.Time) (removed removedPauses) {
 	for _, old := range before {
 		pause, _ := db.Pause(old.Name)
-		if !pause.Active(now) || pause.Pattern {
+		if !pause.Active(now) || pause.Pattern || old.Crontab != nil { // crontabWarnings covers the machine's crontabs.
 			continue
 		}
 		if !slices.ContainsFunc(after, func(job *jobspec.Job) bool { return inheritsPause(job, old, pause) }) {
@@ -40,7 +40,7 @@ func inheritsPause(job, old *jobspec.Job, pause history.Pause) bool {
 func (r removedPauses) withoutInherited(db *history.DB) removedPauses {
 	return slices.DeleteFunc(r, func(pause history.Pause) bool {
 		unused, _ := db.Pause(pause.EntryID) // A pause without an entry is stored under the entry's ID.
-		return unused.EntryID != pause.EntryID || db.PresentName(pause.Job, pause.EntryID) != ""
+		return unused.EntryID != pause.EntryID
 	})
 }
 

@@ -21,10 +21,11 @@ func (s *supervisor) startGranted(starts []core.Start) {
 	slices.SortStableFunc(s.unsynced[queued:], func(a, b *instance) int { return a.tracked.index - b.tracked.index })
 }
 
-// cancelReplaced cancels the runs that newer ones replace.
+// cancelReplaced cancels the runs that newer ones replace. A crontab entry that has only taken the name of a different
+// entry waits for the end of that entry's run.
 func (s *supervisor) cancelReplaced(runs []core.Run) {
 	for _, run := range runs {
-		if inst := s.byRun[run]; inst != nil && inst.ctx.Err() == nil {
+		if inst := s.byRun[run]; inst != nil && inst.ctx.Err() == nil && !s.isOfOtherEntry(inst, run.Job) {
 			inst.tracked.logOverlap(s.log)
 			s.stop(inst, errReplaced)
 		}
@@ -125,7 +126,7 @@ func (s *supervisor) launchQueued() {
 		}
 		var replaced []*instance // older runs that this state does not track
 		for _, old := range inst.tracked.instances[:slices.Index(inst.tracked.instances, inst)] {
-			if inst.job.ConcurrencyPolicy == jobspec.Replace && old.request == nil {
+			if inst.job.ConcurrencyPolicy == jobspec.Replace && old.request == nil && !s.isOfOtherEntry(old, inst.job.Name) {
 				s.stop(old, errReplaced)
 				replaced = append(replaced, old)
 			}

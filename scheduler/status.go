@@ -96,11 +96,11 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 
 // completeStatus adds LastRun, Lineage and Late. mu is not held.
 func (d *Dispatcher) completeStatus(s *JobStatus) {
-	if last, ok := d.history.LastRun(s.Job.Name); ok {
-		s.LastRun = new(last) // &last would allocate for a job without runs too
-	}
 	if s.Job.Crontab != nil {
 		s.Lineage = d.history.LineageOf(s.Job.Name)
+	}
+	if last, ok := d.history.LastRun(s.Job.Name); ok && s.HasRun(&last) {
+		s.LastRun = new(last) // &last would allocate for a job without runs too
 	}
 	if d.cfg.Late != nil && s.Job.SLA != (jobspec.SLA{}) {
 		s.Late = d.cfg.Late(s.Job.Name)

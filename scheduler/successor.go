@@ -27,7 +27,7 @@ func crontabEntries(jobs []*jobspec.Job) (configured, ofMachine []history.Cronta
 // passRunsToSuccessors moves the instances of renamed crontab entries to the jobs with the new names.
 func (s *supervisor) passRunsToSuccessors() {
 	for _, inst := range s.byRun {
-		from, to := inst.tracked, s.plan.configured(s.history.PresentName(inst.tracked.name, inst.record.EntryID))
+		from, to := inst.tracked, s.plan.configured(s.history.PresentName(&inst.record))
 		if to == nil || to == from || inst.record.StartedAt.IsZero() {
 			continue
 		}
@@ -39,11 +39,20 @@ func (s *supervisor) passRunsToSuccessors() {
 	}
 }
 
+// isOfOtherEntry reports whether an instance was started for a different crontab entry than the one that now has a name.
+func (s *supervisor) isOfOtherEntry(inst *instance, name string) bool {
+	e := s.plan.configured(name)
+	if e == nil || e.job.Entry == nil || inst.record.StartedAt.IsZero() {
+		return false
+	}
+	return s.history.PresentName(&inst.record) != name
+}
+
 // outlived returns history.Run.Outlived for an instance that has ended.
 func (s *supervisor) outlived(inst *instance) history.Outlived {
 	e := inst.tracked
 	switch {
-	case e.job == nil, e.retired, history.IsOtherEntry(inst.record.EntryID, s.history.EntryIDs(e.job.EntryID)...):
+	case e.job == nil, e.retired, s.isOfOtherEntry(inst, e.name):
 		return history.JobRemoved
 	case e.name != inst.record.Job:
 		return history.JobRenamed

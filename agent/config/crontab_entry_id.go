@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"path/filepath"
 	"strconv"
+	"strings"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -31,7 +33,7 @@ func assignEntryIDs(jobs []rawJob) {
 				r.job.EntryID = command
 			}
 			r.job.Entry = &history.CrontabEntry{Name: r.job.Name, ID: r.job.EntryID, Command: command, Exact: exact, Position: entryPosition(r)}
-			r.job.Entry.Kind = checksum(filepath.Base(r.own.src.path), r.own.str("user"), schedule, programOf(r.own.str("command")))
+			describeCommand(r.job.Entry, r.own.str("command"), filepath.Base(r.own.src.path), r.own.str("user"), schedule)
 		}
 	}
 }
@@ -52,10 +54,32 @@ func machineEntry(r rawJob, repeats map[string]int) *history.CrontabEntry {
 	command := checksum(file, user, job.Command.Line, job.Crontab.Input)
 	line := checksum(command, job.ScheduleText, fmt.Sprintf("%q", job.Environment))
 	repeats[line]++
-	return &history.CrontabEntry{
-		Name: job.Name, ID: job.Name, Command: command, Exact: checksum(line, strconv.Itoa(repeats[line])),
-		Kind: checksum(file, user, job.ScheduleText, programOf(job.Command.Line)),
+	entry := &history.CrontabEntry{Name: job.Name, ID: job.Name, Command: command, Exact: checksum(line, strconv.Itoa(repeats[line]))}
+	describeCommand(entry, job.Command.Line, file, user, job.ScheduleText)
+	return entry
+}
+
+var (
+	// pathInCommand matches a word of a command line that contains a slash.
+	pathInCommand = lazyregexp.New(`[^\s'"=;&|<>()]*/[^\s'";&|<>()]*`)
+	// releaseInPath matches what a deployment changes in a path: a hash, as of Git or Nix, or a number.
+	releaseInPath = lazyregexp.New(`[0-9a-z]{32,}|[0-9a-f]{7,}|[0-9]+`)
+	// variableDirectory matches a directory that the shell expands, such as ~/ or $HOME/.
+	variableDirectory = lazyregexp.New(`(?:~[\w.-]*|\$\w+|\$\{\w+\})/`)
+)
+
+// describeCommand sets the checksums by which an entry is recognised after its command was edited.
+func describeCommand(entry *history.CrontabEntry, command, file, user, schedule string) {
+	shape := pathInCommand().ReplaceAllStringFunc(command, func(path string) string {
+		return releaseInPath().ReplaceAllString(path, "0")
+	})
+	entry.Shape = checksum(file, user, schedule, shape)
+
+	program := programOf(variableDirectory().ReplaceAllString(command, "/"))
+	if program == unknownProgram {
+		program, _, _ = strings.Cut(shape, " ")
 	}
+	entry.Kind = checksum(file, user, schedule, program)
 }
 
 // entryID returns the name of an entry's file, followed by a checksum of its account, its command and further details.

@@ -23,6 +23,9 @@ var (
 	innerSeparator = lazyregexp.New(`\\[;&|(){}]|[^$]\{`)
 )
 
+// unknownProgram is the result of programOf if no word of a command is safe to show.
+const unknownProgram = "job"
+
 // programOf guesses the main program of a command line. All nodes show the result, so it is never a part of the value
 // of a variable or an argument. The values are removed only if necessary, because another guess would rename the job.
 func programOf(command string) string {
@@ -35,7 +38,7 @@ func programOf(command string) string {
 	if program != "" && slices.ContainsFunc(unquotedWord().FindAllString(command, -1), valueHasProgram) {
 		program = firstProgram(withoutValues(command))
 	}
-	return filepath.Base(cmp.Or(program, "job"))
+	return filepath.Base(cmp.Or(program, unknownProgram))
 }
 
 // hasValue reports whether a word is an assignment, an option, or an argument that commandEnd would split.

@@ -57,8 +57,10 @@ func (l *List) EndingOf(p *Problem) Ending {
 		return ""
 	}
 	namesakes := l.jobs[p.Job]
-	if parts := strings.Split(p.Key, keySeparator); len(parts) > 1 && parts[1] != p.Job { // The job has been renamed.
-		namesakes = slices.Concat(l.jobs[parts[1]], namesakes)
+	if parts := strings.Split(p.Key, keySeparator); len(parts) > 1 {
+		// The job may have been renamed, and a different crontab entry may have taken its name.
+		isOtherEntry := func(s jobStatus) bool { return s.nameInKeys != s.name && s.nameInKeys != parts[1] }
+		namesakes = slices.DeleteFunc(slices.Concat(l.jobs[parts[1]], namesakes), isOtherEntry)
 	}
 	i := slices.IndexFunc(namesakes, func(s jobStatus) bool { return s.host == p.Node })
 	if i < 0 {

@@ -120,7 +120,7 @@ func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, b
 const maxFormerNames = 16
 
 func (s Summary) bounded() history.Lineage {
-	l := history.Lineage{FormerNames: s.FormerNames[:min(len(s.FormerNames), maxFormerNames)]}
+	l := history.Lineage{FormerNames: s.FormerNames[:min(len(s.FormerNames), maxFormerNames)], SharedNames: s.SharedNames}
 	if election.Printable(s.FirstName, history.MaxName) {
 		l.FirstName = s.FirstName
 	}

@@ -13,26 +13,28 @@ import (
 
 // This file deals with runs whose jobs were renamed or removed.
 
-// lineageHistory adds the records of a crontab entry's predecessors to the queries that the rules of health use.
+// lineageHistory gives the rules of health the records of a crontab entry under all its names. It leaves out the records
+// of other entries that have had one of these names.
 type lineageHistory struct {
 	History
-	formerNames []string
+	lineage history.Lineage
 }
 
 // withPredecessors adds the records of a crontab entry's former names to the records of the entry.
 func withPredecessors(records History, job *scheduler.JobStatus) History {
-	if len(job.FormerNames) == 0 {
+	if len(job.FormerNames) == 0 && len(job.SharedNames) == 0 {
 		return records
 	}
-	return lineageHistory{records, job.FormerNames}
+	return lineageHistory{records, job.Lineage}
 }
 
-// underAllNames returns the last n results of a query for all names of a job.
-func underAllNames[T any](h lineageHistory, job string, n int, query func(string, int) []T, compare func(a, b T) int) []T {
+// underAllNames returns the last n results of a query for all names of a job. isOwn says which results belong to the job.
+func underAllNames[T any](h lineageHistory, job string, n int, query func(string, int) []T, isOwn func(T) bool, compare func(a, b T) int) []T {
 	all := query(job, n)
-	for _, name := range h.formerNames {
+	for _, name := range h.lineage.FormerNames {
 		all = append(all, query(name, n)...)
 	}
+	all = slices.DeleteFunc(all, func(result T) bool { return !isOwn(result) })
 	slices.SortStableFunc(all, compare)
 	return all[max(0, len(all)-n):]
 }
@@ -40,20 +42,22 @@ func underAllNames[T any](h lineageHistory, job string, n int, query func(string
 func byEnd(a, b *history.Run) int { return a.FinishedAt.Compare(b.FinishedAt) }
 
 func (h lineageHistory) ClusterRunRefs(job string, n int) []*history.Run {
-	return underAllNames(h, job, n, h.History.ClusterRunRefs, byEnd)
+	return underAllNames(h, job, n, h.History.ClusterRunRefs, h.lineage.HasRun, byEnd)
 }
 
 func (h lineageHistory) RecentRunRefs(job string, n int) []*history.Run {
-	return underAllNames(h, job, n, h.History.RecentRunRefs, byEnd)
+	return underAllNames(h, job, n, h.History.RecentRunRefs, h.lineage.HasRun, byEnd)
 }
 
 func (h lineageHistory) ClusterMissed(job string, n int) []history.Missed {
-	return underAllNames(h, job, n, h.History.ClusterMissed, func(a, b history.Missed) int { return a.Firing.Compare(b.Firing) })
+	isOwn := func(m history.Missed) bool { return h.lineage.Had(m.Job, m.At) }
+	return underAllNames(h, job, n, h.History.ClusterMissed, isOwn, func(a, b history.Missed) int { return a.Firing.Compare(b.Firing) })
 }
 
 func (h lineageHistory) Running(job string) []history.Run {
 	running := func(name string, _ int) []history.Run { return h.History.Running(name) }
-	return underAllNames(h, job, math.MaxInt, running, func(a, b history.Run) int { return a.StartedAt.Compare(b.StartedAt) })
+	isOwn := func(r history.Run) bool { return h.lineage.HasRun(&r) }
+	return underAllNames(h, job, math.MaxInt, running, isOwn, func(a, b history.Run) int { return a.StartedAt.Compare(b.StartedAt) })
 }
 
 // RemovedRuns returns the runs in progress on all nodes that no job shows any more.
@@ -68,7 +72,7 @@ func (in *Inspector) RemovedRuns() []api.RemovedRun {
 	isShown := func(r *history.Run) bool {
 		switch {
 		case runs.alone || r.Node == self:
-			return configured[r.Job] || r.EntryID == "" && in.cfg.History.PresentName(r.Job, "") != ""
+			return configured[r.Job] || r.EntryID == "" && in.cfg.History.PresentName(r) != ""
 		case !r.HostJob:
 			return configured[r.Job] || lacksSharedJobs
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 )
 
 // The entries of a crontab among the configuration files are named after their line numbers, so an edit can give a name
@@ -58,33 +59,15 @@ func (s *Pauses) configuredEntries() entryIndex {
 	return s.entries
 }
 
-func (s *Pauses) setEntries(entries, machine entryIndex) {
+// setEntries returns CrontabEdit.LostPauses.
+func (s *Pauses) setEntries(entries entryIndex, machine nameIndex, vanished []CrontabEntry, now time.Time) (lost []Pause) {
 	_ = s.change(func() { // fails only after Close
-		s.entries, s.machine = entries, machine
-		s.movePausesOfMachine()
+		s.entries = entries
+		lost = s.movePausesOfMachine(machine, vanished, now)
 		s.moveOwnPauses()
 		s.moveClusterPauses()
 	})
-}
-
-// movePausesOfMachine gives each renamed entry of the machine's crontabs the pause of its predecessor, as a pause of this
-// node. A pause of all nodes also stays under the old name, which other hosts may use; mu is held.
-func (s *Pauses) movePausesOfMachine() {
-	now, moved := s.now(), make(map[string]Pause)
-	for name, e := range s.machine.byName {
-		if p, found := s.current(e.previousID); found && e.previousID != "" && e.previousID != name && p.Active(now) && !p.Pattern {
-			moved[name] = p
-		}
-	}
-	for _, p := range moved {
-		s.end(p.Job, now)
-	}
-	for name, p := range moved {
-		p.Job, p.Everywhere = name, false
-		s.own[name] = p
-		s.writer.put(key{bucketPauses, name}, p)
-		s.touch(AllNodes, name)
-	}
+	return lost
 }
 
 // moveOwnPauses removes all affected pauses before it stores any, because two entries may swap their names; mu is held.

@@ -16,8 +16,9 @@ import (
 
 const (
 	// These name the stored entries in Values. Older versions keep a value without reading it.
-	entriesValue        = "entries"
-	machineEntriesValue = "machine entries"
+	entriesValue         = "entries"
+	machineEntriesValue  = "machine entries"
+	vanishedEntriesValue = "vanished machine entries"
 	// formerIDsKept is how many CrontabEntry.FormerIDs are kept even if no record needs them.
 	formerIDsKept = 4
 )
@@ -30,104 +31,164 @@ type CrontabEntry struct {
 	ID       string `json:"id"`
 	Command  string `json:"command"`            // covers the file, the account and the command
 	Exact    string `json:"exact"`              // also covers the schedule, and the order among equal lines
+	Shape    string `json:"shape,omitempty"`    // covers the file, the account, the schedule and the command without the numbers in its paths
 	Kind     string `json:"kind,omitempty"`     // covers the file, the account, the schedule and the program
 	Position string `json:"position,omitempty"` // also covers the line number; "" in a crontab of the machine
 
 	// SetEntries sets these.
 	FormerIDs []string `json:"former,omitempty"` // the IDs of its predecessors, oldest first
 	FirstID   string   `json:"first,omitempty"`  // the ID of its first predecessor
-	Moved     bool     `json:"moved,omitempty"`  // the entry, or a line before it at this Position, came from elsewhere
+	Moved     bool     `json:"moved,omitempty"`  // the entry does not continue the line that had this Position before
+
+	// These are set only for an entry of the machine's crontabs.
+	SharedNames map[string]Span `json:"shared_names,omitempty"` // see Lineage
+	VanishedAt  time.Time       `json:"vanished,omitzero"`      // when the entry was removed without a successor
 
 	// Replaced is read only from version 0.8, which stored the ID of an edited line here.
 	Replaced string `json:"replaced,omitempty"`
 
 	previousID string // the ID before the last call of SetEntries
+	isGuess    bool   // the predecessor has only the same Kind
+	tookName   bool   // the last call of SetEntries gave the entry a name that a different entry has had
 }
 
 // SetEntries sets the crontab entries from the configuration files and from the machine's crontabs. Each
 // list is in the order of the files, and is kept. Pauses move to the new names of their entries.
 func (h *DB) SetEntries(configured, ofMachine []CrontabEntry) {
-	h.follow(entriesValue, configured, func(_ string, r *Run) string { return r.EntryID })
-	h.follow(machineEntriesValue, ofMachine, func(origin string, r *Run) string {
+	matchEntries(h.storedEntries(entriesValue), configured)
+	h.trimLineages(configured, func(_ string, r *Run) string { return r.EntryID })
+
+	now := h.now().UTC()
+	before := slices.Concat(h.storedEntries(machineEntriesValue), h.storedEntries(vanishedEntriesValue))
+	vanished := stillMissing(matchEntries(before, ofMachine), now)
+	divideSharedNames(ofMachine, vanished, now)
+	h.trimLineages(ofMachine, func(origin string, r *Run) string {
 		if origin != "" {
 			return ""
 		}
 		return r.Job
 	})
-	h.Pauses.setEntries(indexEntries(configured), indexEntries(ofMachine))
-}
 
-// follow matches entries with the stored list, and replaces that list. idOf returns the entry ID of a run.
-func (h *DB) follow(value string, entries []CrontabEntry, idOf func(origin string, r *Run) string) {
-	stored := h.Values.Get(value)
-	if len(stored) == 0 && len(entries) == 0 {
-		return
-	}
-	var before []CrontabEntry
-	_ = json.Unmarshal(stored, &before) // Without a stored list, all entries count as new.
-	matchEntries(before, entries)
-	if slices.ContainsFunc(entries, func(e CrontabEntry) bool { return len(e.FormerIDs) > formerIDsKept }) {
-		activity := h.activityByID(idOf)
-		for i := range entries {
-			entries[i].trimFormerIDs(activity)
-		}
-	}
-	if data, _ := json.Marshal(entries); !bytes.Equal(data, stored) {
-		h.Values.Set(value, data)
+	changedConfigured := h.storeEntries(entriesValue, configured)
+	changedMachine := h.storeEntries(machineEntriesValue, ofMachine)
+	h.storeEntries(vanishedEntriesValue, vanished)
+
+	lostPauses := h.Pauses.setEntries(indexEntries(configured), indexNames(ofMachine), vanished, now)
+	if changedConfigured || changedMachine {
+		h.describeEdit(lostPauses, slices.Concat(configured, ofMachine))
 	}
 }
 
-// matchEntries finds the predecessor of each entry. Each key pairs the remaining entries, in the order of the files.
-func matchEntries(before, after []CrontabEntry) {
-	isKnown := make(map[string]bool) // by command
-	byPosition := make(map[string]CrontabEntry, len(before))
+func (h *DB) storedEntries(value string) (entries []CrontabEntry) {
+	_ = json.Unmarshal(h.Values.Get(value), &entries) // Without a stored list, all entries count as new.
+	return entries
+}
+
+// storeEntries replaces a stored list, and reports whether the list has changed.
+func (h *DB) storeEntries(value string, entries []CrontabEntry) (changed bool) {
+	var data []byte
+	if len(entries) > 0 {
+		data, _ = json.Marshal(entries) // never fails
+	}
+	if bytes.Equal(data, h.Values.Get(value)) {
+		return false
+	}
+	h.Values.Set(value, data)
+	return true
+}
+
+// matchRule says which entries are the same entry before and after an edit.
+type matchRule struct {
+	keyOf func(*CrontabEntry) string // "" matches nothing
+	// inOrder pairs the entries with equal keys in the order of the files. Otherwise the rule needs exactly one
+	// candidate on each side.
+	inOrder bool
+	// isGuess is set if the commands may be unrelated. An entry that vanished in an earlier edit is then no candidate.
+	isGuess bool
+}
+
+// matchRules are tried in order, each on the entries that the rules before it have left.
+var matchRules = []matchRule{
+	{keyOf: func(e *CrontabEntry) string { return e.Exact }, inOrder: true},
+	{keyOf: func(e *CrontabEntry) string { return e.Command }, inOrder: true},
+	{keyOf: func(e *CrontabEntry) string { return e.Shape }},
+	{keyOf: func(e *CrontabEntry) string { return e.Kind }, isGuess: true},
+}
+
+// positionRule replaces the rule for Kind if the stored list is from version 0.8, which stored no Kind.
+var positionRule = matchRule{keyOf: func(e *CrontabEntry) string { return e.Position }, isGuess: true}
+
+// pair links the entries that the rule matches, and returns the entries on both sides that remain.
+func (rule matchRule) pair(before, after []*CrontabEntry) (oldLeft, newLeft []*CrontabEntry) {
+	candidates, rivals := make(map[string][]*CrontabEntry), make(map[string]int)
 	for _, old := range before {
-		byPosition[old.Position] = old
-		isKnown[old.Command] = true
-	}
-	keys := []func(*CrontabEntry) string{
-		func(e *CrontabEntry) string { return e.Exact },
-		func(e *CrontabEntry) string { return e.Command },
-		func(e *CrontabEntry) string { return e.ID },
-		func(e *CrontabEntry) string { return e.Kind },
-		func(e *CrontabEntry) string { return e.Position }, // Version 0.8 stored no Kind.
-	}
-	isTaken := make([]bool, len(before))
-	for _, keyOf := range keys {
-		candidates := make(map[string][]int)
-		for i := range before {
-			if key := keyOf(&before[i]); key != "" && !isTaken[i] {
-				candidates[key] = append(candidates[key], i)
-			}
+		if key := rule.keyOf(old); key != "" && (old.VanishedAt.IsZero() || !rule.isGuess) {
+			candidates[key] = append(candidates[key], old)
 		}
-		for i := range after {
-			key := keyOf(&after[i])
-			if list := candidates[key]; len(list) > 0 && after[i].previousID == "" {
-				after[i].follow(before[list[0]])
-				isTaken[list[0]], candidates[key] = true, list[1:]
-			}
-		}
+	}
+	for _, e := range after {
+		rivals[rule.keyOf(e)]++
 	}
 
-	for i := range after {
-		e := &after[i]
-		if e.Position == "" {
+	isTaken := make(map[*CrontabEntry]bool)
+	for _, e := range after {
+		key := rule.keyOf(e)
+		list := candidates[key]
+		isAmbiguous := len(list) > 1 || rivals[key] > 1
+		if len(list) == 0 || isAmbiguous && !rule.inOrder {
+			newLeft = append(newLeft, e)
 			continue
 		}
-		if e.previousID == "" {
-			e.Moved = byPosition[e.Position].Moved
-		}
-		if !isKnown[e.Command] { // An older version or another node may have recorded the entry under either ID.
+		e.follow(list[0])
+		e.isGuess = rule.isGuess
+		isTaken[list[0]] = true
+		candidates[key] = list[1:]
+	}
+	return slices.DeleteFunc(before, func(old *CrontabEntry) bool { return isTaken[old] }), newLeft
+}
+
+// matchEntries finds the predecessor of each entry, and returns the old entries that have no successor.
+func matchEntries(before, after []CrontabEntry) (withoutSuccessor []*CrontabEntry) {
+	oldLeft, newLeft := pointersTo(before), pointersTo(after)
+	for _, rule := range matchRules {
+		oldLeft, newLeft = rule.pair(oldLeft, newLeft)
+	}
+	if len(before) > 0 && before[0].Kind == "" {
+		oldLeft, newLeft = positionRule.pair(oldLeft, newLeft)
+	}
+
+	isKnown := make(map[string]bool) // by command
+	wasOccupied := make(map[string]bool, len(before))
+	for _, old := range before {
+		isKnown[old.Command] = true
+		wasOccupied[old.Position] = old.Position != ""
+	}
+	for _, e := range newLeft {
+		e.Moved = wasOccupied[e.Position]
+	}
+	for i := range after {
+		e := &after[i]
+		if e.Position != "" && !isKnown[e.Command] { // An older version or another node may have recorded the entry under either ID.
 			e.addFormerIDs(e.Command, e.Exact)
 		}
 		isKnown[e.Command] = true
 	}
+	return oldLeft
 }
 
-func (e *CrontabEntry) follow(old CrontabEntry) {
+func pointersTo(entries []CrontabEntry) []*CrontabEntry {
+	pointers := make([]*CrontabEntry, len(entries))
+	for i := range entries {
+		pointers[i] = &entries[i]
+	}
+	return pointers
+}
+
+func (e *CrontabEntry) follow(old *CrontabEntry) {
 	e.previousID = old.ID
 	e.FirstID = cmp.Or(old.FirstID, old.ID)
 	e.Moved = old.Moved || old.Position != e.Position
+	e.SharedNames = old.SharedNames
 	e.addFormerIDs(slices.Concat([]string{old.Replaced}, old.FormerIDs, []string{old.ID})...)
 }
 
@@ -149,13 +210,22 @@ func (h *DB) activityByID(idOf func(origin string, r *Run) string) map[string]en
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	byID := make(map[string]entryActivity)
-	for _, r := range h.records.both() {
-		for _, k := range slices.AppendSeq(slices.Collect(r.runs.all), maps.Values(r.started.byID)) {
-			id := idOf(k.origin, &k.value)
-			byID[id] = entryActivity{timing.Later(byID[id].lastEnd, k.value.FinishedAt), byID[id].isRunning || k.value.Outcome == ""}
-		}
+	for k := range h.recentAndRunning {
+		id := idOf(k.origin, &k.value)
+		byID[id] = entryActivity{timing.Later(byID[id].lastEnd, k.value.FinishedAt), byID[id].isRunning || k.value.Outcome == ""}
 	}
 	return byID
+}
+
+// trimLineages drops the former IDs that no record needs. idOf returns the entry ID of a run.
+func (h *DB) trimLineages(entries []CrontabEntry, idOf func(origin string, r *Run) string) {
+	if !slices.ContainsFunc(entries, func(e CrontabEntry) bool { return len(e.FormerIDs) > formerIDsKept }) {
+		return
+	}
+	activity := h.activityByID(idOf)
+	for i := range entries {
+		entries[i].trimFormerIDs(activity)
+	}
 }
 
 // trimFormerIDs keeps the newest IDs. It also keeps the IDs of the last run and of runs in progress, because a monthly job
@@ -170,95 +240,8 @@ func (e *CrontabEntry) trimFormerIDs(activity map[string]entryActivity) {
 		hasLastRun := !lastEnd.IsZero() && activity[id].lastEnd.Equal(lastEnd)
 		return !hasLastRun && !activity[id].isRunning && !slices.Contains(newest, id)
 	})
+	maps.DeleteFunc(e.SharedNames, func(name string, _ Span) bool { return !slices.Contains(e.ids(), name) })
 }
 
-// entryIndex finds the configured entries. It is never changed.
-type entryIndex struct {
-	byName     map[string]*CrontabEntry
-	byID       map[string]*CrontabEntry // also by the former IDs that no other entry has now
-	byPosition map[string]*CrontabEntry
-}
-
-func indexEntries(entries []CrontabEntry) entryIndex {
-	index := entryIndex{
-		byName: map[string]*CrontabEntry{}, byID: map[string]*CrontabEntry{},
-		byPosition: map[string]*CrontabEntry{},
-	}
-	for i := range entries {
-		e := &entries[i]
-		index.byName[e.Name] = e
-		index.byID[e.ID] = e
-		index.byPosition[e.Position] = e
-	}
-	for i := range entries {
-		e := &entries[i]
-		e.FormerIDs = slices.DeleteFunc(e.FormerIDs, func(id string) bool { return index.byID[id] != nil })
-		for _, id := range e.FormerIDs {
-			index.byID[id] = e
-		}
-	}
-	for i := range entries {
-		if e := &entries[i]; index.byID[e.FirstID] != nil && index.byID[e.FirstID] != e {
-			e.FirstID = ""
-		}
-	}
-	return index
-}
-
-// currentID returns the ID that the entry with a recorded ID has now.
-func (x entryIndex) currentID(id string) string {
-	if e := x.byID[id]; e != nil {
-		return e.ID
-	}
-	return id
-}
-
-// EntryIDs returns the ID of an entry together with its former IDs. It returns nil for "".
-func (h *DB) EntryIDs(id string) []string {
-	if id == "" {
-		return nil
-	}
-	ids := []string{id}
-	if e := h.Pauses.configuredEntries().byID[id]; e != nil {
-		ids = append(ids, e.FormerIDs...)
-	}
-	return ids
-}
-
-// Lineage holds the earlier names of an entry of the machine's crontabs.
-type Lineage struct {
-	FormerNames []string `json:"former_names,omitempty"`
-	// FirstName identifies the entry's problems, so that an alert stays open when the entry is renamed. It may be "".
-	FirstName string `json:"first_name,omitempty"`
-}
-
-// LineageOf returns the zero value for a job that was never renamed.
-func (h *DB) LineageOf(job string) Lineage {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	e := h.Pauses.machine.byName[job]
-	if e == nil || len(e.FormerIDs) == 0 {
-		return Lineage{}
-	}
-	return Lineage{FormerNames: e.FormerIDs, FirstName: e.FirstID}
-}
-
-// PresentName returns the name that a crontab entry has now, given its name and entry ID in a record of this node. It
-// returns "" if no configured entry continues that entry.
-func (h *DB) PresentName(job, entryID string) string {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	return h.Pauses.presentName(job, entryID)
-}
-
-// presentName implements DB.PresentName; mu is held.
-func (s *Pauses) presentName(job, entryID string) string {
-	e := s.machine.byID[job]
-	if entryID != "" {
-		e = s.entries.byID[entryID]
-	}
-	if e == nil {
-		return ""
-	}
-	return e.Name
-}
+// ids returns the entry's present ID, followed by its former IDs.
+func (e *CrontabEntry) ids() []string { return append([]string{e.ID}, e.FormerIDs...) }

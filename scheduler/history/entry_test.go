@@ -1,13 +1,10 @@
 package history
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/stretchr/testify/assert"
 )
 
 // crontabNode is a node with one crontab, whose lines are written as single letters.
@@ -102,32 +99,5 @@ func TestNewNodeGivesAPauseToTheLineAtItsPosition(t *testing.T) {
 	fresh.Pauses.Merge(old.Pauses.Cluster())
 	if _, paused := fresh.Pause("crontab:1"); !paused {
 		t.Error("the edited line runs, want it to be paused")
-	}
-}
-
-// machineEntries returns entries that are written as a command, of which the first letter is the program.
-func machineEntries(commands ...string) (entries []CrontabEntry) {
-	for _, c := range commands {
-		entries = append(entries, CrontabEntry{Name: c, ID: c, Command: c, Exact: c, Kind: c[:1]})
-	}
-	return entries
-}
-
-func TestSuccessorsOfCrontabEntries(t *testing.T) {
-	for _, c := range []struct{ before, after, want string }{
-		{"a1 a2", "a3 a4", "a3 a4"},
-		{"a1 a2", "a3 a1", "a1 a3"}, // An unchanged command is matched first.
-		{"a1 b1", "b2 a2", "a2 b2"},
-		{"a1 a2", "a3", "a3 -"},
-		{"a1", "b1", "-"},
-	} {
-		h := NewMemory()
-		h.SetEntries(nil, machineEntries(strings.Fields(c.before)...))
-		h.SetEntries(nil, machineEntries(strings.Fields(c.after)...))
-		var got []string
-		for name := range strings.FieldsSeq(c.before) {
-			got = append(got, cmp.Or(h.PresentName(name, ""), "-"))
-		}
-		assert.Equal(t, c.want, strings.Join(got, " "), "successors of %s among %s", c.before, c.after)
 	}
 }

@@ -95,7 +95,8 @@ type Pauses struct {
 	jobs     []string                // sorted, from the last Prune
 	prunedTo time.Time               // zero before the first Prune
 	entries  entryIndex              // see SetEntries
-	machine  entryIndex              // the entries of the machine's crontabs
+	machine  nameIndex               // the entries of the machine's crontabs
+	lastEdit CrontabEdit
 }
 
 // pauseKept is how long the ended pauses of a removed job are kept. It equals the maximum length of a pause, so a
@@ -218,7 +219,7 @@ func (s *Pauses) current(job string) (Pause, bool) {
 // everywhere returns the cluster-wide pause of a job, which may have expired; mu is held.
 func (s *Pauses) everywhere(job string) (p Pause, ok bool) {
 	everywhere, decided := s.cluster[job]
-	if decided && !everywhere.Over {
+	if decided && !everywhere.Over && !s.machine.isForOtherEntry(&everywhere) {
 		p, ok = everywhere.Pause, true
 	}
 	for _, q := range s.patterns {

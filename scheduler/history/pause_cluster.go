@@ -84,7 +84,7 @@ func (s *Pauses) Periods(job string) (periods []Span) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	var own []decision
-	if p, ok := s.cluster[job]; ok {
+	if p, ok := s.cluster[job]; ok && !s.machine.isForOtherEntry(&p) {
 		own = p.decisions()
 		periods = p.appendPeriods(periods, nil)
 	}

@@ -96,7 +96,7 @@ func (h *DB) missingJobs(jobs JobNames, known map[string]time.Time, now time.Tim
 		since, isKnown := known[job]
 		switch {
 		case isPresent[job]:
-		case h.Pauses.presentName(job, entryID) != "": // A successor needs the records.
+		case h.Pauses.presentName(job, entryID, at) != "": // A successor needs the records.
 			isPresent[job] = true
 		case isKnown && at.Before(since):
 			missing[job] = timing.Later(missing[job], since)

@@ -185,3 +185,40 @@ func TestNewJobInheritsAFailureOnlyForAWeek(t *testing.T) {
 		})
 	}
 }
+
+// installEntry gives the victim a crontab with one entry, whose name is the same for every command.
+func (f *fleet) installEntry(schedule, command, concurrency string) {
+	n := f.victim
+	n.writeText(crontabFile, fmt.Sprintf("MAILTO=\"\"\nSHELL=%s\n%s %s %s\n", n.file(programFile), schedule, filepath.Base(accountFile), command))
+	overrides := []object{{"jobs": []string{"chores:*"}, "concurrencyPolicy": concurrency}}
+	n.write("crontabs.yaml", object{"crontabs": object{"system": []string{n.file(crontabFile)}, "overrides": overrides}})
+	testutil.Must(f.t, n.reload())
+}
+
+func TestEntryInheritsNoFailureThroughItsName(t *testing.T) {
+	inPlaces(t, "single confined", func(f *fleet) {
+		f.setOnlyJob(object{"schedule": notDue, "command": "0"})
+		f.installEntry("3 * * * *", "1000 1", "Allow")
+		f.expectOpen(5*time.Minute, "failure "+f.victim.name+" "+f.firstEntry().Name)
+		f.installEntry("0 0 1 6 *", "2000 0", "Allow")
+		f.expectOpen(5 * time.Minute)
+	})
+}
+
+func TestEntryThatTakesANameLeavesTheOldRunAlone(t *testing.T) {
+	inPlaces(t, "single", func(f *fleet) {
+		f.setOnlyJob(object{"schedule": notDue, "command": "0"})
+		f.installEntry("3 * * * *", longFailure, "Replace")
+		sleep(time.Minute)
+		f.installEntry(everyMinute, "2000 0", "Replace")
+		sleep(10 * time.Minute)
+		require.False(f.t, f.wasCancelled(longFailure), "the run of the removed entry is stopped")
+		require.Positive(f.t, f.startsOf("2000 0"), "starts of the new entry")
+
+		var codes []string
+		for _, message := range f.received("onProblem") {
+			codes = append(codes, message.Problems[0].Code)
+		}
+		require.Contains(f.t, codes, api.CodeJobRemoved, "the failure of the removed entry should be reported")
+	})
+}
