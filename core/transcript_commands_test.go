@@ -134,6 +134,8 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 			j.OnlyIfLastSucceeded = true
 		case "preferLeader":
 			j.preferLeader = true
+		case "final":
+			j.failsForGood = true
 		case "unkillable":
 			j.unkillable = true
 		case "forbid":

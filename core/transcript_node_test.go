@@ -283,6 +283,10 @@ func (n *node) endRuns() (ended bool) {
 			continue
 		}
 		r.Result, r.Ended = r.result, n.now
+		r.NoRetry = r.result == Failed && n.loaded[r.run.Job] != nil && n.loaded[r.run.Job].failsForGood
+		if r.NoRetry {
+			n.loop.PreventRetry(r.run)
+		}
 		r.RetryFollows = n.loop.NextAttempt(r.run, r.result, n.now) != 0
 		r.SeenToEnd = r.AloneSince == 0 && !n.loaded[r.run.Job].escapes()
 		if e, ok := n.journal[r.run]; ok {

@@ -39,6 +39,7 @@ type testJob struct {
 	splay        Time
 	takes        Time
 	fails        int  // so many of its first runs
+	failsForGood bool // its failures are not retried, as with a final exit code
 	unkillable   bool // its node cannot tell whether all its processes have ended
 }
 
