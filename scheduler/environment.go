@@ -23,16 +23,6 @@ var ownNames = []string{
 	"YACRON2_DATE", valuefile.Variable,
 }
 
-// serviceNames are systemd's variables for the agent, which jobs do not inherit.
-var serviceNames = []string{
-	// With these, a job could send notifications as the agent or take over its sockets.
-	"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PIDFDID",
-	"YACRON2_RESTART_SIGNAL",
-	// With these, a program would format its output for the journal, or keep its files in the agent's directories.
-	"INVOCATION_ID", "JOURNAL_STREAM",
-	"RUNTIME_DIRECTORY", "STATE_DIRECTORY", "CACHE_DIRECTORY", "LOGS_DIRECTORY", "CONFIGURATION_DIRECTORY",
-}
-
 // cronShell is the value that cron gives to SHELL.
 const cronShell = "/bin/sh"
 
@@ -49,7 +39,7 @@ func usableShell(shell string) string {
 // HOME, LOGNAME and SHELL, which systemd does not set for a service without a user.
 func inheritedEnvironment(environ []string) []string {
 	env := slices.DeleteFunc(slices.Clone(environ), func(pair string) bool { return strings.Index(pair, "=") <= 0 })
-	env = mergeVariables(withoutVariables(env, slices.Concat(ownNames, serviceNames)))
+	env = mergeVariables(withoutVariables(env, slices.Concat(ownNames, run.ServiceVariables(env))))
 	missing := func(name string) bool {
 		return !slices.ContainsFunc(env, func(pair string) bool { return variableName(pair) == name })
 	}

@@ -22,8 +22,7 @@ func TestEnvironment(t *testing.T) {
 	at := time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC)
 	h.cfg.Environ = inheritedEnvironment([]string{"A=1", "B=2", "A=3", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "NOTHING", "=x",
 		"NOTIFY_SOCKET=/run/x", "WATCHDOG_USEC=1", "WATCHDOG_PID=1", "LISTEN_FDS=1", "LISTEN_PID=1", "LISTEN_FDNAMES=x",
-		"INVOCATION_ID=1", "JOURNAL_STREAM=8:1", "RUNTIME_DIRECTORY=/run/x", "STATE_DIRECTORY=/x", "CACHE_DIRECTORY=/x",
-		"LOGS_DIRECTORY=/x", "CONFIGURATION_DIRECTORY=/x",
+		"INVOCATION_ID=1", "JOURNAL_STREAM=8:1",
 		"YACRON2_FIRING=old", "YACRON2_OUTPUT=/old", "YACRON2_FENCING_TOKEN=9", "YACRON2_HTTP_TOKEN=kept"})
 	for name, c := range map[string]struct {
 		job  jobspec.Job
@@ -67,6 +66,17 @@ func environmentOf(t *testing.T, job jobspec.Job, dir string, environ ...string)
 	env, err := Trial{Job: &job, Environ: environ, Dir: dir}.Environment(t.Context())
 	must(t, err)
 	return env
+}
+
+func TestOnlyTheDirectoriesOfTheAgentsOwnServiceAreRemoved(t *testing.T) {
+	ownService := "SYSTEMD_EXEC_PID=" + strconv.Itoa(os.Getpid())
+	otherService := "SYSTEMD_EXEC_PID=" + strconv.Itoa(os.Getppid())
+	for _, kind := range []string{"RUNTIME", "STATE", "CACHE", "LOGS", "CONFIGURATION"} {
+		pair := kind + "_DIRECTORY=/x"
+		assert.Contains(t, inheritedEnvironment([]string{pair}), pair, "without systemd")
+		assert.Contains(t, inheritedEnvironment([]string{pair, "INVOCATION_ID=1", otherService}), pair, "below a different service")
+		assert.NotContains(t, inheritedEnvironment([]string{pair, "INVOCATION_ID=1", ownService}), pair, "as a service")
+	}
 }
 
 func TestShellVariableCanRunCommands(t *testing.T) {

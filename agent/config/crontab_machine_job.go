@@ -42,7 +42,7 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	if home := vars.str("HOME"); filepath.IsAbs(home) {
 		set("workingDirectory", home)
 	}
-	raw := rawJob{own: e.node}
+	raw := rawJob{own: e.node, inheritsNothing: true}
 	job := m.build(&raw)
 	if unnamedZone {
 		job.UTC, job.Timezone, job.Location = false, "", time.Local

@@ -250,28 +250,3 @@ func readEnvFile(path string) (f envFile, err error) {
 	}
 	return f, nil
 }
-
-// warnWithheld warns if the command of a job uses a variable that it does not inherit.
-func (b *jobBuilder) warnWithheld() {
-	for _, name := range usedVariables(b.job.Command.Line, b.secretEnv) {
-		if !slices.ContainsFunc(b.job.Environment, func(v jobspec.EnvVar) bool { return v.Key == name }) {
-			b.warn(b.all.get("command").pos, "command", "the job runs as another account and does not inherit "+name+", which contains one of the agent's secrets",
-				"pass it on in environment: {key: "+name+", fromEnvVar: "+name+"}")
-		}
-	}
-}
-
-// usedVariables returns those of the sorted names that follow $ or ${ in a command.
-func usedVariables(command string, names []string) (used []string) {
-	for _, text := range strings.Split(strings.ReplaceAll(command, "{", ""), "$")[1:] {
-		for end := 1; end <= len(text); end++ {
-			if i, found := slices.BinarySearch(names, text[:end]); found {
-				used = append(used, names[i])
-			} else if i == len(names) || !strings.HasPrefix(names[i], text[:end]) {
-				break
-			}
-		}
-	}
-	slices.Sort(used)
-	return slices.Compact(used)
-}

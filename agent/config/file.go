@@ -54,6 +54,8 @@ type rawJob struct {
 	sensor   bool             // the task has the type sensor
 	retain   int              // retainRuns of that DAG
 	job      *jobspec.Job     // set by build
+
+	inheritsNothing bool // an entry of the machine's crontabs does not get the agent's environment
 }
 
 // directory reads the files of one directory, by name. Unless b is nil, they are packed into it.

@@ -68,6 +68,7 @@ func (jr *jobReader) build(r *rawJob) *jobspec.Job {
 		b.job.WithheldEnv = b.secretEnv
 		b.warnWithheld()
 	}
+	b.warnServiceVariables()
 	return b.job
 }
 

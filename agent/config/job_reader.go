@@ -25,6 +25,7 @@ type jobReader struct {
 	defaultJob jobspec.Job // with the built-in defaults
 	secretEnv  []string    // variables of the agent that hold secrets, sorted
 	sourceEnv  []string    // the subset of secretEnv that secret keys are read from
+	serviceEnv []string    // variables of the agent that no job inherits, sorted
 	limits     sharedLimits
 
 	lacksVersion bool            // jobs can be applied, but no version was read

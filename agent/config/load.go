@@ -2,7 +2,9 @@ package config
 
 import (
 	"cmp"
+	"github.com/yacron2/yacron2/scheduler/run"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 )
@@ -211,6 +213,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.OnProblem = readOnProblem(l.decoder, all.get("onProblem"))
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
+	l.jobs.serviceEnv = run.ServiceVariables(os.Environ())
 	l.readRole()
 	l.warnOfClusterReports(all)
 	applies := cfg.Apply != nil || l.sources.GetsApply
