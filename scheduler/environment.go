@@ -148,6 +148,11 @@ func (inst *instance) reportedEnvironment(host runHost) []string {
 	return inst.environment(host, inst.record.StartedAt)
 }
 
+// setsVariable reports whether the configuration of a job gives a value to a variable.
+func setsVariable(j *jobspec.Job, name string) bool {
+	return slices.ContainsFunc(j.Environment, func(v jobspec.EnvVar) bool { return v.Key == name })
+}
+
 // hasRunReports reports whether any outcome of a run is reported anywhere.
 func hasRunReports(j *jobspec.Job) bool {
 	return j.OnFailure != nil || j.OnPermanentFailure != nil || j.OnSuccess != nil

@@ -76,6 +76,8 @@ func (inst *instance) spec(host runHost, now time.Time) run.Spec {
 		Nice:    job.Nice,
 		Limits:  cgroup.Limits{Memory: job.MemoryLimit, CPU: job.CPULimit},
 
+		ResolvePWD: !setsVariable(job, "PWD"),
+
 		CaptureStdout: job.CaptureStdout || job.KeepStdout,
 		PlainStdout:   job.KeepStdout,
 		CaptureStderr: job.CaptureStderr,

@@ -78,7 +78,7 @@ func (t Trial) Environment(ctx context.Context) ([]string, error) {
 	}
 	secrets := spec.Secrets()
 	var shown []string
-	for _, pair := range spec.Env {
+	for _, pair := range spec.Environment() {
 		shown = append(shown, maskedVariable(classifyVariable(t.Job, pair), secrets))
 	}
 	slices.Sort(shown)

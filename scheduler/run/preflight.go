@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path/filepath"
+	"slices"
 )
 
 // The thread that forks cannot be interrupted until its child has called exec. If that hangs on a dead mount, the next
@@ -11,8 +13,11 @@ import (
 
 const errAborted = refusal("the start hung: is the program or the directory on a mount that does not respond?")
 
-// target is what a child executes, and in which directory.
-type target struct{ program, dir string }
+// target is what a child executes, in which directory, and with which variables.
+type target struct {
+	program, dir string
+	env          []string
+}
 
 // preflight calls findTarget in a goroutine, which it abandons if Spec.Abort says so.
 func (p *Process) preflight(l *launch) error {
@@ -33,7 +38,7 @@ func (p *Process) preflight(l *launch) error {
 	}()
 	select {
 	case <-done:
-		l.program, l.spec.Dir = found.program, found.dir
+		l.program, l.spec.Dir, l.spec.Env = found.program, found.dir, found.env
 		return err
 	case cause := <-spec.Abort:
 		p.result.TimedOut = errors.Is(cause, context.DeadlineExceeded)
@@ -50,7 +55,23 @@ func findTarget(spec Spec) (target, error) {
 	}
 	program, err := spec.program()
 	spec.tryFiles(program)
-	return target{program, spec.Dir}, err
+	return target{program, spec.Dir, spec.Environment()}, err
+}
+
+// Environment returns the variables that the command gets. These are Env, except that ResolvePWD resolves the links in
+// PWD. Otherwise a shell would take ".." for the parent of a link, unlike all other programs.
+func (s *Spec) Environment() []string {
+	i := slices.Index(s.Env, "PWD="+s.Dir)
+	if !s.ResolvePWD || i < 0 {
+		return s.Env
+	}
+	resolved, err := filepath.EvalSymlinks(s.Dir)
+	if err != nil { // The start will fail with the reason.
+		return s.Env
+	}
+	env := slices.Clone(s.Env)
+	env[i] = "PWD=" + resolved
+	return env
 }
 
 // Blocked reports whether an aborted start still occupies a thread, which waits for the file system.

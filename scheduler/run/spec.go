@@ -21,6 +21,7 @@ type Spec struct {
 	Nice    int    // priority of its processes, -20 to 19; 0: the agent's. Not on Windows
 
 	DirOptional bool // if Dir is no directory, the command starts in /
+	ResolvePWD  bool // see Environment
 
 	// Abort makes Start give up while it waits for the program or the directory. The command then never runs. After
 	// context.DeadlineExceeded, the run has timed out. It may be nil.
