@@ -104,6 +104,8 @@ func runAgent(ctx context.Context, e Env, options agent.Options) error {
 		signal.Notify(signals, syscall.SIGQUIT)
 	}
 	defer signal.Stop(signals)
+	// Without a handler, a write to a closed standard output or error ends the process. Jobs would inherit signal.Ignore.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 
 	p := &agentProcess{options: options, signals: signals, systemd: &notifier{}, warn: e.warnf}
 	options.ShowStatus = func(text string) { p.systemd.status(text) }

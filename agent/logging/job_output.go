@@ -9,12 +9,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run/stdio"
 )
 
-const (
-	journalSocket = "/run/systemd/journal/stdout"
-
-	// maxLent limits the connections that runs borrow, because journald accepts as few as 4,096 for the whole machine.
-	maxLent = 256
-)
+// maxLent limits the connections that runs borrow, because journald accepts as few as 4,096 for the whole machine.
+const maxLent = 256
 
 // JobOutput returns where jobs write in place of the agent's standard output and error. Only a writer
 // that is connected to the journal is replaced, by separate connections.
@@ -40,11 +36,11 @@ func JobOutput(stdout, stderr io.Writer) (jobStdout, jobStderr io.Writer, err er
 }
 
 // jobStreams is a pool of connections to journald. Each run borrows a connection, so that a
-// job which makes its output non-blocking does not affect the others. Connections are reused, because accepting one is
-// costly for journald.
+// job which makes its output non-blocking or shuts it down does not affect the others. Connections are reused, because
+// accepting one is costly for journald.
 type jobStreams struct {
 	socket string
-	common *os.File // for captured lines, and for the runs that cannot borrow a connection
+	common *journalStream // for captured lines, and for the runs that cannot borrow a connection
 
 	mu   sync.Mutex // guards what follows
 	idle []*os.File
@@ -54,20 +50,16 @@ type jobStreams struct {
 var _ run.Lender = (*jobStreams)(nil)
 
 func newJobStreams(socket string) (*jobStreams, error) {
-	common, err := openJobStream(socket)
+	file, err := connectToJournal(socket, jobStreamHeader)
 	if err != nil {
 		return nil, err
 	}
+	common := &journalStream{socket: socket, header: jobStreamHeader, file: file}
 	return &jobStreams{socket: socket, common: common}, nil
 }
 
 // Write forwards captured lines.
-func (s *jobStreams) Write(lines []byte) (int, error) {
-	if err := stdio.Write(s.common, lines); err != nil {
-		return 0, err
-	}
-	return len(lines), nil
-}
+func (s *jobStreams) Write(lines []byte) (int, error) { return s.common.Write(lines) }
 
 // Lend returns a connection that no other run is using. If none is available, it returns the common connection.
 func (s *jobStreams) Lend() (stream *os.File, giveBack func()) {
@@ -75,8 +67,7 @@ func (s *jobStreams) Lend() (stream *os.File, giveBack func()) {
 	defer s.mu.Unlock()
 	stream = s.take()
 	if stream == nil {
-		_ = stdio.SetBlocking(s.common) // an earlier run may have left it non-blocking
-		return s.common, func() {}
+		return s.common.connection(), nil
 	}
 	s.lent++
 	return stream, func() {
@@ -92,7 +83,7 @@ func (s *jobStreams) take() *os.File {
 	for len(s.idle) > 0 {
 		stream := s.idle[0]
 		s.idle = s.idle[1:]
-		if isBlocking(stream) {
+		if isBlocking(stream) && !stdio.IsBroken(stream) {
 			return stream
 		}
 		stream.Close() // a background process of an earlier run may still be using it
@@ -100,6 +91,6 @@ func (s *jobStreams) take() *os.File {
 	if s.lent >= maxLent {
 		return nil
 	}
-	stream, _ := openJobStream(s.socket) // nil after an error
+	stream, _ := connectToJournal(s.socket, jobStreamHeader) // nil after an error
 	return stream
 }

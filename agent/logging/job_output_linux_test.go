@@ -38,7 +38,7 @@ func TestEachRunHasItsOwnJournalConnection(t *testing.T) {
 	culprit, giveBack := streams.Lend()
 	makeNonBlocking(t, culprit)
 	assert.True(t, isBlocking(other), "the connection of the other run should be blocking")
-	assert.True(t, isBlocking(streams.common), "the connection for captured lines should be blocking")
+	assert.True(t, isBlocking(streams.common.file), "the connection for captured lines should be blocking")
 
 	giveBack()
 	next, giveBack := streams.Lend()
@@ -54,17 +54,57 @@ func TestJournalConnectionsAreLimited(t *testing.T) {
 	for range maxLent {
 		streams.Lend()
 	}
-	makeNonBlocking(t, streams.common)
-	stream, _ := streams.Lend()
-	assert.Same(t, streams.common, stream, "connection beyond the limit")
-	assert.True(t, isBlocking(stream), "the common connection should be blocking again")
+	stream, giveBack := streams.Lend()
+	assert.Same(t, streams.common.file, stream, "connection beyond the limit")
+	assert.Nil(t, giveBack, "the connection should be marked as shared")
+
+	shutDown(t, stream)
+	next, _ := streams.Lend()
+	_, err := next.WriteString("line\n")
+	assert.NoError(t, err, "writing after a run has shut the common connection down")
+}
+
+// shutDown does what Node.js does at the end of a pipeline.
+func shutDown(t *testing.T, f *os.File) {
+	t.Helper()
+	require.NoError(t, syscall.Shutdown(int(f.Fd()), syscall.SHUT_WR))
+}
+
+func TestConnectionThatWasShutDownIsNotLentAgain(t *testing.T) {
+	streams, _ := newTestStreams(t)
+	first, giveBack := streams.Lend()
+	shutDown(t, first)
+	giveBack()
+	next, _ := streams.Lend()
+	_, err := next.WriteString("line\n")
+	assert.NoError(t, err)
+}
+
+func TestLinesReachAJournalThatWasStoppedAndStarted(t *testing.T) {
+	streams, listener := newTestStreams(t)
+	require.NoError(t, listener.Close())
+	_, err := streams.Write([]byte("lost\n"))
+	require.Error(t, err, "writing while the journal is stopped")
+
+	listener, err = new(net.ListenConfig).Listen(t.Context(), "unix", streams.socket)
+	require.NoError(t, err)
+	defer listener.Close()
+	_, err = streams.Write([]byte("line\n"))
+	require.NoError(t, err, "writing after the journal has started")
+	require.NoError(t, streams.common.file.Close())
+	conn, err := listener.Accept()
+	require.NoError(t, err)
+	defer conn.Close()
+	received, err := io.ReadAll(conn)
+	require.NoError(t, err)
+	assert.Equal(t, jobStreamHeader+"line\n", string(received))
 }
 
 func TestRunsShareAConnectionIfJournaldRefusesMore(t *testing.T) {
 	streams, listener := newTestStreams(t)
 	require.NoError(t, listener.Close())
 	stream, _ := streams.Lend()
-	assert.Same(t, streams.common, stream, "connection")
+	assert.Same(t, streams.common.file, stream, "connection")
 }
 
 func TestLogLineIsWrittenToNonBlockingOutput(t *testing.T) {

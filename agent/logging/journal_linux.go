@@ -9,10 +9,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// jobStreamHeader has one setting a line: the identifier, no unit, facility daemon with priority
-// debug, no priority prefixes, and no additional forwarding to syslog, the kernel log or the console.
-const jobStreamHeader = "yacron2\n\n31\n0\n0\n0\n0\n"
-
 // isJournal reports whether w is the stream that systemd has connected to the journal.
 func isJournal(w io.Writer) bool {
 	f, ok := w.(*os.File)
@@ -27,25 +23,25 @@ func isJournal(w io.Writer) bool {
 	return os.Getenv("JOURNAL_STREAM") == fmt.Sprintf("%d:%d", stat.Dev, stat.Ino)
 }
 
-// openJobStream connects to journald. It fails instead of waiting if journald has stopped accepting connections. Jobs
+// connectToJournal opens a stream. It fails instead of waiting if journald has stopped accepting connections. Jobs
 // inherit the socket, so the result must be blocking, unlike the sockets of package net.
-func openJobStream(socket string) (*os.File, error) {
+func connectToJournal(socket, header string) (*os.File, error) {
 	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC|syscall.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", socket, err)
 	}
-	if err := startJobStream(fd, socket); err != nil {
+	if err := startStream(fd, socket, header); err != nil {
 		syscall.Close(fd)
 		return nil, fmt.Errorf("connect to %s: %w", socket, err)
 	}
 	return os.NewFile(uintptr(fd), socket), nil
 }
 
-func startJobStream(fd int, socket string) error {
+func startStream(fd int, socket, header string) error {
 	if err := syscall.Connect(fd, &syscall.SockaddrUnix{Name: socket}); err != nil {
 		return err
 	}
-	if _, err := syscall.Write(fd, []byte(jobStreamHeader)); err != nil {
+	if _, err := syscall.Write(fd, []byte(header)); err != nil {
 		return err
 	}
 	return syscall.SetNonblock(fd, false)

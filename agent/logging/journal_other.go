@@ -10,6 +10,6 @@ import (
 
 func isJournal(io.Writer) bool { return false }
 
-func openJobStream(string) (*os.File, error) { return nil, errors.ErrUnsupported }
+func connectToJournal(_, _ string) (*os.File, error) { return nil, errors.ErrUnsupported }
 
 func isBlocking(*os.File) bool { return true }

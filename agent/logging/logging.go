@@ -113,7 +113,11 @@ func (l *Log) Open(s config.Logging) (*Target, error) {
 		out = l.stdout
 	}
 	journal := isJournal(out)
-	if _, isFile := out.(*os.File); isFile || t.file != nil { // other writers are in memory
+	file, isFile := out.(*os.File)
+	if journal {
+		out = &journalStream{socket: journalSocket, header: logStreamHeader, file: file}
+	}
+	if isFile || t.file != nil { // other writers are in memory
 		out = queued{&l.queue, out}
 	}
 	if journal {

@@ -9,9 +9,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"github.com/yacron2/yacron2/scheduler/run/stdio"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // newOutputPipe returns a blocking pipe, like the standard output of a container.
@@ -108,6 +112,38 @@ func TestSharedSocketIsBlockingAtEachStart(t *testing.T) {
 	next := startIdle(t, "echo hello; ", w)
 	assert.True(t, isBlockingIn(t, next.PID(), 1), "the output of the next run should be blocking")
 	assert.Equal(t, "hello", readLine(t, r), "output")
+}
+
+// logOfTwoRuns returns what two successful runs log if their standard output goes directly to out.
+func logOfTwoRuns(t *testing.T, out *os.File) string {
+	t.Helper()
+	var log strings.Builder
+	spec := uncaptured("echo hello", out)
+	spec.Logger = hclog.New(&hclog.LoggerOptions{Output: &log})
+	for range 2 {
+		assert.Zero(t, finish(t, Start(spec)).ExitCode, "exit code")
+	}
+	return log.String()
+}
+
+func TestSharedOutputIsWarnedAboutOnce(t *testing.T) {
+	_, socket := newOutputSocket(t)
+	assert.Equal(t, 1, strings.Count(logOfTwoRuns(t, socket), "keepStdout"), "warnings about a socket")
+	_, pipe := newOutputPipe(t)
+	assert.Empty(t, logOfTwoRuns(t, pipe), "log with a pipe, which each run opens again")
+	assert.Empty(t, logOfTwoRuns(t, null), "log with a file that never blocks")
+}
+
+func TestRunsSurviveABrokenOutput(t *testing.T) {
+	for name, open := range map[string]func(testing.TB) (r, w *os.File){"pipe": newOutputPipe, "socket": newOutputSocket, "terminal": newTerminal} {
+		t.Run(name, func(t *testing.T) {
+			r, w := open(t)
+			require.NoError(t, r.Close())
+			// A child of a different test holds a copy of the reader until it calls exec.
+			testutil.Await(t, "the output to break", func() bool { return stdio.IsBroken(w) })
+			assert.Equal(t, 1, strings.Count(logOfTwoRuns(t, w), "is discarded"), "warnings")
+		})
+	}
 }
 
 func TestCapturedLinesAreForwardedToNonBlockingOutput(t *testing.T) {

@@ -43,7 +43,7 @@ func (p *Process) prepare(l *launch) error {
 			p.streams[tag] = s
 			continue
 		}
-		l.files[1+tag] = p.inherit(l, l.spec.output(uint8(tag)))
+		l.files[1+tag] = p.inherit(l, uint8(tag))
 	}
 	return p.prepareLimits(l)
 }

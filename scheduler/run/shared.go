@@ -3,6 +3,7 @@ package run
 import (
 	"errors"
 	"io"
+	"sync"
 
 	"github.com/yacron2/yacron2/scheduler/run/stall"
 	"github.com/yacron2/yacron2/scheduler/run/stdio"
@@ -13,6 +14,8 @@ import (
 type Shared struct {
 	io.Writer
 	stall.Gate
+
+	warnings sync.Map // the texts that warnOnce has logged
 }
 
 // unshared returns the writer within a Shared, or else w.

@@ -12,7 +12,7 @@ import (
 // socket cannot be opened, and the writers of a regular file must share one offset.
 func Reopen(f *os.File) (*os.File, error) {
 	fd := int(f.Fd())
-	if !isPipe(fd) && !isTerminal(fd) {
+	if !hasType(fd, unix.S_IFIFO) && !isTerminal(fd) {
 		return nil, errors.ErrUnsupported
 	}
 	flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
@@ -31,9 +31,9 @@ func Reopen(f *os.File) (*os.File, error) {
 	return os.NewFile(uintptr(reopened), f.Name()), nil
 }
 
-func isPipe(fd int) bool {
+func hasType(fd int, fileType uint32) bool {
 	var stat unix.Stat_t
-	return unix.Fstat(fd, &stat) == nil && stat.Mode&unix.S_IFMT == unix.S_IFIFO
+	return unix.Fstat(fd, &stat) == nil && stat.Mode&unix.S_IFMT == fileType
 }
 
 // isTerminal excludes the master side of a pseudo-terminal, because opening that side creates a new terminal.
