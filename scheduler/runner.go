@@ -39,10 +39,6 @@ type ProcessRunner struct{}
 // Start implements Runner.
 func (ProcessRunner) Start(spec run.Spec) Process { return run.Start(spec) }
 
-// mailedBytes bounds the output that is kept of a crontab job. The limit is high because cron mail, unlike
-// other reports, contains the whole output.
-const mailedBytes = 32 << 20
-
 // runHost holds the settings that a run inherits from the agent or Trial that starts it.
 type runHost struct {
 	node           string
@@ -82,6 +78,7 @@ func (inst *instance) spec(host runHost, now time.Time) run.Spec {
 		PlainStdout:   job.KeepStdout,
 		CaptureStderr: job.CaptureStderr,
 		SaveLimit:     job.SaveLimit,
+		SaveBytes:     job.SaveBytes(),
 		MaxLineLength: job.MaxLineLength,
 		StreamPrefix:  job.StreamPrefix,
 		TempDir:       host.tempDir,
@@ -102,7 +99,6 @@ func (inst *instance) spec(host runHost, now time.Time) run.Spec {
 	if c := job.Crontab; c != nil {
 		spec.Input, spec.MergeStderr = c.Input, true
 		spec.DirOptional = true // as for cron: the home of the user "nobody" never exists
-		spec.SaveBytes = mailedBytes
 		spec.Session, spec.Refusal = c.Session, c.Refusal(now)
 	}
 	readFileVariables(job, &spec)

@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// crontabOutputLines is how many lines of output a mail can have.
+// crontabOutputLines is the saveLimit of an entry. It limits only the end of output that exceeds jobspec.MailedBytes.
 const crontabOutputLines = 100_000
 
 // entryJob makes the job of an entry as cron would run it. owner is the user of an entry without a
@@ -39,6 +39,7 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	set("captureStdout", "true")
 	set("captureStderr", "false") // it is part of standard output
 	set("saveLimit", strconv.Itoa(crontabOutputLines))
+	set("maxLineLength", strconv.Itoa(jobspec.MailedBytes))
 	if home := vars.str("HOME"); filepath.IsAbs(home) {
 		set("workingDirectory", home)
 	}

@@ -58,9 +58,9 @@ func (r Sender) storedResult(job *jobspec.Job, of *history.Run) *run.Result {
 	last, _ := r.History.Output(of.Job, of.ID) // a report without output is better than none
 	// A full disk may have cut off the stored output.
 	if stored := r.Output.Last(of.Job, of.ID); len(last) > 0 && (len(stored) == 0 || stored[len(stored)-1].Text != last[len(last)-1].Text) {
-		return run.Retain(slices.Values(last), job.SaveLimit)
+		return run.Retain(slices.Values(last), job.SaveLimit, job.SaveBytes())
 	}
-	return run.Retain(r.Output.Lines(of.Job, of.ID), job.SaveLimit)
+	return run.Retain(r.Output.Lines(of.Job, of.ID), job.SaveLimit, job.SaveBytes())
 }
 
 // Lost reports a run whose node can no longer do so.

@@ -27,3 +27,15 @@ func (c *Crontab) Refusal(now time.Time) string {
 	}
 	return c.Expired
 }
+
+// MailedBytes is the size up to which the output of a crontab entry is kept whole. The limit is high because cron mail,
+// unlike other reports, contains the whole output, and may have attachments.
+const MailedBytes = 32 << 20
+
+// SaveBytes returns the job's value of run.Spec.SaveBytes.
+func (j *Job) SaveBytes() int {
+	if j.Crontab == nil {
+		return 0
+	}
+	return MailedBytes
+}

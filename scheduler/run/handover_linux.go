@@ -108,7 +108,7 @@ func (s *stream) restore(h *handedStream) {
 	for line := range strings.Lines(h.Head) {
 		r.add(retainedLine{text: strings.TrimSuffix(line, "\n")}, true)
 	}
-	if len(h.Tail) > 0 {
+	if h.Discarded > 0 { // The dropped lines lie between the two parts.
 		r.headLines = 0
 	}
 	for _, line := range h.Tail {

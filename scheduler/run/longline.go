@@ -10,7 +10,7 @@ import (
 
 const (
 	// longLine is the length in bytes above which a line is spooled. Such a line is forwarded whole, but
-	// only its ends are kept.
+	// only its ends are kept, unless it fits into Spec.SaveBytes.
 	longLine = 1 << 20
 
 	// Bytes kept of each end of a long line. Those for the log fit into the history.
@@ -58,7 +58,7 @@ func (s *stream) takeLong(chunk []byte) []byte {
 func (s *stream) endLong(terminated bool) {
 	defer s.closeSpool()
 	s.spool.add(nil, true)
-	retained, logged := s.spool.ends(retainedEnd), s.spool.ends(loggedEnd)
+	retained, logged := s.retainedOfLong(), s.spool.ends(loggedEnd)
 	s.log.mu.Lock()
 	if !s.detached {
 		s.retained.add(retainedLine{text: retained, omitted: s.spool.size() - len(retained)}, terminated)
@@ -88,6 +88,20 @@ func (s *stream) endLong(terminated bool) {
 		forwarding.buffer = weak.Pointer[[]byte]{}
 	}
 	runtime.KeepAlive(buffer)
+}
+
+// retainedOfLong returns the text to retain of the spooled line.
+func (s *stream) retainedOfLong() string {
+	s.log.mu.Lock()
+	keepsWhole := s.retained.keepsWhole(s.spool.size())
+	s.log.mu.Unlock()
+	if keepsWhole {
+		line := make([]byte, s.spool.size())
+		if s.spool.read(line, 0) == nil {
+			return string(line)
+		}
+	}
+	return s.spool.ends(retainedEnd)
 }
 
 // recordLong passes the spooled line to the Recorder, in pieces of whole characters; log.mu is held.

@@ -103,7 +103,7 @@ func TestLongLineWithoutTemporaryFile(t *testing.T) {
 	}
 }
 
-// Unfinished and retained lines take little memory, also with the byte limit of crontabs.
+// Unfinished and retained lines take little memory.
 func TestLongLinesTakeLittleMemory(t *testing.T) {
 	live := func() int64 {
 		var m runtime.MemStats
@@ -111,7 +111,7 @@ func TestLongLinesTakeLittleMemory(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int64(m.HeapAlloc)
 	}
-	spec := Spec{SaveLimit: 4096, SaveBytes: 32 << 20, Stdout: discard{}, TempDir: t.TempDir()}
+	spec := Spec{SaveLimit: 4096, Stdout: discard{}, TempDir: t.TempDir()}
 	s := newStream(&spec, 0, newProcess(&spec))
 	defer s.finish()
 	chunk, before := bytes.Repeat([]byte("x"), chunkSize), live()

@@ -3,11 +3,16 @@ package run
 import (
 	"fmt"
 	"iter"
+	"math"
 	"strings"
 )
 
-// defaultSaveBytes is twice as much as the templates of reports get.
-const defaultSaveBytes = 2 << 20
+const (
+	// defaultSaveBytes is twice as much as the templates of reports get.
+	defaultSaveBytes = 2 << 20
+	// overflowBytes is how much is kept of the end of a stream that exceeds Spec.SaveBytes.
+	overflowBytes = 512 << 10
+)
 
 // retainedLine is a line without its newline.
 type retainedLine struct {
@@ -25,15 +30,28 @@ type retention struct {
 	tail      lineQueue[retainedLine]
 	discarded int
 	open      bool // the last line had no newline
+	whole     bool // the beginning keeps long lines whole
 }
 
+// newRetention takes the limits of a Spec.
 func newRetention(saveLimit, saveBytes int) retention {
 	head := saveLimit / 2
-	return retention{
+	r := retention{
 		headLines: head,
-		headBytes: saveBytes / 2,
-		tail:      lineQueue[retainedLine]{maxLines: saveLimit - head, maxBytes: saveBytes / 2},
+		headBytes: defaultSaveBytes / 2,
+		tail:      lineQueue[retainedLine]{maxLines: saveLimit - head, maxBytes: defaultSaveBytes / 2},
 	}
+	if saveBytes > 0 {
+		// The beginning needs no limit of lines, because it takes no memory per line.
+		r.headLines, r.headBytes, r.whole = math.MaxInt, saveBytes, true
+		r.tail.maxBytes = overflowBytes
+	}
+	return r
+}
+
+// keepsWhole reports whether a long line of this size should be added without omitting its middle.
+func (r *retention) keepsWhole(size int) bool {
+	return r.whole && r.headLines > 0 && size <= r.headBytes
 }
 
 // add takes a line; terminated says whether it had a newline.
@@ -78,10 +96,10 @@ func (r *retention) text() string {
 	return b.String()
 }
 
-// Retain returns a Result with only the output that a run with a Spec.SaveLimit keeps of some lines. A stream without
-// any counts as not captured.
-func Retain(lines iter.Seq[Line], saveLimit int) *Result {
-	stdout, stderr := newRetention(saveLimit, defaultSaveBytes), newRetention(saveLimit, defaultSaveBytes)
+// Retain returns a Result with only the output that a run with the given limits of a Spec keeps of some lines. A stream
+// without any counts as not captured.
+func Retain(lines iter.Seq[Line], saveLimit, saveBytes int) *Result {
+	stdout, stderr := newRetention(saveLimit, saveBytes), newRetention(saveLimit, saveBytes)
 	for line := range lines {
 		to := &stdout
 		if line.Stream == StderrName {

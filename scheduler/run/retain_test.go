@@ -5,11 +5,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"pgregory.net/rapid"
 )
 
 func retained(limit int, lines []string, open bool) Stream {
-	r := newRetention(limit, defaultSaveBytes)
+	r := newRetention(limit, 0)
 	for i, line := range lines {
 		r.add(retainedLine{text: line}, !open || i < len(lines)-1)
 	}
@@ -70,9 +71,10 @@ func TestRetentionKeepsBothEnds(t *testing.T) {
 }
 
 func TestRetentionBoundsBytes(t *testing.T) {
-	const retainedBytes = 32 << 20
-	r := newRetention(4096, retainedBytes)
-	line := strings.Repeat("x", 1<<20-1)
+	const saveBytes = 32 << 20
+	const retainedBytes = saveBytes + overflowBytes
+	r := newRetention(4096, saveBytes)
+	line := strings.Repeat("x", overflowBytes-1)
 	const lines = 100
 	for range lines {
 		r.add(retainedLine{text: line}, true)
@@ -90,10 +92,33 @@ func TestRetentionBoundsBytes(t *testing.T) {
 }
 
 func TestRetentionKeepsOneLineOfAnyLength(t *testing.T) {
-	r := newRetention(10, defaultSaveBytes)
+	r := newRetention(10, 0)
 	line := strings.Repeat("x", defaultSaveBytes)
 	r.add(retainedLine{text: line}, true)
 	if text := r.text(); text != line+"\n" {
 		t.Errorf("%d bytes retained of a line of %d", len(text), len(line))
 	}
+}
+
+func TestOutputWithinSaveBytesIsRetainedWhole(t *testing.T) {
+	const saveBytes = 3 * longLine
+	for name, text := range map[string]string{
+		"short lines":       strings.Repeat("1234567\n", saveBytes/8),
+		"long line":         "a\n" + strings.Repeat("x", saveBytes-5) + "\nb\n",
+		"unterminated line": strings.Repeat("x", saveBytes),
+	} {
+		s, _, _ := feedAll(Spec{SaveLimit: 10, SaveBytes: saveBytes, TempDir: t.TempDir()}, []byte(text), chunksOf(text))
+		got, _ := s.result()
+		if got.Text != text {
+			t.Errorf("%s: %d of %d bytes were retained, and %d lines dropped", name, len(got.Text), len(text), got.Discarded)
+		}
+	}
+}
+
+func TestEmptyLinesCountTowardsSaveBytes(t *testing.T) {
+	r := newRetention(4, 100)
+	for range 1000 {
+		r.add(retainedLine{}, true)
+	}
+	assert.Equal(t, strings.Repeat("\n", 100)+"[... 898 lines dropped ...]\n\n\n", r.text())
 }

@@ -38,7 +38,7 @@ type Spec struct {
 	CaptureStderr bool
 	MergeStderr   bool   // standard error goes where standard output does, in order; CaptureStderr is ignored
 	SaveLimit     int    // lines retained per stream
-	SaveBytes     int    // bytes retained per stream, see Stream; 0: 2 MiB
+	SaveBytes     int    // if set, a stream of up to this size is retained whole; see Stream
 	TempDir       string // for unfinished lines of more than 1 MiB; "" is the system's
 	MaxLineLength int    // bytes without the newline; 0 or less: no limit
 	StreamPrefix  string // {job_name} and {stream_name} are replaced, {{ and }} are braces
@@ -100,8 +100,11 @@ const (
 
 // Stream is what was retained of one captured stream: the first SaveLimit/2 lines
 // and the last of the rest up to SaveLimit lines in all. Each of the two parts has
-// at most SaveBytes/2 bytes and one more line. A line of more than 1 MiB counts with its whole
+// at most 1 MiB and one more line. A line of more than 1 MiB counts with its whole
 // length, but only 128 KiB of each end are kept, with a note between them.
+//
+// With SaveBytes, the first part instead has that many bytes, including newlines, in lines of any number and length.
+// The second part then has at most 512 KiB and one more line.
 type Stream struct {
 	Captured  bool
 	Text      string // retained lines, with one marker line where the middle was dropped

@@ -2,7 +2,6 @@ package run
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -85,7 +84,7 @@ func newStream(spec *Spec, tag uint8, p *Process) *stream {
 		log:      p.log,
 		logger:   p.logger,
 		done:     make(chan struct{}),
-		retained: newRetention(max(0, spec.SaveLimit), cmp.Or(spec.SaveBytes, defaultSaveBytes)),
+		retained: newRetention(max(0, spec.SaveLimit), spec.SaveBytes),
 		tempDir:  spec.TempDir,
 		secrets:  spec.Secrets,
 		record:   spec.Recorder,
