@@ -72,6 +72,7 @@ func (jr *jobReader) read(raw []rawJob) {
 	c.precedence = map[[2]string]bool{}
 	for i := range raw {
 		c.checkSources(&raw[i])
+		jr.noteLongPoll(&raw[i])
 	}
 	assignEntryIDs(raw)
 	jobspec.Link(jr.cfg.Jobs)

@@ -9,6 +9,12 @@ import (
 // maxVariable is the length of NAME=value, in bytes, at which Linux refuses to start a program.
 const maxVariable = 128 << 10
 
+// agentVariables are the variables that the agent sets for a run, after the job's own variables.
+var agentVariables = []string{
+	"YACRON2_JOB_NAME", "YACRON2_NODE", "YACRON2_RUN_ID", "YACRON2_FIRING", "YACRON2_DATE", "YACRON2_OUTPUT",
+	"YACRON2_ATTEMPT", "YACRON2_FENCING_TOKEN",
+}
+
 // parameters reads the variables that a user or an earlier job can set.
 func (b *jobBuilder) parameters() {
 	items := b.all.get("parameters").elements()
@@ -56,9 +62,12 @@ func (b *jobBuilder) parameters() {
 			if len(p.Name)+len("=")+len(p.Default) >= maxVariable {
 				b.warn(v.pos, "parameters.default", "the default of "+p.Name+" is too long: Linux does not start a job with a variable of 128 KiB or more", "pass the data in a file")
 			}
-		} else if err := p.Check(""); err != nil && b.startsByItself() && p.From == "" && !p.Required {
-			b.note(name.pos, "parameters.default", p.Name+" has no default, so scheduled runs get an empty value, which is not valid: "+err.Error(),
-				"set a default, or write schedule: manual")
+		} else {
+			b.noteInvalidEmptyValue(&p, name.pos)
+		}
+		if slices.Contains(agentVariables, p.Name) {
+			b.note(name.pos, "parameters.name", "the agent sets "+p.Name+" itself, and its value takes precedence over the default, -set and from",
+				"rename the parameter")
 		}
 		b.job.Parameters = append(b.job.Parameters, p)
 		known[p.Name] = true
@@ -68,6 +77,19 @@ func (b *jobBuilder) parameters() {
 	for _, p := range b.job.Parameters {
 		b.job.Environment = append(b.job.Environment, p.Variable(p.Default))
 	}
+}
+
+// noteInvalidEmptyValue notes a parameter without a default if a run can get an empty value that the parameter forbids.
+func (b *jobBuilder) noteInvalidEmptyValue(p *jobspec.Parameter, at pos) {
+	err := p.Check("")
+	if err == nil || p.Required || !b.startsByItself() {
+		return
+	}
+	when, hint := "scheduled runs get an empty value", "set a default, or write schedule: manual"
+	if p.From != "" {
+		when, hint = "if "+quote(p.From)+" does not supply it, the step gets an empty value", "set required: true to fail the step instead, or set a default"
+	}
+	b.note(at, "parameters.default", p.Name+" has no default, so "+when+", which is not valid: "+err.Error(), hint)
 }
 
 // startsByItself reports whether the job has runs that no user starts.

@@ -1,6 +1,9 @@
 package config
 
-import "github.com/yacron2/yacron2/scheduler/jobspec"
+import (
+	"github.com/yacron2/yacron2/internal/timetext"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
+)
 
 var pollKeys = jobKeys.key("poll")
 
@@ -28,4 +31,26 @@ func (b *jobBuilder) poll() {
 	default:
 		b.job.Poll, b.job.Retry = p, p.Retry()
 	}
+}
+
+// noteLongPoll notes polling that can last until the next firing. A step has its schedule only once its chain is linked.
+func (jr *jobReader) noteLongPoll(r *rawJob) {
+	j := r.job
+	hasFirings := j.Enabled && j.Schedule != nil && j.Schedule.Timed()
+	if j.Poll == nil || !hasFirings {
+		return
+	}
+	interval := jr.shortestInterval(j.Schedule)
+	if j.Poll.For < interval {
+		return
+	}
+	effect := "which then ends the polling as a failure"
+	if j.IsStep() {
+		effect = "whose round then has to wait for this step"
+	}
+	jr.add(r.own.get("poll").get("for").pos, Diagnostic{
+		Severity: Note, Job: j.Name, Key: "poll.for",
+		Message: "the polling can last until the next firing, " + effect,
+		Hint:    "make for shorter than " + timetext.FormatDuration(interval) + ", the shortest interval of the schedule",
+	})
 }
