@@ -34,18 +34,43 @@
   gather_facts: false
   serial: 1
   tasks:
-    - name: Install the package
-      ansible.builtin.apt:
-        deb: /var/cache/yacron2.deb
-      register: package
-      # The installation also succeeds if the running agent refuses the upgrade.
-      failed_when: package is failed or 'was not upgraded' in package.stderr | default('')
-      notify: Wait until the voter has rejoined
+    # A stopped voter cannot have a quorum. The last play starts it.
+    - name: Check whether the agent is running
+      ansible.builtin.command: systemctl show -p ActiveState yacron2
+      register: service
+      changed_when: false
+      check_mode: false
 
-  handlers:
-    - name: Wait until the voter has rejoined
+    - name: Install or upgrade the voter
+      block: &install
+        - name: Install the package
+          ansible.builtin.apt:
+            deb: /var/cache/yacron2.deb
+          register: package
+          # The installation also succeeds if the running agent refuses the upgrade.
+          failed_when: package is failed or 'was not upgraded' in package.stderr | default('')
+
+        # After a refused upgrade, the package is installed, but the old agent still runs.
+        # dpkg-reconfigure repeats the package's upgrade in place.
+        - name: Make the running agent execute the installed file
+          ansible.builtin.shell: |
+            is_outdated() {
+              running=/proc/$(systemctl show --value -p MainPID yacron2)/exe
+              [ -e "$running" ] && ! [ "$running" -ef /usr/bin/yacron2 ]
+            }
+            is_outdated || exit 0
+            echo "The agent does not execute the installed file."
+            dpkg-reconfigure --frontend noninteractive yacron2 && ! is_outdated
+          register: upgrade
+          changed_when: upgrade.stdout != ''
+          failed_when: upgrade is failed or 'was not upgraded' in upgrade.stderr
+
+    # This also runs if nothing has changed, because an earlier run may have stopped here.
+    - name: Wait until the voter has a quorum
       ansible.builtin.command: yacron2 leader
-      when: node_key.stat.exists
+      when:
+        - node_key.stat.exists
+        - service.stdout is not search('ActiveState=(inactive|failed)')
       register: leader
       until: leader is succeeded
       retries: 60
@@ -64,12 +89,9 @@
     replaces: "{{ inventory_hostname == yacron2_replace | default('') and not node_key.stat.exists }}"
 
   tasks:
-    - name: Install the package on the workers
-      ansible.builtin.apt:
-        deb: /var/cache/yacron2.deb
+    - name: Install or upgrade the workers
       when: inventory_hostname not in groups.voters
-      register: package
-      failed_when: package is failed or 'was not upgraded' in package.stderr | default('')
+      block: *install
 
     - name: Collect the existing members
       ansible.builtin.group_by:

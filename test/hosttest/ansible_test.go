@@ -104,7 +104,7 @@ func TestAnsiblePlaybook(t *testing.T) {
 		t.Errorf("the second run has changed something:\n%s", out)
 	}
 
-	testUpgradeOfVoters(c, hosts[:3])
+	testUpgrade(c, hosts[:3], hosts[3])
 	survivor.await(healthy)
 
 	hosts[0].run("systemctl stop yacron2")
@@ -142,20 +142,36 @@ func expectNoSecrets(t *testing.T, output string, hosts []*machine) {
 	}
 }
 
-// testUpgradeOfVoters checks that the playbook leaves the other voters alone if one voter's upgrade fails.
-func testUpgradeOfVoters(c controller, voters []*machine) {
+// testUpgrade checks that the playbook leaves the other voters alone if one voter's upgrade fails, and that a later
+// run completes each upgrade that an agent has refused.
+func testUpgrade(c controller, voters []*machine, worker *machine) {
 	const version = "dpkg-query --show --showformat '${Version}' yacron2"
-	c.run(`cd /root; dpkg-deb --raw-extract yacron2.deb newer; sed -i 's/^Version: .*/Version: 9.8.8/' newer/DEBIAN/control
+	const quorumCheck = `TASK \[Wait until.*\n(FAILED - RETRYING.*\n)*ok: `
+	// As text, the newer version sorts before the older one.
+	c.run(`cd /root; dpkg-deb --raw-extract yacron2.deb newer; sed -i 's/^Version: .*/Version: 9.10.0/' newer/DEBIAN/control
 		rm newer/DEBIAN/conffiles; dpkg-deb --build -Znone newer yacron2.deb`) // dpkg-deb rejects the blank line in conffiles
 
 	voters[0].write("/etc/yacron2.d/bad.yaml", "surprise: 1")
-	assert.Contains(c.t, c.play("", false), "upgrade refused", "the playbook should say why the old agent stays")
-	voters[1].expect(version, "9.8.7")
-	voters[0].run("rm /etc/yacron2.d/bad.yaml")
-
-	assert.Regexp(c.t, `(?s)changed: \[yacron-b\]\s+RUNNING HANDLER \[Wait until.*ok: \[yacron-b\].*Install the package.*changed: \[yacron-c\]`,
-		c.play("", true), "the playbook should wait for yacron-b before it upgrades yacron-c")
-	for _, voter := range voters {
-		voter.expect(version, "9.8.8")
+	worker.write("/etc/yacron2.d/bad.yaml", "surprise: 1")
+	for _, run := range []string{"first", "second"} {
+		assert.Contains(c.t, c.play("", false), "upgrade refused", "the %s run should say why the old agent stays", run)
+		voters[1].expect(version, "9.8.7")
 	}
+
+	pid := voters[0].agentPID()
+	voters[0].run("rm /etc/yacron2.d/bad.yaml")
+	assert.Regexp(c.t, `changed: \[yacron-a\]\s+`+quorumCheck+`\[yacron-a\](?s:.*)changed: \[yacron-b\]\s+.*\s+ok: \[yacron-b\]\s+`+
+		quorumCheck+`\[yacron-b\](?s:.*)changed: \[yacron-c\]`,
+		c.play("", false), "the playbook should wait for each voter before it upgrades the next one") // The worker still refuses.
+	for _, voter := range voters {
+		voter.expect(version, "9.10.0")
+		voter.run(runsInstalled)
+	}
+	assert.Equal(c.t, pid, voters[0].agentPID(), "process of the agent, which should be upgraded in place")
+
+	worker.run("rm /etc/yacron2.d/bad.yaml")
+	voters[0].run("systemctl stop yacron2") // The playbook must start this voter instead of waiting for its quorum.
+	assert.Regexp(c.t, quorumCheck+`\[yacron-b\]`, c.play("", true),
+		"the playbook should check the quorum of a voter that it has not changed")
+	worker.run(runsInstalled)
 }
