@@ -436,6 +436,69 @@ tests:
               description: Run `yacron2 status` for the cause and the repair.
       - {eval_time: 15m, alertname: Yacron2Problem, exp_alerts: []}
 
+  - name: a lasting warning does not hide further problems of the same node, of a different node or of the cluster
+    interval: 1m
+    input_series:
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", kind="trouble", code="dates-end", node_name="a", notify="true"}', values: "1x20"}
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", kind="trouble", code="disk-full", node_name="a", notify="true"}', values: "_x10 1x10"}
+      - {series: 'yacron2_problem{job="yacron2", instance="b:8080", kind="trouble", code="disk-full", node_name="a", notify="true"}', values: "_x10 1x10"}
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", kind="trouble", code="disk-full", node_name="b", notify="true"}', values: "_x10 1x10"}
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", kind="trouble", code="token-expires", notify="true"}', values: "_x10 1x10"}
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: Yacron2Problem
+        exp_alerts:
+          - exp_labels: {severity: warning, job: yacron2, kind: trouble, code: dates-end, node_name: a}
+            exp_annotations:
+              summary: "a has a problem: dates-end."
+              description: Run `yacron2 status` for the cause and the repair.
+          - exp_labels: {severity: warning, job: yacron2, kind: trouble, code: disk-full, node_name: a}
+            exp_annotations:
+              summary: "a has a problem: disk-full."
+              description: Run `yacron2 status` for the cause and the repair.
+          - exp_labels: {severity: warning, job: yacron2, kind: trouble, code: disk-full, node_name: b}
+            exp_annotations:
+              summary: "b has a problem: disk-full."
+              description: Run `yacron2 status` for the cause and the repair.
+          - exp_labels: {severity: warning, job: yacron2, kind: trouble, code: token-expires}
+            exp_annotations:
+              summary: "The cluster has a problem: token-expires."
+              description: Run `yacron2 status` for the cause and the repair.
+
+  - name: a job that fails on one host does not hide its failure on a second host, even if neither host is scraped
+    interval: 1m
+    input_series:
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", job_name="backup", kind="failing", code="failure", node_name="web1", notify="true"}', values: "1x20"}
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", job_name="backup", kind="failing", code="failure", node_name="web2", notify="true"}', values: "_x10 1x10"}
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: Yacron2Problem
+        exp_alerts:
+          - exp_labels: {severity: warning, job: yacron2, job_name: backup, kind: failing, node_name: web1}
+            exp_annotations:
+              summary: "backup has a problem on web1: failing."
+              description: Run `yacron2 status` for the cause and the repair.
+          - exp_labels: {severity: warning, job: yacron2, job_name: backup, kind: failing, node_name: web2}
+            exp_annotations:
+              summary: "backup has a problem on web2: failing."
+              description: Run `yacron2 status` for the cause and the repair.
+
+  - name: a Leader job fails on a different node and in a different way every three minutes
+    interval: 1m
+    input_series:
+      - {series: 'yacron2_job_info{job="yacron2", instance="a:8080", job_name="mail", cluster_policy="Leader"}', values: "1x20"}
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", job_name="mail", kind="failing", code="failure", node_name="a", notify="true"}', values: "1x2 stale"}
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", job_name="mail", kind="failing", code="lost", node_name="b", notify="true"}', values: "_x3 1x2 stale"}
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", job_name="mail", kind="failing", code="failure", node_name="c", notify="true"}', values: "_x6 1x2"}
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: Yacron2Problem
+        exp_alerts:
+          - exp_labels: {severity: warning, job: yacron2, job_name: mail, kind: failing}
+            exp_annotations:
+              summary: "mail has a problem: failing."
+              description: Run `yacron2 status` for the cause and the repair.
+
   - name: firings are missed for the first time, once more, and because of a pause
     interval: 1m
     input_series:

@@ -210,12 +210,21 @@ groups:
           description: It belongs to that host, and has not succeeded for at least an hour.
 
       # This alert fires for everything that onProblem would send. If you use it, the other alerts on jobs are optional.
+      # Alertmanager tells alerts apart by their labels, so each problem of a node, and each host's copy of a job, keeps its
+      # own labels. Leader and PreferLeader jobs move between nodes, which must not restart the five minutes.
       - alert: Yacron2Problem
-        expr: max by (job, cluster, kind, job_name) (yacron2_problem{notify="true"}) == 1
+        expr: >-
+          max by (job, cluster, kind, code, node_name) (yacron2_problem{notify="true", job_name=""})
+          or max by (job, cluster, kind, job_name, node_name) (yacron2_problem{notify="true", job_name!=""}
+          unless on (job, cluster, job_name) yacron2_job_info{cluster_policy=~"Leader|PreferLeader"})
+          or max by (job, cluster, kind, job_name) (yacron2_problem{notify="true"}
+          and on (job, cluster, job_name) yacron2_job_info{cluster_policy=~"Leader|PreferLeader"})
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ or $labels.job_name "A node" }} has a problem: {{ $labels.kind }}.'
+          summary: >-
+            {{ or $labels.job_name $labels.node_name "The cluster" }} has a problem
+            {{- if and $labels.job_name $labels.node_name }} on {{ $labels.node_name }}{{ end }}: {{ or $labels.code $labels.kind }}.
           description: Run `yacron2 status` for the cause and the repair.
 
       - alert: Yacron2JobLate

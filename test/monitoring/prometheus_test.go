@@ -115,8 +115,8 @@ func (p *prometheus) query(expr string) (int, error) {
 	return len(answer.Result), err
 }
 
-// firing returns the firing alerts with their instances or jobs, and the oldest evaluation time of the
-// rule groups. If an alert has the label kind, its name is NAME/KIND.
+// firing returns the firing alerts with their instances, nodes or jobs, and the oldest evaluation time of the
+// rule groups. If an alert has the label kind, its name is NAME/KIND, or NAME/KIND/CODE if it also has a code.
 func (p *prometheus) firing() (alerts map[string][]string, evaluated time.Time, err error) {
 	var answer struct {
 		Groups []struct {
@@ -144,8 +144,8 @@ func (p *prometheus) firing() (alerts map[string][]string, evaluated time.Time, 
 			}
 			for _, a := range r.Alerts {
 				if a.State == "firing" {
-					name := path.Join(r.Name, a.Labels["kind"])
-					alerts[name] = append(alerts[name], a.Labels["instance"]+a.Labels["job_name"])
+					name := path.Join(r.Name, a.Labels["kind"], a.Labels["code"])
+					alerts[name] = append(alerts[name], path.Join(a.Labels["instance"], a.Labels["node_name"], a.Labels["job_name"]))
 					slices.Sort(alerts[name])
 				}
 			}
@@ -228,7 +228,10 @@ func TestPrometheus(t *testing.T) {
 	p := startPrometheus(t, c.Nodes)
 	// These always fire, because one job fails.
 	always := func(more map[string][]string) map[string][]string {
-		all := map[string][]string{"Yacron2JobFailed": {"bad"}, "Yacron2JobFailing": {"bad"}, "Yacron2Problem/failing": {"bad"}}
+		all := map[string][]string{
+			"Yacron2JobFailed": {"bad"}, "Yacron2JobFailing": {"bad"},
+			"Yacron2Problem/failing": {"yacron-a/bad", "yacron-b/bad", "yacron-c/bad"},
+		}
 		maps.Copy(all, more)
 		return all
 	}
@@ -241,7 +244,7 @@ func TestPrometheus(t *testing.T) {
 	d.Kill()
 	p.settle("no majority", always(map[string][]string{
 		"Yacron2NoQuorum": instance(a), "Yacron2AgentDown": instance(b, d), "Yacron2NoLeader": {""}, "Yacron2PeerAway": instance(a),
-		"Yacron2Problem/trouble": {""},
+		"Yacron2Problem/trouble/member-missing": {"yacron-b", "yacron-c"}, "Yacron2Problem/trouble/no-quorum": {""},
 	}), either...)
 	missFirings(t, a)
 	testcluster.Eventually(t, "a missed firing", func() error {

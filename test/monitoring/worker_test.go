@@ -45,20 +45,22 @@ func TestPrometheusWithAWorker(t *testing.T) {
 	p.settle("a worker with other shared jobs", map[string][]string{"Yacron2WorkerDrifted": {""}, "Yacron2NoQuorum": instance(w)})
 
 	w.Kill()
-	p.settle("the worker is down", map[string][]string{"Yacron2WorkerAway": {""}, "Yacron2AgentDown": instance(w), "Yacron2Problem/trouble": {""}})
+	p.settle("the worker is down", map[string][]string{
+		"Yacron2WorkerAway": {""}, "Yacron2AgentDown": instance(w), "Yacron2Problem/trouble/member-missing": {"w"},
+	})
 
 	w.WriteJobs(shared)
 	w.Start()
 	c.Kill()
 	p.settle("a voter is down", map[string][]string{
 		"Yacron2NoSpareNode": instance(a, b), "Yacron2PeerAway": instance(a, b, w), "Yacron2AgentDown": instance(c),
-		"Yacron2Problem/trouble": {""},
+		"Yacron2Problem/trouble/member-missing": {"c"},
 	})
 
 	b.Kill()
 	p.settle("no majority", map[string][]string{
 		"Yacron2NoQuorum": instance(a, w), "Yacron2NoLeader": {""}, "Yacron2PeerAway": instance(a, w), "Yacron2AgentDown": instance(b, c),
-		"Yacron2Problem/trouble": {""},
+		"Yacron2Problem/trouble/member-missing": {"b", "c"}, "Yacron2Problem/trouble/no-quorum": {""},
 	})
 
 	a.MustCommand("cluster", "recover", "-yes")
@@ -68,7 +70,7 @@ func TestPrometheusWithAWorker(t *testing.T) {
 	w.WriteJobs(own)
 	w.Start()
 	p.settle("one voter, and the worker's own job has failed", map[string][]string{
-		"Yacron2AgentDown": instance(b, c), "Yacron2JobFailing": {"own"}, "Yacron2LocalJobFailing": {instance(w)[0] + "own"},
-		"Yacron2Problem/failing": {"own"},
+		"Yacron2AgentDown": instance(b, c), "Yacron2JobFailing": {"own"}, "Yacron2LocalJobFailing": {instance(w)[0] + "/own"},
+		"Yacron2Problem/failing": {"w/own"},
 	}, "Yacron2JobFailed") // That one needs a scrape before the failure.
 }
