@@ -68,6 +68,13 @@ type Keeper interface {
 	Agreed(value []byte) error
 }
 
+// CopyKeeper is a Keeper that also learns of the copies that arrive from other nodes.
+type CopyKeeper interface {
+	Keeper
+	// Observed takes a copy, which may never be stored. It may be called during the other methods, and must return quickly.
+	Observed(value []byte)
+}
+
 // Setting is one agreed value.
 type Setting struct {
 	of    *Settings
@@ -257,29 +264,38 @@ func (v *Setting) follow(ctx context.Context) {
 	}
 }
 
-// refresh passes the stored value to the Keeper. All nodes do that after each change, so it avoids a write if it can.
+// refresh passes the stored value to the Keeper, and writes the value again if the store has asked for that.
 func (v *Setting) refresh(ctx context.Context) error {
+	if !v.rewrite.Swap(false) {
+		_, err := v.Read(ctx)
+		return err
+	}
+	_, err := v.Update(ctx, nil)
+	if err != nil {
+		v.rewrite.Store(true)
+	}
+	return err
+}
+
+// Read is like Update with a nil change, but avoids a write if it can, because each write is offered to all nodes.
+func (v *Setting) Read(ctx context.Context) ([]byte, error) {
 	v.of.mu.Lock()
 	reader, reads := v.of.store.(Reader)
 	reads = reads && !v.of.alone
 	v.of.mu.Unlock()
-	rewrite := v.rewrite.Swap(false)
-	if reads && !rewrite {
-		if _, err := v.exchange(ctx, func(k Keeper) ([]byte, error) {
+	if reads {
+		value, err := v.exchange(ctx, func(k Keeper) ([]byte, error) {
 			value, err := reader.Read(ctx, v.key)
 			if err == nil && !bytes.Equal(k.Newest(value), value) {
 				err = errOutdated
 			}
 			return value, err
-		}); err == nil {
-			return nil
+		})
+		if err == nil {
+			return value, nil
 		}
 	}
-	_, err := v.Update(ctx, nil)
-	if err != nil && rewrite {
-		v.rewrite.Store(true)
-	}
-	return err
+	return v.Update(ctx, nil)
 }
 
 // settingsWatcher takes the keys of the settings from a store's Watcher.
@@ -304,7 +320,13 @@ func (w settingsWatcher) handle(key string, outdated func(*Setting) bool) bool {
 }
 
 func (w settingsWatcher) Observe(key string, value []byte) {
-	if !w.handle(key, func(v *Setting) bool { return v.keeper != noKeeper{} && !bytes.Equal(v.agreed, value) }) {
+	outdated := func(v *Setting) bool {
+		if k, ok := v.keeper.(CopyKeeper); ok {
+			k.Observed(value)
+		}
+		return v.keeper != noKeeper{} && !bytes.Equal(v.agreed, value)
+	}
+	if !w.handle(key, outdated) {
 		w.Watcher.Observe(key, value)
 	}
 }

@@ -165,9 +165,8 @@ func (n *Node) currentPassesTrial() bool {
 	return !diags.HasErrors()
 }
 
-// resolveUncommitted reads the head if no commit has followed a check. The node that committed may have crashed with
-// the only copy of the new head. The read makes a majority write the head again, so that the crashed node's copy cannot
-// take effect hours later.
+// resolveUncommitted writes the head again if no commit has followed a check. The node that committed may have crashed
+// with the only copy of the new head, and that copy must not take effect hours later.
 func (n *Node) resolveUncommitted(v version) {
 	select {
 	case <-n.ctx.Done():
@@ -180,7 +179,7 @@ func (n *Node) resolveUncommitted(v version) {
 		if n.state().Agreed.Version >= v.Version {
 			return true
 		}
-		_, err := n.readHead(ctx)
+		_, err := n.updateHead(ctx, nil)
 		return err == nil
 	})
 }

@@ -9,6 +9,7 @@
 //	confined.go a confined worker can neither reject nor hold up a version
 //	head.go     the commit is one compare-and-swap of an agreed value, which names the version by its hash
 //	follow.go   each node learns that value, fetches what it lacks, and reloads
+//	doubt.go    a node that cannot read that value keeps asking for it
 //	switch.go   meanwhile the nodes count as having the same jobs
 //
 // A dry run ends after the check, and stores nothing; see dry_run.go.

@@ -22,7 +22,7 @@ const (
 const retryMin, retryMax = 250 * time.Millisecond, 10 * time.Second
 
 // CatchUp puts the agreed version into effect, before the first job starts. Without a majority it returns within
-// seconds, and the node keeps its version.
+// seconds, and the node keeps its version until a majority answers.
 func (n *Node) CatchUp(ctx context.Context) {
 	if !n.enabled() {
 		return
@@ -31,10 +31,12 @@ func (n *Node) CatchUp(ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	defer context.AfterFunc(n.ctx, stop)()
-	if _, err := n.awaitHead(ctx, connectWait, majorityWait); err != nil {
+	h, err := n.awaitHead(ctx, connectWait, majorityWait)
+	if err != nil {
 		n.cfg.Logger.Warn("cannot get the current version of the applied jobs from a majority of the nodes: running the last verified version", "version", n.cfg.Current().Version, "error", err)
 		return
 	}
+	n.doubt.settle(h.Version)
 	fetching, cancel := context.WithTimeout(ctx, fetchWait)
 	defer cancel()
 	// The peers that have the version may be the last to connect.
@@ -48,6 +50,7 @@ func (n *Node) Start() {
 		n.changed = true // the agent started without the current version, and a reload will report why
 		n.mu.Unlock()
 	}
+	n.spawn(n.resolveDoubts)
 	n.spawn(func() {
 		var again <-chan time.Time
 		for pause := retryMin; ; {

@@ -3,6 +3,7 @@ package apply
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/bundle"
@@ -80,6 +81,7 @@ func (n *Node) awaitsCommit(v version) bool {
 func (n *Node) learn(h head) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.doubt.learn(h.Version)
 	if h != n.agreed || n.changed {
 		notify.Send(n.wake)
 	}
@@ -91,7 +93,17 @@ func (n *Node) learn(h head) {
 }
 
 // readHead returns the head that a majority has.
-func (n *Node) readHead(ctx context.Context) (head, error) { return n.updateHead(ctx, nil) }
+func (n *Node) readHead(ctx context.Context) (head, error) {
+	if n.cfg.Cluster().NoVote {
+		return n.askVoters(ctx, Request{Update: true})
+	}
+	value, err := n.setting().Read(ctx)
+	return decodeHead(value), err
+}
+
+func (n *Node) reachesMajority() bool {
+	return n.cfg.Cluster().isMajority(func(p Peer) bool { return p.Reachable })
+}
 
 // awaitHead tries readHead until limit has passed. If no majority is reachable, it gives up as soon as the duration
 // connect has passed.
@@ -100,7 +112,7 @@ func (n *Node) awaitHead(ctx context.Context, connect, limit time.Duration) (h h
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	retry.Until(ctx, func() bool {
-		if !n.cfg.Cluster().isMajority(func(p Peer) bool { return p.Reachable }) {
+		if !n.reachesMajority() {
 			err = errNoMajority
 			return time.Since(began) >= connect
 		}
@@ -111,28 +123,37 @@ func (n *Node) awaitHead(ctx context.Context, connect, limit time.Duration) (h h
 }
 
 // updateHead makes the checked version s the head, if s directly follows the head and has not expired. It returns the
-// resulting head. If s is nil, updateHead only reads. A node without a vote forwards the request to a voter.
+// resulting head. If s is nil, updateHead writes the head again, so that no earlier write can take effect later. A node
+// without a vote forwards the request to a voter.
 func (n *Node) updateHead(ctx context.Context, s *bundle.Signed) (head, error) {
-	c := n.cfg.Cluster()
-	if !c.NoVote {
-		value, err := n.setting().Update(ctx, func(value []byte) ([]byte, error) {
-			if s != nil && decodeHead(value).precedes(s) && checkDeadline(s) == nil {
-				return headOf(s).encode(), nil
-			}
-			return value, nil
-		})
-		return decodeHead(value), err
-	}
-	q := Request{Update: true}
-	if s != nil {
-		q.Commit = s.Hash
-	}
-	for _, p := range c.Peers {
-		if p.Vote && p.Reachable {
-			if r, err := n.cfg.Ask(ctx, p.Name, q); err == nil {
-				return r.Agreed, n.cfg.Settings.Take(ctx, map[string][]byte{settingName: r.Agreed.encode()})
-			}
+	if n.cfg.Cluster().NoVote {
+		q := Request{Update: true}
+		if s != nil {
+			q.Commit = s.Hash
 		}
+		return n.askVoters(ctx, q)
 	}
-	return head{}, errNoMajority
+	value, err := n.setting().Update(ctx, func(value []byte) ([]byte, error) {
+		if s != nil && decodeHead(value).precedes(s) && checkDeadline(s) == nil {
+			return headOf(s).encode(), nil
+		}
+		return value, nil
+	})
+	return decodeHead(value), err
+}
+
+// askVoters sends a request with Update to one voter after the other, and takes the head from the first reply.
+func (n *Node) askVoters(ctx context.Context, q Request) (head, error) {
+	failure := errNoMajority
+	for _, p := range n.cfg.Cluster().Peers {
+		if !p.Vote || !p.Reachable {
+			continue
+		}
+		r, err := n.cfg.Ask(ctx, p.Name, q)
+		if err == nil {
+			return r.Agreed, n.cfg.Settings.Take(ctx, map[string][]byte{settingName: r.Agreed.encode()})
+		}
+		failure = fmt.Errorf("node %s: %w", p.Name, err)
+	}
+	return head{}, failure
 }

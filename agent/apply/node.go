@@ -67,6 +67,7 @@ type Node struct {
 	downloads singleflight.Group // by the hash of the version
 	changes   changes
 	window    window
+	doubt     doubt
 
 	ctx       context.Context
 	cancel    context.CancelFunc
@@ -84,8 +85,12 @@ type Node struct {
 func New(cfg Config) *Node {
 	n := &Node{cfg: cfg, versions: openVersionStore(cfg.DataDir), wake: make(chan struct{}, 1)}
 	n.checks.running = map[string]*check{}
+	n.doubt.raised = make(chan struct{}, 1)
 	n.ctx, n.cancel = context.WithCancel(context.Background())
-	n.setting = sync.OnceValue(func() *store.Setting { return cfg.Settings.Keep(settingName, keeper{n}) })
+	n.setting = sync.OnceValue(func() *store.Setting {
+		n.doubt.raise() // Copies of the head may have arrived already.
+		return cfg.Settings.Keep(settingName, keeper{n})
+	})
 	if current, _, _ := n.versions.newest(); current.Signed != nil {
 		n.agreed = headOf(current.Signed)
 	}
@@ -242,11 +247,20 @@ func (n *Node) Bundle(number int64) (b api.Bundle, err error) {
 
 // Trouble says why this node does not run the agreed version, or returns "".
 func (n *Node) Trouble() string {
-	if s := n.state(); s.Error != "" && n.enabled() {
-		if s.Version == 0 {
-			s.Error += "; this node runs no applied job"
-		}
-		return fmt.Sprintf("version %d of the applied jobs is not in effect: %s", s.Agreed.Version, s.Error)
+	var text string
+	s, unanswered := n.state(), n.doubt.overdue()
+	switch {
+	case !n.enabled():
+		return ""
+	case s.Error != "":
+		text = fmt.Sprintf("version %d of the applied jobs is not in effect: %s", s.Agreed.Version, s.Error)
+	case unanswered != nil:
+		text = "cannot get the current version of the applied jobs from the voters: " + unanswered.Error()
+	default:
+		return ""
 	}
-	return ""
+	if s.Version == 0 {
+		text += "; this node runs no applied job"
+	}
+	return text
 }

@@ -72,9 +72,12 @@ func (n *Node) Answer(q Request) (r Reply, err error) {
 		return r, nil
 	case q.Fetch != "":
 		return n.send(q.Fetch, q.Offset)
+	case q.Update && q.Commit == "":
+		r.Agreed, err = n.readHead(ctx)
+		return r, err
 	case q.Update:
 		v, ok := n.versions.get(q.Commit)
-		if !ok && q.Commit != "" {
+		if !ok {
 			return r, ErrUnknown
 		}
 		r.Agreed, err = n.updateHead(ctx, v.Signed)

@@ -91,7 +91,7 @@ func (s *sender) ownMatches(found *[]peer.Found) error {
 	return nil
 }
 
-// seldom limits a request for which the voter writes a setting. Many of them would abort the writes of an operator.
+// seldom limits a request for which the voter may write a setting. Many of them would abort the writes of an operator.
 func seldom(from *sender, value json.RawMessage) (json.RawMessage, error) {
 	if !from.settings.Allow() {
 		return nil, errors.New("too many requests: try again in a second")

@@ -31,6 +31,11 @@ func playPool(t *testing.T, workers int, jobs []object, script func(*pool)) {
 	for i := range spreadJobs {
 		jobs = append(jobs, poolJob(fmt.Sprint("spread-", i), notDue))
 	}
+	playPoolWith(t, workers, func(n *node) { n.write("jobs.yaml", object{"jobs": jobs}) }, script)
+}
+
+// playPoolWith runs a script on a pool whose nodes get their jobs from equip.
+func playPoolWith(t *testing.T, workers int, equip func(*node), script func(*pool)) {
 	play(t, setup{size: 3 + workers, joins: true, scripted: true}, 1, func(w *world) {
 		p := &pool{world: w, voters: w.nodes[:3], workers: w.nodes[3:]}
 		for _, n := range p.workers {
@@ -40,7 +45,7 @@ func playPool(t *testing.T, workers int, jobs []object, script func(*pool)) {
 		founder := p.voters[0]
 		founder.found()
 		for _, n := range w.nodes {
-			n.write("jobs.yaml", object{"jobs": jobs})
+			equip(n)
 			n.start()
 			if n != founder {
 				require.NoError(w.t, n.running.join(founder.running, n.dataDir(), nil))

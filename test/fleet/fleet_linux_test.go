@@ -27,6 +27,8 @@ type fleet struct {
 	racks  []*rack
 	dir    string // in memory
 	key    string // signs the jobs
+
+	applied bool // a version has been applied, so each worker must have shared jobs
 }
 
 // rack is a fifth of the workers.
@@ -166,9 +168,11 @@ func (f *fleet) apply(version int) {
 	dir := filepath.Join(f.dir, "jobs")
 	f.write(filepath.Join(dir, "jobs.yaml"), testcluster.Jobs(f.sharedJobs(version)...))
 	f.voters[0].MustCommand("apply", "-key", f.key, "-auto-approve", dir)
+	f.applied = true
 }
 
-// awaitAgreement waits until each voter agrees with all other nodes, except for a number of absent ones.
+// awaitAgreement waits until each voter agrees with all other nodes, except for a number of absent ones. A worker
+// agrees only if it runs the current version.
 func (f *fleet) awaitAgreement(absent int) {
 	want := len(f.voters) + f.size() - 1 - absent
 	agrees := func(n *testcluster.Node) error {
@@ -179,7 +183,8 @@ func (f *fleet) awaitAgreement(absent int) {
 		}
 		agreed := 0
 		for _, p := range view.Peers {
-			if p.Status == api.PeerAgreed {
+			lacksJobs := f.applied && p.NoSharedJobs // Such a worker agrees with every job set.
+			if p.Status == api.PeerAgreed && !lacksJobs {
 				agreed++
 			}
 		}
