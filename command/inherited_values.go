@@ -116,10 +116,9 @@ func (c *command) findInheritances(ctx context.Context, job *api.Job, node strin
 	}
 
 	// Only a manual start sets values. Polls and repeated steps pass them on, but there can be very many such records.
-	const clockSkew = time.Minute
 	var found []inheritance
 	for _, triggers := range [][]string{{"manual"}, {"retry", "after"}} {
-		query := api.RunQuery{Job: job.Name, Node: node, From: firings[0].Add(-clockSkew), Trigger: triggers}
+		query := api.RunQuery{Job: job.Name, Node: node, From: firings[0].Add(-clockMargin), Trigger: triggers}
 		if err := c.forEachRecord(ctx, query, keepNewest); err != nil && api.StatusOf(err) != http.StatusNotFound { // A very old agent has no archive.
 			return nil, err
 		}

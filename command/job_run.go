@@ -19,7 +19,7 @@ type jobRun struct {
 	again, wait bool
 	set         map[string]string // parameters
 	node        string            // "": that of the connected agent
-	several     bool              // node is "all" or a tag
+	several     bool              // node is "all" or a tag, or the command is a roll
 	batch       int               // how many hosts run the job at a time; 0: all at once, without waiting
 	maxFailures int               // how many hosts of a roll may fail before it stops
 	giveUp      time.Time         // when -from stops waiting for Forbid; zero: nothing was refused since the last start
@@ -42,12 +42,14 @@ but the command does not wait for them.
 run succeeded with values other than the defaults, you must set them explicitly.
 
 With -node all or a tag, the job starts on all hosts at once. -batch runs it on a
-few hosts at a time instead, in the order of their names, and names the hosts
-that were not tried. A host that cannot be reached has failed, unless it is a
-worker that may be away. A job with Forbid is allowed with -batch 1.
+few hosts at a time instead, in the order of their names. If it stops, it prints
+the command for the hosts that were not tried. A host that cannot be reached has
+failed, unless it is a worker that may be away. A job with Forbid is allowed with
+-batch 1.
 
-The command waits for the result only with -wait, -from or -batch. With -wait
-alone, Ctrl-C asks whether to cancel the job.
+The command waits for the result only with -wait, -from or -batch. If a connection
+breaks, it reconnects, and gives up after five minutes without an answer from the
+host. With -wait alone, Ctrl-C asks whether to cancel the job.
 
 -format=json prints one object, or a list with -from and with -node all or a tag.
 If the command has waited, the key "run" contains the result, and the job's
@@ -68,7 +70,7 @@ it is 0 or missing.`)
 	j.to = c.flags.bound("to", "The `TIME` or date of the last firing to run. Now by default.")
 	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
 	j.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
-	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`. Give a node name, 'owner' for the node that is scheduled to run the job, 'all' for all eligible nodes, or a tag for the eligible nodes with that tag.")
+	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`. Give a node name, 'owner' for the node that is scheduled to run the job, 'all' for all eligible nodes, or a tag for the eligible nodes with that tag. With -batch, you can also list names, separated by commas.")
 	c.flags.IntVar(&j.batch, "batch", 0, "Run the job on at most `N` of the hosts of -node at a time, and wait for them.")
 	c.flags.IntVar(&j.maxFailures, "max-failures", 0, "With -batch, start no more hosts once more than `N` have failed. The default is 0.")
 	c.flags.BoolVar(&j.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
@@ -102,7 +104,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.several = c.node == allNodes || len(tagged) > 0
+	c.several = c.node == allNodes || len(tagged) > 0 || c.batch > 0
 	if c.batch > 0 {
 		if err := c.checkRollTarget(ctx); err != nil {
 			return err
@@ -171,14 +173,17 @@ func (c *command) printStart(start api.Start, where string) {
 
 // start starts the job, for a firing unless at is zero.
 func (c *jobRun) start(ctx context.Context, at time.Time) (api.Start, error) {
-	switch {
-	case !at.IsZero():
-		start, err := c.client.StartFiringWith(ctx, c.job, at, c.again, c.set)
-		return start, c.orTooOld(ctx, err, "run past firings")
-	case len(c.set) > 0 || c.node != "":
-		return c.client.StartWith(ctx, c.job, c.node, c.set)
+	if at.IsZero() {
+		return c.startOn(ctx, c.node)
 	}
-	return c.client.StartRun(ctx, c.job)
+	start, err := c.client.StartFiringWith(ctx, c.job, at, c.again, c.set)
+	return start, c.orTooOld(ctx, err, "run past firings")
+}
+
+// startOn starts the job now. With -wait, it looks for the run if the answer is lost.
+func (c *jobRun) startOn(ctx context.Context, node string) (api.Start, error) {
+	reachable := c.wait && c.ping(ctx, node) == nil
+	return c.startNow(ctx, node, reachable)
 }
 
 // span returns the first and the last instant of -from and -to.
@@ -267,7 +272,7 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 		return "did not start: " + start.Reason, false
 	}
 	c.giveUp = time.Time{}
-	r, err := c.waitForRun(ctx, start, c.outputOf(ctx, start))
+	r, err := c.waitForRun(ctx, start)
 	if err != nil {
 		return "started, result unknown: " + err.Error(), false
 	}

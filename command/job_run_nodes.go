@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
@@ -44,7 +45,7 @@ func (c *jobRun) runOnAll(ctx context.Context, tagged []string) error {
 	}
 	nodes := to.nodes
 	starts, errs := make([]api.Start, len(nodes)), make([]error, len(nodes))
-	lists.Parallel(nodes, func(i int, node string) { starts[i], errs[i] = c.client.StartWith(ctx, c.job, node, c.set) })
+	lists.Parallel(nodes, func(i int, node string) { starts[i], errs[i] = c.startOn(ctx, node) })
 	code := exitOK
 	var running []api.Start
 	for i, start := range starts {
@@ -69,9 +70,10 @@ func (c *jobRun) runOnAll(ctx context.Context, tagged []string) error {
 
 // targets are the nodes on which runOnAll starts a job.
 type targets struct {
-	nodes     []string // sorted
-	away      []string // the workers that are skipped; none if all are away, so that the starts fail
-	exclusive bool     // Forbid allows only one run in the whole cluster
+	cluster   *api.Cluster // at the time when the nodes were chosen
+	nodes     []string     // sorted
+	away      []string     // the workers that are skipped; none if all are away, so that the starts fail
+	exclusive bool         // Forbid allows only one run in the whole cluster
 }
 
 func (c *jobRun) findTargets(ctx context.Context, tagged []string) (to targets, err error) {
@@ -82,6 +84,7 @@ func (c *jobRun) findTargets(ctx context.Context, tagged []string) (to targets, 
 	if cluster.Confined {
 		return to, failf(confinedHint)
 	}
+	to.cluster = &cluster
 	all := hostsOf(c.namesakes(ctx, ""))
 	if len(all) == 0 {
 		var job api.Job
@@ -183,7 +186,8 @@ func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []st
 	return slices.Compact(nodes), nil
 }
 
-// taggedNodes returns the nodes whose tags match -node. It returns none if -node may be the name of a node.
+// taggedNodes returns the nodes whose tags match -node. It returns none if -node may be the name of a node, or
+// a list of names.
 func (c *jobRun) taggedNodes(ctx context.Context) ([]string, error) {
 	if c.node == "" || c.node == allNodes || c.node == api.OwnerNode {
 		return nil, nil
@@ -199,6 +203,9 @@ func (c *jobRun) taggedNodes(ctx context.Context) ([]string, error) {
 	// A confined worker may have chosen its name, which must not hide a tag.
 	tagComesFirst := isConfined(&cluster, c.node) && len(tagged) > 0
 	if isName && !tagComesFirst || slices.Contains(unseen, c.node) {
+		return nil, nil
+	}
+	if isList := c.batch > 0 && strings.Contains(c.node, ","); isList && len(tagged) == 0 {
 		return nil, nil
 	}
 	if len(unseen) > 0 {
@@ -251,14 +258,52 @@ func tagsByNode(cluster *api.Cluster) (tags map[string][]string, unseen []string
 	return tags, unseen
 }
 
-// narrowTo returns the job's nodes that are also in tagged. If -node does not name a tag, it returns nodes unchanged.
+// narrowTo returns those of the job's nodes that -node selects. tagged is the result of taggedNodes.
 func (c *jobRun) narrowTo(tagged, nodes []string) ([]string, error) {
-	if len(tagged) == 0 {
+	switch {
+	case c.node == allNodes:
 		return nodes, nil
+	case len(tagged) == 0:
+		return c.listedNodes(nodes)
 	}
 	both := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !slices.Contains(tagged, node) })
 	if len(both) == 0 {
 		return nil, failf("%s is not configured to run on any node with the tag %q", c.job, c.node).withHint("it runs on %s", namesText(nodes, listedHosts))
 	}
 	return both, nil
+}
+
+// listedNodes returns the names in -node, sorted and without duplicates. Each must be one of the job's nodes.
+func (c *jobRun) listedNodes(nodes []string) ([]string, error) {
+	if slices.Contains(nodes, c.node) { // A name can contain a comma.
+		return []string{c.node}, nil
+	}
+	names := strings.Split(strings.TrimSuffix(c.node, ","), ",")
+	if slices.Contains(names, "") {
+		return nil, usagef("-node=%s: the list contains an empty name", c.node)
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	eligible := lists.Set(nodes)
+	if others := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return eligible[name] }); len(others) > 0 {
+		return nil, failf("%s is not configured to run on a host named %s", c.job, namesText(others, listedHosts)).withHint("it runs on %s", namesText(nodes, listedHosts))
+	}
+	return names, nil
+}
+
+// nodeOption returns the value of -node that selects exactly some hosts for a roll.
+func nodeOption(cluster *api.Cluster, hosts []string) string {
+	list := strings.Join(hosts, ",")
+	tags, _ := tagsByNode(cluster)
+	selectsOthers := slices.ContainsFunc(selectedBy(list, cluster, tags), func(node string) bool { return node != list })
+	if selectsOthers || list == allNodes || list == api.OwnerNode {
+		return list + "," // A list contains only names.
+	}
+	return list
+}
+
+// isConnected reports whether the connected agent is a node, or has had an answer from that node recently.
+func isConnected(cluster *api.Cluster, node string) bool {
+	answers := func(p api.Peer) bool { return string(p.NodeName) == node && election.Status(p.Status).Fresh() }
+	return node == cluster.NodeName || slices.ContainsFunc(cluster.Peers, answers)
 }

@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
+	"maps"
+	"net/http"
 	"slices"
+	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -28,7 +28,8 @@ const (
 // rolledHost is one host of a roll.
 type rolledHost struct {
 	startResult
-	detail string // explains Result
+	detail   string // explains Result
+	agentErr error  // why the command gave up waiting for the connected agent before the start
 }
 
 // checkRollOptions rejects invalid uses of -batch and -max-failures.
@@ -46,7 +47,7 @@ func (c *jobRun) checkRollOptions() error {
 	case !c.at.IsZero() || !c.from.IsZero():
 		return usagef("-batch cannot be combined with -at or -from")
 	case c.node == "" || c.node == api.OwnerNode:
-		return usagef("-batch needs -node with a tag or all")
+		return usagef("-batch needs -node with a tag, a list of hosts, or all")
 	}
 	return nil
 }
@@ -59,17 +60,18 @@ func (c *jobRun) checkRollTarget(ctx context.Context) error {
 		return err
 	case cluster.Lease != nil:
 		return errNoConnections
-	case !c.several:
-		return cmp.Or(checkMember(&cluster), error(usagef("-batch needs -node with a tag or all, but %q is not a tag", c.node)))
+	case c.node == allNodes:
+		return nil
+	case !cluster.Enabled:
+		return usagef("-node=%s: the agent is not part of a cluster, so -batch needs -node all", c.node)
 	}
-	return nil
+	return checkMember(&cluster)
 }
 
 // roll runs the job on its hosts in the order of their names, on at most -batch of them at a time.
 func (c *jobRun) roll(ctx context.Context, to targets) error {
-	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	ctx, stop := untilStopped(ctx)
 	defer stop()
-	context.AfterFunc(ctx, stop) // A second signal ends the process at once.
 	if c.wait {
 		c.noteUncaptured(ctx)
 	}
@@ -81,23 +83,25 @@ func (c *jobRun) roll(ctx context.Context, to targets) error {
 	}
 	slices.SortFunc(hosts, func(a, b rolledHost) int { return cmp.Compare(a.Node, b.Node) })
 	c.results = each(hosts, func(h rolledHost) startResult { return h.startResult })
-	return c.reportRoll(hosts, ctx.Err() != nil)
+	return c.reportRoll(to.cluster, hosts, ctx.Err() != nil)
 }
 
-// runInBatches starts the next host whenever a run ends. It starts no more hosts after too many failures or after ctx
-// has ended. The result lists all nodes.
+// runInBatches starts the next host whenever a run ends. It starts no more hosts after too many failures, after the
+// connected agent has stopped answering, or after ctx has ended. The result lists all nodes.
 func (c *jobRun) runInBatches(ctx context.Context, to targets) (hosts []rolledHost) {
 	nodes := to.nodes
 	ended := make(chan rolledHost)
 	started, failures := 0, 0
+	agentIsGone := false
 	for {
-		mayStart := started < len(nodes) && failures <= c.maxFailures && ctx.Err() == nil
+		stopped := failures > c.maxFailures || agentIsGone || ctx.Err() != nil
+		mayStart := started < len(nodes) && !stopped
 		running := started - len(hosts)
 		if mayStart && running < c.batch {
 			node := nodes[started]
 			takesOver := to.exclusive && started > 0
 			started++
-			go func() { ended <- c.runOnHost(ctx, node, takesOver) }()
+			go func() { ended <- c.runOnHost(ctx, node, isConnected(to.cluster, node), takesOver) }()
 			continue
 		}
 		if running == 0 {
@@ -109,7 +113,8 @@ func (c *jobRun) runInBatches(ctx context.Context, to targets) (hosts []rolledHo
 		if host.Result == rollFailed {
 			failures++
 		}
-		if ctx.Err() == nil {
+		agentIsGone = agentIsGone || host.agentErr != nil
+		if ctx.Err() == nil && host.Result != rollNotTried {
 			c.printProgress("[%d/%d] %s: %s", len(hosts), len(nodes), host.Node, join(": ", host.Result, host.detail))
 		}
 	}
@@ -124,9 +129,18 @@ func notStartedOn(node, result string) rolledHost {
 }
 
 // runOnHost starts the job on one host, and waits until the run or ctx has ended.
-func (c *jobRun) runOnHost(ctx context.Context, node string, takesOver bool) rolledHost {
-	start, err := c.startOnHost(ctx, node, takesOver)
+func (c *jobRun) runOnHost(ctx context.Context, node string, wasConnected, takesOver bool) rolledHost {
+	reachable, err := c.awaitHost(ctx, node, wasConnected)
+	if err != nil {
+		host := notStartedOn(node, rollNotTried)
+		host.agentErr = err
+		return host
+	}
+	start, err := c.startOnHost(ctx, node, reachable, takesOver)
 	switch {
+	case errors.Is(err, errStartUnknown):
+		start = api.Start{State: api.StartFailed, Node: node, Code: api.StartUnconfirmed, Reason: err.Error()}
+		return rolledHost{startResult: startResult{Start: start, Result: rollFailed}, detail: start.Reason}
 	case errors.Is(err, context.Canceled):
 		return notStartedOn(node, rollNotTried)
 	case err != nil && c.hasGoneAway(ctx, node):
@@ -141,7 +155,7 @@ func (c *jobRun) runOnHost(ctx context.Context, node string, takesOver bool) rol
 	}
 
 	c.printProgress("%s: %s", start.Node, cmp.Or(start.Reason, start.State))
-	host.Run, err = c.waitForRun(ctx, start, c.outputOf(ctx, start))
+	host.Run, err = c.waitForRun(ctx, start)
 	switch {
 	case err != nil && ctx.Err() != nil:
 		host.Result = rollRunning
@@ -157,12 +171,40 @@ func (c *jobRun) runOnHost(ctx context.Context, node string, takesOver bool) rol
 	return host
 }
 
+// rejoinPatience is how long a roll waits for a host that has lost its connection before its turn. All hosts do so when the
+// connected agent is upgraded.
+const rejoinPatience = 30 * time.Second
+
+// awaitHost waits until the connected agent answers, and reports whether that agent can reach a host. It also waits for the
+// host if wasConnected is set. The error says that the agent has not returned, or that ctx has ended.
+func (c *jobRun) awaitHost(ctx context.Context, node string, wasConnected bool) (reachable bool, err error) {
+	var pause retryPause
+	began := c.Now()
+	agentReturned := began
+	for {
+		err := c.ping(ctx, node)
+		_, agentIsGone := errors.AsType[*api.UnreachableError](err)
+		hostIsGone := api.StatusOf(err) >= http.StatusInternalServerError
+		switch {
+		case agentIsGone && c.Now().Sub(began) > hostPatience:
+			return false, err
+		case agentIsGone:
+			agentReturned = c.Now()
+		case !hostIsGone, !wasConnected, c.Now().Sub(agentReturned) > rejoinPatience:
+			return err == nil, nil
+		}
+		if err := pause.sleep(ctx); err != nil {
+			return false, err
+		}
+	}
+}
+
 // handoverPauses are the waits before the attempts to start a job with Forbid on the next host. The cluster learns of the end
 // of the previous run a moment after this command, and would record an earlier start as refused.
 var handoverPauses = []time.Duration{250 * time.Millisecond, time.Second, 5 * time.Second}
 
 // startOnHost starts the job on one host. takesOver is set if Forbid makes the start wait for the previous host.
-func (c *jobRun) startOnHost(ctx context.Context, node string, takesOver bool) (start api.Start, err error) {
+func (c *jobRun) startOnHost(ctx context.Context, node string, reachable, takesOver bool) (start api.Start, err error) {
 	pauses := []time.Duration{0}
 	if takesOver {
 		pauses = handoverPauses
@@ -171,8 +213,7 @@ func (c *jobRun) startOnHost(ctx context.Context, node string, takesOver bool) (
 		if timing.Sleep(ctx, pause) != nil {
 			return start, context.Canceled
 		}
-		// An interrupt must not abandon the request, because only the response says whether the job has started.
-		start, err = c.client.StartWith(context.WithoutCancel(ctx), c.job, node, c.set)
+		start, err = c.startNow(ctx, node, reachable)
 		if start.Code != api.StartForbidden {
 			break
 		}
@@ -194,10 +235,12 @@ func (c *jobRun) printProgress(format string, args ...any) {
 }
 
 // reportRoll names all hosts on which the job has not succeeded, and returns the exit code.
-func (c *jobRun) reportRoll(hosts []rolledHost, interrupted bool) error {
+func (c *jobRun) reportRoll(cluster *api.Cluster, hosts []rolledHost, interrupted bool) error {
+	var agentErr error
 	byResult := make(map[string][]string)
 	for _, host := range hosts {
 		byResult[host.Result] = append(byResult[host.Result], host.Node)
+		agentErr = cmp.Or(agentErr, host.agentErr)
 	}
 	c.printf("\n%s succeeded on %d of %s.\n", plain(c.job), len(byResult[rollSucceeded]), count(len(hosts), "host"))
 	for _, line := range [][2]string{{"Failed", rollFailed}, {"Still running", rollRunning}, {"Away", rollAway}, {"Not tried", rollNotTried}} {
@@ -207,16 +250,32 @@ func (c *jobRun) reportRoll(hosts []rolledHost, interrupted bool) error {
 	}
 
 	failures := len(byResult[rollFailed])
+	untried := byResult[rollNotTried]
 	switch {
 	case interrupted:
 		for _, node := range byResult[rollRunning] {
 			c.hintf("the run continues: %s ends it", shellJoin("yacron2", "job", "cancel", c.job, "-node", node))
 		}
+		if len(untried) > 0 {
+			c.hintf("%s", c.continuation(cluster, untried))
+		}
 		return exitCode(exitInterrupted)
-	case len(byResult[rollNotTried]) > 0:
-		return failf("stopped, because %s failed and -max-failures is %d", count(failures, "host"), c.maxFailures)
+	case agentErr != nil:
+		return failf("stopped: %v", agentErr).withHint("%s", c.continuation(cluster, untried))
+	case len(untried) > 0:
+		return failf("stopped, because %s failed and -max-failures is %d", count(failures, "host"), c.maxFailures).
+			withHint("%s", c.continuation(cluster, untried))
 	case len(byResult[rollAway]) == len(hosts):
 		return failf("%s has not run, because all of its hosts are away", c.job)
 	}
 	return failedIf(failures > 0)
+}
+
+// continuation returns the hint that continues a roll. It omits the values of -set, because they may be secret.
+func (c *jobRun) continuation(cluster *api.Cluster, untried []string) string {
+	options := []string{"-node", nodeOption(cluster, untried), "-batch", strconv.Itoa(c.batch)}
+	if c.maxFailures > 0 {
+		options = append(options, "-max-failures", strconv.Itoa(c.maxFailures))
+	}
+	return "to continue with the untried hosts: " + c.commandLine(options, setOptions(nil, slices.Collect(maps.Keys(c.set))))
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -48,6 +49,10 @@ func (s *scriptedHosts) serve(t *testing.T) string {
 	handle("POST /jobs/j/start", s.start)
 	handle("GET /jobs/j/runs/{id}", s.record)
 	mux.HandleFunc("GET /jobs/j/runs/{id}/logs", func(w http.ResponseWriter, r *http.Request) {
+		if isDown(r.URL.Query().Get("node")) {
+			http.Error(w, "the node is not connected", http.StatusServiceUnavailable)
+			return
+		}
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, "id: "+r.PathValue("id")+"-1\nevent: line\ndata: {\"line\": \"output\"}\n\nevent: end\ndata: {}\n\n")
 	})
@@ -70,9 +75,14 @@ func (s *scriptedHosts) cluster(string) any {
 	return cluster
 }
 
+func isDown(node string) bool {
+	_, behaviour, _ := strings.Cut(node, "-")
+	return slices.Contains([]string{"down", "away", "leaves", "unseen"}, behaviour)
+}
+
 func (s *scriptedHosts) start(node string) any {
 	switch _, behaviour, _ := strings.Cut(node, "-"); {
-	case slices.Contains([]string{"down", "away", "leaves", "unseen"}, behaviour):
+	case isDown(node):
 		return nil
 	case behaviour == "lags" && len(s.refused) == 0:
 		s.refused = append(s.refused, node)
@@ -92,8 +102,6 @@ func (s *scriptedHosts) record(node string) any {
 		run.Outcome, run.ExitCode, run.Cause = api.OutcomeFailure, new(7), "exit code 7"
 	case "lost":
 		run.Outcome = api.OutcomeLost
-	case "dies":
-		return api.RunRecord{Running: &api.RunningRun{Unreachable: true}}
 	}
 	return api.RunRecord{Run: &run}
 }
@@ -112,7 +120,6 @@ func TestRollResults(t *testing.T) {
 		{"a-down b", "-batch 1", "failed not-tried", exitFailed},
 		{"a-unseen b", "-batch 1", "failed not-tried", exitFailed},
 		{"a-lost b", "-batch 1", "failed not-tried", exitFailed},
-		{"a-dies b", "-batch 1", "failed not-tried", exitFailed},
 		{"a b-away c-leaves d", "-batch 1", "succeeded away away succeeded", exitOK},
 		{"a-away", "-batch 1", "away", exitFailed},
 	} {
@@ -135,7 +142,8 @@ func TestRollKeepsToItsBatchSize(t *testing.T) {
 
 func TestRollShowsItsProgress(t *testing.T) {
 	hosts := &scriptedHosts{job: api.Job{Name: "j", CaptureStdout: true}, names: strings.Fields("a b-away c-fails d e")}
-	got := run(t, nil, "job", "run", "j", "-node", "web", "-batch", "1", "-wait", "-address", hosts.serve(t))
+	address := hosts.serve(t)
+	got := run(t, nil, "job", "run", "j", "-node", "web", "-batch", "1", "-wait", "-address", address)
 	want := result{exitFailed, `Running j on 4 hosts, 1 at a time.
 a: started
 a: output
@@ -148,8 +156,44 @@ j succeeded on 1 of 5 hosts.
 Failed: c-fails
 Away: b-away
 Not tried: d, e
-`, "error: stopped, because 1 host failed and -max-failures is 0\n"}
+`, "error: stopped, because 1 host failed and -max-failures is 0\n" +
+		"hint: to continue with the untried hosts: yacron2 job run j -node d,e -batch 1 -wait -address " + address + "\n"}
 	assert.Equal(t, want, got)
+}
+
+func TestRollAcceptsAListOfHosts(t *testing.T) {
+	for list, want := range map[string]string{"b": "b", "c,a": "a c", "c,b,c": "b c", "a,": "a"} {
+		hosts := &scriptedHosts{job: api.Job{Name: "j"}, names: strings.Fields("a b c")}
+		run(t, nil, "job", "run", "j", "-node", list, "-batch", "1", "-address", hosts.serve(t)).requireCode(t, exitOK)
+		assert.Equal(t, strings.Fields(want), hosts.started, "started hosts with -node %s", list)
+	}
+}
+
+func TestRollChecksAllListedHostsFirst(t *testing.T) {
+	hosts := &scriptedHosts{job: api.Job{Name: "j", Nodes: []string{"a", "b"}}, names: strings.Fields("a b c")}
+	env := map[string]string{envAddress: hosts.serve(t)}
+	for _, other := range []string{"c", "typo", "web"} {
+		run(t, env, "job", "run", "j", "-node", "a,"+other, "-batch", "1").expect(t, exitFailed, nil, []string{"on a host named " + other, "it runs on a, b"})
+	}
+	assert.Empty(t, hosts.started, "started hosts")
+}
+
+func TestStoppedRollCanBeContinued(t *testing.T) {
+	hosts := &scriptedHosts{job: api.Job{Name: "j", Parameters: []api.Parameter{{Name: "KEY"}}}, names: strings.Fields("a-fails b-fails c d")}
+	env := map[string]string{envAddress: hosts.serve(t)}
+	advice := advisedCommands(run(t, env, strings.Fields("job run j -node web -batch 1 -max-failures 1 -set KEY=secret -token secret")...))
+	require.Equal(t, []string{"job run j -node c,d -batch 1 -max-failures 1 -set KEY=<value> -token <value>"}, advice)
+	run(t, env, strings.Fields(strings.ReplaceAll(advice[0], placeholder, "secret"))...).requireCode(t, exitOK)
+	assert.Equal(t, hosts.names, hosts.started, "hosts that both commands have started")
+}
+
+func TestContinuationDoesNotTakeAHostForATag(t *testing.T) {
+	cluster := api.Cluster{Peers: []api.Peer{
+		{NodeName: "done", Tags: []string{"web"}, Confined: true},
+		{NodeName: "web", Tags: []string{"web"}, Confined: true},
+	}}
+	assert.Equal(t, "web,", nodeOption(&cluster, []string{"web"}), "a name that is also a tag")
+	assert.Equal(t, "done", nodeOption(&cluster, []string{"done"}), "an ordinary name")
 }
 
 func TestRollAllowsForbidOnlyOnOneHostAtATime(t *testing.T) {
@@ -167,7 +211,7 @@ func TestRollRejectsInvalidUsage(t *testing.T) {
 	for options, want := range map[string]string{
 		"-batch 1":                            "-batch needs -node",
 		"-batch 1 -node owner":                "-batch needs -node",
-		"-batch 1 -node a":                    `"a" is not a tag`,
+		"-batch 1 -node a,,a":                 "contains an empty name",
 		"-batch 0 -node web":                  "must be a number above 0",
 		"-batch 1 -node web -max-failures -1": "must not be negative",
 		"-batch 1 -node web -at 2026-01-01":   "cannot be combined with -at",

@@ -2,28 +2,19 @@ package command
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"os/signal"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/timing"
 )
 
-const (
-	// exitInterrupted is what shells report for a command that Ctrl-C has ended.
-	exitInterrupted = 130
-	// recordTimeout is how long a run that is not running may be without a record.
-	recordTimeout = 10 * time.Second
-)
+// exitInterrupted is what shells report for a command that Ctrl-C has ended.
+const exitInterrupted = 130
 
 // await prints the output of runs until they have ended, and returns the highest exit code. Ctrl-C asks
 // whether to cancel them.
@@ -76,7 +67,7 @@ func (c *jobRun) offerCancel(ctx context.Context, runs []api.Start) bool {
 
 // follow prints the output of one run until it ends, and returns its exit code.
 func (c *jobRun) follow(ctx context.Context, start api.Start) int {
-	run, err := c.waitForRun(ctx, start, c.outputOf(ctx, start))
+	run, err := c.waitForRun(ctx, start)
 	if err == nil {
 		c.recordEnd(run)
 	}
@@ -103,22 +94,15 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 // prefixOf returns the text that precedes the lines about a run.
 func (c *jobRun) prefixOf(start api.Start) string { return textIf(c.several, plain(start.Node)+": ") }
 
-// outputOf returns the function that takes the lines of a run. It prints them only with -wait.
-func (c *jobRun) outputOf(ctx context.Context, start api.Start) func(api.LogLine) error {
-	if !c.wait {
-		return func(api.LogLine) error { return nil }
-	}
-	out := runOutput{jobRun: c, run: start.RunID, prefix: c.prefixOf(start)}
-	return func(line api.LogLine) error { return out.take(ctx, line) }
-}
-
 // runOutput prints the lines of one run.
 type runOutput struct {
 	*jobRun
 	run, prefix string
-	printed     int  // the number of the last line that was begun, from 1
-	open        bool // more pieces of that line follow
-	warned      int  // the number of the last line that was incomplete
+	printed     int    // the number of the last line that was begun, from 1
+	open        bool   // more pieces of that line follow
+	stream      string // of that line
+	warned      int    // the number of the last line that was incomplete
+	writeErr    error
 }
 
 // number returns the number of the line that a piece belongs to.
@@ -135,6 +119,9 @@ func (o *runOutput) number(line api.LogLine) int {
 // output.
 func (o *runOutput) take(ctx context.Context, line api.LogLine) error {
 	n := o.number(line)
+	if n <= o.printed { // A new connection repeats the latest lines.
+		return nil
+	}
 	lastStored := n - 1
 	if line.Shortened {
 		lastStored = n
@@ -149,9 +136,13 @@ func (o *runOutput) take(ctx context.Context, line api.LogLine) error {
 		return o.print(stored)
 	})
 	switch {
-	case o.open && err != nil:
-		return fmt.Errorf("the output ends within line %d: %w", o.printed, err)
-	case o.printed < n:
+	case o.writeErr != nil:
+		return o.writeErr
+	case o.open && err != nil: // End the line, so that the next one does not continue it.
+		o.printWarning("%sline %d is incomplete: %v", o.prefix, o.printed, err)
+		_ = o.print(api.LogLine{ID: strconv.Itoa(o.printed), Stream: o.stream})
+	}
+	if o.printed < n {
 		return o.print(line) // it warns of what is missing
 	}
 	return nil
@@ -174,49 +165,10 @@ func (o *runOutput) print(line api.LogLine) error {
 		o.warnf("%s%s dropped: the job prints faster than this command can read, and its node has not stored the lines", o.prefix, count(n-o.printed-1, "line"))
 	}
 	line.Line = textIf(!o.open, o.prefix) + line.Line
-	o.printed, o.open = n, line.Partial
-	return printLine(o.Env, line, false)
-}
-
-// waitForRun passes the output of a run to take, and returns its record when it has ended.
-func (c *jobRun) waitForRun(ctx context.Context, start api.Start, take func(api.LogLine) error) (*api.Run, error) {
-	if start.Node == "" {
-		return nil, errors.New("the job was started, but the agent is too old to wait for it")
+	o.printed, o.open, o.stream = n, line.Partial, line.Stream
+	// A roll must keep track of its runs even if their output cannot be written.
+	if err := printLine(o.Env, line, false); o.batch == 0 {
+		o.writeErr = err
 	}
-	end, err := c.client.RunLogs(ctx, c.job, start.RunID, start.Node, take)
-	switch {
-	case err != nil:
-		return nil, err
-	case end.Reason == api.LogEndRunning:
-		return nil, resultUnknown(start)
-	}
-	return c.awaitRecord(ctx, start)
-}
-
-func resultUnknown(start api.Start) error {
-	return fmt.Errorf("node %s is not responding: the result of run %s is unknown", start.Node, start.RunID)
-}
-
-// awaitRecord returns the record of a run whose output has ended. The record may still be on its way from the run's node.
-func (c *jobRun) awaitRecord(ctx context.Context, start api.Start) (*api.Run, error) {
-	client := c.client.OnNode(start.Node)
-	giveUp := time.Now().Add(recordTimeout)
-	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		record, err := client.RunRecord(ctx, c.job, start.RunID)
-		switch {
-		case record.Run != nil:
-			return record.Run, nil
-		case record.Running != nil && record.Running.Unreachable:
-			return nil, resultUnknown(start)
-		case record.Running != nil:
-			giveUp = time.Now().Add(recordTimeout)
-		case err != nil && api.StatusOf(err) != http.StatusNotFound:
-			return nil, err
-		case time.Now().After(giveUp):
-			return nil, fmt.Errorf("run %s has ended without a record: a newer start may have replaced it", start.RunID)
-		}
-		if err := timing.Sleep(ctx, pause); err != nil {
-			return nil, err
-		}
-	}
+	return o.writeErr
 }

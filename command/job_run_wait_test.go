@@ -1,8 +1,17 @@
 package command
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 func TestWaitPrintsALongLineAsItWasStored(t *testing.T) {
@@ -21,5 +30,33 @@ func TestWaitPrintsALongLineAsItWasStored(t *testing.T) {
 		if whole := warnings == 0; (r.out == want) != whole || !strings.HasSuffix(r.out, "0\nb\n") {
 			t.Errorf("%q: %d of %d bytes", settings, len(r.out), len(want))
 		}
+	}
+}
+
+func TestOutputContinuesAfterABreakWithinALine(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/event-stream")
+		_, _ = io.WriteString(w, "id: run-0.4\nevent: line\ndata: {\"line\": \"half\", \"partial\": true}\n\n")
+	}))
+	defer server.Close()
+	client, err := api.NewClient(api.ClientConfig{Address: server.URL})
+	require.NoError(t, err)
+	var stdout, stderr strings.Builder
+	env := Env{Stdout: &stdout, Stderr: &stderr, Terminal: isTerminal[io.Writer]}
+	out := runOutput{jobRun: &jobRun{command: &command{Env: env, job: "j", connection: connection{client: client}}}, run: "run"}
+
+	require.NoError(t, out.take(t.Context(), api.LogLine{ID: "run-2", Line: "next"}))
+	assert.Equal(t, "half\nnext\n", stdout.String(), "output")
+	assert.Contains(t, stderr.String(), "line 1 is incomplete", "warnings")
+}
+
+func TestUnwritableOutputEndsAWaitButNotARoll(t *testing.T) {
+	reader, closed := io.Pipe()
+	require.NoError(t, reader.Close())
+	for options, want := range map[string]int{"-node a -wait": exitFailed, "-node a -wait -batch 1": exitOK} {
+		hosts := &scriptedHosts{job: api.Job{Name: "j"}, names: []string{"a"}}
+		env := Env{Stdout: closed, Stderr: io.Discard, Getenv: func(string) string { return "" }, Now: time.Now, Terminal: isTerminal[io.Writer]}
+		code := Run(strings.Fields("job run j -address "+hosts.serve(t)+" "+options), env)
+		assert.Equal(t, want, code, "exit code with %s", options)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/signal"
 	"runtime"
 	"slices"
 	"strings"
@@ -68,9 +67,8 @@ func (c *jobTry) execute(ctx context.Context) error {
 	}
 
 	// The job has its own session, so it would outlive this process, and lose its time limit.
-	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	ctx, stop := untilStopped(ctx, syscall.SIGPIPE)
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second signal ends this process
 	finished, err := trial.Run(ctx)
 	if err != nil {
 		return err

@@ -44,11 +44,15 @@ type result struct {
 // run executes a command line in this process at noon, with env as its environment.
 func run(t *testing.T, env map[string]string, args ...string) result {
 	t.Helper()
+	return runWithClock(func() time.Time { return noon }, env, args...)
+}
+
+func runWithClock(now func() time.Time, env map[string]string, args ...string) result {
 	var out, err bytes.Buffer
 	code := Run(args, Env{
 		Stdout: &out, Stderr: &err,
 		Getenv: func(name string) string { return env[name] },
-		Now:    func() time.Time { return noon },
+		Now:    now,
 
 		ConfigDirs: []string{"/does/not/exist", "/does/not/exist.d"},
 		Terminal:   func(io.Writer) bool { return env["TERM"] != "" },

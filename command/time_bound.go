@@ -2,6 +2,9 @@ package command
 
 import "time"
 
+// clockMargin is the margin for comparing times from the clocks of different machines.
+const clockMargin = time.Minute
+
 // bound is one end of a range of firings: an instant, or a whole day in the zone of a job. It is zero if its
 // option was not given.
 type bound struct {
