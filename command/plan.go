@@ -168,6 +168,7 @@ func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []con
 	if p.Uncompared > 0 {
 		c.warnf("%s of variables and secrets could not be compared: comparing them needs the scope operate", count(p.Uncompared, "value"))
 	}
+	warnOfEndedSchedules(c.Env, p, jobs, current.Now.Time)
 	c.warnOfRunningJobs(ctx, p)
 	others, _ := c.client.Differences(ctx) // only for the warning
 	for _, d := range others {

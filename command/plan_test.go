@@ -109,6 +109,30 @@ Plan: 1 to add, 1 to change, 1 to remove.
 	run(t, env, "plan", "-token=read", secret).expect(t, exitOK, []string{"No changes"}, []string{"1 value of variables and secrets could not be compared"})
 }
 
+func TestPlanWarnsOfScheduleInThePast(t *testing.T) {
+	const done = "jobs:\n- {name: done, command: x, schedule: '0 6 5 1 * 2020'}\n"
+	env := runningAgent(t, done)
+	for text, want := range map[string]string{
+		done: "",
+		strings.Replace(done, "command: x", "command: y", 1):                        "",
+		done + "- {name: new, command: x, schedule: manual}":                        "",
+		done + "- {name: new, command: x, after: done}":                             "",
+		done + "- {name: new, command: x, schedule: ['0 6 5 1 * 2020', '@daily']}":  "",
+		done + "- {name: new, command: x, schedule: '0 6 5 1 * 2020', enabled: no}": "",
+		done + "- {name: new, command: x, schedule: '0 6 5 1 * 2020'}":              `job "new" has no future firing`,
+		strings.Replace(done, "2020", "2021", 1):                                    `job "done" has no future firing`,
+		strings.Replace(done, "command: x", "command: x, timezone: Asia/Tokyo", 1):  "the time zone Asia/Tokyo",
+	} {
+		r := run(t, env, "plan", jobsDir(t, text))
+		r.requireCode(t, exitOK)
+		if want == "" {
+			assert.Empty(t, r.err, "warnings about %s", text)
+		} else {
+			assert.Contains(t, r.err, want, "warnings about %s", text)
+		}
+	}
+}
+
 func TestPlanFails(t *testing.T) {
 	env, dir := runningAgent(t, plannedJobs), jobsDir(t, plannedJobs)
 	for _, test := range []struct {

@@ -127,6 +127,10 @@ func (f *field) nodeKind() kind {
 
 func (c checker) mismatch(n *node, f *field) {
 	d := Diagnostic{Severity: Error, Key: pathString(c.path), Hint: c.mismatchHint(n, f)}
+	if f.pairs && n.kind == mapping { // listed has converted all other mappings
+		c.fail(n.pos, c.name(f)+" has the keys of a list entry, but is not a list", "write each variable as NAME: TEXT, or as - {key: NAME, value: TEXT}")
+		return
+	}
 	got := describe(n)
 	switch {
 	case n.blank():
@@ -142,8 +146,6 @@ func (c checker) mismatch(n *node, f *field) {
 func (c checker) mismatchHint(n *node, f *field) string {
 	inYAML := c.src.dialect == yamlDialect
 	switch {
-	case n.kind == mapping && inYAML && f.pairs:
-		return "write each variable as - {key: NAME, value: TEXT}"
 	case n.kind == mapping && inYAML && f.label != "":
 		return "begin each entry with a dash: - " + f.label + ": ..."
 	case n.kind != scalar:
@@ -155,6 +157,8 @@ func (c checker) mismatchHint(n *node, f *field) string {
 		return "remove the key, or write [] for an empty list; check the indentation of the lines below"
 	case f.name == "backend":
 		return didYouMean(n.text, f.enum, migrationHints["cluster."+n.text])
+	case f.pairs && inYAML:
+		return "write each variable as NAME: TEXT"
 	case f.kind == enumKind:
 		return didYouMean(n.text, f.enum, "")
 	case f.kind == mapKind && len(f.keys) == 1 && !f.holdsSecret():
@@ -230,8 +234,10 @@ func (c checker) unknown(e entry, f *field) {
 	takesSecret := slices.ContainsFunc(f.keys, func(k *field) bool { return k.sensitive })
 	var meant *field
 	var names, places []string
+	var nested string
 	if takesSecret || !c.out.dropsErrors() { // near a secret, the message depends on the hint
 		meant, names, places = f.alias(e.key), f.keyNames(d), keyPaths(e.key, d)
+		nested = f.nestedAlias(e.key, d)
 	}
 	if near := nearest(e.key, names); meant == nil && near != "" {
 		meant = f.keys[slices.Index(names, near)]
@@ -247,6 +253,8 @@ func (c checker) unknown(e entry, f *field) {
 		hint = "an override can set only " + andList(overridableKeys.keyNames(d)) + "; for other keys, move the entry to a YAML or HCL file"
 	case len(places) > 0:
 		hint = c.placeHint(places)
+	case nested != "":
+		hint = "did you mean " + nested + "?"
 	default:
 		guided = false
 		if len(names) <= 12 {

@@ -21,7 +21,7 @@
 //	yaml.go, hcl*.go           the YAML and HCL parsers
 //	crontab*.go                the crontab parser; crontab_machine*.go runs the machine's crontabs instead of cron
 //	migration.go, dags.go      translate the keys of yacron2 1.2 and cronstable
-//	expand.go, scalar_list.go  replace ${NAME}, and accept a single value for a list
+//	expand.go, short_lists.go  replace ${NAME}; accept a single value for a list, and a mapping for variables
 //	keys.go, schema.go         the table of all keys, and the type of its entries
 //	check.go, decode.go        validate the tree against the schema, and fill structs from it
 //	job_reader.go, job.go      build all jobs and check the rules between them; build one job

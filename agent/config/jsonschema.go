@@ -123,6 +123,9 @@ func (w schemaWriter) value(f *field) jsonObject {
 		}
 		return anyOf(w.value(f.elem), w.value(f.other))
 	case listKind:
+		if f.pairs {
+			return anyOf(w.list(f), w.variables(f))
+		}
 		if f.takesScalar() {
 			return anyOf(w.list(f), w.value(f.elem))
 		}
@@ -140,6 +143,23 @@ func (w schemaWriter) value(f *field) jsonObject {
 
 func (w schemaWriter) list(f *field) jsonObject {
 	return jsonObject{"type": "array", "items": w.value(f.elem)}
+}
+
+// variables describes the mapping that may be written for a list of keys and values.
+func (w schemaWriter) variables(f *field) jsonObject {
+	var sources []jsonObject
+	for _, k := range f.elem.keys {
+		if isSecretSource(k.name) {
+			sources = append(sources, jsonObject{"required": []string{k.name}})
+		}
+	}
+	withSource := w.mapping(f.elem.without("key"))
+	withSource["anyOf"] = sources
+	return jsonObject{
+		"type":                 "object",
+		"additionalProperties": anyOf(w.value(text("")), withSource),
+		"not":                  jsonObject{"required": []string{"key"}, "anyOf": sources}, // see lacksDash
+	}
 }
 
 func anyOf(forms ...jsonObject) jsonObject { return jsonObject{"anyOf": forms} }

@@ -84,7 +84,7 @@ func TestJSONSchemaAcceptsExamples(t *testing.T) {
 		}
 	}
 	accept("other spellings", `
-x-shared: &shared {captureStdout: yes, killTimeout: "1_0", priority: idle}
+x-shared: &shared {captureStdout: yes, killTimeout: "1_0", priority: idle, environment: {A: 1, key: x, B: {fromFile: /f, secret: no}}}
 web: {listen: "${ADDRESS}", ui: "${UI}"}
 dags: [{name: d, schedule: "@daily", tasks: [{id: a, command: x}, {id: b, type: approval, dependsOn: a}]}]
 jobs: [{<<: *shared, name: 7, command: true, schedule: {minute: 5}}]`)
@@ -102,6 +102,8 @@ func TestJSONSchemaRejectsMistakes(t *testing.T) {
 		job + "captureStdout: ture}]":                            "does not match pattern",
 		job + "concurrencyPolicy: forbid}]":                      "must be one of",
 		job + "executionTimeout: 10 mins}]":                      "does not match pattern",
+		job + "environment: {A: {fromfile: f}}}]":                "'fromfile' not allowed",
+		job + "environment: {key: A, value: b}}]":                "'not' failed",
 		job + "nice: 20}]":                                       "maximum",
 		job + "onFailure: {retry: {max: 1}}}]":                   "'max' not allowed",
 		job + "onMiss: {report: {slack: {url: {fromEnv: A}}}}}]": "'fromEnv' not allowed",

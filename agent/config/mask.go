@@ -44,7 +44,7 @@ func (f *field) child(name string, d dialect) *field {
 	switch {
 	case f == nil, f.kind == anyKind:
 		return f
-	case f.pairs && d == hclDialect: // The keys are the names of variables.
+	case f.pairs: // The keys are the names of variables.
 		return nil
 	case f.kind == freeMapKind && !f.sensitive && !sensitive.Header(name):
 		return text(name)

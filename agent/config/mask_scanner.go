@@ -116,12 +116,15 @@ func (s *maskScanner) token() {
 	}
 	switch c := rest[0]; {
 	case dash:
-		s.levels = append(s.levels, nesting{field: s.valueField(), column: s.column() + 1})
+		s.levels = append(s.levels, nesting{field: s.listField(), column: s.column() + 1})
 		s.at++
 	case startsEntry && rest == "---":
 		s.at = s.lineEnd
 	case c == '{' || c == '[':
 		inner := nesting{field: s.valueField(), bracket: true}
+		if c == '[' {
+			inner.field = s.listField()
+		}
 		s.endValue()
 		s.levels = append(s.levels, inner)
 		s.brackets++
@@ -155,6 +158,16 @@ func (s *maskScanner) valueField() *field {
 		return nil
 	}
 	return s.top().field
+}
+
+// listField is valueField for a list. The entries of a list of variables have the keys of the schema, whereas the keys
+// of a mapping are the names of the variables.
+func (s *maskScanner) listField() *field {
+	f := s.valueField()
+	if f != nil && f.pairs && s.dialect == yamlDialect {
+		return f.elem
+	}
+	return f
 }
 
 // endValue records that the current key has its value. A bracket can hold any number of values.

@@ -43,6 +43,8 @@ func typeName(f *field) string {
 	switch {
 	case f.kind == enumKind:
 		return orList(f.enum)
+	case f.pairs:
+		return "mapping, or list of mappings"
 	case f.kind == listKind && f.elem.kind != enumKind && f.elem.kind != textKind:
 		return "list of " + typeName(f.elem) + "s"
 	case f.kind == freeMapKind && f.elem != nil:

@@ -92,17 +92,22 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 }
 
 // warnNeverFires warns of a schedule whose firings are all in the past, or at times that do not exist in
-// its zone.
+// its zone. A one-time schedule only gets a note, because its date passes in normal use.
 func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
 	loc := b.job.Location
 	if loc == nil || !s.NeverFires(b.host.now, loc) || s.NeverFires(time.Time{}, time.UTC) && len(s.Warnings()) > 0 {
 		return // it fires again, or the schedule's own warning says that no date matches
 	}
-	message := "this time does not exist in " + b.job.Timezone + ": the schedule never fires"
-	if last := s.Prev(b.host.now, loc); !last.IsZero() {
-		message = "no future firings: the last one was at " + last.In(loc).Format("2006-01-02 15:04:05")
+	last := s.Prev(b.host.now, loc)
+	lastText := last.In(loc).Format(time.DateTime)
+	switch {
+	case last.IsZero():
+		b.warn(n.pos, "schedule", "this time does not exist in "+b.job.Timezone+": the schedule never fires", "")
+	case s.Prev(last.Add(-time.Nanosecond), loc).IsZero():
+		b.note(n.pos, "schedule", "no future firings: the only one was at "+lastText, "")
+	default:
+		b.warn(n.pos, "schedule", "no future firings: the last one was at "+lastText, "")
 	}
-	b.warn(n.pos, "schedule", message, "")
 }
 
 // scheduleNotes adds notes about schedules that yacron2 1.2 understood differently.

@@ -63,7 +63,7 @@ type field struct {
 	// block is the name of an HCL block that stands for one element of a list or
 	// for the mapping itself; label is the key that the block's label holds.
 	block, label string
-	pairs        bool // a list of {key, value} that is merged by key, and that HCL writes as an object
+	pairs        bool // a list of {key, value} that is merged by key, and that may be written as a mapping
 	whole        bool // of durationKind: without fractions of a second
 
 	info bool // the value is only shown to people, and does not affect what a job does
@@ -221,6 +221,16 @@ func (f *field) alias(name string) *field {
 	return nil
 }
 
+// nestedAlias returns the path of the first key below f that other programs give this name, or "".
+func (f *field) nestedAlias(name string, d dialect) (found string) {
+	f.visit(d, "", func(path string, k *field) {
+		if inner := k.alias(name); inner != nil && found == "" {
+			found = path + k.spelled(d) + "." + inner.spelled(d)
+		}
+	})
+	return found
+}
+
 // secret reports whether a value of the field is a secret, or holds some.
 func (f *field) secret() bool {
 	direct := func(k *field) bool { return k.sensitive || k.kind == secretKind }
@@ -285,6 +295,9 @@ func (f *field) noun() string {
 		return orList(f.enum)
 	case eitherKind:
 		return f.elem.noun() + " or " + f.other.noun()
+	}
+	if f.pairs {
+		return "a mapping or a list"
 	}
 	if f.whole {
 		return "a duration in whole seconds, such as 15 or 2m"

@@ -6,6 +6,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // Short forms mean the same as the long ones, in the job-set ID and elsewhere.
@@ -20,6 +23,10 @@ func TestShortForms(t *testing.T) {
 		"defaults: {onFailure: {retry: {initialDelay: 5}}}\n" + first + "after: a, onFailure: {retry: {maximumRetries: 3}}}": "defaults: {onFailure: {retry: {initialDelay: 5}}}\n" + first + "after: a, onFailure: {retry: {maximumRetries: 3, initialDelay: 5}}}",
 
 		first + "after: a, executionTimeout: 1h30m, killTimeout: 1100ms, sla: {maxTimeSinceSuccessSeconds: 7d}, onFailure: {retry: {initialDelay: 1.1s}}}": first + "after: a, executionTimeout: 5400, killTimeout: 1.1, sla: {maxTimeSinceSuccessSeconds: 604800}, onFailure: {retry: {initialDelay: 1.1}}}",
+
+		first + "after: a, environment: {B: 1, A: x}}": first + "after: a, environment: [{key: A, value: x}, {key: B, value: 1}]}",
+
+		"dags: [{name: d, tasks: [{id: a, command: x, environment: {A: x}}]}]": "dags: [{name: d, tasks: [{id: a, command: x, environment: [{key: A, value: x}]}]}]",
 
 		"jobs: [{name: a, command: x, schedule: '@every 1d12h'}]":                            "jobs: [{name: a, command: x, schedule: '@every 36h'}]",
 		"dags: [{name: d, tasks: [{id: a, command: x, retries: 1, retryDelaySeconds: 2m}]}]": "dags: [{name: d, tasks: [{id: a, command: x, retries: 1, retryDelaySeconds: 120}]}]",
@@ -64,8 +71,9 @@ func TestAdviceIsANote(t *testing.T) {
 		job + "schedule: manual, " + parameter:                                                 "",
 		job + "schedule: manual, onFailure: {retry: {initialDelay: 5}}}]":                      "the job is not retried",
 		job + "schedule: manual, onFailure: {retry: {maximumRetries: 1, initialDelay: 600}}}]": "no delay is longer than maximumDelay",
-		cluster + "}":                     "every node will run every job",
-		cluster + ", electLeader: false}": "",
+		job + "schedule: '0 6 5 1 * 2020'}]":                                                   "the only one was at 2020-01-05 06:00:00",
+		cluster + "}":                                                                          "every node will run every job",
+		cluster + ", electLeader: false}":                                                      "",
 	} {
 		cfg, ds := loadFiles(t, testHost{}, yamlFile(text))
 		notes := ds.only(Note)
@@ -76,5 +84,56 @@ func TestAdviceIsANote(t *testing.T) {
 		} else {
 			assert.Contains(t, notes.Error(), want, "notes about %s", text)
 		}
+	}
+}
+
+func TestEnvironmentAsMapping(t *testing.T) {
+	t.Setenv("SOURCE", "copied")
+	load := func(defaults, own string) []jobspec.EnvVar {
+		text := "defaults: {environment: " + defaults + "}\n" + oneJob(plainJob+", environment: "+own)
+		return mustLoad(t, testHost{}, yamlFile(text)).Jobs[0].Environment
+	}
+	const (
+		defaultsMapping = "{KEPT: 010, REPLACED: {value: old, secret: true}}"
+		defaultsList    = "[{key: KEPT, value: 010}, {key: REPLACED, value: old, secret: true}]"
+		ownMapping      = "{REPLACED: yes, key: '', COPY: {fromEnvVar: SOURCE, secret: false}, FILE: {fromFile: /f}}"
+		ownList         = "[{key: REPLACED, value: yes}, {key: key, value: ''}, {key: COPY, fromEnvVar: SOURCE, secret: false}, {key: FILE, fromFile: /f}]"
+	)
+	want := load(defaultsList, ownList)
+	assert.Len(t, want, 5, "variables of two lists")
+	assert.Equal(t, want, load(defaultsMapping, ownMapping), "two mappings")
+	assert.Equal(t, want, load(defaultsMapping, ownList), "a list over a mapping")
+	assert.Equal(t, want, load(defaultsList, ownMapping), "a mapping over a list")
+}
+
+func TestMistakesInMappingOfVariables(t *testing.T) {
+	for environment, want := range map[string]string{
+		"{key: A, value: hunter2}":           "has the keys of a list entry",
+		"{A=hunter2}":                        "cannot contain =",
+		"{key: hunter2, B: [x]}":             "must be a string, not a list",
+		"{fromFile: hunter2, B: {}}":         "must be a string, not a mapping",
+		"{A: {value: hunter2, fromFile: f}}": "not both",
+		"A=hunter2":                          "write each variable as NAME: TEXT",
+	} {
+		cfg, ds := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", environment: "+environment)))
+		var shown strings.Builder
+		require.NoError(t, ds.Render(&shown))
+		assert.Nil(t, cfg, "%s should be refused", environment)
+		assert.Contains(t, shown.String(), want, "diagnostics of %s", environment)
+		assert.NotContains(t, shown.String(), "hunter2", "diagnostics of %s", environment)
+	}
+}
+
+func TestHintsForKeysOfOtherPrograms(t *testing.T) {
+	for file, want := range map[goldenFile]string{
+		yamlFile(oneJob(plainJob + ", retries: 3")):                       "did you mean onFailure.retry.maximumRetries?",
+		yamlFile(oneJob(plainJob + ", onFailure: {retry: {retries: 3}}")): "did you mean maximumRetries?",
+		yamlFile(oneJob(plainJob + ", needs: [b]")):                       "did you mean after?",
+		yamlFile("defaults: {retries: 3}"):                                "did you mean onFailure.retry.maximumRetries?",
+		{"a.hcl", "defaults {\n  retries = 3\n}\n"}:                       "did you mean on_failure.retry.maximum_retries?",
+	} {
+		_, ds := loadFiles(t, testHost{}, file)
+		require.Len(t, ds.Errors(), 1, "errors in %s", file.text)
+		assert.Equal(t, want, ds.Errors()[0].Hint, "hint for %s", file.text)
 	}
 }

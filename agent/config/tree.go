@@ -167,7 +167,7 @@ func pairsOf(n *node) *node {
 	out := &node{kind: list, pos: n.pos}
 	for _, e := range n.entries {
 		item := mappingOf(e.pos, textEntry("key", e.pos, e.key))
-		hasSource := slices.ContainsFunc(e.value.entries, func(inner entry) bool { return isSecretSource(inner.key) })
+		hasSource := slices.ContainsFunc(e.value.entries, isSourceEntry)
 		if hasSource && e.value.get("key") == nil {
 			item.entries = append(item.entries, e.value.entries...)
 		} else {

@@ -75,11 +75,13 @@ func (w *writer) entry(k config.Key, value *yaml.Node, comment string) {
 	case k.Pairs && mappings:
 		w.line(k.HCL+" = {", comment)
 		for _, pair := range value.Content {
-			source := secret(pair)
-			if flag := child(pair, "secret"); flag.Value != "" {
-				source = "{ value = " + source + ", secret = " + expression(flag, nil) + " }"
-			}
-			w.line(objectKey(child(pair, "key").Value)+" = "+source, pair.LineComment)
+			w.variable(child(pair, "key").Value, pair, pair.LineComment)
+		}
+		w.line("}", "")
+	case k.Pairs && value.Kind == yaml.MappingNode:
+		w.line(k.HCL+" = {", comment)
+		for pair := range slices.Chunk(value.Content, 2) {
+			w.variable(pair[0].Value, pair[1], pair[0].LineComment+pair[1].LineComment)
 		}
 		w.line("}", "")
 	case k.Type == "secret":
@@ -100,6 +102,18 @@ func (w *writer) entry(k config.Key, value *yaml.Node, comment string) {
 	default:
 		w.line(k.HCL+" = "+expression(value, k.Keys), comment)
 	}
+}
+
+// variable writes one entry of environment. The value is a text, or a mapping with the source of the text.
+func (w *writer) variable(name string, value *yaml.Node, comment string) {
+	source := quoted(value.Value)
+	if value.Kind == yaml.MappingNode {
+		source = secret(value)
+	}
+	if flag := child(value, "secret"); flag.Value != "" {
+		source = "{ value = " + source + ", secret = " + expression(flag, nil) + " }"
+	}
+	w.line(objectKey(name)+" = "+source, comment)
 }
 
 func (w *writer) block(k config.Key, mapping *yaml.Node, comment string) {

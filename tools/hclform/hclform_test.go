@@ -51,6 +51,20 @@ job "sync" {
 	}
 }
 
+func TestMappingOfVariables(t *testing.T) {
+	got, err := FromYAML("defaults:\n  environment:\n    value: 007 # text\n    B: {fromFile: /f, secret: false}\n")
+	const want = `defaults {
+  environment = {
+    value = "007" # text
+    B     = { value = file("/f"), secret = false }
+  }
+}
+`
+	if err != nil || got != want {
+		t.Errorf("error %v, and\n%s\nwant\n%s", err, got, want)
+	}
+}
+
 func TestOtherYAMLIsAnError(t *testing.T) {
 	for text, want := range map[string]string{"": "mapping", "- a": "mapping", "a: [": "yaml", "web:\n  kind: x": `line 2: unknown key "kind"`} {
 		if _, err := FromYAML(text); err == nil || !strings.Contains(err.Error(), want) {

@@ -1,9 +1,12 @@
 package config
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
-// listed returns n with a list of one in place of each scalar that stands for a list. It copies the nodes that
-// it changes, because YAML anchors may share them.
+// listed returns n with a list in place of each short form of a list: a single scalar, or a mapping of variables. It
+// copies the nodes that it changes, because YAML anchors may share them.
 func listed(n *node, f *field) *node {
 	if f == nil || n.bad || n.repeated {
 		return n
@@ -13,6 +16,9 @@ func listed(n *node, f *field) *node {
 			return &node{kind: list, pos: n.pos, items: []*node{n}}
 		}
 		return n
+	}
+	if f.pairs && n.kind == mapping && !lacksDash(n) {
+		return pairsOf(n)
 	}
 	out := n
 	for i, item := range n.items {
@@ -43,3 +49,11 @@ func (f *field) takesScalar() bool {
 func mayMeanList(text string) bool {
 	return text == "" || text == "null" || text == "~" || strings.Contains(text, ",")
 }
+
+// lacksDash reports whether a mapping of variables is probably one entry of their list, such as {key: A, value: b}.
+// The checker refuses it.
+func lacksDash(n *node) bool {
+	return n.get("key") != nil && slices.ContainsFunc(n.entries, isSourceEntry)
+}
+
+func isSourceEntry(e entry) bool { return isSecretSource(e.key) }
