@@ -33,6 +33,9 @@ type Notice struct {
 	Done func()
 }
 
+// IsReplaced reports whether the notice resolves a folded alert whose problem continues in newer alerts.
+func (n *Notice) IsReplaced() bool { return n.Ending == health.EndReplaced }
+
 // messageID identifies a message on all nodes.
 type messageID struct {
 	recordID

@@ -8,24 +8,21 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
-	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/internal/timing"
-	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // With onProblem.fold, each host's problem still has its own record, to which the usual delays, silences and routes
 // apply. That record sends no messages, but names a folded alert as a member. The alert has a record too, and is open
-// as long as any member is. Because everything is in the records, any sender can continue an alert, also after the
-// option was turned off.
+// as long as any member is. Because everything is in the records, any sender can continue an alert.
+//
+// This file decides which alert a problem belongs to. fold_news.go opens further alerts when a problem gets worse, and
+// fold_message.go decides when an alert sends a message, and what the message says.
 
 const (
 	// foldPrefix begins the key of a folded alert. No kind of problem has this name.
 	foldPrefix = "folded"
-	// joinWindow is how long after its newest member an alert accepts further members.
+	// joinWindow is how long after its start an alert accepts further members.
 	joinWindow = time.Hour
-	// The pause between the messages of an alert starts at firstUpdatePause, and doubles up to longestUpdatePause.
-	firstUpdatePause, longestUpdatePause = 5 * time.Minute, time.Hour
 )
 
 func (id recordID) isFold() bool { return strings.HasPrefix(id.key, health.Key(foldPrefix, "")) }
@@ -34,13 +31,35 @@ func isMember(r *history.Alarm) bool { return r.Fold.Into != "" }
 
 // fold is a folded alert with the records of its members.
 type fold struct {
+	id             recordID
 	record         history.Alarm
 	open, resolved []history.Alarm
 	ending         health.Ending // of the member that this process has just resolved
 }
 
-// folds holds the alerts that are open or have an open member.
-type folds map[recordID]*fold
+func (f *fold) isInUse() bool { return f.record.Open() || len(f.open) > 0 }
+
+// messages returns how many messages the alert has had since it was opened.
+func (f *fold) messages() int {
+	if !f.record.Open() {
+		return 0
+	}
+	return f.record.Fold.Messages
+}
+
+// remove takes a record out of the open members.
+func (f *fold) remove(member history.Alarm) {
+	f.open = slices.DeleteFunc(f.open, func(other history.Alarm) bool { return other.Job == member.Job })
+}
+
+// series holds the alerts of one route whose members have the same health.Problem.FoldKey, including resolved alerts.
+type series struct {
+	id     recordID // The key of an alert has one more part.
+	alerts []*fold
+}
+
+// folds holds all series.
+type folds map[recordID]*series
 
 // loadFolds reads the folded alerts from the records. mu is held.
 func (w *Watcher) loadFolds() folds {
@@ -50,9 +69,7 @@ func (w *Watcher) loadFolds() folds {
 		return ok && (isMember(r) || id.isFold()) // The key counts, because a node of 0.8.0 relays records without Fold.
 	}
 	for _, r := range w.cfg.Store.Alarms.Select(isFolded) {
-		id, _ := recordIDOf(&r)
-		id.key = cmp.Or(r.Fold.Into, id.key)
-		f := w.foldOf(all, id)
+		f := w.foldOf(all, alertIDOf(&r))
 		switch {
 		case !isMember(&r):
 		case r.Open():
@@ -64,50 +81,74 @@ func (w *Watcher) loadFolds() folds {
 	return all
 }
 
-// foldOf returns an alert, and adds it to the others if necessary. mu is held.
-func (w *Watcher) foldOf(all folds, id recordID) *fold {
+// alertIDOf returns the ID of a folded alert, given its own record or the record of a member.
+func alertIDOf(r *history.Alarm) recordID {
+	id, _ := recordIDOf(r)
+	id.key = cmp.Or(r.Fold.Into, id.key)
+	return id
+}
+
+// series returns a series, and adds it to the others if necessary.
+func (all folds) series(id recordID) *series {
 	if all[id] == nil {
-		all[id] = &fold{record: w.problemRecord(id.key, id.route)}
+		all[id] = &series{id: id}
 	}
 	return all[id]
 }
 
-func (f *fold) isInUse() bool { return f.record.Open() || len(f.open) > 0 }
-
-// newestMember returns when the latest member was added.
-func (f *fold) newestMember() (at time.Time) {
-	for _, members := range [][]history.Alarm{f.open, f.resolved} {
-		for i := range members {
-			at = timing.Later(at, members[i].Since)
-		}
-	}
-	return at
+// seriesOf returns the series that an alert belongs to.
+func (all folds) seriesOf(alert recordID) *series {
+	end := max(0, strings.LastIndex(alert.key, health.Key("", "")))
+	return all.series(recordID{alert.key[:end], alert.route})
 }
 
-// messages returns how many messages the alert has had since it was opened.
-func (f *fold) messages() int {
-	if !f.record.Open() {
-		return 0
+// foldOf returns an alert, and adds it to its series if necessary. mu is held.
+func (w *Watcher) foldOf(all folds, id recordID) *fold {
+	s := all.seriesOf(id)
+	if i := slices.IndexFunc(s.alerts, func(f *fold) bool { return f.id == id }); i >= 0 {
+		return s.alerts[i]
 	}
-	return f.record.Fold.Messages
+	f := &fold{id: id, record: w.problemRecord(id.key, id.route)}
+	s.alerts = append(s.alerts, f)
+	return f
 }
 
-// foldFor returns the alert that a new member joins: one that had a new member recently, or else one that is not in use.
-// mu is held.
-func (w *Watcher) foldFor(all folds, route, foldKey string) recordID {
-	var unused recordID
+// unusedFold returns an alert of a series that is not in use. No other route has the alert's key, because routes may
+// send to the same PagerDuty service. mu is held.
+func (w *Watcher) unusedFold(all folds, s *series) *fold {
 	for number := 0; ; number++ {
-		id := recordID{health.Key(foldPrefix, foldKey, strconv.Itoa(number)), route}
-		f, known := all[id]
-		switch {
-		case !known:
-			return cmp.Or(unused, id)
-		case !f.isInUse():
-			unused = cmp.Or(unused, id)
-		case w.cfg.Clock.Now().Sub(f.newestMember()).Abs() <= joinWindow:
-			return id
+		name := strconv.Itoa(number)
+		if s.id.route != defaultRoute {
+			name += "@" + s.id.route
+		}
+		f := w.foldOf(all, recordID{health.Key(s.id.key, name), s.id.route})
+		if !f.isInUse() && !w.hasOpenRecord(f.id.key) { // Version 0.9 has used the keys of the default route for all routes.
+			f.resolved = nil
+			return f
 		}
 	}
+}
+
+// foldFor returns the alert that a new member joins. It prefers an alert with the same error, and then the newest
+// alert. mu is held.
+func (w *Watcher) foldFor(all folds, route string, p *health.Problem) *fold {
+	s := all.series(recordID{health.Key(foldPrefix, p.FoldKey()), route})
+	accepting := slices.DeleteFunc(slices.Clone(s.alerts), func(f *fold) bool { return !w.acceptsMembers(f) })
+	if len(accepting) == 0 {
+		return w.unusedFold(all, s)
+	}
+	slices.SortFunc(accepting, func(a, b *fold) int { return b.record.Since.Compare(a.record.Since) })
+	same := slices.IndexFunc(accepting, func(f *fold) bool { return slices.Contains(f.errors(), p.Group) })
+	return accepting[max(0, same)]
+}
+
+// acceptsMembers reports whether an alert has begun recently, or is about to begin. mu is held.
+func (w *Watcher) acceptsMembers(f *fold) bool {
+	if !f.record.Open() {
+		return len(f.open) > 0
+	}
+	age := w.cfg.Clock.Now().Sub(w.cfg.Clock.Adjust(f.record.Since))
+	return !f.record.Fold.Replaced && age.Abs() <= joinWindow
 }
 
 // foldsChange reports whether a change concerns a member of a folded alert, and so sends no message. mu is held.
@@ -118,107 +159,89 @@ func (w *Watcher) foldsChange(c problemChange) bool {
 	return w.settings.Problems.Fold && c.problem.FoldKey() != ""
 }
 
-// recordMember stores a change of a member. A member whose silence has ended is news again. mu is held.
+// recordMember stores a change of a member. A member whose silence has ended is part of the next update. mu is held.
 func (w *Watcher) recordMember(all folds, c problemChange, now time.Time) {
 	r, ok := w.changedRecord(c, now)
 	if !ok {
 		return
 	}
-	id, _ := recordIDOf(&r)
-	if c.record.Open() {
-		id.key = r.Fold.Into
-		f := w.foldOf(all, id)
-		f.open = slices.DeleteFunc(f.open, func(member history.Alarm) bool { return member.Job == r.Job })
-	} else {
-		id = w.foldFor(all, id.route, c.problem.FoldKey())
+	if !c.record.Open() {
+		id, _ := recordIDOf(&r)
+		w.addMember(w.foldFor(all, id.route, c.problem), r, c.problem)
+		return
 	}
 
-	f := w.foldOf(all, id)
-	if !f.isInUse() { // A new alert begins.
-		f.resolved = nil
-	}
+	f := w.foldOf(all, alertIDOf(&r))
+	f.remove(r)
 	if c.problem == nil {
 		f.resolved = append(f.resolved, r)
 		f.ending = c.ending
 	} else {
-		r.Fold = history.AlarmFold{Into: id.key, Messages: f.messages()}
+		r.Fold.Messages = f.messages()
 		f.open = append(f.open, r)
 	}
 	w.storeUnsent(r, unsentMessages(c.record))
 }
 
-// recordFolds adds the messages that are due to the records of the folded alerts. mu is held.
-func (w *Watcher) recordFolds(all folds, isSender bool, now time.Time) {
-	for _, f := range all {
-		c := problemChange{record: f.record}
-		switch {
-		case !f.isInUse():
-			continue
-		case len(f.open) == 0 && (isSender || f.record.By == w.cfg.Process):
-			c.ending = f.ending
-		case !isSender:
-			continue
-		case !f.record.Open() || w.updateIsDue(f):
-			c.problem = new(w.foldedProblem(f))
-		default:
-			continue
-		}
-		c.record.Fold = history.AlarmFold{Messages: f.messages() + 1, SentAt: w.cfg.Clock.Now().UTC()}
-		w.recordChange(c, now)
+// addMember stores the open record of a problem as a member of an alert. mu is held.
+func (w *Watcher) addMember(f *fold, r history.Alarm, p *health.Problem) {
+	r.Fold = history.AlarmFold{
+		Into: f.id.key, Messages: f.messages(), Joined: f.record.Open(),
+		Error: p.Group, Line: shortened(p.ErrorLine()),
+	}
+	f.open = append(f.open, r)
+	id, _ := recordIDOf(&r)
+	w.storeUnsent(r, unsentMessages(w.problemRecord(id.key, id.route)))
+}
+
+// moveOut removes a member that a newer alert covers. mu is held.
+func (w *Watcher) moveOut(f *fold, member history.Alarm) {
+	f.remove(member)
+	if len(f.open) == 0 && f.record.Open() {
+		f.record.Fold.Replaced = true
+		w.cfg.Store.Alarms.Set(f.record)
 	}
 }
 
-// updateIsDue reports whether an open alert needs an update or a reminder now. mu is held.
-func (w *Watcher) updateIsDue(f *fold) bool {
-	at := w.nextUpdate(f)
-	return !at.IsZero() && !w.cfg.Clock.Now().Before(at) && isNotified(f.record)
+// unfold opens a separate alert for each member that must no longer be folded. mu is held.
+func (w *Watcher) unfold(f *fold, now time.Time) {
+	for _, member := range slices.Clone(f.open) {
+		p := w.problemOf(member)
+		if !w.needsOwnAlert(&p, now) || w.conflictsWithAuthor(member, now) {
+			continue
+		}
+		own := member
+		own.Fold = history.AlarmFold{}
+		own.Resolved = true // so that the message is not a reminder
+		w.recordChange(problemChange{alert{problem: &p}, own}, now)
+		w.moveOut(f, member)
+	}
 }
 
-// nextUpdate returns when an open alert needs an update or a reminder, or the zero time if it needs neither. mu is held.
-func (w *Watcher) nextUpdate(f *fold) time.Time {
+// needsOwnAlert reports whether a member's problem must no longer be folded: the option was turned off, or version 0.9
+// has folded a voter. A problem that is about to be resolved stays in its alert. mu is held.
+func (w *Watcher) needsOwnAlert(p *health.Problem, now time.Time) bool {
 	settings := w.settings.Problems
-	id, _ := recordIDOf(&f.record)
-	isNews := func(member history.Alarm) bool { return member.Fold.Messages >= f.messages() }
-	hasNews := slices.ContainsFunc(f.resolved, isNews)
-	needsReminder := false
-	for _, member := range f.open {
-		if p := w.problemOf(member); !w.isMuted(&p) {
-			hasNews = hasNews || isNews(member)
-			needsReminder = needsReminder || settings.RemindAfter > 0 && !p.IsEvent()
+	if settings.Fold && !p.OfVoter || matchesAny(settings.Except, p.Job) {
+		return false
+	}
+	if a, isKnown := w.problems.alerts[p.Key]; isKnown {
+		return a.problem != nil
+	}
+	return now.Sub(w.began) >= startGrace // The host does not answer, so its problem persists.
+}
+
+// recordFolds brings the records of the folded alerts up to date with their members. mu is held.
+func (w *Watcher) recordFolds(all folds, isSender bool, now time.Time) {
+	for _, s := range all {
+		if isSender {
+			for _, f := range s.alerts {
+				w.unfold(f, now)
+			}
+			w.openAlerts(all, s, now)
+		}
+		for _, f := range s.alerts {
+			w.continueAlert(s, f, isSender, now)
 		}
 	}
-
-	sent := w.cfg.Clock.Adjust(f.record.Fold.SentAt)
-	if wallclock.Misdated(sent, w.cfg.Clock.Now()) {
-		sent = time.Unix(0, 0)
-	}
-	switch {
-	case hasNews:
-		return sent.Add(max(updatePause(f.messages()), settings.groupOf(id.route)))
-	case needsReminder:
-		return sent.Add(settings.RemindAfter)
-	}
-	return time.Time{}
-}
-
-// updatePause returns the least time between the given number of messages and the next message.
-func updatePause(messages int) time.Duration {
-	const doublings = 4 // enough to reach longestUpdatePause
-	return min(firstUpdatePause<<min(max(messages-1, 0), doublings), longestUpdatePause)
-}
-
-// foldedProblem describes an alert. It omits the members that are silenced, unless all are. mu is held.
-func (w *Watcher) foldedProblem(f *fold) health.Problem {
-	id, _ := recordIDOf(&f.record)
-	current, resolved := lists.Map(f.open, w.problemOf), lists.Map(f.resolved, recordedProblem)
-	if audible := slices.DeleteFunc(slices.Clone(current), func(p health.Problem) bool { return w.isMuted(&p) }); len(audible) > 0 {
-		current = audible
-	}
-	switch {
-	case len(current) > 0:
-		return health.Fold(id.key, current, resolved, 0)
-	case len(resolved) > 0:
-		return health.Fold(id.key, resolved, nil, 0)
-	}
-	return recordedProblem(f.record)
 }

@@ -1,7 +1,9 @@
 package alarm
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,6 +25,7 @@ func (w *problemWorld) addOnHosts(kind, code, job, cause string, hosts ...string
 	for _, host := range hosts {
 		w.list.Problems = append(w.list.Problems, health.Problem{PerHost: true, Hosts: []string{host}, OpenProblem: api.OpenProblem{
 			Key: health.Key(kind, job, host), Kind: kind, Code: code, Job: job, Node: host, Cause: "on " + host + ": " + cause,
+			Group: strings.ReplaceAll(cause, " ", "-"),
 		}})
 	}
 }
@@ -56,7 +59,7 @@ func TestOneJobOnManyHostsIsOneAlert(t *testing.T) {
 	w.expect(30*time.Second, "a +x")
 	key := w.newest().Key
 	assert.Equal(t, "Job x failed on 7 hosts", w.newest().Title(), "title")
-	assert.Equal(t, "7 hosts (h1, h2, h3, h4, h5 and 2 more). For example, on h1: timed out", w.newest().Cause, "cause")
+	assert.Equal(t, "7 hosts (h2, h3, h4, h5, h6 and 2 more). 2 different errors: [6 hosts] on h2: exited with code 1; [1 host] on h1: timed out", w.newest().Cause, "cause")
 
 	w.recoverOn("h1", "h2", "h3", "h4", "h5", "h6")
 	w.expect(2 * time.Hour)
@@ -76,16 +79,16 @@ func TestFoldedAlertOfOneHostReadsAsUsual(t *testing.T) {
 
 func TestUpdatesComeWithGrowingPauses(t *testing.T) {
 	w := newFoldWorld(t, ProblemSettings{})
-	w.failOn("x", "h")
+	w.failOn("x", "h1", "h2", "h3", "h4", "h5", "h6", "h7")
 	w.expect(30*time.Second, "a +x")
-	for _, minutes := range []time.Duration{5, 10, 20, 40, 60, 60} {
-		w.failOn("x", "early"+w.now.String())
+	for _, minutes := range []time.Duration{5, 10, 20} {
+		w.failOn("x", fmt.Sprint("new", int(minutes), "a"))
 		w.expect(minutes * time.Minute / 2)
-		w.failOn("x", "late"+w.now.String())
+		w.failOn("x", fmt.Sprint("new", int(minutes), "b"))
 		w.expect(minutes*time.Minute/2 - time.Minute)
 		w.expect(time.Minute+listInterval, "a *x")
 	}
-	assert.Equal(t, "Job x failed on 13 hosts", w.newest().Title(), "title of the last update")
+	assert.Equal(t, "13 hosts (new20a, new20b, new10a, new10b, new5a and 8 more). For example, on new20a: exited with code 1", w.newest().Cause, "last update")
 	w.expect(5 * time.Hour)
 }
 
@@ -108,6 +111,15 @@ func TestFoldingHidesNothing(t *testing.T) {
 		w.recoverOn("h1")
 		w.expect(time.Minute, "a -x")
 		assert.Equal(t, first, w.newest().Key, "key of the recovery")
+	})
+	t.Run("a host that fails an hour after the first, but soon after the previous one", func(t *testing.T) {
+		w := newFoldWorld(t, ProblemSettings{})
+		w.failOn("x", "h1", "h2", "h3")
+		w.expect(45*time.Minute, "a +x")
+		w.failOn("x", "h4")
+		w.expect(16*time.Minute, "a *x")
+		w.failOn("x", "h5")
+		w.expect(30*time.Second, "a +x")
 	})
 	t.Run("a host that fails just after the silence of an old failure has ended", func(t *testing.T) {
 		w := newFoldWorld(t, ProblemSettings{})
@@ -197,14 +209,14 @@ func TestFoldedAlertHasOneReminder(t *testing.T) {
 
 func TestFoldedAlertSurvivesItsSender(t *testing.T) {
 	w := newFoldWorld(t, ProblemSettings{})
-	w.failOn("x", "h1")
+	w.failOn("x", "h0", "h1")
 	w.expect(time.Minute, "a +x")
 	key := w.newest().Key
 	w.nodes[0].up = false
 	w.failOn("x", "h2")
 	w.expect(5*time.Minute, "b *x")
 	assert.Equal(t, key, w.newest().Key, "key of the update")
-	w.recoverOn("h1", "h2")
+	w.recoverOn("h0", "h1", "h2")
 	w.expect(time.Minute, "b -x")
 }
 
@@ -232,10 +244,10 @@ func TestChangingTheOptionLeavesNoAlertOpen(t *testing.T) {
 	w.expect(30*time.Second, "a +x")
 	w.onProblem.Fold = false
 	w.failOn("x", "h4")
-	w.expect(30*time.Second, "a +x")
+	w.expect(30*time.Second, "a +x +x", "a -x", "a +x")
 
 	w.recoverOn("h1", "h2", "h3", "h4")
-	w.expect(time.Minute, "a -x -x -x")
+	w.expect(time.Minute, "a -x -x -x -x")
 	assert.Empty(t, w.nodes[0].watcher.cfg.Store.Alarms.Select(isOpenProblem), "open records")
 
 	w.expect(2 * time.Hour)
@@ -253,4 +265,145 @@ func TestNewAlertForgetsTheHostsOfTheEarlierOne(t *testing.T) {
 	w.failOn("x", "h2")
 	w.expect(10*time.Minute, "a +x")
 	assert.Equal(t, "on h2: exited with code 1", w.newest().Cause, "cause")
+}
+
+func TestTurningTheOptionOffOpensTheAlertOfEachHost(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.failOn("x", "h1", "h2", "h3")
+	w.expect(30*time.Second, "a +x")
+	folded := w.newest().Key
+	w.recoverOn("h3")
+	w.list.AddChecks(health.UnknownCheck(api.ConditionFailing, "x", "h3"))
+	w.expect(10 * time.Minute)
+
+	w.nodes[0].slow = true
+	w.onProblem.Fold = false
+	w.nodes[0].watcher.Apply(Settings{Problems: &w.onProblem})
+	w.expect(30*time.Second, "a +x +x +x") // The folded alert stays open until a receiver has these.
+	assert.Equal(t, health.Key(api.ConditionFailing, "x", "h1"), w.newest().Key, "key of a host's alert")
+
+	w.nodes[0].slow = false
+	w.expect(30*time.Second, "a -x")
+	assert.Equal(t, folded, w.newest().Key, "key of the resolved alert")
+	assert.Equal(t, "A newer alert has replaced the alert about job x", w.newest().EndTitle(w.notices[0].Ending), "title")
+}
+
+func TestTurningTheOptionOffOpensNoAlertForARecoveredHost(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.failOn("x", "h1", "h2")
+	w.expect(10*time.Minute, "a +x")
+	w.recoverOn("h2")
+	w.onProblem.Fold = false
+	w.expect(time.Minute, "a +x", "a -x")
+}
+
+func (w *problemWorld) lose(m health.Membership, hosts ...string) {
+	var list health.List
+	for _, host := range hosts {
+		list.Add(health.MissingHost(&health.Host{Name: host}, nil, m))
+	}
+	w.list.Problems = append(w.list.Problems, list.Problems...)
+}
+
+func TestMissingVoterHasItsOwnAlert(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.lose(health.Membership{}, "h1", "h2", "h3")
+	w.expect(6*time.Minute, "a +")
+	w.lose(health.Membership{Missing: []string{"v1"}}, "v1")
+	w.expect(6*time.Minute, "a +")
+	assert.Equal(t, "Node v1 does not answer", w.newest().Title())
+}
+
+func TestVoterLeavesTheAlertOfAnOlderVersion(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{})
+	w.lose(health.Membership{}, "h1", "h2", "v1")
+	w.expect(6*time.Minute, "a +")
+	w.recoverOn("v1")
+	w.lose(health.Membership{Missing: []string{"v1"}}, "v1")
+	w.expect(time.Minute, "a +")
+	assert.Equal(t, "Node v1 does not answer", w.newest().Title())
+}
+
+func TestRoutesNeverShareAKey(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{Routes: []Route{{Name: "db", Jobs: []string{"dump"}}}})
+	w.addOnHosts(api.ConditionMissed, api.Down, "dump", "no agent was running", "h1")
+	w.expect(time.Minute, "a +dump@db")
+	routed := w.newest().Key
+	w.recoverOn("h1")
+	w.expect(time.Minute, "a -dump@db")
+	w.addOnHosts(api.ConditionMissed, api.Down, "x", "no agent was running", "h1")
+	w.expect(time.Minute, "a +x")
+	assert.NotEqual(t, routed, w.newest().Key)
+}
+
+// storeAlertOfVersion09 stores an open alert and its members as version 0.9 did.
+func (w *problemWorld) storeAlertOfVersion09(route string, members []health.Problem) (key string) {
+	key = health.Key(foldPrefix, members[0].FoldKey(), "0")
+	store := func(key string, p health.Problem, fold history.AlarmFold) {
+		r := w.nodes[0].watcher.problemRecord(key, route)
+		r.Problem, r.Notified, r.Since, r.Fold = "revision 1", true, w.now, fold
+		r.Subject = history.AlarmSubject{Kind: p.Kind, Code: p.Code, Job: p.Job, Node: p.Node, Cause: p.Cause}
+		w.nodes[0].store.Alarms.Set(r)
+	}
+	store(key, members[0], history.AlarmFold{Messages: 1, SentAt: w.now})
+	for _, p := range members {
+		store(p.Key, p, history.AlarmFold{Into: key})
+	}
+	return key
+}
+
+func TestAlertOfVersion09IsContinued(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{Routes: []Route{{Name: "db", Jobs: []string{"x"}}}})
+	w.failOn("x", "h1", "h2")
+	key := w.storeAlertOfVersion09("db", w.list.Problems)
+	w.expect(10 * time.Minute)
+	w.failOn("x", "h3")
+	w.expect(time.Minute, "a *x@db")
+	w.failOn("x", "h4")
+	w.expect(time.Minute, "a +x@db")
+
+	w.recoverOn("h1", "h2")
+	w.expect(time.Minute, "a -x@db")
+	assert.Equal(t, key, w.newest().Key, "key of the recovery")
+}
+
+func TestDefaultRouteAvoidsAKeyThatVersion09GaveToARoute(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{Routes: []Route{{Name: "db", Jobs: []string{"dump"}}}})
+	w.addOnHosts(api.ConditionMissed, api.Down, "dump", "no agent was running", "h1")
+	key := w.storeAlertOfVersion09("db", w.list.Problems)
+	w.addOnHosts(api.ConditionMissed, api.Down, "x", "no agent was running", "h1")
+	w.expect(time.Minute, "a +x")
+	assert.NotEqual(t, key, w.newest().Key)
+}
+
+func TestFurtherFailuresDoNotDelayReminders(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{RemindAfter: time.Minute})
+	w.failOn("x", "h1", "h2")
+	w.expect(30*time.Second, "a +x")
+	w.failOn("x", "h3")
+	w.expect(3*time.Minute, "a *x", "a *x", "a *x")
+}
+
+func TestSilencedHostsCauseNoMessages(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{RemindAfter: time.Hour})
+	w.failOn("x", "h1", "h2", "h3")
+	w.expect(30*time.Second, "a +x")
+	w.failOn("x", "h4")
+	w.failWith("corrupt", "h5")
+	w.expect(time.Minute)
+
+	w.silenceHosts("h4", "h5")
+	w.expect(30 * time.Minute) // no update and no new alert
+	w.silenceHosts("h1", "h2", "h3", "h4", "h5")
+	w.expect(time.Hour) // no reminder
+}
+
+// A silence inhibits the delivery of a reminder, so only the record shows whether one was added.
+func TestSilencedAlertCollectsNoReminders(t *testing.T) {
+	w := newFoldWorld(t, ProblemSettings{RemindAfter: 5 * time.Minute})
+	w.failOn("x", "h1", "h2")
+	w.expect(30*time.Second, "a +x")
+	w.silenceHosts("h1", "h2")
+	w.expect(10 * time.Minute)
+	assert.Empty(t, w.nodes[0].store.Alarms.Select(hasUnsentMessages))
 }

@@ -118,6 +118,7 @@ func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (not
 	w.updateAlerts(list, now)
 	changes := w.dueChanges(position == 0, now)
 	folded := w.loadFolds()
+	w.keepNewErrors(folded, changes)
 	for _, route := range w.settings.Problems.allRoutes() {
 		for _, change := range w.gatheredChanges(route, changes[route.Name], now) {
 			w.record(folded, change, now)
@@ -352,18 +353,25 @@ func (w *Watcher) record(folded folds, c problemChange, now time.Time) {
 	w.recordChange(c, now)
 }
 
-// recordChange adds the message about a change to its record. mu is held.
+// recordChange adds the message about a change to its record, as part of a list. mu is held.
 func (w *Watcher) recordChange(c problemChange, now time.Time) {
-	r, ok := w.changedRecord(c, now)
+	if r, ok := w.addMessage(c, now); ok {
+		w.problems.route(w.settings.Problems.destination(r)).sent = now
+	}
+}
+
+// addMessage adds the message about a change to its record. The results are those of changedRecord. mu is held.
+func (w *Watcher) addMessage(c problemChange, now time.Time) (r history.Alarm, ok bool) {
+	r, ok = w.changedRecord(c, now)
 	if !ok {
-		return
+		return r, false
 	}
 	next := message{
 		Problem: r.Problem, Resolved: r.Resolved,
 		Reminder: c.problem != nil && c.record.Open(), Ending: c.ending, List: now.Unix(),
 	}
 	w.storeUnsent(r, append(unsentMessages(c.record), next))
-	w.problems.route(w.settings.Problems.destination(r)).sent = now
+	return r, true
 }
 
 // changedRecord returns the record after a change. ok is false if this process must not change the record. mu is held.
@@ -372,7 +380,7 @@ func (w *Watcher) changedRecord(c problemChange, now time.Time) (r history.Alarm
 	var current *problem
 	if p := c.problem; p != nil {
 		current = &problem{id: fmt.Sprint("revision ", r.Revision+1, " ", p.RunID)}
-		r.Subject = history.AlarmSubject{Kind: p.Kind, Code: p.Code, Job: p.Job, Node: p.Node, Cause: fmt.Sprintf("%.200s", p.Cause)}
+		r.Subject = history.AlarmSubject{Kind: p.Kind, Code: p.Code, Job: p.Job, Node: p.Node, Cause: shortened(p.Cause)}
 		if r.Open() {
 			r.Resolved = true // so that a reminder reopens the record with a new ID
 		} else {

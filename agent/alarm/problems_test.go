@@ -74,6 +74,13 @@ func (w *problemWorld) enable(m *member) {
 // expect lets time pass, in which exactly these lists must be sent.
 func (w *problemWorld) expect(d time.Duration, want ...string) {
 	w.t.Helper()
+	if sent := w.sentDuring(d); !slices.Equal(sent, want) {
+		w.t.Fatalf("sent %q, want %q", sent, want)
+	}
+}
+
+// sentDuring lets time pass, and returns the lists that were sent.
+func (w *problemWorld) sentDuring(d time.Duration) []string {
 	w.lists = nil
 	w.pass(d, never, func() {
 		for _, m := range w.nodes {
@@ -82,9 +89,7 @@ func (w *problemWorld) expect(d time.Duration, want ...string) {
 			}
 		}
 	})
-	if !slices.Equal(w.lists, want) {
-		w.t.Fatalf("sent %q, want %q", w.lists, want)
-	}
+	return w.lists
 }
 
 // fail adds the failure of a job on node c.

@@ -2,6 +2,7 @@ package alarm
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -64,7 +65,8 @@ func hasUnsentMessages(r *history.Alarm) bool { return !r.Notified && isProblem(
 // problemOf returns the problem of a record, with its details if the problem is still listed. mu is held.
 func (w *Watcher) problemOf(r history.Alarm) health.Problem {
 	if id, _ := recordIDOf(&r); id.isFold() {
-		return w.foldedProblem(w.foldOf(w.loadFolds(), id))
+		all := w.loadFolds()
+		return w.foldedProblem(all.seriesOf(id), w.foldOf(all, id))
 	}
 	recorded := recordedProblem(r)
 	if listed := w.problems.alerts[recorded.Key].problem; listed != nil && r.Open() {
@@ -78,5 +80,12 @@ func (w *Watcher) problemOf(r history.Alarm) health.Problem {
 func recordedProblem(r history.Alarm) health.Problem {
 	id, _ := recordIDOf(&r)
 	s := r.Subject
-	return health.Problem{OpenProblem: api.OpenProblem{Key: id.key, Kind: s.Kind, Code: s.Code, Job: s.Job, Node: s.Node, Cause: cmp.Or(s.Cause, id.key)}}
+	p := api.OpenProblem{Key: id.key, Kind: s.Kind, Code: s.Code, Job: s.Job, Node: s.Node, Cause: cmp.Or(s.Cause, id.key), Group: r.Fold.Error}
+	if r.Fold.Line != "" {
+		p.LastLines = []string{r.Fold.Line}
+	}
+	return health.Problem{OpenProblem: p}
 }
+
+// shortened returns as much of a text as a record keeps.
+func shortened(text string) string { return fmt.Sprintf("%.200s", text) }

@@ -37,12 +37,12 @@ func (w *Watcher) inputsOf(list health.List, position int) inputs {
 		position: position, majority: w.role.Majority, clockSet: w.cfg.Clock.LastSet(),
 	}
 	type relevant struct {
-		key             string
+		key, group      string
 		quiet, silenced bool
 	}
 	for i := range list.Problems {
 		p := &list.Problems[i]
-		in.problems += maphash.Comparable(w.seed, relevant{p.Key, p.Quiet(), p.Silenced})
+		in.problems += maphash.Comparable(w.seed, relevant{p.Key, p.Group, p.Quiet(), p.Silenced})
 	}
 	return in
 }
@@ -73,13 +73,5 @@ func (w *Watcher) steadyUntil(now time.Time) time.Time {
 			until = timing.Earlier(until, w.cfg.Clock.Adjust(record.At).Add(settings.RemindAfter))
 		}
 	}
-	for _, f := range w.loadFolds() {
-		if f.record.Open() != (len(f.open) > 0) {
-			return time.Time{}
-		}
-		if at := w.nextUpdate(f); f.record.Open() && !at.IsZero() {
-			until = timing.Earlier(until, at)
-		}
-	}
-	return until
+	return w.foldsSteadyUntil(until)
 }

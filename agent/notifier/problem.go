@@ -68,7 +68,7 @@ func listsOf(notices []alarm.Notice) (lists [][]alarm.Notice) {
 }
 
 func alike(a, b alarm.Notice) bool {
-	sameType := a.Alarm.Resolved == b.Alarm.Resolved && a.Reminder == b.Reminder && onlyResolves(a) == onlyResolves(b)
+	sameType := a.Alarm.Resolved == b.Alarm.Resolved && a.Reminder == b.Reminder && onlyResolves(a) == onlyResolves(b) && a.IsReplaced() == b.IsReplaced()
 	return sameType && a.Route == b.Route && a.List == b.List
 }
 
@@ -82,7 +82,7 @@ func (r Sender) aboutProblem(n alarm.Notice, job *jobspec.Job) *report.Report {
 		Stderr: report.Output{Captured: len(p.LastLines) > 0, Text: strings.Join(p.LastLines, "\n")},
 		Problem: &report.Problem{
 			Title: report.SingleLine(problemTitle(n)), Kind: p.Kind, Code: p.Code, Jobs: p.Jobs, Repair: report.SingleLine(p.Repair),
-			Reminder: n.Reminder, StillSilenced: n.StillSilenced, Route: n.Route, ListURL: r.link(), Tracker: n.Tracker,
+			Reminder: n.Reminder, Replaced: n.IsReplaced(), StillSilenced: n.StillSilenced, Route: n.Route, ListURL: r.link(), Tracker: n.Tracker,
 			FirstErrors: report.Output{Captured: len(p.FirstLines) > 0, Text: strings.Join(p.FirstLines, "\n")},
 		},
 	}

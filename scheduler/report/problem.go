@@ -26,6 +26,7 @@ type Problem struct {
 	FirstErrors Output
 
 	StillSilenced bool // the problem is over, but its silence is not
+	Replaced      bool // the alert is resolved, but the problem continues in newer alerts
 }
 
 // ReportProblems queues reports of OnProblem as one list. Receivers that do their own grouping get each report. The
@@ -78,6 +79,9 @@ func (r *Report) problemText(limit int) string {
 
 // problemDetails returns the cause, the first and last error lines and the repair of one problem.
 func (r *Report) problemDetails() string {
+	if r.Problem.Replaced {
+		return "The problem is not over. The earlier alert said: " + r.cause()
+	}
 	if r.recovered() {
 		text := "The cause was: " + r.cause()
 		if r.Problem.StillSilenced {

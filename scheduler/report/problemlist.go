@@ -51,9 +51,12 @@ func andMore(n int) string { return fmt.Sprintf("and %d more: run yacron2 status
 // listTitle counts the problems and quotes as many of their titles as fit.
 func listTitle(reports []*Report) string {
 	title := fmt.Sprint(len(reports), " problems")
-	if reports[0].recovered() {
+	switch {
+	case reports[0].Problem.Replaced:
+		title += " continue in newer alerts"
+	case reports[0].recovered():
 		title += " are over"
-	} else if reports[0].Problem.Reminder {
+	case reports[0].Problem.Reminder:
 		title += " are still open"
 	}
 	separator := ": "

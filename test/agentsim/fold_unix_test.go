@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// One voter opens a folded alert. A different voter adds the hosts that fail later, and resolves the alert.
+// One voter opens a folded alert. A different voter opens the alert for the hosts that fail later, and resolves both.
 func TestFoldedAlertSurvivesAChangeOfTheSender(t *testing.T) {
 	inPlaces(t, "voter lease", func(f *fleet) {
 		f.setFile("problems.yaml", object{"onProblem": edited(hook(), object{"fold": true})})
@@ -25,11 +25,11 @@ func TestFoldedAlertSurvivesAChangeOfTheSender(t *testing.T) {
 		for _, n := range f.hosts[1:] {
 			n.mustPost("/jobs/j/start", nil)
 		}
-		f.expectTitles(7*time.Minute, "Still open: Job j failed on 3 hosts")
+		f.expectTitles(7*time.Minute, "Job j failed on 2 hosts")
 		sent := f.received("onProblem")
-		require.Len(f.t, sent, 2, "the first message and the update")
-		assert.NotEqual(f.t, sent[0].from.name, sent[1].from.name, "sender of the update")
-		assert.Len(f.t, f.sentProblems(), 1, "open alerts")
+		require.Len(f.t, sent, 2, "messages")
+		assert.NotEqual(f.t, sent[0].from.name, sent[1].from.name, "sender of the second alert")
+		assert.Len(f.t, f.sentProblems(), 2, "open alerts")
 
 		f.setOnlyJob(edited(job, object{"command": "0"}))
 		sleep(3 * time.Second)
@@ -42,6 +42,22 @@ func TestFoldedAlertSurvivesAChangeOfTheSender(t *testing.T) {
 		f.expectTitles(time.Minute, "Job j no longer fails")
 		assert.Empty(f.t, f.sentProblems(), "open alerts at the end")
 		f.expectOpen(0)
+	})
+}
+
+func TestTurningFoldingOffOpensTheAlertOfEachHost(t *testing.T) {
+	inPlaces(t, "voter lease", func(f *fleet) {
+		f.setFile("problems.yaml", object{"onProblem": edited(hook(), object{"fold": true})})
+		f.setOnlyJob(object{"schedule": notDue, "command": failsSoon, "clusterPolicy": everyNode})
+		sleep(3 * time.Second)
+		for _, n := range f.hosts {
+			n.mustPost("/jobs/j/start", nil)
+		}
+		f.expectTitles(time.Minute, "Job j failed on 3 hosts")
+
+		f.setFile("problems.yaml", object{"onProblem": hook()})
+		f.expectTitles(time.Minute, "3 problems: Job j failed on", "A newer alert has replaced the alert about job j")
+		assert.Len(f.t, f.sentProblems(), 3, "open alerts")
 	})
 }
 
