@@ -32,7 +32,7 @@ var mayImport = map[string][]string{
 	// Commands reach a running agent through api, so agent/httpapi does not belong here.
 	"command": {
 		"agent", "agent/bundle", "agent/config", "agent/describe", "agent/health", "agent/notifier",
-		"agent/ownertoken", "agent/roster", "agent/tlscheck", "api", "election", "internal/bind",
+		"agent/ownertoken", "agent/roster", "agent/tlscheck", "api", "election", "internal/bind", "internal/errortext",
 		"internal/lazyregexp", "internal/lists", "internal/notify", "internal/pki", "internal/readfile",
 		"internal/safefile", "internal/shell", "internal/timetext", "internal/timing", "internal/version",
 		"scheduler", "scheduler/history", "scheduler/jobspec", "scheduler/report", "scheduler/run", "scheduler/schedule",

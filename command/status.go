@@ -93,6 +93,8 @@ type overall struct {
 
 	pausedHere []jobNote          // the NodePauses of the connected node
 	subjects   map[string]subject // of the troubles and notes, by text
+	// absenceGroups has the api.OpenProblem.Group of each missing host. A voter shares its group with no other host.
+	absenceGroups map[string]string
 }
 
 // jobNote says why status lists a job.
@@ -115,6 +117,10 @@ type jobNote struct {
 	cause       string // Detail without times
 	hosts       int    // how many hosts the note covers after foldJobs; 0 for a single one
 	failsStatus bool   // one of the conditions affects the exit code
+
+	group, errorLine string    // as in api.Condition
+	parts            []jobNote // one for each condition
+	otherErrors      []jobNote // the further rows of the job after foldJobs
 }
 
 // affectsExitCode reports whether a condition of a job makes status fail.
@@ -134,7 +140,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	if err != nil {
 		return nil, err
 	}
-	s := &overall{State: stateOK, Cluster: &cluster, subjects: make(map[string]subject)}
+	s := &overall{State: stateOK, Cluster: &cluster, subjects: make(map[string]subject), absenceGroups: make(map[string]string)}
 	// An older agent or a proxy may refuse the route. The problems of all hosts then count as not silenced.
 	s.Silences, _ = client.Silences(ctx)
 	if err := s.addTroubles(ctx, client, e.Now()); err != nil {
@@ -295,22 +301,31 @@ func (s *overall) addJobs(overview api.Overview, now time.Time) {
 
 // noteOn joins the conditions of one kind that a job has.
 func noteOn(j *api.Job, health *api.JobHealth, kind string, now time.Time) (note jobNote, found bool) {
-	first := health.Condition(kind)
-	if first == nil {
-		return note, false
-	}
-	note = jobNote{
-		Job: j.Name, Host: j.Host, Code: first.Code, Node: first.Node, RunID: first.RunID, Blocks: first.Blocks,
-		Command: first.Command, repair: repairText(*first), cause: first.Detail, Silenced: true,
-	}
+	var parts []jobNote
 	for _, c := range health.Conditions {
 		if c.Kind == kind {
-			note.Detail = join("; ", note.Detail, conditionText(c, now))
-			note.Silenced = note.Silenced && c.Silenced
-			note.failsStatus = note.failsStatus || affectsExitCode(&c)
+			parts = append(parts, noteOnCondition(j, &c, now))
 		}
 	}
+	if len(parts) == 0 {
+		return note, false
+	}
+	note = parts[0]
+	note.parts = parts
+	for _, part := range parts[1:] {
+		note.Detail = join("; ", note.Detail, part.Detail)
+		note.Silenced = note.Silenced && part.Silenced
+		note.failsStatus = note.failsStatus || part.failsStatus
+	}
 	return note, true
+}
+
+func noteOnCondition(j *api.Job, c *api.Condition, now time.Time) jobNote {
+	return jobNote{
+		Job: j.Name, Host: j.Host, Detail: conditionText(*c, now), Command: c.Command,
+		Code: c.Code, Node: c.Node, RunID: c.RunID, Blocks: c.Blocks, Silenced: c.Silenced,
+		repair: repairText(*c), cause: c.Detail, failsStatus: affectsExitCode(c), group: c.Group, errorLine: c.ErrorLine,
+	}
 }
 
 // forJSON returns a copy in which Paused has all pauses of the connected node, even if another node runs the job.
@@ -464,15 +479,19 @@ func memberSummary(m member) string {
 	return m.name() + textIf(!m.agrees(), " ("+m.Status+")")
 }
 
-// noteRows returns table rows for some notes. If there are too many, jobs with the same detail share a row.
+// noteRows returns table rows for some notes. If there are too many, jobs with the same detail share a row. The rows of a
+// job's other errors do not count, so that they displace no job.
 func noteRows(state string, notes []jobNote) (rows [][]string) {
-	if len(notes) <= listedNotes {
-		return each(notes, func(n jobNote) []string { return []string{state, n.jobOnHost(), n.Detail} })
+	groups := each(notes, func(n jobNote) []jobNote { return []jobNote{n} })
+	if len(notes) > listedNotes {
+		groups = lists.Group(notes, func(n jobNote) string { return n.Detail })
 	}
-	groups := lists.Group(notes, func(n jobNote) string { return n.Detail })
 	left := len(notes)
 	for _, same := range groups[:min(len(groups), listedNotes)] {
 		rows = append(rows, []string{state, namesText(each(same, jobNote.jobOnHost), 2), same[0].Detail})
+		for _, n := range same {
+			rows = append(rows, noteRows(state, n.otherErrors)...)
+		}
 		left -= len(same)
 	}
 	if left > 0 {

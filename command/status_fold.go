@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/errortext"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -41,13 +42,14 @@ func drainTexts(c *api.Cluster) []string {
 	return each(c.Drained, func(d api.Drain) string { return drainText(c, d) })
 }
 
-// foldJobs merges the notes on the jobs that several hosts have under one name. A job of only a few hosts keeps a note
-// for each host, unless the notes would then displace other jobs.
+// foldJobs returns the notes for the table of jobs. It merges the notes on the jobs that several hosts have under one
+// name. A job of only a few hosts keeps a note for each host, unless the notes would then displace other jobs.
 func foldJobs(notes []jobNote) (folded []jobNote) {
 	type key struct {
 		name   string
 		shared bool
 	}
+	notes = each(notes, jobNote.splitByError)
 	crowded := len(notes) > listedNotes
 	groups := lists.Group(notes, func(n jobNote) key { return key{n.Job, n.Host == ""} })
 	if !crowded && !slices.ContainsFunc(groups, func(same []jobNote) bool { return len(same) > fewHosts }) {
@@ -55,7 +57,7 @@ func foldJobs(notes []jobNote) (folded []jobNote) {
 	}
 	for _, same := range groups {
 		if len(same) > fewHosts || crowded && len(same) > 1 {
-			folded = append(folded, mergeNotes(same))
+			folded = append(folded, mergeByError(same))
 		} else {
 			folded = append(folded, same...)
 		}
@@ -63,9 +65,54 @@ func foldJobs(notes []jobNote) (folded []jobNote) {
 	return folded
 }
 
-// mergeNotes returns the note on the first host with the most common cause, extended by the names of the hosts.
+// splitByError gives each error of a job that runs on several hosts its own row.
+func (n jobNote) splitByError() jobNote {
+	hasSeveralHosts := slices.ContainsFunc(n.parts, func(part jobNote) bool { return part.Node != n.Node })
+	isGrouped := n.group != "" // Agents before 0.10 do not tell errors apart.
+	if !hasSeveralHosts || !isGrouped {
+		return n
+	}
+	return withOtherErrors(n.parts)
+}
+
+// listedErrors is how many rows the hosts of one job have at most.
+const listedErrors = 5
+
+// mergeByError returns the note on the hosts with the most common error, with further notes for the other errors. If
+// there are too many errors, the last note covers the rest.
+func mergeByError(notes []jobNote) jobNote {
+	groups := lists.Group(notes, func(n jobNote) string { return n.group })
+	if len(groups) == 1 {
+		return mergeNotes(notes)
+	}
+	slices.SortStableFunc(groups, func(a, b []jobNote) int { return cmp.Compare(len(b), len(a)) })
+	if len(groups) <= listedErrors {
+		return withOtherErrors(each(groups, mergeNotes))
+	}
+	rest := groups[listedErrors-1:]
+	last := mergeNotes(slices.Concat(rest...))
+	last.Detail = count(len(rest), "other error") + ", such as " + last.Detail
+	return withOtherErrors(append(each(groups[:listedErrors-1], mergeNotes), last))
+}
+
+// withOtherErrors returns the first note, with the others attached. Each note quotes its error line, because the details
+// may be the same.
+func withOtherErrors(notes []jobNote) jobNote {
+	notes = each(notes, func(n jobNote) jobNote {
+		n.Detail += prefixed("; output: ", n.errorLine)
+		return n
+	})
+	notes[0].otherErrors = notes[1:]
+	return notes[0]
+}
+
+// mergeNotes returns the note on the first host with the most common cause, extended by the names of the hosts. The
+// causes differ mainly with agents before 0.10.
 func mergeNotes(notes []jobNote) jobNote {
-	byCause := lists.Group(notes, func(n jobNote) string { return withoutName(n.cause, n.Host) })
+	if len(notes) == 1 {
+		return notes[0]
+	}
+	byCause := lists.Group(notes, func(n jobNote) string { return errortext.Pattern(n.Host, n.cause) })
 	merged := slices.MaxFunc(byCause, func(a, b []jobNote) int { return cmp.Compare(len(a), len(b)) })[0]
 	others := each(notes, func(n jobNote) string { return n.Host })
 	others = slices.DeleteFunc(others, func(host string) bool { return host == merged.Host })
@@ -78,6 +125,7 @@ func mergeNotes(notes []jobNote) jobNote {
 // subject is the host that a trouble or a note is about.
 type subject struct {
 	host   string
+	group  string   // as in api.OpenProblem; "" if the text does not come from a problem, or the agent is older than 0.10
 	absent bool     // the text says that the host does not respond
 	jobs   []string // that no other node takes over from an absent host
 }
@@ -102,16 +150,17 @@ func (s *overall) fold(texts []string) (lines []string) {
 	return lines
 }
 
-// topicOf returns the same result for texts that differ only in their host and in numbers.
+// topicOf returns the same result for texts that describe the same error on different hosts.
 func (s *overall) topicOf(text string) string {
 	switch about := s.subjects[text]; {
 	case about.absent:
-		return api.CodeMemberMissing
+		return cmp.Or(s.absenceGroups[about.host], api.CodeMemberMissing)
 	case about.host == "":
 		return text
+	case about.group != "":
+		return about.group
 	default:
-		anonymous := withoutName(text, about.host)
-		return strings.Join(strings.FieldsFunc(anonymous, func(r rune) bool { return strings.ContainsRune("0123456789+-", r) }), "")
+		return errortext.Pattern(about.host, text)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -67,4 +68,58 @@ func TestJobsOfFewHostsShareARowOnlyToMakeRoom(t *testing.T) {
 	}
 	assert.Len(t, foldJobs(notes[:6]), 6, "rows for six notes")
 	assert.Equal(t, []string{"a on 3 hosts", "b on 3 hosts", "c on 3 hosts"}, each(foldJobs(notes), jobNote.jobOnHost), "rows for nine notes")
+}
+
+// failingWith returns a failure as an agent sends it since 0.10.
+func failingWith(host, line string) api.Condition {
+	return api.Condition{Kind: api.ConditionFailing, Node: host, Detail: "on " + host + ": exited with code 1", Group: line, ErrorLine: line}
+}
+
+func rowsOf(jobs ...api.Job) []string {
+	var s overall
+	s.addJobs(api.Overview{Notable: jobs}, noon)
+	return each(s.jobRows(), func(row []string) string { return row[1] + " | " + row[2] })
+}
+
+func hostJobsFailingWith(lines ...string) (jobs []api.Job) {
+	for i, line := range lines {
+		host := fmt.Sprint("h", i)
+		jobs = append(jobs, api.Job{Name: "x", Host: host, Health: &api.JobHealth{Conditions: []api.Condition{failingWith(host, line)}}})
+	}
+	return jobs
+}
+
+func TestHostWithADifferentErrorHasItsOwnRow(t *testing.T) {
+	assert.Equal(t, []string{
+		"x on 3 hosts | on h1: exited with code 1; also on h2, h3; output: harmless",
+		"x on h0 | on h0: exited with code 1; output: corrupt",
+	}, rowsOf(hostJobsFailingWith("corrupt", "harmless", "harmless", "harmless")...), "jobs of hosts")
+
+	conditions := []api.Condition{failingWith("h0", "harmless"), failingWith("h1", "corrupt")}
+	assert.Equal(t, []string{
+		"x | on h0: exited with code 1; output: harmless",
+		"x | on h1: exited with code 1; output: corrupt",
+	}, rowsOf(api.Job{Name: "x", Health: &api.JobHealth{Conditions: conditions}}), "a job that runs on every node")
+}
+
+func TestLastRowOfAJobCoversTheRemainingErrors(t *testing.T) {
+	rows := rowsOf(hostJobsFailingWith("a", "b", "c", "d", "e", "f", "g")...)
+	require.Len(t, rows, listedErrors, "rows")
+	assert.Equal(t, "x on 3 hosts | 3 other errors, such as on h4: exited with code 1; also on h5, h6; output: e", rows[4], "last row")
+}
+
+func TestMissingVoterIsNotListedAmongTheWorkers(t *testing.T) {
+	a := agentAnswers{cluster: largeCluster(), node: api.Node{Name: "yacron-a"}}
+	for i := 1; i < 7; i++ {
+		peer := &a.cluster.Peers[i]
+		peer.Status = api.PeerUnreachable
+		a.addProblem(api.CodeMemberMissing, string(peer.NodeName), "the node does not answer").Group = fmt.Sprint(peer.Worker)
+	}
+	env := map[string]string{envAddress: serve(t, map[string]any{
+		"/cluster": a.cluster, "/node": a.node, "/config/status": a.config, "/problems": a.problems, "/overview": api.Overview{}, "/ready": api.Health{OK: true},
+	})}
+
+	got := run(t, env, "status")
+	assert.Contains(t, got.out, "- 5 nodes (web01, web02, web03, web04, web05) are not responding.", "the workers")
+	assert.Contains(t, got.out, "- yacron-c", "the voter")
 }

@@ -45,7 +45,11 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 		s.trouble(p.Node, p.Cause)
 	}
 	for _, p := range problems {
-		s.troubleOf(subject{host: p.Node, absent: p.Code == api.CodeMemberMissing, jobs: p.Jobs}, hostTroubleText(p, node.Name))
+		about := subject{host: p.Node, group: p.Group, absent: p.Code == api.CodeMemberMissing, jobs: p.Jobs}
+		if about.absent {
+			s.absenceGroups[p.Node] = p.Group
+		}
+		s.troubleOf(about, hostTroubleText(p, node.Name))
 	}
 	s.addMaskedTroubles(problems)
 	return nil
@@ -58,7 +62,7 @@ func (s *overall) noteWarnings(problems []api.OpenProblem) (others []api.OpenPro
 		if health.IsWarning(p.Code) {
 			note := join(" ", p.Cause, p.Repair) + textIf(p.Silenced, silencedMark)
 			s.Notes = append(s.Notes, note)
-			s.subjects[note] = subject{host: p.Node}
+			s.subjects[note] = subject{host: p.Node, group: p.Group}
 		} else {
 			others = append(others, p)
 		}
