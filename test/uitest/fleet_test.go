@@ -20,7 +20,7 @@ func TestJobOfManyHostsHasOneRow(t *testing.T) {
 	c := start(t, testcluster.Options{Interval: 1, Names: strings.Fields("h1 h2 h3 h4 h5 h6")},
 		testcluster.Job{Name: "shared", Schedule: never, Command: "true"},
 		testcluster.Job{Name: "check-disk", Schedule: never, Policy: "Local", Command: "true"},
-		testcluster.Job{Name: "ship-logs", Schedule: never, Policy: "Local", Command: "echo no route >&2; exit 1"})
+		testcluster.Job{Name: "ship-logs", Schedule: never, Policy: "Local", Command: `[ $YACRON2_NODE = h6 ] && echo disk full >&2 || echo no route >&2; exit 1`})
 	c.AwaitAgreement("h1")
 	p := open(t, c.Nodes[0], browser.Options{})
 	p.SeeText(hostsRow("check-disk"), "On 6 hosts")
@@ -39,6 +39,10 @@ func TestJobOfManyHostsHasOneRow(t *testing.T) {
 	seeCount(p, anyRow, 7)
 	p.Click(hostsRow("ship-logs") + " button")
 	seeCount(p, anyRow, 1)
+
+	command(t, c.Nodes[5], "job", "run", "ship-logs", "-node", "h6")
+	p.SeeText(hostsRow("ship-logs"), "2 different errors", "no route")
+	p.SeeText(browser.TestID("job-row", "data-job", onHost("ship-logs", "h6")), "disk full")
 
 	p.Choose(browser.TestID("node-select"), "h6")
 	p.SeeText(".rows", "check-disk", "ship-logs")

@@ -26,6 +26,10 @@ function rank(entry) {
 /** Names the state of a job. @param {Entry} entry */
 const stateOf = ({ job, health }) => (missingHost(job) ? 'Stopped' : healths[health]);
 
+/** The jobs of a group that have the state of its entry. @param {Folded} entry */
+const alikeMembers = (entry) =>
+  (entry.members ?? []).filter((member) => isNotable(member) && stateOf(member) === stateOf(entry));
+
 /**
  * Replaces the jobs of each group with one entry: the job that needs attention first, or else the group's sample.
  * @param {Entry[]} entries
@@ -61,12 +65,14 @@ export function groupSentence(entry, group) {
   const { members = [], job } = entry;
   const state = stateOf(entry);
   const hosts = count(group.hosts.length, 'host');
-  const alike = members.filter((member) => isNotable(member) && stateOf(member) === state);
+  const alike = alikeMembers(entry);
+  const errors = hostsByError(entry).length;
   const others = members.filter((member) => stateOf(member) !== state && problemsOf(member.job).length > 0).length;
   const names = listed(alike.map((member) => member.job.host ?? ''));
   return [
     isSilenced(job) && 'Silenced.',
     alike.length > 0 ? `${state} on ${alike.length} of ${hosts}: ${names}.` : `On ${hosts}.`,
+    errors > 1 && `${errors} different errors.`,
     others > 0 && `${count(others, 'more host has', 'more hosts have')} other problems.`,
     alike.length === 0 && group.running > 0 && `Running on ${group.running}.`,
   ]
@@ -74,12 +80,28 @@ export function groupSentence(entry, group) {
     .join(' ');
 }
 
-/** The text that occurs most often, or ''. @param {string[]} texts */
-export function mostCommon(texts) {
-  /** @type {Map<string, number>} */
-  const counts = new Map();
-  for (const text of texts.filter(Boolean)) {
-    counts.set(text, (counts.get(text) ?? 0) + 1);
+/**
+ * Divides the hosts that have the state of a group's entry by their error, the most common error first.
+ * @param {Folded} entry
+ * @returns {Entry[][]}
+ */
+export function hostsByError(entry) {
+  /** @type {Map<string|undefined, Entry[]>} */
+  const byError = new Map();
+  for (const member of alikeMembers(entry)) {
+    const error = problemsOf(member.job)[0]?.group;
+    const same = byError.get(error) ?? [];
+    same.push(member);
+    byError.set(error, same);
   }
-  return [...counts].reduce((most, one) => (one[1] > most[1] ? one : most), ['', 0])[0];
+  return [...byError.values()].sort((a, b) => b.length - a.length);
 }
+
+// If every host has its own error, this many get a row while the group is closed.
+const listedErrors = 4;
+
+/** One host for each error except the most common one. @param {Folded} entry */
+export const hostsWithOtherErrors = (entry) =>
+  hostsByError(entry)
+    .slice(1, 1 + listedErrors)
+    .map(([first]) => first);

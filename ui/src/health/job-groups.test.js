@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { qualify } from '../api/qualified-names.js';
-import { foldGroups, groupSentence, mostCommon } from './job-groups.js';
+import { foldGroups, groupSentence, hostsByError, hostsWithOtherErrors } from './job-groups.js';
 import { healthOf } from './job-health.js';
 
 /** @param {string} name @param {string} host @param {object} [condition] @returns {any} */
@@ -41,7 +41,22 @@ test('a filter omits a group unless it selects one of its jobs', () => {
   assert.equal(foldGroups([entry('backup', 'a')], groups, () => false).length, 1);
 });
 
-test('the most common text', () => {
-  assert.equal(mostCommon(['', '', '', 'rare', 'often', 'often']), 'often');
-  assert.equal(mostCommon([]), '');
+/** The group whose hosts a, b and so on fail with these errors. @param {string} errors a letter for each host */
+function failingWith(errors) {
+  const entries = [...errors].map((error, i) => entry('backup', group.hosts[i], { kind: 'failing', group: error }));
+  return foldGroups(entries, groups)[0];
+}
+
+test('a host with a different error gets its own row', () => {
+  const folded = failingWith('xyy');
+  assert.equal(groupSentence(folded, group), 'Failing on 3 of 6 hosts: a, b, c. 2 different errors.');
+  assert.equal(hostsByError(folded)[0][0].job.host, 'b');
+  assert.deepEqual(
+    hostsWithOtherErrors(folded).map(({ job }) => job.host),
+    ['a'],
+  );
+});
+
+test('only a few errors get a row', () => {
+  assert.equal(hostsWithOtherErrors(failingWith('uvwxyz')).length, 4);
 });

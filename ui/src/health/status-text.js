@@ -172,7 +172,13 @@ function missedSentence(job, now) {
  * @returns {string}
  */
 export function sentence(job, now) {
-  return (isSilenced(job) ? 'Silenced. ' : '') + problemOrState(job, now);
+  return (isSilenced(job) ? 'Silenced. ' : '') + problemOrState(job, now) + errorsSentence(job);
+}
+
+/** Says that the hosts of a job fail with different errors, or returns ''. @param {Job} job */
+function errorsSentence(job) {
+  const failures = problemsOf(job).filter(({ code }) => code === 'failure');
+  return new Set(failures.map(({ node }) => node)).size > 1 ? ' The hosts have different errors.' : '';
 }
 
 /** @param {Job} job @param {number} now */

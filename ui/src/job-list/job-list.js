@@ -22,7 +22,7 @@ import { RowMoves } from './row-moves.js';
 import { ignoreClickAfterMove, reactionTime } from '../widgets/misclick-guard.js';
 import { store } from '../state/store.js';
 import { agreement, foldedJobs, hasProblem, headline, nodesToCheck, silencedNodes } from '../health/summary.js';
-import { foldGroups } from '../health/job-groups.js';
+import { foldGroups, hostsWithOtherErrors } from '../health/job-groups.js';
 import { split } from '../api/qualified-names.js';
 
 /** @typedef {{text: string, show: string, node: string, sort: string}} Query */
@@ -357,7 +357,7 @@ export class JobList extends HTMLElement {
   }
 
   /**
-   * The row of a job, followed by those of its hosts if it is an open group.
+   * The row of a job, followed by those of its hosts if it is a group. A closed group shows only differing errors.
    * @param {Folded} entry
    * @param {Entry[]} stranded the jobs on hosts that are not responding
    * @param {number} height
@@ -373,7 +373,10 @@ export class JobList extends HTMLElement {
     const ofGroup = stranded.filter(({ job }) => job.host && split(job.name).name === group.name);
     const head = { key: `\nhosts ${group.name}`, height, hosts: { entry, group, stranded: ofGroup.length, open } };
     const heightOf = (/** @type {Entry} */ member) => (hasProblem(member) || isBlocked(member.job) ? height : low);
-    return [head, ...(open ? members : []).flatMap((member) => jobItems([member], heightOf(member), true))];
+    return [
+      head,
+      ...(open ? members : hostsWithOtherErrors(entry)).flatMap((member) => jobItems([member], heightOf(member), true)),
+    ];
   }
 
   /**

@@ -14,7 +14,7 @@ import { mark } from '../health/status-icons.js';
 import { store } from '../state/store.js';
 import { drawTrend, trend } from './trend-bars.js';
 import { hasProblem } from '../health/summary.js';
-import { groupSentence, mostCommon } from '../health/job-groups.js';
+import { groupSentence, hostsByError } from '../health/job-groups.js';
 
 /**
  * What a row shows. One of title, entry, node, fold and hosts is set.
@@ -209,8 +209,8 @@ export class HostsRow {
     }
     const { entry, group, stranded, open } = hosts;
     const troubled = hasProblem(entry) || isBlocked(entry.job);
-    const alike = (entry.members ?? []).filter(({ health }) => troubled && health === entry.health);
-    const message = mostCommon(alike.map(({ job }) => plain(detail(job))));
+    const typical = hostsByError(entry)[0]?.[0];
+    const message = troubled && typical ? plain(detail(typical.job)) : '';
     const text = groupSentence(entry, group) + (stranded > 0 ? ` Will not run on ${stranded}.` : '');
     setAttribute(this.#button, 'aria-expanded', open);
     this.element.classList.toggle('trouble', troubled);

@@ -14,9 +14,9 @@ import { heldUp } from '../health/node-problems.js';
 export function conditionLines(job, conditions, shownRun) {
   // The head of the page describes a single problem.
   const several = conditions.filter(({ kind }) => kind in problemLooks || kind === 'blocked').length > 1;
-  return conditions.map(({ kind, detail, node, run_id: run, blocks, advice, command, silenced }) => {
+  return conditions.map(({ kind, detail, node, run_id: run, blocks, advice, command, silenced, error_line: line }) => {
     const finding = several
-      ? `${kind[0].toUpperCase()}${kind.slice(1)}${silenced ? ' (silenced)' : ''}: ${detail}.`
+      ? `${kind[0].toUpperCase()}${kind.slice(1)}${silenced ? ' (silenced)' : ''}: ${detail}${line ? `: ${line}` : ''}.`
       : '';
     const link =
       run && run !== shownRun && h('a', { href: runAddress(job, run) }, isolated(`Show the run on ${node}.`));
