@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
@@ -95,8 +96,8 @@ func errorsText(byError [][]Problem) string {
 // lines to seen. Many scripts end with the same line, whatever their error is.
 func (p *Problem) newLine(seen map[string]bool) string {
 	found := p.ErrorLine()
-	for _, line := range p.LastLines {
-		if pattern := errortext.Pattern(p.Node, line); !seen[pattern] {
+	for _, line := range slices.Concat(p.FirstLines, p.LastLines) {
+		if pattern := errortext.Pattern(p.Node, line); pattern != "" && !seen[pattern] {
 			found = line
 			seen[pattern] = true
 		}

@@ -53,7 +53,7 @@ func (v Verdict) GroupByError(errorLines func(job, runID string) (first, last []
 		}
 		texts := []string{f.cause}
 		if f.Kind == api.ConditionFailing {
-			texts = append(texts, f.lastLines...)
+			texts = slices.Concat(texts, f.firstLines, f.lastLines) // A stack trace may begin with its error.
 			f.ErrorLine = errorLineOf(f.lastLines)
 		}
 		p := Problem{OpenProblem: api.OpenProblem{Kind: f.Kind, Code: f.Code, Node: cmp.Or(f.Node, v.subject.Host)}}

@@ -53,3 +53,13 @@ func TestOnlyMissingWorkersShareAGroup(t *testing.T) {
 	assert.Equal(t, [][]string{{"web", "db"}, {"v1"}, {"v2"}}, lists.Map(groups, hostsOf), "hosts by group")
 	assert.Empty(t, list.Problems[2].FoldKey(), "fold key of a voter")
 }
+
+func TestStackTracesWithDifferentFirstLinesAreDifferentErrors(t *testing.T) {
+	v := failuresWith("", "")
+	exceptions := map[string]string{"h0": "java.net.ConnectException", "h1": "java.lang.OutOfMemoryError"}
+	v.GroupByError(func(_, runID string) (first, last []string) {
+		return []string{exceptions[runID], "…"}, []string{"at java.lang.Thread.run"}
+	})
+	problems := lists.Map(v.conditions, func(f condition) Problem { return v.subject.problemOf(&f) })
+	assert.Contains(t, Fold("key", problems, nil, 0).Cause, "[1 host] on h1: exited with code 1: java.lang.OutOfMemoryError")
+}

@@ -14,12 +14,14 @@ import (
 // placeholder replaces the parts of a message that vary.
 const placeholder = "#"
 
-// Pattern returns a text that is equal for the messages that describe the same error. The order of the lines and
-// repeated lines are ignored. host is the name of the host that has the error, or "".
+// Pattern returns a text that is equal for the messages that describe the same error. The order of the lines, repeated
+// lines and lines without words are ignored. host is the name of the host that has the error, or "".
 func Pattern(host string, lines ...string) string {
-	patterns := make([]string, len(lines))
-	for i, line := range lines {
-		patterns[i] = patternOfLine(withoutHost(line, host))
+	var patterns []string
+	for _, line := range lines {
+		if pattern := patternOfLine(withoutHost(line, host)); pattern != "" {
+			patterns = append(patterns, pattern)
+		}
 	}
 	slices.Sort(patterns)
 	return strings.Join(slices.Compact(patterns), "\n")

@@ -89,5 +89,5 @@ func TestEveryLineCounts(t *testing.T) {
 }
 
 func TestOrderAndRepetitionOfLinesAreIgnored(t *testing.T) {
-	assert.Equal(t, Pattern("", "try 1 failed", "try 2 failed", "no route"), Pattern("", "no route", "try 1 failed"))
+	assert.Equal(t, Pattern("", "try 1 failed", "…", "try 2 failed", "no route"), Pattern("", "no route", "try 1 failed"))
 }
