@@ -20,7 +20,8 @@ func planCommand(c *command) action {
 	c.describe("Show how files would change the jobs", "[options] PATH...", `
 Compares the jobs in a directory, or in files, with those of the connected
 agent. Lists the jobs that would be added, changed or removed, how their next
-firings would move, and what work would be dropped. Nothing is sent to the agent.
+firings would move, what work would be dropped, and which pauses, silences and
+problems would end. Nothing is sent to the agent.
 For a value with several lines, such as a script, it shows the changed lines, or
 both versions in full if they have more than 2,000 lines.
 
@@ -129,6 +130,25 @@ type plan struct {
 	Uncompared int `json:"uncompared,omitempty"`
 }
 
+// changeOf returns the change of a job, or nil.
+func (p *plan) changeOf(name string) *jobChange {
+	i, found := slices.BinarySearchFunc(p.Jobs, name, func(j jobChange, name string) int { return strings.Compare(j.Name, name) })
+	if !found {
+		return nil
+	}
+	return &p.Jobs[i]
+}
+
+// namesWith returns the names of the jobs that get an action.
+func (p *plan) namesWith(action string) (names []string) {
+	for _, j := range p.Jobs {
+		if j.Action == action {
+			names = append(names, j.Name)
+		}
+	}
+	return names
+}
+
 // jobChange is what a plan does to one job.
 type jobChange struct {
 	Name       string        `json:"name"`
@@ -137,6 +157,9 @@ type jobChange struct {
 	NextBefore []api.Instant `json:"next_before,omitempty"` // both are absent if they are equal
 	NextAfter  []api.Instant `json:"next_after,omitempty"`
 	Dropped    api.Work      `json:"dropped,omitzero"`
+	Ends       jobMarks      `json:"ends,omitzero"`
+	// MayPassOn is set for a crontab entry. An edited line may succeed the entry, and then inherits Ends.
+	MayPassOn bool `json:"may_pass_on,omitempty"`
 }
 
 // The values of jobChange.Action.
@@ -169,7 +192,7 @@ func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []con
 		c.warnf("%s of variables and secrets could not be compared: comparing them needs the scope operate", count(p.Uncompared, "value"))
 	}
 	warnOfEndedSchedules(c.Env, p, jobs, current.Now.Time)
-	c.warnOfRunningJobs(ctx, p)
+	c.addEnds(ctx, &p, current, jobs)
 	others, _ := c.client.Differences(ctx) // only for the warning
 	for _, d := range others {
 		c.warnf("this plan is for node %s, and node %s has different jobs: yacron2 members lists the differences", current.Node, d.Node)
@@ -207,7 +230,7 @@ func compareJobs(current *api.Definitions, jobs []config.Definition) plan {
 		p.Jobs = append(p.Jobs, change)
 	}
 	for _, d := range gone {
-		if staying[d.Chain] && slices.ContainsFunc(d.Values, func(v api.DefinedValue) bool { return v.Key == "after" }) {
+		if staying[d.Chain] && valueOf(d, "after") != "" {
 			d.Work = api.Work{} // a removed step stays in the open rounds of its chain
 		}
 		p.Removed, p.Jobs = p.Removed+1, append(p.Jobs, jobChange{Name: d.Name, Action: actionRemove, NextBefore: d.Next, Dropped: d.Work})
@@ -285,6 +308,7 @@ func printPlan(e Env, p plan) {
 			e.printf("    next firings: %s\n               -> %s\n", before, after)
 		}
 		printDropped(e, j.Dropped)
+		printEnds(e, j)
 		e.printf("\n")
 	}
 	printMoves(e, p.Moved)

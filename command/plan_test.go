@@ -168,7 +168,7 @@ jobs:
 		return strings.Contains(out, "DROPS 1 pending retry attempt\n") && strings.Contains(out, "- gate\n    DROPS its work in 1 open round\n")
 	})
 	// A step that is removed from a chain stays in its open rounds.
-	run(t, env, "plan", jobsDir(t, `jobs: [{name: build, command: exit 0, schedule: "0 3 1 1 * 2098"}]`)).expect(t, exitOK, []string{"- flaky\n\n- gate\n\n"}, nil)
+	run(t, env, "plan", jobsDir(t, `jobs: [{name: build, command: exit 0, schedule: "0 3 1 1 * 2098"}]`)).expect(t, exitOK, []string{"- flaky\n    ENDS its problem (failing)\n\n- gate\n\n"}, nil)
 }
 
 func TestPlanShowsDroppedBacklog(t *testing.T) {

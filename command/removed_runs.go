@@ -38,24 +38,3 @@ func removedRunText(r api.RemovedRun, now time.Time) string {
 	}
 	return state + "; started " + ago(r.StartedAt.Time, now)
 }
-
-// warnOfRunningJobs names the jobs that a plan removes while they are running.
-func (c *command) warnOfRunningJobs(ctx context.Context, p plan) {
-	if p.Removed == 0 {
-		return
-	}
-	removed := make(map[string]bool)
-	for _, j := range p.Jobs {
-		removed[j.Name] = j.Action == actionRemove
-	}
-	jobs, _ := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Host: p.Node}) // only for the warning
-	var running []string
-	for _, j := range jobs {
-		if j.Running && removed[j.Name] {
-			running = append(running, j.Name)
-		}
-	}
-	if len(running) > 0 {
-		c.warnf("removing or renaming a job does not end its runs, and these jobs are running: %s", namesText(running, manyMembers))
-	}
-}

@@ -1,0 +1,158 @@
+package command
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// This file finds the pauses, silences and problems that end when a plan removes the name of a job.
+
+// jobMarks are the pauses, silences and problems of a job. The agent stores them under the job's name.
+type jobMarks struct {
+	Pauses   []api.Pause   `json:"pauses,omitempty"`
+	Silences []api.Silence `json:"silences,omitempty"`
+	Problems []string      `json:"problems,omitempty"` // the kinds of the conditions
+}
+
+// addEnds asks the agent about the jobs that a plan removes. It records what ends with them, and warns of their runs.
+func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions, next []config.Definition) {
+	vanishing := vanishingJobs(p, current, next)
+	if len(vanishing) == 0 {
+		return
+	}
+	jobs, err := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Host: p.Node})
+	if err != nil {
+		c.warnf("the plan does not list the pauses and problems that it ends: %v", err)
+		return
+	}
+	silences, err := c.client.Silences(ctx)
+	if err != nil && api.StatusOf(err) != http.StatusNotFound { // older agents have no silences
+		c.warnf("the plan does not list the silences that it ends: %v", err)
+	}
+
+	added := p.namesWith(actionAdd)
+	var running []string
+	for _, j := range jobs {
+		change := vanishing[j.Name]
+		if change == nil {
+			continue
+		}
+		change.Ends = marksOf(&j, silences).lostTo(added)
+		if j.Running && change.Action == actionRemove {
+			running = append(running, j.Name)
+		}
+	}
+	if len(running) > 0 {
+		c.warnf("removing or renaming a job does not end its runs, and these jobs are running: %s", namesText(running, manyMembers))
+	}
+}
+
+// vanishingJobs returns the changes that remove a job, by name. A crontab entry is named after its line number, and its
+// marks follow its command, so an entry vanishes if its file no longer contains the command.
+func vanishingJobs(p *plan, current *api.Definitions, next []config.Definition) map[string]*jobChange {
+	crontabs := make(map[string]map[string]bool) // the commands in each file
+	for _, d := range next {
+		if d.Job.Entry == nil {
+			continue
+		}
+		file := crontabOf(d.Job.Name)
+		if crontabs[file] == nil {
+			crontabs[file] = make(map[string]bool)
+		}
+		i := slices.IndexFunc(d.Settings, func(s config.Setting) bool { return s.Key == "command" })
+		crontabs[file][d.Settings[i].Text] = true
+	}
+
+	vanishing := make(map[string]*jobChange)
+	for _, d := range current.Jobs {
+		change := p.changeOf(d.Name)
+		commands, isEntry := crontabs[crontabOf(d.Name)]
+		switch {
+		case change == nil:
+		case isEntry && !commands[valueOf(d, "command")]:
+			change.MayPassOn = true
+			vanishing[d.Name] = change
+		case !isEntry && change.Action == actionRemove:
+			vanishing[d.Name] = change
+		}
+	}
+	return vanishing
+}
+
+// crontabOf returns the name of a crontab entry without its line number, or "" for a name of a different form.
+func crontabOf(job string) string {
+	if file := strings.TrimRight(job, "0123456789"); strings.HasSuffix(file, ":") {
+		return file
+	}
+	return ""
+}
+
+// valueOf returns the text of a key, or "" if the job does not set the key.
+func valueOf(d api.Definition, key string) string {
+	for _, v := range d.Values {
+		if v.Key == key {
+			return v.Text
+		}
+	}
+	return ""
+}
+
+func marksOf(j *api.Job, silences []api.Silence) jobMarks {
+	m := jobMarks{Pauses: slices.Clone(j.PausedOn)}
+	if j.Paused != nil && (j.Paused.Everywhere || len(j.PausedOn) == 0) { // otherwise PausedOn includes it
+		m.Pauses = append(m.Pauses, *j.Paused)
+	}
+	for _, s := range silences {
+		if s.Match != "" && history.Match(s.Match, j.Name) {
+			m.Silences = append(m.Silences, s)
+		}
+	}
+	for _, condition := range healthOf(j, false).Conditions {
+		if condition.IsProblem() {
+			m.Problems = append(m.Problems, condition.Kind)
+		}
+	}
+	return m
+}
+
+// lostTo returns the marks that a job loses if one of the added jobs replaces it. A pattern stays in force, so its
+// pause or silence is only lost if an added job does not match.
+func (m jobMarks) lostTo(added []string) jobMarks {
+	stays := func(pattern string) bool {
+		escapes := func(name string) bool { return !history.Match(pattern, name) }
+		return strings.Contains(pattern, "*") && !slices.ContainsFunc(added, escapes)
+	}
+	m.Pauses = slices.DeleteFunc(m.Pauses, func(p api.Pause) bool { return stays(p.Match) })
+	m.Silences = slices.DeleteFunc(m.Silences, func(s api.Silence) bool { return stays(s.Match) })
+	return m
+}
+
+// IsZero reports whether there are no marks, so that JSON omits them.
+func (m jobMarks) IsZero() bool { return len(m.Pauses)+len(m.Silences)+len(m.Problems) == 0 }
+
+// texts describes each mark.
+func (m jobMarks) texts() (texts []string) {
+	for _, p := range m.Pauses {
+		texts = append(texts, "its pause "+health.PauseText(&p))
+	}
+	for _, s := range m.Silences {
+		texts = append(texts, "its silence ("+silenceSubject(s.Match, s.Node)+") until "+instantText(s.Until)+prefixed(" by ", s.By)+prefixed(": ", s.Note))
+	}
+	for _, kind := range m.Problems {
+		texts = append(texts, "its problem ("+kind+")")
+	}
+	return texts
+}
+
+func printEnds(e Env, j jobChange) {
+	for _, text := range j.Ends.texts() {
+		e.printf("    ENDS %s%s\n", plain(text), textIf(j.MayPassOn, ", unless an edited line succeeds this crontab entry"))
+	}
+}
