@@ -34,8 +34,8 @@ func TestSecretsInWrongPlaces(t *testing.T) {
 	const web = "web:\n  listen: ['unix:///x']\n"
 	const block = "job \"a\" {\n  command = \"x\"\n  schedule = \"@daily\"\n"
 	for _, text := range []string{
-		job + "    environment:\n      DB_PASSWORD: hunter2\n",
-		job + "    environment: {DB_PASSWORD: hunter2}\n",
+		job + "    environment:\n      DB_PASSWORD: hunter2\n      B: []\n",
+		job + "    environment: {DB_PASSWORD: hunter2, B: []}\n",
 		job + "    environment: A=hunter2\n",
 		job + "    environment:\n      - A=hunter2\n",
 		job + "    environment:\n      - A: hunter2\n",
