@@ -40,7 +40,7 @@
 //	upstream.go, catchup.go, retry*.go, last_failure.go  after, onMissed, retries, onlyIfLastSucceeded
 //	activity.go, presence.go                             whether a job counts as running
 //	loop_contact.go, loop_absence.go, recorded_end.go    lostAfter
-//	values.go, loop_values.go                            which record a step takes its values from
+//	values.go, loop_values.go, attempt.go                which record a step takes its values from
 //	replace.go                                           how a newer run cancels an older one
 //	request*.go, never_started.go                        manual starts, backfills and approvals
 //	slots.go, loop_slots.go                              shared limits

@@ -188,7 +188,7 @@ func (p *planner) recordedEnd(round *Round, w *Work) Record {
 		return Record{}
 	}
 	for r := range p.in.Facts[w.Job].all {
-		sameAttempt := r.Firing == round.Firing && r.Asked == w.Asked && r.Attempt == w.Attempt
+		sameAttempt := r.Firing == round.Firing && r.attemptID() == w.attemptID()
 		resultIsKnown := r.Result == Succeeded || r.Result == Failed || r.NoRetry
 		if sameAttempt && resultIsKnown && r.AloneSince == 0 {
 			return *r

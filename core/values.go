@@ -1,9 +1,5 @@
 package core
 
-import (
-	"cmp"
-)
-
 // A step can receive values from earlier jobs of its round, which are its sources. The values are in the records of
 // the runs, and records are replicated without consensus. The state therefore decides which attempt counts, and the step
 // waits for the record of exactly that attempt.
@@ -55,14 +51,14 @@ func (c *Chain) sourceOf(r *Round, step *Work, job string, facts JobFacts) Sourc
 			return isFinal(record) && record.Result == w.Result && record.Asked >= w.Asked
 		}
 	case w.isRetry() || w.WasGranted && w.Result.isOfProcess():
-		wanted = func(record *Record) bool { return record.isEndOf(w.Asked, w.Attempt) && record.Result != Lost }
+		wanted = func(record *Record) bool { return record.isEndOf(w.attemptID()) && record.Result != Lost }
 	default:
 		return Source{Job: job, Status: DidNotRun}
 	}
 
 	last := c.newestRecord(facts, r.Firing, wanted)
 	if last != nil && last.isDroppedRetry() {
-		last = c.newestRecord(facts, r.Firing, func(record *Record) bool { return record.isEndOf(last.Asked, last.Attempt-1) })
+		last = c.newestRecord(facts, r.Firing, func(record *Record) bool { return record.isEndOf(AttemptID{last.Asked, last.Attempt - 1}) })
 	}
 	switch {
 	case last != nil && last.Result == Lost:
@@ -84,9 +80,7 @@ func (w *Work) isRestoredResult() bool {
 	return w.Origin == Requested && !w.WasGranted && !w.isRetry() && w.Result.isOfProcess() && w.Cause == 0
 }
 
-func (r *Record) isEndOf(asked Time, attempt int) bool {
-	return r.Asked == asked && r.Attempt == attempt && r.Result != 0
-}
+func (r *Record) isEndOf(attempt AttemptID) bool { return r.attemptID() == attempt && r.Result != 0 }
 
 func (r *Record) isDroppedRetry() bool {
 	return r.Result == Cancelled && r.Attempt > 1 && r.Started == 0 && !r.Inferred
@@ -101,7 +95,7 @@ func (c *Chain) newestRecord(facts JobFacts, firing Time, wanted func(*Record) b
 		}
 		order := 1
 		if newest != nil {
-			order = cmp.Or(cmp.Compare(r.Asked, newest.Asked), cmp.Compare(r.Attempt, newest.Attempt))
+			order = r.attemptID().Compare(newest.attemptID())
 		}
 		isOfOwnLane := (r.AloneSince != 0) == (c.lane() == Alone)
 		if order > 0 || order == 0 && isOfOwnLane && !r.Inferred {

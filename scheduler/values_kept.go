@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"time"
@@ -78,7 +77,7 @@ func (p *jobTable) lastStart(e *trackedJob, at time.Time) (last *history.Run) {
 		if !r.Firing.Equal(at) || r.StartedAt.IsZero() {
 			return
 		}
-		if last == nil || cmp.Or(r.Repeat.Compare(last.Repeat), r.Attempt-last.Attempt) >= 0 {
+		if last == nil || r.AttemptID().Compare(last.AttemptID()) >= 0 {
 			last = new(*r)
 		}
 	})

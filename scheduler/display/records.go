@@ -1,7 +1,6 @@
 package display
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -19,15 +18,11 @@ func (c *Chain) attempt(job string, at time.Time) *history.Run {
 		if run == nil || run.Job != job || !history.InScope(c.scope(), run.Node, run.HostJob) {
 			continue
 		}
-		if newest == nil || isLaterAttempt(run, newest) {
+		if newest == nil || history.CompareAttempts(run, newest) > 0 {
 			newest = run
 		}
 	}
 	return newest
-}
-
-func isLaterAttempt(a, b *history.Run) bool {
-	return cmp.Or(a.Repeat.Compare(b.Repeat), a.Attempt-b.Attempt, a.StartedAt.Compare(b.StartedAt)) > 0
 }
 
 // hasRun reports whether a run of a job for a firing is known, or is about to start here.

@@ -128,7 +128,7 @@ func (c *Chain) ranInFallback(firing core.Time, w *core.Work) bool {
 		return false
 	}
 	last := c.Records.Attempt(w.Job, firing.UTC(), c.Node.Name)
-	return last != nil && !last.AloneSince.IsZero() && last.Attempt >= w.Attempt && core.TimeOf(last.Repeat) == w.Asked
+	return last != nil && !last.AloneSince.IsZero() && last.Attempt >= w.Attempt && last.AttemptID().Asked == w.Asked
 }
 
 // CountWaiting returns how many retries of a job wait, and in how many rounds with several jobs it has not started.

@@ -1,9 +1,6 @@
 package history
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // A job with "poll" can run hundreds of times before it has a result. Its polls have their own lists, so they displace
 // only other polls. Queries for the recent runs leave them out, and queries about a firing include them.
@@ -67,5 +64,5 @@ func (r *Run) isContinuedBy(other *Run) bool {
 	case r.Firing.IsZero():
 		return other.FinishedAt.After(r.FinishedAt)
 	}
-	return cmp.Or(other.Repeat.Compare(r.Repeat), other.Attempt-r.Attempt) > 0
+	return other.AttemptID().Compare(r.AttemptID()) > 0
 }

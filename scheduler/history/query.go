@@ -96,7 +96,7 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 	for k := range h.records.allRuns(job, node) {
 		r := &k.value
 		matches := r.Firing.Equal(firing) && (node == "" || h.ranOn(k, node))
-		if matches && (newest == nil || compareAttempts(newest, r) < 0) {
+		if matches && (newest == nil || CompareAttempts(newest, r) < 0) {
 			newest = r
 		}
 	}
@@ -123,12 +123,6 @@ func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int, node st
 		}
 	}
 	return found
-}
-
-// compareAttempts orders the runs of one firing. Attempt numbers take precedence over start times, because clocks
-// differ. An attempt that started sorts after a record that calls the same attempt abandoned.
-func compareAttempts(a, b *Run) int {
-	return cmp.Or(a.Repeat.Compare(b.Repeat), cmp.Compare(a.Attempt, b.Attempt), a.StartedAt.Compare(b.StartedAt), compareRuns(a, b))
 }
 
 // Running returns the runs of a job that have not ended, on any node, sorted by start time.

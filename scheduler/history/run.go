@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -157,6 +158,17 @@ func (r *Run) Printed() (lines uint64, known bool) {
 // compareRuns orders runs by their end.
 func compareRuns(a, b *Run) int {
 	return cmp.Or(a.FinishedAt.Compare(b.FinishedAt), cmp.Compare(a.ID, b.ID))
+}
+
+// AttemptID identifies the run among the attempts of its firing.
+func (r *Run) AttemptID() core.AttemptID {
+	return core.AttemptID{Asked: core.TimeOf(r.Repeat), Number: r.Attempt}
+}
+
+// CompareAttempts orders the runs of one firing. An attempt that started sorts after a record that calls the same
+// attempt abandoned.
+func CompareAttempts(a, b *Run) int {
+	return cmp.Or(a.AttemptID().Compare(b.AttemptID()), a.StartedAt.Compare(b.StartedAt), compareRuns(a, b))
 }
 
 // Grant returns an identifier of the run that other nodes can derive from the agreed state, without knowing the run's
