@@ -243,8 +243,12 @@ func (r pastRound) hasRecordOf(job string) bool {
 
 // miss returns the record that a job has missed the round, or nil.
 func (r pastRound) miss(job string) *history.Missed {
-	for _, m := range r.history.ClusterMissed(job, history.DefaultLimits().MissedPerJob) {
-		if m.Covers(r.at) && history.InScope(r.scope, m.Node, m.HostJob) {
+	missed := r.history.ClusterMissed
+	if r.scope != "" {
+		missed = r.history.Host(r.scope).ClusterMissed
+	}
+	for _, m := range missed(job, history.DefaultLimits().MissedPerJob) {
+		if m.Covers(r.at) && (r.scope != "" || !m.HostJob) {
 			return &m
 		}
 	}

@@ -43,7 +43,7 @@ func (c *Chain) missOf(job string, at time.Time) *history.Missed {
 		}
 	}
 	recent := c.recentMisses(job)
-	if i := slices.IndexFunc(recent, func(m history.Missed) bool { return m.Covers(at) }); i >= 0 {
+	if i := slices.IndexFunc(recent, func(m history.Missed) bool { return m.Covers(at) && (!c.Shared || !m.HostJob) }); i >= 0 {
 		return &recent[i]
 	}
 	return nil
