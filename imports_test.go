@@ -86,9 +86,10 @@ var mayImport = map[string][]string{
 	"lease/consul":     {"lease", "internal/timing", "internal/lists"},
 	"lease/leasetest":  {"core", "store", "store/storetest", "election", "lease", "test/realstore", "test/testcluster", "test/testutil", "internal/timing"},
 	"scheduler":        {"core", "election", "scheduler/...", "store", "internal/lists", "internal/notify", "internal/timing", "internal/sensitive", "internal/readfile", "internal/safefile", "internal/wallclock"},
-	// These two work on values, and can start nothing.
+	// These work on values, and can start nothing.
 	"scheduler/outcome": {"core", "election", "scheduler/history", "internal/timing"},
-	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/outcome", "internal/timing"},
+	"scheduler/round":   {"core", "scheduler/history", "scheduler/jobspec", "scheduler/outcome", "internal/timing"},
+	"scheduler/display": {"core", "election", "scheduler/history", "scheduler/outcome", "scheduler/round", "internal/timing"},
 
 	"scheduler/jobspec":   {"election", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/lazyregexp", "internal/readfile", "internal/safefile", "internal/sensitive"},
 	"scheduler/valuefile": {"scheduler/history", "scheduler/jobspec", "scheduler/run", "internal/readfile"},

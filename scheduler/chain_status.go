@@ -50,7 +50,7 @@ func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c
 	}
 	open := cs.plan.openRounds(e.chain)
 	shown := cs.inspector.showRounds(open)
-	shown.Archived = archived
+	shown.Records.Older = archived
 
 	c = Chain{First: e.chain.members[0].name, At: at.UTC(), Rounds: shown.Rounds(at.UTC(), e.job.RetainRounds)}
 	if at.IsZero() && len(c.Rounds) > 0 {

@@ -6,35 +6,41 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
-	"github.com/yacron2/yacron2/scheduler/outcome"
+	"github.com/yacron2/yacron2/scheduler/round"
 )
 
-// A state forgets a round once the round has finished, so a backfill or a late approval must tell the core
-// what happened in that round. This file reconstructs the results from each job's own records. In a cluster, a
-// missing record proves nothing, because it may be delayed or may never reach this node. Package display
-// guesses in that case, so requests must not rely on its results.
+// A state forgets a round once the round has finished, so a backfill or a late approval must tell the core what happened
+// in that round. This file decides what the records of package round allow.
 
 // pastRound is the evidence about one round of a chain.
 type pastRound struct {
+	*round.Records
 	history *history.DB
 	chain   *jobChain
 	at      time.Time
-	scope   string      // see history.InScope
-	outbox  core.Outbox // may contain outcomes that are not in the history yet
 }
 
 func (p *jobTable) pastRound(c *jobChain, at time.Time) pastRound {
-	return pastRound{history: p.history, chain: c, at: at, scope: p.scope(c.firsts[0].job), outbox: p.loop.State(c.key()).Outbox}
+	return pastRound{Records: p.recordsOf(c), history: p.history, chain: c, at: at}
+}
+
+// recordsOf returns the recent records of a chain.
+func (p *jobTable) recordsOf(c *jobChain) *round.Records {
+	records := &round.Records{Recent: p.history, Outbox: p.loop.State(c.key()).Outbox}
+	if c.lane != sharedLane {
+		records.Recent, records.Scope = p.history.Host(p.node()), p.node()
+	}
+	return records
 }
 
 // hasPassedOver implements "without -again, a job of a round that is over needs its own record that it did not
 // start". Set synced if this node has the records of all reachable nodes.
 func (r pastRound) hasPassedOver(job *jobspec.Job, synced bool) bool {
-	recordMayBeDropped := !r.history.RunsSince(job.Name).Before(r.at)
-	if recordMayBeDropped || r.mayHaveBeenReplaced(job) || !r.hasBegun() {
+	if r.MayLackRuns(job.Name, r.at) || r.mayHaveBeenReplaced(job) || !r.hasBegun() {
 		return false
 	}
 	if r.chain.lane != sharedLane {
@@ -54,10 +60,10 @@ func (r pastRound) hasLaterRecords(synced bool) bool {
 // core.State.NeverStarted instead.
 func (r pastRound) hasBegun() bool {
 	return slices.ContainsFunc(r.chain.members, func(e *trackedJob) bool {
-		if m := r.miss(e.name); m != nil && e.job.IsStep() && m.Firing.Equal(r.at) {
+		if m := r.Miss(e.name, r.at); m != nil && e.job.IsStep() && m.Firing.Equal(r.at) {
 			return true
 		}
-		return r.history.Ran(e.name, r.at, r.scope)
+		return r.Ran(e.name, r.at)
 	})
 }
 
@@ -66,15 +72,15 @@ func (r pastRound) mayHaveBeenReplaced(job *jobspec.Job) bool {
 	if !job.IsStep() && job.ConcurrencyPolicy == jobspec.Replace {
 		return true
 	}
-	return slices.ContainsFunc(r.skips(job.Name), func(s Skip) bool { return s.Code == CodeReplaced })
+	return r.HasSkip(job.Name, r.at, func(s Skip) bool { return s.Code == CodeReplaced })
 }
 
 // recordShowsNoStart reports whether a job was missed, skipped or blocked when the round first ran.
 func (r pastRound) recordShowsNoStart(job *jobspec.Job) bool {
-	if m := r.miss(job.Name); m != nil {
+	if m := r.Miss(job.Name, r.at); m != nil {
 		return m.Code != CodeFenced
 	}
-	return slices.ContainsFunc(r.skips(job.Name), func(s Skip) bool {
+	return r.HasSkip(job.Name, r.at, func(s Skip) bool {
 		mayHaveRunInOtherChain := s.Code == CodeRemoved
 		return !mayHaveRunInOtherChain && r.isFirstPass(s.Repeat)
 	})
@@ -87,7 +93,7 @@ func (r pastRound) isFirstPass(asked time.Time) bool {
 		return true
 	}
 	return slices.ContainsFunc(r.chain.firsts, func(e *trackedJob) bool {
-		run := r.history.RecordOf(e.name, r.at, asked, 1, r.scope)
+		run := r.history.RecordOf(e.name, r.at, asked, 1, r.Scope)
 		isNewRound := !firesAt(e.job, r.at) && asked.Sub(r.at) < roundSearch
 		return run != nil && (run.Backfill || isNewRound)
 	})
@@ -99,73 +105,24 @@ func (r pastRound) describeIn(q *core.Request) { q.Ended, q.EndedAsked = r.resul
 // results returns core.Request.Ended and EndedAsked. Only a job with evidence of a success lets the steps after it run.
 func (r pastRound) results() (ended map[string]core.Result, sources map[string]core.Time) {
 	ended, sources = make(map[string]core.Result, len(r.chain.members)), make(map[string]core.Time)
-	repeated := make(map[string]time.Time, len(r.chain.members))
-	for _, e := range r.chain.members {
-		var since time.Time // A repeat of a job voids the earlier results of the steps after it.
-		for _, before := range e.job.After {
-			since = timing.Later(since, repeated[before])
+	jobs := lists.Map(r.chain.members, func(e *trackedJob) *jobspec.Job { return e.job })
+	recorded := r.Results(jobs, r.at)
+	for _, job := range jobs {
+		result := recorded[job.Name]
+		if result.Result != 0 && job.IsSource && !result.LacksEnd { // A job that has started may have values.
+			sources[job.Name] = millis(result.Repeat)
 		}
-		result, asked := r.recordedResult(e.job, since)
-		repeated[e.name] = asked
-		lacksEnd := result == core.Missed && r.showsRunning(e.name) // The job has started, so it may have values.
-		if result != 0 && e.job.IsSource && !lacksEnd {
-			sources[e.name] = millis(asked)
-		}
-		if result == 0 {
-			result = r.presumedResult(e.job)
-		}
-		if result != 0 {
-			ended[e.name] = result
+		if final := cmp.Or(result.Result, r.presumedResult(job)); final != 0 {
+			ended[job.Name] = final
 		}
 	}
 	return ended, sources
 }
 
-// showsRunning reports whether the job's newest record in the round is the record of a start.
-func (r pastRound) showsRunning(job string) bool {
-	run := r.history.Attempt(job, r.at, r.scope)
-	return run != nil && outcome.ResultOf(run.Outcome) == 0
-}
-
-// recordedResult returns the job's latest result in the round, and the time at which that execution was
-// requested. It ignores executions requested before since. The result is 0 if no record shows it.
-func (r pastRound) recordedResult(job *jobspec.Job, since time.Time) (result core.Result, asked time.Time) {
-	run := r.history.Attempt(job.Name, r.at, r.scope)
-	if run != nil { // Outcomes leave the outbox in any order, so the history may show a newer repeat than the outbox.
-		since = timing.Later(since, run.Repeat)
-	}
-	for _, o := range slices.Backward(r.outbox) {
-		if o.Job == job.Name && o.Firing == millis(r.at) && o.Final && o.Asked >= millis(since) {
-			return o.Result, timeOf(o.Asked)
-		}
-	}
-	if run != nil && !run.Repeat.Before(since) {
-		if job.Approval && run.Outcome == history.Cancelled { // by onReject: skip
-			return core.Skipped, run.Repeat
-		}
-		if run.Outcome == history.NotYet && !r.history.RunsSince(job.Name).Before(r.at) {
-			return 0, run.Repeat // A recent poll can outlast the record of its result.
-		}
-		return cmp.Or(outcome.ResultOf(run.Outcome), core.Missed), run.Repeat
-	}
-	skips := r.skips(job.Name)
-	isBlocked := func(s Skip) bool { return s.Blocked && !s.Repeat.Before(since) }
-	isSkipped := func(s Skip) bool { return s.Code != CodeReplaced && !s.Repeat.Before(since) }
-	switch {
-	case slices.ContainsFunc(skips, isBlocked):
-		return core.Blocked, since
-	case job.SwitchedOff(), slices.ContainsFunc(skips, isSkipped):
-		return core.Skipped, since
-	case r.miss(job.Name) != nil && r.history.RunsSince(job.Name).Before(r.at):
-		return core.Missed, since
-	}
-	return 0, since
-}
-
 // presumedResult returns the result of a job without a record in the round. It is 0 if the record may have been dropped.
 func (r pastRound) presumedResult(job *jobspec.Job) core.Result {
 	switch {
-	case !r.history.RunsSince(job.Name).Before(r.at):
+	case r.MayLackRuns(job.Name, r.at):
 		return 0
 	case job.IsStep(): // It may have joined the chain later.
 		return core.Skipped
@@ -178,26 +135,20 @@ func (r pastRound) presumedResult(job *jobspec.Job) core.Result {
 func (r pastRound) mayDecideAgain(gate *jobspec.Job) (allowed bool, replaces time.Time) {
 	ended, _ := r.results()
 	for _, before := range gate.After {
-		if run := r.history.Attempt(before, r.at, r.scope); run != nil {
+		if run := r.Newest(before, r.at); run != nil {
 			replaces = timing.Later(replaces, run.Repeat)
 		}
 	}
 	if ended[gate.Name] == core.Succeeded || ended[gate.Name] == core.Blocked {
 		return false, replaces
 	}
-	if decision := r.history.Attempt(gate.Name, r.at, r.scope); decision != nil && !decision.Repeat.Before(replaces) {
+	if decision := r.Newest(gate.Name, r.at); decision != nil && !decision.Repeat.Before(replaces) {
 		return true, decision.Repeat
 	}
-	if r.wasFenced(gate.Name) {
+	if r.WasFenced(gate.Name, r.at) {
 		return r.mayHaveWaitedAt(gate, ended), replaces
 	}
 	return r.stoppedAt(gate, ended), replaces
-}
-
-// wasFenced reports whether the round has stopped at a job because the cluster may have lost writes.
-func (r pastRound) wasFenced(job string) bool {
-	m := r.miss(job)
-	return m != nil && m.Code == CodeFenced
 }
 
 // mayHaveWaitedAt reports whether the round reached an approval that is now fenced, and no record shows that
@@ -207,7 +158,7 @@ func (r pastRound) mayHaveWaitedAt(gate *jobspec.Job, ended map[string]core.Resu
 		return ended[before] != core.Succeeded && gate.TriggerRule != jobspec.AllDone
 	}
 	wentOn := func(e *trackedJob) bool {
-		return slices.Contains(e.job.After, gate.Name) && r.history.Ran(e.name, r.at, r.scope)
+		return slices.Contains(e.job.After, gate.Name) && r.Ran(e.name, r.at)
 	}
 	return !slices.ContainsFunc(gate.After, isObstacle) && !slices.ContainsFunc(r.chain.members, wentOn)
 }
@@ -215,7 +166,7 @@ func (r pastRound) mayHaveWaitedAt(gate *jobspec.Job, ended map[string]core.Resu
 // stoppedAt reports whether the round stopped at an approval: its dependencies were satisfied, but the steps
 // after it did not start. This can happen if a reload renamed the approval or too many rounds were waiting.
 func (r pastRound) stoppedAt(gate *jobspec.Job, ended map[string]core.Result) (stopped bool) {
-	missed := r.miss(gate.Name)
+	missed := r.Miss(gate.Name, r.at)
 	for _, before := range gate.After {
 		// A record that the approval was missed proves that it was part of the round. A dependency without
 		// records either joined the chain later or has had its records dropped.
@@ -238,29 +189,5 @@ func (r pastRound) stoppedAt(gate *jobspec.Job, ended map[string]core.Result) (s
 }
 
 func (r pastRound) hasRecordOf(job string) bool {
-	return r.history.Ran(job, r.at, r.scope) || r.miss(job) != nil || len(r.skips(job)) > 0
-}
-
-// miss returns the record that a job has missed the round, or nil.
-func (r pastRound) miss(job string) *history.Missed {
-	missed := r.history.ClusterMissed
-	if r.scope != "" {
-		missed = r.history.Host(r.scope).ClusterMissed
-	}
-	for _, m := range missed(job, history.DefaultLimits().MissedPerJob) {
-		if m.Covers(r.at) && (r.scope != "" || !m.HostJob) {
-			return &m
-		}
-	}
-	return nil
-}
-
-// skips returns the records that a job was skipped in the round.
-func (r pastRound) skips(job string) []Skip {
-	notes := r.history.Notes
-	if r.scope != "" {
-		notes = r.history.Host(r.scope).Notes
-	}
-	all := outcome.ReadSkips(r.scope, notes(SkipKind, job))
-	return slices.DeleteFunc(all, func(s Skip) bool { return !s.Covers(r.at) })
+	return r.Ran(job, r.at) || r.Miss(job, r.at) != nil || r.HasSkip(job, r.at, func(Skip) bool { return true })
 }

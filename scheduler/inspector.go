@@ -29,7 +29,7 @@ func (v *inspector) show(c *jobChain) *display.Chain { return v.showRounds(v.pla
 func (v *inspector) showRounds(open *openRounds) *display.Chain {
 	c := open.chain
 	shown := &display.Chain{
-		Node: v.describeNode(open), Kept: v.keptDefinitions(open), Records: v.recordsOf(open.chain),
+		Node: v.describeNode(open), Kept: v.keptDefinitions(open), Records: v.plan.recordsOf(c),
 		Timetable: c.table, State: open.State, Shared: c.lane == sharedLane, InFallback: c.inFallback(),
 	}
 	for _, e := range c.members {
@@ -172,12 +172,4 @@ func (v *inspector) stillRunning(e *trackedJob) election.Decision {
 			Reason: fmt.Sprintf("the job is still running on %s, and concurrencyPolicy is %s", node, e.lastJob.ConcurrencyPolicy)}
 	}
 	return election.Decision{Code: CodeRunning, Reason: RunningText}
-}
-
-// recordsOf returns the records that count for a chain: the records of all nodes, or only this node's.
-func (v *inspector) recordsOf(c *jobChain) display.Records {
-	if c.lane == sharedLane {
-		return v.history
-	}
-	return v.history.Host(v.node())
 }

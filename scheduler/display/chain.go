@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/outcome"
+	"github.com/yacron2/yacron2/scheduler/round"
 )
 
 // Chain is what one node knows of a chain at one instant. It keeps its results, and is not safe for concurrent use.
@@ -29,24 +29,11 @@ type Chain struct {
 	// Shared says that one node runs the chain for the cluster, and InFallback that this one does so without a majority.
 	Shared, InFallback bool
 
-	Records Records // only of this node, unless the chain is Shared
-	// Archived has records of the one round that is shown, which Records may have dropped.
-	Archived []history.Record
+	// Records has older records only of the one round that is shown.
+	Records *round.Records
 
 	byName map[string]*Job
 	steps  map[core.Mark]*Step
-	skips  map[string][]outcome.Skip
-}
-
-// Records are the queries of a history.DB that this package needs.
-type Records interface {
-	Attempt(job string, firing time.Time, node string) *history.Run
-	Ran(job string, firing time.Time, node string) bool
-	ClusterRuns(job string, n int) []history.Run
-	Running(job string) []history.Run
-	RunsSince(job string) time.Time
-	ClusterMissed(job string, n int) []history.Missed
-	Notes(kind, job string) []history.Note
 }
 
 // Node describes the node that is asked.
@@ -134,14 +121,6 @@ func (c *Chain) firstJobs() []*Job {
 		}
 	}
 	return c.Jobs
-}
-
-// scope returns the node whose records count, or "" for all.
-func (c *Chain) scope() string {
-	if c.Shared {
-		return ""
-	}
-	return c.Node.Name
 }
 
 func timeText(at core.Time) string { return at.UTC().Format(time.RFC3339) }

@@ -15,8 +15,8 @@ func (c *Chain) Rounds(shown time.Time, retained int) (rounds []time.Time) {
 	var requested []time.Time
 	hasAttempt := func(j *Job) bool {
 		// A recent poll can outlast the record of its result.
-		hasAllRecords := len(c.Archived) > 0 || c.Records.RunsSince(j.Name).Before(shown)
-		return hasAllRecords && c.attempt(j.Name, shown) != nil
+		hasAllRecords := len(c.Records.Older) > 0 || !c.Records.MayLackRuns(j.Name, shown)
+		return hasAllRecords && c.Records.Newest(j.Name, shown) != nil
 	}
 	if !shown.IsZero() && slices.ContainsFunc(c.Jobs, hasAttempt) {
 		requested = append(requested, shown)
@@ -41,8 +41,8 @@ func (c *Chain) knownRounds(all []time.Time) []time.Time {
 	}
 	for _, j := range c.Jobs {
 		all = append(all, c.closedByMove(&j.Definition)...)
-		ended := c.Records.ClusterRuns(j.Name, history.DefaultLimits().RunsPerJob)
-		for _, run := range append(ended, c.Records.Running(j.Name)...) {
+		ended := c.Records.Recent.ClusterRuns(j.Name, history.DefaultLimits().RunsPerJob)
+		for _, run := range append(ended, c.Records.Recent.Running(j.Name)...) {
 			all = append(all, run.Firing)
 		}
 	}
@@ -95,7 +95,7 @@ func (c *Chain) wentOnWithout(job string, at time.Time) bool {
 		if slices.ContainsFunc(j.After, func(name string) bool { return downstream[name] }) {
 			downstream[j.Name] = true
 		}
-		if downstream[j.Name] && (c.Records.Ran(j.Name, at, c.scope()) || c.movedDuring(&j.Definition, at)) {
+		if downstream[j.Name] && (c.Records.Ran(j.Name, at) || c.movedDuring(&j.Definition, at)) {
 			return true
 		}
 	}

@@ -2,7 +2,6 @@ package display
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -93,11 +92,8 @@ func (q *inquiry) readState() {
 		q.Repeat = q.work.Asked.UTC()
 		return
 	}
-	for _, o := range slices.Backward(q.chain.State.Outbox) {
-		if o.Job == q.job.Name && o.Firing == firing && o.Final {
-			q.result = o.Result
-			return
-		}
+	if o := q.chain.Records.Unpublished(q.job.Name, q.at, time.Time{}); o != nil {
+		q.result = o.Result
 	}
 }
 
@@ -129,7 +125,7 @@ func (q *inquiry) isStoppedBy(before *Step) bool {
 
 // readRun finds the newest attempt, unless a repeat of the round has made it obsolete.
 func (q *inquiry) readRun() {
-	newest := q.chain.attempt(q.job.Name, q.at)
+	newest := q.chain.Records.Newest(q.job.Name, q.at)
 	isScheduled := q.work != nil && q.work.Request == 0
 	if newest != nil && (isScheduled || !newest.Repeat.Before(q.Repeat)) {
 		q.Run = newest

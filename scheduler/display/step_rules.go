@@ -2,7 +2,6 @@ package display
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -99,11 +98,9 @@ func wasStoppedByJobBefore(q *inquiry) bool {
 	if q.result == core.Succeeded || q.result == core.Failed {
 		return false // It has run, whatever this node knows of the jobs before it.
 	}
-	recordedAsBlocked := slices.ContainsFunc(q.chain.recentSkips(q.job.Name), func(s outcome.Skip) bool {
-		return s.Blocked && s.Firing.Equal(q.at) && !s.Repeat.Before(q.Repeat)
-	})
+	recordedAsBlocked := q.chain.Records.WasBlocked(q.job.Name, q.at, q.Repeat)
 	switch before := q.obstacle; {
-	case !recordedAsBlocked && q.result == 0 && q.Repeat.IsZero() && q.chain.wasFenced(q.job.Name, q.at):
+	case !recordedAsBlocked && q.result == 0 && q.Repeat.IsZero() && q.chain.Records.WasFenced(q.job.Name, q.at):
 		return false // Its own record takes precedence over what follows from the jobs before it.
 	case before != nil && before.State != Skipped:
 		q.Presumed = q.result == 0 && !recordedAsBlocked
@@ -151,9 +148,9 @@ func isSwitchedOff(q *inquiry) bool {
 
 // runMayBeDropped is for a round that is older than the recent runs of the job.
 func runMayBeDropped(q *inquiry) bool {
-	archiveConfirmsMiss := q.chain.Archived != nil && q.chain.wasMissed(q.job.Name, q.at)
+	archiveConfirmsMiss := q.chain.Records.Older != nil && q.chain.wasMissed(q.job.Name, q.at)
 	hasNotRun := q.result != 0 || q.awaited != nil || archiveConfirmsMiss
-	if hasNotRun || q.chain.Records.RunsSince(q.job.Name).Before(q.at) {
+	if hasNotRun || !q.chain.Records.MayLackRuns(q.job.Name, q.at) {
 		return false
 	}
 	return q.is(NotKnown, recordsDroppedText)
@@ -168,7 +165,7 @@ func wasPaused(q *inquiry) bool {
 }
 
 func hasRecordWithoutRun(q *inquiry) bool {
-	if q.chain.wasFenced(q.job.Name, q.at) {
+	if q.chain.Records.WasFenced(q.job.Name, q.at) {
 		return q.is(Missed, outcome.FencedReason(!q.chain.Shared))
 	}
 	if q.chain.wasMissed(q.job.Name, q.at) {
@@ -205,7 +202,7 @@ func isNotPartOfRound(q *inquiry) bool {
 }
 
 func hasNoRecord(q *inquiry) bool {
-	skips := q.chain.Records.Notes(outcome.SkipKind, q.job.Name)
+	skips := q.chain.Records.Recent.Notes(outcome.SkipKind, q.job.Name)
 	skipMayBeDropped := len(skips) >= history.NotesPerJob && !skips[0].At.Before(q.at)
 	if skipMayBeDropped {
 		return q.is(NotKnown, recordsDroppedText)

@@ -127,7 +127,7 @@ func (c *Chain) ranInFallback(firing core.Time, w *core.Work) bool {
 	if firing == 0 {
 		return false
 	}
-	last := c.Records.Attempt(w.Job, firing.UTC(), c.Node.Name)
+	last := c.Records.Recent.Attempt(w.Job, firing.UTC(), c.Node.Name)
 	return last != nil && !last.AloneSince.IsZero() && last.Attempt >= w.Attempt && last.AttemptID().Asked == w.Asked
 }
 
