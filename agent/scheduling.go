@@ -52,7 +52,7 @@ func newScheduling(b *base, c schedulingConfig, down *cleanupStack) (scheduling,
 		Durable:  b.durable(),
 		Events:   c.observe,
 
-		Archived:  c.storage.archive.RunsOfFiring,
+		Archived:  c.storage.archive.RecordsOfRound,
 		BeforeEnd: c.readiness.CheckStepsAfter,
 		Lacks:     c.readiness.Lacks,
 	})

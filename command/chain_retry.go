@@ -34,7 +34,7 @@ known, 2 invalid usage.`)
 		if err != nil {
 			return err
 		}
-		chain, err := c.client.Chain(ctx, c.job, round)
+		chain, err := c.client.ChainWithArchive(ctx, c.job, round)
 		steps := startingPoints(&chain, *from)
 		switch {
 		case err != nil:
@@ -129,8 +129,8 @@ func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string, 
 // explainNoRetry says why a round has nothing to repeat.
 func (c *command) explainNoRetry(ctx context.Context, chain *api.Chain) error {
 	if name, ok := stepIn(chain, ""); ok {
-		return failf("the agent has no recent record of %s in the round of %s", name, instantText(chain.Firing)).
-			withHint("use yacron2 runs to list older runs, or -from JOB to repeat a job that has no recent record")
+		return failf("the agent has no record of %s in the round of %s", name, instantText(chain.Firing)).
+			withHint("yacron2 runs lists the records; -from JOB repeats a job that has none")
 	}
 	c.printf("No job of the round of %s has failed. -at selects another round.\n", instantText(chain.Firing))
 	if name, ok := stepIn(chain, api.StepRetrying); ok {

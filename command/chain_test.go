@@ -59,7 +59,7 @@ func TestChainRetryWithoutAFailedJob(t *testing.T) {
 	}
 	env := map[string]string{envAddress: serve(t, map[string]any{"/jobs/old/chain": round(""), "/jobs/new/chain": round(api.StepRetrying)})}
 	run(t, env, "chain", "show", "old").expect(t, exitOK, []string{"partly unknown"}, nil)
-	run(t, env, "chain", "retry", "old").expect(t, exitFailed, nil, []string{"no recent record of a"})
+	run(t, env, "chain", "retry", "old").expect(t, exitFailed, nil, []string{"no record of a"})
 	run(t, env, "chain", "retry", "new").expect(t, exitOK, []string{"No job"}, []string{"chain retry a -from a -at 2026-03-01T12:00:00Z"})
 }
 
@@ -129,5 +129,5 @@ jobs:
 	}
 	run(t, env, "chain", "show", "first", at).expect(t, exitOK, []string{before}, nil)
 	run(t, env, "chain", "show", "first", "-at=2025-01-01T00:00:00Z").expect(t, exitOK, []string{"unknown round"}, nil)
-	run(t, env, "chain", "retry", "first", at).expect(t, exitFailed, nil, []string{"no recent record"})
+	run(t, env, "chain", "retry", "first", at).expect(t, exitFailed, nil, []string{"no record"})
 }

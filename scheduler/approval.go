@@ -60,6 +60,9 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	cs.awaitCopies(ctx, func() bool { return cs.stateLacksApproval(&a) })
+	if a.Again && !a.At.IsZero() {
+		cs.manual.runs.recallRound(ctx, a.Job, a.At)
+	}
 	if err := cs.plan.startable(a.Job); err != nil {
 		return at, err
 	}

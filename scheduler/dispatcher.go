@@ -39,8 +39,8 @@ type DispatcherConfig struct {
 	Stdout, Stderr io.Writer
 	// Output stores the complete captured output of runs. If it is nil, only the last lines are kept.
 	Output *output.Store
-	// Archived returns the archived runs of a job for a firing. It may be nil.
-	Archived func(ctx context.Context, job string, firing time.Time) ([]*history.Run, error)
+	// Archived returns the archived records of some jobs for a firing. It may be nil.
+	Archived func(ctx context.Context, jobs []string, firing time.Time) ([]history.Record, error)
 	// TempDir is the directory for very long lines of output, and for values that jobs write; "" means the system's.
 	TempDir string
 	// Synced reports whether this node has the records and pauses of all reachable nodes. Legacy returns the

@@ -25,7 +25,9 @@ type pastRound struct {
 }
 
 func (p *jobTable) pastRound(c *jobChain, at time.Time) pastRound {
-	return pastRound{Records: p.recordsOf(c), history: p.history, chain: c, at: at}
+	records := p.recordsOf(c)
+	records.Older = c.keptRecords(at)
+	return pastRound{Records: records, history: p.history, chain: c, at: at}
 }
 
 // recordsOf returns the recent records of a chain.

@@ -27,18 +27,20 @@ func parametersIn(ctx context.Context) map[string]string {
 	return values
 }
 
-// prepareValues does the slow parts of a manual start with parameters. It recalls the records that the start needs, and
+// prepareValues does the slow parts of a manual start. It recalls the records that the start needs, and
 // returns the secrets that its record must not contain. It releases mu temporarily.
 func (s *manualStarts) prepareValues(ctx context.Context, q core.Request) (secrets []string) {
 	e := s.plan.configured(q.Job)
-	if e == nil || len(e.job.Parameters) == 0 {
+	if e == nil {
 		return nil
 	}
 	job := e.job
-	if q.Action == core.Backfill {
-		for _, name := range append(job.Sources(), job.Name) {
-			s.runs.recall(ctx, name, timeOf(q.Firing))
-		}
+	hasParameters := len(job.Parameters) > 0
+	if q.Action == core.Backfill && (hasParameters || q.Again && e.chained()) {
+		s.runs.recallRound(ctx, q.Job, timeOf(q.Firing))
+	}
+	if !hasParameters {
+		return nil
 	}
 	s.mu.unlocked(func() { secrets = (&instance{job: job}).secrets(nil) })
 	return secrets

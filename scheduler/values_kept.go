@@ -3,15 +3,17 @@ package scheduler
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // A round can stay open while its first jobs run thousands of times, and the history keeps only their recent runs. The
-// scheduler therefore keeps the records of sources while their rounds are open. After a restart, and for a round that is
-// reopened, it searches the archive.
+// scheduler therefore keeps the records of sources while their rounds are open. After a restart it searches the archive for
+// them, and a request that reopens a round searches for the records of all its jobs.
 
 // keptRun is a record that a round may need. It stays until the round has closed, and at least until the given time.
 type keptRun struct {
@@ -33,8 +35,10 @@ func (p *jobTable) keep(e *trackedJob, runs ...*history.Run) {
 
 	scope := p.scope(e.lastJob)
 	add := func(r *history.Run) {
-		isResult := r.Outcome != "" && !r.Inferred && !r.IsPoll() && !r.Firing.IsZero()
-		if known := e.kept[r.ID].Run; isResult && (known == nil || known.Outcome == history.Lost) {
+		isResult := r.Outcome != "" && !r.IsPoll() && !r.Firing.IsZero()
+		known := e.kept[r.ID].Run
+		isBetter := known == nil || known.Inferred || known.Outcome == history.Lost && !r.Inferred
+		if isResult && isBetter {
 			if e.kept == nil {
 				e.kept = make(map[string]keptRun)
 			}
@@ -84,23 +88,48 @@ func (p *jobTable) lastStart(e *trackedJob, at time.Time) (last *history.Run) {
 	return last
 }
 
-// recall adds the archived runs of a job in a round to the kept runs, if the history may have dropped them. It releases
-// mu temporarily.
-func (s *supervisor) recall(ctx context.Context, job string, at time.Time) {
-	e := s.plan.byName[job]
-	if e == nil || s.cfg.Archived == nil || s.history.RunsSince(job).Before(at) {
+// keptRecords returns the kept runs of a chain's jobs in a round.
+func (c *jobChain) keptRecords(at time.Time) (records []history.Record) {
+	for _, e := range c.members {
+		for _, k := range e.kept {
+			if k.Firing.Equal(at) {
+				records = append(records, history.Record{Run: k.Run})
+			}
+		}
+	}
+	return records
+}
+
+// recall adds the archived runs of some jobs in a round to the kept runs, if the history may have dropped them. It
+// releases mu temporarily.
+func (s *supervisor) recall(ctx context.Context, at time.Time, jobs ...string) {
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(job string) bool { return s.history.RunsSince(job).Before(at) })
+	if len(jobs) == 0 || s.cfg.Archived == nil {
 		return
 	}
-	var runs []*history.Run
+	var records []history.Record
 	var err error
-	s.mu.unlocked(func() { runs, err = s.cfg.Archived(ctx, job, at) })
+	s.mu.unlocked(func() { records, err = s.cfg.Archived(ctx, jobs, at) })
 	if err != nil {
-		s.log.Warn("cannot search the archive for the values of a round", "job", job, "firing", at, "error", err)
+		s.log.Warn("cannot search the archive for the records of a round", "jobs", jobs, "firing", at, "error", err)
 	}
-	if len(runs) > 0 && e.chain != nil {
-		s.plan.keep(e, runs...)
+	runs := make(map[*trackedJob][]*history.Run)
+	for _, r := range records {
+		if e := s.plan.byName[r.Job()]; r.Run != nil && e != nil && e.chain != nil {
+			runs[e] = append(runs[e], r.Run)
+		}
+	}
+	for e, found := range runs {
+		s.plan.keep(e, found...)
 		s.plan.touch(e.chain)
 		s.wakeLoop()
+	}
+}
+
+// recallRound is recall for all jobs in the chain of a job.
+func (s *supervisor) recallRound(ctx context.Context, job string, at time.Time) {
+	if e := s.plan.configured(job); e != nil && e.chain != nil {
+		s.recall(ctx, at, lists.Map(e.chain.members, func(member *trackedJob) string { return member.name })...)
 	}
 }
 
@@ -113,7 +142,7 @@ func (s *supervisor) recallAll(wanted []core.Mark) {
 		ctx, cancel := context.WithTimeout(context.Background(), recallLimit)
 		defer cancel()
 		for _, m := range wanted {
-			s.recall(ctx, m.Job, timeOf(m.At))
+			s.recall(ctx, timeOf(m.At), m.Job)
 		}
 	})
 }

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +48,18 @@ func (h *harness) countRows() {
 			return behaviour{writes: fmt.Sprintf("ROWS=%d\nPATH=/evil\n", n)}
 		}
 		return behaviour{}
+	}
+}
+
+// useArchive makes runs available as archived records.
+func (h *harness) useArchive(runs *[]*history.Run) {
+	h.cfg.Archived = func(_ context.Context, jobs []string, at time.Time) (records []history.Record, _ error) {
+		for _, run := range *runs {
+			if slices.Contains(jobs, run.Job) && run.Firing.Equal(at) {
+				records = append(records, history.Record{Run: run})
+			}
+		}
+		return records, nil
 	}
 }
 
@@ -205,7 +218,7 @@ func TestValuesComeFromTheArchiveAfterARestart(t *testing.T) {
 		archived = h.history.RecentRunRefs("load", 1)
 		wait(2 * time.Hour)
 	}, func(h *harness) {
-		h.cfg.Archived = func(context.Context, string, time.Time) ([]*history.Run, error) { return archived, nil }
+		h.useArchive(&archived)
 		h.begin(false, nil, gatedJobs(t)...)
 		wait(time.Second)
 		_, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask", Granted: true})
@@ -258,7 +271,7 @@ func TestStartRecordOfASourceDoesNotGiveAStepItsDefault(t *testing.T) {
 func TestPollThatOutlastsItsResultDoesNotHideTheArchivedValues(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		var archived []*history.Run
-		h.cfg.Archived = func(context.Context, string, time.Time) ([]*history.Run, error) { return archived, nil }
+		h.useArchive(&archived)
 		h.runner.behave = func(job string, n int) behaviour {
 			if job == "load" && n == 1 {
 				return behaviour{code: 1}
@@ -370,4 +383,44 @@ func TestDateIsThatOfTheRoundInTheJobsZone(t *testing.T) {
 		assert.Equal(t, []string{"1999-12-31"}, h.saw("load", "YACRON2_DATE"), "date of the firing")
 		assert.Equal(t, []string{"1999-12-31", "2000-01-01"}, h.saw("announce", "YACRON2_DATE"), "dates of the step and of a manual run")
 	})
+}
+
+func TestArchivedRoundIsRepairedThroughAJoin(t *testing.T) {
+	for name, c := range map[string]struct {
+		isArchived bool
+		want       []string
+	}{
+		"the archive has the other branch": {true, []string{"1"}},
+		"no record of the other branch":    {false, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				h.runner.behave = func(job string, n int) behaviour {
+					if job == "left" && n == 1 {
+						return behaviour{code: 1}
+					}
+					return behaviour{writes: fmt.Sprintf("ROWS=%d\n", n)}
+				}
+				var archived []*history.Run
+				h.useArchive(&archived)
+				h.begin(false, nil, linked(
+					testJob(t, "fetch", "manual"), testJob(t, "left", "manual", after("fetch")), testJob(t, "load", "manual", after("fetch")),
+					testJob(t, "publish", "manual", after("left", "load"), parameters(rowsFromLoad)),
+				)...)
+				wait(time.Minute)
+				failed := h.startRoundWith("fetch", nil)
+				archived = slices.Concat(h.history.RecentRunRefs("fetch", 1), h.history.RecentRunRefs("left", 1))
+				if c.isArchived {
+					archived = append(archived, h.history.RecentRunRefs("load", 1)...)
+				}
+				const laterRounds = 60
+				for range laterRounds {
+					h.startRoundWith("fetch", nil)
+				}
+
+				require.NoError(t, h.repeatWith("left", failed, nil))
+				assert.ElementsMatch(t, c.want, h.saw("publish", "ROWS")[laterRounds:], "values of the join in the repaired round")
+			})
+		})
+	}
 }

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -28,7 +27,7 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 	c, _ := h.dispatcher.Chains.Round(jobName(r), at)
 	h.dropPresumed(c)
 	if archived && !c.At.IsZero() && slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return s.State == "" }) {
-		records, err := h.archivedRound(r.Context(), c)
+		records, err := h.archive.RecordsOfRound(r.Context(), each(c.Steps, func(s scheduler.Step) string { return s.Job.Name }), c.At)
 		if err != nil {
 			return err
 		}
@@ -63,21 +62,6 @@ func (h *jobRoutes) dropPresumed(c scheduler.Chain) {
 			step.State, step.Reason = "", scheduler.LacksRecordsText
 		}
 	}
-}
-
-// archivedRound returns the records of a round. It reads all later ones, because a repeat can come at any time.
-func (h *jobRoutes) archivedRound(ctx context.Context, c scheduler.Chain) (records []history.Record, err error) {
-	const clockSkew = time.Minute
-	names := each(c.Steps, func(s scheduler.Step) string { return s.Job.Name })
-	for r, err := range h.archive.All(archive.Query{From: c.At.Add(-clockSkew), Allow: func(job string) bool { return slices.Contains(names, job) }}) {
-		if err := cmp.Or(err, ctx.Err()); err != nil {
-			return nil, err
-		}
-		if ofFiring(r, c.At) {
-			records = append(records, r)
-		}
-	}
-	return records, nil
 }
 
 func apiStep(s scheduler.Step) api.Step {

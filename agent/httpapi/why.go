@@ -119,11 +119,6 @@ func (h *jobRoutes) archived(q archive.Query, match func(history.Record) bool) (
 	return found, nil
 }
 
-// ofFiring reports whether a record is a run or a miss of the firing at an instant.
-func ofFiring(r history.Record, at time.Time) bool {
-	return r.Run != nil && r.Run.Firing.Equal(at) || r.Missed != nil && r.Missed.Covers(at)
-}
-
 // isSingleAgent reports whether no cluster is configured. Records with other node names are then from earlier host names.
 func (h *jobRoutes) isSingleAgent() bool { return h.local.Config().Cluster == nil }
 
@@ -173,7 +168,7 @@ func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error 
 		q.Node = ""
 	}
 	records, err := h.archived(q, func(r history.Record) bool {
-		return ofFiring(r, at) && (why.Host != "" || !h.ofOtherHost(r, why.Node))
+		return r.IsOfFiring(at) && (why.Host != "" || !h.ofOtherHost(r, why.Node))
 	})
 	var runs, polls []*history.Run
 	for _, r := range records {

@@ -106,6 +106,11 @@ func (r Record) Valid() bool {
 	})
 }
 
+// IsOfFiring reports whether the record is a run or a miss of a firing.
+func (r Record) IsOfFiring(at time.Time) bool {
+	return r.Run != nil && r.Run.Firing.Equal(at) || r.Missed != nil && r.Missed.Covers(at)
+}
+
 // Shortened returns a copy of the record with texts of at most MaxText bytes.
 func (r Record) Shortened() Record {
 	e := Entry{Run: r.Run, Missed: r.Missed}.shortened(MaxText)

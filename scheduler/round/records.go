@@ -38,11 +38,7 @@ type Records struct {
 // Newest returns the newest attempt of a job in a round, which may be running, or nil.
 func (r *Records) Newest(job string, at time.Time) *history.Run {
 	newest := r.Recent.Attempt(job, at, r.Scope)
-	for _, record := range r.Older {
-		run := record.Run
-		if run == nil || run.Job != job || !run.Firing.Equal(at) || !history.InScope(r.Scope, run.Node, run.HostJob) {
-			continue
-		}
+	for _, run := range r.olderRuns(job, at) {
 		if newest == nil || history.CompareAttempts(run, newest) > 0 {
 			newest = run
 		}
@@ -50,8 +46,20 @@ func (r *Records) Newest(job string, at time.Time) *history.Run {
 	return newest
 }
 
+func (r *Records) olderRuns(job string, at time.Time) (runs []*history.Run) {
+	for _, record := range r.Older {
+		run := record.Run
+		if run != nil && run.Job == job && run.Firing.Equal(at) && history.InScope(r.Scope, run.Node, run.HostJob) {
+			runs = append(runs, run)
+		}
+	}
+	return runs
+}
+
 // Ran reports whether a job has a run in a round.
-func (r *Records) Ran(job string, at time.Time) bool { return r.Recent.Ran(job, at, r.Scope) }
+func (r *Records) Ran(job string, at time.Time) bool {
+	return r.Recent.Ran(job, at, r.Scope) || len(r.olderRuns(job, at)) > 0
+}
 
 // MayLackRuns reports whether the recent history may have dropped a job's runs in a round.
 func (r *Records) MayLackRuns(job string, at time.Time) bool {

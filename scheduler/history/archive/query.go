@@ -160,19 +160,19 @@ func (a *Archive) All(q Query) iter.Seq2[history.Record, error] {
 	}
 }
 
-// RunsOfFiring returns the runs of a job for a firing. It reads all later records of the job, because a repeat can come
-// at any time.
-func (a *Archive) RunsOfFiring(ctx context.Context, job string, firing time.Time) (runs []*history.Run, err error) {
+// RecordsOfRound returns the runs and the misses of some jobs for one firing. It reads all later records of these jobs,
+// because a repeat can come at any time.
+func (a *Archive) RecordsOfRound(ctx context.Context, jobs []string, firing time.Time) (records []history.Record, err error) {
 	const clockSkew = time.Minute
-	for r, err := range a.All(Query{From: firing.Add(-clockSkew), Allow: func(name string) bool { return name == job }}) {
+	for r, err := range a.All(Query{From: firing.Add(-clockSkew), Allow: func(job string) bool { return slices.Contains(jobs, job) }}) {
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return nil, err
 		}
-		if r.Run != nil && r.Run.Firing.Equal(firing) {
-			runs = append(runs, r.Run)
+		if r.IsOfFiring(firing) {
+			records = append(records, r)
 		}
 	}
-	return runs, nil
+	return records, nil
 }
 
 // recent returns the records of the history that a query selects below a position, newest first.
