@@ -45,7 +45,27 @@ type Step struct {
 	Awaiting []Instant `json:"awaiting,omitempty"`
 	// Parameters is as in Job, for the definition that applies to this round.
 	Parameters []Parameter `json:"parameters,omitempty"`
+	// Values has the value that each parameter has got in this round, or will get. Agents before 0.10 do not send it.
+	Values []StepValue `json:"values,omitempty"`
 }
+
+// StepValue is the value of a step's parameter in one round.
+type StepValue struct {
+	Name   string `json:"name"`
+	Value  string `json:"value"`            // "" if it is pending, unknown or secret
+	Origin string `json:"origin"`           // one of the Value constants
+	Secret bool   `json:"secret,omitempty"` // the value is withheld
+}
+
+// The origins of a StepValue.
+const (
+	ValueSet           = "set"            // a user has set it
+	ValueReceived      = "received"       // it comes from the parameter's source
+	ValueDefault       = "default"        // it is the parameter's default
+	ValueSourceDefault = "source-default" // it is the default with which the source ran
+	ValuePending       = "pending"        // the source has not ended yet
+	ValueUnknown       = "unknown"        // no record has it
+)
 
 // Chain returns the round of a job's chain that began at the given time, or the newest round if the time
 // is zero. A version 0.1 agent responds as if the job did not exist.

@@ -197,6 +197,10 @@ type Values struct {
 	// Unknown lists the parameters that a user has set to values that are secret or too large. A repeat needs them again.
 	// The name "*" means all parameters without a value in Set.
 	Unknown []string `json:"unknown,omitempty"`
+	// If the run was refused for want of a valid value, BadSource names the earlier job that must run again, or Missing
+	// names the parameter that a user must set.
+	BadSource string `json:"bad_source,omitempty"`
+	Missing   string `json:"missing,omitempty"`
 }
 
 // Missed is a firing that did not run, and why.

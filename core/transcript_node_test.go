@@ -256,7 +256,7 @@ func (n *node) interrupt(i Interruption) {
 func (n *node) start(s Start) {
 	text := formatRun(s.Run, s.Firing)
 	for _, source := range s.Sources {
-		text += fmt.Sprintf(" [%s: %s]", source.Job, []string{"did not run", source.Record, "not arrived", "never known"}[source.Status])
+		text += fmt.Sprintf(" [%s: %s]", source.Job, []string{"did not run", source.Record, "not arrived", "never known", "not in the round"}[source.Status])
 	}
 	n.print(n, "start", text)
 	j := n.loaded[s.Job]

@@ -1,5 +1,7 @@
 package core
 
+import "slices"
+
 // A step can receive values from earlier jobs of its round, which are its sources. The values are in the records of
 // the runs, and records are replicated without consensus. The state therefore decides which attempt counts, and the step
 // waits for the record of exactly that attempt.
@@ -27,6 +29,7 @@ const (
 	Recorded                       // this node has the record of the job's last attempt
 	NotArrived                     // this node lacks that record, or has only an inferred one
 	NeverKnown                     // the last attempt was lost or replaced, so it has left no values
+	NotInRound                     // the round began without the job, for example under its former name
 )
 
 // sourceOf returns the Source for a job that precedes a step.
@@ -35,10 +38,15 @@ func (c *Chain) sourceOf(r *Round, step *Work, job string, facts JobFacts) Sourc
 	isFinal := func(record *Record) bool { return record.Result != 0 && !record.RetryFollows }
 	wanted := isFinal
 	switch {
-	case w == nil && (c.isDisabled(job) || step.isScheduled() && c.lane() != Alone):
-		return Source{Job: job, Status: DidNotRun} // The round began without that job.
+	case w == nil && c.isDisabled(job):
+		return Source{Job: job, Status: DidNotRun}
+	case w == nil && step.isScheduled() && c.lane() != Alone:
+		return Source{Job: job, Status: NotInRound}
 	case w == nil || w.mayHaveRunUnseen():
 		newest := c.newestRecord(facts, r.Firing, func(*Record) bool { return true })
+		if newest == nil && w == nil && c.hasFormerJob(r) {
+			return Source{Job: job, Status: NotInRound}
+		}
 		if newest != nil && !isFinal(newest) { // The result of an older repeat is out of date.
 			return Source{Job: job, Status: NotArrived}
 		}
@@ -67,6 +75,11 @@ func (c *Chain) sourceOf(r *Round, step *Work, job string, facts JobFacts) Sourc
 		return Source{Job: job, Status: NotArrived}
 	}
 	return Source{Job: job, Status: Recorded, Record: last.ID}
+}
+
+// hasFormerJob reports whether a round has work of a job that has since been renamed or removed.
+func (c *Chain) hasFormerJob(r *Round) bool {
+	return slices.ContainsFunc(r.Work, func(w Work) bool { return c.job(w.Job) == nil })
 }
 
 // mayHaveRunUnseen reports whether the job may have run although w says that it did not: the result was only presumed

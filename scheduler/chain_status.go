@@ -17,6 +17,7 @@ type Step struct {
 	Job *jobspec.Job // the definition that applies to this round
 	// Awaiting lists every round in which this job is waiting for approval.
 	Awaiting []Awaited
+	Values   []StepValue // in the order of Job.Parameters
 }
 
 // Chain is one round of a chain.
@@ -57,6 +58,9 @@ func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c
 		c.At = c.Rounds[0]
 	}
 	known := slices.ContainsFunc(c.Rounds, c.At.Equal)
+	if open.Rounds.At(millis(c.At)) != nil {
+		shown.Records.Older = slices.Concat(archived, e.chain.keptRecords(c.At))
+	}
 	for _, member := range e.chain.members {
 		step := Step{Job: member.job, Awaiting: cs.inspector.awaiting(open, member)}
 		if known {
@@ -68,6 +72,9 @@ func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c
 			step.Reason = strings.TrimPrefix(step.Reason+"; "+repeat, "; ")
 		}
 		c.Steps = append(c.Steps, step)
+	}
+	if known {
+		addValues(c.Steps)
 	}
 	return c, true
 }

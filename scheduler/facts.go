@@ -16,12 +16,19 @@ import (
 func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
 	e := r.plan.byName[job]
 	if e == nil {
-		return core.JobFacts{Pauses: r.Pauses(job), ShutOut: r.shutOut.byJob[job]}
+		return r.factsOfRemovedJob(l, job)
 	}
 	facts := r.factsOf(e)
 	if facts.NodeWithUnseenRun(l) != "" {
 		e.awaitsRecord = true
 	}
+	return facts
+}
+
+// factsOfRemovedJob includes the records as Kept, because the steps of open rounds may still take values from the job.
+func (r *roles) factsOfRemovedJob(l core.Lane, job string) core.JobFacts {
+	facts := core.JobFacts{Pauses: r.Pauses(job), ShutOut: r.shutOut.byJob[job]}
+	r.history.VisitRuns(job, r.plan.scopeOfLane(l), func(run *history.Run) { facts.Kept = append(facts.Kept, recordOf(run)) })
 	return facts
 }
 

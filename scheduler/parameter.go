@@ -76,15 +76,17 @@ func (p *jobTable) valuesToRepeat(e *trackedJob, at time.Time) *history.RunValue
 	last := p.lastStart(e, at)
 	newest := p.history.Attempt(e.name, at, p.scope(e.job))
 	startIsUnrecorded := newest != nil && newest.Inferred && !newest.Repeat.IsZero() && (last == nil || newest.Repeat.After(last.Repeat))
-	beganManualRound := !e.job.IsStep() && !firesAt(e.job, at)
 	switch {
-	case startIsUnrecorded, last == nil && beganManualRound:
+	case startIsUnrecorded, last == nil && beganManualRound(e.job, at):
 		return &history.RunValues{Unknown: []string{history.AllUnknown}}
 	case last == nil:
 		return new(history.RunValues)
 	}
 	return last.RecordedValues()
 }
+
+// beganManualRound reports whether a job is a first job of a round that a user has started.
+func beganManualRound(job *jobspec.Job, at time.Time) bool { return !job.IsStep() && !firesAt(job, at) }
 
 // HasSetValues reports whether a user may have set parameters of a job in a round.
 func (cs Chains) HasSetValues(job string, at time.Time) bool {

@@ -165,6 +165,14 @@ func (p *jobTable) scope(job *jobspec.Job) string {
 	return p.node()
 }
 
+// scopeOfLane is scope for the jobs in a lane.
+func (p *jobTable) scopeOfLane(l core.Lane) string {
+	if l == localLane {
+		return p.node()
+	}
+	return ""
+}
+
 // replaceJobs gives the tracked jobs their new definitions. Open rounds keep the old definitions, unless the
 // job was disabled or its node selector changed.
 func (p *jobTable) replaceJobs(jobs []*jobspec.Job) {

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,7 +18,8 @@ import (
 // supplyValues completes the parameters and the record of a granted instance. If a value is unknown or invalid, the
 // instance fails without starting.
 func (s *supervisor) supplyValues(inst *instance, g core.Start) {
-	if len(inst.job.Parameters) == 0 {
+	inRound := g.Firing != 0 && inst.tracked.chained()
+	if len(inst.job.Parameters) == 0 && !inRound {
 		return
 	}
 	var values history.RunValues
@@ -25,14 +27,14 @@ func (s *supervisor) supplyValues(inst *instance, g core.Start) {
 	if g.Origin == core.Manual {
 		values = *inst.record.RecordedValues()
 		s.rememberForPolls(inst, g)
-	} else if g.Firing != 0 && g.Asked != 0 {
+	} else if g.Firing != 0 && g.Asked != 0 && len(inst.job.Parameters) > 0 {
 		values, inheritErr = s.inheritValues(inst, g)
 	}
 
-	values.Received = make(map[string]string)
-	receiveErr := s.receiveValues(inst, g.Sources)
-	for _, v := range inst.received {
-		values.Received[v.Key] = v.Value
+	receiveErr := s.receiveValues(inst, g, &values)
+	if inRound {
+		values.Defaults = inst.defaults()
+		values.Collected, values.Uncollected = inst.job.IsSource, !inst.job.IsSource
 	}
 	inst.record.Values = values.Fitted()
 	if err := cmp.Or(inheritErr, receiveErr); err != nil {
@@ -40,6 +42,21 @@ func (s *supervisor) supplyValues(inst *instance, g core.Start) {
 		inst.record.PollUntil = time.Time{}
 		s.preventRetry(inst)
 	}
+}
+
+// defaults returns history.RunValues.Defaults.
+func (inst *instance) defaults() (defaults map[string]string) {
+	for _, p := range inst.job.Parameters {
+		hasValue := slices.ContainsFunc(slices.Concat(inst.parameters, inst.received), func(v jobspec.EnvVar) bool { return v.Key == p.Name })
+		if hasValue || p.Default == "" || p.Secret() {
+			continue
+		}
+		if defaults == nil {
+			defaults = make(map[string]string)
+		}
+		defaults[p.Name] = p.Default
+	}
+	return defaults
 }
 
 // roundStart identifies a manual start in a round. Its fields are as in core.Start.
@@ -58,7 +75,8 @@ func (s *supervisor) rememberForPolls(inst *instance, g core.Start) {
 	e.unrecorded[roundStart{g.Firing, g.Asked}] = inst.parameters
 }
 
-// inheritValues gives a poll, or a step of a repeated round, the values that a user has set for the job in that round.
+// inheritValues gives a job the values that a user has set for it in a round. The job is a poll, a step of a repeated round, or
+// a first job whose own start did not happen.
 func (s *supervisor) inheritValues(inst *instance, g core.Start) (history.RunValues, error) {
 	e, job := inst.tracked, inst.job
 	last := s.plan.lastStart(e, inst.record.Firing)
@@ -69,6 +87,8 @@ func (s *supervisor) inheritValues(inst *instance, g core.Start) (history.RunVal
 		earlier.Unknown = []string{history.AllUnknown}
 	case last != nil:
 		earlier = *last.RecordedValues()
+	case beganManualRound(job, inst.record.Firing): // Only the lost request of this first job had its values.
+		earlier.Unknown = []string{history.AllUnknown}
 	}
 
 	values := history.RunValues{Set: make(map[string]string)}
@@ -94,34 +114,43 @@ func (s *supervisor) inheritValues(inst *instance, g core.Start) (history.RunVal
 	if len(missing) > 0 {
 		return values, unknownValuesError(missing)
 	}
+	if wasWithdrawn := last != nil && last.StartedAt.IsZero() && last.Ending() == history.Requested; wasWithdrawn && !job.IsStep() {
+		return values, errors.New("its start in this round was cancelled")
+	}
 	return values, nil
 }
 
-// receiveValues sets the parameters that come from earlier jobs, and checks that no required parameter lacks a value.
-func (s *supervisor) receiveValues(inst *instance, sources []core.Source) error {
+// receiveValues sets the parameters that come from earlier jobs, and checks that no required parameter lacks a value. It
+// adds the result to values.
+func (s *supervisor) receiveValues(inst *instance, g core.Start, values *history.RunValues) error {
+	values.Received = make(map[string]string)
 	for _, p := range inst.job.Parameters {
 		if i := slices.IndexFunc(inst.parameters, func(v jobspec.EnvVar) bool { return v.Key == p.Name }); i >= 0 {
 			if err := p.Check(inst.parameters[i].Value); err != nil { // The job may have changed since the value was set.
+				values.Missing = p.Name
 				return err
 			}
 			continue
 		}
-		var source core.Source
-		if i := slices.IndexFunc(sources, func(s core.Source) bool { return s.Job == p.From }); i >= 0 {
-			source = sources[i]
-		}
-		value, found, err := s.valueFrom(source, p.Name)
+		value, err := s.valueFrom(g, p.From, p.Name)
 		switch {
+		case errors.Is(err, errNotRecorded):
+			values.Missing = p.Name
+			return fmt.Errorf("the value of %s is %w; set it, as in -set %s=VALUE", p.Name, err, p.Name)
 		case err != nil:
 			return fmt.Errorf("the value of %s is not known, because %w", p.Name, err)
-		case found && (value != "" || !p.Required): // As in a manual start, a required value must not be empty.
-			if err := p.Check(value); err != nil {
+		case value.suits(&p):
+			if err := p.Check(value.text); err != nil {
+				values.BadSource = p.From
 				return fmt.Errorf("the value from %s is not valid: %w; %s", p.From, err, howToRepeat(p.From))
 			}
-			inst.received = append(inst.received, p.Variable(value))
+			inst.received = append(inst.received, p.Variable(value.text))
+			values.Received[p.Name] = value.text
 		case p.Required && p.From != "":
+			values.BadSource = p.From
 			return fmt.Errorf("%s is required, and %s has no such value in this round; %s", p.Name, p.From, howToRepeat(p.From))
 		case p.Required:
+			values.Missing = p.Name
 			return fmt.Errorf("%s is required, and was not set", p.Name)
 		}
 	}
@@ -133,29 +162,21 @@ func howToRepeat(source string) string {
 	return "to get a new value, add -from " + source + " to chain retry"
 }
 
-// valueFrom returns the value that a source has written, or else the value of the source's parameter with that name.
-func (s *supervisor) valueFrom(source core.Source, name string) (value string, found bool, err error) {
-	if source.Status == core.DidNotRun {
-		return "", false, nil
-	}
-	if source.Status == core.NeverKnown {
-		return "", false, fmt.Errorf("the run of %s was lost or replaced", source.Job)
-	}
-	e := s.plan.recorded(source.Job)
-	record := s.plan.runWithID(e, source.Record)
-	if record == nil {
-		return "", false, fmt.Errorf("the record of %s has not reached this node within ten minutes", source.Job)
-	}
-	values := record.RecordedValues()
-	if value, found := values.All()[name]; found {
-		return value, true, nil
-	}
-	p := e.lastJob.Parameter(name)
+// valueFrom returns a value of the job that a granted run names as its source. job may be "".
+func (s *supervisor) valueFrom(g core.Start, job, name string) (passedValue, error) {
+	i := slices.IndexFunc(g.Sources, func(s core.Source) bool { return s.Job == job })
 	switch {
-	case p == nil:
-		return "", false, nil
-	case values.IsUnknown(name) || p.From != "" && values.Partial:
-		return "", false, fmt.Errorf("%s was started with a value that is secret or too large to pass on", source.Job)
+	case i < 0, g.Sources[i].Status == core.DidNotRun:
+		return passedValue{}, nil
+	case g.Sources[i].Status == core.NeverKnown:
+		return passedValue{}, fmt.Errorf("the run of %s was lost or replaced", job)
+	case g.Sources[i].Status == core.NotInRound:
+		return passedValue{}, fmt.Errorf("%w, because this round began without a job named %s", errNotRecorded, job)
 	}
-	return p.Default, p.Default != "", nil
+	e := s.plan.recorded(job)
+	record := s.plan.runWithID(e, s.plan.scopeOfLane(core.LaneOf(g.Chain)), g.Sources[i].Record)
+	if record == nil {
+		return passedValue{}, fmt.Errorf("the record of %s has not reached this node within ten minutes", job)
+	}
+	return valueIn(record, e.lastJob, name)
 }

@@ -58,16 +58,16 @@ func (p *jobTable) keep(e *trackedJob, runs ...*history.Run) {
 }
 
 // visitRuns is like history.DB.VisitRuns, and also visits the kept runs.
-func (p *jobTable) visitRuns(e *trackedJob, visit func(*history.Run)) {
+func (p *jobTable) visitRuns(e *trackedJob, scope string, visit func(*history.Run)) {
 	for _, k := range e.kept {
 		visit(k.Run)
 	}
-	p.history.VisitRuns(e.name, p.scope(e.lastJob), visit)
+	p.history.VisitRuns(e.name, scope, visit)
 }
 
 // runWithID returns a job's ended run as its own node has recorded it, or nil.
-func (p *jobTable) runWithID(e *trackedJob, id string) (found *history.Run) {
-	p.visitRuns(e, func(r *history.Run) {
+func (p *jobTable) runWithID(e *trackedJob, scope, id string) (found *history.Run) {
+	p.visitRuns(e, scope, func(r *history.Run) {
 		if r.ID == id && r.Outcome != "" && !r.Inferred {
 			found = new(*r)
 		}
@@ -75,13 +75,15 @@ func (p *jobTable) runWithID(e *trackedJob, id string) (found *history.Run) {
 	return found
 }
 
-// lastStart returns the newest record of a job in a round that has the values of a start, or nil.
+// lastStart returns the newest record of a job in a round that has the values of a start, or nil. That includes a manual
+// start that was cancelled while it waited.
 func (p *jobTable) lastStart(e *trackedJob, at time.Time) (last *history.Run) {
-	p.visitRuns(e, func(r *history.Run) {
-		if !r.Firing.Equal(at) || r.StartedAt.IsZero() {
+	p.visitRuns(e, p.scope(e.lastJob), func(r *history.Run) {
+		isRequest := r.Trigger == string(TriggerManual) && r.Attempt == 1 && !r.Inferred
+		if !r.Firing.Equal(at) || r.StartedAt.IsZero() && !isRequest {
 			return
 		}
-		if last == nil || r.AttemptID().Compare(last.AttemptID()) >= 0 {
+		if last == nil || history.CompareAttempts(r, last) > 0 {
 			last = new(*r)
 		}
 	})

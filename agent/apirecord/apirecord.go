@@ -52,10 +52,10 @@ func Values(r *history.Run) *api.Values {
 		return nil
 	}
 	v := r.RecordedValues()
-	if v.IsEmpty() {
+	if len(v.All())+len(v.Unknown) == 0 && v.BadSource+v.Missing == "" {
 		return nil
 	}
-	return &api.Values{Set: v.Set, Received: v.Received, Output: v.Output, Unknown: v.Unknown}
+	return &api.Values{Set: v.Set, Received: v.Received, Output: v.Output, Unknown: v.Unknown, BadSource: v.BadSource, Missing: v.Missing}
 }
 
 // Missed converts a missed firing.

@@ -1813,6 +1813,8 @@ components:
         received: {type: object, additionalProperties: {type: string}, description: The parameters that came from earlier jobs.}
         output: {type: object, additionalProperties: {type: string}, description: "What the run wrote to `$YACRON2_OUTPUT`."}
         unknown: {type: array, items: {type: string}, description: "The parameters that were set to secret or large values, which a repeat needs again. `*` stands for all that are not in `set`."}
+        bad_source: {type: string, description: "The earlier job that must run again, if the run was refused because of that job's value."}
+        missing: {type: string, description: "The parameter that a user must set, if the run was refused because its value is not known."}
     Trigger: {type: string, enum: [schedule, late, retry, reboot, manual, after]}
     Error:
       type: object
@@ -2431,6 +2433,19 @@ components:
               reason: {type: string}
               run: {$ref: "#/components/schemas/Run"}
               parameters: {type: array, items: {$ref: "#/components/schemas/Parameter"}}
+              values:
+                type: array
+                description: The value that each parameter has got in this round, or will get.
+                items:
+                  title: StepValue
+                  type: object
+                  required: [name, value, origin]
+                  additionalProperties: false
+                  properties:
+                    name: {type: string}
+                    value: {type: string, description: "Empty if it is pending, unknown or secret."}
+                    origin: {type: string, enum: [set, received, default, source-default, pending, unknown]}
+                    secret: {type: boolean}
     Owed:
       type: object
       description: Firings that could not run when they were due, and that are still to run.

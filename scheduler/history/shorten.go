@@ -110,7 +110,7 @@ func (e *Entry) size() int {
 	if r := e.Run; r != nil {
 		n += 320 + textSize(r.Job, r.FailReason, r.By, r.FirstErrors, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
 		if r.Values != nil {
-			n += 64 + r.Values.Size()
+			n += 130 + r.Values.Size()
 		}
 		if !r.PollUntil.IsZero() {
 			n += 50
