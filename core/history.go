@@ -31,6 +31,7 @@ type Record struct {
 	Manual         bool   // a person has started it
 	RetryFollows   bool   // the run's node expected another attempt
 	NoRetry        bool   // as in Entry
+	IsCheck        bool   // a manual poll without a firing has said "not yet"
 	Request        uint64 // as in Work
 	Inferred       bool   // another node has written the record from an outcome, so its times are estimates
 

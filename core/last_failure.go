@@ -33,7 +33,7 @@ func (f JobFacts) lastTellingRun(j *Job) (last *Record) {
 	var successStarted, successFiring Time // the latest values among the successful runs so far
 	for i := range f.Ended {
 		r := &f.Ended[i]
-		if j.Retry.Polls && r.RetryFollows {
+		if j.Retry.Polls && r.RetryFollows || r.IsCheck {
 			continue
 		}
 		switch r.Result {
@@ -72,6 +72,9 @@ func (p *planner) updateLastFailure(r *Round, w *Work) {
 	}
 	if w.Result == Cancelled && j.Concurrency == Replace {
 		return // Another lane or version 0.4 may have replaced the run without setting its Cause.
+	}
+	if mayBeCheck := j.Retry.Polls && r.Firing == 0 && w.Origin == Manual && w.Result == Failed; mayBeCheck {
+		return // Only the record can tell.
 	}
 	at := w.EndedAt
 	if w.Result == Lost || p.isGone(r, w) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
@@ -81,15 +82,29 @@ func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c
 
 // Unfinished returns the oldest round of a job's chain that is in progress or has stopped, and the job that
 // holds it up. Rounds older than the newest finished round are ignored. The returned time is zero if there is
-// no such round.
+// no such round. A job without steps counts as a chain only if it has jobspec.Job.OwnChainLimit.
 func (cs Chains) Unfinished(job string) (at time.Time, cause string) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	e := cs.plan.configured(job)
-	if e == nil || !e.chained() {
-		return at, ""
+	switch {
+	case e == nil || e.chain == nil:
+	case e.chained():
+		return cs.inspector.show(e.chain).Unfinished(time.Time{})
+	case e.job.OwnChainLimit:
+		return cs.inspector.show(e.chain).Unfinished(cs.plan.succeededUpTo(e))
 	}
-	return cs.inspector.show(e.chain).Unfinished()
+	return at, ""
+}
+
+// succeededUpTo returns the newest firing that a successful run of a job without steps has made up for.
+func (p *jobTable) succeededUpTo(e *trackedJob) (upTo time.Time) {
+	p.history.VisitRuns(e.name, p.scope(e.job), func(r *history.Run) {
+		if r.Outcome == history.Success {
+			upTo = timing.Later(upTo, cmp.Or(r.Firing, r.StartedAt))
+		}
+	})
+	return upTo
 }
 
 // NextAttempt returns when the run's retry is due, or the zero time if there is no retry.

@@ -59,7 +59,7 @@ func recordOf(run *history.Run) core.Record {
 		ID: run.ID, Firing: millis(run.Firing), Asked: millis(run.Repeat), Attempt: run.Attempt,
 		Started: millis(run.StartedAt), Ended: millis(run.FinishedAt), Result: outcome.ResultOf(run.Outcome),
 		Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
-		Node: run.Node, Request: run.Request, SeenToEnd: run.SeenToEnd,
+		Node: run.Node, Request: run.Request, SeenToEnd: run.SeenToEnd, IsCheck: run.IsCheck(),
 		RetryFollows: !run.RetryAt.IsZero() || !run.PollUntil.IsZero(),
 	}
 }

@@ -40,7 +40,7 @@ func (s *supervisor) finish(inst *instance) {
 		s.outcomes.replacedHere(inst.run, millis(inst.record.Repeat))
 	} else {
 		event.Kind, ending = RunFinished, outcome.ResultOf(record.Outcome)
-		if inst.noRetry.Load() || isFinalAttempt(inst.job, record, event.Chained) {
+		if inst.noRetry.Load() || inst.pollWasReplaced(result) || isFinalAttempt(inst.job, record, event.Chained) {
 			s.preventRetry(inst)
 		} else {
 			record.RetryAt = timeOf(s.loop.NextAttempt(inst.run, ending, millis(event.At)))
@@ -77,7 +77,7 @@ func (s *supervisor) ended(inst *instance, result core.Result, at time.Time) {
 func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	cancelled := inst.cancelled()
 	if cancelled.Code == history.Replaced {
-		if !result.TimedOut {
+		if !result.TimedOut && !inst.pollWasReplaced(result) {
 			return nil
 		}
 		cancelled = history.Cancellation{} // A run that had already timed out is still recorded.
@@ -113,6 +113,8 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		record.Outcome, record.FailReason = history.Failure, history.InterruptedText
 	case cancelled.Code != "":
 		record.Outcome, record.FailReason = history.Cancelled, cancelled.Text
+	case inst.pollWasReplaced(result):
+		record.Outcome, record.Code, record.FailReason = history.Failure, history.NotReady, outcome.PollReplacedText
 	case isNotReady(inst.job, result):
 		record.Outcome, record.Code = history.Failure, history.NotReady
 		record.FailReason = notReadyText(record.Attempt, result.ExitCode)
@@ -220,7 +222,7 @@ func (inst *instance) logEnd(log hclog.Logger, record *history.Run) {
 
 // notifiesOutcome reports whether the job has a notification configured for the outcome of r.
 func notifiesOutcome(j *jobspec.Job, r *history.Run) bool {
-	if r.IsPoll() {
+	if r.IsPoll() || r.IsCheck() {
 		return false
 	}
 	switch r.Outcome {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -26,24 +27,55 @@ func notReadyText(attempt, exitCode int) string {
 }
 
 // markAsPoll sets PollUntil for a granted instance that may be followed by another poll. The record of the start thus
-// shows that a loss of the run is no problem.
+// shows that a loss of the run is no problem. The first poll at or after the deadline is the last.
 func (s *supervisor) markAsPoll(inst *instance) {
-	poll, now := inst.job.Poll, s.now()
-	if poll != nil && s.loop.NextAttempt(inst.run, core.Failed, millis(now)) != 0 {
-		inst.record.PollUntil = poll.Deadline(inst.record.Attempt, now)
+	if inst.job.Poll == nil {
+		return
 	}
+	now := s.now()
+	deadline := s.pollDeadline(inst, now)
+	if !now.Before(deadline) {
+		s.preventRetry(inst)
+	} else if s.loop.NextAttempt(inst.run, core.Failed, millis(now)) != 0 {
+		inst.record.PollUntil = deadline
+	}
+}
+
+// pollDeadline returns when the polling of a granted instance ends. Each poll takes the deadline from the record of
+// the poll before it, and estimates it if this node has no such record.
+func (s *supervisor) pollDeadline(inst *instance, now time.Time) time.Time {
+	poll, own := inst.job.Poll, &inst.record
+	if own.Attempt == 1 {
+		return now.Add(poll.For)
+	}
+	deadline := poll.Deadline(own.Attempt, now)
+	s.history.VisitRuns(inst.job.Name, s.plan.scope(inst.job), func(r *history.Run) {
+		isEarlierPoll := r.Firing.Equal(own.Firing) && r.Repeat.Equal(own.Repeat) && r.Attempt < own.Attempt
+		if isEarlierPoll && !r.PollUntil.IsZero() && !r.StartedAt.IsZero() {
+			deadline = r.PollUntil
+		}
+	})
+	return deadline
 }
 
 // concludePoll turns the record of a failed attempt into that of a poll, if the job polls and another attempt follows.
 func concludePoll(j *jobspec.Job, r *history.Run) {
-	r.PollUntil = time.Time{}
 	if j.Poll == nil || r.RetryAt.IsZero() {
+		r.PollUntil = time.Time{}
 		return
 	}
-	r.PollUntil = j.Poll.Deadline(r.Attempt, r.FinishedAt)
+	r.PollUntil = cmp.Or(r.PollUntil, j.Poll.Deadline(r.Attempt, r.FinishedAt))
 	if r.Outcome == history.Failure {
 		r.Outcome = history.NotYet
 	}
+}
+
+// pollWasReplaced reports whether a newer run has ended the polling of a round. Unlike other replaced runs, such a poll
+// is recorded as a failure, because its round never got what it was waiting for.
+func (inst *instance) pollWasReplaced(result run.Result) bool {
+	hasFoundIt := inst.process != nil && result.ExitCode == 0
+	isReplaced := inst.cancelled().Code == history.Replaced && !result.TimedOut
+	return isReplaced && inst.job.Poll != nil && !inst.record.Firing.IsZero() && !hasFoundIt
 }
 
 // endsPolling is isFinalAttempt for a job that polls.

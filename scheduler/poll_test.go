@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 func pollsFor(d time.Duration) func(*jobspec.Job) {
@@ -88,6 +90,73 @@ func TestPollsHaveADeadlineAndDisplaceNoRuns(t *testing.T) {
 		round, _ := h.Chains.Round("await", time.Time{})
 		assert.Equal(t, StepWaiting, round.Steps[0].State, "state in the round")
 	})
+}
+
+func TestSlowPollsEndAtTheDeadline(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1, takes: 9 * time.Minute} }
+		h.begin(false, nil, testJob(t, "await", "0 1 * * *", pollsFor(time.Hour)))
+		wait(90 * time.Minute)
+		polls := h.history.Polls("await")
+		assert.WithinDuration(t, oneOClock.Add(time.Hour), polls[len(polls)-1].PollUntil, 0, "deadline after three polls")
+		wait(10 * time.Hour)
+		assert.Equal(t, []string{"failure 7 not ready after 7 attempts (exit code 1)"}, h.history.of("await"), "runs")
+	})
+}
+
+func TestReplacedPollIsAPermanentFailure(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(_ string, n int) behaviour {
+			return []behaviour{{code: 1}, {code: 1, takes: 2 * time.Hour}, {}}[n-1]
+		}
+		replace := func(j *jobspec.Job) { j.ConcurrencyPolicy = jobspec.Replace }
+		h.begin(false, nil, testJob(t, "await", everyHour, pollsFor(5*time.Hour), replace))
+		wait(150 * time.Minute)
+		assert.ElementsMatch(t, []string{"failure 2 " + outcome.PollReplacedText, "success 1"}, h.history.of("await"), "runs")
+		assert.Equal(t, 1, h.permanentFailures(), "permanent failures")
+	})
+}
+
+func TestRenamedJobReportsItsPolling(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.readyAt(1000, 0)
+		h.begin(false, nil, testJob(t, "await", "0 1 * * *", pollsFor(5*time.Hour)))
+		wait(90*time.Minute + time.Second)
+		h.Dispatcher.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "expect", "0 1 * * *", pollsFor(5*time.Hour))}})
+		wait(time.Minute)
+		assert.Len(t, h.history.FailuresOfRemovedJobs(oneOClock), 1, "failures of removed jobs")
+	})
+}
+
+func TestManualCheckDoesNotHaltAPollingJob(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.readyAt(2, 0)
+		h.begin(false, nil, testJob(t, "await", everyHour, pollsFor(time.Hour), func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }))
+		_, err := h.Dispatcher.StartJob(t.Context(), "await", 0)
+		require.NoError(t, err)
+		wait(90 * time.Minute)
+		assert.Equal(t, []string{"failure 1 not ready (exit code 1)", "success 1"}, h.history.of("await"), "runs")
+	})
+}
+
+func TestFiringOfAJobWithoutStepsIsUnfinishedUntilAnySuccess(t *testing.T) {
+	for _, ownLimit := range []bool{true, false} {
+		t.Run(fmt.Sprint("own limit ", ownLimit), func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				h.readyAt(2, 0)
+				h.begin(false, nil, testJob(t, "await", everyHour, func(j *jobspec.Job) { j.OwnChainLimit = ownLimit }))
+				wait(90 * time.Minute)
+				at, _ := h.Chains.Unfinished("await")
+				assert.Equal(t, ownLimit, at.Equal(oneOClock), "whether the failed firing is unfinished")
+
+				_, err := h.Dispatcher.StartJob(t.Context(), "await", 0)
+				require.NoError(t, err)
+				wait(time.Second)
+				at, _ = h.Chains.Unfinished("await")
+				assert.Zero(t, at, "the unfinished firing after a manual success")
+			})
+		})
+	}
 }
 
 func TestManualRunOfAPollMakesOneAttempt(t *testing.T) {

@@ -74,7 +74,7 @@ func (w *Watcher) checksOf(j *watchedJob, limits *health.Limits, now time.Time) 
 	limits.State = j.state
 	timeline := health.Timeline{Limits: limits}
 	timeline.Clock = w.cfg.Clock.Corrections(timeline.Timestamps)
-	verdict := health.Evaluate(health.Policy{Definition: health.DefinitionOf(j.job), Splay: j.splay}, timeline, now)
+	verdict := health.Evaluate(health.Policy{Definition: health.DefinitionOf(j.job), Splay: j.splay, Chained: j.job.Chain != ""}, timeline, now)
 	j.state = verdict.LimitState
 	return verdict.Limits
 }

@@ -166,6 +166,7 @@ func (b *jobBuilder) key(key string, n *node) {
 			b.noEffect(b.own, "", "on a job without approval", "move this key to the job that has approval: true", key)
 		}
 	case "sla":
+		j.OwnChainLimit = b.own.get(key).get("maxChainRuntimeSeconds") != nil
 		if strings.EqualFold(strings.TrimSpace(b.all.str("schedule")), "@reboot") {
 			b.noEffect(n, "sla.", "on a job that runs @reboot: it is never due", "remove it", "lateAfterSeconds")
 		} else if strings.TrimSpace(b.all.str("schedule")) == "manual" {

@@ -87,7 +87,7 @@ func (r Sender) finished(e scheduler.Event) {
 	}
 	receipt := r.receipt(e.Run.Unreported, e.Run.ID)
 	defer receipt.Release()
-	if e.Run.IsPoll() {
+	if e.Run.IsPoll() || e.Run.IsCheck() {
 		return
 	}
 	switch e.Run.Outcome {

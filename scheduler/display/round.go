@@ -52,13 +52,16 @@ func (c *Chain) knownRounds(all []time.Time) []time.Time {
 }
 
 // Unfinished returns the oldest round that is in progress or has stopped, and the job that holds it up. Rounds before a
-// finished one do not count. at is zero if there is no such round.
-func (c *Chain) Unfinished() (at time.Time, cause string) {
+// finished one do not count, and neither do the rounds up to doneUpTo. at is zero if there is no such round.
+func (c *Chain) Unfinished(doneUpTo time.Time) (at time.Time, cause string) {
 	var replaced []time.Time
 	for _, j := range c.firstJobs() {
 		replaced = append(replaced, c.replacedRounds(j)...)
 	}
 	for _, round := range c.knownRounds(replaced) {
+		if !round.After(doneUpTo) {
+			break
+		}
 		if step := c.firstUnfinishedStep(round); step != nil {
 			at = round
 			cause = step.job.Name + ": " + cmp.Or(step.Reason, string(step.State))

@@ -8,6 +8,10 @@ import "slices"
 // IsPoll reports whether the run has ended without a result, and the job is polled again.
 func (r *Run) IsPoll() bool { return r.Outcome != "" && !r.PollUntil.IsZero() }
 
+// IsCheck reports whether a user has run a polling job without a firing, and the answer was "not yet". Such a run says
+// nothing about the job's health.
+func (r *Run) IsCheck() bool { return r.Code == NotReady && r.Firing.IsZero() && r.Trigger == "manual" }
+
 // ShownOutcome returns the outcome for users. A poll that was lost keeps the Outcome Lost, so that a better record can
 // replace it, but is shown like any other poll.
 func (r *Run) ShownOutcome() Outcome {

@@ -26,7 +26,8 @@ const maxOrphans, maxOrphansPerNode = 1000, 100
 
 // noteOrphan remembers a failure that no job's health will show.
 func (b *recordSet) noteOrphan(r *Run) {
-	if r.Outlived != JobRemoved || r.Outcome != Failure && r.Outcome != Lost {
+	hasFailed := r.Outcome == Failure || r.Outcome == Lost || r.IsDroppedRetry()
+	if r.Outlived != JobRemoved || !hasFailed {
 		return
 	}
 	var ofNode []int

@@ -47,7 +47,7 @@ type Run struct {
 
 	// Values is nil if the run has none. Read it with RecordedValues.
 	Values *RunValues `json:"values,omitempty"`
-	// PollUntil estimates when the polling ends. It is set only if the job is polled again unless this run has a result.
+	// PollUntil is the deadline of the polling, which versions before 0.10 only estimate. It is set only if the job is polled again unless this run has a result.
 	PollUntil time.Time `json:"poll_until,omitzero"`
 
 	// Code says why the run was cancelled, lost or interrupted. Read it with Ending.

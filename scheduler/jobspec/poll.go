@@ -20,7 +20,8 @@ func (p *Poll) Retry() Retry {
 // MeansNotYet reports whether an exit code asks for another poll. p may be nil.
 func (p *Poll) MeansNotYet(code int) bool { return p != nil && slices.Contains(p.Codes, code) }
 
-// Deadline estimates when the last attempt starts, given the end of one attempt. The first attempt is 1.
+// Deadline estimates when the last attempt starts if the start of the first one is not known, given the end of one attempt.
+// The first attempt is 1.
 func (p *Poll) Deadline(attempt int, ended time.Time) time.Time {
 	left := max(0, p.Retry().Maximum-attempt+1)
 	return ended.Add(time.Duration(left) * p.Every)

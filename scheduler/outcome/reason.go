@@ -191,19 +191,35 @@ func (in *Input) whyAbandoned() string {
 	case !in.isRetry():
 		return in.Job.DisabledReason
 	case in.Cause == core.Superseded && in.Job.Polls:
-		return "still not ready when a newer firing of the job started"
-	case in.Cause == core.Superseded:
-		return "retry abandoned: a newer firing of the job started"
-	case in.Cause == core.CancelledByUser:
-		return "retry abandoned: a user cancelled it"
-	case in.Agent.Stopping:
-		return "retry abandoned: the agent is stopping"
-	case !in.Job.isConfigured():
-		return "retry abandoned: the job was removed from the configuration"
-	case !in.Job.Enabled:
-		return "retry abandoned: the job was disabled"
-	case in.jobHasMoved():
-		return "retry abandoned: the job was moved to another chain"
+		return PollReplacedText
+	case in.wasPolling():
+		return "polling has ended: " + in.whyRetryWasAbandoned()
 	}
-	return "retry abandoned: cluster ownership moved to another node"
+	return "retry abandoned: " + in.whyRetryWasAbandoned()
+}
+
+// PollReplacedText is the reason of a round whose polling a newer firing has ended.
+const PollReplacedText = "still not ready when a newer firing of the job started"
+
+// wasPolling also works for a job that was removed while the agent was stopped.
+func (in *Input) wasPolling() bool {
+	return in.Job.Polls || in.Known.Newest != nil && in.Known.Newest.IsPoll()
+}
+
+func (in *Input) whyRetryWasAbandoned() string {
+	switch {
+	case in.Cause == core.Superseded:
+		return "a newer firing of the job started"
+	case in.Cause == core.CancelledByUser:
+		return "a user cancelled it"
+	case in.Agent.Stopping:
+		return "the agent is stopping"
+	case !in.Job.isConfigured():
+		return "the job was removed from the configuration"
+	case !in.Job.Enabled:
+		return "the job was disabled"
+	case in.jobHasMoved():
+		return "the job was moved to another chain"
+	}
+	return "cluster ownership moved to another node"
 }

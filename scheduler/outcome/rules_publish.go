@@ -99,6 +99,9 @@ func recordAbandoned(in *Input) Record {
 	run.Outcome, run.Code = history.Cancelled, history.Dropped
 	run.FailReason = in.whyAbandoned()
 	run.FinishedAt = in.Agent.Now
+	if in.wasPolling() && in.Cause == core.Changed && !in.Job.isConfigured() {
+		run.Outlived = history.JobRemoved // No job's health shows that the round has failed.
+	}
 
 	record := Record{Record: history.Record{Run: run}, Report: true}
 	if in.isRetry() {
