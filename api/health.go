@@ -89,8 +89,22 @@ type Condition struct {
 	// ErrorLine is the line of the error output that explains the failure. Agents before 0.10 do not send it.
 	ErrorLine string `json:"error_line,omitempty"`
 
+	// Rerun is set if Command runs past firings again. Agents before 0.10 do not send it.
+	Rerun *Rerun `json:"rerun,omitempty"`
+
 	// BlockedBy names the earlier job for ConditionBlocked, unless the token may not see that job.
 	BlockedBy string `json:"blocked_by,omitempty"`
+}
+
+// Rerun describes the command of a Condition for programs.
+type Rerun struct {
+	Firing Instant `json:"firing"`          // the firing or round; the newest if there are several
+	First  Instant `json:"first,omitzero"`  // the oldest firing, if there are several
+	Again  bool    `json:"again,omitempty"` // the firing has run, or may have run
+	// From lists the jobs of the chain at which the repeat begins, if it does not begin at the failed jobs.
+	From []string `json:"from,omitempty"`
+	// Missing lists the parameters whose values the user must supply.
+	Missing []string `json:"missing,omitempty"`
 }
 
 // IsProblem reports whether something is wrong with the job. Pauses, approvals, polls and blocked steps are not problems.

@@ -15,8 +15,11 @@ import (
 // outstanding returns the oldest firing since the job's last success, or nil. It also returns nil while that firing is
 // within its grace period whatever health.minGrace is, and if the user has asked for the gap.
 func (e *evaluator) outstanding() *Outstanding {
-	if !e.hasDeadlines() || e.keepsPolling() {
+	if !e.hasDeadlines() {
 		return nil
+	}
+	if hang := e.hangingPoll(); hang != nil || e.keepsPolling() {
+		return hang
 	}
 	since := e.latest(e.lastResult(), e.watchedSince())
 	firing, due := e.firstDue(since)

@@ -4,6 +4,7 @@
 // checks. Package inspect collects the timelines, and the transcripts in testdata specify the rules.
 //
 //	results.go, misses.go          which failed runs and missed firings still count
+//	stopped_round.go, rerun.go     when a round of a chain is done, and which command repairs a firing
 //	service.go                     how a process that is kept alive recovers
 //	deadline.go, grace.go          whether the job has succeeded in time
 //	suspensions.go, slots.go       the time that does not count: pauses, drains and waits behind healthy jobs

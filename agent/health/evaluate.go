@@ -33,11 +33,13 @@ const (
 	NeedsNothing        Need = iota
 	NeedsDetails             // Timeline.Details
 	NeedsLongestSuccess      // Details.LongestSuccess
+	NeedsChain               // Timeline.Chain
 )
 
 // Evaluate decides the health of a job. It changes none of its arguments, and equal arguments give equal verdicts.
 func Evaluate(policy Policy, timeline Timeline, now time.Time) Verdict {
 	e := &evaluator{Policy: policy, Timeline: timeline, now: now}
+	e.ignoreChecks()
 	var v Verdict
 	if timeline.Entry != nil {
 		e.evaluateResults()
@@ -152,7 +154,7 @@ func (e *evaluator) canChangeAtAnyTime(conditions []condition) bool {
 	if isRunning || isQueued || s.Retries+s.OpenRounds > 0 {
 		return true
 	}
-	if e.isPastGrace && len(conditions) == 0 {
+	if dependsOnOtherJobs := e.Chain != nil && len(conditions) > 0; dependsOnOtherJobs || e.isPastGrace && len(conditions) == 0 {
 		return true
 	}
 	isTransient := func(c condition) bool { return !c.isResult() || c.hidden || c.isQuiet() }
@@ -192,7 +194,7 @@ func (v Verdict) Report() JobReport {
 				Firing: run.Firing, FinishedAt: run.FinishedAt, RetryAt: run.RetryAt,
 			}
 			if v := run.Values; v != nil { // The advice repeats them.
-				report.Failed.Values = &api.Values{Set: v.Set, Unknown: v.Unknown}
+				report.Failed.Values = &api.Values{Set: v.Set, Unknown: v.Unknown, BadSource: v.BadSource, Missing: v.Missing}
 			}
 			break
 		}

@@ -3,19 +3,21 @@ package health
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 )
 
 // failing finds the latest runs that have failed.
 func (s subject) failing() (found []condition) {
 	for _, run := range s.Latest {
 		if s.failed(&run) {
-			found = append(found, s.failure(&run))
+			f := s.failure(&run)
+			if rest := s.Remainders[run.ID]; rest != nil && run.RetryAt.IsZero() {
+				s.adviseContinuing(&f, run.Firing, rest)
+			}
+			found = append(found, f)
 		}
 	}
 	if len(found) == 0 && s.Blocked {
@@ -42,8 +44,9 @@ func (s subject) failure(run *api.Run) condition {
 	f := condition{since: run.FinishedAt, cause: cause, Condition: api.Condition{
 		Kind: api.ConditionFailing, Code: run.Outcome, Node: run.Node, RunID: run.ID, At: run.FinishedAt,
 		Detail: failureText(run.Node, cause),
-		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(run), Command: s.repeat(run),
+		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(run),
 	}}
+	s.adviseRepeat(&f.Condition, run)
 	waitsForNode := slices.Contains(s.StillGranted, run.ID)
 	if waitsForNode {
 		s.waitForNode(&f, run)
@@ -62,11 +65,14 @@ func (s subject) failure(run *api.Run) condition {
 	if waitsForNode && s.Now.Sub(run.FinishedAt.Time) >= DefaultGrace {
 		f.retryAhead = false
 	}
-	f.manual = run.Firing.IsZero() && !slices.Contains(s.StopsRound, run.ID) && !s.Blocked
+	f.manual = run.Firing.IsZero() && !s.Blocked
 	if run.Outcome == api.OutcomeLost {
 		f.mayHaveRun = !s.Definition.Retry.Interrupted
 		f.loss = lossID(run.ID, run.Firing, run.Attempt)
 		return f
+	}
+	if slices.Contains(s.GaveUp, run.ID) {
+		f.loss = lossID(run.ID, run.Firing, 0) // The key is the same before and after the next success.
 	}
 	f.retryAhead = f.retryAhead || s.retryAhead(run)
 	f.tolerated = s.Definition.SLA.MaxConsecutiveFailures > 0 && !s.Blocked && !slices.Contains(s.overdueOn(run.Node), FailuresLimit)
@@ -131,35 +137,6 @@ func lossID(id string, firing api.Instant, attempt int) string {
 }
 
 func (s subject) isApproval() bool { return s.Definition.Approval || s.Command == "" && !s.Remote }
-
-// repeat returns the command that repeats a failed run.
-func (s subject) repeat(run *api.Run) string {
-	switch {
-	case !s.Chained || run.Firing.IsZero():
-		return s.runOn(run.Node, setOptions(run.Values)...)
-	case s.isApproval():
-		return s.inRound("chain approve", run.Firing, "-again")
-	}
-	return s.inRound("chain retry", run.Firing) // -from would repeat the job if a retry has succeeded meanwhile
-}
-
-// setOptions returns the options that start a job with the values of an earlier run. For a value that is unknown or cannot
-// be printed, the option has only the name, so the command is refused until the user adds the value.
-func setOptions(v *api.Values) (options []string) {
-	if v == nil {
-		return nil
-	}
-	for _, name := range slices.Sorted(maps.Keys(v.Set)) {
-		if value := v.Set[name]; !strings.ContainsFunc(value, election.Misleads) {
-			name += "=" + value
-		}
-		options = append(options, "-set", name)
-	}
-	for _, name := range v.Unknown {
-		options = append(options, "-set", name)
-	}
-	return options
-}
 
 // failureText joins the node and the cause of a failure. Either may be "".
 func failureText(node, cause string) string {

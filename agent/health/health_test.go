@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 var noon = api.At(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
@@ -35,6 +36,8 @@ func judge(job api.Job, f Facts) Verdict {
 	job.Name = "j"
 	job.Command = "true"
 	policy := &Policy{PerHost: f.PerHost, Chained: f.Chained}
+	policy.Definition.Schedule, _ = schedule.Parse("@hourly", schedule.DayMatchAnd) // a valid constant
+	policy.Definition.Location = time.UTC
 	if f.ToleratesFailures {
 		policy.Definition.SLA.MaxConsecutiveFailures = 3
 	}
@@ -54,6 +57,7 @@ func endedOn(node, outcome string) []api.Run {
 }
 
 func TestJudge(t *testing.T) {
+	const atNoon = "yacron2 job run j -at 2026-03-01T12:00:00Z"
 	a := []string{"a"}
 	both := []string{"a", "b"}
 	failed := endedOn("a", api.OutcomeFailure)
@@ -68,18 +72,18 @@ func TestJudge(t *testing.T) {
 		"healthy":                    {api.Job{}, Facts{Runners: a}, "a"},
 		"cancelled":                  {api.Job{}, Facts{Runners: a, Latest: endedOn("a", api.OutcomeCancelled)}, "a"},
 		"disabled":                   {api.Job{}, Facts{SwitchedOff: true, Unmatched: true, Latest: failed}, ""},
-		"failed":                     {api.Job{}, Facts{Runners: a, Latest: failed}, "a | failing | yacron2 job run j"},
-		"unknown outcome":            {api.Job{}, Facts{Runners: a, Latest: endedOn("a", "other")}, "a | failing | yacron2 job run j"},
-		"failed on a selected node":  {api.Job{Nodes: []string{"db"}}, Facts{Runners: a, Latest: failed}, "a | failing | yacron2 job run j -node a"},
-		"failed on one of its nodes": {api.Job{}, Facts{PerHost: true, Runners: both, Latest: endedOn("b", api.OutcomeFailure)}, "a, b | failing | yacron2 job run j -node b"},
+		"failed":                     {api.Job{}, Facts{Runners: a, Latest: failed}, "a | failing | " + atNoon + " -again"},
+		"unknown outcome":            {api.Job{}, Facts{Runners: a, Latest: endedOn("a", "other")}, "a | failing | " + atNoon + " -again"},
+		"failed on a selected node":  {api.Job{Nodes: []string{"db"}}, Facts{Runners: a, Latest: failed}, "a | failing | " + atNoon + " -again -node a"},
+		"failed on one of its nodes": {api.Job{}, Facts{PerHost: true, Runners: both, Latest: endedOn("b", api.OutcomeFailure)}, "a, b | failing | " + atNoon + " -again -node b"},
 		"failed in a round":          {api.Job{}, Facts{Chained: true, Latest: failed}, " | failing | yacron2 chain retry j -at 2026-03-01T12:00:00Z"},
 		"interrupted":                {api.Job{}, Facts{Runners: a, Interrupted: []api.RunningRun{{Node: "b"}}}, "a | failing | yacron2 cluster remove b"},
 		"lost before a success":      {api.Job{}, Facts{Runners: a, JustLost: endedOn("b", api.OutcomeLost)}, "a"},
-		"missed":                     {api.Job{}, Facts{Runners: a, Misses: missed}, "a | missed | yacron2 job run j"},
-		"missed on one of its nodes": {api.Job{}, Facts{PerHost: true, Runners: both, Misses: missed}, "a, b | missed | yacron2 job run j -node b"},
+		"missed":                     {api.Job{}, Facts{Runners: a, Misses: missed}, "a | missed | " + atNoon},
+		"missed on one of its nodes": {api.Job{}, Facts{PerHost: true, Runners: both, Misses: missed}, "a, b | missed | " + atNoon + " -node b"},
 		"missed, and running again":  {api.Job{}, Facts{Runners: a, Misses: []Miss{{Rerun: true}}}, "a | missed | yacron2 job history j"},
-		"no record and no cause":     {api.Job{}, Facts{Runners: a, Unaccounted: noon.Time}, "a | overdue | yacron2 job run j"},
-		"no record on one node":      {api.Job{}, Facts{PerHost: true, Runners: both, Places: bSays(JobReport{FiringReport: FiringReport{Unaccounted: noon.Time}})}, "a, b | overdue | yacron2 job run j -node b"},
+		"no record and no cause":     {api.Job{}, Facts{Runners: a, Unaccounted: noon.Time}, "a | overdue | " + atNoon + " -again"},
+		"no record on one node":      {api.Job{}, Facts{PerHost: true, Runners: both, Places: bSays(JobReport{FiringReport: FiringReport{Unaccounted: noon.Time}})}, "a, b | overdue | " + atNoon + " -again -node b"},
 		"no node matches":            {api.Job{}, Facts{Unmatched: true, Unaccounted: noon.Time}, " | stopped | yacron2 members"},
 		"its only host is down":      {api.Job{}, Facts{Places: []Place{{Name: "b", Down: true}}}, " | stopped | yacron2 members"},
 		"a spare host is down":       {api.Job{}, Facts{Runners: a, Places: []Place{{Name: "a"}, {Name: "b", Down: true}}}, "a"},

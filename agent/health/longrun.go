@@ -140,7 +140,7 @@ func (s subject) longRunning(run api.RunningRun, grace time.Duration) condition 
 
 // hangAdvice precedes the command that cancels a run.
 func (s subject) hangAdvice() string {
-	if s.Chained {
+	if s.Chained || s.Definition.Polls {
 		return "If the run hangs"
 	}
 	return ifService + "If the run hangs"

@@ -2,6 +2,7 @@ package health
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +20,10 @@ type Miss struct {
 	api.Missed
 	Drained bool // its node was drained when it was due
 	Rerun   bool // a later run is in progress, or has failed
+	// Since and Total cover the firings that were missed in a row up to this record.
+	Since     time.Time
+	Total     int64
+	Remainder *Remainder // nil unless the job has since succeeded outside of the round
 }
 
 // harmlessMisses are the codes of the missed firings with which no work is lost.
@@ -27,13 +32,15 @@ var harmlessMisses = []string{scheduler.CodeRunning, scheduler.CodeCovered, sche
 // addMisses finds the newest missed firing of the job, or of each of its hosts.
 func (e *evaluator) addMisses() {
 	var judged []string // nodes
-	for _, m := range slices.Backward(e.Misses) {
+	for i, m := range slices.Backward(e.Misses) {
 		if slices.Contains(judged, m.Node) || !e.isRelevant(&m) {
 			continue
 		}
 		judged = append(judged, m.Node)
-		if rerun, repaired := e.runsAfter(&m); !repaired && !e.precedesRecent(&m) {
-			e.results.Misses = append(e.results.Misses, Miss{Missed: apirecord.ClusterMissed(m), Rerun: rerun, Drained: e.wasDrained(&m)})
+		if miss, repaired := e.judgeMiss(&m); !repaired && !e.precedesRecent(&m) {
+			miss.Missed = apirecord.ClusterMissed(m)
+			miss.Since, miss.Total = e.missedInARow(&m, e.Misses[:i])
+			e.results.Misses = append(e.results.Misses, miss)
 		}
 		if !e.PerHost {
 			return
@@ -57,8 +64,10 @@ func (e *evaluator) addReportedMisses() {
 			continue
 		}
 		m := &history.Missed{Node: p.Name, Firing: p.Missed.Firing.Time, Code: p.Missed.Code}
-		if rerun, repaired := e.runsAfter(m); !repaired {
-			e.results.Misses = append(e.results.Misses, Miss{Missed: *p.Missed, Rerun: rerun, Drained: e.wasDrained(m)})
+		if miss, repaired := e.judgeMiss(m); !repaired {
+			miss.Missed = *p.Missed
+			miss.Since, miss.Total = cmp.Or(p.Missed.First.Time, m.Firing), max(1, p.Missed.Count)
+			e.results.Misses = append(e.results.Misses, miss)
 		}
 	}
 }
@@ -68,18 +77,45 @@ func (e *evaluator) precedesRecent(m *history.Missed) bool {
 	return len(e.Runs) >= completeRuns && e.newestRuns()[0].StartedAt.After(m.Firing) && slices.ContainsFunc(e.newestRuns(), isRegular)
 }
 
-// runsAfter reports whether a run has started since a missed firing, and whether one has resolved the miss.
-func (e *evaluator) runsAfter(m *history.Missed) (rerun, repaired bool) {
+// judgeMiss describes the runs that have started since a missed firing, and reports whether they have resolved the miss.
+func (e *evaluator) judgeMiss(m *history.Missed) (miss Miss, repaired bool) {
+	var successes []*history.Run
 	for _, run := range e.Runs {
-		if startOf(run).After(m.Firing) && e.repairs(m.Node, m.Firing, run) {
-			rerun = true
-			repaired = repaired || succeeded(run) || e.Definition.Approval
+		if !startOf(run).After(m.Firing) || !e.repairs(m.Node, m.Firing, run) {
+			continue
+		}
+		miss.Rerun = true
+		if succeeded(run) || e.Definition.Approval {
+			successes = append(successes, run)
 		}
 	}
 	for _, run := range e.Entry.RunningOn {
-		rerun = rerun || e.subject().actsFor(run.Node, m.Node) && run.StartedAt.After(m.Firing)
+		miss.Rerun = miss.Rerun || e.subject().actsFor(run.Node, m.Node) && run.StartedAt.After(m.Firing)
 	}
-	return rerun, repaired || e.hasStayedUp(outage{node: m.Node, at: m.Firing, missed: true})
+	resolvedBy, rest := e.resolution(stop{m.Node, m.Firing, m.Firing}, successes)
+	if resolvedBy != nil || e.hasStayedUp(outage{node: m.Node, at: m.Firing, missed: true}) {
+		return miss, true
+	}
+	miss.Remainder = rest
+	miss.Drained = e.wasDrained(m)
+	return miss, false
+}
+
+// missedInARow returns the oldest firing and the number of firings in a record and in the records just before it.
+func (e *evaluator) missedInARow(newest *history.Missed, before []history.Missed) (since time.Time, total int64) {
+	since, total = newest.Oldest(), max(1, newest.Count)
+	for _, m := range slices.Backward(before) {
+		if e.PerHost && m.Node != newest.Node || !m.Firing.Before(since) {
+			continue
+		}
+		isDifferent := !e.isRelevant(&m) || (m.Code == scheduler.CodeFenced) != (newest.Code == scheduler.CodeFenced)
+		if isDifferent || !e.nextFiring(m.Firing).Equal(since) {
+			break
+		}
+		since = m.Oldest()
+		total += max(1, m.Count)
+	}
+	return since, total
 }
 
 // startOf returns when a run started. A record that is inferred from the agreed state may have only the firing.
@@ -126,18 +162,26 @@ func (s subject) missed() (found []condition) {
 		f.mayHaveRun = m.Code == scheduler.CodeFenced || strings.Contains(m.Reason, "may have run")
 		f.Detail += ": " + m.Reason + s.clockCause()
 		switch {
+		case m.Remainder != nil:
+			s.adviseContinuing(&f, m.Firing, m.Remainder)
 		case m.Rerun:
 			f.Advice = s.serviceAdvice(f.Node) + "A later run has started, but has not succeeded. To see it"
 			f.Command = s.history()
 		case m.Code == scheduler.CodeDisabled:
 			f.Advice = afterFix
 			f.Command = reload
-		case s.isApproval():
-			f.Command = s.inRound("chain approve", m.Firing, "-again")
-		case len(s.After) > 0:
-			f.Command = s.inRound("chain retry", m.Firing)
+		case m.Total > maxRange:
+			s.adviseCatchUp(&f.Condition, api.Instant{}, m.Firing, f.mayHaveRun)
+			if f.Condition.Rerun != nil {
+				f.Advice = fmt.Sprintf("To run the newest of the %d firings now", m.Total)
+			}
+		case m.Total > 1:
+			s.adviseCatchUp(&f.Condition, api.At(m.Since), m.Firing, f.mayHaveRun)
+			if r := f.Condition.Rerun; r != nil && !r.First.IsZero() {
+				f.Advice = fmt.Sprintf("To run the %d firings now", m.Total)
+			}
 		default:
-			f.Command = s.startOn(f.Node)
+			s.adviseCatchUp(&f.Condition, api.Instant{}, m.Firing, f.mayHaveRun)
 		}
 		found = append(found, f)
 	}

@@ -45,12 +45,68 @@ func (e *evaluator) keepsPolling() bool {
 	})
 }
 
+// hangingPoll returns the firing of a poll that is still running after the deadline, and has lasted longer than both
+// health.minGrace and the job's own time limit. Otherwise it returns nil.
+func (e *evaluator) hangingPoll() *Outstanding {
+	for i := range e.Firings.Running {
+		run := &e.Firings.Running[i]
+		if !e.Definition.Polls || run.Firing.IsZero() || !e.isPastPollDeadline(run) {
+			continue
+		}
+		o := &Outstanding{Firing: run.Firing, Waited: e.since(run.StartedAt), Grace: e.Definition.timeLimit()}
+		o.Cause = "the time for polling is over, and a poll has been in progress since " + instantText(api.At(run.StartedAt))
+		if o.IsOverdue(e.MinGrace) {
+			return o
+		}
+	}
+	return nil
+}
+
+// isPastPollDeadline is for a poll in progress. The last poll of a firing has no deadline in its record.
+func (e *evaluator) isPastPollDeadline(run *history.Run) bool {
+	if run.PollUntil.IsZero() {
+		return run.Attempt > 1
+	}
+	return e.since(run.PollUntil) >= 0
+}
+
+// gaveUpPolling reports whether a run has ended the polling of a firing without a result. Later firings do not make up for
+// what that round was waiting for, so the failure is reported even if the next firing succeeds at once.
+func (p *Policy) gaveUpPolling(run *history.Run) bool {
+	isUnanswered := run.Code == history.NotReady || run.IsDroppedRetry()
+	return p.Definition.Polls && isUnanswered && !run.Firing.IsZero() && !run.IsPoll()
+}
+
+// withoutChecks returns the runs that say something about a job's health; see history.Run.IsCheck.
+func withoutChecks(runs []*history.Run) []*history.Run {
+	if !slices.ContainsFunc(runs, (*history.Run).IsCheck) {
+		return runs
+	}
+	return slices.DeleteFunc(slices.Clone(runs), (*history.Run).IsCheck)
+}
+
+// ignoreChecks removes the manual checks of a polling job from the timeline. It does not change the caller's data.
+func (e *evaluator) ignoreChecks() {
+	if !e.Definition.Polls {
+		return
+	}
+	e.Runs = withoutChecks(e.Runs)
+	if e.Firings != nil {
+		e.Firings = new(*e.Firings)
+		e.Firings.Ended = withoutChecks(e.Firings.Ended)
+	}
+	if e.Limits != nil {
+		e.Limits = new(*e.Limits)
+		e.Limits.Ended = withoutChecks(e.Limits.Ended)
+	}
+}
+
 func (s subject) polling() *api.Condition {
 	if len(s.Results.Polls) == 0 {
 		return nil
 	}
 	poll := s.Results.Polls[len(s.Results.Polls)-1]
-	detail := fmt.Sprintf("not ready after %s; polling until about %s", countText(poll.Attempt, "attempt"), instantText(api.At(poll.PollUntil)))
+	detail := fmt.Sprintf("not ready after %s; polling until %s", countText(poll.Attempt, "attempt"), instantText(api.At(poll.PollUntil)))
 	var hosts []string
 	for _, p := range s.Results.Polls {
 		hosts = append(hosts, p.Node)

@@ -17,7 +17,8 @@ type Results struct {
 	FailedAgain  []string             // the IDs of the runs in Latest that follow a permanent failure, with no success in between
 	Killed       []string             // the IDs of the runs in Latest that are a problem because the agent killed them at shutdown
 	Overlapping  []string             // the IDs of the failures in Latest that started during an earlier run
-	JustLost     []api.Run            // the lost runs that left Latest less than LossKept ago
+	JustLost     []api.Run            // the lost runs and the runs in GaveUp that left Latest less than LossKept ago
+	GaveUp       []string             // the IDs of the runs that have ended the polling of a firing without a result
 	Interrupted  []api.RunningRun     // the runs on nodes that do not answer
 	Unrecorded   []api.RunningRun     // the runs of which only the grant is known
 	GivenUpAt    map[string]time.Time // by node: when lostAfter ends the wait for its runs
@@ -29,8 +30,12 @@ type Results struct {
 	Reassigned   bool // see mayBeReassigned
 	Misses       []Miss
 	Polls        []*history.Run // the newest poll of each firing that is still being polled, oldest first
-	StopsRound   []string       // the IDs of the runs in Latest that follow a failure in a round, with no success in between
-	Misdated     bool           // the newest run is dated in the future, and was ignored
+	// Remainders is for the runs in Latest whose job has since succeeded outside of their round, by ID.
+	Remainders map[string]*Remainder
+	// FailedFirings has the failed firing that a failed manual run in Latest follows, by the ID of the manual run.
+	FailedFirings map[string]api.Run
+	IsService     bool // the job keeps a process alive, so its firings do not matter
+	Misdated      bool // the newest run is dated in the future, and was ignored
 
 	Shared      FiringReport // about the firings of a job that one node runs for the cluster
 	SwitchedOff bool         // the job is disabled by its configuration, and not because a machine cannot run it
@@ -56,12 +61,18 @@ func (e *evaluator) evaluateResults() {
 	e.ignoreFutureRuns()
 	e.results.Reassigned = e.mayBeReassigned()
 	e.addRuns()
+	if e.Chained {
+		e.preferStoppedRounds()
+	}
 	e.addReportedFailures()
 	e.addMisses()
 	e.addReportedMisses()
 	e.addInterrupted()
 	e.addSlowRuns()
 	e.addPolls()
+	if hasProblem := len(e.results.Latest)+len(e.results.Misses) > 0; hasProblem && !e.Chained {
+		e.results.IsService = e.recoversByStayingUp(outage{})
+	}
 	if running := e.Entry.RunningOn; len(e.Runs) == 0 && len(running) > 0 {
 		e.results.ServiceIsUp = e.hasStayedUp(outage{node: running[0].Node})
 	}
@@ -140,14 +151,22 @@ func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*his
 	if e.retryFollows(run, later) {
 		found.Retrying = append(found.Retrying, run.ID)
 	}
+	if e.gaveUpPolling(run) {
+		found.GaveUp = append(found.GaveUp, run.ID)
+	}
 	addIfJustLost := func(resolvedAt time.Time) {
-		if run.Outcome == history.Lost && e.now.Sub(resolvedAt) < LossKept && !e.wasRetried(run, later) {
+		isUndone := run.Outcome == history.Lost && !e.wasRetried(run, later) || e.gaveUpPolling(run)
+		if isUndone && e.now.Sub(resolvedAt) < LossKept {
 			found.JustLost = append(found.JustLost, apirecord.Run(*run))
 		}
 	}
-	if next := slices.IndexFunc(later, func(other *history.Run) bool { return e.repairs(run.Node, run.Firing, other) }); next >= 0 {
-		addIfJustLost(later[next].FinishedAt)
+	resolvedBy, rest := e.resolution(stop{run.Node, run.Firing, run.FinishedAt}, later)
+	if resolvedBy != nil {
+		addIfJustLost(resolvedBy.FinishedAt)
 		return
+	}
+	if rest != nil {
+		put(&found.Remainders, run.ID, rest)
 	}
 	if e.hasStayedUp(outageOf(run)) {
 		addIfJustLost(run.FinishedAt)
@@ -169,19 +188,45 @@ func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*his
 	if e.followsPermanentFailure(run, before) {
 		found.FailedAgain = append(found.FailedAgain, run.ID)
 	}
-	if e.Chained && e.followsFailedRound(run, before) {
-		found.StopsRound = append(found.StopsRound, run.ID)
+	if earlier := e.failedFiringBefore(run, before); earlier != nil {
+		put(&found.FailedFirings, run.ID, apirecord.Run(*earlier))
 	}
 }
 
-// followsFailedRound reports whether the job has not succeeded in a round since its last success before a run.
-func (e *evaluator) followsFailedRound(run *history.Run, before []*history.Run) bool {
+func put[V any](m *map[string]V, key string, value V) {
+	if *m == nil {
+		*m = make(map[string]V)
+	}
+	(*m)[key] = value
+}
+
+// failedFiringBefore returns the unsuccessful run of a firing that a manual run follows with no success in between, or nil.
+func (e *evaluator) failedFiringBefore(manual *history.Run, before []*history.Run) *history.Run {
+	if !manual.Firing.IsZero() || e.Chained {
+		return nil
+	}
 	for _, earlier := range slices.Backward(before) {
-		if e.replaces(earlier.Node, run) && (succeeded(earlier) || !earlier.Firing.IsZero()) {
-			return !succeeded(earlier)
+		switch {
+		case !e.replaces(earlier.Node, manual), earlier.CancelledByUser():
+		case succeeded(earlier):
+			return nil
+		case !earlier.Firing.IsZero():
+			return earlier
 		}
 	}
-	return false
+	return nil
+}
+
+// preferStoppedRounds removes a failed manual run from Latest if a round has stopped at the job, because the round needs
+// the repair.
+func (e *evaluator) preferStoppedRounds() {
+	latest := e.results.Latest
+	e.results.Latest = slices.DeleteFunc(slices.Clone(latest), func(manual api.Run) bool {
+		stopsRound := func(run api.Run) bool {
+			return !run.Firing.IsZero() && run.RetryAt.IsZero() && (!e.PerHost || run.Node == manual.Node)
+		}
+		return manual.Firing.IsZero() && slices.ContainsFunc(latest, stopsRound)
+	})
 }
 
 // followsPermanentFailure reports whether one of the runs before a run has failed for good, with no success since.

@@ -229,8 +229,12 @@ func (s *limitEvaluator) unfinished(limit time.Duration, r history.Alarm) (histo
 	if s.Limits.Round.IsZero() || s.IsSuspended() || s.now.Sub(began) < limit {
 		return r, nil
 	}
+	what := "the chain started at"
+	if !s.Chained {
+		what = "the firing of"
+	}
 	return r, &Breach{ProblemID: rfc3339(s.Limits.Round), Observed: s.now.Sub(began),
-		Reason: fmt.Sprintf("the chain started at %s has not finished by %s (%s)", rfc3339(s.Limits.Round), rfc3339(began.Add(limit)), s.Limits.RoundCause)}
+		Reason: fmt.Sprintf("%s %s has not finished by %s (%s)", what, rfc3339(s.Limits.Round), rfc3339(began.Add(limit)), s.Limits.RoundCause)}
 }
 
 func rfc3339(t time.Time) string { return t.UTC().Format(time.RFC3339) }

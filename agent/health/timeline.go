@@ -49,8 +49,9 @@ type Timeline struct {
 	// Left lists the nodes in the records that no longer run the job.
 	Left []string
 
-	Firings *Firings // nil if this node does not follow the job's firings
-	Details *Details // collected on request; see Verdict.Needs
+	Firings *Firings   // nil if this node does not follow the job's firings
+	Details *Details   // collected on request; see Verdict.Needs
+	Chain   []ChainJob // in the order of their dependencies; collected on request
 	Limits  *Limits
 }
 

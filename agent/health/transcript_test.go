@@ -96,7 +96,7 @@ func (s *script) load(input string) {
 			jobs += "  " + line
 		}
 	}
-	if !strings.Contains(input, "approval") {
+	if own, _, _ := strings.Cut(input, "\n+ "); !strings.Contains(own, "approval") {
 		jobs = "  command: 'true'\n" + jobs
 	}
 	cfg, diagnostics := config.Load(config.Sources{Inline: []config.Inline{{Name: "jobs.yaml", Text: sections + "jobs:\n- name: j\n" + jobs}}})
@@ -196,7 +196,7 @@ func (s *script) addRun(event string, period history.Span, node string, options 
 	}
 	run.ID = fmt.Sprint(run.Job, node, period.First.Unix())
 	if _, isManual := options["manual"]; isManual {
-		run.Firing = time.Time{}
+		run.Firing, run.Trigger = time.Time{}, "manual"
 	}
 	if name, value, isSet := strings.Cut(options["set"], ":"); isSet {
 		run.Values = &history.RunValues{Set: map[string]string{name: value}, Unknown: strings.Fields(options["unknown"])}
@@ -204,6 +204,10 @@ func (s *script) addRun(event string, period history.Span, node string, options 
 	if node != "" && s.status.Job.ClusterPolicy != election.EveryNode && event == "not-yet" {
 		run.Holder = 1
 	}
+	if options["badSource"]+options["missing"] != "" {
+		run.Values = &history.RunValues{BadSource: options["badSource"], Missing: options["missing"]}
+	}
+	run.Code, run.PollUntil = history.Ending(options["code"]), s.time(options["until"])
 	run.Attempt, _ = strconv.Atoi(cmp.Or(options["attempt"], "1"))
 	switch event {
 	case "running":
@@ -225,7 +229,7 @@ func (s *script) addRun(event string, period history.Span, node string, options 
 func (s *script) policy() health.Policy {
 	job := s.status.Job
 	return health.Policy{
-		Definition: health.DefinitionOf(job), Splay: job.Splay, Chained: len(job.After) > 0, PerHost: len(s.places) == 1 || job.ClusterPolicy == election.EveryNode,
+		Definition: health.DefinitionOf(job), Splay: job.Splay, Chained: job.Chain != "", PerHost: len(s.places) == 1 || job.ClusterPolicy == election.EveryNode,
 		MinGrace: s.config.Health.MinGrace, Exempt: slices.Contains(s.config.Health.Except, "j"), EntryIDs: strings.Fields(job.EntryID),
 	}
 }
@@ -233,7 +237,7 @@ func (s *script) policy() health.Policy {
 func (s *script) timeline() health.Timeline {
 	bIsSilent := s.places[len(s.places)-1].Down
 	t := health.Timeline{
-		Entry:  &api.Job{Name: "j", Command: "true", Host: s.status.Host, Overdue: s.status.Late},
+		Entry:  &api.Job{Name: "j", After: s.status.Job.After, Command: "true", Host: s.status.Host, Overdue: s.status.Late},
 		Status: &s.status, Misses: s.misses, Grants: s.status.Grants,
 		Placement: health.Placement{Self: "a", Alone: len(s.places) == 1, Places: s.places, Silent: []string{"b"}},
 		Firings: &health.Firings{
@@ -280,6 +284,16 @@ func (s *script) slotsBusy(now time.Time) []history.Span {
 	return health.BusyPeriods(s.status.Job.Uses[0].Slots, users)
 }
 
+// chain returns all jobs, with j after the jobs that it follows.
+func (s *script) chain() (chain []health.ChainJob) {
+	for _, job := range s.config.Jobs {
+		link := health.ChainJob{Name: job.Name, After: job.After, Sources: job.Sources(), Approval: job.Approval, Disabled: job.SwitchedOff()}
+		link.Runs = slices.DeleteFunc(slices.Clone(s.runs), func(r *history.Run) bool { return r.Job != job.Name })
+		chain = append(chain, link)
+	}
+	return chain
+}
+
 // evaluate adds the details only when they are asked for, as the agent does.
 func (s *script) evaluate(now time.Time) health.Verdict {
 	t := s.timeline()
@@ -291,6 +305,8 @@ func (s *script) evaluate(now time.Time) health.Verdict {
 			if len(s.status.Job.Uses) > 0 {
 				t.Details.SlotsBusy = s.slotsBusy(now)
 			}
+		case health.NeedsChain:
+			t.Chain = s.chain()
 		case health.NeedsLongestSuccess:
 			t.Details.LongestSuccess = &s.archived
 		default:

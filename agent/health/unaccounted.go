@@ -84,11 +84,14 @@ func (s subject) unaccounted() (found []condition) {
 		if due.IsZero() {
 			return
 		}
-		found = append(found, condition{since: api.At(due), inhibited: s.NoQuorum && !s.PerHost, Condition: api.Condition{
+		f := condition{since: api.At(due), inhibited: s.NoQuorum && !s.PerHost, Condition: api.Condition{
 			Kind: api.ConditionOverdue, Code: api.CodeUnaccounted, Node: node,
 			Detail: failureText(node, "the firing of "+instantText(api.At(due))+" has no record: "+cmp.Or(cause, "the cause is not known")),
-			Advice: "To run it now", Command: s.startOn(node),
-		}})
+			Advice: "To run it now",
+		}}
+		f.mayHaveRun = true
+		s.adviseCatchUp(&f.Condition, api.Instant{}, api.At(due), f.mayHaveRun)
+		found = append(found, f)
 	}
 	add("", s.Shared.Unaccounted, s.Obstacle)
 	for _, p := range s.Places {

@@ -233,6 +233,9 @@ func (s subject) beyond(limits []string, node string) condition {
 	case slices.Contains(limits, runtimeLimit):
 		f.Advice = "If the run hangs"
 		f.Command = s.cancelOn(node)
+	case !s.Chained && slices.Contains(limits, chainLimit):
+		f.Advice = "For the cause"
+		f.Command = commandLine("why", s.Name)
 	case len(s.After) > 0 || slices.Contains(limits, chainLimit):
 		f.Advice = "To see what the round is waiting for"
 		f.Command = commandLine("chain show", s.Name)

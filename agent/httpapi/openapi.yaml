@@ -2091,6 +2091,18 @@ components:
             properties:
               kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, approval, paused, node-pause, blocked, waiting]}
               until: {$ref: "#/components/schemas/Instant", description: "For `waiting`, the estimated time of the last poll."}
+              rerun:
+                title: Rerun
+                type: object
+                description: Describes the command, if it runs past firings again.
+                required: [firing]
+                additionalProperties: false
+                properties:
+                  firing: {$ref: "#/components/schemas/Instant", description: "The firing or round; the newest if there are several."}
+                  first: {$ref: "#/components/schemas/Instant", description: "The oldest firing, if there are several."}
+                  again: {type: boolean, description: "The firing has run, or may have run."}
+                  from: {type: array, items: {type: string}, description: "The jobs at which the repeat begins, if it does not begin at the failed jobs."}
+                  missing: {type: array, items: {type: string}, description: The parameters whose values the user must supply.}
               blocked_by: {type: string, description: "For the kind `blocked`: the earlier job that has a problem, unless the token may not see that job."}
               silenced: {type: boolean, description: Silences cover the problem on all affected nodes.}
               detail: {type: string}

@@ -50,6 +50,8 @@ func (s *snapshot) evaluate(t health.Timeline) health.Verdict {
 		switch verdict := health.Evaluate(policy, t, s.now); verdict.Needs {
 		case health.NeedsDetails:
 			t.Details = s.details(&t)
+		case health.NeedsChain:
+			t.Chain = s.chainOf(t.Status)
 		case health.NeedsLongestSuccess:
 			t.Details.LongestSuccess = new(s.longestSuccess(job))
 		default:

@@ -31,6 +31,8 @@
  * @property {Record<string, string>} [received]
  * @property {Record<string, string>} [output]
  * @property {Array<string>} [unknown]
+ * @property {string} [bad_source]
+ * @property {string} [missing]
  */
 
 /** @typedef {"schedule"|"late"|"retry"|"reboot"|"manual"|"after"} Trigger */
@@ -908,6 +910,7 @@
  * @typedef {object} Condition
  * @property {"stopped"|"failing"|"missed"|"overdue"|"long-running"|"approval"|"paused"|"node-pause"|"blocked"|"waiting"} kind
  * @property {Instant} [until]
+ * @property {Rerun} [rerun]
  * @property {string} [blocked_by]
  * @property {boolean} [silenced]
  * @property {string} detail
@@ -920,6 +923,15 @@
  * @property {string} [error_line]
  * @property {string} [group]
  * @property {Array<string>} [blocks]
+ */
+
+/**
+ * @typedef {object} Rerun
+ * @property {Instant} firing
+ * @property {Instant} [first]
+ * @property {boolean} [again]
+ * @property {Array<string>} [from]
+ * @property {Array<string>} [missing]
  */
 
 /**
@@ -953,6 +965,15 @@
  * @property {string} [reason]
  * @property {Run} [run]
  * @property {Array<Parameter>} [parameters]
+ * @property {Array<StepValue>} [values]
+ */
+
+/**
+ * @typedef {object} StepValue
+ * @property {string} name
+ * @property {string} value
+ * @property {"set"|"received"|"default"|"source-default"|"pending"|"unknown"} origin
+ * @property {boolean} [secret]
  */
 
 /**
