@@ -94,7 +94,7 @@ func TestPollsHaveADeadlineAndDisplaceNoRuns(t *testing.T) {
 
 func TestSlowPollsEndAtTheDeadline(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1, takes: 9 * time.Minute} }
+		h.runner.behave = func(string, int) behaviour { return behaviour{code: 1, lasts: 9 * time.Minute} }
 		h.begin(false, nil, testJob(t, "await", "0 1 * * *", pollsFor(time.Hour)))
 		wait(90 * time.Minute)
 		polls := h.history.Polls("await")
@@ -107,7 +107,7 @@ func TestSlowPollsEndAtTheDeadline(t *testing.T) {
 func TestReplacedPollIsAPermanentFailure(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(_ string, n int) behaviour {
-			return []behaviour{{code: 1}, {code: 1, takes: 2 * time.Hour}, {}}[n-1]
+			return []behaviour{{code: 1}, {code: 1, lasts: 2 * time.Hour}, {}}[n-1]
 		}
 		replace := func(j *jobspec.Job) { j.ConcurrencyPolicy = jobspec.Replace }
 		h.begin(false, nil, testJob(t, "await", everyHour, pollsFor(5*time.Hour), replace))
