@@ -118,9 +118,7 @@ func (s *Step) offer(p *jobspec.Parameter) StepValue {
 	switch {
 	case p.From == "":
 		return defaultOf(p)
-	case s == nil, s.State == display.NotKnown, s.State == display.Lost:
-		return StepValue{Origin: ValueUnknown}
-	case s.State == display.Skipped && s.Presumed:
+	case s == nil, s.NotInRound, s.State == display.NotKnown, s.State == display.Lost:
 		return StepValue{Origin: ValueUnknown}
 	case s.State == display.Skipped:
 		return defaultOf(p)

@@ -413,6 +413,7 @@ func TestArchivedRoundIsRepairedThroughAJoin(t *testing.T) {
 				if c.isArchived {
 					archived = append(archived, h.history.RecentRunRefs("load", 1)...)
 				}
+				wait(2 * keptAtLeast)
 				const laterRounds = 60
 				for range laterRounds {
 					h.startRoundWith("fetch", nil)

@@ -37,6 +37,8 @@ type Step struct {
 	Run    *history.Run // the newest attempt, without an Outcome while it runs; nil: none
 	// Presumed is set if State follows only from the absence of a record. It is wrong if this node lacks records.
 	Presumed bool
+	// NotInRound is set if the round began without the job.
+	NotInRound bool
 	// Repeat is the newest history.Run.Repeat of this job and those before it.
 	Repeat time.Time
 

@@ -196,6 +196,7 @@ func isAheadOfState(q *inquiry) bool {
 func isNotPartOfRound(q *inquiry) bool {
 	if q.job.isStep() || q.result == core.Skipped || q.chain.wentOnWithout(q.job.Name, q.at) {
 		q.Presumed = q.isAbsentFromState()
+		q.NotInRound = q.result != core.Skipped
 		return q.is(Skipped, "it is not part of this round")
 	}
 	return false
