@@ -11,24 +11,62 @@ import (
 
 // This file has hints about the parts of a chain that a command's own result does not cover.
 
-// noteLaterSteps says that the steps after a job run too, if the command has started past firings of the job.
+// noteLaterSteps says whether the steps after a job run too, if the command has started the job.
 func (c *jobRun) noteLaterSteps(ctx context.Context) {
-	started := slices.DeleteFunc(slices.Clone(c.results), func(r startResult) bool { return r.State == api.StartFailed || r.Firing.IsZero() })
+	started := slices.DeleteFunc(slices.Clone(c.results), func(r startResult) bool { return r.State != api.StartStarted && r.State != api.StartWaiting })
 	if len(started) == 0 {
 		return
 	}
 	chain, _ := c.client.Chain(ctx, c.job, time.Time{}) // only for the hint
-	var next []string
-	for _, s := range chain.Steps {
-		if slices.Contains(s.After, c.job) {
-			next = append(next, s.Name)
-		}
-	}
+	next := stepsAfter(&chain, c.job)
 	if len(next) == 0 {
 		return
 	}
-	c.hintf("further steps follow %s, beginning with %s, and this command does not wait for them", c.job, namesText(next, listedHosts))
+	names := namesText(each(next, func(s api.Step) string { return s.Name }), listedHosts)
+	if started[0].Firing.IsZero() {
+		c.warnf("this run of %s does not continue a round of its chain, so it does not start %s", c.job, names)
+		c.hintf("%s", continuationHint(&chain, c.job))
+		return
+	}
+	c.hintf("further steps follow %s, beginning with %s, and this command does not wait for them", c.job, names)
 	c.hintf("%s shows their results%s", inRound(started[0].Firing, "show", c.job), textIf(len(started) > 1, "; change -at for the other rounds"))
+}
+
+// stepsAfter returns the steps that follow a job directly.
+func stepsAfter(chain *api.Chain, job string) []api.Step {
+	return slices.DeleteFunc(slices.Clone(chain.Steps), func(s api.Step) bool { return !slices.Contains(s.After, job) })
+}
+
+// continuationHint names the command that runs the steps after a job which was started outside of a round.
+func continuationHint(chain *api.Chain, job string) string {
+	i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.Name == job })
+	hasStoppedHere := i >= 0 && !chain.Firing.IsZero() && needsRepeat(&chain.Steps[i])
+	if hasStoppedHere && canContinueAfter(chain, job) {
+		args := []string{"retry", job}
+		for _, s := range stepsAfter(chain, job) {
+			args = append(args, "-from", s.Name)
+		}
+		return "after a success, " + inRound(chain.Firing, args...) + " continues the stopped round"
+	}
+	isStep := i >= 0 && len(chain.Steps[i].After) > 0
+	if hasStoppedHere || isStep && !chain.Firing.IsZero() {
+		return inRound(chain.Firing, "retry", job, "-from", job) + " repeats the job within the newest round, and continues that round"
+	}
+	return inRound(api.Instant{}, "run", cmp.Or(chain.DAG, chain.Name)) + " starts a round with all steps"
+}
+
+// canContinueAfter reports whether the steps after a job can start although the job has no success in the round.
+func canContinueAfter(chain *api.Chain, job string) bool {
+	isDone := map[string]bool{job: true}
+	for _, s := range chain.Steps {
+		isDone[s.Name] = isDone[s.Name] || s.State == api.StepSucceeded
+		if slices.ContainsFunc(s.Parameters, func(p api.Parameter) bool { return p.From == job }) {
+			return false // A run outside of the round does not pass values on.
+		}
+	}
+	return !slices.ContainsFunc(stepsAfter(chain, job), func(s api.Step) bool {
+		return s.Approval || slices.ContainsFunc(s.After, func(name string) bool { return !isDone[name] })
+	})
 }
 
 const (
@@ -50,7 +88,7 @@ func (c *command) noteFailedRounds(ctx context.Context, chain *api.Chain) {
 			c.warnf("cannot check the other rounds: %v", err)
 			break
 		}
-		steps := startingPoints(&other, "")
+		steps := startingPoints(&other)
 		i := slices.IndexFunc(steps, func(s api.Step) bool { return endedBadly(s) && !s.Approval })
 		if i < 0 {
 			continue

@@ -23,11 +23,13 @@ longer known, the command asks for it with -set.
 Exit codes: 0 started or nothing to do, 1 a job did not start or the round is not
 known, 2 invalid usage.`)
 	at := c.flags.bound("at", "Repeat the round that began at this `TIME`."+dateHelp)
-	from := c.flags.String("from", "", "Repeat this `JOB` and all jobs after it, even if they have succeeded.")
+	var from []string
+	c.flags.list(&from, "from", "Repeat this `JOB` and all jobs after it, even if they have succeeded or an earlier job has failed. Can be repeated.")
 	set := c.flags.parameters("Set a parameter of the jobs at which the repeat begins, as `NAME=VALUE`. Can be repeated.")
 	return func(ctx context.Context) error {
+		from = slices.DeleteFunc(from, func(name string) bool { return name == "" })
 		target := recordedRound
-		if *from != "" {
+		if len(from) > 0 {
 			target = startableRound
 		}
 		round, err := c.resolveAt(ctx, *at, target)
@@ -35,14 +37,15 @@ known, 2 invalid usage.`)
 			return err
 		}
 		chain, err := c.client.ChainWithArchive(ctx, c.job, round)
-		steps := startingPoints(&chain, *from)
+		steps := startingPoints(&chain, from...)
+		unknown := slices.IndexFunc(from, func(name string) bool { return !hasJob(&chain, name) })
 		switch {
 		case err != nil:
 			return err
 		case chain.Firing.IsZero():
 			return failf("the chain has no round yet")
-		case len(steps) == 0 && *from != "":
-			return failf("%s is not a job of this chain", *from)
+		case unknown >= 0:
+			return failf("%s is not a job of this chain", from[unknown])
 		case len(steps) == 0:
 			return c.explainNoRetry(ctx, &chain)
 		}
@@ -153,18 +156,31 @@ func inRound(at api.Instant, args ...string) string {
 	return shellJoin(append([]string{"yacron2", "chain"}, args...)...)
 }
 
-// startingPoints returns the job named from or, without a name, the first jobs that failed. Their
-// successors start automatically.
-func startingPoints(chain *api.Chain, from string) (steps []api.Step) {
+// startingPoints returns the jobs named in from or, without names, the jobs that failed. It omits those that follow
+// another of these jobs, because they start automatically.
+func startingPoints(chain *api.Chain, from ...string) (steps []api.Step) {
 	repeated := make(map[string]bool)
 	for _, s := range chain.Steps {
+		isSelected := slices.ContainsFunc(from, func(name string) bool { return isNamed(chain, &s, name) })
 		switch {
 		case slices.ContainsFunc(s.After, func(name string) bool { return repeated[name] }):
 			repeated[s.Name] = true
-		case s.Name == from, chain.DAG != "" && s.Name == chain.DAG+"."+from,
-			from == "" && slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State):
+		case isSelected, len(from) == 0 && needsRepeat(&s):
 			steps, repeated[s.Name] = append(steps, s), true
 		}
 	}
 	return steps
+}
+
+func needsRepeat(s *api.Step) bool {
+	return slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State)
+}
+
+// isNamed reports whether a name refers to a job of a chain. The name of a task may omit its DAG.
+func isNamed(chain *api.Chain, s *api.Step, name string) bool {
+	return s.Name == name || chain.DAG != "" && s.Name == chain.DAG+"."+name
+}
+
+func hasJob(chain *api.Chain, name string) bool {
+	return slices.ContainsFunc(chain.Steps, func(s api.Step) bool { return isNamed(chain, &s, name) })
 }

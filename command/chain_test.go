@@ -129,5 +129,5 @@ jobs:
 	}
 	run(t, env, "chain", "show", "first", at).expect(t, exitOK, []string{before}, nil)
 	run(t, env, "chain", "show", "first", "-at=2025-01-01T00:00:00Z").expect(t, exitOK, []string{"unknown round"}, nil)
-	run(t, env, "chain", "retry", "first", at).expect(t, exitFailed, nil, []string{"no record"})
+	run(t, env, "chain", "retry", "first", at).expect(t, exitOK, []string{"Started first on a in the round of 2026-01-01"}, nil)
 }

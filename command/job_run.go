@@ -36,7 +36,7 @@ job is running on any node; -from waits up to 30 seconds for its end.
 -at and -from run past firings that have not run on any node. The job receives
 the scheduled time in YACRON2_FIRING. A date such as 2026-03-29 in -from and -to
 is that whole day in the job's time zone. In a chain, the later steps run too,
-but the command does not wait for them.
+but the command does not wait for them. Without -at or -from, they do not run.
 
 -again keeps the -set values of a run that did not succeed, and prints them. If a
 run succeeded with values other than the defaults, you must set them explicitly.
@@ -95,8 +95,6 @@ func (c *jobRun) execute(ctx context.Context) error {
 		return usagef("-to needs -from")
 	case c.again && !at && !from:
 		return usagef("-again needs -at or -from")
-	case c.node != "" && (at || from) && !c.belongsTo(ctx, c.node):
-		return usagef("-node cannot be combined with -at or -from")
 	case c.wait && from:
 		return usagef("-from already waits for each run: omit -wait")
 	}
@@ -105,6 +103,9 @@ func (c *jobRun) execute(ctx context.Context) error {
 		return err
 	}
 	c.several = c.node == allNodes || len(tagged) > 0 || c.batch > 0
+	if c.several && (at || from) {
+		return usagef("-node all or a tag cannot be combined with -at or -from: name one node")
+	}
 	if c.batch > 0 {
 		if err := c.checkRollTarget(ctx); err != nil {
 			return err

@@ -50,6 +50,9 @@ func (c *jobRun) nodeOfRepeat(ctx context.Context, job *api.Job) string {
 	if job.Host != "" || !runsOnEachNode(job) {
 		return job.Host
 	}
+	if c.node != "" && c.node != api.OwnerNode {
+		return c.node
+	}
 	cluster, _ := c.client.Cluster(ctx) // the start reports an error
 	startsHere := cluster.Enabled && election.Selector(job.Nodes).Matches(cluster.NodeName, cluster.Tags)
 	return textIf(startsHere, cluster.NodeName)
