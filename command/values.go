@@ -39,6 +39,8 @@ func ruleText(p api.Parameter) string {
 // shownValue is one value of a run, or a parameter that does not have a value yet.
 type shownValue struct{ name, text, source string }
 
+const setButNotRecorded = "set, but not recorded"
+
 // valuesOf lists the values that a run was started with, and then those that it has written. It includes the parameters
 // that are required or have a source, even if they lack a value. r may be nil.
 func valuesOf(r *api.Run, parameters []api.Parameter) (list []shownValue) {
@@ -58,7 +60,7 @@ func valuesOf(r *api.Run, parameters []api.Parameter) (list []shownValue) {
 
 	add(values.Set, func(string) string { return "set" })
 	for _, name := range values.Unknown {
-		list = append(list, shownValue{name: name, source: "set, but not recorded"})
+		list = append(list, shownValue{name: name, source: setButNotRecorded})
 	}
 	add(values.Received, func(name string) string { return cmp.Or(rules[name], "received") })
 	for _, p := range parameters {
@@ -71,10 +73,50 @@ func valuesOf(r *api.Run, parameters []api.Parameter) (list []shownValue) {
 	return list
 }
 
+// stepValuesOf is like valuesOf for a job in a round. It includes defaults, and the values that the job will get.
+func stepValuesOf(s *api.Step) (list []shownValue) {
+	if len(s.Values) == 0 { // Agents before 0.10 do not send them.
+		return valuesOf(s.Run, s.Parameters)
+	}
+	parameters := make(map[string]api.Parameter)
+	for _, p := range s.Parameters {
+		parameters[p.Name] = p
+	}
+	recorded := startValues(s.Run)
+	for _, v := range s.Values {
+		p := parameters[v.Name]
+		shown := shownValue{v.Name, stepValueText(v, p.From), ruleText(p)}
+		if v.Origin == api.ValueSet {
+			shown.source = "set"
+		} else if slices.Contains(recorded.Unknown, v.Name) {
+			shown = shownValue{name: v.Name, source: setButNotRecorded}
+		}
+		list = append(list, shown)
+	}
+	written := &api.Run{Values: &api.Values{Output: recorded.Output}}
+	return append(list, valuesOf(written, nil)...)
+}
+
+// stepValueText formats a value, and marks a default. source is the job from which the parameter is read.
+func stepValueText(v api.StepValue, source string) string {
+	text := cmp.Or(textIf(v.Secret, "***"), v.Value, `""`)
+	switch v.Origin {
+	case api.ValueDefault:
+		return text + " (default)"
+	case api.ValueSourceDefault:
+		return text + " (default of " + source + ")"
+	case api.ValuePending:
+		return "(not known yet)"
+	case api.ValueUnknown:
+		return "(not known)"
+	}
+	return text
+}
+
 // stepValueRows returns a table row for each value in a round.
 func stepValueRows(steps []api.Step) (rows [][]string) {
 	for _, s := range steps {
-		for _, v := range valuesOf(s.Run, s.Parameters) {
+		for _, v := range stepValuesOf(&s) {
 			rows = append(rows, []string{s.Name, v.name, v.source, v.text})
 		}
 	}

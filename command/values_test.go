@@ -148,6 +148,37 @@ func TestReportHasTheValuesOfItsRun(t *testing.T) {
 	assert.Equal(t, "{{ 6*7 }} rows", <-bodies, "body")
 }
 
+func TestApproverSeesTheValuesThatStepsWillGet(t *testing.T) {
+	w := newWorkshop(t, `
+  - {name: build, schedule: manual, command: exit 0, parameters: [{name: VERSION, default: "1.4"}]}
+  - {name: release, after: build, approval: true}
+  - name: deploy
+    after: release
+    command: exit 0
+    parameters: [{name: VERSION, from: build}, {name: DIR, from: build, default: all}, {name: API_TOKEN, default: hidden-default}]
+  - {name: check, after: deploy, command: exit 0, parameters: [{name: URL, from: deploy}]}
+`)
+	w.run("chain run build").requireCode(t, exitOK)
+	w.await("chain show build", "WAITING FOR APPROVAL")
+	w.run("chain show build").expect(t, exitOK, []string{`
+JOB     NAME       SOURCE       VALUE
+build   VERSION    -            1.4 (default)
+deploy  VERSION    from build   1.4 (default of build)
+deploy  DIR        from build   all (default)
+deploy  API_TOKEN  -            *** (default)
+check   URL        from deploy  (not known yet)
+`}, nil)
+}
+
+func TestRoundOfAnOlderAgentShowsOnlyRecordedValues(t *testing.T) {
+	step := api.Step{
+		Name: "deploy", Parameters: []api.Parameter{{Name: "DIR", From: "build", Default: "all"}, {Name: "VERSION", From: "build"}},
+		Run: &api.Run{Values: &api.Values{Received: map[string]string{"VERSION": "1.4"}}},
+	}
+	want := [][]string{{"deploy", "VERSION", "from build", "1.4"}, {"deploy", "DIR", "from build", ""}}
+	assert.Equal(t, want, stepValueRows([]api.Step{step}))
+}
+
 func TestRoundShowsItsValuesAsText(t *testing.T) {
 	w := newWorkshop(t, `
   - name: load
@@ -168,9 +199,10 @@ func TestRoundShowsItsValuesAsText(t *testing.T) {
 JOB       NAME    SOURCE               VALUE
 load      REGION  set                  eu
 load      ROWS    written              =1+\x1b[1m
-announce  REGION  from load            eu
 announce  ROWS    from load, required  =1+\x1b[1m
-announce  NOTE    from load            -
+announce  REGION  from load            eu
+announce  NOTE    from load            "" (default)
+tidy      REGION  -                    "" (default)
 `}, nil)
 	w.run("job show announce").expect(t, exitOK, []string{"ROWS (from load, required)\n", "Values     REGION=eu (received)\n", `ROWS==1+\x1b[1m (received)`}, nil)
 }
