@@ -119,7 +119,7 @@ func (f *roundFollower) printOnce(s api.Step) {
 func (f *roundFollower) result(chain *api.Chain) error {
 	i := slices.IndexFunc(chain.Steps, endedBadly)
 	if i < 0 {
-		f.printf("The round of %s succeeded.\n", instantText(f.firing))
+		f.printf("The round of %s %s.\n", instantText(f.firing), plain(goodEndText(chain)))
 		return nil
 	}
 	step := chain.Steps[i]
@@ -128,4 +128,14 @@ func (f *roundFollower) result(chain *api.Chain) error {
 		repair = inRound(f.firing, "approve", step.Name, "-again")
 	}
 	return failf("the round of %s did not succeed: %s %s", instantText(f.firing), step.Name, step.State).withHint("%s continues it", repair)
+}
+
+// goodEndText describes the end of a round in which no job has failed.
+func goodEndText(chain *api.Chain) string {
+	for _, s := range chain.Steps {
+		if isRejected := s.Approval && s.State == api.StepSkipped && s.Run != nil; isRejected {
+			return "has ended, because " + s.Name + " was rejected (onReject: skip)"
+		}
+	}
+	return "succeeded"
 }

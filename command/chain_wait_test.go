@@ -47,6 +47,13 @@ jobs:
 	(<-done).expect(t, exitFailed, []string{"release failed: rejected"}, []string{"yacron2 chain approve release -again -at 2"})
 }
 
+func TestChainRunWaitDoesNotCallARejectedRoundASuccess(t *testing.T) {
+	t.Parallel()
+	rejected := api.Step{Name: "b", After: []string{"a"}, Approval: true, State: api.StepSkipped, Run: &api.Run{Outcome: api.OutcomeCancelled}}
+	env := serveRound(t, []api.Step{{Name: "a", State: api.StepSucceeded}, rejected})
+	run(t, env, "chain", "run", "a", "-wait").expect(t, exitOK, []string{"has ended, because b was rejected"}, nil)
+}
+
 // serveRound answers like an agent whose chain of the jobs a and b passes through some states, one per request. A nil
 // entry is an outage. The last entry is repeated.
 func serveRound(t *testing.T, states ...[]api.Step) map[string]string {
