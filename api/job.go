@@ -185,7 +185,7 @@ type Run struct {
 	OutOfMemory bool     `json:"out_of_memory,omitempty"` // it failed, and the kernel killed a process for lack of memory
 
 	Values *Values `json:"values,omitempty"`
-	// PollUntil is set if the job is polled again after this run. It estimates the time of the last poll.
+	// PollUntil is set if the job is polled again after this run. It is the deadline of the polling, which agents before 0.10 only estimate.
 	PollUntil Instant `json:"poll_until,omitzero"`
 }
 

@@ -31,7 +31,15 @@ Exit codes: 1 the connection failed or was lost, 2 invalid usage.`)
 	})
 	c.flags.StringVar(&filter.After, "after", "", "Resume after the event with this `ID` (see -format=json), if later events are still buffered.")
 	c.formatFlag()
-	return func(ctx context.Context) error { return c.client.Events(ctx, filter, c.printEvent) }
+	return func(ctx context.Context) error {
+		polls := c.newPollNamer()
+		return c.client.Events(ctx, filter, func(e api.Event) error {
+			if c.format != formatJSON && e.Job != "" {
+				e.Trigger = polls.trigger(ctx, e.Job, e.Node, e.Trigger)
+			}
+			return c.printEvent(e)
+		})
+	}
 }
 
 func (c *command) printEvent(e api.Event) error {
@@ -87,7 +95,7 @@ func runEventText(e *api.Event) string {
 	if r := e.Run; r != nil {
 		text += ", " + exitText(r.Outcome, r.ExitCode) + prefixed(" after ", secondsText(r.Duration)) + prefixed(": ", causeText(r))
 	}
-	return text + prefixed(", by ", e.By) + prefixed(", "+pollTrigger("retry", isPoll(e.Run))+" at ", instantText(e.RetryAt))
+	return text + prefixed(", by ", e.By) + prefixed(", "+pollTrigger(triggerRetry, isPoll(e.Run) || e.Trigger == triggerPoll)+" at ", instantText(e.RetryAt))
 }
 
 // roleText describes a node's role in its cluster.

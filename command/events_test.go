@@ -49,6 +49,10 @@ func someEvents() []api.Event {
 func TestEvents(t *testing.T) {
 	var asked, after string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/events" {
+			http.NotFound(w, r)
+			return
+		}
 		asked, after = r.URL.RequestURI(), r.Header.Get("Last-Event-ID")
 		w.Header().Set("Content-Type", "text/event-stream")
 		for i, e := range someEvents() {

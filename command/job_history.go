@@ -41,6 +41,7 @@ other nodes only with -cluster.`)
 				summary = lacksRecordsText(runs.RecordsFrom)
 			}
 			c.printf("%s: %s\n", plain(c.job+prefixed(" on ", node)), summary)
+			c.newPollNamer().renameRuns(ctx, c.job, runs.Runs)
 			printRuns(c.Env, runs.Runs)
 			printMissed(c.Env, runs.Missed)
 		})

@@ -83,7 +83,7 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 	}
 	c.errorf("%s%s: %s", c.prefixOf(start), run.Outcome, causeText(run))
 	if isPoll(run) {
-		c.hintf("the round keeps polling until about %s: %s shows it", instantText(run.PollUntil), inRound(run.Firing, "show", c.job))
+		c.hintf("the round keeps polling until %s: %s shows it", instantText(run.PollUntil), inRound(run.Firing, "show", c.job))
 	}
 	if run.ExitCode != nil && *run.ExitCode > 0 {
 		return *run.ExitCode

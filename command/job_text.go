@@ -38,7 +38,7 @@ func activityText(j *api.Job, now time.Time) string {
 	case j.HostAway:
 		return "host is away"
 	case polling != nil && pause == nil:
-		return "waiting until about " + instantText(polling.Until)
+		return "waiting until " + instantText(polling.Until)
 	case len(j.Awaiting) > 0:
 		return "waiting for approval in " + count(len(j.Awaiting), "round")
 	case j.Owed != nil && len(j.After) > 0:
@@ -156,7 +156,7 @@ func reasonText(r *api.Run) string {
 	if len(notes) > 0 && (notes[0] == r.Cause || strings.HasPrefix(r.Cause, "timed out after ")) {
 		notes = notes[1:]
 	}
-	deadline := prefixed("polling until about ", instantText(r.PollUntil))
+	deadline := prefixed("polling until ", instantText(r.PollUntil))
 	return join("; ", causeText(r), deadline, strings.Join(notes, "; "))
 }
 
@@ -181,21 +181,10 @@ func triggerText(trigger string, attempt int) string {
 	return trigger + textIf(attempt > 1, " "+strconv.Itoa(attempt))
 }
 
-// pollTrigger renames the trigger "retry" if the attempt is a poll.
-func pollTrigger(trigger string, isPoll bool) string {
-	if isPoll && trigger == "retry" {
-		return "poll"
-	}
-	return trigger
-}
-
 // runTriggerText is triggerText for a run that has ended.
 func runTriggerText(r *api.Run) string {
 	return triggerText(pollTrigger(r.Trigger, isPoll(r)), r.Attempt)
 }
-
-// isPoll reports whether a run was "not yet". r may be nil.
-func isPoll(r *api.Run) bool { return r != nil && r.Outcome == api.OutcomeNotYet }
 
 // statsText sums up the runs that the agent keeps.
 func statsText(s *api.Stats) string {

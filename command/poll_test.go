@@ -19,13 +19,16 @@ func TestPollingJobIsShownAsWaiting(t *testing.T) {
 	w.await("runs -status not-yet -format csv", "not ready after 2 attempts")
 
 	for _, line := range []string{"status", "job list", "job show await", "job history await", "why await", "runs", "chain show await"} {
-		out := w.await(line, `(?s)^.*(until|last at) about 2.*$`)[0]
+		out := w.await(line, `(?s)^.*until 2.*$`)[0]
 		assert.NotRegexp(t, `(?i)fail|retry`, out, line)
 	}
 	w.run("status").expect(t, exitOK, []string{"All is well.", "1 waiting"}, nil)
 	for _, line := range []string{"job history await", "runs", "runs -status not-yet"} {
 		assert.Equal(t, 1, strings.Count(w.run(line).out, "not-yet"), "rows of %s", line)
 	}
+	why := w.run("why await").out
+	assert.Equal(t, 1, strings.Count(why, "not ready"), "reasons in:\n%s", why)
+	assert.Equal(t, 1, strings.Count(why, "polling until"), "deadlines in:\n%s", why)
 	w.run("runs -summary").expect(t, exitOK, []string{"no runs"}, nil)
 	advice := w.await("status", "last attempt: yacron2 (.*)")[1]
 	w.run(advice).expect(t, exitOK, nil, []string{"nothing\n"})
@@ -33,6 +36,11 @@ func TestPollingJobIsShownAsWaiting(t *testing.T) {
 	w.touch("file")
 	w.await("chain show await", "State +succeeded")
 	w.run("job history await").expect(t, exitOK, []string{"1 run kept", "success rate 100%"}, nil)
+	for _, line := range []string{"job history await", "runs", "why await", "why await -verbose"} {
+		out := w.run(line).out
+		assert.Regexp(t, `poll \d`, out, line)
+		assert.NotContains(t, out, "retry", line)
+	}
 }
 
 func TestJobRunMakesOneAttemptUnlessItRepeatsARound(t *testing.T) {

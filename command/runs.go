@@ -52,6 +52,7 @@ RFC 3339. Without an offset it is in UTC. For example:
 		}
 		q.FoldPolls = c.format == formatTable
 		out := &runPrinter{Writer: bufio.NewWriter(c.Stdout), format: c.format}
+		polls := c.newPollNamer()
 		for {
 			if q.Limit = runsPerPage; *n > 0 {
 				q.Limit = min(q.Limit, *n-out.count)
@@ -59,6 +60,9 @@ RFC 3339. Without an offset it is in UTC. For example:
 			page, err := c.client.QueryRuns(ctx, q)
 			if err != nil {
 				return queryError(err, tooOld("to list the runs of all jobs").withHint("use yacron2 job history JOB"))
+			}
+			if c.format == formatTable {
+				polls.renameRecords(ctx, page.Runs)
 			}
 			last := page.NextCursor == "" || *n > 0 && out.count+len(page.Runs) >= *n
 			if err := out.print(page.Runs, last); err != nil {

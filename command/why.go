@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -40,6 +41,7 @@ failed, 2 invalid usage.`)
 		}
 		err = cmp.Or(err, c.checkNodeOfNoRecords(ctx, node, len(why.Runs)+len(why.Missed)))
 		return c.show(&why, err, func() {
+			c.newPollNamer().renameWhy(ctx, &why)
 			facts := factsOf(&why, c.Now())
 			printAnswer(c.Env, &why, facts, firing)
 			if *verbose {
@@ -69,10 +71,9 @@ func factsOf(why *api.Why, now time.Time) (facts []fact) {
 		}
 		return instantText(firing)
 	}
-	attempt := func(n int) string { return textIf(n > 1, fmt.Sprint(" (attempt ", n, ")")) }
 	for _, r := range why.Runs {
-		reason := join("; ", reasonText(&r), why.Placements[r.ID])
-		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), r.Outcome + attempt(r.Attempt), r.Node, reason})
+		result, reason := describeRun(why, r)
+		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), result, r.Node, reason})
 	}
 	ahead := func(f fact) bool { return f.at.Sub(now) > time.Minute }
 	for i := len(facts) - 2; i >= 0; i-- { // a run stays before its repair, even if its end was noticed later
@@ -86,7 +87,7 @@ func factsOf(why *api.Why, now time.Time) (facts []fact) {
 	}
 	var running []fact
 	for _, r := range why.Running {
-		f := fact{r.StartedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), "running" + attempt(r.Attempt), r.Node,
+		f := fact{r.StartedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), "running" + attemptText(r.Trigger, r.Attempt), r.Node,
 			"since " + instantText(r.StartedAt) + textIf(r.Unreachable, unreachableText) + prefixed("; ", why.Placements[r.ID])}
 		if r.Unreachable {
 			facts = append(facts, f)
@@ -120,6 +121,26 @@ func factsOf(why *api.Why, now time.Time) (facts []fact) {
 		facts = slices.Concat(facts[i:], facts[:i]) // the job has run again since the clock was set back
 	}
 	return append(facts, running...)
+}
+
+// describeRun returns the result and the reason of a fact. For a poll, it omits what a condition of the job already says.
+func describeRun(why *api.Why, r api.Run) (result, reason string) {
+	result = r.Outcome + attemptText(r.Trigger, r.Attempt)
+	if isPolling := isPoll(&r) || r.Trigger == triggerPoll; isPolling {
+		if strings.Contains(causeText(&r), count(r.Attempt, "attempt")) {
+			result = r.Outcome
+		}
+		isAboutRun := func(c api.Condition) bool { return c.RunID == r.ID }
+		if why.Health != nil && slices.ContainsFunc(why.Health.Conditions, isAboutRun) {
+			r.Cause, r.FailReason, r.PollUntil = "", "", api.Instant{}
+		}
+	}
+	return result, join("; ", reasonText(&r), why.Placements[r.ID])
+}
+
+// attemptText follows the result of any attempt but the first.
+func attemptText(trigger string, attempt int) string {
+	return textIf(attempt > 1, fmt.Sprintf(" (%s %d)", cmp.Or(textIf(trigger == triggerPoll, triggerPoll), "attempt"), attempt))
 }
 
 // clusterCodes are the causes of skipped firings that yacron2 members explains.
@@ -156,7 +177,8 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 		newest = &why.Runs[len(why.Runs)-1]
 	}
 	retry := pendingRetry(why.Retry, newest, e.Now())
-	rows = append(rows, [2]string{retryLabel(isPoll(newest)), retryText(retry)}, [2]string{"Yet to run", owed},
+	polls := why.Health.Condition(api.ConditionWaiting) != nil || newest != nil && !newest.PollUntil.IsZero()
+	rows = append(rows, [2]string{retryLabel(polls), retryText(retry)}, [2]string{"Yet to run", owed},
 		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + prefixed(" of host ", why.Host) + prefixed(" on ", why.OnNode) + ", as node " + why.Node + " sees it"})
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
 }

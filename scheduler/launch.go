@@ -204,7 +204,7 @@ func (s *supervisor) recordStart(inst *instance, process Process, at time.Time) 
 	if e.Kind == RunStarted {
 		r.Process, r.Notes = processIdentity(process), inst.parameterNotes() // a crash loses the parameters
 		s.outcomes.logHistoryError(inst.job, s.history.AddStarted(r))
-		s.log.Info("job started", "job", r.Job, "run", r.ID, "trigger", r.Trigger, "attempt", r.Attempt, "pid", e.PID)
+		s.log.Info("job started", "job", r.Job, "run", r.ID, "trigger", inst.loggedTrigger(), "attempt", r.Attempt, "pid", e.PID)
 	}
 	s.attach(inst, process, r.StartedAt)
 	s.events.add(e)

@@ -78,6 +78,14 @@ func (inst *instance) pollWasReplaced(result run.Result) bool {
 	return isReplaced && inst.job.Poll != nil && !inst.record.Firing.IsZero() && !hasFoundIt
 }
 
+// loggedTrigger returns the trigger for the log, which does not call a poll a retry.
+func (inst *instance) loggedTrigger() string {
+	if inst.job.Poll != nil && inst.record.Trigger == string(TriggerRetry) {
+		return "poll"
+	}
+	return inst.record.Trigger
+}
+
 // endsPolling is isFinalAttempt for a job that polls.
 func endsPolling(r *history.Run) bool {
 	if r.Outcome == history.Failure {

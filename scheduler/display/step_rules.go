@@ -65,7 +65,7 @@ func (q *inquiry) isRetriedAt(at core.Time) bool {
 func (q *inquiry) pollText(next core.Time) string {
 	text := "not ready; the next poll is at " + timeText(next)
 	if q.Run != nil && !q.Run.PollUntil.IsZero() {
-		text += ", and the last at about " + timeText(core.TimeOf(q.Run.PollUntil))
+		text += "; polling until " + timeText(core.TimeOf(q.Run.PollUntil))
 	}
 	return text
 }
