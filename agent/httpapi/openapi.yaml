@@ -2090,7 +2090,7 @@ components:
             additionalProperties: false
             properties:
               kind: {type: string, enum: [stopped, failing, missed, overdue, long-running, approval, paused, node-pause, blocked, waiting]}
-              until: {$ref: "#/components/schemas/Instant", description: "For `waiting`, the estimated time of the last poll."}
+              until: {$ref: "#/components/schemas/Instant", description: "For `waiting`, the deadline of the polling."}
               rerun:
                 title: Rerun
                 type: object
@@ -2277,7 +2277,7 @@ components:
         retry_at: {$ref: "#/components/schemas/Instant"}
         version: {type: integer, minimum: 1, description: Of the applied files that defined the job.}
         values: {$ref: "#/components/schemas/Values"}
-        poll_until: {$ref: "#/components/schemas/Instant", description: "Set if the job is polled again: the estimated time of the last poll."}
+        poll_until: {$ref: "#/components/schemas/Instant", description: "Set if the job is polled again: the deadline of the polling."}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
         out_of_memory: {type: boolean, description: "The run failed, and the kernel killed one of its processes for lack of memory, usually because of memoryLimit."}
