@@ -24,6 +24,8 @@ type terminal struct {
 	results   chan commandResult
 	requests  chan *http.Request
 	responses chan *httptest.ResponseRecorder
+
+	pause time.Duration // the simulated time that passes before each request, for commands that wait
 }
 
 type commandResult struct {
@@ -33,7 +35,10 @@ type commandResult struct {
 
 // newTerminal must be called outside a bubble.
 func newTerminal(t *testing.T) *terminal {
-	term := &terminal{make(chan string), make(chan commandResult), make(chan *http.Request), make(chan *httptest.ResponseRecorder)}
+	term := &terminal{
+		lines: make(chan string), results: make(chan commandResult),
+		requests: make(chan *http.Request), responses: make(chan *httptest.ResponseRecorder),
+	}
 	server := httptest.NewServer(term)
 	t.Cleanup(server.Close)
 	t.Cleanup(func() { close(term.lines) })
@@ -70,6 +75,7 @@ func (term *terminal) run(n *node, line string) commandResult {
 		case result := <-term.results:
 			return result
 		case request := <-term.requests:
+			sleep(term.pause)
 			ctx, cancel := context.WithTimeout(n.running.alive, time.Minute)
 			response := httptest.NewRecorder()
 			n.running.handler.ServeHTTP(response, request.WithContext(ctx))
