@@ -106,6 +106,9 @@ func (s subject) polling() *api.Condition {
 		return nil
 	}
 	poll := s.Results.Polls[len(s.Results.Polls)-1]
+	if s.wasInterrupted(api.At(poll.Firing)) { // The polling has stopped, and that problem says why.
+		return nil
+	}
 	detail := fmt.Sprintf("not ready after %s; polling until %s", countText(poll.Attempt, "attempt"), instantText(api.At(poll.PollUntil)))
 	var hosts []string
 	for _, p := range s.Results.Polls {

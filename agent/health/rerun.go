@@ -79,8 +79,10 @@ func (s subject) adviseCatchUp(c *api.Condition, first, last api.Instant, mayHav
 	s.adviseRerun(c, c.Node, api.Rerun{First: first, Firing: last, Again: mayHaveRun})
 }
 
+// firesAt is false if the schedule is not known, as for the jobs of an old agent.
 func (s subject) firesAt(at time.Time) bool {
-	return !at.IsZero() && s.Definition.Schedule.Next(at.Add(-time.Second), s.Definition.Location).Equal(at)
+	schedule := s.Definition.Schedule
+	return schedule != nil && !at.IsZero() && schedule.Next(at.Add(-time.Second), s.Definition.Location).Equal(at)
 }
 
 // setOptions returns the options that start a job with the values of an earlier run. For a value that is unknown or cannot

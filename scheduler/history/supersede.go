@@ -11,7 +11,7 @@ func LatestLast(runs []*Run) []*Run {
 	repeats := false
 	for i := range runs {
 		repeats = repeats || !runs[i].Repeat.IsZero()
-		if !repeats && runs[i].endWitnessed() { // Nearly all runs take this shortcut, which keeps long job lists fast.
+		if !repeats && runs[i].endWitnessed() && !runs[i].IsDroppedRetry() { // Nearly all runs take this shortcut, which keeps long job lists fast.
 			continue
 		}
 		for before := range i {
@@ -30,6 +30,9 @@ func LatestLast(runs []*Run) []*Run {
 func (r *Run) supersedes(other *Run) bool {
 	if r.Firing.Equal(other.Firing) && !r.Repeat.Equal(other.Repeat) {
 		return r.Repeat.After(other.Repeat)
+	}
+	if other.IsDroppedRetry() && !other.Firing.IsZero() && r.Firing.After(other.Firing) {
+		return true // A quick run can end before the retry that it has displaced is recorded.
 	}
 	if other.endWitnessed() {
 		return false
