@@ -43,7 +43,7 @@
 //	values.go, loop_values.go, attempt.go                which record a step takes its values from
 //	replace.go                                           how a newer run cancels an older one
 //	request*.go, never_started.go                        manual starts, backfills and approvals
-//	slots.go, loop_slots.go                              shared limits
+//	slots.go, loop_slots.go, loop_node_slots.go          shared limits, and the limits of each node
 //	timetable_change.go, membership.go, assign.go        reloads
 //	fallback*.go                                         PreferLeader without a majority
 //	fence.go, lost_state.go, clocks.go                   lost data and wrong clocks
@@ -130,7 +130,7 @@
 //   - Request: a user's action, such as a manual start. Receipt: an entry in the state that proves that a
 //     request was applied.
 //   - Assignment: the permission for one chain to start a job for a firing.
-//   - Slot: one place in a shared limit. Ticket: a run's claim to its slots.
+//   - Slot: one place in a limit. Ticket: a run's claim to its slots.
 //   - Fence: the instant up to which writes may have been lost. A fencing token is something else: a number that
 //     jobs pass to other systems.
 //   - Rewind: moving a state back to the present after clocks that ran ahead were corrected. Gap: a long

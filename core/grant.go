@@ -136,7 +136,7 @@ func (p *planner) nextToken(r *Round, w *Work) uint64 {
 func lowestTokenAt(at Time) uint64 { return uint64(max(at, 0)) * 1000 }
 
 func (p *planner) lacksSlots(run Run, j *Job) bool {
-	return j.needsSlots() && !p.in.Slots.cover(run, j.Uses)
+	return j.needsSlots() && !p.in.Slots.cover(run, j.Uses) && !p.in.NodeSlots.cover(run, j.Uses)
 }
 
 // ticket returns a request for the slots that w needs.

@@ -31,8 +31,8 @@ type Input struct {
 	Journal map[Run]*Entry
 	// UnusedGrants holds the grants that this agent has tried to store but whose runs it has not started.
 	UnusedGrants map[Run]bool
-	// Slots holds the slots of shared limits that this node has taken.
-	Slots Slots
+	// Slots holds the slots of shared limits that this node has taken, and NodeSlots the slots of its own limits.
+	Slots, NodeSlots Slots
 	// Delivered holds the outcomes that have reached the history.
 	Delivered map[Outcome]bool
 	// ValuesAwaitedFor says how long each run has been in Decision.AwaitedValues.

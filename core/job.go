@@ -22,7 +22,7 @@ type Job struct {
 	CatchUpDelay        Time // the delay between agent startup and the first catch-up run
 	OnlyIfLastSucceeded bool
 	Retry               Retry
-	Uses                []string     // shared limits
+	Uses                []string     // shared limits, or limits of the node; see NodeLimit
 	ContactLimit        ContactLimit // set only for Leader jobs in the shared lane
 }
 

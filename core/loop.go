@@ -14,7 +14,9 @@ type Loop struct {
 
 	chains  map[string]*trackedChain
 	ordered []*trackedChain // by key
-	slots   trackedSlots
+
+	slots     trackedSlots // of the shared limits
+	nodeSlots trackedSlots
 
 	contactTimers map[Run]*contactTimer
 	// inheritedContact is the uptime of the previous agent's last contact, or nil if that is not known.
@@ -96,7 +98,7 @@ type trackedChain struct {
 func NewLoop(me Holder, cluster Cluster, journal []Entry, now Clock) *Loop {
 	l := &Loop{
 		agent: Agent{Holder: me, Started: now.Wall}, cluster: cluster, clock: now,
-		chains: make(map[string]*trackedChain), slots: newTrackedSlots(),
+		chains: make(map[string]*trackedChain), slots: newTrackedSlots(), nodeSlots: newTrackedSlots(),
 	}
 	for _, e := range journal {
 		l.Adopt(e)
@@ -133,12 +135,10 @@ func compareKeys(a, b *trackedChain) int { return cmp.Compare(a.key, b.key) }
 // Ready returns the effects of the events and expired timers since Ready was last called.
 func (l *Loop) Ready(now Clock) Effects {
 	l.setClock(now)
-	for _, t := range l.chainsToReview() {
-		t.touched = false
-		l.expireRequests(t)
-		l.review(&t.trackedKey, func() bool { return l.needsUpdate(t) })
+	l.reviewChains()
+	for l.assignNodeSlots() {
+		l.reviewChains()
 	}
-	l.touched = nil
 	l.forwardAssignmentRequests()
 	l.review(&l.slots.trackedKey, l.slotsNeedUpdate)
 	nextTimer := sooner(l.retryAt, sooner(l.interruptRunsOutOfContact(), l.askToConfirmAbsences()))
@@ -152,6 +152,15 @@ func (l *Loop) Ready(now Clock) Effects {
 		out.Sleep = sooner(out.Sleep, nextTimer-now.Uptime)
 	}
 	return out
+}
+
+func (l *Loop) reviewChains() {
+	for _, t := range l.chainsToReview() {
+		t.touched = false
+		l.expireRequests(t)
+		l.review(&t.trackedKey, func() bool { return l.needsUpdate(t) })
+	}
+	l.touched = nil
 }
 
 // chainsToReview returns the touched chains. If a timer has expired, it returns all chains, and reviewing them

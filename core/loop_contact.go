@@ -138,5 +138,6 @@ func (l *Loop) givenUpRuns(t *trackedChain, s *State) (runs []Run) {
 
 // hasStaleSlots reports whether the other nodes may already have counted too much absence against the slots of a grant.
 func (l *Loop) hasStaleSlots(s Start) bool {
-	return s.ContactLimit.isSet() && len(s.Uses) > 0 && l.clock.Uptime-l.slots.heldAt > unusedSlotLimit
+	usesSharedLimits := len(s.Uses) > 0 && !areNodeLimits(s.Uses)
+	return s.ContactLimit.isSet() && usesSharedLimits && l.clock.Uptime-l.slots.heldAt > unusedSlotLimit
 }

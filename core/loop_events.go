@@ -8,7 +8,7 @@ import (
 // This file contains the methods through which an agent reports events to its Loop. Store events are in
 // loop_store.go.
 
-// Configure replaces the chains and the sizes of the shared limits. A chain that is left out counts as removed.
+// Configure replaces the chains and the sizes of the limits. A chain that is left out counts as removed.
 func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
 	configured := make(map[string]bool, len(chains))
 	l.inOtherChain = make(map[string]bool)
@@ -33,6 +33,8 @@ func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
 	}
 	l.ordered = slices.DeleteFunc(l.ordered, func(t *trackedChain) bool { return l.chains[t.key] == nil })
 	l.slots.sizes = sizes
+	l.nodeSlots.sizes = sizes
+	l.nodeSlots.changed = true
 	l.agent.Reloaded = now.Wall
 	l.ClusterChanged()
 }
@@ -82,7 +84,7 @@ func (l *Loop) Adopt(e Entry) {
 	t := l.touch(e.Chain)
 	put(&t.journal, e.Run, &e)
 	if len(e.Uses) > 0 && e.Result == 0 {
-		l.slots.keepWhileRunning(e)
+		l.slotsFor(e.Uses).keepWhileRunning(e)
 	}
 	if e.ContactLimit.isSet() && e.Result == 0 {
 		put(&l.contactTimers, e.Run, &contactTimer{ContactLimit: e.ContactLimit})
@@ -122,7 +124,7 @@ func (l *Loop) Ended(run Run, result Result, at Time) {
 	e.Result, e.EndedAt = result, at
 	delete(l.contactTimers, run)
 	if len(e.Uses) > 0 {
-		l.releaseSlots(t, run)
+		l.releaseSlots(t, e)
 	}
 	if result != Succeeded {
 		l.Touch(Alone.Key(t.chain.name())) // The Alone lane may have to borrow the retry.

@@ -34,8 +34,9 @@ func (l *Loop) input(t *trackedChain, s *State) Input {
 	in := Input{
 		Now: l.clock.Wall, Agent: l.agent,
 		Roles: l.roles(t.chain, s), Facts: l.facts(t, s), OtherLanes: l.otherLanes(t),
-		Journal: t.journal, UnusedGrants: t.unusedGrants, Slots: l.slots.held, Delivered: t.published, Requests: t.requests,
+		Journal: t.journal, UnusedGrants: t.unusedGrants, Delivered: t.published, Requests: t.requests,
 		AssignedFirings: t.assignedFirings, AssignmentRequests: t.assignmentRequests, JobIsInOtherChain: l.inOtherChain[t.key],
+		Slots: l.slots.held, NodeSlots: l.nodeSlots.held,
 		ValuesAwaitedFor: t.valuesAwaitedFor(l.clock),
 	}
 	if t.chain.lane() == Shared {

@@ -96,8 +96,7 @@ func (l *Loop) plan(t *trackedChain, s State, leaseToken uint64) Decision {
 	d := Plan(t.chain, s, in)
 
 	l.assignmentRequests = append(l.assignmentRequests, d.AssignmentRequests...)
-	l.slots.replaceTickets(t.tickets, d.Tickets)
-	t.tickets = d.Tickets
+	l.setTickets(t, d.Tickets)
 	t.endsReported = t.endedRuns()
 	t.decidedEarly = len(d.State.Clocks.DecidedEarly) > 0
 	t.awaitsRecords = d.AwaitsRecords
@@ -184,7 +183,7 @@ func (l *Loop) mayUseGrant(t *trackedChain, s Start) bool {
 		return false
 	case s.NotAfter != 0 && l.clock.Wall > s.NotAfter:
 		return false
-	case len(s.Uses) > 0 && !l.slots.held.cover(s.Run, s.Uses), l.hasStaleSlots(s):
+	case len(s.Uses) > 0 && !l.slotsFor(s.Uses).held.cover(s.Run, s.Uses), l.hasStaleSlots(s):
 		return false
 	case s.Origin == Manual && t.request(s.Request) == nil: // It was withdrawn.
 		return false

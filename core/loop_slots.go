@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// trackedSlots tracks this node's use of the shared limits. A run acquires its slots first, and is granted
+// trackedSlots tracks this node's use of the shared limits, or of its own limits. A run acquires its slots first, and is granted
 // afterwards.
 type trackedSlots struct {
 	trackedKey
@@ -33,11 +33,20 @@ func (s *trackedSlots) keepWhileRunning(e Entry) {
 
 // releaseSlots gives back the slots of a run that has ended. The tickets of its chain may still include that
 // run, so they are dropped until the next plan.
-func (l *Loop) releaseSlots(t *trackedChain, run Run) {
-	delete(l.slots.running, run)
-	l.slots.replaceTickets(t.tickets, nil)
-	l.slots.changed = true
-	t.tickets = nil
+func (l *Loop) releaseSlots(t *trackedChain, e *Entry) {
+	s := l.slotsFor(e.Uses)
+	delete(s.running, e.Run)
+	s.changed = true
+	l.setTickets(t, nil)
+}
+
+// setTickets replaces the tickets of a chain. Its jobs may use different kinds of limits.
+func (l *Loop) setTickets(t *trackedChain, tickets []Ticket) {
+	for _, s := range []*trackedSlots{&l.slots, &l.nodeSlots} {
+		isForOtherQueue := func(ticket Ticket) bool { return l.slotsFor(ticket.Uses) != s }
+		s.replaceTickets(slices.DeleteFunc(slices.Clone(t.tickets), isForOtherQueue), slices.DeleteFunc(slices.Clone(tickets), isForOtherQueue))
+	}
+	t.tickets = tickets
 }
 
 // replaceTickets replaces the tickets of one chain.
@@ -65,8 +74,8 @@ func (s *trackedSlots) replaceTickets(before, now []Ticket) {
 
 // ownTickets returns, in any order, the tickets for this node's running, granted and waiting work. To keep the
 // state small, it includes only as many waiting tickets per limit as the limit has slots.
-func (l *Loop) ownTickets() []Ticket {
-	s, wanted := &l.slots, make(map[Run]Ticket)
+func (l *Loop) ownTickets(s *trackedSlots) []Ticket {
+	wanted := make(map[Run]Ticket)
 	for limit, queue := range s.waiting {
 		room := cmp.Or(s.sizes[limit], len(queue))
 		for _, t := range queue {
@@ -80,7 +89,7 @@ func (l *Loop) ownTickets() []Ticket {
 		}
 	}
 	for _, t := range s.next {
-		if t.Holder == l.agent.Holder && l.isBeingGranted(t.Run) { // The run keeps its slots even if older work has arrived.
+		if t.Holder == l.agent.Holder && l.isBeingGranted(s, t.Run) { // The run keeps its slots even if older work has arrived.
 			t.Held = false
 			wanted[t.Run] = t
 		}
@@ -92,8 +101,8 @@ func (l *Loop) ownTickets() []Ticket {
 }
 
 // isBeingGranted reports whether a run already holds all the slots that its chain has requested for it.
-func (l *Loop) isBeingGranted(run Run) bool {
-	return slices.ContainsFunc(l.Wants(run.Chain), func(t Ticket) bool { return t.Run == run && l.slots.held.cover(run, t.Uses) })
+func (l *Loop) isBeingGranted(s *trackedSlots, run Run) bool {
+	return slices.ContainsFunc(l.Wants(run.Chain), func(t Ticket) bool { return t.Run == run && s.held.cover(run, t.Uses) })
 }
 
 // planSlots takes the encoded state of the shared limits and returns the new value to store.
@@ -113,7 +122,7 @@ func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
 			presence[t.claim()] = l.presenceOfTicket(t)
 		}
 	}
-	l.slots.next = PlanSlots(q, l.ownTickets(), l.slots.sizes, l.agent.Holder, presence)
+	l.slots.next = PlanSlots(q, l.ownTickets(&l.slots), l.slots.sizes, l.agent.Holder, presence)
 	return l.slots.next.encode(), nil
 }
 

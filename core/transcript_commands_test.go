@@ -164,6 +164,8 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 			j.ContactLimit = ContactLimit{LostAfter: w.parseDuration(value), KillTimeout: 30_000}
 		case "uses":
 			j.Uses = []string{value}
+		case "usesOnNode":
+			j.Uses = []string{NodeLimit(value)}
 		case "maxWaiting":
 			j.maxWaiting = w.parseNumber(value)
 		case "takes":

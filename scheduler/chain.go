@@ -168,7 +168,7 @@ var (
 
 func limitNames(limits []history.Limit) (names []string) {
 	for _, l := range limits {
-		names = append(names, l.Name)
+		names = append(names, l.Key())
 	}
 	return names
 }

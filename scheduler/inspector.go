@@ -94,6 +94,9 @@ func (v *inspector) describeJob(e *trackedJob) *display.Job {
 	if i := slices.IndexFunc(wanted, func(t core.Ticket) bool { return t.Job == e.name && !e.hasInstance(t.Run) }); i >= 0 {
 		job.WantsSlotFor = new(wanted[i].Run)
 	}
+	if e.job.UsesLimits() && !e.job.UsesSharedLimits() {
+		job.NodeLimit = v.fullNodeLimit(e, job.WantsSlotFor)
+	}
 	return job
 }
 

@@ -105,7 +105,7 @@ func (u *upgrade) keepSlots() {
 		if run, kept := before[r.ID]; kept {
 			u.slots[r.ID] = run
 			delete(before, r.ID)
-		} else if len(r.Uses) > 0 && u.roles.leads && r.Node != u.node() && !u.roles.hears(r.Node) {
+		} else if len(r.Uses) > 0 && !r.Uses[0].PerNode && u.roles.leads && r.Node != u.node() && !u.roles.hears(r.Node) {
 			u.slots[r.ID] = core.Run{Chain: fallbackLane.Key(r.Job), Job: r.Job, Request: rand.Uint64() | 1, Attempt: 1} //nolint:gosec // no secret
 			u.loop.Adopt(core.Entry{Run: u.slots[r.ID], Uses: limitNames(r.Uses)})
 		}

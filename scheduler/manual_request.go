@@ -113,7 +113,7 @@ func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 		return &NotStartedError{Reason: "no majority has the jobs of this node, so another state may have run this firing; -again runs it anyway"}
 	case s.roles.reachable && !s.roles.store.stalled:
 		// This is the usual case.
-	case e.job.UsesLimits():
+	case e.job.UsesSharedLimits():
 		// Only the cluster has slots.
 	case forbid && s.roles.reachable:
 		// A slow store still knows what is running.

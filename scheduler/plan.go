@@ -252,7 +252,7 @@ func (p *jobTable) configure() {
 	}
 	for _, e := range slices.Backward(p.jobs) { // retired jobs first, so that current limit sizes override theirs
 		for _, limit := range e.job.Uses {
-			sizes[limit.Name] = limit.Slots
+			sizes[limit.Key()] = limit.Slots
 		}
 	}
 	p.loop.Configure(chains, sizes, p.clock.reading())

@@ -147,7 +147,7 @@ func (r *roles) assign() {
 	r.stale = false
 	if leads != r.leads {
 		r.leads = leads
-		if leads && slices.ContainsFunc(r.plan.jobs, func(e *trackedJob) bool { return e.job.UsesLimits() }) {
+		if leads && slices.ContainsFunc(r.plan.jobs, func(e *trackedJob) bool { return e.job.UsesSharedLimits() }) {
 			r.loop.Rewrite(core.SlotsKey) // a state that exists can't be mistaken for one that was lost
 		}
 		if leads {

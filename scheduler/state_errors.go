@@ -42,7 +42,7 @@ func (s *stores) stateError(e *trackedJob) string {
 			return err.Error()
 		}
 	}
-	if err := s.stateErrors[core.SlotsKey]; err != nil && e.job.UsesLimits() {
+	if err := s.stateErrors[core.SlotsKey]; err != nil && e.job.UsesSharedLimits() {
 		return "shared limits: " + err.Error()
 	}
 	return ""

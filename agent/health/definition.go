@@ -40,7 +40,7 @@ func DefinitionOf(job *jobspec.Job) Definition {
 		SwitchedOff: job.SwitchedOff(), Approval: job.Approval, Sensor: job.Sensor, Polls: job.Poll != nil,
 		RunsAfterFailure: job.TriggerRule == jobspec.AllDone, InMachineCrontab: job.Crontab != nil,
 		ConcurrencyPolicy: job.ConcurrencyPolicy, ExecutionTimeout: job.ExecutionTimeout, SLA: job.SLA, Retry: job.Retry,
-		HasLostAfter: isLeader && job.LostAfter > 0, HoldsSlots: isLeader && len(job.Uses) > 0,
+		HasLostAfter: isLeader && job.LostAfter > 0, HoldsSlots: isLeader && job.UsesSharedLimits(),
 	}
 }
 

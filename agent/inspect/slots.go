@@ -1,42 +1,53 @@
 package inspect
 
 import (
+	"slices"
+
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// slotsBusy returns the health.BusyPeriods of all limits that a job uses.
-func (s *snapshot) slotsBusy(job *jobspec.Job) (periods []history.Span) {
+// limitOn identifies the slots of a limit. node is "" for a shared limit.
+type limitOn struct {
+	history.Limit
+	node string
+}
+
+// slotsBusy returns the health.BusyPeriods of all limits that a job uses when it runs on a node.
+func (s *snapshot) slotsBusy(job *jobspec.Job, node string) (periods []history.Span) {
+	if job.UsesSharedLimits() || s.runs.alone {
+		node = ""
+	}
 	for _, limit := range job.Uses {
-		periods = append(periods, s.busyPeriods()[limit.Name]...)
+		slots := limitOn{limit, node}
+		if _, known := s.busyPeriods[slots]; !known {
+			s.busyPeriods[slots] = s.findBusyPeriods(slots)
+		}
+		periods = append(periods, s.busyPeriods[slots]...)
 	}
 	return periods
 }
 
-// findBusyPeriods returns the health.BusyPeriods of each shared limit, by name.
-func (s *snapshot) findBusyPeriods() map[string][]history.Span {
-	users := make(map[history.Limit][]health.SlotUser)
+func (s *snapshot) findBusyPeriods(slots limitOn) []history.Span {
+	var users []health.SlotUser
 	for _, job := range s.local.Config().Jobs {
-		if len(job.Uses) == 0 {
-			continue
-		}
-		user := s.slotUser(job)
-		for _, limit := range job.Uses {
-			users[limit] = append(users[limit], user)
+		if slices.Contains(job.Uses, slots.Limit) {
+			users = append(users, s.slotUser(job, slots.node))
 		}
 	}
-	periods := make(map[string][]history.Span)
-	for limit, jobs := range users {
-		periods[limit.Name] = health.BusyPeriods(limit.Slots, jobs)
-	}
-	return periods
+	return health.BusyPeriods(slots.Slots, users)
 }
 
-func (s *snapshot) slotUser(job *jobspec.Job) health.SlotUser {
+// slotUser describes a job's runs on a node, or on all nodes if node is "".
+func (s *snapshot) slotUser(job *jobspec.Job, node string) health.SlotUser {
 	user := health.SlotUser{Definition: health.DefinitionOf(job)}
-	running := s.cfg.History.Running(job.Name)
-	runs := endedRuns(s.cfg.History, job.Name, "")
+	var records History = s.cfg.History
+	if node != "" {
+		records = s.cfg.History.Host(node)
+	}
+	running := records.Running(job.Name)
+	runs := endedRuns(records, job.Name, "")
 	for i := range running {
 		runs = append(runs, &running[i])
 	}

@@ -37,7 +37,7 @@ type snapshot struct {
 
 	// Only jobs with problems need these.
 	drains      func() map[string]health.Drains
-	busyPeriods func() map[string][]history.Span
+	busyPeriods map[limitOn][]history.Span
 	entries     func() map[string]history.EntryRecords
 	membership  func() health.Membership
 	followers   map[string]map[string][]string // see followersOn
@@ -51,7 +51,7 @@ func (in *Inspector) snapshot() *snapshot {
 		runs: in.Runs(true),
 	}
 	s.clockOffsets = s.view.ClockOffsets()
-	s.busyPeriods = sync.OnceValue(s.findBusyPeriods)
+	s.busyPeriods = make(map[limitOn][]history.Span)
 	s.entries = sync.OnceValue(in.cfg.History.RecordsByEntry)
 	s.drains = sync.OnceValue(s.findDrains)
 	s.membership = sync.OnceValue(s.findMembership)

@@ -176,7 +176,7 @@ func (s *snapshot) details(t *health.Timeline) *health.Details {
 		Skips:     outcome.ReadSkips(scope, records.Notes(scheduler.SkipKind, job.Name)),
 		Misses:    records.ClusterMissed(job.Name, ShownMissed),
 		Drains:    s.drains(),
-		SlotsBusy: s.slotsBusy(job),
+		SlotsBusy: s.slotsBusy(job, runner),
 	}
 	details.SkipsOfAllHosts = details.Skips
 	if host := s.runs.HostOf(*t.Status); !s.runs.alone && host != scope {

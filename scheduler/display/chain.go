@@ -96,8 +96,16 @@ type Job struct {
 	Starting []time.Time
 	// WantsSlotFor is its next work that asks for slots on this node, or nil.
 	WantsSlotFor *core.Run
+	// NodeLimit describes a full limit of the node on which the job's next work would start. It is zero if there is none.
+	NodeLimit FullLimit
 	// LegacyRounds has the rounds that nodes with a version before 0.3 have yet to run.
 	LegacyRounds []core.Span
+}
+
+// FullLimit is a limit of one node whose slots are all taken.
+type FullLimit struct {
+	Name, Node string
+	Users      []string // the job of each run that has a slot
 }
 
 // job returns a job of the chain. One that has left it has only its name.

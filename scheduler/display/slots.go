@@ -18,6 +18,8 @@ func (c *Chain) SlotWait(job string) string {
 	switch {
 	case len(j.Uses) == 0:
 		return ""
+	case j.Uses[0].PerNode:
+		return c.nodeSlotWait(j)
 	case j.WantsSlotFor != nil && (c.Node.CutOff || c.Node.Stalled):
 		return "waiting for a slot: the request has not been stored by a majority of the nodes yet"
 	case !c.isQueuedForSlot(j):
@@ -34,6 +36,27 @@ func (c *Chain) SlotWait(job string) string {
 		}
 	}
 	return "waiting for a slot behind runs that were due earlier"
+}
+
+// nodeSlotWait is SlotWait for a job with the limits of a node. Only that node has the queue, so other nodes conclude the
+// wait from the open rounds.
+func (c *Chain) nodeSlotWait(j *Job) string {
+	full := j.NodeLimit
+	waits := j.WantsSlotFor != nil || full.Node != c.Node.Name && c.hasReadyWork(j)
+	if full.Name == "" || !waits {
+		return ""
+	}
+	return fmt.Sprintf("waiting for a slot of limit %s on %s, in use by %s", full.Name, full.Node, firstUsers(full.Users))
+}
+
+// hasReadyWork reports whether some work of a job is due, and the jobs before it have ended.
+func (c *Chain) hasReadyWork(j *Job) bool {
+	return slices.ContainsFunc(c.State.Rounds, func(r core.Round) bool {
+		hasYetToEnd := func(name string) bool { return r.Of(name) != nil && r.Of(name).Phase != core.Settled }
+		w := r.Of(j.Name)
+		isDue := w != nil && w.Phase == core.Waiting && !w.NotBefore.UTC().After(c.Node.Now)
+		return isDue && j.Pause == "" && !slices.ContainsFunc(j.After, hasYetToEnd)
+	})
 }
 
 func (c *Chain) isQueuedForSlot(j *Job) bool {
@@ -58,15 +81,19 @@ func (c *Chain) slotsOf(limit string) (held []core.Ticket) {
 
 func (c *Chain) describeSlots(slots []core.Ticket) string {
 	var users []string
-	for _, t := range slots[:min(len(slots), namedHolders)] {
+	for _, t := range slots {
 		user := t.Job + " on " + c.nodeOf(t)
 		if !c.Node.Peers[t.Holder].Heard {
 			user += " (unreachable)"
 		}
 		users = append(users, user)
 	}
-	if more := len(slots) - namedHolders; more > 0 {
-		users = append(users, fmt.Sprintf("and %d more", more))
+	return firstUsers(users)
+}
+
+func firstUsers(users []string) string {
+	if more := len(users) - namedHolders; more > 0 {
+		return fmt.Sprintf("%s, and %d more", strings.Join(users[:namedHolders], ", "), more)
 	}
 	return strings.Join(users, ", ")
 }

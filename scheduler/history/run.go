@@ -123,10 +123,20 @@ type Run struct {
 	Output []Line `json:"-"`
 }
 
-// Limit is a number of slots that jobs share in the whole cluster.
+// Limit is a number of slots that jobs share in the whole cluster, or on each node.
 type Limit struct {
 	Name  string `json:"name"`
 	Slots int    `json:"slots"` // how many runs may use it at a time, at least 1
+	// PerNode is set if each node has its own slots.
+	PerNode bool `json:"per_node,omitempty"`
+}
+
+// Key returns the name of the limit in package core.
+func (l Limit) Key() string {
+	if l.PerNode {
+		return core.NodeLimit(l.Name)
+	}
+	return l.Name
 }
 
 // Line is one line of output.

@@ -72,7 +72,7 @@ func (c *Confinement) add(j *Job) {
 // confinementObstacle returns the reason why no confined worker may run the job, or "".
 func (j *Job) confinementObstacle() string {
 	switch {
-	case j.UsesLimits():
+	case j.UsesSharedLimits():
 		return "uses a shared limit"
 	case j.Approval:
 		return "is an approval"

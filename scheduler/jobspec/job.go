@@ -140,6 +140,9 @@ func (j *Job) SwitchedOff() bool { return !j.Enabled && j.DisabledReason == "" }
 // UsesLimits reports whether a run of the job needs a slot of a shared limit.
 func (j *Job) UsesLimits() bool { return len(j.Uses) > 0 }
 
+// UsesSharedLimits reports whether the job's slots are counted in the whole cluster. A job never uses both kinds of limits.
+func (j *Job) UsesSharedLimits() bool { return j.UsesLimits() && !j.Uses[0].PerNode }
+
 // WithoutKeptOutput returns the result of a run as it would be without KeepStdout.
 func (j *Job) WithoutKeptOutput(result run.Result) run.Result {
 	if j.KeepStdout {

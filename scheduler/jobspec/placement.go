@@ -31,7 +31,7 @@ func (j *Job) Matches(name string, tags []string, confined bool) bool {
 func (j *Job) NeedsMajority() bool { return j.needsMajorityItself() || j.ChainNeedsMajority }
 
 func (j *Job) needsMajorityItself() bool {
-	return j.ClusterPolicy != election.PreferLeader || j.UsesLimits()
+	return j.ClusterPolicy != election.PreferLeader || j.UsesSharedLimits()
 }
 
 // Electorate returns the view to use for choosing the job's owner. A nil view is returned unchanged.

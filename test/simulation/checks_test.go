@@ -324,6 +324,10 @@ func (w *world) checkOverlap(p *process, j *job) {
 		}
 		w.check(others(counted, excludes) == 0, "overlap", p.Run)
 	}
+	if slices.Contains(p.Uses, cpu) {
+		w.checkNodeLimit(p)
+		return
+	}
 	for _, limit := range p.Uses {
 		uses := func(o *process) bool {
 			// A holder that was gone before it took a slot stays gone if the state that shows this is lost.

@@ -35,6 +35,7 @@ type scenario struct {
 	recordDelay Time                  // see core.Cluster
 	records     bool                  // the core gets the records of runs, late; otherwise none ever arrives
 	values      bool                  // a chain passes values on; it needs records
+	nodeLimits  bool                  // some jobs use a limit of each node
 	delays      bool                  // there are also PreferLeader jobs with long deadlines; it needs records
 	compromised bool                  // the first confined worker sends arbitrary messages
 	splay       Time                  // of all jobs
@@ -86,7 +87,7 @@ var scenarios = append(withVariants([]scenario{
 	{name: "store, mixed jobs, regrouped", store: shared, size: 3, mixed: true, regroups: true},
 	{name: "single, records, splay", store: local, size: 1, records: true, splay: 700},
 	{name: "store, records, down during retries", store: shared, size: 2, records: true, only: (*world).interruptRetries},
-}), slices.Concat(poolScenarios, workerScenarios, readinessScenarios, confinedScenarios, valueScenarios, delayScenarios,
+}), slices.Concat(poolScenarios, workerScenarios, readinessScenarios, confinedScenarios, valueScenarios, delayScenarios, nodeLimitScenarios,
 	[]scenario{halfConnectedScenario})...)
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.

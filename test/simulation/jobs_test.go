@@ -70,8 +70,8 @@ const (
 
 var retry = core.Retry{Maximum: 2, InitialDelay: 300, MaximumDelay: 900, Multiplier: 2, Jitter: 0.5}
 
-// sizes are those of the shared limits, by edition.
-var sizes = [2]map[string]int{{"one": 1, "busy": 1, "some": 2}, {"one": 1, "busy": 1, "some": 3}}
+// sizes are those of the limits, by edition.
+var sizes = [2]map[string]int{{"one": 1, "busy": 1, "some": 2, cpu: 1}, {"one": 1, "busy": 1, "some": 3, cpu: 1}}
 
 func after(names ...string) []string { return names }
 

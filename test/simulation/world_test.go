@@ -83,6 +83,9 @@ func simulate(s scenario, seed uint64) *world {
 	if s.values {
 		w.jobSet = w.withPipeline()
 	}
+	if s.nodeLimits {
+		w.jobSet = w.withNodeLimits()
+	}
 	if s.confined > 0 {
 		w.jobSet = w.withTagged()
 	}
