@@ -32,7 +32,7 @@ func inheritsPause(job, old *jobspec.Job, pause history.Pause) bool {
 	if pause.EntryID != "" {
 		return job.EntryID == pause.EntryID
 	}
-	return job.Name == old.Name
+	return job.Name == old.Name || job.RenamedFrom == old.Name
 }
 
 // withoutInherited drops the pauses that edited crontab entries have taken over. It must be called after the new jobs were

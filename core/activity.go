@@ -63,7 +63,8 @@ func (p *planner) conflictsOutsideState(job string) bool {
 	// With Replace, starting the job cancels any untracked runs on the same node. A scheduled run that another
 	// node started during a partition is ignored: it may be designed to run until it is replaced, and would
 	// then block the job forever.
-	return p.chain.lane() == Shared && p.in.Facts[job].hasUnsharedManualRun()
+	facts := p.in.Facts[job]
+	return p.chain.lane() == Shared && facts.hasUnsharedManualRun() || facts.nodeWithFormerName() != ""
 }
 
 // presenceOf returns the presence of the holder of granted work.

@@ -92,7 +92,7 @@
 //     from running again, so the only effect is a less precise record.
 //   - Firings that ran while their job was not part of this state, and that therefore need no outcome in it.
 //     If their records arrive late, these firings get an outcome in addition to the record of the run.
-//   - Runs in progress that the state does not show. If their records arrive late, Forbid allows one overlap.
+//   - Runs in progress that the state does not show, such as those under a former name. If their records arrive late, Forbid allows one overlap.
 //   - The end of a run whose holder is gone. Without this record, the run counts as lost.
 //   - The end of a run whose holder has no majority. Until this record arrives, the run counts as running.
 //   - The newest result, for onlyIfLastSucceeded. The state tracks the failures of its own runs, so a late

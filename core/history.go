@@ -16,6 +16,8 @@ type JobFacts struct {
 	Ended, Running []Record
 	// Kept lists further records of a source, in any order. They belong to open rounds, but may no longer be recent.
 	Kept []Record
+	// FormerName lists the runs in progress under the name that the job had before a rename.
+	FormerName []Record
 	// RunsHere is set if this agent is running the job, regardless of which state granted the run.
 	RunsHere bool
 }
@@ -107,6 +109,16 @@ func (r *Record) isUnseenIn(lane Lane) bool {
 func (f JobFacts) NodeWithUnseenRun(lane Lane) string {
 	for _, r := range f.Running {
 		if r.isUnseenIn(lane) {
+			return r.Node
+		}
+	}
+	return f.nodeWithFormerName()
+}
+
+// nodeWithFormerName returns another node that is alive and runs the job under its former name, or "".
+func (f JobFacts) nodeWithFormerName() string {
+	for _, r := range f.FormerName {
+		if r.Contact != NoContact {
 			return r.Node
 		}
 	}

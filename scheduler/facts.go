@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -48,6 +49,9 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 		record.FormerState = run.Local || run.StartedAt.Before(e.moved)
 		facts.Running = append(facts.Running, record)
 	})
+	if e.lastJob.RenamedFrom != "" {
+		r.addRunsOfFormerName(&facts, e.lastJob)
+	}
 	for _, k := range e.kept {
 		facts.Kept = append(facts.Kept, recordOf(k.Run))
 	}
@@ -125,14 +129,14 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 		if n.Run == nil {
 			continue
 		}
-		e := d.plan.configured(n.Run.Job)
+		e := cmp.Or(d.plan.configured(n.Run.Job), d.plan.renamed[n.Run.Job])
 		if e == nil || e.chain == nil {
 			continue
 		}
 		if n.Run.SeenToEnd && d.loop.RecordArrived(e.chain.key(), d.clock.reading()) {
 			d.wakeLoop()
 		}
-		if e.job.IsSource && !n.Dropped {
+		if e.job.IsSource && !n.Dropped && e.name == n.Run.Job {
 			sources[e] = append(sources[e], n.Run)
 		}
 		usesFallback := !n.Run.AloneSince.IsZero() || e.chain.fallback.Used()

@@ -62,6 +62,11 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request, secrets []stri
 	case e.job.ConcurrencyPolicy == jobspec.Forbid && (len(e.instances) > 0 || s.roles.runsUnseenOn(e.name, sharedLane) != ""):
 		return nil, s.forbidden(e)
 	}
+	if q.Action == core.Backfill && !q.Again {
+		if err := s.plan.checkFormerNames(e, at); err != nil {
+			return nil, err
+		}
+	}
 	if len(parametersIn(ctx)) > 0 && len(q.With) > 0 {
 		return nil, &NotStartedError{Reason: "parameters cannot be set when several jobs are repeated"}
 	}

@@ -53,6 +53,8 @@ type jobTable struct {
 	// kept holds the old job definitions of rounds that were open during a reload, by state key; see
 	// core.Chain.Kept. They are not stored on disk, because they can contain secrets.
 	kept map[string]map[core.Run]*jobspec.Job
+	// renamed holds the jobs with renamedFrom, by their former names.
+	renamed map[string]*trackedJob
 }
 
 // Apply puts a plan into effect, before or after Start; running instances keep the
@@ -74,6 +76,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 		d.loop.ResetShared()
 	}
 	d.history.SetEntries(crontabEntries(plan.Jobs)) // under mu, so that jobs and pauses change their names together
+	d.history.SetRenames(formerNames(plan.Jobs))
 	d.plan.load(plan)
 	d.runs.passRunsToSuccessors()
 	d.roles.assign()
@@ -101,6 +104,10 @@ func (p *jobTable) load(plan Plan) {
 
 	p.replaceJobs(plan.Jobs)
 	p.link(plan.Jobs)
+	p.renamed = make(map[string]*trackedJob)
+	for name, former := range formerNames(plan.Jobs) {
+		p.renamed[former] = p.configured(name)
+	}
 	p.releaseMovedJobs(previous, now)
 	for _, c := range p.chains {
 		c.lane = localLane

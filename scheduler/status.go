@@ -39,7 +39,7 @@ type JobStatus struct {
 	// ExemptOnHost is set if that node lists the job in health.except.
 	ExemptOnHost bool
 
-	history.Lineage // of an entry of a machine's crontab
+	history.Lineage // of an entry of a machine's crontab, or of a renamed job
 
 	Chain      string // the name of its chain's first job, or its own
 	Retries    int    // the number of pending retries, on any node
@@ -96,11 +96,16 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 
 // completeStatus adds LastRun, Lineage and Late. mu is not held.
 func (d *Dispatcher) completeStatus(s *JobStatus) {
-	if s.Job.Crontab != nil {
+	if s.Job.Crontab != nil || s.Job.RenamedFrom != "" {
 		s.Lineage = d.history.LineageOf(s.Job.Name)
 	}
 	if last, ok := d.history.LastRun(s.Job.Name); ok && s.HasRun(&last) {
 		s.LastRun = new(last) // &last would allocate for a job without runs too
+	}
+	if s.LastRun == nil && s.Job.RenamedFrom != "" {
+		if last, ok := d.history.LastRun(s.Job.RenamedFrom); ok {
+			s.LastRun = new(last)
+		}
 	}
 	if d.cfg.Late != nil && s.Job.SLA != (jobspec.SLA{}) {
 		s.Late = d.cfg.Late(s.Job.Name)

@@ -24,7 +24,7 @@ func crontabEntries(jobs []*jobspec.Job) (configured, ofMachine []history.Cronta
 	return configured, ofMachine
 }
 
-// passRunsToSuccessors moves the instances of renamed crontab entries to the jobs with the new names.
+// passRunsToSuccessors moves the instances of renamed jobs and crontab entries to the jobs with the new names.
 func (s *supervisor) passRunsToSuccessors() {
 	for _, inst := range s.byRun {
 		from, to := inst.tracked, s.plan.configured(s.history.PresentName(&inst.record))

@@ -70,6 +70,7 @@ var (
 		"marks":      refuse,
 		"pauses":     refuse,
 		"silences":   refuse,
+		"planned":    refuse,
 		"seen":       refuse,
 		"output":     refuse,
 		"fetch":      refuse,
@@ -162,6 +163,8 @@ var (
 
 		"silences":       ignore,
 		"mergedSilences": allow,
+		"planned":        ignore,
+		"mergedPlanned":  allow,
 	}
 	answer = section{
 		"differences": allow,

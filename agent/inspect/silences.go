@@ -11,7 +11,7 @@ import (
 
 // Silences returns the silences that are in effect.
 func (in *Inspector) Silences() health.Silences {
-	return health.Silences{Active: lists.Map(in.cfg.History.Silences().Active(), APISilence), Match: history.Match}
+	return health.Silences{Active: lists.Map(in.cfg.History.Silences().InEffect(), APISilence), Match: history.Match}
 }
 
 // IsSilenced reports whether a silence covers a problem that need not be in the current list.

@@ -41,6 +41,8 @@ type changes struct {
 	arrivals uint64 // counts the records of all origins that were stored since the start
 
 	touched map[HostJob]bool // see TakeChangedJobs; nil means all jobs
+	// lastTaken is the time of the last call of TakeChangedJobs.
+	lastTaken time.Time
 
 	// awaited is the number up to which AwaitStored has waited.
 	awaited uint64

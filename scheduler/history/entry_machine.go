@@ -12,7 +12,7 @@ import (
 // maxVanished limits the removed entries that are remembered.
 const maxVanished = 1000
 
-// Lineage holds the earlier names of an entry of the machine's crontabs.
+// Lineage holds the earlier names of an entry of the machine's crontabs, or of a job with renamedFrom.
 type Lineage struct {
 	FormerNames []string `json:"former_names,omitempty"`
 	// FirstName identifies the entry's problems, so that an alert stays open when the entry is renamed. It may be "".
@@ -146,6 +146,9 @@ func (x nameIndex) isForOtherEntry(p *ClusterPause) bool {
 func (h *DB) LineageOf(job string) Lineage {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
+	if former, isRenamed := h.Pauses.renames.byName[job]; isRenamed {
+		return Lineage{FormerNames: []string{former.From}, FirstName: former.From}
+	}
 	e := h.Pauses.machine.byName[job]
 	if e == nil {
 		return Lineage{}
@@ -153,8 +156,8 @@ func (h *DB) LineageOf(job string) Lineage {
 	return Lineage{FormerNames: e.FormerIDs, FirstName: e.FirstID, SharedNames: e.SharedNames}
 }
 
-// PresentName returns the name that a crontab entry has now, given one of its runs on this node. It returns "" if no
-// configured entry continues that entry.
+// PresentName returns the name that a crontab entry or a renamed job has now, given one of its runs on this node. It
+// returns "" for other jobs, and if no configured entry continues that entry.
 func (h *DB) PresentName(r *Run) string {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -168,7 +171,7 @@ func (s *Pauses) presentName(job, entryID string, at time.Time) string {
 		e = s.entries.byID[entryID]
 	}
 	if e == nil {
-		return ""
+		return s.renames.newName(job)
 	}
 	return e.Name
 }

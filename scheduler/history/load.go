@@ -81,6 +81,7 @@ func (h *DB) load(tx *bolt.Tx) error {
 	if err != nil {
 		return err
 	}
+	h.Planned().load()
 	meta := bucket(tx, bucketMeta)
 	w := h.writer
 	committed := decodeNumber(meta.Get(keyNumber))

@@ -79,19 +79,21 @@ func (p ClusterPause) appendPeriods(periods []Span, own []decision) []Span {
 }
 
 // Periods returns the periods in which a job was or is paused on all nodes, by name or by a pattern.
-// They are in no order and may overlap.
+// They are in no order and may overlap. Planned pauses are included once they have begun.
 func (s *Pauses) Periods(job string) (periods []Span) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	var own []decision
 	if p, ok := s.cluster[job]; ok && !s.machine.isForOtherEntry(&p) {
-		own = p.decisions()
 		periods = p.appendPeriods(periods, nil)
 	}
-	for _, p := range s.patterns {
-		if Match(p.Job, job) {
-			periods = p.appendPeriods(periods, own)
+	var own []decision
+	for _, name := range s.namesOf(job) {
+		if p, ok := s.cluster[name]; ok {
+			own = append(own, p.decisions()...)
 		}
+	}
+	for _, p := range s.indirectPauses(job) {
+		periods = p.appendPeriods(periods, own)
 	}
 	return periods
 }

@@ -26,7 +26,7 @@ func (h *DB) NodePauses(job, self string) map[string]Pause {
 	notes := h.pauseNotes(job)
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	own, paused := h.Pauses.own[job]
+	own, paused := h.Pauses.ownPause(job)
 	if !paused && len(notes) == 0 {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (h *DB) NodePausePeriods(job, node, self string) (periods []Span) {
 		h.mu.RLock()
 		defer h.mu.RUnlock()
 		periods = slices.Clone(h.Pauses.ended[job])
-		if own, paused := h.Pauses.own[job]; paused {
+		if own, paused := h.Pauses.ownPause(job); paused {
 			periods = append(periods, own.Period())
 		}
 		return periods

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -69,10 +70,14 @@ const (
 type Silences struct {
 	values  *Values
 	entries func() entryIndex
+	renames func() renames
+	planned Planned
 }
 
 // Silences returns the part of the DB that stores silences.
-func (h *DB) Silences() Silences { return Silences{h.Values, h.Pauses.configuredEntries} }
+func (h *DB) Silences() Silences {
+	return Silences{values: h.Values, entries: h.Pauses.configuredEntries, renames: h.Pauses.currentRenames, planned: h.Planned()}
+}
 
 // All returns the decisions that other nodes need: first the silences in effect, and then the ended silences. Each
 // group begins with its newest decision.
@@ -80,7 +85,33 @@ func (s Silences) All() []Silence {
 	return s.relevant(decodeSilences(s.values.Get(silencesValue)))
 }
 
-// Active returns the silences that are in effect, the newest first.
+// InEffect is like Active, and also returns the planned silences that are in effect. A pattern that covers a renamed
+// job only through its former name is repeated with the job's name.
+func (s Silences) InEffect() []Silence {
+	silences, now := s.Active(), s.values.now()
+	givenAt := make([]time.Time, len(silences))
+	for i := range silences {
+		givenAt[i] = silences[i].Since
+	}
+	for _, p := range s.planned.Open() {
+		if p.Kind == PlannedSilence && p.IsInEffect(now) {
+			silences = append(silences, Silence{Match: p.Match, Node: p.Node, Since: p.From, Until: p.Until, Note: p.Note, By: p.By})
+			givenAt = append(givenAt, p.At)
+		}
+	}
+	renames := s.renames()
+	for _, job := range slices.Sorted(maps.Keys(renames.byName)) {
+		for i, at := range givenAt {
+			if silence := silences[i]; !Match(silence.Match, job) && renames.matches(silence.Match, job, at) {
+				silence.Match = job
+				silences = append(silences, silence)
+			}
+		}
+	}
+	return silences
+}
+
+// Active returns the decisions whose silences are in effect, the newest first. Match has the job's present name.
 func (s Silences) Active() []Silence {
 	now := s.values.now()
 	var active []Silence
@@ -89,6 +120,7 @@ func (s Silences) Active() []Silence {
 		if entry != nil {
 			silence.Match = entry.Name
 		}
+		silence.Match = cmp.Or(s.renames().newName(silence.Match), silence.Match)
 		isConfigured := silence.EntryID == "" || entry != nil
 		if isConfigured && silence.Active(now) {
 			active = append(active, silence)
@@ -112,6 +144,19 @@ func (s Silences) entryIDOf(decision Silence) string {
 	return entry.ID
 }
 
+// storedMatch returns the Match for a new decision. The decision must replace a silence that is in effect under the job's
+// former name.
+func (s Silences) storedMatch(decision Silence) string {
+	former := s.renames().byName[decision.Match].From
+	isOfFormerName := func(known Silence) bool {
+		return known.Match == former && known.Node == decision.Node && known.Active(s.values.now())
+	}
+	if former != "" && slices.ContainsFunc(s.All(), isOfFormerName) {
+		return former
+	}
+	return decision.Match
+}
+
 // MoveTo applies all silences that name a node to the given node. A single agent calls it, because its host name may
 // have changed.
 func (s Silences) MoveTo(node string) {
@@ -133,6 +178,7 @@ func (s Silences) MoveTo(node string) {
 // disk. After a write error the decision is in effect, but may not survive a restart.
 func (s Silences) Set(decision Silence) (Silence, error) {
 	decision.EntryID = s.entryIDOf(decision)
+	decision.Match = s.storedMatch(decision)
 	decision.Revision = uint64(max(0, decision.Since.UnixMilli()))
 	err := s.update(func(list []Silence) []Silence {
 		if i := slices.IndexFunc(list, decision.SameSubject); i >= 0 {

@@ -16,7 +16,10 @@ func (h *DB) TakeChangedJobs() map[HostJob]bool {
 	defer h.mu.Unlock()
 	changed := h.touched
 	h.touched = make(map[HostJob]bool)
-	if changed == nil {
+	now := h.now()
+	hasBegun := h.Pauses.plannedPauseHasBegun(h.lastTaken, now)
+	h.lastTaken = now
+	if changed == nil || hasBegun {
 		return map[HostJob]bool{{AllNodes, AllJobs}: true}
 	}
 	return changed

@@ -49,11 +49,12 @@ type Job struct {
 	Nodes              election.Selector     // where it may run
 	Distribution       election.Distribution `json:",omitempty"` // any value but election.Spread follows the cluster
 	Excluded           bool                  // this node does not match Nodes; RunAs is then not resolved
-	Chain              string                `json:"-"` // the name of its chain; "" for an independent job
-	OwnChainLimit      bool                  `json:"-"` // the job sets SLA.MaxChainRuntime itself, and not through defaults
-	IsSource           bool                  `json:"-"` // a step names this job in Parameter.From
-	ChainNeedsMajority bool                  `json:"-"` // a job of its chain needs a majority; false for an independent job
-	Confinement        *Confinement          `json:"-"` // shared by the jobs of a chain; nil for an independent job
+	Chain              string                `json:"-"`          // the name of its chain; "" for an independent job
+	RenamedFrom        string                `json:",omitempty"` // the former name, whose records, pauses and silences the job reads
+	OwnChainLimit      bool                  `json:"-"`          // the job sets SLA.MaxChainRuntime itself, and not through defaults
+	IsSource           bool                  `json:"-"`          // a step names this job in Parameter.From
+	ChainNeedsMajority bool                  `json:"-"`          // a job of its chain needs a majority; false for an independent job
+	Confinement        *Confinement          `json:"-"`          // shared by the jobs of a chain; nil for an independent job
 
 	CaptureStdout bool
 	CaptureStderr bool

@@ -42,6 +42,7 @@ func (r *Replicator) fetchExcerpt(ctx context.Context, p *peer) error {
 		r.mergeExcerpt(out.Excerpt.Records)
 		r.pauses.merge(out.Pauses)
 		r.mergeSilences(out.Silences)
+		r.mergePlanned(out.Planned)
 		p.positions = out.Excerpt.From
 		p.acked.Store(out.Has)
 		replica.Resume(out.Has)
@@ -79,6 +80,7 @@ func (r *Replicator) serveExcerpt(process string, m *message, out *reply) {
 	found := replica.Excerpt(m.Excerpt.From)
 	out.Pauses = r.pauses.within(maxState)
 	out.Silences = silencesBeside(out.Pauses, r.cfg.Store, maxState)
+	out.Planned = plannedWithin(r.cfg.Store, maxState)
 	out.Excerpt.From = maps.Clone(m.Excerpt.From)
 
 	space := max(maxBody-maxRunning-size(out), minChanges)

@@ -20,6 +20,8 @@ type message struct {
 	Room batchSize `json:"room,omitempty"`
 	// Silences are ignored by versions before 0.7.
 	Silences []history.Silence `json:"silences,omitempty"`
+	// Planned is ignored by versions before 0.10.
+	Planned []history.PlannedPeriod `json:"planned,omitempty"`
 	// Seen is the sender's information about itself.
 	Seen *history.Seen `json:"seen,omitempty"`
 	// Output asks for the output of a run.
@@ -67,6 +69,10 @@ type reply struct {
 	Silences []history.Silence `json:"silences,omitempty"`
 	// MergedSilences confirms message.Silences.
 	MergedSilences bool `json:"mergedSilences,omitempty"`
+
+	Planned []history.PlannedPeriod `json:"planned,omitempty"`
+	// MergedPlanned confirms message.Planned.
+	MergedPlanned bool `json:"mergedPlanned,omitempty"`
 }
 
 // Serve answers a message of another node. Messages that are malformed are an error, and
@@ -100,8 +106,10 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 	r.pauses.merge(m.Pauses)
 	r.mergeSilences(m.Silences)
 	out.MergedSilences = len(m.Silences) > 0
+	r.mergePlanned(m.Planned)
+	out.MergedPlanned = len(m.Planned) > 0
 	if m.Marks != nil {
-		out.Pauses, out.Silences, out.Seen = r.state()
+		out.Pauses, out.Silences, out.Planned, out.Seen = r.state()
 		room := min(m.Room.bytes(), maxBody-size(out))
 		out.Changes, out.More = r.missingChanges(m.Marks, max(room, minChanges))
 	}

@@ -63,6 +63,7 @@ func (r *Replicator) Received(page []byte) error {
 	r.page.updateOrphans(&m)
 	r.pauses.merge(m.Pauses)
 	r.mergeSilences(m.Silences)
+	r.mergePlanned(m.Planned)
 	r.storeSeen(m.Changes.Node, m.Seen)
 	r.markSynced(m.Changes.Node, m.Changes.Origin)
 	r.page.updateBacklog(&m)

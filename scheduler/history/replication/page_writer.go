@@ -161,6 +161,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	news := history.Range{After: upto, Upto: math.MaxUint64}
 	m := message{Pauses: w.pauses.within(b.PageLimit()), Former: former, FormerUpto: formerUpto}
 	m.Silences = silencesBeside(m.Pauses, w.cfg.Store, b.PageLimit())
+	m.Planned = plannedWithin(w.cfg.Store, b.PageLimit())
 	if whole {
 		news.After = 0
 	}

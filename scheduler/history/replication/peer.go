@@ -179,11 +179,11 @@ func (r *Replicator) awaitTurn(ctx context.Context) (release func()) {
 // fetchBatch sends one request of fetch, and reports whether the peer has more changes.
 func (r *Replicator) fetchBatch(ctx context.Context, p *peer) (more bool, err error) {
 	replica := r.cfg.Store.Replica
-	pauses, silences, seen := r.state()
+	pauses, silences, planned, seen := r.state()
 	began := time.Now()
 	out, err := r.ask(ctx, p.process, message{
 		Changes: r.noChanges(), Room: p.receiving,
-		Marks: replica.Marks(), Pauses: pauses, Silences: silences, Seen: seen,
+		Marks: replica.Marks(), Pauses: pauses, Silences: silences, Planned: planned, Seen: seen,
 	})
 	p.receiving.adapt(time.Since(began), out.More)
 	if err != nil {
@@ -196,6 +196,7 @@ func (r *Replicator) fetchBatch(ctx context.Context, p *peer) (more bool, err er
 	}
 	r.pauses.merge(out.Pauses)
 	r.mergeSilences(out.Silences)
+	r.mergePlanned(out.Planned)
 	r.storeSeen(p.process, out.Seen)
 	p.acked.Store(out.Has)
 	replica.Resume(out.Has)

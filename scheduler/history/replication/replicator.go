@@ -78,7 +78,7 @@ type Config struct {
 	GivenUpAfter func(*history.Run) time.Duration
 	// Distant returns the origins of the running nodes whose records arrive only through other nodes, by node name.
 	Distant func() map[string]string
-	// Paused is called with new decisions on cluster-wide pauses.
+	// Paused is called with new decisions on cluster-wide pauses, and with nil after a planned period has changed.
 	Paused func(news []history.ClusterPause)
 	// Jobs returns the names of this node's jobs, or nil until they are loaded. The old pauses of other jobs are dropped.
 	Jobs func() []string

@@ -13,7 +13,7 @@ import (
 // retry too.
 const (
 	maxBody    = 800_000
-	maxState   = 700_000 // of the pauses, silences and history.Seen in a message
+	maxState   = 700_000 // of the pauses, silences, planned periods and history.Seen in a message
 	minChanges = 20_000  // the minimum room for changes in addition to that state
 	maxEntry   = 150_000 // also fits beside that state, and exceeds a run with the longest texts and output
 )
@@ -90,10 +90,11 @@ func newestRanges(missing map[string][]history.Range, limit int) map[string][]hi
 }
 
 // state returns what nodes compare besides their records, within maxState.
-func (r *Replicator) state() ([]history.ClusterPause, []history.Silence, *history.Seen) {
+func (r *Replicator) state() ([]history.ClusterPause, []history.Silence, []history.PlannedPeriod, *history.Seen) {
 	pauses := r.pauses.within(maxState)
 	silences := silencesBeside(pauses, r.cfg.Store, maxState)
-	return pauses, silences, shortened(r.cfg.Seen(), maxState-size(pauses)-size(silences))
+	planned := plannedWithin(r.cfg.Store, maxState)
+	return pauses, silences, planned, shortened(r.cfg.Seen(), maxState-size(pauses)-size(silences)-size(planned))
 }
 
 // stateLimit returns the size of the messages or pages that must have room for the pauses and silences.
