@@ -16,11 +16,17 @@
 // is a check: it is repeated until it succeeds with matching output. A fenced block with the
 // language "text" is only shown to the reader. The pages about clusters need ssh-keygen.
 //
+// In a "console" block, commands begin with "$ ", and the other lines must appear in their
+// output in that order. "…" stands for any text, and times, durations, sizes and IDs may differ.
+// A command that changes nothing is repeated until its output matches. Each command must
+// succeed, unless it is the last one of a block after the comment
+//
+//	<!-- exit code: N -->
+//
 // Each machine is a directory. System paths, host names and ports are mapped to it and to
 // loopback, and ssh, scp and systemctl are shell functions that act on these directories.
 // TestUnattendedWorkers gives each machine a network namespace instead; "make netns" runs it.
 //
-// TestReadme runs the first sections of the README line by line in a copy of the checkout. In a "console"
-// block, commands begin with "$ ", and the other lines must appear in the output, with "…" for any text.
+// TestReadme runs the first sections of the README line by line in a copy of the checkout.
 // A command whose comment mentions Ctrl-C keeps running until the end of these sections.
 package doctest

@@ -91,7 +91,7 @@ func (m *machines) useNamespaces() *netcluster.Net {
 func (m *machines) expectOutput(b block, pattern string) {
 	m.t.Helper()
 	b.prints = regexp.MustCompile("(?s)" + pattern)
-	testutil.Must(m.t, m.shell(workstation, b))
+	testutil.Must(m.t, m.runBlock(workstation, b))
 }
 
 // processes returns the name and the instance ID of each peer of the first voter.

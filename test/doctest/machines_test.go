@@ -3,6 +3,7 @@ package doctest
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -140,20 +141,34 @@ func (m *machines) follow(machine string, blocks ...block) {
 		case b.language == "text": // sample output
 		case b.language == "yaml":
 			m.configure(b)
+		case b.language == "console":
+			m.typeCommands(machine, b)
 		case b.prints != nil:
-			m.await(b.heading, func() error { return m.shell(machine, b) })
+			m.await(b.heading, func() error { return m.runBlock(machine, b) })
 		default:
-			testutil.Must(m.t, m.shell(machine, b))
+			testutil.Must(m.t, m.runBlock(machine, b))
 		}
 	}
 }
 
-// shell runs a block of commands. Their output goes to the shell's standard error, which
-// leaves standard input and output for systemctl.
-func (m *machines) shell(machine string, b block) error {
+// runBlock runs an indented block as one script.
+func (m *machines) runBlock(machine string, b block) error {
+	output, err := m.shell(machine, b.text, 0)
+	if err != nil {
+		return fmt.Errorf("%s: %w", b.heading, err)
+	}
+	if b.prints != nil && !b.prints.MatchString(output) {
+		return fmt.Errorf("%s: the output does not match %s\n%s\n%s", b.heading, b.prints, b.text, output)
+	}
+	return nil
+}
+
+// shell runs commands that must end with the exit code, and returns their output with the paths of the pages.
+// The output goes to the shell's standard error, which leaves standard input and output for systemctl.
+func (m *machines) shell(machine, commands string, exitCode int) (string, error) {
 	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
 	defer cancel()
-	script := systemPath.ReplaceAllString(b.text, ".$0")
+	script := systemPath.ReplaceAllString(commands, ".$0")
 	for from, to := range m.addresses {
 		script = strings.ReplaceAll(script, "-advertise "+from, "-advertise "+to+" -listen "+to)
 		script = strings.ReplaceAll(script, fmt.Sprintf("advertise: %q", from), fmt.Sprintf("advertise: %q, listen: %q", to, to))
@@ -174,13 +189,12 @@ func (m *machines) shell(machine string, b block) error {
 		_, err := fmt.Fprintln(replies)
 		testutil.Must(m.t, err)
 	}
-	if err = cmd.Wait(); err == nil && b.prints != nil && !b.prints.MatchString(output.String()) {
-		err = fmt.Errorf("the output does not match %s", b.prints)
+	err = cmd.Wait()
+	if cmd.ProcessState.ExitCode() != exitCode || errors.Is(err, exec.ErrWaitDelay) {
+		return "", fmt.Errorf("expected the exit code %d, but got %s:\n%s\n%s", exitCode, cmd.ProcessState, commands, &output)
 	}
-	if err != nil {
-		return fmt.Errorf("%s: %w\n%s\n%s", b.heading, err, b.text, &output)
-	}
-	return nil
+	testPath := regexp.MustCompile(`(` + regexp.QuoteMeta(m.root) + `/[\w-]+|\B\.)/(etc|run|usr|var)/`)
+	return testPath.ReplaceAllString(output.String(), "/$2/"), nil
 }
 
 // systemctl returns when the agent is ready or has exited, as with a unit of Type=notify.

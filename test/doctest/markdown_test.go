@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -21,12 +22,16 @@ type block struct {
 	language string // "sh" for an indented block
 	text     string
 	prints   *regexp.Regexp // nil unless the block is a check
+	exitCode int            // of the last command of a "console" block
 	inGuide  bool           // the block comes before any endOfGuide comment
 }
 
 const endOfGuide = "<!-- end of the guide -->"
 
-var printsComment = regexp.MustCompile(`^<!-- prints: (.*) -->`)
+var (
+	printsComment   = regexp.MustCompile(`^<!-- prints: (.*) -->`)
+	exitCodeComment = regexp.MustCompile(`^<!-- exit code: (\d+) -->`)
+)
 
 // readBlocks returns the code blocks of a page in website/, in order.
 func readBlocks(t *testing.T, page string) []block {
@@ -49,6 +54,10 @@ func readBlocks(t *testing.T, page string) []block {
 			}
 			if m := printsComment.FindStringSubmatch(next.text); m != nil {
 				next.prints = regexp.MustCompile("(?s)" + m[1])
+			}
+			if m := exitCodeComment.FindStringSubmatch(next.text); m != nil {
+				next.exitCode, err = strconv.Atoi(m[1])
+				testutil.Must(t, err)
 			}
 		case *ast.CodeBlock:
 			next.language = "sh"

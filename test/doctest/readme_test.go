@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -86,32 +85,6 @@ func copySource(t *testing.T, dir string) {
 	require.FileExists(t, filepath.Join(dir, "GNUmakefile"), "copying the source: %s", out)
 }
 
-// typedCommand is a line that the reader types.
-type typedCommand struct {
-	line   string
-	prints []*regexp.Regexp // All of them must match the output.
-}
-
-// commandsOf splits an indented or "console" block. A "prints" comment applies to the last command.
-func commandsOf(b block) []*typedCommand {
-	var commands []*typedCommand
-	var last *typedCommand
-	for line := range strings.Lines(b.text) {
-		line, hasPrompt := strings.CutPrefix(strings.TrimSpace(line), "$ ")
-		if hasPrompt || b.language == "sh" {
-			last = &typedCommand{line: line}
-			commands = append(commands, last)
-			continue
-		}
-		pattern := strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*")
-		last.prints = append(last.prints, regexp.MustCompile("(?m)^"+pattern+"$"))
-	}
-	if b.prints != nil {
-		last.prints = append(last.prints, b.prints)
-	}
-	return commands
-}
-
 // run starts the command once, and checks its result. It returns a function that stops a command that runs until Ctrl-C.
 func (c *typedCommand) run(t *testing.T, dir string, env []string) (stop func()) {
 	cmd := exec.Command("sh", "-c", "exec "+c.line)
@@ -139,13 +112,4 @@ func (c *typedCommand) run(t *testing.T, dir string, env []string) (stop func())
 	require.Zero(t, cmd.ProcessState.ExitCode(), "exit code of %q:\n%s", c.line, output)
 	require.NoError(t, c.checkOutput(output))
 	return stop
-}
-
-func (c *typedCommand) checkOutput(output string) error {
-	for _, pattern := range c.prints {
-		if !pattern.MatchString(output) {
-			return fmt.Errorf("the output of %q does not match %s:\n%s", c.line, pattern, output)
-		}
-	}
-	return nil
 }
