@@ -114,7 +114,7 @@ func TestUpgrade(t *testing.T) {
 	t.Parallel()
 	c := buildByHand(t, testcluster.ReleasedBinary(t))
 	testutil.Must(t, os.Symlink(testcluster.Binary(t), c.path(workstation, "yacron2_"+version.Version+"_linux_amd64/yacron2")))
-	c.follow(workstation, readGuide(t, "upgrade.md")...)
+	c.follow(workstation, readGuide(t, "cluster-maintenance.md")...)
 	c.awaitAgreement("gossip")
 	c.awaitFiring()
 	for _, node := range nodes {

@@ -12,7 +12,7 @@ func contents() []chapter {
 	return []chapter{
 		{"Start", []string{"index", "install", "quickstart", "notifications", "from-cron", "from-others"}},
 		{"Jobs", []string{"jobs", "schedules", "secrets", "chains", "recipes"}},
-		{"Clusters", []string{"cluster", "many-hosts", "apply", "certificates", "backends"}},
+		{"Clusters", []string{"cluster", "many-hosts", "apply", "cluster-maintenance", "certificates", "backends"}},
 		{"Operate", []string{"troubleshooting", "dashboard", "history", "backup", "upgrade"}},
 		{"Understand", []string{"guarantees", "health", "security", "architecture", "performance"}},
 		{"Look up", []string{"reference", "configuration", "receivers", "commands", "http-api", "metrics", "glossary"}},
