@@ -24,6 +24,14 @@ func guardedMembers(id *roster.Identity) (members []confine.Member) {
 	return members
 }
 
+// distribution returns how the cluster assigns jobs to nodes, or "" on a single agent.
+func (b *base) distribution() election.Distribution {
+	if cluster := b.config.Load().Cluster; cluster != nil {
+		return cluster.Distribution
+	}
+	return ""
+}
+
 // distantOrigins implements replication.Config.Distant for a view, which may be nil.
 func distantOrigins(view *election.View) map[string]string {
 	if view == nil {

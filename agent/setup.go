@@ -91,7 +91,7 @@ func (a *Agent) wireCluster() {
 		Members:  func() []confine.Member { return guardedMembers(members.Identity()) },
 		Jobs:     func() []*jobspec.Job { return a.config.Load().Jobs },
 		Holdings: a.dispatcher.Holdings, View: a.coordination.View, Synced: a.replicator.Synced,
-		History: a.history, Logger: a.logger("members"),
+		History: a.history, Logger: a.logger("members"), Distribution: a.distribution,
 	})
 	local := peer.Node{
 		Name: a.node, Config: a.config.Load, Cluster: a.coordination, Replicator: a.replicator,

@@ -1,9 +1,6 @@
 package election
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // This file lets the nodes that may run a job share its work. Nothing here depends on load or on counts, because
 // nodes with different views could then each leave a job to a different node.
@@ -42,11 +39,5 @@ func (v *View) Alternates(job string) []string {
 		return avoided[node] || readiness.Truncated || readiness.lists(digest)
 	}
 	nodes := slices.DeleteFunc(slices.Clone(v.electorate), isUnfit)
-
-	scores := make(map[string]uint64, len(nodes))
-	for _, node := range nodes {
-		scores[node] = score([]byte(v.poolKey + "\x00" + node))
-	}
-	slices.SortFunc(nodes, func(a, b string) int { return cmp.Or(cmp.Compare(scores[b], scores[a]), cmp.Compare(b, a)) })
-	return nodes
+	return Rank(v.poolKey, nodes)
 }

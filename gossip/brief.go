@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -12,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
@@ -24,6 +26,9 @@ type brief struct {
 	Rivals []election.Distant `json:"rivals,omitempty"`
 	// RosterHint changes when the worker has to ask the voter for the member list again.
 	RosterHint string `json:"roster_hint"`
+	// Shortlisted is set if the poolList has only the workers that matter. Removed is then Scope.RemovedHolders.
+	Shortlisted bool     `json:"shortlisted,omitempty"`
+	Removed     []string `json:"removed,omitempty"`
 }
 
 // briefing is everything that a confined worker learns about the election from one voter.
@@ -36,24 +41,36 @@ type briefing struct {
 // equalsApartFromPool reports whether two briefings differ at most in the pool and in the version of the state.
 func (b briefing) equalsApartFromPool(other briefing) bool {
 	b.state.Version = other.state.Version
-	return other.pool != nil && reflect.DeepEqual(b.state, other.state) &&
-		b.brief.RosterHint == other.brief.RosterHint && slices.Equal(b.brief.Keys, other.brief.Keys)
+	return other.pool != nil && reflect.DeepEqual(b.state, other.state) && b.brief.equals(&other.brief)
 }
 
-// briefer holds the parts that the briefings of all workers share, for one version of this voter's state and one member
-// list.
+// equals compares the fields that are sent to current versions.
+func (b *brief) equals(other *brief) bool {
+	sameLists := slices.Equal(b.Keys, other.Keys) && slices.Equal(b.Removed, other.Removed)
+	return sameLists && b.RosterHint == other.RosterHint && b.Shortlisted == other.Shortlisted
+}
+
+// briefer holds the parts that the briefings of all workers share, for one view of this voter and one member list.
 type briefer struct {
+	view    *election.View
+	contest *Contest             // may be nil
+	listed  map[string]time.Time // the confined workers on the shortlist
 	pinned  *Pinned
 	state   wireState             // its members are the voters
 	workers map[string]wireMember // the reachable workers, by name
 	voters  string                // describes the voters, for brief.RosterHint
 
 	mu    sync.Mutex
-	pools map[*Pool]*poolList
+	pools map[poolKey]*poolList
+}
+
+type poolKey struct {
+	pool        *Pool
+	shortlisted bool
 }
 
 func newBriefer(state wireState, pinned *Pinned) *briefer {
-	b := &briefer{pinned: pinned, state: state, workers: make(map[string]wireMember), pools: make(map[*Pool]*poolList)}
+	b := &briefer{pinned: pinned, state: state, workers: make(map[string]wireMember), pools: make(map[poolKey]*poolList)}
 	b.state.Members = nil
 	b.state.Lacks = nil
 	for _, member := range state.Members {
@@ -70,19 +87,37 @@ func newBriefer(state wireState, pinned *Pinned) *briefer {
 	return b
 }
 
-// currentBriefer returns the briefer for the newest state of this voter.
-func (m *Manager) currentBriefer() *briefer {
+// currentBriefer returns the briefer for the newest view of this voter. A nil contest keeps the previous one.
+func (m *Manager) currentBriefer(contest *Contest) *briefer {
 	m.brieferMu.Lock()
 	defer m.brieferMu.Unlock()
-	state, pinned := m.table.reportNow(), m.creds.pinned.Load()
-	if b := m.briefer; b == nil || b.state.Version != state.Version || b.pinned != pinned {
-		m.briefer = newBriefer(state, pinned)
+	view, state := m.table.viewAndReport()
+	pinned := m.creds.pinned.Load()
+	if b := m.briefer; b != nil {
+		contest = cmp.Or(contest, b.contest)
+		if b.view == view && b.pinned == pinned && b.contest == contest {
+			return b
+		}
 	}
-	return m.briefer
+
+	b := newBriefer(state, pinned)
+	b.view, b.contest = view, contest
+	if contest != nil {
+		b.listed = m.shortlist.update(view, contest, time.Now())
+	}
+	m.briefer = b
+	return b
+}
+
+// briefingOver returns the current briefing for the confined worker at the other end of a session.
+func (m *Manager) briefingOver(s *session) briefing {
+	c := s.checkpoint
+	scope := c.guard.Scope(c.worker)
+	return m.currentBriefer(scope.Contest).briefingFor(c.worker, scope, s.takesShortlist && scope.Contest != nil)
 }
 
 // briefingFor reduces the state of this voter to the nodes and jobs that concern a confined worker.
-func (b *briefer) briefingFor(worker string, scope Scope) briefing {
+func (b *briefer) briefingFor(worker string, scope Scope, shortlisted bool) briefing {
 	state := b.state
 	if own, reachable := b.workers[worker]; reachable {
 		state.Members = append(slices.Clip(state.Members), own)
@@ -91,21 +126,32 @@ func (b *briefer) briefingFor(worker string, scope Scope) briefing {
 	state.RebootHolders = holdersOf(state.RanRebootJobs, state.RebootHolders)
 
 	hint := checksum(fmt.Append(nil, b.voters, b.pinned.Confined[worker]))
-	return briefing{state, brief{Scope: scope, RosterHint: hint}, b.listOf(scope.Pool)}
+	own := brief{Scope: scope, RosterHint: hint}
+	if shortlisted {
+		own.Shortlisted, own.Removed = true, scope.RemovedHolders
+	}
+	return briefing{state, own, b.listOf(poolKey{scope.Pool, shortlisted})}
 }
 
 // listOf returns what this voter knows about the workers of a pool, which may be nil.
-func (b *briefer) listOf(pool *Pool) *poolList {
-	if pool == nil {
+func (b *briefer) listOf(key poolKey) *poolList {
+	if key.pool == nil {
 		return emptyPoolList
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.pools[pool] == nil {
-		b.pools[pool] = newPoolList(pool, b.workers)
+	if b.pools[key] == nil {
+		workers := key.pool.Workers
+		if key.shortlisted {
+			workers = slices.DeleteFunc(slices.Clone(workers), b.omits)
+		}
+		b.pools[key] = newPoolList(workers, b.workers)
 	}
-	return b.pools[pool]
+	return b.pools[key]
 }
+
+// omits reports whether a worker is left out of shortlists. Ordinary workers are few, and are always listed.
+func (b *briefer) omits(w election.Distant) bool { return w.Confined && b.listed[w.Name].IsZero() }
 
 func checksum(data []byte) string {
 	sum := sha256.Sum256(data)
@@ -118,7 +164,7 @@ func (m *Manager) answerState(s *session, q *request) *response {
 		r := &response{State: m.publisher.stateJSON(false, inlineLimit(s))}
 		return r.unlessKnown(q.Known)
 	}
-	b, before := m.fetchBriefing(s.checkpoint)
+	b, before := m.fetchBriefing(s)
 	if r := m.replica; r != nil && !slices.Equal(before.brief.Keys, b.brief.Keys) {
 		r.do(s.ctx, func() { r.beatWithin(beatSoon) }) // The beat offers the states of the worker's new jobs.
 	}
@@ -152,11 +198,12 @@ func (r *response) unlessKnown(sum string) *response {
 }
 
 // fetchBriefing records the current briefing for a worker as sent. It returns that briefing and the one sent before.
-func (m *Manager) fetchBriefing(c *checkpoint) (current, before briefing) {
+func (m *Manager) fetchBriefing(s *session) (current, before briefing) {
+	c := s.checkpoint
 	c.briefing.Lock()
 	defer c.briefing.Unlock()
 	before = c.fetched
-	c.fetched = m.currentBriefer().briefingFor(c.worker, c.guard.Scope(c.worker))
+	c.fetched = m.briefingOver(s)
 	return c.fetched, before
 }
 
@@ -237,12 +284,16 @@ func (m *Manager) announceBriefings(ctx context.Context) {
 // announceChangedBriefings reports whether it has left out a change of a pool, because mayAnnouncePool returned false.
 func (m *Manager) announceChangedBriefings(mayAnnouncePool func() bool) (postponed bool) {
 	for _, l := range m.links() {
-		if !l.toConfined() || m.registry.route(l.instance()) == nil {
+		if !l.toConfined() {
+			continue
+		}
+		s := m.registry.route(l.instance())
+		if s == nil || s.checkpoint == nil {
 			continue
 		}
 		c := l.checkpoint
 		c.briefing.Lock()
-		next, fetched := m.currentBriefer().briefingFor(l.name, c.guard.Scope(l.name)), c.fetched
+		next, fetched := m.briefingOver(s), c.fetched
 		c.briefing.Unlock()
 
 		switch {
@@ -308,6 +359,21 @@ func (t *table) distantWorkers() []election.Distant {
 	}
 	slices.SortFunc(rivals, func(a, b election.Distant) int { return strings.Compare(a.Name, b.Name) })
 	return rivals
+}
+
+// shortlists reports whether all reachable voters send this confined worker only a shortlist. It also returns the
+// removed holders that any of them names. t.mu is held.
+func (t *table) shortlists() (shortlisted bool, removed []string) {
+	for _, r := range t.rows {
+		if r.brief == nil || !r.peer.Status.Fresh() {
+			continue
+		}
+		if !r.brief.Shortlisted {
+			return false, nil
+		}
+		shortlisted, removed = true, append(removed, r.brief.Removed...)
+	}
+	return shortlisted, removed
 }
 
 // RosterHints returns an opaque value for each voter that this confined worker reaches. The value changes when the

@@ -141,4 +141,5 @@
 //	guard.go                  the [Guard] that checks all its input, and its rate limit
 //	brief.go                  the part of a voter's state that it receives
 //	pool.go                   the other workers that it must know, and their changes
+//	shortlist.go              which of those workers matter at the moment
 package gossip

@@ -44,6 +44,10 @@ type Scope struct {
 	Readable []string `json:"-"`
 	// Pool is nil if the worker has no Keys.
 	Pool *Pool `json:"-"`
+	// Contest says which workers of the Pool matter. All scopes with a Pool share it.
+	Contest *Contest `json:"-"`
+	// RemovedHolders are the sorted names of the removed nodes that still have a run of one of the worker's jobs.
+	RemovedHolders []string `json:"-"`
 }
 
 // Pool lists the workers that may run one of the jobs of a confined worker, including that worker. A Pool is never

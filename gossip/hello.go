@@ -47,12 +47,14 @@ type hello struct {
 	TimedOut bool `json:"timed_out,omitempty"`
 	// FetchesSummaries is set from version 0.8 on; see maxInlineSummaries.
 	FetchesSummaries bool `json:"fetches_summaries,omitempty"`
+	// TakesShortlist is set from version 0.10 on; see Contest.
+	TakesShortlist bool `json:"takes_shortlist,omitempty"`
 }
 
 // hello returns this node's hello. A cluster with confined workers refuses older versions, which would trust those
 // workers fully.
 func (m *Manager) hello() hello {
-	h := hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: m.cfg.InstanceID, FetchesSummaries: true}
+	h := hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: m.cfg.InstanceID, FetchesSummaries: true, TakesShortlist: true}
 	if p := m.creds.pinned.Load(); p != nil && len(p.Confined) > 0 {
 		h.ProtocolMin = protocolConfined
 	}

@@ -49,7 +49,8 @@ type Manager struct {
 	voterSlots, workerSlots linkSlots
 
 	brieferMu sync.Mutex
-	briefer   *briefer // see currentBriefer
+	briefer   *briefer  // see currentBriefer
+	shortlist shortlist // guarded by brieferMu
 
 	updates chan struct{}
 
@@ -179,6 +180,7 @@ func (m *Manager) sessionConfig(conn *tls.Conn, theirs hello, host string) sessi
 		patient:   func(time.Time) bool { return true }, // Failover depends only on the sessions of links.
 		log:       m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
 		fetchesSummaries: theirs.FetchesSummaries,
+		takesShortlist:   theirs.TakesShortlist,
 		exchangeTimeout:  m.cfg.ConnectTimeout,
 	}
 }

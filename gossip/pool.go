@@ -11,9 +11,8 @@ import (
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// A confined worker must know all workers of its Pool, in order to choose the same owners as the voters. If each of
-// them fetched the whole list after a change, one restart would cost traffic in proportion to the square of their
-// number. A voter therefore sends only the changes since the list that it has last sent to the worker.
+// A confined worker must know the workers of its Pool, or a shortlist of them, in order to choose the same owners as the
+// voters. A voter sends only the changes since the list that it has last sent to the worker.
 
 // poolList is what one voter knows about the workers of a Pool. Its entries are never changed.
 type poolList struct {
@@ -40,9 +39,9 @@ type poolChanges struct {
 // emptyPoolList is the list with which a worker starts.
 var emptyPoolList = &poolList{sum: "empty"}
 
-// newPoolList combines a pool with the reports of the workers that this voter reaches.
-func newPoolList(pool *Pool, reachable map[string]wireMember) *poolList {
-	entries := lists.Map(pool.Workers, func(w election.Distant) poolEntry {
+// newPoolList combines some workers with the reports of the workers that this voter reaches.
+func newPoolList(workers []election.Distant, reachable map[string]wireMember) *poolList {
+	entries := lists.Map(workers, func(w election.Distant) poolEntry {
 		member, found := reachable[w.Name]
 		if !found {
 			member = wireMember{NodeName: w.Name, Tags: strings.Join(w.Tags, " ")}

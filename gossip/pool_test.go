@@ -14,10 +14,10 @@ import (
 )
 
 // poolOf returns a pool of workers, and the reports of all of them.
-func poolOf(members []wireMember) (*Pool, map[string]wireMember) {
-	pool, reachable := new(Pool), make(map[string]wireMember)
+func poolOf(members []wireMember) (pool []election.Distant, reachable map[string]wireMember) {
+	reachable = make(map[string]wireMember)
 	for _, m := range members {
-		pool.Workers = append(pool.Workers, election.Distant{Name: m.NodeName, Tags: []string{"web"}, Confined: true})
+		pool = append(pool, election.Distant{Name: m.NodeName, Tags: []string{"web"}, Confined: true})
 		reachable[m.NodeName] = m
 	}
 	return pool, reachable
@@ -88,7 +88,7 @@ func TestLegacyAnswer(t *testing.T) {
 			pinned.Workers[m.NodeName] = true
 		}
 		state := wireState{NodeName: "a", Members: append([]wireMember{{NodeName: "a", InstanceID: "1"}}, members...)}
-		return newBriefer(state, pinned).briefingFor(members[0].NodeName, Scope{Pool: pool}).legacyAnswer(members[0].NodeName)
+		return newBriefer(state, pinned).briefingFor(members[0].NodeName, Scope{Pool: &Pool{pool}}, false).legacyAnswer(members[0].NodeName)
 	}
 
 	members := webServers(1021)

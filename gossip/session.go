@@ -56,6 +56,7 @@ type sessionConfig struct {
 
 	exchangeTimeout  time.Duration // Config.ConnectTimeout
 	fetchesSummaries bool          // from the peer's hello
+	takesShortlist   bool          // likewise
 
 	onPacket func(instance string, packet []byte)
 	// onStream serves a stream of any kind but packets, and must make sure that it is closed.

@@ -123,6 +123,7 @@ func (t *table) compute() {
 		s.Peers[i].CertificateExpires, s.Peers[i].CertificateRenewAt = r.certExpiry.At, r.certExpiry.RenewAt
 	}
 	s.Peers = append(s.Peers, election.IndirectPeers(t.distantWorkers(), s.Peers)...)
+	s.Shortlisted, s.RemovedHolders = t.shortlists()
 	v := election.NewView(s)
 	t.viewNow.Store(v)
 	t.outdated.Store(false)
@@ -184,10 +185,15 @@ func (t *table) reportSince(version uint64) (now wireState, then *wireState) {
 
 // reportNow returns the up-to-date advertised state.
 func (t *table) reportNow() wireState {
+	_, report := t.viewAndReport()
+	return report
+}
+
+// viewAndReport returns an up-to-date view, and the advertised state that results from it.
+func (t *table) viewAndReport() (*election.View, wireState) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.current()
-	return *t.report()
+	return t.current(), *t.report()
 }
 
 // bind resets a row for a new session, because a new Manager in the same process restarts the version counter.

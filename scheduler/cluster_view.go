@@ -56,6 +56,9 @@ func (r *clusterView) Presence(h core.Holder) core.Presence {
 	if h == legacyHolder || r.heard[h] != "" {
 		return core.Alive
 	}
+	if r.view.Omits(r.nodeOf(h)) { // The voters will say so if the node does not answer.
+		r.presence.Heard(h)
+	}
 	p := r.presence.Presence(h)
 	if p == core.Alive && r.reachable && !r.waits {
 		r.waits, r.counted = true, time.Now()
@@ -130,7 +133,7 @@ func Removed(view *election.View, node string) bool {
 // view may be nil.
 func GivenUp(view *election.View, node string) bool {
 	hasExpired := view != nil && view.Lease() != nil && slices.Contains(view.Lease().Expired, node)
-	return hasExpired || Removed(view, node)
+	return hasExpired || Removed(view, node) && !view.Omits(node)
 }
 
 // Holders implements core.Cluster. Only with the gossip backend can the state of the shared limits be lost

@@ -75,7 +75,7 @@ func (r *roles) contactWith(node string, job *jobspec.Job) core.Contact {
 		return core.NoContact
 	case heard && r.connected(node):
 		return core.DirectContact
-	case heard, job.ConcurrencyPolicy == jobspec.Forbid && r.reachable && r.presence.HeardRecently(node):
+	case heard, r.view.Omits(node), job.ConcurrencyPolicy == jobspec.Forbid && r.reachable && r.presence.HeardRecently(node):
 		return core.Heard
 	}
 	return core.NoContact

@@ -9,7 +9,8 @@
 //	table.go    the table: start here
 //	filter.go   how a message passes it
 //	rights.go   the jobs of each worker
-//	pools.go    the other workers that it must know
+//	pools.go    the other workers that it may have to know
+//	contest.go  which of those workers matter
 //	store.go    the checks of the states of jobs
 //	records.go  the checks of records
 //	notes.go    the checks of each kind of note

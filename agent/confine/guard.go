@@ -23,6 +23,8 @@ type Config struct {
 	Members func() []Member
 	// Jobs returns the jobs that are in effect.
 	Jobs func() []*jobspec.Job
+	// Distribution returns how the cluster assigns jobs to nodes.
+	Distribution func() election.Distribution
 	// Holdings is scheduler.Dispatcher.Holdings.
 	Holdings func() map[string][]string
 	// View returns the newest view, or nil.
@@ -52,6 +54,8 @@ type Guard struct {
 	stopped bool
 	// spare has the budgets of former members. New ones get those first, or joining again would refill a budget.
 	spare []budget
+
+	contests contests
 }
 
 var _ gossip.Guard = (*Guard)(nil)

@@ -57,13 +57,14 @@ func newVoter(t *testing.T) *voter {
 	}
 	v.history.Replica.Merge(history.Batch{Origin: dbOrigin, Node: "db", Upto: 1})
 	v.Guard = New(Config{
-		Members:  func() []Member { return v.members },
-		Jobs:     func() []*jobspec.Job { return v.jobs },
-		Holdings: func() map[string][]string { return v.holdings },
-		View:     func() *election.View { return election.NewView(election.State{NodeName: "a"}) },
-		Synced:   func() bool { return v.synced },
-		History:  v.history,
-		Logger:   hclog.NewNullLogger(),
+		Members:      func() []Member { return v.members },
+		Jobs:         func() []*jobspec.Job { return v.jobs },
+		Holdings:     func() map[string][]string { return v.holdings },
+		View:         func() *election.View { return election.NewView(election.State{NodeName: "a"}) },
+		Distribution: func() election.Distribution { return election.SingleLeader },
+		Synced:       func() bool { return v.synced },
+		History:      v.history,
+		Logger:       hclog.NewNullLogger(),
 	})
 	t.Cleanup(v.Stop)
 	v.Refresh()
@@ -191,4 +192,23 @@ func TestPoolHasAWorkerThatStillRunsTheJob(t *testing.T) {
 	v.change(func() { v.holdings = map[string][]string{"mail": {"sitemap"}} })
 	names := lists.Map(v.Scope("web1").Pool.Workers, func(d election.Distant) string { return d.Name })
 	assert.Equal(t, []string{"db", "web1", "web2", "mail"}, names, "pool of web1")
+}
+
+func TestContestHasTheCandidatesAndTheHolders(t *testing.T) {
+	v := newVoter(t)
+	before := v.Scope("web1").Contest
+	assert.Equal(t, &gossip.Contest{Rankings: []election.Ranking{
+		{Job: "sitemap", Workers: []string{"web1", "web2"}, Count: 3},
+	}}, before, "contest")
+	v.Refresh()
+	assert.Same(t, before, v.Scope("web1").Contest, "contest after a review without changes")
+
+	v.change(func() {
+		v.holdings = map[string][]string{"gone": {"sitemap"}, "gone-db": {"backup"}, "db": {"backup"}}
+		v.history.Replica.Merge(history.Batch{Origin: web2Origin, Node: "web2", Upto: 1, Entries: []history.Entry{
+			{Number: 1, Run: &history.Run{ID: "alone", Job: "sitemap", Node: "web2", StartedAt: time.Now()}},
+		}})
+	})
+	assert.Equal(t, []string{"web2"}, v.Scope("web1").Contest.Holders, "holders")
+	assert.Equal(t, []string{"gone"}, v.Scope("web1").RemovedHolders, "removed holders")
 }

@@ -13,8 +13,8 @@ import (
 // of the same states or have a run in one. Workers that are not confined may write all states.
 //
 // Workers with equal pools share one gossip.Pool, which stays the same from one review to the next unless it changes.
-func assignPools(members []Member, senders, before map[string]*sender) {
-	unconfined, byKey := involvedWorkers(members, senders)
+func assignPools(members []Member, senders, before map[string]*sender, runs map[string][]string) {
+	unconfined, byKey := involvedWorkers(members, senders, runs)
 	pools := make(map[string]*gossip.Pool) // by the bytes of the set
 	for name, s := range senders {
 		if len(s.scope.Keys) == 0 {
@@ -38,13 +38,13 @@ func assignPools(members []Member, senders, before map[string]*sender) {
 
 // involvedWorkers returns the workers that are not confined, and for each key the confined workers that may write its
 // state or have a run in it. In each set, bit i represents members[i].
-func involvedWorkers(members []Member, senders map[string]*sender) (unconfined *big.Int, byKey map[string]*big.Int) {
+func involvedWorkers(members []Member, senders map[string]*sender, runs map[string][]string) (unconfined *big.Int, byKey map[string]*big.Int) {
 	unconfined = new(big.Int)
 	byKey = make(map[string]*big.Int)
 	for i, m := range members {
 		switch s := senders[m.Name]; {
 		case s != nil:
-			for _, key := range slices.Concat(s.scope.Keys, s.holds) {
+			for _, key := range slices.Concat(s.scope.Keys, runs[m.Name]) {
 				if byKey[key] == nil {
 					byKey[key] = new(big.Int)
 				}

@@ -75,7 +75,9 @@ func (g *Guard) review(before map[string]*sender, now time.Time) map[string]*sen
 		s.scope = ScopeOf(slices.Collect(maps.Keys(s.states)))
 		senders[m.Name] = s
 	}
-	assignPools(members, senders, before)
+	runs := g.runsByNode(jobs, holdings)
+	assignPools(members, senders, before, runs)
+	g.assignContest(jobs, members, senders, runs)
 	return senders
 }
 
@@ -169,5 +171,7 @@ func ScopeOf(keys []string) gossip.Scope {
 }
 
 func (s *sender) hasScopeOf(other *sender) bool {
-	return s.scope.Pool == other.scope.Pool && slices.Equal(s.scope.Keys, other.scope.Keys)
+	a, b := s.scope, other.scope
+	sameRivals := a.Pool == b.Pool && a.Contest == b.Contest && slices.Equal(a.RemovedHolders, b.RemovedHolders)
+	return sameRivals && slices.Equal(a.Keys, b.Keys)
 }

@@ -2,6 +2,7 @@ package jobspec
 
 import (
 	"cmp"
+	"math"
 
 	"github.com/yacron2/yacron2/election"
 )
@@ -71,9 +72,45 @@ func (j *Job) TakesRetriesHere() bool { return j.RetriesElsewhere() && j.Enabled
 // Alternates returns the nodes that may take over a retry of the job, in the order of their rank. The view may be nil.
 func (j *Job) Alternates(v *election.View) []string { return j.pool(v).Alternates(j.Name) }
 
-// pool hashes the name of the chain, so that the steps of a chain normally share a host.
+// Queue is an order in which nodes get a job's work.
+type Queue struct {
+	Key    string // for election.Rank
+	Length int    // how many healthy nodes at its head a node must know
+}
+
+const (
+	// knownOwners counts the owner and its successors.
+	knownOwners = 3
+	// knownAlternates is how many nodes get a turn at a retry that moves, apart from the nodes that have failed.
+	knownAlternates = 6
+)
+
+// Queues returns the queue for owning the job in a gossip cluster, and the queue for its retries if they move. An
+// EveryNode job has none.
+func (j *Job) Queues(cluster election.Distribution) []Queue {
+	if j.ClusterPolicy == election.EveryNode {
+		return nil
+	}
+	owners := Queue{Length: knownOwners}
+	if j.Spreads(false) {
+		owners.Key = j.poolKey()
+	} else if cluster == election.Spread {
+		owners.Key = j.Name
+	}
+	switch {
+	case !j.RetriesElsewhere():
+		return []Queue{owners}
+	case j.Retry.Maximum < 0:
+		return []Queue{owners, {j.poolKey(), math.MaxInt}}
+	}
+	return []Queue{owners, {j.poolKey(), knownAlternates + j.Retry.Maximum}}
+}
+
+// poolKey is the name of the chain, so that the steps of a chain normally share a host.
+func (j *Job) poolKey() string { return cmp.Or(j.Chain, j.Name) }
+
 func (j *Job) pool(v *election.View) *election.View {
-	return j.Admitted(v).Pool(cmp.Or(j.Chain, j.Name), j.Name, j.Nodes)
+	return j.Admitted(v).Pool(j.poolKey(), j.Name, j.Nodes)
 }
 
 // PrefersReadyNodes reports whether this node's readiness affects who owns the job. If so, another node takes
