@@ -162,6 +162,28 @@ func TestJobsMoveOnceWhileALinkIsSlow(t *testing.T) {
 	}
 }
 
+// A slow voter stores its grant on its own disk, and cannot release it. No other node can tell that the run has not
+// started, so Forbid skips the job.
+func TestForbidJobWhoseGrantStaysWithASlowNodeIsReported(t *testing.T) {
+	testutil.Long(t, "a cluster takes seconds")
+	job := sharedJob("forbid", object{"concurrencyPolicy": "Forbid", "sla": object{"maxTimeSinceSuccessSeconds": 60}})
+	playJobs(t, places[1], []object{job}, func(f *fleet) {
+		sleep(2 * time.Second)
+		heal := f.net.slow(&delay{from: f.victim, by: 2300 * time.Millisecond})
+		sleep(3 * time.Minute)
+		isAboutJob := func(p problem) bool { return p.Job == "forbid" }
+		sent := f.sentProblems()
+		assert.True(f.t, slices.ContainsFunc(sent, isAboutJob), "onProblem should name the job: %q", summaries(sent))
+
+		heal()
+		sleep(time.Minute)
+		from := time.Now()
+		sleep(30 * time.Second)
+		_, missed := f.runnersSince("forbid", from)
+		assert.Empty(f.t, missed, "missed firings after the repair")
+	})
+}
+
 func TestOneStallDoesNotMakeANodeSlow(t *testing.T) {
 	playOnGossip(t, []object{sharedJob("leader", nil)}, func(f *fleet) {
 		sleep(4 * time.Second) // The next firing is due during the stall.

@@ -68,26 +68,31 @@ func TestJobsPassBeyondTheShortlist(t *testing.T) {
 	})
 }
 
-// The voters look for new holders every ten seconds. One of the two firings is due before they have found its holder.
+// The voters look for new holders every ten seconds. One of the firings is due before they have found its holder.
 func TestForbidSeesARunOutsideTheShortlist(t *testing.T) {
 	testutil.Costly(t)
+	const lead = 6 * time.Second
+	seconds := []time.Duration{10, 13, 17}
 	var jobs []object
-	for _, second := range []int{10, 15} {
+	for i, second := range seconds {
 		jobs = append(jobs, object{
-			"name": fmt.Sprint("at-", second), "schedule": fmt.Sprint(second, " * * * * * *"), "command": "40000", "concurrencyPolicy": "Forbid",
+			"name": fmt.Sprint("job-", i), "schedule": fmt.Sprintf("%d * * * * * *", second), "command": "40000", "concurrencyPolicy": "Forbid",
 		})
 	}
 	playLongPool(t, jobs, func(p *pool) {
-		sleepUntilSecond(5500 * time.Millisecond)
+		holders := p.workers[3:]
+		sleepUntilSecond(0)
 		from := time.Now()
-		p.workers[4].mustPost("/jobs/at-10/start", nil)
-		sleep(5 * time.Second)
-		p.workers[5].mustPost("/jobs/at-15/start", nil)
+		for i, n := range holders {
+			sleepUntilSecond(seconds[i]*time.Second - lead)
+			n.mustPost(fmt.Sprint("/jobs/job-", i, "/start"), nil)
+		}
 		sleep(20 * time.Second)
 
-		assert.Equal(p.t, []string{"h"}, p.startersSince("at-10", from), "nodes that have started the first job")
-		assert.Equal(p.t, []string{"i"}, p.startersSince("at-15", from), "nodes that have started the second job")
-		assert.Equal(p.t, []string{"e", "f", "h", "i"}, p.workers[0].rivals(), "rivals of the owner")
+		for i, n := range holders {
+			assert.Equal(p.t, []string{n.name}, p.startersSince(fmt.Sprint("job-", i), from), "nodes that have started job %d", i)
+		}
+		assert.Equal(p.t, []string{"e", "f", "g", "h", "i"}, p.workers[0].rivals(), "rivals of the owner")
 	})
 }
 
