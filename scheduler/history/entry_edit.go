@@ -6,6 +6,8 @@ import "slices"
 type CrontabEdit struct {
 	// LostPauses lists the pauses of the machine's entries that have no successor.
 	LostPauses []Pause
+	// LostFailures lists the names that a new entry has taken from a failing entry without a successor.
+	LostFailures []string
 	// Guesses lists the entries that have inherited something from a predecessor with a different command.
 	Guesses []Inheritance
 }
@@ -25,45 +27,65 @@ func (h *DB) LastEdit() CrontabEdit {
 
 // describeEdit sets the result of LastEdit.
 func (h *DB) describeEdit(lostPauses []Pause, entries []CrontabEntry) {
-	guessed := slices.DeleteFunc(entries, func(e CrontabEntry) bool { return !e.isGuess })
+	doubtful := slices.DeleteFunc(entries, func(e CrontabEntry) bool { return !e.isGuess && !e.tookName })
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.Pauses.lastEdit = CrontabEdit{LostPauses: lostPauses}
-	if len(guessed) == 0 {
+	edit := &h.Pauses.lastEdit
+	*edit = CrontabEdit{LostPauses: lostPauses}
+	if len(doubtful) == 0 {
 		return
 	}
 
-	lastRun, isRunning := h.runsByEntry()
-	for _, e := range guessed {
-		pause, _ := h.Pauses.current(e.Name)
-		last := lastRun[e.Name]
-		inherited := Inheritance{
-			Job: e.Name, Pause: pause.Active(h.now()) && !pause.Pattern, Run: isRunning[e.Name],
-			Failure: last != nil && (last.Outcome == Failure || last.Outcome == Lost),
+	present, removed := h.runsByEntry()
+	for _, e := range doubtful {
+		if e.tookName && removed[e.Name].isFailing() {
+			edit.LostFailures = append(edit.LostFailures, e.Name)
 		}
-		if inherited != (Inheritance{Job: e.Name}) {
-			h.Pauses.lastEdit.Guesses = append(h.Pauses.lastEdit.Guesses, inherited)
+		pause, _ := h.Pauses.current(e.Name)
+		runs := present[e.Name]
+		inherited := Inheritance{Job: e.Name, Pause: pause.Active(h.now()) && !pause.Pattern, Run: runs.isRunning, Failure: runs.isFailing()}
+		if e.isGuess && inherited != (Inheritance{Job: e.Name}) {
+			edit.Guesses = append(edit.Guesses, inherited)
 		}
 	}
 }
 
-// runsByEntry returns the last ended run of each crontab entry, and whether the entry is running, by present name; mu
-// is held.
-func (h *DB) runsByEntry() (last map[string]*Run, isRunning map[string]bool) {
-	last, isRunning = make(map[string]*Run), make(map[string]bool)
+// entryRuns summarises the runs of a crontab entry.
+type entryRuns struct {
+	lastEnded *Run
+	isRunning bool
+}
+
+func (e entryRuns) isFailing() bool {
+	return e.lastEnded != nil && (e.lastEnded.Outcome == Failure || e.lastEnded.Outcome == Lost)
+}
+
+func (e entryRuns) with(r *Run) entryRuns {
+	switch {
+	case r.Outcome == "":
+		e.isRunning = true
+	case e.lastEnded == nil || compareRuns(r, e.lastEnded) > 0:
+		e.lastEnded = r
+	}
+	return e
+}
+
+// runsByEntry returns the runs of the present crontab entries by their present names, and all other runs by their
+// recorded names; mu is held.
+func (h *DB) runsByEntry() (present, others map[string]entryRuns) {
+	present, others = make(map[string]entryRuns), make(map[string]entryRuns)
 	for k := range h.recentAndRunning {
 		r := &k.value
 		if k.origin != "" && r.EntryID == "" { // The same name on another host is a different entry.
 			continue
 		}
-		switch name := h.Pauses.presentName(r.Job, r.EntryID, r.began()); {
-		case r.Outcome == "":
-			isRunning[name] = true
-		case last[name] == nil || compareRuns(r, last[name]) > 0:
-			last[name] = r
+		if name := h.Pauses.presentName(r.Job, r.EntryID, r.began()); name != "" {
+			present[name] = present[name].with(r)
+		} else {
+			others[r.Job] = others[r.Job].with(r)
 		}
 	}
-	return last, isRunning
+	return present, others
 }
 
 // recentAndRunning yields the ended runs and the runs in progress of all nodes; mu is held.

@@ -151,11 +151,24 @@ func TestLastEdit(t *testing.T) {
 		require.Len(t, m.LastEdit().LostPauses, 1, "lost pauses")
 		assert.Equal(t, "ax1", m.LastEdit().LostPauses[0].Job, "the job of the pause")
 	})
-	t.Run("a new release is no guess", func(t *testing.T) {
+	t.Run("a new name is no guess", func(t *testing.T) {
+		m := newMachine("p=ax1")
+		m.pause(t, "p")
+		m.install("q=ax1")
+		assert.Zero(t, m.LastEdit(), "the edit")
+	})
+	t.Run("different numbers in a path are a guess", func(t *testing.T) {
 		m := newMachine("ax1")
 		m.pause(t, "ax1")
 		m.install("ax2")
-		assert.Zero(t, m.LastEdit(), "the edit")
+		assert.Equal(t, []Inheritance{{Job: "ax2", Pause: true}}, m.LastEdit().Guesses, "guesses")
+	})
+	t.Run("a failure that ends although the name stays", func(t *testing.T) {
+		m := newMachine("p=ax1 q=bx1")
+		require.NoError(t, m.AddRun(*m.runOf("p", Failure)))
+		require.NoError(t, m.AddRun(*m.runOf("q", Success)))
+		m.install("p=cx1 q=dx1")
+		assert.Equal(t, []string{"p"}, m.LastEdit().LostFailures, "lost failures")
 	})
 	t.Run("guesses", func(t *testing.T) {
 		m := newMachine("ax1 bx1 cx1 dx1")

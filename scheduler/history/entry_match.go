@@ -48,7 +48,7 @@ type CrontabEntry struct {
 	Replaced string `json:"replaced,omitempty"`
 
 	previousID string // the ID before the last call of SetEntries
-	isGuess    bool   // the predecessor has only the same Kind
+	isGuess    bool   // the predecessor has a different command
 	tookName   bool   // the last call of SetEntries gave the entry a name that a different entry has had
 }
 
@@ -103,8 +103,8 @@ type matchRule struct {
 	// inOrder pairs the entries with equal keys in the order of the files. Otherwise the rule needs exactly one
 	// candidate on each side.
 	inOrder bool
-	// isGuess is set if the commands may be unrelated. An entry that vanished in an earlier edit is then no candidate.
-	isGuess bool
+	// sameEditOnly excludes the entries that vanished in an earlier edit.
+	sameEditOnly bool
 }
 
 // matchRules are tried in order, each on the entries that the rules before it have left.
@@ -112,17 +112,17 @@ var matchRules = []matchRule{
 	{keyOf: func(e *CrontabEntry) string { return e.Exact }, inOrder: true},
 	{keyOf: func(e *CrontabEntry) string { return e.Command }, inOrder: true},
 	{keyOf: func(e *CrontabEntry) string { return e.Shape }},
-	{keyOf: func(e *CrontabEntry) string { return e.Kind }, isGuess: true},
+	{keyOf: func(e *CrontabEntry) string { return e.Kind }, sameEditOnly: true},
 }
 
 // positionRule replaces the rule for Kind if the stored list is from version 0.8, which stored no Kind.
-var positionRule = matchRule{keyOf: func(e *CrontabEntry) string { return e.Position }, isGuess: true}
+var positionRule = matchRule{keyOf: func(e *CrontabEntry) string { return e.Position }, sameEditOnly: true}
 
 // pair links the entries that the rule matches, and returns the entries on both sides that remain.
 func (rule matchRule) pair(before, after []*CrontabEntry) (oldLeft, newLeft []*CrontabEntry) {
 	candidates, rivals := make(map[string][]*CrontabEntry), make(map[string]int)
 	for _, old := range before {
-		if key := rule.keyOf(old); key != "" && (old.VanishedAt.IsZero() || !rule.isGuess) {
+		if key := rule.keyOf(old); key != "" && (old.VanishedAt.IsZero() || !rule.sameEditOnly) {
 			candidates[key] = append(candidates[key], old)
 		}
 	}
@@ -140,7 +140,7 @@ func (rule matchRule) pair(before, after []*CrontabEntry) (oldLeft, newLeft []*C
 			continue
 		}
 		e.follow(list[0])
-		e.isGuess = rule.isGuess
+		e.isGuess = e.Command != list[0].Command
 		isTaken[list[0]] = true
 		candidates[key] = list[1:]
 	}
