@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -107,6 +109,27 @@ func check(t *testing.T, s setup, seed uint64, duration time.Duration) {
 		e, findings = r.play(plan(s, seed, duration))
 	}
 	report(t, e, findings)
+	if duration >= longestRun {
+		expectDemands(t, e)
+	}
+}
+
+// expectDemands fails the test if faults have excused all firings or all retries, so that a pass would prove too little.
+func expectDemands(t *testing.T, e *judge.Evidence) {
+	for _, v := range judge.Verdicts(e) {
+		if v.Rule == judge.NotRun || v.Rule == judge.NoRetry {
+			assert.Positive(t, v.Cases, "the cases that the rule %s has judged", v.Rule)
+		}
+	}
+}
+
+// logCases says how many cases each rule has judged.
+func logCases(t *testing.T, e *judge.Evidence) {
+	var counts []string
+	for _, v := range judge.Verdicts(e) {
+		counts = append(counts, fmt.Sprint(v.Rule, " ", v.Cases))
+	}
+	t.Logf("cases judged: %s", strings.Join(counts, ", "))
 }
 
 // report fails the test with the first findings of each rule.
@@ -117,6 +140,7 @@ func report(t *testing.T, e *judge.Evidence, findings []judge.Finding) {
 		faults[f.Kind]++
 	}
 	t.Logf("%d runs, %d requests, %d reports, %d messages of onProblem, faults %v", len(e.Runs), len(e.Requests), len(e.Reports), len(e.Messages), faults)
+	logCases(t, e)
 	logGaps(t, e)
 	logPipeline(t, e.Pipeline)
 	for _, b := range slices.Concat(e.Backups, e.Mirrors) {

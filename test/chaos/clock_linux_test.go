@@ -52,28 +52,28 @@ func (s setup) followsOneClock(j job) bool {
 	return j.Policy == judge.EveryNode || s.Store != "" && j.Nodes != nil
 }
 
-// wrongClock returns a fault that begins when the cluster has recovered from the earlier ones, because it takes two
-// healthy nodes to outvote a clock. The first one always sets the leader's clock ahead.
-func (p planner) wrongClock(earlier []step) step {
-	const day = 24 * time.Hour
-	shifts := []time.Duration{5 * time.Minute, day, 400 * day, -5 * time.Minute, -day, -50 * 365 * day}
-	s := step{fault: judge.WrongClock, nodes: p.shuffled()[:1], atLeader: true, shift: shifts[p.IntN(3)]}
-	s.length = p.setup.Failover + p.between(4, 15)
-	if len(earlier) > 0 {
-		s.atLeader, s.shift, s.boots = p.IntN(3) > 0, shifts[p.IntN(len(shifts))], p.IntN(3) == 0
-		if !s.boots && p.IntN(2) == 0 {
-			s.length = p.between(0.5, 3)
-		}
-	}
-	for _, other := range earlier {
-		end := other.at + other.length
-		if other.fault == judge.Reload {
-			end = other.at + other.length*time.Duration(len(other.nodes))
-		}
-		s.at = max(s.at, end)
-	}
-	s.at += p.setup.Failover + p.between(0, 2)
-	return s
+// clockShifts begins with the shifts into the future.
+var clockShifts = []time.Duration{5 * time.Minute, day, 400 * day, -5 * time.Minute, -day, -50 * 365 * day}
+
+const day = 24 * time.Hour
+
+// clockAhead returns a fault that sets the leader's clock ahead.
+func (p planner) clockAhead() step {
+	return step{fault: judge.WrongClock, nodes: p.shuffled()[:1], atLeader: true, shift: clockShifts[p.IntN(3)]}
+}
+
+// wrongClock returns a fault that shifts the clock of any node in either direction.
+func (p planner) wrongClock() step {
+	shift := clockShifts[p.IntN(len(clockShifts))]
+	return step{fault: judge.WrongClock, nodes: p.shuffled()[:1], atLeader: p.IntN(3) > 0, shift: shift, boots: p.IntN(3) == 0}
+}
+
+// briefWrongClock returns the first fault of a burst, and when the other faults may begin. The cluster has time to recover
+// before and after the fault, because it takes two healthy nodes to outvote a clock.
+func (p planner) briefWrongClock() (steps []step, recovered time.Duration) {
+	s := p.wrongClock()
+	s.at, s.length, s.boots = p.setup.Failover, p.between(0.5, 3), false
+	return []step{s}, s.at + s.length + p.setup.Failover
 }
 
 // breakClock shifts the clock of a node. The checker sends it no requests meanwhile.

@@ -238,6 +238,9 @@ func timeline(e *judge.Evidence) string {
 		if f.Shift != 0 {
 			detail = f.Shift.String()
 		}
+		if f.Links != nil {
+			detail = fmt.Sprintf("links %v, delay %v, reset %t", f.Links, f.Delay, f.Resets)
+		}
 		lines = append(lines, fmt.Sprintf("%s to %s %s %v %s\n", f.From.Format(layout), f.To.Format(layout), f.Kind, f.Nodes, detail))
 	}
 	for _, q := range e.Requests {

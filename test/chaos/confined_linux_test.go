@@ -28,6 +28,8 @@ func pinToConfined(jobs []job) []job {
 	jobs = append(jobs,
 		job{Job: spec{Name: "web-tick", Period: 2 * time.Second}},
 		job{Job: spec{Name: "web-prefer", Period: 3 * time.Second, Policy: judge.PreferLeader, Deadline: 30 * time.Second}},
+		job{Job: spec{Name: "web-fetch", Period: 3 * time.Second, Policy: judge.PreferLeader}},
+		job{Job: spec{Name: "web-publish", After: []string{"web-fetch"}}},
 		job{Job: spec{Name: "mixed-first", Period: 6 * time.Second}},
 		job{Job: spec{Name: "mixed-step", After: []string{"mixed-first"}}},
 	)
@@ -42,6 +44,7 @@ func pinToConfined(jobs []job) []job {
 	pin(confinedTag, confinedNodes, "web-tick", "web-prefer", "pinned-every", "patient", "all", "forbid", "flaky", "needy")
 	pin(confinedTag, confinedNodes, replaceJob, carefulJob, pausedJobs[0])
 	pin(confinedTag, confinedNodes, "pair-1", "pair-2", "paired") // a whole chain
+	pin(confinedTag, confinedNodes, "web-fetch", "web-publish")   // The Leader step makes the PreferLeader job need a majority.
 	pin(tag, slices.Concat(confinedNodes, tagged), "pinned", "pinned-prefer")
 	named(jobs, "needy").Unready = confinedNodes[0]
 	named(jobs, "local").Nodes = confinedNodes[1:]
@@ -70,6 +73,21 @@ func (p planner) confinedFaults() []step {
 		{fault: judge.Freeze, nodes: owner},
 		{fault: judge.Cut, nodes: owner, reset: p.IntN(2) == 0},
 		{fault: judge.Cut, nodes: []string{owner[0], voter}, oneLink: true},
+	}
+}
+
+// cutToOneVoter returns a fault after which that worker has no majority, although one voter still hears it.
+func (p planner) cutToOneVoter() step {
+	return step{fault: judge.Cut, nodes: confinedNodes[:1], spares: p.setup.Trusted(p.shuffled())[0], reset: true}
+}
+
+// slowWorker returns faults after which that worker is still connected, but its writes take too long for its grants. The
+// delay grows in two steps, as in a queue that fills, because a sudden delay would end the connections.
+func slowWorker() []step {
+	const filling = 6 * time.Second
+	return []step{
+		{fault: judge.Cut, nodes: confinedNodes[:1], delay: 1500 * time.Millisecond, length: filling + time.Second},
+		{fault: judge.Cut, nodes: confinedNodes[:1], delay: 3300 * time.Millisecond, at: filling},
 	}
 }
 

@@ -27,18 +27,30 @@ const extraJob = "extra"
 // movingJob has the schedule of the chain, or is one of its steps.
 const movingJob = "mover"
 
+// The edits that move jobs to a different chain.
+const (
+	renamingEdit = "a first job that renames the state"
+	joiningEdit  = "a job joins the chain"
+)
+
+// movedBy lists the jobs that each of those edits moves.
+var movedBy = map[string][]string{
+	renamingEdit: {firstStep, "left", "right", "join", "tidy", gateStep, "ship", movingJob},
+	joiningEdit:  {movingJob},
+}
+
 // chainEdits are the edits of +edit. They keep the order that the workload gives to its own jobs, which is what the
 // rules check.
 var chainEdits = map[string]func(jobs []job) []job{
 	"a step before the others":  func(jobs []job) []job { return insertStep(jobs, "lint", firstStep) },
 	"a step after the approval": func(jobs []job) []job { return insertStep(jobs, "sign", gateStep) },
-	"a first job that renames the state": func(jobs []job) []job {
+	renamingEdit: func(jobs []job) []job {
 		first := *named(jobs, firstStep)
 		first.Name = "assets"
 		named(jobs, "tidy").After = append(slices.Clip(named(jobs, "tidy").After), first.Name)
 		return append(jobs, first)
 	},
-	"a job joins the chain": func(jobs []job) []job {
+	joiningEdit: func(jobs []job) []job {
 		j := named(jobs, movingJob)
 		j.Period, j.OnMissed, j.After = 0, "", []string{firstStep}
 		return jobs
@@ -114,11 +126,14 @@ func (r *run) collectBlocked(n *testcluster.Node) {
 // collectMove notes a firing if the node has a record that the job was skipped because it was in a different chain.
 func (r *run) collectMove(n *testcluster.Node, job string, round time.Time) {
 	why, _ := n.Client.Why(r.ctx, job, round) // after an error it has no decisions
-	if slices.ContainsFunc(why.Decisions, func(d api.Decision) bool { return d.Outcome == "skipped" && d.Code == "removed" }) {
-		r.note(func(e *judge.Evidence) {
-			if !slices.ContainsFunc(e.Moved[job], round.Equal) {
-				e.Moved[job] = append(e.Moved[job], round)
-			}
-		})
+	i := slices.IndexFunc(why.Decisions, func(d api.Decision) bool { return d.Outcome == "skipped" && d.Code == "removed" })
+	if i < 0 {
+		return
 	}
+	skip := judge.Skip{Firing: round, At: why.Decisions[i].At.UTC()}
+	r.note(func(e *judge.Evidence) {
+		if !slices.Contains(e.Moved[job], skip) {
+			e.Moved[job] = append(e.Moved[job], skip)
+		}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -82,14 +83,14 @@ func (r *run) perform(s step) {
 
 // during injects a fault, and records it when it has been undone after its length.
 func (r *run) during(s step, inject func() (undo func())) {
-	from := now()
+	fault := r.describe(s)
+	fault.From = now()
 	undo := inject()
 	end := func() {
-		undoing := now()
+		fault.Undoing = now()
 		undo()
-		r.note(func(e *judge.Evidence) {
-			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, Shift: s.shift, From: from, Undoing: undoing, To: now()})
-		})
+		fault.To = now()
+		r.note(func(e *judge.Evidence) { e.Faults = append(e.Faults, fault) })
 	}
 	r.schedule(now().Add(s.length), func() {
 		if s.fault == judge.Stop && r.setup.Store != "" {
@@ -98,6 +99,20 @@ func (r *run) during(s step, inject func() (undo func())) {
 			end()
 		}
 	})
+}
+
+// describe returns the evidence of a step's fault, without its times.
+func (r *run) describe(s step) judge.Fault {
+	fault := judge.Fault{Kind: s.fault, Nodes: s.nodes, Shift: s.shift, Delay: s.delay, Moves: movedBy[s.edit]}
+	if s.fault == judge.Cut && r.setup.gossip() {
+		fault.Resets = s.reset && s.delay == 0 && !r.setup.packets
+		for _, l := range r.linksOf(s) {
+			if pair := judge.LinkBetween(l.from, l.to); !slices.Contains(fault.Links, pair) {
+				fault.Links = append(fault.Links, pair)
+			}
+		}
+	}
+	return fault
 }
 
 // afterExit calls next once an agent has exited. Other faults begin and end meanwhile, because a stopping agent may wait
@@ -253,11 +268,24 @@ func (r *run) watchStalls() {
 		if _, err := probe.Write([]byte{0}); err != nil {
 			r.t.Error(err)
 		}
-		if from, to := last, now(); to.Sub(from) > interval+tolerated {
-			r.note(func(e *judge.Evidence) {
-				e.Faults = append(e.Faults, judge.Fault{Kind: judge.Stall, Nodes: r.setup.Nodes, From: from, To: to})
-			})
-		}
+		from := last
 		last = now()
+		if last.Sub(from) > interval+tolerated {
+			r.noteStall(from, last)
+		}
+	})
+}
+
+// noteStall records a stall. Stalls that follow each other closely count as one long stall, because they show an overload
+// that delays the agents far more than the checker.
+func (r *run) noteStall(from, to time.Time) {
+	const gap = 2 * time.Second
+	r.note(func(e *judge.Evidence) {
+		previous := slices.IndexFunc(e.Faults, func(f judge.Fault) bool { return f.Kind == judge.Stall && from.Sub(f.To) < gap })
+		if previous >= 0 {
+			e.Faults[previous].To = to
+			return
+		}
+		e.Faults = append(e.Faults, judge.Fault{Kind: judge.Stall, Nodes: r.setup.Nodes, From: from, To: to})
 	})
 }

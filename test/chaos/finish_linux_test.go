@@ -87,12 +87,7 @@ func (r *run) backupNode() string {
 func (p planner) withInterruptions(plan []step) (steps []step) {
 	beat, _ := p.setup.beat()
 	var at time.Duration
-	add := func(phase []step) {
-		for _, s := range phase {
-			s.at += at
-			steps = append(steps, s)
-		}
-	}
+	add := func(phase []step) { steps = append(steps, p.delayed(phase, at)...) }
 	addAndRecover := func(phase ...step) {
 		add(phase)
 		at += (phase[0].length + p.setup.Failover).Truncate(beat) + 2*beat

@@ -38,7 +38,7 @@ const (
 
 var (
 	pausedJobs = []string{"paused", "paused-every"}
-	manualJobs = []string{"forbid", "forbid", "flaky", "slot-1"}
+	manualJobs = []string{"forbid", "forbid", "forbid", "flaky", "slot-1", "slot-1"}
 )
 
 const limit = "db"

@@ -55,12 +55,17 @@ func (s step) affects(l *link) bool {
 	return leaves != enters
 }
 
+// linksOf returns the links that a cut includes.
+func (r *run) linksOf(s step) []*link {
+	return slices.DeleteFunc(slices.Clone(r.links), func(l *link) bool { return !s.affects(l) })
+}
+
 // cut injects a fault of the network, and returns the function that ends it.
 func (r *run) cut(s step) (undo func()) {
 	if s.kilobits > 0 {
 		return r.throttle(s.nodes[0], s.kilobits)
 	}
-	links := slices.DeleteFunc(slices.Clone(r.links), func(l *link) bool { return !s.affects(l) })
+	links := r.linksOf(s)
 	for _, l := range links {
 		r.impair(l, s)
 	}

@@ -55,17 +55,18 @@ type step struct {
 type planner struct {
 	*rand.Rand
 	setup setup
+	deck  *[]step // the faults that the next bursts draw
 }
 
 // plan returns the steps of a run, in order. They depend only on the arguments.
 func plan(s setup, seed uint64, duration time.Duration) []step {
-	p := planner{rand.New(rand.NewPCG(seed, 0)), s}
+	p := planner{rand.New(rand.NewPCG(seed, 0)), s, new([]step)}
 	if s.soak {
 		return p.soakFaults(duration)
 	}
-	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration), p.edits(duration),
-		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.disks(duration), p.upgrades(duration), p.roleChanges(duration),
-		p.problemFaults(duration), p.fullDisks(duration), p.longRuns(duration), p.deployments(duration))
+	phases := p.phases(duration)
+	steps := slices.Concat(p.faults(phases), p.upgrades(phases), p.pauses(duration), p.starts(duration), p.drains(duration),
+		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.problemFaults(duration), p.longRuns(duration))
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	if s.finish {
 		return p.withInterruptions(steps)
@@ -84,40 +85,74 @@ func (p planner) shuffled() []string {
 	return nodes
 }
 
-// faults draws from a shuffled deck, so that a short run has different kinds. Faults can overlap.
-func (p planner) faults(duration time.Duration) []step {
-	var steps, deck []step
-	longOutage := !p.setup.single() && duration >= 3*judge.QuorumAlarm && p.IntN(3) == 0
-	for at := p.between(1, 3); at < duration; at += p.between(1, 10) {
-		if p.setup.clock && len(steps)%3 == 0 {
-			s := p.wrongClock(steps)
-			steps = append(steps, s)
-			at = s.at + s.length + p.setup.Failover
-			continue
-		}
-		if len(deck) == 0 {
-			deck = p.deck()
-		}
-		s := deck[0]
-		deck = deck[1:]
-		if longOutage && at > duration/2 {
-			s, longOutage = p.longOutage(), false
-		}
-		// Most races are around the start of a firing.
-		if s.at = at; p.IntN(2) == 0 {
-			beat, starting := p.setup.beat()
-			s.at = at.Truncate(beat) + beat + p.between(-0.01, starting)
-		}
-		s.length = min(s.length, max(duration-s.at, time.Second))
-		steps = append(steps, s)
-		if len(s.nodes) > len(p.setup.Nodes)/2 || p.IntN(2) == 0 {
-			at += s.length
+// faults returns the faults of all phases.
+func (p planner) faults(phases []phase) []step {
+	var steps []step
+	for _, ph := range phases {
+		if ph.isBurst() {
+			steps = append(steps, p.delayed(p.burst(ph.length), ph.at)...)
+		} else {
+			steps = append(steps, p.delayed(ph.steps(), ph.at)...)
 		}
 	}
 	return steps
 }
 
-func (p planner) deck() []step {
+// delayed moves steps to a later time. It rounds the delay down to a beat, because many steps aim at the start of a firing.
+func (p planner) delayed(steps []step, delay time.Duration) []step {
+	beat, _ := p.setup.beat()
+	for i := range steps {
+		steps[i].at += delay.Truncate(beat)
+	}
+	return steps
+}
+
+// burst returns the faults of a burst. The faults of the options are independent of the usual faults, so that they overlap.
+func (p planner) burst(length time.Duration) []step {
+	var lead []step
+	var begin time.Duration
+	if p.setup.clock {
+		lead, begin = p.briefWrongClock()
+	}
+	length -= begin
+	steps := slices.Concat(p.usualFaults(length), p.leaves(length), p.edits(length), p.disks(length), p.roleChanges(length),
+		p.fullDisks(length), p.deployments(length))
+	return append(lead, p.delayed(steps, begin)...)
+}
+
+// usualFaults draws from a shuffled deck, so that a short run has different kinds. Faults can overlap.
+func (p planner) usualFaults(length time.Duration) []step {
+	if !p.setup.single() && length > judge.QuorumAlarm && p.IntN(6) == 0 {
+		return []step{p.longOutage()}
+	}
+	var steps []step
+	for at := p.between(0, 1); at < length-time.Second; at += p.between(1, 4) {
+		if len(*p.deck) == 0 {
+			*p.deck = p.newDeck()
+		}
+		s := (*p.deck)[0]
+		*p.deck = (*p.deck)[1:]
+		// Most races are around the start of a firing.
+		if s.at = at; p.IntN(2) == 0 {
+			beat, starting := p.setup.beat()
+			s.at = at.Truncate(beat) + beat + p.between(-0.01, starting)
+		}
+		left := max(length-s.at, time.Second)
+		if s.fault == judge.Reload { // Its length is that for each node.
+			left /= time.Duration(len(s.nodes))
+		}
+		s.length = min(s.length, left)
+		steps = append(steps, s)
+		if len(s.nodes) > len(p.setup.Nodes)/2 { // Nothing happens without a majority.
+			at += s.length
+		} else if p.IntN(2) == 0 {
+			at += min(s.length, 2*time.Second)
+		}
+	}
+	return steps
+}
+
+func (p planner) newDeck() []step {
 	all := p.setup.Nodes
 	one := func(kind judge.Kind) step {
 		return step{fault: kind, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0, reset: p.IntN(2) == 0}
@@ -148,14 +183,19 @@ func (p planner) deck() []step {
 	if p.setup.wipe {
 		deck = append(deck, one(judge.Wipe), one(judge.Wipe), one(judge.Wipe))
 	}
+	for i := range deck {
+		// Some faults end before the cluster notices them, and others at about the time of the failover.
+		if deck[i].length = p.between(0.2, 3); p.IntN(2) == 0 && deck[i].fault != judge.Reload {
+			deck[i].length = p.between(3, p.setup.Failover.Seconds()+2)
+		}
+	}
+	return p.shuffledDeck(deck)
+}
+
+// shuffledDeck shuffles those of some faults that the setup allows.
+func (p planner) shuffledDeck(deck []step) []step {
 	if p.setup.hang {
 		deck = slices.DeleteFunc(deck, step.endsJobs)
-	}
-	for i := range deck {
-		// Some faults end before the cluster notices them, and others outlast a failover and a deadline.
-		if deck[i].length = p.between(0.2, 3); p.IntN(3) > 0 && deck[i].fault != judge.Reload {
-			deck[i].length = p.between(3, p.setup.Failover.Seconds()+8)
-		}
 	}
 	p.Shuffle(len(deck), func(i, j int) { deck[i], deck[j] = deck[j], deck[i] })
 	return deck

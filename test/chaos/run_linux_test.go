@@ -74,7 +74,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	r.listedProblems = map[string]bool{}
 	r.deployments = map[string]int{}
 	r.evidence.StillOpen = map[string][]api.OpenProblem{}
-	r.evidence.Moved = map[string][]time.Time{}
+	r.evidence.Moved = map[string][]judge.Skip{}
 	r.evidence.Delays = map[string]time.Duration{}
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)

@@ -128,6 +128,7 @@ func parseSetup(name string) (setup, error) {
 func (s setup) single() bool { return len(s.Nodes) == 1 }
 func (s setup) gossip() bool { return !s.single() && s.Store == "" }
 
+func (s setup) hasOptions() bool { return strings.Contains(s.Name, "+") }
 func (s setup) hasWorkers() bool { return s.Workers != nil || s.Confined != nil }
 
 // binary returns the path of the agent with which the nodes begin.

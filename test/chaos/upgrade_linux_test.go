@@ -9,16 +9,19 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// upgrades returns a restart of each node with the current version. They divide the time evenly, so that each mix of
-// versions gets its share of the other faults.
-func (p planner) upgrades(duration time.Duration) []step {
+// upgrades returns a restart of each node with the current version. They divide the time of the bursts evenly, so that each
+// mix of versions gets its share of the other faults.
+func (p planner) upgrades(phases []phase) []step {
 	if !p.setup.upgrade {
 		return nil
 	}
+	bursts := burstsOf(phases)
+	length := bursts[0].length // of each burst
+	share := length * time.Duration(len(bursts)) / time.Duration(len(p.setup.Nodes)+1)
 	var steps []step
-	share := duration / time.Duration(len(p.setup.Nodes)+1)
 	for i, node := range p.shuffled() {
-		at := share * time.Duration(i+1)
+		elapsed := share * time.Duration(i+1)
+		at := bursts[elapsed/length].at + elapsed%length
 		steps = append(steps, step{at: at, length: p.between(0.2, 1), fault: judge.Stop, nodes: []string{node}, upgrade: true})
 	}
 	return steps

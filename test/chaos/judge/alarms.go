@@ -20,19 +20,20 @@ func (m Report) subject() string { return m.Job + m.Trouble }
 
 // falseAlarm checks that onLate and onTrouble report only problems and recoveries that exist. A node that is
 // cut off reports what it sees.
-func falseAlarm(e *Evidence) []Finding {
-	var fs findings
+func falseAlarm(e *Evidence) Verdict {
+	var v Verdict
 	for _, m := range e.alarms() {
+		v.Cases++
 		hasCause := e.lateHasCause
 		if m.Hook == onTrouble {
 			hasCause = e.troubleHasCause
 		}
 		if !hasCause(m) && !e.repeatsOtherNode(m) {
-			fs.add(m.Job, time.Time{}, m.Sender, m.At,
+			v.add(m.Job, time.Time{}, m.Sender, m.At,
 				"sent %s %s (recovered: %t) at %s without a cause: %s", m.Hook, m.Trouble, m.Recovered, m.At, m.Reason)
 		}
 	}
-	return fs
+	return v
 }
 
 // repeatsOtherNode reports whether an alarm repeats the recent message of another node, which may have been cut off.
@@ -83,10 +84,11 @@ func (e *Evidence) withoutQuorum(node string, from, to time.Time) bool {
 
 // repeatedAlarm checks that the cluster sends one message when a problem begins and one when it ends. Each
 // fault can cause one more from each node that had not heard of the first.
-func repeatedAlarm(e *Evidence) []Finding {
-	var fs findings
+func repeatedAlarm(e *Evidence) Verdict {
+	var v Verdict
 	alarms := e.alarms()
 	for i, m := range alarms {
+		v.Cases++
 		same := filter(alarms[:i], func(p Report) bool { return p.subject() == m.subject() && p.Recovered == m.Recovered })
 		if len(same) == 0 {
 			continue
@@ -95,40 +97,42 @@ func repeatedAlarm(e *Evidence) []Finding {
 		own := filter(same, func(p Report) bool { return p.Sender == m.Sender })
 		faults := e.faults(anyNode, same[0].At.Add(-QuorumAlarm), m.At, outages...)
 		if !e.hit(anyNode, last.At.Add(-QuorumAlarm), m.At, outages...) || len(own) > len(faults) {
-			fs.add(m.Job, time.Time{}, m.Sender, m.At,
+			v.add(m.Job, time.Time{}, m.Sender, m.At,
 				"sent %s %s (recovered: %t) at %s, as %s had at %s", m.Hook, m.Trouble, m.Recovered, m.At, last.Sender, last.At)
 		}
 	}
-	return fs
+	return v
 }
 
 // missingAlarm checks that a job that keeps failing and a long loss of the quorum are reported, and that each
 // problem is followed by its recovery.
-func missingAlarm(e *Evidence) []Finding {
-	var fs findings
+func missingAlarm(e *Evidence) Verdict {
+	var v Verdict
 	alarms := e.alarms()
 	for _, j := range e.Jobs {
 		if j.Broken && !slices.ContainsFunc(alarms, func(m Report) bool { return m.Job == j.Name && !m.Recovered }) {
-			fs.add(j.Name, time.Time{}, "", e.To, "has failed for longer than its sla allows, but there was no onLate")
+			v.add(j.Name, time.Time{}, "", e.To, "has failed for longer than its sla allows, but there was no onLate")
 		}
 	}
 
 	for _, f := range filter(e.Faults, e.needsQuorumAlarm) {
+		v.Cases++
 		reported := slices.ContainsFunc(alarms, func(m Report) bool {
 			return m.Trouble == "no-quorum" && !m.Recovered && m.At.Before(f.To.Add(slack))
 		})
 		if !reported {
-			fs.add("", time.Time{}, "", f.From, "there was no quorum from %s to %s, but no onTrouble", f.From, f.To)
+			v.add("", time.Time{}, "", f.From, "there was no quorum from %s to %s, but no onTrouble", f.From, f.To)
 		}
 	}
 
 	for i, m := range alarms {
+		v.Cases++
 		followedUp := slices.ContainsFunc(alarms[i+1:], func(p Report) bool { return p.subject() == m.subject() })
 		if !m.Recovered && !followedUp && !e.wipedAfter(m.Sender, m.At) {
-			fs.add(m.Job, time.Time{}, m.Sender, m.At, "sent %s %s at %s, but no node reported the recovery", m.Hook, m.Trouble, m.At)
+			v.add(m.Job, time.Time{}, m.Sender, m.At, "sent %s %s at %s, but no node reported the recovery", m.Hook, m.Trouble, m.At)
 		}
 	}
-	return fs
+	return v
 }
 
 // needsQuorumAlarm reports whether a running voter had no quorum for QuorumAlarm from the beginning of a fault.

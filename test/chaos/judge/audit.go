@@ -9,32 +9,33 @@ import (
 
 // auditFails checks that each node's own audit judges firings, raises no alarm, and counts no more runs than
 // there were. The other rules say whether an alarm is false.
-func auditFails(e *Evidence) []Finding {
-	var fs findings
+func auditFails(e *Evidence) Verdict {
+	var v Verdict
 	for _, node := range e.Setup.Nodes {
 		audit, asked := e.Audits[node]
 		if asked && !slices.ContainsFunc(audit.Jobs, func(j api.JobAudit) bool { return j.Due > 0 }) {
-			fs.add("", time.Time{}, node, e.To, "the audit has judged no firing")
+			v.add("", time.Time{}, node, e.To, "the audit has judged no firing")
 		}
 		for _, a := range audit.Jobs {
+			v.Cases++
 			for _, f := range a.Findings {
 				if f.Kind == api.AuditUnaccounted && e.mayBeUnstored(a.Name, f.First.Time, f.Last.Time) {
 					continue
 				}
-				fs.add(a.Name, f.First.Time, node, f.First.Time, "the audit finds %d %s, up to %s %s %v", f.Count, f.Kind, f.Last.Time, f.Node, f.Runs)
+				v.add(a.Name, f.First.Time, node, f.First.Time, "the audit finds %d %s, up to %s %s %v", f.Count, f.Kind, f.Last.Time, f.Node, f.Runs)
 			}
 			namesNode := func(p api.AuditPeriod) bool { return p.Node != "" }
 			if len(e.Setup.Nodes) == 1 && slices.ContainsFunc(a.NotJudged, namesNode) {
-				fs.add(a.Name, time.Time{}, node, e.To, "the audit takes the host names of a single agent for different nodes")
+				v.add(a.Name, time.Time{}, node, e.To, "the audit takes the host names of a single agent for different nodes")
 			}
 			j := e.job(a.Name)
 			// A process can be killed before it has described itself.
 			if ran := len(e.runsOf(a.Name)); j.Name != "" && !j.Approval && int(a.Ran) > ran+len(e.Faults) {
-				fs.add(a.Name, time.Time{}, node, e.To, "the audit counts %d runs, but there were %d", a.Ran, ran)
+				v.add(a.Name, time.Time{}, node, e.To, "the audit counts %d runs, but there were %d", a.Ran, ran)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // mayBeUnstored reports whether an agent with a failing disk may have lost the records of a range of firings. A step,

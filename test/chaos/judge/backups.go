@@ -25,58 +25,58 @@ func (s Setup) RetryLimit() time.Duration {
 
 // attemptsOverlap checks that an attempt of BackupJob has ended before the next one starts, unless no agent was
 // supervising it.
-func attemptsOverlap(e *Evidence) []Finding {
-	var fs findings
+func attemptsOverlap(e *Evidence) Verdict {
+	v := Verdict{Cases: len(e.Backups)}
 	for i, r := range e.Backups {
 		for _, old := range e.Backups[:i] {
 			unsupervised := e.hit(old.Node, r.Start.Add(-LostAfter), r.Start, Kill, Crash, Freeze)
 			if old.End.After(r.Start) && (!unsupervised || old.Node == r.Node) {
-				fs.run(r, "overlaps attempt %d, which ran on %s until %s", old.Attempt, old.Node, old.End)
+				v.run(r, "overlaps attempt %d, which ran on %s until %s", old.Attempt, old.Node, old.End)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // unfinishedFiring checks that BackupJob succeeds in the end, and that its retry does not wait for a node that is
 // down, or is cut off from the majority.
-func unfinishedFiring(e *Evidence) []Finding {
-	var fs findings
+func unfinishedFiring(e *Evidence) Verdict {
+	v := Verdict{Cases: len(e.Backups)}
 	if len(e.Backups) > 0 && !slices.ContainsFunc(e.Backups, Run.succeeded) {
-		fs.run(e.Backups[len(e.Backups)-1], "has neither succeeded nor been retried")
+		v.run(e.Backups[len(e.Backups)-1], "has neither succeeded nor been retried")
 	}
 	for i, r := range e.Backups {
 		for _, f := range e.faults(r.Node, r.Start, r.End.Add(slack), Cut, PowerOff) {
 			deadline := f.From.Add(e.Setup.RetryLimit() + e.detectionDelay(f))
 			retried := i+1 < len(e.Backups) && e.Backups[i+1].Start.Before(deadline)
 			if !retried && !r.succeeded() && f.To.After(deadline) && e.quorate(f.From, deadline) {
-				fs.run(r, "was not retried by %s, although its node had been down or cut off since %s", deadline, f.From)
+				v.run(r, "was not retried by %s, although its node had been down or cut off since %s", deadline, f.From)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // unfinishedMirror checks that MirrorJob succeeds in the end on every node. The job is configured together with BackupJob.
-func unfinishedMirror(e *Evidence) []Finding {
+func unfinishedMirror(e *Evidence) Verdict {
 	if len(e.Backups) == 0 {
-		return nil
+		return Verdict{}
 	}
-	var fs findings
+	v := Verdict{Cases: len(e.Setup.Nodes)}
 	for _, node := range e.Setup.Nodes {
 		if !slices.ContainsFunc(e.Mirrors, func(r Run) bool { return r.Node == node && r.succeeded() }) {
-			fs.add(MirrorJob, time.Time{}, node, e.To, "has not succeeded")
+			v.add(MirrorJob, time.Time{}, node, e.To, "has not succeeded")
 		}
 	}
-	return fs
+	return v
 }
 
 // retriedLossSent checks that onProblem does not report a lost run of MirrorJob while the retry on its node is waiting.
-func retriedLossSent(e *Evidence) []Finding {
+func retriedLossSent(e *Evidence) Verdict {
 	if e.Setup.Store != "" { // The checker stops and removes lease nodes, and the agents do not expect such a node to return.
-		return nil
+		return Verdict{}
 	}
-	var fs findings
+	v := Verdict{Cases: len(e.Mirrors)}
 	for _, m := range e.Messages {
 		for _, p := range m.Problems {
 			if m.Recovered || p.Job != MirrorJob || p.Code != api.OutcomeLost {
@@ -84,9 +84,9 @@ func retriedLossSent(e *Evidence) []Finding {
 			}
 			isRetry := func(r Run) bool { return r.Node == p.Node && r.Start.After(m.At) }
 			if slices.ContainsFunc(e.Mirrors, isRetry) {
-				fs.add(p.Job, time.Time{}, m.Sender, m.At, "reported the lost run on %s, although its retry followed", p.Node)
+				v.add(p.Job, time.Time{}, m.Sender, m.At, "reported the lost run on %s, although its retry followed", p.Node)
 			}
 		}
 	}
-	return fs
+	return v
 }

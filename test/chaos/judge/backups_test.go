@@ -31,9 +31,9 @@ func TestBackups(t *testing.T) {
 		"an overlap without an agent": {func(w *world) { w.fault(Kill, 20, 100, "a").retriedBackup(101, 58) }, true},
 
 		"a slow retry":                       {func(w *world) { w.fault(Cut, 20, 100, "a").retriedBackup(41, 67) }, false},
-		"a slow retry after a false alarm":   {func(w *world) { w.fault(Cut, 2, 8, "b").fault(Cut, 20, 100, "a").retriedBackup(41, 67) }, true},
-		"a late retry after a false alarm":   {func(w *world) { w.fault(Cut, 2, 8, "b").fault(Cut, 20, 100, "a").retriedBackup(41, 72) }, false},
-		"a slow retry after a power failure": {func(w *world) { w.fault(Cut, 2, 8, "b").fault(PowerOff, 20, 100, "a").retriedBackup(20, 67) }, false},
+		"a slow retry after a false alarm":   {func(w *world) { w.cut(2, 8, "b").cut(20, 100, "a").retriedBackup(41, 67) }, true},
+		"a late retry after a false alarm":   {func(w *world) { w.cut(2, 8, "b").cut(20, 100, "a").retriedBackup(41, 72) }, false},
+		"a slow retry after a power failure": {func(w *world) { w.cut(2, 8, "b").fault(PowerOff, 20, 100, "a").retriedBackup(20, 67) }, false},
 	} {
 		w := healthy()
 		c.change(w)

@@ -14,26 +14,27 @@ func (e *Evidence) steps() []Job {
 }
 
 // chainOrder checks that a step starts only when its triggerRule allows it, and runs its rounds one at a time.
-func chainOrder(e *Evidence) []Finding {
-	var fs findings
+func chainOrder(e *Evidence) Verdict {
+	var v Verdict
 	for _, j := range e.steps() {
 		runs := e.runsOf(j.Name)
+		v.Cases += len(runs)
 		for i, r := range runs {
 			for _, name := range j.After {
 				if why := e.obstacle(j, r, e.job(name)); why != "" {
-					fs.run(r, "started although %s %s", name, why)
+					v.run(r, "started although %s %s", name, why)
 				}
 			}
 			for _, old := range filter(runs[:i], func(old Run) bool { return !e.lost(old) }) {
 				if e.aliveUntil(old).After(r.Start) {
-					fs.run(r, "overlaps its round %s on %s", old.Firing, old.Node)
+					v.run(r, "overlaps its round %s on %s", old.Firing, old.Node)
 				} else if old.Firing.After(r.Firing) && !e.mayOvertake(j, old, r) {
-					fs.run(r, "follows its later round %s", old.Firing)
+					v.run(r, "follows its later round %s", old.Firing)
 				}
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // mayOvertake reports whether a job before it, an approval or a fault has delayed a run of a step. The step then takes a
@@ -92,26 +93,28 @@ func (e *Evidence) approvalObstacle(r Run, approval Job) string {
 
 // chainStalled checks that each round goes on until its steps have ended. Later rounds of a stalled step,
 // and of the steps after it, only wait for it and are left out.
-func chainStalled(e *Evidence) []Finding {
-	var fs findings
+func chainStalled(e *Evidence) Verdict {
+	var v Verdict
 	firstJobs := filter(e.Jobs, func(j Job) bool { return j.After == nil && e.inChain(j) })
 	stalled := map[string]bool{}
 	isStalled := func(name string) bool { return stalled[name] }
 	for _, round := range e.firings(Job{Period: time.Second}) {
-		for _, j := range e.openSteps(firstJobs, round) {
+		due, open := e.dueSteps(firstJobs, round)
+		v.Cases += due
+		for _, j := range open {
 			onlyWaits := isStalled(j.Name) || slices.ContainsFunc(j.After, isStalled)
 			if !onlyWaits {
-				fs.add(j.Name, round, "", e.lastProgress(j, round), "has no result after %d attempts, although %v have ended",
+				v.add(j.Name, round, "", e.lastProgress(j, round), "has no result after %d attempts, although %v have ended",
 					len(e.attempts(j, round, anyNode)), j.After)
 			}
 			stalled[j.Name] = true
 		}
 	}
-	return fs
+	return v
 }
 
-// openSteps returns the steps that have not ended in a round, although all jobs before them have.
-func (e *Evidence) openSteps(firstJobs []Job, round time.Time) (open []Job) {
+// dueSteps counts the steps of a round before which all jobs have ended, and returns those that have not ended themselves.
+func (e *Evidence) dueSteps(firstJobs []Job, round time.Time) (due int, open []Job) {
 	ended := map[string]bool{}
 	succeeded := map[string]bool{}
 	for _, j := range firstJobs {
@@ -127,6 +130,7 @@ func (e *Evidence) openSteps(firstJobs []Job, round time.Time) (open []Job) {
 		if slices.ContainsFunc(j.After, pending) {
 			continue
 		}
+		due++
 		blocked := !j.AllDone && slices.ContainsFunc(j.After, failed)
 		succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
 		ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round) || e.endedWithoutRecord(j, round)
@@ -134,7 +138,7 @@ func (e *Evidence) openSteps(firstJobs []Job, round time.Time) (open []Job) {
 			open = append(open, j)
 		}
 	}
-	return open
+	return due, open
 }
 
 // lostByRemoval reports whether the success of a job was reported as a failure, because its node was removed before it
@@ -166,9 +170,16 @@ func (e *Evidence) lastProgress(j Job, round time.Time) time.Time {
 	return last
 }
 
-// skippedByMove reports whether a job has a record that it was skipped in a round from before it joined the chain.
+// skippedByMove reports whether a job has a record that it was skipped in a round from before it joined the chain. A
+// reload must have moved that job after the round was due, and before the record was written.
 func (e *Evidence) skippedByMove(j Job, round time.Time) bool {
-	return slices.ContainsFunc(e.Moved[j.Name], round.Equal) && e.hit(anyNode, round.Add(-catchUpTime), e.To, Reload)
+	return slices.ContainsFunc(e.Moved[j.Name], func(skip Skip) bool {
+		explains := func(reload Fault) bool {
+			stored := e.undisturbedFor(e.Setup.Failover, anyNode, reload.To, outages...)
+			return slices.Contains(reload.Moves, j.Name) && stored.After(round)
+		}
+		return skip.Firing.Equal(round) && slices.ContainsFunc(e.faults(anyNode, e.From, skip.At, Reload), explains)
+	})
 }
 
 // givenUp reports whether a step was missed in a round, was blocked or skipped by an edit, has used its last attempt without
@@ -211,13 +222,14 @@ func (e *Evidence) closedByMove(step Job, round time.Time) bool {
 }
 
 // twoDecisions checks that a round accepts only the first decision.
-func twoDecisions(e *Evidence) []Finding {
-	var fs findings
+func twoDecisions(e *Evidence) Verdict {
+	var v Verdict
 	accepted := filter(e.Requests, func(q Request) bool { return !q.Firing.IsZero() && q.Error == "" && !q.Again })
 	for i, q := range accepted {
+		v.Cases++
 		for _, first := range filter(accepted[:i], func(p Request) bool { return p.Job == q.Job && p.Firing.Equal(q.Firing) }) {
-			fs.add(q.Job, q.Firing, q.Node, q.Sent, "accepted %q, and %s accepted %q", q.Action, first.Node, first.Action)
+			v.add(q.Job, q.Firing, q.Node, q.Sent, "accepted %q, and %s accepted %q", q.Action, first.Node, first.Action)
 		}
 	}
-	return fs
+	return v
 }

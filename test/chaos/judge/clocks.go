@@ -6,14 +6,15 @@ import "time"
 const earlyLimit = time.Minute
 
 // earlyStart checks that one wrong clock does not start a Leader job early. The jobs read the true time.
-func earlyStart(e *Evidence) []Finding {
-	var fs findings
-	for _, r := range e.Runs {
-		if early := r.Firing.Sub(r.Start); early > earlyLimit && e.job(r.Job).Policy == Leader {
-			fs.run(r, "started %v early", early.Round(time.Second))
+func earlyStart(e *Evidence) Verdict {
+	var v Verdict
+	for _, r := range filter(e.Runs, func(r Run) bool { return e.job(r.Job).Policy == Leader }) {
+		v.Cases++
+		if early := r.Firing.Sub(r.Start); early > earlyLimit {
+			v.run(r, "started %v early", early.Round(time.Second))
 		}
 	}
-	return fs
+	return v
 }
 
 // hadWrongClock reports whether the clock of a run's agent may have been wrong when it decided to start the run.

@@ -15,20 +15,16 @@ const (
 )
 
 // lostInWait checks that a PreferLeader firing runs if the only remaining agent is restarted while it delays that firing.
-func lostInWait(e *Evidence) []Finding {
-	var fs findings
-	e.absent(func(j Job, firing time.Time, _ string) {
-		if j.Policy != PreferLeader || e.recorded(j, firing, anyNode, api.OutcomeLost) {
-			return
-		}
-		deadline := firing.Add(j.Deadline)
-		for _, node := range e.runners(j, firing, deadline) {
-			if e.restartedInWait(node, firing, deadline) {
-				fs.add(j.Name, firing, node, firing, "did not run, because its agent was restarted during the wait%s", reasonOf(e.missed(j, firing, node)))
-			}
-		}
-	})
-	return fs
+func lostInWait(e *Evidence) Verdict {
+	var v Verdict
+	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Policy == PreferLeader && !e.needsMajority(j) }) {
+		e.demand(&v, j, func(firing time.Time, _ string) bool {
+			deadline := firing.Add(j.Deadline)
+			restarted := func(node string) bool { return e.restartedInWait(node, firing, deadline) }
+			return slices.ContainsFunc(e.runners(j, firing, deadline), restarted) && !e.recorded(j, firing, anyNode, api.OutcomeLost)
+		}, "its agent was only restarted during the wait")
+	}
+	return v
 }
 
 // restartedInWait reports whether a node was alone from a firing until its agent was restarted, and had no other fault.

@@ -45,7 +45,7 @@ func TestPreferLeaderRepeatsOnlyIfTheNodesHaveNotMet(t *testing.T) {
 		w := healthy()
 		c.change(w)
 		w.run("prefer", "b", 60, 1, 76, 0)
-		assert.Equal(t, c.passes, len(preferLeaderTwice(&w.Evidence)) == 0, "whether the rule accepts a second run after %s", name)
+		assert.Equal(t, c.passes, len(preferLeaderTwice(&w.Evidence).Findings) == 0, "whether the rule accepts a second run after %s", name)
 	}
 }
 

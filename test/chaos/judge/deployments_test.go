@@ -16,7 +16,7 @@ func deploying() *world {
 // In each case, node b has made the only record that explains what happened.
 func TestRecordMayBeMissingOnlyAfterItsNodeWasWiped(t *testing.T) {
 	for name, c := range map[string]struct {
-		rule  func(*Evidence) []Finding
+		rule  func(*Evidence) Verdict
 		plant func(*world)
 	}{
 		"a grant that was reported as lost": {unrecordedFiring, func(w *world) {
@@ -35,11 +35,11 @@ func TestRecordMayBeMissingOnlyAfterItsNodeWasWiped(t *testing.T) {
 		w := deploying()
 		w.To = at(119)
 		c.plant(w)
-		assert.NotEmpty(t, c.rule(&w.Evidence), "%s: findings while b has its disk", name)
+		assert.NotEmpty(t, c.rule(&w.Evidence).Findings, "%s: findings while b has its disk", name)
 		w.fault(Wipe, 110, 111, "b")
-		assert.NotEmpty(t, c.rule(&w.Evidence), "%s: findings if b is wiped at a different time", name)
+		assert.NotEmpty(t, c.rule(&w.Evidence).Findings, "%s: findings if b is wiped at a different time", name)
 		w.fault(Wipe, 75, 125, "b")
-		assert.Empty(t, c.rule(&w.Evidence), "%s: findings after b was wiped", name)
+		assert.Empty(t, c.rule(&w.Evidence).Findings, "%s: findings after b was wiped", name)
 	}
 }
 

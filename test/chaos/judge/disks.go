@@ -12,7 +12,7 @@ const writesResume = 10 * time.Second
 // does not know which processes are running, how runs have ended, or which messages were sent.
 func RulesWithoutReserve() []string {
 	return []string{
-		AgentFailed, RanTwice, "wrong-start", "ran-in-pause", UnrecordedFiring, "not-run", "no-catch-up",
+		AgentFailed, RanTwice, "wrong-start", "ran-in-pause", UnrecordedFiring, NotRun, "not-run-anywhere", "not-run-on-node", NoCatchUp,
 		"false-miss", "false-record", "unrecorded-run", "nodes-disagree", "audit", "chain-stalled", "false-report", "problem-stays",
 	}
 }

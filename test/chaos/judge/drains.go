@@ -34,18 +34,19 @@ func (e *Evidence) couldRead(node string, from, to time.Time) bool {
 }
 
 // drainedStart checks that a drained node leaves Leader and PreferLeader jobs to the others while they are healthy.
-func drainedStart(e *Evidence) []Finding {
-	var fs findings
+func drainedStart(e *Evidence) Verdict {
+	var v Verdict
 	for _, q := range filter(e.Requests, func(q Request) bool { return q.Action == Drain && q.Error == "" }) {
+		v.Cases++
 		for _, r := range e.runsDuringDrain(q) {
 			j := e.job(r.Job)
 			movable := j.Policy != EveryNode && len(e.readyNodesOf(j)) > 1
 			if movable && !e.unsettled(anyNode, q.Sent, r.Start, allKinds...) {
-				fs.add(r.Job, r.Firing, r.Node, r.Start, "started on a node that was drained at %s", q.Done)
+				v.add(r.Job, r.Firing, r.Node, r.Start, "started on a node that was drained at %s", q.Done)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // runsDuringDrain returns the scheduled runs that a node started while it was drained.

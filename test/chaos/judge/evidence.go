@@ -40,7 +40,7 @@ type Evidence struct {
 	Blocked map[string][]time.Time
 	// Moved has the firings that a node has recorded as skipped because their job was in a different chain, by job. It
 	// is empty without edits.
-	Moved map[string][]time.Time
+	Moved map[string][]Skip
 	// Delays has the delay that each node shows for the job with splay.
 	Delays map[string]time.Duration
 	// Audits has what yacron2 audit says on each node after To. It is empty for a version without that command.
@@ -192,8 +192,27 @@ type Fault struct {
 	From, To time.Time
 	Job      string        `json:",omitempty"` // that is Stuck
 	Shift    time.Duration `json:",omitempty"` // of a WrongClock
+	// Links are the pairs of nodes that a Cut separates on gossip.
+	Links []Link `json:",omitempty"`
+	// Resets is set if a Cut resets connections, so that the nodes notice the Cut without a timeout.
+	Resets bool `json:",omitempty"`
+	// Delay is the round-trip time of the links, if a Cut only slows them down.
+	Delay time.Duration `json:",omitempty"`
+	// Moves are the jobs that a Reload moves to a different chain.
+	Moves []string `json:",omitempty"`
 	// Undoing is when the checker began to undo it. An agent that returns has started between then and To.
 	Undoing time.Time `json:",omitzero"`
+}
+
+// Link is the connection between two nodes. The names are sorted.
+type Link [2]string
+
+// LinkBetween returns the link between two nodes.
+func LinkBetween(a, b string) Link { return Link{min(a, b), max(a, b)} }
+
+// Skip is a node's record that it has skipped a firing.
+type Skip struct {
+	Firing, At time.Time
 }
 
 // The values of Request.Action, besides api.Approve and api.Reject.
@@ -285,6 +304,12 @@ func (e *Evidence) placesOf(j Job) []string {
 // inChain reports whether a job is a step or has steps.
 func (e *Evidence) inChain(j Job) bool {
 	return j.After != nil || slices.ContainsFunc(e.Jobs, func(step Job) bool { return slices.Contains(step.After, j.Name) })
+}
+
+// needsMajority reports whether a job of the cluster waits while there is no majority. The workload has no chain with
+// PreferLeader steps, so a PreferLeader job in a chain always has a Leader step.
+func (e *Evidence) needsMajority(j Job) bool {
+	return j.Policy != EveryNode && (j.Policy != PreferLeader || j.Uses != "" || e.inChain(j))
 }
 
 // firings returns the judged firings of a job.

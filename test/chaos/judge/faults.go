@@ -20,8 +20,6 @@ var (
 	halts = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Retire, Handover, Freeze, Stall}
 	// partitions keep a running agent from hearing the others. A frozen agent looks the same to them.
 	partitions = []Kind{Cut, StoreDown, Freeze, Stall, WrongClock}
-	// timeouts are noticed only because a node does not answer.
-	timeouts = []Kind{Cut, Freeze}
 	// silences keep a node from telling the others what it does.
 	silences = []Kind{Kill, Crash, PowerOff, Wipe, Cut, StoreDown, Freeze, Stall, DiskHang, WrongClock}
 	// outages are all faults of the cluster but reloads.
@@ -35,10 +33,15 @@ const anyNode = ""
 
 // faults returns the faults of a node that were in effect at some time from from to to.
 func (e *Evidence) faults(node string, from, to time.Time, kinds ...Kind) []Fault {
-	return filter(e.Faults, func(f Fault) bool {
-		return slices.Contains(kinds, f.Kind) && (node == anyNode || slices.Contains(f.Nodes, node)) &&
-			!f.From.After(to) && !f.To.Before(from)
-	})
+	var found []Fault
+	for i := range e.Faults { // The rules spend most of their time here, so the loop does not copy the other faults.
+		f := &e.Faults[i]
+		inEffect := !f.From.After(to) && !f.To.Before(from)
+		if inEffect && slices.Contains(kinds, f.Kind) && (node == anyNode || slices.Contains(f.Nodes, node)) {
+			found = append(found, *f)
+		}
+	}
+	return found
 }
 
 // hit reports whether there are such faults.
@@ -49,8 +52,13 @@ func (e *Evidence) hit(node string, from, to time.Time, kinds ...Kind) bool {
 // unsettled reports whether a fault was in effect in a period, or so shortly before it that the cluster may
 // not have adapted.
 func (e *Evidence) unsettled(node string, from, to time.Time, kinds ...Kind) bool {
-	return e.hit(node, from.Add(-e.Setup.Failover), to, kinds...)
+	return slices.ContainsFunc(e.faults(node, from.Add(-e.Setup.Failover), to, kinds...), func(f Fault) bool {
+		return !f.isBriefStall() || !f.To.Before(from)
+	})
 }
+
+// isBriefStall reports whether a fault is a stall that is too short to cause a failover.
+func (f Fault) isBriefStall() bool { return f.Kind == Stall && f.To.Sub(f.From) < time.Second }
 
 // healthy returns those of the nodes that were not unsettled in a period.
 func (e *Evidence) healthy(nodes []string, from, to time.Time) []string {
@@ -71,29 +79,16 @@ func (e *Evidence) isQuorum(n int, from, to time.Time) bool {
 	return n > size/2
 }
 
-// FalseAlarmDelay is how much longer gossip waits for an answer on a link that has timed out and recovered.
-const FalseAlarmDelay = 7 * time.Second
-
-// detectionDelay returns how much longer than Setup.Failover the cluster may take to notice that a fault has begun.
-func (e *Evidence) detectionDelay(f Fault) time.Duration {
-	if e.Setup.Store != "" || !slices.Contains(timeouts, f.Kind) {
-		return 0
-	}
-	if slices.ContainsFunc(e.faults(anyNode, e.From, f.From, timeouts...), func(earlier Fault) bool { return earlier.To.Before(f.From) }) {
-		return FalseAlarmDelay
-	}
-	return 0
-}
-
-// steady reports whether there was a quorum during a period, and no fault began or ended. Faults of a
+// steady reports whether there was a quorum during a period, and the cluster had adapted to all faults. Faults of a
 // minority may be in effect.
 func (e *Evidence) steady(from, to time.Time) bool {
-	since := from.Add(-e.Setup.Failover)
-	beginsOrEnds := func(f Fault) bool {
-		return within(f.From, since.Add(-e.detectionDelay(f)), to) || within(f.To, since, to)
+	isAdapting := func(f Fault) bool {
+		failsOver := !f.From.After(to) && !f.From.Add(e.failover(f)).Before(from)
+		handsBack := within(f.To, from.Add(-handBack), to)
+		return !f.isBriefStall() && (failsOver || handsBack)
 	}
-	return e.quorate(from, to) && !e.hit(anyNode, since, to, Reload) &&
-		!slices.ContainsFunc(e.faults(anyNode, since, to, outages...), beginsOrEnds)
+	return e.quorate(from, to) && !e.unsettled(anyNode, from, to, Reload) &&
+		!slices.ContainsFunc(e.faults(anyNode, from.Add(-e.Setup.Failover), to, outages...), isAdapting)
 }
 
 // wipedAfter reports whether a node lost its dataDir after t.

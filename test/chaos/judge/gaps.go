@@ -104,15 +104,16 @@ func (e *Evidence) grace(j Job, successes []Run) time.Duration {
 }
 
 // unreportedGap checks that the receiver hears of each job that stays overdue, whatever the cause is.
-func unreportedGap(e *Evidence) []Finding {
-	var fs findings
+func unreportedGap(e *Evidence) Verdict {
+	var v Verdict
 	for _, g := range e.LongGaps() {
+		v.Cases++
 		deadline := e.reportDeadline(g)
 		if _, reported := e.ReportOf(g); !reported && deadline.Before(g.To) {
-			fs.add(g.Job, g.Due, g.Node, g.From, "was overdue from %s to %s, but no message had named it by %s", g.From, g.To, deadline)
+			v.add(g.Job, g.Due, g.Node, g.From, "was overdue from %s to %s, but no message had named it by %s", g.From, g.To, deadline)
 		}
 	}
-	return fs
+	return v
 }
 
 // reportDeadline returns when ReportLimit has passed in a gap. It counts only the time in which the job was not
@@ -177,14 +178,15 @@ func (e *Evidence) incidents() (all []incident) {
 
 // noRecovery checks that the receiver hears of the end of each problem after the faults. That of a job may last while
 // the job goes on failing from time to time.
-func noRecovery(e *Evidence) []Finding {
-	var fs findings
+func noRecovery(e *Evidence) Verdict {
+	var v Verdict
 	for _, in := range e.incidents() {
+		v.Cases++
 		stillFails := slices.ContainsFunc(e.runsOf(in.Job), func(r Run) bool { return r.Start.After(e.Healed) && r.Exit != 0 })
 		repaired := in.Job == "" || e.job(in.Job).Name != "" && e.hasRecovered(in.Job) && !stillFails
 		if in.ended.IsZero() && repaired && !e.wipedAfter(in.sender, in.began) {
-			fs.add(in.Job, time.Time{}, in.sender, in.began, "sent the problem %q at %s, but no node sent its end: %s", in.Key, in.began, in.Cause)
+			v.add(in.Job, time.Time{}, in.sender, in.began, "sent the problem %q at %s, but no node sent its end: %s", in.Key, in.began, in.Cause)
 		}
 	}
-	return fs
+	return v
 }

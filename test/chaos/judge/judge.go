@@ -2,7 +2,8 @@
 // and no I/O, and knows the product only through package api. Package chaos collects the evidence. Start with
 // [Judge], which returns a [Finding] for each promise that the [Evidence] shows to be broken.
 //
-// A rule makes an exception only where the manual does.
+// A rule makes an exception only where the manual does. A finding is a fault of the product until it is shown to be
+// something else: do not weaken the manual to make room for a new exception.
 package judge
 
 import (
@@ -41,14 +42,17 @@ func (f Finding) String() string {
 type rule struct {
 	name     string
 	eventual bool
-	check    func(*Evidence) []Finding
+	check    func(*Evidence) Verdict
 }
 
-// The rules that some setups are limited to.
+// The rules that other code refers to.
 const (
 	AgentFailed      = "agent-failed"
 	RanTwice         = "ran-twice"
 	UnrecordedFiring = "unrecorded-firing"
+	NotRun           = "not-run"
+	NoCatchUp        = "no-catch-up"
+	NoRetry          = "no-retry"
 )
 
 var rules = []rule{
@@ -71,10 +75,12 @@ var rules = []rule{
 	{"attempts-overlap", false, attemptsOverlap},
 
 	{UnrecordedFiring, true, unrecordedFiring},
-	{"not-run", true, notRun},
+	{NotRun, true, notRun},
+	{"not-run-anywhere", true, notRunAnywhere},
+	{"not-run-on-node", true, notRunOnNode},
 	{"lost-in-wait", true, lostInWait},
-	{"no-catch-up", true, noCatchUp},
-	{"no-retry", true, noRetry},
+	{NoCatchUp, true, noCatchUp},
+	{NoRetry, true, noRetry},
 	{"unfinished-firing", true, unfinishedFiring},
 	{"unfinished-mirror", true, unfinishedMirror},
 	{"retried-loss-sent", false, retriedLossSent},
@@ -105,50 +111,69 @@ var rules = []rule{
 	{"sent-while-silenced", false, sentWhileSilenced},
 }
 
-// Judge returns all broken promises.
-func Judge(e *Evidence) []Finding {
-	var all []Finding
+// Verdict is the result of one rule.
+type Verdict struct {
+	Rule string
+	// Cases is the number of firings, runs, records or messages that the rule has judged. The rules that demand work
+	// count only the work that had to be done.
+	Cases    int
+	Findings []Finding
+}
+
+// Verdicts applies each rule of the setup.
+func Verdicts(e *Evidence) []Verdict {
+	var all []Verdict
 	for _, r := range rules {
 		if e.Setup.Rules != nil && !slices.Contains(e.Setup.Rules, r.name) {
 			continue
 		}
-		for _, f := range r.check(e) {
-			f.Rule, f.Eventual = r.name, r.eventual
-			all = append(all, f)
+		v := r.check(e)
+		v.Rule = r.name
+		for i := range v.Findings {
+			v.Findings[i].Rule = r.name
+			v.Findings[i].Eventual = r.eventual
 		}
+		all = append(all, v)
 	}
 	return all
 }
 
-// findings collects the result of a rule.
-type findings []Finding
+// Judge returns all broken promises.
+func Judge(e *Evidence) []Finding {
+	var all []Finding
+	for _, v := range Verdicts(e) {
+		all = append(all, v.Findings...)
+	}
+	return all
+}
 
-func (fs *findings) add(job string, firing time.Time, node string, at time.Time, format string, args ...any) {
+// add adds a finding.
+func (v *Verdict) add(job string, firing time.Time, node string, at time.Time, format string, args ...any) {
 	for i, arg := range args {
 		if t, ok := arg.(time.Time); ok {
 			args[i] = timeText(t)
 		}
 	}
-	*fs = append(*fs, Finding{Job: job, Firing: firing, Node: node, At: at, Text: fmt.Sprintf(format, args...)})
+	v.Findings = append(v.Findings, Finding{Job: job, Firing: firing, Node: node, At: at, Text: fmt.Sprintf(format, args...)})
 }
 
 func timeText(t time.Time) string { return t.UTC().Format("15:04:05.000") }
 
 // run adds a finding about a run.
-func (fs *findings) run(r Run, format string, args ...any) {
-	fs.add(r.Job, r.Firing, r.Node, r.Start, "(attempt %d, started %s) "+format, append([]any{r.Attempt, r.Start}, args...)...)
+func (v *Verdict) run(r Run, format string, args ...any) {
+	v.add(r.Job, r.Firing, r.Node, r.Start, "(attempt %d, started %s) "+format, append([]any{r.Attempt, r.Start}, args...)...)
 }
 
 // agentFailed checks that agents exit only when told to, and answer once the faults have ended.
-func agentFailed(e *Evidence) []Finding {
-	var fs findings
+func agentFailed(e *Evidence) Verdict {
+	v := Verdict{Cases: len(e.Setup.Nodes)}
 	for _, p := range e.Problems {
-		fs.add("", time.Time{}, "", e.To, "%s", p)
+		v.add("", time.Time{}, "", e.To, "%s", p)
 	}
 	for _, n := range e.Setup.Nodes {
 		if e.Final[n] == nil {
-			fs.add("", time.Time{}, n, e.To, "the API did not answer after the faults")
+			v.add("", time.Time{}, n, e.To, "the API did not answer after the faults")
 		}
 	}
-	return fs
+	return v
 }

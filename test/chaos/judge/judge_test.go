@@ -117,7 +117,13 @@ func (w *world) moveDuringRun() *world {
 
 // moved adds a record that a job was skipped because it was in a different chain.
 func (w *world) moved(job string) *world {
-	w.Moved = map[string][]time.Time{job: {at(60)}}
+	w.Moved = map[string][]Skip{job: {{Firing: at(60), At: at(65)}}}
+	return w
+}
+
+// move adds a reload that moves a job to a different chain.
+func (w *world) move(job string, second float64) *world {
+	w.fault(Reload, second, second+1, w.Setup.Nodes...).lastFault().Moves = []string{job}
 	return w
 }
 
@@ -231,7 +237,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(WrongClock, 10, 90, "a") }},
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(NoSecret, 59, 70, "a") }},
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(Cut, 52, 90, "a") }},
-		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").fault(Cut, 10, 20, "b").fault(Cut, 47, 90, "a") }},
+		{"not-run", func(w *world) { w.erase("tick").miss("tick", "").cut(10, 20, "b").cut(47, 90, "a") }},
 		{"ran-in-pause", func(w *world) { w.pause("tick") }},
 		{"ran-in-pause", func(w *world) { w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 90, 0) }},
 		{"forbid-overlap", func(w *world) { w.run("forbid", "a", 0, 1, 60.5, 0) }},
@@ -265,7 +271,8 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		}},
 		{"unrecorded-firing", func(w *world) { w.erase("tick").fault(Kill, 59, 70, "a") }},
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "it may have run").fault(Kill, 10, 90, "c") }},
-		{"not-run", func(w *world) { w.erase("prefer").miss("prefer", "").fault(Kill, 10, 90, "a", "b") }},
+		{"not-run-on-node", func(w *world) { w.Jobs[0].Policy = EveryNode }},
+		{"not-run-anywhere", func(w *world) { w.erase("prefer").miss("prefer", "").fault(Kill, 10, 90, "a", "b") }},
 		{"not-run", func(w *world) { w.erase("careful").careful(1, 0) }},
 		{"not-run", func(w *world) { w.erase("replace") }},
 		{"not-run", func(w *world) { // as under Forbid
@@ -298,8 +305,11 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"chain-stalled", func(w *world) { w.erase("ship") }},
 		{"chain-stalled", func(w *world) { w.moveDuringRetry() }}, // without a reload
 		{"chain-stalled", func(w *world) { w.moveDuringRun() }},
-		{"chain-stalled", func(w *world) { w.erase("ship").moved("ship") }}, // without a reload
-		{"chain-stalled", func(w *world) { w.erase("ship").fault(Reload, 61, 62, "a") }},
+		{"chain-stalled", func(w *world) { w.erase("ship").moved("ship") }},    // without a reload
+		{"chain-stalled", func(w *world) { w.erase("ship").move("ship", 61) }}, // without a record
+		{"chain-stalled", func(w *world) { w.erase("ship").moved("ship").move("tidy", 61) }},
+		{"chain-stalled", func(w *world) { w.erase("ship").moved("ship").move("ship", 52) }}, // before the round
+		{"chain-stalled", func(w *world) { w.erase("ship").moved("ship").move("ship", 66) }}, // after the record
 		{"wrong-value", func(w *world) { w.piped("first", 0) }},
 		{"wrong-value", func(w *world) { w.piped("of a later round", 0) }},
 		{"wrong-value", func(w *world) { w.piped("", 0) }},
@@ -362,7 +372,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a failure behind a cut":       func(w *world) { w.careful(1).fault(Cut, 10, 70, "b") },
 		"a move drops a retry":         func(w *world) { w.moveDuringRetry().fault(Reload, 63, 64, "a", "b", "c") },
 		"no retry after a move":        func(w *world) { w.moveDuringRun().fault(Reload, 62, 63, "a", "b", "c") },
-		"a step that joins is skipped": func(w *world) { w.erase("ship").moved("ship").fault(Reload, 61, 62, "a") },
+		"a step that joins is skipped": func(w *world) { w.erase("ship").moved("ship").move("ship", 61) },
 		"no retry after a final code":  func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 2) },
 		"a retry":                      func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1); w.run("flaky", "a", 60, 2, 62, 0) },
 		"an alarm and its recovery":    func(w *world) { w.late(30, false).late(62, true) },
@@ -373,7 +383,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 			w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 92.1, 0)
 		},
 		"a slow failover after a false alarm": func(w *world) {
-			w.erase("tick").miss("tick", "").fault(Cut, 10, 20, "b").fault(Cut, 52, 90, "a")
+			w.erase("tick").miss("tick", "").cut(10, 20, "b").cut(52, 90, "a")
 		},
 		"PreferLeader before the nodes have connected": func(w *world) {
 			w.From = at(61)
@@ -411,7 +421,7 @@ func TestLossIsReportedAgainOnlyIfTheFirstSenderCouldNotSaySo(t *testing.T) {
 		second := first
 		second.At, second.Sender = at(90), "b"
 		w.Reports = []Report{first, second}
-		if got := len(repeatedReport(&w.Evidence)) == 0; got != allowed {
+		if got := len(repeatedReport(&w.Evidence).Findings) == 0; got != allowed {
 			t.Errorf("with an outage of the store from second %v, the repeat is allowed: %t, want %t", outage, got, allowed)
 		}
 	}
@@ -434,7 +444,7 @@ func TestReplacedNodeRepeatsALossOnlyIfTheLossStayedInTheState(t *testing.T) {
 			second := first
 			second.At, second.Sender = at(90), "b"
 			w.Reports = []Report{first, second}
-			if found := repeatedReport(&w.Evidence); (len(found) == 0) != c.allowed {
+			if found := repeatedReport(&w.Evidence).Findings; (len(found) == 0) != c.allowed {
 				t.Errorf("findings %v, want allowed = %t", found, c.allowed)
 			}
 		})
@@ -444,21 +454,25 @@ func TestReplacedNodeRepeatsALossOnlyIfTheLossStayedInTheState(t *testing.T) {
 func TestRecordFromTheStateNeedsAFaultAndAMatchingRun(t *testing.T) {
 	for name, c := range map[string]struct {
 		store, stopped, outcome string
+		until                   float64
 		allowed                 bool
 	}{
-		"the run's node was down":        {"", "a", api.OutcomeSuccess, true},
-		"a different node, on a store":   {"etcd", "b", api.OutcomeSuccess, true},
-		"a different node, on gossip":    {"", "b", api.OutcomeSuccess, false},
-		"no node was down":               {"etcd", "none", api.OutcomeSuccess, false},
-		"the run had a different result": {"etcd", "b", api.OutcomeFailure, false},
+		"the run's node was down":        {"", "a", api.OutcomeSuccess, 70, true},
+		"the owner was down, on a store": {"etcd", "b", api.OutcomeSuccess, 70, true},
+		"the owner was down, on gossip":  {"", "b", api.OutcomeSuccess, 70, false},
+		"the owner was still down":       {"etcd", "b", api.OutcomeSuccess, 110, false},
+		"a third node was down":          {"etcd", "c", api.OutcomeSuccess, 70, false},
+		"no node was down":               {"etcd", "none", api.OutcomeSuccess, 70, false},
+		"the run had a different result": {"etcd", "b", api.OutcomeFailure, 70, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := healthy()
 			if w.Setup.Store = c.store; c.stopped != "none" {
-				w.fault(Stop, 62, 70, c.stopped)
+				w.fault(Stop, 62, c.until, c.stopped)
 			}
+			w.run("tick", "b", 120, 1, 120, 0)
 			w.Shown["tick"] = Records{Runs: []api.Run{{Node: "a", Attempt: 1, Outcome: c.outcome, Firing: api.At(at(60)), FinishedAt: api.At(at(99))}}}
-			if found := falseRecord(&w.Evidence); (len(found) == 0) != c.allowed {
+			if found := falseRecord(&w.Evidence).Findings; (len(found) == 0) != c.allowed {
 				t.Errorf("findings %v, want allowed = %t", found, c.allowed)
 			}
 		})
@@ -476,7 +490,7 @@ func TestOwnFiringsNeedARecordOnceANewNodeHasStoredItsStates(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := healthy().fault(Retire, 30, 40, "a").fault(PowerOff, c.powerOff, 70, "a")
 			w.Jobs = []Job{{Name: "every", Policy: EveryNode, Period: time.Minute, Nodes: []string{"a"}}}
-			if found := unrecordedFiring(&w.Evidence); (len(found) == 0) != c.allowed {
+			if found := unrecordedFiring(&w.Evidence).Findings; (len(found) == 0) != c.allowed {
 				t.Errorf("findings %v, want allowed = %t", found, c.allowed)
 			}
 		})
@@ -501,7 +515,7 @@ func TestRetryOfASuccessNeedsARemovalBeforeTheResultWasShared(t *testing.T) {
 		w.run("load", "a", 60, 2, 82, 0)
 		c.removal.Action = Remove
 		w.Requests = append(w.Requests, c.removal)
-		if found := wrongRetry(&w.Evidence); (len(found) == 0) != c.allowed {
+		if found := wrongRetry(&w.Evidence).Findings; (len(found) == 0) != c.allowed {
 			t.Errorf("%s: findings %v, want allowed = %t", name, found, c.allowed)
 		}
 	}
@@ -532,7 +546,7 @@ func TestForbidAllowsOnlySimultaneousManualStartsWithoutAMajority(t *testing.T) 
 			w.run("forbid", "a", c.first, 1, 60, 0)
 			w.Runs[len(w.Runs)-1].End = at(65)
 			w.run("forbid", c.secondNode, c.second, 1, 60+c.after, 0)
-			if found := forbidOverlap(&w.Evidence); (len(found) == 0) != c.allowed {
+			if found := forbidOverlap(&w.Evidence).Findings; (len(found) == 0) != c.allowed {
 				t.Errorf("findings %v, want allowed = %t", found, c.allowed)
 			}
 		})

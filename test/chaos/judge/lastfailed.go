@@ -17,16 +17,17 @@ func (e *Evidence) shared(node string, from, to time.Time) bool {
 
 // ranAfterFailure checks that onlyIfLastSucceeded skips the firings after a failed or lost run, until a run succeeds.
 // The report of that run shows when a node knew of it.
-func ranAfterFailure(e *Evidence) []Finding {
-	var fs findings
+func ranAfterFailure(e *Evidence) Verdict {
+	var v Verdict
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.OnlyIfLastSucceeded }) {
 		for _, m := range filter(e.Reports, func(m Report) bool { return m.Job == j.Name && m.Hook == onFailure }) {
+			v.Cases++
 			for _, r := range e.runsDespiteFailure(j, m) {
-				fs.run(r, "follows the failure that %s reported at %s, without a success since", m.Sender, m.At)
+				v.run(r, "follows the failure that %s reported at %s, without a success since", m.Sender, m.At)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // runsDespiteFailure returns the runs that a reported failure should have prevented.
@@ -61,13 +62,16 @@ func (e *Evidence) mayFollowFailure(j Job, firing time.Time) bool {
 	}
 	records := e.Shown[j.Name].Runs
 	decided := e.decided(j, firing)
+	isSteady := e.steady(firing, decided)
 	knownSuccesses := filter(records, func(s api.Run) bool {
-		return s.Outcome == api.OutcomeSuccess && e.shared(s.Node, s.FinishedAt.Time, firing) && e.steady(firing, decided)
+		return isSteady && s.Outcome == api.OutcomeSuccess && e.shared(s.Node, s.FinishedAt.Time, firing)
 	})
 	mayBeLast := func(node string, start, end time.Time) bool {
+		if !start.Before(decided) {
+			return false
+		}
 		endSeen := e.noticed(node, end, outages...)
-		repaired := slices.ContainsFunc(knownSuccesses, func(s api.Run) bool { return s.StartedAt.After(endSeen) })
-		return start.Before(decided) && !repaired
+		return !slices.ContainsFunc(knownSuccesses, func(s api.Run) bool { return s.StartedAt.After(endSeen) })
 	}
 
 	for _, s := range records {

@@ -42,20 +42,21 @@ func (e *Evidence) reportsOfLongRun(r Run) []incident {
 
 // unreportedLongRun checks that the receiver hears of a run that hangs while later runs succeed, and does not hear of a
 // recovery before the run ends.
-func unreportedLongRun(e *Evidence) []Finding {
-	var fs findings
+func unreportedLongRun(e *Evidence) Verdict {
+	var v Verdict
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Locks }) {
 		for _, r := range e.LongRuns(j.Name) {
+			v.Cases++
 			reports, end := e.reportsOfLongRun(r), cmp.Or(r.End, e.To)
 			deadline := e.reportDeadline(Gap{Job: r.Job, From: e.graceEnd(r)})
 			inTime := len(reports) > 0 && !reports[0].began.After(deadline)
 			if !inTime && deadline.Before(end) {
-				fs.run(r, "lasted until %s, but no message had reported that by %s", end, deadline)
+				v.run(r, "lasted until %s, but no message had reported that by %s", end, deadline)
 			}
 			for _, in := range filter(reports, func(in incident) bool { return within(in.ended, r.Start, end) }) {
-				fs.run(r, "lasted until %s, but its recovery was sent at %s", end, in.ended)
+				v.run(r, "lasted until %s, but its recovery was sent at %s", end, in.ended)
 			}
 		}
 	}
-	return fs
+	return v
 }

@@ -13,10 +13,11 @@ func (e *Evidence) requests(action, job string) []Request {
 }
 
 // ranInPause checks that a firing that was due during a pause does not run, neither then nor later.
-func ranInPause(e *Evidence) []Finding {
-	var fs findings
+func ranInPause(e *Evidence) Verdict {
+	var v Verdict
 	for _, j := range e.Jobs {
 		for _, p := range filter(e.requests(Pause, j.Name), func(p Request) bool { return p.Error == "" }) {
+			v.Cases++
 			end := p.Sent.Add(p.Length)
 			for _, q := range slices.Concat(e.requests(Resume, j.Name), e.requests(Pause, j.Name)) {
 				if q != p && q.Done.After(p.Sent) && q.Sent.Before(end) {
@@ -25,12 +26,12 @@ func ranInPause(e *Evidence) []Finding {
 			}
 			for _, r := range e.runsOf(j.Name) {
 				if r.Firing.After(p.Done) && r.Firing.Before(end) && e.informed(p, r) {
-					fs.run(r, "was due in the pause from %s to %s, which %s had accepted", p.Done, end, p.Node)
+					v.run(r, "was due in the pause from %s to %s, which %s had accepted", p.Done, end, p.Node)
 				}
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // informed reports whether the node of a run must have known of a pause when it started the run.

@@ -6,16 +6,16 @@ import (
 )
 
 // problemStays checks that each problem ends after the faults. That of a job may last until the job succeeds.
-func problemStays(e *Evidence) []Finding {
-	var fs findings
+func problemStays(e *Evidence) Verdict {
+	v := Verdict{Cases: len(e.Setup.Nodes)}
 	for _, node := range e.Setup.Nodes {
 		for _, p := range e.StillOpen[node] {
 			if p.Job == "" || e.hasRecovered(p.Job) {
-				fs.add(p.Job, time.Time{}, node, e.To, "still has the problem %q: %s", p.Key, p.Cause)
+				v.add(p.Job, time.Time{}, node, e.To, "still has the problem %q: %s", p.Key, p.Cause)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // hasRecovered reports whether the newest finished run of a job began after the faults, and succeeded. A failure on
@@ -31,16 +31,17 @@ func (e *Evidence) hasRecovered(job string) bool {
 }
 
 // wrongRoute checks that each problem and each recovery is sent only to the route of its job.
-func wrongRoute(e *Evidence) []Finding {
-	var fs findings
+func wrongRoute(e *Evidence) Verdict {
+	var v Verdict
 	for _, m := range e.Messages {
 		for _, p := range m.Problems {
+			v.Cases++
 			if want := e.Routes[p.Job]; m.Route != want {
-				fs.add(p.Job, time.Time{}, m.Sender, m.At, "sent the problem %q to the route %q instead of %q", p.Key, m.Route, want)
+				v.add(p.Job, time.Time{}, m.Sender, m.At, "sent the problem %q to the route %q instead of %q", p.Key, m.Route, want)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // Silence is a silence of one job. All senders knew of it at From.
@@ -55,12 +56,13 @@ func (s Silence) covers(job string, at time.Time) bool {
 
 // sentWhileSilenced checks that only recoveries are sent about a silenced job. A sender with a wrong clock cannot know
 // when the silence ends, and a sender that has lost its disk may not know of the silence at all.
-func sentWhileSilenced(e *Evidence) []Finding {
-	var fs findings
+func sentWhileSilenced(e *Evidence) Verdict {
+	var v Verdict
 	for _, in := range e.incidents() {
+		v.Cases++
 		if e.Silence.covers(in.Job, in.began) && !e.hit(in.sender, e.Silence.From, in.began, Wipe, WrongClock) {
-			fs.add(in.Job, time.Time{}, in.sender, in.began, "sent the problem %q at %s, although it was silenced until %s", in.Key, in.began, e.Silence.Until)
+			v.add(in.Job, time.Time{}, in.sender, in.began, "sent the problem %q at %s, although it was silenced until %s", in.Key, in.began, e.Silence.Until)
 		}
 	}
-	return fs
+	return v
 }

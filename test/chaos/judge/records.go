@@ -18,18 +18,19 @@ func admitsRun(reason string) bool {
 
 // falseMiss checks that no node ever shows a firing that ran as certainly missed, or blames a node for being out
 // of reach that was not.
-func falseMiss(e *Evidence) []Finding {
-	var fs findings
+func falseMiss(e *Evidence) Verdict {
+	var v Verdict
 	for _, j := range e.Jobs {
 		for _, m := range e.Shown[j.Name].Missed {
+			v.Cases++
 			ran := filter(e.runsOf(j.Name), func(r Run) bool { return e.contradictsMiss(j, r, m) })
 			if len(ran) > uncounted(j, m) {
-				fs.add(j.Name, ran[0].Firing, m.Node, m.At.Time, "is recorded at %s as missed (%s: %s), but ran on %s",
+				v.add(j.Name, ran[0].Firing, m.Node, m.At.Time, "is recorded at %s as missed (%s: %s), but ran on %s",
 					m.At.Time, m.Code, m.Reason, ran[0].Node)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // uncounted returns how many firings in the range of a record may have run, because the record stands for fewer.
@@ -57,21 +58,22 @@ func (e *Evidence) contradictsMiss(j Job, r Run, m api.Missed) bool {
 }
 
 // falseRecord checks each record of a run against what the process wrote.
-func falseRecord(e *Evidence) []Finding {
-	var fs findings
+func falseRecord(e *Evidence) Verdict {
+	var v Verdict
 	for _, j := range filter(e.Jobs, func(j Job) bool { return !j.Approval }) {
 		runs := e.runsOf(j.Name)
 		for _, s := range e.Shown[j.Name].Runs {
-			if why := e.refuteRecord(s, runs); why != "" {
-				fs.add(j.Name, s.Firing.Time, s.Node, s.StartedAt.Time, "(run %s) is recorded as %s, but %s", s.ID, s.Outcome, why)
+			v.Cases++
+			if why := e.refuteRecord(j, s, runs); why != "" {
+				v.add(j.Name, s.Firing.Time, s.Node, s.StartedAt.Time, "(run %s) is recorded as %s, but %s", s.ID, s.Outcome, why)
 			}
 		}
 	}
 	for _, q := range filter(e.Requests, e.lacksProcess) {
-		fs.add(q.Job, time.Time{}, q.Node, q.Sent,
+		v.add(q.Job, time.Time{}, q.Node, q.Sent,
 			`(run %s) was answered with "started" at %s, but there was no such process`, q.RunID, q.Done)
 	}
-	return fs
+	return v
 }
 
 // lacksProcess reports whether the answer to a manual start names a run that did not exist.
@@ -85,7 +87,7 @@ func (e *Evidence) lacksProcess(q Request) bool {
 }
 
 // refuteRecord returns why a record does not fit the runs of its job, or "".
-func (e *Evidence) refuteRecord(s api.Run, runs []Run) string {
+func (e *Evidence) refuteRecord(j Job, s api.Run, runs []Run) string {
 	process := findRun(runs, s.ID)
 	switch {
 	case s.Outcome == api.OutcomeCancelled:
@@ -96,7 +98,7 @@ func (e *Evidence) refuteRecord(s api.Run, runs []Run) string {
 		return "" // The checker has killed the process.
 	case process != nil:
 		return e.refuteResult(s, *process)
-	case e.writtenFromState(s, runs):
+	case e.writtenFromState(j, s, runs):
 		return ""
 	}
 	return "there was no such process"
@@ -141,15 +143,28 @@ func (e *Evidence) refuteResult(s api.Run, process Run) string {
 func sameOutcome(r Run, s api.Run) bool { return r.succeeded() == (s.Outcome == api.OutcomeSuccess) }
 
 // writtenFromState reports whether another node has recorded one of the runs from the agreed state, which has no run IDs.
-func (e *Evidence) writtenFromState(s api.Run, runs []Run) bool {
+func (e *Evidence) writtenFromState(j Job, s api.Run, runs []Run) bool {
 	nodeHadFault := e.hit(s.Node, s.Firing.Time, written(s), outages...)
-	// Through a store, a node that was away receives older records slowly, and may have to write the record meanwhile.
-	writerMayLackRecord := e.Setup.Store != "" && e.hit(anyNode, s.Firing.Time, written(s), outages...)
-	if !s.StartedAt.IsZero() || !nodeHadFault && !writerMayLackRecord {
+	if !s.StartedAt.IsZero() || !nodeHadFault && !e.ownerWasAway(j, s) {
 		return false
 	}
 	return slices.ContainsFunc(runs, func(r Run) bool {
 		return r.Firing.Equal(s.Firing.Time) && r.Attempt == s.Attempt && sameOutcome(r, s)
+	})
+}
+
+// ownerWasAway reports whether the owner of a job may have lacked the original of a record that it wrote. Through a store,
+// a node that was away receives older records slowly. The owner is the node that starts the firings at about that time.
+func (e *Evidence) ownerWasAway(j Job, s api.Run) bool {
+	if e.Setup.Store == "" {
+		return false
+	}
+	first, at := e.firstJobOf(j), written(s)
+	margin := first.Period + e.Setup.Failover
+	return slices.ContainsFunc(e.runsOf(first.Name), func(r Run) bool {
+		isOwner := r.Attempt == 1 && within(r.Start, at.Add(-margin), at.Add(margin)) && !e.manual(r)
+		hasReturned := func(f Fault) bool { return !f.Undoing.After(at) }
+		return isOwner && slices.ContainsFunc(e.faults(r.Node, s.Firing.Time, at, outages...), hasReturned)
 	})
 }
 
@@ -172,38 +187,43 @@ func written(r api.Run) time.Time {
 
 // unrecordedRun checks that each run appears in the history, unless its node lost its records or it was replaced.
 // That can happen until the agent has seen its end.
-func unrecordedRun(e *Evidence) []Finding {
-	var fs findings
+func unrecordedRun(e *Evidence) Verdict {
+	var v Verdict
 	for _, r := range e.Runs {
 		judged := e.job(r.Job).Name != "" && within(r.Start, e.From, e.To)
-		if !judged || e.hasRecord(r) {
+		if !judged {
+			continue
+		}
+		v.Cases++
+		if e.hasRecord(r) {
 			continue
 		}
 		recordLost := e.hit(r.Node, r.Start, e.To, Wipe) || e.recordMayBeDeleted(r.Node, e.aliveUntil(r)) || e.unstored(r.Node, r.Start, r.Start)
 		endSeen := e.noticed(r.Node, e.mayLiveUntil(r), halts...)
 		if !recordLost && !e.replaceable(r, endSeen) {
-			fs.run(r, "is in no node's history")
+			v.run(r, "is in no node's history")
 		}
 	}
-	return fs
+	return v
 }
 
 // nodesDisagree checks that all nodes show the same history after the faults. Through a store, a node gets
 // records only from their own node, so it may lack those of a disk that was lost. A confined worker gets only
 // an excerpt, but the others must have all that it shows.
-func nodesDisagree(e *Evidence) []Finding {
-	var fs findings
+func nodesDisagree(e *Evidence) Verdict {
+	var v Verdict
 	answered := filter(e.Setup.Trusted(e.Setup.Nodes), func(n string) bool { return e.Final[n] != nil })
 	for _, j := range e.Jobs {
 		for _, node := range answered {
-			fs = append(fs, e.lackingRecords(j, node)...)
+			v.Cases++
+			e.compareRecords(&v, j, node)
 		}
 	}
-	return fs
+	return v
 }
 
-// lackingRecords returns one finding for each record of a job that a node lacks, however many other nodes show it.
-func (e *Evidence) lackingRecords(j Job, node string) (fs findings) {
+// compareRecords adds one finding for each record of a job that a node lacks, however many other nodes show it.
+func (e *Evidence) compareRecords(v *Verdict, j Job, node string) {
 	since := e.comparableSince(j)
 	own := e.Final[node][j.Name]
 	found := map[string]bool{}
@@ -212,7 +232,7 @@ func (e *Evidence) lackingRecords(j Job, node string) (fs findings) {
 		for _, s := range theirs.Runs {
 			if !found[s.ID] && e.lacksRun(own, s, since) {
 				found[s.ID] = true
-				fs.add(j.Name, s.Firing.Time, node, s.StartedAt.Time,
+				v.add(j.Name, s.Firing.Time, node, s.StartedAt.Time,
 					"lacks the %s of run %s on %s, which %s shows", s.Outcome, s.ID, s.Node, other)
 			}
 		}
@@ -220,12 +240,11 @@ func (e *Evidence) lackingRecords(j Job, node string) (fs findings) {
 			key := m.Firing.String()
 			if !found[key] && e.lacksMiss(j, own, m, since) {
 				found[key] = true
-				fs.add(j.Name, m.Firing.Time, node, m.At.Time,
+				v.add(j.Name, m.Firing.Time, node, m.At.Time,
 					"lacks the miss (%s) that %s recorded and %s shows", m.Code, m.Node, other)
 			}
 		}
 	}
-	return fs
 }
 
 // lacksRun reports whether a history must have the record of a run, and does not.

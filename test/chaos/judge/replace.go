@@ -77,40 +77,42 @@ func (e *Evidence) ownerAround(j Job, firing time.Time) string {
 
 // replaceOverlap checks that a run starts only after the one that it replaces has ended, and that a firing is skipped
 // while the job runs on another node.
-func replaceOverlap(e *Evidence) []Finding {
-	var fs findings
+func replaceOverlap(e *Evidence) Verdict {
+	var v Verdict
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Replace }) {
+		v.Cases += len(e.runsOf(j.Name))
 		e.overlaps(j, func(old, r Run) {
 			// Processes on two nodes need not start in the order of their grants.
 			mayBeGrantedLater := e.manual(old) && old.Start.Add(slack).After(r.Start)
 			beside := e.manual(r) || mayBeGrantedLater
 			if old.Node == r.Node || !beside {
-				fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
+				v.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
 			}
 		})
 	}
-	return fs
+	return v
 }
 
 // wrongReplace checks that Replace terminates a run when a newer one is due on its node, and not before. That leaves
 // no record or report, unless the agent crashes meanwhile.
-func wrongReplace(e *Evidence) []Finding {
-	var fs findings
+func wrongReplace(e *Evidence) Verdict {
+	var v Verdict
 	for _, r := range filter(e.Runs, func(r Run) bool { return e.job(r.Job).Replace }) {
+		v.Cases++
 		switch {
 		case r.Exit != Terminated:
 			for _, next := range filter(e.runsOf(r.Job), func(next Run) bool { return next.Node == r.Node }) {
 				if within(next.Firing, r.Start, r.End.Add(-slack)) && e.steady(r.Start, r.End) {
-					fs.run(r, "was not terminated for the firing of %s", next.Firing)
+					v.run(r, "was not terminated for the firing of %s", next.Firing)
 				}
 			}
 		case !e.replaceable(r, r.End):
-			fs.run(r, "was terminated at %s, before a newer run was due", r.End)
+			v.run(r, "was terminated at %s, before a newer run was due", r.End)
 		case e.hit(r.Node, r.Start, e.noticed(r.Node, r.End, partitions...), crashes...):
 			// The agent has crashed meanwhile, so the run may have a record.
 		case e.hasRecord(r), slices.ContainsFunc(e.Reports, func(m Report) bool { return m.RunID == r.ID }):
-			fs.run(r, "was replaced, but has a record or report")
+			v.run(r, "was replaced, but has a record or report")
 		}
 	}
-	return fs
+	return v
 }

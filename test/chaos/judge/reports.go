@@ -28,12 +28,12 @@ func (m Report) firstMissed() time.Time {
 }
 
 // falseReport checks reports of runs and missed firings against what the processes wrote.
-func falseReport(e *Evidence) []Finding {
-	var fs findings
+func falseReport(e *Evidence) Verdict {
+	v := Verdict{Cases: len(e.Reports)}
 	for _, m := range e.Reports {
 		j := e.job(m.Job)
 		wrong := func(text string) {
-			fs.add(m.Job, m.Firing, m.Sender, m.At, "sent %s at %s (%s), but %s", m.Hook, m.At, m.Reason, text)
+			v.add(m.Job, m.Firing, m.Sender, m.At, "sent %s at %s (%s), but %s", m.Hook, m.At, m.Reason, text)
 		}
 		run := findRun(e.Runs, m.RunID)
 		succeeded := run != nil && run.succeeded()
@@ -47,25 +47,26 @@ func falseReport(e *Evidence) []Finding {
 			wrong("the firing ran")
 		}
 	}
-	return fs
+	return v
 }
 
 // repeatedReport checks that a run or a missed firing is reported once.
-func repeatedReport(e *Evidence) []Finding {
-	var fs findings
+func repeatedReport(e *Evidence) Verdict {
+	var v Verdict
 	reports := filter(e.Reports, func(m Report) bool {
 		earlyMiss := m.Hook == onMiss && !m.Firing.After(e.From)
 		return !m.isAlarm() && !earlyMiss
 	})
 	for i, m := range reports {
+		v.Cases++
 		for _, first := range reports[:i] {
 			sameEvent := first.Hook == m.Hook && first.Job == m.Job && first.RunID == m.RunID && first.Firing.Equal(m.Firing)
 			if sameEvent && !e.mayResend(first, m) && !e.mayBothReportMiss(first, m) {
-				fs.add(m.Job, m.Firing, m.Sender, m.At, "sent %s at %s, which %s had sent at %s", m.Hook, m.At, first.Sender, first.At)
+				v.add(m.Job, m.Firing, m.Sender, m.At, "sent %s at %s, which %s had sent at %s", m.Hook, m.At, first.Sender, first.At)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // lossKeptInState is how long a loss stays in its state on a store after it was reported.
@@ -113,14 +114,15 @@ var outcomeHooks = map[string]string{
 }
 
 // missingReport checks that each recorded run and miss is reported.
-func missingReport(e *Evidence) []Finding {
-	var fs findings
+func missingReport(e *Evidence) Verdict {
+	var v Verdict
 	for _, j := range filter(e.Jobs, func(j Job) bool { return !j.Approval }) {
 		reports := filter(e.Reports, func(m Report) bool { return m.Job == j.Name })
+		v.Cases += len(e.Shown[j.Name].Runs) + len(e.Shown[j.Name].Missed)
 		for _, s := range e.Shown[j.Name].Runs {
 			reported := slices.ContainsFunc(reports, func(m Report) bool { return m.RunID == s.ID || e.reportsLossWithoutID(m, s) })
 			if !reported && e.runNeedsReport(j, s) {
-				fs.add(j.Name, s.Firing.Time, s.Node, s.StartedAt.Time,
+				v.add(j.Name, s.Firing.Time, s.Node, s.StartedAt.Time,
 					"(run %s) is recorded as %s, but there was no %s", s.ID, s.Outcome, outcomeHooks[s.Outcome])
 			}
 		}
@@ -129,12 +131,12 @@ func missingReport(e *Evidence) []Finding {
 				return m.Hook == onMiss && covers(miss, j, m.Firing, m.Sender)
 			})
 			if !reported && e.missNeedsReport(j, miss) {
-				fs.add(j.Name, miss.Firing.Time, miss.Node, miss.At.Time,
+				v.add(j.Name, miss.Firing.Time, miss.Node, miss.At.Time,
 					"is recorded at %s as missed (%s), but there was no onMiss", miss.At.Time, miss.Code)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // reportsLossWithoutID reports whether a message is about a lost run whose ID the sender could not know, because the

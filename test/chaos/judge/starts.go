@@ -21,44 +21,57 @@ func (e *Evidence) repeats(j Job) iter.Seq2[Run, Run] {
 }
 
 // ranTwice checks that no attempt of a Leader job runs twice, and none of an EveryNode job twice on a node.
-func ranTwice(e *Evidence) []Finding {
-	var fs findings
+func ranTwice(e *Evidence) Verdict {
+	var v Verdict
 	dataLosses := wipes
 	if e.Setup.Volatile {
 		dataLosses = downs
 	}
 	for _, j := range e.Jobs {
+		if e.mayRunOnBothSides(j) {
+			continue
+		}
+		v.Cases += len(e.runsOf(j.Name))
 		for first, second := range e.repeats(j) {
 			wiped := e.hit(first.Node, first.Start, second.Start, dataLosses...)
-			switch {
-			case j.Policy == PreferLeader && len(e.Setup.Nodes) > 1:
-			case j.Policy == EveryNode && (wiped || e.endedOnHungDisk(first.Node, first.Start, first.Start)):
-			default:
-				fs.run(second, "had already started on %s at %s", first.Node, first.Start)
+			forgotten := j.Policy == EveryNode && (wiped || e.endedOnHungDisk(first.Node, first.Start, first.Start))
+			if !forgotten {
+				v.run(second, "had already started on %s at %s", first.Node, first.Start)
 			}
 		}
 	}
-	return fs
+	return v
+}
+
+// mayRunOnBothSides reports whether both sides of a partition may run a job.
+func (e *Evidence) mayRunOnBothSides(j Job) bool {
+	return j.Policy == PreferLeader && len(e.Setup.Nodes) > 1
 }
 
 // preferLeaderTwice checks that a PreferLeader firing runs twice only while nodes are not connected or no majority
 // has its data and free space, or if its node crashed before it could announce the start.
-func preferLeaderTwice(e *Evidence) []Finding {
-	var fs findings
-	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Policy == PreferLeader && len(e.Setup.Nodes) > 1 }) {
+func preferLeaderTwice(e *Evidence) Verdict {
+	var v Verdict
+	for _, j := range filter(e.Jobs, e.mayRunOnBothSides) {
+		v.Cases += len(filter(e.runsOf(j.Name), func(r Run) bool { return !e.mayRepeat(r, r) }))
 		for first, second := range e.repeats(j) {
-			from, to := first.Firing, second.Start
-			connecting := from.Before(e.From)
-			partitioned := e.unsettled(anyNode, from, to, partitions...)
-			withoutData := e.unsettled(anyNode, from, to, Wipe) && (e.Setup.Joins || !e.quorate(from, to))
-			withoutSpace := e.unsettled(anyNode, from, to, DiskFull) && !e.quorate(from, to)
-			unannounced := e.hit(first.Node, from, first.Start.Add(slack), crashes...)
-			if !connecting && !partitioned && !withoutData && !withoutSpace && !unannounced && !e.ranInTurns(first, second) {
-				fs.run(second, "had already started on %s at %s, without a partition or a crash", first.Node, first.Start)
+			if !e.mayRepeat(first, second) {
+				v.run(second, "had already started on %s at %s, without a partition or a crash", first.Node, first.Start)
 			}
 		}
 	}
-	return fs
+	return v
+}
+
+// mayRepeat reports whether a fault explains the second run of a PreferLeader firing.
+func (e *Evidence) mayRepeat(first, second Run) bool {
+	from, to := first.Firing, second.Start
+	connecting := from.Before(e.From)
+	partitioned := e.unsettled(anyNode, from, to, partitions...)
+	withoutData := e.unsettled(anyNode, from, to, Wipe) && (e.Setup.Joins || !e.quorate(from, to))
+	withoutSpace := e.unsettled(anyNode, from, to, DiskFull) && !e.quorate(from, to)
+	unannounced := e.hit(first.Node, from, first.Start.Add(slack), crashes...)
+	return connecting || partitioned || withoutData || withoutSpace || unannounced || e.ranInTurns(first, second)
 }
 
 // ranInTurns reports whether the node of the first run had no majority, and went down before the node of the second
@@ -70,33 +83,34 @@ func (e *Evidence) ranInTurns(first, second Run) bool {
 }
 
 // wrongStart checks that each run was due or asked for, is on a matching node, and keeps its deadline.
-func wrongStart(e *Evidence) []Finding {
-	var fs findings
+func wrongStart(e *Evidence) Verdict {
+	var v Verdict
 	for _, j := range e.Jobs {
 		asked := len(e.requests(Start, j.Name))
 		for _, r := range e.runsOf(j.Name) {
+			v.Cases++
 			switch {
 			case !slices.Contains(e.nodesOf(j), r.Node):
-				fs.run(r, "may run only on %v", j.Nodes)
+				v.run(r, "may run only on %v", j.Nodes)
 			case e.strayedToWorker(j, r):
-				fs.run(r, "ran on a worker that it does not name")
+				v.run(r, "ran on a worker that it does not name")
 			case r.Firing.IsZero():
 				asked--
 				if asked < 0 {
-					fs.run(r, "is one manual start more than were requested")
+					v.run(r, "is one manual start more than were requested")
 				}
 			case e.manual(r):
-				fs.run(r, "is a manual start, but has YACRON2_FIRING")
+				v.run(r, "is a manual start, but has YACRON2_FIRING")
 			case r.Start.Before(r.Firing) && !e.hadWrongClock(r) || !r.Firing.Truncate(j.Period).Equal(r.Firing):
-				fs.run(r, "was not due")
+				v.run(r, "was not due")
 			case j.Splay > 0 && r.Firing.After(e.From) && r.Start.Before(r.Firing.Add(e.Delays[r.Node])):
-				fs.run(r, "did not wait for its delay of %v", e.Delays[r.Node])
+				v.run(r, "did not wait for its delay of %v", e.Delays[r.Node])
 			case e.pastDeadline(j, r):
-				fs.run(r, "is past its deadline of %v", j.Deadline)
+				v.run(r, "is past its deadline of %v", j.Deadline)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // pastDeadline reports whether a scheduled run has started later than startingDeadline allows.
@@ -135,26 +149,28 @@ func (e *Evidence) mayBeUnheard(old, r Run) bool {
 }
 
 // forbidOverlap checks concurrencyPolicy Forbid.
-func forbidOverlap(e *Evidence) []Finding {
-	var fs findings
+func forbidOverlap(e *Evidence) Verdict {
+	var v Verdict
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Forbid }) {
-		e.overlaps(j, func(old, r Run) { fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start) })
+		v.Cases += len(e.runsOf(j.Name))
+		e.overlaps(j, func(old, r Run) { v.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start) })
 	}
-	return fs
+	return v
 }
 
 // limitExceeded checks that no more runs use a limit than it has slots.
-func limitExceeded(e *Evidence) []Finding {
-	var fs findings
+func limitExceeded(e *Evidence) Verdict {
+	var v Verdict
 	for limit, slots := range e.Limits {
 		runs := filter(e.Runs, func(r Run) bool { return e.job(r.Job).Uses == limit })
+		v.Cases += len(runs)
 		for i, r := range runs {
 			if held := filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }); len(held) >= slots {
-				fs.run(r, "exceeds limit %s of %d, in use by %s on %s since %s", limit, slots, held[0].Job, held[0].Node, held[0].Start)
+				v.run(r, "exceeds limit %s of %d, in use by %s on %s since %s", limit, slots, held[0].Job, held[0].Node, held[0].Start)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // lostWithDisk reports whether another node has recorded an attempt as lost, because its own was wiped before it could
@@ -177,37 +193,38 @@ func (e *Evidence) removedWithResult(attempt, retry Run) bool {
 }
 
 // wrongRetry checks that retries are bounded, follow a failure after the delay, and end with a success.
-func wrongRetry(e *Evidence) []Finding {
-	var fs findings
+func wrongRetry(e *Evidence) Verdict {
+	var v Verdict
 	for _, r := range filter(e.Runs, func(r Run) bool { return r.Attempt > 1 }) {
+		v.Cases++
 		j := e.job(r.Job)
 		before := filter(e.attempts(j, r.Firing, r.Node), func(b Run) bool { return b.Attempt == r.Attempt-1 })
 		switch {
 		case r.Attempt > j.Retries+1 || r.Firing.IsZero():
-			fs.run(r, "is more than its retries allow")
+			v.run(r, "is more than its retries allow")
 		case e.cancelled(r, r.Attempt):
-			fs.run(r, "was cancelled before it started")
+			v.run(r, "was cancelled before it started")
 		case len(before) == 0:
 			// In a chain, an attempt is also retried if it was lost before its process wrote anything.
 			if !e.inChain(j) || !e.hit(anyNode, r.Firing, r.Start, silences...) {
-				fs.run(r, "has no attempt before it")
+				v.run(r, "has no attempt before it")
 			}
 		case e.inChain(j) && (e.lost(before[0]) || e.lostWithDisk(before[0]) || e.endedByDeployment(before[0], r)):
 		case e.inChain(j) && e.removedWithResult(before[0], r):
 		case before[0].End.IsZero() || before[0].succeeded():
-			fs.run(r, "follows an attempt that did not fail")
+			v.run(r, "follows an attempt that did not fail")
 		case before[0].Exit == j.FinalCode:
-			fs.run(r, "follows exit code %d, which is final", j.FinalCode)
+			v.run(r, "follows exit code %d, which is final", j.FinalCode)
 		case r.Start.Before(before[0].End.Add(RetryDelay)):
-			fs.run(r, "does not wait after the failure at %s", before[0].End)
+			v.run(r, "does not wait after the failure at %s", before[0].End)
 		case !e.inChain(j) && j.OnMissed == "":
 			// A frozen agent sees the failure late.
 			if s, ok := e.successBetween(e.noticed(before[0].Node, before[0].End, halts...).Add(-slack), r); ok {
-				fs.run(r, "follows the success on %s at %s, which ends retries", s.Node, s.End)
+				v.run(r, "follows the success on %s at %s, which ends retries", s.Node, s.End)
 			}
 		}
 	}
-	return fs
+	return v
 }
 
 // successBetween returns a run that succeeded after a failure, and of which the retry's node must have heard.

@@ -16,23 +16,24 @@ const (
 
 // WrongValues checks that a step gets exactly the value of its own round's last attempt, or does not start. The runs
 // are sorted by start time.
-func WrongValues(runs []Run) []Finding {
-	var fs findings
-	for i, r := range runs {
+func WrongValues(runs []Run) []Finding { return wrongValue(&Evidence{Pipeline: runs}).Findings }
+
+func wrongValue(e *Evidence) Verdict {
+	var v Verdict
+	for i, r := range e.Pipeline {
+		v.Cases += len(r.Received)
 		for _, source := range slices.Sorted(maps.Keys(r.Received)) {
-			attempts := filter(runs[:i], func(a Run) bool { return a.Job == source && a.Firing.Equal(r.Firing) })
+			attempts := filter(e.Pipeline[:i], func(a Run) bool { return a.Job == source && a.Firing.Equal(r.Firing) })
 			got := r.Received[source]
 			if len(attempts) == 0 {
-				fs.run(r, "got %q, although %s has not run in that round", got, source)
+				v.run(r, "got %q, although %s has not run in that round", got, source)
 			} else if last := attempts[len(attempts)-1]; got != last.ID {
-				fs.run(r, "got %q, but the last attempt of %s wrote %q", got, source, last.ID)
+				v.run(r, "got %q, but the last attempt of %s wrote %q", got, source, last.ID)
 			}
 		}
 	}
-	return fs
+	return v
 }
-
-func wrongValue(e *Evidence) []Finding { return WrongValues(e.Pipeline) }
 
 // UnfinishedRounds returns the first runs of the rounds whose last job has not succeeded.
 func UnfinishedRounds(runs []Run) (firsts []Run) {
@@ -53,17 +54,18 @@ func UnfinishedRounds(runs []Run) (firsts []Run) {
 
 // unfinishedRound checks that the pipeline runs, and that each round gets done. If a record was lost with its disk, a
 // step waits ten minutes for that record, and holds up the later rounds.
-func unfinishedRound(e *Evidence) []Finding {
-	var fs findings
+func unfinishedRound(e *Evidence) Verdict {
+	var v Verdict
+	v.Cases = len(filter(e.Pipeline, func(r Run) bool { return r.Job == AwaitJob && r.Attempt == 1 }))
 	if e.Setup.Pipeline && len(e.Pipeline) == 0 {
-		fs.add(AwaitJob, time.Time{}, "", e.To, "has never run")
+		v.add(AwaitJob, time.Time{}, "", e.To, "has never run")
 	}
 	for _, r := range UnfinishedRounds(e.Pipeline) {
 		if within(r.Firing, e.From, e.To) && !e.mayAwaitLostRecord() {
-			fs.run(r, "began a round in which %s has not succeeded", AnnounceJob)
+			v.run(r, "began a round in which %s has not succeeded", AnnounceJob)
 		}
 	}
-	return fs
+	return v
 }
 
 // mayAwaitLostRecord reports whether a node of the pipeline has lost its disk before it could share a record.

@@ -1,0 +1,187 @@
+package judge
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// The rules in this file demand that work gets done, so a record is not enough. While the cluster is steady, every firing
+// and every retry must start, unless the job's own settings or a user's request prevent it.
+
+// noFault is the usual reason why a firing had to start.
+const noFault = "no fault prevented it"
+
+// demand judges those firings of a job that had to start, unless the job may have skipped them.
+func (e *Evidence) demand(v *Verdict, j Job, mustStart func(firing time.Time, node string) bool, because string) {
+	for firing, node := range e.due(j) {
+		if !mustStart(firing, node) || e.mayBeSkipped(j, firing) {
+			continue
+		}
+		v.Cases++
+		if !e.ran(j, firing, node) {
+			v.add(j.Name, firing, node, firing, "did not run, although %s%s", because, reasonOf(e.missed(j, firing, node)))
+		}
+	}
+}
+
+func reasonOf(missed []api.Missed) string {
+	if len(missed) == 0 {
+		return ""
+	}
+	return "; " + missed[0].Node + " recorded " + missed[0].Code + ": " + missed[0].Reason
+}
+
+// notRun checks the firings of Leader jobs, and of PreferLeader jobs that need a majority.
+func notRun(e *Evidence) Verdict {
+	var v Verdict
+	for _, j := range filter(e.Jobs, e.needsMajority) {
+		e.demand(&v, j, func(firing time.Time, _ string) bool {
+			return e.clusterCouldStart(j, firing, firing.Add(slack)) && !e.mayWaitInQueue(j, firing)
+		}, noFault)
+	}
+	return v
+}
+
+// clusterCouldStart reports whether the cluster was steady during a period, and had a node to which it had to give a job.
+func (e *Evidence) clusterCouldStart(j Job, from, to time.Time) bool {
+	runners := e.runners(j, from, to)
+	owners := e.healthy(runners, from, to)
+	if slices.ContainsFunc(runners, func(node string) bool { return e.mayBeImpaired(node, from, to) }) {
+		// An impaired node keeps the job if the other nodes are drained or not ready.
+		owners = filter(e.inService(owners, from, to), func(node string) bool { return node != j.Unready })
+	}
+	return len(owners) > 0 && e.steady(from, to)
+}
+
+// mayBeImpaired reports whether a node had slow links or a failing disk in a period.
+func (e *Evidence) mayBeImpaired(node string, from, to time.Time) bool {
+	isSlow := func(f Fault) bool { return f.Delay > 0 }
+	return e.hit(node, from, to, DiskHang, DiskFull) || slices.ContainsFunc(e.faults(node, from, to, Cut), isSlow)
+}
+
+// catchUpTime is the time in which a job is expected to work off a backlog.
+const catchUpTime = 10 * time.Second
+
+// mayWaitInQueue reports whether a firing may have waited for a backlog or a slot until a newer firing took its place.
+func (e *Evidence) mayWaitInQueue(j Job, firing time.Time) bool {
+	from, to := firing.Add(-catchUpTime), firing.Add(j.Deadline)
+	if j.Uses != "" && len(e.healthy(e.Setup.Nodes, firing, to)) < len(e.Setup.Nodes) {
+		return true // A node keeps its slots until it returns.
+	}
+	return (j.OnMissed == RunOnce || j.Uses != "") && !e.clusterCouldStart(j, from, to)
+}
+
+// notRunAnywhere checks the firings of PreferLeader jobs that need only one healthy node.
+func notRunAnywhere(e *Evidence) Verdict {
+	var v Verdict
+	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Policy == PreferLeader && !e.needsMajority(j) }) {
+		e.demand(&v, j, func(firing time.Time, _ string) bool { return e.anyNodeCouldRun(j, firing) }, noFault)
+	}
+	return v
+}
+
+// anyNodeCouldRun reports whether no fault excuses a missed firing of a PreferLeader job.
+func (e *Evidence) anyNodeCouldRun(j Job, firing time.Time) bool {
+	deadline := firing.Add(j.Deadline)
+	healthy := e.healthy(e.runners(j, firing, deadline), firing, deadline)
+	if len(e.inService(healthy, firing, deadline)) == 0 {
+		return false
+	}
+
+	lost := e.recorded(j, firing, anyNode, api.OutcomeLost)
+	killedAtStart := e.hit(anyNode, firing, firing.Add(slack), PowerOff, Wipe)
+	ownerWokeBeforeFailover := slices.ContainsFunc(e.missed(j, firing, anyNode), func(m api.Missed) bool {
+		return m.Code == "superseded" && e.hit(m.Node, firing, m.At.Time, Freeze)
+	})
+	return !lost && !killedAtStart && !ownerWokeBeforeFailover
+}
+
+// notRunOnNode checks the firings of EveryNode jobs on each node that is up.
+func notRunOnNode(e *Evidence) Verdict {
+	var v Verdict
+	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Policy == EveryNode }) {
+		e.demand(&v, j, func(firing time.Time, node string) bool {
+			halted := e.hit(node, firing.Add(-slack), firing.Add(j.Deadline), halts...)
+			restarting := e.unsettled(node, firing, firing, downs...)
+			return !halted && !restarting
+		}, noFault)
+	}
+	return v
+}
+
+// noCatchUp checks onMissed: run-all runs every firing that certainly has not run, and run-once a later one.
+func noCatchUp(e *Evidence) Verdict {
+	var v Verdict
+	for _, j := range filter(e.Jobs, func(j Job) bool { return j.OnMissed != "" }) {
+		for firing, node := range e.due(j) {
+			missed := e.missed(j, firing, node)
+			// After a wipe, too few nodes may know that the firing has not run.
+			mayHaveRun := slices.ContainsFunc(missed, uncertain) || e.wipedAfter(node, firing.Add(-e.Setup.Failover))
+			if mayHaveRun || e.mayBeSkipped(j, firing) {
+				continue
+			}
+			v.Cases++
+			isLater := func(r Run) bool { return r.Firing.After(firing) }
+			caughtUp := e.ran(j, firing, node) || j.OnMissed == RunOnce && slices.ContainsFunc(e.runsOf(j.Name), isLater)
+			if len(missed) > 0 && !caughtUp {
+				v.add(j.Name, firing, node, firing, "was not caught up%s", reasonOf(missed))
+			}
+		}
+	}
+	return v
+}
+
+// noRetry checks that a failed attempt of a scheduled job is retried. The rule chain-stalled demands the retries of steps.
+func noRetry(e *Evidence) Verdict {
+	var v Verdict
+	for _, r := range e.Runs {
+		if !e.mustBeRetried(r) {
+			continue
+		}
+		v.Cases++
+		isRetry := func(next Run) bool { return next.Attempt > r.Attempt }
+		if !slices.ContainsFunc(e.attempts(e.job(r.Job), r.Firing, r.Node), isRetry) {
+			v.run(r, "failed and was not retried")
+		}
+	}
+	return v
+}
+
+// mustBeRetried reports whether a run has failed with a retry left, and nothing can have prevented that retry.
+func (e *Evidence) mustBeRetried(r Run) bool {
+	if r.Exit == 0 || !within(r.Firing, e.From, e.To) || e.manual(r) {
+		return false
+	}
+	j := e.job(r.Job)
+	final := r.Attempt > j.Retries || r.Exit == j.FinalCode || e.cancelled(r, r.Attempt+1)
+	if final || j.After != nil {
+		return false
+	}
+	due := r.End.Add(RetryDelay + slack)
+	endIsStored := !e.unsettled(r.Node, r.Start, due, outages...)
+	return endIsStored && e.clusterCouldStart(j, r.Start, due) && !e.mayBeSuperseded(r, due)
+}
+
+// mayBeSuperseded reports whether a newer firing or a manual run may have ended the retries of a run before they were due.
+func (e *Evidence) mayBeSuperseded(failed Run, due time.Time) bool {
+	return slices.ContainsFunc(e.runsOf(failed.Job), func(other Run) bool {
+		if other.Firing.Equal(failed.Firing) || !other.Start.Before(due) {
+			return false
+		}
+		// An attempt that has its grant still starts after a manual success, but is not retried.
+		overlapsManually := e.manual(other) && other.End.After(failed.Firing)
+		return other.Start.After(failed.Start) || overlapsManually
+	})
+}
+
+// cancelled reports whether a retry of the firing of a run is recorded as cancelled by a user, and one has asked for that.
+func (e *Evidence) cancelled(r Run, attempt int) bool {
+	return slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool {
+		asked := func(q Request) bool { return q.Sent.Before(s.FinishedAt.Add(slack)) && q.Done.After(r.Firing) }
+		return s.Firing.Equal(r.Firing) && s.Attempt == attempt && strings.Contains(string(s.FailReason), "a user cancelled") &&
+			slices.ContainsFunc(e.requests(CancelRetries, r.Job), asked)
+	})
+}
