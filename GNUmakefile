@@ -66,10 +66,12 @@ SIM_CHECKS  ?= 20000
 SIM_RUNS    ?= 200
 AGENT_RUNS  ?= 10
 # The clusters that the outside checker runs, and the duration and seed of their faults.
-# Seed 0 draws a new one and prints it.
-CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe gossip5+join gossip3+workers gossip3+confined gossip3+apply gossip3+edit etcd consul kubernetes \
-	single+full single+tiny gossip3+full gossip3+tiny single+deploy etcd+deploy kubernetes+deploy single+hang gossip3+hang \
-	single+finish gossip3+finish etcd+finish consul+finish kubernetes+finish
+# Seed 0 draws a new one and prints it. The default setups cover each backend and each kind of fault, the longest first.
+CHAOS_SETUP ?= gossip3+finish gossip3+clock gossip3+confined gossip5+spread+join kubernetes+deploy consul+hang \
+	gossip3+disk gossip3+edit gossip3 etcd single+full
+# make test-full also runs these.
+CHAOS_MORE  := single+finish etcd+finish consul+finish kubernetes+finish single gossip5+spread gossip3+wipe gossip5+join \
+	gossip3+workers gossip3+apply consul kubernetes single+tiny gossip3+full gossip3+tiny single+deploy etcd+deploy single+hang gossip3+hang
 CHAOS_TIME  ?= 3m
 CHAOS_SEED  ?= 0
 # How many of them run at once. The checker excuses what a node misses while it gets no CPU time, so more would prove less.
@@ -203,7 +205,7 @@ PODMAN = $(shell command -v podman)
 .PHONY: test-full
 test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in test/README.md
 	$(MAKE) -j 1 CHAOS_TIME=2m SOAK=2m FUZZTIME=1s ENGINE=podman \
-		test-short ui test-wine test-arm modelcheck test-long race race-long netns systemd test-guest test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
+		test-short ui test-wine test-arm modelcheck test-long race race-long netns systemd test-guest test-chaos chaos-all upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
 	$(if $(PODMAN),,@echo 'there is no podman: the image is not tested here')
 
 # ./test/agentsim alone needs about 25 minutes of CPU time.
@@ -275,6 +277,11 @@ agentsim: ## Run whole agents in simulated time, with AGENT_RUNS seeds for each 
 chaos: ## Check real agents from outside, with all features and faults (CHAOS_SETUP, CHAOS_TIME, CHAOS_SEED)
 	YACRON2_NETNS=1 YACRON2_CHAOS_SETUP='$(CHAOS_SETUP)' YACRON2_CHAOS_TIME=$(CHAOS_TIME) YACRON2_CHAOS_SEED=$(CHAOS_SEED) \
 		$(GO) test -count=1 -v -timeout 0 -parallel $(CHAOS_PARALLEL) $(RUN) '^TestChaos$$' ./test/chaos
+
+# Only runs of three minutes check onProblem and +hang, so the shorter time of make test-full does not apply.
+.PHONY: chaos-all
+chaos-all: stores ## Run the outside checker with the default setups and all further ones
+	$(MAKE) chaos CHAOS_SETUP='$(CHAOS_SETUP) $(CHAOS_MORE)' CHAOS_TIME=3m
 
 .PHONY: stores
 stores: bin/etcd ## Build the current etcd that tests run
