@@ -187,7 +187,7 @@ var testsMayImport = map[string][]string{
 	"agent/audit/trail": {"scheduler/schedule"},
 	"test/chaos":        {"api", "test/chaos/judge", "test/testcluster", "test/netcluster", "test/realstore"},
 	"agent/apply":       {"internal/timing"},
-	"test/agentsim":     {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "core", "gossip/states", "internal/timing", "lease", "scheduler", "scheduler/history", "scheduler/run", "test/chaos/judge", "test/simnet"},
+	"test/agentsim":     {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "command", "core", "gossip/states", "internal/lists", "internal/timing", "lease", "scheduler", "scheduler/history", "scheduler/run", "test/chaos/judge", "test/simnet"},
 	"test/backends":     {"test/testcluster", "test/realstore", "api"},
 	"test/fleet":        {"agent", "agent/config", "api", "command", "gossip/states", "lease", "scheduler", "scheduler/history", "scheduler/run", "internal/lists", "test/testcluster"},
 	"test/nettest":      {"test/testcluster", "test/netcluster", "api", "election"},
