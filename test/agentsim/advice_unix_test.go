@@ -150,6 +150,7 @@ func loseMajority(f *fleet) func() {
 func TestSuggestedCommandsWork(t *testing.T) {
 	testutil.Costly(t)
 	term := newTerminal(t)
+	term.pause = 100 * time.Millisecond
 	all := append([]place{{setup: setup{name: "static", size: 4}}}, places...)
 	for _, c := range adviceCases {
 		for _, p := range all {
