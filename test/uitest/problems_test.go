@@ -101,8 +101,11 @@ func TestProblemsWithoutAFailedRun(t *testing.T) {
 	p.Visit(n.API() + "/#chains")
 	p.SeeText("chain-list", "1 chain needs attention", "dump: Cancelled")
 	g.open(t)
-	command(t, n, "job", "run", "dump") // That repairs the job, but not its round.
-	p.SeeText("chain-list", "1 chain has an unfinished round", "Stopped at dump")
+	command(t, n, "job", "run", "-wait", "dump") // That does not continue the round.
+	p.Visit(n.API() + "/#job/dump")
+	p.SeeText(jobPage, "has not continued")
+	p.Visit(n.API() + "/#chains")
+	p.SeeText("chain-list", "1 chain needs attention")
 
 	crontab := filepath.Join(t.TempDir(), "crontab")
 	testutil.Must(t, os.WriteFile(crontab, []byte("61 * * * * root true\n"), 0o600))
