@@ -155,7 +155,7 @@ func TestApproverSeesTheValuesThatStepsWillGet(t *testing.T) {
   - name: deploy
     after: release
     command: exit 0
-    parameters: [{name: VERSION, from: build}, {name: DIR, from: build, default: all}, {name: API_TOKEN, default: hidden-default}]
+    parameters: [{name: VERSION, from: build}, {name: ZONE, from: build, default: all}, {name: API_TOKEN, default: hidden-default}]
   - {name: check, after: deploy, command: exit 0, parameters: [{name: URL, from: deploy}]}
 `)
 	w.run("chain run build").requireCode(t, exitOK)
@@ -164,7 +164,7 @@ func TestApproverSeesTheValuesThatStepsWillGet(t *testing.T) {
 JOB     NAME       SOURCE       VALUE
 build   VERSION    -            1.4 (default)
 deploy  VERSION    from build   1.4 (default of build)
-deploy  DIR        from build   all (default)
+deploy  ZONE       from build   all (default)
 deploy  API_TOKEN  -            *** (default)
 check   URL        from deploy  (not known yet)
 `}, nil)
