@@ -4,15 +4,41 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
+// exchangeAttempts is how many exchanges in a row may time out before a session with a confined worker ends.
+const exchangeAttempts = 3
+
 // exchange updates the known state and writes the row. After an error the session must be closed.
+//
+// If many confined workers overload a voter, new sessions would overload it further. An exchange that times out is
+// therefore repeated on the same session. The peer counts as unreachable meanwhile, even if it answers pings.
 func (l *link) exchange() error {
+	s := l.session
+	for attempt := 1; ; attempt++ {
+		err := l.tryExchange()
+		mayRepeat := l.duplex() && !s.over() && attempt < exchangeAttempts
+		if !mayRepeat || !isTimeout(err) {
+			return err
+		}
+		l.m.table.fail(l.row, failureOf(err), l.round != nil)
+		l.endRound()
+		l.outages.sessionEnded(s.instance, err, time.Now())
+		if timing.Sleep(s.ctx, backoff(attempt, longestPause, rand.Float64())) != nil { //nolint:gosec // jitter
+			return err
+		}
+		l.outages.sessionOpened(s.instance, false, time.Now()) // As a new session would, this one gets longer timeouts.
+	}
+}
+
+func (l *link) tryExchange() error {
 	s, first := l.session, l.known.report.NodeName == ""
 	if slot := l.slots().exchanges.acquire(s.ctx.Done(), slotExchange); slot != nil {
 		defer slot.release()
@@ -59,7 +85,10 @@ func (l *link) exchange() error {
 // updateKnown brings the known state up to date, in the cheapest way that works.
 func (l *link) updateKnown() (err error) {
 	if l.duplex() {
-		l.known, err = l.askState()
+		next, err := l.askState()
+		if err == nil {
+			l.known = next
+		}
 		return err
 	}
 	scheduled := l.round != nil
