@@ -70,6 +70,7 @@ type cachedJob struct {
 	name   string
 	checks health.JobChecks
 	next   time.Time // health.Verdict.Next
+	off    bool      // the job is switched off
 	plain  bool      // the job is not running, is not in a chain, and has no condition
 }
 
@@ -113,9 +114,37 @@ func (s *snapshot) triageOtherHosts(visible func(job string) bool) (plain int, o
 	return plain, others
 }
 
+// activeJobsOf returns the names of another host's own jobs that are not switched off. It uses the cache if this snapshot
+// has updated it, because decoding the jobs of many missing hosts is too slow for each poll.
+func (s *snapshot) activeJobsOf(host string) (names []string) {
+	if !s.cacheIsCurrent {
+		for _, status := range s.jobsOf(host) {
+			if !status.Job.SwitchedOff() {
+				names = append(names, status.Job.Name)
+			}
+		}
+		return names
+	}
+
+	c := &s.cache
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i, found := slices.BinarySearchFunc(c.groups, host, func(g *jobGroup, host string) int { return cmp.Compare(g.host, host) })
+	if !found {
+		return nil
+	}
+	for _, job := range c.groups[i].jobs {
+		if !job.off {
+			names = append(names, job.name)
+		}
+	}
+	return names
+}
+
 // updateCache judges the jobs whose verdicts may have changed. cache.mu is held.
 func (s *snapshot) updateCache() {
 	c := &s.cache
+	s.cacheIsCurrent = true
 	changed := newChangeSet(s.cfg.History.TakeChangedJobs())
 	setting := s.setting()
 	expired := time.Since(c.filled) >= cacheLife
@@ -286,7 +315,7 @@ func (s *snapshot) evaluateGroup(host string) *jobGroup {
 func (s *snapshot) evaluateOne(status scheduler.JobStatus) cachedJob {
 	entry := s.briefJob(status)
 	verdict := s.evaluateJob(&entry, &status)
-	job := cachedJob{name: status.Job.Name, checks: verdict.Checks(), next: verdict.Next}
+	job := cachedJob{name: status.Job.Name, checks: verdict.Checks(), next: verdict.Next, off: status.Job.SwitchedOff()}
 	job.plain = !entry.Running && !status.Chained && len(verdict.Health().Conditions) == 0
 	return job
 }

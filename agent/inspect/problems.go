@@ -197,15 +197,8 @@ func (s *snapshot) addRemovedHosts(list *health.List) {
 
 // jobsOfMissingHosts returns, for each host that is down, the jobs that no other one takes over.
 func (s *snapshot) jobsOfMissingHosts() map[string][]string {
-	affected := s.definitionsOn("")
-	for name, hosts := range s.otherHosts {
-		if slices.ContainsFunc(hosts, func(h health.Host) bool { return h.Down }) {
-			affected = append(affected, s.definitionsOn(name)...)
-		}
-	}
-
 	jobs := make(map[string][]string)
-	for _, status := range affected {
+	for _, status := range s.definitionsOn("") {
 		places := s.placesOf(status.Job, status.Host)
 		takenOver := !s.perHost(status.Job) && !health.AllDown(places)
 		if takenOver || status.Job.SwitchedOff() || s.local.LeavesToVoters(status.Job) {
@@ -215,6 +208,11 @@ func (s *snapshot) jobsOfMissingHosts() map[string][]string {
 			if p.Down {
 				jobs[p.Name] = append(jobs[p.Name], status.Job.Name)
 			}
+		}
+	}
+	for name, hosts := range s.otherHosts {
+		if slices.ContainsFunc(hosts, func(h health.Host) bool { return h.Down }) {
+			jobs[name] = append(jobs[name], s.activeJobsOf(name)...)
 		}
 	}
 	return jobs

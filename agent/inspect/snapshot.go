@@ -28,8 +28,9 @@ type snapshot struct {
 	dispute *health.Dispute
 	cutOff  string
 
-	viewChanges  uint64 // read before view, so that the cache misses no change
-	clockOffsets []election.ClockOffset
+	viewChanges    uint64 // read before view, so that the cache misses no change
+	cacheIsCurrent bool   // updateCache has run for this snapshot
+	clockOffsets   []election.ClockOffset
 
 	otherHosts map[string][]health.Host // by name, which several hosts can claim
 	hostJobs   func() map[string][]string

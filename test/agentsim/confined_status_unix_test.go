@@ -113,3 +113,22 @@ func TestFleetListsTheJobsThatAConfinedWorkerDoesNotGet(t *testing.T) {
 		assert.Equal(f.t, api.JobSummary{Enabled: true, ScheduledIn: new(40.0)}, jobs[safeJob], "summary of a voter's job")
 	})
 }
+
+func TestAlertOfAMissingHostListsItsActiveJobs(t *testing.T) {
+	testutil.Long(t, "a cluster takes seconds")
+	playJobs(t, places[3], []object{sharedJob("shared", object{"schedule": notDue})}, func(f *fleet) {
+		own := object{"schedule": notDue, "command": "0", "clusterPolicy": localPolicy}
+		f.victim.write("own.yaml", object{"jobs": []object{
+			edited(own, object{"name": "active"}), edited(own, object{"name": "disabled", "enabled": false}),
+		}})
+		testutil.Must(f.t, f.victim.reload())
+		sleep(10 * time.Second)
+		f.victim.crash(false)
+		sleep(7 * time.Minute)
+
+		sent := f.sentProblems()
+		if assert.Len(f.t, sent, 1, "alerts") {
+			assert.Equal(f.t, []string{"active"}, sent[0].Jobs, "jobs of the missing host")
+		}
+	})
+}
