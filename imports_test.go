@@ -113,7 +113,7 @@ var mayImport = map[string][]string{
 	"internal/lazyregexp": {},
 	"internal/shell":      {},
 	"internal/lists":      {},
-	"internal/errortext":  {},
+	"internal/errortext":  {"internal/lazyregexp"},
 	"internal/timetext":   {},
 	"internal/sensitive":  {"internal/lazyregexp"},
 	"internal/retry":      {"internal/timing"},

@@ -1,5 +1,6 @@
-// Package errortext decides whether two error messages describe the same error. Messages are the same if they differ
-// only in times, sizes, counts, IDs, temporary names or the name of their host. Exit and status codes are significant.
+// Package errortext finds the line that explains a failure, and decides whether two error messages describe the same
+// error. Messages are the same if they differ only in times, sizes, counts, IDs, temporary names or the name of their
+// host. Exit and status codes are significant.
 //
 // The rules are heuristics. If they mistake one error for two, a person gets an unnecessary alert. If they mistake two
 // errors for one, a person is not alerted, so ordinary words are never ignored.
