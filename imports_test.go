@@ -104,7 +104,7 @@ var mayImport = map[string][]string{
 	"scheduler/run/stdio":  {},
 	"scheduler/run":        {"scheduler/run/cgroup", "scheduler/run/stall", "scheduler/run/stdio"},
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp"},
-	"scheduler/history":    {"core", "scheduler/run", "internal/boltfile", "internal/diskspace", "internal/notify", "internal/timing", "internal/wallclock"},
+	"scheduler/history":    {"core", "scheduler/run", "internal/boltfile", "internal/diskspace", "internal/errortext", "internal/notify", "internal/timing", "internal/wallclock"},
 	"scheduler/output":     {"scheduler/run", "scheduler/run/stall", "scheduler/history", "internal/notify"},
 	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/safefile", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/sensitive"},
 

@@ -326,6 +326,30 @@ func TestProblemHasTheFirstLinesOfALongTrace(t *testing.T) {
 	}
 }
 
+// The error is too far from both ends of the output to be among the quoted lines.
+func TestEveryNodeKnowsTheLineThatExplainsAFailure(t *testing.T) {
+	t.Parallel()
+	const line = "KeyError: total"
+	agents := startCluster(t, 3, `jobs: [{name: fail, schedule: manual, command: '(seq 9; echo "`+line+`"; seq 200) >&2; exit 1'}]`, "")
+	awaitLeader(t, agents)
+	_, err := agents[0].client.StartRun(t.Context(), "fail")
+	require.NoError(t, err)
+	for _, a := range agents {
+		var job api.Job
+		var page api.RunPage
+		testutil.Await(t, "the failure", func() bool {
+			job, err = a.client.AllNodes().Job(t.Context(), "fail")
+			require.NoError(t, err)
+			page, err = a.client.QueryRuns(t.Context(), api.RunQuery{})
+			require.NoError(t, err)
+			return job.Health.Condition(api.ConditionFailing) != nil && len(page.Runs) == 1
+		})
+		assert.Equal(t, line, job.LastError, "the job")
+		assert.Equal(t, line, job.Health.Condition(api.ConditionFailing).ErrorLine, "the condition")
+		assert.Equal(t, line, page.Runs[0].Run.ErrorLine, "the list of runs")
+	}
+}
+
 // Nodes that know only a store learn of each other's runs and pauses through it, and say which
 // node has what is not there.
 func TestScopeOverALease(t *testing.T) {

@@ -101,7 +101,7 @@ type Job struct {
 	// FailingOn names the nodes on which the newest run failed. It is set only for a job that runs on every
 	// node.
 	FailingOn []string `json:"failing_on,omitempty"`
-	// LastError is the last line that the newest run printed, if it failed.
+	// LastError is the line of output that explains the failure of the newest run, if that run failed.
 	LastError string `json:"last_error,omitempty"`
 	// PausedOn lists the pauses that apply to individual nodes, sorted by node.
 	PausedOn []Pause `json:"paused_on,omitempty"`
@@ -183,6 +183,8 @@ type Run struct {
 	MaxRSSBytes int64    `json:"max_rss_bytes,omitempty"` // for the largest process; known only if it exceeds the agent's own usage
 	OutputLines uint64   `json:"output_lines,omitempty"`  // the number of captured lines; 0 if unknown
 	OutOfMemory bool     `json:"out_of_memory,omitempty"` // it failed, and the kernel killed a process for lack of memory
+	// ErrorLine is the line of a failed run's output that explains the failure. Nodes before 0.10 do not record it.
+	ErrorLine string `json:"error_line,omitempty"`
 
 	Values *Values `json:"values,omitempty"`
 	// PollUntil is set if the job is polled again after this run. It is the deadline of the polling, which agents before 0.10 only estimate.

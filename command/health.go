@@ -54,7 +54,8 @@ func conditionRows(h *api.JobHealth, now time.Time) (rows [][2]string) {
 		return nil
 	}
 	for _, c := range h.Conditions {
-		rows = append(rows, [2]string{conditionLabels[c.Kind], conditionText(c, now) + textIf(c.Silenced, silencedMark)}, [2]string{"", repairText(c)})
+		text := withErrorLine(conditionText(c, now)+textIf(c.Silenced, silencedMark), c.ErrorLine)
+		rows = append(rows, [2]string{conditionLabels[c.Kind], text}, [2]string{"", repairText(c)})
 	}
 	for _, w := range h.Withheld {
 		rows = append(rows, [2]string{"Not on", withheldText(w)})

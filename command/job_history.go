@@ -122,7 +122,7 @@ func printRuns(e Env, runs []api.Run) {
 		}
 		memory := textIf(r.MaxRSSBytes != 0, fmt.Sprintf("%.1f MB", float64(r.MaxRSSBytes)/1e6))
 		return []string{instantText(r.Firing), instantText(r.StartedAt), secondsText(r.Duration), r.Outcome, exit, secondsText(r.CPUSeconds), memory,
-			runTriggerText(&r), r.Node, reasonText(&r)}
+			runTriggerText(&r), r.Node, explainedReasonText(&r)}
 	}))
 }
 

@@ -160,6 +160,12 @@ func reasonText(r *api.Run) string {
 	return join("; ", causeText(r), deadline, strings.Join(notes, "; "))
 }
 
+// explainedReasonText is reasonText with the line of output that explains a failure.
+func explainedReasonText(r *api.Run) string { return withErrorLine(reasonText(r), r.ErrorLine) }
+
+// withErrorLine appends the line of output that explains a failure, which may be "", to the failure's description.
+func withErrorLine(text, line string) string { return join("; ", text, prefixed("output: ", line)) }
+
 // codeText formats an exit code, or says what it stands for.
 func codeText(code int) string {
 	if code == jobrun.ExitTimeout {

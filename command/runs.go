@@ -161,7 +161,7 @@ func runCells(r api.RunRecord) []string {
 	run := cmp.Or(r.Run, new(api.Run))
 	return []string{
 		instantText(r.Time), r.Job, exitText(r.Status, run.ExitCode), secondsText(run.Duration), runTriggerText(run), run.Node, run.ID,
-		reasonText(run),
+		explainedReasonText(run),
 	}
 }
 

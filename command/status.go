@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/errortext"
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
@@ -106,10 +107,11 @@ type jobNote struct {
 	Command string `json:"command"` // that ends the condition
 
 	// These are as in api.Condition.
-	Code   string   `json:"code,omitempty"`
-	Node   string   `json:"node,omitempty"`
-	RunID  string   `json:"run_id,omitempty"`
-	Blocks []string `json:"blocks,omitempty"`
+	Code      string   `json:"code,omitempty"`
+	Node      string   `json:"node,omitempty"`
+	RunID     string   `json:"run_id,omitempty"`
+	Blocks    []string `json:"blocks,omitempty"`
+	ErrorLine string   `json:"error_line,omitempty"`
 
 	Silenced bool `json:"silenced,omitempty"` // all of the job's conditions of this kind are silenced
 
@@ -118,9 +120,9 @@ type jobNote struct {
 	hosts       int    // how many hosts the note covers after foldJobs; 0 for a single one
 	failsStatus bool   // one of the conditions affects the exit code
 
-	group, errorLine string    // as in api.Condition
-	parts            []jobNote // one for each condition
-	otherErrors      []jobNote // the further rows of the job after foldJobs
+	group       string    // as in api.Condition
+	parts       []jobNote // one for each condition
+	otherErrors []jobNote // the further rows of the job after foldJobs
 }
 
 // affectsExitCode reports whether a condition of a job makes status fail.
@@ -324,7 +326,7 @@ func noteOnCondition(j *api.Job, c *api.Condition, now time.Time) jobNote {
 	return jobNote{
 		Job: j.Name, Host: j.Host, Detail: conditionText(*c, now), Command: c.Command,
 		Code: c.Code, Node: c.Node, RunID: c.RunID, Blocks: c.Blocks, Silenced: c.Silenced,
-		repair: repairText(*c), cause: c.Detail, failsStatus: affectsExitCode(c), group: c.Group, errorLine: c.ErrorLine,
+		repair: repairText(*c), cause: c.Detail, failsStatus: affectsExitCode(c), group: c.Group, ErrorLine: c.ErrorLine,
 	}
 }
 
@@ -479,16 +481,16 @@ func memberSummary(m member) string {
 	return m.name() + textIf(!m.agrees(), " ("+m.Status+")")
 }
 
-// noteRows returns table rows for some notes. If there are too many, jobs with the same detail share a row. The rows of a
+// noteRows returns table rows for some notes. If there are too many, jobs with the same error share a row. The rows of a
 // job's other errors do not count, so that they displace no job.
 func noteRows(state string, notes []jobNote) (rows [][]string) {
 	groups := each(notes, func(n jobNote) []jobNote { return []jobNote{n} })
 	if len(notes) > listedNotes {
-		groups = lists.Group(notes, func(n jobNote) string { return n.Detail })
+		groups = lists.Group(notes, func(n jobNote) string { return n.Detail + errortext.Pattern(n.Node, n.ErrorLine) })
 	}
 	left := len(notes)
 	for _, same := range groups[:min(len(groups), listedNotes)] {
-		rows = append(rows, []string{state, namesText(each(same, jobNote.jobOnHost), 2), same[0].Detail})
+		rows = append(rows, []string{state, namesText(each(same, jobNote.jobOnHost), 2), withErrorLine(same[0].Detail, same[0].ErrorLine)})
 		for _, n := range same {
 			rows = append(rows, noteRows(state, n.otherErrors)...)
 		}

@@ -95,15 +95,11 @@ func mergeByError(notes []jobNote) jobNote {
 	return withOtherErrors(append(each(groups[:listedErrors-1], mergeNotes), last))
 }
 
-// withOtherErrors returns the first note, with the others attached. Each note quotes its error line, because the details
-// may be the same.
+// withOtherErrors returns the first note, with the others attached.
 func withOtherErrors(notes []jobNote) jobNote {
-	notes = each(notes, func(n jobNote) jobNote {
-		n.Detail += prefixed("; output: ", n.errorLine)
-		return n
-	})
-	notes[0].otherErrors = notes[1:]
-	return notes[0]
+	first := notes[0]
+	first.otherErrors = notes[1:]
+	return first
 }
 
 // mergeNotes returns the note on the first host with the most common cause, extended by the names of the hosts. The

@@ -135,7 +135,7 @@ func describeRun(why *api.Why, r api.Run) (result, reason string) {
 			r.Cause, r.FailReason, r.PollUntil = "", "", api.Instant{}
 		}
 	}
-	return result, join("; ", reasonText(&r), why.Placements[r.ID])
+	return result, join("; ", explainedReasonText(&r), why.Placements[r.ID])
 }
 
 // attemptText follows the result of any attempt but the first.

@@ -132,6 +132,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	}
 	if record.Outcome == history.Failure {
 		record.KeepFirstErrors(result)
+		record.KeepErrorLine(result)
 	}
 	return record
 }

@@ -36,6 +36,7 @@ func Run(r history.Run) api.Run {
 		RetryAt:     api.At(r.RetryAt),
 		MaxRSSBytes: r.MaxRSS,
 		OutOfMemory: r.FailedOutOfMemory(),
+		ErrorLine:   r.ErrorLine,
 		Values:      Values(&r),
 		PollUntil:   api.At(r.PollUntil),
 	}

@@ -42,7 +42,7 @@ func (s subject) failed(run *api.Run) bool {
 func (s subject) failure(run *api.Run) condition {
 	cause := cmp.Or(run.Cause, string(run.FailReason), run.Outcome)
 	f := condition{since: run.FinishedAt, cause: cause, Condition: api.Condition{
-		Kind: api.ConditionFailing, Code: run.Outcome, Node: run.Node, RunID: run.ID, At: run.FinishedAt,
+		Kind: api.ConditionFailing, Code: run.Outcome, Node: run.Node, RunID: run.ID, At: run.FinishedAt, ErrorLine: run.ErrorLine,
 		Detail: failureText(run.Node, cause),
 		Advice: s.serviceAdvice(run.Node) + s.failureAdvice(run),
 	}}

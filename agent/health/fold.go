@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -92,17 +93,17 @@ func errorsText(byError [][]Problem) string {
 	return fmt.Sprintf("%d different errors: %s", len(byError), strings.Join(texts, "; "))
 }
 
-// newLine returns the last error line whose pattern is not in seen, or else ErrorLine. It adds the patterns of all
+// newLine returns the best error line whose pattern is not in seen, or else ErrorLine. It adds the patterns of all
 // lines to seen. Many scripts end with the same line, whatever their error is.
 func (p *Problem) newLine(seen map[string]bool) string {
-	found := p.ErrorLine()
-	for _, line := range slices.Concat(p.FirstLines, p.LastLines) {
+	var unseen []string
+	for _, line := range slices.Concat(p.FirstLines, p.LastLines, []string{p.ErrorLine()}) {
 		if pattern := errortext.Pattern(p.Node, line); pattern != "" && !seen[pattern] {
-			found = line
+			unseen = append(unseen, line)
 			seen[pattern] = true
 		}
 	}
-	return found
+	return cmp.Or(errortext.Explanation(unseen), p.ErrorLine())
 }
 
 func hostsOf(problems []Problem) []string {

@@ -54,7 +54,7 @@ func (v Verdict) GroupByError(errorLines func(job, runID string) (first, last []
 		texts := []string{f.cause}
 		if f.Kind == api.ConditionFailing {
 			texts = slices.Concat(texts, f.firstLines, f.lastLines) // A stack trace may begin with its error.
-			f.ErrorLine = errorLineOf(f.lastLines)
+			f.ErrorLine = ErrorLineOf(f.ErrorLine, f.firstLines, f.lastLines)
 		}
 		p := Problem{OpenProblem: api.OpenProblem{Kind: f.Kind, Code: f.Code, Node: cmp.Or(f.Node, v.subject.Host)}}
 		f.Group = p.groupOf(texts...)
@@ -62,12 +62,13 @@ func (v Verdict) GroupByError(errorLines func(job, runID string) (first, last []
 }
 
 // ErrorLine returns the line of the problem's error output that explains the failure, or "".
-func (p *Problem) ErrorLine() string { return errorLineOf(p.LastLines) }
+func (p *Problem) ErrorLine() string { return ErrorLineOf(p.errorLine, p.FirstLines, p.LastLines) }
 
-// errorLineOf chooses the line that explains a failure.
-func errorLineOf(lines []string) string {
-	if len(lines) == 0 {
-		return ""
+// ErrorLineOf returns the line that a run's record has as the explanation of its failure. If the record has none, as
+// with nodes before 0.10, it chooses among the results of history.DB.ErrorLines.
+func ErrorLineOf(recorded string, first, last []string) string {
+	if recorded != "" {
+		return recorded
 	}
-	return lines[len(lines)-1]
+	return errortext.Explanation(slices.Concat(first, last))
 }

@@ -2281,6 +2281,7 @@ components:
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
         out_of_memory: {type: boolean, description: "The run failed, and the kernel killed one of its processes for lack of memory, usually because of memoryLimit."}
+        error_line: {type: string, description: The line of a failed run's output that explains the failure. Nodes before 0.10 do not record it.}
         output_lines: {type: integer, minimum: 1, description: How many lines were captured. Absent if none were or if that is not known.}
     RunRecord:
       type: object
@@ -2580,7 +2581,7 @@ components:
         host_away: {type: boolean, description: The job belongs to a host that does not answer; with scope=cluster.}
         ran_on: {type: array, minItems: 1, description: "The nodes of the last 50 runs, of a job that runs on each node; with scope=cluster.", items: {type: string}}
         paused_on: {type: array, minItems: 1, description: The pauses of single nodes; with scope=cluster., items: {$ref: "#/components/schemas/Pause"}}
-        last_error: {type: string, description: "The last line that the newest run printed, if it failed; with scope=cluster."}
+        last_error: {type: string, description: "The line of output that explains the failure of the newest run, if that run failed; with scope=cluster."}
     Runs:
       type: object
       required: [name, runs, stats]

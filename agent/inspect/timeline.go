@@ -213,9 +213,8 @@ func (s *snapshot) completeEntry(t *health.Timeline, results *health.Results) {
 	entry.Missed = results.PendingMiss()
 	failures := slices.DeleteFunc(slices.Clone(results.Latest), func(run api.Run) bool { return run.Outcome != api.OutcomeFailure })
 	if len(failures) > 0 {
-		if _, lines := s.cfg.History.ErrorLines(entry.Name, failures[0].ID); len(lines) > 0 {
-			entry.LastError = lines[len(lines)-1]
-		}
+		first, last := s.cfg.History.ErrorLines(entry.Name, failures[0].ID)
+		entry.LastError = health.ErrorLineOf(failures[0].ErrorLine, first, last)
 	}
 	if s.perHost(t.Status.Job) {
 		shown := t.Runs[max(0, len(t.Runs)-ShownRuns):]

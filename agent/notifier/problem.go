@@ -84,6 +84,7 @@ func (r Sender) aboutProblem(n alarm.Notice, job *jobspec.Job) *report.Report {
 			Title: report.SingleLine(problemTitle(n)), Kind: p.Kind, Code: p.Code, Jobs: p.Jobs, Repair: report.SingleLine(p.Repair),
 			Reminder: n.Reminder, Replaced: n.IsReplaced(), StillSilenced: n.StillSilenced, Route: n.Route, ListURL: r.link(), Tracker: n.Tracker,
 			FirstErrors: report.Output{Captured: len(p.FirstLines) > 0, Text: strings.Join(p.FirstLines, "\n")},
+			ErrorLine:   p.ErrorLine(),
 		},
 	}
 	if p.HostJob && p.Node != r.Node() && r.Config().Cluster != nil {

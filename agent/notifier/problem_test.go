@@ -69,6 +69,20 @@ func TestProblemQuotesBothEndsOfTheErrorOutput(t *testing.T) {
 	assert.Equal(t, []string{"Cause: exit code 1\n| boom\n| …\n| at main;boom\n…;at main;at main"}, got, "messages")
 }
 
+func TestListOfProblemsQuotesTheLineThatExplainsEachFailure(t *testing.T) {
+	notice := func(job string, lines ...string) alarm.Notice {
+		n := alarm.Notice{Tracker: untracked{}, Done: func() {}}
+		n.Problem.OpenProblem = api.OpenProblem{Key: job, Job: job, Cause: "exit code 1", LastLines: lines}
+		return n
+	}
+	got := bodiesOf(t, "{{ fail_reason }};{{ problems[0].error_line }}", func(s Sender, _ *report.Hooks) {
+		s.Problems([]alarm.Notice{notice("a", "ERROR:  division by zero", "LINE 3: net / 0"), notice("b")})
+	})
+	require.Len(t, got, 1, "messages")
+	assert.Contains(t, got[0], "exit code 1; output: ERROR: division by zero\n", "the line of the problem")
+	assert.Contains(t, got[0], ";ERROR:  division by zero", "the variable")
+}
+
 func TestEndOfAnEventOnlyResolvesItsAlert(t *testing.T) {
 	n := alarm.Notice{Alarm: report.Alarm{Resolved: true}, Tracker: untracked{}, Done: func() {}}
 	n.Problem.Code = api.CodeMemberRemoved

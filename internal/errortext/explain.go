@@ -80,7 +80,7 @@ func Explanation(lines []string) string {
 	best, bestRank := "", rankBlank
 	inTraceback := false
 	for i, line := range lines {
-		line = visiblePart(line)
+		line = VisiblePart(line)
 		r := rankOf(line)
 		switch {
 		case strings.HasPrefix(line, `File "`):
@@ -88,7 +88,7 @@ func Explanation(lines []string) string {
 		case inTraceback && pythonException().MatchString(line):
 			inTraceback = false
 			r = asException(r)
-		case i+1 < len(lines) && stackFrame().MatchString(visiblePart(lines[i+1])) && r >= rankLabelled:
+		case i+1 < len(lines) && stackFrame().MatchString(VisiblePart(lines[i+1])) && r >= rankLabelled:
 			r = rankDiagnosis
 		}
 		if r >= bestRank {
@@ -106,8 +106,8 @@ func asException(r rank) rank {
 	return rankDiagnosis
 }
 
-// visiblePart removes surrounding space, and the progress meter that may precede a message on the same line.
-func visiblePart(line string) string {
+// VisiblePart removes surrounding space, and the progress meter that may precede a message on the same line.
+func VisiblePart(line string) string {
 	line = strings.TrimSpace(line)
 	line = line[strings.LastIndexByte(line, '\r')+1:]
 	if start := strings.Index(line, "curl: ("); start > 0 && strings.Contains(line[:start], "--:--") {

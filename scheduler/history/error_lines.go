@@ -1,15 +1,19 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/errortext"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 const (
 	quotedLines  = 5   // from each end of the error output
 	quotedLength = 300 // characters of each line
+
+	searchedLines = 250 // from each end of the error output, for Run.ErrorLine
 
 	// omittedLines replaces the lines between the first and the last ones.
 	omittedLines = "…"
@@ -60,6 +64,25 @@ func (r *Run) KeepFirstErrors(result run.Result) {
 	if !isKept {
 		r.FirstErrors = strings.Join(first, "\n")
 	}
+}
+
+// KeepErrorLine sets ErrorLine. It prefers the output of the result to Output, which may lack the beginning of a long
+// stack trace.
+func (r *Run) KeepErrorLine(result run.Result) {
+	text := cmp.Or(strings.TrimSpace(result.Stderr.Text), strings.TrimSpace(result.Stdout.Text))
+	if text == "" {
+		r.ErrorLine = errortext.Explanation(errorLines(r.Output))
+		return
+	}
+	all := strings.Split(text, "\n")
+	if len(all) > 2*searchedLines {
+		all = slices.Delete(all, searchedLines, len(all)-searchedLines)
+	}
+	var lines []string
+	for _, line := range all {
+		lines = appendQuoted(lines, errortext.VisiblePart(line))
+	}
+	r.ErrorLine = errortext.Explanation(lines)
 }
 
 // firstQuoted returns the first lines of a text that are not blank.

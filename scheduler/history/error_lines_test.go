@@ -59,3 +59,25 @@ func TestFirstErrorsAreShortenedForOtherNodes(t *testing.T) {
 	record := Record{Run: &Run{FirstErrors: strings.Repeat("語", quotedLines*quotedLength)}}
 	assert.LessOrEqual(t, len(record.Shortened().Run.FirstErrors), MaxText, "bytes of the first errors")
 }
+
+func TestKeepErrorLine(t *testing.T) {
+	const exception = "java.io.IOException: the export is empty"
+	trace := exception + "\n" + strings.Repeat("\tat org.example.Export.run(Export.java:31)\n", 3*searchedLines)
+	meter := strings.Repeat("\r  0     0    0     0 --:--:-- --:--:--     0", 20)
+	for name, c := range map[string]struct {
+		stdout, stderr string
+		output         []Line
+		want           string
+	}{
+		"a long stack trace":   {stdout: "ERROR: see above", stderr: trace, want: exception},
+		"only standard output": {stdout: trace, stderr: "\n", want: exception},
+		"only the last lines":  {output: []Line{{Stream: run.StderrName, Text: exception}}, want: exception},
+		"a long line":          {stderr: strings.Repeat("é", 2*quotedLength), want: strings.Repeat("é", quotedLength) + " …"},
+		"a progress meter":     {stderr: meter + "curl: (18) end of response\n", want: "curl: (18) end of response"},
+		"no output":            {},
+	} {
+		r := Run{Output: c.output}
+		r.KeepErrorLine(run.Result{Stdout: run.Stream{Text: c.stdout}, Stderr: run.Stream{Text: c.stderr}})
+		assert.Equal(t, c.want, r.ErrorLine, name)
+	}
+}

@@ -72,6 +72,9 @@ type Run struct {
 	// FirstErrors holds the first lines of the error output of a failed run, if they are not part of Output. Read it
 	// with DB.ErrorLines.
 	FirstErrors string `json:"first_errors,omitempty"`
+	// ErrorLine is the line of a failed run's output that explains the failure. It is part of the record, so that lists of
+	// runs need not read their output.
+	ErrorLine string `json:"error_line,omitempty"`
 
 	// HostJob is set if the job belongs only to Node. Jobs with the same name on other nodes are different jobs.
 	HostJob bool `json:"host_job,omitempty"`

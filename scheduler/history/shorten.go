@@ -25,6 +25,7 @@ func (e Entry) shortened(limit int) Entry {
 		r.FailReason = shorten(r.FailReason, limit)
 		r.By = shorten(r.By, limit)
 		r.FirstErrors = shorten(r.FirstErrors, limit)
+		r.ErrorLine = shorten(r.ErrorLine, limit)
 		r.Notes = shortenNotes(r.Notes, limit)
 		e.Run = &r
 	}
@@ -108,7 +109,7 @@ func runeSize(r rune) int {
 func (e *Entry) size() int {
 	n := 64
 	if r := e.Run; r != nil {
-		n += 320 + textSize(r.Job, r.FailReason, r.By, r.FirstErrors, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
+		n += 320 + textSize(r.Job, r.FailReason, r.By, r.FirstErrors, r.ErrorLine, string(r.Code)) + textSize(r.Notes...) + 3*len(r.Notes)
 		if r.Values != nil {
 			n += 130 + r.Values.Size()
 		}

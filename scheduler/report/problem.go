@@ -24,6 +24,7 @@ type Problem struct {
 
 	// FirstErrors is the beginning of the error output. It precedes Report.Stderr, which has the last lines.
 	FirstErrors Output
+	ErrorLine   string // the line of the error output that explains the failure
 
 	StillSilenced bool // the problem is over, but its silence is not
 	Replaced      bool // the alert is resolved, but the problem continues in newer alerts
@@ -66,7 +67,19 @@ func (r *Report) problemLine() string {
 	if r.Problem.StillSilenced {
 		title += " (still silenced)"
 	}
-	return oneLine(title + ": " + first(r.cause(), maxTitle))
+	text := title + ": " + first(r.cause(), maxTitle)
+	if line := r.errorLineMissingFrom(text); line != "" {
+		text += "; output: " + first(line, maxTitle)
+	}
+	return oneLine(text)
+}
+
+// errorLineMissingFrom returns the line that explains an open problem, unless a text already quotes that line.
+func (r *Report) errorLineMissingFrom(text string) string {
+	if r.recovered() || strings.Contains(text, r.Problem.ErrorLine) {
+		return ""
+	}
+	return SingleLine(r.Problem.ErrorLine)
 }
 
 // problemText returns the default body of a problem, or that of a list in at most limit bytes.
@@ -90,6 +103,10 @@ func (r *Report) problemDetails() string {
 		return text
 	}
 	lines := []string{"Cause: " + r.cause()}
+	quoted := r.cause() + r.Problem.FirstErrors.plain() + r.Stderr.plain()
+	if line := r.errorLineMissingFrom(quoted); line != "" {
+		lines = append(lines, "Output: "+line)
+	}
 	if jobs := r.Problem.Jobs; len(jobs) > 0 {
 		lines = append(lines, "Jobs affected: "+SingleLine(shorten(strings.Join(jobs, ", "), maxSlackText/2)))
 	}
@@ -116,7 +133,7 @@ func (r *Report) addProblemVariables(v templateData) {
 		return map[string]any{
 			"key": one.Alarm.Check, "kind": p.Kind, "code": p.Code, "job": one.Job, "jobs": append([]string{}, p.Jobs...), "node": one.RanOn,
 			"cause": one.cause(), "run_id": one.RunID, "repair": p.Repair, "url": one.URL,
-			"first_lines": p.FirstErrors.plain(), "last_lines": one.Stderr.plain(),
+			"first_lines": p.FirstErrors.plain(), "last_lines": one.Stderr.plain(), "error_line": SingleLine(p.ErrorLine),
 		}
 	})
 }

@@ -199,7 +199,7 @@ func wellFormedAlarm(a *history.Alarm) bool {
 func wellFormedRun(r *history.Run) bool {
 	validNames := election.Printable(r.Job, maxName) && election.Printable(r.ID, maxName) && len(r.Node) <= 4*maxName
 	validCodes := len(r.Trigger) <= maxName && len(r.Outcome) <= maxName && len(r.Code) <= maxName
-	validTexts := len(r.FailReason) <= maxText && len(r.FirstErrors) <= maxText && len(r.Notes) <= maxName
+	validTexts := len(r.FailReason) <= maxText && max(len(r.FirstErrors), len(r.ErrorLine)) <= maxText && len(r.Notes) <= maxName
 	return validNames && validCodes && validTexts
 }
 

@@ -412,6 +412,7 @@
  * @property {number} [cpu_seconds]
  * @property {number} [max_rss_bytes]
  * @property {boolean} [out_of_memory]
+ * @property {string} [error_line]
  * @property {number} [output_lines]
  */
 
