@@ -66,14 +66,10 @@ func (r *Run) KeepFirstErrors(result run.Result) {
 	}
 }
 
-// KeepErrorLine sets ErrorLine. It prefers the output of the result to Output, which may lack the beginning of a long
-// stack trace.
+// KeepErrorLine sets ErrorLine. It reads the output that was kept for reports, because Output may lack the beginning of a
+// long stack trace.
 func (r *Run) KeepErrorLine(result run.Result) {
 	text := cmp.Or(strings.TrimSpace(result.Stderr.Text), strings.TrimSpace(result.Stdout.Text))
-	if text == "" {
-		r.ErrorLine = errortext.Explanation(errorLines(r.Output))
-		return
-	}
 	all := strings.Split(text, "\n")
 	if len(all) > 2*searchedLines {
 		all = slices.Delete(all, searchedLines, len(all)-searchedLines)

@@ -71,7 +71,7 @@ func TestKeepErrorLine(t *testing.T) {
 	}{
 		"a long stack trace":   {stdout: "ERROR: see above", stderr: trace, want: exception},
 		"only standard output": {stdout: trace, stderr: "\n", want: exception},
-		"only the last lines":  {output: []Line{{Stream: run.StderrName, Text: exception}}, want: exception},
+		"saveLimit is 0":       {output: []Line{{Stream: run.StderrName, Text: exception}}},
 		"a long line":          {stderr: strings.Repeat("é", 2*quotedLength), want: strings.Repeat("é", quotedLength) + " …"},
 		"a progress meter":     {stderr: meter + "curl: (18) end of response\n", want: "curl: (18) end of response"},
 		"no output":            {},

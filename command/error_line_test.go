@@ -1,0 +1,33 @@
+package command
+
+import (
+	"testing"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func TestCommandsShowTheLineThatExplainsAFailure(t *testing.T) {
+	const line = "KeyError: \x1b[2Jtotal"
+	failure := api.Run{ID: "r1", Outcome: api.OutcomeFailure, Cause: "exited with code 1", ErrorLine: line}
+	health := &api.JobHealth{Conditions: []api.Condition{{Kind: api.ConditionFailing, Detail: failure.Cause, ErrorLine: line}}}
+	job := api.Job{Name: "load", Health: health}
+	env := map[string]string{envAddress: serve(t, map[string]any{
+		"/cluster":        api.Cluster{},
+		"/problems":       []api.OpenProblem{},
+		"/node":           api.Node{},
+		"/config/status":  api.ConfigStatus{},
+		"/jobs":           []api.Job{job},
+		"/jobs/load":      job,
+		"/jobs/load/why":  api.Why{Name: "load", Runs: []api.Run{failure}},
+		"/jobs/load/runs": api.Runs{Name: "load", Runs: []api.Run{failure}},
+		"/runs":           api.RunPage{Runs: []api.RunRecord{{Job: "load", Status: failure.Outcome, Run: &failure}}},
+	})}
+	want := []string{"exited with code 1; output: " + plain(line) + "\n"}
+
+	run(t, env, "status").expect(t, exitFailed, want, nil)
+	run(t, env, "status", "-format=json").expect(t, exitFailed, []string{`"detail": "exited with code 1"`, `"error_line": "KeyError: `}, nil)
+	run(t, env, "why", "load").expect(t, exitOK, want, nil)
+	run(t, env, "job", "show", "load").expect(t, exitOK, want, nil)
+	run(t, env, "job", "history", "load").expect(t, exitOK, want, nil)
+	run(t, env, "runs").expect(t, exitOK, want, nil)
+}
