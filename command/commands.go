@@ -47,6 +47,10 @@ func commands(env Env) (list []*command) {
 	add("node drain", sectionCluster, argNode, nodeDrainCommand)
 	add("node undrain", sectionCluster, argNode, nodeUndrainCommand)
 	add("why", sectionCluster, argJob, whyCommand)
+	add("run", sectionCluster, argJob, runCommand)
+	add("cancel", sectionCluster, argJob, cancelCommand)
+	add("pause", sectionCluster, argJobs, pauseCommand)
+	add("resume", sectionCluster, argJobs, resumeCommand)
 	add("silence", sectionCluster, argJobs, silenceCommand)
 	add("unsilence", sectionCluster, argJobs, unsilenceCommand)
 	add("runs", sectionCluster, argNone, runsCommand)
@@ -152,7 +156,7 @@ var helpFlags = []string{"-h", "-help", "--help"}
 
 // everyday has the commands that the overview lists first.
 var everyday = []string{
-	"agent", "status", "why", "job list", "job logs", "job run", "job pause", "job resume", "chain retry", "runs",
+	"agent", "status", "why", "job list", "job logs", "run", "cancel", "pause", "resume", "chain retry", "runs",
 	"validate", "reload", "plan", "apply",
 }
 

@@ -19,7 +19,9 @@
 //	cluster_setup.go   the code that "cluster init" and "cluster join" share
 //	cluster_change.go  "cluster remove", "cluster leave" and "cluster recover"
 //	cluster_role.go    "cluster promote", "cluster demote" and "cluster tag"
-//	job_pause.go       "job pause" and "job resume"
+//	job_run.go         "run" and "job run"
+//	job_cancel.go      "cancel" and "job cancel"
+//	job_pause.go       "pause", "resume", "job pause" and "job resume"
 //	commands.go        "version"
 //
 // Parsing and running a command:

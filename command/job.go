@@ -108,95 +108,18 @@ func printJob(e Env, job *api.Job) {
 	pairs(e.Stdout, rows)
 }
 
-func jobCancelCommand(c *command) action {
-	c.describe("Cancel a running job", "[options] JOB", `
-Terminates all runs of a job on the connected node, or on -node, and waits for
-them to end. They get SIGTERM, then SIGKILL after killTimeout. Pending retries
-are dropped too. The command waits for at most a minute; after that, the
-cancellation continues in the background.
-
-Exit codes: 0 cancelled, 1 nothing to cancel or the request failed, 2 invalid usage.`)
-	node := c.flags.String("node", "", "Cancel the runs on this `NODE`. Use -node=all for all nodes.")
-	retries := c.flags.Bool("retries", false, "Only drop the retries and polls that are pending. The job need not be running.")
-	return func(ctx context.Context) error {
-		if *retries && *node != "" {
-			return usagef("-retries cannot be combined with -node")
-		}
-		if !*retries && *node != allNodes {
-			chosen, err := c.chooseNode(ctx, *node)
-			if err != nil {
-				return err
-			}
-			*node = chosen
-		}
-		switch {
-		case *retries:
-			return c.confirm("Cancelled the pending retries of", c.orTooOld(ctx, c.client.CancelRetries(ctx, c.job), "cancel retries"))
-		case *node == "":
-			err := c.confirm("Cancelled", c.client.Cancel(ctx, c.job))
-			if api.StatusOf(err) == http.StatusConflict {
-				if nodes, _ := c.runningNodes(ctx); len(nodes) > 0 {
-					return c.explain(err).withHint("it runs on %s: use -node", strings.Join(nodes, ", "))
-				}
-				if job, _ := c.client.Job(ctx, c.job); job.Retry != nil {
-					return c.explain(err).withHint("a retry or poll is pending: -retries drops it")
-				}
-			}
-			return err
-		case *node == allNodes:
-			cluster, _ := c.client.Cluster(ctx) // the next request reports an error
-			if err := checkMember(&cluster); err != nil {
-				return err
-			}
-			nodes, err := c.runningAnywhere(ctx)
-			if err == nil && len(nodes) == 0 {
-				err = failf("%s is not running on any node", c.job)
-			}
-			code := c.report(err)
-			for _, node := range nodes {
-				code = max(code, c.report(c.cancelOn(ctx, node)))
-			}
-			return exitCode(code)
-		}
-		return c.cancelOn(ctx, *node)
-	}
-}
-
-// runningNodes returns the nodes on which the job in the arguments is running.
-func (c *command) runningNodes(ctx context.Context) ([]string, error) {
-	job, err := c.client.AllNodes().Job(ctx, c.job)
-	nodes := each(job.RunningOn, func(r api.RunningRun) string { return r.Node })
-	slices.Sort(nodes)
-	return slices.Compact(nodes), err
-}
-
-// runningAnywhere is like runningNodes, but also checks all hosts that have their own job with the same name.
-func (c *command) runningAnywhere(ctx context.Context) ([]string, error) {
-	jobs := c.namesakes(ctx, "")
-	if len(hostsOf(jobs)) == 0 {
-		return c.runningNodes(ctx)
-	}
-	return hostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return !j.Running })), nil
-}
-
-func (c *command) cancelOn(ctx context.Context, node string) error {
-	done, err := c.client.CancelOn(ctx, c.job, node)
-	switch {
-	case err != nil:
-		return err
-	case done.State == api.StartFailed:
-		return failf("%s: %s", node, done.Reason)
-	case done.State == api.StartWaiting:
-		c.warnf("it has not ended yet: %s", done.Reason)
-	}
-	c.printf("Cancelled %s on %s.\n", plain(c.job), plain(node))
-	return nil
-}
-
 // confirm prints that an action on the job in the arguments is done, unless it returned an error.
 func (c *command) confirm(done string, err error) error {
 	if err == nil {
 		c.printf("%s %s at %s.\n", done, plain(c.job), c.client.Address())
 	}
 	return err
+}
+
+// shortForm returns the line of a command such as "pause", which acts on the job in the arguments wherever the job is.
+func (c *command) shortForm(name string) string {
+	if strings.HasPrefix(c.job, "-") {
+		return shellJoin("yacron2", name, "--", c.job)
+	}
+	return shellJoin("yacron2", name, c.job)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // maxPause is the limit of the API.
@@ -21,24 +22,30 @@ type pauseTarget struct {
 	match      string // pattern of job names; "": the job in the arguments
 	everywhere bool
 	node       string // "": the connected one
+	direct     bool   // everywhere is the default
 }
 
-func pauseFlags(flags flagSet) *pauseTarget {
-	t := &pauseTarget{}
+func pauseFlags(flags flagSet, direct bool) *pauseTarget {
+	t := &pauseTarget{direct: direct}
 	flags.toggle("all", "All jobs, on all nodes of the cluster.", func(all bool) {
 		if all {
 			t.match = "*"
 		}
 	})
 	flags.StringVar(&t.match, "match", "", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text.")
-	flags.toggle("cluster", "Apply to all nodes, including those that are down and return later.", func(on bool) { t.everywhere = on })
-	flags.StringVar(&t.node, "node", "", "Apply to this `NODE` only. Needed if several hosts have their own job of that name.")
+	flags.toggle("cluster", "Apply to all nodes, including those that are down and return later."+textIf(direct, " This is the default."), func(on bool) { t.everywhere = on })
+	flags.StringVar(&t.node, "node", "", "Apply to this `NODE` only."+textIf(!direct, " Needed if several hosts have their own job of that name."))
 	return t
 }
 
 // locate points the client to the node that has the selected job.
 func (t *pauseTarget) locate(ctx context.Context, c *command) (err error) {
+	if t.direct && t.node == "" && !c.flags.given("cluster") {
+		t.everywhere = true
+	}
 	switch {
+	case t.direct && t.node == "" && c.flags.given("node"): // An unset shell variable must not widen the change.
+		return usagef("-node is empty")
 	case t.node != "" && (t.everywhere || t.match != ""):
 		return usagef("-node cannot be combined with -cluster, -all or -match")
 	case t.match != "":
@@ -57,7 +64,7 @@ func (t *pauseTarget) warnOtherNodes(ctx context.Context, c *command) {
 	cluster, _ := c.client.Cluster(ctx) // the job is paused in any case
 	job, _ := c.client.Job(ctx, c.job)
 	if cluster.Enabled && job.Host == "" {
-		c.warnf("the other nodes are not paused, only %s: add -cluster to pause the job on all nodes", cmp.Or(t.node, cluster.NodeName))
+		c.warnf("the other nodes are not paused, only %s: %s pauses the job on all nodes", cmp.Or(t.node, cluster.NodeName), c.shortForm("pause"))
 	}
 }
 
@@ -76,24 +83,40 @@ func (t *pauseTarget) describe(c *command) (string, error) {
 	return "the jobs that match " + plain(t.match), nil
 }
 
+func pauseCommand(c *command) action {
+	c.describe("Pause jobs on all nodes", "[options] [JOB]", pauseHelp+`
+A pause applies to all nodes, unless you set -node. -all and -match also cover
+jobs added later; to exempt one, use yacron2 resume JOB.`+pauseExitCodes)
+	return pauseAction(c, pauseFlags(c.flags, true))
+}
+
 func jobPauseCommand(c *command) action {
-	c.describe("Pause one or more jobs", "[options] [JOB]", `
+	c.describe("Pause a job on the connected node", "[options] [JOB]", pauseHelp+`
+By default, a pause applies to the connected node, and other nodes do not take
+over. With -cluster, -all or -match, it applies to all nodes, as with yacron2
+pause. -all and -match also cover jobs added later; to exempt one, use yacron2
+resume JOB.`+pauseExitCodes)
+	return pauseAction(c, pauseFlags(c.flags, false))
+}
+
+const pauseHelp = `
 Skips a job's firings until the pause expires or you resume the job. Skipped
 firings do not run later. Retries, and the rounds of a step in a chain, wait and
-run after the pause. Current runs continue, and yacron2 job run still works.
+run after the pause. Current runs continue, and yacron2 run still works.
 With a data directory, a pause survives restarts.
+`
 
-By default, a pause applies to the connected node, and other nodes do not take
-over. With -cluster, -all or -match, it applies to all nodes. -all and -match
-also cover jobs added later; to exempt one, use job resume -cluster JOB.
+const pauseExitCodes = `
 
-Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
+Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`
+
+// pauseAction adds the remaining options of a command that pauses jobs, and returns its action.
+func pauseAction(c *command, target *pauseTarget) action {
 	var length time.Duration // 0: not given
 	c.flags.lifetime(&length, maxPause, "for", "`DURATION` of the pause, such as 90s, 45m, 8h or 7d, an hour by default, 30d at most.")
 	until := c.flags.instant("until", "End the pause at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for.")
 	note := c.flags.String("note", "", "`TEXT` that explains the pause, shown by job show and why.")
 	by := c.flags.String("by", "", "`NAME` to record as the author of the pause, $USER by default.")
-	target := pauseFlags(c.flags)
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		jobs, err := target.describe(c)
@@ -183,46 +206,90 @@ func reachText(unreached []string) string {
 	return "on all nodes"
 }
 
+func resumeCommand(c *command) action {
+	c.describe("End the pauses of jobs", "[options] [JOB]", `
+Ends a job's pauses on all nodes, and names any that it could not end. The job
+runs again at its next scheduled time.`+resumeHelp)
+	return resumeAction(c, pauseFlags(c.flags, true))
+}
+
 func jobResumeCommand(c *command) action {
-	c.describe("Resume one or more jobs", "[options] [JOB]", `
-Ends a job's pause on the connected node, or all its pauses on all nodes with
--cluster. The job runs again at its next scheduled time.
+	c.describe("Resume a job on the connected node", "[options] [JOB]", `
+Ends a job's pause on the connected node. With -cluster, it ends all its pauses
+on all nodes, as yacron2 resume does. The job runs again at its next scheduled
+time.`+resumeHelp)
+	return resumeAction(c, pauseFlags(c.flags, false))
+}
+
+const resumeHelp = `
 
 -all and -match end a pause that was created with the same option. They list
 the other pauses of these jobs, which remain.
 
-Exit codes: 0 resumed, 1 the request failed or, without -cluster, the job was
-not paused, 2 invalid usage.`)
-	target := pauseFlags(c.flags)
+Exit codes: 0 resumed, 1 the request failed or a single node had no pause to
+end, 2 invalid usage.`
+
+func resumeAction(c *command, target *pauseTarget) action {
 	return func(ctx context.Context) error {
 		jobs, err := target.describe(c)
 		if err == nil {
 			err = target.locate(ctx, c)
 		}
-		var result api.ClusterPause
-		switch {
-		case err != nil:
-		case target.match != "":
-			result, err = c.client.ResumeMatching(ctx, target.match)
-		case target.everywhere:
-			result, err = c.client.ResumeAll(ctx, c.job)
-		case target.node != "":
-			return c.show(nil, c.client.Resume(ctx, c.job), func() { c.printf("Resumed %s %s.\n", jobs, c.placeText(target.node)) })
-		default:
-			return c.resumeHere(ctx)
-		}
 		switch {
 		case err != nil:
 			return err
 		case target.match != "":
-			err = c.printRemainingPauses(ctx, target.match, jobs, reachText(result.Unreached))
-		default:
-			c.printf("Resumed %s %s.\n", jobs, reachText(result.Unreached))
+			return c.resumeMatching(ctx, target.match, jobs)
+		case target.everywhere:
+			return c.resumeEverywhere(ctx)
+		case target.node != "":
+			return c.show(nil, c.client.Resume(ctx, c.job), func() { c.printf("Resumed %s %s.\n", jobs, c.placeText(target.node)) })
 		}
-		warnUnreached(c.Env, result.Unreached)
-		warnNotStored(c.Env, result.Warning)
+		return c.resumeHere(ctx)
+	}
+}
+
+// resumeMatching ends the pause of a pattern. jobs describes the pattern.
+func (c *command) resumeMatching(ctx context.Context, pattern, jobs string) error {
+	result, err := c.client.ResumeMatching(ctx, pattern)
+	if err != nil {
 		return err
 	}
+	err = c.printRemainingPauses(ctx, pattern, jobs, reachText(result.Unreached))
+	warnUnreached(c.Env, result.Unreached)
+	warnNotStored(c.Env, result.Warning)
+	return err
+}
+
+// resumeEverywhere ends the pauses of a job on all nodes, and names the pauses that remain.
+func (c *command) resumeEverywhere(ctx context.Context) error {
+	before := c.pausesOfJob(ctx)
+	result, err := c.client.ResumeAll(ctx, c.job)
+	if err != nil {
+		return err
+	}
+	c.printf("Resumed %s %s.\n", plain(c.job), reachText(result.Unreached))
+	warnUnreached(c.Env, result.Unreached)
+	warnNotStored(c.Env, result.Warning)
+	unaware := slices.DeleteFunc(before, func(p api.Pause) bool { return !slices.Contains(result.Unreached, p.Node) })
+	remaining := each(append(unaware, c.pausesOfJob(ctx)...), func(p api.Pause) string { return health.PauseText(&p) })
+	for _, pause := range lists.Distinct(remaining) {
+		c.warnf("%s is still paused %s", c.job, pause)
+	}
+	return nil
+}
+
+// pausesOfJob returns the pauses of all jobs that have the name in the arguments. It returns none after an error.
+func (c *command) pausesOfJob(ctx context.Context) (pauses []api.Pause) {
+	jobs, _ := queryJobs(ctx, c.client.AllNodes(), api.JobQuery{Name: c.job})
+	for _, job := range jobs {
+		pauses = append(pauses, job.PausedOn...)
+		if p := job.Paused; p != nil && (p.Everywhere || len(job.PausedOn) == 0) {
+			p.Node = job.Host
+			pauses = append(pauses, *p)
+		}
+	}
+	return pauses
 }
 
 // resumeHere ends the pause of a job on the connected node, and says where else it is paused.
@@ -235,7 +302,7 @@ func (c *command) resumeHere(ctx context.Context) error {
 	if len(job.PausedOn) == 0 || job.Paused != nil {
 		return err
 	}
-	resume := health.Resume(c.job, &job.PausedOn[0])
+	resume := c.shortForm("resume")
 	if err != nil {
 		return failf("%s is not paused on this node, but on %s", c.job, pausedNodes(&job)).withHint("%s ends its pauses on all nodes", resume)
 	}

@@ -19,6 +19,7 @@ type jobRun struct {
 	again, wait bool
 	set         map[string]string // parameters
 	node        string            // "": that of the connected agent
+	onOwner     bool              // without -node, the job starts on its owner
 	several     bool              // node is "all" or a tag, or the command is a roll
 	batch       int               // how many hosts run the job at a time; 0: all at once, without waiting
 	maxFailures int               // how many hosts of a roll may fail before it stops
@@ -27,11 +28,25 @@ type jobRun struct {
 	results     []startResult     // for -format=json
 }
 
-func jobRunCommand(c *command) action {
+func runCommand(c *command) action {
 	c.describe("Start a job now, or run what it missed", "[options] JOB", `
+Starts a job on its owner, which is the node that would run a firing now, and
+prints the run ID. If the job has no single owner, or on a lease backend, it
+starts on the connected node.`+startHelp)
+	return (&jobRun{command: c, onOwner: true}).action()
+}
+
+func jobRunCommand(c *command) action {
+	c.describe("Start a job on the connected node", "[options] JOB", `
 Starts a job on the connected node, regardless of its schedule and the leader,
-and prints the run ID. With concurrencyPolicy: Forbid, nothing starts while the
-job is running on any node; -from waits up to 30 seconds for its end.
+and prints the run ID. yacron2 run starts it on its owner instead.`+startHelp)
+	return (&jobRun{command: c}).action()
+}
+
+const startHelp = `
+
+With concurrencyPolicy: Forbid, nothing starts while the job is running on any
+node; -from waits up to 30 seconds for its end.
 
 -at and -from run past firings that have not run on any node. The job receives
 the scheduled time in YACRON2_FIRING. A date such as 2026-03-29 in -from and -to
@@ -63,23 +78,25 @@ Exit codes:
   130  interrupted; the job continues
 
 With -wait and without -batch, a failed job's own exit code is returned, or 1 if
-it is 0 or missing.`)
-	j := &jobRun{command: c}
-	j.at = c.flags.bound("at", "Run the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands."+dateHelp)
-	j.from = c.flags.bound("from", "Run all firings from this `TIME` or date on, one after the other.")
-	j.to = c.flags.bound("to", "The `TIME` or date of the last firing to run. Now by default.")
-	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
-	j.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
-	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`. Give a node name, 'owner' for the node that is scheduled to run the job, 'all' for all eligible nodes, or a tag for the eligible nodes with that tag. With -batch, you can also list names, separated by commas.")
-	c.flags.IntVar(&j.batch, "batch", 0, "Run the job on at most `N` of the hosts of -node at a time, and wait for them.")
-	c.flags.IntVar(&j.maxFailures, "max-failures", 0, "With -batch, start no more hosts once more than `N` have failed. The default is 0.")
-	c.flags.BoolVar(&j.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
+it is 0 or missing.`
+
+// action adds the options, and returns the action of the command.
+func (c *jobRun) action() action {
+	c.at = c.flags.bound("at", "Run the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands."+dateHelp)
+	c.from = c.flags.bound("from", "Run all firings from this `TIME` or date on, one after the other.")
+	c.to = c.flags.bound("to", "The `TIME` or date of the last firing to run. Now by default.")
+	c.flags.BoolVar(&c.again, "again", false, "Run past firings even if they have already run.")
+	c.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
+	c.flags.StringVar(&c.node, "node", "", "Start the job on this `NODE`. Give a node name, 'owner' for the node that is scheduled to run the job, 'all' for all eligible nodes, or a tag for the eligible nodes with that tag. With -batch, you can also list names, separated by commas.")
+	c.flags.IntVar(&c.batch, "batch", 0, "Run the job on at most `N` of the hosts of -node at a time, and wait for them.")
+	c.flags.IntVar(&c.maxFailures, "max-failures", 0, "With -batch, start no more hosts once more than `N` have failed. The default is 0.")
+	c.flags.BoolVar(&c.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		if c.format == formatJSON {
-			return j.executeAsJSON(ctx)
+			return c.executeAsJSON(ctx)
 		}
-		return j.execute(ctx)
+		return c.execute(ctx)
 	}
 }
 
@@ -118,6 +135,9 @@ func (c *jobRun) execute(ctx context.Context) error {
 		}
 		c.node = node
 	}
+	if c.onOwner && c.node == "" {
+		c.node = c.owner(ctx)
+	}
 	defer c.noteLaterSteps(ctx)
 	switch err := c.checkParameters(ctx, c.set, at || from); {
 	case err != nil:
@@ -142,11 +162,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 	switch {
 	case start.Code == api.StartExcluded:
 		refusal := failf("%s did not start: %s", c.job, start.Reason)
-		if c.node == api.OwnerNode {
-			return refusal
-		}
-		return refusal.withHint("%s starts the job on the node where it is scheduled to run",
-			shellJoin("yacron2", "job", "run", c.job, "-node", api.OwnerNode)+textIf(len(c.set) > 0, " with the same -set options"))
+		return c.withOwnerHint(ctx, refusal)
 	case start.State == api.StartFailed:
 		return failf("%s did not start: %s", c.job, start.Reason).withHint("%s lists the attempt", shellJoin("yacron2", "why", c.job))
 	case c.wait:
@@ -177,7 +193,7 @@ func (c *jobRun) start(ctx context.Context, at time.Time) (api.Start, error) {
 	if at.IsZero() {
 		return c.startOn(ctx, c.node)
 	}
-	start, err := c.client.StartFiringWith(ctx, c.job, at, c.again, c.set)
+	start, err := c.client.OnNode(c.node).StartFiringWith(ctx, c.job, at, c.again, c.set)
 	return start, c.orTooOld(ctx, err, "run past firings")
 }
 

@@ -9,10 +9,10 @@ import (
 // placeholder stands for a value that the user must fill in. A shell rejects a line that ends with it.
 const placeholder = "<value>"
 
-// commandLine returns a "job run" command for the same job and agent, with the same kind of output. set is the result of
-// setOptions.
+// commandLine returns a line of the same command for the same job and agent, with the same kind of output. set is the
+// result of setOptions.
 func (c *jobRun) commandLine(options, set []string) string {
-	args := append([]string{"yacron2", "job", "run", c.job}, options...)
+	args := slices.Concat([]string{"yacron2"}, strings.Fields(c.name), []string{c.job}, options)
 	if c.wait {
 		args = append(args, "-wait")
 	}

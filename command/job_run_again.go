@@ -111,7 +111,7 @@ func (c *jobRun) refuseRepeat(found []inheritance, firings int) error {
 
 func (c *jobRun) repeatCommand(firings, set []string) string {
 	options := append(slices.Clone(firings), "-again")
-	if c.node != "" {
+	if c.node != "" && (!c.onOwner || c.flags.given("node")) {
 		options = append(options, "-node", c.node)
 	}
 	return c.commandLine(options, set)

@@ -143,7 +143,7 @@ func TestJobCancelFindsTheNodes(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	env := map[string]string{envAddress: server.URL}
-	run(t, env, "job", "cancel", "long").expect(t, exitFailed, nil, []string{"is not running\nhint: it runs on b, c: use -node\n"})
+	run(t, env, "job", "cancel", "long").expect(t, exitFailed, nil, []string{"is not running\nhint: it runs on b, c: use -node, or yacron2 cancel long\n"})
 	run(t, env, "job", "cancel", "long", "-node=all").expect(t, exitOK, []string{"Cancelled long on b.\nCancelled long on c.\n"}, nil)
 	run(t, env, "job", "cancel", "idle", "-node=all").expect(t, exitFailed, nil, []string{"idle is not running on any node"})
 }

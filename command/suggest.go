@@ -26,15 +26,15 @@ var commandGuesses = map[string][]string{
 	"deploy":         {"apply"},
 	"describe":       {"job show"},
 	"diff":           {"plan"},
-	"disable":        {"job pause"},
-	"enable":         {"job resume"},
+	"disable":        {"pause"},
+	"enable":         {"resume"},
 	"health":         {"status"},
 	"history":        {"job history", "runs"},
 	"info":           {"status", "job show"},
 	"inspect":        {"job show", "tls inspect"},
 	"job status":     {"job show"},
 	"jobs":           {"job list"},
-	"kill":           {"job cancel"},
+	"kill":           {"cancel"},
 	"log":            {"job logs", "monitor"},
 	"logs":           {"job logs", "monitor"},
 	"ls":             {"job list", "chain list"},
@@ -47,12 +47,15 @@ var commandGuesses = map[string][]string{
 	"problems":       {"status"},
 	"ps":             {"job list"},
 	"server":         {"agent"},
-	"start":          {"agent", "job run", "chain run"},
-	"stop":           {"job cancel"},
+	"start":          {"agent", "run", "chain run"},
+	"stop":           {"cancel"},
 	"test":           {"job try", "report test"},
-	"trigger":        {"job run", "chain run"},
-	"unpause":        {"job resume"},
+	"trigger":        {"run", "chain run"},
+	"unpause":        {"resume"},
 }
+
+// shortForms are the commands that the group "job" also has.
+var shortForms = []string{"run", "cancel", "pause", "resume"}
 
 // optionGuesses is like commandGuesses, for options. The first option that the command has is suggested.
 var optionGuesses = map[string][]string{
@@ -85,6 +88,8 @@ func suggestCommand(all []*command, group, word string) string {
 	for _, name := range meant {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {
 			inGroup = append(inGroup, rest)
+		} else if group == "job" && slices.Contains(shortForms, name) {
+			inGroup = append(inGroup, name)
 		}
 	}
 	if len(inGroup) > 0 {

@@ -10,9 +10,9 @@ func TestSuggestions(t *testing.T) {
 	for line, want := range map[string]string{
 		"list":                         `did you mean "job list" or "chain list"?`,
 		"logs backup":                  `did you mean "job logs" or "monitor"?`,
-		"pause backup":                 `did you mean "job pause"?`,
-		"help pause":                   `did you mean "job pause"?`,
-		"run backup":                   `did you mean "job run" or "chain run"?`,
+		"unpause backup":               `did you mean "resume"?`,
+		"help kill":                    `did you mean "cancel"?`,
+		"trigger backup":               `did you mean "run" or "chain run"?`,
 		"jobs":                         `did you mean "job list"?`,
 		"node list":                    `did you mean "yacron2 members"?`,
 		"node remove b":                `did you mean "yacron2 cluster remove"?`,
