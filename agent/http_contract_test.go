@@ -334,6 +334,13 @@ func (x *contractRun) answers() {
 		{"POST", "/unsilence", nil, `{"match":"a\n"}`, 400, "text/plain; charset=utf-8", "the job name pattern must"},
 		{"POST", "/unsilence", asJSON, `{"match":"off"}`, 404, mediaJSON, `{"error":"no silence has`},
 		{"POST", "/unsilence", nil, `{"match":"o*"}`, 200, mediaJSON, `{}`},
+		{"POST", "/planned", nil, laterPause("off"), 200, mediaJSON, `{"period":{"kind":"pause","job":"off","from":"`},
+		{"GET", "/planned", nil, "", 200, mediaJSON, `[{"kind":"pause","job":"off","from":"`},
+		{"POST", "/planned", nil, `{}`, 400, "text/plain; charset=utf-8", "kind must be pause or silence"},
+		{"POST", "/planned", asJSON, laterPause("none"), 404, mediaJSON, `{"error":"there is no job 'none'"}`},
+		{"POST", "/planned/withdraw", nil, `{"kind":"pause","job":"off"}`, 400, "text/plain; charset=utf-8", "the body needs from"},
+		{"POST", "/planned/withdraw", asJSON, laterPause("none"), 404, mediaJSON, `{"error":"no planned pause has`},
+		{"POST", "/planned/withdraw", nil, laterPause("off"), 200, mediaJSON, `{}`},
 		{"POST", "/resume?match=%00", nil, "", 400, "text/plain; charset=utf-8", "match must be a job name pattern"},
 		{"POST", "/reload", nil, "", 200, mediaJSON, `{"state":"loaded","trigger":"api",`},
 		{"GET", "/", nil, "", 200, "text/html; charset=utf-8", "<!doctype html>"},
@@ -522,6 +529,12 @@ func (x *contractRun) withTooManyPauses() {
 	}
 	if got := x.exchange(a.transport(), "POST", "/silence", asJSON, `{"match":"l*"}`); got.status != 409 {
 		x.t.Errorf("one silence too many: %d %s", got.status, got.body)
+	}
+	for i := range 100 {
+		a.history.Planned().Merge([]history.PlannedPeriod{{Kind: history.PlannedPause, Match: strings.Repeat("j", 1+i), From: nextWeek, Until: nextWeek.Add(time.Hour)}})
+	}
+	if got := x.exchange(a.transport(), "POST", "/planned", asJSON, laterPause("long")); got.status != 409 {
+		x.t.Errorf("one planned period too many: %d %s", got.status, got.body)
 	}
 	a.write("web.yaml", "web:\n  listen: [unix://"+a.socket+"]\n  tokens: [{name: team, scope: operate, value: limited, jobs: [j*]}]\n")
 	testutil.Must(x.t, a.Reload(x.t.Context()))

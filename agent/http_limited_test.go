@@ -77,6 +77,10 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 	for _, pattern := range []string{"hidden-*", "*"} {
 		_, err := a.client.Silence(ctx, api.SilenceRequest{Match: pattern, Note: "hidden-job is known to fail"})
 		testutil.Must(t, err)
+		_, err = a.client.PlanPeriod(ctx, api.PlannedPeriod{
+			Kind: api.PlannedPause, Match: pattern, From: api.At(nextWeek), Until: api.At(nextWeek.Add(time.Hour)), Note: "hidden-job is moving",
+		})
+		testutil.Must(t, err)
 	}
 	a.write("broken.yaml", "jobs: [{name: hidden-broken}]")
 	reload, err := a.client.Reload(ctx)
@@ -118,6 +122,7 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 		{"GET", "/job-groups", 200, "etl.load"},
 		{"GET", "/status", 200, "mine-job"},
 		{"GET", "/silences", 200, `"match":"*"`},
+		{"GET", "/planned", 200, `"match":"*"`},
 		{"GET", "/calendar.ics", 200, "mine-job"},
 		{"GET", "/output?text=output", 200, "my output"},
 		{"GET", "/config/status", 200, api.ConfigFailed},

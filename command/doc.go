@@ -40,6 +40,7 @@
 //	source.go        finding and loading the configuration files
 //	firing_date.go   finding the firing or round of a date in -at
 //	hosts.go         choosing a host when several have a job of the same name
+//	planned.go       when a pause or a silence applies, and the periods that begin later
 //	parameters.go    checking the values of job parameters
 //	legacy_agent.go  support for agents that run an older version
 //	systemd.go       readiness and watchdog messages from "agent" to systemd

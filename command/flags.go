@@ -101,6 +101,21 @@ func parseInstant(value string) (time.Time, error) {
 	return time.Time{}, errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
 }
 
+// moment is like instant, but also accepts a time of day without seconds or without a zone, which means UTC.
+func (f flagSet) moment(name, usage string) *time.Time {
+	at := new(time.Time)
+	f.Func(name, usage, func(value string) (err error) {
+		for _, layout := range []string{"2006-01-02T15:04:05", "2006-01-02T15:04", "2006-01-02T15:04Z07:00"} {
+			if parsed, err := time.Parse(layout, strings.Replace(value, " ", "T", 1)); err == nil {
+				value = parsed.Format(time.RFC3339)
+			}
+		}
+		*at, err = parseInstant(value)
+		return err
+	})
+	return at
+}
+
 // period adds the options from and to. Each names an instant, also as a duration before now.
 func (f flagSet) period(from, to *time.Time, now func() time.Time, fromUsage, toUsage string) {
 	end := ""

@@ -77,10 +77,25 @@ func (t *pauseTarget) describe(c *command) (string, error) {
 		return plain(c.job), nil
 	case len(c.args) > 0:
 		return "", usagef("a job name cannot be combined with -all or -match")
-	case t.match == "*":
-		return "all jobs", nil
 	}
-	return "the jobs that match " + plain(t.match), nil
+	return plain(matchText(t.match)), nil
+}
+
+// matchText names the jobs that a pattern selects.
+func matchText(pattern string) string {
+	if pattern == "*" {
+		return "all jobs"
+	}
+	return "the jobs that match " + pattern
+}
+
+// planned returns the planned pause of the selected jobs that begins at a time.
+func (t *pauseTarget) planned(c *command, from time.Time) (api.PlannedPeriod, error) {
+	if c.flags.given("node") || c.flags.given("cluster") && !t.everywhere {
+		return api.PlannedPeriod{}, usagef("a planned pause applies to all nodes, so -from cannot be limited to one node").
+			withHint("to take a node out of service, use yacron2 node drain; to stop its alerts, use yacron2 silence -node")
+	}
+	return api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job, Match: t.match, From: api.At(from)}, nil
 }
 
 func pauseCommand(c *command) action {
@@ -104,6 +119,9 @@ Skips a job's firings until the pause expires or you resume the job. Skipped
 firings do not run later. Retries, and the rounds of a step in a chain, wait and
 run after the pause. Current runs continue, and yacron2 run still works.
 With a data directory, a pause survives restarts.
+
+-from plans a pause that begins later, always on all nodes. yacron2 status lists
+the planned pauses that begin within a week.
 `
 
 const pauseExitCodes = `
@@ -112,30 +130,32 @@ Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`
 
 // pauseAction adds the remaining options of a command that pauses jobs, and returns its action.
 func pauseAction(c *command, target *pauseTarget) action {
-	var length time.Duration // 0: not given
-	c.flags.lifetime(&length, maxPause, "for", "`DURATION` of the pause, such as 90s, 45m, 8h or 7d, an hour by default, 30d at most.")
-	until := c.flags.instant("until", "End the pause at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for.")
+	period := periodFlags(c.flags, api.PlannedPause, maxPause)
 	note := c.flags.String("note", "", "`TEXT` that explains the pause, shown by job show and why.")
 	by := c.flags.String("by", "", "`NAME` to record as the author of the pause, $USER by default.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		jobs, err := target.describe(c)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case until.IsZero():
-			length = cmp.Or(length, time.Hour)
-		case length != 0:
-			return usagef("-for and -until are mutually exclusive")
-		default:
-			if length = until.Sub(c.Now()); length < time.Second || length > maxPause {
-				return usagef("-until=%s: must be within the next 30 days", until.Format(time.RFC3339))
+		}
+		length, err := period.duration(c.Now())
+		if err != nil {
+			return err
+		}
+		author := cmp.Or(*by, c.Getenv("USER"))
+		if period.isPlanned() {
+			planned, err := target.planned(c, *period.from)
+			if err != nil {
+				return err
 			}
+			planned.Until, planned.Note, planned.By = api.At(period.from.Add(length)), *note, author
+			return c.planPeriod(ctx, planned)
 		}
 		if err := target.locate(ctx, c); err != nil {
 			return err
 		}
-		request := api.PauseRequest{Seconds: new(length.Seconds()), Note: *note, By: cmp.Or(*by, c.Getenv("USER"))}
+		request := api.PauseRequest{Seconds: new(length.Seconds()), Note: *note, By: author}
 		var result api.ClusterPause
 		switch {
 		case target.match != "":
@@ -226,16 +246,27 @@ const resumeHelp = `
 -all and -match end a pause that was created with the same option. They list
 the other pauses of these jobs, which remain.
 
-Exit codes: 0 resumed, 1 the request failed or a single node had no pause to
-end, 2 invalid usage.`
+A planned pause that has begun ends like any other pause on all nodes. To
+withdraw a later one, give its start with -from.
+
+Exit codes: 0 resumed, 1 the request failed, or there was no pause to end on a
+single node or with -from, 2 invalid usage.`
 
 func resumeAction(c *command, target *pauseTarget) action {
+	from := withdrawFlag(c.flags, api.PlannedPause)
 	return func(ctx context.Context) error {
 		jobs, err := target.describe(c)
-		if err == nil {
-			err = target.locate(ctx, c)
+		if err != nil {
+			return err
 		}
-		switch {
+		if !from.IsZero() {
+			planned, err := target.planned(c, *from)
+			if err != nil {
+				return err
+			}
+			return c.withdrawPeriod(ctx, planned)
+		}
+		switch err := target.locate(ctx, c); {
 		case err != nil:
 			return err
 		case target.match != "":
@@ -258,6 +289,7 @@ func (c *command) resumeMatching(ctx context.Context, pattern, jobs string) erro
 	err = c.printRemainingPauses(ctx, pattern, jobs, reachText(result.Unreached))
 	warnUnreached(c.Env, result.Unreached)
 	warnNotStored(c.Env, result.Warning)
+	c.noteLaterPeriods(ctx, api.PlannedPeriod{Kind: api.PlannedPause, Match: pattern})
 	return err
 }
 
@@ -276,6 +308,7 @@ func (c *command) resumeEverywhere(ctx context.Context) error {
 	for _, pause := range lists.Distinct(remaining) {
 		c.warnf("%s is still paused %s", c.job, pause)
 	}
+	c.noteLaterPeriods(ctx, api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job})
 	return nil
 }
 

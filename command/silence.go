@@ -25,11 +25,11 @@ onProblem does not send a silenced problem until the silence ends. yacron2
 status still shows the problem, but does not fail because of it. The jobs keep
 running, and their own hooks, such as onFailure, are not affected.
 
-A new silence replaces one with the same pattern and node.
+A new silence replaces one with the same pattern and node. -from plans a
+silence that begins later, and replaces only one that has the same start.
 
 Exit codes: 0 silenced, 1 the request failed, 2 invalid usage.`)
-	length := time.Hour
-	c.flags.lifetime(&length, maxSilence, "for", "`DURATION` of the silence, such as 45m, 8h or 14d, an hour by default, 90d at most.")
+	period := periodFlags(c.flags, api.PlannedSilence, maxSilence)
 	node := c.flags.String("node", "", "Silence only the problems on this `NODE`.")
 	note := c.flags.String("note", "", "`TEXT` that explains the silence, shown by status.")
 	by := c.flags.String("by", "", "`NAME` to record as the author of the silence, $USER by default.")
@@ -38,9 +38,18 @@ Exit codes: 0 silenced, 1 the request failed, 2 invalid usage.`)
 		if err := c.checkSilenceTarget(*node); err != nil {
 			return err
 		}
-		result, err := c.client.Silence(ctx, api.SilenceRequest{
-			Match: c.job, Node: *node, Seconds: new(length.Seconds()), Note: *note, By: cmp.Or(*by, c.Getenv("USER")),
-		})
+		length, err := period.duration(c.Now())
+		if err != nil {
+			return err
+		}
+		author := cmp.Or(*by, c.Getenv("USER"))
+		if period.isPlanned() {
+			return c.planPeriod(ctx, api.PlannedPeriod{
+				Kind: api.PlannedSilence, Match: c.job, Node: *node,
+				From: api.At(*period.from), Until: api.At(period.from.Add(length)), Note: *note, By: author,
+			})
+		}
+		result, err := c.client.Silence(ctx, api.SilenceRequest{Match: c.job, Node: *node, Seconds: new(length.Seconds()), Note: *note, By: author})
 		if err != nil {
 			return c.explainSilenceError(ctx, err)
 		}
@@ -57,12 +66,20 @@ func unsilenceCommand(c *command) action {
 Ends the silence that was created with the same pattern and -node. onProblem
 then sends the problems that are still open. yacron2 status lists the silences.
 
+A planned silence that has begun ends in the same way. To withdraw a later one,
+give its start with -from.
+
 Exit codes: 0 ended, 1 the request failed or there is no such silence,
 2 invalid usage.`)
 	node := c.flags.String("node", "", "The `NODE` of the silence.")
+	from := withdrawFlag(c.flags, api.PlannedSilence)
 	return func(ctx context.Context) error {
 		if err := c.checkSilenceTarget(*node); err != nil {
 			return err
+		}
+		planned := api.PlannedPeriod{Kind: api.PlannedSilence, Match: c.job, Node: *node, From: api.At(*from)}
+		if !from.IsZero() {
+			return c.withdrawPeriod(ctx, planned)
 		}
 		result, err := c.client.Unsilence(ctx, c.job, *node)
 		if api.StatusOf(err) == http.StatusNotFound {
@@ -73,6 +90,7 @@ Exit codes: 0 ended, 1 the request failed or there is no such silence,
 		}
 		c.printf("Ended the silence of %s.\n", plain(silenceSubject(c.job, *node)))
 		c.warnOfSilence(result)
+		c.noteLaterPeriods(ctx, planned)
 		return nil
 	}
 }
@@ -110,6 +128,11 @@ func (c *command) noSuchSilence(ctx context.Context, node string) error {
 	for _, s := range silences[:min(len(silences), listedNotes)] {
 		f = f.withHint("to end a different silence: %s", unsilenceLine(s))
 	}
+	for _, p := range laterPeriods(ctx, c.client) {
+		if p.Kind == api.PlannedSilence && len(f.hints) < listedNotes {
+			f = f.withHint("to withdraw a planned silence: %s", withdrawLine(&p))
+		}
+	}
 	return f
 }
 
@@ -129,8 +152,8 @@ func silenceSubject(match, node string) string {
 }
 
 // unsilenceLine returns the command line that ends a silence.
-func unsilenceLine(s api.Silence) string {
-	words := []string{"yacron2", "unsilence"}
+func unsilenceLine(s api.Silence, options ...string) string {
+	words := append([]string{"yacron2", "unsilence"}, options...)
 	if s.Node != "" {
 		words = append(words, "-node", s.Node)
 	}

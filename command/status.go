@@ -75,6 +75,8 @@ type overall struct {
 	Silences         []api.Silence `json:"silences,omitempty"`
 	SilencedTroubles []string      `json:"silenced_troubles,omitempty"`
 
+	Planned []api.PlannedPeriod `json:"planned,omitempty"` // the pauses and silences that begin within a week
+
 	Jobs        int       `json:"jobs"`
 	Running     int       `json:"running"`
 	Stopped     []jobNote `json:"stopped,omitempty"`
@@ -149,6 +151,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		return nil, err
 	}
 	s.addJobs(jobs, e.Now())
+	s.Planned = comingPeriods(ctx, client, e.Now())
 	s.RemovedRuns = removedRuns(ctx, client, api.JobQuery{})
 	s.noteSlowNodes()
 	if members := len(cluster.Peers) + 1; members > foldFrom && s.Node != nil && s.Node.Unfolded {
@@ -347,6 +350,7 @@ func (c *command) printStatus(s *overall) {
 	advise(c.Env, s.fold(s.Troubles))
 	printList(c.Env, "Silenced problems", s.fold(s.SilencedTroubles))
 	c.printSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, each(s.Silences, silenceRow))
+	printPeriods(c.Env, s.Planned)
 	c.printRepairs(s)
 }
 

@@ -43,7 +43,7 @@ failed, 2 invalid usage.`)
 		return c.show(&why, err, func() {
 			c.newPollNamer().renameWhy(ctx, &why)
 			facts := factsOf(&why, c.Now())
-			printAnswer(c.Env, &why, facts, firing)
+			printAnswer(c.Env, &why, facts, firing, laterPeriods(ctx, c.client))
 			if *verbose {
 				printDecisions(c.Env, &why)
 			} else {
@@ -147,7 +147,7 @@ func attemptText(trigger string, attempt int) string {
 var clusterCodes = []string{"no-quorum", "no-leader", "no-node", "no-manager", "conflict"}
 
 // printAnswer explains what happened to the firing at the given time, or to the latest firing if the time is zero.
-func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
+func printAnswer(e Env, why *api.Why, facts []fact, at time.Time, planned []api.PlannedPeriod) {
 	label, answer := "Latest", "the job has not run or been due yet"
 	if !why.RecordsFrom.IsZero() {
 		answer = lacksRecordsText(why.RecordsFrom)
@@ -171,6 +171,7 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	rows = append(rows, [2]string{"Splay", delayText(why.Delay, cmp.Or(why.DelayNode, why.Host, why.Node))})
 	rows = append(rows, conditionRows(why.Health, e.Now())...)
 	rows = append(rows, changeRows(why.FailsSince)...)
+	rows = append(rows, plannedRows(planned, why)...)
 	owed := textIf(why.Health.Condition(api.ConditionApproval) == nil, owedText(why.Owed))
 	var newest *api.Run
 	if len(why.Runs) > 0 {

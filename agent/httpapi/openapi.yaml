@@ -1379,6 +1379,57 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /planned:
+    get:
+      operationId: listPlannedPeriods
+      tags: [jobs]
+      summary: The planned pauses and silences that lie ahead or are in effect, by their start.
+      responses:
+        "200": {description: The periods., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/PlannedPeriod"}}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+    post:
+      operationId: planPeriod
+      tags: [jobs]
+      summary: Plan a pause or a silence that begins later, on all nodes.
+      description: >
+        Needs until. Replaces a period with the same kind, job, match, node and from. The answer is 404 if no job matches, or if
+        the node is unknown. Once the period has begun, the routes that resume on all nodes or unsilence also end it.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/PlannedPeriod"}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/PlannedResult"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409":
+          description: A connected node is older than 0.10, there are too many periods, or this node cannot make changes for the whole cluster.
+          content: {text/plain: {schema: {type: string}}, application/json: {schema: {$ref: "#/components/schemas/Error"}}}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /planned/withdraw:
+    post:
+      operationId: withdrawPeriod
+      tags: [jobs]
+      summary: Withdraw a planned period, or end it if it has begun.
+      description: >
+        The answer is 404 unless a period has exactly this kind, job, match, node and from. The other fields are ignored.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/PlannedPeriod"}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/PlannedResult"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /cluster:
     get:
       operationId: getCluster
@@ -2178,6 +2229,28 @@ components:
         until: {$ref: "#/components/schemas/Instant"}
         note: {type: string}
         by: {type: string}
+    PlannedPeriod:
+      type: object
+      description: A pause or a silence that begins at a later time. A pause has job or match. A silence has match, node or both.
+      required: [kind, from]
+      additionalProperties: false
+      properties:
+        kind: {type: string, enum: [pause, silence]}
+        job: {type: string}
+        match: {type: string, description: A job name pattern. Each * stands for any text.}
+        node: {type: string, description: As in Silence.}
+        from: {$ref: "#/components/schemas/Instant", description: "At most 90 days ahead, in whole seconds."}
+        until: {$ref: "#/components/schemas/Instant", description: "At most 30 days later for a pause, and 90 for a silence. Always present in answers."}
+        note: {type: string, maxLength: 500}
+        by: {type: string, maxLength: 100, description: The token's name by default.}
+        begun: {type: boolean, description: Set by the agent if the period is in effect.}
+    PlannedResult:
+      type: object
+      additionalProperties: false
+      properties:
+        period: {$ref: "#/components/schemas/PlannedPeriod"}
+        unreached: {type: array, description: The nodes that apply the change when they reconnect., items: {type: string}}
+        warning: {type: string, description: Why the change may be lost or ignored.}
     SilenceRequest:
       type: object
       description: Needs match, node or both, as in Silence.

@@ -32,6 +32,7 @@ type pauseRoutes struct {
 	dispatcher *scheduler.Dispatcher
 	history    inspect.History
 	peers      *peer.Client
+	planned    *plannedRoutes
 	actions    actionLog
 	events     *Events
 }
@@ -159,8 +160,7 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 	if err := h.local.checkCanChangeAllNodes(); err != nil {
 		return err
 	}
-	// Replicate the pause even if the client disconnects.
-	unreached, err := h.peers.Pause(context.WithoutCancel(r.Context()), p, over, tokenOf(r).filter())
+	unreached, err := h.changeAllNodes(r, p, over)
 	if errors.Is(err, history.ErrTooManyPauses) {
 		return conflict(err.Error() + ": resume some jobs, or replace many pauses with a single pattern and a short note: yacron2 job pause -match")
 	}
@@ -178,6 +178,16 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 		answer.Pause.Warning = answer.Warning
 	}
 	return w.json(answer)
+}
+
+// changeAllNodes replicates a pause or its end, even if the client disconnects. The end also applies to the planned pauses of
+// the same job or pattern that have begun.
+func (h *pauseRoutes) changeAllNodes(r *http.Request, p history.Pause, over bool) (unreached []string, err error) {
+	unreached, err = h.peers.Pause(context.WithoutCancel(r.Context()), p, over, tokenOf(r).filter())
+	if over && history.InEffect(err) {
+		h.planned.endBegun(r, history.PlannedPeriod{Kind: history.PlannedPause, Match: p.Job, Pattern: p.Pattern})
+	}
+	return unreached, err
 }
 
 // checkCanChangeAllNodes returns an error if a pause or a silence from this node would not apply correctly elsewhere.
@@ -209,7 +219,7 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 	}
 	err := h.dispatcher.ResumeJob(name)
 	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.local.Config().Cluster == nil { // there are no other nodes
-		_, err = h.peers.Pause(r.Context(), end, true, tokenOf(r).filter())
+		_, err = h.changeAllNodes(r, end, true)
 	}
 	if unstored, ok := errors.AsType[*history.NotStoredError](err); ok {
 		err = fmt.Errorf("the job is resumed only until the agent restarts, because the change cannot be stored: %w", unstored.Err)

@@ -15,8 +15,9 @@ func routes(c Config) router {
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
 	jobs := &jobRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, versions: c.Apply, answers: answers}
 	control := &controlRoutes{local: local, catalog: known, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
-	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
-	silences := &silenceRoutes{local: local, catalog: known, peers: c.Peers, actions: actions, now: c.Clock.Now, durable: c.Durable}
+	planned := &plannedRoutes{local: local, catalog: known, history: c.History, peers: c.Peers, actions: actions, now: c.Clock.Now, durable: c.Durable}
+	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, planned: planned, actions: actions, events: c.Events}
+	silences := &silenceRoutes{local: local, catalog: known, peers: c.Peers, planned: planned, actions: actions, now: c.Clock.Now, durable: c.Durable}
 	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
 	records := &archiveRoutes{local: local, archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger, streams: streams, scans: newThrottle()}
 	cluster := &clusterRoutes{
@@ -77,6 +78,9 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/silences", handler: silences.list, limited: filters},
 		{method: http.MethodPost, pattern: "/silence", handler: silences.silence, limited: filters, wholeCluster: true},
 		{method: http.MethodPost, pattern: "/unsilence", handler: silences.unsilence, limited: filters, wholeCluster: true},
+		{method: http.MethodGet, pattern: "/planned", handler: planned.list, limited: filters},
+		{method: http.MethodPost, pattern: "/planned", handler: planned.plan, limited: filters, wholeCluster: true},
+		{method: http.MethodPost, pattern: "/planned/withdraw", handler: planned.withdraw, limited: filters, wholeCluster: true},
 		{method: http.MethodGet, pattern: "/actions", handler: records.listActions, limited: filters},
 		{method: http.MethodGet, pattern: "/audit", handler: records.audit, limited: filters, wholeCluster: true},
 		{method: http.MethodGet, pattern: "/events", handler: scoped(feeds.follow), limited: filters},

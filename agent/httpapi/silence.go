@@ -24,6 +24,7 @@ type silenceRoutes struct {
 	local   localNode
 	catalog catalog
 	peers   *peer.Client
+	planned *plannedRoutes
 	actions actionLog
 	now     func() time.Time
 	durable bool // the agent has a dataDir
@@ -35,8 +36,7 @@ func (h *silenceRoutes) list(w response, r *http.Request) error {
 	shown := []api.Silence{}
 	for _, s := range h.catalog.Silences().Active {
 		if !t.sees(s.Match) {
-			coversOwnJob := func(job string) bool { return t.sees(job) && history.Match(s.Match, job) }
-			if s.Match != "" && !h.catalog.anyName(coversOwnJob) {
+			if !h.catalog.mayAffect(t, s.Match) {
 				continue
 			}
 			s.Note = "" // It may be about other jobs.
@@ -44,6 +44,22 @@ func (h *silenceRoutes) list(w response, r *http.Request) error {
 		shown = append(shown, s)
 	}
 	return w.json(shown)
+}
+
+// mayAffect reports whether a pattern covers a job of a token. An empty pattern stands for the jobs of a host.
+func (c catalog) mayAffect(t *token, pattern string) bool {
+	return pattern == "" || c.anyName(func(job string) bool { return t.sees(job) && history.Match(pattern, job) })
+}
+
+// checkPatternAndNodeExist returns an error if a pattern matches no job, or if a node is unknown. Both may be "".
+func (c catalog) checkPatternAndNodeExist(pattern, node string) error {
+	if pattern != "" && !c.anyName(func(job string) bool { return history.Match(pattern, job) }) {
+		return bareError(http.StatusNotFound, "no job matches "+quoteName(pattern))
+	}
+	if node != "" && !c.KnowsHost(node) {
+		return bareError(http.StatusNotFound, "no node "+quoteName(node)+" is known; this node is "+quoteName(c.local.Name()))
+	}
+	return nil
 }
 
 // silence creates or replaces a silence.
@@ -63,11 +79,8 @@ func (h *silenceRoutes) silence(w response, r *http.Request) error {
 	if err := checkNoteAndAuthor(request.Note, request.By); err != nil {
 		return err
 	}
-	if s.Match != "" && !h.catalog.anyName(func(job string) bool { return history.Match(s.Match, job) }) {
-		return bareError(http.StatusNotFound, "no job matches "+quoteName(s.Match))
-	}
-	if s.Node != "" && !h.catalog.KnowsHost(s.Node) {
-		return bareError(http.StatusNotFound, "no node "+quoteName(s.Node)+" is known; this node is "+quoteName(h.local.Name()))
+	if err := h.catalog.checkPatternAndNodeExist(s.Match, s.Node); err != nil {
+		return err
 	}
 	s.Until = s.Since.Add(length)
 	s.Note = request.Note
@@ -102,19 +115,24 @@ func (h *silenceRoutes) unsilence(w response, r *http.Request) error {
 	return h.replicate(w, r, end)
 }
 
-// newDecision checks the pattern and the node of a request, which must not reach beyond the jobs of the token.
 func (h *silenceRoutes) newDecision(r *http.Request, match, node string) (history.Silence, error) {
-	switch t := tokenOf(r); {
+	decision := history.Silence{Match: match, Node: node, Since: h.now().UTC().Truncate(time.Millisecond)}
+	return decision, checkPatternAndNode(tokenOf(r), match, node)
+}
+
+// checkPatternAndNode checks the pattern and the node of a request, which must not reach beyond the jobs of the token.
+func checkPatternAndNode(t *token, match, node string) error {
+	switch {
 	case t.jobs != "" && (match == "" || !t.sees(match)):
-		return history.Silence{}, errLimited
+		return errLimited
 	case match == "" && node == "":
-		return history.Silence{}, badRequest("the body needs match, node or both")
+		return badRequest("the body needs match, node or both")
 	case match != "" && !election.Printable(match, maxPattern):
-		return history.Silence{}, badRequest("the job name pattern must have at most 256 printable characters")
+		return badRequest("the job name pattern must have at most 256 printable characters")
 	case node != "" && !election.Printable(node, history.MaxName):
-		return history.Silence{}, badRequest("the node name must have at most 256 printable characters")
+		return badRequest("the node name must have at most 256 printable characters")
 	}
-	return history.Silence{Match: match, Node: node, Since: h.now().UTC().Truncate(time.Millisecond)}, nil
+	return nil
 }
 
 // replicate applies a decision on all nodes, even if the client disconnects.
@@ -128,6 +146,7 @@ func (h *silenceRoutes) replicate(w response, r *http.Request, decision history.
 	}
 	h.actions.record(r, silenceAction(decision), nil)
 	if decision.Until.IsZero() {
+		h.planned.endBegun(r, history.PlannedPeriod{Kind: history.PlannedSilence, Match: decision.Match, Node: decision.Node})
 		return w.json(result)
 	}
 	result.Silence = new(inspect.APISilence(decision))

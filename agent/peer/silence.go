@@ -14,15 +14,21 @@ func (c *Client) Silence(ctx context.Context, decision history.Silence, owns fun
 	if err != nil {
 		return api.SilenceResult{}, err
 	}
+	unreached, warning := c.reach(ctx, shared.Acked, shared.IsOn, shared.DiskError)
+	return api.SilenceResult{Unreached: unreached, Warning: warning}, nil
+}
+
+// reach returns the nodes that lack a decision, and a warning if the decision may be lost. acked lists the processes that
+// have confirmed the decision, and isOn finds it on a page for a lease store.
+func (c *Client) reach(ctx context.Context, acked []string, isOn func(page []byte) bool, diskError error) (unreached []string, warning string) {
 	view := c.Cluster.View()
 	usesLease := view != nil && view.Lease() != nil
-	posted := usesLease && c.posted(ctx, view.Lease(), shared.IsOn)
-	result := api.SilenceResult{Unreached: c.unreached(view, shared.Acked, posted)}
+	posted := usesLease && c.posted(ctx, view.Lease(), isOn)
 	switch {
-	case shared.DiskError != nil:
-		result.Warning = "the change may be lost when this agent stops, because it cannot be stored: " + shared.DiskError.Error()
+	case diskError != nil:
+		warning = "the change may be lost when this agent stops, because it cannot be stored: " + diskError.Error()
 	case usesLease && !posted:
-		result.Warning = "the change may be lost when this agent stops, because the cluster's store has not accepted it yet"
+		warning = "the change may be lost when this agent stops, because the cluster's store has not accepted it yet"
 	}
-	return result, nil
+	return c.unreached(view, acked, posted), warning
 }

@@ -84,6 +84,7 @@ func TestOpenAPIHasEveryField(t *testing.T) {
 		"RunTotals": api.RunTotals{}, "RunTotal": api.RunTotal{}, "RunTimeline": api.RunTimeline{}, "RunTimeline lanes": api.RunLane{}, "RunSpan": api.RunSpan{},
 		"LogLine": api.LogLine{}, "LogEnd": api.LogEnd{}, "Event": api.Event{}, "AgentLine": api.AgentLine{}, "Role": api.Role{}, "Event member": api.Member{}, "Event reload": api.Reload{},
 		"Cluster": api.Cluster{}, "Peer": api.Peer{}, "RosterMember": api.RosterMember{}, "Invitation": api.Invitation{}, "Departure": api.Departure{},
+		"PlannedPeriod": api.PlannedPeriod{}, "PlannedResult": api.PlannedResult{},
 		"Silence": api.Silence{}, "SilenceRequest": api.SilenceRequest{}, "UnsilenceRequest": api.UnsilenceRequest{}, "SilenceResult": api.SilenceResult{},
 		"Fleet": api.Fleet{}, "Fleet nodes": api.FleetNode{}, "JobSummary": api.JobSummary{}, "JobSummary last": api.LastSummary{},
 	} {

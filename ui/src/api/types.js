@@ -318,6 +318,26 @@
  */
 
 /**
+ * @typedef {object} PlannedPeriod
+ * @property {"pause"|"silence"} kind
+ * @property {string} [job]
+ * @property {string} [match]
+ * @property {string} [node]
+ * @property {Instant} from
+ * @property {Instant} [until]
+ * @property {string} [note]
+ * @property {string} [by]
+ * @property {boolean} [begun]
+ */
+
+/**
+ * @typedef {object} PlannedResult
+ * @property {PlannedPeriod} [period]
+ * @property {Array<string>} [unreached]
+ * @property {string} [warning]
+ */
+
+/**
  * @typedef {object} SilenceRequest
  * @property {string} [match]
  * @property {string} [node]

@@ -1,0 +1,213 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timetext"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// This file has the options that say when a pause or a silence applies, and handles the periods that begin later.
+
+// periodOptions are -from, -for and -until. Each is zero if it was not given.
+type periodOptions struct {
+	from, until *time.Time
+	length      time.Duration
+	longest     time.Duration
+}
+
+// periodFlags adds the options. kind is api.PlannedPause or api.PlannedSilence.
+func periodFlags(flags flagSet, kind string, longest time.Duration) *periodOptions {
+	o := &periodOptions{longest: longest}
+	flags.lifetime(&o.length, longest, "for",
+		"`DURATION` of the "+kind+", such as 45m, 8h or 7d, an hour by default, "+timetext.FormatDuration(longest)+" at most.")
+	o.from = flags.moment("from", "Begin the "+kind+" at this `TIME`, such as 2026-03-28T22:00:00Z, up to 90 days ahead. A time without a zone is in UTC.")
+	o.until = flags.moment("until", "End the "+kind+" at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for.")
+	return o
+}
+
+// withdrawFlag adds -from to a command that ends a pause or a silence.
+func withdrawFlag(flags flagSet, kind string) *time.Time {
+	return flags.moment("from", "Withdraw the planned "+kind+" that begins at this `TIME`. Without this option, later periods are not affected.")
+}
+
+func (o *periodOptions) isPlanned() bool { return !o.from.IsZero() }
+
+// duration returns how long the period lasts.
+func (o *periodOptions) duration(now time.Time) (time.Duration, error) {
+	switch {
+	case o.until.IsZero():
+		return cmp.Or(o.length, time.Hour), nil
+	case o.length != 0:
+		return 0, usagef("-for and -until are mutually exclusive")
+	}
+	length := o.until.Sub(cmp.Or(*o.from, now))
+	if length >= time.Second && length <= o.longest {
+		return length, nil
+	}
+	days := count(int(o.longest/(24*time.Hour)), "day")
+	if o.isPlanned() {
+		return 0, usagef("-until=%s: must be within the %s after -from", o.until.Format(time.RFC3339), days)
+	}
+	return 0, usagef("-until=%s: must be within the next %s", o.until.Format(time.RFC3339), days)
+}
+
+// planPeriod plans a period, and says when it applies and how to withdraw it.
+func (c *command) planPeriod(ctx context.Context, period api.PlannedPeriod) error {
+	result, err := c.client.PlanPeriod(ctx, period)
+	if err != nil {
+		return c.explainPlanningError(ctx, err, &period)
+	}
+	defer c.warnOfPlanning(result)
+	return c.show(result, nil, func() {
+		p := cmp.Or(result.Period, &period)
+		c.printf("Planned a %s from %s until %s.\n", plain(periodSubject(p)), instantText(p.From), instantText(p.Until))
+		if local := localPeriodText(p, c.Now().Location()); local != "" {
+			c.printf("In your time zone: %s.\n", local)
+		}
+		c.printf("To withdraw it: %s\n", plain(withdrawLine(p)))
+	})
+}
+
+// localPeriodText returns the times of a period in a zone, or "" if they are the same as in UTC.
+func localPeriodText(p *api.PlannedPeriod, zone *time.Location) string {
+	const layout = "Mon 2006-01-02 15:04 MST"
+	from, until := p.From.In(zone), p.Until.In(zone)
+	_, fromOffset := from.Zone()
+	_, untilOffset := until.Zone()
+	return textIf(fromOffset != 0 || untilOffset != 0, "from "+from.Format(layout)+" until "+until.Format(layout))
+}
+
+// explainPlanningError distinguishes an unknown job or node from an agent that cannot plan periods.
+func (c *command) explainPlanningError(ctx context.Context, err error, period *api.PlannedPeriod) error {
+	refusal, ok := errors.AsType[*api.Error](err)
+	if !ok || refusal.StatusCode != http.StatusNotFound {
+		return queryError(err, nil)
+	}
+	if _, listErr := c.client.PlannedPeriods(ctx); listErr != nil {
+		return ifNotFound(listErr, tooOld("for -from"))
+	}
+	if period.Job != "" {
+		return c.unknownJob(ctx)
+	}
+	return failf("%s", refusal.Message())
+}
+
+// withdrawPeriod withdraws a planned period. If there is no such period, the error suggests the existing ones.
+func (c *command) withdrawPeriod(ctx context.Context, period api.PlannedPeriod) error {
+	result, err := c.client.WithdrawPeriod(ctx, period)
+	if err == nil {
+		c.printf("Withdrew the %s from %s.\n", plain(periodSubject(&period)), instantText(period.From))
+		c.warnOfPlanning(result)
+		return nil
+	}
+	if api.StatusOf(err) != http.StatusNotFound {
+		return queryError(err, nil)
+	}
+	periods, err := c.client.PlannedPeriods(ctx)
+	if err != nil {
+		return ifNotFound(err, tooOld("for -from"))
+	}
+	f := failf("no %s is planned from %s", periodSubject(&period), instantText(period.From))
+	periods = slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Kind != period.Kind })
+	for _, p := range periods[:min(len(periods), listedNotes)] {
+		f = f.withHint("to withdraw a different %s: %s", p.Kind, withdrawLine(&p))
+	}
+	return f
+}
+
+func (c *command) warnOfPlanning(result api.PlannedResult) {
+	warnNotStored(c.Env, result.Warning)
+	warnUnreached(c.Env, result.Unreached)
+}
+
+// laterPeriods returns the planned periods that have not begun. An older agent or a proxy may refuse the route, and the
+// result is then empty.
+func laterPeriods(ctx context.Context, client *api.Client) []api.PlannedPeriod {
+	periods, _ := client.PlannedPeriods(ctx)
+	return slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Begun })
+}
+
+// comingPeriods returns the planned periods that begin within a week.
+func comingPeriods(ctx context.Context, client *api.Client, now time.Time) []api.PlannedPeriod {
+	const week = 7 * 24 * time.Hour
+	return slices.DeleteFunc(laterPeriods(ctx, client), func(p api.PlannedPeriod) bool { return p.From.Sub(now) > week })
+}
+
+// noteLaterPeriods names the periods that remain planned after a pause or a silence with the same subject has been ended.
+func (c *command) noteLaterPeriods(ctx context.Context, ended api.PlannedPeriod) {
+	for _, p := range laterPeriods(ctx, c.client) {
+		if p.Kind == ended.Kind && p.Job == ended.Job && p.Match == ended.Match && p.Node == ended.Node {
+			c.hintf("the %s from %s is still planned: %s withdraws it", p.Kind, instantText(p.From), withdrawLine(&p))
+		}
+	}
+}
+
+// plannedRows returns the rows of "why" about the later periods that cover its job.
+func plannedRows(periods []api.PlannedPeriod, why *api.Why) (rows [][2]string) {
+	for _, p := range periods {
+		if coversJob(&p, why) && len(rows) < 2*fewPeriods {
+			text := periodSubject(&p) + " from " + instantText(p.From) + " until " + instantText(p.Until) + prefixed(" by ", p.By) + prefixed(": ", p.Note)
+			rows = append(rows, [2]string{"Planned", text}, [2]string{"", "To withdraw it: " + withdrawLine(&p)})
+		}
+	}
+	return rows
+}
+
+// fewPeriods is how many planned periods "why" names.
+const fewPeriods = 3
+
+func coversJob(p *api.PlannedPeriod, why *api.Why) bool {
+	host := cmp.Or(why.Host, why.OnNode)
+	switch {
+	case p.Job != "":
+		return p.Job == why.Name
+	case p.Match == "":
+		return p.Node == host
+	}
+	return history.Match(p.Match, why.Name) && (p.Node == "" || host == "" || p.Node == host)
+}
+
+// printPeriods prints the table of "status".
+func printPeriods(e Env, periods []api.PlannedPeriod) {
+	rows := each(periods[:min(len(periods), listedNotes)], func(p api.PlannedPeriod) []string {
+		return []string{periodSubject(&p), instantText(p.From), instantText(p.Until), p.By, p.Note}
+	})
+	if left := len(periods) - len(rows); left > 0 {
+		rows = append(rows, []string{count(left, "more period"), "", "", "", "-format=json lists all of them"})
+	}
+	e.printSection([]string{"PLANNED", "FROM", "UNTIL", "BY", "NOTE"}, rows)
+}
+
+// periodSubject returns a text such as "pause of all jobs".
+func periodSubject(p *api.PlannedPeriod) string {
+	if p.Kind == api.PlannedSilence {
+		return "silence of " + silenceSubject(p.Match, p.Node)
+	}
+	return "pause of " + cmp.Or(p.Job, matchText(p.Match))
+}
+
+// withdrawLine returns the command line that withdraws a period.
+func withdrawLine(p *api.PlannedPeriod) string {
+	from := []string{"-from", p.From.UTC().Format(time.RFC3339)}
+	if p.Kind == api.PlannedSilence {
+		return unsilenceLine(api.Silence{Match: p.Match, Node: p.Node}, from...)
+	}
+	subject := []string{p.Job}
+	switch {
+	case p.Match == "*":
+		subject = []string{"-all"}
+	case p.Match != "":
+		subject = []string{"-match", p.Match}
+	case strings.HasPrefix(p.Job, "-"):
+		subject = []string{"--", p.Job}
+	}
+	return shellJoin(slices.Concat([]string{"yacron2", "resume"}, from, subject)...)
+}
