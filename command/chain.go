@@ -151,16 +151,30 @@ job runs on the node that owns it.
 -wait prints the result of each job, and continues to wait through approvals and
 retries. Skipped jobs do not count as failures. Ctrl-C does not stop the round.
 
-Exit codes: 0 started, 1 not started, 2 invalid usage. With -wait: 0 the round
-succeeded, 1 it did not, or its state was unknown for a minute.`)
-	wait := c.flags.Bool("wait", false, "Follow the round until all its jobs have ended.")
-	set := c.flags.parameters("Set a parameter of the first job, as `NAME=VALUE`. Can be repeated.")
+-at and -from run the rounds of past firings that have not run, as in yacron2 run.
+-from always waits for each round before it starts the next one.
+
+Exit codes: 0 started, 1 not started, 2 invalid usage. With -wait or -from: 0 all
+rounds succeeded, 1 a round did not, or its state was unknown for a minute.`)
+	j := &jobRun{command: c}
+	j.at = c.flags.bound("at", "Run the round of the firing at this `TIME` in the past, in RFC 3339 format or as printed by other commands."+dateHelp)
+	j.from = c.flags.bound("from", "Run the rounds of all firings from this `TIME` or date on, one after the other.")
+	j.to = c.flags.bound("to", "The `TIME` or date of the last firing to run. Now by default.")
+	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
+	c.flags.BoolVar(&j.wait, "wait", false, "Follow the round until all its jobs have ended.")
+	j.set = c.flags.parameters("Set a parameter of the first job, as `NAME=VALUE`. Can be repeated.")
 	return func(ctx context.Context) error {
-		if err := c.checkParameters(ctx, set, true); err != nil {
+		if err := j.checkFiringOptions(); err != nil {
 			return err
 		}
-		start, err := c.client.StartChainWith(ctx, c.job, set)
-		if err := c.printRound(start, err); err != nil || !*wait {
+		if !j.at.IsZero() || !j.from.IsZero() {
+			return j.runPastRounds(ctx)
+		}
+		if err := c.checkParameters(ctx, j.set, true); err != nil {
+			return err
+		}
+		start, err := c.client.StartChainWith(ctx, c.job, j.set)
+		if err := c.printRound(start, err); err != nil || !j.wait {
 			return err
 		}
 		return c.followRound(ctx, start.Firing)

@@ -21,10 +21,11 @@ A job gets the values that it was started with. If one of them is secret or no
 longer known, the command asks for it with -set.
 
 Exit codes: 0 started or nothing to do, 1 a job did not start or the round is not
-known, 2 invalid usage.`)
+known, 2 invalid usage. With -wait, also 1 if the round does not succeed.`)
 	at := c.flags.bound("at", "Repeat the round that began at this `TIME`."+dateHelp)
 	var from []string
 	c.flags.list(&from, "from", "Repeat this `JOB` and all jobs after it, even if they have succeeded or an earlier job has failed. Can be repeated.")
+	wait := c.flags.Bool("wait", false, "Follow the round until all its jobs have ended, as with chain run.")
 	set := c.flags.parameters("Set a parameter of the jobs at which the repeat begins, as `NAME=VALUE`. Can be repeated.")
 	return func(ctx context.Context) error {
 		from = slices.DeleteFunc(from, func(name string) bool { return name == "" })
@@ -47,7 +48,10 @@ known, 2 invalid usage.`)
 		case unknown >= 0:
 			return failf("%s is not a job of this chain", from[unknown])
 		case len(steps) == 0:
-			return c.explainNoRetry(ctx, &chain)
+			if err := c.explainNoRetry(ctx, &chain); err != nil || !*wait {
+				return err
+			}
+			return c.followRound(ctx, chain.Firing)
 		}
 		values, err := c.valuesForRepeat(ctx, steps, set)
 		if err != nil {
@@ -71,7 +75,11 @@ known, 2 invalid usage.`)
 				names = append(names, s.Name)
 			}
 		}
-		return exitCode(max(code, c.repeatJobs(ctx, chain.Firing.Time, names, values)))
+		code = max(code, c.repeatJobs(ctx, chain.Firing.Time, names, values))
+		if code != exitOK || !*wait {
+			return exitCode(code)
+		}
+		return c.followRound(ctx, chain.Firing, steps...)
 	}
 }
 

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -35,13 +36,15 @@ type roundFollower struct {
 	*command
 	firing   api.Instant
 	previous map[string]api.Step // the agent's previous answer, by job
+	replaced []api.Step          // see followRound; empty once the agent shows the new start
 	printed  map[[2]string]bool  // by job and state
 }
 
 // followRound prints the progress of a round until all its jobs have ended. It returns an error unless the round has
-// succeeded.
-func (c *command) followRound(ctx context.Context, firing api.Instant) error {
-	f := roundFollower{command: c, firing: firing, printed: map[[2]string]bool{}}
+// succeeded. replaced has the earlier state of the jobs that the caller has just started. The agent may show that state a
+// little longer, if a different node runs them.
+func (c *command) followRound(ctx context.Context, firing api.Instant, replaced ...api.Step) error {
+	f := roundFollower{command: c, firing: firing, replaced: replaced, printed: map[[2]string]bool{}}
 	for lastKnown := c.Now(); ; {
 		chain, err := f.fetch(ctx)
 		switch {
@@ -68,7 +71,25 @@ func (f *roundFollower) fetch(ctx context.Context) (api.Chain, error) {
 	if lacksRecords && !slices.ContainsFunc(chain.Steps, isInProgress) {
 		return chain, errRoundNotKnown
 	}
-	return chain, err
+	if err != nil {
+		return chain, err
+	}
+	if f.isOutdated(&chain) {
+		return chain, errRoundNotKnown
+	}
+	f.replaced = nil
+	return chain, nil
+}
+
+// isOutdated reports whether an answer of the agent shows none of the new starts.
+func (f *roundFollower) isOutdated(chain *api.Chain) bool {
+	runID := func(s api.Step) string { return cmp.Or(s.Run, new(api.Run)).ID }
+	hasChanged := func(old api.Step) bool {
+		return !slices.ContainsFunc(chain.Steps, func(s api.Step) bool {
+			return s.Name == old.Name && s.State == old.State && runID(s) == runID(old)
+		})
+	}
+	return len(f.replaced) > 0 && !slices.ContainsFunc(f.replaced, hasChanged)
 }
 
 // mayRecover reports whether a request that has failed can succeed later.

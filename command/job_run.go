@@ -100,10 +100,7 @@ func (c *jobRun) action() action {
 	}
 }
 
-func (c *jobRun) execute(ctx context.Context) error {
-	if err := c.checkRollOptions(); err != nil {
-		return err
-	}
+func (c *jobRun) checkFiringOptions() error {
 	at, from, to := !c.at.IsZero(), !c.from.IsZero(), !c.to.IsZero()
 	switch {
 	case at && (from || to):
@@ -112,7 +109,19 @@ func (c *jobRun) execute(ctx context.Context) error {
 		return usagef("-to needs -from")
 	case c.again && !at && !from:
 		return usagef("-again needs -at or -from")
-	case c.wait && from:
+	}
+	return nil
+}
+
+func (c *jobRun) execute(ctx context.Context) error {
+	if err := c.checkRollOptions(); err != nil {
+		return err
+	}
+	if err := c.checkFiringOptions(); err != nil {
+		return err
+	}
+	at, from := !c.at.IsZero(), !c.from.IsZero()
+	if c.wait && from {
 		return usagef("-from already waits for each run: omit -wait")
 	}
 	tagged, err := c.taggedNodes(ctx)
@@ -228,35 +237,44 @@ func (c *jobRun) span(ctx context.Context) (from, to time.Time, err error) {
 // maxBackfill is how many firings one call runs.
 const maxBackfill = 1000
 
-// backfill lists the firings of a span and runs them, one after the other.
-func (c *jobRun) backfill(ctx context.Context) error {
+// firingsOfSpan returns the firings of -from and -to. If there are none, it says so.
+func (c *jobRun) firingsOfSpan(ctx context.Context) ([]time.Time, error) {
 	from, to, err := c.span(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	next, err := c.client.Next(ctx, c.job, maxBackfill, from.Add(-time.Nanosecond))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	firings := slices.DeleteFunc(next.Firings, func(f api.Firing) bool { return f.At.After(to) })
-	switch {
-	case len(firings) == 0:
+	switch len(firings) {
+	case 0:
 		c.printf("%s was not due in that time.\n", plain(c.job))
-		return nil
-	case len(firings) == maxBackfill:
-		return usagef("there are %d firings or more: specify a shorter time range", maxBackfill)
+	case maxBackfill:
+		return nil, usagef("there are %d firings or more: specify a shorter time range", maxBackfill)
 	}
-	if err := c.checkRepeat(ctx, each(firings, func(f api.Firing) time.Time { return f.At.Time })...); err != nil {
+	return each(firings, func(f api.Firing) time.Time { return f.At.Time }), nil
+}
+
+// backfill lists the firings of a span and runs them, one after the other.
+func (c *jobRun) backfill(ctx context.Context) error {
+	firings, err := c.firingsOfSpan(ctx)
+	if err != nil || len(firings) == 0 {
 		return err
 	}
-	c.printf("%s of %s, from %s to %s:\n", count(len(firings), "firing"), plain(c.job), instantText(firings[0].At), instantText(firings[len(firings)-1].At))
-	for _, f := range firings {
-		c.printf("  %s\n", instantText(f.At))
+	if err := c.checkRepeat(ctx, firings...); err != nil {
+		return err
+	}
+	texts := each(firings, func(at time.Time) string { return instantText(api.At(at)) })
+	c.printf("%s of %s, from %s to %s:\n", count(len(firings), "firing"), plain(c.job), texts[0], texts[len(texts)-1])
+	for _, text := range texts {
+		c.printf("  %s\n", text)
 	}
 	failed := false
-	for i, f := range firings {
-		outcome, ok := c.runOne(ctx, f.At.Time)
-		c.printf("[%d/%d] %s  %s\n", i+1, len(firings), instantText(f.At), plain(outcome))
+	for i, at := range firings {
+		outcome, ok := c.runOne(ctx, at)
+		c.printf("[%d/%d] %s  %s\n", i+1, len(firings), texts[i], plain(outcome))
 		failed = failed || !ok
 	}
 	return failedIf(failed)
@@ -266,8 +284,8 @@ func (c *jobRun) backfill(ctx context.Context) error {
 // that run is stuck.
 const forbidWait = 30 * time.Second
 
-// runOne runs one firing, waits for its end, and describes the result.
-func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {
+// startUnlessForbidden starts a firing. While Forbid refuses the start, it waits for up to forbidWait.
+func (c *jobRun) startUnlessForbidden(ctx context.Context, at time.Time) (api.Start, error) {
 	start, err := c.start(ctx, at)
 	for err == nil && start.Code == api.StartForbidden {
 		if c.giveUp = cmp.Or(c.giveUp, c.Now().Add(forbidWait)); !c.Now().Before(c.giveUp) {
@@ -278,9 +296,18 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 			start, err = c.start(ctx, at)
 		}
 	}
+	return start, err
+}
+
+// hasRun reports whether the start of a firing was refused because the firing has run. err may be nil.
+func hasRun(err error) bool { return api.CodeOf(err) == api.CodeRan || legacyHasRun(err) }
+
+// runOne runs one firing, waits for its end, and describes the result.
+func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {
+	start, err := c.startUnlessForbidden(ctx, at)
 	c.recordStart(c.node, at, start, err)
 	switch {
-	case api.CodeOf(err) == api.CodeRan, legacyHasRun(err):
+	case hasRun(err):
 		return "has run", true
 	case err != nil:
 		c.report(err)

@@ -1,0 +1,146 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// pastRounds is "chain run" with -at or -from. It runs past firings of all first jobs of a chain.
+type pastRounds struct {
+	*jobRun
+	firsts []api.Step
+}
+
+// runPastRounds runs the rounds that -at, or -from and -to, select.
+func (c *jobRun) runPastRounds(ctx context.Context) error {
+	chain, err := c.client.Chain(ctx, c.job, time.Time{})
+	if err != nil {
+		return err
+	}
+	p := pastRounds{c, firstJobs(&chain)}
+	if c.job != chain.DAG && !slices.ContainsFunc(p.firsts, func(s api.Step) bool { return s.Name == c.job }) {
+		return failf("%s is not a first job of its chain", c.job).withHint("start the chain at %s, or repeat the step with yacron2 chain retry -from", chain.Name)
+	}
+	if err := cmp.Or(c.checkParameters(ctx, c.set, true), p.checkDeclared()); err != nil {
+		return err
+	}
+	c.job = p.firsts[0].Name // All first jobs have the same schedule.
+	if c.from.IsZero() {
+		return p.runAt(ctx)
+	}
+	return p.runSpan(ctx)
+}
+
+// checkDeclared returns an error if several first jobs share the values of -set, and none of them takes one of the values.
+func (p pastRounds) checkDeclared() error {
+	unused := maps.Clone(p.set)
+	for _, first := range p.firsts {
+		for name := range p.valuesOf(first) {
+			delete(unused, name)
+		}
+	}
+	if len(unused) > 0 {
+		return failf("none of the jobs that start the chain has the parameter %s", slices.Sorted(maps.Keys(unused))[0])
+	}
+	return nil
+}
+
+// valuesOf returns the values of -set that a first job gets.
+func (p pastRounds) valuesOf(first api.Step) map[string]string {
+	values := maps.Clone(p.set)
+	if len(p.firsts) > 1 {
+		maps.DeleteFunc(values, func(name, _ string) bool {
+			return !slices.ContainsFunc(first.Parameters, func(declared api.Parameter) bool { return declared.Name == name })
+		})
+	}
+	return values
+}
+
+// starterOf returns the "job run" of a first job.
+func (p pastRounds) starterOf(first api.Step) *jobRun {
+	own := *p.command
+	own.job = first.Name
+	return &jobRun{command: &own, at: p.at, from: p.from, to: p.to, again: p.again, wait: p.wait, set: p.valuesOf(first)}
+}
+
+func (p pastRounds) checkRepeats(ctx context.Context, firings ...time.Time) error {
+	for _, first := range p.firsts {
+		if err := p.starterOf(first).checkRepeat(ctx, firings...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runAt runs the round of -at.
+func (p pastRounds) runAt(ctx context.Context) error {
+	firing, err := p.resolveAt(ctx, *p.at, anyFiring)
+	if err != nil {
+		return err
+	}
+	if err := p.checkRepeats(ctx, firing); err != nil {
+		return err
+	}
+	return p.runRound(ctx, firing, p.wait)
+}
+
+// runSpan runs the rounds of -from and -to, one after the other.
+func (p pastRounds) runSpan(ctx context.Context) error {
+	firings, err := p.firingsOfSpan(ctx)
+	if err != nil || len(firings) == 0 {
+		return err
+	}
+	if err := p.checkRepeats(ctx, firings...); err != nil {
+		return err
+	}
+	code := exitOK
+	for i, firing := range firings {
+		p.printf("[%d/%d] %s\n", i+1, len(firings), instantText(api.At(firing)))
+		if err := p.runRound(ctx, firing, true); hasRun(err) {
+			p.printf("The round has run.\n")
+		} else {
+			code = max(code, p.report(err))
+		}
+	}
+	return exitCode(code)
+}
+
+func (p pastRounds) runRound(ctx context.Context, firing time.Time, wait bool) error {
+	before, _ := p.client.ChainWithArchive(ctx, p.job, firing) // the start reports errors
+	if err := p.startRound(ctx, firing); err != nil || !wait {
+		return err
+	}
+	return p.followRound(ctx, api.At(firing), firstJobs(&before)...)
+}
+
+// startRound starts the first jobs that have not run, or all of them with -again. The error satisfies hasRun if all have run.
+func (p pastRounds) startRound(ctx context.Context, firing time.Time) error {
+	if p.again && len(p.firsts) > 1 && len(p.set) == 0 { // One request keeps a step that joins them from running twice.
+		names := each(p.firsts, func(s api.Step) string { return s.Name })
+		return failedIf(p.repeatJobs(ctx, firing, names, nil) != exitOK)
+	}
+	var refusals []error
+	for _, first := range p.firsts {
+		starter := p.starterOf(first)
+		start, err := starter.startUnlessForbidden(ctx, firing)
+		if hasRun(err) {
+			refusals = append(refusals, err)
+		} else if err := starter.printRound(start, err); err != nil {
+			return err
+		}
+	}
+	if len(refusals) == len(p.firsts) {
+		return refusals[0]
+	}
+	return nil
+}
+
+// firstJobs returns the first jobs of a round.
+func firstJobs(chain *api.Chain) []api.Step {
+	return slices.DeleteFunc(slices.Clone(chain.Steps), func(s api.Step) bool { return len(s.After) > 0 })
+}
