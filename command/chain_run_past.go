@@ -112,10 +112,21 @@ func (p pastRounds) runSpan(ctx context.Context) error {
 
 func (p pastRounds) runRound(ctx context.Context, firing time.Time, wait bool) error {
 	before, _ := p.client.ChainWithArchive(ctx, p.job, firing) // the start reports errors
+	if p.wouldStartPartly(&before) {
+		return failf("the round of %s has several first jobs and no records, so it starts only with -again", instantText(api.At(firing))).
+			withHint("yacron2 runs shows whether the jobs have run")
+	}
 	if err := p.startRound(ctx, firing); err != nil || !wait {
 		return err
 	}
 	return p.followRound(ctx, api.At(firing), firstJobs(&before)...)
+}
+
+// wouldStartPartly reports whether the agent would accept only one of the first jobs of a round. The first start uses up the
+// agent's proof that the round has not run, so each further job needs its own record of a missed firing.
+func (p pastRounds) wouldStartPartly(round *api.Chain) bool {
+	lacksRecord := func(s api.Step) bool { return s.State == "" }
+	return !p.again && len(p.firsts) > 1 && slices.ContainsFunc(firstJobs(round), lacksRecord)
 }
 
 // startRound starts the first jobs that have not run, or all of them with -again. The error satisfies hasRun if all have run.

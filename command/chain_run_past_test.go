@@ -15,29 +15,45 @@ func TestChainRunRunsPastRounds(t *testing.T) {
 	env := runningAgent(t, `
 jobs:
   - {name: orders, schedule: "0 3 1-4 1 * 2026", command: exit 0}
-  - {name: stock, schedule: "0 3 1-4 1 * 2026", command: 'exit $CODE', parameters: [{name: CODE, default: "0"}]}
-  - {name: report, after: [orders, stock], command: 'test $YACRON2_DATE != 2026-01-03'}
+  - {name: report, after: orders, command: 'test $YACRON2_DATE != 2026-01-03'}
 `)
-	reports := func() int {
-		return strings.Count(run(t, env, "runs", "-job", "report", "-status", "success").out, " report ")
-	}
-
-	run(t, env, "chain", "run", "stock", "-at", "2026-01-01", "-wait").
-		expect(t, exitOK, []string{"Started orders", "Started stock", "report succeeded", "The round of 2026-01-01 03:00:00Z succeeded"}, nil)
-	run(t, env, "chain", "run", "orders", "-at", "2026-01-01").expect(t, exitFailed, nil, []string{"again"})
+	run(t, env, "chain", "run", "orders", "-at", "2026-01-01", "-wait").
+		expect(t, exitOK, []string{"Started orders", "report succeeded", "The round of 2026-01-01 03:00:00Z succeeded"}, nil)
+	run(t, env, "chain", "run", "orders", "-at", "2026-01-01").expect(t, exitFailed, nil, []string{"has run"})
 	run(t, env, "chain", "run", "orders", "-from", "2026-01-01", "-to", "2026-01-03").expect(t, exitFailed,
 		[]string{"[1/3] 2026-01-01 03:00:00Z\nThe round has run.\n", "The round of 2026-01-02 03:00:00Z succeeded", "report failed"},
 		[]string{"the round of 2026-01-03 03:00:00Z did not succeed"})
-	assert.Equal(t, 2, reports(), "successful reports")
+	assert.Equal(t, 2, successesOf(t, env, "report"), "successful reports")
 
-	run(t, env, "chain", "run", "orders", "-at", "2026-01-01", "-again", "-wait").requireCode(t, exitOK)
-	assert.Equal(t, 3, reports(), "successful reports, after one round was repeated")
-
-	run(t, env, "chain", "run", "orders", "-at", "2026-01-04", "-set", "CODE=7", "-wait").
-		expect(t, exitFailed, []string{"orders succeeded", "exited with code 7"}, []string{"stock failed"})
-	run(t, env, "chain", "run", "orders", "-at", "2026-01-04", "-set", "COED=7").expect(t, exitFailed, nil, []string{"has the parameter COED"})
 	run(t, env, "chain", "run", "report", "-at", "2026-01-04").expect(t, exitFailed, nil, []string{"not a first job"})
 	run(t, env, "chain", "run", "orders", "-to", "2026-01-04").expect(t, exitMisuse, nil, []string{"-to needs -from"})
+}
+
+func TestChainRunRunsAllFirstJobsOfAPastRound(t *testing.T) {
+	t.Parallel()
+	env := runningAgent(t, `
+jobs:
+  - {name: orders, schedule: "0 3 1-4 1 * 2026", command: exit 0}
+  - {name: stock, schedule: "0 3 1-4 1 * 2026", command: 'exit $CODE', parameters: [{name: CODE, default: "0"}]}
+  - {name: report, after: [orders, stock], command: exit 0}
+`)
+	run(t, env, "chain", "run", "stock", "-at", "2026-01-01").expect(t, exitFailed, nil, []string{"starts only with -again"})
+	for repeats := 1; repeats <= 2; repeats++ {
+		run(t, env, "chain", "run", "stock", "-at", "2026-01-01", "-again", "-wait").
+			expect(t, exitOK, []string{"orders succeeded", "stock succeeded", "report succeeded"}, nil)
+		assert.Equal(t, repeats, successesOf(t, env, "orders"), "runs of a first job")
+		assert.Equal(t, repeats, successesOf(t, env, "report"), "runs of the step")
+	}
+	run(t, env, "chain", "run", "stock", "-from", "2026-01-01", "-to", "2026-01-01").expect(t, exitOK, []string{"The round has run."}, nil)
+
+	run(t, env, "chain", "run", "orders", "-at", "2026-01-04", "-again", "-set", "CODE=7", "-wait").
+		expect(t, exitFailed, []string{"orders succeeded", "exited with code 7"}, []string{"stock failed"})
+	run(t, env, "chain", "run", "orders", "-at", "2026-01-04", "-set", "COED=7").expect(t, exitFailed, nil, []string{"has the parameter COED"})
+}
+
+func successesOf(t *testing.T, env map[string]string, job string) int {
+	t.Helper()
+	return strings.Count(run(t, env, "runs", "-job", job, "-status", "success").out, " "+job+" ")
 }
 
 func TestChainRetryWaitsForTheRound(t *testing.T) {

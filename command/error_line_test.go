@@ -14,6 +14,7 @@ func TestCommandsShowTheLineThatExplainsAFailure(t *testing.T) {
 	env := map[string]string{envAddress: serve(t, map[string]any{
 		"/cluster":        api.Cluster{},
 		"/problems":       []api.OpenProblem{},
+		"/ready":          api.Health{OK: true},
 		"/node":           api.Node{},
 		"/config/status":  api.ConfigStatus{},
 		"/jobs":           []api.Job{job},

@@ -88,9 +88,10 @@ func TestPauseOnAllNodes(t *testing.T) {
 	run(t, env, "job", "pause", "a", "-cluster").expect(t, exitOK, []string{"Paused a on the nodes that were reached until 2026-03-01 13:00:00Z.\n"}, unreached)
 	run(t, env, "job", "pause", "a", "-cluster", "-format=json").expect(t, exitOK, []string{`"unreached": [`}, nil)
 	run(t, env, "job", "resume", "a", "-cluster").expect(t, exitOK, []string{"Resumed a on the nodes that were reached.\n"}, unreached)
+	const findPauses = "GET /jobs?name=a&scope=cluster, "
 	want := findHost + "GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, GET /jobs/a?scope=cluster, " +
 		findHost + "GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, " +
-		findHost + "GET /jobs/a?scope=cluster, POST /jobs/a/resume?scope=cluster"
+		findHost + findPauses + "GET /jobs/a?scope=cluster, POST /jobs/a/resume?scope=cluster, " + findPauses + "GET /planned"
 	if got := strings.Join(*asked, ", "); got != want {
 		t.Errorf("asked %s", got)
 	}

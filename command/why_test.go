@@ -63,6 +63,10 @@ func TestWhyNamesTheNextQuestion(t *testing.T) {
 func TestWhy(t *testing.T) {
 	var asked string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/planned" {
+			http.NotFound(w, r)
+			return
+		}
 		asked = r.URL.RequestURI()
 		answer := someReasons()
 		w.Header().Set(api.HeaderScope, r.URL.Query().Get("scope"))

@@ -28,13 +28,6 @@ const (
 	reportSize, leaseReportSize = 12_000, 2200
 )
 
-// selfNote is the data of the note.
-type selfNote struct {
-	health.SelfReport
-	// Planned says that the node applies planned pauses and silences. Versions before 0.10 do not set it.
-	Planned bool `json:"planned,omitempty"`
-}
-
 // SelfReporter keeps the note with this node's health.SelfReport up to date.
 type SelfReporter struct {
 	Node      func() string
@@ -85,7 +78,7 @@ func (r *SelfReporter) publish() {
 		size = leaseReportSize
 	}
 	report := whole.Within(size, r.Node())
-	data, _ := json.Marshal(selfNote{SelfReport: report, Planned: true}) // it has only text, numbers and times
+	data, _ := json.Marshal(report) // it has only text, numbers and times
 	note, age, _ := r.History.Host(r.Node()).Current(history.SelfReportKind, "")
 	var before health.SelfReport
 	known := json.Unmarshal(note.Data, &before) == nil
@@ -123,13 +116,4 @@ func ReportOf(host history.Host) (report health.SelfReport, ok bool) {
 		}
 	}
 	return report, true
-}
-
-// AppliesPlannedPeriods reports whether a host has said that it applies planned pauses and silences, and whether it has said
-// anything readable.
-func AppliesPlannedPeriods(host history.Host) (applies, hasReported bool) {
-	note, _, _ := host.Current(history.SelfReportKind, "")
-	var said selfNote
-	err := json.Unmarshal(note.Data, &said)
-	return said.Planned, err == nil
 }

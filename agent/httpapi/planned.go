@@ -183,8 +183,8 @@ func namesOneJob(p history.PlannedPeriod) bool { return p.Kind == history.Planne
 func (h *plannedRoutes) doubtfulNodes() (older, unknown []string) {
 	view := h.local.View()
 	for _, node := range connectedNodes(view) {
-		switch applies, hasReported := hostjobs.AppliesPlannedPeriods(h.history.Host(node)); {
-		case applies:
+		switch report, hasReported := hostjobs.ReportOf(h.history.Host(node)); {
+		case report.Planning:
 		case !hasReported && view.Lease() != nil:
 			unknown = append(unknown, node)
 		default:
