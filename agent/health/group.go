@@ -62,7 +62,7 @@ func (v Verdict) GroupByError(errorLines func(job, runID string) (first, last []
 }
 
 // ErrorLine returns the line of the problem's error output that explains the failure, or "".
-func (p *Problem) ErrorLine() string { return ErrorLineOf(p.errorLine, p.FirstLines, p.LastLines) }
+func (p *Problem) ErrorLine() string { return ErrorLineOf(p.RecordedLine, p.FirstLines, p.LastLines) }
 
 // ErrorLineOf returns the line that a run's record has as the explanation of its failure. If the record has none, as
 // with nodes before 0.10, it chooses among the results of history.DB.ErrorLines.

@@ -32,7 +32,7 @@ type Problem struct {
 	OfVoter     bool `json:"-"` // the problem is that a voter is missing
 	FoldedHosts int  `json:"-"` // the number of hosts if Fold has combined several
 
-	errorLine string // read it with ErrorLine
+	RecordedLine string `json:"-"` // api.Run.ErrorLine of RunID; read it with ErrorLine
 }
 
 // Quiet reports whether the problem is worth no message at present. If one was sent before, the problem stays open.
@@ -187,7 +187,7 @@ func (s subject) problemOf(f *condition) Problem {
 		Group: f.Group, FirstLines: f.firstLines, LastLines: f.lastLines,
 		RetryAhead: f.retryAhead, Tolerated: f.tolerated, Drained: f.drained,
 	}}
-	p.errorLine = f.ErrorLine
+	p.RecordedLine = f.ErrorLine
 	p.PerHost = s.PerHost
 	p.Hosts = []string{s.affectedHost(f.Node)}
 	switch {
