@@ -77,17 +77,7 @@ func (f flagSet) parameters(usage string) map[string]string {
 	return set
 }
 
-// instant adds an option that names an instant: in RFC 3339 form, as the tables show it, or as a
-// date, which means midnight UTC. The instant is zero without the option.
-func (f flagSet) instant(name, usage string) *time.Time {
-	at := new(time.Time)
-	f.Func(name, usage, func(value string) (err error) {
-		*at, err = parseInstant(value)
-		return err
-	})
-	return at
-}
-
+// parseInstant accepts RFC 3339, the form that the tables show, and a date, which means midnight UTC.
 func parseInstant(value string) (time.Time, error) {
 	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateOnly} {
 		switch at, err := time.Parse(layout, value); {
@@ -101,7 +91,8 @@ func parseInstant(value string) (time.Time, error) {
 	return time.Time{}, errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
 }
 
-// moment is like instant, but also accepts a time of day without seconds or without a zone, which means UTC.
+// moment adds an option that names an instant. Besides the formats of parseInstant, it accepts a time without seconds, and a
+// time without a zone, which is in UTC. The instant is zero without the option.
 func (f flagSet) moment(name, usage string) *time.Time {
 	at := new(time.Time)
 	f.Func(name, usage, func(value string) (err error) {
@@ -132,7 +123,7 @@ func (f flagSet) period(from, to *time.Time, now func() time.Time, fromUsage, to
 	})
 }
 
-// bound adds an option that accepts the same formats as instant, but treats a date as a whole day.
+// bound adds an option that accepts the same formats as parseInstant, but treats a date as a whole day.
 func (f flagSet) bound(name, usage string) *bound {
 	b := new(bound)
 	f.Func(name, usage, func(value string) (err error) {
