@@ -61,7 +61,7 @@ type Job struct {
 	// Nodes lists the names and tags of the nodes on which the job may run. A leading "!" excludes nodes. The
 	// field is absent if the job has no such restriction.
 	Nodes []string `json:"nodes,omitempty"`
-	// Uses names the shared limits of which each run takes a slot. Waiting describes the slot that the job is
+	// Uses names the limits of which each run takes a slot. Waiting describes the slot that the job is
 	// waiting for and what is holding that slot. It is absent if the job is not waiting.
 	Uses    []string `json:"uses,omitempty"`
 	Waiting string   `json:"waiting,omitempty"`

@@ -176,7 +176,9 @@ func (c checker) mismatchHint(n *node, f *field) string {
 func (c checker) freeMap(n *node, f *field) bool {
 	ok := true
 	for _, e := range n.entries {
-		if e.value.kind != scalar {
+		if e.value.kind == mapping && f.elem != nil {
+			ok = c.at(step{key: e.key}).check(e.value, f.elem) && ok
+		} else if e.value.kind != scalar {
 			d := Diagnostic{Severity: Error, Key: pathString(c.path), hidden: f.sensitive}
 			if f.sensitive { // a secret may be written as the key
 				d.Message = c.name(f) + ": this value must be a string"

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -17,7 +18,7 @@ func schemaPaths(f *field, prefix string, out []string) []string {
 		if path == "defaults" {
 			continue
 		}
-		for _, form := range []*field{k, k.elem, k.other} {
+		for _, form := range []*field{k, k.elem, k.other, cmp.Or(k.elem, freeValue).other} {
 			if form != nil && len(form.keys) > 0 {
 				out = schemaPaths(form, path+".", out)
 			}

@@ -218,7 +218,11 @@ func (d *Definition) addKey(k *field, n *node) {
 		d.add(k.name, listText(slices.Sorted(slices.Values(texts(n.items)))), false)
 	case "uses":
 		for _, limit := range d.Job.Uses {
-			d.add("uses."+limit.Name, "1 of "+strconv.Itoa(limit.Slots), false)
+			text := "1 of " + strconv.Itoa(limit.Slots)
+			if limit.PerNode {
+				text += " on each node"
+			}
+			d.add("uses."+limit.Name, text, false)
 		}
 	default:
 		walk(k.name, k, n, d.addValue)

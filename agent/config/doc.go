@@ -29,8 +29,8 @@
 //	jobsetid.go                the hash with which nodes compare their jobs
 //
 // A key or section with rules of its own has a file that is named after it, such as schedule.go, environment.go,
-// report.go, web.go and cluster.go. account.go handles user and group, and job_constraints.go handles nodes, shared
-// limits and resource limits.
+// report.go, web.go and cluster.go. account.go handles user and group, and job_constraints.go handles nodes and
+// resource limits.
 //
 // Diagnostics:
 //

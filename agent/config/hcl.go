@@ -238,6 +238,8 @@ func (c *hclConverter) attribute(name string, at pos, expr hclsyntax.Expression,
 	case isCall && k != nil && k.name == "value" && f.key("fromEnvVar") != nil:
 		source := c.source(call, at).entries[0]
 		return source.key, source.value
+	case f.kind == freeMapKind && f.elem != nil:
+		return name, c.value(expr, f.elem)
 	case k == nil: // free keys, or unknown ones
 		return name, c.value(expr, freeValue)
 	}
@@ -259,6 +261,9 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 			inner = mappingOf(at, entry{label, c.pos(b.LabelRanges[i]), inner})
 		}
 		c.add(out, b.Type, at, inner)
+		return
+	case f.kind == freeMapKind && f.elem != nil && len(b.Labels) == 0:
+		c.add(out, b.Type, at, c.body(b.Body, f.elem.compound(), at))
 		return
 	case i < 0:
 		c.unknownBlock(b, f, labelAt)

@@ -9,7 +9,7 @@ import (
 
 // needsCluster reports whether a member of a cluster starts a job only in agreement with the others.
 func needsCluster(j *jobspec.Job) bool {
-	return j.Enabled && (j.ClusterPolicy != election.EveryNode || len(j.Uses) > 0)
+	return j.Enabled && (j.ClusterPolicy != election.EveryNode || j.UsesSharedLimits())
 }
 
 // HasClusterJobs reports whether WithClusterJobsHeld would disable a job.

@@ -3,12 +3,9 @@ package config
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/lazyregexp"
-	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
@@ -56,78 +53,6 @@ func (b *jobBuilder) excludeAllButOne() {
 	}
 	isEntry := b.own.src != nil && b.own.src.dialect == crontabDialect
 	b.job.Excluded = b.job.Name != b.onlyJob && !isEntry
-}
-
-// Bounds of shared limits.
-const (
-	maxLimits    = 1000 // in one configuration
-	maxSlots     = 100
-	maxLimitName = 32 // bytes
-	maxUses      = 8  // of one job
-)
-
-var limitName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
-
-// sharedLimits are the entries of all sections `limits`, by name.
-type sharedLimits map[string]sharedLimit
-
-type sharedLimit struct {
-	slots int
-	at    pos
-}
-
-// add adds the section `limits` of one file to those of the files before it.
-func (all sharedLimits) add(out *collector, section *node) {
-	for _, e := range section.entries {
-		key := "limits." + e.key
-		if first, ok := all[e.key]; ok {
-			out.fail(e.pos, key, "duplicate limit "+quote(e.key)+", first defined at "+fileLine(first.at), "keep one of the two")
-			continue
-		}
-		if len(all) == maxLimits {
-			out.fail(e.pos, "limits", "the configuration has more than "+strconv.Itoa(maxLimits)+" limits", "remove some of them")
-			return
-		}
-		if len(e.key) > maxLimitName || !limitName().MatchString(e.key) {
-			out.fail(e.pos, "limits", quote(e.key)+" is not a valid name for a limit",
-				"use 1 to "+strconv.Itoa(maxLimitName)+" of the characters A-Z a-z 0-9 _ . -, and begin with a letter or digit")
-			continue
-		}
-		slots, _ := intOf(e.value)
-		if e.value.kind == scalar && !e.value.bad && (slots < 1 || slots > maxSlots) {
-			out.fail(e.value.pos, key, "the limit "+e.key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+quote(e.value.text),
-				"write how many jobs may use this limit at the same time")
-		}
-		all[e.key] = sharedLimit{slots, e.pos}
-	}
-}
-
-// uses resolves the limits that the job names. An approval runs no command and needs no slot.
-func (b *jobBuilder) uses() {
-	n := b.all.get("uses")
-	switch {
-	case n == nil || len(n.items) == 0 || b.job.Approval:
-		return
-	case len(n.items) > maxUses:
-		b.fail(n.pos, "uses", "a job can use at most "+strconv.Itoa(maxUses)+" limits", "remove some of them")
-		return
-	}
-	for _, item := range n.items {
-		limit, known := b.limits[item.text]
-		use := history.Limit{Name: item.text, Slots: limit.slots}
-		switch {
-		case item.kind != scalar || item.bad:
-		case !known && b.lacksVersion:
-			b.awaitVersion(b.rawJob, item.pos, "uses", "it uses the unknown limit "+quote(item.text))
-		case !known:
-			b.fail(item.pos, "uses", "unknown limit "+quote(item.text), suggest(b.collector, item.text, b.limits, "define the limit under the top-level key limits, with its number of slots"))
-		case slices.Contains(b.job.Uses, use):
-			b.fail(item.pos, "uses", quote(item.text)+" is listed twice", "remove one of them")
-		default:
-			b.job.Uses = append(b.job.Uses, use)
-		}
-	}
-	slices.SortFunc(b.job.Uses, func(x, y history.Limit) int { return strings.Compare(x.Name, y.Name) })
 }
 
 // resources reads the limits of a run.

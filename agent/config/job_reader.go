@@ -26,7 +26,7 @@ type jobReader struct {
 	secretEnv  []string    // variables of the agent that hold secrets, sorted
 	sourceEnv  []string    // the subset of secretEnv that secret keys are read from
 	serviceEnv []string    // variables of the agent that no job inherits, sorted
-	limits     sharedLimits
+	limits     definedLimits
 
 	lacksVersion bool            // jobs can be applied, but no version was read
 	withheld     map[string]bool // see withheldJobs

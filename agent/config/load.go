@@ -126,7 +126,7 @@ func newLoader(sources Sources) *loader {
 	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, values: map[*node]any{}}
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial, starting: sources.Starting,
-		limits: sharedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},
+		limits: definedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
 			byNode: map[*node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
 	}

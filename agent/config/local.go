@@ -16,15 +16,11 @@ func (b *jobBuilder) local() {
 		b.fail(b.all.get("clusterPolicy").pos, "clusterPolicy", "a Local job belongs to one host, and cannot be applied to the cluster",
 			"move the job to that host's own configuration, or use clusterPolicy: EveryNode and select the host with the nodes key")
 	}
-	for _, key := range []string{"nodes", "uses"} {
-		n := b.all.get(key)
-		if len(n.elements()) == 0 {
-			continue
-		}
+	if n := b.all.get("nodes"); len(n.elements()) > 0 {
 		hint := "remove it, or choose another clusterPolicy"
-		if b.own.get(key) == nil {
+		if b.own.get("nodes") == nil {
 			hint = "set this key to [] for this job, or choose another clusterPolicy"
 		}
-		b.fail(n.pos, key, "a Local job cannot have "+key+": it runs on its own host, without the cluster", hint)
+		b.fail(n.pos, "nodes", "a Local job cannot have nodes: it runs on its own host, without the cluster", hint)
 	}
 }

@@ -32,7 +32,7 @@ func TestInvalidLocalJobsAndSplay(t *testing.T) {
 	const first = "limits: {db: 1}\njobs:\n- {name: a, command: x, schedule: '@daily', clusterPolicy: EveryNode}\n"
 	for keys, want := range map[string]string{
 		"name: b, clusterPolicy: Local, schedule: '@daily', nodes: [x]":       "cannot have nodes",
-		"name: b, clusterPolicy: Local, schedule: '@daily', uses: [db]":       "cannot have uses",
+		"name: b, clusterPolicy: Local, schedule: '@daily', uses: [db]":       "cannot use the shared limit",
 		"name: b, clusterPolicy: Local, after: [a]":                           "cannot mix Local",
 		"name: a, clusterPolicy: Local, schedule: '@daily'":                   "duplicate job name",
 		"name: b, schedule: '@daily', splay: 1m":                              "EveryNode or Local",

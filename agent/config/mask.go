@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"strings"
@@ -47,7 +48,7 @@ func (f *field) child(name string, d dialect) *field {
 	case f.pairs: // The keys are the names of variables.
 		return nil
 	case f.kind == freeMapKind && !f.sensitive && !sensitive.Header(name):
-		return text(name)
+		return cmp.Or(f.elem, text(name))
 	case f.kind == listKind:
 		return f.elem.child(name, d)
 	case f == fileKeys && name == "state":

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -64,7 +65,7 @@ func (w *hclWriter) value(n *node, f *field) string {
 	case mapping:
 		var items []string
 		for _, e := range n.entries {
-			name, k := hclString(e.key), f.key(e.key)
+			name, k := hclString(e.key), f.compound().key(e.key)
 			if k == nil {
 				k = freeValue
 			} else {
@@ -84,7 +85,7 @@ func (w *hclWriter) body(n *node, f *field, without string) {
 		switch {
 		case e.key == without:
 		case k == nil:
-			w.line(e.key + " = " + w.value(e.value, freeValue))
+			w.line(e.key + " = " + w.value(e.value, cmp.Or(f.elem, freeValue)))
 		case k.block != "" && k.label != "" && e.value.kind == list && len(e.value.items) > 0:
 			for _, item := range e.value.items {
 				w.block(k.block+" "+hclString(item.get(k.label).text), item, k.elem, k.label)

@@ -11,6 +11,8 @@ type Key struct {
 	Block, Label string
 	// Pairs is true if HCL writes the list of keys and values as name = value.
 	Pairs bool
+	// FreeNames is true if the user chooses the names in the mapping. Keys then describes each of its values.
+	FreeNames bool
 
 	Type     string  // for display, e.g. "whole number"
 	Default  *string // the value if the key is absent; nil: none, or see its Keys
@@ -28,7 +30,7 @@ func describeKeys(f *field) []Key {
 	}
 	var keys []Key
 	for _, k := range f.keys {
-		d := Key{Name: k.name, HCL: k.hclName, Block: k.block, Label: k.label, Pairs: k.pairs, Type: typeName(k),
+		d := Key{Name: k.name, HCL: k.hclName, Block: k.block, Label: k.label, Pairs: k.pairs, FreeNames: k.kind == freeMapKind, Type: typeName(k),
 			Default: k.fallback, Required: k.required, Keys: describeKeys(k), Doc: k.page}
 		if d.Limits == "" && k.bounds.high != 0 {
 			d.Limits = strings.Replace(k.bounds.numbers("> ", "≥ "), "-", "−", 1)
@@ -48,7 +50,7 @@ func typeName(f *field) string {
 	case f.kind == listKind && f.elem.kind != enumKind && f.elem.kind != textKind:
 		return "list of " + typeName(f.elem) + "s"
 	case f.kind == freeMapKind && f.elem != nil:
-		return "mapping of " + typeName(f.elem) + "s"
+		return "mapping of " + strings.ReplaceAll(typeName(f.elem), " or ", "s or ") + "s"
 	case f.several != nil:
 		return typeName(f.several.elem) + ", or a list of them"
 	case f.kind == eitherKind:

@@ -264,7 +264,10 @@ func (f *field) visit(d dialect, path string, what func(path string, k *field)) 
 		return
 	}
 	for _, k := range f.keys {
-		if what(path, k); k.compound().nodeKind() != scalar {
+		what(path, k)
+		if k.kind == freeMapKind {
+			k.visit(d, path+k.spelled(d)+".NAME.", what)
+		} else if k.compound().nodeKind() != scalar {
 			k.visit(d, path+k.spelled(d)+".", what)
 		}
 	}

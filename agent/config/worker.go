@@ -89,7 +89,7 @@ func (jr *jobReader) outline(r rawJob) *jobspec.Job {
 		DAG:           r.dag,
 		After:         texts(all.get("after").elements()),
 		Nodes:         texts(all.get("nodes").elements()),
-		Uses:          make([]history.Limit, len(all.get("uses").elements())),
+		Uses:          lists.Map(all.get("uses").elements(), func(name *node) history.Limit { return jr.limits[name.text].Limit }),
 		ClusterPolicy: cmp.Or(election.Policy(all.str("clusterPolicy")), jr.defaultJob.ClusterPolicy),
 	}
 	boolOf(all.get("approval"), &job.Approval)

@@ -28,12 +28,13 @@ func includedJobs(cfg *Config) string {
 
 const confinedJobs = `
 cluster: {nodeName: web7, confined: true}
-limits: {db: 1}
+limits: {db: 1, heavy: {perNode: 1}}
 jobs:
 - {name: own, command: x, schedule: manual, clusterPolicy: Local}
 - {name: every, command: x, schedule: manual, clusterPolicy: EveryNode}
 - {name: tagged, command: x, schedule: manual, nodes: [web]}
 - {name: step, command: x, after: tagged, nodes: web}
+- {name: heavy, command: x, schedule: manual, nodes: [web], uses: heavy}
 - {name: anywhere, command: x, schedule: manual, user: absent}
 - {name: named, command: x, schedule: manual, nodes: [web7], user: absent}
 - {name: limited, command: x, schedule: manual, nodes: [web], uses: db, user: absent}
@@ -46,7 +47,7 @@ jobs:
 func TestConfinedWorkerNeedsOnlyTheAccountsOfItsJobs(t *testing.T) {
 	role := Role{Worker: true, Tags: []string{"web"}}
 	cfg, diags := loadWithRole(t, role, confinedJobs)
-	if got := includedJobs(cfg); got != "own every tagged step" || len(diags) > 0 {
+	if got := includedJobs(cfg); got != "own every tagged step heavy" || len(diags) > 0 {
 		t.Errorf("it gets %s, with %v", got, diags)
 	}
 	for _, j := range cfg.Jobs {

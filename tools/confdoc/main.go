@@ -102,6 +102,9 @@ func (w *writer) keys(p part, keys []config.Key, prefix string) {
 			w.row("`"+path+"."+k.Keys[0].Name+"`", typeOf(k.Keys[0]), "", k.About)
 		default:
 			w.row("`"+path+"`", typeOf(k), defaultOf(k), sentences(k.About, notInID(k)))
+			if k.FreeNames {
+				path += ".NAME"
+			}
 			w.keys(p, k.Keys, path+".")
 		}
 	}

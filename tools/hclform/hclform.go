@@ -84,6 +84,8 @@ func (w *writer) entry(k config.Key, value *yaml.Node, comment string) {
 			w.variable(pair[0].Value, pair[1], pair[0].LineComment+pair[1].LineComment)
 		}
 		w.line("}", "")
+	case k.FreeNames && value.Kind == yaml.MappingNode:
+		w.line(k.HCL+" = "+freeObject(value, k.Keys), comment)
 	case k.Type == "secret":
 		w.line(k.HCL+" = "+secret(value), comment)
 	case k.Block != "" && len(k.Keys) > 0 && value.Kind == yaml.MappingNode:
@@ -189,6 +191,15 @@ func expression(n *yaml.Node, keys []config.Key) string {
 		return n.Value
 	}
 	return quoted(n.Value)
+}
+
+// freeObject is expression for a mapping whose names the user chooses. keys are those of its values.
+func freeObject(mapping *yaml.Node, keys []config.Key) string {
+	var parts []string
+	for entry := range slices.Chunk(mapping.Content, 2) {
+		parts = append(parts, objectKey(entry[0].Value)+" = "+expression(entry[1], keys))
+	}
+	return "{" + strings.Join(parts, ", ") + "}"
 }
 
 func objectKey(name string) string {

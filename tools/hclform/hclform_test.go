@@ -9,7 +9,7 @@ import (
 func TestFromYAML(t *testing.T) {
 	got, err := FromYAML(`# jobs.yaml
 include: [_common.yaml]
-limits: {db: 2, "a b": 1}
+limits: {db: 2, "a b": 1, heavy: {perNode: 3}}
 cluster:
   peers: [{host: "b:1"}]
 jobs:
@@ -25,7 +25,7 @@ jobs:
 `)
 	const want = `# jobs.hcl
 include = ["_common.hcl"]
-limits  = { db = 2, "a b" = 1 }
+limits  = { db = 2, "a b" = 1, heavy = { per_node = 3 } }
 cluster {
   peer "b:1" {}
 }

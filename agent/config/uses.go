@@ -1,0 +1,97 @@
+package config
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Bounds of the section limits.
+const (
+	maxLimits    = 1000 // in one configuration
+	maxSlots     = 100
+	maxLimitName = 32 // bytes
+	maxUses      = 8  // of one job
+)
+
+var limitName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
+
+// definedLimits are the entries of all sections `limits`, by name.
+type definedLimits map[string]definedLimit
+
+type definedLimit struct {
+	history.Limit
+	at pos
+}
+
+// add adds the section `limits` of one file to those of the files before it.
+func (all definedLimits) add(out *collector, section *node) {
+	for _, e := range section.entries {
+		key := "limits." + e.key
+		if first, ok := all[e.key]; ok {
+			out.fail(e.pos, key, "duplicate limit "+quote(e.key)+", first defined at "+fileLine(first.at), "keep one of the two")
+			continue
+		}
+		if len(all) == maxLimits {
+			out.fail(e.pos, "limits", "the configuration has more than "+strconv.Itoa(maxLimits)+" limits", "remove some of them")
+			return
+		}
+		if len(e.key) > maxLimitName || !limitName().MatchString(e.key) {
+			out.fail(e.pos, "limits", quote(e.key)+" is not a valid name for a limit",
+				"use 1 to "+strconv.Itoa(maxLimitName)+" of the characters A-Z a-z 0-9 _ . -, and begin with a letter or digit")
+			continue
+		}
+		all[e.key] = definedLimit{readLimit(out, e), e.pos}
+	}
+}
+
+// readLimit reads the number of slots, or a mapping with perNode.
+func readLimit(out *collector, e entry) history.Limit {
+	limit := history.Limit{Name: e.key, PerNode: e.value.kind == mapping}
+	n := cmp.Or(e.value.get("perNode"), e.value)
+	slots, isNumber := intOf(n)
+	limit.Slots = slots
+	isReported := n.kind != scalar || n.bad || limit.PerNode && !isNumber // by the parser or the checker
+	if !isReported && (slots < 1 || slots > maxSlots) {
+		out.fail(n.pos, "limits."+e.key, "the limit "+e.key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+quote(n.text),
+			"write how many jobs may use this limit at the same time")
+	}
+	return limit
+}
+
+// uses resolves the limits that the job names. An approval runs no command and needs no slot.
+func (b *jobBuilder) uses() {
+	n := b.all.get("uses")
+	switch {
+	case n == nil || len(n.items) == 0 || b.job.Approval:
+		return
+	case len(n.items) > maxUses:
+		b.fail(n.pos, "uses", "a job can use at most "+strconv.Itoa(maxUses)+" limits", "remove some of them")
+		return
+	}
+	for _, item := range n.items {
+		limit, known := b.limits[item.text]
+		switch {
+		case item.kind != scalar || item.bad:
+		case !known && b.lacksVersion:
+			b.awaitVersion(b.rawJob, item.pos, "uses", "it uses the unknown limit "+quote(item.text))
+		case !known:
+			b.fail(item.pos, "uses", "unknown limit "+quote(item.text), suggest(b.collector, item.text, b.limits, "define the limit under the top-level key limits, with its number of slots"))
+		case slices.Contains(b.job.Uses, limit.Limit):
+			b.fail(item.pos, "uses", quote(item.text)+" is listed twice", "remove one of them")
+		case b.job.Local && !limit.PerNode:
+			b.fail(item.pos, "uses", "a Local job cannot use the shared limit "+quote(item.text)+": it runs on its own host, without the cluster",
+				"use a limit with "+spell(item, "perNode")+", set uses to [] for this job, or choose another clusterPolicy")
+		case len(b.job.Uses) > 0 && b.job.Uses[0].PerNode != limit.PerNode:
+			b.fail(item.pos, "uses", "a job cannot use both kinds of limits, and only one of "+quote(b.job.Uses[0].Name)+" and "+quote(item.text)+" has "+spell(item, "perNode"),
+				"remove one of them, or divide the work into two jobs of a chain")
+		default:
+			b.job.Uses = append(b.job.Uses, limit.Limit)
+		}
+	}
+	slices.SortFunc(b.job.Uses, func(x, y history.Limit) int { return strings.Compare(x.Name, y.Name) })
+}
