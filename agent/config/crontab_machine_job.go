@@ -111,6 +111,7 @@ func (m *machineCrontabs) addJobs() {
 	taken, repeats, equalLines := map[string]int{}, map[string]int{}, map[string]int{}
 	for _, j := range m.cfg.Jobs {
 		taken[j.Name]++
+		taken[j.RenamedFrom]++ // An error would let the owner of a crontab keep the agent from starting.
 	}
 	for _, j := range m.jobs {
 		j.job.Name = machineJobName(j.own.src.path, programOf(j.job.Command.Line))

@@ -82,14 +82,15 @@ func (b *jobBuilder) readKeys() {
 	}
 }
 
-func (b *jobBuilder) name(n *node) {
+// name checks the present or the former name of the job.
+func (b *jobBuilder) name(key string, n *node) {
 	switch {
 	case n.blank():
-		b.fail(n.pos, "name", "the name is empty", "")
+		b.fail(n.pos, key, "the name is empty", "")
 	case utf8.RuneCountInString(n.text) > maxNameLength:
-		b.fail(n.pos, "name", "the name has "+strconv.Itoa(utf8.RuneCountInString(n.text))+" characters, at most "+strconv.Itoa(maxNameLength)+" are allowed", "")
+		b.fail(n.pos, key, "the name has "+strconv.Itoa(utf8.RuneCountInString(n.text))+" characters, at most "+strconv.Itoa(maxNameLength)+" are allowed", "")
 	case strings.ContainsFunc(n.text, election.Misleads):
-		b.fail(n.pos, "name", "the name "+quote(n.text)+" contains control characters", "remove them")
+		b.fail(n.pos, key, "the name "+quote(n.text)+" contains control characters", "remove them")
 	}
 }
 
@@ -109,8 +110,8 @@ func (b *jobBuilder) description(n *node) {
 func (b *jobBuilder) key(key string, n *node) {
 	j := b.job
 	switch key {
-	case "name":
-		b.name(n)
+	case "name", "renamedFrom":
+		b.name(key, n)
 	case "description":
 		b.description(n)
 	case "approval":

@@ -65,6 +65,7 @@ func (jr *jobReader) read(raw []rawJob) {
 				Message: "duplicate job name, first defined at " + fileLine(first.own.get("name").pos), Hint: hint})
 		}
 	}
+	jr.checkRenames(raw, byName)
 	c := chains{jobReader: jr, byName: byName, done: map[*rawJob]bool{}, detached: map[*rawJob]string{}}
 	for i := range raw {
 		c.link(&raw[i])

@@ -118,6 +118,7 @@ type canonical struct {
 	LostAfter           time.Duration         `json:"lostAfter,omitempty,string"`
 	Distribution        election.Distribution `json:"distribution,omitempty"`
 	Poll                *jobspec.Poll         `json:"poll,omitempty"`
+	RenamedFrom         string                `json:"renamedFrom,omitempty"`
 }
 
 type canonicalParameter struct {
@@ -197,6 +198,7 @@ func canonicalJob(j *jobspec.Job, variables []string) canonical {
 		c.Parameters = append(c.Parameters, canonicalParameter{p.Name, p.Default, p.Expression(), p.Values, p.From, p.Required})
 	}
 	c.Poll = j.Poll
+	c.RenamedFrom = j.RenamedFrom
 	if len(j.After) > 0 {
 		c.After, c.TriggerRule, c.Approval = slices.Sorted(slices.Values(j.After)), j.TriggerRule, j.Approval
 		c.RejectSkips, c.OnApproval = j.OnReject == jobspec.RejectSkip, canonicalHook(j.OnApproval)

@@ -39,6 +39,7 @@ type Summary struct {
 	Delay   time.Duration `json:"delay,omitempty"`
 
 	Description   string                    `json:"description,omitempty"`
+	RenamedFrom   string                    `json:"renamed_from,omitempty"`
 	After         []string                  `json:"after,omitempty"`
 	Concurrency   jobspec.ConcurrencyPolicy `json:"concurrency"`
 	Disabled      bool                      `json:"disabled,omitempty"`
@@ -72,7 +73,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 	plain := j.Schedule.Plain()
 	s := Summary{
 		Text: j.ScheduleText, Schedule: plain.Save(), Zone: j.Timezone, Delay: status.Delay,
-		Description: j.Description, After: j.After, Concurrency: j.ConcurrencyPolicy, Disabled: !j.Enabled,
+		Description: j.Description, RenamedFrom: j.RenamedFrom, After: j.After, Concurrency: j.ConcurrencyPolicy, Disabled: !j.Enabled,
 		Chained: status.Chained, Approval: j.Approval, Crontab: j.Crontab != nil,
 		CaptureStdout: j.CaptureStdout, CaptureStderr: j.CaptureStderr, KeepStdout: j.KeepStdout,
 		Lineage: status.Lineage, Late: status.Late, Blocked: status.Blocked, Awaiting: status.Awaiting[:min(1, len(status.Awaiting))],
@@ -134,6 +135,9 @@ func (s Summary) job(name string) *jobspec.Job {
 		ScheduleText: s.Text, Timezone: s.Zone, UTC: s.Zone == "UTC", After: s.After, Approval: s.Approval,
 		ConcurrencyPolicy: s.Concurrency, CaptureStdout: s.CaptureStdout, CaptureStderr: s.CaptureStderr, KeepStdout: s.KeepStdout,
 		ExecutionTimeout: s.Timeout, SLA: s.SLA, Retry: s.Retry, Sensor: s.Sensor, Poll: s.Poll,
+	}
+	if election.Printable(s.RenamedFrom, history.MaxName) {
+		j.RenamedFrom = s.RenamedFrom
 	}
 	if s.AllDone {
 		j.TriggerRule = jobspec.AllDone

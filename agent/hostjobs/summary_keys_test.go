@@ -22,6 +22,7 @@ import (
 // jobspec.Job with the same name.
 var sharedKeys = map[string]any{
 	"description":       "Ask the database team",
+	"renamedFrom":       "dump-all",
 	"after":             []string{"dump"},
 	"approval":          true,
 	"enabled":           true,
