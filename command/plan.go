@@ -158,8 +158,14 @@ type jobChange struct {
 	NextAfter  []api.Instant `json:"next_after,omitempty"`
 	Dropped    api.Work      `json:"dropped,omitzero"`
 	Ends       jobMarks      `json:"ends,omitzero"`
-	// MayPassOn is set for a crontab entry. An edited line may succeed the entry, and then inherits Ends.
-	MayPassOn bool `json:"may_pass_on,omitempty"`
+	Keeps      jobMarks      `json:"keeps,omitzero"`   // these pass to RenamedTo
+	Unless     string        `json:"unless,omitempty"` // describes an exception from Ends or Keeps
+
+	RenamedTo string `json:"renamed_to,omitempty"` // the job that names this removed job in renamedFrom
+	Resembles string `json:"resembles,omitempty"`  // a removed job of which this added job is probably the new name
+
+	inHCL      bool   // the added job is in an HCL file
+	formerName string // renamedFrom before the change
 }
 
 // The values of jobChange.Action.
@@ -185,6 +191,10 @@ func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []con
 	if i := slices.IndexFunc(jobs, func(d config.Definition) bool { return own[d.Job.Name] }); i >= 0 {
 		return plan{}, failf("node %s has a job %q in its own configuration", current.Node, jobs[i].Job.Name).
 			withHint("define the job either in the host's configuration or in the applied files, not in both")
+	}
+	if i := slices.IndexFunc(jobs, func(d config.Definition) bool { return own[d.Job.RenamedFrom] }); i >= 0 {
+		return plan{}, failf("job %q is renamed from %q, which node %s still has in its own configuration", jobs[i].Job.Name, jobs[i].Job.RenamedFrom, current.Node).
+			withHint("remove the job from the host's configuration first")
 	}
 	explainPlacement(c.Env, current.Members, jobs)
 	p := compareJobs(current, jobs)
@@ -236,6 +246,7 @@ func compareJobs(current *api.Definitions, jobs []config.Definition) plan {
 		p.Removed, p.Jobs = p.Removed+1, append(p.Jobs, jobChange{Name: d.Name, Action: actionRemove, NextBefore: d.Next, Dropped: d.Work})
 	}
 	slices.SortFunc(p.Jobs, func(a, b jobChange) int { return strings.Compare(a.Name, b.Name) })
+	p.addRenames(current, jobs)
 	return p
 }
 
@@ -308,7 +319,8 @@ func printPlan(e Env, p plan) {
 			e.printf("    next firings: %s\n               -> %s\n", before, after)
 		}
 		printDropped(e, j.Dropped)
-		printEnds(e, j)
+		printMarks(e, "ENDS", j.Ends, j.Unless)
+		printRename(e, j)
 		e.printf("\n")
 	}
 	printMoves(e, p.Moved)

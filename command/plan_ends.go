@@ -44,7 +44,15 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 		if change == nil {
 			continue
 		}
-		change.Ends = marksOf(&j, silences).lostTo(added)
+		marks := marksOf(&j, change.formerName, silences)
+		switch {
+		case change.RenamedTo != "":
+			change.Keeps = marks
+		case change.Action == actionRemove:
+			change.Ends = marks.lostTo(added)
+		default:
+			change.Ends = marks.lostTo([]string{j.Name})
+		}
 		if j.Running && change.Action == actionRemove {
 			running = append(running, j.Name)
 		}
@@ -54,8 +62,8 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 	}
 }
 
-// vanishingJobs returns the changes that remove a job, by name. A crontab entry is named after its line number, and its
-// marks follow its command, so an entry vanishes if its file no longer contains the command.
+// vanishingJobs returns the changes that remove the name or the former name of a job, by name. A crontab entry is named
+// after its line number, and its marks follow its command, so an entry vanishes if its file no longer contains the command.
 func vanishingJobs(p *plan, current *api.Definitions, next []config.Definition) map[string]*jobChange {
 	crontabs := make(map[string]map[string]bool) // the commands in each file
 	for _, d := range next {
@@ -73,15 +81,25 @@ func vanishingJobs(p *plan, current *api.Definitions, next []config.Definition) 
 	vanishing := make(map[string]*jobChange)
 	for _, d := range current.Jobs {
 		change := p.changeOf(d.Name)
+		if change == nil {
+			continue
+		}
+		change.formerName = valueOf(d, keyRenamedFrom)
+		losesFormerName := change.formerName != "" && slices.ContainsFunc(change.Keys, func(k keyChange) bool { return k.Key == keyRenamedFrom })
 		commands, isEntry := crontabs[crontabOf(d.Name)]
 		switch {
-		case change == nil:
-		case isEntry && !commands[valueOf(d, "command")]:
-			change.MayPassOn = true
-			vanishing[d.Name] = change
-		case !isEntry && change.Action == actionRemove:
-			vanishing[d.Name] = change
+		case change.RenamedTo != "":
+			change.Unless = prefixed("it began under the name ", change.formerName)
+		case isEntry && commands[valueOf(d, "command")]:
+			continue
+		case isEntry:
+			change.Unless = "an edited line succeeds this crontab entry"
+		case losesFormerName:
+			change.Unless = "it began under the name " + d.Name
+		case change.Action != actionRemove:
+			continue
 		}
+		vanishing[d.Name] = change
 	}
 	return vanishing
 }
@@ -104,13 +122,15 @@ func valueOf(d api.Definition, key string) string {
 	return ""
 }
 
-func marksOf(j *api.Job, silences []api.Silence) jobMarks {
+// marksOf returns the marks of a job. formerName may be "".
+func marksOf(j *api.Job, formerName string, silences []api.Silence) jobMarks {
 	m := jobMarks{Pauses: slices.Clone(j.PausedOn)}
 	if j.Paused != nil && (j.Paused.Everywhere || len(j.PausedOn) == 0) { // otherwise PausedOn includes it
 		m.Pauses = append(m.Pauses, *j.Paused)
 	}
 	for _, s := range silences {
-		if s.Match != "" && history.Match(s.Match, j.Name) {
+		matches := history.Match(s.Match, j.Name) || formerName != "" && history.Match(s.Match, formerName)
+		if s.Match != "" && matches {
 			m.Silences = append(m.Silences, s)
 		}
 	}
@@ -151,8 +171,8 @@ func (m jobMarks) texts() (texts []string) {
 	return texts
 }
 
-func printEnds(e Env, j jobChange) {
-	for _, text := range j.Ends.texts() {
-		e.printf("    ENDS %s%s\n", plain(text), textIf(j.MayPassOn, ", unless an edited line succeeds this crontab entry"))
+func printMarks(e Env, verb string, marks jobMarks, unless string) {
+	for _, text := range marks.texts() {
+		e.printf("    %s %s\n", verb, plain(text+prefixed(", unless ", unless)))
 	}
 }

@@ -52,3 +52,37 @@ func TestPlanFollowsCrontabEntries(t *testing.T) {
 	assert.NotContains(t, planFor("\n\n"+first+second), "ENDS", "the plan for an entry that moves to a different line")
 	assert.Contains(t, planFor(second), "unless an edited line succeeds this crontab entry", "the plan without the paused entry")
 }
+
+func TestPlanListsWhatRenamedFromKeeps(t *testing.T) {
+	dir := jobsDir(t, warmJob+apiWithTokens)
+	env := agentIn(t, dir)
+	run(t, env, "job", "pause", "warm").requireCode(t, exitOK)
+	run(t, env, "silence", "warm").requireCode(t, exitOK)
+
+	withKey := strings.Replace(warmJob, "warm", "web-warm, renamedFrom: warm", 1)
+	r := run(t, env, "plan", jobsDir(t, withKey))
+	r.expect(t, exitOK, []string{"- warm\n", "is renamed to web-warm", "KEEPS its runs", "KEEPS its pause ", "KEEPS its silence (warm)"}, nil)
+	assert.NotContains(t, r.out, "ENDS", "the plan with the key")
+	assert.NotContains(t, r.out, "If this job replaces", "the plan with the key")
+
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(withKey+apiWithTokens), 0o600))
+	run(t, env, "reload").requireCode(t, exitOK)
+	run(t, env, "plan", jobsDir(t, withKey)).expect(t, exitOK, []string{"No changes"}, nil)
+	withoutKey := jobsDir(t, strings.Replace(warmJob, "warm", "web-warm", 1))
+	run(t, env, "plan", withoutKey).expect(t, exitOK, []string{"ENDS its pause ", "ENDS its silence ", "unless it began under the name web-warm"}, nil)
+}
+
+func TestPlanSuggestsRenamedFrom(t *testing.T) {
+	const keys = ", command: x, schedule: 'H 3 1 1 * 2098', environment: {A: b}}\n"
+	env := runningAgent(t, "jobs:\n- {name: warm"+keys)
+	for jobs, suggests := range map[string]bool{
+		"- {name: web-warm" + keys:                           true,
+		"- {name: web-warm, renamedFrom: wram" + keys:        true,
+		"- {name: web-warm, nice: 1" + keys:                  false,
+		"- {name: web-warm" + keys + "- {name: warm" + keys:  false,
+		"- {name: web-warm" + keys + "- {name: other" + keys: false,
+	} {
+		out := run(t, env, "plan", jobsDir(t, "jobs:\n"+jobs)).out
+		assert.Equal(t, suggests, strings.Contains(out, `add renamedFrom: "warm"`), "suggestion in the plan:\n%s", out)
+	}
+}
