@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 func jobHistoryCommand(c *command) action {
@@ -126,15 +127,16 @@ func printRuns(e Env, runs []api.Run) {
 	}))
 }
 
-// recordsOf returns the newest n records that match q and whose job name is exactly q.Job.
+// recordsOf returns the newest n records that match q and belong to the job named q.Job. They may have its former name.
 func recordsOf(ctx context.Context, client *api.Client, q api.RunQuery, n int) (records []api.RunRecord, err error) {
+	// The agent treats a name that contains * as a pattern, so it also returns the records of other matching jobs.
+	isOfOtherJob := func(r api.RunRecord) bool { return r.Job != q.Job && history.Match(q.Job, r.Job) }
 	for more := true; more && len(records) < n; more = q.Cursor != "" {
 		page, err := client.QueryRuns(ctx, q)
 		if err != nil {
 			return nil, err
 		}
-		// The agent treats a name that contains * as a pattern, so remove the records of other matching jobs.
-		records = append(records, slices.DeleteFunc(page.Runs, func(r api.RunRecord) bool { return r.Job != q.Job })...)
+		records = append(records, slices.DeleteFunc(page.Runs, isOfOtherJob)...)
 		q.Cursor = page.NextCursor
 	}
 	return records[:min(len(records), n)], nil

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"container/list"
 
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -78,6 +79,9 @@ func (d *Dispatcher) RunLog(name, id string) (log *run.Log, pending bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	e := d.plan.byName[name]
+	if e == nil { // The run may have passed to a renamed job.
+		e = d.plan.byName[d.history.PresentName(&history.Run{Job: name})]
+	}
 	if e == nil {
 		return nil, false
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
 // outcomes are the values of archive.Query.Status that select runs.
@@ -15,11 +14,8 @@ var outcomes = []string{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCance
 
 // archivedRuns returns the newest runs of a job that has no recent ones, as after a restore. The oldest comes first.
 func (h *jobRoutes) archivedRuns(job scheduler.JobStatus, scope inspect.Runs) (runs []api.Run) {
-	name := job.Job.Name
-	q := archive.Query{
-		Job: name, Allow: func(other string) bool { return other == name }, Node: scope.HostOf(job),
-		Status: outcomes,
-	}
+	q := recordsOf(job.Job)
+	q.Node, q.Status = scope.HostOf(job), outcomes
 	if !scope.Cluster {
 		q.Node = scope.Node
 	}

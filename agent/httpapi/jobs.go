@@ -70,9 +70,9 @@ func (h *jobRoutes) visibleStatus(r *http.Request) []scheduler.JobStatus {
 
 func (h *jobRoutes) runs(w response, r *http.Request, job scheduler.JobStatus) error {
 	answer := api.Runs{Name: job.Job.Name}
-	scope := h.catalog.Runs(clusterScope(r) || job.Host != "").Of(job)
+	scope := h.catalog.Runs(clusterScope(r) || job.Host != "").Shown(job)
 	if answer.OnNode = h.selectedNode(r, job); answer.OnNode != "" {
-		answer.Runs, answer.Missed = h.recordedOn(answer.OnNode, answer.Name)
+		answer.Runs, answer.Missed = h.recordedOn(answer.OnNode, job.Job)
 	} else {
 		answer.Runs, answer.Missed = scope.Recorded(answer.Name)
 		if len(answer.Runs) == 0 {

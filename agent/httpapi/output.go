@@ -39,18 +39,18 @@ func (h *runRoutes) requestedRun(r *http.Request) (history.Run, error) {
 	id := r.PathValue("id")
 	node := r.URL.Query().Get("node")
 
-	run, recorded := h.findRun(job, id, node)
+	run, recorded := h.findJobRun(r, id, node)
 	_, configured := h.catalog.find(r, job)
 	switch {
 	case !recorded && !configured:
 		return run, errNotFound
-	case !recorded && node == "":
+	case !recorded && (node == "" || h.isHiddenRun(r, id)):
 		return run, unknownRun(id)
 	case strings.ContainsAny(id, "\r\n"): // The ID becomes part of a line in an event stream.
 		return run, unknownRun(id)
 	}
 
-	run.Job = job
+	run.Job = cmp.Or(run.Job, job)
 	run.ID = id
 	run.Node = cmp.Or(run.Node, node, h.local.Name())
 	return run, nil
@@ -158,21 +158,21 @@ func unknownRun(id string) error {
 
 // runRecord serves one run by its ID. The job need not exist any more, so that links stay valid.
 func (h *runRoutes) runRecord(w response, r *http.Request) error {
-	job, id := jobName(r), r.PathValue("id")
-	run, ok := h.findRun(job, id, r.URL.Query().Get("node"))
+	id := r.PathValue("id")
+	run, ok := h.findJobRun(r, id, r.URL.Query().Get("node"))
 	if !ok {
 		return unknownRun(id)
 	}
 	if run.Outcome == "" {
 		running := h.catalog.Runs(true).APIRunning(run)
-		return w.json(api.RunRecord{Job: job, Status: api.RecordRunning, Time: running.StartedAt, Running: &running})
+		return w.json(api.RunRecord{Job: run.Job, Status: api.RecordRunning, Time: running.StartedAt, Running: &running})
 	}
 	return w.json(apiRecord(history.Record{Run: &run}))
 }
 
 // output serves the last output lines of a run on any node.
 func (h *runRoutes) output(w response, r *http.Request, job scheduler.JobStatus) error {
-	run, ok := h.findRun(job.Job.Name, r.PathValue("id"), job.Host)
+	run, ok := h.findJobRun(r, r.PathValue("id"), job.Host)
 	if !ok {
 		return unknownRun(r.PathValue("id"))
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -24,7 +25,8 @@ func (h *jobRoutes) problems(w response, r *http.Request) error {
 		shown := []api.OpenProblem{}
 		for _, p := range list(r.Context()).Problems {
 			selected := len(kinds) == 0 || slices.Contains(kinds, p.Kind)
-			if selected && !p.Past && (p.Job == "" || tokenOf(r).sees(p.Job)) {
+			isVisible := p.Job == "" || tokenOf(r).sees(p.Job) && !h.isHiddenProblem(r, p.OpenProblem)
+			if selected && !p.Past && isVisible {
 				shown = append(shown, visibleProblem(r, p.OpenProblem))
 			}
 		}
@@ -48,7 +50,8 @@ func visibleProblem(r *http.Request, p api.OpenProblem) api.OpenProblem {
 // describer returns the function that makes the entries of jobs for a request. With cluster scope, it judges them.
 func (h *jobRoutes) describer(r *http.Request) func(scheduler.JobStatus) api.Job {
 	if !h.aboutCluster(r) {
-		return h.catalog.Describer()
+		entryOf := h.catalog.Describer()
+		return func(status scheduler.JobStatus) api.Job { return entryOf(inspect.AsVisible(status, tokenOf(r).sees)) }
 	}
 	return h.clusterDescriber(r)
 }
@@ -57,7 +60,7 @@ func (h *jobRoutes) describer(r *http.Request) func(scheduler.JobStatus) api.Job
 func (h *jobRoutes) clusterDescriber(r *http.Request) func(scheduler.JobStatus) api.Job {
 	entryOf := h.catalog.ClusterDescriber(r.Context())
 	return func(status scheduler.JobStatus) api.Job {
-		job := entryOf(status)
+		job := entryOf(inspect.AsVisible(status, tokenOf(r).sees))
 		hideOtherJobs(r, &job)
 		return job
 	}

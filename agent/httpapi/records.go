@@ -29,6 +29,7 @@ func cursorError(err error) error {
 // archiveRoutes query, save and restore the records of all jobs.
 type archiveRoutes struct {
 	local   localNode
+	catalog catalog
 	archive *archive.Archive
 	auditor *trail.Auditor
 	actions actionLog
@@ -45,6 +46,7 @@ func (h *archiveRoutes) allRuns(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
+	h.catalog.includeFormerNames(r, &q)
 	records, next, err := h.archive.Page(q, p.Get("cursor"), limit)
 	if err != nil {
 		return cursorError(err)
@@ -108,6 +110,7 @@ func (h *archiveRoutes) runSummary(w response, r *http.Request) error {
 	if q.Job != "" {
 		q.Shared = h.sharedJobs()
 	}
+	h.catalog.includeFormerNames(r, &q)
 	sums, err := h.archive.Summary(q, width, n)
 	if err != nil {
 		return err

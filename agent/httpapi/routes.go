@@ -19,7 +19,7 @@ func routes(c Config) router {
 	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, planned: planned, actions: actions, events: c.Events}
 	silences := &silenceRoutes{local: local, catalog: known, peers: c.Peers, planned: planned, actions: actions, now: c.Clock.Now, durable: c.Durable}
 	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
-	records := &archiveRoutes{local: local, archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger, streams: streams, scans: newThrottle()}
+	records := &archiveRoutes{local: local, catalog: known, archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger, streams: streams, scans: newThrottle()}
 	cluster := &clusterRoutes{
 		local: local, dispatcher: d, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions,
 		certificates: c.Certificates, loaded: c.Loaded,

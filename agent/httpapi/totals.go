@@ -15,12 +15,6 @@ import (
 // timelineSteps is the resolution of a timeline: records within this fraction of its period share a span.
 const timelineSteps = 200
 
-// groupings has the values of the parameter by.
-var groupings = map[string]func(history.Record) string{
-	api.TotalsByJob:  history.Record.Job,
-	api.TotalsByNode: history.Record.Node,
-}
-
 // sharedJobs returns the value of archive.Query.Shared for a result that is shown under the name of a job.
 func (h *archiveRoutes) sharedJobs() func(job string) bool {
 	cfg := h.local.Config()
@@ -30,6 +24,7 @@ func (h *archiveRoutes) sharedJobs() func(job string) bool {
 	shared := make(map[string]bool, len(cfg.Jobs))
 	for _, job := range cfg.Jobs {
 		shared[job.Name] = !job.Local
+		shared[job.RenamedFrom] = !job.Local
 	}
 	return func(job string) bool { return shared[job] }
 }
@@ -38,10 +33,16 @@ func (h *archiveRoutes) sharedJobs() func(job string) bool {
 func (h *archiveRoutes) runTotals(w response, r *http.Request) error {
 	p := paramsOf(r)
 	q := p.runs(tokenOf(r))
-	groupOf := groupings[cmp.Or(p.Get("by"), api.TotalsByJob)]
-	p.require(groupOf != nil, "by must be job or node, not "+quoteName(p.Get("by")))
+	by := cmp.Or(p.Get("by"), api.TotalsByJob)
+	p.require(by == api.TotalsByJob || by == api.TotalsByNode, "by must be job or node, not "+quoteName(by))
 	if p.err != nil {
 		return p.err
+	}
+	countsJobs := q.Job != "" || by == api.TotalsByJob
+	names := h.catalog.includeFormerNames(r, &q)
+	groupOf := history.Record.Node
+	if by == api.TotalsByJob {
+		groupOf = func(record history.Record) string { return names.of(record.Job()) }
 	}
 	coverage, err := h.coverage(q)
 	if err != nil {
@@ -49,7 +50,7 @@ func (h *archiveRoutes) runTotals(w response, r *http.Request) error {
 	}
 	return h.scans.send(w, r, contentTypeJSON, func() ([]byte, error) {
 		omitted := make(map[string]bool)
-		if q.Job != "" || p.Get("by") != api.TotalsByNode {
+		if countsJobs {
 			q.Shared = h.sharedJobs()
 			q.OnOmitted = func(job string) { omitted[job] = true }
 		}
@@ -95,6 +96,7 @@ func (h *archiveRoutes) runTimeline(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
+	names := h.catalog.includeFormerNames(r, &q)
 	coverage, err := h.coverage(q)
 	if err != nil {
 		return err
@@ -105,7 +107,7 @@ func (h *archiveRoutes) runTimeline(w response, r *http.Request) error {
 			return nil, err
 		}
 		out := api.RunTimeline{From: api.At(q.From), To: api.At(q.To), Lanes: []api.RunLane{}, RunCoverage: coverage}
-		for i, lane := range lanes {
+		for i, lane := range joinLanes(lanes, names) {
 			countLane(&out, lane)
 			if i < limit {
 				out.Lanes = append(out.Lanes, api.RunLane{Job: lane.Job, Spans: each(lane.Spans, apiSpan)})

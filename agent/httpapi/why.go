@@ -27,14 +27,14 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		return p.err
 	}
 	j := job.Job
-	runs := h.catalog.Runs(h.aboutCluster(r)).Of(job)
+	runs := h.catalog.Runs(h.aboutCluster(r)).Shown(job)
 	why := api.Why{Name: j.Name, Node: h.local.Name(), Owed: inspect.APIOwed(job.Owed), Retry: inspect.APIRetry(job.Retry), Running: runs.RunningOn(j.Name)}
 	delayed, delayNode := h.withSplayOfNode(r, job, time.Now())
 	why.Host, why.Delay, why.DelayNode = runs.HostOf(job), delayed.Delay.Seconds(), delayNode
 	why.Runs, why.Missed = runs.Recorded(j.Name)
 	decider := job
 	if node := h.selectedNode(r, job); node != "" {
-		h.narrowWhy(&why, node)
+		h.narrowWhy(&why, j, node)
 		decider.Host = h.local.otherNode(r)
 	}
 	for _, v := range h.decisions(decider, at) {
@@ -72,7 +72,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		return !m.Firing.Equal(at) && (m.Count == 0 || outside(m.First, m.Firing))
 	})
 	if len(why.Running)+len(why.Runs)+len(why.Missed) == 0 {
-		if err := h.addArchived(&why, at, runs.Cluster); err != nil {
+		if err := h.addArchived(&why, j, at, runs.Cluster); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,7 @@ func (h *jobRoutes) archived(q archive.Query, match func(history.Record) bool) (
 			if err != nil {
 				return nil, err
 			}
-			if seen++; r.Job() == q.Job && match(r) { // its name is also a pattern
+			if seen++; match(r) {
 				found = append(found, r)
 			} else if seen > searchLimit && period > day {
 				break
@@ -141,11 +141,13 @@ func (h *jobRoutes) skipNotes(status scheduler.JobStatus, at time.Time) []histor
 	} else if h.isSingleAgent() {
 		records = records.Host(h.local.Name())
 	}
-	notes := records.Notes(scheduler.SkipKind, job)
+	notes := inspect.WithFormerName(records, status.Job).Notes(scheduler.SkipKind, job)
 	if at.IsZero() || len(notes) > 0 && at.After(notes[0].At) { // several nodes can have one for the oldest firing
 		return notes
 	}
-	older, _ := h.archived(archive.Query{Job: job, Node: status.Host, Kind: scheduler.SkipKind, From: at}, func(r history.Record) bool { // after an error, only recent notes are shown
+	q := recordsOf(status.Job)
+	q.Node, q.Kind, q.From = status.Host, scheduler.SkipKind, at
+	older, _ := h.archived(q, func(r history.Record) bool { // after an error, only recent notes are shown
 		var skip scheduler.Skip
 		return json.Unmarshal(r.Note.Data, &skip) == nil && !cmp.Or(skip.First, r.Note.At).After(at)
 	})
@@ -158,8 +160,9 @@ func (h *jobRoutes) skipNotes(status scheduler.JobStatus, at time.Time) []histor
 }
 
 // addArchived adds the records of a firing that are no longer among the recent ones.
-func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error {
-	q, missed := archive.Query{Job: why.Name, Node: why.Host, From: at}, apirecord.ClusterMissed
+func (h *jobRoutes) addArchived(why *api.Why, job *jobspec.Job, at time.Time, cluster bool) error {
+	q, missed := recordsOf(job), apirecord.ClusterMissed
+	q.Node, q.From = why.Host, at
 	if !cluster {
 		q.Node, missed = why.Node, apirecord.Missed
 	}

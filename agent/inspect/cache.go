@@ -145,7 +145,7 @@ func (s *snapshot) activeJobsOf(host string) (names []string) {
 func (s *snapshot) updateCache() {
 	c := &s.cache
 	s.cacheIsCurrent = true
-	changed := newChangeSet(s.cfg.History.TakeChangedJobs())
+	changed := newChangeSet(s.withPresentNames(s.cfg.History.TakeChangedJobs()))
 	setting := s.setting()
 	expired := time.Since(c.filled) >= cacheLife
 	if expired || changed.lists[history.AllNodes] || !reflect.DeepEqual(setting, c.setting) {
@@ -162,6 +162,16 @@ func (s *snapshot) updateCache() {
 			c.all = nil
 		}
 	}
+}
+
+// withPresentNames adds the renamed jobs whose former names have changed records.
+func (s *snapshot) withPresentNames(changed map[history.HostJob]bool) map[history.HostJob]bool {
+	for change := range maps.Clone(changed) {
+		if name := s.cfg.History.PresentName(&history.Run{Job: change.Job}); name != "" {
+			changed[history.HostJob{Node: change.Node, Job: name}] = true
+		}
+	}
+	return changed
 }
 
 // changeSet sorts the result of history.DB.TakeChangedJobs.

@@ -9,18 +9,19 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // This file deals with runs whose jobs were renamed or removed.
 
-// lineageHistory gives the rules of health the records of a crontab entry under all its names. It leaves out the records
+// lineageHistory has the records of a crontab entry or a renamed job under all its names. It leaves out the records
 // of other entries that have had one of these names.
 type lineageHistory struct {
 	History
 	lineage history.Lineage
 }
 
-// withPredecessors adds the records of a crontab entry's former names to the records of the entry.
+// withPredecessors adds the records of a job's former names to the records of the job.
 func withPredecessors(records History, job *scheduler.JobStatus) History {
 	if len(job.FormerNames) == 0 && len(job.SharedNames) == 0 {
 		return records
@@ -28,9 +29,31 @@ func withPredecessors(records History, job *scheduler.JobStatus) History {
 	return lineageHistory{records, job.Lineage}
 }
 
+// WithFormerName adds the records of the name in a job's renamedFrom to the records of the job.
+func WithFormerName(records History, job *jobspec.Job) History {
+	if job.RenamedFrom == "" {
+		return records
+	}
+	return lineageHistory{records, history.Lineage{FormerNames: []string{job.RenamedFrom}}}
+}
+
+// AsVisible returns a job as a token may see it: without its former name, unless that name is visible too.
+func AsVisible(status scheduler.JobStatus, visible func(job string) bool) scheduler.JobStatus {
+	if status.Job == nil || status.Job.RenamedFrom == "" || visible(status.Job.RenamedFrom) {
+		return status
+	}
+	if status.LastRun != nil && status.LastRun.Job != status.Job.Name {
+		status.LastRun = nil
+	}
+	status.Job = new(*status.Job)
+	status.Job.RenamedFrom = ""
+	status.Lineage = history.Lineage{}
+	return status
+}
+
 // underAllNames returns the last n results of a query for all names of a job. isOwn says which results belong to the job.
 func underAllNames[T any](h lineageHistory, job string, n int, query func(string, int) []T, isOwn func(T) bool, compare func(a, b T) int) []T {
-	all := query(job, n)
+	all := slices.Clone(query(job, n))
 	for _, name := range h.lineage.FormerNames {
 		all = append(all, query(name, n)...)
 	}
@@ -49,15 +72,55 @@ func (h lineageHistory) RecentRunRefs(job string, n int) []*history.Run {
 	return underAllNames(h, job, n, h.History.RecentRunRefs, h.lineage.HasRun, byEnd)
 }
 
-func (h lineageHistory) ClusterMissed(job string, n int) []history.Missed {
-	isOwn := func(m history.Missed) bool { return h.lineage.Had(m.Job, m.At) }
-	return underAllNames(h, job, n, h.History.ClusterMissed, isOwn, func(a, b history.Missed) int { return a.Firing.Compare(b.Firing) })
+func (h lineageHistory) Polls(job string) []*history.Run {
+	return underAllNames(h, job, math.MaxInt, unlimited(h.History.Polls), h.lineage.HasRun, byEnd)
 }
 
+func (h lineageHistory) ClusterRuns(job string, n int) []history.Run {
+	return h.ended(job, n, h.History.ClusterRuns)
+}
+
+func (h lineageHistory) RecentRuns(job string, n int) []history.Run {
+	return h.ended(job, n, h.History.RecentRuns)
+}
+
+func (h lineageHistory) Runs(job string) []history.Run {
+	return h.ended(job, history.DefaultLimits().RunsPerJob, unlimited(h.History.Runs))
+}
+
+func (h lineageHistory) ended(job string, n int, query func(string, int) []history.Run) []history.Run {
+	return underAllNames(h, job, n, query, h.hasRun, func(a, b history.Run) int { return byEnd(&a, &b) })
+}
+
+func (h lineageHistory) hasRun(r history.Run) bool { return h.lineage.HasRun(&r) }
+
 func (h lineageHistory) Running(job string) []history.Run {
-	running := func(name string, _ int) []history.Run { return h.History.Running(name) }
-	isOwn := func(r history.Run) bool { return h.lineage.HasRun(&r) }
-	return underAllNames(h, job, math.MaxInt, running, isOwn, func(a, b history.Run) int { return a.StartedAt.Compare(b.StartedAt) })
+	byStart := func(a, b history.Run) int { return a.StartedAt.Compare(b.StartedAt) }
+	return underAllNames(h, job, math.MaxInt, unlimited(h.History.Running), h.hasRun, byStart)
+}
+
+func (h lineageHistory) ClusterMissed(job string, n int) []history.Missed {
+	return h.missed(job, n, h.History.ClusterMissed)
+}
+
+func (h lineageHistory) Missed(job string, n int) []history.Missed {
+	return h.missed(job, n, h.History.Missed)
+}
+
+func (h lineageHistory) missed(job string, n int, query func(string, int) []history.Missed) []history.Missed {
+	isOwn := func(m history.Missed) bool { return h.lineage.Had(m.Job, m.At) }
+	return underAllNames(h, job, n, query, isOwn, func(a, b history.Missed) int { return a.Firing.Compare(b.Firing) })
+}
+
+func (h lineageHistory) Notes(kind, job string) []history.Note {
+	notes := func(name string, _ int) []history.Note { return h.History.Notes(kind, name) }
+	isOwn := func(n history.Note) bool { return h.lineage.Had(n.Job, n.At) }
+	return underAllNames(h, job, math.MaxInt, notes, isOwn, func(a, b history.Note) int { return a.At.Compare(b.At) })
+}
+
+// unlimited adapts a query without a limit for underAllNames.
+func unlimited[T any](query func(job string) []T) func(string, int) []T {
+	return func(job string, _ int) []T { return query(job) }
 }
 
 // RemovedRuns returns the runs in progress on all nodes that no job shows any more.
@@ -67,6 +130,9 @@ func (in *Inspector) RemovedRuns() []api.RemovedRun {
 	configured := make(map[string]bool)
 	for _, job := range in.local.Config().Jobs {
 		configured[job.Name] = true
+		if !job.Local {
+			configured[job.RenamedFrom] = true
+		}
 	}
 	formerNames := sync.OnceValue(in.formerNamesOfOtherHosts)
 	isShown := func(r *history.Run) bool {

@@ -167,6 +167,13 @@ func (c Runs) Of(job scheduler.JobStatus) Runs {
 	return c
 }
 
+// Shown is Of for the lists of a job's runs, which include the runs of the name in renamedFrom.
+func (c Runs) Shown(job scheduler.JobStatus) Runs {
+	c = c.Of(job)
+	c.History = WithFormerName(c.History, job.Job)
+	return c
+}
+
 // HostOf returns the node of a cluster to which a job belongs, or "".
 func (c Runs) HostOf(job scheduler.JobStatus) string {
 	if job.Job.Local && job.Host == "" && !c.alone {

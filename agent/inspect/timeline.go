@@ -203,7 +203,11 @@ func (s *snapshot) longestSuccess(job *jobspec.Job) time.Duration {
 	if s.runs.alone { // The runs may have earlier names of this host.
 		scope = ""
 	}
-	return s.runTimes.longest(job.Name, scope, s.now)
+	longest := s.runTimes.longest(job.Name, scope, s.now)
+	if job.RenamedFrom != "" {
+		longest = max(longest, s.runTimes.longest(job.RenamedFrom, scope, s.now))
+	}
+	return longest
 }
 
 // completeEntry sets the fields of the job's entry that cluster scope adds.

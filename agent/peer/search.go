@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // The limits of a search on one node.
@@ -46,11 +47,11 @@ func (n Node) search(text string, among JobPatterns) (found []Found) {
 		if !among.Match(job.Name) {
 			continue
 		}
-		for _, run := range slices.Backward(n.History.RecentRuns(job.Name, searchedRuns)) {
+		for _, run := range slices.Backward(n.runsToSearch(job, among)) {
 			if len(found) >= maxFound || time.Now().After(end) {
 				return found
 			}
-			lines, err := n.History.Output(job.Name, run.ID)
+			lines, err := n.History.Output(run.Job, run.ID)
 			if err != nil {
 				continue
 			}
@@ -66,4 +67,13 @@ func (n Node) search(text string, among JobPatterns) (found []Found) {
 		}
 	}
 	return found
+}
+
+// runsToSearch returns the newest runs of a job on this node, oldest first. They may have its former name.
+func (n Node) runsToSearch(job *jobspec.Job, among JobPatterns) []history.Run {
+	runs := n.History.RecentRuns(job.Name, searchedRuns)
+	if len(runs) == searchedRuns || job.RenamedFrom == "" || !among.Match(job.RenamedFrom) {
+		return runs
+	}
+	return append(n.History.RecentRuns(job.RenamedFrom, searchedRuns-len(runs)), runs...)
 }
