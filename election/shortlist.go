@@ -14,6 +14,8 @@ type Ranking struct {
 	Job     string
 	Workers []string
 	Count   int // how many healthy workers the shortlist needs
+	// RunsAlone is set if a worker without a majority may run the job.
+	RunsAlone bool
 }
 
 // Rank sorts workers by their scores for a key. With an empty key, it sorts them by name. It does not change workers.
@@ -43,21 +45,36 @@ const (
 type drawbacks struct{ unready, maybeUnready, drained, impaired bool }
 
 // Shortlist returns the sorted workers that decide who owns the jobs of some rankings, now and after a few failures.
-// For each ranking, it also includes one worker that does not answer, if there is any, because such a worker may be
-// running PreferLeader jobs alone.
-func (v *View) Shortlist(rankings []Ranking) []string {
+// Set switching while the nodes switch to a new version. All connected workers then count as eligible.
+func (v *View) Shortlist(rankings []Ranking, switching bool) []string {
 	standings := v.workerStandings()
+	if switching {
+		for node := range standings {
+			standings[node] = eligible
+		}
+	}
 	listed := make(names)
+	for _, r := range rankings {
+		v.addFirstWorkers(listed, r, standings)
+	}
+	return listed.sorted()
+}
+
+// FirstMissing returns, for each ranking with RunsAlone, the first worker that does not answer. The job's owner must
+// know whether there is such a worker, because that worker may be running the job.
+func (v *View) FirstMissing(rankings []Ranking) (missing []string) {
 	isMissing := func(node string) bool {
 		return !slices.ContainsFunc(v.named[node], func(p *Peer) bool { return p.Status.Fresh() })
 	}
 	for _, r := range rankings {
-		v.addFirstWorkers(listed, r, standings)
+		if !r.RunsAlone {
+			continue
+		}
 		if i := slices.IndexFunc(r.Workers, isMissing); i >= 0 {
-			listed[r.Workers[i]] = true
+			missing = append(missing, r.Workers[i])
 		}
 	}
-	return listed.sorted()
+	return missing
 }
 
 // workerStandings omits the workers that do not answer, are stopping or have no shared jobs.

@@ -72,7 +72,7 @@ func TestShortlistYieldsTheOwnersOfTheWholePool(t *testing.T) {
 		s, workers := voterOfPool(40)
 		harm(&s, random, random.Float64()*0.7)
 		key := fmt.Sprint("key-", i)
-		short := withOnly(s, NewView(s).Shortlist([]Ranking{{Job: "job", Workers: Rank(key, workers), Count: 3}}))
+		short := withOnly(s, NewView(s).Shortlist([]Ranking{{Job: "job", Workers: Rank(key, workers), Count: 3}}, false))
 
 		whole, part := NewView(s).Pool(key, "job", webTag), NewView(short).Pool(key, "job", webTag)
 		require.Equal(t, whole.JobOwner(key), part.JobOwner(key), "owner of a Leader job in case %d", i)
@@ -87,7 +87,7 @@ func TestShortlistKeepsTheOwnerDuringASwitch(t *testing.T) {
 	for i := range s.Peers[1:30] {
 		s.Peers[1+i].Status = StatusSyncing
 	}
-	short := withOnly(s, NewView(s).Shortlist([]Ranking{{Job: "job", Workers: workers, Count: 3}}))
+	short := withOnly(s, NewView(s).Shortlist([]Ranking{{Job: "job", Workers: workers, Count: 3}}, false))
 	assert.Equal(t, workers[0], NewView(switching(short)).Among(webTag).Leader(), "owner")
 }
 
@@ -96,8 +96,11 @@ func TestShortlistDoesNotGrowWithThePool(t *testing.T) {
 	for i := range s.Peers[100:] {
 		s.Peers[100+i].Status = StatusUnreachable
 	}
-	listed := NewView(s).Shortlist([]Ranking{{Job: "job", Workers: workers, Count: 3}})
-	assert.Equal(t, []string{"web000", "web001", "web002", "web099"}, listed, "three candidates and one missing worker")
+	v, rankings := NewView(s), []Ranking{{Job: "job", Workers: workers, Count: 3}}
+	assert.Equal(t, workers[:3], v.Shortlist(rankings, false), "shortlist")
+	assert.Empty(t, v.FirstMissing(rankings), "missing workers of a job that needs a majority")
+	rankings[0].RunsAlone = true
+	assert.Equal(t, []string{"web099"}, v.FirstMissing(rankings), "missing workers of a job that can run alone")
 }
 
 func TestWhichNodesAViewOmits(t *testing.T) {

@@ -53,8 +53,8 @@ func (b *brief) equals(other *brief) bool {
 // briefer holds the parts that the briefings of all workers share, for one view of this voter and one member list.
 type briefer struct {
 	view    *election.View
-	contest *Contest             // may be nil
-	listed  map[string]time.Time // the confined workers on the shortlist
+	contest *Contest        // may be nil
+	listed  map[string]bool // the confined workers on the shortlist
 	pinned  *Pinned
 	state   wireState             // its members are the voters
 	workers map[string]wireMember // the reachable workers, by name
@@ -151,7 +151,7 @@ func (b *briefer) listOf(key poolKey) *poolList {
 }
 
 // omits reports whether a worker is left out of shortlists. Ordinary workers are few, and are always listed.
-func (b *briefer) omits(w election.Distant) bool { return w.Confined && b.listed[w.Name].IsZero() }
+func (b *briefer) omits(w election.Distant) bool { return w.Confined && !b.listed[w.Name] }
 
 func checksum(data []byte) string {
 	sum := sha256.Sum256(data)

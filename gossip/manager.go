@@ -102,6 +102,7 @@ func New(cfg Config) (*Manager, error) {
 	m.publisher.summaries.Store(&snapshot{})
 	m.ballots = &ballots{voter: voter, table: m.table, sessions: m.voterSessions,
 		timeout: min(cfg.ConnectTimeout, cfg.timeouts.request), wg: &m.wg}
+	m.shortlist.refresh = m.table.refresh
 	m.speed = &speedWatch{m: m, doubted: make(chan struct{}, 1)}
 	m.views = &watcher{m: m, log: m.log}
 	m.views.noteHolders(m.View())

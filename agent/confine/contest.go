@@ -37,7 +37,7 @@ func (c *contests) next(jobs []*jobspec.Job, cluster election.Distribution, memb
 			continue
 		}
 		for _, q := range queues {
-			ranking := election.Ranking{Job: job.Name, Workers: c.rank(q.Key, workers, earlier), Count: q.Length}
+			ranking := election.Ranking{Job: job.Name, Workers: c.rank(q.Key, workers, earlier), Count: q.Length, RunsAlone: !job.NeedsMajority()}
 			contest.Rankings = append(contest.Rankings, ranking)
 		}
 	}
