@@ -23,9 +23,10 @@ type Why struct {
 	Now *WhyNow `json:"now,omitempty"`
 	// Health is as in Job. It is absent if the request asks about a specific time.
 	Health *JobHealth `json:"health,omitempty"`
-	// Owed and Retry are as in Job.
-	Owed  *Owed         `json:"owed,omitempty"`
-	Retry *PendingRetry `json:"retry,omitempty"`
+	// Owed, Retry and Waiting are as in Job. Waiting is absent if the request asks about a specific time.
+	Waiting string        `json:"waiting,omitempty"`
+	Owed    *Owed         `json:"owed,omitempty"`
+	Retry   *PendingRetry `json:"retry,omitempty"`
 	// Decisions are the verdicts that the answering node remembers, oldest first.
 	Decisions []Decision `json:"decisions"`
 	// Running lists the active runs on all nodes; absent if empty or without cluster scope.

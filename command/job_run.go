@@ -179,7 +179,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 			c.hintf("%s", start.Reason)
 		}
 		return exitCode(c.await(ctx, start))
-	case start.Node != "" && (c.node != "" || at):
+	case start.Node != "" && (c.node != "" || at || c.onOwner):
 		c.printStart(start, "on "+plain(start.Node))
 	default:
 		c.printStart(start, "at "+c.client.Address())

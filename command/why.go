@@ -180,6 +180,7 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time, planned []api.
 	retry := pendingRetry(why.Retry, newest, e.Now())
 	polls := why.Health.Condition(api.ConditionWaiting) != nil || newest != nil && !newest.PollUntil.IsZero()
 	rows = append(rows, [2]string{retryLabel(polls), retryText(retry)}, [2]string{"Yet to run", owed},
+		[2]string{"Waiting", textIf(why.Owed == nil, why.Waiting)},
 		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + prefixed(" of host ", why.Host) + prefixed(" on ", why.OnNode) + ", as node " + why.Node + " sees it"})
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
 }

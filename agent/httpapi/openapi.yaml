@@ -2755,6 +2755,7 @@ components:
         delay: {type: number, description: As in Job.}
         delay_node: {type: string, description: As in Job.}
         on_node: {type: string, description: "Set if the job runs on every node, and the answer covers only the node that the request has named."}
+        waiting: {type: string, description: As in Job. Absent if the request asks about a specific time.}
         owed: {$ref: "#/components/schemas/Owed"}
         retry: {$ref: "#/components/schemas/PendingRetry"}
         health: {$ref: "#/components/schemas/JobHealth"}

@@ -46,7 +46,8 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	}
 	if at.IsZero() {
 		why.Now = h.whyNow(job, runs)
-		why.Health = h.describer(r)(job).Health
+		described := h.describer(r)(job)
+		why.Health, why.Waiting = described.Health, described.Waiting
 		if len(why.Runs) == 0 && why.OnNode == "" {
 			why.Runs = h.archivedRuns(job, runs)
 		}

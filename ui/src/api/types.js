@@ -705,6 +705,7 @@
  * @property {number} [delay]
  * @property {string} [delay_node]
  * @property {string} [on_node]
+ * @property {string} [waiting]
  * @property {Owed} [owed]
  * @property {PendingRetry} [retry]
  * @property {JobHealth} [health]
