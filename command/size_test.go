@@ -89,25 +89,25 @@ func TestSizeMisuse(t *testing.T) {
 
 // The page about sizes shows what the command prints.
 func TestSizePage(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "website", "cluster.md"))
+	page, err := os.ReadFile(filepath.Join("..", "website", "members.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	shown := 0
 	lines := strings.Split(string(page), "\n")
 	for i, line := range lines {
-		words, isCommand := strings.CutPrefix(line, "    $ yacron2 ")
+		words, isCommand := strings.CutPrefix(line, "$ yacron2 size ")
 		if !isCommand {
 			continue
 		}
 		shown++
-		for j, want := range strings.Split(strings.TrimRight(run(t, nil, strings.Fields(words)...).out, "\n"), "\n") {
-			if got := lines[i+1+j]; strings.TrimRight(got, " ") != strings.TrimRight("    "+want, " ") {
-				t.Errorf("below %q the page has\n%s\nand the command prints\n    %s", line, got, want)
+		for j, want := range strings.Split(strings.TrimRight(run(t, nil, strings.Fields("size "+words)...).out, "\n"), "\n") {
+			if got := lines[i+1+j]; strings.TrimRight(got, " ") != strings.TrimRight(want, " ") {
+				t.Errorf("below %q the page has\n%s\nand the command prints\n%s", line, got, want)
 			}
 		}
 	}
-	if shown < 2 {
-		t.Errorf("the page shows %d commands", shown)
+	if shown == 0 {
+		t.Error("the page does not show the command")
 	}
 }

@@ -12,7 +12,7 @@ import (
 // After each loss that the guide covers, all nodes have their vote, the applied jobs and a run from before the backup.
 func TestBackupAndRestore(t *testing.T) {
 	t.Parallel()
-	c := buildCluster(t, testcluster.Binary(t), readGuide(t, "cluster.md"))
+	c := buildCluster(t, testcluster.Binary(t), readClusterWithJobs(t))
 	started, err := c.client(nodes[0]).StartRun(t.Context(), "tick")
 	testutil.Must(t, err)
 	c.awaitRestored(started.RunID)
@@ -30,24 +30,22 @@ func TestBackupAndRestore(t *testing.T) {
 		for _, node := range loss.nodes {
 			c.replaceMachine(node)
 		}
-		c.follow(workstation, readSection(t, "backup.md", loss.section)...)
+		c.follow(workstation, readSection(t, "restore.md", loss.section)...)
 		c.awaitRestored(started.RunID)
 	}
 
 	testutil.Must(t, os.Remove(c.path(workstation, "deploy-key")))
-	c.follow(workstation, readSection(t, "backup.md", "The signing key is lost")...)
+	c.follow(workstation, readSection(t, "restore.md", "The signing key is lost")...)
 	// A new node verifies the applied version, and has only the new key.
 	c.follow(workstation, readSection(t, "backup.md", "Make a backup")...)
 	c.replaceMachine(nodes[0])
-	c.follow(workstation, readSection(t, "backup.md", "One node is lost")...)
+	c.follow(workstation, readSection(t, "restore.md", "One node is lost")...)
 	c.awaitRestored(started.RunID)
 }
 
 // replaceMachine kills the agent of a node, and deletes its configuration and its data.
 func (m *machines) replaceMachine(node string) {
-	agent := m.agents[node]
-	testutil.Must(m.t, agent.Cmd.Process.Kill())
-	<-agent.Exited
+	m.kill(node)
 	for _, dir := range []string{"/etc", "/var", "/run"} {
 		testutil.Must(m.t, os.RemoveAll(m.path(node, dir)))
 		testutil.Must(m.t, os.Mkdir(m.path(node, dir), 0o700))

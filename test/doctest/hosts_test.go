@@ -8,22 +8,72 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/yacron2/yacron2/test/netcluster"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-func TestManyHosts(t *testing.T) {
-	testutil.Long(t, "it starts six agents")
+// TestClusterPath follows the pages about a cluster in their order, and the how-to pages that build on them.
+func TestClusterPath(t *testing.T) {
+	testutil.Long(t, "it starts seven agents")
 	t.Parallel()
-	c := buildVoters(newMachines(t, testcluster.Binary(t), "web1", "web2", "db1"))
+	m := newMachines(t, testcluster.Binary(t), "web1", "web2", "db1", "db2")
+	c := buildVoters(m)
 	c.follow(workstation, readGuide(t, "many-hosts.md")...)
-	c.follow(workstation, readSection(t, "cluster.md", "Maintenance")...)
-	c.follow(workstation, readSection(t, "many-hosts.md", "Change a role")...)
+	c.follow(workstation, readGuide(t, "chosen-hosts.md")...)
+
+	sharing := readGuide(t, "share-work.md")
+	replaceText(sharing, `"* * * * *"`, `"*/5 * * * * * *"`)
+	c.follow(workstation, sharing...)
+
+	c.surviveDeadHost()
+
+	const maintenance = "cluster-maintenance.md"
+	c.follow(workstation, readSection(t, maintenance, "Reboot a server")...)
+	c.unpackArchive()
+	c.follow(workstation, readSection(t, maintenance, "Upgrade one node at a time")...)
+	c.follow(workstation, readSection(t, maintenance, "Retire a worker")...)
+	c.follow(workstation, readSection(t, "members.md", "Configure a worker with a file")...)
+	c.follow(workstation, readSection(t, "members.md", "Change a role")...)
 	c.awaitAgreement("gossip")
 	c.awaitVotes()
+	c.follow(workstation, readSection(t, maintenance, "Retire a voter")...)
 	c.awaitFiring()
+}
+
+// surviveDeadHost follows dead-host.md with the shortest waits, and with a first attempt that dies with its agent.
+func (c cluster) surviveDeadHost() {
+	const schedule = "15 3 * * *"
+	job := readSection(c.t, "dead-host.md", "Finish a job whose host dies")
+	replaceText(job, "sleep 120", "test $YACRON2_ATTEMPT = 2 || while kill -0 $PPID; do sleep 1; done")
+	replaceText(job, "lostAfter: 2m", "lostAfter: 20s\n    killTimeout: 1s")
+	c.follow(workstation, job...)
+
+	c.await("the job is applied before its firing", func() error {
+		firing := time.Now().UTC().Add(5 * time.Second).Truncate(time.Second)
+		file := job[0]
+		file.text = strings.Replace(file.text, schedule, firing.Format("5 4 15 * * * *"), 1)
+		c.follow(workstation, file, block{text: "yacron2 apply -key deploy-key -auto-approve jobs"})
+		return testcluster.Expect("in time", time.Now().Before(firing), true)
+	})
+	c.follow(workstation, readSection(c.t, "dead-host.md", "Test it with a power cut")...)
+	c.follow(workstation, readSection(c.t, "dead-host.md", "Bring the host back")...)
+}
+
+func TestAccessForAColleague(t *testing.T) {
+	t.Parallel()
+	m := newMachines(t, testcluster.Binary(t))
+	m.start(nodes[0])
+	m.follow(nodes[0], readGuide(t, "access.md")...)
+}
+
+func TestChecksInCI(t *testing.T) {
+	t.Parallel()
+	m := newMachines(t, testcluster.Binary(t))
+	m.follow(workstation, readSection(t, "ci.md", "Complete keys in your editor")...)
+	m.follow(workstation, readSection(t, "ci.md", "Check the files in CI")...)
 }
 
 // The set-up of confined workers can be repeated, and the whole guide works although nothing can connect to them.
@@ -37,8 +87,9 @@ func TestUnattendedWorkers(t *testing.T) {
 	network.BlockInbound("web2")
 	c := buildVoters(m)
 
-	setUp := readSection(t, "many-hosts.md", "1. Add the workers")
-	invite, join, check := setUp[0], setUp[1], setUp[2]
+	setUp := readSection(t, "many-hosts.md", "2. Add the web servers")
+	invite, join := setUp[0], setUp[1]
+	check := block{text: "yacron2 members", prints: regexp.MustCompile(`(?s)web1 +agreed +confined.*web2 +agreed +confined`)}
 	c.follow(workstation, invite, join, check)
 	c.awaitFiring()
 
@@ -53,6 +104,8 @@ func TestUnattendedWorkers(t *testing.T) {
 	}
 
 	c.follow(workstation, readGuide(t, "many-hosts.md")[len(setUp):]...)
+	c.follow(workstation, readGuide(t, "chosen-hosts.md")...)
+	c.follow(workstation, readSection(t, "cluster-maintenance.md", "Retire a worker")...)
 
 	// web2 has left by now. The same commands bring it back, and it takes over from web1.
 	c.expectOutput(join, "Nothing was changed.*Joined the cluster")
@@ -62,11 +115,22 @@ func TestUnattendedWorkers(t *testing.T) {
 	c.awaitAgreement("gossip")
 }
 
-// buildVoters follows cluster.md. The job that fires every second needs a host with the tag web.
+// readClusterWithJobs returns the steps that build a cluster and deploy its first jobs.
+func readClusterWithJobs(t *testing.T) []block {
+	t.Helper()
+	return slices.Concat(
+		readGuide(t, "cluster.md"),
+		readSection(t, "apply.md", "1. Connect to the cluster"),
+		readSection(t, "apply.md", "3. Define the jobs"),
+	)
+}
+
+// buildVoters follows cluster.md and apply.md. The job that fires every second needs a host with the tag web.
 func buildVoters(m *machines) cluster {
 	const tick = `jobs: [{name: tick, schedule: "* * * * * * *", nodes: [web], command: %q}]`
 	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
 	c.follow(workstation, readGuide(m.t, "cluster.md")...)
+	c.follow(workstation, readGuide(m.t, "apply.md")...)
 	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(tick, c.journal.Write()))
 	return c
 }

@@ -35,7 +35,9 @@ yacron2() {
 	if [ "$1 $2" = "cluster init" ] && usr/bin/yacron2 help cluster init | grep -e -force >/dev/null; then
 		set -- "$@" -force # saves the wait for an existing cluster
 	fi
-	YACRON2_HTTP_ADDR="unix://$PWD/run/yacron2/api.sock" usr/bin/yacron2 "$@"
+	socket=run/yacron2/api.sock
+	if [ "${PWD##*/}" = workstation ]; then socket=api.sock; fi # as apply.md sets it for the terminal
+	YACRON2_HTTP_ADDR="unix://$PWD/$socket" usr/bin/yacron2 "$@"
 }
 `
 
@@ -202,11 +204,15 @@ func (m *machines) systemctl(node, args string) {
 	switch args {
 	case "start yacron2", "enable --now yacron2":
 		m.start(node)
-	case "stop yacron2":
+	case "stop yacron2", "disable --now yacron2":
 		m.stop(node)
-	case "restart yacron2":
+	case "restart yacron2", "reboot":
 		m.stop(node)
 		m.start(node)
+	case "kill --kill-who=main -s USR2 yacron2":
+		testutil.Must(m.t, m.agents[node].Cmd.Process.Signal(syscall.SIGUSR2))
+	case "poweroff --force --force":
+		m.kill(node)
 	default:
 		m.t.Fatalf("unsupported: systemctl %s", args)
 	}
@@ -235,6 +241,12 @@ func (m *machines) stop(node string) {
 	agent := m.agents[node]
 	testutil.Must(m.t, agent.Cmd.Process.Signal(syscall.SIGTERM))
 	m.await(node+" exits", func() error { return testcluster.Expect("running", agent.Running(), false) })
+}
+
+func (m *machines) kill(node string) {
+	agent := m.agents[node]
+	testutil.Must(m.t, agent.Cmd.Process.Kill())
+	<-agent.Exited
 }
 
 func (m *machines) client(node string) *api.Client {

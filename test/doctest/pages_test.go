@@ -37,14 +37,14 @@ func TestQuickStartAndGoProgram(t *testing.T) {
 
 func TestCluster(t *testing.T) {
 	t.Parallel()
-	buildCluster(t, testcluster.Binary(t), readGuide(t, "cluster.md"))
+	buildCluster(t, testcluster.Binary(t), readClusterWithJobs(t))
 }
 
 func TestPipelineOnThreeNodes(t *testing.T) {
 	testutil.Long(t, "it builds a cluster")
 	t.Parallel()
 	m := newMachines(t, testcluster.Binary(t))
-	m.follow(workstation, readGuide(t, "cluster.md")...)
+	m.follow(workstation, readClusterWithJobs(t)...)
 	inbox := t.TempDir()
 	polling := readSection(t, "chains.md", "Wait for a file")
 	replaceText(polling, "/srv/in", inbox)
@@ -113,14 +113,24 @@ func TestUpgrade(t *testing.T) {
 	testutil.Long(t, "it builds the first release")
 	t.Parallel()
 	c := buildByHand(t, testcluster.ReleasedBinary(t))
-	testutil.Must(t, os.Symlink(testcluster.Binary(t), c.path(workstation, "yacron2_"+version.Version+"_linux_amd64/yacron2")))
-	c.follow(workstation, readGuide(t, "cluster-maintenance.md")...)
+	c.unpackArchive()
+	upgrade := readSection(t, "cluster-maintenance.md", "Upgrade one node at a time")
+	// The first release cannot upgrade in place. TestClusterPath sends the signal.
+	replaceText(upgrade, "kill --kill-who=main -s USR2", "restart")
+	replaceText(upgrade, "sleep 5", "")
+	c.follow(workstation, slices.DeleteFunc(upgrade, func(b block) bool { return b.language == "console" })...)
 	c.awaitAgreement("gossip")
 	c.awaitFiring()
 	for _, node := range nodes {
 		got, err := c.client(node).Version(t.Context())
 		testutil.Must(t, errors.Join(err, testcluster.Expect("the version of "+node, got, version.Version)))
 	}
+}
+
+// unpackArchive puts the binary under test where an upgrade expects the new version.
+func (m *machines) unpackArchive() {
+	path := m.path(workstation, "yacron2_"+version.Version+"_linux_amd64/yacron2")
+	testutil.Must(m.t, os.Symlink(testcluster.Binary(m.t), path))
 }
 
 func TestBackends(t *testing.T) {
@@ -130,7 +140,7 @@ func TestBackends(t *testing.T) {
 	for heading, start := range stores {
 		t.Run(heading, func(t *testing.T) {
 			t.Parallel()
-			c := buildCluster(t, testcluster.Binary(t), readGuide(t, "cluster.md"))
+			c := buildCluster(t, testcluster.Binary(t), readClusterWithJobs(t))
 			start(c.machines)
 			otherStore := func(b block) bool { return stores[b.heading] != nil && b.heading != heading }
 			c.follow(workstation, slices.DeleteFunc(readGuide(t, "backends.md"), otherStore)...)

@@ -12,10 +12,13 @@ func contents() []chapter {
 	return []chapter{
 		{"Start", []string{"index", "install", "quickstart", "notifications", "from-cron", "from-others"}},
 		{"Jobs", []string{"jobs", "schedules", "secrets", "chains", "recipes"}},
-		{"Clusters", []string{"cluster", "many-hosts", "apply", "cluster-maintenance", "certificates", "backends"}},
-		{"Operate", []string{"troubleshooting", "dashboard", "history", "backup", "upgrade"}},
+		{"A cluster", []string{"cluster-overview", "cluster", "apply", "many-hosts", "share-work", "dead-host", "cluster-maintenance", "backup"}},
+		{"How to", []string{"access", "ci", "chosen-hosts", "fleets", "members", "restore", "certificates", "backends"}},
+		{"Operate", []string{"troubleshooting", "dashboard", "history", "upgrade"}},
 		{"Understand", []string{"guarantees", "health", "security", "architecture", "performance"}},
 		{"Look up", []string{"reference", "configuration", "receivers", "commands", "http-api", "metrics", "glossary"}},
+		{"Reference", []string{"placement"}},
+		{"In depth", []string{"apply-details", "membership", "lost-runs", "lease-stores"}},
 		{"Project", []string{"contributing", "testing", "releasing", "changelog", "changelog-older"}},
 	}
 }
