@@ -46,7 +46,7 @@ func continuationHint(chain *api.Chain, job string) string {
 		for _, s := range stepsAfter(chain, job) {
 			args = append(args, "-from", s.Name)
 		}
-		return "after a success, " + inRound(chain.Firing, args...) + " continues the stopped round"
+		return "after a success with the round's date and values, " + inRound(chain.Firing, args...) + " continues the stopped round"
 	}
 	isStep := i >= 0 && len(chain.Steps[i].After) > 0
 	if hasStoppedHere || isStep && !chain.Firing.IsZero() {

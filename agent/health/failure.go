@@ -57,7 +57,8 @@ func (s subject) failure(run *api.Run) condition {
 		if !run.RetryAt.IsZero() {
 			f.Detail += "; retry at " + instantText(run.RetryAt)
 		}
-		if s.retryMayStartAnyMoment(run) {
+		roundIsOpen := s.Chained && !run.Firing.IsZero() && !run.RetryAt.IsZero() // "chain retry" repeats only final failures.
+		if roundIsOpen || s.retryMayStartAnyMoment(run) {
 			f.Advice = "Wait for the retry, which starts automatically. " + afterRetries
 		}
 	}

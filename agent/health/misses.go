@@ -92,7 +92,7 @@ func (e *evaluator) judgeMiss(m *history.Missed) (miss Miss, repaired bool) {
 	for _, run := range e.Entry.RunningOn {
 		miss.Rerun = miss.Rerun || e.subject().actsFor(run.Node, m.Node) && run.StartedAt.After(m.Firing)
 	}
-	resolvedBy, rest := e.resolution(stop{m.Node, m.Firing, m.Firing}, successes)
+	resolvedBy, rest := e.resolution(stop{node: m.Node, firing: m.Firing, at: m.Firing}, successes)
 	if resolvedBy != nil || e.hasStayedUp(outage{node: m.Node, at: m.Firing, missed: true}) {
 		return miss, true
 	}

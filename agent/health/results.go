@@ -160,7 +160,7 @@ func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*his
 			found.JustLost = append(found.JustLost, apirecord.Run(*run))
 		}
 	}
-	resolvedBy, rest := e.resolution(stop{run.Node, run.Firing, run.FinishedAt}, later)
+	resolvedBy, rest := e.resolution(stop{run.Node, run.Firing, run.FinishedAt, run.Values}, later)
 	if resolvedBy != nil {
 		addIfJustLost(resolvedBy.FinishedAt)
 		return

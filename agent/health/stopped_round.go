@@ -1,10 +1,14 @@
 package health
 
 import (
+	"cmp"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -25,7 +29,8 @@ type ChainJob struct {
 type stop struct {
 	node   string
 	firing time.Time
-	at     time.Time // the end of the run, or the firing
+	at     time.Time          // the end of the run, or the firing
+	values *history.RunValues // nil if there are none
 }
 
 // Remainder is the work that is left in a stopped round after its job has succeeded outside of the round.
@@ -33,6 +38,8 @@ type Remainder struct {
 	Steps []string // the later steps with a command that have not succeeded
 	// Next lists the steps at which the round can continue. It is empty if the job must be repeated within the round.
 	Next []string
+	// Mismatch says why the success outside of the round is no substitute for the job's run in the round. It may be "".
+	Mismatch string
 }
 
 // isOutsideRound reports whether a later run of the job did not continue the round of a stop.
@@ -43,41 +50,78 @@ func (e *evaluator) isOutsideRound(s stop, later *history.Run) bool {
 // resolution returns the first of the later runs that takes the place of a stop, or nil. If only the steps after the job
 // are missing, it returns those.
 func (e *evaluator) resolution(s stop, later []*history.Run) (by *history.Run, rest *Remainder) {
-	var manualSuccess *history.Run
+	var manualSuccesses []*history.Run
 	for _, run := range later {
 		switch {
 		case !e.repairs(s.node, s.firing, run):
 		case !e.isOutsideRound(s, run):
 			return run, nil
 		case succeeded(run):
-			manualSuccess = run
+			manualSuccesses = append(manualSuccesses, run)
 		}
 	}
-	if manualSuccess == nil {
+	if len(manualSuccesses) == 0 {
 		return nil, nil
 	}
 	if e.Chain == nil {
 		e.needs = NeedsChain
 		return nil, nil
 	}
-	if rest := e.remainder(s); len(rest.Steps) > 0 {
-		return nil, &rest
+	newest := manualSuccesses[len(manualSuccesses)-1]
+	left := e.remainder(s, manualSuccesses[0].FinishedAt)
+	if len(left.Steps) == 0 {
+		return newest, nil
 	}
-	return manualSuccess, nil
+	if left.Mismatch = e.mismatch(s, newest); left.Mismatch != "" {
+		left.Next = nil
+	}
+	return nil, &left
 }
 
-// remainder assumes that the evaluated job has succeeded since the stop.
-func (e *evaluator) remainder(s stop) (rest Remainder) {
+// mismatch describes how the input of a manual run differs from the input that the job has in the stopped round, or returns "".
+func (e *evaluator) mismatch(s stop, manual *history.Run) string {
+	dateOf := func(t time.Time) string { return t.In(cmp.Or(e.Definition.Location, time.UTC)).Format(time.DateOnly) }
+	switch {
+	case dateOf(manual.StartedAt) != dateOf(s.firing):
+		return "for the date " + dateOf(manual.StartedAt)
+	case !maps.Equal(chosenValues(manual.Values), chosenValues(s.values)):
+		return "with different values"
+	}
+	return ""
+}
+
+// chosenValues returns the parameters of a run that came from a user or from an earlier job. v may be nil.
+func chosenValues(v *history.RunValues) map[string]string {
+	chosen := make(map[string]string)
+	if v != nil {
+		maps.Copy(chosen, v.Received)
+		maps.Copy(chosen, v.Set)
+	}
+	return chosen
+}
+
+// remainder returns the work that is left after the evaluated job has succeeded at repairedAt. The success of a later step
+// counts only if it follows the successes of the steps before it.
+func (e *evaluator) remainder(s stop, repairedAt time.Time) (rest Remainder) {
 	self := e.Entry.Name
-	isLater, isDone := map[string]bool{self: true}, map[string]bool{self: true}
+	isDone := map[string]bool{self: true}
+	reachedAt := map[string]time.Time{self: repairedAt} // for the evaluated job and the later steps
 	needsRepeat := false
 	for _, job := range e.Chain {
 		if job.Name == self {
 			continue
 		}
-		isLater[job.Name] = slices.ContainsFunc(job.After, func(name string) bool { return isLater[name] })
-		isDone[job.Name] = job.Disabled || e.hasSucceededFor(s, &job, isLater[job.Name])
-		if !isLater[job.Name] || isDone[job.Name] || job.Approval {
+		var readyAt time.Time
+		for _, name := range job.After {
+			readyAt = timing.Later(readyAt, reachedAt[name])
+		}
+		succeededAt := e.firstSuccess(s, &job, readyAt)
+		isDone[job.Name] = job.Disabled || !succeededAt.IsZero()
+		if isLater := !readyAt.IsZero(); !isLater {
+			continue
+		}
+		reachedAt[job.Name] = timing.Later(readyAt, succeededAt)
+		if isDone[job.Name] || job.Approval {
 			continue
 		}
 		rest.Steps = append(rest.Steps, job.Name)
@@ -92,20 +136,23 @@ func (e *evaluator) remainder(s stop) (rest Remainder) {
 	return rest
 }
 
-// hasSucceededFor reports whether a job has succeeded since a stop. For a job that does not follow the evaluated job, a
-// success in the stopped round counts too.
-func (e *evaluator) hasSucceededFor(s stop, job *ChainJob, isLater bool) bool {
-	return slices.ContainsFunc(job.Runs, func(run *history.Run) bool {
-		isSince := run.FinishedAt.After(s.at) && (run.Firing.IsZero() || !run.Firing.Before(s.firing))
-		isOfRound := !isLater && run.Firing.Equal(s.firing)
-		return succeeded(run) && (isSince || isOfRound) && e.replaces(s.node, run)
-	})
+// firstSuccess returns when a job first succeeded after both a stop and readyAt, or the zero time. readyAt is zero for a job
+// that does not follow the evaluated job, whose success in the stopped round counts too.
+func (e *evaluator) firstSuccess(s stop, job *ChainJob, readyAt time.Time) time.Time {
+	for _, run := range job.Runs {
+		isSince := run.FinishedAt.After(timing.Later(s.at, readyAt)) && (run.Firing.IsZero() || !run.Firing.Before(s.firing))
+		isOfRound := readyAt.IsZero() && run.Firing.Equal(s.firing)
+		if succeeded(run) && (isSince || isOfRound) && e.replaces(s.node, run) {
+			return run.FinishedAt
+		}
+	}
+	return time.Time{}
 }
 
 // adviseContinuing changes the condition of a stopped round whose job has since succeeded outside of the round.
 func (s subject) adviseContinuing(f *condition, firing api.Instant, rest *Remainder) {
-	f.Detail += "; a manual run has succeeded since, but the round of " + instantText(firing) + " has not continued: " +
-		namesText(rest.Steps, "step") + " left"
+	f.Detail += strings.TrimSuffix("; a manual run has succeeded since "+rest.Mismatch, " ")
+	f.Detail += ", but the round of " + instantText(firing) + " has not continued: " + namesText(rest.Steps, "step") + " left"
 	f.Advice = "To continue the round"
 	if len(rest.Next) == 0 {
 		f.Advice = "To continue the round, repeat the job within it"
