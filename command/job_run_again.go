@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
 // checkRepeat prints the values that -again takes from earlier runs of some firings. It returns an error instead if it is
@@ -77,14 +78,13 @@ func (c *jobRun) refuseRepeat(found []inheritance, firings int) error {
 		}
 	}
 
-	// A value on this command line may be secret, unless a record shows it.
 	recorded := startValues(first.run)
 	hidden := slices.DeleteFunc(slices.Clone(recorded.Unknown), func(name string) bool {
 		_, isGiven := c.set[name]
 		return isGiven || name == history.AllUnknown
 	})
 	for name, value := range c.set {
-		if value == recorded.Set[name] {
+		if isPublic(first.job, recorded, name, value) {
 			same[name], defaults[name] = value, value
 		} else {
 			hidden = append(hidden, name)
@@ -107,6 +107,23 @@ func (c *jobRun) refuseRepeat(found []inheritance, firings int) error {
 		label = "different values"
 	}
 	return refusal.withHint("with %s: %s", label, c.repeatCommand(selected, setOptions(defaults, append(lacking, hidden...))))
+}
+
+// isPublic reports whether a value from the command line is known not to be secret. The API does not say which parameters
+// are marked as secret, but it shows neither their recorded values nor their defaults.
+func isPublic(job *api.Job, recorded api.Values, name, value string) bool {
+	if value == recorded.Set[name] {
+		return true
+	}
+	variable := jobspec.EnvVar{Key: name, Value: value}
+	if len(variable.Secrets()) > 0 {
+		return false
+	}
+	_, isRecorded := recorded.Set[name]
+	return isRecorded || slices.ContainsFunc(job.Parameters, func(p api.Parameter) bool {
+		showsDefault := p.Default != "" && p.Default != "***"
+		return p.Name == name && (showsDefault || slices.Contains(p.Values, value))
+	})
 }
 
 func (c *jobRun) repeatCommand(firings, set []string) string {

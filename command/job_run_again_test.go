@@ -58,6 +58,23 @@ func TestAgainChecksAllFiringsBeforeItStartsOne(t *testing.T) {
 	assert.Equal(t, []string{"1"}, w.words("seen"), "values of the runs")
 }
 
+func TestAgainAdviceKeepsTypedValuesUnlessTheyAreSecret(t *testing.T) {
+	w := newWorkshop(t, `
+  - name: invoice
+    schedule: "30 2 * * * 2026"
+    command: exit 0
+    environment: {LICENCE: {value: "", secret: true}, SEAT: {value: first-seat, secret: true}}
+    parameters: [{name: DRY, default: "0"}, {name: LIMIT, default: "9"}, {name: REGION}, {name: LICENCE}, {name: SEAT, default: first-seat}, {name: DB, default: none}]
+`)
+	w.run("job run invoice -at 2026-02-10 -wait -set DRY=1 -set REGION=eu").requireCode(t, exitOK)
+	refused := w.run("job run invoice -at 2026-02-10 -again -set REGION=us -set LIMIT=5 -set LICENCE=abcdefgh -set SEAT=other-seat -set DB=pg://me:swordfish@db")
+	const typed = " -set LIMIT=5 -set REGION=us -set DB=<value> -set LICENCE=<value> -set SEAT=<value>"
+	assert.Equal(t, []string{
+		"job run invoice -at 2026-02-10T02:30:00Z -again -set DRY=1" + typed,
+		"job run invoice -at 2026-02-10T02:30:00Z -again -set DRY=0" + typed,
+	}, advisedCommands(refused), "commands in %s", refused.err)
+}
+
 func TestAgainPrintsTheValuesOfARepair(t *testing.T) {
 	w := newWorkshop(t, invoiceJob)
 	w.touch("broken")
