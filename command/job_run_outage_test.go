@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -36,10 +37,15 @@ type outage struct {
 	presumed string
 	// endsStream makes the output seem to end when the outage begins, as it does when an agent is upgraded.
 	endsStream bool
+	// stalls makes the first stream of the run's output fall silent after its first line.
+	stalls bool
+	// newRuns replaces the runs on a that appear after the outage. They are in progress when the command first sees them.
+	newRuns []api.Run
 
 	mu      sync.Mutex
 	elapsed time.Duration
 	until   time.Duration // zero before the outage
+	listed  bool          // the new runs have been shown as in progress
 	starts  []string      // the node of each start, and whether the outage was still going on
 }
 
@@ -88,7 +94,9 @@ func (o *outage) run(t *testing.T, options string) result {
 	handle("GET /cluster", func(http.ResponseWriter, *http.Request, string) any {
 		return api.Cluster{Enabled: true, NodeName: "voter", ClusterID: "id", Peers: []api.Peer{worker("a"), worker("b")}}
 	})
-	handle("GET /jobs/j", func(http.ResponseWriter, *http.Request, string) any { return api.Job{Name: "j", CaptureStdout: true} })
+	handle("GET /jobs/j", func(http.ResponseWriter, *http.Request, string) any {
+		return api.Job{Name: "j", CaptureStdout: true, Parameters: []api.Parameter{{Name: "DRY"}}}
+	})
 	handle("POST /jobs/j/start", o.start)
 	handle("GET /jobs/j/why", o.why)
 	handle("GET /jobs/j/runs/{id}", o.record)
@@ -114,9 +122,23 @@ func (o *outage) start(w http.ResponseWriter, _ *http.Request, node string) any 
 func (o *outage) why(_ http.ResponseWriter, _ *http.Request, node string) any {
 	earlier := api.Run{ID: "earlier", Node: node, Trigger: "manual", StartedAt: api.At(noon.Add(-time.Minute / 2)), Outcome: api.OutcomeSuccess}
 	why := api.Why{Runs: []api.Run{earlier}}
-	if !o.isOn() && len(o.starts) > 0 {
-		why.Running = []api.RunningRun{{ID: node, Node: node, Trigger: "manual", StartedAt: api.At(noon.Add(-time.Second))}} // Its clock is slow.
+	if o.until == 0 || o.isOn() {
+		return why
 	}
+	runs := o.newRuns
+	if runs == nil && slices.Contains(o.starts, node) {
+		runs = []api.Run{{ID: node}}
+	}
+	for _, r := range runs {
+		r.Node, r.Trigger, r.Outcome = node, "manual", cmp.Or(r.Outcome, api.OutcomeSuccess)
+		r.StartedAt = api.At(noon.Add(-time.Second)) // Its clock is slow.
+		if o.listed {
+			why.Runs = append(why.Runs, r)
+		} else {
+			why.Running = append(why.Running, api.RunningRun{ID: r.ID, Node: node, Trigger: r.Trigger, StartedAt: r.StartedAt})
+		}
+	}
+	o.listed = true
 	return why
 }
 
@@ -149,6 +171,14 @@ func (o *outage) logs(w http.ResponseWriter, r *http.Request, node string) any {
 		if o.until != 0 {
 			o.elapsed += cmp.Or(o.step, time.Minute)
 		}
+	case o.stalls:
+		o.stalls = false
+		line(1)
+		_ = http.NewResponseController(w).Flush()
+		o.mu.Unlock()
+		defer o.mu.Lock()
+		<-r.Context().Done()
+		return nil
 	case o.beginAt(duringRun):
 		line(1)
 		if o.endsStream {
@@ -222,4 +252,46 @@ func TestWaitGivesUpAfterFiveMinutes(t *testing.T) {
 	o := &outage{begins: duringRun, lasts: time.Hour}
 	o.run(t, "-node a -wait").expect(t, exitFailed, []string{"line 1"}, []string{"lost the connection to a", "the result of run a is unknown"})
 	assert.Equal(t, 6*time.Minute, o.elapsed, "time of the first attempt after the limit")
+}
+
+func TestWaitAdoptsOnlyItsOwnRun(t *testing.T) {
+	t.Parallel()
+	with := func(id, dry string) api.Run {
+		return api.Run{ID: id, Values: &api.Values{Set: map[string]string{"DRY": dry}}}
+	}
+	for name, c := range map[string]struct {
+		options string
+		runs    []api.Run
+		want    int
+	}{
+		"same values":         {"-set DRY=0", []api.Run{with("a", "0")}, exitOK},
+		"different values":    {"-set DRY=0", []api.Run{with("a", "1")}, exitFailed},
+		"no values":           {"-set DRY=0", []api.Run{{ID: "a"}}, exitFailed},
+		"additional values":   {"", []api.Run{with("a", "1")}, exitFailed},
+		"secret values":       {"", []api.Run{{ID: "a", Values: &api.Values{Unknown: []string{"KEY"}}}}, exitFailed},
+		"two candidates":      {"-set DRY=0", []api.Run{with("a", "0"), with("other", "0")}, exitFailed},
+		"lost run":            {"", []api.Run{{ID: "a", Outcome: api.OutcomeLost}}, exitFailed},
+		"only an earlier run": {"", []api.Run{}, exitFailed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := &outage{begins: answerLost, lasts: -1, step: 4 * time.Second, newRuns: c.runs}
+			got := o.run(t, "-node a -wait "+c.options)
+			got.requireCode(t, c.want)
+			if c.want == exitFailed {
+				assert.Contains(t, got.err, "the result is unknown (yacron2 job history j -node a shows the runs)")
+			}
+		})
+	}
+}
+
+func TestWaitReplacesASilentStream(t *testing.T) {
+	usual := streamPatience
+	streamPatience = time.Second
+	t.Cleanup(func() { streamPatience = usual })
+
+	got := (&outage{stalls: true}).run(t, "-node a -wait")
+	got.requireCode(t, exitOK)
+	assert.Equal(t, "line 1\nline 2\n", got.out, "output")
+	assert.NotContains(t, got.err, "lost the connection", "A job may just be quiet.")
 }

@@ -37,7 +37,7 @@ type runWaiter struct {
 	recordDue   time.Time // when a missing record becomes an error
 	outputEnded bool      // the latest attempt to follow the output has reached an end
 	broken      bool      // the latest attempt has failed
-	wasBroken   bool      // any attempt has failed
+	wasBroken   bool      // any attempt has failed or was silent
 	sawResult   bool      // the record had a result before the output was complete
 }
 
@@ -63,13 +63,16 @@ func (c *jobRun) waitForRun(ctx context.Context, start api.Start) (*api.Run, err
 	}
 }
 
-// followOutput reads the output until it ends or a connection breaks. It returns only errors that end the wait.
+// followOutput reads the output until it ends, falls silent or breaks. It returns only errors that end the wait.
 func (w *runWaiter) followOutput(ctx context.Context) error {
-	end, err := w.client.RunLogs(ctx, w.job, w.start.RunID, w.start.Node, func(line api.LogLine) error {
+	take := func(line api.LogLine) error {
 		if !w.wait {
 			return nil
 		}
 		return w.out.take(ctx, line)
+	}
+	end, err := untilSilent(ctx, take, func(ctx context.Context, take lineTaker) (api.LogEnd, error) {
+		return w.client.RunLogs(ctx, w.job, w.start.RunID, w.start.Node, take)
 	})
 	// An agent that has just restarted may not know the jobs of other hosts yet.
 	jobIsMissing := w.wasBroken && api.StatusOf(err) == http.StatusNotFound
@@ -84,23 +87,30 @@ func (w *runWaiter) followOutput(ctx context.Context) error {
 
 	// The agent begins a stream only after the run's node has answered.
 	unreachable, _ := errors.AsType[*api.UnreachableError](err)
-	if err == nil || unreachable != nil && unreachable.Began {
+	isSilent := errors.Is(err, errSilent)
+	if err == nil || isSilent || unreachable != nil && unreachable.Began {
 		w.lastAnswer = w.Now()
+	}
+	if isSilent {
+		w.client.Close() // The idle connections may have stalled too.
 	}
 	if !w.outputEnded {
 		w.recordDue = w.Now().Add(recordTimeout)
 	}
 	w.outputEnded = err == nil && end.Reason != api.LogEndRunning
-	if !w.outputEnded && !w.broken {
+	isBroken := !w.outputEnded && !isSilent
+	if isBroken && !w.broken {
 		w.printWarning("lost the connection to %s: reconnecting for up to %s", w.start.Node, timetext.FormatDuration(hostPatience))
 	}
-	w.broken = !w.outputEnded
-	w.wasBroken = w.wasBroken || w.broken
+	w.broken = isBroken
+	w.wasBroken = w.wasBroken || !w.outputEnded
 	return nil
 }
 
 // result reads the record. It returns neither a run nor an error if the command should go on waiting.
 func (w *runWaiter) result(ctx context.Context) (*api.Run, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute) // The client does not limit the wait for the body.
+	defer cancel()
 	record, err := w.client.OnNode(w.start.Node).RunRecord(ctx, w.job, w.start.RunID)
 	now := w.Now()
 	isMissing := api.StatusOf(err) == http.StatusNotFound
@@ -143,7 +153,7 @@ func (w *runWaiter) isFinal(run *api.Run) bool {
 	case !w.sawResult: // The node may have returned just now, so ask once more for the rest of the output.
 		w.sawResult = true
 		return false
-	case w.broken:
+	case !w.outputEnded:
 		w.printWarning("%sthe end of the output may be missing", w.prefixOf(w.start))
 	}
 	return true

@@ -5,7 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -19,7 +22,9 @@ var errStartUnknown = errors.New("it is not known whether the job has started")
 // ping returns nil if the connected agent can reach a node, which may be "" for the agent itself. It asks for the output of
 // a run that does not exist, because that request takes the same path as a start and changes nothing.
 func (c *jobRun) ping(ctx context.Context, node string) error {
-	_, err := c.client.RunLogs(ctx, c.job, "none", node, func(api.LogLine) error { return nil })
+	_, err := untilSilent(ctx, func(api.LogLine) error { return nil }, func(ctx context.Context, take lineTaker) (api.LogEnd, error) {
+		return c.client.RunLogs(ctx, c.job, "none", node, take)
+	})
 	if node == "" && api.StatusOf(err) == http.StatusNotFound {
 		return nil
 	}
@@ -29,7 +34,14 @@ func (c *jobRun) ping(ctx context.Context, node string) error {
 // startNow starts the job on a node, outside of any firing. reachable says that ping has just succeeded, so that a failed
 // request may have arrived there. In that case, startNow looks for the run.
 func (c *jobRun) startNow(ctx context.Context, node string, reachable bool) (start api.Start, err error) {
-	asked := c.Now()
+	var search startSearch
+	if reachable {
+		search = c.prepareSearch(ctx, node)
+	}
+	if err := ctx.Err(); err != nil {
+		return start, err
+	}
+
 	// An interrupt must not abandon the request, because the response says whether the job has started.
 	request := context.WithoutCancel(ctx)
 	if len(c.set) > 0 || node != "" {
@@ -43,23 +55,76 @@ func (c *jobRun) startNow(ctx context.Context, node string, reachable bool) (sta
 
 	place := cmp.Or(node, c.client.Address())
 	c.printWarning("the start on %s was not confirmed: looking for its run", place)
-	if start, ok := c.findStart(ctx, node, asked); ok {
+	if start, ok := c.findStart(ctx, search); ok {
 		return start, nil
 	}
-	return start, fmt.Errorf("%w on %s: %s", errStartUnknown, place, c.explain(err).text)
+	history := []string{"yacron2", "job", "history", c.job}
+	if node != "" {
+		history = append(history, "-node", node)
+	}
+	return start, fmt.Errorf("%w on %s, so the result is unknown (%s shows the runs): %s",
+		errStartUnknown, place, shellJoin(history...), c.explain(err).text)
 }
 
-// findStart waits until a node answers, and returns the run that the node has started for a request.
-func (c *jobRun) findStart(ctx context.Context, node string, asked time.Time) (start api.Start, ok bool) {
+// startSearch holds what is known about a start before its request is sent.
+type startSearch struct {
+	node    string // "": that of the connected agent
+	asked   time.Time
+	earlier map[string]bool // the IDs of the runs that existed then; nil if the agent did not list them
+}
+
+// prepareSearch notes the existing runs. Start times alone cannot tell them from a new run, because clocks differ.
+func (c *jobRun) prepareSearch(ctx context.Context, node string) startSearch {
+	why, err := c.client.OnNode(node).AllNodes().Why(ctx, c.job, time.Time{})
+	search := startSearch{node: node, asked: c.Now()}
+	if err == nil {
+		search.earlier = make(map[string]bool)
+		for _, r := range runsIn(&why) {
+			search.earlier[r.ID] = true
+		}
+	}
+	return search
+}
+
+// runsIn returns the ended and the active runs. An active run has no outcome and no values.
+func runsIn(why *api.Why) []api.Run {
+	runs := slices.Clone(why.Runs)
+	for _, r := range why.Running {
+		runs = append(runs, api.Run{ID: r.ID, Node: r.Node, Trigger: r.Trigger, Firing: r.Firing, StartedAt: r.StartedAt})
+	}
+	return runs
+}
+
+// candidates returns the runs that the request may have started, regardless of their values.
+func (s *startSearch) candidates(why *api.Why) []api.Run {
+	return slices.DeleteFunc(runsIn(why), func(r api.Run) bool {
+		isSameKind := r.Node == cmp.Or(s.node, why.Node) && r.Trigger == "manual" && r.Firing.IsZero()
+		isEarlier := s.earlier[r.ID] || r.StartedAt.Before(s.asked.Add(-clockMargin))
+		return !isSameKind || isEarlier
+	})
+}
+
+// findStart waits until a node answers, and returns the run that the node has started for a request. That run must be the
+// only candidate, and must have the requested values. The API shows them only after the end of the run, so findStart
+// waits for that too.
+func (c *jobRun) findStart(ctx context.Context, search startSearch) (start api.Start, ok bool) {
 	var pause retryPause
+	var announce sync.Once
 	giveUp := c.Now().Add(hostPatience)
 	for answered := false; c.Now().Before(giveUp) && pause.sleep(ctx) == nil; {
-		why, err := c.client.OnNode(node).AllNodes().Why(ctx, c.job, time.Time{})
-		if start, ok := manualStartIn(&why, cmp.Or(node, why.Node), asked); ok {
-			return start, true
+		why, err := c.client.OnNode(search.node).AllNodes().Why(ctx, c.job, time.Time{})
+		runs := search.candidates(&why)
+		if search.earlier != nil && len(runs) == 1 && hasEndedWith(&runs[0], c.set) {
+			return api.Start{State: api.StartStarted, Node: runs[0].Node, RunID: runs[0].ID}, true
 		}
-		answers := err == nil && c.ping(ctx, node) == nil
+
+		answers := err == nil && c.ping(ctx, search.node) == nil
+		active := slices.IndexFunc(runs, func(r api.Run) bool { return r.Outcome == "" })
 		switch {
+		case answers && active >= 0:
+			run := runs[active]
+			announce.Do(func() { c.printWarning("run %s on %s may be that run: waiting for its end", run.ID, run.Node) })
+			giveUp = c.Now().Add(recordTimeout)
 		case answers && !answered:
 			giveUp = c.Now().Add(recordTimeout)
 		case !answers && answered:
@@ -70,21 +135,12 @@ func (c *jobRun) findStart(ctx context.Context, node string, asked time.Time) (s
 	return start, false
 }
 
-// manualStartIn returns the newest run that was started manually on a node since a time, outside of any firing.
-func manualStartIn(why *api.Why, node string, since time.Time) (start api.Start, ok bool) {
-	var newest time.Time
-	consider := func(r api.RunningRun, earliest time.Time) {
-		matches := r.Node == node && r.Trigger == "manual" && r.Firing.IsZero()
-		if matches && !r.StartedAt.Before(earliest) && r.StartedAt.After(newest) {
-			start = api.Start{State: api.StartStarted, Node: node, RunID: r.ID}
-			newest = r.StartedAt.Time
-		}
+// hasEndedWith reports whether a run has ended, and is known to have had exactly the values in set. The record of a lost
+// run proves neither, because a different node may have written it.
+func hasEndedWith(run *api.Run, set map[string]string) bool {
+	if run.Outcome == "" || run.Outcome == api.OutcomeLost {
+		return false
 	}
-	for _, r := range why.Running {
-		consider(r, since.Add(-clockMargin))
-	}
-	for _, r := range why.Runs { // Allowing for clockMargin could report the result of an earlier start.
-		consider(api.RunningRun{ID: r.ID, Node: r.Node, Trigger: r.Trigger, Firing: r.Firing, StartedAt: r.StartedAt}, since)
-	}
-	return start, !newest.IsZero()
+	values := startValues(run)
+	return len(values.Unknown) == 0 && maps.Equal(values.Set, set)
 }

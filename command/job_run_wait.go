@@ -129,11 +129,14 @@ func (o *runOutput) take(ctx context.Context, line api.LogLine) error {
 	if lastStored <= o.printed {
 		return o.print(line)
 	}
-	_, err := o.client.WholeLogsAfter(ctx, o.job, o.run, o.printed, func(stored api.LogLine) error {
+	takeStored := func(stored api.LogLine) error {
 		if o.number(stored) > lastStored {
 			return io.EOF
 		}
 		return o.print(stored)
+	}
+	_, err := untilSilent(ctx, takeStored, func(ctx context.Context, take lineTaker) (api.LogEnd, error) {
+		return o.client.WholeLogsAfter(ctx, o.job, o.run, o.printed, take)
 	})
 	switch {
 	case o.writeErr != nil:
