@@ -97,7 +97,7 @@ var varyingValues = []struct {
 	{"<duration>", regexp.MustCompile(`\b([\d.]+(µs|ms|s|m|h|d) ?)*[\d.]+(µs|ms|s|m|h|d)\b`)},
 	{"<size>", regexp.MustCompile(`\b[\d.]+ ?[KMG](iB)?\b`)},
 	{"<id>", regexp.MustCompile(`\b[0-9a-f]{8,}\b`)},
-	{"<address>", regexp.MustCompile(`\b([\w-]+\.example\.org|localhost):\d+`)},
+	{"<address>", regexp.MustCompile(`\b([\w-]+\.example\.org|localhost|\d+(\.\d+){3}):\d+`)},
 	{" ", regexp.MustCompile(`[ \t]+`)},
 }
 

@@ -22,13 +22,13 @@ func TestClusterPath(t *testing.T) {
 	m := newMachines(t, testcluster.Binary(t), "web1", "web2", "db1", "db2")
 	c := buildVoters(m)
 	c.follow(workstation, readGuide(t, "many-hosts.md")...)
-	c.follow(workstation, readGuide(t, "chosen-hosts.md")...)
 
 	sharing := readGuide(t, "share-work.md")
 	replaceText(sharing, `"* * * * *"`, `"*/5 * * * * * *"`)
 	c.follow(workstation, sharing...)
 
 	c.surviveDeadHost()
+	c.follow(workstation, readGuide(t, "chosen-hosts.md")...)
 
 	const maintenance = "cluster-maintenance.md"
 	c.follow(workstation, readSection(t, maintenance, "Reboot a server")...)
