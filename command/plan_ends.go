@@ -16,9 +16,10 @@ import (
 
 // jobMarks are the pauses, silences and problems of a job. The agent stores them under the job's name.
 type jobMarks struct {
-	Pauses   []api.Pause   `json:"pauses,omitempty"`
-	Silences []api.Silence `json:"silences,omitempty"`
-	Problems []string      `json:"problems,omitempty"` // the kinds of the conditions
+	Pauses   []api.Pause         `json:"pauses,omitempty"`
+	Silences []api.Silence       `json:"silences,omitempty"`
+	Planned  []api.PlannedPeriod `json:"planned,omitempty"`  // those that have not begun
+	Problems []string            `json:"problems,omitempty"` // the kinds of the conditions
 }
 
 // addEnds asks the agent about the jobs that a plan removes. It records what ends with them, and warns of their runs.
@@ -37,6 +38,7 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 		c.warnf("the plan does not list the silences that it ends: %v", err)
 	}
 
+	planned := laterPeriods(ctx, c.client)
 	added := p.namesWith(actionAdd)
 	var running []string
 	for _, j := range jobs {
@@ -44,7 +46,7 @@ func (c *command) addEnds(ctx context.Context, p *plan, current *api.Definitions
 		if change == nil {
 			continue
 		}
-		marks := marksOf(&j, change.formerName, silences)
+		marks := marksOf(&j, change.formerName, silences, planned)
 		switch {
 		case change.RenamedTo != "":
 			change.Keeps = marks
@@ -123,15 +125,27 @@ func valueOf(d api.Definition, key string) string {
 }
 
 // marksOf returns the marks of a job. formerName may be "".
-func marksOf(j *api.Job, formerName string, silences []api.Silence) jobMarks {
+func marksOf(j *api.Job, formerName string, silences []api.Silence, planned []api.PlannedPeriod) jobMarks {
+	names := []string{j.Name}
+	if formerName != "" {
+		names = append(names, formerName)
+	}
+	matches := func(pattern string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return history.Match(pattern, name) })
+	}
+
 	m := jobMarks{Pauses: slices.Clone(j.PausedOn)}
 	if j.Paused != nil && (j.Paused.Everywhere || len(j.PausedOn) == 0) { // otherwise PausedOn includes it
 		m.Pauses = append(m.Pauses, *j.Paused)
 	}
 	for _, s := range silences {
-		matches := history.Match(s.Match, j.Name) || formerName != "" && history.Match(s.Match, formerName)
-		if s.Match != "" && matches {
+		if matches(s.Match) {
 			m.Silences = append(m.Silences, s)
+		}
+	}
+	for _, p := range planned {
+		if slices.Contains(names, p.Job) || matches(p.Match) {
+			m.Planned = append(m.Planned, p)
 		}
 	}
 	for _, condition := range healthOf(j, false).Conditions {
@@ -151,11 +165,14 @@ func (m jobMarks) lostTo(added []string) jobMarks {
 	}
 	m.Pauses = slices.DeleteFunc(m.Pauses, func(p api.Pause) bool { return stays(p.Match) })
 	m.Silences = slices.DeleteFunc(m.Silences, func(s api.Silence) bool { return stays(s.Match) })
+	m.Planned = slices.DeleteFunc(m.Planned, func(p api.PlannedPeriod) bool { return stays(p.Match) })
 	return m
 }
 
 // IsZero reports whether there are no marks, so that JSON omits them.
-func (m jobMarks) IsZero() bool { return len(m.Pauses)+len(m.Silences)+len(m.Problems) == 0 }
+func (m jobMarks) IsZero() bool {
+	return len(m.Pauses)+len(m.Silences)+len(m.Planned)+len(m.Problems) == 0
+}
 
 // texts describes each mark.
 func (m jobMarks) texts() (texts []string) {
@@ -164,6 +181,9 @@ func (m jobMarks) texts() (texts []string) {
 	}
 	for _, s := range m.Silences {
 		texts = append(texts, "its silence ("+silenceSubject(s.Match, s.Node)+") until "+instantText(s.Until)+prefixed(" by ", s.By)+prefixed(": ", s.Note))
+	}
+	for _, p := range m.Planned {
+		texts = append(texts, "its planned "+p.Kind+" from "+instantText(p.From)+" until "+instantText(p.Until)+prefixed(" by ", p.By)+prefixed(": ", p.Note))
 	}
 	for _, kind := range m.Problems {
 		texts = append(texts, "its problem ("+kind+")")

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -85,4 +86,13 @@ func TestPlanSuggestsRenamedFrom(t *testing.T) {
 		out := run(t, env, "plan", jobsDir(t, "jobs:\n"+jobs)).out
 		assert.Equal(t, suggests, strings.Contains(out, `add renamedFrom: "warm"`), "suggestion in the plan:\n%s", out)
 	}
+}
+
+func TestPlanListsPlannedPausesThatEnd(t *testing.T) {
+	env := runningAgent(t, warmJob)
+	tomorrow := time.Now().Add(24 * time.Hour).UTC().Format(time.RFC3339)
+	runWithClock(time.Now, env, "pause", "-from", tomorrow, "-for", "1h", "warm").requireCode(t, exitOK)
+	runWithClock(time.Now, env, "pause", "-from", tomorrow, "-for", "1h", "-all").requireCode(t, exitOK)
+	out := run(t, env, "plan", jobsDir(t, strings.Replace(warmJob, "warm", "web-warm", 1))).out
+	assert.Equal(t, 1, strings.Count(out, "ENDS its planned pause from "), "planned pauses that end in:\n%s", out)
 }
