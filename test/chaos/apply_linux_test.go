@@ -26,7 +26,7 @@ func (r *run) enableApply() func(n *testcluster.Node, extra bool) error {
 	}
 	dirs := map[bool]string{false: r.t.TempDir(), true: r.t.TempDir()}
 	for extra, dir := range dirs {
-		r.must(os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(r.setup.jobsFile(r.jobs, r.evidence.Limits, hook(), extra)), 0o600))
+		r.must(os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(r.setup.jobsFile(r.jobs, &r.evidence, hook(), extra)), 0o600))
 	}
 	return func(n *testcluster.Node, extra bool) error {
 		if out, err := exec.CommandContext(r.ctx, binary, "apply", "-address", n.API(), "-auto-approve", "-key", key, dirs[extra]).CombinedOutput(); err != nil {

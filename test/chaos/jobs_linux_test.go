@@ -41,7 +41,10 @@ var (
 	manualJobs = []string{"forbid", "forbid", "forbid", "flaky", "slot-1", "slot-1"}
 )
 
-const limit = "db"
+const (
+	limit     = "db"
+	nodeLimit = "cpu"
+)
 
 const burstJobs, burstPeriod = 120, 12 * time.Second
 
@@ -108,6 +111,9 @@ func workload(s setup) []job {
 	if !s.single() && !s.upgrade {
 		jobs = append(jobs, poolJobs(s)...)
 	}
+	if s.hasNodeLimit() {
+		jobs = append(jobs, heavyJobs(s)...)
+	}
 	if s.edit {
 		jobs = append(jobs, job{Job: spec{Name: movingJob, Joins: firstStep, Period: 5 * second, OnMissed: judge.RunAll, Lasts: second / 5}})
 	}
@@ -126,6 +132,21 @@ func workload(s setup) []job {
 	for i := range jobs {
 		j := &jobs[i]
 		j.Policy, j.Deadline = cmp.Or(j.Policy, judge.Leader), cmp.Or(j.Deadline, 5*second)
+	}
+	return jobs
+}
+
+// hasNodeLimit reports whether all agents know perNode, and can record the runs that outlive them.
+func (s setup) hasNodeLimit() bool { return !s.soak && !s.upgrade && !s.Volatile && !s.hasDisks() }
+
+// heavyJobs returns two jobs that are due together, and compete for the one slot of a node.
+func heavyJobs(s setup) (jobs []job) {
+	for _, name := range []string{"heavy-1", "heavy-2"} {
+		j := job{Job: judge.Job{Name: name, Period: 10 * time.Second, Uses: nodeLimit, Lasts: time.Second / 2}}
+		if s.Confined != nil {
+			j.tag, j.Nodes = confinedTag, confinedNodes
+		}
+		jobs = append(jobs, j)
 	}
 	return jobs
 }
@@ -221,7 +242,7 @@ func (j job) keys(hook object) object {
 }
 
 // jobsFile returns a configuration file with the shared jobs. extra adds one that changes only the job-set ID.
-func (s setup) jobsFile(jobs []job, limits map[string]int, hook object, extra bool) string {
+func (s setup) jobsFile(jobs []job, e *judge.Evidence, hook object, extra bool) string {
 	list := s.pipelineJobs()
 	for _, j := range jobs {
 		if !j.Local {
@@ -231,11 +252,14 @@ func (s setup) jobsFile(jobs []job, limits map[string]int, hook object, extra bo
 	if extra {
 		list = append(list, object{"name": extraJob, "schedule": "0 0 1 1 *", "command": "true"})
 	}
-	file := object{"jobs": list}
-	if limits != nil {
-		file["limits"] = limits
+	limits := object{}
+	for name, slots := range e.Limits {
+		limits[name] = slots
 	}
-	return toJSON(file)
+	for name, slots := range e.NodeLimits {
+		limits[name] = object{"perNode": slots}
+	}
+	return toJSON(object{"jobs": list, "limits": limits})
 }
 
 func toJSON(v any) string {

@@ -80,6 +80,9 @@ func newRun(t *testing.T, s setup, binary string) *run {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
 	}
 	r.evidence.Limits, r.evidence.Blocked = map[string]int{limit: 1}, map[string][]time.Time{}
+	if r.setup.hasNodeLimit() {
+		r.evidence.NodeLimits = map[string]int{nodeLimit: 1}
+	}
 	if s.Deploys && s.single() {
 		testutil.Namespaces(t)
 	}
@@ -172,7 +175,7 @@ func (r *run) writeJobs(n *testcluster.Node) {
 	if r.setup.soak {
 		jobs = append(jobs, changingJobs(r.reloads)...)
 	}
-	n.WriteFile("jobs.yaml", r.setup.jobsFile(jobs, r.evidence.Limits, hook(), r.version[extraJob]))
+	n.WriteFile("jobs.yaml", r.setup.jobsFile(jobs, &r.evidence, hook(), r.version[extraJob]))
 }
 
 // awaitHealthy waits until all agents are connected, and a Leader job has started after an instant.

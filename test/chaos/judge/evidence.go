@@ -12,6 +12,8 @@ type Evidence struct {
 	Setup  Setup
 	Jobs   []Job
 	Limits map[string]int // slots by name
+	// NodeLimits is like Limits, for the limits whose slots each node counts separately.
+	NodeLimits map[string]int `json:",omitempty"`
 
 	// Firings from From to To are judged. All nodes have connected at From, and all faults have ended at Healed.
 	From, Healed, To time.Time

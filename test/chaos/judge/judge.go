@@ -70,6 +70,7 @@ var rules = []rule{
 	{"wrong-replace", false, wrongReplace},
 	{"ran-after-failure", true, ranAfterFailure},
 	{"limit-exceeded", false, limitExceeded},
+	{"node-limit-exceeded", false, nodeLimitExceeded},
 	{"wrong-retry", true, wrongRetry},
 	{"retry-stays", false, retryStays},
 	{"attempts-overlap", false, attemptsOverlap},

@@ -257,6 +257,11 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 			w.run("careful", "a", 60, 1, 60, 0)
 		}},
 		{"limit-exceeded", func(w *world) { w.fault(Cut, 50, 70, "b").run("slot", "b", 0, 1, 60.5, 0) }},
+		{"node-limit-exceeded", func(w *world) {
+			w.Limits, w.NodeLimits = nil, w.Limits
+			w.run("slot", "b", 0, 1, 60.2, 0) // This node has its own slot.
+			w.run("slot", "a", 0, 1, 60.5, 0)
+		}},
 		{"retry-stays", func(w *world) { w.retriedOn("a") }},
 		{"wrong-retry", func(w *world) { w.run("flaky", "a", 60, 2, 63, 0) }},
 		{"wrong-retry", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 60, 1); w.run("tick", "a", 60, 2, 63, 0) }},

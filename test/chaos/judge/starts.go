@@ -158,14 +158,25 @@ func forbidOverlap(e *Evidence) Verdict {
 	return v
 }
 
-// limitExceeded checks that no more runs use a limit than it has slots.
+// limitExceeded checks that no more runs use a shared limit than it has slots.
 func limitExceeded(e *Evidence) Verdict {
+	return e.checkLimits(e.Limits, func(_, _ Run) bool { return true })
+}
+
+// nodeLimitExceeded is limitExceeded for the runs of each node. No fault excuses an additional run.
+func nodeLimitExceeded(e *Evidence) Verdict {
+	return e.checkLimits(e.NodeLimits, func(a, b Run) bool { return a.Node == b.Node })
+}
+
+// checkLimits counts the runs that are alive at each start, and that compete with the starting run for the same slots.
+func (e *Evidence) checkLimits(limits map[string]int, compete func(a, b Run) bool) Verdict {
 	var v Verdict
-	for limit, slots := range e.Limits {
+	for limit, slots := range limits {
 		runs := filter(e.Runs, func(r Run) bool { return e.job(r.Job).Uses == limit })
 		v.Cases += len(runs)
 		for i, r := range runs {
-			if held := filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }); len(held) >= slots {
+			held := filter(runs[:i], func(old Run) bool { return compete(old, r) && e.aliveUntil(old).After(r.Start) })
+			if len(held) >= slots {
 				v.run(r, "exceeds limit %s of %d, in use by %s on %s since %s", limit, slots, held[0].Job, held[0].Node, held[0].Start)
 			}
 		}
