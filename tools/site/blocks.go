@@ -20,7 +20,7 @@ func (b *blocks) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {
 	r.Register(ast.KindFencedCodeBlock, b.fenced)
 	r.Register(ast.KindCodeBlock, b.indented)
 	r.Register(ast.KindHeading, b.heading)
-	r.Register(ast.KindHTMLBlock, skip) // comments for test/doctest
+	r.Register(ast.KindHTMLBlock, skip) // comments for test/doctest and the search
 	r.Register(extast.KindTable, b.table)
 }
 
@@ -140,6 +140,18 @@ func (b *blocks) table(w util.BufWriter, _ []byte, _ ast.Node, entering bool) (a
 		fmt.Fprint(w, "</table></div>\n")
 	}
 	return ast.WalkContinue, nil
+}
+
+// labelCells gives each cell the heading of its column. On a phone, the cells of a row are stacked, each below that heading.
+func labelCells(table *extast.Table, source []byte) {
+	header := table.FirstChild()
+	for row := header.NextSibling(); row != nil; row = row.NextSibling() {
+		column := header.FirstChild()
+		for cell := row.FirstChild(); cell != nil && column != nil; cell = cell.NextSibling() {
+			cell.SetAttributeString("data-column", plain(column, source))
+			column = column.NextSibling()
+		}
+	}
 }
 
 // lines is the text of a block of code.

@@ -11,6 +11,7 @@ import (
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/extension"
+	extast "github.com/yuin/goldmark/extension/ast"
 	"github.com/yuin/goldmark/parser"
 	"github.com/yuin/goldmark/renderer"
 	"github.com/yuin/goldmark/text"
@@ -90,6 +91,8 @@ func (p *page) take(n ast.Node, source []byte) error {
 		if p.summary == "" {
 			p.summary = plain(n, source)
 		}
+	case *extast.Table:
+		labelCells(n, source)
 	case *ast.Image:
 		if plain(n, source) == "" {
 			return errors.New("an image without a text for those who don't see it")

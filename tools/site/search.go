@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/yuin/goldmark/ast"
@@ -15,15 +16,26 @@ type section struct {
 	Heading string `json:"heading"`
 	Href    string `json:"href"`
 	Text    string `json:"text"`
+	// Keywords are the terms under which readers look for the section, although its heading uses different words.
+	Keywords string `json:"keywords"`
 }
+
+// keywordsComment declares the keywords of the section that contains it.
+var keywordsComment = regexp.MustCompile(`^<!-- keywords: (.*) -->`)
 
 // index adds the text of a block to the page's last section.
 func (p *page) index(n ast.Node, source []byte) {
 	if len(p.sections) == 0 || n.Type() != ast.TypeBlock {
 		return
 	}
+	last := &p.sections[len(p.sections)-1]
 	var text string
 	switch {
+	case n.Kind() == ast.KindHTMLBlock:
+		if match := keywordsComment.FindStringSubmatch(lines(n, source)); match != nil {
+			last.Keywords = match[1]
+		}
+		return
 	case n.Kind() == ast.KindCodeBlock || n.Kind() == ast.KindFencedCodeBlock:
 		text = lines(n, source)
 	case n.Kind() != ast.KindHeading && n.HasChildren() && n.FirstChild().Type() == ast.TypeInline:
@@ -31,5 +43,5 @@ func (p *page) index(n ast.Node, source []byte) {
 	default:
 		return
 	}
-	p.sections[len(p.sections)-1].Text += strings.Join(strings.Fields(text), " ") + " "
+	last.Text += strings.Join(strings.Fields(text), " ") + " "
 }

@@ -53,7 +53,7 @@ func (t *theme) page(p *page, all []*page, before, after *page) ([]byte, error) 
 		}
 		c := &v.Chapters[len(v.Chapters)-1]
 		c.Pages = append(c.Pages, *p.linkTo(other))
-		if p.path == "search.html" {
+		if p.path == "search.html" && other.chapter != projectChapter {
 			v.Index = append(v.Index, other.sections...)
 		}
 	}

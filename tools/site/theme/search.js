@@ -2,23 +2,59 @@
 // index is part of the page, so that search also works from file:// URLs.
 'use strict';
 
-/** @typedef {{page: string, heading: string, href: string, text: string}} Section */
+/** @typedef {{page: string, heading: string, href: string, text: string, keywords: string}} Section */
 
 /** @type {Section[]} */
 const sections = JSON.parse(document.getElementById('index')?.textContent ?? '[]');
 const queryInput = /** @type {HTMLInputElement} */ (document.querySelector('[name=q]'));
 const maxResults = 30;
+const ignoredWords = new Set(['a', 'an', 'the', 'my', 'i', 'how', 'do', 'to']);
 
 /**
- * Ranks a section. Headings count more than text; 0 means that a word is missing.
- * @param {Section} section
- * @param {string[]} words in lower case
+ * Splits a text into words. Case, underscores and a final "s" make no difference, so "lost_after" finds "lostAfter".
+ * @param {string} text
  */
-function score(section, words) {
-  return words.reduce((product, word) => {
-    const count = (/** @type {string} */ text) => text.toLowerCase().split(word).length - 1;
-    return product * (5 * count(section.heading) + count(section.page) + Math.log1p(count(section.text)));
+function wordsOf(text) {
+  const words = text
+    .toLowerCase()
+    .replaceAll('_', '')
+    .split(/[^\p{L}\p{N}]+/u);
+  return words.filter((word) => word !== '' && !ignoredWords.has(word)).map((word) => word.replace(/(?<=...)s$/, ''));
+}
+
+const entries = sections.map((section) => ({
+  section,
+  keywords: wordsOf(section.keywords),
+  heading: wordsOf(section.heading),
+  page: wordsOf(section.page),
+  text: wordsOf(section.text),
+}));
+
+/**
+ * Ranks a section. Keywords count more than the heading, and the heading more than the text; 0 means that a word is missing.
+ * @param {(typeof entries)[number]} entry
+ * @param {string[]} words
+ * @param {(word: string, wanted: string) => boolean} matches
+ */
+function score({ keywords, heading, page, text }, words, matches) {
+  return words.reduce((product, wanted) => {
+    const count = (/** @type {string[]} */ list) => list.filter((word) => matches(word, wanted)).length;
+    return product * (20 * Math.sign(count(keywords)) + 5 * count(heading) + count(page) + Math.log1p(count(text)));
   }, 1);
+}
+
+/**
+ * Returns the sections with all words, best first. Parts of words count only if the whole words occur nowhere.
+ * @param {string[]} words
+ */
+function search(words) {
+  const ranked = (/** @type {(word: string, wanted: string) => boolean} */ matches) =>
+    entries
+      .map((entry) => ({ section: entry.section, rank: score(entry, words, matches) }))
+      .filter(({ rank }) => rank > 0)
+      .sort((a, b) => b.rank - a.rank);
+  const whole = ranked((word, wanted) => word === wanted);
+  return whole.length > 0 ? whole : ranked((word, wanted) => word.includes(wanted));
 }
 
 /**
@@ -52,11 +88,8 @@ function result({ page, heading, href, text }, words) {
 }
 
 function showResults() {
-  const words = queryInput.value.toLowerCase().split(/\s+/).filter(Boolean);
-  const found = sections
-    .map((section) => ({ section, rank: score(section, words) }))
-    .filter(({ rank }) => words.length > 0 && rank > 0)
-    .sort((a, b) => b.rank - a.rank);
+  const words = wordsOf(queryInput.value);
+  const found = words.length > 0 ? search(words) : [];
   const shown = found.slice(0, maxResults).map(({ section }) => result(section, words));
   const summary =
     found.length > 0 ? `Showing ${shown.length} of ${found.length}.` : `No results for “${queryInput.value}”.`;
