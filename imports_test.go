@@ -137,7 +137,7 @@ var mayImport = map[string][]string{
 	"test/browser":        {"test/testutil"},
 	"tools/benchtable":    {},
 	"tools/demo":          {"api"},
-	"tools/confdoc":       {"agent/config"},
+	"tools/confdoc":       {"agent/config", "command"},
 	"tools/hclform":       {"agent/config"},
 	"tools/site":          {"tools/hclform"},
 	"tools/release":       {},

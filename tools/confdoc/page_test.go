@@ -2,20 +2,20 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
-// The reference page is up to date.
-func TestPageIsFresh(t *testing.T) {
-	want, err := page()
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := os.ReadFile("../../website/reference.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(got) != want {
-		t.Error("website/reference.md is stale: run go generate ./tools/confdoc")
+func TestGeneratedPagesAreFresh(t *testing.T) {
+	for name, page := range pages {
+		want, err := page()
+		require.NoError(t, err, "generating %s", name)
+		got, err := os.ReadFile(filepath.Join("..", "..", "website", name))
+		require.NoError(t, err)
+		if string(got) != want {
+			t.Errorf("website/%s is stale: run go generate ./tools/confdoc", name)
+		}
 	}
 }

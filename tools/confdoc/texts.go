@@ -2,7 +2,7 @@ package main
 
 const head = `<!-- Written by "go generate ./tools/confdoc" from the schema. Do not edit. -->
 
-# Reference of all keys
+# Configuration keys
 
 This page lists each key with its type, range and default. Unknown keys are errors. For the spelling of keys in HCL files,
 see [HCL](configuration.md#hcl).
@@ -24,18 +24,18 @@ var parts = []part{
 		"onFailure.report": "See [reports](#reports)",
 		"schedule":         "A mapping has `second`, `minute`, `hour`, `dayOfMonth`, `month`, `dayOfWeek` and `year`",
 	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "All job keys except `name`, `renamedFrom`, `command`, `schedule`, `after`, `approval`, `onReject` and `poll` can also be set in `defaults`."},
-	{title: "Reports", path: reportPath, plain: []string{"mail", "sentry", "shell", "webhook", "ntfy", "pagerduty"},
+	{title: "Reports", path: reportPath, prefix: "report.", plain: []string{"mail", "sentry", "shell", "webhook", "ntfy", "pagerduty"},
 		intro: "These keys are valid under `report` in `onProblem` and in every hook. Templates are [Jinja2](receivers.md#templates-and-variables)."},
-	{title: "web", path: "web"},
-	{title: "cluster", path: "cluster", omit: []string{"kubernetes", "etcd", "consul"}},
-	{title: "cluster.kubernetes", path: "cluster.kubernetes"},
-	{title: "cluster.etcd", path: "cluster.etcd", plain: []string{"tls"}},
-	{title: "cluster.consul", path: "cluster.consul", plain: []string{"tls"}},
-	{title: "crontabs", path: "crontabs",
+	{title: "web", path: "web", prefix: "web."},
+	{title: "cluster", path: "cluster", prefix: "cluster.", omit: []string{"kubernetes", "etcd", "consul"}},
+	{title: "cluster.kubernetes", path: "cluster.kubernetes", prefix: "cluster.kubernetes."},
+	{title: "cluster.etcd", path: "cluster.etcd", prefix: "cluster.etcd.", plain: []string{"tls"}},
+	{title: "cluster.consul", path: "cluster.consul", prefix: "cluster.consul.", plain: []string{"tls"}},
+	{title: "crontabs", path: "crontabs", prefix: "crontabs.",
 		skip: map[string]string{"overrides": "Each override lists names under `jobs`, in which `*` matches any text, and sets any of the " +
 			"[job keys](#jobs) `description`, `concurrencyPolicy`, `executionTimeout`, `failsWhen` and `sla`"},
 		intro: "This section makes the agent run the machine's crontabs [in place](from-cron.md#replace-cron-in-place)."},
-	{title: "logging", path: "logging",
+	{title: "logging", path: "logging", prefix: "logging.",
 		omit:  []string{"version", "incremental", "disable_existing_loggers", "formatters", "filters", "handlers", "loggers", "root"},
 		intro: "With `version: 1`, this section is a [Python dictConfig](../example/migrate-from-yacron2/README.md#changed-behaviour) instead."},
 }

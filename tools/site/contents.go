@@ -6,6 +6,9 @@ type chapter struct {
 	pages []string
 }
 
+// projectChapter contains the pages for contributors and the changelog, which the search leaves out.
+const projectChapter = "Project"
+
 // contents is the order of all pages. A page of website/ that is not in it fails the
 // build.
 func contents() []chapter {
@@ -16,9 +19,9 @@ func contents() []chapter {
 		{"How to", []string{"access", "ci", "chosen-hosts", "fleets", "members", "restore", "certificates", "backends"}},
 		{"Operate", []string{"troubleshooting", "dashboard", "history", "upgrade"}},
 		{"Understand", []string{"guarantees", "health", "security", "architecture", "performance"}},
-		{"Look up", []string{"reference", "configuration", "receivers", "commands", "http-api", "metrics", "glossary"}},
+		{"Look up", []string{"reference", "configuration", "receivers", "commands", "command-reference", "http-api", "metrics", "glossary"}},
 		{"Reference", []string{"placement"}},
 		{"In depth", []string{"apply-details", "membership", "lost-runs", "lease-stores"}},
-		{"Project", []string{"contributing", "testing", "releasing", "changelog", "changelog-older"}},
+		{projectChapter, []string{"contributing", "testing", "releasing", "changelog", "changelog-older"}},
 	}
 }
