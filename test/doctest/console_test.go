@@ -53,9 +53,14 @@ var readOnlyCommand = regexp.MustCompile(
 // typeCommands runs the commands of a "console" block one by one, and compares their output with the page.
 func (m *machines) typeCommands(machine string, b block) {
 	m.t.Helper()
+	var exports string // Each command runs in a new shell.
 	for _, c := range commandsOf(b) {
+		if strings.HasPrefix(c.line, "export ") {
+			exports += c.line + "\n"
+			continue
+		}
 		attempt := func() error {
-			output, err := m.shell(machine, c.line, c.exitCode)
+			output, err := m.shell(machine, exports+c.line, c.exitCode)
 			if err != nil {
 				return fmt.Errorf("%s: %w", b.heading, err)
 			}
