@@ -196,7 +196,7 @@ var testsMayImport = map[string][]string{
 	"test/monitoring":   {"test/testcluster"},
 	"test/deploy":       {"test/testcluster", "test/netcluster", "test/realstore", "internal/version"},
 	"test/testcluster":  {"election"},
-	"test/doctest":      {"test/testcluster", "test/netcluster", "test/realstore", "internal/version", "api"},
+	"test/doctest":      {"test/testcluster", "test/smtptest", "test/netcluster", "test/realstore", "internal/version", "api"},
 	"tools/site":        {"test/browser"},
 }
 

@@ -1,12 +1,8 @@
 // Package doctest tests the instructions in website/ by following them with real agents.
 //
-// A page begins with a guide, which lasts until the end of the page or until the comment
+// A test follows a whole page, or the sections that it names.
 //
-//	<!-- end of the guide -->
-//
-// Later sections run only if a test names them.
-//
-// Every indented code block of a guide runs in "sh -e" and must succeed. A YAML block whose
+// Every indented code block runs in "sh -e" and must succeed. A YAML block whose
 // first line is a comment with a path in /etc is written to that path on every node, with
 // the node's name and yacron-a swapped. A path in jobs/ is written to the workstation.
 // A block after the comment
@@ -14,7 +10,8 @@
 //	<!-- prints: REGEXP -->
 //
 // is a check: it is repeated until it succeeds with matching output. A fenced block with the
-// language "text" is only shown to the reader. The pages about clusters need ssh-keygen.
+// language "text" is only shown to the reader, except that
+// TestNotifications compares it with the alerts. The pages about clusters need ssh-keygen.
 //
 // In a "console" block, commands begin with "$ ", and the other lines must appear in their
 // output in that order. "…" stands for any text, and times, durations, sizes and IDs may differ.

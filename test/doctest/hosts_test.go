@@ -21,18 +21,18 @@ func TestClusterPath(t *testing.T) {
 	t.Parallel()
 	m := newMachines(t, testcluster.Binary(t), "web1", "web2", "db1", "db2")
 	c := buildVoters(m)
-	c.follow(workstation, readGuide(t, "many-hosts.md")...)
+	c.follow(workstation, readBlocks(t, "many-hosts.md")...)
 
-	sharing := readGuide(t, "share-work.md")
+	sharing := readBlocks(t, "share-work.md")
 	replaceText(sharing, `"* * * * *"`, `"*/5 * * * * * *"`)
 	c.follow(workstation, sharing...)
 
 	c.surviveDeadHost()
-	c.follow(workstation, readGuide(t, "chosen-hosts.md")...)
+	c.follow(workstation, readBlocks(t, "chosen-hosts.md")...)
 
 	const maintenance = "cluster-maintenance.md"
 	c.follow(workstation, readSection(t, maintenance, "Reboot a server")...)
-	c.unpackArchive()
+	c.unpackArchive(workstation)
 	c.follow(workstation, readSection(t, maintenance, "Upgrade one node at a time")...)
 	c.follow(workstation, readSection(t, maintenance, "Retire a worker")...)
 	c.follow(workstation, readSection(t, "members.md", "Configure a worker with a file")...)
@@ -66,7 +66,7 @@ func TestAccessForAColleague(t *testing.T) {
 	t.Parallel()
 	m := newMachines(t, testcluster.Binary(t))
 	m.start(nodes[0])
-	m.follow(nodes[0], readGuide(t, "access.md")...)
+	m.follow(nodes[0], readBlocks(t, "access.md")...)
 }
 
 func TestChecksInCI(t *testing.T) {
@@ -103,8 +103,8 @@ func TestUnattendedWorkers(t *testing.T) {
 		t.Errorf("the second set-up has changed the members from %v to %v", before, after)
 	}
 
-	c.follow(workstation, readGuide(t, "many-hosts.md")[len(setUp):]...)
-	c.follow(workstation, readGuide(t, "chosen-hosts.md")...)
+	c.follow(workstation, readBlocks(t, "many-hosts.md")[len(setUp):]...)
+	c.follow(workstation, readBlocks(t, "chosen-hosts.md")...)
 	c.follow(workstation, readSection(t, "cluster-maintenance.md", "Retire a worker")...)
 
 	// web2 has left by now. The same commands bring it back, and it takes over from web1.
@@ -119,7 +119,7 @@ func TestUnattendedWorkers(t *testing.T) {
 func readClusterWithJobs(t *testing.T) []block {
 	t.Helper()
 	return slices.Concat(
-		readGuide(t, "cluster.md"),
+		readBlocks(t, "cluster.md"),
 		readSection(t, "apply.md", "1. Connect to the cluster"),
 		readSection(t, "apply.md", "3. Define the jobs"),
 	)
@@ -129,8 +129,8 @@ func readClusterWithJobs(t *testing.T) []block {
 func buildVoters(m *machines) cluster {
 	const tick = `jobs: [{name: tick, schedule: "* * * * * * *", nodes: [web], command: %q}]`
 	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
-	c.follow(workstation, readGuide(m.t, "cluster.md")...)
-	c.follow(workstation, readGuide(m.t, "apply.md")...)
+	c.follow(workstation, readBlocks(m.t, "cluster.md")...)
+	c.follow(workstation, readBlocks(m.t, "apply.md")...)
 	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(tick, c.journal.Write()))
 	return c
 }

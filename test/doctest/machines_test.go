@@ -31,6 +31,7 @@ ssh() (
 scp() { cp $(echo "$*" | sed "s|\([a-z-]*\):|$ROOT/\1/|"); }
 systemctl() { echo "${PWD##*/} $*" >&3; read -r _; }
 yacron2() {
+	case "$*" in validate | "next -"[nj]* | "job try "[a-z]*) set -- "$@" -config-dir etc/yacron2.d ;; esac
 	case "$1 $2" in "cluster init" | "cluster join") set -- "$@" -config-dir etc/yacron2.d -name "${PWD##*/}" ;; esac
 	if [ "$1 $2" = "cluster init" ] && usr/bin/yacron2 help cluster init | grep -e -force >/dev/null; then
 		set -- "$@" -force # saves the wait for an existing cluster
@@ -61,6 +62,8 @@ type machines struct {
 	nodes     []string
 	addresses map[string]string // from the address on a page to the one in the test
 	agents    map[string]*testcluster.Run
+
+	agentOptions []string // besides the configuration directory
 }
 
 // newMachines returns machines on which binary is installed as install.md describes: the usual nodes, and any others.
@@ -74,7 +77,7 @@ func newMachines(t *testing.T, binary string, others ...string) *machines {
 		m.addresses[m.nodes[i]+".example.org:9443"] = fmt.Sprintf("localhost:%d", port)
 		testutil.Must(t, os.Symlink(binary, m.path(m.nodes[i], "/usr/bin/yacron2")))
 	}
-	blocks := readGuide(t, "install.md")
+	blocks := readBlocks(t, "install.md")
 	if binary != testcluster.Binary(t) { // a release that does not know this key
 		replaceText(blocks, "history: {keepStdout: true}\n", "")
 	}
@@ -195,8 +198,13 @@ func (m *machines) shell(machine, commands string, exitCode int) (string, error)
 	if cmd.ProcessState.ExitCode() != exitCode || errors.Is(err, exec.ErrWaitDelay) {
 		return "", fmt.Errorf("expected the exit code %d, but got %s:\n%s\n%s", exitCode, cmd.ProcessState, commands, &output)
 	}
+	return m.withPathsOfPages(output.String()), nil
+}
+
+// withPathsOfPages replaces the paths in the machines' directories by the system paths that they stand for.
+func (m *machines) withPathsOfPages(text string) string {
 	testPath := regexp.MustCompile(`(` + regexp.QuoteMeta(m.root) + `/[\w-]+|\B\.)/(etc|run|usr|var)/`)
-	return testPath.ReplaceAllString(output.String(), "/$2/"), nil
+	return testPath.ReplaceAllString(text, "/$2/")
 }
 
 // systemctl returns when the agent is ready or has exited, as with a unit of Type=notify.
@@ -224,6 +232,7 @@ func (m *machines) start(node string) {
 	}
 	client := m.client(node)
 	cmd := exec.Command(m.path(node, "/usr/bin/yacron2"), "agent", "-config-dir", m.path(node, "/etc/yacron2.d"))
+	cmd.Args = append(cmd.Args, m.agentOptions...)
 	cmd.SysProcAttr = testcluster.ProcessAttributes()
 	agent, err := testcluster.Launch(cmd, m.path(node, "log"), nil)
 	testutil.Must(m.t, err)

@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/yuin/goldmark"
@@ -23,10 +22,7 @@ type block struct {
 	text     string
 	prints   *regexp.Regexp // nil unless the block is a check
 	exitCode int            // of the last command of a "console" block
-	inGuide  bool           // the block comes before any endOfGuide comment
 }
-
-const endOfGuide = "<!-- end of the guide -->"
 
 var (
 	printsComment   = regexp.MustCompile(`^<!-- prints: (.*) -->`)
@@ -39,7 +35,7 @@ func readBlocks(t *testing.T, page string) []block {
 	source, err := os.ReadFile(filepath.Join("..", "..", "website", page))
 	testutil.Must(t, err)
 	var blocks []block
-	next := block{inGuide: true}
+	var next block
 	testutil.Must(t, ast.Walk(goldmark.DefaultParser().Parse(text.NewReader(source)), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering || n.Type() != ast.TypeBlock {
 			return ast.WalkContinue, nil
@@ -49,9 +45,6 @@ func readBlocks(t *testing.T, page string) []block {
 		case *ast.Heading:
 			next.heading = next.text
 		case *ast.HTMLBlock:
-			if strings.HasPrefix(next.text, endOfGuide) {
-				next.inGuide = false
-			}
 			if m := printsComment.FindStringSubmatch(next.text); m != nil {
 				next.prints = regexp.MustCompile("(?s)" + m[1])
 			}
@@ -65,7 +58,7 @@ func readBlocks(t *testing.T, page string) []block {
 			next.language = string(n.Language(source))
 		}
 		if next.language != "" {
-			blocks, next = append(blocks, next), block{heading: next.heading, inGuide: next.inGuide}
+			blocks, next = append(blocks, next), block{heading: next.heading}
 		}
 		return ast.WalkContinue, nil
 	}))
@@ -73,12 +66,6 @@ func readBlocks(t *testing.T, page string) []block {
 		t.Fatalf("%s has no code", page)
 	}
 	return blocks
-}
-
-// readGuide returns the code blocks of the guide with which a page begins.
-func readGuide(t *testing.T, page string) []block {
-	t.Helper()
-	return slices.DeleteFunc(readBlocks(t, page), func(b block) bool { return !b.inGuide })
 }
 
 // readSection returns the code blocks below one heading of a page.

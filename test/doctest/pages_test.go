@@ -3,11 +3,9 @@ package doctest
 import (
 	"errors"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -21,20 +19,6 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 6)) }
 
-func TestQuickStartAndGoProgram(t *testing.T) {
-	t.Parallel()
-	m := newMachines(t, testcluster.Binary(t))
-	m.follow(nodes[0], readGuide(t, "quickstart.md")...)
-
-	program := m.path(workstation, "status.go")
-	testutil.Must(t, os.WriteFile(program, []byte(readSection(t, "http-api.md", "The Go client")[0].text), 0o600))
-	cmd := exec.Command("go", "run", program)
-	cmd.Env = append(os.Environ(), "YACRON2_HTTP_ADDR="+m.client(nodes[0]).Address())
-	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "disk-usage: success on ") {
-		t.Errorf("the program of http-api.md: %v\n%s", err, out)
-	}
-}
-
 func TestCluster(t *testing.T) {
 	t.Parallel()
 	buildCluster(t, testcluster.Binary(t), readClusterWithJobs(t))
@@ -46,44 +30,19 @@ func TestPipelineOnThreeNodes(t *testing.T) {
 	m := newMachines(t, testcluster.Binary(t))
 	m.follow(workstation, readClusterWithJobs(t)...)
 	inbox := t.TempDir()
-	polling := readSection(t, "chains.md", "Wait for a file")
-	replaceText(polling, "/srv/in", inbox)
-	replaceText(polling, "every: 1m", "every: 1s")
-	replaceText(polling, "load-orders", "echo 42")
-	replaceText(polling, `notify "$ROWS rows loaded"`, `test "$ROWS" = 42`)
-	replaceText(polling, "    after: await-orders\n", "    after: await-orders\n    nodes: [yacron-c]\n")
-	m.follow(workstation, polling...)
+	file := readSection(t, "pipeline.md", "Wait for a file")[:1]
+	replaceText(file, "# /etc/yacron2.d/", "# jobs/")
+	replaceText(file, "/var/tmp", inbox)
+	replaceText(file, "    after: await-orders\n", "    after: await-orders\n    nodes: [yacron-c]\n")
+	m.follow(workstation, file[0], block{text: "yacron2 apply -key deploy-key -auto-approve jobs; yacron2 chain run await-orders"})
+	m.follow(workstation, block{text: "yacron2 status", prints: regexp.MustCompile(`(?s)All is well.*waiting +await-orders +not ready`)})
 
 	round, err := m.client(nodes[0]).Chain(t.Context(), "await-orders", time.Time{})
 	testutil.Must(t, err)
-	berlin, err := time.LoadLocation("Europe/Berlin")
-	testutil.Must(t, err)
-	orders := "orders-" + round.Firing.In(berlin).Format(time.DateOnly) + ".csv"
-	testutil.Must(t, os.WriteFile(filepath.Join(inbox, orders), nil, 0o600))
-	m.follow(workstation, readSection(t, "chains.md", "Pass values on")...)
-}
-
-func TestGuidesForOneMachine(t *testing.T) {
-	testutil.Long(t, "it follows four guides with a real agent")
-	t.Parallel()
-	slack := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	t.Cleanup(slack.Close)
-	m := newMachines(t, testcluster.Binary(t))
-	dashboard := fmt.Sprintf("localhost:%d", testcluster.FreePorts(t, 1)[0])
-	m.start(nodes[0])
-	for _, blocks := range [][]block{
-		readGuide(t, "chains.md"),
-		readGuide(t, "notifications.md"),
-		readSection(t, "notifications.md", "Hooks"),
-		readGuide(t, "secrets.md"),
-		readGuide(t, "dashboard.md"),
-	} {
-		replaceText(blocks, "https://hooks.slack.com", slack.URL)
-		replaceText(blocks, "https://hc-ping.com", slack.URL)
-		replaceText(blocks, "0.0.0.0:8443", dashboard)
-		replaceText(blocks, "cron.example.org:8443", dashboard)
-		m.follow(nodes[0], blocks...)
-	}
+	orders := "orders-" + round.Firing.UTC().Format(time.DateOnly) + ".csv"
+	testutil.Must(t, os.WriteFile(filepath.Join(inbox, orders), []byte("apples\npears\n"), 0o600))
+	passed := regexp.MustCompile(`(?s)State +succeeded.*load +succeeded +yacron-c.*announce +ROWS +from load, required +2`)
+	m.follow(workstation, block{text: "yacron2 chain show await-orders", prints: passed})
 }
 
 // replaceText adapts a name or an address in the blocks to the test.
@@ -97,7 +56,7 @@ func TestCertificates(t *testing.T) {
 	t.Parallel()
 	c := buildByHand(t, testcluster.Binary(t))
 	oldCA := readFile(t, c.path(workstation, "tls/ca.pem"))
-	for _, b := range slices.DeleteFunc(readGuide(t, "certificates.md"), setsUp) {
+	for _, b := range slices.DeleteFunc(readBlocks(t, "certificates.md"), setsUp) {
 		c.follow(workstation, b)
 		c.awaitAgreement("gossip")
 	}
@@ -113,7 +72,7 @@ func TestUpgrade(t *testing.T) {
 	testutil.Long(t, "it builds the first release")
 	t.Parallel()
 	c := buildByHand(t, testcluster.ReleasedBinary(t))
-	c.unpackArchive()
+	c.unpackArchive(workstation)
 	upgrade := readSection(t, "cluster-maintenance.md", "Upgrade one node at a time")
 	// The first release cannot upgrade in place. TestClusterPath sends the signal.
 	replaceText(upgrade, "kill --kill-who=main -s USR2", "restart")
@@ -128,8 +87,8 @@ func TestUpgrade(t *testing.T) {
 }
 
 // unpackArchive puts the binary under test where an upgrade expects the new version.
-func (m *machines) unpackArchive() {
-	path := m.path(workstation, "yacron2_"+version.Version+"_linux_amd64/yacron2")
+func (m *machines) unpackArchive(machine string) {
+	path := m.path(machine, "yacron2_"+version.Version+"_linux_amd64/yacron2")
 	testutil.Must(m.t, os.Symlink(testcluster.Binary(m.t), path))
 }
 
@@ -143,7 +102,7 @@ func TestBackends(t *testing.T) {
 			c := buildCluster(t, testcluster.Binary(t), readClusterWithJobs(t))
 			start(c.machines)
 			otherStore := func(b block) bool { return stores[b.heading] != nil && b.heading != heading }
-			c.follow(workstation, slices.DeleteFunc(readGuide(t, "backends.md"), otherStore)...)
+			c.follow(workstation, slices.DeleteFunc(readBlocks(t, "backends.md"), otherStore)...)
 			c.awaitAgreement(strings.ToLower(heading))
 			c.awaitFiring()
 		})
@@ -180,7 +139,7 @@ func setsUp(b block) bool { return b.heading == "Set up the nodes" }
 
 // buildByHand follows the beginning of certificates.md, which also works with the released versions.
 func buildByHand(t *testing.T, binary string) cluster {
-	return buildCluster(t, binary, slices.DeleteFunc(readGuide(t, "certificates.md"), func(b block) bool { return !setsUp(b) }))
+	return buildCluster(t, binary, slices.DeleteFunc(readBlocks(t, "certificates.md"), func(b block) bool { return !setsUp(b) }))
 }
 
 func buildCluster(t *testing.T, binary string, blocks []block) cluster {

@@ -22,7 +22,7 @@ import (
 func TestReadme(t *testing.T) {
 	testutil.LongCluster(t)
 	t.Parallel()
-	blocks := readGuide(t, "../README.md")
+	blocks := readBlocks(t, "../README.md")
 	split := slices.IndexFunc(blocks, func(b block) bool { return b.heading == "Run the job on three machines" })
 	require.Positive(t, split, "index of the first block for three machines")
 	local, remote := blocks[:split], blocks[split:]

@@ -34,7 +34,7 @@ var parts = []part{
 	{title: "crontabs", path: "crontabs", prefix: "crontabs.",
 		skip: map[string]string{"overrides": "Each override lists names under `jobs`, in which `*` matches any text, and sets any of the " +
 			"[job keys](#jobs) `description`, `concurrencyPolicy`, `executionTimeout`, `failsWhen` and `sla`"},
-		intro: "This section makes the agent run the machine's crontabs [in place](from-cron.md#replace-cron-in-place)."},
+		intro: "This section makes the agent run the machine's crontabs [in place](from-cron.md)."},
 	{title: "logging", path: "logging", prefix: "logging.",
 		omit:  []string{"version", "incremental", "disable_existing_loggers", "formatters", "filters", "handlers", "loggers", "root"},
 		intro: "With `version: 1`, this section is a [Python dictConfig](../example/migrate-from-yacron2/README.md#changed-behaviour) instead."},

@@ -3,6 +3,7 @@ package main
 import (
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"testing"
 
 	"github.com/yacron2/yacron2/test/browser"
@@ -21,7 +22,21 @@ func TestSearchAndNavigationOnPhone(t *testing.T) {
 	p.Visit(server.URL + "/search.html?q=<img+src=x>")
 	p.SeeText("#count", "No results", "<img src=x>")
 	p.Type("[name=q]", "Fencing token")
-	p.See(`#results li:first-child a[href="jobs.html#the-fencing-token"]`)
+	p.See(`#results li:first-child a[href="lost-runs.html#the-fencing-token"]`)
+	for query, first := range map[string]string{
+		"timeout":           "retries.html#stop-a-job-that-hangs",
+		"email":             "receivers.html#mail",
+		"disable a job":     "change-a-job.html#disable-a-job",
+		"every 5 minutes":   "schedules.html#schedules",
+		"high availability": "cluster-overview.html#",
+		"lost_after":        "lost-runs.html#",
+	} {
+		p.Visit(server.URL + "/search.html?q=" + url.QueryEscape(query))
+		p.See(`#results li:first-child a[href^="` + first + `"]`)
+	}
+
+	p.Visit(server.URL + "/troubleshooting.html")
+	p.Await("no table scrolls sideways", `[...document.querySelectorAll(".wide")].every((e) => e.scrollWidth <= e.clientWidth)`)
 
 	p.Visit(server.URL + "/backends.html")
 	p.Await("the page fits the screen", "document.documentElement.scrollWidth <= 390")

@@ -13,15 +13,26 @@ const projectChapter = "Project"
 // build.
 func contents() []chapter {
 	return []chapter{
-		{"Start", []string{"index", "install", "quickstart", "notifications", "from-cron", "from-others"}},
-		{"Jobs", []string{"jobs", "schedules", "secrets", "chains", "recipes"}},
-		{"A cluster", []string{"cluster-overview", "cluster", "apply", "many-hosts", "share-work", "dead-host", "cluster-maintenance", "backup"}},
-		{"How to", []string{"access", "ci", "chosen-hosts", "fleets", "members", "restore", "certificates", "backends"}},
-		{"Operate", []string{"troubleshooting", "dashboard", "history", "upgrade"}},
-		{"Understand", []string{"guarantees", "health", "security", "architecture", "performance"}},
-		{"Look up", []string{"reference", "configuration", "receivers", "commands", "command-reference", "http-api", "metrics", "glossary"}},
-		{"Reference", []string{"placement"}},
-		{"In depth", []string{"apply-details", "membership", "lost-runs", "lease-stores"}},
+		{"One host", []string{
+			"index", "install", "quickstart", "from-cron", "retries", "notifications", "open-dashboard", "investigate", "upgrade",
+		}},
+		{"A cluster", []string{
+			"cluster-overview", "cluster", "apply", "many-hosts", "share-work", "dead-host", "cluster-maintenance", "backup",
+		}},
+		{"On call", []string{"troubleshooting"}},
+		{"How to", []string{
+			"run-by-hand", "run-once", "holidays", "change-a-job", "secrets", "ci", "chains", "pipeline", "limits",
+			"deadline", "routes", "hooks", "weekly-summary", "search-output", "pause", "access", "sign-in", "containers", "packages",
+			"chosen-hosts", "members", "fleets", "restore", "certificates", "backends", "recipes", "from-others",
+		}},
+		{"Reference", []string{
+			"reference", "configuration", "jobs", "schedules", "crontabs", "placement", "alerts", "receivers", "history",
+			"commands", "command-reference", "dashboard", "http-api", "metrics", "other-systems", "glossary",
+		}},
+		{"In depth", []string{
+			"guarantees", "health", "rounds", "service", "apply-details", "membership", "lost-runs", "lease-stores",
+			"security", "architecture", "performance",
+		}},
 		{projectChapter, []string{"contributing", "testing", "releasing", "changelog", "changelog-older"}},
 	}
 }
