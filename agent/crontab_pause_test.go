@@ -79,7 +79,8 @@ func TestReloadWarnsOfARemovedPause(t *testing.T) {
 func TestReloadWarnsOfAPauseThatMovesByAGuess(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ after, warning string }{
-		"a new release": {"@yearly /srv/2/rake billing\n", ""},
+		"a new time":    {"@monthly /srv/1/rake billing\n", ""},
+		"a new release": {"@yearly /srv/2/rake billing\n", "has taken over the pause of a removed entry"},
 		"a new task":    {"@yearly /srv/2/rake mail\n", "has taken over the pause of a removed entry"},
 		"two new tasks": {"@yearly /srv/2/rake mail\n@yearly /srv/2/rake cache\n", "the pause no longer applies"},
 	} {

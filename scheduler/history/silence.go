@@ -89,9 +89,9 @@ func (s Silences) All() []Silence {
 // job only through its former name is repeated with the job's name.
 func (s Silences) InEffect() []Silence {
 	silences, now := s.Active(), s.values.now()
-	givenAt := make([]time.Time, len(silences))
+	var givenAt []time.Time
 	for i := range silences {
-		givenAt[i] = silences[i].Since
+		givenAt = append(givenAt, silences[i].Since)
 	}
 	for _, p := range s.planned.Open() {
 		if p.Kind == PlannedSilence && p.IsInEffect(now) {
