@@ -18,6 +18,8 @@ type JobFacts struct {
 	Kept []Record
 	// FormerName lists the runs in progress under the name that the job had before a rename.
 	FormerName []Record
+	// EndedUnderFormerName is like Ended for that name. It counts only for OnlyIfLastSucceeded.
+	EndedUnderFormerName []Record
 	// RunsHere is set if this agent is running the job, regardless of which state granted the run.
 	RunsHere bool
 }

@@ -15,7 +15,10 @@ func (f JobFacts) HaltedByFailure(j *Job, lastFailure, now Time) bool {
 	if !j.OnlyIfLastSucceeded {
 		return false
 	}
-	last := f.lastTellingRun(j)
+	last := lastTellingRun(f.Ended, j)
+	if last == nil {
+		last = lastTellingRun(f.EndedUnderFormerName, j)
+	}
 	switch {
 	case last == nil:
 		return lastFailure != 0
@@ -29,10 +32,10 @@ func (f JobFacts) HaltedByFailure(j *Job, lastFailure, now Time) bool {
 }
 
 // lastTellingRun returns the newest finished run whose result counts for onlyIfLastSucceeded, or nil.
-func (f JobFacts) lastTellingRun(j *Job) (last *Record) {
+func lastTellingRun(ended []Record, j *Job) (last *Record) {
 	var successStarted, successFiring Time // the latest values among the successful runs so far
-	for i := range f.Ended {
-		r := &f.Ended[i]
+	for i := range ended {
+		r := &ended[i]
 		if j.Retry.Polls && r.RetryFollows || r.IsCheck {
 			continue
 		}

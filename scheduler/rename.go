@@ -22,14 +22,16 @@ func formerNames(jobs []*jobspec.Job) map[string]string {
 	return names
 }
 
-// addRunsOfFormerName adds the runs that other nodes have in progress under a job's former name.
+// addRunsOfFormerName adds the runs that are recorded under a job's former name.
 func (r *roles) addRunsOfFormerName(facts *core.JobFacts, job *jobspec.Job) {
 	r.history.VisitRuns(job.RenamedFrom, r.plan.scope(job), func(run *history.Run) {
-		if run.Outcome == "" {
-			record := recordOf(run)
-			record.Contact = r.contactWith(run.Node, job)
-			facts.FormerName = append(facts.FormerName, record)
+		record := recordOf(run)
+		if run.Outcome != "" {
+			facts.EndedUnderFormerName = append(facts.EndedUnderFormerName, record)
+			return
 		}
+		record.Contact = r.contactWith(run.Node, job)
+		facts.FormerName = append(facts.FormerName, record)
 	})
 }
 

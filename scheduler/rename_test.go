@@ -47,6 +47,23 @@ func TestRunOfAFormerNameCountsForThePolicy(t *testing.T) {
 	}
 }
 
+func TestFailureOfAFormerNameHaltsTheJob(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(job string, _ int) behaviour { return map[string]behaviour{"warm": {code: 1}}[job] }
+		halts := func(j *jobspec.Job) { j.OnlyIfLastSucceeded = true }
+		h.begin(false, nil, testJob(t, "warm", everyHour, halts))
+		wait(90 * time.Minute)
+		h.Dispatcher.Apply(Plan{Jobs: []*jobspec.Job{testJob(t, "web-warm", everyHour, halts, renamedFrom("warm"))}})
+		wait(2 * time.Hour)
+		require.Empty(t, h.history.of("web-warm"), "runs after the rename")
+
+		_, err := h.Dispatcher.StartFiring(t.Context(), "web-warm", oneOClock, true, 0)
+		require.NoError(t, err)
+		wait(time.Hour)
+		assert.Len(t, h.history.of("web-warm"), 2, "the repair and the next firing")
+	})
+}
+
 func TestBackfillDoesNotRepeatTheRunsOfAFormerName(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.begin(false, nil, testJob(t, "warm", everyHour))
