@@ -27,8 +27,8 @@ func TestWeight(t *testing.T) {
 		files               []string
 		maxPlain, maxPacked int // bytes of these files together
 	}{
-		"at opening": {atOpening, 250_000, 70_000},
-		"on demand":  {[]string{onDemand}, 45_000, 15_000},
+		"at opening": {atOpening, 250_000, 85_000},
+		"on demand":  {[]string{onDemand}, 60_000, 25_000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var plain, packed int

@@ -32,7 +32,8 @@ func TestBlockedSteps(t *testing.T) {
 		command(t, n, "chain", "run", "-token", "ops", "db-dump")
 	}
 	runChain()
-	ops.SeeText(row("invoice-send"), "Done")
+	ops.SeeText(chainRow("db-dump"), "Done")
+	testcluster.Eventually(t, "the end of the round", lastOutcome(n, "invoice-send", "success"))
 	broken.open(t)
 	runChain()
 	ops.SeeText(row("invoice-send"), "Blocked by db-dump")

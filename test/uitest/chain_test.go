@@ -43,6 +43,12 @@ func TestChain(t *testing.T) {
 	}
 
 	p.SeeText(row("probe"), "Done") // a new cluster grants no firings in its first seconds
+	p.SeeText(chainRow("dump-shop"), "has not run yet", "6 steps")
+	p.Gone(row("copy-dump"))
+	p.Type(filterBox, "copy-dump")
+	p.See(row("copy-dump"))
+	p.Type(filterBox, " ")
+	unfold(p, "dump-shop")
 	p.SeeText(row("copy-dump"), "has not run yet", "after dump-shop")
 	p.Press("5")
 	p.SeeText("chain-list", "All chains are healthy", "6 steps")
@@ -52,6 +58,10 @@ func TestChain(t *testing.T) {
 	p.ClickButton(page, "Run the chain")
 	p.SeeText(page, "needs approval at step 5 of 6")
 	p.SeeText(step("load-reports", "succeeded"), " on yacron-", "after copy-dump, check-dump")
+	for _, size := range []browser.Size{browser.Phone, browser.Desktop} {
+		p.Resize(size)
+		seeCount(p, ".dependencies path", 6) // one for each dependency
+	}
 	p.Press("1")
 	p.SeeText(row("review"), "Needs approval")
 	p.Click(row("review"))

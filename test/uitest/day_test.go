@@ -113,7 +113,8 @@ func TestDayOfACluster(t *testing.T) {
 	command(t, c.Node("web2"), "job", "run", "sync-stock") // nodes pass on only the output that they have in memory
 
 	p := open(t, c.Nodes[0], browser.Options{})
-	p.SeeText("job-list", "5 of 5 nodes agree")
+	p.See(browser.TestID("node-select")) // the cluster is known
+	p.Await("all voters agree", "!text('job-list .lead').includes('agree')")
 	for _, job := range dayJobs {
 		if len(job.hosts) == 1 {
 			p.SeeText(row(job.name), job.hosts[0], job.failure)

@@ -48,6 +48,9 @@ func TestJobOfManyHostsHasOneRow(t *testing.T) {
 	p.SeeText(".rows", "check-disk", "ship-logs")
 	p.Gone(hostsRow("check-disk"))
 
+	p.Visit(c.Nodes[0].API() + "/#job/ship-logs")
+	p.SeeText(browser.TestID("namesakes"), "6 hosts have a job with this name", "a problem on 5", "disk full")
+
 	p.Visit(c.Nodes[0].API() + "/#job/" + onHost("check-disk", "h3"))
 	p.See(button(jobPage, "run-button"))
 	for _, request := range p.Requests() {

@@ -133,7 +133,7 @@ func TestWholeOutput(t *testing.T) {
 	p.SeeText(excerpt, "the <b>cause</b>")
 
 	browser.Eval[bool](p, "(URL.createObjectURL = (blob) => { blob.text().then((text) => { window.saved = text; }); return '#'; }, HTMLAnchorElement.prototype.click = () => {}, true)")
-	p.ClickButton(logView, "Download")
+	fromOutputMenu(p, "Download")
 	p.Await("the file has every line", `window.saved?.startsWith('1\n2\n') && saved.endsWith('\n20000\n') && saved.split('\n').length === 20001`)
 }
 

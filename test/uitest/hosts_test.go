@@ -95,6 +95,11 @@ func TestHealthyCrontabEntriesAreFolded(t *testing.T) {
 	p.Gone(fold)
 	seeCount(p, anyRow, 2)
 
+	// Only one host has an entry with this name.
+	p.Visit(a.API() + "/#job/" + url.PathEscape(broken))
+	p.SeeText(jobPage+" h1", "yacron-b")
+	p.Press("1")
+
 	// A report names the entry with its host, or with its run.
 	p.Visit(a.API() + "/?open=job/" + broken + "/why/yacron-b")
 	p.SeeText(jobPage+" h1", "yacron-b")
@@ -147,6 +152,9 @@ func TestProblemsOfAWorker(t *testing.T) {
 	export, nodeRow := anyRow+"[data-job^=export]", browser.TestID("node-row")
 	p.SeeText(row("train"), "Will not run", "no node matches")
 	p.SeeText(export, "Running")
+	p.Press("2")
+	p.SeeText(browser.TestID("work-table")+" [data-host=web1]", "export", "since", "2 jobs of its own")
+	p.Press("1")
 
 	worker.WriteFile("broken.yaml", "jobs: [{comand: x}]")
 	worker.Reload()
@@ -160,6 +168,7 @@ func TestProblemsOfAWorker(t *testing.T) {
 	p.SeeText(nodeRow, "is not responding", "blocks export, trim")
 	p.SeeText(browser.TestID("fold-row"), "web1", "1 job will not run: trim")
 	p.SeeText(export, "A run was interrupted on web1")
+	p.SeeText(browser.TestID("show-failed"), "Failing 2") // train and export, but not trim
 	examineEverywhere(t, p, "missing-host")
 	p.Click(export)
 	p.SeeText(jobPage, "yacron2 cluster remove web1", "Started")

@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -27,25 +28,26 @@ func lastOutcome(n *testcluster.Node, job, outcome string) func() error {
 	}
 }
 
-// A job is started and cancelled with two clicks, on the node that serves the page.
+// A job is started and cancelled with two clicks. It runs on its owner, whichever node serves the page.
 func TestRunAndCancel(t *testing.T) {
 	t.Parallel()
 	c := three(t,
 		testcluster.Job{Name: "hello", Schedule: never, Command: "echo hello"},
 		testcluster.Job{Name: "broken", Schedule: never, Command: "echo no >&2; exit 3"},
 		testcluster.Job{Name: "long", Schedule: never, Command: "exec sleep 600"})
-	b := c.Nodes[1]
-	p := open(t, b, browser.Options{})
+	owner := c.Nodes[0]
+	p := open(t, c.Nodes[1], browser.Options{})
+	p.See(browser.TestID("node-select")) // the cluster is known
 	p.SeeText(row("hello"), "has not run yet", "2099")
 
 	// A click is lost if its element is replaced while the mouse button is down, and Click would repeat it.
 	browser.Eval[bool](p, "!!(window.kept = all('[data-testid=job-row], [data-testid=job-row] a'))")
 	press(p, "hello", "run-button")
-	testcluster.Eventually(t, "the run", lastOutcome(b, "hello", "success"))
+	testcluster.Eventually(t, "the run", lastOutcome(owner, "hello", "success"))
 	p.SeeText(row("hello"), "done")
 
 	press(p, "broken", "run-button")
-	testcluster.Eventually(t, "the failure", lastOutcome(b, "broken", "failure"))
+	testcluster.Eventually(t, "the failure", lastOutcome(owner, "broken", "failure"))
 	p.SeeText(row("broken"), "failed at", "no")
 
 	// Buttons do not change places, so a double click cannot cancel the run that it started.
@@ -62,7 +64,7 @@ func TestRunAndCancel(t *testing.T) {
 	}
 	browser.Eval[bool](p, "one('[data-testid=run-button]').dispatchEvent(new MouseEvent('click', {detail: 2}))")
 	p.Click(button(jobPage, "cancel-button"))
-	testcluster.Eventually(t, "the end", lastOutcome(b, "long", "cancelled"))
+	testcluster.Eventually(t, "the end", lastOutcome(owner, "long", "cancelled"))
 	p.SeeText(jobPage, "cancelled via")
 	if starts := strings.Count(strings.Join(p.Requests(), " "), "/jobs/long/start"); starts != 1 {
 		t.Errorf("a double click sent %d starts", starts)
@@ -70,7 +72,7 @@ func TestRunAndCancel(t *testing.T) {
 	p.Press("\x1b")
 	p.SeeText(row("long"), "cancelled")
 
-	for _, other := range []*testcluster.Node{c.Nodes[0], c.Nodes[2]} {
+	for _, other := range c.Nodes[1:] {
 		if j, err := other.Job("long"); err != nil || j.LastRun != nil {
 			t.Errorf("%s has run it too: %+v, %v", other.NodeName, j.LastRun, err)
 		}
@@ -182,7 +184,7 @@ func TestSearchLog(t *testing.T) {
 		t.Errorf("at first the output looks so: %s", got)
 	}
 	for _, label := range []string{"Wrap", "Colours", "Times"} {
-		p.ClickButton(logView, label)
+		fromOutputMenu(p, label)
 	}
 	p.Await("it looks otherwise", look+" === 'pre true false'")
 	p.Reload()
@@ -402,7 +404,10 @@ func TestSortedList(t *testing.T) {
 		testcluster.Job{Name: "zip", Schedule: "@reboot", Command: "false"})
 	p := open(t, n, browser.Options{})
 	seeInOrder(p, names, "zip", "web10", "web2", "db")
-	seeInOrder(p, ".row .schedule", "@reboot", "0 0 1 3 * 2099", "0 0 1 1 * 2099", "0 0 1 2 * 2099")
+	p.SeeText(row("zip"), "At startup")
+	p.Press("j")
+	p.SeeText(row("zip"), "@reboot") // the focus reveals the expression
+	seeInOrder(p, ".row .schedule code", "@reboot", "0 0 1 3 * 2099", "0 0 1 1 * 2099", "0 0 1 2 * 2099")
 	p.Choose(".sort", "name")
 	seeInOrder(p, names, "zip", "db", "web2", "web10")
 	p.Choose(".sort", "next")
@@ -422,6 +427,81 @@ func TestFreshApprovalIsNotLate(t *testing.T) {
 	p.SeeText(browser.TestID("show-late"), "Overdue 0")
 	p.SeeText("job-list", "All is well", "1 job is waiting for approval")
 	examine(t, p, "approval", "light")
+}
+
+func TestApprovalCanBeDecidedWhereverItIsShown(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct{ path, within string }{
+		"list":   {"/#jobs", row("review")},
+		"chains": {"/#chains", "chain-list"},
+		"job":    {"/#job/review", jobPage},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n := alone(t, testcluster.Job{Name: "build", Schedule: never, Command: `echo VERSION=1.2 >>"$YACRON2_OUTPUT"`})
+			n.WriteFile("review.yaml", `jobs:
+  - {name: review, after: build, approval: true}
+  - {name: deploy, after: review, command: "true", parameters: [{name: VERSION, from: build}, {name: REGION, default: eu}]}`)
+			command(t, n, "reload")
+			command(t, n, "chain", "run", "build")
+			p := openAt(t, n, tt.path, browser.Options{})
+			p.SeeText(tt.within, "Approve", "Reject")
+			examineEverywhere(t, p, "approve-"+name)
+			p.ClickButton(tt.within, "Approve")
+			p.SeeText("dialog", "deploy", "1.2", "(from build)", "REGION=", "(default)")
+			p.ClickButton("dialog", "Approve")
+			testcluster.Eventually(t, "the step after the approval", lastOutcome(n, "deploy", "success"))
+		})
+	}
+}
+
+// The main button repeats the firing that has failed, as status advises, so the run gets the date of that firing.
+func TestMainButtonRepeatsTheFailedFiring(t *testing.T) {
+	t.Parallel()
+	const firing = "2020-01-01T00:00:00Z"
+	fixed := newGate(t)
+	n := start(t, testcluster.Options{Names: []string{"solo"}, Durable: true}, testcluster.Job{
+		Name: "export", Schedule: "0 0 1 1 *", Command: fmt.Sprintf("echo \"firing $YACRON2_FIRING\"\ntest -e %s", fixed), More: "captureStdout: true",
+	}).Nodes[0]
+	command(t, n, "job", "run", "-again", "-at", firing, "export")
+	p := openAt(t, n, "/#job/export", browser.Options{Size: browser.Phone})
+	p.SeeText(logView, "firing "+firing)
+	p.SeeText(jobPage+" .primary", "Run again")
+	assert.True(t, browser.Eval[bool](p, "one('.line').getBoundingClientRect().bottom < innerHeight"), "the output should be on the first screen")
+	assert.Equal(t, "Run again,Pause,More,Stop", browser.Eval[string](p, "all('job-page > .acts button').filter(visible).map((b) => b.innerText).join()"), "buttons")
+	p.Gone(browser.TestID("about") + " code")
+
+	fixed.open(t)
+	p.ClickButton(jobPage, "Run again")
+	p.ClickButton("dialog", "Run")
+	testcluster.Eventually(t, "the repair", lastOutcome(n, "export", "success"))
+	job, err := n.Job("export")
+	testutil.Must(t, err)
+	assert.Equal(t, firing, job.LastRun.Firing.UTC().Format(time.RFC3339), "firing of the repair")
+}
+
+func TestButtonThatHasJustChangedIgnoresClicks(t *testing.T) {
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
+	p := openAt(t, n, "/#job/job", browser.Options{})
+	pause := button(jobPage, "pause-button")
+	p.SeeText(pause, "Pause")
+	browser.Eval[bool](p, `(() => {
+		const button = one(`+browser.Quote(pause)+`);
+		const click = new MouseEvent('click', {detail: 1, bubbles: true}); // it is older than the change
+		new MutationObserver(() => button.dispatchEvent(click)).observe(button, {childList: true});
+		return true;
+	})()`)
+	command(t, n, "job", "pause", "job")
+	p.SeeText(toast, "nothing was done")
+	assert.NotContains(t, strings.Join(p.Requests(), " "), "/resume", "requests")
+}
+
+func TestSearchNamesItsLimit(t *testing.T) {
+	t.Parallel()
+	p := open(t, alone(t, testcluster.Job{Name: "import", Schedule: never, Command: "true"}), browser.Options{})
+	p.Type(filterBox, "order-55501")
+	p.SeeText("output-search", "Not found", "the last 10 runs of each job")
 }
 
 func TestDefinition(t *testing.T) {

@@ -41,6 +41,12 @@ var (
 // row is the row of a job in the table.
 func row(job string) string { return browser.TestID("job-row", "data-job", job) }
 
+// chainRow is the row that stands for the chain of a first job.
+func chainRow(job string) string { return browser.TestID("chain-row", "data-job", job) }
+
+// unfold opens a chain in the list, and keeps it open.
+func unfold(p *browser.Page, job string) { p.Click(chainRow(job) + " [aria-expanded=false]") }
+
 // tile is the tile of a job on the wallboard.
 func tile(job string) string { return ".wall-tile[data-job=" + job + "]" }
 
@@ -65,6 +71,18 @@ func press(p *browser.Page, job, id string) {
 func fromMenu(p *browser.Page, id string) {
 	p.Click(browser.TestID("menu-button"))
 	p.Click(browser.TestID(id))
+}
+
+// fromJobMenu opens the menu on the page of a job and chooses an item.
+func fromJobMenu(p *browser.Page, id string) {
+	p.Click(browser.TestID("job-menu-button"))
+	p.Click(button(jobPage, id))
+}
+
+// fromOutputMenu opens the menu above the output and chooses an item.
+func fromOutputMenu(p *browser.Page, label string) {
+	p.ClickButton(logView, "Options")
+	p.ClickButton(logView, label)
 }
 
 // never is a schedule that does not fire during tests, even on the last day of a year.

@@ -47,7 +47,7 @@ func TestPhone(t *testing.T) {
 		p.Click(browser.TestID("view-" + v))
 		p.SeeText("main", c.Nodes[1].NodeName)
 		fits(v)
-		p.Await(v+" lies over nothing", `all('main table').filter(visible).every((e) => { const r = e.getBoundingClientRect(); return all('main svg.graph').filter(visible).every((g) => g.getBoundingClientRect().bottom <= r.top + 1); })`)
+		p.Await(v+" lies over nothing", `all('main table').filter(visible).every((e) => { const r = e.getBoundingClientRect(); return all('main svg.graph').filter(visible).map((g) => g.getBoundingClientRect()).every((g) => g.bottom <= r.top + 1 || g.top >= r.bottom - 1); })`)
 	}
 	p.Click(browser.TestID("view-pause"))
 	fits("maintenance")

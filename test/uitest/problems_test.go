@@ -105,7 +105,7 @@ func TestProblemsWithoutAFailedRun(t *testing.T) {
 	p.Visit(n.API() + "/#job/dump")
 	p.SeeText(jobPage, "has not continued")
 	p.Visit(n.API() + "/#chains")
-	p.SeeText("chain-list", "1 chain needs attention")
+	p.SeeText("chain-list", "1 chain needs attention", "the round has not continued")
 
 	crontab := filepath.Join(t.TempDir(), "crontab")
 	testutil.Must(t, os.WriteFile(crontab, []byte("61 * * * * root true\n"), 0o600))

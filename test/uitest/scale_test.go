@@ -84,6 +84,7 @@ func TestHundredNodes(t *testing.T) {
 	p.Accessible("the list of many problems")
 	p.Press("2")
 	p.SeeText(panel, "1 of 100 nodes agree") // the two that answer have another cluster size
+	p.SeeText(browser.TestID("missing-nodes"), "and 94 more are not responding")
 	isBounded(t, p, "the nodes")
 	p.Accessible("a hundred nodes")
 }

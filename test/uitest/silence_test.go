@@ -29,7 +29,7 @@ func TestSilenceOfAJob(t *testing.T) {
 			command(t, n, "job", "run", "invoice")
 			p.SeeText(headline, "1 job needs attention")
 			p.Click(row("invoice"))
-			p.Click(button(jobPage, "silence-button"))
+			fromJobMenu(p, "silence-button")
 			p.SeeText(silenceForm, "Covers 1 job.")
 			p.Choose(silenceForm+" [name=length]", "1209600")
 			p.Type(silenceForm+" [name=note]", note)

@@ -46,12 +46,23 @@ parameters:
 	p.SeeText(browser.TestID("peer-table"), "mail")
 	p.Press("1")
 	p.Click(row("trim"))
-	p.Click(browser.TestID("start-button"))
+	fromJobMenu(p, "start-button")
 	p.Click("#node-all")
 	p.Click(submit)
 	for _, n := range c.Nodes {
 		testcluster.Eventually(t, "the run on "+n.NodeName, lastOutcome(n, "trim", "success"))
 	}
+}
+
+func TestStartFallsBackIfTheOwnerRefusesRequests(t *testing.T) {
+	t.Parallel()
+	c := start(t, testcluster.Options{Interval: 1, Web: "remoteStart: false"}, testcluster.Job{Name: "backup", Schedule: never, Command: "true"})
+	c.AwaitAgreement("yacron-a")
+	p := open(t, c.Nodes[1], browser.Options{})
+	p.See(browser.TestID("node-select")) // the cluster is known
+	p.Expect(refused)
+	press(p, "backup", "run-button")
+	p.SeeText(toast, "started on yacron-b")
 }
 
 // A run that waits for a shared limit names the job that has the slot.

@@ -32,7 +32,9 @@ func TestToken(t *testing.T) {
 
 	p.SeeText("header-bar", "Token: read")
 	p.Click(row("guarded"))
+	p.ClickButton(jobPage, "More")
 	p.SeeText(jobPage, "Copy link")
+	p.Press("\x1b")
 	p.Gone(button(jobPage, "run-button"))
 	p.Press("1")
 	p.Reload()

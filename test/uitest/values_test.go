@@ -49,10 +49,11 @@ func TestPipeline(t *testing.T) {
 	examineEverywhere(t, p, "chain-polling")
 
 	p.Press("1")
-	p.SeeText(row("await-orders"), "Waiting: polling until about")
+	p.SeeText(chainRow("await-orders"), "Waiting: polling until about")
+	unfold(p, "await-orders")
 	p.SeeText(headline, "All is well")
 	p.Click(row("await-orders"))
-	p.SeeText(jobPage, "Waiting: polling until about", "not ready after")
+	p.SeeText(jobPage, "Waiting: polling until about", "Waits until this succeeds: test -e", "not ready after")
 	assert.Zero(t, browser.Eval[int](p, "document.querySelectorAll('job-page .is-failed').length"), "red elements of a polling job")
 	examineEverywhere(t, p, "job-polling")
 	p.Click(browser.TestID("tab-history"))
@@ -62,7 +63,7 @@ func TestPipeline(t *testing.T) {
 	arrived.open(t)
 	p.Click(browser.TestID("chain-link"))
 	p.SeeText(step("load", "succeeded"), "Wrote", "ROWS=<b>42")
-	p.SeeText(step("announce", "failed"), "Received", "CUSTOMER=4711", "ROWS=<b>42")
+	p.SeeText(step("announce", "failed"), "CUSTOMER=4711 (from await-orders)", "ROWS=<b>42 (from load)")
 	examineEverywhere(t, p, "chain-values")
 
 	fixed.open(t)
@@ -92,7 +93,7 @@ func TestRepeatWithValues(t *testing.T) {
 	examineEverywhere(t, p, "retry-values")
 	p.ClickButton("dialog", "Cancel")
 
-	p.Click(browser.TestID("run-button"))
+	fromJobMenu(p, "extra-run-button")
 	showsTheValues("start-page")
 	p.SeeText("start-page", "values of an earlier run", "-set CUSTOMER=4711")
 	examineEverywhere(t, p, "start-values")

@@ -201,7 +201,7 @@ func visitViews(t *testing.T, n *testcluster.Node, theme string) {
 		browser.Eval[bool](p, "Promise.all(all('dialog[open]').map((d) => new Promise((done) => { d.addEventListener('close', done); d.close(); }))).then(() => true)")
 		p.Click(browser.TestID("view-jobs"))
 		p.See(row("invoices"))
-		p.SeeText("job-list", "yacron-a is the leader")
+		p.See(browser.TestID("node-select")) // the cluster is known
 		v.open(p)
 		examine(t, p, v.name, theme)
 		if theme == "light" {

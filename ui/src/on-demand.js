@@ -4,7 +4,7 @@
 import './app.js';
 
 export { openMitigation } from './actions/bulk-dialog.js';
-export { askRetry } from './chains/round-dialogs.js';
+export { askDecision, askRerun, askRetry, runChain } from './chains/round-dialogs.js';
 
 import './actions/action-list.js';
 import './chains/chain-list.js';

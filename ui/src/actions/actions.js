@@ -7,7 +7,8 @@ import * as api from '../api/client.js';
 import { confirmed } from '../widgets/dialog.js';
 import { h, isolated } from '../lib/dom.js';
 import { count, errorText, when } from '../lib/format.js';
-import { activeRuns } from '../health/job-health.js';
+import { activeRuns, problemsOf } from '../health/job-health.js';
+import { ownerOf } from '../cluster/host-work.js';
 import { stoppedRound } from '../chains/stopped-round.js';
 import { store } from '../state/store.js';
 import { toast } from '../widgets/toasts.js';
@@ -77,7 +78,7 @@ export async function confirmStart(job, node, ask = false) {
       job.concurrencyPolicy === 'Forbid' ? '' : 'Start a second run',
     );
   }
-  const round = await stoppedRound(job);
+  const round = problemsOf(job).length > 0 ? await stoppedRound(job) : null;
   if (!round) {
     return (
       !ask || confirmed(`Run ${job.name} now?`, 'run-dialog', [h('p', {}, 'This starts one extra run.')], 'Run now')
@@ -92,7 +93,7 @@ export async function confirmStart(job, node, ask = false) {
         {},
         'This starts only ',
         isolated(job.name, 'name'),
-        `. The round of ${when(round.firing ?? '', store.now(), true)} stays stopped, even if the run succeeds. To continue the round, use "Retry from here".`,
+        `. The round of ${when(round.firing ?? '', store.now(), true)} stays stopped, even if the run succeeds. To continue the round, use the first button on the job's page.`,
       ),
     ],
     'Run only this job',
@@ -107,27 +108,58 @@ export async function confirmStart(job, node, ask = false) {
 export async function actOnJob(name, verb, act) {
   const done = await attempt(`${name} was not ${verb}`, async () => {
     const answer = await act();
-    return `${name}: ${'reason' in answer ? answer.reason : verb}`;
+    const namesNode = 'node' in answer && verb === 'started' && store.nodes.length > 1;
+    return `${name}: ${'reason' in answer ? answer.reason : namesNode ? `${verb} on ${answer.node}` : verb}`;
   });
   await store.touch(name);
   return done;
 }
 
 /**
- * Starts a job on this node, or opens the form if it has parameters or cannot run here.
+ * The node on which a manual start runs: the job's owner if this node can ask it, or else '' for this node.
+ * @param {Job} job
+ */
+function startNode(job) {
+  const owner = store.cluster?.backend === 'gossip' && !job.host ? ownerOf(job, store.cluster) : '';
+  return owner === store.node ? '' : owner;
+}
+
+/**
+ * Starts a job on its owner. If the owner accepts no requests from other nodes, the job starts on this node.
+ * @param {Job} job
+ * @param {(node: string) => Promise<Start>} start
+ */
+export async function startOnOwner(job, start) {
+  const owner = startNode(job);
+  try {
+    return await start(owner);
+  } catch (error) {
+    const isRefusal = owner !== '' && errorText(error).includes('(web.remoteStart)');
+    if (isRefusal && store.allows(job, store.node)) {
+      return start('');
+    }
+    throw error;
+  }
+}
+
+/**
+ * Starts a job, or opens the form if it has parameters or no node to run on.
  * @param {string} name
  * @param {object} [options]
  * @param {boolean} [options.ask] as for confirmStart
  * @param {string} [options.repeated] the ID of the run whose values the form begins with; by default, the run that failed
+ * @param {string} [options.node] by default, as in startNode
  */
-export async function run(name, { ask, repeated } = {}) {
+export async function run(name, { ask, repeated, node: chosen } = {}) {
   const job = store.entries.get(name)?.job;
+  const node = chosen ?? (job ? startNode(job) : '');
   if (job && (job.parameters || wereSet(job.last_run?.values))) {
     location.hash = startAddress(name, repeated || failedRun(job));
-  } else if (!job || !store.allows(job, store.node)) {
+  } else if (!job || (!node && !store.allows(job, store.node))) {
     location.hash = startAddress(name);
-  } else if (await confirmStart(job, store.node, ask)) {
-    await actOnJob(name, 'started', () => api.start(name, ''));
+  } else if (await confirmStart(job, node || store.node, ask)) {
+    const start = (/** @type {string} */ on) => api.start(name, on);
+    await actOnJob(name, 'started', () => (chosen ? start(chosen) : startOnOwner(job, start)));
   }
 }
 

@@ -1,7 +1,7 @@
 // Starts or cancels several jobs in sequence, and produces an incident summary.
 
 import * as api from '../api/client.js';
-import { copy, overlaps, sendCancel } from './actions.js';
+import { copy, overlaps, sendCancel, startOnOwner } from './actions.js';
 import { failedRun, valuesOfRun } from './earlier-values.js';
 import { open } from '../widgets/dialog.js';
 import { button, h, isolated, setText } from '../lib/dom.js';
@@ -25,7 +25,8 @@ async function start(name) {
   if (unknown) {
     throw new Error('the run that failed had values that are secret or no longer known: start the job from its page');
   }
-  return api.start(name, job && !store.allows(job, store.node) ? 'owner' : '', set);
+  const send = (/** @type {string} */ node) => api.start(name, node, set);
+  return job && store.allows(job, store.node) ? startOnOwner(job, send) : send('owner');
 }
 
 /** @param {string[]} names */

@@ -9,6 +9,7 @@ import * as api from '../api/client.js';
 import { h, isolated, redraw, replace, setText } from '../lib/dom.js';
 import { errorText, listed, shellWord } from '../lib/format.js';
 import { activeRuns } from '../health/job-health.js';
+import { ownerOf } from '../cluster/host-work.js';
 import { members } from '../cluster/members.js';
 import { store } from '../state/store.js';
 import { toast } from '../widgets/toasts.js';
@@ -54,7 +55,7 @@ function targets(job) {
           : {
               value: 'owner',
               label: 'The owning node',
-              note: `currently ${(job.clusterOwner === undefined ? store.cluster?.leader : job.clusterOwner) ?? 'none'}`,
+              note: `currently ${ownerOf(job, store.cluster) || 'none'}`,
             },
         ...nodes,
       ];

@@ -304,12 +304,22 @@ export const cancelRetries = (name) => post(jobPath(name, 'retries/cancel'));
 export const cancelOn = (name, node) => postAction(jobPath(name, 'cancel', onNode(node)));
 
 /** @param {string} name @param {string} round '' for the newest @returns {Promise<Chain>} */
-export const chain = (name, round) => get(jobPath(name, 'chain', round && `at=${encodeURIComponent(round)}`));
+export const chain = (name, round) =>
+  get(jobPath(name, 'chain', round && `at=${encodeURIComponent(round)}&archive=true`));
 /** @param {string} name @param {Record<string, string>} [parameters] */
 export const startChain = (name, parameters) => postAction(jobPath(name, 'chain/start'), parameters && { parameters });
-/** @param {string} name @param {string} round @param {Record<string, string>} parameters */
-export const retryStep = (name, round, parameters) =>
-  postAction(jobPath(name, `firings/${encodeURIComponent(round)}/start`, 'again=true'), { parameters });
+/**
+ * Runs a past firing, or repeats a job in a round.
+ * @param {string} name
+ * @param {string} firing
+ * @param {Record<string, string>} parameters
+ * @param {{again?: boolean, node?: string, others?: string[]}} options others: more jobs of the round to repeat
+ */
+export function startFiring(name, firing, parameters, { again = false, node = '', others = [] }) {
+  const query = [onNode(node), `again=${again}`, ...others.map((other) => `with=${encodeURIComponent(other)}`)];
+  const resource = `firings/${encodeURIComponent(firing)}/start`;
+  return postAction(jobPath(name, resource, query.filter(Boolean).join('&')), { parameters });
+}
 /** @param {string} name @param {DecisionRequest} approval */
 export const decide = (name, approval) => post(jobPath(name, 'decision'), approval);
 

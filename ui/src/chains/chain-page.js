@@ -1,19 +1,19 @@
 // One round of a chain with its actions, and a table of the rounds before it.
 
 /** @import {Chain, Step} from '../api/types.js' */
-import * as actions from '../actions/actions.js';
 import { chainAddress, jobAddress, segments } from '../routing/fragments.js';
 import { plain } from '../output/ansi.js';
 import * as api from '../api/client.js';
-import { isPolling, needsApproval, pollingWords, roundWords, stages, stepLook, stepState, stopped } from './chains.js';
+import { isPolling, needsApproval, pollingWords, roundWords, stepLook, stepState, stopped } from './chains.js';
 import { askRetry, runChain } from './round-dialogs.js';
-import { open } from '../widgets/dialog.js';
+import { ChainGraph } from './chain-graph.js';
+import { decisionButtons } from './decision-buttons.js';
 import { actionButton, button, h, isolated, labelledTable, redraw } from '../lib/dom.js';
-import { duration, errorText, listed, when } from '../lib/format.js';
+import { duration, errorText, when } from '../lib/format.js';
 import { unusual, usual } from '../health/job-health.js';
 import { explanation } from '../health/status-text.js';
 import { mark } from '../health/status-icons.js';
-import { otherNotes, valueLines } from '../runs/values.js';
+import { otherNotes, stepValues, valueLines } from '../runs/values.js';
 import { store } from '../state/store.js';
 
 // Each earlier round costs a request.
@@ -94,13 +94,16 @@ class ChainPage extends HTMLElement {
         ),
         h('h1', {}, isolated(headline)),
         h('p', { class: 'lead' }, isolated(this.#error || lead)),
+        ...otherApprovals(chain, now),
         h(
           'div',
           { class: 'acts' },
+          // This button comes first, so that it never takes the place of one that disappears.
           actionButton('Run the chain', () => void runChain(chain), {
             id: 'run-chain',
             class: 'operates',
           }),
+          ...mainButtons(chain),
           chain.firing !== chain.rounds[0] && h('a', { href: chainAddress(chain.name) }, 'Show the newest round'),
         ),
         h(
@@ -110,38 +113,59 @@ class ChainPage extends HTMLElement {
             ? h('a', { href: chainAddress(chain.name, chain.firing) }, `Round of ${when(chain.firing, now, true)}`)
             : 'Steps',
         ),
-        h(
-          'ol',
-          { class: 'stages' },
-          ...stages(chain.steps).map((stage, i, all) =>
-            h(
-              'li',
-              {},
-              ...stage.map((step) =>
-                stepBox(
-                  chain,
-                  step,
-                  i > 0 && Math.max(all[i - 1].length, stage.length, step.after?.length ?? 0) > 1,
-                  now,
-                ),
-              ),
-            ),
-          ),
-        ),
+        new ChainGraph(chain.steps, (step) => stepBox(chain, step, now)),
         ...(earlier.length > 0 ? [h('h2', {}, 'Earlier rounds'), roundTable(earlier, now)] : []),
       ];
     });
   }
 }
 
+/** The buttons that let a round continue. In a long chain, those of the step are far down the page. @param {Chain} chain */
+function mainButtons(chain) {
+  const failed = chain.steps.find((step) => stopped(step) && !step.approval);
+  if (failed) {
+    return [
+      button(`Retry from ${failed.name}`, () => askRetry(chain, [failed.name]), {
+        id: 'retry-round',
+        class: 'primary operates',
+      }),
+    ];
+  }
+  const undecided = chain.steps.find(needsApproval);
+  return undecided ? decisionButtons(undecided.name, chain.firing ?? '') : [];
+}
+
+/** The approvals that other rounds wait for. @param {Chain} chain @param {number} now */
+function otherApprovals({ name, firing, steps }, now) {
+  return steps.flatMap((step) => {
+    const round = step.awaiting?.find((at) => at !== firing);
+    if (!round) {
+      return [];
+    }
+    const link = h('a', { href: chainAddress(name, round) }, `round of ${when(round, now, true)}`);
+    const text = h('span', {}, 'The ', link, ' needs approval at ', isolated(step.name), '.');
+    return h('p', { class: 'remark acts' }, text, ...decisionButtons(step.name, round, 'small'));
+  });
+}
+
+/** The values that a step has got or will get, and those that it wrote. @param {Step} step */
+function valuesOf(step) {
+  const recorded = valueLines(step.run?.values);
+  if (!step.values) {
+    return recorded;
+  }
+  const hasStarted = step.started_at !== undefined;
+  const got = [hasStarted ? 'Got' : 'Will get', stepValues(step).join('\n')];
+  return [got, ...recorded.filter(([label]) => label === 'Wrote')];
+}
+
 /**
  * @param {Chain} chain
  * @param {Step} step
- * @param {boolean} branched the drawing alone does not show which steps it follows
  * @param {number} now
  */
-function stepBox(chain, step, branched, now) {
-  const { name, state, run } = step;
+function stepBox(chain, step, now) {
+  const { name, state, run, after } = step;
   const job = store.entries.get(name)?.job;
   const running = job?.running_on?.find((one) => one.firing === chain.firing);
   const shown = running ?? run;
@@ -149,19 +173,18 @@ function stepBox(chain, step, branched, now) {
   const reason = isPolling(step) ? pollingWords(step, now) : step.reason;
   const detail =
     needsApproval(step) || state === 'running' ? '' : plain(failure || reason || otherNotes(run ?? {}).join('; '));
-  const values = running ? [] : valueLines(run?.values);
-  const action = (/** @type {string} */ label, /** @type {() => void} */ act, /** @type {string} */ look) =>
-    button(label, act, { class: look, 'aria-label': `${label}: ${name}` });
+  const values = valuesOf(step);
+  const mayRetry = !step.approval && (stopped(step) || state === 'succeeded');
   return h(
     'div',
     {
-      class: `step${stopped(step) || needsApproval(step) ? ' attention' : ''}`,
+      class: `step${stopped(step) ? ' stopped' : needsApproval(step) ? ' undecided' : ''}`,
       'data-testid': 'step',
       'data-job': name,
       'data-state': state,
     },
-    h('div', { class: 'track' }, mark(stepLook(step), true)),
-    h('a', { href: jobAddress(name, shown ? `run/${shown.run_id}` : '') }, isolated(name)),
+    h('a', { href: jobAddress(name, shown ? `run/${shown.run_id}` : '') }, mark(stepLook(step), true), isolated(name)),
+    after?.length ? h('p', { class: 'visually-hidden' }, 'after ', isolated(after.join(', '))) : null,
     h(
       'p',
       {},
@@ -170,8 +193,7 @@ function stepBox(chain, step, branched, now) {
       (shown?.attempt ?? 1) > 1 && `, attempt ${shown?.attempt}`,
     ),
     shown?.started_at && h('p', {}, when(shown.started_at, now), ' on ', isolated(shown.node ?? '')),
-    branched && h('p', {}, 'after ', isolated(listed(step.after ?? []))),
-    detail && h(stopped(step) ? 'code' : 'p', {}, isolated(detail)),
+    detail && h(stopped(step) ? 'code' : 'p', { class: 'detail' }, isolated(detail)),
     values.length > 0 &&
       h(
         'dl',
@@ -181,36 +203,13 @@ function stepBox(chain, step, branched, now) {
     h(
       'div',
       { class: 'acts' },
-      needsApproval(step) && action('Approve', () => askDecision(chain, step, 'Approve'), 'primary approves'),
-      needsApproval(step) && action('Reject', () => askDecision(chain, step, 'Reject'), 'danger approves'),
-      // An approval has no command that could run again.
-      job?.command &&
-        (stopped(step) || state === 'succeeded') &&
-        action('Retry from here', () => askRetry(chain, name), `operates ${stopped(step) ? 'primary' : 'small'}`),
+      ...(needsApproval(step) ? decisionButtons(name, chain.firing ?? '') : []),
+      mayRetry &&
+        button(stopped(step) ? 'Retry from here' : 'Repeat', () => askRetry(chain, [name]), {
+          class: `operates ${stopped(step) ? 'primary' : 'plain small'}`,
+          'aria-label': `${stopped(step) ? 'Retry' : 'Repeat'} from here: ${name}`,
+        }),
     ),
-  );
-}
-
-/** @param {Chain} chain @param {Step} step @param {'Approve'|'Reject'} verb */
-function askDecision({ firing = '' }, { name }, verb) {
-  const reason = h('input', { maxlength: 500, autocomplete: 'off', autofocus: true });
-  open(
-    `${verb} ${name}?`,
-    'decision-dialog',
-    [
-      h(
-        'p',
-        {},
-        `This applies to the round of ${when(firing, store.now(), true)}. The history keeps the decision and its reason.`,
-      ),
-      h('label', {}, 'Reason', reason),
-    ],
-    verb,
-    () => {
-      const decision = verb === 'Approve' ? 'approve' : 'reject';
-      void actions.decide(name, { decision, reason: reason.value.trim(), firing });
-      return true;
-    },
   );
 }
 

@@ -10,6 +10,7 @@ const looks = {
   succeeded: 'ok',
   retrying: 'failed',
   failed: 'failed',
+  blocked: 'blocked',
   missed: 'missed',
   unknown: 'lost',
   lost: 'lost',
@@ -36,42 +37,41 @@ export const stepState = (step) =>
   needsApproval(step) ? 'needs approval' : (step.state ?? (step.reason ? 'not known' : 'not run yet'));
 
 /**
- * Groups jobs into chains. Each list starts with a job that has a schedule of its own.
+ * Groups jobs into chains.
  * @param {Job[]} jobs
- * @returns {string[][]}
+ * @returns {string[][]} the names in each chain, in execution order
  */
 export function chains(jobs) {
   /** @type {Map<string, string[]>} */
-  const neighbours = new Map(jobs.map((job) => [job.name, [...(job.after ?? [])]]));
-  jobs.forEach((job) => job.after?.forEach((name) => neighbours.get(name)?.push(job.name)));
-  return jobs.flatMap((job) => {
-    if (job.after || !neighbours.get(job.name)?.length) {
-      return [];
-    }
-    const members = new Set([job.name]);
-    for (const name of members) {
-      neighbours.get(name)?.forEach((other) => members.add(other));
-      neighbours.delete(name);
-    }
-    return [[...members]];
-  });
-}
+  const dependents = new Map(jobs.map(({ name }) => [name, []]));
+  const sources = new Map(jobs.map(({ name, after = [] }) => [name, after.filter((other) => dependents.has(other))]));
+  sources.forEach((before, name) => before.forEach((source) => dependents.get(source)?.push(name)));
 
-/**
- * Groups steps by their distance from the start. The steps of one stage can run in parallel.
- * @param {Step[]} steps in execution order
- */
-export function stages(steps) {
-  /** @type {Map<string, number>} */
-  const depths = new Map();
-  /** @type {Step[][]} */
-  const list = [];
-  for (const step of steps) {
-    const depth = (step.after ?? []).reduce((deepest, name) => Math.max(deepest, (depths.get(name) ?? -1) + 1), 0);
-    depths.set(step.name, depth);
-    (list[depth] ??= []).push(step);
+  // A set also visits the names that are added during the loop.
+  const ordered = new Set([...sources.keys()].filter((name) => sources.get(name)?.length === 0));
+  const lacking = new Map([...sources].map(([name, before]) => [name, before.length]));
+  for (const name of ordered) {
+    for (const dependent of dependents.get(name) ?? []) {
+      lacking.set(dependent, (lacking.get(dependent) ?? 0) - 1);
+      if (lacking.get(dependent) === 0) {
+        ordered.add(dependent);
+      }
+    }
   }
-  return list;
+
+  /** @type {Map<string, string[]>} */
+  const chainOf = new Map();
+  for (const name of ordered) {
+    const chain = chainOf.get(name) ?? [];
+    if (chain.push(name) === 1) {
+      const members = new Set([name]);
+      for (const member of members) {
+        chainOf.set(member, chain);
+        [...(sources.get(member) ?? []), ...(dependents.get(member) ?? [])].forEach((other) => members.add(other));
+      }
+    }
+  }
+  return [...new Set(chainOf.values())].filter((chain) => chain.length > 1);
 }
 
 /**

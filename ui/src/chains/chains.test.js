@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { chains, downstream, roundWords, stages } from './chains.js';
+import { chains, downstream, roundWords } from './chains.js';
 
 const steps = [{ name: 'a' }, { name: 'b' }, { name: 'c', after: ['a'] }, { name: 'd', after: ['b', 'c'] }];
 const names = (list) => list.map((step) => step.name).join('');
@@ -10,12 +10,8 @@ test('a chain with two first jobs is listed once, a single job not at all', () =
   const jobs = [{ name: 'y', after: ['x'] }, { name: 'single' }, ...steps, { name: 'x' }];
   assert.deepEqual(
     chains(jobs).map((list) => list.join('')),
-    ['acdb', 'xy'],
+    ['abcd', 'xy'],
   );
-});
-
-test('a step is drawn after all steps that it follows', () => {
-  assert.deepEqual(stages(steps).map(names), ['ab', 'c', 'd']);
 });
 
 test('a retry affects only the steps that depend on it', () => {

@@ -1,8 +1,9 @@
-// The dialogs that start a round of a chain, or repeat a part of one.
+// The dialogs that start a round of a chain, decide on one, or repeat a round or a firing.
 
-/** @import {Chain, Parameter, Start} from '../api/types.js' */
+/** @import {Chain, Condition, Job, Parameter, Rerun, Start} from '../api/types.js' */
 /** @import {Child} from '../lib/dom.js' */
-import { actOnJob, askToSignIn } from '../actions/actions.js';
+import { actOnJob, askToSignIn, decide, startOnOwner } from '../actions/actions.js';
+import { valuesOfRun } from '../actions/earlier-values.js';
 import { ParameterFields } from '../actions/parameter-fields.js';
 import { chainAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
@@ -10,6 +11,7 @@ import { open } from '../widgets/dialog.js';
 import { h, isolated, replace } from '../lib/dom.js';
 import { errorText, listed, when } from '../lib/format.js';
 import { downstream } from './chains.js';
+import { roundValues } from './round-values.js';
 import { store } from '../state/store.js';
 import { toast } from '../widgets/toasts.js';
 
@@ -79,25 +81,112 @@ export async function runChain({ name, dag, steps }) {
   );
 }
 
-/** Asks before a step and those after it run again. @param {Chain} round @param {string} name of the step */
-export function askRetry({ firing = '', steps }, name) {
-  const following = downstream(steps, name).map((step) => step.name);
+/**
+ * Asks before steps and those after them run again.
+ * @param {Chain} round
+ * @param {string[]} names of the steps at which the repeat begins
+ */
+export function askRetry({ firing = '', steps }, names) {
+  const [name, ...others] = names;
+  const following = [...new Set(names.flatMap((first) => downstream(steps, first).map((step) => step.name)))];
   const step = steps.find((one) => one.name === name);
+  const again = step?.run ? ' again' : '';
+  const then = following.length > 0 ? `, then ${listed(following)}` : '';
   const content = [
     h(
       'p',
       {},
       isolated(
-        `Runs ${name} again in the round of ${when(firing, store.now(), true)}${following.length > 0 ? `, then ${listed(following)}` : ''}. Other steps keep their results.`,
+        `Runs ${listed(names)}${again} in the round of ${when(firing, store.now(), true)}${then}. Other steps keep their results.`,
       ),
     ),
     step?.state === 'unknown' &&
       h('p', { class: 'remark' }, 'The node of this step is not responding, so the step may still be running there.'),
   ];
+  const send = async (/** @type {Record<string, string>} */ values) => {
+    const answer = await api.startFiring(name, firing, values, { again: true, others });
+    for (const other of answer.together ? [] : others) {
+      await api.startFiring(other, firing, {}, { again: true });
+    }
+    return answer;
+  };
   askValues(
-    { job: name, title: `Retry from ${name}?`, testid: 'retry-dialog', content, submit: 'Retry' },
+    { job: name, title: `Retry from ${listed(names)}?`, testid: 'retry-dialog', content, submit: 'Retry' },
     store.entries.get(name)?.job.parameters ?? [],
     new ParameterFields(step?.run?.values, true),
-    (values) => api.retryStep(name, firing, values),
+    send,
   );
+}
+
+/**
+ * Asks before the firing that has caused a problem runs.
+ * @param {Job} job
+ * @param {Condition} problem
+ * @param {Rerun} rerun
+ */
+export async function askRerun(job, { node = '', run_id: run, command }, { firing, first, again }) {
+  const at = (/** @type {string} */ instant) => when(instant, store.now(), true);
+  const fields = new ParameterFields(run && job.parameters ? await valuesOfRun(job.name, run) : {});
+  const host = store.everywhere(job) ? node : '';
+  const send = (/** @type {Record<string, string>} */ values) => {
+    const start = (/** @type {string} */ on) => api.startFiring(job.name, firing, values, { again, node: on });
+    return host ? start(host) : startOnOwner(job, start);
+  };
+  const content = [
+    h(
+      'p',
+      {},
+      isolated(`Runs the firing of ${at(firing)}${host && ` on ${host}`}. The job gets the date of that firing.`),
+    ),
+    first && h('p', {}, `To run all firings since ${at(first)} in order, use the command line:`),
+    first && h('code', { class: 'command' }, isolated(command)),
+  ];
+  askValues(
+    {
+      job: job.name,
+      title: `Run ${job.name}${again ? ' again' : ''}?`,
+      testid: 'rerun-dialog',
+      content,
+      submit: 'Run',
+    },
+    job.parameters ?? [],
+    fields,
+    send,
+  );
+}
+
+/**
+ * Asks for the reason of a decision, and shows the values that it applies to.
+ * @param {string} name of the approval
+ * @param {string} firing
+ * @param {'Approve'|'Reject'} verb
+ * @param {boolean} [again] whether the decision replaces a rejection
+ */
+export async function askDecision(name, firing, verb, again) {
+  const reason = h('input', { maxlength: 500, autocomplete: 'off', autofocus: true });
+  const values = h('div', { class: 'round-values' });
+  open(
+    `${verb} ${name}?`,
+    'decision-dialog',
+    [
+      h(
+        'p',
+        {},
+        `This applies to the round of ${when(firing, store.now(), true)}. The history keeps the decision and its reason.`,
+      ),
+      values,
+      h('label', {}, 'Reason', reason),
+    ],
+    verb,
+    () => {
+      const decision = verb === 'Approve' ? 'approve' : 'reject';
+      void decide(name, { decision, reason: reason.value.trim(), firing, again });
+      return true;
+    },
+  );
+  try {
+    replace(values, ...roundValues((await api.chain(name, firing)).steps));
+  } catch (error) {
+    replace(values, h('p', { class: 'remark' }, `Could not load the values of the round: ${errorText(error)}.`));
+  }
 }

@@ -1,4 +1,4 @@
-// The cluster as this node sees it: a summary, a graph, and a table of the nodes or the lease.
+// The Nodes page: problems and the work of each host, followed by the cluster as this node sees it.
 
 /** @import {Cluster, OpenProblem, Peer} from '../api/types.js' */
 import * as actions from '../actions/actions.js';
@@ -8,10 +8,11 @@ import * as format from '../lib/format.js';
 import { leaseGraph, membersGraph } from './members-graph.js';
 import { remaining, role, roleOf, standbys, statuses } from './members.js';
 import './node-differences.js';
-import { hasBanner, heldUp, isWarning, stopsCluster, unhealthyPeers } from '../health/node-problems.js';
+import { hasBanner, heldUp, isMissing, isWarning, stopsCluster, unhealthyPeers } from '../health/node-problems.js';
 import { askSilence } from '../actions/silences.js';
+import { jobsLink, WorkTable } from './work-table.js';
 import { store } from '../state/store.js';
-import { agreement } from '../health/summary.js';
+import { agreement, foldedJobs } from '../health/summary.js';
 
 // A graph with more nodes is unreadable.
 const maxDrawn = 12;
@@ -19,7 +20,9 @@ const maxDrawn = 12;
 class ClusterPanel extends HTMLElement {
   #drawn = '';
   #head = h('h1');
-  #summary = h('p', { class: 'lead', 'data-testid': 'cluster-summary' });
+  #work = new WorkTable();
+  #agreement = h('h2', { 'data-testid': 'agreement' });
+  #summary = h('p', { class: 'dim', 'data-testid': 'cluster-summary' });
   #idents = h('p', { class: 'dim' });
   #problems = h('div', { class: 'node-problems' });
   #body = h('div', { class: 'panel-body' });
@@ -28,12 +31,21 @@ class ClusterPanel extends HTMLElement {
     this.dataset['testid'] = 'cluster-panel';
     this.setAttribute('role', 'region');
     this.setAttribute('aria-label', 'Cluster');
-    this.append(this.#head, this.#summary, this.#idents, this.#problems, this.#body);
-    this.#body.before(document.createElement('node-differences'));
+    this.append(
+      this.#head,
+      this.#problems,
+      this.#work.element,
+      this.#agreement,
+      this.#summary,
+      this.#idents,
+      this.#body,
+    );
+    this.#problems.after(document.createElement('node-differences'));
     this.#body.after(document.createElement('recent-events'));
     store.on('cluster', () => this.#draw());
     store.on('jobs', () => this.#draw());
     store.on('tick', () => this.#tick());
+    document.addEventListener('route', () => this.#tick());
     this.#draw();
   }
 
@@ -51,9 +63,12 @@ class ClusterPanel extends HTMLElement {
         title: id,
       }),
     ]);
-    const problems = store.problems
-      .filter((problem) => stopsCluster(problem) || !hasBanner(problem, cluster))
-      .map(problemRemark);
+    const listed = store.problems.filter((problem) => stopsCluster(problem) || !hasBanner(problem, cluster));
+    const missing = listed.filter(isMissing);
+    const problems =
+      missing.length > 1
+        ? [missingRemark(missing), ...listed.filter((problem) => !isMissing(problem)).map(problemRemark)]
+        : listed.map(problemRemark);
     redraw(
       this.#problems,
       problems.map((remark) => remark.textContent),
@@ -67,6 +82,7 @@ class ClusterPanel extends HTMLElement {
         !cluster ? 'Loading …' : cluster.error ? 'This node could not join the cluster' : 'This agent runs alone',
       );
       replace(this.#summary);
+      this.#agreement.hidden = true;
       replace(
         this.#body,
         !cluster
@@ -81,6 +97,8 @@ class ClusterPanel extends HTMLElement {
       );
       return;
     }
+    setText(this.#head, headline(cluster, missing.length));
+    this.#agreement.hidden = false;
     const owned = cluster.owned_jobs ? new Map(Object.entries(cluster.owned_jobs)) : null;
     // #tick updates the time-dependent fields in place, to avoid flicker.
     const key = JSON.stringify(cluster, (name, value) =>
@@ -88,7 +106,7 @@ class ClusterPanel extends HTMLElement {
     );
     if (key !== this.#drawn) {
       this.#drawn = key;
-      setText(this.#head, cluster.no_vote ? 'This node has no vote' : agreement() || 'There is no leader');
+      setText(this.#agreement, cluster.no_vote ? 'This node has no vote' : agreement() || 'There is no leader');
       replace(this.#summary, ...summary(cluster, owned));
       const voters = {
         ...cluster,
@@ -117,6 +135,10 @@ class ClusterPanel extends HTMLElement {
   }
 
   #tick() {
+    if (this.hidden) {
+      return;
+    }
+    this.#work.draw();
     const { cluster } = store;
     const now = store.now();
     for (const cell of this.querySelectorAll('[data-seen]')) {
@@ -150,9 +172,33 @@ const tags = (node) => [
     .map(({ label }) => h('span', { class: 'chip is-warning' }, label)),
 ];
 
-/** The name of a node, as a link to its jobs. @param {string} name */
-const jobsLink = (name) =>
-  h('a', { href: `?node=${encodeURIComponent(name)}#jobs`, title: 'Show its jobs' }, isolated(name));
+/** @param {Cluster} cluster @param {number} missing how many nodes are not responding */
+function headline(cluster, missing) {
+  if (missing > 0) {
+    return `${format.count(missing, 'node is', 'nodes are')} not responding`;
+  }
+  if (cluster.no_vote) {
+    return 'This node has no vote';
+  }
+  if (store.problems.some(stopsCluster)) {
+    return 'The cluster cannot run Leader jobs';
+  }
+  const running = foldedJobs().filter(({ job }) => job.running).length;
+  return running > 0 ? `${format.count(running, 'job is', 'jobs are')} running` : 'No job is running';
+}
+
+/** One notice for several missing nodes, which unfolds the notice of each. @param {OpenProblem[]} problems */
+function missingRemark(problems) {
+  const names = problems.map(({ node = '' }) => node);
+  const jobs = [...new Set(problems.flatMap((problem) => problem.jobs ?? []))];
+  const text = `${format.listed(names)} are not responding.${jobs.length > 0 ? heldUp(jobs) : ''}`;
+  return h(
+    'details',
+    { class: problems.every(({ silenced }) => silenced) ? 'remark' : 'remark bad', 'data-testid': 'missing-nodes' },
+    h('summary', {}, isolated(text)),
+    ...problems.map(problemRemark),
+  );
+}
 
 /** @param {OpenProblem} problem */
 function problemRemark({ code, node, cause, jobs, repair, silenced }) {

@@ -71,7 +71,7 @@ function follows(job, last, now) {
     return `An earlier run has been running on ${run.node} since ${when(run.started_at, now)}.`;
   }
   if (run) {
-    return `${run.trigger === 'retry' ? 'Retrying now' : 'Running again'} on ${run.node}.`;
+    return `${run.trigger === 'retry' && !job.polls ? 'Retrying now' : 'Running again'} on ${run.node}.`;
   }
   const due = job.retry?.at ?? last.retry_at; // only the record shows another node's retry of an EveryNode job
   if (!due || job.polls) {
@@ -136,7 +136,11 @@ const problemWords = {
  * @param {Condition} problem
  * @param {number} now
  */
-function problemSentence(job, { kind, code = '', node, detail: text }, now) {
+function problemSentence(job, { kind, code = '', node, detail: text, command = '' }, now) {
+  const isRepairedAlone = job.last_run?.outcome === 'success' && !job.last_run.firing;
+  if (kind === 'failing' && isRepairedAlone && command.startsWith('yacron2 chain retry ')) {
+    return 'A manual run has succeeded, but the round has not continued.';
+  }
   // The deadline of lostAfter is at the end of the detail, which a row of the list cuts off.
   const deadline = code === 'interrupted' && /given up at ([\d-]+) ([\d:]+Z)/.exec(text);
   if (deadline) {
@@ -341,9 +345,13 @@ export const triggers = {
   after: 'its chain',
 };
 
-/** Who or what started a run. @param {{trigger?: string, by?: string, outcome?: string}} run */
-export function starter({ trigger, by, outcome: result }) {
-  const isPoll = trigger === 'retry' && result === 'not-yet';
+/**
+ * Who or what started a run.
+ * @param {{trigger?: string, by?: string, outcome?: string}} run
+ * @param {Job} [job]
+ */
+export function starter({ trigger, by, outcome: result }, job) {
+  const isPoll = trigger === 'retry' && (result === 'not-yet' || job?.polls);
   return by || (isPoll ? 'a poll' : (triggers[trigger ?? ''] ?? trigger ?? '–'));
 }
 

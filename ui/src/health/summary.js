@@ -4,7 +4,7 @@
 /** @import {Entry} from '../state/store.js' */
 /** @import {Pause} from '../api/types.js' */
 import { count, time, when } from '../lib/format.js';
-import { anyPause, isBlocked, isSilenced, problemsOf } from './job-health.js';
+import { anyPause, isBlocked, isSilenced, missingHost, problemsOf } from './job-health.js';
 import { foldGroups } from './job-groups.js';
 import { pausedOn } from './status-text.js';
 import { roleOf } from '../cluster/members.js';
@@ -57,18 +57,28 @@ export function staleness() {
     : '';
 }
 
+/** How many voters agree with this node, or undefined if the backend has no voters. */
+function agreeing() {
+  const { cluster } = store;
+  const hasVoters = cluster?.enabled && !cluster.lease && !cluster.no_vote;
+  return hasVoters
+    ? (cluster.agreeing ?? 1 + cluster.peers.filter((peer) => peer.status === 'agreed').length)
+    : undefined;
+}
+
 /** Describes agreement and leader; '' if unknown. */
 export function agreement() {
   const { cluster } = store;
   const counted = roleOf(cluster, store.node) ? 'voters' : 'nodes';
-  const agree =
-    cluster?.enabled && !cluster.lease && !cluster.no_vote
-      ? `${cluster.agreeing ?? 1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} ${counted} agree`
-      : '';
+  const agree = agreeing() === undefined ? '' : `${agreeing()} of ${cluster?.cluster_size} ${counted} agree`;
   return [agree, cluster?.leader && !cluster.conflict ? `${cluster.leader} is the leader` : '']
     .filter(Boolean)
     .join(', ');
 }
+
+/** A sentence about the voters if some of them do not agree, or else ''. */
+export const disagreement = () =>
+  (agreeing() ?? Infinity) < (store.cluster?.cluster_size ?? 0) ? `${agreement()}.` : '';
 
 /** The crontabs and settings that are not in effect. */
 export const ignored = () => store.config?.warnings.filter((warning) => warning.ignored) ?? [];
@@ -125,8 +135,10 @@ export function headline() {
   if (staleness()) {
     return 'This data is out of date';
   }
-  const jobs = foldedJobs().filter(needsAttention).length;
-  const nodes = nodesToCheck().filter(({ name }) => name).length;
+  const names = new Set(nodesToCheck().flatMap(({ name }) => name || []));
+  const nodes = names.size;
+  // A missing host counts once, however many jobs it has.
+  const jobs = foldedJobs().filter((entry) => needsAttention(entry) && !names.has(missingHost(entry.job) ?? '')).length;
   if (jobs + nodes > 0) {
     return `${[nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} attention`;
   }

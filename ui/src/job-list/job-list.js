@@ -5,15 +5,16 @@
 /** @import {Item} from './job-rows.js' */
 /** @import {Entry} from '../state/store.js' */
 /** @import {Folded} from '../health/job-groups.js' */
+/** @import {ChainSummary} from '../chains/chain-summary.js' */
 /** @import {Condition} from '../api/types.js' */
+import { isStuck, needsAction, summarise } from '../chains/chain-summary.js';
 import { drawDayLine } from './day-timeline.js';
-import { button, h, redraw, replace, setAttribute, setText } from '../lib/dom.js';
+import { button, h, replace, setAttribute, setText } from '../lib/dom.js';
 import { count } from '../lib/format.js';
 import { OutputSearch } from './output-search.js';
 import { anyPause, condition, healths, isBlocked, isSilenced, missingHost, problemsOf } from '../health/job-health.js';
 import { byHost, orders, sorted } from './job-order.js';
-import { FoldRow, HostsRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
-import { labelled } from '../health/status-icons.js';
+import { ChainRow, FoldRow, HostsRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
 import { roleOf } from '../cluster/members.js';
 import { openLoaded } from '../actions/actions.js';
 import { openTail } from '../output/multi-tail.js';
@@ -21,21 +22,25 @@ import { stopsCluster } from '../health/node-problems.js';
 import { RowMoves } from './row-moves.js';
 import { ignoreClickAfterMove, reactionTime } from '../widgets/misclick-guard.js';
 import { store } from '../state/store.js';
-import { agreement, foldedJobs, hasProblem, headline, nodesToCheck, silencedNodes } from '../health/summary.js';
+import { disagreement, foldedJobs, hasProblem, headline, nodesToCheck, silencedNodes } from '../health/summary.js';
 import { foldGroups, hostsWithOtherErrors } from '../health/job-groups.js';
 import { split } from '../api/qualified-names.js';
 
 /** @typedef {{text: string, show: string, node: string, sort: string}} Query */
-/** @typedef {JobRow|NodeRow|TitleRow|FoldRow|HostsRow} Row */
+/** @typedef {JobRow|NodeRow|TitleRow|FoldRow|HostsRow|ChainRow} Row */
+/** A job, a group of hosts, or a chain in the state of its most urgent step. @typedef {Folded & {chain?: ChainSummary}} Listed */
 /** @typedef {'problems'|'stranded'|'blocked'|'silenced'|'approval'|'other'|'crontabs'|'disabled'} Group */
 
 /** @param {Entry} entry @param {Condition['kind']} kind */
 const hasCondition = ({ job }, kind) => condition(job, kind) !== undefined;
 
+/** The jobs of a missing host do not count, because the host is the problem. @param {Entry} entry */
+const isStopped = (entry) => hasCondition(entry, 'stopped') && !missingHost(entry.job);
+
 /** The filters, by their names in the URL. @type {Record<string, [string, (entry: Entry) => boolean]>} */
 const shows = {
   all: ['All', () => true],
-  failed: ['Failing', (entry) => hasCondition(entry, 'failing') || hasCondition(entry, 'stopped')],
+  failed: ['Failing', (entry) => hasCondition(entry, 'failing') || isStopped(entry)],
   missed: ['Missed', (entry) => hasCondition(entry, 'missed')],
   late: ['Overdue', (entry) => hasCondition(entry, 'overdue') || hasCondition(entry, 'long-running')],
   running: ['Running', (entry) => entry.job.running],
@@ -60,6 +65,8 @@ const margin = 400;
 const reorderDelay = 1500;
 // More nodes with problems would push the failing jobs off the screen.
 const listedNodes = 3;
+// A longer chain does not open automatically, and lists only the steps that need attention.
+const shortChain = 8;
 
 export class JobList extends HTMLElement {
   /** @type {Query} */
@@ -76,6 +83,8 @@ export class JobList extends HTMLElement {
   #unfolded = new Set();
   /** The groups whose hosts are listed. @type {Set<string>} */
   #openGroups = new Set();
+  /** The chains that the user has opened or closed, by their first job. @type {Map<string, boolean>} */
+  #chosenChains = new Map();
   #moved = -Infinity;
   #due = false;
   #drawing = false;
@@ -115,7 +124,6 @@ export class JobList extends HTMLElement {
     title: 'Start or cancel failing jobs one by one',
     'data-testid': 'mitigate-button',
   });
-  #legend = h('span', { class: 'marks', 'data-testid': 'legend' });
   #rowsAt = h('ul', { class: 'rows', 'aria-label': 'Jobs' });
   #empty = h('p', { class: 'empty', hidden: true });
   #found = new OutputSearch();
@@ -137,17 +145,14 @@ export class JobList extends HTMLElement {
       h(
         'div',
         { class: 'columns', 'aria-hidden': 'true' },
-        this.#legend,
-        h('span', {}, 'Ran on'),
-        h('span', {}, 'Last runs'),
-        h('span', {}, 'Schedule'),
-        h('span', {}, 'Next run'),
+        ...['Job', 'Status', 'Ran on', 'Last runs', 'Schedule', 'Next run'].map((label) => h('span', {}, label)),
       ),
       this.#rowsAt,
       this.#empty,
       this.#found,
     );
     document.addEventListener('scroll', () => this.#requestDraw(), { passive: true });
+    addEventListener('resize', () => this.#requestDraw());
     new ResizeObserver(() => this.#arrange()).observe(this.#head);
     this.#rowsAt.addEventListener(
       'pointermove',
@@ -207,7 +212,8 @@ export class JobList extends HTMLElement {
 
   /** Scrolls to the selected row and focuses it. */
   focusRow() {
-    const item = this.#items.find((one) => one.key === this.chosen);
+    const hasChosen = (/** @type {Item} */ { chain }) => chain?.steps.some(({ job }) => job.name === this.chosen);
+    const item = this.#items.find((one) => one.key === this.chosen) ?? this.#items.find(hasChosen);
     if (!item || this.hidden) {
       return;
     }
@@ -284,14 +290,18 @@ export class JobList extends HTMLElement {
     );
   }
 
+  #isUnfiltered() {
+    const { text, show, node } = this.query;
+    return text.trim() === '' && show === 'all' && node === '';
+  }
+
   /**
    * Starting a run does not change the group of a job.
-   * @param {Folded} entry
+   * @param {Listed} entry
    * @returns {Group}
    */
   #group(entry) {
-    const { text, show, node } = this.query;
-    const folds = text === '' && show === 'all' && node === '';
+    const folds = this.#isUnfiltered();
     if (isSilenced(entry.job)) {
       return 'silenced';
     }
@@ -304,7 +314,7 @@ export class JobList extends HTMLElement {
     return folds && entry.job.crontab && !entry.paused && !entry.group ? 'crontabs' : 'other';
   }
 
-  /** The jobs that pass the filters, in the chosen order. A job that many hosts have is one entry. @returns {Folded[]} */
+  /** The jobs that pass the filters, in the chosen order. A job that many hosts have is one entry. @returns {Listed[]} */
   #matching() {
     const { text, show, node, sort } = this.query;
     const words = text.toLowerCase().split(/\s+/).filter(Boolean);
@@ -321,7 +331,8 @@ export class JobList extends HTMLElement {
     const isStranded = (/** @type {Entry} */ entry) => this.#group(entry) === 'stranded';
     const others = entries.filter((entry) => !isStranded(entry));
     const folded = foldGroups(others, store.groups, (sample) => selects(sample) && !isStranded(sample));
-    return sorted([...folded, ...entries.filter(isStranded)], sort);
+    const all = sorted([...folded, ...entries.filter(isStranded)], sort);
+    return this.#isUnfiltered() ? foldChains(all, summarise(folded.filter(({ group }) => !group))) : all;
   }
 
   /** Lists the rows from top to bottom, without their positions. */
@@ -350,7 +361,9 @@ export class JobList extends HTMLElement {
       const folded = group === 'crontabs' || group === 'stranded';
       const rows = folded
         ? this.#foldItems(group, entries, low, height)
-        : entries.flatMap((entry) => this.#itemsOf(entry, stranded, height, low));
+        : entries.flatMap((entry) =>
+            entry.chain ? this.#chainItems(entry.chain, tall, low) : this.#itemsOf(entry, stranded, height, low),
+          );
       items = items.concat(nodes, rows);
     }
     return items;
@@ -377,6 +390,32 @@ export class JobList extends HTMLElement {
       head,
       ...(open ? members : hostsWithOtherErrors(entry)).flatMap((member) => jobItems([member], heightOf(member), true)),
     ];
+  }
+
+  /**
+   * The row of a chain, followed by those of its steps if it is open.
+   * @param {ChainSummary} chain
+   * @param {number} tall
+   * @param {number} low the height of a step without a problem
+   * @returns {Omit<Item, 'top'>[]}
+   */
+  #chainItems(chain, tall, low) {
+    const { steps } = chain;
+    const first = steps[0].job.name;
+    const chosen = this.#chosenChains.get(first);
+    const open = chosen ?? (steps.length <= shortChain && steps.some(isStuck));
+    const listed = open ? steps : steps.filter((step) => chosen === undefined && needsAction(step));
+    return [
+      { key: `\nchain ${first}`, height: tall, chain: { ...chain, open } },
+      ...listed.flatMap((step) => jobItems([step], hasProblem(step) ? tall : low, true)),
+    ];
+  }
+
+  /** @param {string} first the name of the chain's first job */
+  #toggleChain(first) {
+    const item = this.#items.find(({ chain }) => chain?.steps[0].job.name === first);
+    this.#chosenChains.set(first, !item?.chain?.open);
+    this.#arrange();
   }
 
   /**
@@ -425,7 +464,11 @@ export class JobList extends HTMLElement {
   }
 
   /** @param {Item} item */
-  #createRow({ key, entry, node, fold, hosts }) {
+  #createRow({ key, entry, node, fold, hosts, chain }) {
+    if (chain) {
+      const first = chain.steps[0].job.name;
+      return new ChainRow(first, () => this.#toggleChain(first));
+    }
     if (hosts) {
       return new HostsRow(hosts.group.name, () => this.#toggle(this.#openGroups, hosts.group.name));
     }
@@ -448,6 +491,8 @@ export class JobList extends HTMLElement {
     for (const item of this.#layOut()) {
       if (item.entry) {
         this.shown.push(item.entry);
+      } else if (item.chain && !item.chain.open && !needsAction(item.chain.steps[0])) {
+        this.shown.push(item.chain.steps[0]); // so that the keys reach a closed chain
       }
       this.#items.push({ ...item, top, at: this.shown.length });
       top += item.height;
@@ -481,14 +526,11 @@ export class JobList extends HTMLElement {
         healthy > 0 && !store.problems.some(stopsCluster) && `${count(healthy, 'job is', 'jobs are')} healthy.`,
         approval > 0 && `${count(approval, 'job is', 'jobs are')} waiting for approval.`,
         pending > 0 && `${count(pending, 'job has', 'jobs have')} not run yet.`,
-        agreement().replace(/.$/, '$&.'),
+        disagreement(),
       ]
         .filter(Boolean)
         .join(' '),
     );
-    const used = new Set(list.map((entry) => entry.health));
-    const looks = /** @type {Health[]} */ (Object.keys(healths)).filter((look) => used.has(look));
-    redraw(this.#legend, looks, () => looks.map((look) => labelled(look)));
     Object.entries(shows).forEach(([show, [label, fits]], i) => {
       const b = /** @type {HTMLElement} */ (this.#shows[i]);
       const n = foldGroups(store.list().filter(fits), store.groups, fits).length;
@@ -585,8 +627,25 @@ export class JobList extends HTMLElement {
  * @param {number} height
  * @param {boolean} [folded]
  */
-function jobItems(entries, height, folded) {
+function jobItems(entries, height, folded = false) {
   return entries.map((entry) => ({ key: entry.job.name, height, entry, folded }));
+}
+
+/**
+ * Replaces the steps of each chain with one entry, at the place of its first job.
+ * @param {Folded[]} entries
+ * @param {ChainSummary[]} chains
+ * @returns {Listed[]}
+ */
+function foldChains(entries, chains) {
+  const chainOf = new Map(chains.flatMap((chain) => chain.steps.map((step) => [step, chain])));
+  return entries.flatMap((entry) => {
+    const chain = chainOf.get(entry);
+    if (!chain) {
+      return entry;
+    }
+    return entry === chain.steps[0] ? { ...chain.lead, chain } : [];
+  });
 }
 
 /**

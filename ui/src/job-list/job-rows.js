@@ -1,15 +1,20 @@
 // The rows of the job list.
 
 /** @import {Entry, Group} from '../state/store.js' */
+/** @import {ChainSummary} from '../chains/chain-summary.js' */
+/** @import {Job} from '../api/types.js' */
 /** @import {Folded} from '../health/job-groups.js' */
 /** @import {TroubledNode} from '../health/node-problems.js' */
-import { jobAddress } from '../routing/fragments.js';
+import { chainSentence, stepLooks } from '../chains/chain-summary.js';
+import { decisionButtons } from '../chains/decision-buttons.js';
+import { briefly } from '../schedule/brief.js';
+import { chainAddress, jobAddress } from '../routing/fragments.js';
 import { plain } from '../output/ansi.js';
 import { h, isolated, redraw, replace, setAttribute, setText } from '../lib/dom.js';
 import { coarse, count, listed, when } from '../lib/format.js';
 import { isBlocked, pauseOf, runsNowhere } from '../health/job-health.js';
 import { split } from '../api/qualified-names.js';
-import { detail, scheduleText, sentence } from '../health/status-text.js';
+import { detail, scheduleText, sentence, zoneOf } from '../health/status-text.js';
 import { mark } from '../health/status-icons.js';
 import { store } from '../state/store.js';
 import { drawTrend, trend } from './trend-bars.js';
@@ -17,7 +22,7 @@ import { hasProblem } from '../health/summary.js';
 import { groupSentence, hostsByError } from '../health/job-groups.js';
 
 /**
- * What a row shows. One of title, entry, node, fold and hosts is set.
+ * What a row shows. One of title, entry, node, fold, hosts and chain is set.
  * @typedef {object} Item
  * @property {string} key the name of a job, or else a line feed, which no name has, and a label
  * @property {number} top
@@ -25,14 +30,16 @@ import { groupSentence, hostsByError } from '../health/job-groups.js';
  * @property {string} [title]
  * @property {Entry} [entry]
  * @property {number} [at] the position among the jobs, from 1
- * @property {boolean} [folded] the job is listed under its host or its group
+ * @property {boolean} [folded] the job is listed under its host, its group or its chain
  * @property {TroubledNode} [node]
  * @property {{host: string, entries: Entry[], open: boolean}} [fold]
  * @property {{entry: Folded, group: Group, stranded: number, open: boolean}} [hosts]
+ * @property {ChainSummary & {open: boolean}} [chain]
  */
 
-// Up to this many nodes are drawn as squares.
-const fewNodes = 5;
+// The row of a chain has room for this many marks, which include that of the most urgent step.
+const maxMarks = 30;
+const readerZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 // On a phone, a name with more characters gets the whole width.
 const shortName = 18;
 
@@ -41,9 +48,8 @@ function next({ job, nextAt }, now) {
   if (!job.enabled || job.running) {
     return ['', ''];
   }
-  const pause = pauseOf(job);
-  if (pause) {
-    return [pause.until ? when(pause.until, now) : '', 'after pause'];
+  if (pauseOf(job)) {
+    return ['', 'after the pause'];
   }
   if (runsNowhere(job)) {
     return ['', 'stopped'];
@@ -52,46 +58,29 @@ function next({ job, nextAt }, now) {
     return ['', 'host is away'];
   }
   if (nextAt === null) {
-    return [
-      '',
-      job.schedule === '@reboot'
-        ? 'at boot'
-        : job.after
-          ? 'with its chain'
-          : job.schedule === 'manual'
-            ? 'on request'
-            : 'never',
-    ];
+    return ['', job.after || job.schedule === 'manual' || job.schedule === '@reboot' ? '' : 'never'];
   }
   const left = (nextAt - now) / 1000;
   return left <= 0 ? ['now', ''] : [when(nextAt, now), left < 3600 ? `in ${coarse(Math.ceil(left))}` : ''];
 }
 
-/** A square for each node, always in the same order, and its name. */
-class NodeMark {
-  element = h('span', { class: 'nodes' });
-  #drawn = '';
+/** Shows a schedule in words. The style sheet shows the expression instead on hover or focus. @param {HTMLElement} cell @param {Job} job */
+function drawSchedule(cell, job) {
+  redraw(cell, [job.schedule, zoneOf(job)], () => {
+    const words = briefly(job.schedule, zoneOf(job), readerZone);
+    return job.after || words === job.schedule ? [job.schedule] : [h('span', {}, words), h('code', {}, job.schedule)];
+  });
+  cell.title = scheduleText(job);
+}
 
-  /** @param {string[]} on @param {boolean} everywhere */
-  draw(on, everywhere) {
-    const all = store.nodes;
-    const key = `${on} ${everywhere} ${all}`;
-    if (this.#drawn !== key) {
-      this.#drawn = key;
-      const text = everywhere ? 'every node' : on.length > 2 ? `${on[0]} and ${on.length - 1} more` : on.join(', ');
-      replace(
-        this.element,
-        all.length > 1 &&
-          all.length <= fewNodes &&
-          h(
-            'span',
-            { class: 'squares', 'aria-hidden': 'true' },
-            ...all.map((node) => h('i', { class: everywhere || on.includes(node) ? 'on' : undefined })),
-          ),
-        isolated(text),
-      );
-    }
+/** Names the nodes on which a job runs, or ran last. @param {Entry} entry */
+function ranOn({ job, nodes }) {
+  const everywhere = store.everywhere(job);
+  const on = everywhere ? store.nodes.filter((node) => nodes.includes(node) || job.ran_on?.includes(node)) : nodes;
+  if (everywhere && on.length === store.nodes.length) {
+    return 'every node';
   }
+  return on.length > 2 ? `${on[0]} and ${on.length - 1} more` : on.join(', ');
 }
 
 /** The row of a job, updated in place. */
@@ -99,11 +88,13 @@ export class JobRow {
   /** @type {Entry|null} */
   entry = null;
   #cluster = store.cluster;
+  #folded = false;
   #health = '';
   #sign = h('span', { class: 'sign' });
   #text = isolated('', 'text');
   #detail = h('code', {}, isolated(''));
-  #nodes = new NodeMark();
+  #nodes = h('span', { class: 'nodes' });
+  #decision = h('span', { class: 'decision' });
   #trend = trend();
   #schedule = h('span', { class: 'schedule' });
   #at = h('strong', {});
@@ -117,37 +108,36 @@ export class JobRow {
       this.#sign,
       h('a', { class: 'name', href: jobAddress(name), title: name }, isolated(name)),
       h('p', { class: 'what' }, this.#text, this.#detail),
-      this.#nodes.element,
+      this.#nodes,
       h('span', { class: 'took' }, this.#trend),
       this.#schedule,
       h('span', { class: 'next' }, this.#at, ' ', this.#left),
+      this.#decision,
     );
   }
 
   /** @param {Item} item */
-  draw({ entry }) {
-    if (!entry || (entry === this.entry && this.#cluster === store.cluster)) {
+  draw({ entry, folded = this.#folded }) {
+    if (!entry || (entry === this.entry && this.#cluster === store.cluster && this.#folded === folded)) {
       return;
     }
-    [this.entry, this.#cluster] = [entry, store.cluster];
+    [this.entry, this.#cluster, this.#folded] = [entry, store.cluster, folded];
     const { job } = entry;
     const look = entry.health;
     if (this.#health !== look) {
       this.#health = look;
       replace(this.#sign, mark(look));
     }
-    const troubled = hasProblem(entry) || isBlocked(job);
+    const troubled = hasProblem(entry) || (isBlocked(job) && !folded);
     this.element.classList.toggle('trouble', troubled);
     const message = plain(detail(job));
     setText(/** @type {Element} */ (this.#detail.firstElementChild), message);
     this.#detail.hidden = message === '' || !troubled;
-    const ranOn = store.everywhere(job)
-      ? store.nodes.filter((node) => entry.nodes.includes(node) || job.ran_on?.includes(node))
-      : entry.nodes;
-    this.#nodes.draw(ranOn, store.everywhere(job) && ranOn.length === store.nodes.length);
+    redraw(this.#nodes, ranOn(entry), () => [isolated(ranOn(entry))]);
     drawTrend(this.#trend, job.history);
-    setText(this.#schedule, job.schedule);
-    this.#schedule.title = scheduleText(job);
+    drawSchedule(this.#schedule, job);
+    const round = job.awaiting?.[0];
+    redraw(this.#decision, round ?? '', () => (round ? decisionButtons(job.name, round, 'small') : []));
     this.tick(store.now());
   }
 
@@ -221,7 +211,7 @@ export class HostsRow {
     this.#detail.hidden = message === '';
     setText(this.#hosts, count(group.hosts.length, 'host'));
     drawTrend(this.#trend, entry.job.history);
-    setText(this.#schedule, group.schedules_differ ? 'varies by host' : entry.job.schedule);
+    drawSchedule(this.#schedule, group.schedules_differ ? { ...entry.job, schedule: 'Varies by host' } : entry.job);
     this.#sample = group.schedules_differ ? null : group.sample;
     this.tick(store.now());
   }
@@ -231,6 +221,75 @@ export class HostsRow {
     // The sample is not fetched again after each run.
     const nextAt = this.#sample?.nextAt ?? 0;
     setText(this.#next, nextAt > now ? when(nextAt, now) : '');
+  }
+}
+
+/** The row that stands for a chain. It has a mark for each step, and unfolds the rows of the steps. */
+export class ChainRow {
+  /** @type {ChainSummary|undefined} */
+  #chain;
+  #sign = h('span', { class: 'sign' });
+  #name = h('a', { class: 'name' });
+  #text = isolated('', 'text');
+  #schedule = h('span', { class: 'schedule' });
+  #at = h('strong', {});
+  #left = h('span', {});
+  #button;
+
+  /**
+   * @param {string} first the name of the chain's first job
+   * @param {() => void} toggle
+   */
+  constructor(first, toggle) {
+    this.#button = h('button', { type: 'button', class: 'steps', onclick: toggle });
+    this.#name.href = chainAddress(first);
+    this.element = h(
+      'li',
+      {
+        class: first.length > shortName ? 'row chain long' : 'row chain',
+        'data-testid': 'chain-row',
+        'data-job': first,
+      },
+      this.#sign,
+      this.#name,
+      h('p', { class: 'what' }, this.#text, this.#button),
+      this.#schedule,
+      h('span', { class: 'next' }, this.#at, ' ', this.#left),
+    );
+  }
+
+  /** @param {Item} item */
+  draw({ chain }) {
+    if (!chain) {
+      return;
+    }
+    this.#chain = chain;
+    const { label, steps, lead, open } = chain;
+    const skipped = Math.max(0, steps.indexOf(lead) + 1 - maxMarks);
+    const looks = stepLooks(chain).slice(skipped, skipped + maxMarks);
+    redraw(this.#sign, lead.health, () => [mark(lead.health)]);
+    redraw(this.#name, label, () => [isolated(label)]);
+    redraw(this.#button, [steps.length, looks], () => [
+      `Chain of ${steps.length} steps`,
+      ...looks.map((look) => mark(look)),
+    ]);
+    setAttribute(this.#button, 'aria-expanded', open);
+    this.element.classList.toggle('urgent', hasProblem(lead));
+    drawSchedule(this.#schedule, steps[0].job);
+    this.tick(store.now());
+  }
+
+  /** @param {number} now */
+  tick(now) {
+    if (this.#chain) {
+      const text = chainSentence(this.#chain, now);
+      setText(this.#text, text);
+      this.#text.title = text;
+
+      const [at, left] = next(this.#chain.steps[0], now);
+      setText(this.#at, at);
+      setText(this.#left, left);
+    }
   }
 }
 

@@ -10,6 +10,9 @@ const shortest = 3;
 // Milliseconds between the last keystroke and the request.
 const debounce = 400;
 const limit = 20;
+// The limits of GET /output.
+const scope =
+  'The search reads the last 10 runs of each job on each node, for up to two seconds. To search an older run, open it from the history of its job.';
 
 export class OutputSearch extends HTMLElement {
   #text = '';
@@ -34,11 +37,11 @@ export class OutputSearch extends HTMLElement {
   async #ask(text, signal) {
     try {
       const found = await api.search(text, signal);
-      if (!signal.aborted && found.length > 0) {
+      if (!signal.aborted) {
         const now = store.now();
         replace(
           this,
-          h('h2', {}, 'In the output'),
+          h('h2', {}, found.length > 0 ? 'In the output' : 'Not found in the output of recent runs'),
           h(
             'ul',
             {},
@@ -59,6 +62,7 @@ export class OutputSearch extends HTMLElement {
               ),
           ),
           found.length > limit ? h('p', { class: 'dim' }, `and ${found.length - limit} more runs`) : null,
+          h('p', { class: 'dim' }, scope),
         );
       }
     } catch {

@@ -1,7 +1,7 @@
 // Works out what happened to a job's recent firings in the whole cluster, as "yacron2 why" does.
 
 /** @import {Health} from '../health/job-health.js' */
-/** @import {Decision, Missed, Run, RunningRun, Why} from '../api/types.js' */
+/** @import {Decision, Job, Missed, Run, RunningRun, Why} from '../api/types.js' */
 import { healthOfOutcome } from '../health/job-health.js';
 import { cause, starter } from '../health/status-text.js';
 import { resultName } from '../runs/run-plot.js';
@@ -28,10 +28,15 @@ export const leftToOthers = ['not-leader', 'not-owner', 'excluded'];
  * what happened to its firing.
  * @param {Why} why
  * @param {boolean} perNode each node runs every firing, so the record of one node says nothing about another
+ * @param {Job} [job]
  * @returns {FiringResult[]}
  */
-export function firingResults({ node: here, runs, running = [], missed, decisions, placements = {} }, perNode) {
-  const results = [...missed.map(ofMissed), ...runs.map(ofRun), ...running.map(ofRunning)];
+export function firingResults({ node: here, runs, running = [], missed, decisions, placements = {} }, perNode, job) {
+  const results = [
+    ...missed.map(ofMissed),
+    ...runs.map((run) => ofRun(run, job)),
+    ...running.map((run) => ofRunning(run, job)),
+  ];
   for (const result of results) {
     result.reason = [result.reason, placements[result.run ?? '']].filter(Boolean).join('; ');
   }
@@ -60,23 +65,23 @@ export function firingResults({ node: here, runs, running = [], missed, decision
 /** @param {Run|RunningRun} run */
 const attempt = (run) => ((run.attempt ?? 1) > 1 ? `, attempt ${run.attempt}` : '');
 
-/** @param {Run} run @returns {FiringResult} */
-const ofRun = (run) => ({
+/** @param {Run} run @param {Job} [job] @returns {FiringResult} */
+const ofRun = (run, job) => ({
   at: run.firing ?? run.started_at ?? run.finished_at,
   look: healthOfOutcome(run.outcome),
   result: resultName(run.outcome) + attempt(run),
   node: run.node,
-  reason: cause(run) || `started by ${starter(run)}`,
+  reason: cause(run) || `started by ${starter(run, job)}`,
   run: run.run_id,
 });
 
-/** @param {RunningRun} run @returns {FiringResult} */
-const ofRunning = (run) => ({
+/** @param {RunningRun} run @param {Job} [job] @returns {FiringResult} */
+const ofRunning = (run, job) => ({
   at: run.firing ?? run.started_at,
   look: run.unreachable ? 'lost' : 'running',
   result: (run.unreachable ? 'Unknown' : 'Running') + attempt(run),
   node: run.node,
-  reason: run.unreachable ? 'the run started, but its node is not responding' : `started by ${starter(run)}`,
+  reason: run.unreachable ? 'the run started, but its node is not responding' : `started by ${starter(run, job)}`,
   run: run.run_id,
 });
 

@@ -4,13 +4,16 @@
 /** @import {Entry} from '../state/store.js' */
 /** @import {Chain, Job, Run, Runs} from '../api/types.js' */
 import * as actions from '../actions/actions.js';
-import { chainAddress, jobAddress, runAddress, segments, startAddress } from '../routing/fragments.js';
+import { chainAddress, jobAddress, runAddress, segments } from '../routing/fragments.js';
 import * as api from '../api/client.js';
 import { plain } from '../output/ansi.js';
-import { actionButton, button, h, isolated, redraw, replace, setAttribute, setText } from '../lib/dom.js';
+import { h, isolated, redraw, replace, setAttribute, setText } from '../lib/dom.js';
 import * as format from '../lib/format.js';
-import { featuredRun, healthOfOutcome, unusual, usual } from '../health/job-health.js';
-import { failedRun } from '../actions/earlier-values.js';
+import { condition, featuredRun, healthOfOutcome, unusual, usual } from '../health/job-health.js';
+import { adviceFor, retryOf } from './advice.js';
+import { JobButtons } from './job-buttons.js';
+import { namesakes, namesakesSentence, namesakesTable } from './namesakes.js';
+import { roundValues } from '../chains/round-values.js';
 import { HostTable } from './host-table.js';
 import { nameOn, split } from '../api/qualified-names.js';
 import { conditionLines } from './job-conditions.js';
@@ -18,8 +21,10 @@ import { cause, detail, explanation, outcome, scheduleText, sentence, starter } 
 import { linkTo } from '../routing/deep-links.js';
 import { mark } from '../health/status-icons.js';
 import { MonthPlot } from './month-plot.js';
+import { summarise } from '../chains/chain-summary.js';
+import { downstream } from '../chains/chains.js';
 import { chained, stoppedRound } from '../chains/stopped-round.js';
-import { askSilence, drawSilencesOf } from '../actions/silences.js';
+import { drawSilencesOf } from '../actions/silences.js';
 import { store } from '../state/store.js';
 import { otherNotes, valueLines } from '../runs/values.js';
 import { splitURLs } from '../lib/find-urls.js';
@@ -49,8 +54,10 @@ export class JobPage extends HTMLElement {
   #runs = null;
   /** The run that the URL names, or the featured one; null if it is not stored. @type {Any|null|undefined} */
   #named;
-  /** The round that has stopped at this job. @type {Chain|null} */
+  /** The round of the run in the address, if it has stopped at this job. @type {Chain|null} */
   #round = null;
+  /** The round that waits for this job's approval. @type {Chain|null} */
+  #awaited = null;
   #asked = 0;
   #drawn = '';
 
@@ -59,41 +66,13 @@ export class JobPage extends HTMLElement {
   #name = h('h1', { tabindex: '-1', id: 'job-name' }, isolated(''));
   #lead = h('p', { class: 'lead' }, isolated(''));
   #error = h('code', { class: 'last' }, isolated(''));
-  #retry = button(
-    'Retry from here',
-    () => actions.openLoaded(({ askRetry }) => this.#round && askRetry(this.#round, this.job)),
-    {
-      class: 'primary operates',
-      hidden: true,
-      'data-testid': 'retry-button',
-    },
-  );
-  #repair = h(
-    'p',
-    { class: 'dim repair operates', hidden: true },
-    'The chain has stopped here. "Run now" starts only this job, without continuing the chain.',
-  );
+  #buttons = new JobButtons(this);
+  #values = h('div', { class: 'round-values' });
+  #namesakes = h('div', { class: 'namesakes', 'data-testid': 'namesakes' });
   #commands = h('div', { class: 'dim repair', 'data-testid': 'repair-commands' });
   #silences = h('ul', { class: 'paused', 'aria-label': 'Silences', hidden: true, 'data-testid': 'job-silences' });
-  // Buttons keep their position in every state, so that none moves under the pointer.
-  #start = actionButton('Run now', () => void actions.run(this.job, { repeated: this.run }), {
-    class: 'primary operates',
-    'data-testid': 'run-button',
-  });
-  #pause = actionButton('Pause', () => this.pauseOrResume(), { class: 'operates', 'data-testid': 'pause-button' });
-  #stop = button('Stop', () => void actions.cancel(this.job, this.shownNode()), {
-    class: 'danger apart operates',
-    'data-testid': 'cancel-button',
-  });
-  #form = button(
-    'Run on …',
-    () => {
-      const job = store.entries.get(this.job)?.job;
-      location.hash = startAddress(this.job, job?.parameters && (this.run || failedRun(job)));
-    },
-    { class: 'operates', 'data-testid': 'start-button' },
-  );
-  #chain = h('a', { 'data-testid': 'chain-link' }, 'Chain');
+  #chain = h('a', { 'data-testid': 'chain-link' });
+  #chainCrumb = h('span', {}, this.#chain, ' / ');
   #parts = parts.map(([id, label]) => h('a', { 'data-testid': `tab-${id}` }, label));
   #attempts = h('div', { class: 'attempts', role: 'group', 'aria-label': 'Attempts' });
   #hosts = new HostTable(() => this.#draw());
@@ -114,9 +93,13 @@ export class JobPage extends HTMLElement {
     h(
       'section',
       { class: 'main' },
-      h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain),
-      this.#hosts.element,
+      h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts),
+      this.#values,
       ...Object.values(this.#views),
+      this.#attempts,
+      this.#hosts.element,
+      this.#commands,
+      this.#about,
     ),
     h('aside', {}, this.#month.element, this.#facts, this.#list),
   );
@@ -124,28 +107,21 @@ export class JobPage extends HTMLElement {
   connectedCallback() {
     this.dataset['testid'] = 'job-page';
     this.append(
-      h('nav', { class: 'crumbs', 'aria-label': 'Breadcrumb' }, h('a', { href: '#jobs' }, 'Jobs'), ' / ', this.#where),
+      h(
+        'nav',
+        { class: 'crumbs', 'aria-label': 'Breadcrumb' },
+        h('a', { href: '#jobs' }, 'Jobs'),
+        ' / ',
+        this.#chainCrumb,
+        this.#where,
+      ),
       h('div', { class: 'title' }, this.#sign, this.#name),
       this.#lead,
       this.#error,
-      h(
-        'div',
-        { class: 'acts' },
-        this.#retry,
-        this.#start,
-        this.#form,
-        this.#pause,
-        button('Silence', () => askSilence(this.job), { class: 'operates', 'data-testid': 'silence-button' }),
-        button('Copy link', () => this.#copyLink()),
-        button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')),
-        this.#stop,
-      ),
+      this.#buttons.element,
       this.#silences,
-      this.#repair,
-      this.#commands,
-      this.#about,
-      this.#attempts,
       this.#split,
+      this.#namesakes,
     );
     store.on('jobs', (changed) => {
       if (this.job && (changed === null || changed.has(this.job))) {
@@ -176,7 +152,7 @@ export class JobPage extends HTMLElement {
       this.#runs = null;
     }
     if (this.job !== job || this.run !== run) {
-      [this.#round, this.#named] = [null, undefined];
+      [this.#round, this.#awaited, this.#named] = [null, null, undefined];
     }
     [this.job, this.run, this.section] = [job, run, section];
     if (job === '') {
@@ -191,7 +167,7 @@ export class JobPage extends HTMLElement {
   }
 
   /** The link names the run, so that it still shows that run after the next one. */
-  #copyLink() {
+  copyLink() {
     const id = this.section === 'output' && this.#shown(store.entries.get(this.job)?.job)?.run_id;
     void actions.copy(linkTo(id ? runAddress(this.job, id) : location.hash), 'the link');
   }
@@ -199,14 +175,6 @@ export class JobPage extends HTMLElement {
   /** The node of the run that is shown, if any. */
   shownNode() {
     return this.#shown(store.entries.get(this.job)?.job)?.node;
-  }
-
-  pauseOrResume() {
-    if (store.entries.get(this.job)?.paused) {
-      void actions.resume({ job: this.job });
-    } else {
-      location.hash = `#pause/${encodeURIComponent(this.job)}`;
-    }
   }
 
   /** Loads the current section. The runs of a removed job can still be read. */
@@ -218,6 +186,11 @@ export class JobPage extends HTMLElement {
       return;
     }
     const there = store.entries.get(this.job);
+    const [only, second] = there || this.run ? [] : namesakes(this.job);
+    if (only && !second && only.job !== this.job) {
+      location.replace(jobAddress(only.job, this.section === 'output' ? '' : this.section));
+      return;
+    }
     parts.forEach(([id], i) => {
       const link = /** @type {HTMLElement} */ (this.#parts[i]);
       setAttribute(link, 'href', jobAddress(this.job, id === 'output' ? '' : id));
@@ -225,7 +198,12 @@ export class JobPage extends HTMLElement {
       link.hidden = !there && id !== 'history' && id !== this.section;
       this.#views[id].hidden = id !== this.section;
     });
-    this.#chain.hidden = !there || !chained(there.job);
+    // An approval has no output.
+    this.#views.output.hidden ||= there?.job.awaiting !== undefined && !this.run;
+    const isStep = there !== undefined && chained(there.job);
+    const label = (isStep && summarise(store.list()).find(({ steps }) => steps.includes(there))?.label) || '';
+    this.#chainCrumb.hidden = !isStep;
+    redraw(this.#chain, label, () => ['Chain ', isolated(label)]);
     const readable = there !== undefined || (store.loaded && (this.run !== '' || this.section === 'history'));
     this.classList.toggle('gone', !there);
     this.#split.hidden = !readable;
@@ -253,7 +231,8 @@ export class JobPage extends HTMLElement {
       const runs = job ? await api.runs(name) : null;
       const known = [...(runs?.runs ?? []), ...(job?.running_on ?? [])];
       const named = id ? await findRun(name, id, known) : undefined;
-      const round = job ? await stoppedRound(job, this.run ? named?.firing : undefined) : null;
+      const round = job && this.run && named?.firing ? await stoppedRound(job, named.firing) : null;
+      const awaited = job?.awaiting ? await api.chain(name, job.awaiting[0]).catch(() => null) : null;
       if (asked !== this.#asked || name !== this.job) {
         return;
       }
@@ -266,6 +245,7 @@ export class JobPage extends HTMLElement {
       this.#runs = runs;
       this.#named = named;
       this.#round = round;
+      this.#awaited = awaited;
       this.#draw();
     } catch {
       // The alert bar reports connection errors.
@@ -279,6 +259,26 @@ export class JobPage extends HTMLElement {
     return known.find((run) => run && run.run_id === id) ?? null;
   }
 
+  /** The page of a run repairs the round of that run. @param {Job} job */
+  #advice(job) {
+    const advice = adviceFor(job);
+    const stoppedAt = this.#round?.firing;
+    const isOtherRound = 'firing' in advice && advice.firing !== stoppedAt;
+    return stoppedAt && (advice.kind === 'run' || isOtherRound) ? retryOf(job, stoppedAt) : advice;
+  }
+
+  /**
+   * @param {import('./namesakes.js').Namesake[]} all
+   * @param {boolean} isLocal whether the page shows the job of this host
+   * @param {number} now
+   */
+  #drawNamesakes(all, isLocal, now) {
+    const states = all.map(({ job, entry }) => [job, entry && sentence(entry.job, now), entry && detail(entry.job)]);
+    redraw(this.#namesakes, [states, isLocal], () =>
+      all.length > 1 ? [isLocal && h('h2', {}, namesakesSentence(all)), ...namesakesTable(all, now)] : [],
+    );
+  }
+
   #draw() {
     if (!this.job || this.hidden) {
       return;
@@ -289,15 +289,17 @@ export class JobPage extends HTMLElement {
     const now = store.now();
     const run = this.#shown(entry?.job);
     const notStored = this.run !== '' && this.#named === null && 'This run is not stored. Its record may have expired.';
+    const others = entry && !entry.job.host ? [] : namesakes(this.job);
+    this.#drawNamesakes(others, entry !== undefined, now);
     if (!entry) {
       const ended = run?.outcome ? outcome(/** @type {Run} */ (run), now, null) : notStored;
+      const absence =
+        others.length > 0 ? namesakesSentence(others) : 'There is no such job. It may have been renamed or removed.';
       setText(
         /** @type {Element} */ (this.#lead.firstElementChild),
-        store.loaded && !store.omits(this.job)
-          ? `${ended || ''} There is no such job. It may have been renamed or removed.`
-          : 'Loading …',
+        store.loaded && !store.omits(this.job) ? `${ended || ''} ${absence}` : 'Loading …',
       );
-      redraw(this.#facts, run, () => pairs(runFacts(run, null)));
+      redraw(this.#facts, run, () => pairs(runFacts(run)));
       return;
     }
     const { job } = entry;
@@ -314,24 +316,17 @@ export class JobPage extends HTMLElement {
       /** @type {Element} */ (this.#lead.firstElementChild),
       older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : notStored || state,
     );
-    const message = plain(older ? explanation(run, job) : notStored ? '' : detail(job));
+    const message = plain(older ? explanation(run, job) : notStored ? '' : detail(job) || awaitedThing(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), message);
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : job.awaiting?.[0]);
-    this.#retry.hidden = this.#repair.hidden = !this.#round;
     drawSilencesOf(this.#silences, job);
     const conditions = job.health?.conditions ?? [];
     redraw(this.#commands, [conditions, run?.run_id], () => conditionLines(job.name, conditions, run?.run_id));
-    this.#start.classList.toggle('primary', !this.#round);
-    this.#start.disabled = !job.enabled || (!job.command && !job.remote);
-    // Not hidden: the cluster may become known later, and the other buttons would move.
-    this.#form.disabled = this.#start.disabled || store.cluster?.backend !== 'gossip';
-    setText(this.#start, job.parameters ? 'Run …' : 'Run now');
-    this.#stop.disabled = !job.running && !job.retry;
-    setText(this.#pause, entry.paused ? 'Resume' : 'Pause');
-    this.#pause.disabled = !job.enabled && !entry.paused;
+    this.#buttons.draw(entry, this.#advice(job));
+    redraw(this.#values, [this.#awaited, job.awaiting], () => (job.awaiting ? approvalFacts(job, this.#awaited) : []));
     redraw(this.#about, [job.name, job.description, job.command, job.remote, job.host], () => about(job));
-    const facts = [...runFacts(run, usual(job.history)), ...jobFacts(entry)];
+    const facts = [...runFacts(run, job), ...jobFacts(entry)];
     redraw(this.#facts, facts, () => pairs(facts));
     this.#hosts.draw(job, run?.node);
     // Redraw only if the data has changed, and not during a click.
@@ -378,6 +373,33 @@ function elsewhere({ job, nodes, failing }) {
   return runsInCluster && !failing ? ` It is running on ${format.listed(nodes)}.` : '';
 }
 
+/** What a polling job waits for, or ''. @param {Job} job */
+function awaitedThing(job) {
+  const [description, command] = [job.description, job.command].map((text) => text?.trim().split('\n')[0]);
+  if (!condition(job, 'waiting') || !(description || command)) {
+    return '';
+  }
+  return description ? `Waits for: ${description}` : `Waits until this succeeds: ${command}`;
+}
+
+/** What an approval lets run, and with which values. @param {Job} job @param {Chain|null} round */
+function approvalFacts({ name }, round) {
+  const steps = round?.steps ?? [];
+  const following = downstream(steps, name).map((step) => step.name);
+  return [
+    following.length > 0 &&
+      h('p', {}, isolated(`After the approval, the round continues with ${format.listed(following)}.`)),
+    ...roundValues(steps),
+  ];
+}
+
+/** A command, folded if it has several lines. @param {string} command */
+function commandBlock(command) {
+  const lines = command.split('\n').length;
+  const code = h('code', { class: 'command', tabindex: '0' }, command);
+  return lines > 1 ? h('details', {}, h('summary', {}, `Show the script (${lines} lines)`), code) : code;
+}
+
 /** The description and the command of a job. Only web addresses in the description become links. @param {Job} job */
 function about({ name, description, command, remote, host }) {
   const rows = [];
@@ -392,7 +414,7 @@ function about({ name, description, command, remote, host }) {
     const show = h('code', {}, isolated(`yacron2 job show ${format.shellWord(split(name).name)}`));
     rows.push(h('dt', {}, 'Command'), h('dd', { class: 'dim' }, isolated(reason), show));
   } else if (command) {
-    rows.push(h('dt', {}, 'Command'), h('dd', {}, h('code', { class: 'command', tabindex: '0' }, command.trim())));
+    rows.push(h('dt', {}, 'Command'), h('dd', {}, commandBlock(command.trim())));
   }
   return rows;
 }
@@ -405,13 +427,13 @@ const pairs = (facts) =>
 
 /**
  * @param {Any|null} run
- * @param {number|null} typical duration in seconds
+ * @param {Job} [job]
  */
-function runFacts(run, typical) {
+function runFacts(run, job) {
   /** @type {Fact[]} */
   const list = [];
   if (run) {
-    list.push(['Started by', starter(run), '']);
+    list.push(['Started by', starter(run, job), '']);
     if (run.node) {
       list.push(['Node', run.node, '']);
     }
@@ -419,7 +441,7 @@ function runFacts(run, typical) {
       list.push(['Started', format.when(run.started_at, store.now(), true), format.utc(run.started_at)]);
     }
     if (run.outcome) {
-      const times = unusual(run.duration, typical);
+      const times = unusual(run.duration, usual(job?.history ?? []));
       list.push([
         'Duration',
         `${format.duration(run.duration)}${times === null ? '' : `, ${times.toFixed(1)} times as long as usual`}`,

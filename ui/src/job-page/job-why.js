@@ -55,7 +55,7 @@ function verdict(why) {
 function draw(why, name) {
   const { owed } = why;
   const job = store.entries.get(name)?.job;
-  const results = firingResults(why, job !== undefined && store.everywhere(job));
+  const results = firingResults(why, job !== undefined && store.everywhere(job), job);
   const waiting = condition(why, 'approval') ? 'Waiting for approval' : 'Waiting to run';
   return [
     verdict(why),

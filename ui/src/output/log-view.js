@@ -11,6 +11,7 @@ import * as format from '../lib/format.js';
 import { highlight } from '../lib/highlight.js';
 import { pref, setPref } from '../state/preferences.js';
 import { store } from '../state/store.js';
+import { menu } from '../widgets/menu.js';
 import { toast } from '../widgets/toasts.js';
 
 const maxLines = 5000;
@@ -104,12 +105,17 @@ class LogView extends HTMLElement {
         this.#regex,
         this.#only,
         h('span', { class: 'gap' }),
-        this.#followButton,
-        flag('wrap', 'Wrap', 'Break long lines'),
-        flag('colours', 'Colours', 'Show the colours that the job prints'),
-        flag('stamps', 'Times', 'Show when each line was printed'),
-        button('Download', () => void this.#download(), { title: 'The whole output of the run' }),
-        button('Clear', () => this.#clear()),
+        ...menu(
+          'output-menu',
+          'Options',
+          this.#followButton,
+          flag('wrap', 'Wrap', 'Break long lines'),
+          flag('colours', 'Colours', 'Show the colours that the job prints'),
+          flag('stamps', 'Times', 'Show when each line was printed'),
+          h('hr'),
+          button('Download', () => void this.#download(), { title: 'The whole output of the run' }),
+          button('Clear', () => this.#clear()),
+        ),
       ),
       h('p', { class: 'log-tools' }, this.#cut, this.#beginning, this.#hits),
       this.#excerpt,

@@ -49,7 +49,7 @@ export function recordCells({ job, status, time, run, missed }) {
     result,
     duration(run.duration),
     isolated(run.node ?? ''),
-    isolated(starter(run) + attempt),
+    isolated(starter(run, store.entries.get(nameOn(job, run.node))?.job) + attempt),
     isolated(cause(run)),
   ];
 }

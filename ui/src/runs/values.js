@@ -1,6 +1,6 @@
 // Describes the values of a run. Everything is pure.
 
-/** @import {Run, Values} from '../api/types.js' */
+/** @import {Run, Step, Values} from '../api/types.js' */
 import { embedded } from '../lib/text-direction.js';
 
 /** @param {Record<string, string>} [values] */
@@ -17,6 +17,28 @@ export function valueLines({ set, unknown = [], received, output } = {}) {
     Received: assignments(received),
     Wrote: assignments(output),
   }).flatMap(([label, lines]) => (lines.length > 0 ? [[label, lines.join('\n')]] : []));
+}
+
+/**
+ * The value that each parameter of a step has got or will get, and where it comes from.
+ * @param {Step} step
+ */
+export function stepValues({ values = [], parameters = [] }) {
+  return values.map(({ name, value, origin, secret }) => {
+    const source = parameters.find((parameter) => parameter.name === name)?.from ?? 'an earlier step';
+    const note = {
+      set: 'set by a user',
+      received: `from ${source}`,
+      default: 'default',
+      'source-default': `default of ${source}`,
+      pending: `will come from ${source}`,
+      unknown: 'not recorded',
+    }[origin];
+    if (origin === 'pending' || origin === 'unknown') {
+      return `${name} (${note})`;
+    }
+    return secret ? `${name} (secret, ${note})` : `${name}=${embedded(value)} (${note})`;
+  });
 }
 
 /** The notes of a run, except those that repeat its values. @param {Partial<Run>} run */

@@ -60,6 +60,8 @@ class HeaderBar extends HTMLElement {
       h('nav', { class: 'views', 'aria-label': 'Pages' }, ...this.#views),
       h('div', { class: 'state' }, indicators(), this.#user, this.#scope, this.#light, this.#clock),
       ...menu(
+        'menu',
+        'Menu',
         h('a', { href: '#upcoming', 'data-testid': 'view-upcoming' }, 'Upcoming firings'),
         h('a', { href: '#actions', 'data-testid': 'view-actions' }, 'Action log'),
         h('a', { href: '#tv' }, 'Wallboard'),

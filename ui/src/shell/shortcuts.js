@@ -15,7 +15,7 @@ export function startKeys(keys) {
       event.metaKey ||
       event.altKey ||
       event.defaultPrevented ||
-      document.querySelector('dialog[open], #menu:popover-open')
+      document.querySelector('dialog[open], .menu:popover-open')
     ) {
       return;
     }
