@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// jobs are the same on all nodes: one job of each cluster policy, one for the worker, one that is spread, and one that
-// outlives its node.
+// jobs are the same on all nodes: one job of each cluster policy, one for the worker, one that is spread, one that
+// outlives its node, and a chain whose branches join.
 const jobs = `defaults:
   streamPrefix: ""
 jobs: # seven fields in a schedule: the first one is the second
@@ -48,6 +48,18 @@ jobs: # seven fields in a schedule: the first one is the second
         sleep 1
       done
       echo "backup, attempt $YACRON2_ATTEMPT: done"
+  - name: export-sales
+    schedule: "* * * * *"
+    command: sleep 3; echo "exported the sales"
+  - name: load-orders
+    after: export-sales
+    command: sleep 8; echo "loaded the orders"
+  - name: load-customers
+    after: export-sales
+    command: sleep 4; echo "loaded the customers"
+  - name: build-report
+    after: [load-orders, load-customers]
+    command: sleep 3; echo "built the report"
 `
 
 // writeFiles makes the configuration directories, without a cluster.
@@ -103,7 +115,8 @@ func (d *demo) guide(leader string, agents []*agent) string {
 Three voters and a worker run, and %[1]s leads them. Five jobs fire every five seconds:
 tick-leader-only and tick-prefer-leader on the leader, tick-spread on the voter that a hash
 chooses, tick-on-worker on yacron-w, and tick-every-node on all nodes.
-A backup starts each minute, and takes 50 seconds.
+A backup starts each minute, and takes 50 seconds. The chain export-sales also starts each
+minute: two of its steps run in parallel, and the last step waits for both.
 Their output appears here; the agents' logs are %[5]s/yacron-?/log.
 
 Open the dashboard at %[2]s
