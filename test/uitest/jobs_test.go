@@ -269,6 +269,23 @@ func TestPauseAndResume(t *testing.T) {
 	there.SeeText(headline, "Everything is paused until 12:3")
 }
 
+func TestPlannedPause(t *testing.T) {
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "backup", Schedule: never, Command: "true"})
+	p := openAt(t, n, "/#pause/backup", browser.Options{})
+	form, planned := browser.TestID("maintenance"), browser.TestID("planned")
+	p.Choose(browser.TestID("pause-start"), "later")
+	p.SeeText(form, "Enter a start in the future")
+	browser.Eval[string](p, "one('[data-testid=pause-from]').value = new Date(Date.now() + 3 * 864e5).toISOString().slice(0, 11) + '12:00'")
+	p.SeeText(form, "Pause backup from 12:00", "until 14:00", "-from=")
+	p.Click(browser.TestID("pause-submit"))
+	p.SeeText(planned, "backup will be paused from 12:00", "until 14:00")
+	p.Gone(pauseIndicator)
+	examineEverywhere(t, p, "planned")
+	p.ClickButton(planned, "Withdraw")
+	p.Gone(planned + " li")
+}
+
 // A run that passes a limit of its job is overdue.
 func TestOverdue(t *testing.T) {
 	t.Parallel()
@@ -495,6 +512,18 @@ func TestButtonThatHasJustChangedIgnoresClicks(t *testing.T) {
 	command(t, n, "job", "pause", "job")
 	p.SeeText(toast, "nothing was done")
 	assert.NotContains(t, strings.Join(p.Requests(), " "), "/resume", "requests")
+}
+
+func TestListsOfRunsShowTheErrorLine(t *testing.T) {
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "load", Schedule: never, Command: "echo 'ERROR: no such <column>' >&2; echo 'LINE 3: sum(net)' >&2; exit 1"})
+	command(t, n, "job", "run", "load")
+	testcluster.Eventually(t, "the failure", lastOutcome(n, "load", "failure"))
+	p := openAt(t, n, "/#runs", browser.Options{})
+	p.SeeText(".all-runs tbody", "exited with code 1", "ERROR: no such <column>")
+	examineEverywhere(t, p, "error-line")
+	p.Visit(n.API() + "/#job/load/history")
+	p.SeeText("job-history tbody", "ERROR: no such <column>")
 }
 
 func TestSearchNamesItsLimit(t *testing.T) {

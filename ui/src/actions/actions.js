@@ -1,6 +1,6 @@
 // Actions on jobs and on the agent. Each reports its result in a toast.
 
-/** @import {DecisionRequest, Job, RemovedRun, Silence, SilenceRequest, SilenceResult, Start} from '../api/types.js' */
+/** @import {DecisionRequest, Job, PlannedPeriod, RemovedRun, Silence, SilenceRequest, Start} from '../api/types.js' */
 import { failedRun, wereSet } from './earlier-values.js';
 import { startAddress } from '../routing/fragments.js';
 import * as api from '../api/client.js';
@@ -277,24 +277,32 @@ export async function resume(which) {
 }
 
 /**
+ * Changes a silence or a planned period on all nodes.
+ * @param {string} noun
  * @param {string} verb past participle
- * @param {() => Promise<SilenceResult>} send
+ * @param {() => Promise<{unreached?: string[], warning?: string}>} send
  */
-async function changeSilence(verb, send) {
-  const done = await attempt(`The silence was not ${verb}`, async () => {
+async function changePeriod(noun, verb, send) {
+  const done = await attempt(`The ${noun} was not ${verb}`, async () => {
     const { unreached = [], warning } = await send();
     warn(warning);
-    return `The silence was ${verb}${pending(unreached)}`;
+    return `The ${noun} was ${verb}${pending(unreached)}`;
   });
   store.refresh();
   return done;
 }
 
 /** @param {SilenceRequest} request */
-export const silence = (request) => changeSilence('created', () => api.silence(request));
+export const silence = (request) => changePeriod('silence', 'created', () => api.silence(request));
 
 /** @param {Silence} ended */
-export const unsilence = (ended) => changeSilence('ended', () => api.unsilence(ended));
+export const unsilence = (ended) => changePeriod('silence', 'ended', () => api.unsilence(ended));
+
+/** @param {PlannedPeriod} period */
+export const plan = (period) => changePeriod(period.kind, 'planned', () => api.plan(period));
+
+/** @param {PlannedPeriod} period */
+export const withdraw = (period) => changePeriod(period.kind, 'withdrawn', () => api.withdraw(period));
 
 /** Loads the configuration. */
 export async function reload() {

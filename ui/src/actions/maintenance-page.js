@@ -1,4 +1,4 @@
-// Pauses jobs on all nodes, and ends pauses: one job, those whose names match a pattern, or all.
+// Pauses jobs on all nodes, now or later, and ends pauses: one job, those whose names match a pattern, or all.
 
 import * as actions from './actions.js';
 import { segments } from '../routing/fragments.js';
@@ -8,20 +8,23 @@ import { count, shellWord, when } from '../lib/format.js';
 import { mark } from '../health/status-icons.js';
 import { matches } from '../lib/name-patterns.js';
 import { askSilence, noteAndAuthor } from './silences.js';
+import { PlannedList } from './planned-list.js';
+import { split } from '../api/qualified-names.js';
 import { store } from '../state/store.js';
 import { foldedJobs, pausedWords, pauses } from '../health/summary.js';
 
 const hour = 3600;
 const shownFirings = 6;
 
-/** The end of a pause in seconds from now. @type {[string, (now: Date) => number][]} */
+/** The end of a pause in seconds from its start. @type {[string, (start: Date) => number][]} */
 const ends = [
   ['30 minutes', () => hour / 2],
   ['2 hours', () => 2 * hour],
   ['8 hours', () => 8 * hour],
   [
-    'Tomorrow 08:00',
-    (now) => (new Date(now.getFullYear(), now.getMonth(), now.getDate() + 1, 8).getTime() - now.getTime()) / 1000,
+    'Until 08:00 on the next day',
+    (start) =>
+      (new Date(start.getFullYear(), start.getMonth(), start.getDate() + 1, 8).getTime() - start.getTime()) / 1000,
   ],
   ['7 days', () => 7 * 24 * hour],
 ];
@@ -40,6 +43,19 @@ class MaintenancePage extends HTMLElement {
     'data-testid': 'pause-which',
   });
   #names = h('datalist', { id: 'job-names' });
+  #planned = new PlannedList();
+  #starts = h(
+    'select',
+    { name: 'start', 'data-testid': 'pause-start' },
+    h('option', { value: 'now' }, 'Now'),
+    h('option', { value: 'later' }, 'Later …'),
+  );
+  #from = h('input', {
+    type: 'datetime-local',
+    'aria-label': 'Start of the pause',
+    hidden: true,
+    'data-testid': 'pause-from',
+  });
   #ends = h(
     'select',
     { name: 'end', 'data-testid': 'pause-length' },
@@ -76,6 +92,8 @@ class MaintenancePage extends HTMLElement {
         h('span', { class: 'dim' }, 'Enter a name, a pattern such as backup-*, or * for all jobs.'),
       ),
       this.#names,
+      h('label', {}, 'Start', this.#starts),
+      this.#from,
       h('label', {}, 'Duration', this.#ends),
       this.#until,
       h('label', {}, 'Reason', this.#note, h('span', { class: 'dim' }, 'Shown next to each paused job.')),
@@ -83,8 +101,7 @@ class MaintenancePage extends HTMLElement {
     );
     form.addEventListener('submit', (event) => {
       event.preventDefault();
-      const [which, seconds] = [this.#chosen(), this.#seconds()];
-      void actions.pause(which, seconds, this.#note.value.trim()).then((done) => {
+      void this.#submit().then((done) => {
         if (done) {
           this.#note.value = '';
           this.#draw();
@@ -108,12 +125,14 @@ class MaintenancePage extends HTMLElement {
         }),
       ),
       this.#list,
+      this.#planned.element,
       h('p', { class: 'remark cannot-operate' }, 'Pausing and resuming need a token with the scope "operate".'),
       h('div', { class: 'halves operates' }, form, this.#preview),
     );
     document.addEventListener('route', () => this.#read());
     store.on('jobs', () => this.#draw());
     store.on('tick', () => this.#draw());
+    store.on('cluster', () => this.hidden || this.#planned.update());
     this.#read();
   }
 
@@ -122,6 +141,8 @@ class MaintenancePage extends HTMLElement {
     const [view, job] = segments();
     if (view === 'pause') {
       this.#which.value = job ?? '';
+      this.#starts.value = 'now';
+      this.#planned.update();
       this.#draw();
     }
   }
@@ -132,13 +153,35 @@ class MaintenancePage extends HTMLElement {
     return store.entries.has(text) ? { job: text } : { match: text };
   }
 
+  get #isPlanned() {
+    return this.#starts.value === 'later';
+  }
+
+  /** When the pause begins, in milliseconds. NaN until the user has entered the time. */
+  #start() {
+    return this.#isPlanned ? Date.parse(this.#from.value) : store.now();
+  }
+
   #seconds() {
-    return (
-      Math.round(
-        ends[Number(this.#ends.value)]?.[1](new Date(store.now())) ??
-          (Date.parse(this.#until.value) - store.now()) / 1000,
-      ) || 0
-    );
+    const start = this.#start();
+    const preset = ends[Number(this.#ends.value)]?.[1](new Date(start));
+    return Math.round(preset ?? (Date.parse(this.#until.value) - start) / 1000) || 0;
+  }
+
+  #submit() {
+    const [which, start, seconds, note] = [this.#chosen(), this.#start(), this.#seconds(), this.#note.value.trim()];
+    if (!this.#isPlanned) {
+      return actions.pause(which, seconds, note);
+    }
+    const [from, until] = [start, start + 1000 * seconds].map((at) => new Date(at).toISOString());
+    return actions.plan({
+      kind: 'pause',
+      match: which.match,
+      job: which.job && split(which.job).name,
+      from,
+      until,
+      note,
+    });
   }
 
   #draw() {
@@ -146,21 +189,21 @@ class MaintenancePage extends HTMLElement {
       return;
     }
     const { job, match } = this.#chosen();
-    const [now, seconds] = [store.now(), this.#seconds()];
-    const end = now + 1000 * seconds;
+    const [now, start, seconds] = [store.now(), this.#start(), this.#seconds()];
+    const end = start + 1000 * seconds;
+    const hasStart = !this.#isPlanned || start > now;
+    const period = `${this.#isPlanned ? `from ${when(start, now)} ` : ''}until ${when(end + 500, now)}`; // seconds is rounded
     const chosen =
       job === undefined
         ? foldedJobs().filter((entry) => matches(match ?? '', entry.group?.name ?? entry.job.name))
         : store.list().filter((entry) => entry.job.name === job);
     const due = chosen
-      .filter((entry) => entry.nextAt !== null && entry.nextAt < end && entry.job.enabled)
+      .filter((entry) => !this.#isPlanned && entry.nextAt !== null && entry.nextAt < end && entry.job.enabled)
       .sort((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0));
-    const running = chosen.filter((entry) => entry.job.running).length;
-    setText(
-      this.#send,
-      match === '' ? 'Pause' : `Pause ${job ?? count(chosen.length, 'job')} until ${when(end + 500, now)}`,
-    ); // seconds is rounded
-    this.#send.disabled = chosen.length === 0 || seconds <= 0;
+    const running = this.#isPlanned ? 0 : chosen.filter((entry) => entry.job.running).length;
+    setText(this.#send, match === '' || !hasStart ? 'Pause' : `Pause ${job ?? count(chosen.length, 'job')} ${period}`);
+    this.#send.disabled = chosen.length === 0 || seconds <= 0 || !hasStart;
+    this.#from.hidden = !this.#isPlanned;
     this.#until.hidden = this.#ends.value !== 'until';
     const held = pauses();
     // Redraw only if the data has changed, and not during a click.
@@ -172,6 +215,7 @@ class MaintenancePage extends HTMLElement {
       job,
       match,
       Math.round(seconds / 60),
+      this.#isPlanned && [start, hasStart],
       this.#note.value,
       store.entries.size,
     ]);
@@ -209,33 +253,39 @@ class MaintenancePage extends HTMLElement {
       ),
     );
     const note = withoutOverrides(this.#note.value.trim());
-    if (match === '') {
+    if (match === '' || !hasStart) {
       replace(
         this.#preview,
         h('h2', {}, 'What this does'),
-        h('p', {}, 'Enter a job or a pattern to see which firings the pause would skip.'),
+        h(
+          'p',
+          {},
+          hasStart
+            ? 'Enter a job or a pattern to see which firings the pause would skip.'
+            : 'Enter a start in the future.',
+        ),
       );
       return;
     }
     const length = seconds % hour === 0 ? `${seconds / hour}h` : `${Math.round(seconds / 60)}m`;
+    const from = this.#isPlanned ? ` -from=${new Date(start).toISOString().replace('.000', '')}` : '';
+    const skipped =
+      due.length === 0
+        ? 'Nothing is due during the pause.'
+        : `${count(due.length, 'job')} would have run during the pause.`;
+    const effect = this.#isPlanned
+      ? `Skips the firings of ${count(chosen.length, 'job')} on all hosts ${period}.`
+      : skipped;
     const what =
       match === '*'
         ? '-all'
         : job === undefined
           ? `-match=${shellWord(match ?? '')}`
-          : `-cluster ${job.startsWith('-') ? '-- ' : ''}${shellWord(job)}`;
+          : `-cluster ${job.startsWith('-') ? '-- ' : ''}${shellWord(this.#isPlanned ? split(job).name : job)}`;
     replace(
       this.#preview,
       h('h2', {}, 'What this does'),
-      h(
-        'p',
-        {},
-        chosen.length === 0
-          ? 'No job matches.'
-          : due.length === 0
-            ? 'Nothing is due during the pause.'
-            : `${count(due.length, 'job')} would have run during the pause.`,
-      ),
+      h('p', {}, chosen.length === 0 ? 'No job matches.' : effect),
       due.length > 0
         ? h(
             'ul',
@@ -255,7 +305,7 @@ class MaintenancePage extends HTMLElement {
       h(
         'code',
         { class: 'command' },
-        `yacron2 job pause -for=${length}${note ? ` -note=${shellWord(note)}` : ''} ${what}`,
+        `yacron2 job pause${from} -for=${length}${note ? ` -note=${shellWord(note)}` : ''} ${what}`,
       ),
     );
   }

@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, Problem, RemovedRun, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, GroupedJobs, Job, LogLine, Machine, Next, OpenProblem, PlannedPeriod, PlannedResult, Problem, RemovedRun, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Silence, SilenceRequest, SilenceResult, Start, Why} from './types.js' */
 import { allQualified, nameOn, qualified, split } from './qualified-names.js';
 
 const tokenKey = 'yacron2.token';
@@ -353,6 +353,13 @@ export const resumeOnHost = (name) => post(jobPath(name, 'resume')).then(() => (
 /** @param {{job?: string, match?: string}} which @param {string} action */
 const pausePath = ({ job: name, match = '' }, action) =>
   name === undefined ? `${action}?match=${encodeURIComponent(match)}` : jobPath(name, action, everywhere);
+
+/** @returns {Promise<PlannedPeriod[]>} */
+export const planned = () => get('planned');
+/** @param {PlannedPeriod} period @returns {Promise<PlannedResult>} */
+export const plan = async (period) => readBody((await post('planned', period)).json());
+/** @param {PlannedPeriod} period @returns {Promise<PlannedResult>} */
+export const withdraw = async (period) => readBody((await post('planned/withdraw', period)).json());
 
 /** @returns {Promise<Silence[]>} */
 export const silences = () => get('silences');

@@ -303,14 +303,15 @@ export function outcome(run, now, typical) {
 export const cause = (run) => run.cause ?? run.fail_reason ?? '';
 
 /**
- * What explains a run best: its last line if the program chose to fail, otherwise the cause. After a
- * timeout or a signal, the last line is only how far the program got.
+ * What explains a run best: its error line if the program chose to fail, otherwise the cause. After a
+ * timeout or a signal, that line is only how far the program got.
  * @param {Partial<Run>} run
- * @param {Job} [job] knows the last line of its newest run
+ * @param {Job} [job] knows the error line of its newest run, even if the record lacks it
  */
 export function explanation(run, job) {
   const chose = (run.exit_code ?? 0) > 0 && !run.out_of_memory;
-  return (chose && run.run_id === job?.last_run?.run_id && job?.last_error) || cause(run);
+  const line = run.error_line ?? (run.run_id === job?.last_run?.run_id && job?.last_error);
+  return (chose && line) || cause(run);
 }
 
 /**

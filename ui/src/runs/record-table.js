@@ -10,6 +10,7 @@ import { healthOfOutcome } from '../health/job-health.js';
 import { nameOn } from '../api/qualified-names.js';
 import { cause, starter, triggers } from '../health/status-text.js';
 import { labelled } from '../health/status-icons.js';
+import { plain } from '../output/ansi.js';
 import { resultName, statuses } from './run-plot.js';
 import { store } from '../state/store.js';
 
@@ -50,7 +51,12 @@ export function recordCells({ job, status, time, run, missed }) {
     duration(run.duration),
     isolated(run.node ?? ''),
     isolated(starter(run, store.entries.get(nameOn(job, run.node))?.job) + attempt),
-    isolated(cause(run)),
+    h(
+      'span',
+      {},
+      isolated(cause(run)),
+      run.error_line && h('code', { class: 'error-line' }, isolated(plain(run.error_line))),
+    ),
   ];
 }
 

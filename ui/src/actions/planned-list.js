@@ -1,0 +1,56 @@
+// The pauses and silences that begin later.
+
+/** @import {PlannedPeriod} from '../api/types.js' */
+import * as api from '../api/client.js';
+import { withdraw } from './actions.js';
+import { noteAndAuthor } from './silences.js';
+import { mark, silenceMark } from '../health/status-icons.js';
+import { button, h, isolated, redraw } from '../lib/dom.js';
+import { when } from '../lib/format.js';
+import { CostlyQuery } from '../state/costly-query.js';
+import { store } from '../state/store.js';
+
+/** Names what a period covers. @param {PlannedPeriod} period */
+function subject({ job, match, node }) {
+  const jobs = match === '*' ? 'All jobs' : (job ?? match);
+  return jobs ? jobs + (node ? ` on ${node}` : '') : `Node ${node}`;
+}
+
+export class PlannedList {
+  element = h('div', { class: 'planned', 'data-testid': 'planned' });
+  #periods = new CostlyQuery(api.planned, () => this.#draw());
+
+  /** Loads the periods again. No event reports their changes. */
+  update() {
+    this.#periods.update('all');
+  }
+
+  #draw() {
+    const { answer, error } = this.#periods;
+    const ahead = answer?.filter(({ begun }) => !begun) ?? [];
+    redraw(this.element, [ahead, error], () => [
+      error && h('p', { class: 'is-warning' }, `Could not load the planned periods: ${error}.`),
+      ahead.length > 0 && h('h2', {}, 'Planned'),
+      ahead.length > 0 && h('ul', { class: 'paused' }, ...ahead.map((period) => this.#item(period))),
+    ]);
+  }
+
+  /** @param {PlannedPeriod} period */
+  #item(period) {
+    const { kind, from, until = from } = period;
+    const times = `from ${when(from, store.now())} until ${when(until, store.now())}`;
+    return h(
+      'li',
+      {},
+      kind === 'pause' ? mark('paused', true) : silenceMark(),
+      h(
+        'span',
+        {},
+        isolated(subject(period), 'name'),
+        ` will be ${kind === 'pause' ? 'paused' : 'silenced'} ${times}`,
+        h('div', { class: 'dim' }, noteAndAuthor(period)),
+      ),
+      button('Withdraw', () => void withdraw(period).then(() => this.update()), { class: 'operates' }),
+    );
+  }
+}
