@@ -66,7 +66,21 @@ func (c *command) cancelWhereRunning(ctx context.Context) error {
 	case len(hostsOf(c.namesakes(ctx, ""))) > 1:
 		return failf("%s is not running on any node", c.job)
 	}
+	if c.cancelOnOwner(ctx) {
+		return nil
+	}
 	return c.cancelOnChosen(ctx, "") // The run may have only just started.
+}
+
+// cancelOnOwner reports whether another node owns the job and had something to cancel. A start that waits there for a
+// slot is not a run yet, so the connected node does not list it.
+func (c *command) cancelOnOwner(ctx context.Context) bool {
+	cluster, _ := c.client.Cluster(ctx) // the next request reports an error
+	owner := c.ownerIn(ctx, &cluster)
+	if owner == "" || owner == cluster.NodeName {
+		return false
+	}
+	return c.cancelOn(ctx, owner) == nil
 }
 
 // cancelOnChosen cancels the job on the node that chooseNode selects.

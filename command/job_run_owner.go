@@ -10,6 +10,11 @@ import (
 // connected node cannot start jobs on other nodes.
 func (c *jobRun) owner(ctx context.Context) string {
 	cluster, _ := c.client.Cluster(ctx) // the start reports an error
+	return c.ownerIn(ctx, &cluster)
+}
+
+// ownerIn is like owner, for a caller that has already asked for the cluster.
+func (c *command) ownerIn(ctx context.Context, cluster *api.Cluster) string {
 	if !cluster.Enabled || cluster.Lease != nil || cluster.Confined {
 		return ""
 	}
@@ -18,7 +23,7 @@ func (c *jobRun) owner(ctx context.Context) string {
 	case err != nil || job.Host != "":
 		return ""
 	case runsOnEachNode(&job):
-		return onlyMatchingNode(&cluster, &job)
+		return onlyMatchingNode(cluster, &job)
 	case job.ClusterOwner != nil:
 		return string(*job.ClusterOwner)
 	}

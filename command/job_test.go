@@ -148,6 +148,28 @@ func TestJobCancelFindsTheNodes(t *testing.T) {
 	run(t, env, "job", "cancel", "idle", "-node=all").expect(t, exitFailed, nil, []string{"idle is not running on any node"})
 }
 
+func TestCancelAsksTheOwnerIfNoRunIsKnown(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch w.Header().Set(api.HeaderScope, api.ScopeCluster); {
+		case r.URL.Path == "/cluster":
+			_ = json.NewEncoder(w).Encode(api.Cluster{Enabled: true, NodeName: "a", Leader: "b"})
+		case r.Method == http.MethodGet:
+			_ = json.NewEncoder(w).Encode(api.Job{ClusterPolicy: "Leader"})
+		case r.URL.Query().Get("node") != "b":
+			http.Error(w, "the job is not running here", http.StatusConflict)
+		case r.URL.Path == "/jobs/waiting/cancel":
+			_ = json.NewEncoder(w).Encode(api.Start{State: api.StartStarted, Node: "b"})
+		default:
+			_ = json.NewEncoder(w).Encode(api.Start{State: api.StartFailed, Node: "b", Reason: "the job is not running"})
+		}
+	}))
+	t.Cleanup(server.Close)
+	env := map[string]string{envAddress: server.URL}
+	run(t, env, "cancel", "waiting").expect(t, exitOK, []string{"Cancelled waiting on b.\n"}, nil)
+	run(t, env, "cancel", "idle").expect(t, exitFailed, nil, []string{"is not running here"})
+	run(t, env, "job", "cancel", "waiting").expect(t, exitFailed, nil, []string{"is not running here"})
+}
+
 func TestJobRunAndCancel(t *testing.T) {
 	var asked string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
