@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -135,10 +136,28 @@ func laterPeriods(ctx context.Context, client *api.Client) []api.PlannedPeriod {
 	return slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Begun })
 }
 
-// comingPeriods returns the planned periods that begin within a week.
-func comingPeriods(ctx context.Context, client *api.Client, now time.Time) []api.PlannedPeriod {
+// addPeriods adds the planned periods that begin within a week to the status, and names the nodes that ignore planned periods.
+func (s *overall) addPeriods(periods []api.PlannedPeriod, now time.Time) {
 	const week = 7 * 24 * time.Hour
-	return slices.DeleteFunc(laterPeriods(ctx, client), func(p api.PlannedPeriod) bool { return p.From.Sub(now) > week })
+	if older := nodesWithoutPlanning(s.Cluster); len(periods) > 0 && len(older) > 0 {
+		s.Notes = append(s.Notes, "these nodes ignore planned pauses and silences, even after they have begun: "+
+			namesText(older, listedHosts)+"; upgrade them to version 0.10 or later")
+	}
+	s.Planned = slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Begun || p.From.Sub(now) > week })
+}
+
+// versionWithoutPlanning matches the releases before 0.10.
+var versionWithoutPlanning = lazyregexp.New(`^0\.[1-9]\.`)
+
+// nodesWithoutPlanning returns the nodes that are known to be too old for planned periods. Only a cluster that was made
+// by "cluster init" reports the versions of its nodes.
+func nodesWithoutPlanning(cluster *api.Cluster) (nodes []string) {
+	for _, m := range cluster.Roster {
+		if versionWithoutPlanning().MatchString(m.Version) {
+			nodes = append(nodes, m.Name)
+		}
+	}
+	return nodes
 }
 
 // noteLaterPeriods names the periods that remain planned after a pause or a silence with the same subject has been ended.

@@ -151,7 +151,8 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		return nil, err
 	}
 	s.addJobs(jobs, e.Now())
-	s.Planned = comingPeriods(ctx, client, e.Now())
+	periods, _ := client.PlannedPeriods(ctx) // An older agent or a proxy may refuse the route.
+	s.addPeriods(periods, e.Now())
 	s.RemovedRuns = removedRuns(ctx, client, api.JobQuery{})
 	s.noteSlowNodes()
 	if members := len(cluster.Peers) + 1; members > foldFrom && s.Node != nil && s.Node.Unfolded {
