@@ -67,6 +67,12 @@ var (
 
 	// pythonException matches the line that ends a traceback. The name of the class need not contain "Error".
 	pythonException = lazyregexp.New(`^(\w+\.)*[A-Z]\w*(: |$)`)
+
+	// programMessage matches a line that begins with the name of a program, but not a property such as "code: 'x'".
+	programMessage = lazyregexp.New(`^[a-z./][\w./-]*: [^'"]`)
+
+	// cleanupMessage matches the programs that often fail when a script cleans up after the real error.
+	cleanupMessage = lazyregexp.New(`^(rm|rmdir): `)
 )
 
 func anyOf(patterns ...string) func() *regexp.Regexp {
@@ -91,11 +97,17 @@ func Explanation(lines []string) string {
 		case i+1 < len(lines) && stackFrame().MatchString(VisiblePart(lines[i+1])) && r >= rankLabelled:
 			r = rankDiagnosis
 		}
-		if r >= bestRank {
+		if r >= bestRank || isNewFailure(line, r) {
 			best, bestRank = line, r
 		}
 	}
 	return best
+}
+
+// isNewFailure reports whether a line is a program's own report of a system error. A script that has reached this
+// program has survived its earlier errors, however well they were described.
+func isNewFailure(line string, r rank) bool {
+	return r == rankSystem && programMessage().MatchString(line) && !cleanupMessage().MatchString(line)
 }
 
 // asException returns the rank of a line that is known to be an exception.
