@@ -140,7 +140,8 @@ func (e *evaluator) remainder(s stop, repairedAt time.Time) (rest Remainder) {
 // that does not follow the evaluated job, whose success in the stopped round counts too.
 func (e *evaluator) firstSuccess(s stop, job *ChainJob, readyAt time.Time) time.Time {
 	for _, run := range job.Runs {
-		isSince := run.FinishedAt.After(timing.Later(s.at, readyAt)) && (run.Firing.IsZero() || !run.Firing.Before(s.firing))
+		isInOrder := run.FinishedAt.After(s.at) && !run.FinishedAt.Before(readyAt)
+		isSince := isInOrder && (run.Firing.IsZero() || !run.Firing.Before(s.firing))
 		isOfRound := readyAt.IsZero() && run.Firing.Equal(s.firing)
 		if succeeded(run) && (isSince || isOfRound) && e.replaces(s.node, run) {
 			return run.FinishedAt
