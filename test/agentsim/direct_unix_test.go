@@ -67,7 +67,7 @@ func TestRunWithoutASingleOwnerStartsOnTheConnectedNode(t *testing.T) {
 		f.setOnlyJob(keys)
 		sleep(time.Minute)
 		asked := f.hosts[len(f.hosts)-1]
-		term.expect(asked, "run j", 0, "Started j at ")
+		term.expect(asked, "run j", 0, "Started j on "+asked.name)
 		sleep(5 * time.Second)
 		term.expect(asked, "cancel j", 0, "Cancelled j on "+asked.name)
 		term.expect(asked, "pause j", 0)

@@ -20,6 +20,7 @@ func (f *fleet) startEntry(schedule string) {
 	f.setOnlyJob(object{"schedule": notDue, "command": "0"})
 	n.writeText(crontabFile, fmt.Sprintf("MAILTO=\"\"\nSHELL=%s\n%s %s %s\n", n.file(programFile), schedule, filepath.Base(accountFile), lastsAnHour))
 	f.setFile("health.yaml", object{"health": object{"except": []string{"chores:*"}}})
+	sleep(time.Second) // A run that starts at the instant of an edit counts for the entry that had the name before.
 	n.mustPost("/jobs/chores:job/start", nil)
 	sleep(time.Minute)
 }
