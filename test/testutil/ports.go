@@ -14,7 +14,7 @@ import (
 // nodes. An ephemeral port could be taken between its release and that bind. So ports come from blocks
 // below the ephemeral range. A process reserves a block by listening on its first port.
 const (
-	firstPort = 10000
+	firstPort = 10200 // Chromium refuses to connect to 10080.
 	lastPort  = 32000
 	blockSize = 200
 )
