@@ -7,11 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -48,17 +46,7 @@ func (r *Replicator) Plan(ctx context.Context, period history.PlannedPeriod, own
 		return shared, err
 	}
 	r.plannedChanged()
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	var mu sync.Mutex
-	lists.Parallel(r.reachable(), func(_ int, other Peer) {
-		out, err := r.ask(ctx, other.Process, message{Planned: []history.PlannedPeriod{shared.Decision}})
-		if err == nil && out.MergedPlanned {
-			mu.Lock()
-			defer mu.Unlock()
-			shared.Acked = append(shared.Acked, other.Process)
-		}
-	})
+	shared.Acked = r.tellAll(ctx, message{Planned: []history.PlannedPeriod{shared.Decision}}, func(out reply) bool { return out.MergedPlanned })
 	return shared, nil
 }
 

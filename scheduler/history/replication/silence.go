@@ -48,18 +48,23 @@ func (r *Replicator) Silence(ctx context.Context, decision history.Silence, owns
 		return shared, err
 	}
 	r.page.hurry()
+	shared.Acked = r.tellAll(ctx, message{Silences: []history.Silence{shared.Decision}}, func(out reply) bool { return out.MergedSilences })
+	return shared, nil
+}
+
+// tellAll sends a decision to all reachable nodes, and returns the processes that have applied it.
+func (r *Replicator) tellAll(ctx context.Context, m message, isApplied func(reply) bool) (acked []string) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	lists.Parallel(r.reachable(), func(_ int, other Peer) {
-		out, err := r.ask(ctx, other.Process, message{Silences: []history.Silence{shared.Decision}})
-		if err == nil && out.MergedSilences {
+		if out, err := r.ask(ctx, other.Process, m); err == nil && isApplied(out) {
 			mu.Lock()
 			defer mu.Unlock()
-			shared.Acked = append(shared.Acked, other.Process)
+			acked = append(acked, other.Process)
 		}
 	})
-	return shared, nil
+	return acked
 }
 
 // decideSilence stores a decision if it is within the limits. Ending a silence is always possible.
