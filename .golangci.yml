@@ -98,7 +98,7 @@ linters:
       - path: _test\.go
         linters: [gosec]
       # Developer tools start compilers and agents, and write world-readable files.
-      - path: ^(tools|test/(browser|netcluster|realstore|smtptest|testutil|testcluster))/
+      - path: ^(tools|test/lib/(browser|netcluster|realstore|smtptest|testutil|testcluster))/
         linters: [gosec]
         text: ^G(122|204|301|302|306|404|70[23])
       # G115, integer overflow: configuration files are at most 32 MiB, and etcd revisions are

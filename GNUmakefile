@@ -37,8 +37,8 @@ UNRACED_PKGS += ./agent/config
 # Whole agents in simulated time only compute, and would take ten times as long. ./agent and ./test/e2e run the same code.
 UNRACED_PKGS += ./test/agentsim
 # These tests drive other processes, or read files. make race-long runs ./test/e2e with the detector in the agents.
-UNRACED_PKGS += ./test/browser ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/fleet ./test/hosttest ./test/monitoring \
-	./test/netcluster ./test/nettest ./test/realstore ./test/smoke ./test/backends ./test/testcluster ./test/uitest
+UNRACED_PKGS += ./test/lib/browser ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/fleet ./test/hosttest ./test/monitoring \
+	./test/lib/netcluster ./test/nettest ./test/lib/realstore ./test/smoke ./test/backends ./test/lib/testcluster ./test/uitest
 # Generators and other programs for developers, which no release contains.
 UNRACED_PKGS += ./tools/...
 RACED       ?= $(filter-out $(shell $(GO) list $(UNRACED_PKGS)),$(shell $(GO) list $(PKGS)))
@@ -177,7 +177,7 @@ test-browser: uitools ## Test the dashboard and the website in Chromium
 test-chaos: stores ## Run the outside checker for 30 seconds on each backend, with a fixed seed
 	$(MAKE) chaos CHAOS_SETUP='single gossip3 etcd consul kubernetes' CHAOS_TIME=30s CHAOS_SEED=1 CHAOS_PARALLEL=5
 
-# On several threads, the detector can crash in any test that uses synctest: see test/onethread.
+# On several threads, the detector can crash in any test that uses synctest: see test/lib/onethread.
 .PHONY: race
 race: ## Run the short tests under the race detector; needs a C compiler
 	$(RACETEST) -short -p 2 -cpu 1 $(RACED)
@@ -299,7 +299,7 @@ upgrades: ## Upgrade a cluster on each backend from the previous version, with f
 
 .PHONY: netns
 netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
-	YACRON2_NETNS=1 $(GO) test -count=1 -p 1 -timeout 30m ./test/netcluster ./test/nettest ./test/deploy
+	YACRON2_NETNS=1 $(GO) test -count=1 -p 1 -timeout 30m ./test/lib/netcluster ./test/nettest ./test/deploy
 	YACRON2_NETNS=1 $(GO) test -count=1 $(RUN) '^TestUnattendedWorkers$$' ./test/doctest
 
 .PHONY: netchaos

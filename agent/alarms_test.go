@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/test/testutil"
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/testutil"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 // A run takes too long. One node reports it for the cluster; after that node has left, another reports

@@ -24,7 +24,7 @@ import (
 	"github.com/yacron2/yacron2/internal/exposition"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // TestCaseDoorsLeftOpen: no route forgets the token, a token that is odd or in the wrong

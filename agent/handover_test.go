@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/gossip/states"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // An upgrade in place must be refused if the next agent cannot start: the running one is gone by then.

@@ -21,7 +21,7 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // agentWithHistory returns an agent with so many jobs that do not fire, each with 20 runs

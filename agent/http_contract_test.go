@@ -20,8 +20,8 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/openapi"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/openapi"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // contractRun exchanges requests with agents, holds the answers to the description, and

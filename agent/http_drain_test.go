@@ -3,7 +3,7 @@ package agent
 import (
 	"strings"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // drains asks to drain the only node of a cluster, and an agent without one.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // fuzzAgent is an agent whose handlers are called without a connection.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // awaitConditions waits until an agent finds these kinds of conditions for a job.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // lines follows the log of an agent, until the test ends or cancel is called.

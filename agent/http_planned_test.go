@@ -12,7 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 var nextWeek = time.Now().UTC().Add(7 * 24 * time.Hour).Truncate(time.Second)

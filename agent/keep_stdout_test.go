@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 func TestKeptOutputIsStoredButNeitherJudgedNorReported(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/agent/roster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // dropClusterSection removes the section from the files of a member, and returns the options of its next agent.

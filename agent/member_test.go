@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/internal/pki"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // member is one of several agents in this process that form a cluster over loopback.

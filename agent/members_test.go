@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/agent/roster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // members changes the members of a cluster of one, and of one whose two other voters are lost.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // A check is pinged at each start, and then at the end once no retry follows.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Each run that was lost with an agent is reported once, also if the next agent is killed

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/openapi"
+	"github.com/yacron2/yacron2/test/lib/openapi"
 )
 
 var described = sync.OnceValues(func() (*openapi.Description, error) { return openapi.Load("httpapi/openapi.yaml") })

@@ -8,7 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestMemoryLimitInTheHistory(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // onLine calls do when a line that is written to it holds the text.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestInviteOmitsInstructionsInAPipe(t *testing.T) {

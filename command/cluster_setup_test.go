@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestClusterInit(t *testing.T) {

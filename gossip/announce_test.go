@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Only joins may be announced late: everything else can move a job to another node.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Every node counts one key up, while nodes restart and links are cut and healed in one or both directions. No

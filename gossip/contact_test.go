@@ -18,9 +18,9 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/pki"
-	"github.com/yacron2/yacron2/test/contacttest"
-	"github.com/yacron2/yacron2/test/simnet"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/contacttest"
+	"github.com/yacron2/yacron2/test/lib/simnet"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // The nodes of the contact tests.

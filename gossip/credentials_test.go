@@ -12,7 +12,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/readfile"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // shown returns the serial number of the certificate on a session that this node

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/go-metrics"
 	"github.com/stretchr/testify/assert"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // ever is one interval of a sink that does not end within a test, as one of an hour does

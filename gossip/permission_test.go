@@ -20,7 +20,7 @@ import (
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // certificateFor returns a certificate with the given remaining lifetime, which is negative for an expired one.

@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // keyList is a Roster without a protocol: the names by public key.

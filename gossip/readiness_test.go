@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // The largest cluster can lack everything, and its states still fit into a message.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // logKeeper keeps a setting that only grows, so that its length is its version.

@@ -23,7 +23,7 @@ import (
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/store/storetest"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // storeNode is a node with a data directory, and a stand-in for its scheduler.

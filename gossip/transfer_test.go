@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/internal/timing"
-	"github.com/yacron2/yacron2/test/simnet"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/simnet"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 const slowByte = time.Second / 32_000 // 256 kbit/s

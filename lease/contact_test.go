@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/internal/timing"
-	"github.com/yacron2/yacron2/test/contacttest"
+	"github.com/yacron2/yacron2/test/lib/contacttest"
 )
 
 // The hosts of the contact tests.

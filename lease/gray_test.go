@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // busyCluster has three processes, whose leader writes a state every second as a scheduler would.

@@ -5,7 +5,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	_ "github.com/yacron2/yacron2/test/onethread"
+	_ "github.com/yacron2/yacron2/test/lib/onethread"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

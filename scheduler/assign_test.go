@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/jobspec"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // The job moves when its firing is older than core.Retention.

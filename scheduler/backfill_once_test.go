@@ -8,7 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Retries displace the run of the first backfill, while the step and the pause or the miss keep their records.

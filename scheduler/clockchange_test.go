@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/jobspec"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // begins moves the wall clock of a bubble to an instant.

@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/timing"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // large returns the next version with an archive of about a megabyte.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/internal/readfile"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // A file of several parts gives the same jobs and the same positions as a short one.

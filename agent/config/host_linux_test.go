@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestCronRuns(t *testing.T) {

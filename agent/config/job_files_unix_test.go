@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/internal/safefile"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestJobGetsNoPrivateFileThroughALink(t *testing.T) {

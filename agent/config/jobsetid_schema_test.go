@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // keyValues has two values, as JSON, for each job key that does not accept those of sampleValues. The keys of

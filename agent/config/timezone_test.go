@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // fixedZoneFile returns a zone file (RFC 8536) with one offset and no transitions.

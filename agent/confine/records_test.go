@@ -15,7 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func runID(n int) string { return fmt.Sprintf("%032x", n) }

@@ -17,7 +17,7 @@ import (
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // The messages of the protocols are private to their packages, so these tests read them from the source.

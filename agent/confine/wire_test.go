@@ -30,7 +30,7 @@ import (
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // onlyWeb1 is a roster in which each client is web1.

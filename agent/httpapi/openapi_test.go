@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/openapi"
+	"github.com/yacron2/yacron2/test/lib/openapi"
 )
 
 // The description has every route and no other, and lists 403 for those that reject read-only tokens.

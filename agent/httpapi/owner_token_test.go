@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/safefile"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // onSocket returns a request of an account on a unix socket.

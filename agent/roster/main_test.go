@@ -1,3 +1,3 @@
 package roster
 
-import _ "github.com/yacron2/yacron2/test/onethread" // the nodes of a test share one bubble
+import _ "github.com/yacron2/yacron2/test/lib/onethread" // the nodes of a test share one bubble

@@ -6,7 +6,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestAwaitCaller(t *testing.T) {

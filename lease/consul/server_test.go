@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/yacron2/yacron2/lease/leasetest"
-	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/realstore"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/yacron2/yacron2/lease/leasetest"
-	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/realstore"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // proxiedStream behaves like a stream through etcd's gRPC proxy: responses that are outstanding when

@@ -17,8 +17,8 @@ import (
 
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
-	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/realstore"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // node is a process with its Lease on the real API server, behind a proxy of its own.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/lease"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // oldClaims returns the claims that a version before 0.3 writes: a floor, and a watermark for each instant.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/lease/leasetest"
-	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/lib/realstore"
 )
 
 // kube is the API server of all tests that do not harm it.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/lease/leasetest"
-	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/lib/realstore"
 )
 
 func TestManagers(t *testing.T) {

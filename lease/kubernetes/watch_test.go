@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/lease/leasetest"
-	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/realstore"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // watched counts the watches that are asked for, and answers them unless f leaves them to

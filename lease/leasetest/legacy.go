@@ -8,7 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // RunFences checks the fence of a Store with lease.Buckets after claims of an old version, and after a loss of data.

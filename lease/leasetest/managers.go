@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // RunManagers checks leadership with a healthy Store, on many records in parallel. brief creates short leases, which

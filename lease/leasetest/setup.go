@@ -14,8 +14,8 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/realstore"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // Setup is one unshared record in a store, and the faults that can be injected.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/store/storetest"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // RunStates runs the suite of package storetest on three Managers. Its fault resets the connections of one of them.

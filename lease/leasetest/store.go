@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/lease"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // First returns the process node-a, which logs to the test.

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/lease"
-	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/realstore"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // RunUnreachable checks that a store which cannot be reached is reported with the cause.

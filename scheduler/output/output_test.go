@@ -25,7 +25,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/run/stall"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/yacron2/yacron2/test/smtptest"
+	"github.com/yacron2/yacron2/test/lib/smtptest"
 )
 
 // fakeSendmail puts a sendmail into PATH and returns the file that gets its arguments and

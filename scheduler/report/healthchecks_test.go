@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 // pingRules are those of the pinging API: the paths that there are, and the form of run IDs.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 func lateReport(over bool) *Report {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/smtptest"
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/smtptest"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 const testLink = "https://cron.example/#job/j/run/1"

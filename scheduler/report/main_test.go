@@ -17,8 +17,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
 
-	_ "github.com/yacron2/yacron2/test/onethread"
-	"github.com/yacron2/yacron2/test/testutil"
+	_ "github.com/yacron2/yacron2/test/lib/onethread"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // waitLimit is how long tests wait for what must happen.

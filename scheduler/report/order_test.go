@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {

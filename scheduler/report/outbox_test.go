@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/yacron2/yacron2/test/smtptest"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/smtptest"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 type tracker struct{ accepted, partlyAccepted, timedOut, sentElsewhere, superseded atomic.Bool }

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 func pagerDutyAt(s *webhooktest.Server) *Hooks {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/yacron2/yacron2/test/testutil"
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/testutil"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 // TestOneThatHangsDelaysNoOther reports to a server that hangs, many times, and then to

@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/yacron2/yacron2/test/testutil"
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/testutil"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 // rules answer a request as a service documents it: the status, and the text of the answer.

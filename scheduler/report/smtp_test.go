@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/yacron2/yacron2/test/smtptest"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/smtptest"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // count returns how many of the lines begin with a text.

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/yacron2/yacron2/scheduler/run/stdio"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // newOutputPipe returns a blocking pipe, like the standard output of a container.

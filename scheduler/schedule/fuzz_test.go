@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Every input returns a consistent schedule, or an error with a valid offset.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // icalendar returns a file with these events, whose lines are separated by |. The first event

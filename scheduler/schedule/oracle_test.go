@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // The oracle represents a schedule as a predicate on wall times, and finds firings by testing every

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // patience is how long the suite waits for something that must happen.

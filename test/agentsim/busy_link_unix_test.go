@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // playJobs runs a script on a cluster that has some jobs and onProblem. The script begins after 40 seconds.

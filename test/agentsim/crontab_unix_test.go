@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // setMachineEntry gives the victim one crontab entry, which is due every minute and has the given settings.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // pageCache remembers what a power failure would undo in the files of a machine.

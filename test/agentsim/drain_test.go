@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Node c is down while b is undrained. Later, c is the only node that can tell a, which has lost its disk.

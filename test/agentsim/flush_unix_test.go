@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // withoutDataDir runs a script on agents that have no dataDir, and that kill their runs soon after a stop signal.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // onBothBackends plays a story on three nodes that have some jobs, with gossip and with a lease.

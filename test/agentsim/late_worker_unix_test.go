@@ -14,7 +14,7 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 const inventoryJobs = "jobs: [{name: inventory, schedule: '* * * * *', command: '0', clusterPolicy: EveryNode}]"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestLostApplySectionIsReported(t *testing.T) {

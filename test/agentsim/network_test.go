@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
-	"github.com/yacron2/yacron2/test/simnet"
+	"github.com/yacron2/yacron2/test/lib/simnet"
 )
 
 const port = 7946

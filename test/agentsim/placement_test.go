@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // The first job runs on node b, and creates the directory of its step in the first two rounds. Node c always has

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // exportEnds is when the job export of playPods ends, counted from the beginning of the script.

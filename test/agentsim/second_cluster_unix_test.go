@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // A voter is down for so long that it is reported as missing, and then returns as a cluster of its own.

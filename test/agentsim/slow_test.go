@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // For two minutes, something is slow or hangs, and no connection ends. Either each firing starts, or people are told.

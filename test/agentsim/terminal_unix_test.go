@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/command"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // terminal runs the real command line against simulated agents. A socket would stop the clock of a bubble, so the

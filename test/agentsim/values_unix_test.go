@@ -14,7 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // TestValuesSurviveFaults gives a chain that polls and passes values on random faults, and repeats each round that stops.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // The transcripts of package health specify the rules. These tests check that whole agents collect what the rules need.

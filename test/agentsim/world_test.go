@@ -15,7 +15,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/lease"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // A run has a start without faults, then faults, then time to settle, then a calm phase.

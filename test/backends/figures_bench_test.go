@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/realstore"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // repetitions is the number of failovers in one benchmark iteration. Their median and maximum are

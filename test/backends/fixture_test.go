@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/realstore"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // fixture is a cluster and its store. Each agent reaches the store through its own proxy.

@@ -9,8 +9,8 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // A node of 0.1 or 0.2 that gets the Lease back during an upgrade keeps the states in it, unless its claims need their

@@ -5,8 +5,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/realstore"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // kube is the API server shared by tests that do not kill or freeze it.

@@ -11,8 +11,8 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // awaitOutput waits until a command prints a text.

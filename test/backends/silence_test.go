@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // Each node is killed before its successor starts, and no node has a dataDir.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // applyEvery is the pause between two applies. They are no faults, so the rules make no exception for them.

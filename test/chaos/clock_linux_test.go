@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // clockFile, followed by the name of a node, contains the seconds by which its clock is shifted. See testdata/clock.go.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // confinedNodes have the tag of the tagged nodes, and sort before them. So they would own each job with that tag

@@ -12,7 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // A deployment replaces the container of a node. A single agent returns with its disk under a new host name, and a node

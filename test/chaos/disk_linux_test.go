@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // hasDisks reports whether each dataDir has its own file system.

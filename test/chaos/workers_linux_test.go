@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // addWorkers adds two nodes to a setup. The tagged nodes begin as its workers.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Without buildx, Docker builds every stage. No stage may therefore require a file that a fresh clone lacks.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // The job hangs in the old container, and succeeds in the new one.

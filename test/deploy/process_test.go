@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/netcluster"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/netcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // processes emulates containers with namespaces and this machine's programs.

@@ -5,8 +5,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // After each loss that the guide covers, all nodes have their vote, the applied jobs and a run from before the backup.

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/netcluster"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/netcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // TestClusterPath follows the pages about a cluster in their order, and the how-to pages that build on them.

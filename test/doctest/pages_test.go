@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/version"
-	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/realstore"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 6)) }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 func TestAuditExpectsNothingOnARemovedWorker(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // While nodes are killed and restarted, each round of a chain runs its jobs once and in order. It

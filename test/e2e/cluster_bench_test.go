@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // repetitions is the number of samples in one benchmark iteration. Their median and maximum are

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // BenchmarkConfinedWorkers reports what the leader of three voters and the median confined worker cost, with five

@@ -4,8 +4,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // The worker cannot write the end of its run. Without the owner's help, Forbid would stop the job for good.

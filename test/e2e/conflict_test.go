@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Two nodes with one name could both lead, so Leader jobs stop until the duplicate is gone.

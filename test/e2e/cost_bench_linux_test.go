@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // These benchmarks count the CPU time and the bytes of agents, which depend little on the machine's other work.

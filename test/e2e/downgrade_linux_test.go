@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // A run keeps its output and its exit code while an older version hands it over to this one, and this one to the

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // The next node takes over from a killed leader, and steps down when that one returns.

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // mountShare mounts export at share in a new mount namespace. The mount hangs while the returned process is stopped.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // At first an agent writes the state of each job, and then returns the memory that its start took.

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestVoterReportsTheCopyOfAConfinedWorker(t *testing.T) {

@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 // The hooks of one job with all reporters except mail: each failure, the permanent failure, no

@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
-	"github.com/yacron2/yacron2/test/webhooktest"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
+	"github.com/yacron2/yacron2/test/lib/webhooktest"
 )
 
 func (a *alone) usage() testcluster.Usage {

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Ten jobs print lines of 10 MB, which are forwarded, followed, reported, stored and replicated. No job ends

@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // An agent whose cluster listener cannot start stays up. It runs all but Leader jobs, reports the

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 8)) }

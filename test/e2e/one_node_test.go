@@ -9,7 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 func TestQueriesSelectOneNode(t *testing.T) {

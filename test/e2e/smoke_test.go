@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // Three agents run a Leader job, and two go on without the first. It does not matter which of them leads when.

@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // Each cluster policy runs its job on the expected number of nodes.

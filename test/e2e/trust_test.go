@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // A peer with an invalid certificate is not counted, and its row names the failed check.

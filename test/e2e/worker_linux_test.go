@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Three voters with 20 workers run each firing once while 15 workers and the leader are killed. With -v, the test shows

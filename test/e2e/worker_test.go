@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func addWorker(voter, worker *testcluster.Node) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // workload has the jobs of a company's hosts. It moves the top of the hour, at which most jobs are due, to a time that

@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // rackVariable makes the test binary act as a rack. Its value is a key of rackTasks.

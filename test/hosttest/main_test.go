@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // These environment variables enable the tests. The tests download Debian packages, so "go test ./..." skips them.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // jobs includes one job that fails, and that a frozen node misses.

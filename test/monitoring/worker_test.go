@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Prometheus evaluates all rules for three voters and a worker. In each state, exactly the listed alerts fire.

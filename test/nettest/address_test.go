@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/pki"
-	"github.com/yacron2/yacron2/test/netcluster"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/netcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // Peers are host names, and their addresses can change.

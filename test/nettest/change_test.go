@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // A stopping leader cancels its job after shutdownTimeout and logs that. The next leader takes over at once, but

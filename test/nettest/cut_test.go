@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/netcluster"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/netcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // An isolated leader stops running Leader jobs and the majority continues. After the partition heals

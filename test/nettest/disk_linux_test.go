@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/netcluster"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/netcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // A leader whose disk hangs stays connected. It hands over, no firing is lost, and all nodes show the problem.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/netcluster"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/netcluster"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // logsSince returns a function that returns what a node has logged since this call.

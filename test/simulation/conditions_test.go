@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // Each of these scenarios ignores a condition in website/guarantees.md. The others show that the promise holds

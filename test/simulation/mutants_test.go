@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // mutant switches off the function with a name in package core or core/register. A scenario must notice that.

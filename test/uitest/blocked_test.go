@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/browser"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // Steps whose last runs succeeded are shown as blocked, even if the cause is silenced or hidden from the token.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/browser"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // pastRuns writes a snapshot with 960 runs of the job "export", one every two hours, so that they cover 80 days. The

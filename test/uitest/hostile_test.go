@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/browser"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // Job names and output stay text: they run no script, create no element and do not change the text

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/browser"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // Jobs that fail for the same reason are grouped, and can be followed and restarted together.

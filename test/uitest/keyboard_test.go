@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/yacron2/yacron2/test/browser"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // All main actions work without a mouse, and the focus is never lost.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/browser"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // stopwatch records when the first job appears, which is when the page becomes usable.

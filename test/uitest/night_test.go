@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/browser"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // With 60 jobs, a dead node, a pause and a failed chain, the page shows the worst first, on a desktop and

@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/browser"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // The next firings are listed in order, without those of paused and disabled jobs.

@@ -7,9 +7,9 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/browser"
-	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // On a small phone nothing is cut off, and everything works by touch.

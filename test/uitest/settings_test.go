@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/browser"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/lib/browser"
+	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
 // setting is one change of the settings and its visible effect.

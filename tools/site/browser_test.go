@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/browser"
+	"github.com/yacron2/yacron2/test/lib/browser"
 )
 
 func TestSearchAndNavigationOnPhone(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/testutil"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // silenceUntilFull creates silences until one is refused, and returns how many were accepted.
