@@ -20,7 +20,7 @@ const approvalSlot = "approval "
 const approvalRefresh = 30 * time.Minute
 
 // evaluateApprovals returns the functions that report rounds which have begun to wait. mu is held.
-func (w *Watcher) evaluateApprovals(now time.Time, reports bool) (notify []func()) {
+func (w *hookWatcher) evaluateApprovals(now time.Time, reports bool) (notify []func()) {
 	for _, job := range w.approvals {
 		var shared, local []scheduler.Awaited
 		for _, round := range w.cfg.Awaiting(job.Name) {
@@ -43,7 +43,7 @@ func (w *Watcher) evaluateApprovals(now time.Time, reports bool) (notify []func(
 
 // announce returns the functions that report the waiting rounds which no process has reported yet. node is the node
 // that the rounds belong to, or "" for cluster-wide rounds. mu is held.
-func (w *Watcher) announce(job *jobspec.Job, node string, rounds []scheduler.Awaited, now time.Time) (notify []func()) {
+func (w *hookWatcher) announce(job *jobspec.Job, node string, rounds []scheduler.Awaited, now time.Time) (notify []func()) {
 	if len(rounds) == 0 {
 		return nil
 	}

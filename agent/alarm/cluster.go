@@ -12,14 +12,8 @@ import (
 )
 
 const (
-	// quorumGrace is how long after startup a missing majority is ignored: all nodes may be starting.
-	quorumGrace = 30 * time.Second
-
-	// recoveryDelay is how long a problem must be gone before its recovery is reported. A node that reported the
-	// problem but is no longer the reporting node waits for lateRecoveryDelay, so that the current reporting node can
-	// send the recovery first.
-	recoveryDelay     = 2 * checkInterval
-	lateRecoveryDelay = 30 * time.Second
+	// recoveryDelay is how long a problem must be gone before the reporting node reports its recovery.
+	recoveryDelay = 2 * checkInterval
 
 	// inhibitedGrace allows for the report of the whole cluster, and for a fix on all nodes.
 	inhibitedGrace = time.Minute
@@ -48,7 +42,7 @@ type condition struct {
 }
 
 // evaluateCluster returns the functions that report new and resolved cluster problems. mu is held.
-func (w *Watcher) evaluateCluster(now time.Time, cluster health.ClusterHealth, reports bool) (notify []func()) {
+func (w *hookWatcher) evaluateCluster(now time.Time, cluster health.ClusterHealth, reports bool) (notify []func()) {
 	records := make(map[conditionKey]history.Alarm)
 	for _, a := range slices.Concat(w.cfg.Store.Alarms.Of(legacyClusterJob), w.cfg.Store.Alarms.Of(clusterJob)) {
 		if recoveryTexts[a.Check] != "" && (a.Open() || !a.Notified) {
@@ -116,7 +110,7 @@ func (w *Watcher) evaluateCluster(now time.Time, cluster health.ClusterHealth, r
 }
 
 // due reports whether it is this node's turn to act on a condition. mu is held.
-func (w *Watcher) due(r history.Alarm, c condition, reports bool, now time.Time) bool {
+func (w *hookWatcher) due(r history.Alarm, c condition, reports bool, now time.Time) bool {
 	lasted := now.Sub(c.since)
 	rankDelay := w.role.wait()
 	switch {

@@ -52,9 +52,9 @@ const (
 	finished                      // the receivers of this process no longer need the message
 )
 
-// transfer tracks the attempts of this process to deliver one message. Watcher.mu guards its fields.
+// transfer tracks the attempts of this process to deliver one message. problemWatcher.mu guards its fields.
 type transfer struct {
-	watcher *Watcher
+	watcher *problemWatcher
 	id      messageID
 	state   transferState
 	since   time.Time // when this process first saw the message
@@ -77,7 +77,7 @@ func unsentMessages(r history.Alarm) []message {
 }
 
 // storeUnsent replaces the undelivered messages of a record. mu is held.
-func (w *Watcher) storeUnsent(r history.Alarm, messages []message) {
+func (w *problemWatcher) storeUnsent(r history.Alarm, messages []message) {
 	r.Notified = len(messages) == 0
 	r.Unsent = ""
 	for _, m := range messages {
@@ -105,7 +105,7 @@ func isNotified(r history.Alarm) bool {
 
 // startTransfers returns the undelivered messages that this node should start to send now. position is this node's
 // index in the order of senders. mu is held.
-func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice) {
+func (w *problemWatcher) startTransfers(position int, now time.Time) (notices []Notice) {
 	current := make(map[messageID]*transfer)
 	for _, r := range w.cfg.Store.Alarms.Select(hasUnsentMessages) {
 		messages := w.deliverableMessages(r)
@@ -117,7 +117,7 @@ func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice)
 		due := false // once a message is due, so are the later ones
 		for _, m := range messages {
 			id := messageID{record, m.Problem, m.Resolved}
-			t := w.problems.transfers[id]
+			t := w.transfers[id]
 			if t == nil {
 				t = &transfer{watcher: w, id: id, since: now}
 			}
@@ -129,7 +129,7 @@ func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice)
 				t.tried = make(map[string]bool)
 				notices = append(notices, Notice{
 					Alarm:   report.Alarm{Check: about.Key, Problem: m.Problem, Resolved: m.Resolved},
-					Route:   w.settings.Problems.destination(r),
+					Route:   w.settings.destination(r),
 					Problem: about, Reminder: m.Reminder, Ending: m.Ending, List: m.List, Tracker: t, Done: t.done,
 					StillSilenced: m.Resolved && !m.Ending.JobIsGone() && w.isSilenced(r),
 				})
@@ -138,12 +138,12 @@ func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice)
 			}
 		}
 	}
-	w.problems.transfers = current
+	w.transfers = current
 	return notices
 }
 
 // transferIsDue reports whether it is this node's turn to send a message. mu is held.
-func (w *Watcher) transferIsDue(t *transfer, r history.Alarm, about *health.Problem, position int, now time.Time) bool {
+func (w *problemWatcher) transferIsDue(t *transfer, r history.Alarm, about *health.Problem, position int, now time.Time) bool {
 	_, authorRuns := w.role.Peers[r.By]
 	switch waited := now.Sub(t.since); {
 	case r.By == w.cfg.Process:
@@ -158,8 +158,8 @@ func (w *Watcher) transferIsDue(t *transfer, r history.Alarm, about *health.Prob
 }
 
 // wasTakenOver reports whether another node has delivered a message that this one could not. mu is held.
-func (w *Watcher) wasTakenOver(now time.Time) (takenOver bool) {
-	for _, t := range w.problems.transfers {
+func (w *problemWatcher) wasTakenOver(now time.Time) (takenOver bool) {
+	for _, t := range w.transfers {
 		for receiver := range t.tried {
 			if now.Sub(t.since) >= takeoverDelay && !t.isUnsentTo(receiver) {
 				delete(t.tried, receiver)
@@ -172,9 +172,9 @@ func (w *Watcher) wasTakenOver(now time.Time) (takenOver bool) {
 
 // restartTransfers withdraws all messages from the receivers, so that the next list passes them to the receivers of
 // a new configuration. mu is held.
-func (w *Watcher) restartTransfers() {
-	for id, t := range w.problems.transfers {
-		w.problems.transfers[id] = &transfer{watcher: w, id: id, since: t.since}
+func (w *problemWatcher) restartTransfers() {
+	for id, t := range w.transfers {
+		w.transfers[id] = &transfer{watcher: w, id: id, since: t.since}
 	}
 }
 
@@ -190,7 +190,7 @@ func (t *transfer) isUnsentTo(receiver string) bool {
 	return i >= 0 && !slices.Contains(messages[i].Accepted, receiver)
 }
 
-func (t *transfer) isWithdrawn() bool { return t.watcher.problems.transfers[t.id] != t }
+func (t *transfer) isWithdrawn() bool { return t.watcher.transfers[t.id] != t }
 
 // Needs implements report.Tracker.
 func (t *transfer) Needs(receiver string) bool {
@@ -200,7 +200,7 @@ func (t *transfer) Needs(receiver string) bool {
 		return false
 	}
 	if r, _, _ := t.find(); !t.id.resolved && t.watcher.isSilenced(r) { // the silence began after the latest list
-		delete(t.watcher.problems.transfers, t.id)
+		delete(t.watcher.transfers, t.id)
 		return false
 	}
 	t.tried[receiver] = true
@@ -242,7 +242,7 @@ func (t *transfer) finishReceiver(receiver string, timedOut bool) {
 		return
 	}
 	if !timedOut {
-		w.problems.route(t.id.route).acceptances++
+		w.route(t.id.route).acceptances++
 	} else if t.isUnsentTo(receiver) {
 		messages[index].TimedOut = append(messages[index].TimedOut, receiver)
 	}
@@ -250,7 +250,7 @@ func (t *transfer) finishReceiver(receiver string, timedOut bool) {
 		if !slices.Contains(m.Accepted, receiver) {
 			messages[i].Accepted = append(m.Accepted, receiver)
 		}
-		if earlier := w.problems.transfers[messageID{t.id.recordID, m.Problem, m.Resolved}]; earlier != nil {
+		if earlier := w.transfers[messageID{t.id.recordID, m.Problem, m.Resolved}]; earlier != nil {
 			delete(earlier.tried, receiver)
 		}
 	}
@@ -263,7 +263,7 @@ func (t *transfer) done() {
 	t.watcher.mu.Lock()
 	defer t.watcher.mu.Unlock()
 	t.state = finished
-	t.acceptancesAtEnd = t.watcher.problems.route(t.id.route).acceptances
+	t.acceptancesAtEnd = t.watcher.route(t.id.route).acceptances
 	if t.accepted && !t.isWithdrawn() {
 		t.removeMessage()
 	}
@@ -281,6 +281,6 @@ func (t *transfer) removeMessage() {
 func (t *transfer) isUnconfirmed(r history.Alarm, m message) bool {
 	isCurrent := r.Open() && m.isNewestOf(r)
 	onlyTimedOut := m.wasSent() && !m.hasArrived()
-	routeWorksAgain := t.watcher.problems.route(t.id.route).acceptances > t.acceptancesAtEnd
+	routeWorksAgain := t.watcher.route(t.id.route).acceptances > t.acceptancesAtEnd
 	return isCurrent && onlyTimedOut && !routeWorksAgain
 }

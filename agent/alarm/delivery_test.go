@@ -36,7 +36,7 @@ func TestReceiverThatHasAcceptedGetsNoDuplicate(t *testing.T) {
 	a.slow, w.nodes[1].slow = true, true
 	w.fail("x")
 	w.expect(30*time.Second, "a +x")
-	if !a.watcher.hasUnnotifiedProblem() {
+	if !a.watcher.problems.hasUnnotifiedProblem() {
 		t.Error("the problem counts as reported before any receiver has accepted it")
 	}
 	w.notices[0].Tracker.Accepted("mail")
@@ -44,7 +44,7 @@ func TestReceiverThatHasAcceptedGetsNoDuplicate(t *testing.T) {
 	tracker := w.notices[0].Tracker
 	assert.False(t, tracker.Needs("mail"), "b should skip the receiver that has accepted the message")
 	assert.True(t, tracker.Needs("chat"), "b should send to the receiver that has not accepted the message")
-	assert.False(t, a.watcher.hasUnnotifiedProblem(), "the problem should count as reported: %+v", a.store.Alarms.Select(isProblem))
+	assert.False(t, a.watcher.problems.hasUnnotifiedProblem(), "the problem should count as reported: %+v", a.store.Alarms.Select(isProblem))
 	w.expect(9*time.Minute, "a *x", "b *x") // the broken receiver does not prevent reminders
 }
 
@@ -78,7 +78,7 @@ func TestPartlyAcceptedMailDoesNotWithholdTheHeartbeat(t *testing.T) {
 	w.fail("x")
 	w.expect(time.Minute, "a +x")
 	w.notices[0].Tracker.PartlyAccepted()
-	if a.watcher.hasUnnotifiedProblem() || !w.notices[0].Tracker.Needs("mail") {
+	if a.watcher.problems.hasUnnotifiedProblem() || !w.notices[0].Tracker.Needs("mail") {
 		t.Errorf("the record is %+v", a.store.Alarms.Select(isProblem))
 	}
 }
@@ -124,7 +124,7 @@ func TestRecordFromTheFutureDoesNotDelayMessages(t *testing.T) {
 	w.define("x")
 	a, key := w.nodes[0], w.fail("x").Key
 	rewriteInTheFuture := func(over bool) {
-		r, now := a.watcher.problemRecord(key, defaultRoute), w.now
+		r, now := a.watcher.problems.problemRecord(key, defaultRoute), w.now
 		r.Resolved = over
 		w.now = now.AddDate(0, 1, 0)
 		a.store.Alarms.Set(r)

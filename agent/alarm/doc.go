@@ -1,6 +1,16 @@
-// Package alarm detects overdue jobs, waiting approvals and cluster problems, and reports each once. It also
-// sends the heartbeat. Start with [Watcher], which runs the checks that [Settings] selects. A node's [Role]
-// determines which problems it reports.
+// Package alarm decides when to send a notification about a problem, and which node of a cluster sends it.
+//
+// Start with [Watcher], which runs the checks that [Settings] selects. A node's [Role] determines which problems it
+// reports. A Watcher has two parts:
+//
+//   - hookWatcher (hooks.go) detects overdue jobs, waiting approvals and cluster problems, and reports each once to
+//     onLate, onApproval or onTrouble. It also sends the heartbeat.
+//   - problemWatcher (problems.go) reports the problems that package health lists to onProblem.
+//
+// Each part has its own state, its own lock and its own records in the history, and neither lock is taken while the
+// other is held. The only call between the parts is the heartbeat's check for undelivered problems.
+//
+// # Hooks
 //
 // All nodes share the runs and Alarms in the history, so any node can report. The node that runs PreferLeader
 // jobs sends the reports, because such a node exists as long as any node is up, even without a majority. It
@@ -9,6 +19,15 @@
 // reach the nodes that know it was sent.
 //
 // A node without a majority waits longer, because the others may already have reported the problem.
+//
+// # onProblem
+//
+// Only some nodes may have onProblem, so those nodes choose their own sender; see [Watcher.ProblemSender]. Messages stay
+// in the records until the receivers have accepted them, and the other nodes take over the messages that the sender
+// cannot deliver. Each [Route] has its own record of a problem, so the routes are notified independently. fold.go
+// combines the problems of several hosts into one alert.
+//
+// # Nodes that disagree
 //
 // Nodes with different jobs or settings share their records too, but each group of them has its own
 // reporting node. These rules keep the groups from contradicting each other:
@@ -19,9 +38,5 @@
 //   - If two processes disagree, each overrides the other's record only once, unless the condition that it observes changes.
 //     This limits the number of messages when they cannot see each other.
 //
-// onProblem uses the same records for the problems that package health lists. Only some nodes may have that setting,
-// so they choose their own sender; see [Watcher.ProblemSender]. Its messages stay in the records until the
-// receivers have accepted them, and the other nodes take over those that the sender cannot deliver.
-// Each [Route] has its own record of a problem, so the routes are notified independently. fold.go
-// combines the problems of several hosts into one alert.
+// author.go implements the last two rules for both parts.
 package alarm

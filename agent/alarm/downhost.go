@@ -31,7 +31,7 @@ type downJob struct {
 }
 
 // evaluateDownHosts returns the functions that report the limits which hosts have exceeded while they are down. mu is held.
-func (w *Watcher) evaluateDownHosts(now time.Time, reports bool) (notify []func()) {
+func (w *hookWatcher) evaluateDownHosts(now time.Time, reports bool) (notify []func()) {
 	before := w.downHosts
 	w.downHosts = make(map[string]*downHost)
 	for _, m := range w.role.Down {
@@ -53,7 +53,7 @@ func (w *Watcher) evaluateDownHosts(now time.Time, reports bool) (notify []func(
 
 // jobsOfDownHost returns the jobs to check for a host that has gone down. It reads the host's runs only once, because
 // the runs of other hosts gradually displace them from the history. mu is held.
-func (w *Watcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
+func (w *hookWatcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
 	delays := jobspec.Delays(w.settings.Jobs, m.Name)
 	records := w.cfg.Store.Host(m.Name)
 	for name, job := range w.everyNode {
@@ -78,7 +78,7 @@ func (w *Watcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
 
 // isHostOf reports whether a member should run a job. The member's tags may be unknown, and a worker may not have the
 // shared jobs, so earlier runs and checks on the member also count as evidence.
-func (w *Watcher) isHostOf(job *jobspec.Job, m Member, hasRun bool) bool {
+func (w *hookWatcher) isHostOf(job *jobspec.Job, m Member, hasRun bool) bool {
 	if m.Described && !job.Matches(m.Name, m.Tags, m.Confined) {
 		return false
 	}
@@ -89,13 +89,13 @@ func (w *Watcher) isHostOf(job *jobspec.Job, m Member, hasRun bool) bool {
 	return hasChecked(health.SuccessLimit) || hasChecked(health.LateLimit)
 }
 
-func (w *Watcher) pausedOn(job *jobspec.Job, node string) bool {
+func (w *hookWatcher) pausedOn(job *jobspec.Job, node string) bool {
 	_, onNode := w.cfg.Store.NodePauses(job.Name, w.cfg.Node())[node]
 	return onNode || w.cfg.Store.PauseEverywhere(job.Name) != nil
 }
 
 // checkDownJob evaluates the limits that a job can exceed without running. mu is held.
-func (w *Watcher) checkDownJob(j *downJob, node string, downSince, now time.Time) (notify []func()) {
+func (w *hookWatcher) checkDownJob(j *downJob, node string, downSince, now time.Time) (notify []func()) {
 	for _, name := range health.LimitsOf(j.job) {
 		if name != health.SuccessLimit && name != health.LateLimit {
 			continue
@@ -123,7 +123,7 @@ func (w *Watcher) checkDownJob(j *downJob, node string, downSince, now time.Time
 
 // nodeInReport returns report.Alarm.Node for the check of a node. Reports name nodes only if Settings.Elect is set. mu
 // is held.
-func (w *Watcher) nodeInReport(node string) string {
+func (w *hookWatcher) nodeInReport(node string) string {
 	if w.settings.Elect {
 		return node
 	}

@@ -62,7 +62,7 @@ type series struct {
 type folds map[recordID]*series
 
 // loadFolds reads the folded alerts from the records. mu is held.
-func (w *Watcher) loadFolds() folds {
+func (w *problemWatcher) loadFolds() folds {
 	all := make(folds)
 	isFolded := func(r *history.Alarm) bool {
 		id, ok := recordIDOf(r)
@@ -103,7 +103,7 @@ func (all folds) seriesOf(alert recordID) *series {
 }
 
 // foldOf returns an alert, and adds it to its series if necessary. mu is held.
-func (w *Watcher) foldOf(all folds, id recordID) *fold {
+func (w *problemWatcher) foldOf(all folds, id recordID) *fold {
 	s := all.seriesOf(id)
 	if i := slices.IndexFunc(s.alerts, func(f *fold) bool { return f.id == id }); i >= 0 {
 		return s.alerts[i]
@@ -115,7 +115,7 @@ func (w *Watcher) foldOf(all folds, id recordID) *fold {
 
 // unusedFold returns an alert of a series that is not in use. No other route has the alert's key, because routes may
 // send to the same PagerDuty service. mu is held.
-func (w *Watcher) unusedFold(all folds, s *series) *fold {
+func (w *problemWatcher) unusedFold(all folds, s *series) *fold {
 	for number := 0; ; number++ {
 		name := strconv.Itoa(number)
 		if s.id.route != defaultRoute {
@@ -131,7 +131,7 @@ func (w *Watcher) unusedFold(all folds, s *series) *fold {
 
 // foldFor returns the alert that a new member joins. It prefers an alert with the same error, and then the newest
 // alert. mu is held.
-func (w *Watcher) foldFor(all folds, route string, p *health.Problem) *fold {
+func (w *problemWatcher) foldFor(all folds, route string, p *health.Problem) *fold {
 	s := all.series(recordID{health.Key(foldPrefix, p.FoldKey()), route})
 	accepting := slices.DeleteFunc(slices.Clone(s.alerts), func(f *fold) bool { return !w.acceptsMembers(f) })
 	if len(accepting) == 0 {
@@ -143,7 +143,7 @@ func (w *Watcher) foldFor(all folds, route string, p *health.Problem) *fold {
 }
 
 // acceptsMembers reports whether an alert has begun recently, or is about to begin. mu is held.
-func (w *Watcher) acceptsMembers(f *fold) bool {
+func (w *problemWatcher) acceptsMembers(f *fold) bool {
 	if !f.record.Open() {
 		return len(f.open) > 0
 	}
@@ -152,15 +152,15 @@ func (w *Watcher) acceptsMembers(f *fold) bool {
 }
 
 // foldsChange reports whether a change concerns a member of a folded alert, and so sends no message. mu is held.
-func (w *Watcher) foldsChange(c problemChange) bool {
+func (w *problemWatcher) foldsChange(c problemChange) bool {
 	if c.record.Open() {
 		return isMember(&c.record)
 	}
-	return w.settings.Problems.Fold && c.problem.FoldKey() != ""
+	return w.settings.Fold && c.problem.FoldKey() != ""
 }
 
 // recordMember stores a change of a member. A member whose silence has ended is part of the next update. mu is held.
-func (w *Watcher) recordMember(all folds, c problemChange, now time.Time) {
+func (w *problemWatcher) recordMember(all folds, c problemChange, now time.Time) {
 	r, ok := w.changedRecord(c, now)
 	if !ok {
 		return
@@ -184,7 +184,7 @@ func (w *Watcher) recordMember(all folds, c problemChange, now time.Time) {
 }
 
 // addMember stores the open record of a problem as a member of an alert. mu is held.
-func (w *Watcher) addMember(f *fold, r history.Alarm, p *health.Problem) {
+func (w *problemWatcher) addMember(f *fold, r history.Alarm, p *health.Problem) {
 	r.Fold = history.AlarmFold{
 		Into: f.id.key, Messages: f.messages(), Joined: f.record.Open(),
 		Error: p.Group, Line: shortened(p.ErrorLine()),
@@ -195,7 +195,7 @@ func (w *Watcher) addMember(f *fold, r history.Alarm, p *health.Problem) {
 }
 
 // moveOut removes a member that a newer alert covers. mu is held.
-func (w *Watcher) moveOut(f *fold, member history.Alarm) {
+func (w *problemWatcher) moveOut(f *fold, member history.Alarm) {
 	f.remove(member)
 	if len(f.open) == 0 && f.record.Open() {
 		f.record.Fold.Replaced = true
@@ -204,7 +204,7 @@ func (w *Watcher) moveOut(f *fold, member history.Alarm) {
 }
 
 // unfold opens a separate alert for each member that must no longer be folded. mu is held.
-func (w *Watcher) unfold(f *fold, now time.Time) {
+func (w *problemWatcher) unfold(f *fold, now time.Time) {
 	for _, member := range slices.Clone(f.open) {
 		p := w.problemOf(member)
 		if !w.needsOwnAlert(&p, now) || w.conflictsWithAuthor(member, now) {
@@ -220,19 +220,19 @@ func (w *Watcher) unfold(f *fold, now time.Time) {
 
 // needsOwnAlert reports whether a member's problem must no longer be folded: the option was turned off, or version 0.9
 // has folded a voter. A problem that is about to be resolved stays in its alert. mu is held.
-func (w *Watcher) needsOwnAlert(p *health.Problem, now time.Time) bool {
-	settings := w.settings.Problems
+func (w *problemWatcher) needsOwnAlert(p *health.Problem, now time.Time) bool {
+	settings := w.settings
 	if settings.Fold && !p.OfVoter || matchesAny(settings.Except, p.Job) {
 		return false
 	}
-	if a, isKnown := w.problems.alerts[p.Key]; isKnown {
+	if a, isKnown := w.alerts[p.Key]; isKnown {
 		return a.problem != nil
 	}
 	return now.Sub(w.began) >= startGrace // The host does not answer, so its problem persists.
 }
 
 // recordFolds brings the records of the folded alerts up to date with their members. mu is held.
-func (w *Watcher) recordFolds(all folds, isSender bool, now time.Time) {
+func (w *problemWatcher) recordFolds(all folds, isSender bool, now time.Time) {
 	for _, s := range all {
 		if isSender {
 			for _, f := range s.alerts {

@@ -17,7 +17,7 @@ import (
 const firstUpdatePause, longestUpdatePause = 5 * time.Minute, time.Hour
 
 // continueAlert records the update, the reminder or the end of an open alert, if one is due. mu is held.
-func (w *Watcher) continueAlert(s *series, f *fold, isSender bool, now time.Time) {
+func (w *problemWatcher) continueAlert(s *series, f *fold, isSender bool, now time.Time) {
 	switch {
 	case !f.record.Open():
 	case len(f.open) > 0:
@@ -30,13 +30,13 @@ func (w *Watcher) continueAlert(s *series, f *fold, isSender bool, now time.Time
 		}
 	case isSender || f.record.By == w.cfg.Process:
 		w.addFoldMessage(f, alert{ending: f.ending}, now)
-		w.problems.route(w.settings.Problems.destination(f.record)).sent = now
+		w.route(w.settings.destination(f.record)).sent = now
 	}
 }
 
 // addFoldMessage adds a message to the record of an alert. Updates and news have their own pauses, so they do not delay
 // the next list of their route. mu is held.
-func (w *Watcher) addFoldMessage(f *fold, a alert, now time.Time) {
+func (w *problemWatcher) addFoldMessage(f *fold, a alert, now time.Time) {
 	c := problemChange{a, f.record}
 	c.record.Fold.Messages = f.messages() + 1
 	c.record.Fold.SentAt = w.cfg.Clock.Now().UTC()
@@ -45,25 +45,26 @@ func (w *Watcher) addFoldMessage(f *fold, a alert, now time.Time) {
 }
 
 // successorsAreNotified reports whether a receiver has been given the alerts that may have replaced an alert. mu is held.
-func (w *Watcher) successorsAreNotified(f *fold) bool {
+func (w *problemWatcher) successorsAreNotified(f *fold) bool {
 	about := f.record.Subject
 	isAwaited := func(r *history.Alarm) bool {
 		id, ok := recordIDOf(r)
 		isRelated := id.route == f.id.route && r.Subject.Kind == about.Kind && (about.Job == "" || r.Subject.Job == about.Job)
-		return ok && isRelated && r.Open() && !r.Fold.Replaced && !isNotified(*r)
+		mayBeSuccessor := ok && isRelated && r.Open() && !r.Fold.Replaced
+		return mayBeSuccessor && !isNotified(*r)
 	}
 	return len(w.cfg.Store.Alarms.Select(isAwaited)) == 0
 }
 
 // updateIsDue reports whether an open alert needs an update or a reminder now. mu is held.
-func (w *Watcher) updateIsDue(f *fold) bool {
+func (w *problemWatcher) updateIsDue(f *fold) bool {
 	at := w.nextUpdate(f)
 	return !at.IsZero() && !w.cfg.Clock.Now().Before(at) && isNotified(f.record)
 }
 
 // nextUpdate returns when an open alert needs an update or a reminder, or the zero time if it needs neither. mu is held.
-func (w *Watcher) nextUpdate(f *fold) time.Time {
-	settings := w.settings.Problems
+func (w *problemWatcher) nextUpdate(f *fold) time.Time {
+	settings := w.settings
 	isUnmentioned := func(member history.Alarm) bool { return member.Fold.Messages >= f.messages() }
 	needsUpdate := slices.ContainsFunc(f.resolved, isUnmentioned)
 	needsReminder := false
@@ -95,7 +96,7 @@ func updatePause(messages int) time.Duration {
 
 // foldsSteadyUntil returns the earlier of a time and the next message of any folded alert. It returns the zero time if
 // an alert is about to be opened or resolved. mu is held.
-func (w *Watcher) foldsSteadyUntil(until time.Time) time.Time {
+func (w *problemWatcher) foldsSteadyUntil(until time.Time) time.Time {
 	for _, s := range w.loadFolds() {
 		for _, f := range s.alerts {
 			if f.record.Open() != (len(f.open) > 0) {
@@ -113,7 +114,7 @@ func (w *Watcher) foldsSteadyUntil(until time.Time) time.Time {
 }
 
 // foldedProblem describes an alert. It omits the members that are silenced, unless all are. mu is held.
-func (w *Watcher) foldedProblem(s *series, f *fold) health.Problem {
+func (w *problemWatcher) foldedProblem(s *series, f *fold) health.Problem {
 	members, resolved := w.membersOf(f), lists.Map(f.resolved, recordedProblem)
 	if audible := slices.DeleteFunc(slices.Clone(members), func(m foldMember) bool { return w.isMuted(&m.problem) }); len(audible) > 0 {
 		members = audible

@@ -33,7 +33,7 @@ type foldMember struct {
 }
 
 // membersOf returns the open members of some alerts. mu is held.
-func (w *Watcher) membersOf(alerts ...*fold) (members []foldMember) {
+func (w *problemWatcher) membersOf(alerts ...*fold) (members []foldMember) {
 	for _, f := range alerts {
 		for _, r := range f.open {
 			members = append(members, foldMember{f, r, w.problemOf(r)})
@@ -80,9 +80,9 @@ type news struct {
 func (n news) members() []foldMember { return slices.Concat(n.newErrors, n.newHosts) }
 
 // newsOf returns the news of a series. mu is held.
-func (w *Watcher) newsOf(s *series) (n news) {
+func (w *problemWatcher) newsOf(s *series) (n news) {
 	members := w.membersOf(s.alerts...)
-	if len(members) == 0 || !w.settings.Problems.Fold {
+	if len(members) == 0 || !w.settings.Fold {
 		return n
 	}
 	known := s.reportedErrors(members)
@@ -117,12 +117,12 @@ func (s *series) reportedErrors(members []foldMember) map[string]bool {
 }
 
 // nextNews returns the earliest time at which a series may open an alert with news. mu is held.
-func (w *Watcher) nextNews(s *series) time.Time {
-	return w.pastTime(s.latest().record.Since).Add(max(newsPause, w.settings.Problems.groupOf(s.id.route)))
+func (w *problemWatcher) nextNews(s *series) time.Time {
+	return w.pastTime(s.latest().record.Since).Add(max(newsPause, w.settings.groupOf(s.id.route)))
 }
 
 // pastTime converts a recorded time to the present setting of the clock. A time in the future counts as long ago.
-func (w *Watcher) pastTime(recorded time.Time) time.Time {
+func (w *problemWatcher) pastTime(recorded time.Time) time.Time {
 	at := w.cfg.Clock.Adjust(recorded)
 	if wallclock.Misdated(at, w.cfg.Clock.Now()) {
 		return time.Unix(0, 0)
@@ -132,7 +132,7 @@ func (w *Watcher) pastTime(recorded time.Time) time.Time {
 
 // keepNewErrors postpones the recovery of each member whose error has yet to open an alert. Otherwise nobody would hear
 // of an error that ends within newsPause. mu is held.
-func (w *Watcher) keepNewErrors(all folds, changes map[string][]problemChange) {
+func (w *problemWatcher) keepNewErrors(all folds, changes map[string][]problemChange) {
 	if len(changes) == 0 {
 		return
 	}
@@ -148,11 +148,11 @@ func (w *Watcher) keepNewErrors(all folds, changes map[string][]problemChange) {
 }
 
 // openAlerts opens the alerts that have just got their first members, and an alert for news that is due. mu is held.
-func (w *Watcher) openAlerts(all folds, s *series, now time.Time) {
+func (w *problemWatcher) openAlerts(all folds, s *series, now time.Time) {
 	for _, f := range s.alerts {
 		if f.isInUse() && !f.record.Open() {
 			w.openAlert(s, f, commonErrors(w.membersOf(f)), 0, now)
-			w.problems.route(w.settings.Problems.destination(f.record)).sent = now
+			w.route(w.settings.destination(f.record)).sent = now
 		}
 	}
 	w.recordFewest(s)
@@ -162,7 +162,7 @@ func (w *Watcher) openAlerts(all folds, s *series, now time.Time) {
 }
 
 // recordFewest lowers the number of hosts from which a series has to double. mu is held.
-func (w *Watcher) recordFewest(s *series) {
+func (w *problemWatcher) recordFewest(s *series) {
 	hosts, latest := len(hostsIn(s.alerts...)), &s.latest().record
 	isUnset := latest.Fold.Fewest == 0 // by version 0.9
 	if hosts > 0 && (isUnset || hosts < latest.Fold.Fewest) {
@@ -172,7 +172,7 @@ func (w *Watcher) recordFewest(s *series) {
 }
 
 // openNews moves the members that are news to a new alert, and opens it. mu is held.
-func (w *Watcher) openNews(all folds, s *series, n news, now time.Time) {
+func (w *problemWatcher) openNews(all folds, s *series, n news, now time.Time) {
 	members := slices.DeleteFunc(n.members(), func(m foldMember) bool { return w.conflictsWithAuthor(m.record, now) })
 	if len(members) == 0 {
 		return
@@ -196,7 +196,7 @@ func (w *Watcher) openNews(all folds, s *series, n news, now time.Time) {
 }
 
 // openAlert records the first message of an alert. mu is held.
-func (w *Watcher) openAlert(s *series, f *fold, errors []string, errorAlerts int, now time.Time) {
+func (w *problemWatcher) openAlert(s *series, f *fold, errors []string, errorAlerts int, now time.Time) {
 	errors = lists.Distinct(errors)
 	f.record.Fold = history.AlarmFold{
 		Errors: strings.Join(errors[:min(len(errors), rememberedErrors)], " "),

@@ -340,7 +340,7 @@ func TestRoutesNeverShareAKey(t *testing.T) {
 func (w *problemWorld) storeAlertOfVersion09(route string, members []health.Problem) (key string) {
 	key = health.Key(foldPrefix, members[0].FoldKey(), "0")
 	store := func(key string, p health.Problem, fold history.AlarmFold) {
-		r := w.nodes[0].watcher.problemRecord(key, route)
+		r := w.nodes[0].watcher.problems.problemRecord(key, route)
 		r.Problem, r.Notified, r.Since, r.Fold = "revision 1", true, w.now, fold
 		r.Subject = history.AlarmSubject{Kind: p.Kind, Code: p.Code, Job: p.Job, Node: p.Node, Cause: p.Cause}
 		w.nodes[0].store.Alarms.Set(r)

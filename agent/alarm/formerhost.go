@@ -23,7 +23,7 @@ func isBlank(r *history.Alarm) bool { return r.Problem == "" && r.Since.IsZero()
 
 // inheritRecords gives this node's checks the state that they had under a former node name. It runs once for each name
 // of this node, when the records of the other nodes have had time to arrive. mu is held.
-func (w *Watcher) inheritRecords(now time.Time) {
+func (w *hookWatcher) inheritRecords(now time.Time) {
 	node := w.cfg.Node()
 	if w.inheritedAs == node || now.Sub(w.began) < startGrace {
 		return
@@ -44,7 +44,7 @@ func (w *Watcher) inheritRecords(now time.Time) {
 }
 
 // inherit fills this node's blank record from the records that other node names have for the same check. mu is held.
-func (w *Watcher) inherit(own history.Alarm, others []history.Alarm) {
+func (w *hookWatcher) inherit(own history.Alarm, others []history.Alarm) {
 	ownRuns := w.cfg.Store.Runs(own.Job)
 	ofOtherHost := func(r history.Alarm) bool {
 		ranHere := slices.ContainsFunc(ownRuns, func(run history.Run) bool { return run.Node == r.Node && !run.Inferred })
@@ -65,7 +65,7 @@ func (w *Watcher) inherit(own history.Alarm, others []history.Alarm) {
 }
 
 // continueRecord transfers a record from a former name of this node to its current name. mu is held.
-func (w *Watcher) continueRecord(former history.Alarm, node string) {
+func (w *hookWatcher) continueRecord(former history.Alarm, node string) {
 	next := former
 	next.Node = node
 	if w.settings.Elect && w.everyNode[former.Job] != nil {
@@ -79,7 +79,7 @@ func (w *Watcher) continueRecord(former history.Alarm, node string) {
 }
 
 // lastSuccess returns the end of the newest successful run on any node, or zero.
-func (w *Watcher) lastSuccess(job string) (at time.Time) {
+func (w *hookWatcher) lastSuccess(job string) (at time.Time) {
 	for _, r := range w.cfg.Store.ClusterRuns(job, history.DefaultLimits().RunsPerJob) {
 		if r.Outcome == history.Success {
 			at = timing.Later(at, r.FinishedAt)
@@ -90,7 +90,7 @@ func (w *Watcher) lastSuccess(job string) (at time.Time) {
 
 // evaluateFormerHosts returns the functions that end the problems of hosts that are no longer members. A lease node that
 // has stopped may only be restarting, so its problems end once the job has succeeded on another node. mu is held.
-func (w *Watcher) evaluateFormerHosts(now time.Time, reports bool) (notify []func()) {
+func (w *hookWatcher) evaluateFormerHosts(now time.Time, reports bool) (notify []func()) {
 	before := w.stoppedSince
 	w.stoppedSince = make(map[string]time.Time)
 	unfinished := func(r *history.Alarm) bool {

@@ -8,11 +8,11 @@ import (
 // deliverableMessages returns the unsent messages of a record that are not inhibited. A silence or a move to a
 // different route inhibits new problems and reminders. Inhibited messages stay in the record while the problem is open.
 // mu is held.
-func (w *Watcher) deliverableMessages(r history.Alarm) []message {
+func (w *problemWatcher) deliverableMessages(r history.Alarm) []message {
 	id, _ := recordIDOf(&r)
 	rerouted := w.isRerouted(r)
 	switch {
-	case rerouted && !w.settings.Problems.hasRoute(id.route):
+	case rerouted && !w.settings.hasRoute(id.route):
 		return nil
 	case rerouted, w.isSilenced(r):
 		return expectedRecoveries(unsentMessages(r))
@@ -36,16 +36,16 @@ func expectedRecoveries(unsent []message) (recoveries []message) {
 }
 
 // isSilenced reports whether a silence covers the problem of a record. mu is held.
-func (w *Watcher) isSilenced(r history.Alarm) bool { return w.cfg.Silenced(new(w.problemOf(r))) }
+func (w *problemWatcher) isSilenced(r history.Alarm) bool { return w.cfg.Silenced(new(w.problemOf(r))) }
 
 // isMuted reports whether a silence or onProblem.except covers a problem. mu is held.
-func (w *Watcher) isMuted(p *health.Problem) bool {
-	return matchesAny(w.settings.Problems.Except, p.Job) || w.cfg.Silenced(p)
+func (w *problemWatcher) isMuted(p *health.Problem) bool {
+	return matchesAny(w.settings.Except, p.Job) || w.cfg.Silenced(p)
 }
 
 // markSilenced records that a problem was silenced after it had been sent. Whichever node is the sender when the
 // silence ends then sends a reminder. mu is held.
-func (w *Watcher) markSilenced(r history.Alarm) {
+func (w *problemWatcher) markSilenced(r history.Alarm) {
 	if r.Open() && r.SuspendedAt.IsZero() && isNotified(r) {
 		r.SuspendedAt = w.cfg.Clock.Now().UTC()
 		w.cfg.Store.Alarms.Set(r)

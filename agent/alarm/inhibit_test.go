@@ -67,7 +67,7 @@ func TestSilenceInhibitsAQueuedMessage(t *testing.T) {
 			w.expect(time.Minute, "a +x")
 			a.slow, a.pending = false, nil
 			w.setSilenced(true)
-			if w.notices[0].Tracker.Needs("chat") || a.watcher.hasUnnotifiedProblem() {
+			if w.notices[0].Tracker.Needs("chat") || a.watcher.problems.hasUnnotifiedProblem() {
 				t.Error("the silenced message is still retried, or withholds the heartbeat")
 			}
 			w.notices[0].Done()

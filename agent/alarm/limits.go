@@ -35,7 +35,7 @@ type watchedJob struct {
 
 // evaluateLimits checks a job's runs on node, or on all nodes if node is "". clockSet is the result of Clock.LastSet
 // from before now was read. mu is held.
-func (w *Watcher) evaluateLimits(j *watchedJob, node string, now, clockSet time.Time) []health.LimitCheck {
+func (w *hookWatcher) evaluateLimits(j *watchedJob, node string, now, clockSet time.Time) []health.LimitCheck {
 	name, store := j.job.Name, w.cfg.Store
 	if j.added {
 		j.added = false
@@ -68,7 +68,7 @@ func (w *Watcher) evaluateLimits(j *watchedJob, node string, now, clockSet time.
 }
 
 // checksOf evaluates the limits of a job, and keeps the resulting state. mu is held.
-func (w *Watcher) checksOf(j *watchedJob, limits *health.Limits, now time.Time) []health.LimitCheck {
+func (w *hookWatcher) checksOf(j *watchedJob, limits *health.Limits, now time.Time) []health.LimitCheck {
 	limits.TimesSum = j.timesSum
 	limits.Loaded = j.loaded
 	limits.State = j.state
@@ -80,18 +80,13 @@ func (w *Watcher) checksOf(j *watchedJob, limits *health.Limits, now time.Time) 
 }
 
 // endedRuns returns the recent runs of a job on this node, or on all nodes if node is "".
-func (w *Watcher) endedRuns(job, node string) []*history.Run {
+func (w *hookWatcher) endedRuns(job, node string) []*history.Run {
 	limit := history.DefaultLimits().RunsPerJob
 	if node == "" {
 		return w.cfg.Store.ClusterRunRefs(job, limit)
 	}
 	// A run that has a different node name and is not inferred is from an earlier name of this node.
 	return slices.DeleteFunc(w.cfg.Store.RecentRunRefs(job, limit), func(r *history.Run) bool { return r.Node != node && r.Inferred })
-}
-
-// problem is a condition that must be reported.
-type problem struct {
-	id string // the same on all nodes, and for as long as the problem lasts
 }
 
 // problemOf returns the problem of a failing check, or nil.
@@ -103,7 +98,7 @@ func problemOf(c *health.LimitCheck) *problem {
 }
 
 // applyCheck stores the result of a check. It returns the functions that report a new or resolved problem. mu is held.
-func (w *Watcher) applyCheck(j *watchedJob, c *health.LimitCheck, node string, reports bool, now time.Time) []func() {
+func (w *hookWatcher) applyCheck(j *watchedJob, c *health.LimitCheck, node string, reports bool, now time.Time) []func() {
 	before := c.Before
 	current := problemOf(c)
 	j.late[c.Name] = current != nil
@@ -148,8 +143,8 @@ type Check struct {
 	Problems uint64 // the number of problems that this process has reported
 }
 
-// Late returns the limits that a job has exceeded, as far as this node knows.
-func (w *Watcher) Late(job string) (names []string) {
+// exceededLimits implements [Watcher.Late].
+func (w *hookWatcher) exceededLimits(job string) (names []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if j := w.byName[job]; j != nil {
@@ -162,8 +157,8 @@ func (w *Watcher) Late(job string) (names []string) {
 	return names
 }
 
-// Checks returns the limits of all jobs that have any, by the name of the job.
-func (w *Watcher) Checks() map[string][]Check {
+// checks implements [Watcher.Checks].
+func (w *hookWatcher) checks() map[string][]Check {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	all := make(map[string][]Check, len(w.jobs))

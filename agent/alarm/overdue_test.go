@@ -41,7 +41,7 @@ func TestTransition(t *testing.T) {
 		{"who notified its end has died", history.Alarm{Problem: "x", By: "dead", Resolved: true}, nil, true, true},
 		{"the next problem", history.Alarm{Problem: "w", By: "other", Notified: true, Resolved: true}, wrong, true, false},
 	} {
-		w := New(Config{Process: "me"})
+		w := New(Config{Process: "me"}).hooks
 		w.role.Peers = map[string]bool{"other": true, "differing": false}
 		after, notify := w.transition(test.before, test.wrong, epoch)
 		assert.Equal(t, test.notify, notify, "%s: whether this node notifies", test.name)

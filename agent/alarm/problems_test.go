@@ -67,7 +67,7 @@ func (w *problemWorld) enable(m *member) {
 	}
 	m.watcher.cfg.Silenced = func(*health.Problem) bool { return w.silenced }
 	m.watcher.cfg.SenderChanged = func() {}
-	m.watcher.sendsSince.Store(new(w.now))
+	m.watcher.problems.sendsSince.Store(new(w.now))
 	m.watcher.Apply(Settings{Problems: &w.onProblem})
 }
 
@@ -84,8 +84,8 @@ func (w *problemWorld) sentDuring(d time.Duration) []string {
 	w.lists = nil
 	w.pass(d, never, func() {
 		for _, m := range w.nodes {
-			if m.up && m.watcher.settings.Problems != nil && w.now.Sub(epoch)%listInterval == 0 {
-				m.watcher.evaluateProblems(w.list, w.now)
+			if m.up && m.watcher.problems.isEnabled() && w.now.Sub(epoch)%listInterval == 0 {
+				m.watcher.problems.evaluate(w.list, w.now)
 			}
 		}
 	})

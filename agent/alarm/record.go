@@ -35,7 +35,7 @@ func recordIDOf(r *history.Alarm) (id recordID, ok bool) {
 	return recordID{key, defaultRoute}, ok
 }
 
-func (w *Watcher) problemRecord(key, route string) history.Alarm {
+func (w *problemWatcher) problemRecord(key, route string) history.Alarm {
 	if route == defaultRoute {
 		return w.cfg.Store.Alarms.Get(problemPrefix+key, problemCheck, "")
 	}
@@ -43,13 +43,13 @@ func (w *Watcher) problemRecord(key, route string) history.Alarm {
 }
 
 // currentRecord returns the record of a problem for the route that matches it now. mu is held.
-func (w *Watcher) currentRecord(p *health.Problem) history.Alarm {
-	return w.problemRecord(p.Key, w.settings.Problems.RouteOf(p.Job))
+func (w *problemWatcher) currentRecord(p *health.Problem) history.Alarm {
+	return w.problemRecord(p.Key, w.settings.RouteOf(p.Job))
 }
 
 // hasOpenRecord reports whether any route has an open record of a problem. mu is held.
-func (w *Watcher) hasOpenRecord(key string) bool {
-	return slices.ContainsFunc(w.settings.Problems.allRoutes(), func(r Route) bool { return w.problemRecord(key, r.Name).Open() })
+func (w *problemWatcher) hasOpenRecord(key string) bool {
+	return slices.ContainsFunc(w.settings.allRoutes(), func(r Route) bool { return w.problemRecord(key, r.Name).Open() })
 }
 
 func isProblem(r *history.Alarm) bool {
@@ -63,13 +63,13 @@ func isOpenProblem(r *history.Alarm) bool { return r.Open() && isProblem(r) }
 func hasUnsentMessages(r *history.Alarm) bool { return !r.Notified && isProblem(r) }
 
 // problemOf returns the problem of a record, with its details if the problem is still listed. mu is held.
-func (w *Watcher) problemOf(r history.Alarm) health.Problem {
+func (w *problemWatcher) problemOf(r history.Alarm) health.Problem {
 	if id, _ := recordIDOf(&r); id.isFold() {
 		all := w.loadFolds()
 		return w.foldedProblem(all.seriesOf(id), w.foldOf(all, id))
 	}
 	recorded := recordedProblem(r)
-	if listed := w.problems.alerts[recorded.Key].problem; listed != nil && r.Open() {
+	if listed := w.alerts[recorded.Key].problem; listed != nil && r.Open() {
 		return *listed
 	}
 	return recorded

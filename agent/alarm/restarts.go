@@ -33,7 +33,7 @@ type progress struct {
 }
 
 // needsEarlyList reports whether the problems must be listed although the process has only just started.
-func (w *Watcher) needsEarlyList(now time.Time) bool {
+func (w *problemWatcher) needsEarlyList(now time.Time) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if now.Sub(w.began) >= startGrace {
@@ -44,8 +44,8 @@ func (w *Watcher) needsEarlyList(now time.Time) bool {
 }
 
 // inheritProgress reads the progress of the previous process, and counts this one as short-lived for now. mu is held.
-func (w *Watcher) inheritProgress(now time.Time) {
-	inherited := &w.problems.inherited
+func (w *problemWatcher) inheritProgress(now time.Time) {
+	inherited := &w.inherited
 	_ = json.Unmarshal(w.cfg.Store.Values.Get(progressName), inherited) // without stored progress, the delays start again
 	w.storeProgress(progress{ShortUptimes: min(inherited.ShortUptimes+1, loopLength), Waited: inherited.Waited})
 	if !w.inRestartLoop(now) {
@@ -53,32 +53,32 @@ func (w *Watcher) inheritProgress(now time.Time) {
 	}
 	for _, r := range w.cfg.Store.Alarms.Select(isProblem) {
 		id, _ := recordIDOf(&r)
-		if state := w.problems.route(id.route); r.Since.After(state.sent) && !r.Since.After(now) {
+		if state := w.route(id.route); r.Since.After(state.sent) && !r.Since.After(now) {
 			state.sent = now.Add(r.Since.Sub(now)) // with a monotonic reading
 		}
 	}
 }
 
 // inRestartLoop reports whether this process is likely to end before the usual delays do. mu is held.
-func (w *Watcher) inRestartLoop(now time.Time) bool {
-	return w.problems.inherited.ShortUptimes >= loopLength && now.Sub(w.began) < shortUptime
+func (w *problemWatcher) inRestartLoop(now time.Time) bool {
+	return w.inherited.ShortUptimes >= loopLength && now.Sub(w.began) < shortUptime
 }
 
 // saveProgress stores the progress after a list. mu is held.
-func (w *Watcher) saveProgress(now time.Time) {
+func (w *problemWatcher) saveProgress(now time.Time) {
 	p := progress{Waited: make(map[string]time.Duration)}
 	if now.Sub(w.began) < shortUptime {
-		p.ShortUptimes = min(w.problems.inherited.ShortUptimes+1, loopLength)
+		p.ShortUptimes = min(w.inherited.ShortUptimes+1, loopLength)
 	}
-	for key, s := range w.problems.alerts {
-		if s.problem != nil && w.settings.Problems.sends(s.problem) && !w.currentRecord(s.problem).Open() {
+	for key, s := range w.alerts {
+		if s.problem != nil && w.settings.sends(s.problem) && !w.currentRecord(s.problem).Open() {
 			p.Waited[key] = min(now.Sub(s.since), delayOf(s.problem))
 		}
 	}
 	w.storeProgress(p)
 }
 
-func (w *Watcher) storeProgress(p progress) {
+func (w *problemWatcher) storeProgress(p progress) {
 	data, _ := json.Marshal(p) // it contains only strings and numbers
 	if !bytes.Equal(data, w.cfg.Store.Values.Get(progressName)) {
 		w.cfg.Store.Values.Set(progressName, data)

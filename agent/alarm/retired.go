@@ -20,7 +20,7 @@ type retiredKey struct {
 
 // retire remembers the checks that a reload has removed, so that the receivers which were notified of an open problem
 // also get its recovery. earlier contains the jobs from before the reload. mu is held.
-func (w *Watcher) retire(earlier map[string]*watchedJob) {
+func (w *hookWatcher) retire(earlier map[string]*watchedJob) {
 	for key := range w.retired {
 		if w.hasCheck(key) {
 			delete(w.retired, key)
@@ -35,13 +35,13 @@ func (w *Watcher) retire(earlier map[string]*watchedJob) {
 	}
 }
 
-func (w *Watcher) hasCheck(key retiredKey) bool {
+func (w *hookWatcher) hasCheck(key retiredKey) bool {
 	j := w.byName[key.job]
 	return j != nil && j.shared == key.shared && slices.Contains(health.LimitsOf(j.job), key.check)
 }
 
 // evaluateRetired returns the functions that report the recoveries of retired checks. mu is held.
-func (w *Watcher) evaluateRetired(now, wall time.Time, reports bool) (notify []func()) {
+func (w *hookWatcher) evaluateRetired(now, wall time.Time, reports bool) (notify []func()) {
 	for key, j := range w.retired {
 		j.loaded = cmp.Or(j.loaded, now)
 		if now.Sub(j.loaded) > retiredFor {

@@ -53,8 +53,8 @@ func TestReloadEndsTheProblemOfARemovedCheck(t *testing.T) {
 					t.Errorf("messages: %+v", w.sent)
 				}
 				w.pass(retiredFor, always, calm)
-				if got := w.recoveries(""); len(got) != 2 || len(w.nodes[0].watcher.retired) > 0 {
-					t.Errorf("later: messages %+v, retired checks %v", w.sent, w.nodes[0].watcher.retired)
+				if got := w.recoveries(""); len(got) != 2 || len(w.nodes[0].watcher.hooks.retired) > 0 {
+					t.Errorf("later: messages %+v, retired checks %v", w.sent, w.nodes[0].watcher.hooks.retired)
 				}
 			})
 		}

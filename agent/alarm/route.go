@@ -60,9 +60,9 @@ func (s *ProblemSettings) destination(r history.Alarm) string {
 
 // isRerouted reports whether a different route has taken over the problem of a record, because the routes have
 // changed. mu is held.
-func (w *Watcher) isRerouted(r history.Alarm) bool {
+func (w *problemWatcher) isRerouted(r history.Alarm) bool {
 	id, _ := recordIDOf(&r)
-	route := w.settings.Problems.RouteOf(r.Subject.Job)
+	route := w.settings.RouteOf(r.Subject.Job)
 	if route == id.route || id.isFold() { // The members of a folded alert move to a new alert by themselves.
 		return false
 	}

@@ -15,7 +15,7 @@ func routeFor(name string, jobs ...string) Route { return Route{Name: name, Jobs
 func (w *problemWorld) reloadRoutes(routes ...Route) {
 	w.onProblem.Routes = routes
 	for _, m := range w.nodes {
-		m.watcher.Apply(m.watcher.settings)
+		m.watcher.Apply(m.watcher.hooks.settings)
 	}
 }
 
@@ -63,7 +63,7 @@ func TestReloadMovesAnOpenProblem(t *testing.T) {
 			a.slow, a.pending = false, nil
 			w.reloadRoutes(test.routes...)
 			w.expect(3*time.Minute, test.problem)
-			if a.watcher.hasUnnotifiedProblem() {
+			if a.watcher.problems.hasUnnotifiedProblem() {
 				t.Error("the heartbeat is withheld")
 			}
 			w.list.Problems = nil

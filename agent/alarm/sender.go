@@ -34,9 +34,8 @@ func compareCandidates(a, b candidate) int {
 	return cmp.Or(cmp.Compare(a.rank(), b.rank()), a.since.Compare(b.since), cmp.Compare(a.Name, b.Name))
 }
 
-// ProblemSender returns the node that sends onProblem, which may be this one. The result is "" if no reachable node has
-// the setting.
-func (w *Watcher) ProblemSender() string {
+// sender implements [Watcher.ProblemSender].
+func (w *problemWatcher) sender() string {
 	if senders := w.senders(); len(senders) > 0 {
 		return senders[0]
 	}
@@ -44,10 +43,10 @@ func (w *Watcher) ProblemSender() string {
 }
 
 // senders returns the reachable nodes that have onProblem, in the order in which they try to deliver a message.
-func (w *Watcher) senders() []string {
+func (w *problemWatcher) senders() []string {
 	role := w.cfg.Role()
 	var candidates []candidate
-	if since := w.SendsProblemsSince(); !since.IsZero() {
+	if since := w.offeredSince(); !since.IsZero() {
 		self := Member{Name: w.cfg.Node(), Majority: role.Majority, Worker: role.Worker, Stopping: role.view.WrongClock()}
 		candidates = append(candidates, candidate{self, since})
 	}
@@ -63,8 +62,8 @@ func (w *Watcher) senders() []string {
 	return lists.Map(candidates, func(c candidate) string { return c.Name })
 }
 
-// SendsProblemsSince returns since when this process has offered to send onProblem, or zero if it lacks the setting.
-func (w *Watcher) SendsProblemsSince() time.Time {
+// offeredSince implements [Watcher.SendsProblemsSince].
+func (w *problemWatcher) offeredSince() time.Time {
 	if since := w.sendsSince.Load(); since != nil {
 		return *since
 	}
@@ -72,7 +71,7 @@ func (w *Watcher) SendsProblemsSince() time.Time {
 }
 
 // offerToSend tells the other nodes whether this one can send onProblem, if that has changed.
-func (w *Watcher) offerToSend(can bool) {
+func (w *problemWatcher) offerToSend(can bool) {
 	var changed bool
 	if can {
 		changed = w.sendsSince.CompareAndSwap(nil, new(time.Now().UTC()))
@@ -85,7 +84,7 @@ func (w *Watcher) offerToSend(can bool) {
 }
 
 // yieldSending renews this node's offer, which moves it behind all other senders of its rank.
-func (w *Watcher) yieldSending(now time.Time) {
+func (w *problemWatcher) yieldSending(now time.Time) {
 	latest := now.UTC()
 	for _, since := range w.cfg.ProblemSenders() {
 		latest = timing.Later(latest, since.Add(time.Millisecond)) // the clocks may differ
@@ -96,4 +95,4 @@ func (w *Watcher) yieldSending(now time.Time) {
 }
 
 // answers reports whether another node is known to run.
-func (w *Watcher) answers(m Member) bool { return !m.Unreachable && w.cfg.Reaches(m.Name) }
+func (w *problemWatcher) answers(m Member) bool { return !m.Unreachable && w.cfg.Reaches(m.Name) }

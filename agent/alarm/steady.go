@@ -31,7 +31,7 @@ type steadyState struct {
 }
 
 // inputsOf returns the current inputs. mu is held.
-func (w *Watcher) inputsOf(list health.List, position int) inputs {
+func (w *problemWatcher) inputsOf(list health.List, position int) inputs {
 	in := inputs{
 		records:  w.cfg.Store.Alarms.Version(),
 		position: position, majority: w.role.Majority, clockSet: w.cfg.Clock.LastSet(),
@@ -48,20 +48,20 @@ func (w *Watcher) inputsOf(list health.List, position int) inputs {
 }
 
 // steadyUntil returns when the next reminder can be due, or the zero time if any alert is still pending. mu is held.
-func (w *Watcher) steadyUntil(now time.Time) time.Time {
-	if now.Sub(w.began) < shortUptime || len(w.problems.suspended) > 0 {
+func (w *problemWatcher) steadyUntil(now time.Time) time.Time {
+	if now.Sub(w.began) < shortUptime || len(w.suspended) > 0 {
 		return time.Time{}
 	}
 	isUnsettled := func(r *history.Alarm) bool {
 		id, ok := recordIDOf(r)
-		mayBeResolved := r.Open() && w.problems.alerts[id.key].problem == nil && !id.isFold()
+		mayBeResolved := r.Open() && w.alerts[id.key].problem == nil && !id.isFold()
 		return ok && (mayBeResolved || !r.Notified)
 	}
 	if len(w.cfg.Store.Alarms.Select(isUnsettled)) > 0 {
 		return time.Time{}
 	}
-	settings, until := w.settings.Problems, w.cfg.Clock.Now().Add(maxSteady)
-	for _, a := range w.problems.alerts {
+	settings, until := w.settings, w.cfg.Clock.Now().Add(maxSteady)
+	for _, a := range w.alerts {
 		if a.problem == nil || !settings.sends(a.problem) {
 			continue
 		}

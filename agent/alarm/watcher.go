@@ -2,13 +2,10 @@ package alarm
 
 import (
 	"context"
-	"hash/maphash"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
@@ -19,14 +16,16 @@ import (
 
 const (
 	checkInterval = 2 * time.Second
-	beatEvery     = time.Minute // between two heartbeats
 
 	// startGrace suppresses reports while a new process catches up on due firings and syncs with its peers.
 	startGrace = 10 * time.Second
 
-	// Delays between becoming the reporting node and sending the first message.
-	majorityDelay = 2 * time.Second
-	minorityDelay = 5 * time.Second
+	// quorumGrace is how long after startup a missing majority is ignored: all nodes may be starting.
+	quorumGrace = 30 * time.Second
+
+	// lateRecoveryDelay is how long a node that has reported a problem, but is no longer the reporting node, waits
+	// before it reports the recovery. The current reporting node can then send the recovery first.
+	lateRecoveryDelay = 30 * time.Second
 )
 
 // Config holds the dependencies of a Watcher. All fields are required.
@@ -74,43 +73,29 @@ type Settings struct {
 	Problems *ProblemSettings // nil: this node has no onProblem
 }
 
-// Watcher reports overdue jobs and cluster problems. It is safe for concurrent use.
+// process is all that the parts of a Watcher share. It does not change after Start, so it needs no lock.
+type process struct {
+	cfg   Config
+	began time.Time // when Start was called
+}
+
+// Watcher runs the checks of the hooks and of onProblem on one goroutine. It is safe for concurrent use.
 type Watcher struct {
-	cfg    Config
-	seed   maphash.Seed
-	began  time.Time
+	*process
+	hooks    *hookWatcher
+	problems *problemWatcher
+
 	wake   chan struct{}
 	cancel context.CancelFunc
 	done   sync.WaitGroup
-
-	sendsSince atomic.Pointer[time.Time] // see SendsProblemsSince
-
-	mu        sync.Mutex // guards the fields below, and changes to Alarms
-	jobs      []*watchedJob
-	byName    map[string]*watchedJob
-	retired   map[retiredKey]*watchedJob
-	approvals []*jobspec.Job // with OnApproval
-	role      Role
-	since     time.Time // when the role last changed
-	settings  Settings
-	beat      time.Time // when the last heartbeat was sent
-
-	everyNode    map[string]*jobspec.Job // by name: the jobs with limits that other hosts may check too
-	downHosts    map[string]*downHost    // by name
-	stoppedSince map[string]time.Time    // when each lease node with an open problem was first seen stopped
-	inheritedAs  string                  // the name of this node for which inheritRecords has acted
-
-	problems    problemWatch
-	inheritOnce sync.Once // calls inheritProgress
-	conditions  map[conditionKey]condition
-	overrides   map[alarmKey]override
-	sending     map[alarmKey]sending
 }
 
 // New returns a Watcher that watches nothing yet.
 func New(cfg Config) *Watcher {
-	return &Watcher{cfg: cfg, seed: maphash.MakeSeed(), wake: make(chan struct{}, 1), retired: make(map[retiredKey]*watchedJob),
-		overrides: make(map[alarmKey]override), sending: make(map[alarmKey]sending)}
+	p := &process{cfg: cfg}
+	problems := newProblemWatcher(p)
+	hooks := newHookWatcher(p, problems.hasUnnotifiedProblem)
+	return &Watcher{process: p, hooks: hooks, problems: problems, wake: make(chan struct{}, 1)}
 }
 
 // Start runs periodic checks until Stop is called.
@@ -127,74 +112,47 @@ func (w *Watcher) Stop(context.Context) error {
 		w.cancel()
 		w.done.Wait()
 	}
-	w.offerToSend(false)
+	w.problems.offerToSend(false)
 	return nil
 }
 
 // Apply replaces the settings.
 func (w *Watcher) Apply(s Settings) {
-	w.offerToSend(s.Problems != nil)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.settings = s
-	if s.Problems == nil {
-		w.problems = problemWatch{}
-	}
-	w.problems.steady = steadyState{}
-	w.restartTransfers()
-	before := w.byName
-	w.jobs = nil
-	w.byName = make(map[string]*watchedJob)
-	w.approvals = nil
-	w.everyNode = make(map[string]*jobspec.Job)
-	w.downHosts = nil
-	delays := jobspec.Delays(s.Jobs, w.cfg.Node())
-	for _, job := range s.Jobs {
-		if job.OnApproval != nil {
-			w.approvals = append(w.approvals, job)
-		}
-		if job.SLA == (jobspec.SLA{}) {
-			continue
-		}
-		shared := s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil
-		j := &watchedJob{job: job, timesSum: job.TimesSum(), elect: s.Elect, shared: shared}
-		j.splay = delays[job.Name]
-		if !j.shared && !job.Local && job.Crontab == nil {
-			w.everyNode[job.Name] = job
-		}
-		if job.Excluded && !j.shared {
-			continue
-		}
-		if old := before[job.Name]; old != nil {
-			j.state = old.state
-			j.late, j.counts = old.late, old.counts
-			j.added = old.added
-			j.loaded = old.loaded
-			j.edited = old.edited || old.job.SLA != job.SLA || old.timesSum != j.timesSum
-		} else {
-			j.added = before != nil
-			j.late = make(map[string]bool)
-			j.counts = make(map[string]uint64)
-		}
-		w.jobs = append(w.jobs, j)
-		w.byName[job.Name] = j
-	}
-	w.retire(before)
+	w.problems.apply(s.Problems)
+	w.hooks.apply(s)
 	notify.Send(w.wake)
 }
+
+// Late returns the limits that a job has exceeded, as far as this node knows.
+func (w *Watcher) Late(job string) []string { return w.hooks.exceededLimits(job) }
+
+// Checks returns the limits of all jobs that have any, by the name of the job.
+func (w *Watcher) Checks() map[string][]Check { return w.hooks.checks() }
+
+// ProblemSender returns the node that sends onProblem, which may be this one. The result is "" if no reachable node has
+// the setting.
+func (w *Watcher) ProblemSender() string { return w.problems.sender() }
+
+// SendsProblemsSince returns since when this process has offered to send onProblem, or zero if it lacks the setting.
+func (w *Watcher) SendsProblemsSince() time.Time { return w.problems.offeredSince() }
+
+// Flush sends the failures and missed firings that onProblem has not reported yet, without the usual delays, and
+// retries the undelivered messages. An agent whose records end with its process calls Flush after Stop, once its runs
+// have ended. Flush does nothing if a different node can send the messages. It reports whether it queued any message.
+func (w *Watcher) Flush(ctx context.Context) bool { return w.problems.flush(ctx) }
 
 // run checks periodically while there is anything to watch.
 func (w *Watcher) run(ctx context.Context) {
 	nextList := w.began.Add(startGrace)
 	for {
 		var tick <-chan time.Time
-		s, jobs := w.watching()
-		urgent := s.Problems != nil && w.needsEarlyList(time.Now())
+		listsProblems := w.problems.isEnabled()
+		urgent := listsProblems && w.problems.needsEarlyList(time.Now())
 		if urgent {
 			tick = time.After(loopCheckInterval)
-		} else if jobs || s.Cluster || s.Beats {
+		} else if w.hooks.isEnabled() {
 			tick = time.After(checkInterval)
-		} else if s.Problems != nil {
+		} else if listsProblems {
 			tick = time.After(time.Until(nextList))
 		}
 		select {
@@ -204,89 +162,17 @@ func (w *Watcher) run(ctx context.Context) {
 		case <-tick:
 			now := time.Now()
 			w.evaluate(now)
-			if urgent || s.Problems != nil && !now.Before(nextList) {
+			if urgent || listsProblems && !now.Before(nextList) {
 				nextList = now.Add(listInterval)
-				w.evaluateProblems(w.cfg.Problems(ctx), now)
+				w.problems.evaluate(w.cfg.Problems(ctx), now)
 			}
 		}
 	}
 }
 
-// watching returns the settings, and whether any job has or had a limit, or reports approvals.
-func (w *Watcher) watching() (s Settings, jobs bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.settings, len(w.jobs)+len(w.everyNode)+len(w.retired)+len(w.approvals) > 0
-}
-
-// evaluate runs all checks once.
+// evaluate passes the node's current role to both parts, and runs the checks of the hooks once.
 func (w *Watcher) evaluate(now time.Time) {
 	role := w.cfg.Role()
-	var cluster health.ClusterHealth
-	if s, _ := w.watching(); s.Cluster {
-		cluster = w.cfg.ClusterHealth()
-	}
-	// If the clock is set between these two calls, the next evaluation notices that and reads the runs again.
-	clockSet := w.cfg.Clock.LastSet()
-	wall := w.cfg.Clock.Now().UTC() // recorded times are compared with the times of other nodes
-	var send []func()
-	w.mu.Lock()
-	reports := w.mayReport(role, now)
-	sendsHeartbeat := w.settings.Beats && reports && role.Leads
-	if sendsHeartbeat && now.Sub(w.beat) >= beatEvery {
-		w.beat = now
-		beat := w.cfg.Beat
-		if w.settings.BeatsNeedDelivery {
-			beat = func() { w.beatIfDelivered(now) }
-		}
-		send = append(send, beat)
-	}
-	if w.settings.Cluster {
-		send = append(send, w.evaluateCluster(now, cluster, reports)...)
-	}
-	send = append(send, w.evaluateApprovals(now, reports)...)
-	send = append(send, w.evaluateRetired(now, wall, reports)...)
-	w.inheritRecords(now)
-	canCheckOtherHosts := !role.Alone && role.Majority && !role.Drifted
-	if len(w.everyNode) > 0 && canCheckOtherHosts {
-		send = append(send, w.evaluateDownHosts(wall, reports)...)
-		send = append(send, w.evaluateFormerHosts(wall, reports)...)
-	} else {
-		w.downHosts = nil
-	}
-	for _, j := range w.jobs {
-		node, mayReport := w.scope(j, now, reports)
-		for _, check := range w.evaluateLimits(j, node, wall, clockSet) {
-			send = append(send, w.applyCheck(j, &check, node, mayReport, wall)...)
-		}
-		j.edited = j.edited && !mayReport && w.role.Reports // the reload may delay its messages
-	}
-	w.mu.Unlock()
-	for _, report := range send {
-		w.cfg.Store.AwaitStored() // otherwise a crash could leave a problem without its recovery
-		report()
-	}
-}
-
-// mayReport reports whether this node may report cluster-wide problems. mu is held.
-func (w *Watcher) mayReport(s Role, now time.Time) bool {
-	roleChanged := s.Reports != w.role.Reports || s.Majority != w.role.Majority || s.Drifted != w.role.Drifted
-	if roleChanged || w.since.IsZero() {
-		w.since = now
-	}
-	w.role = s
-	delay := majorityDelay
-	if !s.Majority {
-		delay = minorityDelay
-	}
-	return s.Reports && now.Sub(w.since) >= delay+s.wait() && now.Sub(w.began) >= startGrace
-}
-
-// scope returns the node that a job's checks apply to, or "" if they apply to the whole cluster. It also returns
-// whether this node may report the results. mu is held.
-func (w *Watcher) scope(j *watchedJob, now time.Time, reports bool) (node string, mayReport bool) {
-	if j.shared {
-		return "", reports && !w.role.Drifted
-	}
-	return w.cfg.Node(), now.Sub(w.began) >= startGrace
+	w.problems.setRole(role)
+	w.hooks.evaluate(role, now)
 }
