@@ -138,3 +138,20 @@ func TestRecordFromTheFutureDoesNotDelayMessages(t *testing.T) {
 	w.list.Problems = nil
 	w.expect(time.Minute, "a -x")
 }
+
+func TestLeaderWithoutOnProblemWithholdsTheHeartbeatForAFoldedAlert(t *testing.T) {
+	w := newProblemWorld(t, "b", ProblemSettings{Fold: true})
+	leader, sender := w.nodes[0], w.nodes[1]
+	w.enable(leader)
+	leader.watcher.Apply(Settings{Beats: true, BeatsNeedDelivery: true})
+	sender.slow = true
+	w.failOn("x", "h1", "h2")
+	w.expect(time.Minute, "b +x")
+	w.beats = nil
+	w.expect(5 * time.Minute)
+	assert.Empty(t, w.beats, "heartbeats while the alert is undelivered")
+
+	sender.slow = false
+	w.expect(time.Minute)
+	assert.NotEmpty(t, w.beats, "heartbeats after the delivery")
+}

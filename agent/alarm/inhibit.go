@@ -40,7 +40,9 @@ func (w *problemWatcher) isSilenced(r history.Alarm) bool { return w.cfg.Silence
 
 // isMuted reports whether a silence or onProblem.except covers a problem. mu is held.
 func (w *problemWatcher) isMuted(p *health.Problem) bool {
-	return matchesAny(w.settings.Except, p.Job) || w.cfg.Silenced(p)
+	// A node without onProblem also reads the records, to decide whether to withhold the heartbeat.
+	isExcepted := w.settings != nil && matchesAny(w.settings.Except, p.Job)
+	return isExcepted || w.cfg.Silenced(p)
 }
 
 // markSilenced records that a problem was silenced after it had been sent. Whichever node is the sender when the
