@@ -44,6 +44,11 @@ func DefinitionOf(job *jobspec.Job) Definition {
 	}
 }
 
+// firesAt is false if the schedule is not known, as for the jobs of an old agent.
+func (d *Definition) firesAt(at time.Time) bool {
+	return d.Schedule != nil && !at.IsZero() && d.Schedule.Next(at.Add(-time.Second), d.Location).Equal(at)
+}
+
 // timeLimit returns the longest time that the user expects one attempt to take, or 0.
 func (d *Definition) timeLimit() time.Duration { return max(d.ExecutionTimeout, d.SLA.MaxRuntime) }
 

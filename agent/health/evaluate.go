@@ -34,6 +34,7 @@ const (
 	NeedsDetails             // Timeline.Details
 	NeedsLongestSuccess      // Details.LongestSuccess
 	NeedsChain               // Timeline.Chain
+	NeedsPrerequisites       // Timeline.Prerequisites
 )
 
 // Evaluate decides the health of a job. It changes none of its arguments, and equal arguments give equal verdicts.
@@ -154,7 +155,8 @@ func (e *evaluator) canChangeAtAnyTime(conditions []condition) bool {
 	if isRunning || isQueued || s.Retries+s.OpenRounds > 0 {
 		return true
 	}
-	if dependsOnOtherJobs := e.Chain != nil && len(conditions) > 0; dependsOnOtherJobs || e.isPastGrace && len(conditions) == 0 {
+	dependsOnOtherJobs := (e.Chain != nil || e.Prerequisites != nil) && len(conditions) > 0
+	if dependsOnOtherJobs || e.isPastGrace && len(conditions) == 0 {
 		return true
 	}
 	isTransient := func(c condition) bool { return !c.isResult() || c.hidden || c.isQuiet() }

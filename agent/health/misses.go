@@ -24,6 +24,8 @@ type Miss struct {
 	Since     time.Time
 	Total     int64
 	Remainder *Remainder // nil unless the job has since succeeded outside of the round
+	// FirstUndone is set for a blocked step. It lists the jobs at which the round must continue.
+	FirstUndone []ChainJob
 }
 
 // harmlessMisses are the codes of the missed firings with which no work is lost.
@@ -37,7 +39,7 @@ func (e *evaluator) addMisses() {
 			continue
 		}
 		judged = append(judged, m.Node)
-		if miss, repaired := e.judgeMiss(&m); !repaired && !e.precedesRecent(&m) {
+		if miss, repaired := e.judgeMiss(&m); !repaired && !precedesRecent(m.Firing, e.Runs) {
 			miss.Missed = apirecord.ClusterMissed(m)
 			miss.Since, miss.Total = e.missedInARow(&m, e.Misses[:i])
 			e.results.Misses = append(e.results.Misses, miss)
@@ -72,9 +74,10 @@ func (e *evaluator) addReportedMisses() {
 	}
 }
 
-// precedesRecent reports whether the history may have dropped a success after a missed firing.
-func (e *evaluator) precedesRecent(m *history.Missed) bool {
-	return len(e.Runs) >= completeRuns && e.newestRuns()[0].StartedAt.After(m.Firing) && slices.ContainsFunc(e.newestRuns(), isRegular)
+// precedesRecent reports whether the history may have dropped a success after a firing, given the job's ended runs.
+func precedesRecent(firing time.Time, runs []*history.Run) bool {
+	newest := newestRuns(runs)
+	return len(newest) == completeRuns && newest[0].StartedAt.After(firing) && slices.ContainsFunc(newest, isRegular)
 }
 
 // judgeMiss describes the runs that have started since a missed firing, and reports whether they have resolved the miss.
@@ -97,6 +100,9 @@ func (e *evaluator) judgeMiss(m *history.Missed) (miss Miss, repaired bool) {
 		return miss, true
 	}
 	miss.Remainder = rest
+	if m.Code == scheduler.CodeUpstream && len(e.Definition.After) > 0 {
+		miss.FirstUndone = e.firstUndone(m)
+	}
 	miss.Drained = e.wasDrained(m)
 	return miss, false
 }
@@ -167,6 +173,8 @@ func (s subject) missed() (found []condition) {
 		case m.Rerun:
 			f.Advice = s.serviceAdvice(f.Node) + "A later run has started, but has not succeeded. To see it"
 			f.Command = s.history()
+		case len(m.FirstUndone) > 0:
+			s.adviseUnblocking(&f.Condition, &m)
 		case m.Code == scheduler.CodeDisabled:
 			f.Advice = afterFix
 			f.Command = reload

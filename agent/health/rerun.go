@@ -18,19 +18,23 @@ const maxRange = 999
 
 // adviseRerun sets the command of a condition. For a step, "chain retry" repeats the round.
 func (s subject) adviseRerun(c *api.Condition, node string, r api.Rerun) {
-	options := missingOptions(r.Missing)
 	c.Rerun = &r
 	switch {
 	case s.isApproval():
 		c.Command = s.inRound("chain approve", r.Firing, "-again")
 	case len(s.After) > 0, s.Chained && r.Again && r.First.IsZero():
-		for _, job := range r.From {
-			options = append(options, "-from", job)
-		}
-		c.Command = s.inRound("chain retry", r.Firing, options...)
+		c.Command = s.retryCommand(r)
 	default:
-		c.Command = s.runOn(node, slices.Concat(firingOptions(r), options)...)
+		c.Command = s.runOn(node, slices.Concat(firingOptions(r), missingOptions(r.Missing))...)
 	}
+}
+
+func (s subject) retryCommand(r api.Rerun) string {
+	options := missingOptions(r.Missing)
+	for _, job := range r.From {
+		options = append(options, "-from", job)
+	}
+	return s.inRound("chain retry", r.Firing, options...)
 }
 
 func firingOptions(r api.Rerun) []string {
@@ -69,7 +73,7 @@ func (s subject) adviseRepeat(c *api.Condition, run *api.Run) {
 // adviseCatchUp sets the command that runs firings which have not started. first is zero for a single firing.
 func (s subject) adviseCatchUp(c *api.Condition, first, last api.Instant, mayHaveRun bool) {
 	isStep := len(s.After) > 0
-	if s.IsService || !isStep && !s.firesAt(last.Time) { // The schedule may have changed.
+	if s.IsService || !isStep && !s.Definition.firesAt(last.Time) { // The schedule may have changed.
 		c.Command = s.startOn(c.Node)
 		return
 	}
@@ -77,12 +81,6 @@ func (s subject) adviseCatchUp(c *api.Condition, first, last api.Instant, mayHav
 		first = api.Instant{}
 	}
 	s.adviseRerun(c, c.Node, api.Rerun{First: first, Firing: last, Again: mayHaveRun})
-}
-
-// firesAt is false if the schedule is not known, as for the jobs of an old agent.
-func (s subject) firesAt(at time.Time) bool {
-	schedule := s.Definition.Schedule
-	return schedule != nil && !at.IsZero() && schedule.Next(at.Add(-time.Second), s.Definition.Location).Equal(at)
 }
 
 // setOptions returns the options that start a job with the values of an earlier run. For a value that is unknown or cannot

@@ -65,6 +65,7 @@ func (e *evaluator) evaluateResults() {
 		e.preferStoppedRounds()
 	}
 	e.addReportedFailures()
+	e.addBlockedRound()
 	e.addMisses()
 	e.addReportedMisses()
 	e.addInterrupted()
@@ -91,7 +92,7 @@ func (e *evaluator) ignoreFutureRuns() {
 }
 
 // newestRuns returns the newest runs, among which none is missing.
-func (e *evaluator) newestRuns() []*history.Run { return e.Runs[max(0, len(e.Runs)-completeRuns):] }
+func newestRuns(runs []*history.Run) []*history.Run { return runs[max(0, len(runs)-completeRuns):] }
 
 // counts reports whether the records of a node still matter. Nothing is due on a host that the job has left.
 func (e *evaluator) counts(node string) bool {
@@ -249,7 +250,7 @@ func (e *evaluator) followsPermanentFailure(run *history.Run, before []*history.
 // addReportedFailures covers the hosts whose runs are not among the recent ones.
 func (e *evaluator) addReportedFailures() {
 	for _, p := range e.Placement.Places {
-		if p.Failed != nil && !slices.ContainsFunc(e.newestRuns(), func(run *history.Run) bool { return run.Node == p.Name || run.ID == p.Failed.ID }) {
+		if p.Failed != nil && !slices.ContainsFunc(newestRuns(e.Runs), func(run *history.Run) bool { return run.Node == p.Name || run.ID == p.Failed.ID }) {
 			e.results.Latest = append(e.results.Latest, *p.Failed)
 			if p.Failed.Outcome == api.OutcomeCancelled {
 				e.results.Killed = append(e.results.Killed, p.Failed.ID)

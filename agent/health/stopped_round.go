@@ -17,12 +17,10 @@ import (
 
 // ChainJob is a job in the chain of the evaluated job.
 type ChainJob struct {
-	Name     string
-	After    []string
-	Sources  []string // the jobs from which it takes values
-	Approval bool
-	Disabled bool
-	Runs     []*history.Run // its recent ended runs
+	Definition
+	Name    string
+	Sources []string       // the jobs from which it takes values
+	Runs    []*history.Run // its recent ended runs
 }
 
 // stop is a failure or a miss of the evaluated job.
@@ -116,7 +114,7 @@ func (e *evaluator) remainder(s stop, repairedAt time.Time) (rest Remainder) {
 			readyAt = timing.Later(readyAt, reachedAt[name])
 		}
 		succeededAt := e.firstSuccess(s, &job, readyAt)
-		isDone[job.Name] = job.Disabled || !succeededAt.IsZero()
+		isDone[job.Name] = job.SwitchedOff || !succeededAt.IsZero()
 		if isLater := !readyAt.IsZero(); !isLater {
 			continue
 		}

@@ -39,6 +39,8 @@ type Timeline struct {
 	Runs   []*history.Run   // the ended runs, with the latest result last
 	Misses []history.Missed // oldest first
 	Polls  []*history.Run   // oldest first; they are not among the Runs
+	// NewestSkip is the job's newest skipped firing, or nil. If each host decides its own firings, it is about one host.
+	NewestSkip *scheduler.Skip
 	// Grants is set on a lease backend, where a new node does not receive all records of the nodes before it.
 	Grants []scheduler.Grant
 	// SucceededElsewhere is set in the timeline of one host if the job has succeeded on any host.
@@ -53,6 +55,8 @@ type Timeline struct {
 	Details *Details   // collected on request; see Verdict.Needs
 	Chain   []ChainJob // in the order of their dependencies; collected on request
 	Limits  *Limits
+	// Prerequisites is collected on request, in the scope of NewestSkip.
+	Prerequisites []Prerequisite
 }
 
 // Firings describes the firings that a node follows. If each host decides its own firings, these are the firings of this

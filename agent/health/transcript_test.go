@@ -60,6 +60,7 @@ type script struct {
 
 	runs     []*history.Run // of all jobs, including the runs in progress
 	misses   []history.Missed
+	blocked  map[string][]scheduler.Skip // by job
 	progress scheduler.Progress
 	upstream []health.Upstream
 	started  time.Time
@@ -74,6 +75,7 @@ type script struct {
 func newScript(t *testing.T, d *datadriven.TestData) *script {
 	s := &script{t: t, open: make(map[string]string), places: []health.Place{{Name: "a"}}, started: midnight.Add(-time.Second)}
 	s.progress.Since = s.started
+	s.blocked = make(map[string][]scheduler.Skip)
 	s.details.Drains = make(map[string]health.Drains)
 	s.limits.Records = make(map[string]history.Alarm)
 	if d.HasArg("cluster") {
@@ -132,9 +134,18 @@ func (s *script) apply(words []string) {
 	case "running", "success", "failure", "lost", "cancelled", "killed", "not-yet":
 		s.addRun(event, period, node, options)
 	case "missed":
-		s.misses = append(s.misses, history.Missed{Firing: period.First, At: period.First, Node: node, Code: cmp.Or(options["code"], "down"), Reason: "no agent was running"})
+		s.misses = append(s.misses, history.Missed{Job: cmp.Or(options["job"], "j"), Firing: period.First, At: period.First, Node: node, Code: cmp.Or(options["code"], "down"), Reason: "no agent was running"})
 	case "skipped":
 		s.details.Skips = append(s.details.Skips, scheduler.Skip{Firing: period.First, Code: options["code"]})
+		s.blocked["j"] = nil
+	case "blocked":
+		job := cmp.Or(options["job"], "j")
+		s.blocked[job] = append(s.blocked[job], scheduler.Skip{Firing: period.First, Node: node, Code: scheduler.CodeUpstream, Blocked: true})
+	case "fifty-manual-successes":
+		for i := range 50 {
+			at := period.First.Add(time.Duration(i) * time.Second)
+			s.addRun("success", history.Span{First: at, Last: at}, node, map[string]string{"job": options["job"], "manual": ""})
+		}
 	case "granted":
 		s.status.Grants = []scheduler.Grant{{Firing: period.First, Attempt: 1, Node: node, LostAt: s.time(options["lostAt"])}}
 	case "not-granted":
@@ -192,7 +203,7 @@ func (s *script) addRun(event string, period history.Span, node string, options 
 	run := &history.Run{
 		Job: cmp.Or(options["job"], "j"), Node: node, StartedAt: period.First, FinishedAt: period.Last, EntryID: s.status.Job.EntryID,
 		Firing:   cmp.Or(s.time(options["backfill"]), s.time(options["firing"]), period.First),
-		Backfill: options["backfill"] != "", RetryAt: s.time(options["retry"]),
+		Backfill: options["backfill"] != "", RetryAt: s.time(options["retry"]), Repeat: s.time(options["repeat"]),
 	}
 	run.ID = fmt.Sprint(run.Job, node, period.First.Unix())
 	if _, isManual := options["manual"]; isManual {
@@ -238,11 +249,14 @@ func (s *script) timeline() health.Timeline {
 	bIsSilent := s.places[len(s.places)-1].Down
 	t := health.Timeline{
 		Entry:  &api.Job{Name: "j", After: s.status.Job.After, Command: "true", Host: s.status.Host, Overdue: s.status.Late},
-		Status: &s.status, Misses: s.misses, Grants: s.status.Grants,
+		Status: &s.status, Misses: s.missesOf("j"), Grants: s.status.Grants,
 		Placement: health.Placement{Self: "a", Alone: len(s.places) == 1, Places: s.places, Silent: []string{"b"}},
 		Firings: &health.Firings{
 			Lateness: health.LatenessOf(s.status.Job), Progress: &s.progress, Upstream: s.upstream, AgentStarted: s.started, JobsLoaded: s.started,
 		},
+	}
+	if skips := s.blocked["j"]; len(skips) > 0 {
+		t.NewestSkip = &skips[len(skips)-1]
 	}
 	for i := range t.Grants {
 		t.Grants[i].Silent = bIsSilent
@@ -284,14 +298,49 @@ func (s *script) slotsBusy(now time.Time) []history.Span {
 	return health.BusyPeriods(s.status.Job.Uses[0].Slots, users)
 }
 
-// chain returns all jobs, with j after the jobs that it follows.
+// chain returns all jobs, in the order of their dependencies.
 func (s *script) chain() (chain []health.ChainJob) {
-	for _, job := range s.config.Jobs {
-		link := health.ChainJob{Name: job.Name, After: job.After, Sources: job.Sources(), Approval: job.Approval, Disabled: job.SwitchedOff()}
+	var add func(job *jobspec.Job)
+	add = func(job *jobspec.Job) {
+		if slices.ContainsFunc(chain, func(c health.ChainJob) bool { return c.Name == job.Name }) {
+			return
+		}
+		for _, before := range s.config.Jobs {
+			if slices.Contains(job.After, before.Name) {
+				add(before)
+			}
+		}
+		link := health.ChainJob{Definition: health.DefinitionOf(job), Name: job.Name, Sources: job.Sources()}
 		link.Runs = slices.DeleteFunc(slices.Clone(s.runs), func(r *history.Run) bool { return r.Job != job.Name })
 		chain = append(chain, link)
 	}
+	for _, job := range s.config.Jobs {
+		add(job)
+	}
 	return chain
+}
+
+func (s *script) missesOf(job string) []history.Missed {
+	return slices.DeleteFunc(slices.Clone(s.misses), func(m history.Missed) bool { return m.Job != job })
+}
+
+func (s *script) prerequisites() []health.Prerequisite {
+	all := []health.Prerequisite{}
+	for _, job := range s.chain() {
+		if !slices.Contains(s.status.Job.After, job.Name) {
+			continue
+		}
+		p := health.Prerequisite{Misses: s.missesOf(job.Name), Skips: s.blocked[job.Name]}
+		for _, run := range job.Runs {
+			if run.Outcome == "" {
+				p.Running = append(p.Running, *run)
+			} else {
+				p.Runs = append(p.Runs, run)
+			}
+		}
+		all = append(all, p)
+	}
+	return all
 }
 
 // evaluate adds the details only when they are asked for, as the agent does.
@@ -301,12 +350,14 @@ func (s *script) evaluate(now time.Time) health.Verdict {
 		switch verdict := health.Evaluate(s.policy(), t, now); verdict.Needs {
 		case health.NeedsDetails:
 			t.Details = new(s.details)
-			t.Details.Misses, t.Details.SkipsOfAllHosts = s.misses, s.details.Skips
+			t.Details.Misses, t.Details.SkipsOfAllHosts = t.Misses, s.details.Skips
 			if len(s.status.Job.Uses) > 0 {
 				t.Details.SlotsBusy = s.slotsBusy(now)
 			}
 		case health.NeedsChain:
 			t.Chain = s.chain()
+		case health.NeedsPrerequisites:
+			t.Prerequisites = s.prerequisites()
 		case health.NeedsLongestSuccess:
 			t.Details.LongestSuccess = &s.archived
 		default:

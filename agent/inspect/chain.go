@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // chainOf returns health.Timeline.Chain: the job, the steps after it, and the jobs that those steps follow.
@@ -32,10 +33,9 @@ func (s *snapshot) chainOf(job *scheduler.JobStatus) (chain []health.ChainJob) {
 		for _, before := range j.After {
 			add(before)
 		}
-		chain = append(chain, health.ChainJob{
-			Name: name, After: j.After, Sources: j.Sources(), Approval: j.Approval, Disabled: j.SwitchedOff(),
-			Runs: s.runs.Of(*status).Recent(name, math.MaxInt),
-		})
+		records := s.runs.Of(*status)
+		records.History = WithFormerName(records.History, j)
+		chain = append(chain, health.ChainJob{Definition: health.DefinitionOf(j), Name: name, Sources: j.Sources(), Runs: records.Recent(name, math.MaxInt)})
 	}
 	later := []string{job.Job.Name}
 	for i := 0; i < len(later); i++ {
@@ -50,4 +50,45 @@ func (s *snapshot) chainOf(job *scheduler.JobStatus) (chain []health.ChainJob) {
 		return []health.ChainJob{}
 	}
 	return chain
+}
+
+// roundRecordsOf returns the records that show a job's rounds, and their scope; see history.InScope. If each host has its own
+// rounds, these are the records of this host, or of the host that owns the job.
+func (s *snapshot) roundRecordsOf(job *scheduler.JobStatus) (records History, scope string) {
+	records, scope = s.scopeOf(job.Job)
+	if job.Host != "" {
+		records, scope = s.cfg.History.Host(job.Host), job.Host
+	}
+	return withPredecessors(records, job), scope
+}
+
+// newestSkip returns health.Timeline.NewestSkip.
+func (s *snapshot) newestSkip(job *scheduler.JobStatus) *scheduler.Skip {
+	records, scope := s.roundRecordsOf(job)
+	notes := records.Notes(scheduler.SkipKind, job.Job.Name)
+	for i := range slices.Backward(notes) {
+		if skips := outcome.ReadSkips(scope, notes[i:i+1]); len(skips) > 0 {
+			return &skips[0]
+		}
+	}
+	return nil
+}
+
+// prerequisitesOf returns health.Timeline.Prerequisites. The result is not nil.
+func (s *snapshot) prerequisitesOf(step *scheduler.JobStatus) []health.Prerequisite {
+	all := make([]health.Prerequisite, 0, len(step.Job.After))
+	for _, name := range step.Job.After {
+		job, exists := s.statusOf(hostJob{step.Host, name})
+		if !exists {
+			continue
+		}
+		records, scope := s.roundRecordsOf(&job)
+		all = append(all, health.Prerequisite{
+			Running: records.Running(name), // These are read first, so that a run that ends now is in one of the lists.
+			Runs:    records.ClusterRunRefs(name, math.MaxInt),
+			Misses:  records.ClusterMissed(name, ShownMissed),
+			Skips:   outcome.ReadSkips(scope, records.Notes(scheduler.SkipKind, name)),
+		})
+	}
+	return all
 }

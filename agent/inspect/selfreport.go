@@ -109,7 +109,8 @@ func (s *snapshot) mustRepeatRecords(status *scheduler.JobStatus) bool {
 	}
 	last := status.LastRun
 	lastSucceeded := last == nil || last.Outcome == history.Success && !last.IsBackfill()
-	return !lastSucceeded || len(s.cfg.History.Missed(status.Job.Name, 1)) > 0
+	skip := s.newestSkip(status)
+	return !lastSucceeded || skip != nil && skip.Blocked || len(s.cfg.History.Missed(status.Job.Name, 1)) > 0
 }
 
 // ownTroubles returns the problems that only this node can see.

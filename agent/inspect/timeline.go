@@ -52,6 +52,8 @@ func (s *snapshot) evaluate(t health.Timeline) health.Verdict {
 			t.Details = s.details(&t)
 		case health.NeedsChain:
 			t.Chain = s.chainOf(t.Status)
+		case health.NeedsPrerequisites:
+			t.Prerequisites = s.prerequisitesOf(t.Status)
 		case health.NeedsLongestSuccess:
 			t.Details.LongestSuccess = new(s.longestSuccess(job))
 		default:
@@ -66,6 +68,7 @@ func (s *snapshot) addRecords(t *health.Timeline, records Runs, isOwn bool) {
 	records.History = withPredecessors(records.History, t.Status)
 	t.Runs = records.Recent(job.Name, math.MaxInt)
 	t.Misses = records.ClusterMissed(job.Name, ShownMissed)
+	t.NewestSkip = s.newestSkip(t.Status)
 	if !s.perHost(job) {
 		return
 	}

@@ -94,6 +94,24 @@ var repairCases = []struct {
 		s.runByHand("middle")
 		return []string{"left@3", "right@3", "last@3"}
 	}},
+	{"failed step removed", func(s *repairShop) []string {
+		s.define(scheduledJob("j", atMinute3), stepAfter("middle", "j"), stepAfter("last", "middle"))
+		s.failAtMinute3("middle")
+		s.define(scheduledJob("j", atMinute3), stepAfter("last", "j"))
+		return []string{"last@3"}
+	}},
+	{"failed step renamed", func(s *repairShop) []string {
+		s.define(scheduledJob("j", atMinute3), stepAfter("middle", "j"), stepAfter("last", "middle"))
+		s.failAtMinute3("middle")
+		s.define(scheduledJob("j", atMinute3), stepAfter("renamed", "j"), stepAfter("last", "renamed"))
+		return []string{"renamed@3", "last@3"}
+	}},
+	{"failed first job renamed", func(s *repairShop) []string {
+		s.define(scheduledJob("j", atMinute3), stepAfter("last", "j"))
+		s.failAtMinute3("j")
+		s.define(scheduledJob("renamed", atMinute3), stepAfter("last", "renamed"))
+		return []string{"renamed@3", "last@3"}
+	}},
 }
 
 func scheduledJob(name, schedule string) object { return object{"name": name, "schedule": schedule} }
