@@ -44,8 +44,9 @@ func (all words) isCode(i int) bool {
 	const longestCode = len("0x80070005")
 	hasLabel := isAmong(codeLabels, before.text) && len(w.text) <= longestCode
 	isAfterProgram := isNumber(w.text) && len(w.text) <= 3 && w.gap == ": (" // curl: (28)
-	hasPrefix := consistsOf(before.text, capitals) && w.gap == "-" || consistsOf(withoutDigits(w.text), capitals) && !beginsWithDigit(w.text)
-	isVendorCode := hasPrefix && strings.HasPrefix(after.gap, ": ") // ORA-01555: or TS2304:
+	followsPrefix := consistsOf(before.text, capitals) && w.gap == "-"                          // ORA-01555
+	beginsWithPrefix := consistsOf(withoutDigits(w.text), capitals) && !beginsWithDigit(w.text) // TS2304
+	isVendorCode := (followsPrefix || beginsWithPrefix) && strings.HasPrefix(after.gap, ": ")
 	return hasLabel || isAfterProgram || isVendorCode || all.isFailureStatus(i)
 }
 
@@ -74,7 +75,8 @@ func (all words) isQuantity(i int) bool {
 	endsLikePlural := strings.HasSuffix(next.text, "s") && !strings.HasSuffix(next.text, "ss") && len(next.text) > len("was")
 	isPlural := isLowerCase && endsLikePlural && next.text != "https"
 	hasAttachedUnit := beginsWithDigit(all.at(i).text) && isUnit(withoutDigits(all.at(i).text))
-	return hasAttachedUnit || next.gap == " " && (isUnit(next.text) || isPlural)
+	precedesUnitOrPlural := next.gap == " " && (isUnit(next.text) || isPlural)
+	return hasAttachedUnit || precedesUnitOrPlural
 }
 
 // isRandom reports whether a word looks like a generated ID.
@@ -82,16 +84,22 @@ func (w word) isRandom() bool {
 	hasDigit := strings.ContainsAny(w.text, digits)
 	isSuffix := w.gap == "." || w.gap == "-" || w.gap == "_"
 	isHex := consistsOf(w.text, hexDigits)
-	switch {
-	case isHex && hasDigit && len(w.text) >= 4, isHex && len(w.text) >= 7:
+	isHexNumber := isHex && hasDigit && len(w.text) >= 4
+	isHash := isHex && len(w.text) >= 7
+	isPartOfUUID := isHex && len(w.text) == 4 && w.gap == "-"
+	if isHexNumber || isHash || isPartOfUUID {
 		return true
-	case isHex && len(w.text) == 4 && w.gap == "-": // a part of a UUID
-		return true
-	case hasDigit:
-		return isSuffix && len(w.text) >= 5 || len(w.text) >= 12 || len(w.text) >= 7 && hasInnerDigit(w.text)
 	}
-	hasNoVowel := consistsOf(w.text, "bcdfghjklmnpqrstvwxz") // as in the name of a Kubernetes pod
-	return isSuffix && len(w.text) >= 6 && hasIrregularCase(w.text) || w.gap == "-" && len(w.text) == 5 && hasNoVowel
+	if hasDigit {
+		isLongSuffix := isSuffix && len(w.text) >= 5
+		isLongWord := len(w.text) >= 12
+		mixesLettersAndDigits := len(w.text) >= 7 && hasInnerDigit(w.text)
+		return isLongSuffix || isLongWord || mixesLettersAndDigits
+	}
+	isMixedCaseSuffix := isSuffix && len(w.text) >= 6 && hasIrregularCase(w.text)
+	hasNoVowel := consistsOf(w.text, "bcdfghjklmnpqrstvwxz")
+	isPodSuffix := w.gap == "-" && len(w.text) == 5 && hasNoVowel // as Kubernetes generates it
+	return isMixedCaseSuffix || isPodSuffix
 }
 
 func hasInnerDigit(text string) bool { return strings.ContainsAny(strings.Trim(text, digits), digits) }
@@ -112,5 +120,6 @@ func (w word) precedesTemporaryName(gap string) bool {
 		return consistsOf(gap, "._-")
 	}
 	isDirectory := isAmong(temporaryDirectories, w.text) && strings.HasSuffix(w.gap, "/") && (gap == "/" || gap == "/.")
-	return isDirectory || w.text == "tmp" && (gap == "." || gap == "-" || gap == "_")
+	isPrefix := w.text == "tmp" && (gap == "." || gap == "-" || gap == "_")
+	return isDirectory || isPrefix
 }

@@ -57,12 +57,17 @@ func TestSlowParts(t *testing.T) {
 				w.after(35*time.Second, func() { heal = c.fault(w) })
 				w.after(159*time.Second, func() {
 					starts := w.startsSince(40 * time.Second)
-					if c.runner == "" && len(starts) > 0 || c.runner != "" && (len(starts) != 12-c.stranded || starts[len(starts)-1].on.name != c.runner) ||
-						slices.ContainsFunc(starts, func(p *process) bool { return p.result.StartedAt.Sub(p.firing) > c.late }) {
+					startedAsExpected := len(starts) == 0
+					if c.runner != "" {
+						startedAsExpected = len(starts) == 12-c.stranded && starts[len(starts)-1].on.name == c.runner
+					}
+					isLate := func(p *process) bool { return p.result.StartedAt.Sub(p.firing) > c.late }
+					if !startedAsExpected || slices.ContainsFunc(starts, isLate) {
 						w.broken("starts", starts)
 					}
 					shown := strings.Join(get[api.Cluster](w.nodes[c.shownBy], "/cluster").Troubles, "\n")
-					if !strings.Contains(shown, c.text) || c.text == "" && shown != "" {
+					isFalseAlarm := c.text == "" && shown != ""
+					if !strings.Contains(shown, c.text) || isFalseAlarm {
 						w.broken("status", shown)
 					}
 					heal()
@@ -105,7 +110,9 @@ func TestSlowStore(t *testing.T) {
 			})
 			w.after(154*time.Second, func() {
 				starts, troubles := w.startsSince(time.Minute), w.received("onTrouble")
-				if all && (len(starts) > 0 || len(troubles) == 0) || !all && len(starts) != 10 {
+				stoppedAndReported := len(starts) == 0 && len(troubles) > 0
+				keptRunning := len(starts) == 10
+				if all && !stoppedAndReported || !all && !keptRunning {
 					w.broken("starts and reports", all, starts, troubles)
 				}
 			})
