@@ -37,8 +37,8 @@ UNRACED_PKGS += ./agent/config
 # Whole agents in simulated time only compute, and would take ten times as long. ./agent and ./test/e2e run the same code.
 UNRACED_PKGS += ./test/agentsim
 # These tests drive other processes, or read files. make race-long runs ./test/e2e with the detector in the agents.
-UNRACED_PKGS += ./test/lib/browser ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/fleet ./test/hosttest ./test/monitoring \
-	./test/lib/netcluster ./test/nettest ./test/lib/realstore ./test/smoke ./test/backends ./test/lib/testcluster ./test/uitest
+UNRACED_PKGS += ./test/backends ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/fleet ./test/hosttest ./test/monitoring \
+	./test/nettest ./test/smoke ./test/uitest ./test/lib/browser ./test/lib/netcluster ./test/lib/realstore ./test/lib/testcluster
 # Generators and other programs for developers, which no release contains.
 UNRACED_PKGS += ./tools/...
 RACED       ?= $(filter-out $(shell $(GO) list $(UNRACED_PKGS)),$(shell $(GO) list $(PKGS)))
@@ -51,8 +51,8 @@ FUZZPKGS    ?= $(shell grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n 
 # Selection, duration and repetitions of benchmarks. TABLE=columns prints plain text with
 # allocations instead of Markdown.
 BENCH       ?= .
-# Fleet needs the whole machine for a quarter of an hour, so it runs only if BENCH selects it.
-BENCHSKIP   ?= ^BenchmarkScale$$$(if $(filter .,$(BENCH)),|^BenchmarkFleet$$)
+# Scale and Fleet need the whole machine for many minutes, so they run only if BENCH selects them.
+BENCHSKIP   ?= $(if $(filter .,$(BENCH)),^BenchmarkScale$$|^BenchmarkFleet$$,^$$)
 BENCHPKGS   ?= $(shell grep -rl --include='*_test.go' '^func Benchmark' . | xargs -n 1 dirname | sort -u)
 BENCHTIME   ?= 1s
 BENCHCOUNT  ?= 1
@@ -78,7 +78,7 @@ CHAOS_SEED  ?= 0
 CHAOS_PARALLEL ?= $(shell echo $$((3 * $$(getconf _NPROCESSORS_ONLN) / 2)))
 # How long make peers measures. A minute has five rounds; with cron, that takes one of them.
 MINUTES     ?= 4
-# How many nodes the clusters have that make scale runs in one process.
+# How many nodes the clusters have that make bench BENCH=Scale runs in one process.
 SCALE       ?= 3,9,25,51,101
 # How many confined workers the fleets of make bench BENCH=Fleet have.
 FLEET       ?= 1000
@@ -88,8 +88,8 @@ ENGINE      ?= $(notdir $(firstword $(foreach e,docker podman,$(shell command -v
 IMAGEFLAGS  ?=
 IMAGE       ?= yacron2
 BASE        ?=
-# Duration of the soak test.
-SOAK        ?= 1h
+# The parts that make test-full runs. The matrix in .github/workflows/nightly.yml lists the same parts.
+PART        ?= long race hosts chaos
 # Options of tools/demo, such as other ports.
 DEMOFLAGS   ?=
 
@@ -201,12 +201,26 @@ test-arm: ## Run the smoke test with the arm64 binary; needs Linux and qemu-user
 
 PODMAN = $(shell command -v podman)
 
-# All parts are goals of one make, so that --keep-going runs the others after a failure.
+# The targets of each part of make test-full.
+FULL_long  := test-short ui test-wine test-arm modelcheck test-long fuzz
+FULL_race  := race race-long
+FULL_hosts  = netns systemd test-guest $(if $(PODMAN),test-image image containers)
+FULL_chaos := test-chaos full-chaos/all upgrades full-chaos/packets full-chaos/soak
+
+# All targets are goals of one make, so that --keep-going runs the others after a failure.
 .PHONY: test-full
-test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in test/README.md
-	$(MAKE) -j 1 CHAOS_TIME=2m SOAK=2m FUZZTIME=1s ENGINE=podman \
-		test-short ui test-wine test-arm modelcheck test-long race race-long netns systemd test-guest test-chaos chaos-all upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
+test-full: stores uitools ## Run all tests, or those of PART, for a release; needs Linux, root and the programs in test/README.md
+	$(MAKE) -j 1 CHAOS_TIME=2m FUZZTIME=1s ENGINE=podman \
+		$(foreach part,$(PART),$(or $(FULL_$(part)),$(error PART must be long, race, hosts or chaos)))
 	$(if $(PODMAN),,@echo 'there is no podman: the image is not tested here')
+
+# The further runs of the outside checker in make test-full. Only runs of three minutes check onProblem and +hang.
+FULL_CHAOS_all     = CHAOS_SETUP='$(CHAOS_SETUP) $(CHAOS_MORE)' CHAOS_TIME=3m
+FULL_CHAOS_packets = CHAOS_SETUP='gossip3+packets gossip3+packets+volatile'
+FULL_CHAOS_soak    = CHAOS_SETUP=gossip3+soak
+
+$(filter full-chaos/%,$(FULL_chaos)): full-chaos/%:
+	$(MAKE) chaos $(FULL_CHAOS_$*)
 
 # ./test/agentsim alone needs about 25 minutes of CPU time.
 .PHONY: test-long
@@ -225,7 +239,8 @@ GOBENCH = $(GO) test -run '^$$' -benchtime $(BENCHTIME) -count $(BENCHCOUNT) -be
 
 .PHONY: bench
 bench: ## Run the benchmarks (BENCH, BENCHTIME, BENCHCOUNT) and print one table
-	@YACRON2_FLEET=$(FLEET) $(GOBENCH) -bench '$(BENCH)' -skip '$(BENCHSKIP)' $(BENCHPKGS) | $(GO) run ./tools/benchtable -$(TABLE)
+	@YACRON2_FLEET=$(FLEET) YACRON2_SCALE=$(SCALE) $(GOBENCH) -bench '$(BENCH)' -skip '$(BENCHSKIP)' $(BENCHPKGS) | \
+		$(GO) run ./tools/benchtable -$(TABLE)
 
 .PHONY: figures
 figures: ## Like bench, but faster: the benchmarks that mostly wait run side by side
@@ -234,11 +249,6 @@ figures: ## Like bench, but faster: the benchmarks that mostly wait run side by 
 
 $(WAITING:%=waiting/%): waiting/%:
 	@$(GOBENCH) -bench '$*' $(if $(filter Versions/% DiskWrites BytesPerRun Quiet%,$*),./test/e2e,./test/backends)
-
-.PHONY: scale
-scale: ## Measure what a node costs in clusters of SCALE nodes, all in one process
-	@YACRON2_SCALE=$(SCALE) $(GO) test -run '^$$' -bench '^BenchmarkScale$$' -benchtime 1x -timeout 0 ./gossip | \
-		$(GO) run ./tools/benchtable -columns
 
 bin/supercronic: tools/supercronic/go.mod tools/supercronic/go.sum
 	cd tools/supercronic && $(GO) build -o ../../bin/supercronic github.com/aptible/supercronic
@@ -278,20 +288,11 @@ chaos: ## Check real agents from outside, with all features and faults (CHAOS_SE
 	YACRON2_NETNS=1 YACRON2_CHAOS_SETUP='$(CHAOS_SETUP)' YACRON2_CHAOS_TIME=$(CHAOS_TIME) YACRON2_CHAOS_SEED=$(CHAOS_SEED) \
 		$(GO) test -count=1 -v -timeout 0 -parallel $(CHAOS_PARALLEL) $(RUN) '^TestChaos$$' ./test/chaos
 
-# Only runs of three minutes check onProblem and +hang, so the shorter time of make test-full does not apply.
-.PHONY: chaos-all
-chaos-all: stores ## Run the outside checker with the default setups and all further ones
-	$(MAKE) chaos CHAOS_SETUP='$(CHAOS_SETUP) $(CHAOS_MORE)' CHAOS_TIME=3m
-
 .PHONY: stores
 stores: bin/etcd ## Build the current etcd that tests run
 
 bin/etcd: tools/etcd/go.mod tools/etcd/go.sum
 	cd tools/etcd && $(GO) build -ldflags '-s -w' -o ../../$@ go.etcd.io/etcd/server/v3
-
-.PHONY: soak
-soak: ## Run 3 agents with 200 jobs and faults for SOAK; resource usage must not grow
-	$(MAKE) chaos CHAOS_SETUP=gossip3+soak CHAOS_TIME=$(SOAK)
 
 .PHONY: upgrades
 upgrades: ## Upgrade a cluster on each backend from the previous version, with faults for CHAOS_TIME
@@ -301,10 +302,6 @@ upgrades: ## Upgrade a cluster on each backend from the previous version, with f
 netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
 	YACRON2_NETNS=1 $(GO) test -count=1 -p 1 -timeout 30m ./test/lib/netcluster ./test/nettest ./test/deploy
 	YACRON2_NETNS=1 $(GO) test -count=1 $(RUN) '^TestUnattendedWorkers$$' ./test/doctest
-
-.PHONY: netchaos
-netchaos: ## Run the outside checker with lost packets for CHAOS_TIME; needs what make netns needs
-	$(MAKE) chaos CHAOS_SETUP='gossip3+packets gossip3+packets+volatile'
 
 .PHONY: site
 site: ## Build the documentation as a static website into site/
@@ -389,10 +386,6 @@ bin/apidiff: tools/apidiff/go.mod tools/apidiff/go.sum
 apidiff: bin/apidiff ## Check that package api is compatible with PREVIOUS_RELEASE; needs the repository's history
 	@sh scripts/apidiff '$(abspath $<)' $(PREVIOUS_RELEASE)
 
-.PHONY: imports
-imports: ## Check the import rules, and that package election has no side effects
-	$(GO) test -count=1 imports_test.go
-
 .PHONY: fmtcheck
 fmtcheck: ## Check formatting
 	@unformatted=$$(gofmt -l .) && test -z "$$unformatted" || \
@@ -416,9 +409,6 @@ cross: bin/sourcevet ## Type-check and vet everything for other systems, and the
 
 bin/sourcevet: tools/lint/go.mod tools/lint/sourcevet/main.go
 	cd tools/lint && $(GO) build -o ../../$@ ./sourcevet
-
-.PHONY: tools
-tools: $(LINTER) ## Build the pinned linter into bin/
 
 $(LINTER): tools/lint/go.mod tools/lint/go.sum
 	cd tools/lint && $(GO) build -o ../../$(LINTER) github.com/golangci/golangci-lint/v2/cmd/golangci-lint
@@ -469,7 +459,8 @@ screenshots: ## Take pictures of the dashboard into .cache, and update those of 
 	for used in website/screenshots/*.png; do cp .cache/screenshots/$${used##*/} $$used; done
 
 .PHONY: check
-check: imports vet apidiff cross lint ui ## Import directions, vet, the stable API, other systems, lint and the dashboard's modules
+check: vet apidiff cross lint ui ## Import directions, vet, the stable API, other systems, lint and the dashboard's modules
+	$(GO) test -count=1 imports_test.go
 
 .PHONY: clean
 clean: ## Remove what was built and the demo's files

@@ -9,7 +9,13 @@ permissions:
   contents: read
 
 jobs:
+  # The parts run in parallel, because together they can exceed GitHub's limit of six hours for a job.
   test-full:
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [long, race, hosts, chaos] # defined in GNUmakefile
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     container:
@@ -27,7 +33,9 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - run: .ci/install full
-      - run: make --keep-going vuln test-full
+      - run: make --keep-going test-full PART=${{ matrix.part }}
+      - if: ${{ !cancelled() && matrix.part == 'long' }}
+        run: make vuln
 
   # The gate uses conda-forge's Consul, which is old.
   consul:
