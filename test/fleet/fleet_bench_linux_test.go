@@ -26,8 +26,8 @@ func BenchmarkFleet(b *testing.B) {
 }
 
 const (
-	// warmUp is the time for starting the workers, and for the first run of their frequent jobs.
-	warmUp = 2 * time.Minute
+	// warmUpPerWorker is the time for starting one worker. A further minute allows for the first runs of the frequent jobs.
+	warmUpPerWorker = 200 * time.Millisecond
 	// steadyTime covers each job that runs more often than hourly. It ends before the top of the hour.
 	steadyTime = 5 * time.Minute
 	// quietSecond is a time within each minute at which the runs of that minute have been recorded.
@@ -36,7 +36,7 @@ const (
 
 func (f *fleet) measure() {
 	f.report("join-s", f.timeOf("joining", f.join).Seconds(), 300)
-	f.timeOf("tagging", f.tag)
+	warmUp := time.Minute + time.Duration(f.size())*warmUpPerWorker
 	f.top = time.Now().UTC().Add(warmUp + steadyTime).Truncate(time.Minute).Add(time.Minute)
 	f.apply(1)
 	f.report("start-s", f.timeOf("starting", f.startWorkers).Seconds(), 0)
@@ -75,11 +75,15 @@ func (f *fleet) timeOf(name string, step func()) time.Duration {
 func (f *fleet) measureSteadyCosts(end time.Time) {
 	leader := f.voters[0]
 	cpu, written := leader.CPU(), leader.DiskWrites()
+	plain, pooled := f.trafficOf(plainHost), f.trafficOf(pooledHost)
 	took := f.timeOf("steady state", func() { testcluster.SleepUntil(end) })
 
-	f.report("cpu-%", 100*(leader.CPU()-cpu).Seconds()/took.Seconds(), 25)
-	f.report("private-MB", float64(leader.DataRSS())/1e6, 500)
-	f.report("written-GB/day", float64(leader.DiskWrites()-written)/1e9*24/took.Hours(), 0)
+	days := took.Hours() / 24
+	f.report("cpu-%", 100*(leader.CPU()-cpu).Seconds()/took.Seconds(), 15)
+	f.report("private-MB", float64(leader.DataRSS())/1e6, 450)
+	f.report("written-GB/day", float64(leader.DiskWrites()-written)/1e9/days, 0)
+	f.report("worker-MB/day", float64(f.trafficOf(plainHost)-plain)/1e6/days, 25)
+	f.report("pooled-worker-MB/day", float64(f.trafficOf(pooledHost)-pooled)/1e6/days, 0)
 }
 
 // measureStatus uses a voter that does not lead, as the next two functions do.

@@ -102,11 +102,11 @@ func (f *fleet) size() (workers int) {
 }
 
 // launch starts the process of a rack for one of the rackTasks.
-func (f *fleet) launch(r *rack, task string, env ...string) {
+func (f *fleet) launch(r *rack, task string) {
 	self, err := os.Executable()
 	require.NoError(f.b, err)
 	cmd := exec.Command("nice", append([]string{"-n", "3", self}, r.hosts...)...)
-	cmd.Env = append(cmd.Environ(), append(env, rackVariable+"="+task)...)
+	cmd.Env = append(cmd.Environ(), rackVariable+"="+task)
 	cmd.SysProcAttr = testcluster.ProcessAttributes()
 	process, err := testcluster.Launch(cmd, f.rackLog(), nil)
 	require.NoError(f.b, err)
@@ -121,11 +121,18 @@ func kill(process *testcluster.Run) {
 	<-process.Exited
 }
 
-// join admits all workers with one token. No join may fail.
+// join admits all workers, with one token for each tag. No join may fail.
 func (f *fleet) join() {
-	token := f.voters[0].MustCommand("cluster", "invite", "-confined", "-reusable", "-tags", "web", "-max", strconv.Itoa(f.size()), "host*")
+	tokens := make(map[string]string)
+	for i := range f.size() {
+		tag := tagOf(i)
+		if tokens[tag] == "" {
+			tokens[tag] = f.voters[0].MustCommand("cluster", "invite", "-confined", "-reusable", "-tags", tag, "-max", strconv.Itoa(f.size()), "host*")
+		}
+		f.write(tokenFile(filepath.Join(f.dir, nameOf(i))), strings.TrimSpace(tokens[tag]))
+	}
 	for _, r := range f.racks {
-		f.launch(r, "join", tokenVariable+"="+strings.TrimSpace(token))
+		f.launch(r, "join")
 	}
 	for _, r := range f.racks {
 		<-r.process.Exited
@@ -138,15 +145,6 @@ func (f *fleet) checkRacks() {
 	failures, err := os.ReadFile(f.rackLog())
 	require.NoError(f.b, err)
 	require.Empty(f.b, fmt.Sprintf("%.2000s", failures), "errors of the racks")
-}
-
-// tag gives the workers their tags.
-func (f *fleet) tag() {
-	for i := range f.size() {
-		if tag := tagOf(i); tag != "web" {
-			f.voters[0].MustCommand("cluster", "tag", nameOf(i), tag)
-		}
-	}
 }
 
 // startWorkers gives the workers their own jobs, and starts one rack after the other. If all racks started at once, they

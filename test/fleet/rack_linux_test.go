@@ -1,9 +1,11 @@
 package fleet
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -25,10 +27,8 @@ import (
 // rackTasks are the things that a rack does. Their argument has one directory for each host, named like the host.
 var rackTasks = map[string]func(hosts []string) error{"join": joinAll, "run": runAll}
 
-// tokenVariable passes the token to joinAll.
-const tokenVariable = "YACRON2_RACK_TOKEN"
-
 func configDir(host string) string { return filepath.Join(host, "config") }
+func tokenFile(host string) string { return filepath.Join(host, "token") }
 
 // bootGap is the time from one host of a rack to the next. Real hosts read their configuration with their own processors.
 const bootGap = 100 * time.Millisecond
@@ -48,10 +48,14 @@ func boot(hosts []string, do func(host string) error) error {
 // joinAll runs "cluster join" once for each host.
 func joinAll(hosts []string) error {
 	return boot(hosts, func(host string) error {
+		token, err := os.ReadFile(tokenFile(host))
+		if err != nil {
+			return err
+		}
 		var output strings.Builder
 		env := command.ProcessEnv()
 		env.Stdout, env.Stderr = &output, &output
-		args := []string{"cluster", "join", "-config-dir", configDir(host), "-name", filepath.Base(host), os.Getenv(tokenVariable)}
+		args := []string{"cluster", "join", "-config-dir", configDir(host), "-name", filepath.Base(host), string(token)}
 		if command.Run(args, env) != 0 {
 			return errors.New(output.String())
 		}
@@ -81,11 +85,27 @@ func newAgent(host string) (*agent.Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return agent.New(agent.Options{ConfigDirs: []string{configDir(host)}, LogLevel: "warn", Stdout: log, Stderr: log, Machine: machine{}})
+	retrier := new(reloadRetrier)
+	retrier.agent, err = agent.New(agent.Options{
+		ConfigDirs: []string{configDir(host)}, LogLevel: "warn", Stdout: log, Stderr: io.MultiWriter(log, retrier),
+		Machine: machine{host: filepath.Base(host)},
+	})
+	return retrier.agent, err
+}
+
+// reloadRetrier reads the log of an agent, and repeats a failed reload after a minute. A real agent does that itself, but an
+// agent with a Machine does not watch its files. In a busy rack, reading a file can time out.
+type reloadRetrier struct{ agent *agent.Agent }
+
+func (r *reloadRetrier) Write(log []byte) (int, error) {
+	if bytes.Contains(log, []byte("reload failed")) {
+		time.AfterFunc(time.Minute, func() { _ = r.agent.Reload(context.Background()) }) // The agent logs the error.
+	}
+	return len(log), nil
 }
 
 // machine is an agent.Machine with the real clock, network and disk. Its jobs succeed after runTime.
-type machine struct{}
+type machine struct{ host string }
 
 func (machine) Start(run.Spec) scheduler.Process {
 	p := &process{result: run.Result{PID: 1, StartedAt: time.Now()}, done: make(chan struct{})}
@@ -96,8 +116,12 @@ func (machine) Start(run.Spec) scheduler.Process {
 	return p
 }
 
-func (machine) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(ctx, network, address)
+func (m machine) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	var dialer net.Dialer
+	if source := meteredHosts[m.host]; source != "" {
+		dialer.LocalAddr = &net.TCPAddr{IP: net.ParseIP(source)}
+	}
+	return dialer.DialContext(ctx, network, address)
 }
 
 func (machine) Bind(string) (net.Listener, error)            { return nil, errors.ErrUnsupported }
