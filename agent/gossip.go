@@ -208,7 +208,7 @@ func (b *gossipBackend) FindConfined(node string) (replication.Peer, bool) {
 }
 
 func replicationPeer(m gossip.Member) replication.Peer {
-	return replication.Peer{Process: m.InstanceID, Node: m.NodeName, Confined: m.Confined, Confining: m.Confining}
+	return replication.Peer{Process: m.InstanceID, Node: m.NodeName, Confined: m.Confined, Confining: m.Confining, Bystander: m.Bystander}
 }
 
 // Ask sends a request to a peer. It returns replication.ErrSilent if the peer does not support history

@@ -29,6 +29,8 @@ type brief struct {
 	// Shortlisted is set if the poolList has only the workers that matter. Removed is then Scope.RemovedHolders.
 	Shortlisted bool     `json:"shortlisted,omitempty"`
 	Removed     []string `json:"removed,omitempty"`
+	// Bystander is set if the worker is not on the shortlist itself; see setBystander.
+	Bystander bool `json:"bystander,omitempty"`
 }
 
 // briefing is everything that a confined worker learns about the election from one voter.
@@ -47,7 +49,7 @@ func (b briefing) equalsApartFromPool(other briefing) bool {
 // equals compares the fields that are sent to current versions.
 func (b *brief) equals(other *brief) bool {
 	sameLists := slices.Equal(b.Keys, other.Keys) && slices.Equal(b.Removed, other.Removed)
-	return sameLists && b.RosterHint == other.RosterHint && b.Shortlisted == other.Shortlisted
+	return sameLists && b.RosterHint == other.RosterHint && b.Shortlisted == other.Shortlisted && b.Bystander == other.Bystander
 }
 
 // briefer holds the parts that the briefings of all workers share, for one view of this voter and one member list.
@@ -113,11 +115,11 @@ func (m *Manager) currentBriefer(contest *Contest) *briefer {
 func (m *Manager) briefingOver(s *session) briefing {
 	c := s.checkpoint
 	scope := c.guard.Scope(c.worker)
-	return m.currentBriefer(scope.Contest).briefingFor(c.worker, scope, s.takesShortlist && scope.Contest != nil)
+	return m.currentBriefer(scope.Contest).briefingFor(c.worker, scope, s.takesShortlist)
 }
 
 // briefingFor reduces the state of this voter to the nodes and jobs that concern a confined worker.
-func (b *briefer) briefingFor(worker string, scope Scope, shortlisted bool) briefing {
+func (b *briefer) briefingFor(worker string, scope Scope, takesShortlist bool) briefing {
 	state := b.state
 	if own, reachable := b.workers[worker]; reachable {
 		state.Members = append(slices.Clip(state.Members), own)
@@ -127,9 +129,12 @@ func (b *briefer) briefingFor(worker string, scope Scope, shortlisted bool) brie
 
 	hint := checksum(fmt.Append(nil, b.voters, b.pinned.Confined[worker]))
 	own := brief{Scope: scope, RosterHint: hint}
+	shortlisted := takesShortlist && scope.Contest != nil
 	if shortlisted {
 		own.Shortlisted, own.Removed = true, scope.RemovedHolders
 	}
+	hasNoOwnedJobs := takesShortlist && len(scope.Keys) == 0
+	own.Bystander = (shortlisted || hasNoOwnedJobs) && !b.listed[worker]
 	return briefing{state, own, b.listOf(poolKey{scope.Pool, shortlisted})}
 }
 
@@ -295,6 +300,7 @@ func (m *Manager) announceChangedBriefings(mayAnnouncePool func() bool) (postpon
 		c.briefing.Lock()
 		next, fetched := m.briefingOver(s), c.fetched
 		c.briefing.Unlock()
+		l.setBystander(s, next.brief.Bystander)
 
 		switch {
 		case !next.equalsApartFromPool(fetched):

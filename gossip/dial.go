@@ -169,6 +169,9 @@ func (l *link) newSession(conn *tls.Conn, theirs hello) (*session, error) {
 	c := l.m.sessionConfig(conn, theirs, l.host)
 	c.patient = l.outages.patient
 	if l.duplex() {
+		if tcp, ok := conn.NetConn().(*net.TCPConn); ok {
+			_ = tcp.SetKeepAlive(false) // The kernel's probes would double the traffic of an idle bystander.
+		}
 		c.duplex = true
 		c.keepAlive = l.untilDuplexPing
 		c.checkpoint = l.checkpoint

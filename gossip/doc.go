@@ -142,4 +142,5 @@
 //	brief.go                  the part of a voter's state that it receives
 //	pool.go                   the other workers that it must know, and their changes
 //	shortlist.go              which of those workers matter at the moment
+//	bystander.go              fewer pings and polls for the other workers
 package gossip

@@ -66,6 +66,9 @@ func (l *link) tryExchange() error {
 		l.m.ballots.record(func(o *election.OneShots) { o.LearnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) })
 	}
 	l.m.table.succeed(l.row, s.instance, known, l.round != nil)
+	if known.brief != nil {
+		l.setBystander(s, known.brief.Bystander)
+	}
 	if first {
 		if r := &l.known.report; l.m.replica != nil && r.Compatible() && r.ElectLeader != nil && *r.ElectLeader {
 			s.wg.Go(func() { l.m.sendStates(s) })

@@ -64,24 +64,37 @@ func (m *Manager) untilPing(interval time.Duration) time.Duration {
 	return interval - time.Since(m.tickOrigin)%interval
 }
 
-// untilDuplexPing returns the pause before the next ping between a voter and a confined worker.
+// untilDuplexPing returns the pause before a voter's next ping to a confined worker. On the worker, it returns the idle limit.
 func (l *link) untilDuplexPing() time.Duration {
-	if l.toConfined() {
-		return l.m.untilPing(confinedPingEvery)
+	pingEvery, idleLimit := confinedPingEvery, confinedIdleLimit
+	if l.bystander.Load() {
+		pingEvery, idleLimit = bystanderPingEvery, bystanderIdleLimit
 	}
-	return confinedIdleLimit
+	if l.toConfined() {
+		return l.m.untilPing(pingEvery)
+	}
+	return idleLimit
 }
 
 // awaitPing waits until the next ping is due. It returns false if the session ends first.
 func (s *session) awaitPing() bool {
 	onConfinedWorker := s.duplex && s.dialled()
-	for pause := s.keepAlive(); timing.Sleep(s.ctx, pause) == nil; {
-		pause = confinedIdleLimit - time.Since(*s.frames.lastRead.Load())
-		if !onConfinedWorker || pause <= 0 {
+	for pause := s.keepAlive(); ; {
+		select {
+		case <-s.ctx.Done():
+			return false
+		case <-s.pingNow:
+			return true
+		case <-time.After(pause):
+		}
+		if !onConfinedWorker {
+			return true
+		}
+		pause = s.keepAlive() - time.Since(*s.frames.lastRead.Load())
+		if pause <= 0 {
 			return true
 		}
 	}
-	return false
 }
 
 // keepAlives pings the peer until the session ends.

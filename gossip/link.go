@@ -49,6 +49,9 @@ type link struct {
 	checkpoint *checkpoint
 	arrivals   chan arrival
 
+	bystander atomic.Bool // see setBystander
+	compared  time.Time   // when rounds.check last asked for the peer's clock; used only by that function
+
 	duplicate duplicateWatch
 	outages   outages
 
@@ -167,6 +170,7 @@ func backoff(n int, longest time.Duration, random float64) time.Duration {
 func (l *link) replaceSession(next *session, reason error) {
 	old := l.session
 	l.session, l.stale, l.known = next, false, state{}
+	l.bystander.Store(false)
 	if next != nil && next.instance != l.instance() {
 		l.pool = emptyPoolList // The new process may have a version that sends no changes.
 	}
@@ -212,6 +216,9 @@ func (l *link) serve(ctx context.Context) error {
 			due = nil
 		case l.round = <-l.rounds:
 			err = l.reverify(ctx)
+			if err == nil && l.skipRound(exchanged) {
+				continue
+			}
 		case <-l.renew:
 			l.stale = true
 			err = l.reverify(ctx)

@@ -37,6 +37,7 @@ type Member struct {
 	NodeName   string
 	Confined   bool // it is a confined worker
 	Confining  bool // this node is a confined worker
+	Bystander  bool // the confined worker at either end is a bystander, and polls rarely
 }
 
 // Reachable lists the processes that Ask can reach now, one per peer.
@@ -76,7 +77,9 @@ func (m *Manager) reachableAmong(links []*link) []Member {
 		if name == "" {
 			name = nodeName(m.View(), instance)
 		}
-		members = append(members, Member{InstanceID: instance, NodeName: name, Confined: l.toConfined(), Confining: m.cfg.confined()})
+		members = append(members, Member{
+			InstanceID: instance, NodeName: name, Confined: l.toConfined(), Confining: m.cfg.confined(), Bystander: l.bystander.Load(),
+		})
 	}
 	return members
 }

@@ -62,7 +62,10 @@ func (r *rounds) check() {
 	m, links := r.m, r.m.links()
 	for range min(len(links), pingPeers) {
 		r.clockTurn = (r.clockTurn + 1) % len(links)
-		notify.Send(links[r.clockTurn].compare)
+		if l := links[r.clockTurn]; !l.maySkipPoll(l.compared) {
+			l.compared = time.Now()
+			notify.Send(l.compare)
+		}
 	}
 	if err := m.ReloadCertificates(); err != nil {
 		m.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)

@@ -74,6 +74,7 @@ type session struct {
 	frames  *frameGuard
 	pacer   *pacer
 	packets chan *[]byte // pointers, because the queue is allocated in full
+	pingNow chan struct{}
 
 	ctx   context.Context    // ends with the session; its cause is the reason
 	close func(reason error) // only the first reason counts
@@ -110,6 +111,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 		remote:        c.conn.RemoteAddr().String(),
 		pacer:         newPacer(),
 		packets:       make(chan *[]byte, packetQueue),
+		pingNow:       make(chan struct{}, 1),
 		slots:         make(chan struct{}, maxStreams),
 		requests:      semaphore.NewWeighted(maxRequests),
 		asks:          semaphore.NewWeighted(maxAsks),

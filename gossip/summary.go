@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // The limits on summaries, sent and received.
@@ -59,7 +60,8 @@ func (n *FleetNode) AddMissing(jobs map[string]api.JobSummary) {
 }
 
 // Fleet returns this node, then every peer in configured order with its latest summaries. Countdowns are
-// reduced by their age. Each process appears once.
+// reduced by their age. Each process appears once. The summaries of bystanders can be minutes old, so Fleet also requests
+// newer summaries for the next call.
 func (m *Manager) Fleet() []FleetNode {
 	v, own := m.View(), m.publisher.ownSummaries()
 	nodes := []FleetNode{{NodeName: v.NodeName(), Self: true, Status: election.StatusSelf, AsOf: own.at, Jobs: own.jobs, Truncated: own.truncated}}
@@ -71,6 +73,9 @@ func (m *Manager) Fleet() []FleetNode {
 		}
 		seen[p.InstanceID] = true
 		known := m.table.read(l.row).summaries
+		if l.bystander.Load() && time.Since(known.confirmed) > time.Duration(m.rounds.interval.Load()) {
+			notify.Send(l.want)
+		}
 		nodes = append(nodes, FleetNode{
 			NodeName: p.NodeName, Host: p.Host, Status: p.Status, AsOf: known.confirmed,
 			Jobs: known.at(time.Now()), Truncated: known.truncated,

@@ -24,8 +24,10 @@ const (
 	busyChanges  = 50                     // the number of changes per pushGap at which a node is busy; see throttle
 	busyGap      = 700 * time.Millisecond
 	compareEvery = 10 * time.Second
-	turnWait     = 10 * time.Second
-	retryMax     = 30 * time.Second
+	// bystanderCompareEvery replaces compareEvery on a bystander. The voters remind it of new records anyway.
+	bystanderCompareEvery = 80 * time.Second
+	turnWait              = 10 * time.Second
+	retryMax              = 30 * time.Second
 )
 
 // Peer is another node that can be asked.
@@ -34,6 +36,7 @@ type Peer struct {
 	Node      string // its name
 	Confined  bool   // the peer is a confined worker
 	Confining bool   // this node is a confined worker
+	Bystander bool   // that worker has no Leader or PreferLeader work, and is not next in line for any
 }
 
 // Network connects the nodes. Its methods are safe for concurrent use.
@@ -167,6 +170,7 @@ func (r *Replicator) run() {
 	compare := time.NewTicker(compareEvery)
 	defer compare.Stop()
 	var reminded uint64 // the last change that the confined workers were told about
+	var compared time.Time
 	for turn := 0; ; {
 		select {
 		case <-r.ctx.Done():
@@ -191,12 +195,19 @@ func (r *Replicator) run() {
 				p.notify() // This ends the exchange if the process is gone.
 			}
 			r.mu.Unlock()
-			if peers := r.trusted(); len(peers) > 0 {
+			if peers := r.trusted(); len(peers) > 0 && !canWait(peers, compared) {
 				r.Met(peers[turn%len(peers)].Process)
 				turn++
+				compared = time.Now()
 			}
 		}
 	}
+}
+
+// canWait reports whether this node is a bystander for all voters, and has compared its records recently enough.
+func canWait(voters []Peer, compared time.Time) bool {
+	isBystander := !slices.ContainsFunc(voters, func(p Peer) bool { return !p.Bystander })
+	return isBystander && time.Since(compared) < bystanderCompareEvery
 }
 
 // goneAfter is how long a store must be silent before its runs count as lost. Nodes such as pods get a
