@@ -121,7 +121,7 @@ func TestActionsInCluster(t *testing.T) {
 	})
 }
 
-// A change of more jobs than a note can name is recorded all the same.
+// A change of more jobs than an annotation can name is recorded all the same.
 func TestActionWithManyJobs(t *testing.T) {
 	t.Parallel()
 	a := startAgent(t, scopeJobs, "")

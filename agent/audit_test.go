@@ -145,7 +145,7 @@ func TestAuditFindsRemovedRecord(t *testing.T) {
 	t.Parallel()
 	const jobs = `jobs: [{name: tick, command: "true", schedule: "@every 1s"}]` + "\ndataDir: "
 	a := startAgent(t, jobs+t.TempDir(), "")
-	// The first runs can precede the note of the agent's start, which excuses absent records next to it.
+	// The first runs can precede the annotation of the agent's start, which excuses absent records next to it.
 	a.awaitAudit("it has run", func(jobs map[string]api.JobAudit) bool { return jobs["tick"].Ran >= 5 })
 	a.dispatcher.Quiesce()
 	testutil.Await(t, "no run is in progress", func() bool { return !a.dispatcher.IsRunning("tick") })

@@ -91,7 +91,7 @@ func TestChainSaysThatItLacksRecords(t *testing.T) {
 func TestPauseThatANodeHasLostIsNotShown(t *testing.T) {
 	t.Parallel()
 	records := startAgent(t, scopeJobs, "").history
-	testutil.Must(t, records.AddNote(history.Note{Kind: history.NodePauseKind, Job: "fail", Node: "b", At: time.Now().Add(-time.Minute), Data: []byte(`{"job":"fail"}`)}))
+	testutil.Must(t, records.AddAnnotation(history.Annotation{Kind: history.NodePauseKind, Job: "fail", Node: "b", At: time.Now().Add(-time.Minute), Data: []byte(`{"job":"fail"}`)}))
 	before := records.NodePauses("fail", "node-a")
 	testutil.Must(t, records.ShowPauses("b")) // as at a start of b without data
 	if after := records.NodePauses("fail", "node-a"); len(before) != 1 || len(after) != 0 {

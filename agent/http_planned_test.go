@@ -62,7 +62,7 @@ func TestPlanningIsRefusedWhileANodeIsOlder(t *testing.T) {
 
 	cluster, err := agents[1].client.Cluster(t.Context())
 	require.NoError(t, err)
-	require.NoError(t, agents[1].history.SetNote(history.Note{Kind: history.SelfReportKind, Node: cluster.NodeName, Data: []byte("{}")})) // as in 0.9
+	require.NoError(t, agents[1].history.SetAnnotation(history.Annotation{Kind: history.SelfReportKind, Node: cluster.NodeName, Data: []byte("{}")})) // as in 0.9
 	testutil.Await(t, "the refusal", func() bool {
 		_, err = agents[0].client.PlanPeriod(t.Context(), period)
 		return err != nil

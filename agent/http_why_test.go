@@ -73,8 +73,8 @@ func TestWhyFindsOldFiringsInTheArchive(t *testing.T) {
 	for i := range 2 * history.DefaultLimits().RunsPerJob {
 		at := first.Add(time.Duration(i) * time.Second)
 		run := history.Run{ID: fmt.Sprintf("%032x", i), Job: "j", Node: "node-a", Attempt: 1, Outcome: history.Success, Firing: at, StartedAt: at, FinishedAt: at}
-		skip := history.Note{Kind: scheduler.SkipKind, Job: "j", Node: "node-a", At: at.Add(-time.Hour), Data: []byte(`{"code": "paused"}`)}
-		if err := cmp.Or(a.history.AddRun(run), a.history.AddNote(skip)); err != nil {
+		skip := history.Annotation{Kind: scheduler.SkipKind, Job: "j", Node: "node-a", At: at.Add(-time.Hour), Data: []byte(`{"code": "paused"}`)}
+		if err := cmp.Or(a.history.AddRun(run), a.history.AddAnnotation(skip)); err != nil {
 			t.Fatal(err)
 		}
 	}

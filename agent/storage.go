@@ -39,13 +39,13 @@ func openStorage(b *base, previous *handover, ask archiveSource, down *cleanupSt
 	older := archive.Open(archive.Config{Dir: b.dataInUse, Recent: recent, Logger: log, Ask: ask, Now: b.clock.Now, RetentionTime: recent.RetentionTime})
 	down.push("archive", func(context.Context) error { return older.Close() })
 
-	notes := trail.NoteStore{Node: b.node, History: recent, Archive: older, Logger: log}
+	annotator := trail.Annotator{Node: b.node, History: recent, Archive: older, Logger: log}
 	return storage{
 		history:   recent,
 		archive:   older,
 		stored:    openOutput(b, older, down),
-		actions:   trail.Actions{NoteStore: notes},
-		schedules: &trail.Schedules{NoteStore: notes},
+		actions:   trail.Actions{Annotator: annotator},
+		schedules: &trail.Schedules{Annotator: annotator},
 	}, nil
 }
 

@@ -75,19 +75,19 @@ func (d *Dispatcher) Decisions(name string) []Decided {
 	return slices.Clone(e.decided.rows)
 }
 
-// Skips converts a job's SkipKind notes to decisions, keeping the notes that apply to this node. Unlike the
-// result of Decisions, the notes persist across restarts and include skips by the job's owner.
-func (d *Dispatcher) Skips(name string, notes []history.Note) []Decided {
+// Skips converts a job's SkipKind annotations to decisions, keeping the annotations that apply to this node. Unlike the
+// result of Decisions, the annotations persist across restarts and include skips by the job's owner.
+func (d *Dispatcher) Skips(name string, annotations []history.Annotation) []Decided {
 	d.mu.Lock()
 	node := d.plan.scope(d.plan.recorded(name).lastJob)
 	d.mu.Unlock()
-	return SkipsOn(node, notes)
+	return SkipsOn(node, annotations)
 }
 
-// SkipsOn converts the SkipKind notes of the given node to decisions. An empty node name selects the notes
+// SkipsOn converts the SkipKind annotations of the given node to decisions. An empty node name selects the annotations
 // about a job that the cluster shares.
-func SkipsOn(node string, notes []history.Note) (skips []Decided) {
-	for _, s := range outcome.ReadSkips(node, notes) {
+func SkipsOn(node string, annotations []history.Annotation) (skips []Decided) {
+	for _, s := range outcome.ReadSkips(node, annotations) {
 		skips = append(skips, Decided{
 			First: cmp.Or(s.First, s.Firing), Firing: s.Firing, Count: int(max(s.Count, 1)), At: s.Firing, Node: s.Node,
 			Trigger: TriggerSchedule, Outcome: DecidedSkipped, Code: s.Code, Reason: s.Reason(),

@@ -81,7 +81,7 @@ func TestCancelledRetryHaltsNoJob(t *testing.T) {
 }
 
 func (h *harness) skips(job string) (texts []string) {
-	for _, v := range h.Skips(job, h.history.Notes(SkipKind, job)) {
+	for _, v := range h.Skips(job, h.history.Annotations(SkipKind, job)) {
 		texts = append(texts, v.Firing.Format("15:04 ")+v.Code)
 	}
 	return texts

@@ -161,7 +161,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		case j.Result != 0:
 		case i >= 0:
 			j.Result, j.EndedAt = j.resultFor(outcome.ResultOf(runs[i].Outcome)), millis(runs[i].FinishedAt)
-		case j.Ending() == history.Replaced: // A replaced run has no record; endUnadopted writes a note instead.
+		case j.Ending() == history.Replaced: // A replaced run has no record; endUnadopted writes an annotation instead.
 			s.left[j.ID] = j
 		default: // the loop will treat the run as lost
 			h.Values.Set(name, nil)

@@ -62,7 +62,7 @@ func TestStoredSkipCountsItsFirings(t *testing.T) {
 	}, func(h *harness) {
 		h.begin(false, nil, testJob(t, "j", "0 * * * *"))
 		wait(time.Minute)
-		skips := h.Skips("j", h.history.Notes(SkipKind, "j"))
+		skips := h.Skips("j", h.history.Annotations(SkipKind, "j"))
 		require.Len(h.t, skips, 1, "records of skipped firings")
 		assert.Equal(h.t, 3, skips[0].Count, "skipped firings")
 		assert.Equal(h.t, 2*time.Hour, skips[0].Firing.Sub(skips[0].First), "time from the first to the last skipped firing")

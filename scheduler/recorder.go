@@ -72,7 +72,7 @@ func (s *recorder) miss(e *trackedJob, v Decided) {
 	s.write(e, outcome.Miss(s.describeJob(e), s.describeAgent(), v))
 }
 
-// replacedHere stores a note saying that a local run was replaced by a newer run.
+// replacedHere stores an annotation saying that a local run was replaced by a newer run.
 func (s *recorder) replacedHere(run core.Run, asked core.Time) {
 	e := s.plan.recorded(run.Job)
 	s.write(e, outcome.Replaced(s.describeJob(e), s.describeAgent(), run, asked))
@@ -87,8 +87,8 @@ func (s *recorder) write(e *trackedJob, r outcome.Record) {
 		s.note(e, *r.Decision)
 	}
 	switch {
-	case r.Note != nil:
-		s.logHistoryError(e.lastJob, s.history.AddNote(*r.Note))
+	case r.Annotation != nil:
+		s.logHistoryError(e.lastJob, s.history.AddAnnotation(*r.Annotation))
 	case r.Run == nil:
 	case !r.Report:
 		s.logHistoryError(e.lastJob, s.history.AddRun(*r.Run))

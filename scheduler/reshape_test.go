@@ -198,8 +198,8 @@ func accountsFor(r history.Record, job string, at time.Time) bool {
 		return r.Run.Job == job && r.Run.Firing.Equal(at)
 	case r.Missed != nil:
 		return r.Missed.Job == job && r.Missed.Covers(at)
-	case r.Note.Kind != SkipKind || r.Note.Job != job || json.Unmarshal(r.Note.Data, &skip) != nil:
+	case r.Annotation.Kind != SkipKind || r.Annotation.Job != job || json.Unmarshal(r.Annotation.Data, &skip) != nil:
 		return false
 	}
-	return r.Note.At.Equal(at) || !skip.First.IsZero() && !at.Before(skip.First) && at.Before(r.Note.At)
+	return r.Annotation.At.Equal(at) || !skip.First.IsZero() && !at.Before(skip.First) && at.Before(r.Annotation.At)
 }

@@ -12,7 +12,7 @@ type (
 	Trigger = outcome.Trigger
 	// Decided is the outcome of one firing, or of several in a row with the same outcome.
 	Decided = outcome.Decided
-	// Skip is the data of a note of SkipKind.
+	// Skip is the data of an annotation of SkipKind.
 	Skip = outcome.Skip
 	// StepState is the state of a job in one round of its chain.
 	StepState = display.State

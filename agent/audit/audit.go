@@ -77,7 +77,7 @@ func (t *Timeline) auditBatch(p Part, e Evidence, b batch) api.JobAudit {
 		}
 		if strict := within; era.strict {
 			if i+1 == len(p.eras) && era.last < e.Now.Unix() || i+1 < len(p.eras) && !p.eras[i+1].strict {
-				strict.last = min(strict.last, era.last-1) // a node notes a new policy just after it applies it
+				strict.last = min(strict.last, era.last-1) // a node records a new policy just after it applies it
 			}
 			a.findTwice(strict)
 		}
@@ -152,7 +152,7 @@ func (a *auditRun) weigh(e Evidence, s *scope, latest era, changes []span) {
 	}
 	a.changes = append(changes, span{latest.last + 1, forever})
 	for _, start := range s.starts {
-		a.changes = append(a.changes, span{start - 1, start}) // jobs can start before the note is written
+		a.changes = append(a.changes, span{start - 1, start}) // jobs can start before the annotation is written
 	}
 }
 

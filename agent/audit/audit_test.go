@@ -57,8 +57,8 @@ func (w *world) load(minute float64, event string, d Definition, nodes ...string
 	}
 }
 
-// noteAbout adds what another node has noted about a node.
-func (w *world) noteAbout(node string, minute float64, event string) {
+// recordAbout adds what another node has recorded about a node.
+func (w *world) recordAbout(node string, minute float64, event string) {
 	w.loads = append(w.loads, Load{Node: node, At: at(minute), Event: event})
 }
 
@@ -280,24 +280,24 @@ func TestAudit(t *testing.T) {
 		{"a crashed node is removed", "30 map[not judged:2 ran:30]", func(w *world) {
 			everyNode(w)
 			w.records["tick"] = w.records["tick"][:30]
-			w.noteAbout("b", 12.5, Removed)
-			w.noteAbout("b", 14.5, Removed)
+			w.recordAbout("b", 12.5, Removed)
+			w.recordAbout("b", 14.5, Removed)
 		}},
 		{"a stopped node is removed, and joins again", "35 map[ran:35]", func(w *world) {
 			everyNode(w)
 			w.records["tick"] = slices.Delete(w.records["tick"], 30, 35)
 			w.load(10.5, Stopped, perNode, "b")
-			w.noteAbout("b", 12.5, Removed)
+			w.recordAbout("b", 12.5, Removed)
 			w.load(15.5, Started, perNode, "b")
 		}},
 		{"a removed node returns without a restart", "35 map[ran:35]", func(w *world) {
 			everyNode(w)
 			w.records["tick"] = slices.Delete(w.records["tick"], 30, 35)
-			w.noteAbout("b", 10.5, Removed)
-			w.noteAbout("b", 15.5, Returned)
+			w.recordAbout("b", 10.5, Removed)
+			w.recordAbout("b", 15.5, Returned)
 		}},
 		{"the removal of a voter excuses no Leader firing", "20 map[UNACCOUNTED:1 ran:19]", func(w *world) {
-			w.noteAbout("c", 6.5, Removed)
+			w.recordAbout("c", 6.5, Removed)
 			w.remove(7, 7)
 		}},
 		{"a wiped node runs a firing just before it notes its start", "37 map[not judged:3 ran:37]", func(w *world) {
@@ -311,7 +311,7 @@ func TestAudit(t *testing.T) {
 			w.load(0.5, Fresh, perNode, "old")
 			w.load(10.5, Started, perNode, "a")
 			w.loads[0].Origin = "a"
-			w.noteAbout("old", 10.6, Removed)
+			w.recordAbout("old", 10.6, Removed)
 			for i := range 10 {
 				w.records["tick"][i].Node = "old"
 			}

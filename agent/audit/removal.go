@@ -1,6 +1,6 @@
 package audit
 
-// The values of Load.Event that other nodes note about Load.Node. Such a load has no set and no origin.
+// The values of Load.Event that other nodes record about Load.Node. Such a load has no set and no origin.
 const (
 	Removed  = "removed"  // it is no longer a member
 	Returned = "returned" // it is a member again
@@ -9,8 +9,8 @@ const (
 // noJobs is the ID of the set of a removed node.
 const noJobs = "no jobs"
 
-// resolveRemovals completes the loads that other nodes have noted, from the node's own last one. Each member notes
-// the same event, so only the first note is kept. The loads are oldest first.
+// resolveRemovals completes the loads that other nodes have recorded, from the node's own last one. Each member records
+// the same event, so only the first annotation is kept. The loads are oldest first.
 func resolveRemovals(loads []Load) []Load {
 	resolved := make([]Load, 0, len(loads))
 	lastOwn := make(map[string]Load)

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// NoteEvery is how often a running agent repeats its Load.
-const NoteEvery = time.Hour
+// RecordEvery is how often a running agent repeats its Load.
+const RecordEvery = time.Hour
 
-// Load notes that a node has a set of schedules. Its JSON form is stored.
+// Load records that a node has a set of schedules. Its JSON form is stored.
 type Load struct {
 	Node   string    `json:"-"`
 	At     time.Time `json:"-"`
@@ -25,7 +25,7 @@ type Load struct {
 // The values of Load.Event.
 const (
 	Started = "start"
-	Fresh   = "fresh" // a start whose data directory is new, or was last used by a version without these notes
+	Fresh   = "fresh" // a start whose data directory is new, or was last used by a version without these annotations
 	Stopped = "stop"
 )
 
@@ -220,7 +220,7 @@ func loadsByNode(loads []Load) map[string][]Load {
 func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
 	for i, l := range loads {
 		s.names[l.Node] = true
-		from, to := l.At.Unix()+1, min(now.Unix(), l.At.Add(NoteEvery+time.Minute).Unix()) // it may have crashed
+		from, to := l.At.Unix()+1, min(now.Unix(), l.At.Add(RecordEvery+time.Minute).Unix()) // it may have crashed
 		if i+1 < len(loads) {
 			next := loads[i+1]
 			to = min(to, next.At.Unix())

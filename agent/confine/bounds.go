@@ -25,7 +25,7 @@ func boundValue(v reflect.Value) {
 	case v.Type() == reflect.TypeFor[time.Time]():
 		v.Set(reflect.ValueOf(boundTime(v.Interface().(time.Time))))
 	case v.Type() == reflect.TypeFor[[]byte]():
-		v.SetLen(min(v.Len(), history.MaxNoteData))
+		v.SetLen(min(v.Len(), history.MaxAnnotationData))
 	case kind == reflect.String:
 		v.SetString(cut(v.String(), history.MaxText))
 	case kind == reflect.Pointer:

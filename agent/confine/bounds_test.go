@@ -28,7 +28,7 @@ func checkBounded(t *testing.T, path string, v reflect.Value, apply func()) {
 		return
 	}
 	switch kind := v.Kind(); {
-	case path == "Note.Data": // It is decoded, and checked by the kind of the note.
+	case path == "Annotation.Data": // It is decoded, and checked by the kind of the annotation.
 	case decodesItself:
 		t.Errorf("%s has its own JSON decoder: make sure that bound covers it", path)
 	case kind == reflect.Bool, v.CanInt(), v.CanUint(), v.CanFloat():
@@ -49,9 +49,9 @@ func checkBounded(t *testing.T, path string, v reflect.Value, apply func()) {
 			checkBounded(t, path+"."+field.Name, value, apply)
 		}
 	case kind == reflect.Slice:
-		v.Set(reflect.MakeSlice(v.Type(), history.MaxNoteData+1, history.MaxNoteData+1))
+		v.Set(reflect.MakeSlice(v.Type(), history.MaxAnnotationData+1, history.MaxAnnotationData+1))
 		apply()
-		if v.Len() > history.MaxNoteData {
+		if v.Len() > history.MaxAnnotationData {
 			t.Errorf("%s has %d items", path, v.Len())
 		}
 		v.SetLen(1)
@@ -76,8 +76,8 @@ func checkBounded(t *testing.T, path string, v reflect.Value, apply func()) {
 }
 
 func TestEachFieldIsBounded(t *testing.T) {
-	values := map[string]any{"Run": new(history.Run), "Missed": new(history.Missed), "Alarm": new(history.Alarm), "Note": new(history.Note)}
-	for kind, rule := range noteKinds {
+	values := map[string]any{"Run": new(history.Run), "Missed": new(history.Missed), "Alarm": new(history.Alarm), "Annotation": new(history.Annotation)}
+	for kind, rule := range annotationKinds {
 		if rule != nil {
 			values[kind] = rule.newData()
 		}

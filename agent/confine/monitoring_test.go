@@ -65,10 +65,10 @@ func TestLongProblemKeyDoesNotStopTheHistory(t *testing.T) {
 		db, err := history.OpenFile(cfg)
 		testutil.Must(t, err)
 
-		// The note is within MaxNoteData. Each byte that is not UTF-8 becomes three when it is decoded.
+		// The annotation is within MaxAnnotationData. Each byte that is not UTF-8 becomes three when it is decoded.
 		data := `{"troubles":[{"code":"disk","key":"trouble\tdisk\tweb1\t` + strings.Repeat("\xff", 11_000) + `"}]}`
-		note := &history.Note{ID: "1", Kind: "self-report", Node: "web1", At: time.Now(), Data: []byte(data)}
-		kept, err := newVoter(t).submit(history.Entry{Number: 1, Note: note})
+		annotation := &history.Annotation{ID: "1", Kind: "self-report", Node: "web1", At: time.Now(), Data: []byte(data)}
+		kept, err := newVoter(t).submit(history.Entry{Number: 1, Annotation: annotation})
 		testutil.Must(t, err)
 		db.Replica.Merge(history.Batch{Origin: web1Origin, Node: "web1", Upto: 1, Entries: kept})
 
@@ -76,13 +76,13 @@ func TestLongProblemKeyDoesNotStopTheHistory(t *testing.T) {
 		<-time.After(3 * time.Minute)
 		testutil.Must(t, watcher.Stop(t.Context()))
 
-		testutil.Must(t, db.AddNote(history.Note{Kind: "action", Node: "a", At: time.Now()}))
+		testutil.Must(t, db.AddAnnotation(history.Annotation{Kind: "action", Node: "a", At: time.Now()}))
 		if err := db.Close(); err != nil {
 			t.Errorf("the voter cannot write its history: %v", err)
 		}
 		db, err = history.OpenFile(cfg)
 		testutil.Must(t, err)
-		if len(db.Notes("action", "")) == 0 {
+		if len(db.Annotations("action", "")) == 0 {
 			t.Error("a later record of the voter is lost after a restart")
 		}
 		testutil.Must(t, db.Close())
@@ -117,7 +117,7 @@ func TestTimesOfAWorkerCanBeReadFromTheAPI(t *testing.T) {
 				case e.Missed != nil:
 					at = e.Missed.Firing
 				default:
-					at = e.Note.At
+					at = e.Annotation.At
 				}
 				answer, _ := json.Marshal(api.At(at))
 				if err := json.Unmarshal(answer, new(api.Instant)); err != nil || at.After(time.Now()) {
@@ -139,8 +139,8 @@ func TestProblemsOfAWorkerCauseBoundedAlarms(t *testing.T) {
 				troubles = append(troubles, map[string]string{"code": "disk", "key": fmt.Sprintf("trouble\tdisk\tweb1\t%d.%d", n, i)})
 			}
 			data, _ := json.Marshal(map[string]any{"troubles": troubles})
-			note := &history.Note{ID: fmt.Sprint(n), Kind: "self-report", Node: "web1", At: time.Now(), Data: data}
-			kept, err := v.submit(history.Entry{Number: n + 1, Note: note})
+			annotation := &history.Annotation{ID: fmt.Sprint(n), Kind: "self-report", Node: "web1", At: time.Now(), Data: data}
+			kept, err := v.submit(history.Entry{Number: n + 1, Annotation: annotation})
 			testutil.Must(t, err)
 			v.history.Replica.Merge(history.Batch{Origin: web1Origin, Node: "web1", After: n, Upto: n + 1, Entries: kept})
 			<-time.After(2 * time.Minute)
@@ -153,7 +153,7 @@ func TestProblemsOfAWorkerCauseBoundedAlarms(t *testing.T) {
 	})
 }
 
-func TestNotesOfAWorkerExpire(t *testing.T) {
+func TestAnnotationsOfAWorkerExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const maxAge = time.Hour
 		v := newVoter(t)
@@ -166,8 +166,8 @@ func TestNotesOfAWorkerExpire(t *testing.T) {
 		data := []byte(`{"detail":"` + strings.Repeat("x", 15_000) + `"}`)
 		for n := range uint64(400) {
 			at := time.Date(2200, 1, 1, 0, 0, int(n), 0, time.UTC)
-			note := &history.Note{ID: fmt.Sprint(n), Kind: "action", Node: "web1", At: at, Data: data}
-			kept, err := v.submit(history.Entry{Number: n + 1, Note: note})
+			annotation := &history.Annotation{ID: fmt.Sprint(n), Kind: "action", Node: "web1", At: at, Data: data}
+			kept, err := v.submit(history.Entry{Number: n + 1, Annotation: annotation})
 			testutil.Must(t, err)
 			v.history.Replica.Merge(history.Batch{Origin: web1Origin, Node: "web1", After: n, Upto: n + 1, Entries: kept})
 		}
@@ -185,7 +185,7 @@ func TestNotesOfAWorkerExpire(t *testing.T) {
 			left++
 		}
 		if left > 0 {
-			t.Errorf("after twice maxAge, %d notes of the worker still take %d KiB of the 4096", left, left*len(data)>>10)
+			t.Errorf("after twice maxAge, %d annotations of the worker still take %d KiB of the 4096", left, left*len(data)>>10)
 		}
 	})
 }
@@ -217,10 +217,10 @@ func TestJoiningAgainDisplacesNoRecordOfAnotherHost(t *testing.T) {
 func TestSchedulesOfAWorkerDoNotStallTheAudit(t *testing.T) {
 	v, start := newVoter(t), time.Now().Add(-12*time.Hour)
 	var entries []history.Entry
-	note := func(kind string, at time.Time, value any) {
+	annotation := func(kind string, at time.Time, value any) {
 		n := len(entries) + 1
 		data, _ := json.Marshal(value)
-		entries = append(entries, history.Entry{Number: uint64(n), Note: &history.Note{ID: fmt.Sprint(n), Kind: kind, Node: "web1", At: at, Data: data}})
+		entries = append(entries, history.Entry{Number: uint64(n), Annotation: &history.Annotation{ID: fmt.Sprint(n), Kind: kind, Node: "web1", At: at, Data: data}})
 	}
 	var names []string
 	for n := range int64(60_000) {
@@ -233,10 +233,10 @@ func TestSchedulesOfAWorkerDoNotStallTheAudit(t *testing.T) {
 	testutil.Must(t, z.Close())
 	// An agent stores a set with the time of its first load. The audit does not look for the set on an earlier day.
 	for i, part := range slices.Collect(slices.Chunk(packed.Bytes(), 8<<10)) {
-		note("schedules", start, map[string]any{"set": "large", "index": i, "data": part})
+		annotation("schedules", start, map[string]any{"set": "large", "index": i, "data": part})
 	}
 	for n := range 1000 {
-		note("load", start.Add(time.Duration(n)*10*time.Second), audit.Load{Origin: web1Origin, Set: []string{"large", "other"}[n%2]})
+		annotation("load", start.Add(time.Duration(n)*10*time.Second), audit.Load{Origin: web1Origin, Set: []string{"large", "other"}[n%2]})
 	}
 	kept, err := v.submit(entries...)
 	testutil.Must(t, err)
@@ -244,10 +244,10 @@ func TestSchedulesOfAWorkerDoNotStallTheAudit(t *testing.T) {
 
 	records := archive.Open(archive.Config{Recent: v.history})
 	defer func() { testutil.Must(t, records.Close()) }()
-	notes := trail.NoteStore{Node: func() string { return "a" }, History: v.history, Archive: records, Logger: hclog.NewNullLogger()}
+	annotator := trail.Annotator{Node: func() string { return "a" }, History: v.history, Archive: records, Logger: hclog.NewNullLogger()}
 	audited := 0
 	auditor := &trail.Auditor{
-		Schedules: &trail.Schedules{NoteStore: notes},
+		Schedules: &trail.Schedules{Annotator: annotator},
 		Job:       func(string) (scheduler.JobStatus, bool) { return scheduler.JobStatus{}, false },
 		Progress: func(string) *scheduler.Progress {
 			audited++

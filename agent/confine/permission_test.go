@@ -54,8 +54,8 @@ func TestWorkerCannotUseTheHistoryOfAnotherNode(t *testing.T) {
 	_, err := v.Report("web1", election.Report{InstanceID: "1", Members: []election.Member{{InstanceID: "1", Holder: 0xdb}}})
 	assert.ErrorIs(t, err, gossip.ErrImpostor, "report with the journal of db")
 
-	assert.Nil(t, v.submitNote(t, "load", "", audit.Load{Origin: dbOrigin}), "load with the origin of db")
-	own := v.submitNote(t, "load", "", audit.Load{Origin: web1Origin})
+	assert.Nil(t, v.submitAnnotation(t, "load", "", audit.Load{Origin: dbOrigin}), "load with the origin of db")
+	own := v.submitAnnotation(t, "load", "", audit.Load{Origin: web1Origin})
 	assert.Contains(t, string(own), `"no_vote":true`, "the worker's own load should not count for the cluster")
 }
 

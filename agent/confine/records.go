@@ -66,7 +66,7 @@ func (s *sender) ownArchivedRecords(records *[]history.Record) error {
 		if r.Restored || !r.Valid() || r.Node() != s.name { // It has copies of other nodes' records too.
 			continue
 		}
-		if e, ok := s.ownEntry(history.Entry{Run: r.Run, Missed: r.Missed, Note: r.Note}); ok {
+		if e, ok := s.ownEntry(history.Entry{Run: r.Run, Missed: r.Missed, Annotation: r.Annotation}); ok {
 			kept = append(kept, e)
 		}
 	}
@@ -76,7 +76,7 @@ func (s *sender) ownArchivedRecords(records *[]history.Record) error {
 }
 
 func recordIn(e history.Entry) history.Record {
-	return history.Record{Run: e.Run, Missed: e.Missed, Note: e.Note}
+	return history.Record{Run: e.Run, Missed: e.Missed, Annotation: e.Annotation}
 }
 
 // withinQuotas returns the entries to store, or an error if the worker must send them again later.
@@ -158,9 +158,9 @@ func (s *sender) ownEntry(e history.Entry) (own history.Entry, ok bool) {
 	case e.Alarm != nil:
 		own.Alarm = e.Alarm
 		return own, s.ownAlarm(own.Alarm)
-	case e.Note != nil:
-		own.Note = e.Note
-		return own, s.ownNote(own.Note)
+	case e.Annotation != nil:
+		own.Annotation = e.Annotation
+		return own, s.ownAnnotation(own.Annotation)
 	}
 	return own, false
 }

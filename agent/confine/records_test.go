@@ -43,8 +43,8 @@ func TestEntries(t *testing.T) {
 	alarm := func(job, node string, revision uint64) history.Entry {
 		return history.Entry{Alarm: &history.Alarm{Job: job, Node: node, Check: "late", Revision: revision}}
 	}
-	note := func(kind, job, node string) history.Entry {
-		return history.Entry{Note: &history.Note{ID: ofWeb2, Kind: kind, Job: job, Node: node}}
+	annotation := func(kind, job, node string) history.Entry {
+		return history.Entry{Annotation: &history.Annotation{ID: ofWeb2, Kind: kind, Job: job, Node: node}}
 	}
 
 	allowed := map[string]history.Entry{
@@ -56,8 +56,8 @@ func TestEntries(t *testing.T) {
 		"miss of its Leader job":         miss(history.Missed{Job: "sitemap", Node: "web1", Once: true}),
 		"alarm on its host":              alarm("rotate", "web1", 1),
 		"alarm of its Leader job":        alarm("sitemap", "", 1),
-		"skip of its job":                note(history.SkipKind, "sitemap", "web1"),
-		"self-report":                    note("self-report", "", "web1"),
+		"skip of its job":                annotation(history.SkipKind, "sitemap", "web1"),
+		"self-report":                    annotation("self-report", "", "web1"),
 	}
 	leftOut := map[string]history.Entry{
 		"nothing":                        {},
@@ -76,13 +76,13 @@ func TestEntries(t *testing.T) {
 		"alarm of another job":           alarm("backup", "", 1),
 		"alarm of the cluster":           alarm("\ncluster", "web1", 1),
 		"alarm that stays for ever":      alarm("sitemap", "", math.MaxUint64),
-		"skip of another job":            note(history.SkipKind, "backup", "web1"),
-		"tombstone of another's run":     note(history.TombstoneKind, "sitemap", "web1"),
-		"pause of another job":           note(history.NodePauseKind, "backup", "web1"),
-		"self-report of another node":    note("self-report", "", "db"),
-		"removal of a member":            note("member", "", "web1"),
-		"report of a loss":               note("loss", "sitemap", "web1"),
-		"unknown note":                   note("new", "", "web1"),
+		"skip of another job":            annotation(history.SkipKind, "backup", "web1"),
+		"tombstone of another's run":     annotation(history.TombstoneKind, "sitemap", "web1"),
+		"pause of another job":           annotation(history.NodePauseKind, "backup", "web1"),
+		"self-report of another node":    annotation("self-report", "", "db"),
+		"removal of a member":            annotation("member", "", "web1"),
+		"report of a loss":               annotation("loss", "sitemap", "web1"),
+		"unknown annotation":             annotation("new", "", "web1"),
 	}
 	for want, cases := range map[bool]map[string]history.Entry{true: allowed, false: leftOut} {
 		for name, e := range cases {

@@ -16,9 +16,9 @@ const (
 	// Beyond the quota for details, a record keeps this much.
 	briefText, briefLines = 250, 5
 
-	// These apply to actions, and again to schedules. The archive prunes such notes after the runs of all jobs.
-	notesPerDay, notesBurst = 512 << 10, 2 << 20
-	noteOverhead            = 200 // bytes that a note takes besides its ID and its data
+	// These apply to actions, and again to schedules. The archive prunes such annotations after the runs of all jobs.
+	annotationsPerDay, annotationsBurst = 512 << 10, 2 << 20
+	annotationOverhead                  = 200 // bytes that an annotation takes besides its ID and its data
 )
 
 func perDay(bytes, burst int) *rate.Limiter {
@@ -28,7 +28,7 @@ func perDay(bytes, burst int) *rate.Limiter {
 // withinStorage applies the quotas for stored bytes. It shortens runs and missed firings, but never omits them.
 func (s *sender) withinStorage(entries []history.Entry) (kept []history.Entry) {
 	for _, e := range entries {
-		if e.Note != nil && !s.hasRoomForNote(e.Note) {
+		if e.Annotation != nil && !s.hasRoomForAnnotation(e.Annotation) {
 			continue
 		}
 		if size := detailSize(e); size > briefRecord && !s.details.AllowN(time.Now(), size) {
@@ -39,7 +39,7 @@ func (s *sender) withinStorage(entries []history.Entry) (kept []history.Entry) {
 	return kept
 }
 
-func (s *sender) hasRoomForNote(n *history.Note) bool {
+func (s *sender) hasRoomForAnnotation(n *history.Annotation) bool {
 	quota, what := s.schedules, "schedules"
 	switch {
 	case n.Job != "", n.Kind == history.SelfReportKind: // A self-report replaces the previous one, and is not archived.
@@ -47,9 +47,9 @@ func (s *sender) hasRoomForNote(n *history.Note) bool {
 	case n.Kind == "action":
 		quota, what = s.actions, "actions"
 	}
-	room := quota.AllowN(time.Now(), noteOverhead+len(n.ID)+len(n.Data))
+	room := quota.AllowN(time.Now(), annotationOverhead+len(n.ID)+len(n.Data))
 	if !room {
-		_ = s.exceeded("records more than %d KiB of %s a day, so some are stored only on that worker", notesPerDay>>10, what)
+		_ = s.exceeded("records more than %d KiB of %s a day, so some are stored only on that worker", annotationsPerDay>>10, what)
 	}
 	return room
 }

@@ -263,16 +263,16 @@ var (
 	}
 )
 
-// noteKinds has the rule for each kind of note. nil leaves the note out.
-var noteKinds = map[string]*noteRule{
-	history.SkipKind:       allowNoteIf((*sender).aboutOwnFirings),
-	history.TombstoneKind:  allowNoteIf((*sender).aboutOwnRun),
-	history.HostJobKind:    allowNoteIf((*sender).aboutOwnJob),
-	history.NodePauseKind:  allowNoteIf((*sender).aboutOwnPause),
-	history.SelfReportKind: allowNoteIf((*sender).aboutOwnProblems),
-	"schedules":            allowNoteIf(aboutItself[trail.SetPart]),
-	"action":               allowNoteIf(aboutItself[api.Action]),
-	"load":                 allowNoteIf((*sender).aboutOwnLoad),
+// annotationKinds has the rule for each kind of annotation. nil leaves the annotation out.
+var annotationKinds = map[string]*annotationRule{
+	history.SkipKind:       allowAnnotationIf((*sender).aboutOwnFirings),
+	history.TombstoneKind:  allowAnnotationIf((*sender).aboutOwnRun),
+	history.HostJobKind:    allowAnnotationIf((*sender).aboutOwnJob),
+	history.NodePauseKind:  allowAnnotationIf((*sender).aboutOwnPause),
+	history.SelfReportKind: allowAnnotationIf((*sender).aboutOwnProblems),
+	"schedules":            allowAnnotationIf(aboutItself[trail.SetPart]),
+	"action":               allowAnnotationIf(aboutItself[api.Action]),
+	"load":                 allowAnnotationIf((*sender).aboutOwnLoad),
 	"member":               nil,
 	"loss":                 nil,
 }

@@ -91,32 +91,32 @@ func goFields[T any]() (names []string) {
 
 func TestEachKindHasARow(t *testing.T) {
 	const replication = "scheduler/history/replication"
-	notes := make(section)
-	for kind := range noteKinds {
-		notes[kind] = row{}
+	annotations := make(section)
+	for kind := range annotationKinds {
+		annotations[kind] = row{}
 	}
 	for name, c := range map[string]struct {
 		rows  section
 		kinds []string
 	}{
-		"protocols":      {protocols, constants(t, "^proto[A-Z]|^Protocol$", "gossip", "agent/roster")},
-		"streams":        {streams, constants(t, "^kind[A-Z]", "gossip")},
-		"requestTypes":   {requestTypes, constants(t, "^type[A-Z]", "gossip")},
-		"noteKinds":      {notes, constants(t, "[a-z]Kind$", "agent", "scheduler")},
-		"request":        {request, jsonFields(t, "gossip", "request")},
-		"response":       {response, jsonFields(t, "gossip", "response")},
-		"recordsMessage": {recordsMessage, jsonFields(t, replication, "message")},
-		"recordsReply":   {recordsReply, jsonFields(t, replication, "reply")},
-		"question":       {question, jsonFields(t, "agent/peer", "request")},
-		"answer":         {answer, jsonFields(t, "agent/peer", "reply")},
-		"applyQuestion":  {applyQuestion, jsonFields(t, "agent/apply", "Request")},
-		"applyAnswer":    {applyAnswer, jsonFields(t, "agent/apply", "Reply")},
-		"archiveAnswer":  {archiveAnswer, jsonFields(t, "scheduler/history/archive", "Reply")},
-		"membersRequest": {membersRequest, jsonFields(t, "agent/roster", "message")},
-		"report":         {report, goFields[election.Report]()},
-		"storeMessage":   {storeMessage, goFields[register.Message]()},
-		"beat":           {beat, goFields[register.Beat]()},
-		"batch":          {batch, goFields[history.Batch]()},
+		"protocols":       {protocols, constants(t, "^proto[A-Z]|^Protocol$", "gossip", "agent/roster")},
+		"streams":         {streams, constants(t, "^kind[A-Z]", "gossip")},
+		"requestTypes":    {requestTypes, constants(t, "^type[A-Z]", "gossip")},
+		"annotationKinds": {annotations, constants(t, "[a-z]Kind$", "agent", "scheduler")},
+		"request":         {request, jsonFields(t, "gossip", "request")},
+		"response":        {response, jsonFields(t, "gossip", "response")},
+		"recordsMessage":  {recordsMessage, jsonFields(t, replication, "message")},
+		"recordsReply":    {recordsReply, jsonFields(t, replication, "reply")},
+		"question":        {question, jsonFields(t, "agent/peer", "request")},
+		"answer":          {answer, jsonFields(t, "agent/peer", "reply")},
+		"applyQuestion":   {applyQuestion, jsonFields(t, "agent/apply", "Request")},
+		"applyAnswer":     {applyAnswer, jsonFields(t, "agent/apply", "Reply")},
+		"archiveAnswer":   {archiveAnswer, jsonFields(t, "scheduler/history/archive", "Reply")},
+		"membersRequest":  {membersRequest, jsonFields(t, "agent/roster", "message")},
+		"report":          {report, goFields[election.Report]()},
+		"storeMessage":    {storeMessage, goFields[register.Message]()},
+		"beat":            {beat, goFields[register.Beat]()},
+		"batch":           {batch, goFields[history.Batch]()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, kind := range c.kinds {

@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	// checkEvery is how often the notes are compared with the jobs.
+	// checkEvery is how often the annotations are compared with the jobs.
 	checkEvery = 10 * time.Second
-	// renewAfter is when an unchanged note is repeated, because the history drops old ones.
+	// renewAfter is when an unchanged annotation is repeated, because the history drops old ones.
 	renewAfter = 24 * time.Hour
 )
 
-// Publisher keeps the notes on this host's own jobs up to date. Its methods are safe for concurrent use.
+// Publisher keeps the annotations on this host's own jobs up to date. Its methods are safe for concurrent use.
 type Publisher struct {
 	Node    func() string
 	History *history.DB
@@ -53,7 +53,7 @@ func (p *Publisher) Apply(jobs []*jobspec.Job, exempt ...string) {
 	p.publish()
 }
 
-// Stop ends the updates. The notes stay, so that other nodes still show the jobs.
+// Stop ends the updates. The annotations stay, so that other nodes still show the jobs.
 func (p *Publisher) Stop(context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -78,7 +78,7 @@ func (p *Publisher) publish() {
 			p.write(name, data)
 		}
 	}
-	// This includes the jobs of a lost data directory, once other nodes have sent their notes back.
+	// This includes the jobs of a lost data directory, once other nodes have sent their annotations back.
 	for _, known := range p.History.HostJobs() {
 		if known.Node == p.Node() && !p.own[known.Job] {
 			p.write(known.Job, nil)
@@ -87,14 +87,14 @@ func (p *Publisher) publish() {
 	p.timer.Reset(checkEvery)
 }
 
-// write adds a note, unless the newest one says the same. data is nil for a job that is gone.
+// write adds an annotation, unless the newest one says the same. data is nil for a job that is gone.
 func (p *Publisher) write(job string, data []byte) {
-	newest, age, noted := p.History.Host(p.Node()).Current(noteKind, job)
+	newest, age, found := p.History.Host(p.Node()).Current(summaryKind, job)
 	fresh := data == nil || age < renewAfter && p.History.RetentionTime().Sub(newest.At) < renewAfter // The age begins anew at a restart.
-	if noted && fresh && bytes.Equal(newest.Data, data) {
+	if found && fresh && bytes.Equal(newest.Data, data) {
 		return
 	}
-	err := p.History.SetNote(history.Note{Kind: noteKind, Job: job, Node: p.Node(), HostJob: true, Data: data})
+	err := p.History.SetAnnotation(history.Annotation{Kind: summaryKind, Job: job, Node: p.Node(), HostJob: true, Data: data})
 	if err != nil {
 		p.Logger.Warn("cannot publish a local job to the other nodes", "job", job, "error", err)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-func TestNotesFollowTheJobs(t *testing.T) {
+func TestAnnotationsFollowTheJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hourly, err := schedule.Parse("@hourly", schedule.DayMatchAnd)
 		if err != nil {
@@ -34,8 +34,8 @@ func TestNotesFollowTheJobs(t *testing.T) {
 		host, firing := p.History.Host("a"), time.Now()
 		p.Apply([]*jobspec.Job{job})
 		time.Sleep(3 * checkEvery) //nolint:forbidigo // nothing else moves the clock of a bubble
-		if notes := host.Notes(noteKind, "j"); len(notes) != 1 || bytes.Contains(notes[0].Data, []byte("private")) {
-			t.Errorf("notes: %+v", notes)
+		if annotations := host.Annotations(summaryKind, "j"); len(annotations) != 1 || bytes.Contains(annotations[0].Data, []byte("private")) {
+			t.Errorf("annotations: %+v", annotations)
 		}
 		if shown, ok := Find(host, "j", time.Now()); !ok || !shown.NextAt.Equal(firing) {
 			t.Errorf("during the delay: %+v", shown)

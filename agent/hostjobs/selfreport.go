@@ -18,17 +18,17 @@ import (
 const (
 	// reportEvery is how often a node examines itself.
 	reportEvery = 5 * time.Second
-	// rewordAfter limits the notes in which only a text or a time has changed.
+	// rewordAfter limits the annotations in which only a text or a time has changed.
 	rewordAfter = time.Minute
 	// repeatAfter is when unchanged findings are repeated, for the new nodes of a lease backend.
 	repeatAfter = 5 * time.Minute
-	// reportValid ends the findings of a node that has gone back to a version without these notes.
+	// reportValid ends the findings of a node that has gone back to a version without these annotations.
 	reportValid = time.Hour
 	// reportSize and leaseReportSize are in bytes. The Kubernetes backend does not share records above 3 KiB.
 	reportSize, leaseReportSize = 12_000, 2200
 )
 
-// SelfReporter keeps the note with this node's health.SelfReport up to date.
+// SelfReporter keeps the annotation with this node's health.SelfReport up to date.
 type SelfReporter struct {
 	Node      func() string
 	Clustered func() bool
@@ -40,8 +40,8 @@ type SelfReporter struct {
 
 	cancel context.CancelFunc
 	loop   sync.WaitGroup
-	// isFirst forces the first note after Start. The other nodes may have a note that the previous agent could not store,
-	// such as the one about its full disk.
+	// isFirst forces the first annotation after Start. The other nodes may have an annotation that the previous agent
+	// could not store, such as the one about its full disk.
 	isFirst bool
 }
 
@@ -79,13 +79,13 @@ func (r *SelfReporter) publish() {
 	}
 	report := whole.Within(size, r.Node())
 	data, _ := json.Marshal(report) // it has only text, numbers and times
-	note, age, _ := r.History.Host(r.Node()).Current(history.SelfReportKind, "")
+	annotation, age, _ := r.History.Host(r.Node()).Current(history.SelfReportKind, "")
 	var before health.SelfReport
-	known := json.Unmarshal(note.Data, &before) == nil
+	known := json.Unmarshal(annotation.Data, &before) == nil
 	var wait time.Duration
 	switch {
 	case !known, report.Outline() != before.Outline(), !slices.Equal(report.Tags, before.Tags):
-	case !bytes.Equal(data, note.Data):
+	case !bytes.Equal(data, annotation.Data):
 		wait = rewordAfter
 	case report.Outline() != "":
 		wait = repeatAfter
@@ -96,15 +96,15 @@ func (r *SelfReporter) publish() {
 		return
 	}
 	r.isFirst = false
-	if err := r.History.SetNote(history.Note{Kind: history.SelfReportKind, Node: r.Node(), Data: data}); err != nil {
+	if err := r.History.SetAnnotation(history.Annotation{Kind: history.SelfReportKind, Node: r.Node(), Data: data}); err != nil {
 		r.Logger.Warn("cannot publish this node's problems to the other nodes", "error", err)
 	}
 }
 
 // ReportOf returns what a host has last said about itself, and whether it has said anything readable.
 func ReportOf(host history.Host) (report health.SelfReport, ok bool) {
-	note, age, _ := host.Current(history.SelfReportKind, "")
-	if json.Unmarshal(note.Data, &report) != nil {
+	annotation, age, _ := host.Current(history.SelfReportKind, "")
+	if json.Unmarshal(annotation.Data, &report) != nil {
 		return health.SelfReport{}, false
 	}
 	report.Outdated = age > reportValid

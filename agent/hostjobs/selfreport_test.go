@@ -41,7 +41,7 @@ func TestWrongClockNeitherFloodsNorHidesSelfReports(t *testing.T) {
 			}
 		}
 		if _, written := db.Origin(); written != 2+24 {
-			t.Errorf("%d notes were written, want two for a and one every five minutes for b", written)
+			t.Errorf("%d annotations were written, want two for a and one every five minutes for b", written)
 		}
 	})
 }
@@ -60,7 +60,7 @@ func TestEachAgentPublishesItsFirstReport(t *testing.T) {
 			testutil.Must(t, r.Stop(t.Context()))
 		}
 		if _, written := db.Origin(); written != 2 {
-			t.Errorf("%d notes were written, want one for each agent", written)
+			t.Errorf("%d annotations were written, want one for each agent", written)
 		}
 	})
 }

@@ -1,8 +1,8 @@
 // Package hostjobs makes a host's own jobs (its Local jobs and crontab entries) visible to the other nodes.
 //
-// The host's [Publisher] writes a note for each job into the history, which all backends share. Other nodes
-// read the notes with [Find], so they need no connection to the host, and it may be down. The notes contain no
-// commands or environment variables, and never affect whether a job starts.
+// The host's [Publisher] writes an annotation for each job into the history, which all backends share. Other nodes
+// read the annotations with [Find], so they need no connection to the host, and it may be down. The annotations contain
+// no commands or environment variables, and never affect whether a job starts.
 //
 // In the same way, a [SelfReporter] shows the problems that only the host can see.
 package hostjobs
@@ -20,13 +20,14 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// noteKind is the history.Note.Kind of a summary. A note without data says that the host no longer has the job.
-const noteKind = history.HostJobKind
+// summaryKind is the history.Annotation.Kind of a summary. An annotation without data says that the host no longer has
+// the job.
+const summaryKind = history.HostJobKind
 
 // UnknownSchedule is the ScheduleText of a job of which only runs are known.
 const UnknownSchedule = "unknown"
 
-// maxDescription is in bytes. A lease store does not share large notes.
+// maxDescription is in bytes. A lease store does not share large annotations.
 const maxDescription = 300
 
 // Summary is what other nodes learn about a job. Its JSON form is stored.
@@ -96,11 +97,11 @@ func summaryOf(status scheduler.JobStatus, now time.Time) Summary {
 // Find describes the job of a host, as far as the history knows it. It reports whether the host has the job.
 func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, bool) {
 	s := Summary{Text: UnknownSchedule, CaptureStdout: true, CaptureStderr: true}
-	note, _, noted := host.Current(noteKind, name)
-	if noted && json.Unmarshal(note.Data, &s) != nil {
+	annotation, _, found := host.Current(summaryKind, name)
+	if found && json.Unmarshal(annotation.Data, &s) != nil {
 		return scheduler.JobStatus{}, false
 	}
-	if !noted { // a lease store may have dropped the note before this node has read it
+	if !found { // a lease store may have dropped the annotation before this node has read it
 		last := host.ClusterRuns(name, 1)
 		if len(last) == 0 || !last[0].HostJob {
 			return scheduler.JobStatus{}, false

@@ -97,10 +97,10 @@ func TestHealthDefinitionReachesOtherNodes(t *testing.T) {
 
 // published returns a job as the other nodes see it.
 func published(t *testing.T, job *jobspec.Job) *jobspec.Job {
-	note, err := json.Marshal(summaryOf(scheduler.JobStatus{Job: job}, time.Now()))
+	annotation, err := json.Marshal(summaryOf(scheduler.JobStatus{Job: job}, time.Now()))
 	testutil.Must(t, err)
 	var received Summary
-	testutil.Must(t, json.Unmarshal(note, &received))
+	testutil.Must(t, json.Unmarshal(annotation, &received))
 	return received.job("backup")
 }
 

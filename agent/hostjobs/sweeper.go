@@ -62,7 +62,7 @@ func (s *Sweeper) sweep(now time.Time) {
 	if len(listed) == 0 {
 		return
 	}
-	// A host that joins again does not repeat its younger notes.
+	// A host that joins again does not repeat its younger annotations.
 	before := now.Add(-renewAfter)
 	if s.History.HostJobsAreFull() { // The members need the room.
 		before = now

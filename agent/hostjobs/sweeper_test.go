@@ -15,7 +15,7 @@ func TestAThousandFormerHostsAreForgotten(t *testing.T) {
 	now := time.Now()
 	for i := range 1000 {
 		node := fmt.Sprint("web", i)
-		testutil.Must(t, db.AddNote(history.Note{Kind: noteKind, Job: "job of " + node, Node: node, HostJob: true, At: now}))
+		testutil.Must(t, db.AddAnnotation(history.Annotation{Kind: summaryKind, Job: "job of " + node, Node: node, HostJob: true, At: now}))
 		db.Alarms.Set(history.Alarm{Job: "every", Check: "lateAfter", Node: node})
 		db.Alarms.Set(history.Alarm{Job: health.Key("failing", "every", node), Resolved: true, Notified: true, Subject: history.AlarmSubject{Node: node}})
 	}

@@ -21,7 +21,7 @@ import (
 // A change that the cluster has not confirmed may take effect, so it is an action. A refused one is not.
 func TestUnconfirmedChangesAreActions(t *testing.T) {
 	db, log := history.NewMemory(), hclog.NewNullLogger()
-	actions := actionLog{log, trail.Actions{NoteStore: trail.NoteStore{Node: func() string { return "a" }, History: db, Archive: archive.Open(archive.Config{Recent: db}), Logger: log}}}
+	actions := actionLog{log, trail.Actions{Annotator: trail.Annotator{Node: func() string { return "a" }, History: db, Archive: archive.Open(archive.Config{Recent: db}), Logger: log}}}
 	cluster, members := &clusterRoutes{actions: actions}, &memberRoutes{actions: actions, ready: func() error { return nil }}
 	drains := func(err error) handlerFunc {
 		return func(w response, r *http.Request) error {

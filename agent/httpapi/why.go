@@ -88,11 +88,11 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 
 // decisions returns this node's decisions on a job, with the stored skips. Of another host's job, only those are known.
 func (h *jobRoutes) decisions(job scheduler.JobStatus, at time.Time) []scheduler.Decided {
-	name, notes := job.Job.Name, h.skipNotes(job, at)
+	name, annotations := job.Job.Name, h.skipAnnotations(job, at)
 	if job.Host != "" {
-		return withSkips(nil, scheduler.SkipsOn(job.Host, notes), at)
+		return withSkips(nil, scheduler.SkipsOn(job.Host, annotations), at)
 	}
-	return withSkips(h.dispatcher.Decisions(name), h.dispatcher.Skips(name, notes), at)
+	return withSkips(h.dispatcher.Decisions(name), h.dispatcher.Skips(name, annotations), at)
 }
 
 // searchLimit is after how many records of other firings a search ends. It is well above how many firings can wait.
@@ -134,30 +134,30 @@ func (h *jobRoutes) ofOtherHost(r history.Record, node string) bool {
 	return r.Missed != nil && r.Missed.HostJob && r.Missed.Node != node
 }
 
-// skipNotes returns the recent notes of a job's skips. For an older firing, it adds those that cover it.
-func (h *jobRoutes) skipNotes(status scheduler.JobStatus, at time.Time) []history.Note {
+// skipAnnotations returns the recent annotations of a job's skips. For an older firing, it adds those that cover it.
+func (h *jobRoutes) skipAnnotations(status scheduler.JobStatus, at time.Time) []history.Annotation {
 	job, records := status.Job.Name, h.history
 	if status.Host != "" {
 		records = records.Host(status.Host)
 	} else if h.isSingleAgent() {
 		records = records.Host(h.local.Name())
 	}
-	notes := inspect.WithFormerName(records, status.Job).Notes(scheduler.SkipKind, job)
-	if at.IsZero() || len(notes) > 0 && at.After(notes[0].At) { // several nodes can have one for the oldest firing
-		return notes
+	annotations := inspect.WithFormerName(records, status.Job).Annotations(scheduler.SkipKind, job)
+	if at.IsZero() || len(annotations) > 0 && at.After(annotations[0].At) { // several nodes can have one for the oldest firing
+		return annotations
 	}
 	q := recordsOf(status.Job)
 	q.Node, q.Kind, q.From = status.Host, scheduler.SkipKind, at
-	older, _ := h.archived(q, func(r history.Record) bool { // after an error, only recent notes are shown
+	older, _ := h.archived(q, func(r history.Record) bool { // after an error, only recent annotations are shown
 		var skip scheduler.Skip
-		return json.Unmarshal(r.Note.Data, &skip) == nil && !cmp.Or(skip.First, r.Note.At).After(at)
+		return json.Unmarshal(r.Annotation.Data, &skip) == nil && !cmp.Or(skip.First, r.Annotation.At).After(at)
 	})
 	for _, r := range slices.Backward(older) {
-		if !slices.ContainsFunc(notes, func(n history.Note) bool { return n.ID == r.Note.ID }) {
-			notes = slices.Insert(notes, 0, *r.Note)
+		if !slices.ContainsFunc(annotations, func(n history.Annotation) bool { return n.ID == r.Annotation.ID }) {
+			annotations = slices.Insert(annotations, 0, *r.Annotation)
 		}
 	}
-	return notes
+	return annotations
 }
 
 // addArchived adds the records of a firing that are no longer among the recent ones.

@@ -65,7 +65,7 @@ func (s *snapshot) roundRecordsOf(job *scheduler.JobStatus) (records History, sc
 // newestSkip returns health.Timeline.NewestSkip.
 func (s *snapshot) newestSkip(job *scheduler.JobStatus) *scheduler.Skip {
 	records, scope := s.roundRecordsOf(job)
-	notes := records.Notes(scheduler.SkipKind, job.Job.Name)
+	notes := records.Annotations(scheduler.SkipKind, job.Job.Name)
 	for i := range slices.Backward(notes) {
 		if skips := outcome.ReadSkips(scope, notes[i:i+1]); len(skips) > 0 {
 			return &skips[0]
@@ -87,7 +87,7 @@ func (s *snapshot) prerequisitesOf(step *scheduler.JobStatus) []health.Prerequis
 			Running: records.Running(name), // These are read first, so that a run that ends now is in one of the lists.
 			Runs:    records.ClusterRunRefs(name, math.MaxInt),
 			Misses:  records.ClusterMissed(name, ShownMissed),
-			Skips:   outcome.ReadSkips(scope, records.Notes(scheduler.SkipKind, name)),
+			Skips:   outcome.ReadSkips(scope, records.Annotations(scheduler.SkipKind, name)),
 		})
 	}
 	return all

@@ -112,10 +112,10 @@ func (h lineageHistory) missed(job string, n int, query func(string, int) []hist
 	return underAllNames(h, job, n, query, isOwn, func(a, b history.Missed) int { return a.Firing.Compare(b.Firing) })
 }
 
-func (h lineageHistory) Notes(kind, job string) []history.Note {
-	notes := func(name string, _ int) []history.Note { return h.History.Notes(kind, name) }
-	isOwn := func(n history.Note) bool { return h.lineage.Had(n.Job, n.At) }
-	return underAllNames(h, job, math.MaxInt, notes, isOwn, func(a, b history.Note) int { return a.At.Compare(b.At) })
+func (h lineageHistory) Annotations(kind, job string) []history.Annotation {
+	annotations := func(name string, _ int) []history.Annotation { return h.History.Annotations(kind, name) }
+	isOwn := func(n history.Annotation) bool { return h.lineage.Had(n.Job, n.At) }
+	return underAllNames(h, job, math.MaxInt, annotations, isOwn, func(a, b history.Annotation) int { return a.At.Compare(b.At) })
 }
 
 // unlimited adapts a query without a limit for underAllNames.
@@ -142,9 +142,9 @@ func (in *Inspector) RemovedRuns() []api.RemovedRun {
 		case !r.HostJob:
 			return configured[r.Job] || lacksSharedJobs
 		}
-		// A host without any note about the job has not published it yet.
-		note, _, isNoted := in.cfg.History.Host(r.Node).Current(history.HostJobKind, r.Job)
-		return !isNoted || len(note.Data) > 0 || formerNames()[hostJob{r.Node, r.Job}]
+		// A host without any annotation about the job has not published it yet.
+		annotation, _, isPublished := in.cfg.History.Host(r.Node).Current(history.HostJobKind, r.Job)
+		return !isPublished || len(annotation.Data) > 0 || formerNames()[hostJob{r.Node, r.Job}]
 	}
 
 	removed := []api.RemovedRun{}

@@ -25,7 +25,7 @@ const (
 
 // History is the part of the history that the API reads.
 type History interface {
-	Notes(kind, job string) []history.Note
+	Annotations(kind, job string) []history.Annotation
 	Runs(job string) []history.Run // oldest first
 	RecentRuns(job string, n int) []history.Run
 	RecentRunRefs(job string, n int) []*history.Run

@@ -176,14 +176,14 @@ func (s *snapshot) details(t *health.Timeline) *health.Details {
 	runner := cmp.Or(scope, job.Decide(s.elect, s.view).Owner)
 	details := &health.Details{
 		Pauses:    append(all.Pauses.Periods(job.Name), all.NodePausePeriods(job.Name, runner, s.runs.Node)...),
-		Skips:     outcome.ReadSkips(scope, records.Notes(scheduler.SkipKind, job.Name)),
+		Skips:     outcome.ReadSkips(scope, records.Annotations(scheduler.SkipKind, job.Name)),
 		Misses:    records.ClusterMissed(job.Name, ShownMissed),
 		Drains:    s.drains(),
 		SlotsBusy: s.slotsBusy(job, runner),
 	}
 	details.SkipsOfAllHosts = details.Skips
 	if host := s.runs.HostOf(*t.Status); !s.runs.alone && host != scope {
-		details.SkipsOfAllHosts = outcome.ReadSkips(host, s.runs.Of(*t.Status).Notes(scheduler.SkipKind, job.Name))
+		details.SkipsOfAllHosts = outcome.ReadSkips(host, s.runs.Of(*t.Status).Annotations(scheduler.SkipKind, job.Name))
 	}
 	return details
 }

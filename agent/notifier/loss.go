@@ -18,7 +18,7 @@ type LossConfig struct {
 	Sender Sender
 	Job    func(name string) (scheduler.JobStatus, bool)
 	View   func() *election.View // the newest, or nil
-	// Reported is called after each report. The other nodes must get its note soon, or they repeat it.
+	// Reported is called after each report. The other nodes must get its annotation soon, or they repeat it.
 	Reported func()
 }
 
@@ -106,7 +106,7 @@ func (l *LossReporter) reportAfter(delay time.Duration) {
 }
 
 const (
-	// lossKind is the history.Note.Kind which says that a node has reported a lost run.
+	// lossKind is the history.Annotation.Kind which says that a node has reported a lost run.
 	lossKind = "loss"
 	// lossTurn is how long each node has to report a loss before the next one does. It may lack the start of the run, or fail.
 	lossTurn = 10 * time.Second
@@ -124,7 +124,7 @@ type loss struct {
 	left time.Time // since when it is left to other nodes that this one hears; zero: it is not
 }
 
-// Take adds runs, and removes and returns those that this node must report now. It notes that in the history. current
+// Take adds runs, and removes and returns those that this node must report now. It records that in the history. current
 // returns the newest view, or nil. Take must be called again when that has changed, and after again unless that is 0.
 func (l *LostRuns) Take(h *history.DB, current func() *election.View, runs ...*history.Run) (due []*history.Run, again time.Duration) {
 	l.mu.Lock()
@@ -135,9 +135,9 @@ func (l *LostRuns) Take(h *history.DB, current func() *election.View, runs ...*h
 	view, now := current(), time.Now()
 	var waiting []loss
 	for _, r := range l.waiting {
-		note := history.Note{ID: lossKind + r.ID, Kind: lossKind, Job: r.Job, At: now}
+		annotation := history.Annotation{ID: lossKind + r.ID, Kind: lossKind, Job: r.Job, At: now}
 		switch {
-		case slices.ContainsFunc(h.Notes(lossKind, r.Job), func(n history.Note) bool { return n.ID == note.ID }),
+		case slices.ContainsFunc(h.Annotations(lossKind, r.Job), func(n history.Annotation) bool { return n.ID == annotation.ID }),
 			slices.ContainsFunc(h.ClusterRuns(r.Job, history.DefaultLimits().RunsPerJob), func(x history.Run) bool { return x.ID == r.ID && x.Outcome != history.Lost }):
 			continue
 		case r.HostJob: // Only its host has the job's receivers, so that needs no vote, quorum or turn.
@@ -153,7 +153,7 @@ func (l *LostRuns) Take(h *history.DB, current func() *election.View, runs ...*h
 		if wait := time.Duration(reportersBefore(view, r.Node))*lossTurn - now.Sub(r.left); wait > 0 {
 			waiting, again = append(waiting, r), min(cmp.Or(again, wait), wait)
 		} else {
-			_ = h.AddNote(note) // without it, another node repeats the report
+			_ = h.AddAnnotation(annotation) // without it, another node repeats the report
 			due = append(due, r.Run)
 		}
 	}

@@ -203,8 +203,8 @@ func isNotPartOfRound(q *inquiry) bool {
 }
 
 func hasNoRecord(q *inquiry) bool {
-	skips := q.chain.Records.Recent.Notes(outcome.SkipKind, q.job.Name)
-	skipMayBeDropped := len(skips) >= history.NotesPerJob && !skips[0].At.Before(q.at)
+	skips := q.chain.Records.Recent.Annotations(outcome.SkipKind, q.job.Name)
+	skipMayBeDropped := len(skips) >= history.AnnotationsPerJob && !skips[0].At.Before(q.at)
 	if skipMayBeDropped {
 		return q.is(NotKnown, recordsDroppedText)
 	}

@@ -83,8 +83,8 @@ func (h *DB) snapshot() map[key]any {
 			all[missedKey(k)] = &k.value
 		}
 	}
-	for k := range h.notes.all {
-		all[noteKey(k)] = &k.value
+	for k := range h.annotations.all {
+		all[annotationKey(k)] = &k.value
 	}
 	for id, k := range h.records.own.started.byID {
 		all[key{bucketStarted, id}] = &k.value
@@ -148,7 +148,7 @@ func compareNames(x, y key) int { return strings.Compare(x.name, y.name) }
 // empty deletes the data that a snapshot replaces. It keeps the output of retained runs, because only the newest output
 // is in memory.
 func (b *batch) empty(tx *bolt.Tx) error {
-	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketEndedPauses, bucketCluster, bucketValues, bucketNotes, bucketUnreported} {
+	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketEndedPauses, bucketCluster, bucketValues, bucketAnnotations, bucketUnreported} {
 		if err := tx.DeleteBucket([]byte(name)); err != nil {
 			return err
 		}

@@ -153,7 +153,7 @@ func (c *changes) publish(e Entry) {
 func (c *changes) keep(k key, r Record) {
 	c.writer.put(k, r.value())
 	c.touchRecord(r)
-	if c.sink != nil && (r.Note == nil || r.Note.Kind != SelfReportKind) {
+	if c.sink != nil && (r.Annotation == nil || r.Annotation.Kind != SelfReportKind) {
 		c.sink.Keep(r)
 	}
 }

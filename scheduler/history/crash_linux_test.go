@@ -128,7 +128,7 @@ func TestSharedRecordsSurviveAPowerFailure(t *testing.T) {
 		f := d.open(1 << 20)
 		defer f.Close()
 		for i, add := range []func(){
-			func() { must(t, f.AddNote(Note{Kind: "skip", Job: "job", At: time.Now()})) },
+			func() { must(t, f.AddAnnotation(Annotation{Kind: "skip", Job: "job", At: time.Now()})) },
 			func() { f.AddMissed(Missed{Job: "job", Firing: time.Now(), At: time.Now()}) },
 			func() { must(t, f.AddRun(Run{ID: "1", Job: "job", Outcome: Success, FinishedAt: time.Now()})) },
 		} {

@@ -36,7 +36,7 @@ func DefaultLimits() Limits {
 	}
 }
 
-// DB stores runs, missed firings and notes, and has a part for each other kind of data. All methods are safe for
+// DB stores runs, missed firings and annotations, and has a part for each other kind of data. All methods are safe for
 // concurrent use, and wait for the disk only if their comment says so. After Close, changes return ErrClosed or have
 // no effect.
 type DB struct {
@@ -46,14 +46,14 @@ type DB struct {
 	Replica *Replica
 
 	*changes
-	limits     Limits
-	records    *recordSet
-	notes      notes
-	starting   map[string]*Run // by ID; see AddStarting
-	unreported map[string]any  // bucketUnreported; the records of an earlier agent are json.RawMessage
-	replayed   []Record        // the records of the previous agent's log, until Feed
-	aged       retentionClock
-	swept      time.Time // when records were last checked for their age
+	limits      Limits
+	records     *recordSet
+	annotations annotations
+	starting    map[string]*Run // by ID; see AddStarting
+	unreported  map[string]any  // bucketUnreported; the records of an earlier agent are json.RawMessage
+	replayed    []Record        // the records of the previous agent's log, until Feed
+	aged        retentionClock
+	swept       time.Time // when records were last checked for their age
 }
 
 // NewMemory returns an empty DB without a file, with the default limits.
@@ -64,15 +64,15 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 	var origin [8]byte
 	rand.Read(origin[:]) // never fails
 	c := &changes{now: now, origin: hex.EncodeToString(origin[:])}
-	notes := newNotes(c)
+	annotations := newAnnotations(c)
 	h := &DB{
 		Alarms:  &Alarms{changes: c, limit: limits.Runs, byKey: make(map[string]*storedAlarm)},
 		Pauses:  &Pauses{changes: c, own: make(map[string]Pause), ended: make(map[string][]Span), cluster: make(map[string]ClusterPause)},
 		Values:  &Values{changes: c, byName: make(map[string][]byte)},
-		changes: c, limits: limits, records: newRecordSet(c, notes, limits), notes: notes,
+		changes: c, limits: limits, records: newRecordSet(c, annotations, limits), annotations: annotations,
 		starting: make(map[string]*Run), unreported: make(map[string]any),
 	}
-	h.Replica = &Replica{changes: c, records: h.records, notes: h.notes, alarms: h.Alarms, sweep: h.sweep, marks: make(map[string]watermark)}
+	h.Replica = &Replica{changes: c, records: h.records, annotations: h.annotations, alarms: h.Alarms, sweep: h.sweep, marks: make(map[string]watermark)}
 	return h
 }
 

@@ -54,8 +54,8 @@ func (r *Replica) excerpt(from map[string]uint64) Excerpt {
 		for _, k := range arrivedFrom(position, own.missed.of(job), others.missed.of(job)) {
 			add(job, k.origin, Entry{Number: k.number, Missed: &k.value})
 		}
-		for _, k := range arrivedFrom(position, r.notes.of(TombstoneKind, job), r.notes.of(SkipKind, job)) {
-			add(job, k.origin, Entry{Number: k.number, Note: &k.value})
+		for _, k := range arrivedFrom(position, r.annotations.of(TombstoneKind, job), r.annotations.of(SkipKind, job)) {
+			add(job, k.origin, Entry{Number: k.number, Annotation: &k.value})
 		}
 	}
 	for _, a := range r.alarms.byKey {

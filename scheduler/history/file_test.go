@@ -461,12 +461,12 @@ func TestOpenReturnsFreePages(t *testing.T) {
 	}
 	large := size(func(h *DB) error {
 		h.Values.Set("large", make([]byte, 3<<20))
-		err := errors.Join(h.AddNote(Note{Kind: "action", At: time.Now()}), h.commit(t.Context()))
+		err := errors.Join(h.AddAnnotation(Annotation{Kind: "action", At: time.Now()}), h.commit(t.Context()))
 		h.Values.Set("large", nil)
 		return err
 	})
 	small := size(func(h *DB) error {
-		if got := h.Records(); len(got) != 1 || got[0].Note.Kind != "action" {
+		if got := h.Records(); len(got) != 1 || got[0].Annotation.Kind != "action" {
 			t.Errorf("records: %v", got)
 		}
 		if _, err := OpenFile(cfg); !errors.Is(err, ErrLocked) {

@@ -79,7 +79,7 @@ func TestJobsOfHostsDoNotEvictTheRunsOfSharedJobs(t *testing.T) {
 func TestJobsOfMembersAreNeverForgotten(t *testing.T) {
 	f := newFleet(NewMemory())
 	describe := func(node, job string) {
-		f.send(node, Entry{Note: &Note{ID: node + job, Kind: HostJobKind, Job: job, Node: node, HostJob: true, At: f.now}})
+		f.send(node, Entry{Annotation: &Annotation{ID: node + job, Kind: HostJobKind, Job: job, Node: node, HostJob: true, At: f.now}})
 	}
 	for i := range MaxHostJobs - 1 {
 		describe(fmt.Sprint("web", i/100), fmt.Sprint("job", i%100))

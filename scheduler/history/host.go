@@ -10,11 +10,11 @@ import (
 // too. The records that other nodes mark with HostJob are therefore kept in a separate list for each host, with its own
 // limits. Queries by job name ignore these lists, and the methods of Host search them.
 
-// HostJobKind is the Note.Kind with which a host describes one of its own jobs.
+// HostJobKind is the Annotation.Kind with which a host describes one of its own jobs.
 const HostJobKind = "host-job"
 
-// aboutHostJob also checks the kind, because version 0.3 drops HostJob from the notes that it stores or relays.
-func (n *Note) aboutHostJob() bool { return n.HostJob || n.Kind == HostJobKind }
+// aboutHostJob also checks the kind, because version 0.3 drops HostJob from the annotations that it stores or relays.
+func (n *Annotation) aboutHostJob() bool { return n.HostJob || n.Kind == HostJobKind }
 
 // hostList names the part of a list that belongs to a host.
 func hostList(list, node string) string { return list + "\x00" + node }
@@ -64,7 +64,7 @@ func missedList(k *record[Missed]) string {
 	return k.value.Job
 }
 
-func noteList(k *record[Note]) string {
+func annotationList(k *record[Annotation]) string {
 	if k.origin != "" && k.value.aboutHostJob() {
 		return hostList(k.value.list(), k.value.Node)
 	}
@@ -131,27 +131,28 @@ func (h Host) ClusterMissed(job string, n int) []Missed {
 	return values(tail(all, n))
 }
 
-// Notes returns the node's recent notes of a kind about a job, oldest first. All have the present name of the node.
-func (h Host) Notes(kind, job string) []Note {
+// Annotations returns the node's recent annotations of a kind about a job, oldest first. All have the present name of
+// the node.
+func (h Host) Annotations(kind, job string) []Annotation {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	n := &Note{Kind: kind, Job: job}
-	index := h.notes.indexOf(n)
+	n := &Annotation{Kind: kind, Job: job}
+	index := h.annotations.indexOf(n)
 	all := slices.Concat(index.of(n.list()), index.of(hostList(n.list(), h.node)))
-	all = slices.DeleteFunc(all, func(k *record[Note]) bool { return k.value.Node != h.node && !h.isOwnOf(k.origin, h.node) })
-	slices.SortFunc(all, byValue(compareNotes))
-	notes := values(all)
-	for i := range notes {
-		notes[i].Node = h.node
+	all = slices.DeleteFunc(all, func(k *record[Annotation]) bool { return k.value.Node != h.node && !h.isOwnOf(k.origin, h.node) })
+	slices.SortFunc(all, byValue(compareAnnotations))
+	annotations := values(all)
+	for i := range annotations {
+		annotations[i].Node = h.node
 	}
-	return notes
+	return annotations
 }
 
 // HostJob identifies a job that belongs to one node.
 type HostJob struct{ Node, Job string }
 
-// HostJobs returns the jobs of single hosts that have a recent note, or a recent run on another node. They are sorted
-// by node and name.
+// HostJobs returns the jobs of single hosts that have a recent annotation, or a recent run on another node. They are
+// sorted by node and name.
 func (h *DB) HostJobs() (jobs []HostJob) {
 	h.mu.RLock()
 	for _, list := range h.records.others.runs.byJob {
@@ -159,7 +160,7 @@ func (h *DB) HostJobs() (jobs []HostJob) {
 			jobs = append(jobs, HostJob{r.Node, r.Job})
 		}
 	}
-	for _, index := range h.notes.indexes[withJob:] {
+	for _, index := range h.annotations.indexes[withJob:] {
 		for _, list := range index.byJob {
 			if n := &list.items[len(list.items)-1].value; n.aboutHostJob() {
 				jobs = append(jobs, HostJob{n.Node, n.Job})

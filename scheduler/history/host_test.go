@@ -35,12 +35,12 @@ func TestHostJobsWithTheSameNameAreIndependent(t *testing.T) {
 	}
 }
 
-// Version 0.3 has stored these notes without HostJob, before its node was upgraded.
+// Version 0.3 has stored these annotations without HostJob, before its node was upgraded.
 func TestJobsOfHostsAreKnownAfterAnUpgrade(t *testing.T) {
 	reader := NewMemory()
 	for _, node := range []string{"a", "b"} {
 		host := NewMemory()
-		must(t, host.AddNote(Note{Kind: HostJobKind, Job: "j", Node: node, At: time.Now()}))
+		must(t, host.AddAnnotation(Annotation{Kind: HostJobKind, Job: "j", Node: node, At: time.Now()}))
 		reader.Replica.Merge(host.Replica.Batch(host.origin, 0, 1<<20))
 	}
 	if got := reader.HostJobs(); !slices.Equal(got, []HostJob{{"a", "j"}, {"b", "j"}}) {

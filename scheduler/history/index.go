@@ -15,7 +15,7 @@ type record[T any] struct {
 	value  T
 
 	arrival   uint64     // see changes.arrivals; 0 if the record was loaded from the file
-	stored    *time.Time // when this process stored the record; set only for notes that are current values
+	stored    *time.Time // when this process stored the record; set only for annotations that are current values
 	hasOutput bool       // this process has queued the run's output for the file
 	resent    uint64     // the number under which recordSet.correct has republished the record, or 0
 }

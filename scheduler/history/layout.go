@@ -24,16 +24,16 @@ const formatWithWAL = "1 with history.db.wal; before a downgrade, start yacron2 
 
 // The buckets of the file. Values are JSON, except in bucketMeta. Numbers have eight bytes, big endian.
 const (
-	bucketMeta       = "meta"
-	bucketRuns       = "runs"       // by number
-	bucketMissed     = "missed"     // by number
-	bucketStarted    = "started"    // by run ID
-	bucketOutput     = "output"     // by run ID, of all nodes
-	bucketPauses     = "pauses"     // by job
-	bucketUnreported = "unreported" // runs by ID and missed firings by ReportKey
-	bucketCluster    = "cluster"    // by kind and name
-	bucketValues     = "values"     // see Values.Set
-	bucketNotes      = "notes"      // by origin and number
+	bucketMeta        = "meta"
+	bucketRuns        = "runs"       // by number
+	bucketMissed      = "missed"     // by number
+	bucketStarted     = "started"    // by run ID
+	bucketOutput      = "output"     // by run ID, of all nodes
+	bucketPauses      = "pauses"     // by job
+	bucketUnreported  = "unreported" // runs by ID and missed firings by ReportKey
+	bucketCluster     = "cluster"    // by kind and name
+	bucketValues      = "values"     // see Values.Set
+	bucketAnnotations = "notes"      // by origin and number
 
 	bucketEndedPauses = "ended pauses" // by job
 )
@@ -77,8 +77,8 @@ func clusterKey(kind rune, name string) key { return key{bucketCluster, string(k
 func runKey(k *record[Run]) key       { return k.key(bucketRuns, kindRun) }
 func missedKey(k *record[Missed]) key { return k.key(bucketMissed, kindMissed) }
 
-func noteKey(k *record[Note]) key {
-	return key{bucketNotes, k.origin + string(encodeNumber(k.number))}
+func annotationKey(k *record[Annotation]) key {
+	return key{bucketAnnotations, k.origin + string(encodeNumber(k.number))}
 }
 
 func (k *record[T]) key(ownBucket string, kind rune) key {
@@ -113,7 +113,7 @@ func bucket(tx *bolt.Tx, name string) *bolt.Bucket { return tx.Bucket([]byte(nam
 
 // prepare creates missing buckets and checks the format.
 func prepare(tx *bolt.Tx) error {
-	for _, name := range []string{bucketMeta, bucketRuns, bucketMissed, bucketStarted, bucketOutput, bucketPauses, bucketUnreported, bucketCluster, bucketValues, bucketNotes, bucketEndedPauses} {
+	for _, name := range []string{bucketMeta, bucketRuns, bucketMissed, bucketStarted, bucketOutput, bucketPauses, bucketUnreported, bucketCluster, bucketValues, bucketAnnotations, bucketEndedPauses} {
 		if _, err := tx.CreateBucketIfNotExists([]byte(name)); err != nil {
 			return err
 		}
@@ -172,8 +172,8 @@ func isCopy(k key, value any) bool {
 	case bucketCluster:
 		kind := k.name[0]
 		return kind == kindRun || kind == kindMissed || kind == kindWatermark
-	case bucketNotes:
-		hasOrigin := len(k.name) > 8 // see noteKey
+	case bucketAnnotations:
+		hasOrigin := len(k.name) > 8 // see annotationKey
 		return hasOrigin || value == nil
 	case bucketOutput:
 		return value == nil // Each evicted run deletes its output.

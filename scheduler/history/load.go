@@ -51,7 +51,7 @@ func (h *DB) decoders(started map[string]Run) map[string]decoder {
 	return map[string]decoder{
 		bucketRuns:        h.records.loadRun,
 		bucketMissed:      h.records.loadMissed,
-		bucketNotes:       h.notes.load,
+		bucketAnnotations: h.annotations.load,
 		bucketPauses:      into(h.Pauses.own),
 		bucketValues:      into(h.Values.byName),
 		bucketStarted:     into(started),
@@ -123,7 +123,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			continue
 		}
 		cancelled := journal[id].Cancellation
-		if cancelled.Ending() == Replaced { // The scheduler writes the note about the replacement.
+		if cancelled.Ending() == Replaced { // The scheduler writes the annotation about the replacement.
 			h.writer.delete(key{bucketStarted, id})
 			h.addTombstone(&run)
 			continue

@@ -16,8 +16,8 @@ func (r Record) Replaces(other Record) bool {
 		return false // A snapshot is a file that anybody may have edited.
 	case r.Run != nil && other.Missed != nil:
 		return other.Missed.isDisprovedBy(r.Run)
-	case r.Note != nil && other.Note == nil:
-		return r.Note.disproves(other)
+	case r.Annotation != nil && other.Annotation == nil:
+		return r.Annotation.disproves(other)
 	case !r.IsAboutSameEvent(other):
 		return false
 	case other.Restored && !r.Restored:
@@ -27,10 +27,10 @@ func (r Record) Replaces(other Record) bool {
 	case r.Missed != nil:
 		return compareMissed(r.Missed, other.Missed) < 0
 	}
-	return cmp.Or(r.Note.At.Compare(other.Note.At), cmp.Compare(r.Note.Node, other.Note.Node)) < 0
+	return cmp.Or(r.Annotation.At.Compare(other.Annotation.At), cmp.Compare(r.Annotation.Node, other.Annotation.Node)) < 0
 }
 
-// IsAboutSameEvent reports whether two records of a job describe the same run, missed firing or note.
+// IsAboutSameEvent reports whether two records of a job describe the same run, missed firing or annotation.
 func (r Record) IsAboutSameEvent(other Record) bool {
 	switch {
 	case r.Run != nil && other.Run != nil:
@@ -38,7 +38,7 @@ func (r Record) IsAboutSameEvent(other Record) bool {
 	case r.Missed != nil && other.Missed != nil:
 		return r.Missed.same(other.Missed)
 	}
-	return r.Note != nil && other.Note != nil && r.Note.ID == other.Note.ID
+	return r.Annotation != nil && other.Annotation != nil && r.Annotation.ID == other.Annotation.ID
 }
 
 func (r *Run) replaces(other *Run) bool { return Record{Run: r}.Replaces(Record{Run: other}) }

@@ -30,7 +30,7 @@ func drawRecords(t *rapid.T, nodes int) (byNode [][]Record) {
 			guess.Inferred, guess.FinishedAt = true, at
 			guess.Outcome = rapid.SampledFrom([]Outcome{Lost, Success}).Draw(t, "guess")
 			miss := Missed{Job: "j", Firing: firing, At: at, Node: node, Once: true, Code: "late"}
-			switch rapid.SampledFrom([]string{"nothing", "inferred", "stand-in", "miss", "range", "note"}).Draw(t, "kind") {
+			switch rapid.SampledFrom([]string{"nothing", "inferred", "stand-in", "miss", "range", "annotation"}).Draw(t, "kind") {
 			case "inferred":
 				write(by, Record{Run: &guess})
 			case "stand-in":
@@ -43,8 +43,8 @@ func drawRecords(t *rapid.T, nodes int) (byNode [][]Record) {
 				miss.Count = rapid.Int64Range(2, 4).Draw(t, "firings")
 				miss.First = firing.Add(time.Duration(1-miss.Count) * time.Minute)
 				write(by, Record{Missed: &miss})
-			case "note":
-				write(by, Record{Note: &Note{ID: fmt.Sprint("skip", minute), Kind: "skip", Job: "j", Node: node, At: firing}})
+			case "annotation":
+				write(by, Record{Annotation: &Annotation{ID: fmt.Sprint("skip", minute), Kind: "skip", Job: "j", Node: node, At: firing}})
 			}
 		}
 	}
@@ -74,8 +74,8 @@ func recordsOfCluster(h *DB) (all []Record) {
 	for _, m := range h.ClusterMissed("j", 50) {
 		all = append(all, Record{Missed: &m})
 	}
-	for _, n := range h.Notes("skip", "j") {
-		all = append(all, Record{Note: &n})
+	for _, n := range h.Annotations("skip", "j") {
+		all = append(all, Record{Annotation: &n})
 	}
 	return all
 }
@@ -93,7 +93,7 @@ func TestAllKindsOfRecordsConvergeThroughRelays(t *testing.T) {
 				case r.Missed != nil:
 					h.AddMissed(*r.Missed)
 				default:
-					h.AddNote(*r.Note)
+					h.AddAnnotation(*r.Annotation)
 				}
 			}
 			nodes = append(nodes, h)

@@ -20,8 +20,8 @@ func (r Record) Redate(limit, now time.Time) (changed bool) {
 		dates = []*time.Time{&r.Run.Firing, &r.Run.StartedAt, &r.Run.FinishedAt, &r.Run.AloneSince}
 	case r.Missed != nil:
 		dates = []*time.Time{&r.Missed.First, &r.Missed.Firing, &r.Missed.At}
-	case r.Note != nil:
-		dates = []*time.Time{&r.Note.At}
+	case r.Annotation != nil:
+		dates = []*time.Time{&r.Annotation.At}
 	}
 	for _, date := range dates {
 		if date.After(limit) {

@@ -6,9 +6,10 @@ import "slices"
 // extends beyond the newest change, active runs have priority for three quarters of the limit. Otherwise the batch
 // covers at least the last number of the range, so that the reader makes progress.
 //
-// An entry that exceeds entryLimit bytes loses the end of long texts and its first output lines. A note that exceeds
-// entryLimit is never shared. Batch.Floor covers this store's other omitted changes: entries that are still larger than
-// the page, and all but the newest few thousand entries. Page calls AwaitStored for this store's own changes.
+// An entry that exceeds entryLimit bytes loses the end of long texts and its first output lines. An annotation that
+// exceeds entryLimit is never shared. Batch.Floor covers this store's other omitted changes: entries that are still
+// larger than the page, and all but the newest few thousand entries. Page calls AwaitStored for this store's own
+// changes.
 //
 // For another origin, the range must come from Relayable.
 func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
@@ -70,8 +71,8 @@ func (r *Replica) fill(b *Batch, entries []Entry, limit, entryLimit int) (used i
 	slices.SortFunc(entries, byNumber)
 	for _, e := range slices.Backward(entries) {
 		e, size := r.outgoingWithin(e, cutTo)
-		if e.Note != nil && size > entryLimit {
-			continue // The note would displace the records of runs.
+		if e.Annotation != nil && size > entryLimit {
+			continue // The annotation would displace the records of runs.
 		}
 		if used+size <= limit {
 			used += size
@@ -108,7 +109,7 @@ func (r *Replica) newest(origin string, after uint64) (entries []Entry, floor ui
 		return r.recent, r.before
 	}
 	entries = r.search("", after, r.number)
-	eachOldest(r.records, r.notes, func(origin string, number uint64, _ Record) {
+	eachOldest(r.records, r.annotations, func(origin string, number uint64, _ Record) {
 		if origin == "" {
 			floor = max(floor, number-1)
 		}

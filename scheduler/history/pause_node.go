@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// NodePauseKind is the Note.Kind with which a node shows its own pause of a job to other nodes. The data is a Pause, or
-// empty after a resume. A note without a job invalidates all earlier notes of its node, because the node may have lost
-// its pauses along with its data. No scheduling decision depends on these notes.
+// NodePauseKind is the Annotation.Kind with which a node shows its own pause of a job to other nodes. The data is a
+// Pause, or empty after a resume. An annotation without a job invalidates all earlier annotations of its node, because
+// the node may have lost its pauses along with its data. No scheduling decision depends on these annotations.
 const NodePauseKind = "node-pause"
 
 // PauseEverywhere returns the pause of a job that is in force on all nodes, or nil.
@@ -23,16 +23,16 @@ func (h *DB) PauseEverywhere(job string) *Pause {
 
 // NodePauses returns the pauses of a job that are in force on single nodes, by node. self is the name of this node.
 func (h *DB) NodePauses(job, self string) map[string]Pause {
-	notes := h.pauseNotes(job)
+	annotations := h.pauseAnnotations(job)
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	own, paused := h.Pauses.ownPause(job)
-	if !paused && len(notes) == 0 {
+	if !paused && len(annotations) == 0 {
 		return nil
 	}
 	pauses := make(map[string]Pause)
-	for _, n := range notes {
-		p := notedPause(n)
+	for _, n := range annotations {
+		p := pauseIn(n)
 		if n.Node != self && p.Active(h.now()) && !h.Pauses.cluster[job].resumedAfter(p.Since) {
 			pauses[n.Node] = p
 		} else {
@@ -57,8 +57,8 @@ func (h *DB) NodePausePeriods(job, node, self string) (periods []Span) {
 		}
 		return periods
 	}
-	for _, n := range h.pauseNotes(job) {
-		switch p := notedPause(n); {
+	for _, n := range h.pauseAnnotations(job) {
+		switch p := pauseIn(n); {
 		case n.Node != node:
 		case p.Job == "":
 			periods = []Span{{Last: n.At}}
@@ -69,53 +69,54 @@ func (h *DB) NodePausePeriods(job, node, self string) (periods []Span) {
 	return periods
 }
 
-// ShowPauses writes a note for each job whose pause on this node differs from the node's newest note.
+// ShowPauses writes an annotation for each job whose pause on this node differs from the node's newest annotation.
 func (h *DB) ShowPauses(self string, jobs ...string) error {
 	var errs []error
-	if !slices.ContainsFunc(h.Notes(NodePauseKind, ""), func(n Note) bool { return n.Node == self }) {
-		errs = append(errs, h.SetNote(Note{Kind: NodePauseKind, Node: self}))
+	if !slices.ContainsFunc(h.Annotations(NodePauseKind, ""), func(n Annotation) bool { return n.Node == self }) {
+		errs = append(errs, h.SetAnnotation(Annotation{Kind: NodePauseKind, Node: self}))
 	}
 	for _, job := range jobs {
-		var newest Note
-		for _, n := range h.pauseNotes(job) {
+		var newest Annotation
+		for _, n := range h.pauseAnnotations(job) {
 			if n.Node == self {
 				newest = n
 			}
 		}
-		shown := notedPause(newest)
+		shown := pauseIn(newest)
 		own, paused := h.NodePauses(job, self)[self]
-		note := Note{Kind: NodePauseKind, Job: job, Node: self}
+		annotation := Annotation{Kind: NodePauseKind, Job: job, Node: self}
 		switch {
 		case paused && !own.Since.Equal(shown.Since):
-			note.Data, _ = json.Marshal(own) // Encoding times and text cannot fail.
-			errs = append(errs, h.SetNote(note))
+			annotation.Data, _ = json.Marshal(own) // Encoding times and text cannot fail.
+			errs = append(errs, h.SetAnnotation(annotation))
 		case !paused && shown.Active(h.now()):
-			errs = append(errs, h.SetNote(note))
+			errs = append(errs, h.SetAnnotation(annotation))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// pauseNotes returns each node's note about its pause of a job. It omits notes from data directories that were lost.
-func (h *DB) pauseNotes(job string) []Note {
+// pauseAnnotations returns each node's annotation about its pause of a job. It omits annotations from data directories
+// that were lost.
+func (h *DB) pauseAnnotations(job string) []Annotation {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	isAfter := func(reset, k *record[Note]) bool {
+	isAfter := func(reset, k *record[Annotation]) bool {
 		if reset.origin == k.origin {
 			return reset.number > k.number
 		}
 		return isNewerValue(reset, k, h.now())
 	}
-	isLost := func(k *record[Note]) bool {
-		return slices.ContainsFunc(h.notes.of(NodePauseKind, ""), func(reset *record[Note]) bool {
+	isLost := func(k *record[Annotation]) bool {
+		return slices.ContainsFunc(h.annotations.of(NodePauseKind, ""), func(reset *record[Annotation]) bool {
 			return reset.value.Node == k.value.Node && isAfter(reset, k)
 		})
 	}
-	return values(slices.DeleteFunc(slices.Clone(h.notes.of(NodePauseKind, job)), isLost))
+	return values(slices.DeleteFunc(slices.Clone(h.annotations.of(NodePauseKind, job)), isLost))
 }
 
-// notedPause returns the pause in a note; zero if it has none.
-func notedPause(n Note) Pause {
+// pauseIn returns the pause in an annotation; zero if it has none.
+func pauseIn(n Annotation) Pause {
 	var p Pause
 	if len(n.Data) == 0 || json.Unmarshal(n.Data, &p) != nil {
 		return Pause{}

@@ -8,11 +8,12 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// Record is an ended run, a missed firing or a note. Exactly one of these is set, and its value must not be changed.
+// Record is an ended run, a missed firing or an annotation. Exactly one of these is set, and its value must not be
+// changed.
 type Record struct {
-	Run    *Run    `json:"run,omitempty"`
-	Missed *Missed `json:"missed,omitempty"`
-	Note   *Note   `json:"note,omitempty"`
+	Run        *Run        `json:"run,omitempty"`
+	Missed     *Missed     `json:"missed,omitempty"`
+	Annotation *Annotation `json:"note,omitempty"`
 	// Restored is set if the record was restored from a snapshot, on any node.
 	Restored bool `json:"restored,omitempty"`
 }
@@ -28,10 +29,10 @@ func (r Record) value() any {
 	case r.Missed != nil:
 		return r.Missed
 	}
-	return r.Note
+	return r.Annotation
 }
 
-// Job returns the name of the job, or "" for a note without a job.
+// Job returns the name of the job, or "" for an annotation without a job.
 func (r Record) Job() string {
 	switch {
 	case r.Run != nil:
@@ -39,10 +40,10 @@ func (r Record) Job() string {
 	case r.Missed != nil:
 		return r.Missed.Job
 	}
-	return r.Note.Job
+	return r.Annotation.Job
 }
 
-// Node returns the node that executed a run, or the node that recorded a missed firing or a note.
+// Node returns the node that executed a run, or the node that recorded a missed firing or an annotation.
 func (r Record) Node() string {
 	switch {
 	case r.Run != nil:
@@ -50,10 +51,10 @@ func (r Record) Node() string {
 	case r.Missed != nil:
 		return r.Missed.Node
 	}
-	return r.Note.Node
+	return r.Annotation.Node
 }
 
-// Status returns Run.ShownOutcome, StatusMissed, or "" for a note.
+// Status returns Run.ShownOutcome, StatusMissed, or "" for an annotation.
 func (r Record) Status() string {
 	switch {
 	case r.Run != nil:
@@ -69,8 +70,8 @@ func (r Record) Status() string {
 // was far behind, because the record would otherwise be pruned early or fall outside an audit.
 func (r Record) Time() time.Time {
 	switch {
-	case r.Note != nil:
-		return r.Note.At
+	case r.Annotation != nil:
+		return r.Annotation.At
 	case r.Missed != nil && r.Missed.Firing.IsZero():
 		return r.Missed.At
 	case r.Missed != nil:
@@ -88,15 +89,15 @@ func (r Record) Valid() bool {
 	var complete bool
 	var names []string
 	switch {
-	case r.Run != nil && r.Missed == nil && r.Note == nil:
+	case r.Run != nil && r.Missed == nil && r.Annotation == nil:
 		complete = r.Run.ID != "" && r.Run.Job != "" && r.Run.Outcome != ""
 		names = []string{r.Run.ID, r.Run.Trigger}
-	case r.Run == nil && r.Missed != nil && r.Note == nil:
+	case r.Run == nil && r.Missed != nil && r.Annotation == nil:
 		complete = r.Missed.Job != ""
 		names = []string{r.Missed.Code}
-	case r.Run == nil && r.Missed == nil && r.Note != nil:
-		complete = r.Note.ID != "" && r.Note.Kind != "" && r.Note.validData()
-		names = []string{r.Note.ID, r.Note.Kind}
+	case r.Run == nil && r.Missed == nil && r.Annotation != nil:
+		complete = r.Annotation.ID != "" && r.Annotation.Kind != "" && r.Annotation.validData()
+		names = []string{r.Annotation.ID, r.Annotation.Kind}
 	}
 	if !complete {
 		return false
@@ -114,7 +115,7 @@ func (r Record) IsOfFiring(at time.Time) bool {
 // Shortened returns a copy of the record with texts of at most MaxText bytes.
 func (r Record) Shortened() Record {
 	e := Entry{Run: r.Run, Missed: r.Missed}.shortened(MaxText)
-	return Record{Run: e.Run, Missed: e.Missed, Note: r.Note, Restored: r.Restored}
+	return Record{Run: e.Run, Missed: e.Missed, Annotation: r.Annotation, Restored: r.Restored}
 }
 
 // Sink receives each record that a DB stores, to keep it for longer. Its methods must not block or call the DB.
@@ -157,8 +158,8 @@ func (h *DB) Records() []Record {
 			all = append(all, Record{Missed: &k.value})
 		}
 	}
-	for k := range h.notes.all {
-		all = append(all, Record{Note: &k.value})
+	for k := range h.annotations.all {
+		all = append(all, Record{Annotation: &k.value})
 	}
 	return all
 }
@@ -167,7 +168,7 @@ func (h *DB) Records() []Record {
 func (h *DB) AssuredPerJob() int {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	assured := min(h.notes.indexes[withoutJob].assured(), h.notes.indexes[withJob].assured())
+	assured := min(h.annotations.indexes[withoutJob].assured(), h.annotations.indexes[withJob].assured())
 	for _, r := range h.records.both() {
 		assured = min(assured, r.runs.assured(), r.missed.assured())
 	}
@@ -179,7 +180,7 @@ func (h *DB) Trimmed() map[string]time.Time {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	since := make(map[string]time.Time)
-	eachOldest(h.records, h.notes, func(_ string, _ uint64, r Record) {
+	eachOldest(h.records, h.annotations, func(_ string, _ uint64, r Record) {
 		at := r.Time()
 		if r.Run != nil && r.Run.IsPoll() { // The firing also has a final record.
 			return
@@ -193,7 +194,7 @@ func (h *DB) Trimmed() map[string]time.Time {
 }
 
 // eachOldest visits the oldest record of each list from which records may have been evicted; mu is held.
-func eachOldest(b *recordSet, n notes, visit func(origin string, number uint64, r Record)) {
+func eachOldest(b *recordSet, n annotations, visit func(origin string, number uint64, r Record)) {
 	for _, r := range b.both() {
 		for k := range r.runs.oldestOfFull {
 			visit(k.origin, k.number, Record{Run: &k.value})
@@ -204,7 +205,7 @@ func eachOldest(b *recordSet, n notes, visit func(origin string, number uint64, 
 	}
 	for _, index := range n.indexes {
 		for k := range index.oldestOfFull {
-			visit(k.origin, k.number, Record{Note: &k.value})
+			visit(k.origin, k.number, Record{Annotation: &k.value})
 		}
 	}
 }

@@ -13,8 +13,8 @@ type recordSet struct {
 	*changes
 	own, others recordIndexes
 	outputs     outputs
-	notes       notes  // for the tombstones
-	orphans     []*Run // see noteOrphan
+	annotations annotations // for the tombstones
+	orphans     []*Run      // see noteOrphan
 }
 
 // recordIndexes indexes the runs and missed firings of this node, or those of all other nodes.
@@ -24,8 +24,8 @@ type recordIndexes struct {
 	started startedRuns
 }
 
-func newRecordSet(c *changes, n notes, limits Limits) *recordSet {
-	b := &recordSet{changes: c, notes: n, outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)}}
+func newRecordSet(c *changes, n annotations, limits Limits) *recordSet {
+	b := &recordSet{changes: c, annotations: n, outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)}}
 	for _, r := range b.both() {
 		r.runs = newJobIndex(limits.RunsPerJob, limits.Runs, b.evictRun)
 		r.runs.supersedes = supersedesRun

@@ -138,11 +138,11 @@ func (h *DB) forgetJobs(missing map[string]time.Time, before time.Time) {
 	}
 }
 
-// forgetJobsOfHosts deletes the notes which say that a host no longer has a job, together with the records of that job on
-// other hosts. If there is no room for further jobs, it does not wait for RemovedJobsKept; mu is held.
+// forgetJobsOfHosts deletes the annotations which say that a host no longer has a job, together with the records of
+// that job on other hosts. If there is no room for further jobs, it does not wait for RemovedJobsKept; mu is held.
 func (h *DB) forgetJobsOfHosts(now time.Time) {
-	index, isFull := h.notes.indexes[jobValues], h.notes.isFull()
-	var gone []*record[Note]
+	index, isFull := h.annotations.indexes[jobValues], h.annotations.isFull()
+	var gone []*record[Annotation]
 	inherited := make(map[HostJob]bool)
 	for k := range index.all {
 		n := &k.value
@@ -161,13 +161,13 @@ func (h *DB) forgetJobsOfHosts(now time.Time) {
 	for _, k := range gone {
 		job, node := k.value.Job, k.value.Node
 		hasOwnRecords := k.origin == "" && len(h.records.own.runs.of(job)) > 0
-		if inherited[HostJob{node, job}] || hasOwnRecords { // Without the note, the records would count as a job.
+		if inherited[HostJob{node, job}] || hasOwnRecords { // Without the annotation, the records would count as a job.
 			continue
 		}
 		for _, list := range []string{hostList(job, node), hostList(pollList(job), node)} {
 			h.records.others.runs.remove(list, ofOtherHost)
 		}
 		h.records.others.missed.remove(hostList(job, node), func(*record[Missed]) bool { return true })
-		index.remove(noteList(k), func(other *record[Note]) bool { return other == k })
+		index.remove(annotationList(k), func(other *record[Annotation]) bool { return other == k })
 	}
 }

@@ -20,8 +20,8 @@ type Entry struct {
 	// missed.
 	Dropped bool `json:"dropped,omitempty"`
 	// Alarm is the state of a check.
-	Alarm *Alarm `json:"alarm,omitempty"`
-	Note  *Note  `json:"note,omitempty"`
+	Alarm      *Alarm      `json:"alarm,omitempty"`
+	Annotation *Annotation `json:"note,omitempty"`
 }
 
 // Job returns the job that the entry is about; "" if there is none.
@@ -33,8 +33,8 @@ func (e Entry) Job() string {
 		return e.Missed.Job
 	case e.Alarm != nil:
 		return e.Alarm.Job
-	case e.Note != nil:
-		return e.Note.Job
+	case e.Annotation != nil:
+		return e.Annotation.Job
 	}
 	return ""
 }
@@ -65,14 +65,14 @@ type Batch struct {
 	Relay string `json:"-"`
 }
 
-// Replica exchanges the runs, missed firings, notes and alarms of a DB with those of other nodes.
+// Replica exchanges the runs, missed firings, annotations and alarms of a DB with those of other nodes.
 type Replica struct {
 	*changes
-	records *recordSet
-	notes   notes
-	alarms  *Alarms
-	sweep   func()               // drops what is too old
-	marks   map[string]watermark // by origin
+	records     *recordSet
+	annotations annotations
+	alarms      *Alarms
+	sweep       func()               // drops what is too old
+	marks       map[string]watermark // by origin
 
 	marksLeft int // by the last DropOldMarks
 }
@@ -284,9 +284,9 @@ func (r *Replica) search(origin string, after, upto uint64) (entries []Entry) {
 	for _, a := range r.alarms.byKey {
 		add(a.Origin, Entry{Number: a.Number, Alarm: &a.Alarm})
 	}
-	for _, index := range r.notes.indexes {
+	for _, index := range r.annotations.indexes {
 		for k := range index.from(origin) {
-			add(k.origin, Entry{Number: k.number, Note: &k.value})
+			add(k.origin, Entry{Number: k.number, Annotation: &k.value})
 		}
 	}
 	slices.SortFunc(entries, byNumber)

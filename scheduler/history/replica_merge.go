@@ -72,10 +72,10 @@ func (r *Replica) mergeEntry(origin string, e Entry) bool {
 		return r.records.mergeMissed(&record[Missed]{origin: origin, number: e.Number, value: *e.Missed})
 	case e.Alarm != nil:
 		return r.alarms.merge(&storedAlarm{Origin: origin, Number: e.Number, Alarm: *e.Alarm})
-	case e.Note != nil:
-		added := Record{Note: e.Note}.Valid() && r.notes.add(&record[Note]{origin: origin, number: e.Number, value: *e.Note})
+	case e.Annotation != nil:
+		added := Record{Annotation: e.Annotation}.Valid() && r.annotations.add(&record[Annotation]{origin: origin, number: e.Number, value: *e.Annotation})
 		if added {
-			r.records.applyTombstone(e.Note)
+			r.records.applyTombstone(e.Annotation)
 		}
 		return added
 	case e.Run == nil:

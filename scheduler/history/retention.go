@@ -58,8 +58,8 @@ func (h *DB) sweep() {
 		r.runs.expireOlder(func(run *Run) bool { return old(run.FinishedAt) })
 		r.missed.expireOlder(func(x *Missed) bool { return old(x.At) })
 	}
-	for _, index := range h.notes.indexes {
-		index.expireOlder(func(n *Note) bool { return old(n.At) })
+	for _, index := range h.annotations.indexes {
+		index.expireOlder(func(n *Annotation) bool { return old(n.At) })
 	}
 	h.Alarms.expire(func(a *Alarm) bool { return old(a.At) })
 	h.Alarms.trim()

@@ -129,8 +129,8 @@ func (e *Entry) size() int {
 			n += 190 + textSize(a.Fold.Into, a.Fold.Error, a.Fold.Line, a.Fold.Errors)
 		}
 	}
-	if note := e.Note; note != nil {
-		n += 100 + textSize(note.ID, note.Kind, note.Job, note.Node) + len(note.Data)
+	if annotation := e.Annotation; annotation != nil {
+		n += 100 + textSize(annotation.ID, annotation.Kind, annotation.Job, annotation.Node) + len(annotation.Data)
 	}
 	for _, line := range e.Output {
 		n += lineSize(line)

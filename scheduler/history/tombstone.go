@@ -9,32 +9,32 @@ import (
 
 // A replaced run leaves no record that users see. The merge still needs a trace of the run, for two reasons: the run's
 // start has removed other records on the nodes that saw it, and a node that has missed the run's end would consider the
-// run lost. The trace is a note with the ID of the run, and is called a tombstone.
+// run lost. The trace is an annotation with the ID of the run, and is called a tombstone.
 
-// TombstoneKind is the Note.Kind of a tombstone.
+// TombstoneKind is the Annotation.Kind of a tombstone.
 const TombstoneKind = "dropped-run"
 
-// Tombstone is the Note.Data of a tombstone.
+// Tombstone is the Annotation.Data of a tombstone.
 type Tombstone struct {
 	Firing  time.Time `json:"firing,omitzero"`
 	Repeat  time.Time `json:"repeat,omitzero"`
 	Attempt int       `json:"attempt"`
 }
 
-// addTombstone notes that a run of this node has ended without a record; mu is held.
+// addTombstone adds an annotation which says that a run of this node has ended without a record; mu is held.
 func (h *DB) addTombstone(run *Run) {
 	data, _ := json.Marshal(Tombstone{run.Firing, run.Repeat, run.Attempt}) // Encoding times and a number cannot fail.
-	k := &record[Note]{number: h.nextNumber(), value: Note{
+	k := &record[Annotation]{number: h.nextNumber(), value: Annotation{
 		ID: run.ID, Kind: TombstoneKind, Job: run.Job, Node: run.Node, HostJob: run.HostJob, At: cmp.Or(run.StartedAt, h.now()), Data: data,
 	}}
-	if h.notes.add(k) {
+	if h.annotations.add(k) {
 		h.records.applyTombstone(&k.value)
-		h.publish(Entry{Number: k.number, Note: &k.value})
+		h.publish(Entry{Number: k.number, Annotation: &k.value})
 	}
 }
 
-// disproves reports whether the note is the tombstone of a run that another record calls lost or missed.
-func (n *Note) disproves(other Record) bool {
+// disproves reports whether the annotation is the tombstone of a run that another record calls lost or missed.
+func (n *Annotation) disproves(other Record) bool {
 	isLoss := other.Run != nil && other.Run.Outcome == Lost
 	if n.Kind != TombstoneKind || (!isLoss && other.Missed == nil) {
 		return false
@@ -50,8 +50,8 @@ func (n *Note) disproves(other Record) bool {
 	return other.Missed.isDisprovedBy(run)
 }
 
-// applyTombstone removes the records that a new note disproves.
-func (b *recordSet) applyTombstone(n *Note) {
+// applyTombstone removes the records that a new annotation disproves.
+func (b *recordSet) applyTombstone(n *Annotation) {
 	if n.Kind != TombstoneKind {
 		return
 	}
@@ -63,10 +63,10 @@ func (b *recordSet) applyTombstone(n *Note) {
 	}
 }
 
-// hasTombstoneFor reports whether a recent note disproves a new record.
+// hasTombstoneFor reports whether a recent annotation disproves a new record.
 func (b *recordSet) hasTombstoneFor(r Record) bool {
-	kind := &Note{Kind: TombstoneKind, Job: r.Job()}
-	index := b.notes.indexOf(kind)
-	disproves := func(k *record[Note]) bool { return k.value.disproves(r) }
+	kind := &Annotation{Kind: TombstoneKind, Job: r.Job()}
+	index := b.annotations.indexOf(kind)
+	disproves := func(k *record[Annotation]) bool { return k.value.disproves(r) }
 	return slices.ContainsFunc(index.of(kind.list()), disproves) || slices.ContainsFunc(index.of(hostList(kind.list(), r.Node())), disproves)
 }

@@ -37,11 +37,11 @@ func (c *changes) touch(node, job string) {
 // touchRecord is touch for a record that is added or removed; mu is held.
 func (c *changes) touchRecord(r Record) {
 	switch {
-	case r.Note != nil && (r.Note.Kind == HostJobKind || r.Note.Kind == SelfReportKind): // The node's jobs may have changed.
+	case r.Annotation != nil && (r.Annotation.Kind == HostJobKind || r.Annotation.Kind == SelfReportKind): // The node's jobs may have changed.
 		c.touch(r.Node(), AllJobs)
-	case r.Job() == "" && r.Note != nil && r.Note.HostJob: // A confined worker's note concerns only that worker.
+	case r.Job() == "" && r.Annotation != nil && r.Annotation.HostJob: // A confined worker's annotation concerns only that worker.
 		c.touch(r.Node(), AllJobs)
-	case r.Job() == "": // The note may be about a different node, as the note of a drain is.
+	case r.Job() == "": // The annotation may be about a different node, as the annotation of a drain is.
 		c.touch(AllNodes, AllJobs)
 	case r.Run == nil || r.Run.Outlived == "":
 	case r.Run.HostJob: // The run may concern a job with a different name.

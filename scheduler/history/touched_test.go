@@ -18,19 +18,19 @@ func TestChangedJobsNameTheirNode(t *testing.T) {
 			map[HostJob]bool{{"web1", "backup"}: true},
 		},
 		"description of a job": {
-			Entry{Note: &Note{ID: "1", Kind: HostJobKind, Job: "backup", Node: "web1", At: now}},
+			Entry{Annotation: &Annotation{ID: "1", Kind: HostJobKind, Job: "backup", Node: "web1", At: now}},
 			map[HostJob]bool{{"web1", "backup"}: true, {"web1", AllJobs}: true},
 		},
 		"self-report": {
-			Entry{Note: &Note{ID: "1", Kind: SelfReportKind, Node: "web1", At: now}},
+			Entry{Annotation: &Annotation{ID: "1", Kind: SelfReportKind, Node: "web1", At: now}},
 			map[HostJob]bool{{"web1", AllJobs}: true},
 		},
 		"action": {
-			Entry{Note: &Note{ID: "1", Kind: "action", Node: "web1", At: now}},
+			Entry{Annotation: &Annotation{ID: "1", Kind: "action", Node: "web1", At: now}},
 			map[HostJob]bool{{"web1", AllJobs}: true, {AllNodes, AllJobs}: true},
 		},
 		"action of a confined worker": {
-			Entry{Note: &Note{ID: "1", Kind: "action", Node: "web1", At: now, HostJob: true}},
+			Entry{Annotation: &Annotation{ID: "1", Kind: "action", Node: "web1", At: now, HostJob: true}},
 			map[HostJob]bool{{"web1", AllJobs}: true},
 		},
 		"end of a renamed shared job": {

@@ -122,8 +122,8 @@ func (d dumped) isPause() bool {
 	return isClusterPause || d.Bucket == bucketPauses || d.Bucket == bucketEndedPauses
 }
 
-// records returns the ended runs, missed firings and notes that the entries have added, including those that later
-// entries have removed.
+// records returns the ended runs, missed firings and annotations that the entries have added, including those that
+// later entries have removed.
 func (l *recoveredWAL) records() (records []Record) {
 	for _, e := range l.entries {
 		for _, change := range e.Changes {
@@ -145,9 +145,9 @@ func (d dumped) record() (r Record, ok bool) {
 	case d.Bucket == bucketMissed, isOfOtherNode(kindMissed):
 		r.Missed = new(Missed)
 		ok = json.Unmarshal(d.Value, r.Missed) == nil
-	case d.Bucket == bucketNotes:
-		r.Note = new(Note)
-		ok = json.Unmarshal(d.Value, r.Note) == nil && r.Note.Kind != SelfReportKind
+	case d.Bucket == bucketAnnotations:
+		r.Annotation = new(Annotation)
+		ok = json.Unmarshal(d.Value, r.Annotation) == nil && r.Annotation.Kind != SelfReportKind
 	}
 	return r, ok
 }

@@ -39,7 +39,7 @@ var completeRules = []struct {
 	{"complete-replaced", leavesNoRecord, Release, nothing},
 	{"complete-being-cancelled", cancelIsUnexplained, Wait, nothing},
 	{"complete-on-its-way", recordMayArrive, Wait, nothing},
-	{"complete-replaced-unmarked", wasReplacedWithoutMark, Write, noteReplaced},
+	{"complete-replaced-unmarked", wasReplacedWithoutMark, Write, annotateReplaced},
 }
 
 // Complete applies the completeRules to an outcome that was published some time ago. If none applies, the record of its
@@ -83,8 +83,8 @@ func endIsRecorded(p pending) bool {
 	}
 }
 
-// leavesNoRecord implements "a replaced run has only a note". The exception is a run that was wrongly recorded as
-// lost, whose record must be corrected.
+// leavesNoRecord implements "a replaced run has only an annotation". The exception is a run that was wrongly recorded
+// as lost, whose record must be corrected.
 func leavesNoRecord(p pending) bool {
 	return p.Result == core.Cancelled && wasReplaced(p.Input) && p.Known.Attempt == nil
 }
@@ -102,7 +102,7 @@ func recordMayArrive(p pending) bool {
 }
 
 // wasReplacedWithoutMark detects a run that version 0.4 replaced. That version neither marks such a run in the state
-// nor writes a note.
+// nor writes an annotation.
 func wasReplacedWithoutMark(p pending) bool {
 	return p.Result == core.Cancelled && p.Job.Replaces && p.Known.Attempt == nil
 }

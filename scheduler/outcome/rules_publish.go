@@ -14,7 +14,7 @@ var publishRules = []struct {
 }{
 	{"publish-other-author", func(in *Input) bool { return HasOtherAuthor(in.Outcome) }, nothing},
 	{"publish-lost", isLost, inferRun},
-	{"publish-replaced", wasReplaced, noteReplaced},
+	{"publish-replaced", wasReplaced, annotateReplaced},
 	{"publish-other-nodes", isForOtherNodes, nothing},
 	{"publish-skipped", wasSkipped, recordSkip},
 	{"publish-abandoned", wasAbandoned, recordAbandoned},
@@ -52,9 +52,9 @@ func isLost(in *Input) bool {
 // wasReplaced reports whether the state proves that a newer run has cancelled this one.
 func wasReplaced(in *Input) bool { return in.wasGranted() && in.Cause == core.Superseded }
 
-// noteReplaced writes the same note as the replaced run's node, in case that node's note is lost. It writes nothing
-// if the run already has a result, for example because a user cancelled the run first.
-func noteReplaced(in *Input) Record {
+// annotateReplaced writes the same annotation as the replaced run's node, in case that node's annotation is lost. It
+// writes nothing if the run already has a result, for example because a user cancelled the run first.
+func annotateReplaced(in *Input) Record {
 	if known := in.Known.Attempt; known != nil && known.Outcome != "" {
 		return Record{}
 	}

@@ -11,11 +11,11 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// SkipKind is the history.Note.Kind of notes about skipped firings. The time of such a note is the time of the newest
-// firing that it covers.
+// SkipKind is the history.Annotation.Kind of annotations about skipped firings. The time of such an annotation is the
+// time of the newest firing that it covers.
 const SkipKind = history.SkipKind
 
-// Skip is the data of a note of SkipKind.
+// Skip is the data of an annotation of SkipKind.
 type Skip struct {
 	First  time.Time `json:"first,omitzero"`  // the oldest firing, if there are several
 	Count  int64     `json:"count,omitzero"`  // the number of firings, if there are several; 0 if unknown
@@ -24,7 +24,7 @@ type Skip struct {
 	// Blocked is set if an upstream job did not succeed. That job may have left the chain since.
 	Blocked bool `json:"blocked,omitzero"`
 
-	// ReadSkips copies these fields from the enclosing note.
+	// ReadSkips copies these fields from the enclosing annotation.
 	Firing time.Time `json:"-"`
 	Node   string    `json:"-"`
 }
@@ -47,9 +47,9 @@ var skipTexts = map[string]string{
 	CodeRemoved:          "when it was due, it or a job before it was removed, disabled or in another chain",
 }
 
-// ReadSkips decodes the notes of SkipKind in a scope; see history.InScope.
-func ReadSkips(scope string, notes []history.Note) (skips []Skip) {
-	for _, n := range notes {
+// ReadSkips decodes the annotations of SkipKind in a scope; see history.InScope.
+func ReadSkips(scope string, annotations []history.Annotation) (skips []Skip) {
+	for _, n := range annotations {
 		skip := Skip{Firing: n.At, Node: n.Node}
 		if history.InScope(scope, n.Node, n.HostJob) && json.Unmarshal(n.Data, &skip) == nil {
 			skips = append(skips, skip)
@@ -58,13 +58,13 @@ func ReadSkips(scope string, notes []history.Note) (skips []Skip) {
 	return skips
 }
 
-// Replaced returns the note that takes the place of the record of a replaced run. asked is as in core.Work.
+// Replaced returns the annotation that takes the place of the record of a replaced run. asked is as in core.Work.
 func Replaced(job Job, by Agent, run core.Run, asked core.Time) Record {
 	return skipRecord(job, by, core.Outcome{Run: run, First: run.Firing, Asked: asked}, CodeReplaced)
 }
 
-// skipRecord returns the note for a skip. Work without a firing does not get a note. Neither does a retry, because
-// the first attempt has already left a record for the firing.
+// skipRecord returns the annotation for a skip. Work without a firing does not get an annotation. Neither does a retry,
+// because the first attempt has already left a record for the firing.
 func skipRecord(job Job, by Agent, o core.Outcome, code string) Record {
 	if o.Firing == 0 || o.Attempt != 1 {
 		return Record{}
@@ -76,9 +76,9 @@ func skipRecord(job Job, by Agent, o core.Outcome, code string) Record {
 	}
 	data, _ := json.Marshal(skip) // Encoding a Skip cannot fail.
 
-	// All nodes that write this note give it the same ID.
+	// All nodes that write this annotation give it the same ID.
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s%q%q", data, job.Name, job.Scope))
-	return Record{Record: history.Record{Note: &history.Note{
+	return Record{Record: history.Record{Annotation: &history.Annotation{
 		ID: fmt.Sprintf("%012x%x", o.Firing, sum[:8]), Kind: SkipKind, At: o.Firing.UTC(), Data: data,
 		Job: job.Name, Node: by.Node, HostJob: job.HostJob,
 	}}}

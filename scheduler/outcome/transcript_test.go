@@ -91,8 +91,8 @@ func describe(r Record) string {
 		}
 	case r.Missed != nil:
 		fmt.Fprintf(&text, "miss %s: %s\n", r.Missed.Code, r.Missed.Reason)
-	case r.Note != nil:
-		fmt.Fprintf(&text, "skip %s\n", r.Note.Data)
+	case r.Annotation != nil:
+		fmt.Fprintf(&text, "skip %s\n", r.Annotation.Data)
 	}
 	if r.Report {
 		fmt.Fprintln(&text, "reported")

@@ -22,7 +22,7 @@ type History interface {
 	Running(job string) []history.Run
 	RunsSince(job string) time.Time
 	ClusterMissed(job string, n int) []history.Missed
-	Notes(kind, job string) []history.Note
+	Annotations(kind, job string) []history.Annotation
 }
 
 // Records holds everything that a node knows about the rounds of one chain. It is not safe for concurrent use.
@@ -99,7 +99,7 @@ func (r *Records) Skips(job string) []outcome.Skip {
 		r.skips = make(map[string][]outcome.Skip)
 	}
 	if _, known := r.skips[job]; !known {
-		r.skips[job] = outcome.ReadSkips(r.Scope, r.Recent.Notes(outcome.SkipKind, job))
+		r.skips[job] = outcome.ReadSkips(r.Scope, r.Recent.Annotations(outcome.SkipKind, job))
 	}
 	return r.skips[job]
 }

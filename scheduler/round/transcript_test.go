@@ -85,7 +85,7 @@ func add(t *testing.T, db *history.DB, records *round.Records, words []string) {
 		db.AddMissed(history.Missed{Job: job, Firing: firing, At: firing, Code: "down"})
 	case what == "skipped", what == "blocked":
 		data := fmt.Sprintf(`{"code":"upstream","blocked":%t,"repeat":%q}`, what == "blocked", run.Repeat.Format(time.RFC3339))
-		require.NoError(t, db.AddNote(history.Note{ID: run.ID, Kind: outcome.SkipKind, Job: job, At: firing, Data: []byte(data)}))
+		require.NoError(t, db.AddAnnotation(history.Annotation{ID: run.ID, Kind: outcome.SkipKind, Job: job, At: firing, Data: []byte(data)}))
 	case what == "running":
 		run.Outcome = ""
 		require.NoError(t, db.AddStarted(run))

@@ -192,13 +192,13 @@ func pastSnapshot(b *testing.B, n *testcluster.Node, jobs []testcluster.Job, fro
 		testutil.Must(b, lines.Encode(r))
 		records++
 	}
-	note := loadNote(b, n)
+	annotation := loadAnnotation(b, n)
 	for _, at := range []time.Time{from, to} {
-		note.ID = fmt.Sprint(at.Unix())
-		note.At = at
-		add(history.Record{Note: note})
+		annotation.ID = fmt.Sprint(at.Unix())
+		annotation.At = at
+		add(history.Record{Annotation: annotation})
 	}
-	for run := range runsEachMinute(note.Node, jobs, from, int(to.Sub(from).Minutes())) {
+	for run := range runsEachMinute(annotation.Node, jobs, from, int(to.Sub(from).Minutes())) {
 		add(history.Record{Run: run})
 	}
 	testutil.Must(b, lines.Encode(map[string]any{"end": map[string]any{"records": records, "began": from, "at": to}}))
@@ -206,8 +206,8 @@ func pastSnapshot(b *testing.B, n *testcluster.Node, jobs []testcluster.Job, fro
 	return &snapshot
 }
 
-// loadNote returns the note in which a node names its schedules.
-func loadNote(b *testing.B, n *testcluster.Node) *history.Note {
+// loadAnnotation returns the annotation in which a node names its schedules.
+func loadAnnotation(b *testing.B, n *testcluster.Node) *history.Annotation {
 	snapshot, err := n.Client.Snapshot(b.Context())
 	testutil.Must(b, err)
 	defer snapshot.Close()
@@ -216,8 +216,8 @@ func loadNote(b *testing.B, n *testcluster.Node) *history.Note {
 	for lines := json.NewDecoder(zip); ; {
 		var r history.Record
 		testutil.Must(b, lines.Decode(&r))
-		if r.Note != nil && r.Note.Kind == "load" {
-			return r.Note
+		if r.Annotation != nil && r.Annotation.Kind == "load" {
+			return r.Annotation
 		}
 	}
 }

@@ -91,8 +91,8 @@ func (a *agent) write(r outcome.Record) {
 		h.AddRun(*r.Run)
 	case r.Missed != nil:
 		h.AddMissed(*r.Missed)
-	case r.Note != nil:
-		h.AddNote(*r.Note)
+	case r.Annotation != nil:
+		h.AddAnnotation(*r.Annotation)
 	}
 }
 
@@ -202,7 +202,7 @@ func summary(h *history.DB, job string) map[recordSummary]bool {
 	for _, m := range h.ClusterMissed(job, allRecords) {
 		all[recordSummary{node: m.Node, result: m.Code, first: core.TimeOf(m.Oldest()), firing: core.TimeOf(m.Firing)}] = true
 	}
-	for _, n := range h.Notes(outcome.SkipKind, job) {
+	for _, n := range h.Annotations(outcome.SkipKind, job) {
 		all[recordSummary{id: n.ID, node: n.Node}] = true
 	}
 	return all

@@ -1,5 +1,5 @@
 // Package trail records the audit trail of an agent. [Actions] records what operators did, and [Schedules]
-// records which schedules were in effect. Both write notes to the history, which stores and replicates them.
+// records which schedules were in effect. Both write annotations to the history, which stores and replicates them.
 // Start with [Auditor], which collects the evidence for package audit.
 package trail
 
@@ -18,20 +18,20 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
-// NoteStore is where an agent writes and reads notes.
-type NoteStore struct {
+// Annotator writes and reads the annotations of an agent.
+type Annotator struct {
 	Node    func() string
 	History *history.DB
 	Archive *archive.Archive
 	Logger  hclog.Logger
 }
 
-// note stores a note of this node with a value as its data, and logs a failure.
-func (s NoteStore) note(n history.Note, value any) {
+// annotate stores an annotation of this node with a value as its data, and logs a failure.
+func (s Annotator) annotate(n history.Annotation, value any) {
 	data, err := json.Marshal(value)
 	n.Node, n.Data = s.Node(), data
 	if err == nil {
-		err = s.History.AddNote(n)
+		err = s.History.AddAnnotation(n)
 	}
 	if err != nil {
 		s.Logger.Error("failed to write history", "kind", n.Kind, "error", err)
@@ -41,7 +41,7 @@ func (s NoteStore) note(n history.Note, value any) {
 const actionKind = "action"
 
 // Actions records and finds the actions of operators.
-type Actions struct{ NoteStore }
+type Actions struct{ Annotator }
 
 // maxDetail is the length of Action.Detail in bytes, and of the other texts that a client chooses.
 const maxDetail = 1000
@@ -55,18 +55,18 @@ func (s Actions) Add(a api.Action) {
 		}
 	}
 	whole := a
-	for keep := history.MaxNoteData / 4; keep > 0 && size(&a) > history.MaxNoteData; keep = keep * 3 / 4 {
+	for keep := history.MaxAnnotationData / 4; keep > 0 && size(&a) > history.MaxAnnotationData; keep = keep * 3 / 4 {
 		for _, names := range []*[]string{&a.Added, &a.Changed, &a.Removed} {
 			*names = (*names)[:min(len(*names), keep)]
 		}
 		a.Detail = strings.TrimPrefix(fmt.Sprintf("%s; not all jobs are named: %d added, %d changed, %d removed",
 			whole.Detail, len(whole.Added), len(whole.Changed), len(whole.Removed)), "; ")
 	}
-	s.note(history.Note{Kind: actionKind, At: a.At.Time}, &a)
+	s.annotate(history.Annotation{Kind: actionKind, At: a.At.Time}, &a)
 }
 
 func size(a *api.Action) int {
-	data, _ := json.Marshal(a) // NoteStore.note reports an error
+	data, _ := json.Marshal(a) // Annotator.annotate reports an error
 	return len(data)
 }
 
@@ -81,7 +81,7 @@ func (s Actions) Page(q api.ActionQuery, sees func(job string) bool) (api.Action
 	for cursor := q.Cursor; ; {
 		records, next, err := s.Archive.Page(query, cursor, scanned)
 		for i, r := range records {
-			a, ok := actionIn(r.Note)
+			a, ok := actionIn(r.Annotation)
 			if !ok || sees != nil && !narrow(&a, sees) || !selects(&q, &a) {
 				continue
 			}
@@ -101,8 +101,8 @@ func (s Actions) Page(q api.ActionQuery, sees func(job string) bool) (api.Action
 	}
 }
 
-// actionIn returns the action in a note, and whether it can be read.
-func actionIn(n *history.Note) (a api.Action, ok bool) {
+// actionIn returns the action in an annotation, and whether it can be read.
+func actionIn(n *history.Annotation) (a api.Action, ok bool) {
 	err := json.Unmarshal(n.Data, &a)
 	if ofConfined(n) {
 		confineAction(&a, n)
@@ -112,11 +112,11 @@ func actionIn(n *history.Note) (a api.Action, ok bool) {
 
 // Recent returns the actions after an instant, oldest first, without those of confined workers. It reads only the memory.
 func (s Actions) Recent(after time.Time) (actions []api.Action) {
-	for _, note := range s.History.Notes(actionKind, "") {
-		if ofConfined(&note) || !note.At.After(after) {
+	for _, annotation := range s.History.Annotations(actionKind, "") {
+		if ofConfined(&annotation) || !annotation.At.After(after) {
 			continue
 		}
-		if a, ok := actionIn(&note); ok {
+		if a, ok := actionIn(&annotation); ok {
 			actions = append(actions, a)
 		}
 	}

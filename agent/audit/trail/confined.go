@@ -10,25 +10,25 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Voters check the form of a confined worker's notes, but cannot know whether they are true. This file limits their effect
-// to the worker itself.
+// Voters check the form of a confined worker's annotations, but cannot know whether they are true. This file limits
+// their effect to the worker itself.
 
 // maxConfinedSets is how many bytes of JSON an audit unpacks for all sets of one confined worker.
 const maxConfinedSets = 512 << 10
 
-// ofConfined reports whether a note of this package is from a confined worker. Voters mark those with HostJob.
-func ofConfined(n *history.Note) bool { return n.HostJob }
+// ofConfined reports whether an annotation of this package is from a confined worker. Voters mark those with HostJob.
+func ofConfined(n *history.Annotation) bool { return n.HostJob }
 
-// idIn returns the ID of a set or an origin in a note. Those of a confined worker equal no other node's.
-func idIn(n *history.Note, id string) string {
+// idIn returns the ID of a set or an origin in an annotation. Those of a confined worker equal no other node's.
+func idIn(n *history.Annotation, id string) string {
 	if ofConfined(n) {
 		return n.Node + "\x00" + id
 	}
 	return id
 }
 
-// confineLoad corrects the load in a note of a confined worker.
-func confineLoad(l *audit.Load, n *history.Note) {
+// confineLoad corrects the load in an annotation of a confined worker.
+func confineLoad(l *audit.Load, n *history.Annotation) {
 	l.Confined = true
 	l.Set = idIn(n, l.Set)
 	l.Origin = idIn(n, l.Origin)
@@ -37,8 +37,8 @@ func confineLoad(l *audit.Load, n *history.Note) {
 	}
 }
 
-// confineAction corrects the action in a note of a confined worker, which can act only on itself.
-func confineAction(a *api.Action, n *history.Note) {
+// confineAction corrects the action in an annotation of a confined worker, which can act only on itself.
+func confineAction(a *api.Action, n *history.Annotation) {
 	a.Node = n.Node
 	a.Target = n.Node
 	a.At = api.At(n.At)

@@ -22,22 +22,22 @@ import (
 
 const confinedWorker = "web"
 
-func newNoteStore(t *testing.T) NoteStore {
+func newAnnotator(t *testing.T) Annotator {
 	recent := history.NewMemory()
 	records := archive.Open(archive.Config{Recent: recent})
 	t.Cleanup(func() { testutil.Must(t, records.Close()) })
-	return NoteStore{Node: func() string { return "a" }, History: recent, Archive: records, Logger: hclog.NewNullLogger()}
+	return Annotator{Node: func() string { return "a" }, History: recent, Archive: records, Logger: hclog.NewNullLogger()}
 }
 
-// lastDay returns an hour of a day whose notes have not expired.
+// lastDay returns an hour of a day whose annotations have not expired.
 func lastDay(n int) time.Time { return dayBefore.Add(time.Duration(n) * time.Hour) }
 
 var dayBefore = time.Now().Truncate(time.Hour).Add(-24 * time.Hour)
 
-// noteOf stores a note of any node, as a voter does.
-func (s NoteStore) noteOf(node, kind string, at time.Time, value any) {
+// annotateAs stores an annotation of any node, as a voter does.
+func (s Annotator) annotateAs(node, kind string, at time.Time, value any) {
 	s.Node = func() string { return node }
-	s.note(history.Note{Kind: kind, At: at, HostJob: node == confinedWorker}, value)
+	s.annotate(history.Annotation{Kind: kind, At: at, HostJob: node == confinedWorker}, value)
 }
 
 func packSet(tb testing.TB, set audit.Set) []byte {
@@ -49,17 +49,17 @@ func packSet(tb testing.TB, set audit.Set) []byte {
 	return packed.Bytes()
 }
 
-// noteStart notes that a node starts with an hourly job. All nodes use the same origin.
-func (s NoteStore) noteStart(t *testing.T, node string, at time.Time, set, backend string, jobs ...string) {
+// recordStart records that a node starts with an hourly job. All nodes use the same origin.
+func (s Annotator) recordStart(t *testing.T, node string, at time.Time, set, backend string, jobs ...string) {
 	hourly := audit.Definition{Schedule: schedule.Saved{Text: "@every 1h"}, Zone: "UTC", Backend: backend, Deadline: time.Minute}
-	s.noteOf(node, setKind, at, SetPart{Set: set, Data: packSet(t, audit.Set{{Definition: hourly, Jobs: jobs}})})
-	s.noteOf(node, loadKind, at, audit.Load{Origin: "origin", Set: set, Event: audit.Started})
+	s.annotateAs(node, setKind, at, SetPart{Set: set, Data: packSet(t, audit.Set{{Definition: hourly, Jobs: jobs}})})
+	s.annotateAs(node, loadKind, at, audit.Load{Origin: "origin", Set: set, Event: audit.Started})
 }
 
 func TestLoadsOfAConfinedWorkerAffectOnlyItself(t *testing.T) {
-	s := &Schedules{NoteStore: newNoteStore(t)}
-	s.noteStart(t, "b", lastDay(1), "set", "gossip", "backup")
-	s.noteOf("b", loadKind, lastDay(20), audit.Load{Origin: "origin", Set: "set"})
+	s := &Schedules{Annotator: newAnnotator(t)}
+	s.recordStart(t, "b", lastDay(1), "set", "gossip", "backup")
+	s.annotateAs("b", loadKind, lastDay(20), audit.Load{Origin: "origin", Set: "set"})
 	auditBackup := func() (api.JobAudit, []string) {
 		period := audit.Period{From: lastDay(3), To: lastDay(10)}
 		timeline, now, err := s.timeline(audit.Period{To: period.To}, false) // with all earlier loads
@@ -82,10 +82,10 @@ func TestLoadsOfAConfinedWorkerAffectOnlyItself(t *testing.T) {
 		t.Fatalf("without the worker: %+v", before)
 	}
 
-	s.noteStart(t, confinedWorker, lastDay(-1), "large", "", strings.Repeat("x", maxConfinedSets))
-	s.noteStart(t, confinedWorker, lastDay(0), "set", "", "backup", "own")
-	s.noteStart(t, confinedWorker, lastDay(5), "other", "gossip", "own")
-	s.noteOf(confinedWorker, memberKind, lastDay(2), memberChange{"b", audit.Removed})
+	s.recordStart(t, confinedWorker, lastDay(-1), "large", "", strings.Repeat("x", maxConfinedSets))
+	s.recordStart(t, confinedWorker, lastDay(0), "set", "", "backup", "own")
+	s.recordStart(t, confinedWorker, lastDay(5), "other", "gossip", "own")
+	s.annotateAs(confinedWorker, memberKind, lastDay(2), memberChange{"b", audit.Removed})
 	after, jobs := auditBackup()
 	if !reflect.DeepEqual(after, before) {
 		t.Errorf("got %+v, want %+v", after, before)
@@ -96,8 +96,8 @@ func TestLoadsOfAConfinedWorkerAffectOnlyItself(t *testing.T) {
 }
 
 func TestActionsOfAConfinedWorkerNameIt(t *testing.T) {
-	s := Actions{newNoteStore(t)}
-	s.noteOf(confinedWorker, actionKind, lastDay(1), api.Action{Action: ActionDrain, Node: "a", Target: "b"})
+	s := Actions{newAnnotator(t)}
+	s.annotateAs(confinedWorker, actionKind, lastDay(1), api.Action{Action: ActionDrain, Node: "a", Target: "b"})
 	page, err := s.Page(api.ActionQuery{Limit: 1}, nil)
 	testutil.Must(t, err)
 	if a := page.Actions[0]; a.Node != confinedWorker || a.Target != confinedWorker {

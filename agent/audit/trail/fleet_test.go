@@ -46,10 +46,10 @@ func newFleet(tb testing.TB, hosts, minutes int) (auditor *Auditor, runs int64) 
 		for host := range hosts {
 			node := fmt.Sprint("web", host)
 			if minute == 0 {
-				records.Keep(noteRecord(node, setKind, firing.Add(-time.Second), SetPart{Set: "set", Data: packSet(tb, set)}))
+				records.Keep(annotationRecord(node, setKind, firing.Add(-time.Second), SetPart{Set: "set", Data: packSet(tb, set)}))
 			}
 			if minute%60 == 0 {
-				records.Keep(noteRecord(node, loadKind, firing.Add(-time.Second), audit.Load{Origin: node, Set: "set"}))
+				records.Keep(annotationRecord(node, loadKind, firing.Add(-time.Second), audit.Load{Origin: node, Set: "set"}))
 			}
 			for interval, n := range hostJobs {
 				for i := 0; i < n && minute%interval == 0; i++ {
@@ -69,15 +69,15 @@ func newFleet(tb testing.TB, hosts, minutes int) (auditor *Auditor, runs int64) 
 		}
 	}
 	return &Auditor{
-		Schedules: &Schedules{NoteStore: NoteStore{Node: func() string { return "a" }, History: recent, Archive: records}},
+		Schedules: &Schedules{Annotator: Annotator{Node: func() string { return "a" }, History: recent, Archive: records}},
 		Progress:  func(string) *scheduler.Progress { return nil },
 		View:      func() *election.View { return nil },
 	}, runs
 }
 
-func noteRecord(node, kind string, at time.Time, value any) history.Record {
+func annotationRecord(node, kind string, at time.Time, value any) history.Record {
 	data, _ := api.Marshal(value)
-	return history.Record{Note: &history.Note{ID: fmt.Sprintf("%012x%s%s", at.UnixMilli(), kind, node), Kind: kind, Node: node, At: at, HostJob: true, Data: data}}
+	return history.Record{Annotation: &history.Annotation{ID: fmt.Sprintf("%012x%s%s", at.UnixMilli(), kind, node), Kind: kind, Node: node, At: at, HostJob: true, Data: data}}
 }
 
 // auditMinutes audits the first minutes of a fleet, and returns how many firings have run.

@@ -123,6 +123,6 @@ func recordOf(r history.Record) audit.Record {
 		return audit.MissedRecord(r.Missed)
 	}
 	var skip scheduler.Skip
-	_ = json.Unmarshal(r.Note.Data, &skip) // without its data, the note still accounts for one firing
-	return audit.Record{Job: r.Note.Job, Kind: audit.Skipped, First: cmp.Or(skip.First, r.Note.At), Last: r.Note.At, Node: r.Note.Node, HostJob: r.Note.HostJob, Cause: skip.Code, Repeat: skip.Repeat}
+	_ = json.Unmarshal(r.Annotation.Data, &skip) // without its data, the annotation still accounts for one firing
+	return audit.Record{Job: r.Annotation.Job, Kind: audit.Skipped, First: cmp.Or(skip.First, r.Annotation.At), Last: r.Annotation.At, Node: r.Annotation.Node, HostJob: r.Annotation.HostJob, Cause: skip.Code, Repeat: skip.Repeat}
 }

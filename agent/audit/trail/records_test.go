@@ -44,9 +44,9 @@ func oldPeriod(t *testing.T, more ...history.Record) *inquiry {
 	hourly := audit.Definition{Schedule: schedule.Saved{Text: "@every 1h"}, Zone: "UTC", Leader: true, Deadline: time.Minute}
 	setOf := func(string) (audit.Set, bool) { return audit.Set{{Definition: hourly, Jobs: []string{"sync"}}}, true }
 	loads := []audit.Load{{Node: "a", At: hour(0), Set: "set"}, {Node: "a", At: hour(500), Set: "set"}}
-	notes := NoteStore{Node: func() string { return "a" }, History: recent, Archive: records}
+	annotator := Annotator{Node: func() string { return "a" }, History: recent, Archive: records}
 	in := &inquiry{
-		Auditor:  &Auditor{Schedules: &Schedules{NoteStore: notes}, View: func() *election.View { return nil }},
+		Auditor:  &Auditor{Schedules: &Schedules{Annotator: annotator}, View: func() *election.View { return nil }},
 		timeline: audit.NewTimeline(loads, setOf, hour(20), hour(500)),
 		meter:    new(Meter),
 		period:   audit.Period{From: hour(10), To: hour(20)},

@@ -12,10 +12,10 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
-// memberKind is the kind of the notes with a memberChange.
+// memberKind is the kind of the annotations with a memberChange.
 const memberKind = "member"
 
-// memberChange says that a node has left the cluster, or is back. A dead node cannot note that itself.
+// memberChange says that a node has left the cluster, or is back. A dead node cannot record that itself.
 type memberChange struct {
 	Node  string `json:"node"`
 	Event string `json:"event"` // audit.Removed or audit.Returned
@@ -44,13 +44,13 @@ func (m *members) changes(view *election.View, now time.Time) (changes []memberC
 			changes = append(changes, memberChange{node, audit.Returned})
 		}
 	}
-	for node, noted := range m.removed {
+	for node, recorded := range m.removed {
 		answers, isNamed := named[node]
 		switch {
-		case noted.IsZero() && !answers && scheduler.Removed(view, node):
+		case recorded.IsZero() && !answers && scheduler.Removed(view, node):
 			m.removed[node] = now
 			changes = append(changes, memberChange{node, audit.Removed})
-		case !noted.IsZero() && !isNamed && now.Sub(noted) > audit.NoteEvery: // Its own next load shows a return.
+		case !recorded.IsZero() && !isNamed && now.Sub(recorded) > audit.RecordEvery: // Its own next load shows a return.
 			delete(m.removed, node)
 		}
 	}
@@ -76,25 +76,25 @@ func namedNodes(view *election.View) map[string]bool {
 	return answers
 }
 
-// ViewChanged notes the nodes that have left the cluster or returned to it. view may be nil.
+// ViewChanged records the nodes that have left the cluster or returned to it. view may be nil.
 func (s *Schedules) ViewChanged(view *election.View) {
 	if view == nil || view.Confined() { // A confined worker knows only some of the members.
 		return
 	}
 	for _, change := range s.members.changes(view, time.Now()) {
-		s.note(history.Note{Kind: memberKind, At: time.Now()}, change)
+		s.annotate(history.Annotation{Kind: memberKind, At: time.Now()}, change)
 	}
 }
 
-// removals returns the removals and returns that any node has noted.
+// removals returns the removals and returns that any node has recorded.
 func (s *Schedules) removals() (loads []audit.Load, err error) {
 	for r, err := range s.Archive.All(archive.Query{Kind: memberKind}) {
 		if err != nil {
 			return nil, err
 		}
 		var change memberChange
-		if !ofConfined(r.Note) && json.Unmarshal(r.Note.Data, &change) == nil {
-			loads = append(loads, audit.Load{Node: change.Node, At: r.Note.At, Event: change.Event})
+		if !ofConfined(r.Annotation) && json.Unmarshal(r.Annotation.Data, &change) == nil {
+			loads = append(loads, audit.Load{Node: change.Node, At: r.Annotation.At, Event: change.Event})
 		}
 	}
 	return loads, nil

@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-func TestRemovalAndReturnAreNotedOnce(t *testing.T) {
+func TestRemovalAndReturnAreRecordedOnce(t *testing.T) {
 	present := election.Lease{Candidates: []election.Candidate{{NodeName: "b"}}}
 	removed := election.Lease{Removed: []string{"b"}}
 	silent := election.Lease{}
@@ -27,8 +27,8 @@ func TestRemovedNodeIsForgotten(t *testing.T) {
 	var m members
 	m.changes(election.NewView(election.State{NodeName: "a", Peers: []election.Peer{{NodeName: "web", Worker: true}}}), hour(0))
 	alone := election.NewView(election.State{NodeName: "a"})
-	noted := append(m.changes(alone, hour(1)), m.changes(alone, hour(3))...)
-	if len(noted) != 1 || len(m.removed) != 0 {
-		t.Errorf("noted %v, and kept %v", noted, m.removed)
+	recorded := append(m.changes(alone, hour(1)), m.changes(alone, hour(3))...)
+	if len(recorded) != 1 || len(m.removed) != 0 {
+		t.Errorf("noted %v, and kept %v", recorded, m.removed)
 	}
 }

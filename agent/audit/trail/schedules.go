@@ -16,25 +16,25 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// The kinds of the notes on schedules.
+// The kinds of the annotations on schedules.
 const (
 	loadKind = "load"      // has an audit.Load
 	setKind  = "schedules" // has a SetPart
 )
 
-// SetPart is a part of an audit.Set in compressed JSON. Nodes with the same set write the same notes.
+// SetPart is a part of an audit.Set in compressed JSON. Nodes with the same set write the same annotations.
 type SetPart struct {
 	Set   string `json:"set"`
 	Index int    `json:"index"`
 	Data  []byte `json:"data"`
 }
 
-// partSize is the length of SetPart.Data in bytes. With base64, a part fits a note.
+// partSize is the length of SetPart.Data in bytes. With base64, a part fits into an annotation.
 const partSize = 8 << 10
 
-// Schedules notes which schedules this node has, as package audit describes.
+// Schedules records which schedules this node has, as package audit describes.
 type Schedules struct {
-	NoteStore
+	Annotator
 	members members
 
 	mu     sync.Mutex
@@ -45,7 +45,7 @@ type Schedules struct {
 	timer  *time.Timer // nil unless it is started
 }
 
-// Apply notes the schedules of jobs that have just been put into effect. backend is "" without election.
+// Apply records the schedules of jobs that have just been put into effect. backend is "" without election.
 func (s *Schedules) Apply(jobs []*jobspec.Job, backend string) {
 	now := time.Now()
 	var packed bytes.Buffer
@@ -62,7 +62,7 @@ func (s *Schedules) Apply(jobs []*jobspec.Job, backend string) {
 	}
 }
 
-// SetVote notes whether this node takes part in the jobs that the nodes share. Before the first call it does.
+// SetVote records whether this node takes part in the jobs that the nodes share. Before the first call it does.
 func (s *Schedules) SetVote(votes bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -74,30 +74,30 @@ func (s *Schedules) SetVote(votes bool) {
 	}
 }
 
-// notedValue is the name of a value of the history. Versions without these notes remove it.
-const notedValue = "schedules noted"
+// recordedValue is the name of a value of the history. Versions without these annotations remove it.
+const recordedValue = "schedules noted"
 
-// Start notes the start of the agent, and then repeats the note until Stop.
+// Start records the start of the agent, and then repeats the annotation until Stop.
 func (s *Schedules) Start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	event := audit.Started
-	if s.History.Values.Get(notedValue) == nil {
+	if s.History.Values.Get(recordedValue) == nil {
 		event = audit.Fresh
-		s.History.Values.Set(notedValue, []byte("true"))
+		s.History.Values.Set(recordedValue, []byte("true"))
 	}
 	s.write(event, time.Now())
-	s.timer = time.AfterFunc(audit.NoteEvery, func() {
+	s.timer = time.AfterFunc(audit.RecordEvery, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.timer != nil {
 			s.write("", time.Now())
-			s.timer.Reset(audit.NoteEvery)
+			s.timer.Reset(audit.RecordEvery)
 		}
 	})
 }
 
-// Stop notes the stop of the agent.
+// Stop records the stop of the agent.
 func (s *Schedules) Stop(context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -114,10 +114,10 @@ func (s *Schedules) write(event string, now time.Time) {
 	if day := now.Truncate(24 * time.Hour); !day.Equal(s.day) {
 		s.day = day
 		for i, part := range slices.Collect(slices.Chunk(s.packed, partSize)) {
-			s.note(history.Note{ID: fmt.Sprintf("%012x%s%d", day.UnixMilli(), s.id, i), Kind: setKind, At: now}, SetPart{s.id, i, part})
+			s.annotate(history.Annotation{ID: fmt.Sprintf("%012x%s%d", day.UnixMilli(), s.id, i), Kind: setKind, At: now}, SetPart{s.id, i, part})
 		}
 	}
-	s.note(history.Note{Kind: loadKind, At: now, Standing: true}, s.load(event, now))
+	s.annotate(history.Annotation{Kind: loadKind, At: now, Standing: true}, s.load(event, now))
 }
 
 // load returns the present load of this node; mu is held.

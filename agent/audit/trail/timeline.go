@@ -62,7 +62,7 @@ func (s *Schedules) loadsSince(from time.Time, removals []audit.Load) ([]audit.L
 			if err != nil {
 				return nil, err
 			}
-			l, ok := loadIn(r.Note)
+			l, ok := loadIn(r.Annotation)
 			if !ok {
 				continue
 			}
@@ -86,8 +86,9 @@ func repeats(l, earlier audit.Load) bool {
 	return unchanged && l.Event == "" && earlier.Event != audit.Stopped
 }
 
-// loadIn decodes the configuration load that a note records, and reports whether the note could be decoded.
-func loadIn(n *history.Note) (audit.Load, bool) {
+// loadIn decodes the configuration load that an annotation records, and reports whether the annotation could be
+// decoded.
+func loadIn(n *history.Annotation) (audit.Load, bool) {
 	l := audit.Load{Node: n.Node, At: n.At}
 	err := json.Unmarshal(n.Data, &l)
 	if ofConfined(n) {
@@ -112,17 +113,17 @@ func (s *Schedules) packedSetsOf(loads []audit.Load) (*packedSets, error) {
 			sets.confined[l.Set] = l.Node
 		}
 	}
-	// A node stores its set on each day on which it notes a load.
+	// A node stores its set on each day on which it records a load.
 	firstDay := loads[len(loads)-1].At.Truncate(24 * time.Hour)
 	for r, err := range s.Archive.All(archive.Query{Kind: setKind, From: firstDay}) {
 		if err != nil {
 			return nil, err
 		}
 		var p SetPart
-		if json.Unmarshal(r.Note.Data, &p) != nil {
+		if json.Unmarshal(r.Annotation.Data, &p) != nil {
 			continue
 		}
-		if parts, used := sets.parts[idIn(r.Note, p.Set)]; used {
+		if parts, used := sets.parts[idIn(r.Annotation, p.Set)]; used {
 			parts[p.Index] = p.Data
 		}
 	}

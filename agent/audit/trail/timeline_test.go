@@ -11,9 +11,9 @@ import (
 )
 
 func TestTimelineReadsOnlyTheSchedulesOfItsPeriod(t *testing.T) {
-	s := &Schedules{NoteStore: newNoteStore(t)}
+	s := &Schedules{Annotator: newAnnotator(t)}
 	for n, job := range []string{"replaced-long-before", "in-force", "loaded-in-period", "replaced-since", "newest"} {
-		s.noteStart(t, "b", lastDay(4*n), job, "gossip", job)
+		s.recordStart(t, "b", lastDay(4*n), job, "gossip", job)
 	}
 	timeline, _, err := s.timeline(audit.Period{From: lastDay(6), To: lastDay(9)}, false)
 	require.NoError(t, err)
@@ -21,9 +21,9 @@ func TestTimelineReadsOnlyTheSchedulesOfItsPeriod(t *testing.T) {
 }
 
 func TestLoadsSince(t *testing.T) {
-	s := &Schedules{NoteStore: newNoteStore(t)}
+	s := &Schedules{Annotator: newAnnotator(t)}
 	for n, event := range []string{audit.Started, "", audit.Stopped, audit.Started, "", "", "", ""} {
-		s.noteOf("b", loadKind, lastDay(n), audit.Load{Set: "set", Event: event})
+		s.annotateAs("b", loadKind, lastDay(n), audit.Load{Set: "set", Event: event})
 	}
 	hoursSince := func(removals ...audit.Load) []float64 {
 		loads, err := s.loadsSince(lastDay(3), removals)

@@ -261,7 +261,7 @@ func (a *Archive) unarchived(records []history.Record) []history.Record {
 		oldest := a.oldest(t)
 		for i, r := range records {
 			s, p := seriesOf(r), positionOf(r)
-			isPrunable := r.Note != nil && !r.Note.Standing
+			isPrunable := r.Annotation != nil && !r.Annotation.Standing
 			known[i] = t.has(s, p) || (isPrunable && t.pruned(s, p, oldest))
 		}
 		return nil

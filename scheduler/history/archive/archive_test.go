@@ -58,8 +58,8 @@ func missed(job string, n int) history.Record {
 	return history.Record{Missed: &history.Missed{Job: job, Firing: minute(n), At: minute(n + 1), Code: "late", Node: "node-a", Once: true}}
 }
 
-func note(kind, job string, n int, standing bool) history.Record {
-	return history.Record{Note: &history.Note{ID: fmt.Sprint(kind, job, n), Kind: kind, Job: job, At: minute(n), Standing: standing, Data: json.RawMessage(`{"a":1}`)}}
+func annotation(kind, job string, n int, standing bool) history.Record {
+	return history.Record{Annotation: &history.Annotation{ID: fmt.Sprint(kind, job, n), Kind: kind, Job: job, At: minute(n), Standing: standing, Data: json.RawMessage(`{"a":1}`)}}
 }
 
 // with returns a changed copy of a run.
@@ -181,7 +181,7 @@ func TestPagesAgreeWithFilter(t *testing.T) {
 	}
 	records = append(records, runs("other", 2000, 9000, history.Success)...)
 	file := open(t, Config{})
-	fill(t, file, append(records, note("action", "", 5, false))...)
+	fill(t, file, append(records, annotation("action", "", 5, false))...)
 	recent := history.NewMemoryWith(history.Limits{RunsPerJob: 10_000, Runs: 20_000, MissedPerJob: 1000, Missed: 10_000}, time.Now)
 	few := records[:600]
 	for _, r := range few {
@@ -291,11 +291,11 @@ func TestStartAddsWhatHistoryHas(t *testing.T) {
 		check(t, recent.AddRun(*r.Run))
 	}
 	recent.AddMissed(*want[40].Missed)
-	check(t, recent.AddNote(*note("action", "", 1, false).Note))
+	check(t, recent.AddAnnotation(*annotation("action", "", 1, false).Annotation))
 
 	a = open(t, Config{Dir: dir, Recent: recent})
 	wantRecords(t, all(t, a, Query{}), want...)
-	wantRecords(t, all(t, a, Query{Kind: "action"}), note("action", "", 1, false))
+	wantRecords(t, all(t, a, Query{Kind: "action"}), annotation("action", "", 1, false))
 }
 
 func TestKeepsMoreThanHistory(t *testing.T) {

@@ -47,7 +47,7 @@ var (
 // series identifies a group of records that are equal in all fields that a query can filter by, except the time.
 type series struct {
 	Job     string `json:"job,omitempty"`
-	Kind    string `json:"kind,omitempty"` // of notes
+	Kind    string `json:"kind,omitempty"` // of annotations
 	Status  string `json:"status,omitempty"`
 	Node    string `json:"node,omitempty"`
 	Trigger string `json:"trigger,omitempty"`
@@ -58,8 +58,8 @@ func seriesOf(r history.Record) series {
 	if r.Run != nil {
 		s.Status = string(r.Run.Outcome) // Older versions must find a lost poll in the same series.
 		s.Trigger = r.Run.Trigger
-	} else if r.Note != nil {
-		s.Kind = r.Note.Kind
+	} else if r.Annotation != nil {
+		s.Kind = r.Annotation.Kind
 	}
 	return s
 }
@@ -105,7 +105,7 @@ func positionOf(r history.Record) position {
 		identity = strconv.AppendUint(append(identity, r.Missed.Code...), nanos(r.Missed.At), 10)
 		identity = strconv.AppendInt(append(identity, ' '), r.Missed.Count, 10)
 	default:
-		identity = append(identity, r.Note.ID...)
+		identity = append(identity, r.Annotation.ID...)
 	}
 	p := startOf(r.Time())
 	sum := sha256.Sum256(identity)
@@ -144,7 +144,7 @@ func (e entry) isRestored() bool {
 }
 
 // amountOf returns the number that the index stores for a record. For a run, this is the duration in microseconds, or
-// -1 if the duration is unknown. For missed firings it is their count, and for a standing note it is 1.
+// -1 if the duration is unknown. For missed firings it is their count, and for a standing annotation it is 1.
 func amountOf(r history.Record) int64 {
 	switch {
 	case r.Run != nil:
@@ -154,7 +154,7 @@ func amountOf(r history.Record) int64 {
 		return -1
 	case r.Missed != nil:
 		return max(1, r.Missed.Count)
-	case r.Note.Standing:
+	case r.Annotation.Standing:
 		return 1
 	}
 	return 0

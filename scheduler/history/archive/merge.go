@@ -141,8 +141,8 @@ const linkPlain, linkInferred = 0, 1
 // an ID, the link for the ID comes first.
 func linksOf(r history.Record) [][]byte {
 	switch {
-	case r.Note != nil:
-		return [][]byte{idLink(r.Job(), r.Note.ID)}
+	case r.Annotation != nil:
+		return [][]byte{idLink(r.Job(), r.Annotation.ID)}
 	case r.Missed != nil:
 		return [][]byte{join(missedLink(r.Job()), encodeNumber(nanos(r.Missed.Firing)))}
 	case r.Run.Firing.IsZero():

@@ -12,9 +12,9 @@ import (
 // Voters with version 0.5 accept any date from a confined worker. Such records may be in the file or in a snapshot, or
 // arrive from a voter that has not been upgraded. They would never expire.
 
-// misdatedNotesKept is how many misdated notes of one series get a new date. Further ones are removed, because they
-// would displace the runs of all jobs until they expire.
-const misdatedNotesKept = 100
+// misdatedAnnotationsKept is how many misdated annotations of one series get a new date. Further ones are removed,
+// because they would displace the runs of all jobs until they expire.
+const misdatedAnnotationsKept = 100
 
 // repairMisdated gives the present date to the records of confined workers that are more than history.MaxLead ahead.
 func (k *pruner) repairMisdated() error {
@@ -61,8 +61,8 @@ func (k *pruner) repairMisdated() error {
 	})
 }
 
-// trustedNodes returns the nodes that are not confined workers, and the time of their newest standing note. Each agent
-// writes such a note every hour, and voters never store a confined worker's note as standing.
+// trustedNodes returns the nodes that are not confined workers, and the time of their newest standing annotation. Each
+// agent writes such an annotation every hour, and voters never store a confined worker's annotation as standing.
 func (t *txn) trustedNodes() (nodes map[string]bool, newest time.Time) {
 	nodes = make(map[string]bool)
 	for key, id := range t.from(bucketSeries, []byte(ofJob+"\x00"), nil) {
@@ -71,7 +71,7 @@ func (t *txn) trustedNodes() (nodes map[string]bool, newest time.Time) {
 				nodes[parseSeries(key).Node] = true
 				newest = timing.Later(newest, h.position.time())
 			}
-			break // Only the newest note of a series is needed.
+			break // Only the newest annotation of a series is needed.
 		}
 	}
 	return nodes, newest
@@ -81,7 +81,7 @@ func (t *txn) trustedNodes() (nodes map[string]bool, newest time.Time) {
 // contains, because they would be archived again.
 func (k *pruner) redate(numbers [][]byte, present time.Time) error {
 	retained := k.retained()
-	notes := make(map[series]int)
+	annotations := make(map[series]int)
 	for part := range slices.Chunk(numbers, chunk) {
 		err := k.file.update(func(t *txn) error {
 			for _, number := range part {
@@ -93,10 +93,10 @@ func (k *pruner) redate(numbers [][]byte, present time.Time) error {
 					continue
 				}
 				t.remove(r)
-				if r.Note != nil {
-					notes[seriesOf(r.Record)]++
+				if r.Annotation != nil {
+					annotations[seriesOf(r.Record)]++
 				}
-				if notes[seriesOf(r.Record)] <= misdatedNotesKept {
+				if annotations[seriesOf(r.Record)] <= misdatedAnnotationsKept {
 					r.Redate(present, present)
 					t.add(r.Record)
 				}

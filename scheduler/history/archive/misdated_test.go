@@ -12,13 +12,13 @@ func TestMisdatedRecordsOfAConfinedWorkerAreRepaired(t *testing.T) {
 	for name, now := range map[string]time.Time{"correct clock": today, "clock behind": epoch.AddDate(-20, 0, 0)} {
 		t.Run(name, func(t *testing.T) {
 			a := open(t, Config{Now: func() time.Time { return now }})
-			load := note("load", "", 5, true)
-			load.Note.Node = "node-a"
+			load := annotation("load", "", 5, true)
+			load.Annotation.Node = "node-a"
 			records := []history.Record{load, ran("trusted", century, history.Success),
 				lasted("honest", "web", 1, 1, history.Success), lasted("misdated", "web", century, 1, history.Failure)}
-			for n := range 2 * misdatedNotesKept {
-				action := note("action", "", century+n, false)
-				action.Note.Node = "web"
+			for n := range 2 * misdatedAnnotationsKept {
+				action := annotation("action", "", century+n, false)
+				action.Annotation.Node = "web"
 				records = append(records, action)
 			}
 			fill(t, a, records...)
@@ -35,7 +35,7 @@ func TestMisdatedRecordsOfAConfinedWorkerAreRepaired(t *testing.T) {
 				{Query{Job: "trusted", From: minute(century)}, 1},
 				{Query{Job: "honest", From: minute(1), To: minute(2)}, 1},
 				{Query{Job: "misdated", From: epoch, To: today.Add(1)}, 1},
-				{Query{Kind: "action"}, misdatedNotesKept},
+				{Query{Kind: "action"}, misdatedAnnotationsKept},
 				{Query{Kind: "action", From: today.Add(1)}, 0},
 			} {
 				if found, _, err := a.Page(c.query, "", len(records)); err != nil || len(found) != c.want {

@@ -60,7 +60,7 @@ type offer struct {
 }
 
 func offerOf(number uint64, r history.Record) offer {
-	return offer{seriesOf(r), number, positionOf(r), r.Note != nil && r.Note.Standing}
+	return offer{seriesOf(r), number, positionOf(r), r.Annotation != nil && r.Annotation.Standing}
 }
 
 // offerList contains the offers of one series. Offers are packed, because each peer offers each record to each node.

@@ -41,7 +41,7 @@ func TestNewNodeCatchesUp(t *testing.T) {
 	testutil.Costly(t)
 	old, fresh := openOld(t), open(t, Config{})
 	want := append(runs("a", 0, 3000, history.Success), missed("b", 1))
-	fill(t, old, append(want, note("action", "", 1, false))...)
+	fill(t, old, append(want, annotation("action", "", 1, false))...)
 	fill(t, fresh, want[2950:]...)
 	old.SetGap(history.Gap{ID: "x", Node: "node-c", From: minute(1), To: minute(2)})
 	check(t, old.file.update(func(t *txn) error {
@@ -55,7 +55,7 @@ func TestNewNodeCatchesUp(t *testing.T) {
 		t.Errorf("%d records were sent", sent)
 	}
 	wantRecords(t, all(t, fresh, Query{}), want...)
-	wantRecords(t, all(t, fresh, Query{Kind: "action"}), note("action", "", 1, false))
+	wantRecords(t, all(t, fresh, Query{Kind: "action"}), annotation("action", "", 1, false))
 	coverage := must(fresh.Coverage())
 	assert.Less(t, coverage.Since("a"), epoch, "start of the coverage of job a")
 	assert.Len(t, coverage.Pruned, 6000, "pruning marks")
@@ -76,7 +76,7 @@ func TestPrunedRecordsAreNotFetched(t *testing.T) {
 	limit(t, small, Limits{MaxAge: today.Sub(minute(10)), MaxSize: 1 << 20})
 	kept := all(t, small, Query{})
 	failure := with(ran("noisy", 20, history.Failure), func(r *history.Run) { r.ID, r.Attempt = "retry", 2 })
-	fill(t, large, failure, ran("other", 5, history.Failure), note("plan", "a", 1, true))
+	fill(t, large, failure, ran("other", 5, history.Failure), annotation("plan", "a", 1, true))
 
 	if sent := pull(t, small, large); sent != 2 || len(kept) == len(records) {
 		t.Errorf("%d records were sent to a node that has kept %d", sent, len(kept))

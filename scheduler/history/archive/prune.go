@@ -17,7 +17,7 @@ import (
 const (
 	classSuccess = iota
 	classOther   // all other records of a job
-	classNoJob   // notes without a job
+	classNoJob   // annotations without a job
 	classes
 )
 
@@ -49,7 +49,7 @@ type pruning struct {
 func (k *pruner) retained() map[position]bool {
 	set := make(map[position]bool)
 	for _, r := range k.cfg.Recent.Records() {
-		if r.Note == nil {
+		if r.Annotation == nil {
 			set[positionOf(r)] = true
 		}
 	}

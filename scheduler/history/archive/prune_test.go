@@ -32,13 +32,13 @@ func TestPruneByAge(t *testing.T) {
 	rare := ran("rare", 1, history.Success)
 	check(t, a.cfg.Recent.AddRun(*rare.Run))
 	fill(t, a, runs("a", 0, 200, history.Failure)...)
-	fill(t, a, missed("gone", 3), note("action", "", 5, false), note("action", "", 150, false))
-	fill(t, a, note("plan", "a", 1, true), note("plan", "a", 2, true), note("plan", "a", 160, true), note("plan", "gone", 1, true), note("plan", "gone", 2, false))
+	fill(t, a, missed("gone", 3), annotation("action", "", 5, false), annotation("action", "", 150, false))
+	fill(t, a, annotation("plan", "a", 1, true), annotation("plan", "a", 2, true), annotation("plan", "a", 160, true), annotation("plan", "gone", 1, true), annotation("plan", "gone", 2, false))
 
 	limit(t, a, Limits{MaxAge: today.Sub(minute(100))})
 	wantRecords(t, all(t, a, Query{}), append(runs("a", 100, 200, history.Failure), rare)...)
-	wantRecords(t, all(t, a, Query{Kind: "action"}), note("action", "", 150, false))
-	wantRecords(t, all(t, a, Query{Kind: "plan"}), note("plan", "a", 2, true), note("plan", "a", 160, true))
+	wantRecords(t, all(t, a, Query{Kind: "action"}), annotation("action", "", 150, false))
+	wantRecords(t, all(t, a, Query{Kind: "plan"}), annotation("plan", "a", 2, true), annotation("plan", "a", 160, true))
 
 	limit(t, a, Limits{MaxAge: year})
 	if since := must(a.Coverage()).Since("a"); !since.Equal(minute(100)) {
@@ -51,7 +51,7 @@ func TestPruneBySizeInOrder(t *testing.T) {
 	a := openOld(t)
 	fill(t, a, slices.Concat(runs("noisy", 0, 9000, history.Success), runs("rare", 0, 200, history.Success),
 		runs("failing", 0, 4000, history.Failure), runs("rarely-failing", 0, 100, history.Failure))...)
-	fill(t, a, note("action", "", 0, false))
+	fill(t, a, annotation("action", "", 0, false))
 	check(t, a.cfg.Recent.AddRun(*ran("noisy", 0, history.Success).Run))
 	count := func(job string) int { return len(all(t, a, Query{Job: job})) }
 
@@ -77,7 +77,7 @@ func TestPruneBySizeInOrder(t *testing.T) {
 	require.GreaterOrEqual(t, failing, 500, "runs of the failing job")
 	require.Equal(t, 100, count("rarely-failing"), "runs of the job that rarely fails")
 	require.LessOrEqual(t, fileSize(a), int64(1<<20), "file size")
-	wantRecords(t, all(t, a, Query{Kind: "action"}), note("action", "", 0, false))
+	wantRecords(t, all(t, a, Query{Kind: "action"}), annotation("action", "", 0, false))
 }
 
 func TestFileStaysWithinLimit(t *testing.T) {

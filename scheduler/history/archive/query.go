@@ -25,7 +25,7 @@ type Query struct {
 	Node    string
 	Status  []string  // see history.Record.Status
 	Trigger []string  // missed firings have no trigger
-	Kind    string    // "" selects runs and missed firings, otherwise the notes of this kind
+	Kind    string    // "" selects runs and missed firings, otherwise the annotations of this kind
 	From    time.Time // the earliest history.Record.Time
 	To      time.Time // exclusive
 

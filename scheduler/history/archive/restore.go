@@ -137,12 +137,12 @@ func (r *restorer) addWithin(t *txn, free int64, entries []spooled, running []hi
 			t.fail(err)
 			return nil
 		}
-		standing := record.Note != nil && record.Note.Standing
+		standing := record.Annotation != nil && record.Annotation.Standing
 		cost := e.cost()
 		switch {
 		case record.Time().Before(oldest) && !standing:
 			r.count.TooOld++
-		case t.lookUp(seriesOf(record), positionOf(record)) != nil, t.hasEqualNote(record):
+		case t.lookUp(seriesOf(record), positionOf(record)) != nil, t.hasEqualAnnotation(record):
 		case t.conflicts(record, running):
 			r.count.Conflicting++
 		case record.Time().After(newest):
@@ -214,11 +214,12 @@ func textsDiffer(whole, short history.Record) bool {
 	return whole.Missed != nil && whole.Missed.Reason != short.Missed.Reason
 }
 
-// hasEqualNote reports whether r is a note that is already stored with the same data, though perhaps by a different node
-// or at a different time. For example, all agents with the same schedules write the same daily note about them.
-func (t *txn) hasEqualNote(r history.Record) bool {
-	return r.Note != nil && slices.ContainsFunc(t.related(r, linksOf(r)), func(other stored) bool {
-		return r.IsAboutSameEvent(other.Record) && bytes.Equal(r.Note.Data, other.Note.Data)
+// hasEqualAnnotation reports whether r is an annotation that is already stored with the same data, though perhaps by a
+// different node or at a different time. For example, all agents with the same schedules write the same daily
+// annotation about them.
+func (t *txn) hasEqualAnnotation(r history.Record) bool {
+	return r.Annotation != nil && slices.ContainsFunc(t.related(r, linksOf(r)), func(other stored) bool {
+		return r.IsAboutSameEvent(other.Record) && bytes.Equal(r.Annotation.Data, other.Annotation.Data)
 	})
 }
 

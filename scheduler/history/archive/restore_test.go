@@ -32,14 +32,14 @@ func restore(t *testing.T, to *Archive, records ...history.Record) Restored {
 
 func TestRestoreReplacesNothing(t *testing.T) {
 	a := openOld(t)
-	failed, action := ran("a", 1, history.Failure), note("action", "", 5, false)
+	failed, action := ran("a", 1, history.Failure), annotation("action", "", 5, false)
 	fill(t, a, failed, missed("a", 2), action)
 	check(t, a.cfg.Recent.AddStarted(*ran("a", 3, "").Run))
 
-	edited := *action.Note
+	edited := *action.Annotation
 	edited.At = edited.At.Add(-time.Second)
 	edited.Data = []byte(`"edited"`)
-	n := restore(t, a, history.Record{Note: &edited}, ran("a", 2, history.Success), ran("a", 3, history.Success),
+	n := restore(t, a, history.Record{Annotation: &edited}, ran("a", 2, history.Success), ran("a", 3, history.Success),
 		with(failed, func(r *history.Run) { r.Outcome, r.FinishedAt = history.Success, r.FinishedAt.Add(time.Second) }),
 		with(ran("a", 4, history.Success), func(r *history.Run) { r.Firing = today.Add(24 * time.Hour) }))
 	if n != (Restored{Records: 5, Conflicting: 4, Future: 1}) {
@@ -49,15 +49,15 @@ func TestRestoreReplacesNothing(t *testing.T) {
 	wantRecords(t, all(t, a, Query{Kind: "action"}), action)
 }
 
-func TestRestoreFindsNoConflictInAnEqualNote(t *testing.T) {
+func TestRestoreFindsNoConflictInAnEqualAnnotation(t *testing.T) {
 	a := openOld(t)
-	own := note("schedules", "", 5, false)
+	own := annotation("schedules", "", 5, false)
 	fill(t, a, own)
 
-	saved := *own.Note
+	saved := *own.Annotation
 	saved.At = saved.At.Add(-time.Minute)
 	saved.Node = "lost"
-	if n := restore(t, a, history.Record{Note: &saved}); n != (Restored{Records: 1}) {
+	if n := restore(t, a, history.Record{Annotation: &saved}); n != (Restored{Records: 1}) {
 		t.Errorf("got %+v", n)
 	}
 	wantRecords(t, all(t, a, Query{Kind: "schedules"}), own)
@@ -123,12 +123,12 @@ func asRestored(records ...history.Record) (marked []history.Record) {
 // An edited snapshot is restored on a node that lacks the originals.
 func TestRestoredRecordsLoseToTheirOriginalsOnAllNodes(t *testing.T) {
 	voter, worker := openOld(t), openOld(t)
-	failed, reworded, action := ran("a", 1, history.Failure), ran("a", 2, history.Failure), note("action", "", 5, false)
+	failed, reworded, action := ran("a", 1, history.Failure), ran("a", 2, history.Failure), annotation("action", "", 5, false)
 	fill(t, voter, failed, reworded, missed("a", 3), action)
-	edited := *action.Note
+	edited := *action.Annotation
 	edited.At = edited.At.Add(-time.Second)
 	invented := ran("a", 3, history.Success)
-	restore(t, worker, history.Record{Note: &edited}, invented,
+	restore(t, worker, history.Record{Annotation: &edited}, invented,
 		with(failed, func(r *history.Run) { r.Outcome, r.FinishedAt = history.Success, r.FinishedAt.Add(time.Second) }),
 		with(reworded, func(r *history.Run) { r.FailReason = "another reason" }))
 

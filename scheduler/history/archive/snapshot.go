@@ -16,7 +16,7 @@ import (
 )
 
 // A snapshot is a gzip file with one JSON object per line: a header, the records, and a trailer. It contains only ended
-// runs, missed firings and notes.
+// runs, missed firings and annotations.
 const (
 	snapshotHeader = `{"yacron2_snapshot":1}`
 	maxLine        = 32 << 20 // bytes; the trailer has a time for each job

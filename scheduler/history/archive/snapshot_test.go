@@ -36,7 +36,7 @@ func unzipped(data []byte) string {
 
 func TestSnapshotIsMerged(t *testing.T) {
 	a, want := openOld(t), append(runs("a", 0, 5000, history.Success), missed("b", 50))
-	fill(t, a, append(want, note("action", "", 50, false))...)
+	fill(t, a, append(want, annotation("action", "", 50, false))...)
 	snapshot := saved(t, a)
 
 	tomorrow := today.AddDate(0, 0, 1)
@@ -88,7 +88,7 @@ func TestBadSnapshotChangesNothing(t *testing.T) {
 		"newer":      zipped(strings.Replace(text, ":1}", ":2}", 1)),
 		"no trailer": zipped(strings.Join(lines[:len(lines)-1], "")),
 		"no record":  zipped(strings.Join(slices.Delete(slices.Clone(lines), 5, 6), "")),
-		"long note":  zipped(strings.Replace(text, lines[1], `{"note":{"id":"n","kind":"k","data":"`+strings.Repeat("<", history.MaxNoteData/2)+`"}}`+"\n", 1)),
+		"long note":  zipped(strings.Replace(text, lines[1], `{"note":{"id":"n","kind":"k","data":"`+strings.Repeat("<", history.MaxAnnotationData/2)+`"}}`+"\n", 1)),
 		"running":    zipped(strings.Replace(text, `"outcome":"success",`, "", 1)),
 	} {
 		if _, err := b.Restore(t.Context(), bytes.NewReader(data), func(int) {}); !errors.Is(err, ErrSnapshot) {
@@ -100,7 +100,7 @@ func TestBadSnapshotChangesNothing(t *testing.T) {
 
 func FuzzRestore(f *testing.F) {
 	a := openOld(f)
-	fill(f, a, ran("a", 1, history.Success), missed("a", 2), note("action", "", 3, true))
+	fill(f, a, ran("a", 1, history.Success), missed("a", 2), annotation("action", "", 3, true))
 	f.Add(unzipped(saved(f, a)))
 	f.Fuzz(func(t *testing.T, text string) {
 		if _, err := a.Restore(t.Context(), bytes.NewReader(zipped(text)), func(int) {}); err != nil {

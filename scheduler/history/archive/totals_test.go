@@ -34,7 +34,7 @@ func TestTotals(t *testing.T) {
 		lasted("slow", "node-b", 5, 20, history.Success),
 		with(ran("slow", 6, history.Cancelled), func(r *history.Run) { r.StartedAt = time.Time{} }),
 		threeMissed,
-		note("action", "slow", 7, false),
+		annotation("action", "slow", 7, false),
 	)
 	for name, tt := range map[string]struct {
 		query   Query

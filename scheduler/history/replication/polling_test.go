@@ -346,8 +346,9 @@ func (s gapSink) SetGap(gap history.Gap) {
 	}
 }
 
-// A note for which the pauses leave no room leaves a gap. The records before it still arrive, and the writes stop.
-func TestNoteArrivesOrLeavesAGap(t *testing.T) {
+// An annotation for which the pauses leave no room leaves a gap. The records before it still arrive, and the writes
+// stop.
+func TestAnnotationArrivesOrLeavesAGap(t *testing.T) {
 	for pauses, sizes := range map[int][]int{0: {2800}, 50: {2800}, 100: {500, 2000, 2800}} {
 		for _, bytes := range sizes {
 			synctest.Test(t, func(t *testing.T) {
@@ -361,14 +362,14 @@ func TestNoteArrivesOrLeavesAGap(t *testing.T) {
 				for _, id := range ids {
 					writer.run(id)
 				}
-				writer.store.AddNote(history.Note{Kind: "action", At: time.Now(), Data: fmt.Appendf(nil, `"%0*d"`, bytes, 0)})
+				writer.store.AddAnnotation(history.Annotation{Kind: "action", At: time.Now(), Data: fmt.Appendf(nil, `"%0*d"`, bytes, 0)})
 				all.poll(t, time.Second, 2*time.Minute)
 				reader.knows(t, ids...)
-				arrived := len(reader.store.Notes("action", "")) == 1
-				note := fmt.Sprintf("a note of %d bytes beside %d pauses", bytes, pauses)
-				assert.Equal(t, !arrived, len(gaps) > 0, "%s should either arrive or leave a gap; gaps: %v", note, gaps)
+				arrived := len(reader.store.Annotations("action", "")) == 1
+				what := fmt.Sprintf("an annotation of %d bytes beside %d pauses", bytes, pauses)
+				assert.Equal(t, !arrived, len(gaps) > 0, "%s should either arrive or leave a gap; gaps: %v", what, gaps)
 				if pauses < 100 || bytes < 2000 {
-					assert.True(t, arrived, "%s should arrive", note)
+					assert.True(t, arrived, "%s should arrive", what)
 				}
 				if all.poll(t, time.Second, time.Minute) > 0 {
 					t.Error("the writes do not stop")

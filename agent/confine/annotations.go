@@ -13,28 +13,29 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// noteRule is the row of the table for one kind of note.
-type noteRule struct {
-	newData func() any // returns a pointer to the type of Note.Data
-	// allows reports whether the worker may write a note. It may correct the note and its decoded data.
-	allows func(from *sender, n *history.Note, data any) bool
+// annotationRule is the row of the table for one kind of annotation.
+type annotationRule struct {
+	newData func() any // returns a pointer to the type of Annotation.Data
+	// allows reports whether the worker may write an annotation. It may correct the annotation and its decoded data.
+	allows func(from *sender, n *history.Annotation, data any) bool
 }
 
-func allowNoteIf[T any](allows func(*sender, *history.Note, *T) bool) *noteRule {
-	return &noteRule{
+func allowAnnotationIf[T any](allows func(*sender, *history.Annotation, *T) bool) *annotationRule {
+	return &annotationRule{
 		newData: func() any { return new(T) },
-		allows:  func(from *sender, n *history.Note, data any) bool { return allows(from, n, data.(*T)) },
+		allows:  func(from *sender, n *history.Annotation, data any) bool { return allows(from, n, data.(*T)) },
 	}
 }
 
-// ownNote decodes a note, applies its rule and encodes it again, so that no reader gets the worker's own bytes.
-func (s *sender) ownNote(n *history.Note) bool {
-	rule, encoded := noteKinds[n.Kind], n.Data
-	if rule == nil || n.Node != s.name || !election.Printable(n.ID, history.MaxName) || len(encoded) > history.MaxNoteData {
+// ownAnnotation decodes an annotation, applies its rule and encodes it again, so that no reader gets the worker's own
+// bytes.
+func (s *sender) ownAnnotation(n *history.Annotation) bool {
+	rule, encoded := annotationKinds[n.Kind], n.Data
+	if rule == nil || n.Node != s.name || !election.Printable(n.ID, history.MaxName) || len(encoded) > history.MaxAnnotationData {
 		return false
 	}
 	data := rule.newData()
-	hasData := len(encoded) > 0 // A note without data ends a pause or removes a job.
+	hasData := len(encoded) > 0 // An annotation without data ends a pause or removes a job.
 	if hasData && json.Unmarshal(encoded, data) != nil {
 		return false
 	}
@@ -46,54 +47,55 @@ func (s *sender) ownNote(n *history.Note) bool {
 	}
 	n.Standing = false // The archive would keep it for ever.
 	if n.Kind != history.TombstoneKind {
-		n.ID += "@" + s.name // Other nodes' notes can have predictable IDs.
+		n.ID += "@" + s.name // Other nodes' annotations can have predictable IDs.
 	}
 	var err error
 	if hasData {
 		n.Data, err = json.Marshal(data)
 	}
-	return err == nil && history.Record{Note: n}.Valid()
+	return err == nil && history.Record{Annotation: n}.Valid()
 }
 
-func (s *sender) aboutOwnFirings(n *history.Note, skip *scheduler.Skip) bool {
+func (s *sender) aboutOwnFirings(n *history.Annotation, skip *scheduler.Skip) bool {
 	skip.Code = s.code(skip.Code)
 	return s.mayRecord(n.Job, n.HostJob)
 }
 
-func (s *sender) aboutOwnRun(n *history.Note, _ *history.Tombstone) bool {
+func (s *sender) aboutOwnRun(n *history.Annotation, _ *history.Tombstone) bool {
 	return s.mayUseID(n.Job, n.ID) && s.mayRecord(n.Job, n.HostJob)
 }
 
-func (s *sender) aboutOwnJob(n *history.Note, job *hostjobs.Summary) bool {
+func (s *sender) aboutOwnJob(n *history.Annotation, job *hostjobs.Summary) bool {
 	job.Late = s.exceededLimits(job.Late)
 	return s.mayRecord(n.Job, true)
 }
 
-func (s *sender) aboutOwnPause(n *history.Note, p *history.Pause) bool {
+func (s *sender) aboutOwnPause(n *history.Annotation, p *history.Pause) bool {
 	*p = p.Shortened()
 	return !s.isForeign(n.Job) && s.hasRoomFor(n.Job)
 }
 
-// aboutItself marks a note as that of one host. It then has a list of its own, and its readers trust it no further.
-func aboutItself[T any](s *sender, n *history.Note, _ *T) bool {
+// aboutItself marks an annotation as that of one host. It then has a list of its own, and its readers trust it no
+// further.
+func aboutItself[T any](s *sender, n *history.Annotation, _ *T) bool {
 	n.HostJob = true
 	if now, reliable := s.clock(); reliable && wallclock.InFuture(n.At, now) {
-		n.At = now // Pruning the note would mark the records of all jobs as incomplete up to its date.
+		n.At = now // Pruning the annotation would mark the records of all jobs as incomplete up to its date.
 	}
 	return n.Job == ""
 }
 
 // aboutOwnLoad keeps the worker's schedules from counting for the cluster or for another host.
-func (s *sender) aboutOwnLoad(n *history.Note, load *audit.Load) bool {
+func (s *sender) aboutOwnLoad(n *history.Annotation, load *audit.Load) bool {
 	load.NoVote = true
 	return load.Origin == s.claimedOrigin() && aboutItself(s, n, load)
 }
 
-// reportRoom is the size of a stored self-report in bytes. The rest of the note is for health.MoreTroubles.
-const reportRoom = history.MaxNoteData - 2<<10
+// reportRoom is the size of a stored self-report in bytes. The rest of the annotation is for health.MoreTroubles.
+const reportRoom = history.MaxAnnotationData - 2<<10
 
 // aboutOwnProblems limits the keys of the problems in a self-report, because voters store an alarm for each key.
-func (s *sender) aboutOwnProblems(n *history.Note, report *health.SelfReport) bool {
+func (s *sender) aboutOwnProblems(n *history.Annotation, report *health.SelfReport) bool {
 	own := report.Confine(s.name)
 	told := len(own.Troubles)
 	own.Troubles = slices.DeleteFunc(own.Troubles, func(p health.Problem) bool { return !p.HasFixedKey() && !s.troubles.admits(p.Key) })

@@ -16,26 +16,26 @@ import (
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
-// submitNote returns the data that the voter stores for a note of web1, or nil.
-func (v *voter) submitNote(t *testing.T, kind, job string, value any) []byte {
+// submitAnnotation returns the data that the voter stores for an annotation of web1, or nil.
+func (v *voter) submitAnnotation(t *testing.T, kind, job string, value any) []byte {
 	t.Helper()
 	data, err := json.Marshal(value)
 	testutil.Must(t, err)
-	kept, err := v.submit(history.Entry{Note: &history.Note{ID: "1", Kind: kind, Job: job, Node: "web1", At: time.Now(), Data: data}})
+	kept, err := v.submit(history.Entry{Annotation: &history.Annotation{ID: "1", Kind: kind, Job: job, Node: "web1", At: time.Now(), Data: data}})
 	testutil.Must(t, err)
 	if len(kept) == 0 {
 		return nil
 	}
-	return kept[0].Note.Data
+	return kept[0].Annotation.Data
 }
 
-func TestNoteIsEncodedAgain(t *testing.T) {
+func TestAnnotationIsEncodedAgain(t *testing.T) {
 	for sent, want := range map[string]string{
 		`{"CODE":"paused","padding":"x","first":"9999-12-31T23:30:00-01:00"}`: `{"first":"2199-01-01T00:00:00Z","code":"paused"}`,
 		`{"code":"two\nlines"}`: `{"code":"unknown"}`,
 		`{"code":1}`:            "",
 	} {
-		if got := newVoter(t).submitNote(t, history.SkipKind, "sitemap", json.RawMessage(sent)); string(got) != want {
+		if got := newVoter(t).submitAnnotation(t, history.SkipKind, "sitemap", json.RawMessage(sent)); string(got) != want {
 			t.Errorf("%s is stored as %s", sent, got)
 		}
 	}
@@ -45,7 +45,7 @@ func TestTroublesBeyondTheQuotaAreAnnounced(t *testing.T) {
 	v := newVoter(t)
 	stored := func(troubles ...health.Problem) (keys []string) {
 		var report health.SelfReport
-		testutil.Must(t, json.Unmarshal(v.submitNote(t, history.SelfReportKind, "", health.SelfReport{Troubles: troubles}), &report))
+		testutil.Must(t, json.Unmarshal(v.submitAnnotation(t, history.SelfReportKind, "", health.SelfReport{Troubles: troubles}), &report))
 		for _, p := range report.Confine("web1").Troubles {
 			keys = append(keys, p.Key)
 		}
@@ -68,10 +68,10 @@ func TestStoredBytesAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v, text := newVoter(t), strings.Repeat("x", history.MaxText)
 		stored := 0
-		for range notesBurst/len(text) + 1 {
-			stored += len(v.submitNote(t, "action", "", api.Action{Detail: text}))
+		for range annotationsBurst/len(text) + 1 {
+			stored += len(v.submitAnnotation(t, "action", "", api.Action{Detail: text}))
 		}
-		if stored > notesBurst || len(v.Troubles()) != 1 {
+		if stored > annotationsBurst || len(v.Troubles()) != 1 {
 			t.Errorf("%d bytes of actions are stored, and the troubles are %q", stored, v.Troubles())
 		}
 
