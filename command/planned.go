@@ -118,7 +118,7 @@ func (c *command) withdrawPeriod(ctx context.Context, period api.PlannedPeriod) 
 	}
 	f := failf("no %s is planned from %s", periodSubject(&period), instantText(period.From))
 	periods = slices.DeleteFunc(periods, func(p api.PlannedPeriod) bool { return p.Kind != period.Kind })
-	for _, p := range periods[:min(len(periods), listedNotes)] {
+	for _, p := range periods[:min(len(periods), listedItems)] {
 		f = f.withHint("to withdraw a different %s: %s", p.Kind, withdrawLine(&p))
 	}
 	return f
@@ -196,7 +196,7 @@ func coversJob(p *api.PlannedPeriod, why *api.Why) bool {
 
 // printPeriods prints the table of "status".
 func printPeriods(e Env, periods []api.PlannedPeriod) {
-	rows := each(periods[:min(len(periods), listedNotes)], func(p api.PlannedPeriod) []string {
+	rows := each(periods[:min(len(periods), listedItems)], func(p api.PlannedPeriod) []string {
 		return []string{periodSubject(&p), instantText(p.From), instantText(p.Until), p.By, p.Note}
 	})
 	if left := len(periods) - len(rows); left > 0 {

@@ -29,7 +29,7 @@ func (c *command) printRunSummary(ctx context.Context, q api.RunQuery, limit int
 		c.printTable([]string{"JOB", "RUNS", "FAILED", "LOST", "MISSED", "MEDIAN", "LONGEST"}, each(totals, totalCells), "no runs")
 	}
 	if len(answer.Omitted) > 0 {
-		c.hintf("the totals exclude the runs of %s as a Local job; add -node NAME to count them", plain(namesText(answer.Omitted, listedNotes)))
+		c.hintf("the totals exclude the runs of %s as a Local job; add -node NAME to count them", plain(namesText(answer.Omitted, listedItems)))
 	}
 	coverage := api.RunPage{CompleteSince: answer.CompleteSince, Gaps: answer.Gaps, CatchingUp: answer.CatchingUp}
 	noteCoverage(c.Env, coverage, q.From, q.To)

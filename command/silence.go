@@ -125,11 +125,11 @@ func (c *command) noSuchSilence(ctx context.Context, node string) error {
 		return ifNotFound(err, tooOld("for silences"))
 	}
 	f := failf("there is no silence of %s", silenceSubject(c.job, node))
-	for _, s := range silences[:min(len(silences), listedNotes)] {
+	for _, s := range silences[:min(len(silences), listedItems)] {
 		f = f.withHint("to end a different silence: %s", unsilenceLine(s))
 	}
 	for _, p := range laterPeriods(ctx, c.client) {
-		if p.Kind == api.PlannedSilence && len(f.hints) < listedNotes {
+		if p.Kind == api.PlannedSilence && len(f.hints) < listedItems {
 			f = f.withHint("to withdraw a planned silence: %s", withdrawLine(&p))
 		}
 	}

@@ -77,31 +77,31 @@ type overall struct {
 
 	Planned []api.PlannedPeriod `json:"planned,omitempty"` // the pauses and silences that begin within a week
 
-	Jobs        int       `json:"jobs"`
-	Running     int       `json:"running"`
-	Stopped     []jobNote `json:"stopped,omitempty"`
-	Failing     []jobNote `json:"failing,omitempty"`
-	Missed      []jobNote `json:"missed,omitempty"`
-	Overdue     []jobNote `json:"overdue,omitempty"`
-	LongRunning []jobNote `json:"long_running,omitempty"`
-	Paused      []jobNote `json:"paused,omitempty"`
-	NodePauses  []jobNote `json:"node_pauses,omitempty"` // of jobs that run on another node
-	Approvals   []jobNote `json:"approvals,omitempty"`
-	Waiting     []jobNote `json:"waiting,omitempty"` // jobs that poll
+	Jobs        int          `json:"jobs"`
+	Running     int          `json:"running"`
+	Stopped     []statusItem `json:"stopped,omitempty"`
+	Failing     []statusItem `json:"failing,omitempty"`
+	Missed      []statusItem `json:"missed,omitempty"`
+	Overdue     []statusItem `json:"overdue,omitempty"`
+	LongRunning []statusItem `json:"long_running,omitempty"`
+	Paused      []statusItem `json:"paused,omitempty"`
+	NodePauses  []statusItem `json:"node_pauses,omitempty"` // of jobs that run on another node
+	Approvals   []statusItem `json:"approvals,omitempty"`
+	Waiting     []statusItem `json:"waiting,omitempty"` // jobs that poll
 
 	RemovedRuns []api.RemovedRun `json:"removed_runs,omitempty"` // in progress; Running does not count them
 
 	Node    *api.Node    `json:"node,omitempty"` // absent for an agent before 0.3
 	Cluster *api.Cluster `json:"cluster,omitempty"`
 
-	pausedHere []jobNote          // the NodePauses of the connected node
+	pausedHere []statusItem       // the NodePauses of the connected node
 	subjects   map[string]subject // of the troubles and notes, by text
 	// absenceGroups has the api.OpenProblem.Group of each missing host. A voter shares its group with no other host.
 	absenceGroups map[string]string
 }
 
-// jobNote says why status lists a job.
-type jobNote struct {
+// statusItem says why status lists a job.
+type statusItem struct {
 	Job     string `json:"job"`
 	Host    string `json:"host,omitempty"` // as in api.Job
 	Detail  string `json:"detail"`
@@ -119,12 +119,12 @@ type jobNote struct {
 
 	repair      string // Command with the words before it
 	cause       string // Detail without times
-	hosts       int    // how many hosts the note covers after foldJobs; 0 for a single one
+	hosts       int    // how many hosts the item covers after foldJobs; 0 for a single one
 	failsStatus bool   // one of the conditions affects the exit code
 
-	group       string    // as in api.Condition
-	parts       []jobNote // one for each condition
-	otherErrors []jobNote // the further rows of the job after foldJobs
+	group       string       // as in api.Condition
+	parts       []statusItem // one for each condition
+	otherErrors []statusItem // the further rows of the job after foldJobs
 }
 
 // affectsExitCode reports whether a condition of a job makes status fail.
@@ -171,9 +171,9 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 func (s *overall) noteSlowNodes() {
 	for _, m := range members(s.Cluster) {
 		if m.Slow {
-			note := "the connection of " + m.name() + " to the voters is too slow to start Leader jobs, so the node owns a job only if no other node can; check its network"
-			s.Notes = append(s.Notes, note)
-			s.subjects[note] = subject{host: m.name()}
+			text := "the connection of " + m.name() + " to the voters is too slow to start Leader jobs, so the node owns a job only if no other node can; check its network"
+			s.Notes = append(s.Notes, text)
+			s.subjects[text] = subject{host: m.name()}
 		}
 	}
 }
@@ -242,29 +242,29 @@ func expiryText(cert api.Certificate, now time.Time) string {
 	return "the certificate of " + name + " expires in " + leftText(cert.Expires.Sub(now))
 }
 
-// noteList is the jobs with one kind of condition.
-type noteList struct {
+// itemList is the jobs with one kind of condition.
+type itemList struct {
 	kind  string
-	notes *[]jobNote
+	items *[]statusItem
 }
 
-func (l noteList) label() string { return strings.ToLower(conditionLabels[l.kind]) }
+func (l itemList) label() string { return strings.ToLower(conditionLabels[l.kind]) }
 
-// bySilence separates the silenced notes from the others.
-func (l noteList) bySilence() (open, silenced []jobNote) {
-	for _, note := range *l.notes {
-		if note.Silenced {
-			silenced = append(silenced, note)
+// bySilence separates the silenced items from the others.
+func (l itemList) bySilence() (open, silenced []statusItem) {
+	for _, item := range *l.items {
+		if item.Silenced {
+			silenced = append(silenced, item)
 		} else {
-			open = append(open, note)
+			open = append(open, item)
 		}
 	}
 	return open, silenced
 }
 
 // lists returns the lists in the order in which they are printed.
-func (s *overall) lists() []noteList {
-	return []noteList{
+func (s *overall) lists() []itemList {
+	return []itemList{
 		{api.ConditionStopped, &s.Stopped},
 		{api.ConditionFailing, &s.Failing},
 		{api.ConditionMissed, &s.Missed},
@@ -277,10 +277,10 @@ func (s *overall) lists() []noteList {
 	}
 }
 
-// problems returns the notes that affect the exit code.
-func (s *overall) problems() []jobNote {
+// problems returns the items that affect the exit code.
+func (s *overall) problems() []statusItem {
 	all := slices.Concat(s.Stopped, s.Failing, s.Missed, s.Overdue)
-	return slices.DeleteFunc(all, func(n jobNote) bool { return !n.failsStatus })
+	return slices.DeleteFunc(all, func(n statusItem) bool { return !n.failsStatus })
 }
 
 func (s *overall) addJobs(overview api.Overview, now time.Time) {
@@ -292,42 +292,42 @@ func (s *overall) addJobs(overview api.Overview, now time.Time) {
 	for _, j := range overview.Notable {
 		health := healthOf(&j, chained[j.Name])
 		for _, list := range s.lists() {
-			note, found := noteOn(&j, health, list.kind, now)
+			item, found := itemFor(&j, health, list.kind, now)
 			if !found {
 				continue
 			}
-			note.Chain = chained[j.Name]
-			*list.notes = append(*list.notes, note)
+			item.Chain = chained[j.Name]
+			*list.items = append(*list.items, item)
 			if list.kind == api.ConditionNodePause && j.Paused != nil {
-				s.pausedHere = append(s.pausedHere, note)
+				s.pausedHere = append(s.pausedHere, item)
 			}
 		}
 	}
 }
 
-// noteOn joins the conditions of one kind that a job has.
-func noteOn(j *api.Job, health *api.JobHealth, kind string, now time.Time) (note jobNote, found bool) {
-	var parts []jobNote
+// itemFor joins the conditions of one kind that a job has.
+func itemFor(j *api.Job, health *api.JobHealth, kind string, now time.Time) (item statusItem, found bool) {
+	var parts []statusItem
 	for _, c := range health.Conditions {
 		if c.Kind == kind {
-			parts = append(parts, noteOnCondition(j, &c, now))
+			parts = append(parts, itemForCondition(j, &c, now))
 		}
 	}
 	if len(parts) == 0 {
-		return note, false
+		return item, false
 	}
-	note = parts[0]
-	note.parts = parts
+	item = parts[0]
+	item.parts = parts
 	for _, part := range parts[1:] {
-		note.Detail = join("; ", note.Detail, part.Detail)
-		note.Silenced = note.Silenced && part.Silenced
-		note.failsStatus = note.failsStatus || part.failsStatus
+		item.Detail = join("; ", item.Detail, part.Detail)
+		item.Silenced = item.Silenced && part.Silenced
+		item.failsStatus = item.failsStatus || part.failsStatus
 	}
-	return note, true
+	return item, true
 }
 
-func noteOnCondition(j *api.Job, c *api.Condition, now time.Time) jobNote {
-	return jobNote{
+func itemForCondition(j *api.Job, c *api.Condition, now time.Time) statusItem {
+	return statusItem{
 		Job: j.Name, Host: j.Host, Detail: conditionText(*c, now), Command: c.Command,
 		Code: c.Code, Node: c.Node, RunID: c.RunID, Blocks: c.Blocks, Silenced: c.Silenced,
 		repair: repairText(*c), cause: c.Detail, failsStatus: affectsExitCode(c), group: c.Group, ErrorLine: c.ErrorLine,
@@ -340,14 +340,14 @@ func (s overall) forJSON() overall {
 	return s
 }
 
-// listedNotes is how many rows of each kind status prints, so that it fits a screen.
-const listedNotes = 8
+// listedItems is how many rows of each kind status prints, so that it fits a screen.
+const listedItems = 8
 
 func (c *command) printStatus(s *overall) {
 	c.printf("%s\n\n", s.headline())
 	pairs(c.Stdout, s.summaryRows(c.client.Address(), c.Now()))
 	c.printSection([]string{"STATE", "JOB", "DETAIL"}, s.jobRows())
-	printRemovedRuns(c.Env, s.RemovedRuns, listedNotes)
+	printRemovedRuns(c.Env, s.RemovedRuns, listedItems)
 	advise(c.Env, s.fold(s.Troubles))
 	printList(c.Env, "Silenced problems", s.fold(s.SilencedTroubles))
 	c.printSection([]string{"SILENCE", "UNTIL", "BY", "NOTE"}, each(s.Silences, silenceRow))
@@ -382,8 +382,8 @@ func (s *overall) summaryRows(address string, now time.Time) [][2]string {
 	if s.Node != nil {
 		rows = append(rows, [2]string{"Disk", diskUsageText(s.Node)})
 	}
-	for _, note := range s.fold(s.Notes) {
-		rows = append(rows, [2]string{"Note", note})
+	for _, text := range s.fold(s.Notes) {
+		rows = append(rows, [2]string{"Note", text})
 	}
 	return rows
 }
@@ -391,7 +391,7 @@ func (s *overall) summaryRows(address string, now time.Time) [][2]string {
 func (s *overall) jobCounts() string {
 	counts := []string{count(s.Jobs, "job"), fmt.Sprint(s.Running, " running")}
 	for _, list := range s.lists() {
-		if n := len(*list.notes); n > 0 {
+		if n := len(*list.items); n > 0 {
 			_, silenced := list.bySilence()
 			remark := textIf(len(silenced) > 0, fmt.Sprintf(" (%d silenced)", len(silenced)))
 			counts = append(counts, fmt.Sprint(n, " ", list.label(), remark))
@@ -403,8 +403,8 @@ func (s *overall) jobCounts() string {
 func (s *overall) jobRows() (rows [][]string) {
 	for _, list := range s.lists() {
 		open, silenced := list.bySilence()
-		rows = append(rows, noteRows(list.label(), foldJobs(open))...)
-		rows = append(rows, noteRows(list.label()+silencedMark, foldJobs(silenced))...)
+		rows = append(rows, itemRows(list.label(), foldJobs(open))...)
+		rows = append(rows, itemRows(list.label()+silencedMark, foldJobs(silenced))...)
 	}
 	return rows
 }
@@ -430,14 +430,14 @@ func (c *command) printRepairs(s *overall) {
 		lines = append(lines, "Ask next: "+problems[0].whyCommand())
 	}
 	for _, list := range s.lists() {
-		limit := len(lines) + listedNotes
+		limit := len(lines) + listedItems
 		open, _ := list.bySilence()
-		for _, note := range foldJobs(open) {
-			if len(lines) < limit && !slices.Contains(lines, note.repair) {
-				lines = append(lines, note.repair)
+		for _, item := range foldJobs(open) {
+			if len(lines) < limit && !slices.Contains(lines, item.repair) {
+				lines = append(lines, item.repair)
 			}
-			if note.hosts > 0 && listHosts == "" {
-				listHosts = "To list all hosts of a job: " + shellJoin("yacron2", "job", "list", "-match", note.Job)
+			if item.hosts > 0 && listHosts == "" {
+				listHosts = "To list all hosts of a job: " + shellJoin("yacron2", "job", "list", "-match", item.Job)
 			}
 		}
 	}
@@ -449,14 +449,14 @@ func (c *command) printRepairs(s *overall) {
 	}
 }
 
-func (n jobNote) jobOnHost() string {
+func (n statusItem) jobOnHost() string {
 	if n.hosts > 0 {
 		return n.Job + " on " + count(n.hosts, "host")
 	}
 	return n.Job + prefixed(" on ", n.Host)
 }
 
-func (n jobNote) whyCommand() string {
+func (n statusItem) whyCommand() string {
 	words := []string{"yacron2", "why", n.Job}
 	if n.Host != "" {
 		words = append(words, "-node", n.Host)
@@ -486,18 +486,18 @@ func memberSummary(m member) string {
 	return m.name() + textIf(!m.agrees(), " ("+m.Status+")")
 }
 
-// noteRows returns table rows for some notes. If there are too many, jobs with the same error share a row. The rows of a
-// job's other errors do not count, so that they displace no job.
-func noteRows(state string, notes []jobNote) (rows [][]string) {
-	groups := each(notes, func(n jobNote) []jobNote { return []jobNote{n} })
-	if len(notes) > listedNotes {
-		groups = lists.Group(notes, func(n jobNote) string { return n.Detail + errortext.Pattern(n.Node, n.ErrorLine) })
+// itemRows returns table rows for some items. If there are too many, jobs with the same error share a row. The rows of
+// a job's other errors do not count, so that they displace no job.
+func itemRows(state string, items []statusItem) (rows [][]string) {
+	groups := each(items, func(n statusItem) []statusItem { return []statusItem{n} })
+	if len(items) > listedItems {
+		groups = lists.Group(items, func(n statusItem) string { return n.Detail + errortext.Pattern(n.Node, n.ErrorLine) })
 	}
-	left := len(notes)
-	for _, same := range groups[:min(len(groups), listedNotes)] {
-		rows = append(rows, []string{state, namesText(each(same, jobNote.jobOnHost), 2), withErrorLine(same[0].Detail, same[0].ErrorLine)})
+	left := len(items)
+	for _, same := range groups[:min(len(groups), listedItems)] {
+		rows = append(rows, []string{state, namesText(each(same, statusItem.jobOnHost), 2), withErrorLine(same[0].Detail, same[0].ErrorLine)})
 		for _, n := range same {
-			rows = append(rows, noteRows(state, n.otherErrors)...)
+			rows = append(rows, itemRows(state, n.otherErrors)...)
 		}
 		left -= len(same)
 	}

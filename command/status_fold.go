@@ -42,18 +42,18 @@ func drainTexts(c *api.Cluster) []string {
 	return each(c.Drained, func(d api.Drain) string { return drainText(c, d) })
 }
 
-// foldJobs returns the notes for the table of jobs. It merges the notes on the jobs that several hosts have under one
-// name. A job of only a few hosts keeps a note for each host, unless the notes would then displace other jobs.
-func foldJobs(notes []jobNote) (folded []jobNote) {
+// foldJobs returns the items for the table of jobs. It merges the items on the jobs that several hosts have under one
+// name. A job of only a few hosts keeps an item for each host, unless the items would then displace other jobs.
+func foldJobs(items []statusItem) (folded []statusItem) {
 	type key struct {
 		name   string
 		shared bool
 	}
-	notes = each(notes, jobNote.splitByError)
-	crowded := len(notes) > listedNotes
-	groups := lists.Group(notes, func(n jobNote) key { return key{n.Job, n.Host == ""} })
-	if !crowded && !slices.ContainsFunc(groups, func(same []jobNote) bool { return len(same) > fewHosts }) {
-		return notes
+	items = each(items, statusItem.splitByError)
+	crowded := len(items) > listedItems
+	groups := lists.Group(items, func(n statusItem) key { return key{n.Job, n.Host == ""} })
+	if !crowded && !slices.ContainsFunc(groups, func(same []statusItem) bool { return len(same) > fewHosts }) {
+		return items
 	}
 	for _, same := range groups {
 		if len(same) > fewHosts || crowded && len(same) > 1 {
@@ -66,8 +66,8 @@ func foldJobs(notes []jobNote) (folded []jobNote) {
 }
 
 // splitByError gives each error of a job that runs on several hosts its own row.
-func (n jobNote) splitByError() jobNote {
-	hasSeveralHosts := slices.ContainsFunc(n.parts, func(part jobNote) bool { return part.Node != n.Node })
+func (n statusItem) splitByError() statusItem {
+	hasSeveralHosts := slices.ContainsFunc(n.parts, func(part statusItem) bool { return part.Node != n.Node })
 	isGrouped := n.group != "" // Agents before 0.10 do not tell errors apart.
 	if !hasSeveralHosts || !isGrouped {
 		return n
@@ -78,41 +78,41 @@ func (n jobNote) splitByError() jobNote {
 // listedErrors is how many rows the hosts of one job have at most.
 const listedErrors = 5
 
-// mergeByError returns the note on the hosts with the most common error, with further notes for the other errors. If
-// there are too many errors, the last note covers the rest.
-func mergeByError(notes []jobNote) jobNote {
-	groups := lists.Group(notes, func(n jobNote) string { return n.group })
+// mergeByError returns the item on the hosts with the most common error, with further items for the other errors. If
+// there are too many errors, the last item covers the rest.
+func mergeByError(items []statusItem) statusItem {
+	groups := lists.Group(items, func(n statusItem) string { return n.group })
 	if len(groups) == 1 {
-		return mergeNotes(notes)
+		return mergeItems(items)
 	}
-	slices.SortStableFunc(groups, func(a, b []jobNote) int { return cmp.Compare(len(b), len(a)) })
+	slices.SortStableFunc(groups, func(a, b []statusItem) int { return cmp.Compare(len(b), len(a)) })
 	if len(groups) <= listedErrors {
-		return withOtherErrors(each(groups, mergeNotes))
+		return withOtherErrors(each(groups, mergeItems))
 	}
 	rest := groups[listedErrors-1:]
-	last := mergeNotes(slices.Concat(rest...))
+	last := mergeItems(slices.Concat(rest...))
 	last.Detail = count(len(rest), "other error") + ", such as " + last.Detail
-	return withOtherErrors(append(each(groups[:listedErrors-1], mergeNotes), last))
+	return withOtherErrors(append(each(groups[:listedErrors-1], mergeItems), last))
 }
 
-// withOtherErrors returns the first note, with the others attached.
-func withOtherErrors(notes []jobNote) jobNote {
-	first := notes[0]
-	first.otherErrors = notes[1:]
+// withOtherErrors returns the first item, with the others attached.
+func withOtherErrors(items []statusItem) statusItem {
+	first := items[0]
+	first.otherErrors = items[1:]
 	return first
 }
 
-// mergeNotes returns the note on the first host with the most common cause, extended by the names of the hosts. The
+// mergeItems returns the item on the first host with the most common cause, extended by the names of the hosts. The
 // causes differ mainly with agents before 0.10.
-func mergeNotes(notes []jobNote) jobNote {
-	if len(notes) == 1 {
-		return notes[0]
+func mergeItems(items []statusItem) statusItem {
+	if len(items) == 1 {
+		return items[0]
 	}
-	byCause := lists.Group(notes, func(n jobNote) string { return errortext.Pattern(n.Host, n.cause) })
-	merged := slices.MaxFunc(byCause, func(a, b []jobNote) int { return cmp.Compare(len(a), len(b)) })[0]
-	others := each(notes, func(n jobNote) string { return n.Host })
+	byCause := lists.Group(items, func(n statusItem) string { return errortext.Pattern(n.Host, n.cause) })
+	merged := slices.MaxFunc(byCause, func(a, b []statusItem) int { return cmp.Compare(len(a), len(b)) })[0]
+	others := each(items, func(n statusItem) string { return n.Host })
 	others = slices.DeleteFunc(others, func(host string) bool { return host == merged.Host })
-	merged.hosts = len(notes)
+	merged.hosts = len(items)
 	merged.Detail = textIf(!strings.Contains(merged.Detail, merged.Host), "on "+merged.Host+": ") + merged.Detail
 	merged.Detail += "; also on " + namesText(others, fewHosts)
 	return merged

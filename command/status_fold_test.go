@@ -60,14 +60,14 @@ func TestStatusOfALargeCluster(t *testing.T) {
 }
 
 func TestJobsOfFewHostsShareARowOnlyToMakeRoom(t *testing.T) {
-	var notes []jobNote
+	var items []statusItem
 	for _, job := range []string{"a", "b", "c"} {
 		for _, host := range []string{"h1", "h2", "h3"} {
-			notes = append(notes, jobNote{Job: job, Host: host})
+			items = append(items, statusItem{Job: job, Host: host})
 		}
 	}
-	assert.Len(t, foldJobs(notes[:6]), 6, "rows for six notes")
-	assert.Equal(t, []string{"a on 3 hosts", "b on 3 hosts", "c on 3 hosts"}, each(foldJobs(notes), jobNote.jobOnHost), "rows for nine notes")
+	assert.Len(t, foldJobs(items[:6]), 6, "rows for six items")
+	assert.Equal(t, []string{"a on 3 hosts", "b on 3 hosts", "c on 3 hosts"}, each(foldJobs(items), statusItem.jobOnHost), "rows for nine items")
 }
 
 // failingWith returns a failure as an agent sends it since 0.10.
