@@ -77,9 +77,9 @@ func (r *ClockRepair) nextUndecided(t Schedule, after Time) Time {
 	return next
 }
 
-// noteIfDecidedEarly prevents a new state from repeating future firings that, according to the history, have
+// recordIfDecidedEarly prevents a new state from repeating future firings that, according to the history, have
 // already run. In a cluster, dropDecidedElsewhere removes such firings when they become due.
-func (p *planner) noteIfDecidedEarly(decided Span) {
+func (p *planner) recordIfDecidedEarly(decided Span) {
 	if p.chain.SingleNode && !p.chain.FollowsClockBack && decided.First > p.in.Now+ClockTolerance {
 		p.state.Clocks.DecidedEarly.include(decided)
 	}
@@ -255,7 +255,7 @@ func (p *planner) returnTo(position Position) {
 	}
 	passed.cut(t, 0, s.Fence.UpTo)
 	for _, firings := range passed.cut(t, repair.RecordedAsMissed.First, repair.RecordedAsMissed.Last) {
-		s.noteNeverStarted(t, firings, Missed)
+		s.recordNeverStarted(t, firings, Missed)
 		if recordWasWithdrawn {
 			p.recordFirings(firings, firings.count(t), missed(Late))
 		}
@@ -264,6 +264,6 @@ func (p *planner) returnTo(position Position) {
 		return // A chain that follows the clock back has not kept track of which firings have run.
 	}
 	for _, firings := range passed {
-		s.noteNeverStarted(t, firings, Skipped)
+		s.recordNeverStarted(t, firings, Skipped)
 	}
 }

@@ -20,8 +20,8 @@ func (c *candidate) startsInTurn() bool {
 	return isFiring && c.chain.NeedsNoMajority && c.job.Concurrency != Allow
 }
 
-// noteTurn stores the lag of a late firing, which now starts or begins to replace an older run.
-func (c *candidate) noteTurn() {
+// recordTurn stores the lag of a late firing, which now starts or begins to replace an older run.
+func (c *candidate) recordTurn() {
 	if c.startsInTurn() && !c.work.Replacing && c.in.Now-c.round.Firing >= minLag {
 		c.work.NotBefore = c.in.Now
 	}

@@ -88,7 +88,7 @@ func (c *candidate) decide(result *pass) {
 		return
 	}
 
-	c.noteTurn()
+	c.recordTurn()
 	c.grant(c.round, w, c.job)
 	c.activity.runsHere = true
 	if c.supersedeOlderRetries() {

@@ -16,8 +16,8 @@ const neverStartedKept = 16
 // recent periods.
 func (s Span) worthKeepingUntil() Time { return s.Last + (s.Last - s.First) }
 
-// noteNeverStarted remembers firings that were missed or skipped without a grant.
-func (s *State) noteNeverStarted(t Schedule, firings Span, result Result) {
+// recordNeverStarted remembers firings that were missed or skipped without a grant.
+func (s *State) recordNeverStarted(t Schedule, firings Span, result Result) {
 	s.offerGap(firings, result)
 	s.NeverStarted.add(t, s.Progress.Since, firings)
 	if len(s.NeverStarted) <= neverStartedKept {
@@ -28,8 +28,8 @@ func (s *State) noteNeverStarted(t Schedule, firings Span, result Result) {
 	s.NeverStarted = slices.DeleteFunc(s.NeverStarted, func(x Span) bool { return x == least })
 }
 
-// noteManualStart removes a manually started firing from the periods in which nothing has started.
-func (s *State) noteManualStart(t Schedule, firing Time) {
+// recordManualStart removes a manually started firing from the periods in which nothing has started.
+func (s *State) recordManualStart(t Schedule, firing Time) {
 	s.NeverStarted.cut(t, firing, firing)
 	s.NeverStarted.cut(instants{}, firing, firing) // An edit may have removed the firing from the timetable.
 
@@ -68,9 +68,9 @@ func (r *ClockRepair) dropGapBehind(fence Time) {
 	}
 }
 
-// noteTimetableChange updates State.Clocks before a new timetable takes effect. The since argument may come
+// recordTimetableChange updates State.Clocks before a new timetable takes effect. The since argument may come
 // from a clock that is ahead.
-func (p *planner) noteTimetableChange(since Time) {
+func (p *planner) recordTimetableChange(since Time) {
 	old, repair := p.state.Progress, &p.state.Clocks
 	if !old.IsNew() && !old.IsDueBy(since) {
 		p.state.offerIdleGapUpTo(since)

@@ -104,7 +104,7 @@ func (p *planner) requestedRound(q Request) *Round {
 	if p.inBacklog(q.Firing) {
 		p.openRound(q.Firing, CatchUp)
 	}
-	p.state.noteManualStart(t, q.Firing)
+	p.state.recordManualStart(t, q.Firing)
 	if r := p.state.Rounds.At(q.Firing); r != nil {
 		return r
 	}

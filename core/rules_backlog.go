@@ -43,7 +43,7 @@ func (b trimmer) drop(period Span, v verdict) {
 	for _, firings := range b.state.Backlog.Firings.cut(b.schedule, period.First, period.Last) {
 		b.recordFirings(firings, firings.count(b.schedule), v)
 		if v.result.provesNoStart() {
-			b.state.noteNeverStarted(b.schedule, firings, v.result)
+			b.state.recordNeverStarted(b.schedule, firings, v.result)
 		}
 	}
 }

@@ -114,7 +114,7 @@ func cancelsRunsAndWaits(c *candidate) bool {
 	if c.job.Concurrency != Replace || !c.activity.runsHere || c.work.isRetry() {
 		return false
 	}
-	c.noteTurn()
+	c.recordTurn()
 	c.work.Replacing = true
 	c.work.NotAfter = 0
 	for _, old := range c.replaceOwnRuns(c.work.Job) {

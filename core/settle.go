@@ -115,7 +115,7 @@ func (p *planner) closeRounds() {
 	for _, r := range p.state.Rounds {
 		switch {
 		case p.neverBegan(&r):
-			p.state.noteNeverStarted(p.chain.Timetable, Span{r.Firing, r.Firing}, r.Work[0].Result)
+			p.state.recordNeverStarted(p.chain.Timetable, Span{r.Firing, r.Firing}, r.Work[0].Result)
 		case !r.IsOver() || p.backfillWaitsFor(r.Firing):
 			open = append(open, r)
 		}

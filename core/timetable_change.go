@@ -24,7 +24,7 @@ func (p *planner) changeTimetable() {
 	default:
 		p.finishUnknownSchedule(since)
 	}
-	p.noteTimetableChange(since)
+	p.recordTimetableChange(since)
 
 	since = max(since, p.state.Progress.Decided)
 	p.state.Backlog.Schedule = ""
@@ -56,7 +56,7 @@ func (p *planner) beginState(since Time) Time {
 		}
 	}
 	for _, decided := range known {
-		p.noteIfDecidedEarly(decided)
+		p.recordIfDecidedEarly(decided)
 		isManualRound := !decided.isPeriod() && c.Timetable.Prev(decided.Last) != decided.Last
 		if !isManualRound {
 			since = max(since, min(decided.Last, p.in.Now))

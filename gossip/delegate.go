@@ -43,7 +43,7 @@ func (d delegate) MergeRemoteState(received []byte, _ bool) {
 func (d delegate) NotifyMsg(received []byte) {
 	switch stream, payload := d.m.transport.origin(received); {
 	case stream == nil:
-		d.noteAnnouncement(payload)
+		d.handleAnnouncement(payload)
 	case stream.fetch == nil:
 		d.answerDigest(stream, payload)
 	default:
@@ -51,9 +51,9 @@ func (d delegate) NotifyMsg(received []byte) {
 	}
 }
 
-// noteAnnouncement starts an exchange with a peer that has a new version of its state. Any member can forge an
+// handleAnnouncement starts an exchange with a peer that has a new version of its state. Any member can forge an
 // announcement, so it has no other effect.
-func (d delegate) noteAnnouncement(payload []byte) {
+func (d delegate) handleAnnouncement(payload []byte) {
 	instance, version, ok := parseAnnouncement(payload)
 	if !ok || instance == d.m.cfg.InstanceID {
 		return

@@ -55,7 +55,7 @@ func (l *link) tryExchange() error {
 		r.Size = 0 // All nodes share one member list, so a different size is only temporary.
 	}
 	l.m.count("exchange", "done")
-	l.noteExchange(time.Since(began))
+	l.observeExchange(time.Since(began))
 	l.failed = 0
 	l.outages.exchanged()
 	known := l.known

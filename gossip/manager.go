@@ -105,7 +105,7 @@ func New(cfg Config) (*Manager, error) {
 	m.shortlist.refresh = m.table.refresh
 	m.speed = &speedWatch{m: m, doubted: make(chan struct{}, 1)}
 	m.views = &watcher{m: m, log: m.log}
-	m.views.noteHolders(m.View())
+	m.views.collectHolders(m.View())
 	return m, nil
 }
 

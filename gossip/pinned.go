@@ -108,8 +108,8 @@ func (m *Manager) StoreMembers() (list register.Members) {
 	return list
 }
 
-// noteStoreMembers updates the result of StoreMembers, and notifies the Roster if the list is new.
-func (m *Manager) noteStoreMembers(list register.Members) {
+// updateStoreMembers updates the result of StoreMembers, and notifies the Roster if the list is new.
+func (m *Manager) updateStoreMembers(list register.Members) {
 	p := m.cfg.Pinned
 	if before := m.storeMembers.Load(); p == nil || before != nil && before.Version == list.Version {
 		return

@@ -153,7 +153,7 @@ func (r *Replica) attach(m *Manager) {
 	}
 	r.node.Abandon()
 	r.reroute()
-	m.noteStoreMembers(r.node.Members())
+	m.updateStoreMembers(r.node.Members())
 	r.disk.advertise()
 	if m.watcher != nil {
 		r.watcher = m.watcher
@@ -227,7 +227,7 @@ func (r *Replica) step() core.Time {
 	e := r.node.Ready(r.now)
 	if r.failed {
 		r.failed = false
-		r.m.speed.noteFailedWrite()
+		r.m.speed.observeFailedWrite()
 	}
 	check := r.disk.take(e, beats)
 	if r.survey() && parked > 0 || len(r.own) > 0 || len(r.again) > 0 {
@@ -274,7 +274,7 @@ func (r *Replica) beatWithin(d time.Duration) {
 // of their clocks.
 func (r *Replica) survey() (connected bool) {
 	list := r.node.Members()
-	r.m.noteStoreMembers(list)
+	r.m.updateStoreMembers(list)
 	if list.Version != r.logged {
 		r.logged = list.Version
 		r.log.Info("the members of the store have changed", "nodes", sanitize(strings.Join(slices.Sorted(slices.Values(list.Nodes)), ",")), "version", list.Version)

@@ -113,8 +113,8 @@ type speedWatch struct {
 // doubt makes the watch measure the link.
 func (w *speedWatch) doubt() { notify.Send(w.doubted) }
 
-// noteFailedWrite makes the watch find out whether a write has failed because of the link.
-func (w *speedWatch) noteFailedWrite() {
+// observeFailedWrite makes the watch find out whether a write has failed because of the link.
+func (w *speedWatch) observeFailedWrite() {
 	w.writeFailed.Store(true)
 	w.doubt()
 }
@@ -161,9 +161,9 @@ func (w *speedWatch) advertise(slow bool, latest probe) {
 	}
 }
 
-// noteExchange doubts this node's link after a slow exchange with a voter. The node then knows that it is slow before it
-// is given the jobs of a different slow node.
-func (l *link) noteExchange(took time.Duration) {
+// observeExchange doubts this node's link after a slow exchange with a voter. The node then knows that it is slow
+// before it is given the jobs of a different slow node.
+func (l *link) observeExchange(took time.Duration) {
 	ownsNoJobs := l.known.brief != nil && len(l.known.brief.Keys) == 0
 	if took > lateRoundTrip && !l.m.isWorker(l.name) && !ownsNoJobs {
 		l.m.speed.doubt()

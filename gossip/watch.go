@@ -39,7 +39,7 @@ func (w *watcher) run(ctx context.Context) {
 	for {
 		changed := m.table.changed()
 		v := m.View()
-		w.noteHolders(v)
+		w.collectHolders(v)
 		if m.replica != nil {
 			notify.Send(m.replica.viewChanged)
 		}
@@ -57,8 +57,8 @@ func (w *watcher) run(ctx context.Context) {
 	}
 }
 
-// noteHolders collects the holders of this node, and of the members that its peers report.
-func (w *watcher) noteHolders(v *election.View) {
+// collectHolders collects the holders of this node, and of the members that its peers report.
+func (w *watcher) collectHolders(v *election.View) {
 	holders := map[core.Holder]string{w.m.cfg.Holder: w.m.cfg.NodeName}
 	for _, p := range v.Peers() {
 		for _, member := range p.Members {

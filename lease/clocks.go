@@ -40,9 +40,9 @@ type clockCheck struct {
 	wasSet, wasAsked bool
 }
 
-// noteTimeRequest updates wasAsked when another node's heartbeat changes from before to b. A node that has just
+// observeTimeRequest updates wasAsked when another node's heartbeat changes from before to b. A node that has just
 // concluded that its clock is wrong does not need further answers.
-func (c *clockCheck) noteTimeRequest(before, b beat) {
+func (c *clockCheck) observeTimeRequest(before, b beat) {
 	isNewRequest := !before.AsksTime || before.Instance != b.Instance
 	// Two nodes that both ask must not answer each other forever.
 	answersAgain := !b.WrongClock && !c.asks

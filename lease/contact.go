@@ -43,9 +43,10 @@ func (m *Manager) Absence(ctx context.Context, holder core.Holder) (time.Duratio
 	return called - max(m.presence.since, m.presence.lastBeats[holder]), nil
 }
 
-// noteChange updates lastBeats after the value of a heartbeat key has changed. A missing value is the zero beat. The new
-// value may have overwritten a heartbeat that this process never saw, so the change also counts for the earlier holder.
-func (p *presence) noteChange(before, after beat, now time.Duration) {
+// observeChange updates lastBeats after the value of a heartbeat key has changed. A missing value is the zero beat. The
+// new value may have overwritten a heartbeat that this process never saw, so the change also counts for the earlier
+// holder.
+func (p *presence) observeChange(before, after beat, now time.Duration) {
 	if after.isRemovalOf(before) {
 		return
 	}

@@ -96,7 +96,7 @@ func (p *presence) recordBeat(key string, value []byte, now time.Duration) {
 	node := cmp.Or(b.Node, strings.TrimPrefix(key, BeatPrefix))
 	before, known := p.beats[node]
 	if b.seenOnArrival && b.Instance != p.instance {
-		p.clock.noteTimeRequest(before.beat, b.beat)
+		p.clock.observeTimeRequest(before.beat, b.beat)
 	}
 	switch {
 	case bytes.Equal(value, before.value):
@@ -110,7 +110,7 @@ func (p *presence) recordBeat(key string, value []byte, now time.Duration) {
 	default:
 		p.alive[b.Holder] = liveness{node, max(now+p.window, p.alive[b.Holder].until)}
 	}
-	p.noteChange(before.beat, b.beat, now)
+	p.observeChange(before.beat, b.beat, now)
 	p.beats[node] = b
 }
 
@@ -118,7 +118,7 @@ func (p *presence) recordBeat(key string, value []byte, now time.Duration) {
 func (p *presence) forgetBeat(key string, now time.Duration) {
 	for node, old := range p.beats {
 		if old.key == key {
-			p.noteChange(old.beat, beat{}, now)
+			p.observeChange(old.beat, beat{}, now)
 			delete(p.beats, node)
 		}
 	}

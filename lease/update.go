@@ -115,7 +115,7 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 		results[i] = errs[index[u.key]]
 		switch {
 		case results[i] == nil:
-			s.note(u.key)
+			s.updateKeys(u.key)
 		case errors.Is(results[i], store.ErrTooLarge):
 			s.writeWarnings.warn(m.log, m.clock(), "failed to store a state", results[i], "key", u.key)
 		}
@@ -156,8 +156,8 @@ func (s *states) writeFailed(err error, token uint64, sent time.Duration) {
 	m.publish()
 }
 
-// note keeps the list of keys current after a value has changed. mu is held.
-func (s *states) note(key string) {
+// updateKeys keeps the list of keys current after a value has changed. mu is held.
+func (s *states) updateKeys(key string) {
 	if len(s.m.store.Peek(key)) == 0 {
 		delete(s.keys, key)
 	} else if !strings.HasPrefix(key, BeatPrefix) {
@@ -215,7 +215,7 @@ func (s *states) receive(ctx context.Context) {
 	m.mu.Lock()
 	beats := false
 	for _, key := range keys {
-		s.note(key)
+		s.updateKeys(key)
 		if strings.HasPrefix(key, BeatPrefix) {
 			m.presence.recordBeat(key, m.store.Peek(key), m.clock())
 			beats = true

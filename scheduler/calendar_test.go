@@ -98,7 +98,7 @@ func (c *calendar) while() time.Duration {
 	return time.Duration(1+c.rand.IntN(oneOf(c, 10, 60, 600, 600, 1440, 1440, 3000, 14_400))) * time.Minute
 }
 
-func (c *calendar) note(format string, args ...any) {
+func (c *calendar) logf(format string, args ...any) {
 	c.t.Logf("%s "+format, append([]any{time.Now().UTC().Format(time.RFC3339)}, args...)...)
 }
 
@@ -217,7 +217,7 @@ func (c *calendar) serves(h *harness) bool {
 }
 
 func (c *calendar) connectAll() {
-	c.note("down %v, cut %v", c.down, c.severed)
+	c.logf("down %v, cut %v", c.down, c.severed)
 	c.cut(slices.DeleteFunc(c.nodes(), func(h *harness) bool { return !c.down[h.node()] && !c.severed[h.node()] })...)
 }
 
@@ -268,7 +268,7 @@ func (c *calendar) loseDisk(h **harness) {
 		return
 	}
 	old := *h
-	c.note("wipe %s", old.node())
+	c.logf("wipe %s", old.node())
 	c.accepted = slices.DeleteFunc(c.accepted, func(r history.Run) bool { return r.Node == old.node() })
 	c.wipes = append(c.wipes, time.Now())
 	c.cut(old)
@@ -284,12 +284,12 @@ func (c *calendar) loseDisk(h **harness) {
 func (c *calendar) intervene(h *harness, job string) {
 	switch c.rand.IntN(4) {
 	case 0:
-		c.note("cancel %s: %v", job, h.CancelJob(c.t.Context(), job))
+		c.logf("cancel %s: %v", job, h.CancelJob(c.t.Context(), job))
 	case 1:
-		c.note("cancel the retries of %s: %v", job, h.CancelRetries(c.t.Context(), job))
+		c.logf("cancel the retries of %s: %v", job, h.CancelRetries(c.t.Context(), job))
 	default:
 		id, err := h.Dispatcher.StartJob(c.t.Context(), job, 0)
-		if c.note("run %s on %s: %s %v", job, h.node(), id, err); err == nil {
+		if c.logf("run %s on %s: %s %v", job, h.node(), id, err); err == nil {
 			c.accepted = append(c.accepted, history.Run{ID: id, Job: job, Node: h.node()})
 		}
 	}
@@ -298,7 +298,7 @@ func (c *calendar) intervene(h *harness, job string) {
 // approve decides on the oldest round that waits, and reports whether there was one.
 func (c *calendar) approve(h *harness) bool {
 	at, err := h.Chains.Decide(c.t.Context(), Approval{Job: approvedStep, Granted: c.rand.IntN(4) != 0})
-	c.note("approve %s %v: %v", approvedStep, at, err)
+	c.logf("approve %s %v: %v", approvedStep, at, err)
 	return err == nil
 }
 
@@ -345,7 +345,7 @@ func (c *calendar) edit(name string) {
 		j = drawn
 	}
 	c.files[name], c.edits[name] = j, append(c.edits[name], time.Now())
-	c.note("edit %s: %s", name, settingsOf(j))
+	c.logf("edit %s: %s", name, settingsOf(j))
 	for _, h := range c.running() {
 		h.Apply(c.plan())
 	}
@@ -373,7 +373,7 @@ func (c *calendar) resume(job string) {
 
 // setPause resumes a job if the pause has no end.
 func (c *calendar) setPause(p history.Pause) {
-	c.note("pause %s until %v", p.Job, p.Until)
+	c.logf("pause %s until %v", p.Job, p.Until)
 	switch c.pausedUntil[p.Job] = p.Until; {
 	case len(c.agents) > 1:
 		for _, h := range c.nodes() {
@@ -394,7 +394,7 @@ func (c *calendar) backfill(h *harness, job string) {
 		at := j.Schedule.Prev(time.Now().Add(-3*c.while()), j.Location)
 		c.asked[slot{job, at.Unix()}] = true
 		_, err := h.StartFiring(c.t.Context(), job, at, false, 0)
-		c.note("backfill %s %v: %v", job, at.UTC(), err)
+		c.logf("backfill %s %v: %v", job, at.UTC(), err)
 	}
 }
 
@@ -403,7 +403,7 @@ func (c *calendar) excursion() {
 	wrong := oneOf(c, c.while(), -c.while(), 2*time.Hour, -2*time.Hour, 400*oneDay, -20*365*oneDay)
 	for _, by := range []time.Duration{wrong, 0} {
 		restart := c.rand.IntN(2) == 0
-		if c.note("clocks %v, restart %t", by, restart); restart {
+		if c.logf("clocks %v, restart %t", by, restart); restart {
 			c.restartAll(by)
 		}
 		c.wrong = by

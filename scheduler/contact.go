@@ -42,7 +42,7 @@ func (c *contact) maintain() {
 		for c.loop.NeedsContact() && c.ctx.Err() == nil {
 			pause := contactRetry
 			if asked, age, err := c.ask(Coordinator.MakeContact); err == nil {
-				c.noteContact(asked - age)
+				c.recordContact(asked - age)
 				pause = contactEvery
 			}
 			c.mu.unlocked(func() { _ = timing.Sleep(c.ctx, pause) })
@@ -54,9 +54,9 @@ func (c *contact) maintain() {
 // lastContactValue is the key in history.DB.Values for the run.Moment of the last contact.
 const lastContactValue = "last contact"
 
-// noteContact handles the acknowledgement of a message that was sent at the given uptime. It saves the time for the
+// recordContact handles the acknowledgement of a message that was sent at the given uptime. It saves the time for the
 // next agent, which continues to count lostAfter from there.
-func (c *contact) noteContact(sent core.Time) {
+func (c *contact) recordContact(sent core.Time) {
 	now := c.clock.reading()
 	if c.loop.InContact(sent, now) {
 		value, _ := json.Marshal(run.Ago(durationOf(now.Uptime - sent))) // cannot fail for numbers and text

@@ -85,7 +85,7 @@ type instance struct {
 
 	// inheritedCancel is set if an earlier agent had begun to end the run, so that some processes may be unknown.
 	inheritedCancel bool
-	termination     *run.Termination // see noteTermination
+	termination     *run.Termination // see journalTermination
 
 	// cancel ends the instance early. The first cause is recorded as the reason.
 	ctx    context.Context

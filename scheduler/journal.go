@@ -83,9 +83,9 @@ func (s *supervisor) rewrite(inst *instance, result core.Result, at core.Time) {
 	}
 }
 
-// noteTermination journals that a run is about to be signalled, and waits for the write. If this agent dies before all
-// the run's processes have ended, the next agent ends the remaining processes. mu is not held.
-func (s *supervisor) noteTermination(inst *instance, t run.Termination) {
+// journalTermination journals that a run is about to be signalled, and waits for the write. If this agent dies before
+// all the run's processes have ended, the next agent ends the remaining processes. mu is not held.
+func (s *supervisor) journalTermination(inst *instance, t run.Termination) {
 	s.mu.Lock()
 	if s.byRun[inst.run] == inst { // The entry of a run that has ended meanwhile must keep its result.
 		inst.termination = &t
@@ -186,7 +186,7 @@ func (s *supervisor) enqueue(inst *instance) {
 func (s *supervisor) sync() {
 	for len(s.unsynced) > 0 {
 		batch := slices.Clip(s.unsynced) // it stays queued, so that enqueue starts no second goroutine
-		s.mu.unlocked(func() { s.note(batch) })
+		s.mu.unlocked(func() { s.journalGrants(batch) })
 		s.queue = append(s.queue, batch...)
 		s.unsynced = s.unsynced[len(batch):]
 		for ; s.launchers < min(s.width, len(s.queue)); s.launchers++ {
@@ -196,8 +196,8 @@ func (s *supervisor) sync() {
 	s.unsynced = nil
 }
 
-// note writes granted runs to the journal. mu is not held.
-func (s *supervisor) note(batch []*instance) {
+// journalGrants writes granted runs to the journal. mu is not held.
+func (s *supervisor) journalGrants(batch []*instance) {
 	now := s.now()
 	sync := slices.ContainsFunc(batch, func(inst *instance) bool { return core.LaneOf(inst.run.Chain) == localLane })
 	runs := make([]history.Starting, len(batch))

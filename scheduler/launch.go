@@ -79,7 +79,7 @@ func (s *supervisor) granted(g core.Start) {
 		e.logOverlap(s.log)
 	}
 	if g.Origin != core.Manual || g.Firing != 0 {
-		s.outcomes.note(e, v)
+		s.outcomes.addDecision(e, v)
 	}
 	s.enqueue(inst)
 }

@@ -108,15 +108,15 @@ func (r *reboots) boot() {
 		case !job.Enabled || !job.Schedule.Reboot() || job.Excluded && !isShared:
 		case in != nil && in.Booted && !slices.Contains(in.Reboots, e.name):
 		case job.Crontab != nil && r.skipped[job.Crontab.Root]:
-			r.outcomes.note(e, atBoot.With(DecidedRetired, CodeBootRan, "the @reboot jobs of "+job.Crontab.Root+" have run since this machine booted"))
+			r.outcomes.addDecision(e, atBoot.With(DecidedRetired, CodeBootRan, "the @reboot jobs of "+job.Crontab.Root+" have run since this machine booted"))
 		case isShared:
 			r.pending[job.Name] = &pendingReboot{name: job.Name}
 			r.log.Info("@reboot job deferred until the cluster has an owner for it", "job", job.Name)
 		case adopted[e] != nil && (job.ConcurrencyPolicy != jobspec.Replace || adopted[e].tracked != e):
 			// An @reboot job is often a service, so a second instance would run alongside the first forever.
-			r.outcomes.note(e, atBoot.With(DecidedRetired, CodeRunning, "the instance that an earlier agent started is still running"))
+			r.outcomes.addDecision(e, atBoot.With(DecidedRetired, CodeRunning, "the instance that an earlier agent started is still running"))
 		case pause != nil:
-			r.outcomes.note(e, atBoot.With(DecidedSkipped, CodePaused, PauseText(*pause)))
+			r.outcomes.addDecision(e, atBoot.With(DecidedSkipped, CodePaused, PauseText(*pause)))
 		default:
 			r.fire(e)
 		}
@@ -248,7 +248,7 @@ func (r *reboots) inBackground(f func()) {
 func (r *reboots) waits(e *trackedJob, p *pendingReboot, v Decided) {
 	if p.notice != v.Reason {
 		p.notice = v.Reason
-		r.outcomes.note(e, v)
+		r.outcomes.addDecision(e, v)
 	}
 }
 
@@ -256,7 +256,7 @@ func (r *reboots) waits(e *trackedJob, p *pendingReboot, v Decided) {
 func (r *reboots) retire(e *trackedJob, v Decided) {
 	delete(r.pending, e.name)
 	r.log.Info("@reboot job retired", "job", e.name, "reason", v.Reason)
-	r.outcomes.note(e, v)
+	r.outcomes.addDecision(e, v)
 	r.events.add(Event{Kind: RebootRetired, At: r.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
 }
 
@@ -328,7 +328,7 @@ func (r *reboots) take(ctx context.Context, name string) {
 		return // the start will be refused
 	}
 	delete(r.pending, name)
-	r.outcomes.note(e, atBoot.Because(DecidedRetired, election.Decision{Code: CodeManual, Reason: "a manual start counted as its boot run", Owner: r.node()}))
+	r.outcomes.addDecision(e, atBoot.Because(DecidedRetired, election.Decision{Code: CodeManual, Reason: "a manual start counted as its boot run", Owner: r.node()}))
 	r.markRan(ctx, name)
 }
 

@@ -26,8 +26,8 @@ type recorder struct {
 	cutOff  bool        // this node has no majority or store, so its records may reach nobody
 }
 
-// note adds a decision to the job's list of recent decisions.
-func (s *recorder) note(e *trackedJob, v Decided) {
+// addDecision adds a decision to the job's list of recent decisions.
+func (s *recorder) addDecision(e *trackedJob, v Decided) {
 	v.At = s.now()
 	e.decided.add(e.lastJob, v)
 	s.events.add(Event{Kind: FiringDecided, At: v.At, Job: e.lastJob, Trigger: v.Trigger, Firing: v.Firing, Decision: &v})
@@ -46,7 +46,7 @@ func (s *recorder) unsettled(key string, err error) {
 	}
 	v := Decided{Firing: timeOf(due), Trigger: TriggerSchedule}.With(DecidedPending, CodeUnsettled, err.Error())
 	if last := e.decided.newest(); last == nil || last.Code != v.Code || !last.Firing.Equal(v.Firing) {
-		s.note(e, v)
+		s.addDecision(e, v)
 	}
 }
 
@@ -84,7 +84,7 @@ func (s *recorder) write(e *trackedJob, r outcome.Record) {
 		return // The history already has a record for these firings.
 	}
 	if r.Decision != nil {
-		s.note(e, *r.Decision)
+		s.addDecision(e, *r.Decision)
 	}
 	switch {
 	case r.Annotation != nil:

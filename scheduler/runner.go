@@ -56,7 +56,7 @@ func (s *supervisor) runHost() runHost {
 // specOf describes a run that this agent supervises. mu is not held.
 func (s *supervisor) specOf(inst *instance, now time.Time) run.Spec {
 	spec := inst.spec(s.runHost(), now)
-	spec.BeforeSignal = func(t run.Termination) { s.noteTermination(inst, t) }
+	spec.BeforeSignal = func(t run.Termination) { s.journalTermination(inst, t) }
 	return spec
 }
 

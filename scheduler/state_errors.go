@@ -16,8 +16,8 @@ func concernsOneState(err error) bool {
 	return errors.Is(err, core.ErrFormat) || errors.Is(err, store.ErrTooLarge) || errors.Is(err, store.ErrNotPermitted)
 }
 
-// noteStateError remembers why a state can't be used. A nil error clears the entry.
-func (s *stores) noteStateError(key string, err error) {
+// setStateError remembers why a state can't be used. A nil error clears the entry.
+func (s *stores) setStateError(key string, err error) {
 	if err == nil {
 		delete(s.stateErrors, key)
 		return

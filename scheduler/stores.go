@@ -43,7 +43,7 @@ type stores struct {
 	updates  int // the number of updates of the shared store in progress
 	granting int // how many of these updates could grant work
 
-	stateErrors map[string]error // by key; see noteStateError
+	stateErrors map[string]error // by key; see setStateError
 	// leaseToken is the highest fencing token in the shared states. A node that does not hold the lease uses
 	// this token for the runs that it starts.
 	leaseToken uint64
@@ -155,7 +155,7 @@ func (s *stores) updateShared(keys []string) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.concluded(keys, errs)
-		s.noteOutage(keys, errs)
+		s.trackOutage(keys, errs)
 		s.watchStall()
 		s.written() // here, so that no grant waits for another goroutine
 		s.updates, s.granting = s.updates-1, s.granting-granting
@@ -164,8 +164,8 @@ func (s *stores) updateShared(keys []string) {
 	})
 }
 
-// noteOutage notes whether the shared store works, after an update.
-func (s *stores) noteOutage(keys []string, errs []error) {
+// trackOutage records whether the shared store works, after an update.
+func (s *stores) trackOutage(keys []string, errs []error) {
 	failed := slices.IndexFunc(errs, func(err error) bool { return !concernsOneState(err) })
 	// A refused key does not mean that the store is down. Nor does it prove that a key that failed earlier can
 	// be written again.
@@ -221,11 +221,11 @@ func (s *stores) concluded(keys []string, errs []error) {
 	for i, key := range keys {
 		switch {
 		case errs[i] == nil:
-			s.noteStateError(key, nil)
+			s.setStateError(key, nil)
 			s.loop.Stored(key, now)
 			continue
 		case concernsOneState(errs[i]):
-			s.noteStateError(key, errs[i])
+			s.setStateError(key, errs[i])
 			s.loop.Refused(key, now)
 		default:
 			s.loop.Failed(key, now)

@@ -34,7 +34,7 @@ func (w watcher) Observe(key string, value []byte) {
 			return
 		}
 		state, err := w.loop.Decode(key, value)
-		w.noteStateError(key, err)
+		w.setStateError(key, err)
 		w.leaseToken = max(w.leaseToken, state.Token)
 		w.observed(key, &state)
 	})

@@ -81,7 +81,7 @@ func (t *ticker) pass(e *trackedJob, v Decided) {
 		why = election.Decision{Code: election.CodeNotOwner, Reason: "nodes with a different job set run this job"}
 	}
 	e.passed = millis(v.Firing)
-	t.outcomes.note(e, v.Because(DecidedSkipped, why))
+	t.outcomes.addDecision(e, v.Because(DecidedSkipped, why))
 }
 
 // decidedAhead reports whether a firing that is due was decided before the clock was set back.

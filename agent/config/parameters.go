@@ -50,7 +50,7 @@ func (b *jobBuilder) parameters() {
 		}
 		if v := item.get("from"); v.is(scalar) {
 			p.From = v.text
-			b.noteSource(p.Name, v)
+			b.rememberSource(p.Name, v)
 		}
 		if v := item.get("required"); v.is(scalar) {
 			b.requiredParameter(&p, v)
@@ -98,8 +98,8 @@ func (b *jobBuilder) startsByItself() bool {
 	return j.Enabled && (len(j.After) > 0 || j.Schedule != nil && !j.Schedule.Manual() && j.ScheduleText != manualOnly)
 }
 
-// noteSource keeps the key "from" of a parameter for checkSources.
-func (b *jobBuilder) noteSource(parameter string, n *node) {
+// rememberSource keeps the key "from" of a parameter for checkSources.
+func (b *jobBuilder) rememberSource(parameter string, n *node) {
 	if n.blank() {
 		b.fail(n.pos, "parameters.from", "from is blank", "name an earlier job, or remove the key")
 	}

@@ -117,33 +117,33 @@ type Drains struct {
 	Since  time.Time // when the active drain began; zero if that is too old to be on record
 }
 
-// Timestamps calls note with each recorded time that Clock must be able to convert.
-func (t *Timeline) Timestamps(note func(...time.Time)) {
-	noteRuns := func(ended []*history.Run, running []history.Run) {
+// Timestamps calls visit with each recorded time that Clock must be able to convert.
+func (t *Timeline) Timestamps(visit func(...time.Time)) {
+	visitRuns := func(ended []*history.Run, running []history.Run) {
 		for _, run := range ended {
-			note(run.StartedAt, run.FinishedAt)
+			visit(run.StartedAt, run.FinishedAt)
 		}
 		for _, run := range running {
-			note(run.StartedAt)
+			visit(run.StartedAt)
 		}
 	}
 	if t.Entry != nil {
 		for _, run := range t.Entry.RunningOn {
-			note(run.StartedAt.Time)
+			visit(run.StartedAt.Time)
 		}
 	}
 	if f := t.Firings; f != nil {
-		noteRuns(f.Ended, f.Running)
-		note(f.AgentStarted, f.JobsLoaded, f.Progress.Since, f.Progress.FormerSince, f.Progress.Requested)
+		visitRuns(f.Ended, f.Running)
+		visit(f.AgentStarted, f.JobsLoaded, f.Progress.Since, f.Progress.FormerSince, f.Progress.Requested)
 		for _, upstream := range f.Upstream {
-			note(upstream.EndedAt)
+			visit(upstream.EndedAt)
 		}
 	}
 	if l := t.Limits; l != nil {
-		noteRuns(l.Ended, l.Running)
-		note(l.Round, l.Loaded, l.State.LastSuccess, l.State.LastActive, l.State.lastStart, l.State.awaySince, l.State.futureNoticed)
+		visitRuns(l.Ended, l.Running)
+		visit(l.Round, l.Loaded, l.State.LastSuccess, l.State.LastActive, l.State.lastStart, l.State.awaySince, l.State.futureNoticed)
 		for _, record := range l.Records {
-			note(record.Since, record.SuspendedAt)
+			visit(record.Since, record.SuspendedAt)
 		}
 	}
 }

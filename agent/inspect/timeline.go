@@ -142,18 +142,18 @@ func (s *snapshot) firings(status *scheduler.JobStatus) *health.Firings {
 	f.Lateness = health.LatenessOf(job)
 	f.Running = withPredecessors(records, status).Running(job.Name) // These are read first, so that a run that ends now is in one of the lists.
 	f.Ended = endedRuns(withPredecessors(s.cfg.History, status), job.Name, scope)
-	s.noteForeignTimes(f.Ended)
+	s.markForeignTimes(f.Ended)
 	if round := progress.OldestReady; !round.IsZero() {
 		f.Upstream = lists.Map(job.After, func(before string) health.Upstream { return s.upstream(before, scope, round) })
 	}
 	return f
 }
 
-// noteForeignTimes tells the clock which of the runs since the last success were timed by other machines.
-func (s *snapshot) noteForeignTimes(runs []*history.Run) {
+// markForeignTimes tells the clock which of the runs since the last success were timed by other machines.
+func (s *snapshot) markForeignTimes(runs []*history.Run) {
 	for _, run := range slices.Backward(runs) {
 		if s.view != nil && run.Node != s.runs.Node {
-			s.clock.NoteForeign(run.FinishedAt)
+			s.clock.MarkForeign(run.FinishedAt)
 		}
 		if run.Outcome == history.Success && !run.IsBackfill() && run.FinishedAt.Before(s.now) {
 			return

@@ -147,7 +147,7 @@ func (n *Node) commitJoin(ctx context.Context, m Member, predecessor *Member, re
 	if err != nil {
 		return err
 	}
-	n.noteProgram(m.Key, request)
+	n.recordProgram(m.Key, request)
 	n.cfg.Joined(m.Name, m.Address)
 	return nil
 }

@@ -219,7 +219,7 @@ func TestNewOptionsNeedVersion05(t *testing.T) {
 		wantError(t, f.roster().checkApplicantVersion("", older, time.Now()), "upgrade this node")
 		f.stop(f.c)
 		pass(time.Second)
-		f.a.noteProgram(f.c.Seat().Key, older)
+		f.a.recordProgram(f.c.Seat().Key, older)
 		for _, terms := range []Terms{{Confined: true}, {Tags: []string{"web"}}, {Worker: true, RemoveAfter: time.Hour}} {
 			_, err := f.tryInvite("w", terms)
 			wantError(t, err, "c runs version 0.4.0")

@@ -248,7 +248,7 @@ func (n *Node) describe(m *message, to *Member) {
 
 // applyMessage applies the roster and the settings in a member's message, as far as the member is trusted.
 func (n *Node) applyMessage(ctx context.Context, from Key, m *message) {
-	n.noteProgram(from, m)
+	n.recordProgram(from, m)
 	if s := n.state.Load(); n.distrusts(ctx, s, from, m) {
 		_ = n.adopt(s.Roster.withAddressOf(from, m.Roster), false) // Status reports a failed write
 		return
@@ -267,8 +267,8 @@ type program struct {
 	before09 bool // the version rejects a roster with more than smallRoster members
 }
 
-// noteProgram records the program version of a message's sender.
-func (n *Node) noteProgram(from Key, m *message) {
+// recordProgram records the program version of a message's sender.
+func (n *Node) recordProgram(from Key, m *message) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	s := *n.state.Load()

@@ -59,7 +59,7 @@ func TestClusterGrowsBeyond256OnlyAfterTheUpgrade(t *testing.T) {
 		f.stop(f.b)
 		f.stop(f.c)
 		pass(time.Second)
-		f.a.noteProgram(keyOfB, &version08)
+		f.a.recordProgram(keyOfB, &version08)
 		f.a.forgetProgram(keyOfC)
 		commit := func(name string) error {
 			_, err := f.send(newIdentity(name), &message{Join: &application{Name: name, Secret: token.Secret, Commit: true}})
@@ -70,9 +70,9 @@ func TestClusterGrowsBeyond256OnlyAfterTheUpgrade(t *testing.T) {
 		assert.ErrorContains(t, commit("w257"), "upgrade, start or remove b (version 0.8.0), c (does not answer)")
 
 		upgraded := &message{Program: "0.9.0", KnowsWorkers: true, KnowsConfined: true, KnowsLargeRosters: true}
-		f.a.noteProgram(keyOfB, upgraded)
-		f.a.noteProgram(keyOfC, upgraded)
-		f.a.noteProgram(f.roster().byName("w256").Key, &version08)
+		f.a.recordProgram(keyOfB, upgraded)
+		f.a.recordProgram(keyOfC, upgraded)
+		f.a.recordProgram(f.roster().byName("w256").Key, &version08)
 		require.NoError(t, commit("w257"), "a confined worker of version 0.8 should be no obstacle")
 
 		f.a.forgetProgram(keyOfC)

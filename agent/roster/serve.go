@@ -118,7 +118,7 @@ func (n *Node) serveMember(ctx context.Context, conn io.Reader, r *Roster, from 
 	switch {
 	case err != nil:
 	case !request.KnowsConfined && !request.Removed && r.hasConfined(): // A removal notice has no version.
-		n.noteProgram(from.Key, request)
+		n.recordProgram(from.Key, request)
 		err = errVersion04
 	case request.Join != nil:
 		err = n.admit(ctx, from.Key, request, answer)

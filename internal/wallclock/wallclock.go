@@ -130,7 +130,7 @@ func (c *Clock) Adjust(t time.Time) time.Time {
 
 // Corrections returns the steps of the clock as a plain value. timestamps must pass the recorded times that will be
 // converted to its argument. It is called only if the clock has been set.
-func (c *Clock) Corrections(timestamps func(note func(...time.Time))) Corrections {
+func (c *Clock) Corrections(timestamps func(visit func(...time.Time))) Corrections {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	current := c.current()
@@ -163,9 +163,10 @@ func (c *Clock) pin(current Corrections, t time.Time) {
 	}
 }
 
-// NoteForeign tells the Clock that a past timestamp comes from another machine. Setting this clock back may have brought
-// the two clocks into agreement, so Adjust will not move the timestamp back for a step that has already happened.
-func (c *Clock) NoteForeign(t time.Time) {
+// MarkForeign tells the Clock that a past timestamp comes from another machine. Setting this clock back may have
+// brought the two clocks into agreement, so Adjust will not move the timestamp back for a step that has already
+// happened.
+func (c *Clock) MarkForeign(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	current := c.current()

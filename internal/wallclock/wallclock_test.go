@@ -62,7 +62,7 @@ func TestCorrectionKeepsTheTimestampsOfOtherMachines(t *testing.T) {
 		<-time.After(day)
 		event := time.Now().Add(-10 * time.Minute)
 		set(0)
-		c.NoteForeign(event)
+		c.MarkForeign(event)
 		if got := c.Adjust(event); !got.Equal(event) {
 			t.Errorf("got %s, want %s", got, event)
 		}
@@ -76,7 +76,7 @@ func TestNextDue(t *testing.T) {
 			event := c.Now()
 			<-time.After(beforeStep)
 			set(day)
-			corrections := c.Corrections(func(note func(...time.Time)) { note(event) })
+			corrections := c.Corrections(func(visit func(...time.Time)) { visit(event) })
 			if _, due := corrections.NextDue(event, hourly); c.Now().Sub(due) != want {
 				t.Errorf("with a step after %s, the firing has been due for %s, want %s", beforeStep, c.Now().Sub(due), want)
 			}

@@ -171,7 +171,7 @@ func (c *client) keepAlive(ctx context.Context, id int64, h *health) (ttl int64,
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
 	err = c.authorized(ctx, func(ctx context.Context) (err error) {
-		defer func(start time.Time) { h.note(start, err) }(time.Now())
+		defer func(start time.Time) { h.observe(start, err) }(time.Now())
 		stream, err := etcdserverpb.NewLeaseClient(c.ActiveConnection()).LeaseKeepAlive(ctx)
 		if err != nil {
 			return err

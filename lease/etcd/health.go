@@ -29,12 +29,12 @@ type health struct {
 func (h *health) unary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	start := time.Now()
 	err := invoke(ctx, method, req, reply, cc, opts...)
-	h.note(start, err)
+	h.observe(start, err)
 	return err
 }
 
-// note records the result of a call that began at start.
-func (h *health) note(start time.Time, err error) {
+// observe records the result of a call that began at start.
+func (h *health) observe(start time.Time, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	cause := connectionCause(err)

@@ -74,17 +74,17 @@ func (h *DB) replayStarted(started map[string]Run, committed uint64) error {
 		return err
 	}
 	for line := range bytes.Lines(text) {
-		var note struct {
+		var logged struct {
 			Starting
 			Change uint64 `json:"change"` // the number of the change that stores the run; 0 if unknown
 		}
-		if json.Unmarshal(line, &note) != nil || note.Change != 0 && note.Change <= committed {
+		if json.Unmarshal(line, &logged) != nil || logged.Change != 0 && logged.Change <= committed {
 			continue
 		}
-		if _, known := h.Values.byName[note.Name]; note.Name != "" && !known {
-			h.Values.set(note.Name, note.Value)
+		if _, known := h.Values.byName[logged.Name]; logged.Name != "" && !known {
+			h.Values.set(logged.Name, logged.Value)
 		}
-		run := note.Run
+		run := logged.Run
 		hasSameID := func(k *record[Run]) bool { return k.value.ID == run.ID }
 		switch {
 		case run.ID == "", slices.ContainsFunc(h.records.own.runs.of(run.Job), hasSameID):

@@ -14,7 +14,7 @@ type recordSet struct {
 	own, others recordIndexes
 	outputs     outputs
 	annotations annotations // for the tombstones
-	orphans     []*Run      // see noteOrphan
+	orphans     []*Run      // see rememberOrphan
 }
 
 // recordIndexes indexes the runs and missed firings of this node, or those of all other nodes.
@@ -87,7 +87,7 @@ func (b *recordSet) indexRun(k *record[Run]) {
 			return !kept.value.HostJob && compareEnds(kept, k) < 0 && replacesFailure(&k.value, &kept.value)
 		})
 	}
-	b.noteOrphan(&k.value)
+	b.rememberOrphan(&k.value)
 	b.recordsOf(k.origin).runs.add(runList(k), k)
 }
 

@@ -24,8 +24,8 @@ const (
 // The limits of recordSet.orphans. The second one keeps a confined worker from displacing the failures of other hosts.
 const maxOrphans, maxOrphansPerNode = 1000, 100
 
-// noteOrphan remembers a failure that no job's health will show.
-func (b *recordSet) noteOrphan(r *Run) {
+// rememberOrphan remembers a failure that no job's health will show.
+func (b *recordSet) rememberOrphan(r *Run) {
 	hasFailed := r.Outcome == Failure || r.Outcome == Lost || r.IsDroppedRetry()
 	if r.Outlived != JobRemoved || !hasFailed {
 		return

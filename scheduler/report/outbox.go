@@ -167,7 +167,7 @@ func (b *outbox) tryAll() {
 	}
 	b.queue = left
 	if i := slices.IndexFunc(left, (*problemMessage).isStuck); i >= 0 {
-		b.reporter.undelivered.note(&left[i].outgoing, left[i].err)
+		b.reporter.undelivered.update(&left[i].outgoing, left[i].err)
 	}
 }
 
@@ -207,7 +207,7 @@ func (m *problemMessage) dropObsolete() {
 	case expired && !m.counted:
 		m.reporter.fail(&m.outgoing, joinErrors(m.err, errTooLate))
 	case !expired && m.isStuck() && !m.lacksSecret: // Without a message, this node cannot find out when the receiver is back.
-		m.reporter.undelivered.note(&m.outgoing, nil)
+		m.reporter.undelivered.update(&m.outgoing, nil)
 	}
 	m.members = kept
 }
@@ -227,7 +227,7 @@ func (m *problemMessage) try() bool {
 	_, isTemporary := errors.AsType[*temporary](err)
 	switch {
 	case err == nil:
-		r.undelivered.note(&m.outgoing, nil)
+		r.undelivered.update(&m.outgoing, nil)
 	case m.timedOut, m.partlyAccepted && !isTemporary:
 		r.fail(&m.outgoing, err)
 	case m.partlyAccepted:

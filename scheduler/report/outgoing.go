@@ -110,7 +110,7 @@ func (r *Reporter) deliverQueued(d delivery, report *Report, since time.Time) {
 func (r *Reporter) attempt(o *outgoing) {
 	err := r.sendWithinRateLimit(o)
 	if err == nil {
-		r.undelivered.note(o, nil)
+		r.undelivered.update(o, nil)
 		return
 	}
 	o.failedAttempts++
@@ -156,7 +156,7 @@ func (r *Reporter) fail(o *outgoing, err error) {
 		return
 	}
 	r.failed.Add(1)
-	r.undelivered.note(o, err)
+	r.undelivered.update(o, err)
 	if o.report.RunID != "" {
 		log = append(log, "run", o.report.RunID)
 	}

@@ -220,7 +220,7 @@ func (r *Reporter) Try(ctx context.Context, hooks *Hooks, report *Report) []Answ
 		err := o.render()
 		if err == nil && o.send != nil {
 			if text, err = o.send(ctx); err == nil {
-				r.undelivered.note(o, nil)
+				r.undelivered.update(o, nil)
 			}
 		}
 		text = newRedactor(o.secrets...).Replace(text)

@@ -33,8 +33,8 @@ type undelivered struct {
 	list []Undelivered
 }
 
-// note records the result of a delivery. A nil err clears the receiver's entry.
-func (u *undelivered) note(o *outgoing, err error) {
+// update records the result of a delivery. A nil err clears the receiver's entry.
+func (u *undelivered) update(o *outgoing, err error) {
 	next := Undelivered{At: time.Now(), Job: o.report.Job, Hook: o.report.Hook, Route: o.report.route(), Reporter: o.kind, receiver: o.receiver()}
 	if o.lacksSecret && next.Hook == OnProblem {
 		next.unreadable = o.sources

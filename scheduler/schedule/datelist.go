@@ -77,7 +77,7 @@ func (r *listReader) entries(rows []row) (entries []entry, _ *DateError) {
 			}
 		case len(e.dates) > 0:
 			for _, m := range e.dates {
-				r.orders.note(m)
+				r.orders.add(m)
 			}
 			entries = append(entries, e)
 		case strings.Trim(text, " ,;") == "", headings[text]: // joined files repeat their header

@@ -162,7 +162,7 @@ func (r *icalReader) parse(text string) *DateError {
 			}
 			r.events, open = append(r.events, open), nil
 		case open == nil:
-			r.zones.note(p)
+			r.zones.read(p)
 		case nested != "":
 			if end && p.is(nested) {
 				nested = ""

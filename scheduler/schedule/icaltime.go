@@ -27,8 +27,8 @@ type icalZones struct {
 	loaded   map[string]*time.Location
 }
 
-// note takes what it needs from a property outside of events.
-func (z *icalZones) note(p property) {
+// read takes what it needs from a property outside of events.
+func (z *icalZones) read(p property) {
 	switch p.name {
 	case "X-WR-TIMEZONE":
 		z.calendar = p.value

@@ -94,7 +94,7 @@ type dayOrders map[byte][2]bool
 
 func (m mention) separator() byte { return m.text[strings.IndexAny(m.text, "-./")] }
 
-func (o dayOrders) note(m mention) {
+func (o dayOrders) add(m mention) {
 	if n, yearLast, ok := m.fields(); ok && yearLast {
 		seen := o[m.separator()]
 		o[m.separator()] = [2]bool{seen[0] || n[0] > 12, seen[1] || n[1] > 12}

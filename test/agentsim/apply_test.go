@@ -61,7 +61,7 @@ func (w *world) apply() {
 		if result.Applied {
 			ended()
 		}
-		w.note("%s was asked to apply %s as version %d: %t %v", m.name, note, s.Version+1, result.Applied, err)
+		w.logf("%s was asked to apply %s as version %d: %t %v", m.name, note, s.Version+1, result.Applied, err)
 	})
 }
 

@@ -83,7 +83,7 @@ func (f *fleet) delayFirings(restart string) (firings []time.Time) {
 	for at := began.Truncate(delayedPeriod).Add(delayedPeriod); at.Before(time.Now()); at = at.Add(delayedPeriod) {
 		firings = append(firings, at)
 	}
-	f.note("FAULT %s of %s", restart, survivor)
+	f.logf("FAULT %s of %s", restart, survivor)
 	switch restart {
 	case "stop":
 		survivor.shutDown()
@@ -104,14 +104,14 @@ func (f *fleet) delayFirings(restart string) (firings []time.Time) {
 
 // isolate ends all agents but one, and cuts that agent off from the store.
 func (f *fleet) isolate(survivor *node) (repair func()) {
-	f.note("FAULT: only %s is left", survivor)
+	f.logf("FAULT: only %s is left", survivor)
 	heal := f.net.cut([]*node{survivor}, []*node{f.store.node})
 	others := slices.DeleteFunc(slices.Clone(f.hosts), func(n *node) bool { return n == survivor })
 	for _, n := range others {
 		n.crash(false)
 	}
 	return func() {
-		f.note("END of the outage")
+		f.logf("END of the outage")
 		heal()
 		for _, n := range others {
 			n.start()

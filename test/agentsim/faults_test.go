@@ -57,7 +57,7 @@ func (w *world) fault() {
 		undo = w.net.cut(f.nodes[:1], f.nodes[1:])
 	case "slow":
 		by := w.upTo(pick(w, 300*time.Millisecond, time.Second, 4*time.Second))
-		w.note("the delay is %v", by)
+		w.logf("the delay is %v", by)
 		undo = w.net.slow(pick(w, []*delay{{from: n, by: by}}, []*delay{{to: n, by: by}}, []*delay{{from: n, by: by}, {to: n, by: by}})...)
 	case "stall":
 		length, undo = w.upTo(longestStall), n.disconnect()
@@ -66,7 +66,7 @@ func (w *world) fault() {
 	case "disk":
 		if m := n.running; m != nil {
 			m.disk.Store(int64(w.upTo(pick(w, 200*time.Millisecond, 3*time.Second, time.Hour))))
-			w.note("a write takes %v", time.Duration(m.disk.Load()))
+			w.logf("a write takes %v", time.Duration(m.disk.Load()))
 			undo = func() { m.disk.Store(0) }
 		}
 	case "pages":
@@ -104,10 +104,10 @@ func (w *world) declareGone(n *node) {
 // during notes a fault, and undoes it after a time.
 func (w *world) during(f fault, length time.Duration, undo func()) {
 	f.wipe = f.wipe || w.volatile && slices.Contains(downs, f.kind)
-	w.note("FAULT %s of %v for %v, wipe %v", f.kind, f.nodes, length, f.wipe)
+	w.logf("FAULT %s of %v for %v, wipe %v", f.kind, f.nodes, length, f.wipe)
 	w.after(length, func() {
 		undo()
-		w.note("END of %s of %v", f.kind, f.nodes)
+		w.logf("END of %s of %v", f.kind, f.nodes)
 		f.to = time.Now()
 		w.faults = append(w.faults, f)
 	})

@@ -68,7 +68,7 @@ func TestHealthyMajorityFinishesJobs(t *testing.T) {
 func (f *fleet) halfConnect(n *node) {
 	f.absent = n
 	kept := pick(f.world, f.voters()...)
-	f.note("FAULT: %s reaches only %s from now on", n, kept)
+	f.logf("FAULT: %s reaches only %s from now on", n, kept)
 	f.net.cut([]*node{n}, f.others(n, kept))
 }
 

@@ -162,7 +162,7 @@ func (w *world) edit() {
 func (w *world) addEdition(name string, j job) {
 	e := maps.Clone(w.editions[len(w.editions)-1])
 	e[name] = j
-	w.note("edition %d: %s is %v", len(w.editions), name, j)
+	w.logf("edition %d: %s is %v", len(w.editions), name, j)
 	w.editions = append(w.editions, e)
 }
 

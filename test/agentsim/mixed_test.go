@@ -45,7 +45,7 @@ func (w *world) drawEdition() edition {
 			}
 			names = append(names, fmt.Sprint(string(letter), i))
 			e[names[i]] = j
-			w.note("%s is %v", names[i], j)
+			w.logf("%s is %v", names[i], j)
 		}
 	}
 	return e

@@ -142,7 +142,7 @@ func (n *node) String() string { return n.name }
 func (m *machine) Write(line []byte) (int, error) {
 	if m.alive.Err() == nil && !bytes.Contains(line, []byte("agent: configuration: ")) && !bytes.Contains(line, []byte("job started")) {
 		_, text, _ := bytes.Cut(bytes.TrimSpace(line), []byte(" "))
-		if m.note("%s %s", m.name, text); bytes.Contains(text, []byte("configuration loaded")) {
+		if m.logf("%s %s", m.name, text); bytes.Contains(text, []byte("configuration loaded")) {
 			m.locked(func() { m.loaded = time.Now() })
 		}
 		expected := (m.resizes || m.joins) && bytes.Contains(text, []byte("conflict")) || m.joins && bytes.Contains(text, []byte("cluster join")) ||
@@ -212,7 +212,7 @@ func (n *node) crash(wipe bool) {
 // load gives the node the newest files.
 func (n *node) load() {
 	synctest.Wait()
-	n.note("%s gets edition %d and the members %v", n.name, len(n.editions)-1, n.members)
+	n.logf("%s gets edition %d and the members %v", n.name, len(n.editions)-1, n.members)
 	if n.applies {
 		n.enableApply()
 	} else {

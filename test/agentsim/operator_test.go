@@ -12,10 +12,10 @@ import (
 func (w *world) post(path string, body any) {
 	if n := pick(w, w.nodes...); n.up() {
 		m := n.running
-		w.note("%s is asked %s %v", n.name, path, body)
+		w.logf("%s is asked %s %v", n.name, path, body)
 		w.background.Go(func() {
 			if err := m.call(http.MethodPost, path, body, nil); err != nil {
-				w.note("%v", err)
+				w.logf("%v", err)
 			}
 		})
 	}

@@ -109,7 +109,7 @@ func (f *fleet) cutForGood() {
 	} else {
 		to = pick(f.world, slices.DeleteFunc(f.voters(), func(n *node) bool { return n == from })...)
 	}
-	f.note("FAULT: %s does not reach %s from now on", from, to)
+	f.logf("FAULT: %s does not reach %s from now on", from, to)
 	f.net.cut([]*node{from}, []*node{to})
 }
 

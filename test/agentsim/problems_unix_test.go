@@ -33,11 +33,11 @@ func TestNoJobStopsSilently(t *testing.T) {
 				}
 				playFleet(t, p, func(f *fleet) {
 					f.expectNoMessage()
-					f.note("MISTAKE")
+					f.logf("MISTAKE")
 					repair := m.make(f)
 					sleep(sentWithin)
 					f.expectSuccessOrProblem()
-					f.note("REPAIR")
+					f.logf("REPAIR")
 					repair()
 					sleep(overWithin)
 					f.expectAllWell("after the repair")
@@ -54,7 +54,7 @@ func TestMaintenanceSendsNoMessage(t *testing.T) {
 		t.Run(p.name, func(t *testing.T) {
 			playFleet(t, p, func(f *fleet) {
 				for _, n := range f.hosts {
-					f.note("MAINTENANCE of %s", n)
+					f.logf("MAINTENANCE of %s", n)
 					through := n
 					if n.confined {
 						through = f.spare

@@ -100,7 +100,7 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	assert.NoError(m.t, os.WriteFile(env["YACRON2_OUTPUT"], []byte(valuePrefix+p.job+"="+p.id), 0o600), "value of %v", p)
 	if m.alive.Err() == nil {
 		m.locked(func() { m.processes, p.loaded = append(m.processes, p), m.loaded })
-		m.note("start of %v", p)
+		m.logf("start of %v", p)
 	}
 	go func() {
 		defer close(p.done)

@@ -74,7 +74,7 @@ func (m *machine) receive() net.Conn {
 		if err == nil && m.alive.Err() == nil {
 			r.route = strings.TrimPrefix(request.URL.Path, "/")
 			r.id = request.Header.Get("Idempotency-Key")
-			m.note("report %v", r)
+			m.logf("report %v", r)
 			m.locked(func() { m.reports = append(m.reports, r) })
 		}
 		_, _ = io.WriteString(server, "HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n")

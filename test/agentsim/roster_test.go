@@ -32,7 +32,7 @@ func (w *world) admit() {
 			m, member, dir := n.running, via.running, n.dataDir()
 			w.background.Go(func() {
 				defer m.joining.Store(false)
-				w.note("%s joins through %s: %v", m.name, member.name, m.join(member, dir, id))
+				w.logf("%s joins through %s: %v", m.name, member.name, m.join(member, dir, id))
 			})
 		}
 	}

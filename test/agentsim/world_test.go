@@ -219,7 +219,7 @@ func (w *world) locked(f func()) {
 	f()
 }
 
-func (w *world) note(format string, args ...any) {
+func (w *world) logf(format string, args ...any) {
 	w.locked(func() { fmt.Fprintf(&w.log, "%s %s\n", clock(time.Now()), fmt.Sprintf(format, args...)) })
 }
 

@@ -48,7 +48,7 @@ func (r *run) startApplying() {
 	r.background.Go(func() {
 		r.every(applyEvery, func() {
 			var healed bool
-			r.note(func(e *judge.Evidence) { healed = !e.Healed.IsZero() })
+			r.withEvidence(func(e *judge.Evidence) { healed = !e.Healed.IsZero() })
 			if nodes := r.up(r.setup.Nodes); len(nodes) > 0 && !healed && apply(nodes[rand.IntN(len(nodes))], !extra) == nil {
 				extra = !extra
 			}

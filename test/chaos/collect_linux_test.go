@@ -55,7 +55,7 @@ func (r *run) receiveReport(_ http.ResponseWriter, request *http.Request) {
 	if err := json.NewDecoder(request.Body).Decode(&m); err != nil {
 		return // the sender was killed; a malformed report counts as missing
 	}
-	r.note(func(e *judge.Evidence) {
+	r.withEvidence(func(e *judge.Evidence) {
 		m.At, m.Sender = now(), request.PathValue("node")
 		e.Reports = append(e.Reports, m)
 	})
@@ -109,7 +109,7 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 		}
 		answers[j.Name] = answer
 	}
-	r.note(func(e *judge.Evidence) {
+	r.withEvidence(func(e *judge.Evidence) {
 		if final && e.Final[n.NodeName] == nil {
 			e.Final[n.NodeName] = map[string]judge.Records{}
 		}
@@ -134,7 +134,7 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 // collectDelay adds the delay of the job with splay on a node, if that answers.
 func (r *run) collectDelay(ctx context.Context, n *testcluster.Node) {
 	if shown, err := n.Client.Job(ctx, splayedJob); err == nil {
-		r.note(func(e *judge.Evidence) { e.Delays[n.NodeName] = time.Duration(shown.Delay) * time.Second })
+		r.withEvidence(func(e *judge.Evidence) { e.Delays[n.NodeName] = time.Duration(shown.Delay) * time.Second })
 	}
 }
 
@@ -152,7 +152,7 @@ func (r *run) collectDisplaced(n *testcluster.Node) {
 		if record, err := n.Client.RunRecord(ctx, p.Job, p.ID); err == nil && record.Run != nil {
 			r.t.Logf("run %s of %s is only in the archive", p.ID, p.Job)
 			record.Run.Node = r.setup.nodeOf(record.Run.Node)
-			r.note(func(e *judge.Evidence) {
+			r.withEvidence(func(e *judge.Evidence) {
 				e.Shown[p.Job] = judge.Records{Runs: append(e.Shown[p.Job].Runs, *record.Run), Missed: e.Shown[p.Job].Missed}
 			})
 		}
@@ -162,11 +162,11 @@ func (r *run) collectDisplaced(n *testcluster.Node) {
 // audit adds a node's own audit of the judged firings to the evidence.
 func (r *run) audit(n *testcluster.Node) {
 	var from, to time.Time
-	r.note(func(e *judge.Evidence) { from, to = e.From, e.To })
+	r.withEvidence(func(e *judge.Evidence) { from, to = e.From, e.To })
 	ctx, cancel := context.WithTimeout(r.ctx, 30*time.Second)
 	defer cancel()
 	if result, err := n.Client.Audit(ctx, "", from, to); api.StatusOf(err) != http.StatusNotFound {
-		r.note(func(e *judge.Evidence) { e.Audits[n.NodeName] = result }) // after an error it is empty, which is a finding
+		r.withEvidence(func(e *judge.Evidence) { e.Audits[n.NodeName] = result }) // after an error it is empty, which is a finding
 	}
 }
 
@@ -181,7 +181,7 @@ func (r *run) collectProblems(n *testcluster.Node) {
 	case err != nil:
 		open = []api.OpenProblem{{Kind: api.KindTrouble, Cause: "it does not list its problems: " + err.Error()}}
 	}
-	r.note(func(e *judge.Evidence) {
+	r.withEvidence(func(e *judge.Evidence) {
 		before := e.StillOpen[n.NodeName]
 		isNew := func(p api.OpenProblem) bool {
 			return !slices.ContainsFunc(before, func(old api.OpenProblem) bool { return old.Key == p.Key })

@@ -71,7 +71,7 @@ func (r *run) nameAgent(cmd *exec.Cmd, node string) {
 // deploy replaces the agent of a node with one that has a new name.
 func (r *run) deploy(n *testcluster.Node, s step) {
 	old := r.agentName(n.NodeName)
-	r.note(func(*judge.Evidence) { r.deployments[n.NodeName]++ })
+	r.withEvidence(func(*judge.Evidence) { r.deployments[n.NodeName]++ })
 	r.t.Logf("%s: %s is replaced (%s)", now().Format(time.TimeOnly), old, s.fault)
 	if r.setup.single() {
 		r.during(s, func() func() { return r.halt(n, s.fault) })
@@ -80,7 +80,7 @@ func (r *run) deploy(n *testcluster.Node, s step) {
 	fault := judge.Fault{Kind: s.fault, Nodes: s.nodes, From: now()}
 	record := func() {
 		fault.To = now()
-		r.note(func(e *judge.Evidence) { e.Faults = append(e.Faults, fault) })
+		r.withEvidence(func(e *judge.Evidence) { e.Faults = append(e.Faults, fault) })
 	}
 	r.endPod(n, s.fault, func() {
 		if now().Sub(fault.From) > storeWait { // The agent may have given up, which has the effect of a kill.

@@ -72,7 +72,7 @@ func (r *run) breakDisk(s step) {
 	undo := inject(r.t, filepath.Dir(r.cluster.Node(s.nodes[0]).DataDir))
 	r.mendDisk = sync.OnceFunc(func() {
 		undo()
-		r.note(func(e *judge.Evidence) {
+		r.withEvidence(func(e *judge.Evidence) {
 			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, From: from, To: now()})
 		})
 	})

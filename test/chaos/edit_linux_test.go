@@ -103,11 +103,11 @@ func (r *run) collectBlocked(n *testcluster.Node) {
 		return
 	}
 	var from, to time.Time
-	r.note(func(e *judge.Evidence) { from, to = e.From, e.To })
+	r.withEvidence(func(e *judge.Evidence) { from, to = e.From, e.To })
 	period := named(r.jobs, firstStep).Period
 	for round := from.Truncate(period); !round.After(to); round = round.Add(period) {
 		chain, _ := n.Client.Chain(r.ctx, firstStep, round) // after an error it has no steps
-		r.note(func(e *judge.Evidence) {
+		r.withEvidence(func(e *judge.Evidence) {
 			for _, s := range chain.Steps {
 				if s.State == api.StepBlocked && !slices.ContainsFunc(e.Blocked[s.Name], round.Equal) {
 					e.Blocked[s.Name] = append(e.Blocked[s.Name], round)
@@ -131,7 +131,7 @@ func (r *run) collectMove(n *testcluster.Node, job string, round time.Time) {
 		return
 	}
 	skip := judge.Skip{Firing: round, At: why.Decisions[i].At.UTC()}
-	r.note(func(e *judge.Evidence) {
+	r.withEvidence(func(e *judge.Evidence) {
 		if !slices.Contains(e.Moved[job], skip) {
 			e.Moved[job] = append(e.Moved[job], skip)
 		}

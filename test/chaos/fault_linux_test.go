@@ -90,7 +90,7 @@ func (r *run) during(s step, inject func() (undo func())) {
 		fault.Undoing = now()
 		undo()
 		fault.To = now()
-		r.note(func(e *judge.Evidence) { e.Faults = append(e.Faults, fault) })
+		r.withEvidence(func(e *judge.Evidence) { e.Faults = append(e.Faults, fault) })
 	}
 	r.schedule(now().Add(s.length), func() {
 		if s.fault == judge.Stop && r.setup.Store != "" {
@@ -179,7 +179,7 @@ func (r *run) checkExitCode(n *testcluster.Node) {
 }
 
 func (r *run) setHalted(n *testcluster.Node, halted bool) {
-	r.note(func(*judge.Evidence) { r.halted[n.NodeName] = halted })
+	r.withEvidence(func(*judge.Evidence) { r.halted[n.NodeName] = halted })
 }
 
 // declareGone removes a node of a lease backend, just before it returns. That is refused while it is still heard.
@@ -250,7 +250,7 @@ func (r *run) expectRunning(n *testcluster.Node) bool {
 }
 
 func (r *run) problem(format string, args ...any) {
-	r.note(func(e *judge.Evidence) { e.Problems = append(e.Problems, fmt.Sprintf(format, args...)) })
+	r.withEvidence(func(e *judge.Evidence) { e.Problems = append(e.Problems, fmt.Sprintf(format, args...)) })
 }
 
 // watchStalls records the times at which the machine was too busy to run the checker or sync a file promptly.
@@ -271,16 +271,16 @@ func (r *run) watchStalls() {
 		from := last
 		last = now()
 		if last.Sub(from) > interval+tolerated {
-			r.noteStall(from, last)
+			r.recordStall(from, last)
 		}
 	})
 }
 
-// noteStall records a stall. Stalls that follow each other closely count as one long stall, because they show an overload
-// that delays the agents far more than the checker.
-func (r *run) noteStall(from, to time.Time) {
+// recordStall records a stall. Stalls that follow each other closely count as one long stall, because they show an
+// overload that delays the agents far more than the checker.
+func (r *run) recordStall(from, to time.Time) {
 	const gap = 2 * time.Second
-	r.note(func(e *judge.Evidence) {
+	r.withEvidence(func(e *judge.Evidence) {
 		previous := slices.IndexFunc(e.Faults, func(f judge.Fault) bool { return f.Kind == judge.Stall && from.Sub(f.To) < gap })
 		if previous >= 0 {
 			e.Faults[previous].To = to

@@ -117,7 +117,7 @@ func (r *run) leave(n *testcluster.Node, s step) {
 	}
 	from, name := now(), n.NodeName
 	r.out = true
-	r.note(func(*judge.Evidence) { r.halted[name] = true })
+	r.withEvidence(func(*judge.Evidence) { r.halted[name] = true })
 	// ask runs a command on a node that is up. With three nodes, a removal would leave only one voter.
 	attempt := 0
 	ask := func(args ...string) (stdout string, err error) {
@@ -171,7 +171,7 @@ func (r *run) leave(n *testcluster.Node, s step) {
 			r.start(n)
 			r.until(name+" has a vote", func() error { return hasVote(n) }, func() {
 				r.out = false
-				r.note(func(e *judge.Evidence) {
+				r.withEvidence(func(e *judge.Evidence) {
 					r.halted[name] = false
 					e.Faults = append(e.Faults, judge.Fault{Kind: judge.Wipe, Nodes: []string{name}, From: from, To: now()})
 				})

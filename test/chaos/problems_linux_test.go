@@ -91,7 +91,7 @@ func (r *run) configureProblems(n *testcluster.Node, webhook string) {
 		section := r.problemReceiver(n, webhook, "")
 		section["routes"] = []object{route}
 		settings["onProblem"] = section
-		r.note(func(e *judge.Evidence) { e.Routes = map[string]string{hangingJob: teamRoute} })
+		r.withEvidence(func(e *judge.Evidence) { e.Routes = map[string]string{hangingJob: teamRoute} })
 	}
 	n.WriteFile("problems.yaml", toJSON(settings))
 }
@@ -115,7 +115,7 @@ func (r *run) silenceRetryingStep() {
 			return errors.Join(err, testcluster.Expect("silences", len(silences), 1))
 		})
 	}
-	r.note(func(e *judge.Evidence) {
+	r.withEvidence(func(e *judge.Evidence) {
 		e.Silence = judge.Silence{Job: retryingStep, From: now(), Until: result.Silence.Until.Time}
 	})
 }
@@ -132,7 +132,7 @@ func (r *run) receiveProblems(w http.ResponseWriter, request *http.Request) {
 	}
 	switch status := int(r.webhookStatus.Load()); status {
 	case 0:
-		r.note(func(e *judge.Evidence) {
+		r.withEvidence(func(e *judge.Evidence) {
 			m.At, m.Sender = now(), request.PathValue("node")
 			m.Route = request.URL.RawQuery
 			e.Messages = append(e.Messages, m)
@@ -147,7 +147,7 @@ func (r *run) receiveProblems(w http.ResponseWriter, request *http.Request) {
 // removeSecret takes the URLs away from the node that has sent the newest message, or else from the first node.
 func (r *run) removeSecret(s step) {
 	s.nodes = r.setup.Nodes[:1]
-	r.note(func(e *judge.Evidence) {
+	r.withEvidence(func(e *judge.Evidence) {
 		if len(e.Messages) > 0 {
 			s.nodes = []string{e.Messages[len(e.Messages)-1].Sender}
 		}
@@ -181,7 +181,7 @@ func (r *run) stick(s step) {
 		}
 		undoing := now()
 		unmark()
-		r.note(func(e *judge.Evidence) {
+		r.withEvidence(func(e *judge.Evidence) {
 			e.Faults = append(e.Faults, judge.Fault{Kind: judge.Stuck, Job: s.job, From: from, Undoing: undoing, To: now()})
 		})
 	}

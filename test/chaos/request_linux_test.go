@@ -34,7 +34,7 @@ func (r *run) sendContext(ctx context.Context, n *testcluster.Node, q judge.Requ
 	q.Node, q.Sent = n.NodeName, now()
 	// It is recorded first, because its effect can be in the evidence before its answer.
 	var index int
-	r.note(func(e *judge.Evidence) {
+	r.withEvidence(func(e *judge.Evidence) {
 		pending := q
 		pending.Done, pending.Error = q.Sent.Add(time.Minute), "no answer yet"
 		index, e.Requests = len(e.Requests), append(e.Requests, pending)
@@ -64,7 +64,7 @@ func (r *run) sendContext(ctx context.Context, n *testcluster.Node, q judge.Requ
 	if q.Done = now(); err != nil {
 		q.Error = err.Error()
 	}
-	r.note(func(e *judge.Evidence) { e.Requests[index] = q })
+	r.withEvidence(func(e *judge.Evidence) { e.Requests[index] = q })
 	return err
 }
 

@@ -126,7 +126,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	}
 	r.background.Go(r.watchStalls)
 	r.awaitHealthy(time.Time{})
-	r.note(func(e *judge.Evidence) { e.From = now() })
+	r.withEvidence(func(e *judge.Evidence) { e.From = now() })
 	if !s.soak {
 		r.background.Go(r.approve)
 	}
@@ -226,7 +226,7 @@ func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 	r.mark(backupEndFile)
 	healed := now()
 	to := healed.Add(r.setup.Failover + calmTime)
-	r.note(func(e *judge.Evidence) { e.Healed, e.To = healed, to })
+	r.withEvidence(func(e *judge.Evidence) { e.Healed, e.To = healed, to })
 	testcluster.SleepUntil(to)
 	if r.setup.apply {
 		r.expectOneVersion()
@@ -266,7 +266,7 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 // snapshot returns a copy of the evidence, so that judging it does not delay the webhook.
 func (r *run) snapshot() *judge.Evidence {
 	var data string
-	r.note(func(e *judge.Evidence) { data = toJSON(e) })
+	r.withEvidence(func(e *judge.Evidence) { data = toJSON(e) })
 	e := new(judge.Evidence)
 	r.must(json.Unmarshal([]byte(data), e))
 	for _, m := range e.Messages {
@@ -285,7 +285,7 @@ func (r *run) snapshot() *judge.Evidence {
 		e.Mirrors = r.attemptsOf(judge.MirrorJob)
 	}
 	// Requests are read after it, so that they explain all runs.
-	r.note(func(live *judge.Evidence) { e.Requests = slices.Clone(live.Requests) })
+	r.withEvidence(func(live *judge.Evidence) { e.Requests = slices.Clone(live.Requests) })
 	return e
 }
 
@@ -312,8 +312,8 @@ func (r *run) lastTick() judge.Run {
 	return judge.Run{}
 }
 
-// note reads or changes the evidence.
-func (r *run) note(change func(*judge.Evidence)) {
+// withEvidence reads or changes the evidence.
+func (r *run) withEvidence(change func(*judge.Evidence)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	change(&r.evidence)

@@ -100,7 +100,7 @@ func (r *run) soak(seed uint64, duration time.Duration) (e *judge.Evidence, find
 		r.cluster.AwaitAgreement(r.setup.Nodes[0])
 		// After one cycle, every agent has reached its steady number of concurrent runs.
 		usage.take(r.t, r.cluster, e.Healed.Add(soakCycle), e.Healed.Add(2*soakCycle))
-		r.note(beginRound)
+		r.withEvidence(beginRound)
 	}
 	usage.mustBeFlat(r.t)
 	r.expectAllJobsRan(e)

@@ -75,7 +75,7 @@ func (r *run) changeRole(s step) {
 	done := func() {
 		r.roles.changing = false
 		r.t.Logf("cluster %s %s took %v", command, name, now().Sub(from).Round(time.Millisecond))
-		r.note(func(e *judge.Evidence) {
+		r.withEvidence(func(e *judge.Evidence) {
 			e.Roles = append(e.Roles, judge.RoleChange{Node: name, Worker: demotes, From: from, To: now()})
 			e.Faults = append(e.Faults, judge.Fault{Kind: judge.Reload, Nodes: []string{name}, From: from, To: now()})
 		})

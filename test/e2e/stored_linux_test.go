@@ -44,17 +44,17 @@ var frozenJobs = []string{"backlog", "right", "retry", "boot"}
 func newInheritance(t *testing.T, names ...string) *inheritance {
 	c := testcluster.New(t, testcluster.Options{Durable: true, Names: names})
 	h := &inheritance{Cluster: c, t: t, first: c.Nodes[0], history: make(map[string]api.Runs)}
-	note := c.Journal.Write()
+	record := c.Journal.Write()
 	endless, catchUp := retryAfter(1, -1), "onMissed: run-all\nconcurrencyPolicy: Forbid\n"
 	configure := func(slow string, more ...testcluster.Job) {
 		for _, n := range c.Nodes {
 			n.WriteFile("limits.yaml", "limits: {db: 1}\n")
 			n.WriteJobs(append(more,
-				testcluster.Job{Name: "tick", Command: note},
-				testcluster.Job{Name: "backlog", Command: note + "; " + slow, More: catchUp},
-				testcluster.Job{Name: "left", Command: note},
-				testcluster.Job{Name: "right", Command: note + "; " + slow, More: catchUp})...)
-			n.WriteFile("join.yaml", fmt.Sprintf("jobs: [{name: join, after: [left, right], command: %q}]\n", note))
+				testcluster.Job{Name: "tick", Command: record},
+				testcluster.Job{Name: "backlog", Command: record + "; " + slow, More: catchUp},
+				testcluster.Job{Name: "left", Command: record},
+				testcluster.Job{Name: "right", Command: record + "; " + slow, More: catchUp})...)
+			n.WriteFile("join.yaml", fmt.Sprintf("jobs: [{name: join, after: [left, right], command: %q}]\n", record))
 		}
 	}
 	useVersion(testcluster.BinaryOf020(t), c.Nodes...)
@@ -65,24 +65,24 @@ func newInheritance(t *testing.T, names ...string) *inheritance {
 	h.down = testcluster.NextSecond()
 
 	hold, wait := untilGone(t)
-	failsOnce := note + "; test -e " + hold + " || exit 0; " + wait + "; exit 1"
+	failsOnce := record + "; test -e " + hold + " || exit 0; " + wait + "; exit 1"
 	var long string
 	h.long, long = untilGone(t)
 	h.broken, _ = untilGone(t)
 	configure(wait, []testcluster.Job{
 		{Name: "retry", Command: failsOnce, More: endless + "concurrencyPolicy: Forbid\n"},
 		{Name: "boot", Schedule: "@reboot", Command: failsOnce, More: endless},
-		{Name: "guarded", Command: note + "; exit 1", More: "onlyIfLastSucceeded: true\nconcurrencyPolicy: Forbid\n"},
-		{Name: "local", Policy: "EveryNode", Command: note},
-		{Name: "long", Schedule: manualOnly, Command: note + "; " + long, More: "uses: [db]\n"},
-		{Name: "slot", Command: note, More: "uses: [db]\n"},
-		{Name: "dump", Schedule: manualOnly, Command: note},
-		{Name: "check", After: "dump", Command: note + "; test ! -e " + h.broken, More: endless},
-		{Name: "load", After: "check", Command: note},
-		{Name: "fetch", Schedule: manualOnly, Command: note + "; test ! -e " + h.broken, More: endless},
-		{Name: "store", After: "fetch", Command: note},
-		{Name: "prepare", Schedule: manualOnly, Command: note},
-		{Name: "send", After: "ask", Command: note},
+		{Name: "guarded", Command: record + "; exit 1", More: "onlyIfLastSucceeded: true\nconcurrencyPolicy: Forbid\n"},
+		{Name: "local", Policy: "EveryNode", Command: record},
+		{Name: "long", Schedule: manualOnly, Command: record + "; " + long, More: "uses: [db]\n"},
+		{Name: "slot", Command: record, More: "uses: [db]\n"},
+		{Name: "dump", Schedule: manualOnly, Command: record},
+		{Name: "check", After: "dump", Command: record + "; test ! -e " + h.broken, More: endless},
+		{Name: "load", After: "check", Command: record},
+		{Name: "fetch", Schedule: manualOnly, Command: record + "; test ! -e " + h.broken, More: endless},
+		{Name: "store", After: "fetch", Command: record},
+		{Name: "prepare", Schedule: manualOnly, Command: record},
+		{Name: "send", After: "ask", Command: record},
 	}...)
 	for _, n := range c.Nodes {
 		n.WriteFile("ask.yaml", "jobs: [{name: ask, after: [prepare], approval: true}]\n")

@@ -84,7 +84,7 @@ func newChecker() checker {
 
 func (w *world) check(ok bool, rule string, about any) {
 	if !ok && !w.excused(rule) {
-		w.note("VIOLATION", rule, about)
+		w.addToTrace("VIOLATION", rule, about)
 		w.violations = append(w.violations, fmt.Sprintf("%s at %d: %+v", rule, w.time, about))
 	}
 }
@@ -123,7 +123,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	if w.time > calmFrom {
 		if w.writes++; unchanged && !confirms && key != "prepare" {
 			w.idle++
-			w.note("idle write", a.name, key)
+			w.addToTrace("idle write", a.name, key)
 		}
 	}
 	if fence > w.fence[key] {
@@ -177,7 +177,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 
 func (w *world) answered(a core.Answer) {
 	q := w.requests[a.ID]
-	w.note("answer", a)
+	w.addToTrace("answer", a)
 	w.check(q.reply == 0, "two answers", q.Request)
 	if q.reply = a.Reply; a.Reply == core.Accepted && (q.Action == core.Approve || q.Action == core.Reject) {
 		w.decisions[q.Firing]++
@@ -199,7 +199,7 @@ func (w *world) repeats(chain string, firing Time) (n int) {
 
 func (w *world) started(p *process) {
 	run, j, q, n := p.Run, w.jobs[p.Job], w.requests[p.Request], p.node
-	w.note("start", n.name, run, p.Token)
+	w.addToTrace("start", n.name, run, p.Token)
 	w.digest(n.name, run, p.Token)
 	if w.isSpoiled(run.Job) {
 		return

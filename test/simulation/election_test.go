@@ -83,7 +83,7 @@ func (a *agent) elect(heard []*node) {
 		a.pullRecords(heard[a.rand.IntN(len(heard))])
 	}
 	if a.records {
-		a.noteOutvoted(heard)
+		a.trackOutvoted(heard)
 		a.fallBack(!a.quorate(heard) && slices.Contains(a.members, a.name))
 	}
 	if changed || !maps.Equal(roles, a.roles) {

@@ -190,7 +190,7 @@ func (w *world) die() {
 // drain drains one node in place of the one before. Each node learns of that at another time.
 func (w *world) drain() {
 	target := w.member()
-	w.note("drain", target.name)
+	w.addToTrace("drain", target.name)
 	for _, n := range w.nodes {
 		w.after(w.upTo(300), nil, func() { n.drained = target })
 	}
@@ -253,14 +253,14 @@ func (w *world) fault() {
 			wait += w.strand(n)
 		}
 	}
-	w.note("fault", w.loss, w.rival)
+	w.addToTrace("fault", w.loss, w.rival)
 	w.after(wait, nil, w.fault)
 }
 
 // setClock makes a clock wrong for some seconds.
 func (n *node) setClock(by Time) {
 	if !n.wrong {
-		n.note("clock", n.name, by)
+		n.addToTrace("clock", n.name, by)
 		n.wrong, n.offset = true, n.offset+by
 		n.after(n.upTo(7000), nil, func() { n.wrong, n.offset = false, n.offset-by })
 	}
@@ -376,7 +376,7 @@ func (w *world) changeMembers() {
 
 // configure names new members, on each node at another time, and starts those that are new.
 func (w *world) configure(members []string) {
-	w.note("members", members)
+	w.addToTrace("members", members)
 	w.configured++
 	turn := w.configured
 	w.edit = core.Span{First: w.time, Last: w.time + 2000}

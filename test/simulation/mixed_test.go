@@ -34,10 +34,10 @@ func (w *world) drawJobs() jobSet {
 			j := &job{Job: w.drawSettings(place), lasts: pick[Time](w, 50, 50, 700, 2500, 3500), fails: pick(w, 0, 2, 8), pinned: w.oneIn(8)}
 			if !w.quiet && w.oneIn(4) {
 				j.edited = new(w.drawSettings(place))
-				w.note("edited", *j.edited)
+				w.addToTrace("edited", *j.edited)
 			}
 			j.second = !w.quiet && i == firsts+steps-1 && (firsts == 1 || steps > 1) && (w.only != nil && steps > 0 || w.oneIn(5))
-			w.note("job", c.periods, j.Job, j.lasts, j.fails, j.pinned, j.second)
+			w.addToTrace("job", c.periods, j.Job, j.lasts, j.fails, j.pinned, j.second)
 			c.jobs = append(c.jobs, j)
 		}
 		list = append(list, c)

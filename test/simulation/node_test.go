@@ -145,7 +145,7 @@ func (n *node) boot() {
 	if n.agent != nil || n.dead {
 		return
 	}
-	n.note("boot", n.name)
+	n.addToTrace("boot", n.name)
 	if n.disk == nil {
 		n.disk = &disk{holder: core.Holder(n.next()), local: make(map[string][]byte), cells: make(map[string]register.Cell)}
 		n.holders[n.disk.holder] = n
@@ -201,7 +201,7 @@ func (n *node) crash(down Time, d damage) {
 	if n.agent == nil {
 		return
 	}
-	n.note("crash", n.name, d)
+	n.addToTrace("crash", n.name, d)
 	for _, run := range n.agent.offered { // the next agent can't know that they did not start
 		n.interrupted[run] = n.interrupted[run] || n.ran[run] == nil
 	}

@@ -90,7 +90,7 @@ func (n *node) submit(q core.Request) {
 		}
 		n.describeValues(&q)
 	}
-	n.note("request", n.name, q)
+	n.addToTrace("request", n.name, q)
 	n.requests[q.ID] = &request{Request: q, agent: a, at: n.time}
 	a.loop.Submit(q)
 	a.step()
@@ -100,7 +100,7 @@ func (n *node) submit(q core.Request) {
 func (w *world) pause(job string) {
 	const late = 3000
 	span := core.Span{First: w.time, Last: w.time + w.upTo(8000)}
-	w.note("pause", job, span)
+	w.addToTrace("pause", job, span)
 	w.paused[job] = append(w.paused[job], core.Span{First: span.First, Last: span.Last + late + skew})
 	for _, n := range w.nodes {
 		i := len(n.pauses[job])
@@ -121,7 +121,7 @@ func (w *world) pause(job string) {
 // reload switches to the other edition of the jobs, on each node at another time.
 func (w *world) reload() {
 	w.latest = 1 - w.latest
-	w.note("reload", w.latest)
+	w.addToTrace("reload", w.latest)
 	w.reloads = append(w.reloads, core.Span{First: w.time, Last: w.time + 2000 + skew})
 	for _, n := range w.nodes {
 		w.after(w.upTo(2000), nil, func() {

@@ -27,7 +27,7 @@ func (w *world) each(o core.Outcome, f func(core.Run)) {
 // publish checks outcomes, and adds them to the history.
 func (w *world) publish(by *node, outcomes []core.Outcome) {
 	for _, o := range outcomes {
-		w.note("outcome", by.name, o)
+		w.addToTrace("outcome", by.name, o)
 		w.digest(by.name, o.Run, o.First, o.Count, int(o.Result), int(o.Cause), o.Final)
 		if w.jobs[o.Job].preferLeader || w.isSpoiled(o.Job) {
 			continue

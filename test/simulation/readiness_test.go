@@ -58,7 +58,7 @@ func (w *world) drawLacks() {
 
 // setLacks is the reload after a change of the accounts.
 func (n *node) setLacks(lacks election.Lacks) {
-	n.note("lacks", n.name, lacks)
+	n.addToTrace("lacks", n.name, lacks)
 	n.missing = lacks
 	if a := n.agent; a != nil {
 		n.after(0, a, func() {

@@ -93,8 +93,8 @@ func (a *agent) Facts(_ core.Lane, job string) (facts core.JobFacts) {
 
 func (a *agent) OutvotedUntil() Time { return a.outvoted }
 
-// noteOutvoted notes whether nodes that may have other jobs decide: the holder of a lease, or a majority on gossip.
-func (a *agent) noteOutvoted(heard []*node) {
+// trackOutvoted records whether nodes that may have other jobs decide: the holder of a lease, or a majority on gossip.
+func (a *agent) trackOutvoted(heard []*node) {
 	differing := slices.DeleteFunc(slices.Clone(heard), func(o *node) bool { return o.edition == a.edition })
 	if !a.leads && a.quorate(differing) {
 		a.outvoted = a.now()

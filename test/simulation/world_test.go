@@ -142,8 +142,8 @@ func (w *world) after(d Time, on *agent, do func()) {
 	heap.Push(&w.queue, event{w.time + d, w.next(), on, do})
 }
 
-// note adds a line to the trace.
-func (w *world) note(what string, about ...any) {
+// addToTrace adds a line to the trace.
+func (w *world) addToTrace(what string, about ...any) {
 	if verbose {
 		fmt.Printf("%d %s %+v\n", w.time, what, about)
 	}

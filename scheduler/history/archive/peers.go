@@ -252,7 +252,7 @@ func (p *puller) pull(node string) error {
 				err = p.pullCoverage(node)
 			}
 			if err == nil {
-				p.noteExpired(node, r, now)
+				p.recordExpired(node, r, now)
 				p.synced = now
 				p.drained = true
 			}
@@ -329,9 +329,9 @@ func (p *puller) pullCoverage(node string) error {
 	}
 }
 
-// noteExpired records a gap if a peer's records have expired before this node could copy them. This node cannot tell that
-// from its own age limit, because its retention time catches up only slowly after a long downtime.
-func (p *puller) noteExpired(node string, r Reply, now time.Time) {
+// recordExpired records a gap if a peer's records have expired before this node could copy them. This node cannot tell
+// that from its own age limit, because its retention time catches up only slowly after a long downtime.
+func (p *puller) recordExpired(node string, r Reply, now time.Time) {
 	away := history.Span{First: p.synced, Last: now}
 	if !p.drained {
 		p.downtime = away

@@ -56,8 +56,8 @@ func (k *pruner) retained() map[position]bool {
 	return set
 }
 
-// prune removes the records that choose selects. It calls note in the first write transaction, to store the marks.
-func (k *pruner) prune(choose func(*pruning), note func(*txn)) error {
+// prune removes the records that choose selects. It calls mark in the first write transaction, to store the marks.
+func (k *pruner) prune(choose func(*pruning), mark func(*txn)) error {
 	p := pruning{groups: make(map[group]selection), retained: sync.OnceValue(k.retained)}
 	err := k.read(func(t *txn) error {
 		for key, id := range t.from(bucketSeries, []byte(ofJob), nil) {
@@ -79,8 +79,8 @@ func (k *pruner) prune(choose func(*pruning), note func(*txn)) error {
 	damaged := make(map[uint64]bool)
 	for numbers := range slices.Chunk(p.numbers, 2*chunk) {
 		err := k.file.update(func(t *txn) error {
-			note(t)
-			note = func(*txn) {} // The marks are stored only once.
+			mark(t)
+			mark = func(*txn) {} // The marks are stored only once.
 			for _, n := range numbers {
 				number := encodeNumber(n)
 				if t.get(bucketLog, number) == nil {

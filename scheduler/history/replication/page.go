@@ -59,7 +59,7 @@ func (r *Replicator) Received(page []byte) error {
 			return err
 		}
 	}
-	r.noteFormer(&m)
+	r.registerFormer(&m)
 	r.page.updateOrphans(&m)
 	r.pauses.merge(m.Pauses)
 	r.mergeSilences(m.Silences)
@@ -74,9 +74,9 @@ func (r *Replicator) Received(page []byte) error {
 	return r.mergeEssentials(m.Essentials)
 }
 
-// noteFormer registers the former origins that a page lists. If the page is from a predecessor with this node's name,
-// this node will list those origins and the predecessor's origin in its own pages.
-func (r *Replicator) noteFormer(page *message) {
+// registerFormer registers the former origins that a page lists. If the page is from a predecessor with this node's
+// name, this node will list those origins and the predecessor's origin in its own pages.
+func (r *Replicator) registerFormer(page *message) {
 	former, upto, node := page.Former, page.FormerUpto, page.Changes.Node
 	if own, _ := r.cfg.Store.Origin(); node == r.cfg.Node() && page.Changes.Origin != own {
 		former = slices.Insert(former, 0, page.Changes.Origin)
