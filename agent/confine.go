@@ -37,11 +37,11 @@ func distantOrigins(view *election.View) map[string]string {
 	if view == nil {
 		return nil
 	}
-	origins := make(map[string]string)
+	replicaIDs := make(map[string]string)
 	for _, p := range view.Peers() {
 		if p.Indirect && p.Status.Fresh() {
-			origins[p.NodeName] = scheduler.OriginOf(core.Holder(p.Holder))
+			replicaIDs[p.NodeName] = scheduler.ReplicaIDOf(core.Holder(p.Holder))
 		}
 	}
-	return origins
+	return replicaIDs
 }

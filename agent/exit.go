@@ -62,7 +62,7 @@ func (a *Agent) storeResults(ctx context.Context) (left time.Duration, release f
 // hasResultsAfter reports whether this node has recorded a run or a missed firing after the change with the number.
 func (a *Agent) hasResultsAfter(number uint64) bool {
 	const examined = 64 << 10 // bytes of the newest changes
-	origin, _ := a.history.Origin()
-	changes := a.history.Replica.Page(origin, history.Range{After: number, Upto: math.MaxUint64}, examined, examined)
+	replicaID, _ := a.history.ReplicaID()
+	changes := a.history.Replica.Page(replicaID, history.Range{After: number, Upto: math.MaxUint64}, examined, examined)
 	return slices.ContainsFunc(changes.Entries, func(e history.Entry) bool { return e.Run != nil || e.Missed != nil })
 }

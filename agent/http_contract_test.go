@@ -143,7 +143,7 @@ func (x *contractRun) answers() {
 		runs, err := a.client.Runs(t.Context(), "boot")
 		return err == nil && runs.Stats.Total == 1
 	})
-	a.history.Replica.Merge(history.Batch{Origin: "there", Node: "node-b", Upto: 4, Entries: []history.Entry{
+	a.history.Replica.Merge(history.Batch{ReplicaID: "there", Node: "node-b", Upto: 4, Entries: []history.Entry{
 		{Number: 1, Run: &history.Run{ID: "failed", Job: "off", Node: "node-b", Trigger: "manual", Attempt: 1, Outcome: history.Failure, FinishedAt: time.Now().Add(-time.Minute)}, Output: []history.Line{{Stream: "stderr", Text: "no"}}},
 		{Number: 2, Run: &history.Run{ID: "fine", Job: "off", Node: "node-b", Trigger: "manual", Attempt: 1, Outcome: history.Success, StartedAt: time.Now(), FinishedAt: time.Now()}},
 		{Number: 3, Run: &history.Run{ID: "silent", Job: "boot", Node: "node-b", Trigger: "manual", Attempt: 1, Outcome: history.Failure, FinishedAt: time.Now()}},

@@ -145,8 +145,8 @@ func TestLeaseNodeNamesItsGap(t *testing.T) {
 		return page
 	}
 	addPastRuns(t, writer, "seen", 5, rand.Text)
-	origin, number := writer.history.Origin()
-	testutil.Await(t, "no page is missing", func() bool { return reader.history.Replica.Marks()[origin] >= number })
+	replicaID, number := writer.history.ReplicaID()
+	testutil.Await(t, "no page is missing", func() bool { return reader.history.Replica.Marks()[replicaID] >= number })
 	if page := await("seen", 5); len(page.Gaps) > 0 {
 		t.Errorf("gaps without an absence: %v", page.Gaps)
 	}

@@ -139,7 +139,7 @@ func TestScopeCluster(t *testing.T) {
 // A run of a node that is gone may have ended: it does not make the job count as running.
 func TestRunsOfUnreachableNodes(t *testing.T) {
 	a := startAgent(t, scopeJobs, "")
-	a.history.Replica.Merge(history.Batch{Origin: "there", Node: "node-b", Upto: 1, Entries: []history.Entry{
+	a.history.Replica.Merge(history.Batch{ReplicaID: "there", Node: "node-b", Upto: 1, Entries: []history.Entry{
 		{Number: 1, Run: &history.Run{ID: "going", Job: "long", Node: "node-b", Trigger: "schedule", Attempt: 1, StartedAt: time.Now()}},
 	}})
 	jobs, err := a.client.AllNodes().Jobs(t.Context())
@@ -164,7 +164,7 @@ func TestTroublesOfAllNodes(t *testing.T) {
 	}
 	merge := func(entries ...history.Entry) (fail, long api.Job) {
 		t.Helper()
-		a.history.Replica.Merge(history.Batch{Origin: "there", Node: "node-b", Upto: entries[len(entries)-1].Number, Entries: entries})
+		a.history.Replica.Merge(history.Batch{ReplicaID: "there", Node: "node-b", Upto: entries[len(entries)-1].Number, Entries: entries})
 		jobs, err := a.client.AllNodes().Jobs(t.Context())
 		if err != nil {
 			t.Fatal(err)

@@ -182,11 +182,11 @@ func (b *backends) newLease(cluster *config.Cluster, set jobSet) (backend, error
 	if err != nil {
 		return nil, err
 	}
-	origin, _ := b.history.Origin()
+	replicaID, _ := b.history.ReplicaID()
 	cfg := lease.Config{
 		Backend:  cluster.Backend,
 		Identity: id,
-		Holder:   scheduler.HolderOf(origin),
+		Holder:   scheduler.HolderOf(replicaID),
 		JobSet:   leaseJobs(cluster, set),
 		Timing:   timing,
 		Store:    store,

@@ -107,7 +107,7 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 		Clock:         b.clock,
 		Process:       b.instanceID,
 		Node:          b.node,
-		Store:         c.storage.history,
+		History:       c.storage.history,
 		ClusterHealth: func() health.ClusterHealth { return c.diagnosis().clusterHealth() },
 		Report:        reports.Alarm,
 		Beat:          reports.Heartbeat,

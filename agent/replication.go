@@ -30,7 +30,7 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 	records := c.storage.history
 	return replication.New(replication.Config{
 		Node:       b.node,
-		Store:      records,
+		History:    records,
 		Logger:     b.logs.Root,
 		Compared:   c.storage.archive.CatchUp,
 		Overflowed: c.storage.archive.CatchUpConfined,

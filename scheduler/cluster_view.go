@@ -35,7 +35,7 @@ func newClusterView(agent *self, h *history.DB, loop *core.Loop) *clusterView {
 	r := &clusterView{self: agent, history: h, loop: loop}
 	r.presence = core.PresenceTracker{
 		SuspectAfter: lengthOf(suspectAfter), SilentAfter: lengthOf(silentAfter), GoneAfter: lengthOf(goneAfter),
-		Node:    func(holder core.Holder) string { return h.Replica.NodeOf(OriginOf(holder)) },
+		Node:    func(holder core.Holder) string { return h.Replica.NodeOf(ReplicaIDOf(holder)) },
 		Removed: func(node string) bool { return GivenUp(r.view, node) },
 	}
 	return r
@@ -143,8 +143,8 @@ func (r *clusterView) Holders(before core.Time) (holders []core.Holder) {
 		return nil
 	}
 	nodes, wiped := make(map[string]bool), false
-	for origin := range r.history.Replica.Marks() {
-		h := HolderOf(origin)
+	for replicaID := range r.history.Replica.Marks() {
+		h := HolderOf(replicaID)
 		node := r.nodeOf(h)
 		if r.view.IsConfined(node) {
 			continue

@@ -49,7 +49,7 @@ type DispatcherConfig struct {
 	Synced func() bool
 	Legacy func() *history.Legacy
 	// Shared returns the sequence number of the newest local record that has been replicated to the given
-	// number of peers, or to the lease store; see history.DB.Origin. It must not block. If it is nil, all
+	// number of peers, or to the lease store; see history.DB.ReplicaID. It must not block. If it is nil, all
 	// records count as replicated.
 	Shared func(peers int) uint64
 	// Late returns the names of the SLA limits that a job has exceeded. It must not call the Dispatcher.
@@ -134,12 +134,12 @@ type Dispatcher struct {
 	contact   *contact
 }
 
-// OriginOf is the inverse of HolderOf.
-func OriginOf(holder core.Holder) string { return fmt.Sprintf("%016x", uint64(holder)) }
+// ReplicaIDOf is the inverse of HolderOf.
+func ReplicaIDOf(holder core.Holder) string { return fmt.Sprintf("%016x", uint64(holder)) }
 
-// HolderOf converts the origin ID of a history to the ID of its journal; see history.DB.Origin.
-func HolderOf(origin string) core.Holder {
-	n, _ := strconv.ParseUint(origin, 16, 64) // it has 16 hex digits
+// HolderOf converts the replica ID of a history to the ID of its journal; see history.DB.ReplicaID.
+func HolderOf(replicaID string) core.Holder {
+	n, _ := strconv.ParseUint(replicaID, 16, 64) // it has 16 hex digits
 	return core.Holder(n)
 }
 

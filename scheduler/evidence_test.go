@@ -56,7 +56,7 @@ func TestBackfillOfABlockedStepNeedsAllLaterRecords(t *testing.T) {
 				c.begin(dumpAndUpload(t)...)
 				wait(90 * time.Minute)
 				if name == "gap" {
-					c.c.history.Replica.Merge(history.Batch{Origin: "d", Node: "d", After: 5, Upto: 6, Paged: true})
+					c.c.history.Replica.Merge(history.Batch{ReplicaID: "d", Node: "d", After: 5, Upto: 6, Paged: true})
 				}
 				_, err := c.c.StartFiring(t.Context(), "upload", oneOClock, false, 0)
 				wantError(t, err, want)
@@ -180,7 +180,7 @@ func TestRejectionIsNotReplacedOnANodeThatLacksRecords(t *testing.T) {
 		_, err := c.a.Chains.Decide(t.Context(), Approval{Job: "ask"})
 		must(t, err)
 		wait(time.Minute)
-		c.c.history.Replica.Merge(history.Batch{Origin: "d", Node: "d", After: 5, Upto: 6, Paged: true})
+		c.c.history.Replica.Merge(history.Batch{ReplicaID: "d", Node: "d", After: 5, Upto: 6, Paged: true})
 
 		again := Approval{Job: "ask", At: oneOClock, Granted: true, Again: true}
 		_, err = c.c.Chains.Decide(t.Context(), again)

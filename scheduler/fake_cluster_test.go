@@ -316,15 +316,15 @@ func (c *cluster) exchange() {
 	})
 	for _, to := range connected {
 		for _, from := range senders {
-			for origin := range from.history.Replica.Marks() {
-				b := from.history.Replica.Batch(origin, to.history.Replica.Marks()[origin], 1<<30)
+			for replicaID := range from.history.Replica.Marks() {
+				b := from.history.Replica.Batch(replicaID, to.history.Replica.Marks()[replicaID], 1<<30)
 				b.Node = cmp.Or(b.Node, from.node())
 				news, _ := to.history.Replica.Merge(b)
 				to.OnRemoteRecords(news)
 			}
-			current, _ := from.history.Origin()
-			ofFormerStore := func(run *history.Run, origin string) bool { return run.Node == from.node() && origin != current }
-			for _, lost := range to.history.Replica.LoseRuns(ofFormerStore) {
+			current, _ := from.history.ReplicaID()
+			ofFormerReplica := func(run *history.Run, replicaID string) bool { return run.Node == from.node() && replicaID != current }
+			for _, lost := range to.history.Replica.LoseRuns(ofFormerReplica) {
 				to.OnRemoteRecords([]history.Entry{{Run: &lost}})
 			}
 		}

@@ -113,8 +113,8 @@ func TestRunsOfOtherNodesHideNoMissingRecord(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	origin, _ := other.Origin()
-	own.Replica.Merge(other.Replica.Batch(origin, 0, 1<<20))
+	replicaID, _ := other.ReplicaID()
+	own.Replica.Merge(other.Replica.Batch(replicaID, 0, 1<<20))
 	for lane, want := range map[core.Lane]bool{core.Shared: true, core.Local: false} {
 		o := core.Outcome{Result: core.Succeeded, Holder: 1}
 		o.Chain, o.Job, o.Firing = lane.Key("j"), "j", millis(now.Add(-time.Hour))

@@ -63,7 +63,7 @@ func (s *recorder) publish(o core.Outcome) {
 		s.loop.Delivered([]core.Outcome{o}) // The state and the record share a file.
 		return
 	}
-	_, newest := s.history.Origin()
+	_, newest := s.history.ReplicaID()
 	s.postpone(published{Outcome: o, since: time.Now(), record: newest})
 }
 

@@ -80,7 +80,7 @@ func (s *recorder) complete(p *published) bool {
 	action, record := outcome.Complete(s.input(e, p.Outcome), time.Since(p.since))
 	if action == outcome.Write {
 		s.write(e, record)
-		_, p.record = s.history.Origin()
+		_, p.record = s.history.ReplicaID()
 		p.inferred = true
 	}
 	return action == outcome.Release

@@ -25,8 +25,8 @@ type self struct {
 }
 
 func newSelf(cfg DispatcherConfig) *self {
-	origin, _ := cfg.History.Origin()
-	s := &self{me: HolderOf(origin), log: cfg.Logger.Named("dispatcher"), wallTime: cfg.Now, wake: make(chan struct{}, 1), durable: cfg.Durable}
+	replicaID, _ := cfg.History.ReplicaID()
+	s := &self{me: HolderOf(replicaID), log: cfg.Logger.Named("dispatcher"), wallTime: cfg.Now, wake: make(chan struct{}, 1), durable: cfg.Durable}
 	s.name.Store(&cfg.Node)
 	return s
 }

@@ -17,7 +17,7 @@ const everyMonth = "0 1 1 * *"
 // behindARunOnC starts a round whose step waits for a manual run on node c. merge takes in further batches of c.
 func (h *harness) behindARunOnC(view *election.View) (merge func(history.Batch)) {
 	merge = func(b history.Batch) {
-		b.Origin, b.Node = "00000000000000cc", "c"
+		b.ReplicaID, b.Node = "00000000000000cc", "c"
 		news, _ := h.history.Replica.Merge(b)
 		h.OnRemoteRecords(news)
 	}

@@ -59,7 +59,7 @@ func (w *problemWatcher) addResolvedAlerts(alerts map[string]alert, list health.
 		id, ok := recordIDOf(r)
 		return ok && r.Open() && alerts[id.key].problem == nil && !id.isFold()
 	}
-	for _, r := range w.cfg.Store.Alarms.Select(isUnlisted) {
+	for _, r := range w.cfg.History.Alarms.Select(isUnlisted) {
 		id, _ := recordIDOf(&r)
 		if !list.IsResolved(id.key) {
 			continue

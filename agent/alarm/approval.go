@@ -52,7 +52,7 @@ func (w *hookWatcher) announce(job *jobspec.Job, node string, rounds []scheduler
 		records[roundID(round)] = history.Alarm{}
 	}
 	taken := make(map[string]bool)
-	for _, r := range w.cfg.Store.Alarms.Of(job.Name) {
+	for _, r := range w.cfg.History.Alarms.Of(job.Name) {
 		if r.Node != node || !strings.HasPrefix(r.Check, approvalSlot) {
 			continue
 		}
@@ -75,7 +75,7 @@ func (w *hookWatcher) announce(job *jobspec.Job, node string, rounds []scheduler
 		if send {
 			notify = append(notify, w.send(job, after, report.Alarm{Check: report.Approval, Node: node, Round: round.At}, "")...)
 		} else if after.Notified && now.Sub(after.At) >= approvalRefresh {
-			w.cfg.Store.Alarms.Set(after)
+			w.cfg.History.Alarms.Set(after)
 		}
 	}
 	return notify

@@ -48,7 +48,7 @@ func TestWaitingRoundsAreReportedOnce(t *testing.T) {
 				t.Errorf("seed %d: round %s was reported %d times", seed, id, count)
 			}
 		}
-		if records := w.nodes[2].store.Alarms.Of("ask"); len(records) > 4 {
+		if records := w.nodes[2].db.Alarms.Of("ask"); len(records) > 4 {
 			t.Errorf("seed %d: %d records", seed, len(records))
 		}
 	}
@@ -68,7 +68,7 @@ func TestLocalRoundStaysReported(t *testing.T) {
 	}
 	require.Len(t, w.sent, 1, "messages")
 	assert.Equal(t, "a", w.sent[0].Node, "node in the message")
-	records := m.store.Alarms.Of("ask")
+	records := m.db.Alarms.Of("ask")
 	require.Len(t, records, 1, "alarm records")
 	assert.LessOrEqual(t, w.now.Sub(records[0].At), approvalRefresh, "age of the alarm record")
 }

@@ -44,7 +44,7 @@ type condition struct {
 // evaluateCluster returns the functions that report new and resolved cluster problems. mu is held.
 func (w *hookWatcher) evaluateCluster(now time.Time, cluster health.ClusterHealth, reports bool) (notify []func()) {
 	records := make(map[conditionKey]history.Alarm)
-	for _, a := range slices.Concat(w.cfg.Store.Alarms.Of(legacyClusterJob), w.cfg.Store.Alarms.Of(clusterJob)) {
+	for _, a := range slices.Concat(w.cfg.History.Alarms.Of(legacyClusterJob), w.cfg.History.Alarms.Of(clusterJob)) {
 		if recoveryTexts[a.Check] != "" && (a.Open() || !a.Notified) {
 			records[conditionKey{a.Check, a.Node}] = a
 		}
@@ -75,7 +75,7 @@ func (w *hookWatcher) evaluateCluster(now time.Time, cluster health.ClusterHealt
 		}
 		before, ok := records[key]
 		if !ok {
-			before = w.cfg.Store.Alarms.Get(clusterJob, key.check, key.node)
+			before = w.cfg.History.Alarms.Get(clusterJob, key.check, key.node)
 		}
 		w.observe(before, found.problem != nil)
 		if !w.due(before, found, reports, now) {
@@ -93,7 +93,7 @@ func (w *hookWatcher) evaluateCluster(now time.Time, cluster health.ClusterHealt
 			current = &problem{id: fmt.Sprint("revision ", before.Revision+1)}
 			reason = found.problem.Reason
 			if !before.Open() && before.Job == legacyClusterJob {
-				before = w.cfg.Store.Alarms.Get(clusterJob, key.check, key.node)
+				before = w.cfg.History.Alarms.Get(clusterJob, key.check, key.node)
 			}
 		}
 		if after, changed := w.transition(before, current, now); changed {

@@ -90,7 +90,7 @@ func TestMessagesWhileNodesFail(t *testing.T) {
 			}
 		}
 		for _, m := range w.nodes {
-			if a := m.store.Alarms.Get("backup", "lateAfter", ""); a.Problem != "" {
+			if a := m.db.Alarms.Get("backup", "lateAfter", ""); a.Problem != "" {
 				assert.True(t, a.Resolved, "seed %d: the last alarm on node %s should be resolved: %+v", seed, m.name(), a)
 				assert.True(t, a.Notified, "seed %d: the last alarm on node %s should have been sent: %+v", seed, m.name(), a)
 			}

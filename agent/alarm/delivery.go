@@ -84,7 +84,7 @@ func (w *problemWatcher) storeUnsent(r history.Alarm, messages []message) {
 		r.Unsent += m.line()
 	}
 	r.Unsent = newestLines(r.Unsent)
-	w.cfg.Store.Alarms.Set(r)
+	w.cfg.History.Alarms.Set(r)
 }
 
 // newestMessage returns the message about the present state of a record, if some receiver still needs it.
@@ -107,7 +107,7 @@ func isNotified(r history.Alarm) bool {
 // index in the order of senders. mu is held.
 func (w *problemWatcher) startTransfers(position int, now time.Time) (notices []Notice) {
 	current := make(map[messageID]*transfer)
-	for _, r := range w.cfg.Store.Alarms.Select(hasUnsentMessages) {
+	for _, r := range w.cfg.History.Alarms.Select(hasUnsentMessages) {
 		messages := w.deliverableMessages(r)
 		if position == 0 && r.Resolved && len(messages) < len(unsentMessages(r)) { // the inhibited messages are obsolete
 			w.storeUnsent(r, messages)

@@ -44,7 +44,7 @@ func TestReceiverThatHasAcceptedGetsNoDuplicate(t *testing.T) {
 	tracker := w.notices[0].Tracker
 	assert.False(t, tracker.Needs("mail"), "b should skip the receiver that has accepted the message")
 	assert.True(t, tracker.Needs("chat"), "b should send to the receiver that has not accepted the message")
-	assert.False(t, a.watcher.problems.hasUnnotifiedProblem(), "the problem should count as reported: %+v", a.store.Alarms.Select(isProblem))
+	assert.False(t, a.watcher.problems.hasUnnotifiedProblem(), "the problem should count as reported: %+v", a.db.Alarms.Select(isProblem))
 	w.expect(9*time.Minute, "a *x", "b *x") // the broken receiver does not prevent reminders
 }
 
@@ -79,7 +79,7 @@ func TestPartlyAcceptedMailDoesNotWithholdTheHeartbeat(t *testing.T) {
 	w.expect(time.Minute, "a +x")
 	w.notices[0].Tracker.PartlyAccepted()
 	if a.watcher.problems.hasUnnotifiedProblem() || !w.notices[0].Tracker.Needs("mail") {
-		t.Errorf("the record is %+v", a.store.Alarms.Select(isProblem))
+		t.Errorf("the record is %+v", a.db.Alarms.Select(isProblem))
 	}
 }
 
@@ -92,7 +92,7 @@ func TestRecoveryReplacesARefusedProblem(t *testing.T) {
 	w.list.Problems = nil
 	w.expect(time.Minute, "a -x")
 	w.notices[0].Tracker.Accepted("chat")
-	assert.True(t, refused.Superseded(), "the recovery should supersede the problem: %+v", w.nodes[0].store.Alarms.Select(isProblem))
+	assert.True(t, refused.Superseded(), "the recovery should supersede the problem: %+v", w.nodes[0].db.Alarms.Select(isProblem))
 	assert.False(t, refused.Needs("chat"), "a receiver that has accepted the recovery should not get the problem")
 	assert.True(t, refused.Needs("mail"), "a receiver that has not accepted the recovery should still get the problem")
 }
@@ -127,7 +127,7 @@ func TestRecordFromTheFutureDoesNotDelayMessages(t *testing.T) {
 		r, now := a.watcher.problems.problemRecord(key, defaultRoute), w.now
 		r.Resolved = over
 		w.now = now.AddDate(0, 1, 0)
-		a.store.Alarms.Set(r)
+		a.db.Alarms.Set(r)
 		w.now = now
 	}
 	w.expect(time.Minute, "a +x")

@@ -55,13 +55,13 @@ func (w *hookWatcher) evaluateDownHosts(now time.Time, reports bool) (notify []f
 // the runs of other hosts gradually displace them from the history. mu is held.
 func (w *hookWatcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
 	delays := jobspec.Delays(w.settings.Jobs, m.Name)
-	records := w.cfg.Store.Host(m.Name)
+	records := w.cfg.History.Host(m.Name)
 	for name, job := range w.everyNode {
 		runs := records.ClusterRuns(name, history.DefaultLimits().RunsPerJob)
 		if job.SwitchedOff() || !w.isHostOf(job, m, len(runs) > 0) {
 			continue
 		}
-		j := &downJob{watchedJob: watchedJob{job: job, timesSum: job.TimesSum(), splay: delays[name]}, floor: w.cfg.Store.RunsSince(name)}
+		j := &downJob{watchedJob: watchedJob{job: job, timesSum: job.TimesSum(), splay: delays[name]}, floor: w.cfg.History.RunsSince(name)}
 		for _, r := range runs {
 			j.state.LastActive = timing.Later(j.state.LastActive, r.FinishedAt)
 			if r.Outcome == history.Success {
@@ -85,13 +85,13 @@ func (w *hookWatcher) isHostOf(job *jobspec.Job, m Member, hasRun bool) bool {
 	if hasRun || job.Nodes.Names(m.Name, m.Tags) {
 		return true
 	}
-	hasChecked := func(check string) bool { return w.cfg.Store.Alarms.Get(job.Name, check, m.Name).Revision > 0 }
+	hasChecked := func(check string) bool { return w.cfg.History.Alarms.Get(job.Name, check, m.Name).Revision > 0 }
 	return hasChecked(health.SuccessLimit) || hasChecked(health.LateLimit)
 }
 
 func (w *hookWatcher) pausedOn(job *jobspec.Job, node string) bool {
-	_, onNode := w.cfg.Store.NodePauses(job.Name, w.cfg.Node())[node]
-	return onNode || w.cfg.Store.PauseEverywhere(job.Name) != nil
+	_, onNode := w.cfg.History.NodePauses(job.Name, w.cfg.Node())[node]
+	return onNode || w.cfg.History.PauseEverywhere(job.Name) != nil
 }
 
 // checkDownJob evaluates the limits that a job can exceed without running. mu is held.
@@ -100,7 +100,7 @@ func (w *hookWatcher) checkDownJob(j *downJob, node string, downSince, now time.
 		if name != health.SuccessLimit && name != health.LateLimit {
 			continue
 		}
-		record := w.cfg.Store.Alarms.Get(j.job.Name, name, node)
+		record := w.cfg.History.Alarms.Get(j.job.Name, name, node)
 		otherSchedule := name == health.LateLimit && record.Schedule != j.timesSum
 		if record.Since.IsZero() || otherSchedule {
 			record.Since = downSince

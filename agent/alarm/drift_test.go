@@ -200,9 +200,9 @@ func TestRecordsOfVersion020(t *testing.T) {
 	old := w.nodes[2]
 	old.watcher.Apply(Settings{})
 	old.jobSet = "other"
-	old.store.Alarms.Set(history.Alarm{Check: health.CodeNoQuorum, Problem: "1", By: old.process, Notified: true})
+	old.db.Alarms.Set(history.Alarm{Check: health.CodeNoQuorum, Problem: "1", By: old.process, Notified: true})
 	w.expect("the old node differs, and has reported that it has no quorum", 5*time.Minute, "jobs-differ")
-	if seen := old.store.Alarms.Of(""); len(seen) != 1 || seen[0].Resolved {
+	if seen := old.db.Alarms.Of(""); len(seen) != 1 || seen[0].Resolved {
 		t.Errorf("the old node sees %+v", seen)
 	}
 	old.jobSet = ""
@@ -211,7 +211,7 @@ func TestRecordsOfVersion020(t *testing.T) {
 		t.Errorf("when it agrees again: %q", got)
 	}
 	old.jobSet = "other"
-	old.store.Alarms.Set(history.Alarm{Check: health.CodeJobsDiffer, Problem: "1", By: old.process, Notified: true})
+	old.db.Alarms.Set(history.Alarm{Check: health.CodeJobsDiffer, Problem: "1", By: old.process, Notified: true})
 	w.expect("it reports the difference first", 5*time.Minute, "")
 }
 
@@ -219,7 +219,7 @@ func TestRecordsOfVersion020(t *testing.T) {
 func TestUnknownProcessIsOverruledOncePerDay(t *testing.T) {
 	w := newCluster(t, 1, 3)
 	for _, want := range []string{"no-quorum over", "", ""} {
-		w.nodes[1].store.Alarms.Set(history.Alarm{Check: health.CodeNoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Notified: true})
+		w.nodes[1].db.Alarms.Set(history.Alarm{Check: health.CodeNoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Notified: true})
 		w.expect("it reports", time.Minute, want)
 	}
 	w.now = w.now.Add(overrideInterval)

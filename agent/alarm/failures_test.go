@@ -20,7 +20,7 @@ func (w *world) failOn(m *member, attempts int) {
 		if attempt < attempts {
 			run.RetryAt = w.now.Add(time.Second)
 		}
-		testutil.Must(w.t, m.store.AddRun(run))
+		testutil.Must(w.t, m.db.AddRun(run))
 		w.step()
 	}
 	w.idle(time.Minute)

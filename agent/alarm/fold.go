@@ -68,7 +68,7 @@ func (w *problemWatcher) loadFolds() folds {
 		id, ok := recordIDOf(r)
 		return ok && (isMember(r) || id.isFold()) // The key counts, because a node of 0.8.0 relays records without Fold.
 	}
-	for _, r := range w.cfg.Store.Alarms.Select(isFolded) {
+	for _, r := range w.cfg.History.Alarms.Select(isFolded) {
 		f := w.foldOf(all, alertIDOf(&r))
 		switch {
 		case !isMember(&r):
@@ -199,7 +199,7 @@ func (w *problemWatcher) moveOut(f *fold, member history.Alarm) {
 	f.remove(member)
 	if len(f.open) == 0 && f.record.Open() {
 		f.record.Fold.Replaced = true
-		w.cfg.Store.Alarms.Set(f.record)
+		w.cfg.History.Alarms.Set(f.record)
 	}
 }
 

@@ -53,7 +53,7 @@ func (w *problemWatcher) successorsAreNotified(f *fold) bool {
 		mayBeSuccessor := ok && isRelated && r.Open() && !r.Fold.Replaced
 		return mayBeSuccessor && !isNotified(*r)
 	}
-	return len(w.cfg.Store.Alarms.Select(isAwaited)) == 0
+	return len(w.cfg.History.Alarms.Select(isAwaited)) == 0
 }
 
 // updateIsDue reports whether an open alert needs an update or a reminder now. mu is held.

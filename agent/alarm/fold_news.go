@@ -167,7 +167,7 @@ func (w *problemWatcher) recordFewest(s *series) {
 	isUnset := latest.Fold.Fewest == 0 // by version 0.9
 	if hosts > 0 && (isUnset || hosts < latest.Fold.Fewest) {
 		latest.Fold.Fewest = hosts
-		w.cfg.Store.Alarms.Set(*latest)
+		w.cfg.History.Alarms.Set(*latest)
 	}
 }
 

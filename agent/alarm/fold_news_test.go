@@ -94,7 +94,7 @@ func TestChangedErrorReplacesTheAlert(t *testing.T) {
 	}
 	w.recoverOn("h1", "h2")
 	w.expect(time.Minute, "a -x")
-	assert.Empty(t, w.nodes[0].store.Alarms.Select(isOpenProblem), "open records")
+	assert.Empty(t, w.nodes[0].db.Alarms.Select(isOpenProblem), "open records")
 }
 
 func TestToleratedErrorIsNoNews(t *testing.T) {

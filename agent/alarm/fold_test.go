@@ -224,7 +224,7 @@ func TestFoldedAlertEndsAfterAnOlderNodeHasRelayedIt(t *testing.T) {
 	w := newFoldWorld(t, ProblemSettings{})
 	w.failOn("x", "h1", "h2")
 	w.expect(30*time.Second, "a +x")
-	alarms := w.nodes[0].watcher.cfg.Store.Alarms
+	alarms := w.nodes[0].watcher.cfg.History.Alarms
 	for _, r := range alarms.Select(isOpenProblem) {
 		r.Fold = history.AlarmFold{}
 		alarms.Set(r)
@@ -248,7 +248,7 @@ func TestChangingTheOptionLeavesNoAlertOpen(t *testing.T) {
 
 	w.recoverOn("h1", "h2", "h3", "h4")
 	w.expect(time.Minute, "a -x -x -x -x")
-	assert.Empty(t, w.nodes[0].watcher.cfg.Store.Alarms.Select(isOpenProblem), "open records")
+	assert.Empty(t, w.nodes[0].watcher.cfg.History.Alarms.Select(isOpenProblem), "open records")
 
 	w.expect(2 * time.Hour)
 	w.failOn("x", "h2")
@@ -343,7 +343,7 @@ func (w *problemWorld) storeAlertOfVersion09(route string, members []health.Prob
 		r := w.nodes[0].watcher.problems.problemRecord(key, route)
 		r.Problem, r.Notified, r.Since, r.Fold = "revision 1", true, w.now, fold
 		r.Subject = history.AlarmSubject{Kind: p.Kind, Code: p.Code, Job: p.Job, Node: p.Node, Cause: p.Cause}
-		w.nodes[0].store.Alarms.Set(r)
+		w.nodes[0].db.Alarms.Set(r)
 	}
 	store(key, members[0], history.AlarmFold{Messages: 1, SentAt: w.now})
 	for _, p := range members {
@@ -405,5 +405,5 @@ func TestSilencedAlertCollectsNoReminders(t *testing.T) {
 	w.expect(30*time.Second, "a +x")
 	w.silenceHosts("h1", "h2")
 	w.expect(10 * time.Minute)
-	assert.Empty(t, w.nodes[0].store.Alarms.Select(hasUnsentMessages))
+	assert.Empty(t, w.nodes[0].db.Alarms.Select(hasUnsentMessages))
 }

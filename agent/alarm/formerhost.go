@@ -30,14 +30,14 @@ func (w *hookWatcher) inheritRecords(now time.Time) {
 	}
 	w.inheritedAs = node
 	others := make(map[alarmKey][]history.Alarm) // by the key of this node's record
-	for _, r := range w.cfg.Store.Alarms.Select(isNodeCheck) {
+	for _, r := range w.cfg.History.Alarms.Select(isNodeCheck) {
 		if j := w.byName[r.Job]; j != nil && !j.shared && r.Node != node {
 			key := alarmKey{r.Job, r.Check, node}
 			others[key] = append(others[key], r)
 		}
 	}
 	for key, records := range others {
-		if own := w.cfg.Store.Alarms.Get(key.job, key.check, node); isBlank(&own) {
+		if own := w.cfg.History.Alarms.Get(key.job, key.check, node); isBlank(&own) {
 			w.inherit(own, records)
 		}
 	}
@@ -45,7 +45,7 @@ func (w *hookWatcher) inheritRecords(now time.Time) {
 
 // inherit fills this node's blank record from the records that other node names have for the same check. mu is held.
 func (w *hookWatcher) inherit(own history.Alarm, others []history.Alarm) {
-	ownRuns := w.cfg.Store.Runs(own.Job)
+	ownRuns := w.cfg.History.Runs(own.Job)
 	ofOtherHost := func(r history.Alarm) bool {
 		ranHere := slices.ContainsFunc(ownRuns, func(run history.Run) bool { return run.Node == r.Node && !run.Inferred })
 		return !w.role.Alone && (!ranHere || w.cfg.Reaches(r.Node))
@@ -60,7 +60,7 @@ func (w *hookWatcher) inherit(own history.Alarm, others []history.Alarm) {
 		for _, r := range others {
 			own.Since = timing.Later(own.Since, r.Since)
 		}
-		w.cfg.Store.Alarms.Set(own)
+		w.cfg.History.Alarms.Set(own)
 	}
 }
 
@@ -73,14 +73,14 @@ func (w *hookWatcher) continueRecord(former history.Alarm, node string) {
 		next.Problem = ""
 		next.Unsent = ""
 	} else {
-		w.cfg.Store.Alarms.Set(history.Alarm{Job: former.Job, Check: former.Check, Node: former.Node})
+		w.cfg.History.Alarms.Set(history.Alarm{Job: former.Job, Check: former.Check, Node: former.Node})
 	}
-	w.cfg.Store.Alarms.Set(next)
+	w.cfg.History.Alarms.Set(next)
 }
 
 // lastSuccess returns the end of the newest successful run on any node, or zero.
 func (w *hookWatcher) lastSuccess(job string) (at time.Time) {
-	for _, r := range w.cfg.Store.ClusterRuns(job, history.DefaultLimits().RunsPerJob) {
+	for _, r := range w.cfg.History.ClusterRuns(job, history.DefaultLimits().RunsPerJob) {
 		if r.Outcome == history.Success {
 			at = timing.Later(at, r.FinishedAt)
 		}
@@ -97,7 +97,7 @@ func (w *hookWatcher) evaluateFormerHosts(now time.Time, reports bool) (notify [
 		needsMessage := r.Problem != "" && (!r.Resolved || !r.Notified)
 		return needsMessage && w.everyNode[r.Job] != nil && isNodeCheck(r)
 	}
-	for _, r := range w.cfg.Store.Alarms.Select(unfinished) {
+	for _, r := range w.cfg.History.Alarms.Select(unfinished) {
 		reason := ""
 		switch {
 		case w.role.removed(r.Node):

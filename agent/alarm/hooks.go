@@ -144,7 +144,7 @@ func (w *hookWatcher) evaluate(role Role, now time.Time) {
 	}
 	w.mu.Unlock()
 	for _, report := range send {
-		w.cfg.Store.AwaitStored() // otherwise a crash could leave a problem without its recovery
+		w.cfg.History.AwaitStored() // otherwise a crash could leave a problem without its recovery
 		report()
 	}
 }

@@ -26,7 +26,7 @@ func newHostWorld(t *testing.T, nodes int, sla jobspec.SLA) *world {
 
 func (m *member) record(outcome history.Outcome) {
 	id := fmt.Sprint(m.name(), m.now.Unix())
-	_ = m.store.AddRun(history.Run{ID: id, Job: m.job.Name, Node: m.name(), Outcome: outcome, StartedAt: m.now, FinishedAt: m.now})
+	_ = m.db.AddRun(history.Run{ID: id, Job: m.job.Name, Node: m.name(), Outcome: outcome, StartedAt: m.now, FinishedAt: m.now})
 }
 
 // expectOnHosts lets time pass, in which each running node has runs with an outcome, and compares the messages.
@@ -72,7 +72,7 @@ func TestAnotherNodeReportsForAHostThatIsDown(t *testing.T) {
 		})
 		t.Run(check+", the job is paused", func(t *testing.T) {
 			w := begin(t)
-			w.nodes[0].store.Pauses.SetEverywhere(history.Pause{Job: w.job.Name, Since: w.now}, false)
+			w.nodes[0].db.Pauses.SetEverywhere(history.Pause{Job: w.job.Name, Since: w.now}, false)
 			w.expectOnHosts(period, history.Success)
 		})
 		t.Run(check+", its runs are displaced", func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestAlarmPersistsAcrossNewHostNames(t *testing.T) {
 			w.expectOnHosts(period+time.Minute, history.Failure)
 			rename("two")
 			w.expectOnHosts(period, history.Failure, "two: node= over=false")
-			if last, _ := w.nodes[0].store.LastRun(w.job.Name); w.sent[0].Run != last.ID {
+			if last, _ := w.nodes[0].db.LastRun(w.job.Name); w.sent[0].Run != last.ID {
 				t.Errorf("the report leads to run %q, not to %q", w.sent[0].Run, last.ID)
 			}
 			rename("one")
@@ -120,9 +120,9 @@ func TestLimitPersistsAcrossARollout(t *testing.T) {
 	m := w.nodes[0]
 	m.lease = &election.Lease{Fresh: true, Leading: true, Own: true}
 	replace := func(name string) {
-		essentials := m.store.Replica.Essentials([]string{w.job.Name}, history.MaxText)
-		m.store = history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return w.now })
-		m.store.Replica.MergeEssentials(essentials)
+		essentials := m.db.Replica.Essentials([]string{w.job.Name}, history.MaxText)
+		m.db = history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return w.now })
+		m.db.Replica.MergeEssentials(essentials)
 		m.nodeName = name
 		m.start()
 	}

@@ -50,6 +50,6 @@ func (w *problemWatcher) isMuted(p *health.Problem) bool {
 func (w *problemWatcher) markSilenced(r history.Alarm) {
 	if r.Open() && r.SuspendedAt.IsZero() && isNotified(r) {
 		r.SuspendedAt = w.cfg.Clock.Now().UTC()
-		w.cfg.Store.Alarms.Set(r)
+		w.cfg.History.Alarms.Set(r)
 	}
 }

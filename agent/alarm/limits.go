@@ -36,7 +36,7 @@ type watchedJob struct {
 // evaluateLimits checks a job's runs on node, or on all nodes if node is "". clockSet is the result of Clock.LastSet
 // from before now was read. mu is held.
 func (w *hookWatcher) evaluateLimits(j *watchedJob, node string, now, clockSet time.Time) []health.LimitCheck {
-	name, store := j.job.Name, w.cfg.Store
+	name, store := j.job.Name, w.cfg.History
 	if j.added {
 		j.added = false
 		j.loaded = now
@@ -83,10 +83,10 @@ func (w *hookWatcher) checksOf(j *watchedJob, limits *health.Limits, now time.Ti
 func (w *hookWatcher) endedRuns(job, node string) []*history.Run {
 	limit := history.DefaultLimits().RunsPerJob
 	if node == "" {
-		return w.cfg.Store.ClusterRunRefs(job, limit)
+		return w.cfg.History.ClusterRunRefs(job, limit)
 	}
 	// A run that has a different node name and is not inferred is from an earlier name of this node.
-	return slices.DeleteFunc(w.cfg.Store.RecentRunRefs(job, limit), func(r *history.Run) bool { return r.Node != node && r.Inferred })
+	return slices.DeleteFunc(w.cfg.History.RecentRunRefs(job, limit), func(r *history.Run) bool { return r.Node != node && r.Inferred })
 }
 
 // problemOf returns the problem of a failing check, or nil.
@@ -113,7 +113,7 @@ func (w *hookWatcher) applyCheck(j *watchedJob, c *health.LimitCheck, node strin
 	if !notify {
 		isStale := !before.At.IsZero() && now.Sub(before.At) >= health.RecordRefresh
 		if (after != before || isStale) && !inMinority {
-			w.cfg.Store.Alarms.Set(after)
+			w.cfg.History.Alarms.Set(after)
 		}
 		return nil
 	}

@@ -75,11 +75,11 @@ func TestRemovedLimit(t *testing.T) {
 func TestProblemIsStoredBeforeItIsReported(t *testing.T) {
 	m, cfg := newWorld(t, 1, 1).nodes[0], history.DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
 	cfg.WriteDelay = time.Hour
-	store, err := history.OpenFile(cfg)
+	db, err := history.OpenFile(cfg)
 	testutil.Must(t, err)
-	defer store.Close()
+	defer db.Close()
 	stored := false
-	m.watcher.cfg.Store, m.watcher.cfg.Report = store, func(_ *jobspec.Job, a report.Alarm, _ string, _ func()) {
+	m.watcher.cfg.History, m.watcher.cfg.Report = db, func(_ *jobspec.Job, a report.Alarm, _ string, _ func()) {
 		file, err := os.ReadFile(cfg.Path + ".wal")
 		stored = err == nil && bytes.Contains(file, []byte(`"problem":"`+a.Problem))
 	}
@@ -96,7 +96,7 @@ func TestRunOnADeadNodeDoesNotHideALateFiring(t *testing.T) {
 	w := newWorld(t, 1, 3)
 	w.job = newJob(t, jobspec.SLA{LateAfter: time.Minute})
 	w.applyAll(true, w.job)
-	testutil.Must(t, w.nodes[2].store.AddStarted(history.Run{ID: "r", Job: w.job.Name, Node: "c", Attempt: 1, StartedAt: w.now}))
+	testutil.Must(t, w.nodes[2].db.AddStarted(history.Run{ID: "r", Job: w.job.Name, Node: "c", Attempt: 1, StartedAt: w.now}))
 	w.idle(22 * time.Minute)
 	w.nodes[2].kill()
 	w.idle(5 * time.Minute) // no firing has been due since
@@ -115,7 +115,7 @@ func TestPauseEndsWhileNoAgentRuns(t *testing.T) {
 	w.applyAll(true, w.job)
 	m := w.nodes[0]
 	testutil.Must(t, m.succeed(w.now))
-	testutil.Must(t, m.store.Pauses.Set(history.Pause{Job: w.job.Name, Since: w.now, Until: w.now.Add(2 * time.Minute)}))
+	testutil.Must(t, m.db.Pauses.Set(history.Pause{Job: w.job.Name, Since: w.now, Until: w.now.Add(2 * time.Minute)}))
 	w.idle(time.Minute)
 	m.kill()
 	w.now = w.now.Add(2 * time.Hour)

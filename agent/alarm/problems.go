@@ -112,7 +112,7 @@ func (w *problemWatcher) evaluate(list health.List, now time.Time) {
 		w.yieldSending(now)
 	}
 	if len(notices) > 0 {
-		w.cfg.Store.AwaitStored() // otherwise a crash could leave a problem without its recovery
+		w.cfg.History.AwaitStored() // otherwise a crash could leave a problem without its recovery
 		w.cfg.ReportProblems(notices)
 	}
 }

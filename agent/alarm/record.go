@@ -37,9 +37,9 @@ func recordIDOf(r *history.Alarm) (id recordID, ok bool) {
 
 func (w *problemWatcher) problemRecord(key, route string) history.Alarm {
 	if route == defaultRoute {
-		return w.cfg.Store.Alarms.Get(problemPrefix+key, problemCheck, "")
+		return w.cfg.History.Alarms.Get(problemPrefix+key, problemCheck, "")
 	}
-	return w.cfg.Store.Alarms.Get(routedPrefix+key, route, "")
+	return w.cfg.History.Alarms.Get(routedPrefix+key, route, "")
 }
 
 // currentRecord returns the record of a problem for the route that matches it now. mu is held.

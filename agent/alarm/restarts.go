@@ -46,12 +46,12 @@ func (w *problemWatcher) needsEarlyList(now time.Time) bool {
 // inheritProgress reads the progress of the previous process, and counts this one as short-lived for now. mu is held.
 func (w *problemWatcher) inheritProgress(now time.Time) {
 	inherited := &w.inherited
-	_ = json.Unmarshal(w.cfg.Store.Values.Get(progressName), inherited) // without stored progress, the delays start again
+	_ = json.Unmarshal(w.cfg.History.Values.Get(progressName), inherited) // without stored progress, the delays start again
 	w.storeProgress(progress{ShortUptimes: min(inherited.ShortUptimes+1, loopLength), Waited: inherited.Waited})
 	if !w.inRestartLoop(now) {
 		return
 	}
-	for _, r := range w.cfg.Store.Alarms.Select(isProblem) {
+	for _, r := range w.cfg.History.Alarms.Select(isProblem) {
 		id, _ := recordIDOf(&r)
 		if state := w.route(id.route); r.Since.After(state.sent) && !r.Since.After(now) {
 			state.sent = now.Add(r.Since.Sub(now)) // with a monotonic reading
@@ -80,7 +80,7 @@ func (w *problemWatcher) saveProgress(now time.Time) {
 
 func (w *problemWatcher) storeProgress(p progress) {
 	data, _ := json.Marshal(p) // it contains only strings and numbers
-	if !bytes.Equal(data, w.cfg.Store.Values.Get(progressName)) {
-		w.cfg.Store.Values.Set(progressName, data)
+	if !bytes.Equal(data, w.cfg.History.Values.Get(progressName)) {
+		w.cfg.History.Values.Set(progressName, data)
 	}
 }

@@ -52,7 +52,7 @@ func (w *hookWatcher) evaluateRetired(now, wall time.Time, reports bool) (notify
 			continue
 		}
 		node, mayReport := w.scope(j, now, reports)
-		check := health.RetiredCheck(j.job, w.cfg.Store.Alarms.Get(key.job, key.check, node))
+		check := health.RetiredCheck(j.job, w.cfg.History.Alarms.Get(key.job, key.check, node))
 		notify = append(notify, w.applyCheck(j, &check, node, mayReport, wall)...)
 	}
 	return notify

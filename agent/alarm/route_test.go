@@ -68,7 +68,7 @@ func TestReloadMovesAnOpenProblem(t *testing.T) {
 			}
 			w.list.Problems = nil
 			w.expect(3*time.Minute, test.recovery)
-			if left := a.store.Alarms.Select(hasUnsentMessages); len(left) > 0 {
+			if left := a.db.Alarms.Select(hasUnsentMessages); len(left) > 0 {
 				t.Errorf("messages are left in %+v", left)
 			}
 		})
@@ -94,7 +94,7 @@ func TestRecordOfVersion060BelongsToTheDefaultRoute(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newProblemWorld(t, "a", ProblemSettings{})
-	w.nodes[0].store.Alarms.Set(record)
+	w.nodes[0].db.Alarms.Set(record)
 	w.fail("x")
 	w.expect(time.Minute)
 	w.reloadRoutes(routeFor("db", "x"))

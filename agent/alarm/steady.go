@@ -33,7 +33,7 @@ type steadyState struct {
 // inputsOf returns the current inputs. mu is held.
 func (w *problemWatcher) inputsOf(list health.List, position int) inputs {
 	in := inputs{
-		records:  w.cfg.Store.Alarms.Version(),
+		records:  w.cfg.History.Alarms.Version(),
 		position: position, majority: w.role.Majority, clockSet: w.cfg.Clock.LastSet(),
 	}
 	type relevant struct {
@@ -57,7 +57,7 @@ func (w *problemWatcher) steadyUntil(now time.Time) time.Time {
 		mayBeResolved := r.Open() && w.alerts[id.key].problem == nil && !id.isFold()
 		return ok && (mayBeResolved || !r.Notified)
 	}
-	if len(w.cfg.Store.Alarms.Select(isUnsettled)) > 0 {
+	if len(w.cfg.History.Alarms.Select(isUnsettled)) > 0 {
 		return time.Time{}
 	}
 	settings, until := w.settings, w.cfg.Clock.Now().Add(maxSteady)

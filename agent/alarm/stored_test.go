@@ -24,7 +24,7 @@ func (m *member) storeOnDisk() (openAfterCrash func() []history.Alarm) {
 		return db
 	}
 	dir := m.t.TempDir()
-	m.store = open(dir)
+	m.db = open(dir)
 	m.start()
 	return func() []history.Alarm {
 		synctest.Wait()

@@ -98,7 +98,7 @@ func (w *hookWatcher) send(job *jobspec.Job, r history.Alarm, what report.Alarm,
 	r.Unsent = newestLines(r.Unsent)
 	inFlight.count += len(notify)
 	w.sending[keyOf(r)] = inFlight
-	w.cfg.Store.Alarms.Set(r)
+	w.cfg.History.Alarms.Set(r)
 	return notify
 }
 
@@ -107,13 +107,13 @@ func (w *hookWatcher) markSent(a history.Alarm, line string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	inFlight := w.sending[keyOf(a)]
-	stored := w.cfg.Store.Alarms.Get(a.Job, a.Check, a.Node)
+	stored := w.cfg.History.Alarms.Get(a.Job, a.Check, a.Node)
 	inFlight.count--
 	if inFlight.count > 0 {
 		w.sending[keyOf(a)] = inFlight
 		stored.Unsent = strings.Replace(stored.Unsent, line, "", 1)
 		if stored.By == w.cfg.Process {
-			w.cfg.Store.Alarms.Set(stored)
+			w.cfg.History.Alarms.Set(stored)
 		}
 		return
 	}
@@ -121,6 +121,6 @@ func (w *hookWatcher) markSent(a history.Alarm, line string) {
 	if stored.Problem == inFlight.newest.Problem && stored.Resolved == inFlight.newest.Resolved && !stored.Notified {
 		stored.Notified = true
 		stored.Unsent = ""
-		w.cfg.Store.Alarms.Set(stored)
+		w.cfg.History.Alarms.Set(stored)
 	}
 }

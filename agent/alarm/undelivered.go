@@ -18,7 +18,7 @@ func (w *problemWatcher) hasUnnotifiedProblem() bool {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.ContainsFunc(w.cfg.Store.Alarms.Select(hasUnsentMessages), func(r history.Alarm) bool {
+	return slices.ContainsFunc(w.cfg.History.Alarms.Select(hasUnsentMessages), func(r history.Alarm) bool {
 		return r.Open() && !notified[recordedProblem(r).Key] && !w.isSilenced(r)
 	})
 }
@@ -26,7 +26,7 @@ func (w *problemWatcher) hasUnnotifiedProblem() bool {
 // notifiedProblems returns the keys of the open problems that have reached a receiver.
 func (w *problemWatcher) notifiedProblems() map[string]bool {
 	keys := make(map[string]bool)
-	for _, r := range w.cfg.Store.Alarms.Select(isOpenProblem) {
+	for _, r := range w.cfg.History.Alarms.Select(isOpenProblem) {
 		if m, unsent := newestMessage(r); !unsent || m.hasArrived() {
 			keys[recordedProblem(r).Key] = true
 		}

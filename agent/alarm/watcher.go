@@ -32,7 +32,7 @@ const (
 type Config struct {
 	Process string // the instance ID of this process
 	Node    func() string
-	Store   *history.DB
+	History *history.DB
 	Clock   *wallclock.Clock
 	Role    func() Role
 	// ClusterHealth returns the current cluster problems.

@@ -27,7 +27,7 @@ func (w *world) idle(d time.Duration) {
 }
 
 func (m *member) succeed(at time.Time) error {
-	return m.store.AddRun(history.Run{ID: fmt.Sprint(m.name(), at.Unix()), Job: "backup", Firing: at, Node: m.name(), Outcome: history.Success, StartedAt: at, FinishedAt: at})
+	return m.db.AddRun(history.Run{ID: fmt.Sprint(m.name(), at.Unix()), Job: "backup", Firing: at, Node: m.name(), Outcome: history.Success, StartedAt: at, FinishedAt: at})
 }
 
 func (w *world) unwanted() {

@@ -70,7 +70,7 @@ type member struct {
 	*world
 	index    int
 	process  string
-	store    *history.DB
+	db       *history.DB
 	watcher  *Watcher
 	up       bool
 	side     int // nodes on different sides of a partition do not reach each other
@@ -113,7 +113,7 @@ type delivery struct {
 func newWorld(t *testing.T, seed uint64, nodes int) *world {
 	w := &world{t: t, random: rand.New(rand.NewPCG(seed, 1)), now: epoch, job: newJob(t, jobspec.SLA{LateAfter: lateAfter}), excused: map[string]int{}, missing: map[time.Time]bool{}}
 	for i := range nodes {
-		m := &member{world: w, index: i, store: history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return w.now })}
+		m := &member{world: w, index: i, db: history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return w.now })}
 		w.nodes = append(w.nodes, m)
 		m.start()
 	}
@@ -135,7 +135,7 @@ func (m *member) start() {
 	}
 	m.up, m.process, m.rows = true, fmt.Sprint(m.host(), m.now.Unix()), map[int]election.Peer{}
 	clock := wallclock.New(func() (wall, monotonic time.Time) { return m.now, m.now })
-	m.watcher = New(Config{Process: m.process, Clock: clock, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, ClusterHealth: m.clusterHealth,
+	m.watcher = New(Config{Process: m.process, Clock: clock, Node: m.name, History: m.db, Role: m.role, Report: m.notify, Beat: m.heartbeat, ClusterHealth: m.clusterHealth,
 		Reaches: func(node string) bool {
 			return slices.ContainsFunc(m.nodes, func(o *member) bool { return o.name() == node && (o == m || m.reaches(o)) })
 		},
@@ -236,14 +236,14 @@ func (w *world) step() {
 			}
 			m.look()
 		}
-		marks := m.store.Replica.Marks()
+		marks := m.db.Replica.Marks()
 		for _, o := range w.nodes {
 			if !m.reaches(o) || !m.lists(o) || !o.lists(m) {
 				continue
 			}
-			for origin, upto := range o.store.Replica.Marks() {
-				if marks[origin] < upto && m.random.IntN(4) > 0 {
-					m.store.Replica.Merge(o.store.Replica.Batch(origin, m.store.Replica.Marks()[origin], 1<<20))
+			for replicaID, upto := range o.db.Replica.Marks() {
+				if marks[replicaID] < upto && m.random.IntN(4) > 0 {
+					m.db.Replica.Merge(o.db.Replica.Batch(replicaID, m.db.Replica.Marks()[replicaID], 1<<20))
 				}
 			}
 		}
@@ -271,7 +271,7 @@ func (w *world) run() (started bool) {
 	for _, i := range w.random.Perm(len(w.nodes)) {
 		if m := w.nodes[i]; m.up && m.role().Majority {
 			id := fmt.Sprint("run ", w.now.Unix())
-			_ = m.store.AddRun(history.Run{ID: id, Job: w.job.Name, Firing: w.now, Node: m.name(), Outcome: history.Success, StartedAt: w.now, FinishedAt: w.now})
+			_ = m.db.AddRun(history.Run{ID: id, Job: w.job.Name, Firing: w.now, Node: m.name(), Outcome: history.Success, StartedAt: w.now, FinishedAt: w.now})
 			return true
 		}
 	}

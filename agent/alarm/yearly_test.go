@@ -22,7 +22,7 @@ func TestYearlyJobIsReportedWhenItIsOverdue(t *testing.T) {
 	success := w.now
 	for i := range 800 {
 		w.now = w.now.Add(day)
-		testutil.Must(t, w.nodes[0].store.AddRun(history.Run{ID: strconv.Itoa(i), Job: "other", Outcome: history.Success, FinishedAt: w.now}))
+		testutil.Must(t, w.nodes[0].db.AddRun(history.Run{ID: strconv.Itoa(i), Job: "other", Outcome: history.Success, FinishedAt: w.now}))
 		w.idle(6 * time.Second)
 	}
 	if len(w.sent) != 1 || w.sent[0].at.Sub(success)/day != 370 {

@@ -53,7 +53,7 @@ func (w *world) load(minute float64, event string, d Definition, nodes ...string
 	id := fmt.Sprint(d)
 	w.sets[id] = Set{{d, []string{"tick"}}, {Definition{After: "tick", Backend: d.Backend, Leader: d.Leader}, []string{"step"}}}
 	for _, node := range nodes {
-		w.loads = append(w.loads, Load{Node: node, Origin: node, At: at(minute), Set: id, Event: event})
+		w.loads = append(w.loads, Load{Node: node, ReplicaID: node, At: at(minute), Set: id, Event: event})
 	}
 }
 
@@ -183,7 +183,7 @@ func TestAudit(t *testing.T) {
 		{"two nodes that got the job later", "20 map[ran:20]", func(w *world) {
 			w.loads, w.sets["empty"] = w.loads[:1], Set{}
 			for _, node := range []string{"b", "c"} {
-				w.loads = append(w.loads, Load{Node: node, Origin: node, At: at(0.5), Set: "empty", Event: Fresh})
+				w.loads = append(w.loads, Load{Node: node, ReplicaID: node, At: at(0.5), Set: "empty", Event: Fresh})
 			}
 			w.load(10.5, "", every(1), "b", "c")
 		}},
@@ -303,14 +303,14 @@ func TestAudit(t *testing.T) {
 		{"a wiped node runs a firing just before it notes its start", "37 map[not judged:3 ran:37]", func(w *world) {
 			everyNode(w)
 			w.load(10.001, Fresh, perNode, "b")
-			w.loads[2].Origin = "new"
+			w.loads[2].ReplicaID = "new"
 			w.records["tick"] = slices.Delete(w.records["tick"], 26, 29)
 		}},
 		{"a node with a new name", "20 map[ran:20]", func(w *world) {
 			w.loads, w.progress.Shared = nil, false
 			w.load(0.5, Fresh, perNode, "old")
 			w.load(10.5, Started, perNode, "a")
-			w.loads[0].Origin = "a"
+			w.loads[0].ReplicaID = "a"
 			w.recordAbout("old", 10.6, Removed)
 			for i := range 10 {
 				w.records["tick"][i].Node = "old"
@@ -420,7 +420,7 @@ func TestFiringsOfAnOutvotedJobAreNotPending(t *testing.T) {
 	w.progress.Pending[0].First = at(0.5)
 	w.sets["none"] = Set{}
 	for _, node := range []string{"b", "c"} {
-		w.loads = append(w.loads, Load{Node: node, Origin: node, At: at(0.5), Set: "none", Event: Fresh})
+		w.loads = append(w.loads, Load{Node: node, ReplicaID: node, At: at(0.5), Set: "none", Event: Fresh})
 	}
 	got := w.audit("tick").NotJudged
 	require.Len(t, got, 1, "periods that were not judged")

@@ -105,7 +105,7 @@ func TestTimelineSkipsTheSetsBetweenThePeriodAndNow(t *testing.T) {
 		id := fmt.Sprint("later ", version)
 		w.sets[id] = Set{{every(1), []string{"tick", id}}}
 		for i, node := range []string{"a", "b", "c"} {
-			w.loads = append(w.loads, Load{Node: node, Origin: node, At: at(float64(12 + version)).Add(time.Duration(i) * time.Second), Set: id})
+			w.loads = append(w.loads, Load{Node: node, ReplicaID: node, At: at(float64(12 + version)).Add(time.Duration(i) * time.Second), Set: id})
 		}
 	}
 	timeline := w.timeline(10)

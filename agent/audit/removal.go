@@ -1,6 +1,6 @@
 package audit
 
-// The values of Load.Event that other nodes record about Load.Node. Such a load has no set and no origin.
+// The values of Load.Event that other nodes record about Load.Node. Such a load has no set and no replica ID.
 const (
 	Removed  = "removed"  // it is no longer a member
 	Returned = "returned" // it is a member again
@@ -14,28 +14,28 @@ const noJobs = "no jobs"
 func resolveRemovals(loads []Load) []Load {
 	resolved := make([]Load, 0, len(loads))
 	lastOwn := make(map[string]Load)
-	newestName := make(map[string]string) // by origin
+	newestName := make(map[string]string) // by replica ID
 	removed := make(map[string]bool)
 	for _, l := range loads {
 		own, known := lastOwn[l.Node]
 		switch l.Event {
 		case Removed:
-			renamed := newestName[own.Origin] != l.Node
+			renamed := newestName[own.ReplicaID] != l.Node
 			if !known || renamed || removed[l.Node] {
 				continue
 			}
-			l.Origin = own.Origin
+			l.ReplicaID = own.ReplicaID
 			l.Set = noJobs
 		case Returned:
 			if !removed[l.Node] || own.Event == Stopped {
 				continue
 			}
-			l.Origin = own.Origin
+			l.ReplicaID = own.ReplicaID
 			l.Set = own.Set
 			l.NoVote = own.NoVote
 		default:
 			lastOwn[l.Node] = l
-			newestName[l.Origin] = l.Node
+			newestName[l.ReplicaID] = l.Node
 			if removed[l.Node] && l.Event == Stopped {
 				continue
 			}

@@ -5,27 +5,27 @@ import "slices"
 // JoinFormerNames makes the earlier host names of a single agent count as one node. The loads are newest first, and the
 // first load is the agent's own.
 //
-// A data directory gets a new origin when an agent opens it under a new name, as after the deployment of a container.
-// The oldest load of that origin is then an ordinary start instead of a fresh one, and directly follows the last load of
-// the former name.
+// A data directory gets a new replica ID when an agent opens it under a new name, as after the deployment of a
+// container. The oldest load with that ID is then an ordinary start instead of a fresh one, and directly follows the
+// last load of the former name.
 func JoinFormerNames(loads []Load) {
-	own := loads[0].Origin
+	own := loads[0].ReplicaID
 	former := make(map[string]bool)
 	for i := 1; i < len(loads); i++ {
 		newer := loads[i-1]
-		if loads[i].Origin == newer.Origin {
+		if loads[i].ReplicaID == newer.ReplicaID {
 			continue
 		}
 		// The loads of a cluster to which this node once belonged are interleaved.
-		interleaved := slices.ContainsFunc(loads[i:], func(l Load) bool { return l.Origin == newer.Origin })
+		interleaved := slices.ContainsFunc(loads[i:], func(l Load) bool { return l.ReplicaID == newer.ReplicaID })
 		if newer.Event != Started || interleaved {
 			break
 		}
-		former[loads[i].Origin] = true
+		former[loads[i].ReplicaID] = true
 	}
 	for i := range loads {
-		if former[loads[i].Origin] {
-			loads[i].Origin = own
+		if former[loads[i].ReplicaID] {
+			loads[i].ReplicaID = own
 		}
 	}
 }

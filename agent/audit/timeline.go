@@ -12,12 +12,12 @@ const RecordEvery = time.Hour
 
 // Load records that a node has a set of schedules. Its JSON form is stored.
 type Load struct {
-	Node   string    `json:"-"`
-	At     time.Time `json:"-"`
-	Origin string    `json:"origin"` // identifies the node's data directory, which outlasts a change of its name
-	Set    string    `json:"set"`
-	Event  string    `json:"event,omitempty"`
-	NoVote bool      `json:"no_vote,omitempty"` // the node runs only its own jobs, and its set does not count for the cluster
+	Node      string    `json:"-"`
+	At        time.Time `json:"-"`
+	ReplicaID string    `json:"origin"` // identifies the node's data directory, which outlasts a change of its name
+	Set       string    `json:"set"`
+	Event     string    `json:"event,omitempty"`
+	NoVote    bool      `json:"no_vote,omitempty"` // the node runs only its own jobs, and its set does not count for the cluster
 	// Confined is set if the node is a confined worker. Its loads then have no effect on any other scope.
 	Confined bool `json:"-"`
 }
@@ -208,10 +208,10 @@ func loadsByNode(loads []Load) map[string][]Load {
 	loads = resolveRemovals(loads)
 	newestName, byNode := make(map[string]string), make(map[string][]Load)
 	for _, l := range loads {
-		newestName[l.Origin] = l.Node
+		newestName[l.ReplicaID] = l.Node
 	}
 	for _, l := range loads {
-		byNode[newestName[l.Origin]] = append(byNode[newestName[l.Origin]], l)
+		byNode[newestName[l.ReplicaID]] = append(byNode[newestName[l.ReplicaID]], l)
 	}
 	return byNode
 }
@@ -227,7 +227,7 @@ func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
 			keptRunning := next.Event != Started && next.Event != Fresh && next.Event != Removed
 			if keptRunning || l.Event == Removed {
 				to = next.At.Unix()
-			} else if next.Event == Fresh && next.Origin == l.Origin {
+			} else if next.Event == Fresh && next.ReplicaID == l.ReplicaID {
 				s.fresh = append(s.fresh, span{l.At.Unix(), next.At.Unix()})
 			}
 			if next.Event == Stopped { // the last set applies to the downtime, however briefly it was in force

@@ -29,8 +29,8 @@ const (
 	foreignGrantEvery = time.Minute
 	foreignGrantBurst = 100
 	// Each history gets a watermark, of which a node keeps a few hundred.
-	originEvery = time.Hour
-	originBurst = 10
+	replicaEvery = time.Hour
+	replicaBurst = 10
 
 	// These count from the start of this agent, because the lists of all hosts share their limits.
 	maxSubjects = 2000 // jobs of its own
@@ -99,13 +99,13 @@ func (g *Guard) takeBudget(worker string) budget {
 // account is what a worker has used. It lasts as long as the member.
 type account struct {
 	budget
-	origins  *rate.Limiter
-	settings *rate.Limiter
-	warnings rate.Sometimes
-	codes    *nameQuota
+	newReplicas *rate.Limiter
+	settings    *rate.Limiter
+	warnings    rate.Sometimes
+	codes       *nameQuota
 
 	mu        sync.Mutex // guards what follows
-	origin    string     // of its history; "" before the first claim
+	replicaID string     // of its history; "" before the first claim
 	doubted   time.Time  // since when its records name jobs that it does not get; zero: they do not
 	trouble   string
 	troubleAt time.Time
@@ -113,11 +113,11 @@ type account struct {
 
 func newAccount(b budget) *account {
 	return &account{
-		budget:   b,
-		origins:  rate.NewLimiter(rate.Every(originEvery), originBurst),
-		settings: rate.NewLimiter(settingsRate, settingsBurst),
-		warnings: rate.Sometimes{Interval: warnEvery},
-		codes:    newNameQuota(maxCodes),
+		budget:      b,
+		newReplicas: rate.NewLimiter(rate.Every(replicaEvery), replicaBurst),
+		settings:    rate.NewLimiter(settingsRate, settingsBurst),
+		warnings:    rate.Sometimes{Interval: warnEvery},
+		codes:       newNameQuota(maxCodes),
 	}
 }
 
@@ -179,12 +179,13 @@ func (s *sender) hasRoomFor(job string) bool {
 
 var errUninformed = errors.New("this node has not copied the run history from a majority of the nodes yet")
 
-// claimOrigin checks that a history, and the journal with its name, belongs to no other node. The first to show it has it.
-func (s *sender) claimOrigin(origin string) error {
-	if origin != scheduler.OriginOf(scheduler.HolderOf(origin)) {
+// claimReplicaID checks that a history, and the journal with its name, belongs to no other node. The first to show it
+// has it.
+func (s *sender) claimReplicaID(replicaID string) error {
+	if replicaID != scheduler.ReplicaIDOf(scheduler.HolderOf(replicaID)) {
 		return fmt.Errorf("%w: a malformed origin", ErrRefused)
 	}
-	if origin == s.claimedOrigin() {
+	if replicaID == s.claimedReplicaID() {
 		return nil
 	}
 	view := s.cfg.View()
@@ -192,38 +193,38 @@ func (s *sender) claimOrigin(origin string) error {
 		return errUninformed
 	}
 
-	switch owner := s.ownerOf(origin, view); {
+	switch owner := s.ownerOf(replicaID, view); {
 	case owner == s.name:
 	case owner != "":
 		return fmt.Errorf("%w, %s: stop its agent, and remove history.db and archive.db from its dataDir", gossip.ErrImpostor, owner)
 	case !reachesMajority(view) || !s.cfg.Synced():
 		return errUninformed
 	}
-	if !s.origins.Allow() {
+	if !s.newReplicas.Allow() {
 		return s.exceeded("has lost its history too often, and is refused for up to an hour: give it a persistent dataDir")
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.origin = origin
+	s.replicaID = replicaID
 	return nil
 }
 
-func (a *account) claimedOrigin() string {
+func (a *account) claimedReplicaID() string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.origin
+	return a.replicaID
 }
 
-// ownerOf returns the node that has an origin, or "" if none is known.
-func (s *sender) ownerOf(origin string, view *election.View) string {
-	if own, _ := s.cfg.History.Origin(); origin == own {
+// ownerOf returns the node that has a replica ID, or "" if none is known.
+func (s *sender) ownerOf(replicaID string, view *election.View) string {
+	if own, _ := s.cfg.History.ReplicaID(); replicaID == own {
 		return view.NodeName()
 	}
-	if node := s.cfg.History.Replica.NodeOf(origin); node != "" {
+	if node := s.cfg.History.Replica.NodeOf(replicaID); node != "" {
 		return node
 	}
-	holder := scheduler.HolderOf(origin)
+	holder := scheduler.HolderOf(replicaID)
 	for _, p := range view.Peers() {
 		for _, m := range p.Members {
 			if core.Holder(m.Holder) == holder {

@@ -88,7 +88,7 @@ func aboutItself[T any](s *sender, n *history.Annotation, _ *T) bool {
 // aboutOwnLoad keeps the worker's schedules from counting for the cluster or for another host.
 func (s *sender) aboutOwnLoad(n *history.Annotation, load *audit.Load) bool {
 	load.NoVote = true
-	return load.Origin == s.claimedOrigin() && aboutItself(s, n, load)
+	return load.ReplicaID == s.claimedReplicaID() && aboutItself(s, n, load)
 }
 
 // reportRoom is the size of a stored self-report in bytes. The rest of the annotation is for health.MoreTroubles.

@@ -20,11 +20,11 @@ import (
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
-// The origins of the histories of web1, web2 and db.
+// The replica IDs of the histories of web1, web2 and db.
 const (
-	web1Origin = "0000000000000011"
-	web2Origin = "0000000000000012"
-	dbOrigin   = "00000000000000db"
+	web1ReplicaID = "0000000000000011"
+	web2ReplicaID = "0000000000000012"
+	dbReplicaID   = "00000000000000db"
 )
 
 // voter is the guard of the node a, with what it depends on. web1 and web2 share the job sitemap, and never get backup.
@@ -55,7 +55,7 @@ func newVoter(t *testing.T) *voter {
 		history: history.NewMemory(),
 		synced:  true,
 	}
-	v.history.Replica.Merge(history.Batch{Origin: dbOrigin, Node: "db", Upto: 1})
+	v.history.Replica.Merge(history.Batch{ReplicaID: dbReplicaID, Node: "db", Upto: 1})
 	v.Guard = New(Config{
 		Members:      func() []Member { return v.members },
 		Jobs:         func() []*jobspec.Job { return v.jobs },
@@ -162,18 +162,18 @@ func TestReportSaysNothingOfOthers(t *testing.T) {
 	}
 }
 
-func TestOriginBelongsToOneNode(t *testing.T) {
+func TestReplicaIDBelongsToOneNode(t *testing.T) {
 	v := newVoter(t)
-	own, _ := v.history.Origin()
-	for _, origin := range []string{own, dbOrigin} {
-		assert.ErrorIs(t, v.sender("web1").claimOrigin(origin), gossip.ErrImpostor, "claim of the foreign origin %s", origin)
+	own, _ := v.history.ReplicaID()
+	for _, replicaID := range []string{own, dbReplicaID} {
+		assert.ErrorIs(t, v.sender("web1").claimReplicaID(replicaID), gossip.ErrImpostor, "claim of the foreign replica ID %s", replicaID)
 	}
-	if err := v.sender("web1").claimOrigin(strings.ToUpper(dbOrigin)); !errors.Is(err, ErrRefused) {
+	if err := v.sender("web1").claimReplicaID(strings.ToUpper(dbReplicaID)); !errors.Is(err, ErrRefused) {
 		t.Errorf("another spelling of the same journal: %v", err)
 	}
 	v.synced = false
-	if err := v.sender("web1").claimOrigin(web1Origin); !errors.Is(err, errUninformed) {
-		t.Errorf("before the voter knows the origins of the others: %v", err)
+	if err := v.sender("web1").claimReplicaID(web1ReplicaID); !errors.Is(err, errUninformed) {
+		t.Errorf("before the voter knows the replica IDs of the others: %v", err)
 	}
 }
 
@@ -205,7 +205,7 @@ func TestContestHasTheCandidatesAndTheHolders(t *testing.T) {
 
 	v.change(func() {
 		v.holdings = map[string][]string{"gone": {"sitemap"}, "gone-db": {"backup"}, "db": {"backup"}}
-		v.history.Replica.Merge(history.Batch{Origin: web2Origin, Node: "web2", Upto: 1, Entries: []history.Entry{
+		v.history.Replica.Merge(history.Batch{ReplicaID: web2ReplicaID, Node: "web2", Upto: 1, Entries: []history.Entry{
 			{Number: 1, Run: &history.Run{ID: "alone", Job: "sitemap", Node: "web2", StartedAt: time.Now()}},
 		}})
 	})

@@ -37,7 +37,7 @@ import (
 func watchProblems(db *history.DB) *alarm.Watcher {
 	watcher := alarm.New(alarm.Config{
 		Clock:   wallclock.New(nil),
-		Process: "1", Node: func() string { return "a" }, Store: db, SenderChanged: func() {},
+		Process: "1", Node: func() string { return "a" }, History: db, SenderChanged: func() {},
 		Role:           func() alarm.Role { return alarm.Role{Reports: true, Majority: true} },
 		Reaches:        func(string) bool { return true },
 		Silenced:       func(*health.Problem) bool { return false },
@@ -70,7 +70,7 @@ func TestLongProblemKeyDoesNotStopTheHistory(t *testing.T) {
 		annotation := &history.Annotation{ID: "1", Kind: "self-report", Node: "web1", At: time.Now(), Data: []byte(data)}
 		kept, err := newVoter(t).submit(history.Entry{Number: 1, Annotation: annotation})
 		testutil.Must(t, err)
-		db.Replica.Merge(history.Batch{Origin: web1Origin, Node: "web1", Upto: 1, Entries: kept})
+		db.Replica.Merge(history.Batch{ReplicaID: web1ReplicaID, Node: "web1", Upto: 1, Entries: kept})
 
 		watcher := watchProblems(db)
 		<-time.After(3 * time.Minute)
@@ -97,7 +97,7 @@ func TestTimesOfAWorkerCanBeReadFromTheAPI(t *testing.T) {
 		"action":        `"note":{"id":"1","kind":"action","node":"web1","data":{},"at":` + late + `}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			body := `{"type":"records","records":{"changes":{"origin":"` + web1Origin + `","node":"web1","upto":1,"entries":[{"n":1,` + entry + `}]}}}`
+			body := `{"type":"records","records":{"changes":{"origin":"` + web1ReplicaID + `","node":"web1","upto":1,"entries":[{"n":1,` + entry + `}]}}}`
 			passed, err := newVoter(t).Request("web1", []byte(body))
 			testutil.Must(t, err)
 			var got struct {
@@ -142,7 +142,7 @@ func TestProblemsOfAWorkerCauseBoundedAlarms(t *testing.T) {
 			annotation := &history.Annotation{ID: fmt.Sprint(n), Kind: "self-report", Node: "web1", At: time.Now(), Data: data}
 			kept, err := v.submit(history.Entry{Number: n + 1, Annotation: annotation})
 			testutil.Must(t, err)
-			v.history.Replica.Merge(history.Batch{Origin: web1Origin, Node: "web1", After: n, Upto: n + 1, Entries: kept})
+			v.history.Replica.Merge(history.Batch{ReplicaID: web1ReplicaID, Node: "web1", After: n, Upto: n + 1, Entries: kept})
 			<-time.After(2 * time.Minute)
 		}
 		testutil.Must(t, watcher.Stop(t.Context()))
@@ -169,7 +169,7 @@ func TestAnnotationsOfAWorkerExpire(t *testing.T) {
 			annotation := &history.Annotation{ID: fmt.Sprint(n), Kind: "action", Node: "web1", At: at, Data: data}
 			kept, err := v.submit(history.Entry{Number: n + 1, Annotation: annotation})
 			testutil.Must(t, err)
-			v.history.Replica.Merge(history.Batch{Origin: web1Origin, Node: "web1", After: n, Upto: n + 1, Entries: kept})
+			v.history.Replica.Merge(history.Batch{ReplicaID: web1ReplicaID, Node: "web1", After: n, Upto: n + 1, Entries: kept})
 		}
 		<-time.After(time.Minute)
 		coverage, err := records.Coverage()
@@ -193,13 +193,13 @@ func TestAnnotationsOfAWorkerExpire(t *testing.T) {
 func TestJoiningAgainDisplacesNoRecordOfAnotherHost(t *testing.T) {
 	v := newVoter(t)
 	failure := &history.Run{ID: runID(1), Job: "backup", Node: "db", Outcome: history.Failure, FinishedAt: time.Now()}
-	v.history.Replica.Merge(history.Batch{Origin: dbOrigin, Node: "db", After: 1, Upto: 2, Entries: []history.Entry{{Number: 2, Run: failure}}})
+	v.history.Replica.Merge(history.Batch{ReplicaID: dbReplicaID, Node: "db", After: 1, Upto: 2, Entries: []history.Entry{{Number: 2, Run: failure}}})
 
 	id := 1
 	for join := range history.DefaultLimits().Runs/maxSubjects + 1 {
 		name := fmt.Sprint("web", 100+join)
 		v.change(func() { v.members[2].Name = name })
-		b := history.Batch{Origin: fmt.Sprintf("%016x", 0x1000+join), Node: name, Upto: maxSubjects}
+		b := history.Batch{ReplicaID: fmt.Sprintf("%016x", 0x1000+join), Node: name, Upto: maxSubjects}
 		for n := range uint64(maxSubjects) {
 			id++
 			run := &history.Run{ID: runID(id), Job: fmt.Sprint(n), Node: name, HostJob: true, Outcome: history.Success, FinishedAt: time.Now()}
@@ -236,11 +236,11 @@ func TestSchedulesOfAWorkerDoNotStallTheAudit(t *testing.T) {
 		annotation("schedules", start, map[string]any{"set": "large", "index": i, "data": part})
 	}
 	for n := range 1000 {
-		annotation("load", start.Add(time.Duration(n)*10*time.Second), audit.Load{Origin: web1Origin, Set: []string{"large", "other"}[n%2]})
+		annotation("load", start.Add(time.Duration(n)*10*time.Second), audit.Load{ReplicaID: web1ReplicaID, Set: []string{"large", "other"}[n%2]})
 	}
 	kept, err := v.submit(entries...)
 	testutil.Must(t, err)
-	v.history.Replica.Merge(history.Batch{Origin: web1Origin, Node: "web1", Upto: uint64(len(entries)), Entries: kept})
+	v.history.Replica.Merge(history.Batch{ReplicaID: web1ReplicaID, Node: "web1", Upto: uint64(len(entries)), Entries: kept})
 
 	records := archive.Open(archive.Config{Recent: v.history})
 	defer func() { testutil.Must(t, records.Close()) }()

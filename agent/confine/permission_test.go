@@ -48,14 +48,14 @@ func TestRemovedWorkerHasNoRights(t *testing.T) {
 func TestWorkerCannotUseTheHistoryOfAnotherNode(t *testing.T) {
 	v := newVoter(t)
 	web1 := v.sender("web1")
-	assert.ErrorIs(t, web1.ownChanges(&history.Batch{Origin: web1Origin, Node: "db"}), ErrRefused, "batch with the name of db")
-	assert.ErrorIs(t, web1.ownChanges(&history.Batch{Origin: dbOrigin, Node: "web1"}), gossip.ErrImpostor, "batch with the origin of db")
+	assert.ErrorIs(t, web1.ownChanges(&history.Batch{ReplicaID: web1ReplicaID, Node: "db"}), ErrRefused, "batch with the name of db")
+	assert.ErrorIs(t, web1.ownChanges(&history.Batch{ReplicaID: dbReplicaID, Node: "web1"}), gossip.ErrImpostor, "batch with the replica ID of db")
 
 	_, err := v.Report("web1", election.Report{InstanceID: "1", Members: []election.Member{{InstanceID: "1", Holder: 0xdb}}})
 	assert.ErrorIs(t, err, gossip.ErrImpostor, "report with the journal of db")
 
-	assert.Nil(t, v.submitAnnotation(t, "load", "", audit.Load{Origin: dbOrigin}), "load with the origin of db")
-	own := v.submitAnnotation(t, "load", "", audit.Load{Origin: web1Origin})
+	assert.Nil(t, v.submitAnnotation(t, "load", "", audit.Load{ReplicaID: dbReplicaID}), "load with the replica ID of db")
+	own := v.submitAnnotation(t, "load", "", audit.Load{ReplicaID: web1ReplicaID})
 	assert.Contains(t, string(own), `"no_vote":true`, "the worker's own load should not count for the cluster")
 }
 

@@ -39,7 +39,7 @@ func (s *sender) ownChanges(b *history.Batch) error {
 	if b.Node != s.name {
 		return fmt.Errorf("%w: the records of another node", ErrRefused)
 	}
-	if err := s.claimOrigin(b.Origin); err != nil || len(b.Entries) == 0 {
+	if err := s.claimReplicaID(b.ReplicaID); err != nil || len(b.Entries) == 0 {
 		return err
 	}
 	if s.awaitsReload(b.Entries) {

@@ -22,7 +22,7 @@ func runID(n int) string { return fmt.Sprintf("%032x", n) }
 
 // submit returns the entries of web1 that count.
 func (v *voter) submit(entries ...history.Entry) ([]history.Entry, error) {
-	b := history.Batch{Origin: web1Origin, Node: "web1", Entries: entries}
+	b := history.Batch{ReplicaID: web1ReplicaID, Node: "web1", Entries: entries}
 	err := v.sender("web1").ownChanges(&b)
 	return b.Entries, err
 }
@@ -31,9 +31,9 @@ func TestEntries(t *testing.T) {
 	fresh, ofWeb2, begun := runID(1), runID(2), runID(3)
 	v := newVoter(t)
 	v.history.Replica.MergeEssentials([]history.Essential{
-		{Origin: web2Origin, Entry: history.Entry{Number: 1, Run: &history.Run{ID: ofWeb2, Job: "sitemap", Node: "web2"}}},
-		{Origin: web2Origin, Entry: history.Entry{Number: 2, Run: &history.Run{ID: runID(4), Job: "sitemap", Node: "web2", Outcome: history.Failure}}},
-		{Origin: web1Origin, Entry: history.Entry{Number: 1, Run: &history.Run{ID: begun, Job: "backup", Node: "web1"}}},
+		{ReplicaID: web2ReplicaID, Entry: history.Entry{Number: 1, Run: &history.Run{ID: ofWeb2, Job: "sitemap", Node: "web2"}}},
+		{ReplicaID: web2ReplicaID, Entry: history.Entry{Number: 2, Run: &history.Run{ID: runID(4), Job: "sitemap", Node: "web2", Outcome: history.Failure}}},
+		{ReplicaID: web1ReplicaID, Entry: history.Entry{Number: 1, Run: &history.Run{ID: begun, Job: "backup", Node: "web1"}}},
 	})
 	run := func(r history.Run) history.Entry {
 		r.Outcome = history.Success

@@ -44,7 +44,7 @@ func (s *sender) ownMember(r election.Report) (election.Member, error) {
 		return election.Member{}, errors.New("the worker is missing from its own member list")
 	}
 	claimed := r.Members[i]
-	if err := s.claimOrigin(scheduler.OriginOf(core.Holder(claimed.Holder))); err != nil {
+	if err := s.claimReplicaID(scheduler.ReplicaIDOf(core.Holder(claimed.Holder))); err != nil {
 		return election.Member{}, err
 	}
 

@@ -68,7 +68,7 @@ func (s *sender) countNewGrants(next, before core.State) int {
 // grantsToOthers returns all runs that a state shows on other nodes than the worker, and those that have not ended.
 // Nodes track the holders of all, and take each new open one as a sign of life.
 func (s *sender) grantsToOthers(state core.State) (all, open []grant) {
-	own := scheduler.HolderOf(s.claimedOrigin())
+	own := scheduler.HolderOf(s.claimedReplicaID())
 	for _, round := range state.Rounds {
 		for _, w := range round.Work {
 			if w.Holder == 0 || w.Holder == own {

@@ -246,20 +246,20 @@ var (
 		"Copies":      ignore,
 		"Upto":        ignore,
 	}
-	// records.go checks the origin, the node and each entry.
+	// records.go checks the replica ID, the node and each entry.
 	batch = section{
-		"Origin":   allow,
-		"Node":     allow,
-		"After":    allow,
-		"Upto":     allow,
-		"Entries":  allow,
-		"Whole":    allow,
-		"Running":  allow,
-		"Floor":    ignore,
-		"Received": ignore,
-		"Paged":    ignore,
-		"Asked":    ignore,
-		"Relay":    ignore,
+		"ReplicaID": allow,
+		"Node":      allow,
+		"After":     allow,
+		"Upto":      allow,
+		"Entries":   allow,
+		"Whole":     allow,
+		"Running":   allow,
+		"Floor":     ignore,
+		"Received":  ignore,
+		"Paged":     ignore,
+		"Asked":     ignore,
+		"Relay":     ignore,
 	}
 )
 

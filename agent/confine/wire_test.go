@@ -161,7 +161,7 @@ func (r *rogue) answer() {
 
 // passing sends each kind of a section, also in capitals, and returns the paths of those that come back.
 func passing(s section, exchange func(message string) string) (paths []string) {
-	values := map[string]string{"changes": fmt.Sprintf(`{"origin":%q,"node":"web1"}`, web1Origin), "found": "[]", "records": "[]"}
+	values := map[string]string{"changes": fmt.Sprintf(`{"origin":%q,"node":"web1"}`, web1ReplicaID), "found": "[]", "records": "[]"}
 	for kind, r := range s {
 		send := func(name, value string) string { return exchange(fmt.Sprintf("{%q:%s}", name, value)) }
 		for _, name := range []string{kind, strings.ToUpper(kind)} {

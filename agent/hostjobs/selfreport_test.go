@@ -40,7 +40,7 @@ func TestWrongClockNeitherFloodsNorHidesSelfReports(t *testing.T) {
 				assert.False(t, report.Outdated, "the report of node %s should be current", node)
 			}
 		}
-		if _, written := db.Origin(); written != 2+24 {
+		if _, written := db.ReplicaID(); written != 2+24 {
 			t.Errorf("%d annotations were written, want two for a and one every five minutes for b", written)
 		}
 	})
@@ -59,7 +59,7 @@ func TestEachAgentPublishesItsFirstReport(t *testing.T) {
 			<-time.After(time.Minute)
 			testutil.Must(t, r.Stop(t.Context()))
 		}
-		if _, written := db.Origin(); written != 2 {
+		if _, written := db.ReplicaID(); written != 2 {
 			t.Errorf("%d annotations were written, want one for each agent", written)
 		}
 	})

@@ -53,9 +53,9 @@ func newPaging(t *testing.T, policy election.Policy) *paging {
 }
 
 // node starts a node with a history: a new one, or that of an earlier node.
-func (p *paging) node(name string, store *history.DB) *Sender {
+func (p *paging) node(name string, db *history.DB) *Sender {
 	cfg := &config.Config{Cluster: &config.Cluster{ElectLeader: true}}
-	s := &Sender{Reporter: report.New(report.Config{}), History: store, Durable: true,
+	s := &Sender{Reporter: report.New(report.Config{}), History: db, Durable: true,
 		Config: func() *config.Config { return cfg }, Node: func() string { return name }}
 	p.t.Cleanup(func() { _ = s.Reporter.Stop(context.Background()) })
 	p.nodes = append(p.nodes, s)
@@ -72,8 +72,8 @@ func (p *paging) answer(status int) {
 func (p *paging) share() {
 	for _, from := range p.nodes {
 		for _, to := range p.nodes {
-			if origin, _ := from.History.Origin(); to.History != from.History {
-				to.History.Replica.Merge(from.History.Replica.Batch(origin, to.History.Replica.Marks()[origin], 1<<20))
+			if replicaID, _ := from.History.ReplicaID(); to.History != from.History {
+				to.History.Replica.Merge(from.History.Replica.Batch(replicaID, to.History.Replica.Marks()[replicaID], 1<<20))
 			}
 		}
 	}

@@ -100,10 +100,10 @@ func (a *Alarm) compare(b *Alarm) int {
 	return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(rank(a.Notified), rank(b.Notified)), a.At.Compare(b.At), strings.Compare(a.By, b.By))
 }
 
-// storedAlarm is an Alarm with the origin and the number of a record.
+// storedAlarm is an Alarm with the replica ID and the number of a record.
 type storedAlarm struct {
-	Origin string `json:"origin,omitempty"`
-	Number uint64 `json:"n"`
+	ReplicaID string `json:"origin,omitempty"`
+	Number    uint64 `json:"n"`
 	Alarm
 
 	arrival uint64 // as in record
@@ -158,7 +158,7 @@ func (s *Alarms) put(k *storedAlarm) {
 	s.writer.put(clusterKey(kindAlarm, k.key()), k)
 }
 
-// merge merges a record of another store and reports whether it was kept; mu is held.
+// merge merges a record of another replica and reports whether it was kept; mu is held.
 func (s *Alarms) merge(k *storedAlarm) bool {
 	known := s.byKey[k.key()]
 	if known != nil && known.compare(&k.Alarm) >= 0 {
@@ -169,7 +169,7 @@ func (s *Alarms) merge(k *storedAlarm) bool {
 	}
 	if known != nil {
 		k.own = known.own
-		if known.Origin == "" && known.Open() {
+		if known.ReplicaID == "" && known.Open() {
 			k.own = &known.Alarm
 		}
 	}
@@ -245,7 +245,7 @@ func (s *Alarms) Of(job string) []Alarm {
 	return s.Select(func(a *Alarm) bool { return a.Job == job })
 }
 
-// Select returns the checks that match, sorted. match must neither change its argument nor call the store.
+// Select returns the checks that match, sorted. match must neither change its argument nor call the DB.
 func (s *Alarms) Select(match func(*Alarm) bool) (all []Alarm) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -134,7 +134,7 @@ func (n annotations) add(k *record[Annotation]) bool {
 	same := func(known *record[Annotation]) bool { return known.value.ID == k.value.ID }
 	if i := slices.IndexFunc(index.of(list), same); i >= 0 {
 		isBetter := Record{Annotation: &k.value}.Replaces(Record{Annotation: &index.of(list)[i].value})
-		if k.origin == "" || !isBetter { // This node never replaces a known annotation with its own copy.
+		if k.replicaID == "" || !isBetter { // This node never replaces a known annotation with its own copy.
 			return false
 		}
 		index.remove(list, same)

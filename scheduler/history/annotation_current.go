@@ -21,15 +21,15 @@ func (n *Annotation) isCurrentValue() bool {
 // isNewerValue reports whether an annotation of a node replaces another annotation of that node.
 func isNewerValue(k, known *record[Annotation], now time.Time) bool {
 	switch {
-	case k.origin == known.origin && k.number > known.number:
+	case k.replicaID == known.replicaID && k.number > known.number:
 		return true
-	case k.origin != known.origin && (k.origin == "" || known.origin == ""):
-		return k.origin == "" // The other annotation is from a data directory that this node has lost.
+	case k.replicaID != known.replicaID && (k.replicaID == "" || known.replicaID == ""):
+		return k.replicaID == "" // The other annotation is from a data directory that this node has lost.
 	}
 	// The node has a new or a restored data directory, so the numbers cannot be compared.
 	ahead, knownAhead := wallclock.InFuture(k.value.At, now), wallclock.InFuture(known.value.At, now)
 	if ahead != knownAhead {
-		return knownAhead && k.origin != known.origin
+		return knownAhead && k.replicaID != known.replicaID
 	}
 	return k.value.At.After(known.value.At)
 }
@@ -58,7 +58,7 @@ const MaxHostJobs = 100_000
 
 // refuses reports whether there is no room for a further current value of another node; mu is held.
 func (n annotations) refuses(k *record[Annotation]) bool {
-	return k.origin != "" && n.indexOf(&k.value) == n.indexes[jobValues] && n.isFull()
+	return k.replicaID != "" && n.indexOf(&k.value) == n.indexes[jobValues] && n.isFull()
 }
 
 func (n annotations) isFull() bool { return n.indexes[jobValues].jobs.count >= MaxHostJobs }

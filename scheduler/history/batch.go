@@ -17,9 +17,9 @@ type batch struct {
 	// rewrite replaces the content of the file with a snapshot. It is set when too many changes are queued.
 	rewrite bool
 
-	progress progress
-	origin   string // for keyOrigin
-	header   header
+	progress  progress
+	replicaID string // for keyReplicaID
+	header    header
 }
 
 // header says which versions may open the database, and which log belongs to it.
@@ -128,7 +128,7 @@ func (b *batch) write(tx *bolt.Tx) error {
 			return err
 		}
 	}
-	return cmp.Or(b.progress.write(tx), b.header.write(tx), bucket(tx, bucketMeta).Put(keyOrigin, []byte(b.origin)))
+	return cmp.Or(b.progress.write(tx), b.header.write(tx), bucket(tx, bucketMeta).Put(keyReplicaID, []byte(b.replicaID)))
 }
 
 // writeValue stores a value as JSON, or deletes the key if the value is nil.

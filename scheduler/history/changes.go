@@ -29,16 +29,16 @@ func InEffect(err error) bool { return err == nil || errors.As(err, new(*NotStor
 // changes orders the changes of all parts of a DB, and passes them on to the file, the sink and the other nodes. The
 // parts share one lock, so that each transaction writes a consistent state of all parts.
 type changes struct {
-	now    func() time.Time
-	origin string  // identifies this store to the other nodes
-	self   string  // FileConfig.Node
-	writer *writer // nil without a file
+	now       func() time.Time
+	replicaID string  // identifies this replica to the other nodes
+	self      string  // FileConfig.Node
+	writer    *writer // nil without a file
 
 	mu       sync.RWMutex // guards what follows, and the parts
 	closed   bool
 	sink     Sink   // nil: none
 	number   uint64 // the sequence number of the newest shared change
-	arrivals uint64 // counts the records of all origins that were stored since the start
+	arrivals uint64 // counts the records of all replicas that were stored since the start
 
 	touched map[HostJob]bool // see TakeChangedJobs; nil means all jobs
 	// lastTaken is the time of the last call of TakeChangedJobs.
@@ -55,7 +55,7 @@ type changes struct {
 // recentKept bounds changes.recent.
 const recentKept = 4096
 
-// change makes a change under the lock unless the store is closed.
+// change makes a change under the lock unless the DB is closed.
 func (c *changes) change(do func()) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,7 +112,7 @@ func (c *changes) commit(ctx context.Context) error {
 }
 
 // AwaitStored waits up to a second until all shared records would survive a power failure. Other nodes must not receive
-// a record before then, because this store never gets its own records back from them.
+// a record before then, because this replica never gets its own records back from them.
 func (c *changes) AwaitStored() {
 	c.mu.RLock()
 	number, awaited := c.number, c.awaited

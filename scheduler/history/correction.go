@@ -6,8 +6,9 @@ import "slices"
 // the pages that contained the original records are gone by then, so only the nodes that read those pages have the
 // originals.
 
-// correct republishes the original of an inferred record, if this store has received the original from another node.
-// The original is sent as an ordinary change of this store, and replaces the inferred record on each node; mu is held.
+// correct republishes the original of an inferred record, if this replica has received the original from another node.
+// The original is sent as an ordinary change of this replica, and replaces the inferred record on each node; mu is
+// held.
 func (b *recordSet) correct(inferred *Run) {
 	for _, k := range slices.Concat(b.others.runs.of(inferred.Job), b.others.runs.of(hostList(inferred.Job, inferred.Node))) {
 		if !k.value.Inferred && k.value.replaces(inferred) {
@@ -17,7 +18,7 @@ func (b *recordSet) correct(inferred *Run) {
 	}
 }
 
-// corrections returns the changes that correct has made since the store was opened; mu is held.
+// corrections returns the changes that correct has made since the DB was opened; mu is held.
 func (b *recordSet) corrections() (entries []Entry) {
 	for k := range b.others.runs.all {
 		if k.resent != 0 {

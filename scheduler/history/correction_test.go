@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// readPage lets a store read the whole page of another one, and returns what was new.
+// readPage lets a replica read the whole page of another one, and returns what was new.
 func readPage(reader, writer *DB) []Entry {
-	page := writer.Replica.Page(writer.origin, Range{Upto: math.MaxUint64}, 100_000, 10_000)
+	page := writer.Replica.Page(writer.replicaID, Range{Upto: math.MaxUint64}, 100_000, 10_000)
 	page.Paged = true
 	news, _ := reader.Replica.Merge(page)
 	return news
@@ -23,7 +23,7 @@ func TestWipedNodeGetsTheRealRecord(t *testing.T) {
 	run.ID, run.Inferred = "inferred", true
 	must(t, wiped.AddRun(run))
 	readPage(late, wiped)
-	b.Replica.Resume(100) // the numbers of different origins must not be compared
+	b.Replica.Resume(100) // the numbers of different replicas must not be compared
 	readPage(b, wiped)
 
 	readPage(wiped, b)

@@ -134,9 +134,9 @@ func TestSharedRecordsSurviveAPowerFailure(t *testing.T) {
 		} {
 			add()
 			if i == 0 {
-				f.Replica.Page(f.origin, Range{Upto: math.MaxUint64}, 1000, 1000)
+				f.Replica.Page(f.replicaID, Range{Upto: math.MaxUint64}, 1000, 1000)
 			} else {
-				f.Replica.Batch(f.origin, 0, 1000)
+				f.Replica.Batch(f.replicaID, 0, 1000)
 			}
 			next := recoverFrom(t, d.database(), d.synced)
 			if got := len(next.Records()); got != i+1 {
@@ -159,7 +159,7 @@ func startingRunsSurviveACrash(t *testing.T, sync, failed bool) {
 	if failed {
 		must(t, f.change(func() { f.writer.err = syscall.EIO }))
 	}
-	id := func(name string) string { return f.origin + name }
+	id := func(name string) string { return f.replicaID + name }
 	must(t, f.AddStarting(t.Context(), []Starting{
 		{Run{ID: id("alive"), Job: "j"}, "grant", []byte("value")}, {Run: Run{ID: id("gone"), Job: "j"}}, {Run: Run{ID: id("refused"), Job: "j"}},
 	}, sync))
@@ -201,7 +201,7 @@ func TestAcceptedClusterPauseSurvivesACrash(t *testing.T) {
 func TestInferredRecordEndsItsRunAfterACrash(t *testing.T) {
 	f, path := openUncommitted(t)
 	run := Run{ID: "1", Job: "j", Node: "other", Firing: time.Now(), Attempt: 1, StartedAt: time.Now()}
-	f.Replica.Merge(Batch{Origin: "other", Node: "other", Upto: 1, Entries: []Entry{{Number: 1, Run: new(run)}}})
+	f.Replica.Merge(Batch{ReplicaID: "other", Node: "other", Upto: 1, Entries: []Entry{{Number: 1, Run: new(run)}}})
 	must(t, f.flush(t.Context()))
 	run.Inferred, run.Outcome, run.FinishedAt = true, Lost, time.Now()
 	must(t, f.AddRun(run))

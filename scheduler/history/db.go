@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Limits bound what a store keeps.
+// Limits bound what a DB keeps.
 type Limits struct {
 	RunsPerJob   int
 	Runs         int // of all jobs
@@ -61,9 +61,9 @@ func NewMemory() *DB { return NewMemoryWith(DefaultLimits(), time.Now) }
 
 // NewMemoryWith returns an empty DB without a file; now is the clock used to age records.
 func NewMemoryWith(limits Limits, now func() time.Time) *DB {
-	var origin [8]byte
-	rand.Read(origin[:]) // never fails
-	c := &changes{now: now, origin: hex.EncodeToString(origin[:])}
+	var replicaID [8]byte
+	rand.Read(replicaID[:]) // never fails
+	c := &changes{now: now, replicaID: hex.EncodeToString(replicaID[:])}
 	annotations := newAnnotations(c)
 	h := &DB{
 		Alarms:  &Alarms{changes: c, limit: limits.Runs, byKey: make(map[string]*storedAlarm)},
@@ -76,11 +76,12 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 	return h
 }
 
-// Origin returns the name of this store among the nodes of the cluster, and the number of its newest change.
-func (h *DB) Origin() (name string, number uint64) {
+// ReplicaID returns the random ID that identifies this replica in the cluster, and the number of its newest change.
+// Files and messages call the ID an origin.
+func (h *DB) ReplicaID() (id string, number uint64) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.origin, h.number
+	return h.replicaID, h.number
 }
 
 // Starting is a run whose process is about to start. If Name is not empty, Value is stored as by Values.Set.
@@ -242,7 +243,7 @@ func (h *DB) AddMissed(missed Missed) (added bool) {
 		coversAll := func(known *Missed) bool { return known.same(&missed) && known.Covers(missed.Oldest()) }
 		// An outcome that is still in a state is published again after a restart, perhaps under a new host name.
 		isRepeat := func(own *record[Missed]) bool {
-			return h.isOwnOf(own.origin, missed.Node) && own.value.Firing.Equal(missed.Firing) && own.value.Covers(missed.Oldest())
+			return h.isOwnOf(own.replicaID, missed.Node) && own.value.Firing.Equal(missed.Firing) && own.value.Covers(missed.Oldest())
 		}
 		isKnown := h.records.hasMissed(missed.Job, coversAll) || slices.ContainsFunc(h.records.own.missed.of(missed.Job), isRepeat)
 		if isKnown || h.records.disproved(&missed) {

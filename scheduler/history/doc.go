@@ -13,7 +13,7 @@
 //
 // A DB holds only the recent records. Package archive keeps all records for longer; see [DB.Feed].
 //
-// In a cluster, each DB numbers its own changes, and has a random ID that is called its origin. [Replica.Batch] exports
-// changes, and [Replica.Merge] imports the changes of other nodes. [Record.Replaces] chooses between several records of
-// one event.
+// In a cluster, the DB of each node is a replica, which has a random ID and numbers its own changes. [Replica.Batch]
+// exports changes, and [Replica.Merge] imports the changes of other nodes. [Record.Replaces] chooses between several
+// records of one event.
 package history

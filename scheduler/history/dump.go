@@ -9,9 +9,9 @@ import (
 
 // Dump is the content of an in-memory DB, which is handed to the next agent. Other versions read its JSON form.
 type Dump struct {
-	Origin string   `json:"origin"`
-	Number uint64   `json:"number"`
-	Values []dumped `json:"values"`
+	ReplicaID string   `json:"origin"`
+	Number    uint64   `json:"number"`
+	Values    []dumped `json:"values"`
 }
 
 // dumped is a key and its value, encoded as in the file.
@@ -29,7 +29,7 @@ func (h *DB) Dump() (*Dump, error) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	all := h.snapshot()
-	d := &Dump{Origin: h.origin, Number: h.number}
+	d := &Dump{ReplicaID: h.replicaID, Number: h.number}
 	for _, k := range slices.SortedFunc(maps.Keys(all), compareNames) {
 		value, err := json.Marshal(all[k])
 		if err != nil {
@@ -43,7 +43,7 @@ func (h *DB) Dump() (*Dump, error) {
 // Restore creates an in-memory DB with the content of a Dump and the default limits.
 func Restore(d *Dump) (*DB, error) {
 	h := NewMemory()
-	h.origin, h.number = d.Origin, d.Number
+	h.replicaID, h.number = d.ReplicaID, d.Number
 	started := make(map[string]Run)
 	outputs := make(map[string][]Line)
 	decoders := h.decoders(started)

@@ -76,7 +76,7 @@ func (h *DB) runsByEntry() (present, others map[string]entryRuns) {
 	present, others = make(map[string]entryRuns), make(map[string]entryRuns)
 	for k := range h.recentAndRunning {
 		r := &k.value
-		if k.origin != "" && r.EntryID == "" { // The same name on another host is a different entry.
+		if k.replicaID != "" && r.EntryID == "" { // The same name on another host is a different entry.
 			continue
 		}
 		if name := h.Pauses.presentName(r.Job, r.EntryID, r.began()); name != "" {

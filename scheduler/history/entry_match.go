@@ -62,8 +62,8 @@ func (h *DB) SetEntries(configured, ofMachine []CrontabEntry) {
 	before := slices.Concat(h.storedEntries(machineEntriesValue), h.storedEntries(vanishedEntriesValue))
 	vanished := stillMissing(matchEntries(before, ofMachine), now)
 	divideSharedNames(ofMachine, vanished, now)
-	h.trimLineages(ofMachine, func(origin string, r *Run) string {
-		if origin != "" {
+	h.trimLineages(ofMachine, func(replicaID string, r *Run) string {
+		if replicaID != "" {
 			return ""
 		}
 		return r.Job
@@ -206,19 +206,19 @@ type entryActivity struct {
 	isRunning bool
 }
 
-func (h *DB) activityByID(idOf func(origin string, r *Run) string) map[string]entryActivity {
+func (h *DB) activityByID(idOf func(replicaID string, r *Run) string) map[string]entryActivity {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	byID := make(map[string]entryActivity)
 	for k := range h.recentAndRunning {
-		id := idOf(k.origin, &k.value)
+		id := idOf(k.replicaID, &k.value)
 		byID[id] = entryActivity{timing.Later(byID[id].lastEnd, k.value.FinishedAt), byID[id].isRunning || k.value.Outcome == ""}
 	}
 	return byID
 }
 
 // trimLineages drops the former IDs that no record needs. idOf returns the entry ID of a run.
-func (h *DB) trimLineages(entries []CrontabEntry, idOf func(origin string, r *Run) string) {
+func (h *DB) trimLineages(entries []CrontabEntry, idOf func(replicaID string, r *Run) string) {
 	if !slices.ContainsFunc(entries, func(e CrontabEntry) bool { return len(e.FormerIDs) > formerIDsKept }) {
 		return
 	}

@@ -8,7 +8,7 @@ import (
 
 // Essential is a record that is needed to judge the health of a job or a check. Any node can forward it.
 type Essential struct {
-	Origin string `json:"origin"` // the store that wrote the record
+	ReplicaID string `json:"origin"` // the replica that wrote the record
 	Entry
 }
 
@@ -25,35 +25,35 @@ const (
 const settledAfter = 31 * 24 * time.Hour
 
 // Essentials returns the alarms and, for each job, the last run, the last success and the last miss since that success.
-// It covers all origins, and lists open problems first. Each entry is shortened to about entryLimit bytes. Essentials
+// It covers all replicas, and lists open problems first. Each entry is shortened to about entryLimit bytes. Essentials
 // calls AwaitStored.
 func (r *Replica) Essentials(jobs []string, entryLimit int) []Essential {
 	defer r.AwaitStored()
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var byRank [ranks][]Essential
-	add := func(rank int, origin string, e Entry) {
+	add := func(rank int, replicaID string, e Entry) {
 		e, _ = r.outgoingWithin(e, entryLimit)
-		byRank[rank] = append(byRank[rank], Essential{cmp.Or(origin, r.origin), e})
+		byRank[rank] = append(byRank[rank], Essential{cmp.Or(replicaID, r.replicaID), e})
 	}
 	for _, a := range r.alarms.byKey {
 		clockOfAllNodes := a.Node == "" && !a.Since.IsZero()
 		if a.Open() {
-			add(rankProblem, a.Origin, Entry{Number: a.Number, Alarm: &a.Alarm})
+			add(rankProblem, a.ReplicaID, Entry{Number: a.Number, Alarm: &a.Alarm})
 		} else if clockOfAllNodes || r.now().Sub(a.At) < settledAfter {
-			add(rankAlarm, a.Origin, Entry{Number: a.Number, Alarm: &a.Alarm})
+			add(rankAlarm, a.ReplicaID, Entry{Number: a.Number, Alarm: &a.Alarm})
 		}
 	}
 	for _, job := range jobs {
 		success := r.records.newestSuccess(job)
 		if success != nil {
-			add(rankSuccess, success.origin, Entry{Number: success.number, Run: &success.value})
+			add(rankSuccess, success.replicaID, Entry{Number: success.number, Run: &success.value})
 		}
 		if last := r.records.newestRun(job); last != nil && last.value.Outcome != Success {
-			add(rankProblem, last.origin, Entry{Number: last.number, Run: &last.value})
+			add(rankProblem, last.replicaID, Entry{Number: last.number, Run: &last.value})
 		}
 		if miss := r.records.newestMiss(job); miss != nil && (success == nil || miss.value.At.After(success.value.StartedAt)) {
-			add(rankProblem, miss.origin, Entry{Number: miss.number, Missed: &miss.value})
+			add(rankProblem, miss.replicaID, Entry{Number: miss.number, Missed: &miss.value})
 		}
 	}
 	slices.SortFunc(byRank[rankAlarm], func(a, b Essential) int { return b.Alarm.At.Compare(a.Alarm.At) })
@@ -83,12 +83,12 @@ func (b *recordSet) newestMiss(job string) *record[Missed] {
 	return slices.MaxFunc(last, byValue(compareMissed))
 }
 
-// MergeEssentials adds the records that this store lacks, and returns them. It does not advance any watermark, because
-// the changes between these records are still missing.
+// MergeEssentials adds the records that this replica lacks, and returns them. It does not advance any watermark,
+// because the changes between these records are still missing.
 func (r *Replica) MergeEssentials(list []Essential) (news []Entry) {
-	_ = r.change(func() { // a closed store ignores the records
+	_ = r.change(func() { // a closed DB ignores the records
 		for _, e := range list {
-			if e.Origin != r.origin && r.mergeEntry(e.Origin, e.Entry) {
+			if e.ReplicaID != r.replicaID && r.mergeEntry(e.ReplicaID, e.Entry) {
 				news = append(news, e.Entry)
 			}
 		}

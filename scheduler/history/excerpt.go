@@ -2,9 +2,9 @@ package history
 
 import "cmp"
 
-// A confined worker receives the records of only some jobs. It cannot track them by origin and number, because the
+// A confined worker receives the records of only some jobs. It cannot track them by replica ID and number, because the
 // numbers would have gaps and each host would need a watermark. Instead, the worker follows the order in which the
-// records have arrived in a voter's store.
+// records have arrived in a voter's replica.
 
 // Excerpt has the shared records of some jobs.
 type Excerpt struct {
@@ -22,7 +22,7 @@ func (c *changes) nextArrival() uint64 {
 }
 
 // Excerpt returns the records that have arrived at or after the given position of each job, without their output.
-// Positions begin at 0, and are valid until the store is closed. Excerpt calls AwaitStored if it finds any records.
+// Positions begin at 0, and are valid until the DB is closed. Excerpt calls AwaitStored if it finds any records.
 func (r *Replica) Excerpt(from map[string]uint64) Excerpt {
 	e := r.excerpt(from)
 	if len(e.ByJob) > 0 {
@@ -35,10 +35,10 @@ func (r *Replica) excerpt(from map[string]uint64) Excerpt {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	byJob := make(map[string][]Essential)
-	add := func(job, origin string, e Entry) {
+	add := func(job, replicaID string, e Entry) {
 		e = r.outgoing(e, excerptText)
 		e.Output = nil
-		byJob[job] = append(byJob[job], Essential{cmp.Or(origin, r.origin), e})
+		byJob[job] = append(byJob[job], Essential{cmp.Or(replicaID, r.replicaID), e})
 	}
 
 	own, others := &r.records.own, &r.records.others
@@ -48,19 +48,19 @@ func (r *Replica) excerpt(from map[string]uint64) Excerpt {
 			own.started.byJob[job], others.started.byJob[job], own.runs.of(job), others.runs.of(job), own.runs.of(polls), others.runs.of(polls))
 		for _, k := range runs {
 			if !k.value.HostJob {
-				add(job, k.origin, Entry{Number: k.number, Run: &k.value})
+				add(job, k.replicaID, Entry{Number: k.number, Run: &k.value})
 			}
 		}
 		for _, k := range arrivedFrom(position, own.missed.of(job), others.missed.of(job)) {
-			add(job, k.origin, Entry{Number: k.number, Missed: &k.value})
+			add(job, k.replicaID, Entry{Number: k.number, Missed: &k.value})
 		}
 		for _, k := range arrivedFrom(position, r.annotations.of(TombstoneKind, job), r.annotations.of(SkipKind, job)) {
-			add(job, k.origin, Entry{Number: k.number, Annotation: &k.value})
+			add(job, k.replicaID, Entry{Number: k.number, Annotation: &k.value})
 		}
 	}
 	for _, a := range r.alarms.byKey {
 		if position, wanted := from[a.Job]; wanted && a.Node == "" && a.arrival >= position {
-			add(a.Job, a.Origin, Entry{Number: a.Number, Alarm: &a.Alarm})
+			add(a.Job, a.ReplicaID, Entry{Number: a.Number, Alarm: &a.Alarm})
 		}
 	}
 	return Excerpt{ByJob: byJob, Next: r.arrivals + 1}
@@ -79,31 +79,31 @@ func arrivedFrom[T any](position uint64, lists ...[]*record[T]) (arrived []*reco
 
 // Start identifies the record of a run in progress.
 type Start struct {
-	Origin string `json:"origin"`
-	Number uint64 `json:"n"`
-	Job    string `json:"job"`
-	ID     string `json:"id"`
+	ReplicaID string `json:"origin"`
+	Number    uint64 `json:"n"`
+	Job       string `json:"job"`
+	ID        string `json:"id"`
 }
 
-// Starts returns the runs in progress of other stores.
+// Starts returns the runs in progress of other replicas.
 func (r *Replica) Starts() (starts []Start) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	for id, k := range r.records.others.started.byID {
-		starts = append(starts, Start{Origin: k.origin, Number: k.number, Job: k.value.Job, ID: id})
+		starts = append(starts, Start{ReplicaID: k.replicaID, Number: k.number, Job: k.value.Job, ID: id})
 	}
 	return starts
 }
 
-// EndsOf returns a Dropped entry for each of the given runs that this store knows to have ended. These entries are needed
-// because an Excerpt omits the end of a run that has left no record, or whose record is no longer recent.
+// EndsOf returns a Dropped entry for each of the given runs that this replica knows to have ended. These entries are
+// needed because an Excerpt omits the end of a run that has left no record, or whose record is no longer recent.
 func (r *Replica) EndsOf(starts []Start) (over []Essential) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	for _, s := range starts {
-		known := s.Origin == r.origin || r.marks[s.Origin].Upto >= s.Number
+		known := s.ReplicaID == r.replicaID || r.marks[s.ReplicaID].Upto >= s.Number
 		if known && r.records.inProgress(s.ID) == nil {
-			over = append(over, Essential{s.Origin, Entry{Run: &Run{ID: s.ID, Job: s.Job}, Dropped: true}})
+			over = append(over, Essential{s.ReplicaID, Entry{Run: &Run{ID: s.ID, Job: s.Job}, Dropped: true}})
 		}
 	}
 	return over

@@ -11,7 +11,7 @@ func TestExcerptFollowsSomeJobs(t *testing.T) {
 		worker.Replica.MergeEssentials(append(e.ByJob["sitemap"], voter.Replica.EndsOf(worker.Replica.Starts())...))
 		return len(e.ByJob["sitemap"])
 	}
-	voter.Replica.Merge(Batch{Origin: "web2", Node: "web2", Upto: 3, Entries: []Entry{
+	voter.Replica.Merge(Batch{ReplicaID: "web2", Node: "web2", Upto: 3, Entries: []Entry{
 		{Number: 1, Run: &Run{ID: "shared", Job: "sitemap", Node: "web2"}},
 		{Number: 2, Run: &Run{ID: "namesake", Job: "sitemap", Node: "web2", HostJob: true}},
 		{Number: 3, Run: &Run{ID: "other", Job: "backup", Node: "web2"}},
@@ -28,7 +28,7 @@ func TestExcerptFollowsSomeJobs(t *testing.T) {
 		t.Errorf("a voter that is behind ends %v", over)
 	}
 
-	voter.Replica.Merge(Batch{Origin: "web2", Node: "web2", After: 3, Upto: 4, Whole: true})
+	voter.Replica.Merge(Batch{ReplicaID: "web2", Node: "web2", After: 3, Upto: 4, Whole: true})
 	fetch()
 	if starts := worker.Replica.Starts(); len(starts) > 0 {
 		t.Errorf("a run that has ended without a record still runs: %v", starts)

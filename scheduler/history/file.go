@@ -22,7 +22,7 @@ var (
 // FileConfig holds the settings of OpenFile.
 type FileConfig struct {
 	Path   string
-	Node   string       // the name of this node; if the name changes, the store gets a new origin
+	Node   string       // the name of this node; if the name changes, the DB gets a new replica ID
 	Logger hclog.Logger // nil: none
 
 	Limits Limits

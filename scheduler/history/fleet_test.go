@@ -23,7 +23,7 @@ func newFleet(reader *DB) *fleet {
 
 func (f *fleet) send(node string, entry Entry) {
 	entry.Number = f.sent[node] + 1
-	f.reader.Replica.Merge(Batch{Origin: "origin-" + node, Node: node, After: f.sent[node], Upto: entry.Number, Entries: []Entry{entry}})
+	f.reader.Replica.Merge(Batch{ReplicaID: "origin-" + node, Node: node, After: f.sent[node], Upto: entry.Number, Entries: []Entry{entry}})
 	f.sent[node] = entry.Number
 }
 
@@ -47,7 +47,7 @@ func (f *fleet) knows(id string) bool {
 }
 
 func TestNewestFailureOfEachHostOutlastsTheRunsOfOtherHosts(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, db *DB, reopen func() *DB) {
+	eachDB(t, DefaultLimits(), func(t *testing.T, db *DB, reopen func() *DB) {
 		f := newFleet(db)
 		older := f.finish(Run{Job: "updates", Node: "broken", Outcome: Failure})
 		newest := f.finish(Run{Job: "updates", Node: "broken", Outcome: Failure})

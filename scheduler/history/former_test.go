@@ -13,7 +13,7 @@ import (
 // records that this version read from it.
 const released = "testdata/18c2ff9"
 
-// dumpRecords lists what a store has of the jobs in the released file.
+// dumpRecords lists what a DB has of the jobs in the released file.
 func dumpRecords(s *DB) (text string) {
 	for _, job := range []string{"backup", "cleanup", "export", "report"} {
 		for _, r := range s.Runs(job) {

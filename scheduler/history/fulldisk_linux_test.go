@@ -33,7 +33,7 @@ func refuseWrites(t *testing.T) (free func()) {
 	return free
 }
 
-// Peers ignore the numbers that they have seen, so no agent may use them again under the same origin.
+// Peers ignore the numbers that they have seen, so no agent may use them again under the same replica ID.
 func TestAgentThatCouldWriteNothingIsNotRepeated(t *testing.T) {
 	if !inOwnProcess(t) {
 		return
@@ -46,7 +46,7 @@ func TestAgentThatCouldWriteNothingIsNotRepeated(t *testing.T) {
 	for n := range 10 {
 		grant(t, full, n)
 	}
-	_, shared := full.Origin()
+	_, shared := full.ReplicaID()
 	if full.Close() == nil {
 		t.Error("the disk is not full")
 	}
@@ -54,7 +54,7 @@ func TestAgentThatCouldWriteNothingIsNotRepeated(t *testing.T) {
 
 	repaired := openNode(t, path, "a")
 	defer repaired.Close()
-	if _, number := repaired.Origin(); number < shared {
+	if _, number := repaired.ReplicaID(); number < shared {
 		t.Errorf("new records follow the number %d, but peers have seen up to %d", number, shared)
 	}
 	if repaired.Values.Fence().IsZero() {
@@ -83,7 +83,7 @@ func TestOpenOnAFullDisk(t *testing.T) {
 
 	next := openNode(t, path, "renamed")
 	defer next.Close()
-	if len(next.Runs("j")) != 2 || next.origin != h.origin {
-		t.Errorf("runs %v, origin %s after %s", ids(next.Runs("j")), next.origin, h.origin)
+	if len(next.Runs("j")) != 2 || next.replicaID != h.replicaID {
+		t.Errorf("runs %v, replica ID %s after %s", ids(next.Runs("j")), next.replicaID, h.replicaID)
 	}
 }

@@ -15,7 +15,7 @@ type Gap struct {
 	To   time.Time `json:"to"`
 }
 
-// Range selects the changes of a store whose numbers are in (After, Upto].
+// Range selects the changes of a replica whose numbers are in (After, Upto].
 type Range struct {
 	After uint64 `json:"after"`
 	Upto  uint64 `json:"upto"`
@@ -37,10 +37,10 @@ func (h hole) open() bool { return h.After < h.Upto }
 // holesKept is the maximum number of open holes in a watermark. Older holes become permanent gaps.
 const holesKept = 16
 
-// Missing returns the changes of an origin that were not in the pages that this store has merged, newest first.
-func (r *Replica) Missing(origin string) []Range { return r.Request(origin).Missing }
+// Missing returns the changes of another replica that were not in the pages that this replica has merged, newest first.
+func (r *Replica) Missing(replicaID string) []Range { return r.Request(replicaID).Missing }
 
-// HasGapAfter reports whether this store is known to lack records that other nodes have written after an instant.
+// HasGapAfter reports whether this replica is known to lack records that other nodes have written after an instant.
 func (r *Replica) HasGapAfter(at time.Time) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -54,7 +54,7 @@ func (r *Replica) HasGapAfter(at time.Time) bool {
 	return false
 }
 
-// holesAfter returns the holes that an origin has after a page is merged, and reports them to the sink. A page creates
+// holesAfter returns the holes that a replica has after a page is merged, and reports them to the sink. A page creates
 // a hole if it begins after the watermark, and shrinks the holes that end within the page; mu is held.
 func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 	absent := max(page.After, page.Floor)
@@ -87,13 +87,13 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 	}
 	if known.Upto < min(absent, page.Upto) {
 		h := hole{
-			Gap:   Gap{ID: fmt.Sprint(page.Origin, " ", known.Upto), Node: page.Node, From: known.At, To: next},
+			Gap:   Gap{ID: fmt.Sprint(page.ReplicaID, " ", known.Upto), Node: page.Node, From: known.At, To: next},
 			Range: Range{known.Upto, min(absent, page.Upto)},
 		}
 		if !next.After(h.From) {
 			h.To = r.now()
 		}
-		for _, k := range r.records.activeRuns(page.Origin) {
+		for _, k := range r.records.activeRuns(page.ReplicaID) {
 			h.From = timing.Earlier(h.From, k.value.StartedAt)
 		}
 		r.setGap(h.Gap)

@@ -44,7 +44,7 @@ func replacesFailure(later, failure *Run) bool {
 	return later.Node == failure.Node && hasResult && supersedesRun(later, failure)
 }
 
-func ofOtherHost(k *record[Run]) bool { return k.origin != "" && k.value.HostJob }
+func ofOtherHost(k *record[Run]) bool { return k.replicaID != "" && k.value.HostJob }
 
 func runList(k *record[Run]) string {
 	list := k.value.Job
@@ -58,28 +58,28 @@ func runList(k *record[Run]) string {
 }
 
 func missedList(k *record[Missed]) string {
-	if k.origin != "" && k.value.HostJob {
+	if k.replicaID != "" && k.value.HostJob {
 		return hostList(k.value.Job, k.value.Node)
 	}
 	return k.value.Job
 }
 
 func annotationList(k *record[Annotation]) string {
-	if k.origin != "" && k.value.aboutHostJob() {
+	if k.replicaID != "" && k.value.aboutHostJob() {
 		return hostList(k.value.list(), k.value.Node)
 	}
 	return k.value.list()
 }
 
-// isOwnOf reports whether a record with the given origin was made in this store, and node is the present name of this
-// node. A container gets a new host name with each deployment, so the record may contain an earlier name.
-func (c *changes) isOwnOf(origin, node string) bool {
-	return origin == "" && node != "" && node == c.self
+// isOwnOf reports whether a record with the given replica ID was made in this replica, and node is the present name of
+// this node. A container gets a new host name with each deployment, so the record may contain an earlier name.
+func (c *changes) isOwnOf(replicaID, node string) bool {
+	return replicaID == "" && node != "" && node == c.self
 }
 
 // ranOn reports whether a run was on the named node.
 func (c *changes) ranOn(k *record[Run], node string) bool {
-	return k.value.Node == node || c.isOwnOf(k.origin, node) && !k.value.Inferred
+	return k.value.Node == node || c.isOwnOf(k.replicaID, node) && !k.value.Inferred
 }
 
 // Host is a DB whose queries about the cluster return the records of one node, including those of its own jobs.
@@ -126,7 +126,7 @@ func (h Host) ClusterMissed(job string, n int) []Missed {
 	defer h.mu.RUnlock()
 	others := h.records.others.missed
 	all := slices.Concat(h.records.own.missed.of(job), others.of(job), others.of(hostList(job, h.node)))
-	all = slices.DeleteFunc(all, func(k *record[Missed]) bool { return k.value.Node != h.node && !h.isOwnOf(k.origin, h.node) })
+	all = slices.DeleteFunc(all, func(k *record[Missed]) bool { return k.value.Node != h.node && !h.isOwnOf(k.replicaID, h.node) })
 	slices.SortFunc(all, byValue(compareMissed))
 	return values(tail(all, n))
 }
@@ -139,7 +139,7 @@ func (h Host) Annotations(kind, job string) []Annotation {
 	n := &Annotation{Kind: kind, Job: job}
 	index := h.annotations.indexOf(n)
 	all := slices.Concat(index.of(n.list()), index.of(hostList(n.list(), h.node)))
-	all = slices.DeleteFunc(all, func(k *record[Annotation]) bool { return k.value.Node != h.node && !h.isOwnOf(k.origin, h.node) })
+	all = slices.DeleteFunc(all, func(k *record[Annotation]) bool { return k.value.Node != h.node && !h.isOwnOf(k.replicaID, h.node) })
 	slices.SortFunc(all, byValue(compareAnnotations))
 	annotations := values(all)
 	for i := range annotations {

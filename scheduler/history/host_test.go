@@ -17,7 +17,7 @@ func TestHostJobsWithTheSameNameAreIndependent(t *testing.T) {
 			must(t, host.AddRun(Run{ID: node + strconv.Itoa(i), Job: "j", Node: node, HostJob: true, Firing: now, Outcome: Failure, FinishedAt: ended}))
 		}
 		must(t, host.AddStarted(Run{ID: node, Job: "j", Node: node, HostJob: true, StartedAt: now}))
-		reader.Replica.Merge(host.Replica.Batch(host.origin, 0, 1<<20))
+		reader.Replica.Merge(host.Replica.Batch(host.replicaID, 0, 1<<20))
 	}
 	reader.VisitRuns("j", "", func(r *Run) { t.Errorf("the shared job has the run %s", r.ID) })
 	if reader.Ran("j", now, "") || len(reader.ClusterRuns("j", 1))+len(reader.Running("j")) > 0 {
@@ -41,7 +41,7 @@ func TestJobsOfHostsAreKnownAfterAnUpgrade(t *testing.T) {
 	for _, node := range []string{"a", "b"} {
 		host := NewMemory()
 		must(t, host.AddAnnotation(Annotation{Kind: HostJobKind, Job: "j", Node: node, At: time.Now()}))
-		reader.Replica.Merge(host.Replica.Batch(host.origin, 0, 1<<20))
+		reader.Replica.Merge(host.Replica.Batch(host.replicaID, 0, 1<<20))
 	}
 	if got := reader.HostJobs(); !slices.Equal(got, []HostJob{{"a", "j"}, {"b", "j"}}) {
 		t.Errorf("jobs: %v", got)

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// record is a value with its sequence number, which is per origin.
+// record is a value with its sequence number, which is per replica.
 type record[T any] struct {
-	origin string // "" if this store wrote the record
-	number uint64
-	value  T
+	replicaID string // "" if this replica wrote the record
+	number    uint64
+	value     T
 
 	arrival   uint64     // see changes.arrivals; 0 if the record was loaded from the file
 	stored    *time.Time // when this process stored the record; set only for annotations that are current values
@@ -48,8 +48,8 @@ type jobIndex[T any] struct {
 
 	changes uint64
 	byJob   map[string]*jobRecords[T]
-	// byOrigin counts the records of each other store in each list.
-	byOrigin map[string]map[*jobRecords[T]]int
+	// byReplica counts the records of each other replica in each list.
+	byReplica map[string]map[*jobRecords[T]]int
 }
 
 // budget limits the total number of records in some lists.
@@ -89,12 +89,12 @@ const recordsPerHostJob = 4
 func newJobIndex[T any](perJob, total int, evicted func(*record[T])) *jobIndex[T] {
 	perJob, total = max(1, perJob), max(1, total)
 	return &jobIndex[T]{
-		perJob:   perJob,
-		jobs:     budget{total: total},
-		hostJobs: budget{total: total, perList: recordsPerHostJob},
-		evicted:  evicted,
-		byJob:    make(map[string]*jobRecords[T]),
-		byOrigin: make(map[string]map[*jobRecords[T]]int),
+		perJob:    perJob,
+		jobs:      budget{total: total},
+		hostJobs:  budget{total: total, perList: recordsPerHostJob},
+		evicted:   evicted,
+		byJob:     make(map[string]*jobRecords[T]),
+		byReplica: make(map[string]map[*jobRecords[T]]int),
 	}
 }
 
@@ -146,20 +146,20 @@ func (s *jobIndex[T]) insert(job string, item *record[T]) *jobRecords[T] {
 func (s *jobIndex[T]) tally(r *jobRecords[T], k *record[T], change int) {
 	r.budget.count += change
 	s.reindex(r)
-	if k.origin == "" {
+	if k.replicaID == "" {
 		return
 	}
-	lists := s.byOrigin[k.origin]
+	lists := s.byReplica[k.replicaID]
 	if lists == nil {
 		lists = make(map[*jobRecords[T]]int)
-		s.byOrigin[k.origin] = lists
+		s.byReplica[k.replicaID] = lists
 	}
 	lists[r] += change
 	if lists[r] == 0 {
 		delete(lists, r)
 	}
 	if len(lists) == 0 {
-		delete(s.byOrigin, k.origin)
+		delete(s.byReplica, k.replicaID)
 	}
 }
 
@@ -286,16 +286,16 @@ func (s *jobIndex[T]) all(yield func(*record[T]) bool) {
 	}
 }
 
-// from iterates over the records of one origin, which is "" for this store.
-func (s *jobIndex[T]) from(origin string) iter.Seq[*record[T]] {
-	lists := maps.Keys(s.byOrigin[origin])
-	if origin == "" {
+// from iterates over the records of one replica. replicaID is "" for this replica.
+func (s *jobIndex[T]) from(replicaID string) iter.Seq[*record[T]] {
+	lists := maps.Keys(s.byReplica[replicaID])
+	if replicaID == "" {
 		lists = maps.Values(s.byJob)
 	}
 	return func(yield func(*record[T]) bool) {
 		for r := range lists {
 			for _, k := range r.items {
-				if k.origin == origin && !yield(k) {
+				if k.replicaID == replicaID && !yield(k) {
 					return
 				}
 			}

@@ -33,16 +33,16 @@ const (
 	bucketUnreported  = "unreported" // runs by ID and missed firings by ReportKey
 	bucketCluster     = "cluster"    // by kind and name
 	bucketValues      = "values"     // see Values.Set
-	bucketAnnotations = "notes"      // by origin and number
+	bucketAnnotations = "notes"      // by replica ID and number
 
 	bucketEndedPauses = "ended pauses" // by job
 )
 
 // The first byte of a key in bucketCluster.
 const (
-	kindRun       = 'r' // of another node, by origin and number
-	kindMissed    = 'm' // of another node, by origin and number
-	kindWatermark = 'h' // by origin
+	kindRun       = 'r' // of another node, by replica ID and number
+	kindMissed    = 'm' // of another node, by replica ID and number
+	kindWatermark = 'h' // by replica ID
 	kindPause     = 'p' // a ClusterPause, by Pause.key
 	kindAlarm     = 'a' // of any node, by Alarm.key
 	kindBackend   = 'b' // Backend
@@ -50,11 +50,11 @@ const (
 
 // The keys in bucketMeta.
 var (
-	keyFormat = []byte("format")
-	keyAlive  = []byte("alive")  // time of the last write, RFC 3339
-	keyAged   = []byte("aged")   // see retentionClock, RFC 3339
-	keyOrigin = []byte("origin") // DB.Origin, a space and the node name
-	keyNumber = []byte("number") // of the newest change
+	keyFormat    = []byte("format")
+	keyAlive     = []byte("alive")  // time of the last write, RFC 3339
+	keyAged      = []byte("aged")   // see retentionClock, RFC 3339
+	keyReplicaID = []byte("origin") // DB.ReplicaID, a space and the node name
+	keyNumber    = []byte("number") // of the newest change
 
 	keyWAL         = []byte("wal")          // wal.id; empty if the file is complete
 	keyWALSequence = []byte("wal sequence") // of the last entry that the file includes
@@ -78,12 +78,12 @@ func runKey(k *record[Run]) key       { return k.key(bucketRuns, kindRun) }
 func missedKey(k *record[Missed]) key { return k.key(bucketMissed, kindMissed) }
 
 func annotationKey(k *record[Annotation]) key {
-	return key{bucketAnnotations, k.origin + string(encodeNumber(k.number))}
+	return key{bucketAnnotations, k.replicaID + string(encodeNumber(k.number))}
 }
 
 func (k *record[T]) key(ownBucket string, kind rune) key {
-	name := k.origin + string(encodeNumber(k.number))
-	if k.origin == "" {
+	name := k.replicaID + string(encodeNumber(k.number))
+	if k.replicaID == "" {
 		return key{ownBucket, name}
 	}
 	return clusterKey(kind, name)
@@ -95,7 +95,7 @@ func (k *record[T]) decode(name string, data []byte) error {
 	if cut < 0 {
 		return errors.New("key too short")
 	}
-	k.origin = name[:cut]
+	k.replicaID = name[:cut]
 	k.number = decodeNumber([]byte(name[cut:]))
 	return json.Unmarshal(data, &k.value)
 }
@@ -173,8 +173,8 @@ func isCopy(k key, value any) bool {
 		kind := k.name[0]
 		return kind == kindRun || kind == kindMissed || kind == kindWatermark
 	case bucketAnnotations:
-		hasOrigin := len(k.name) > 8 // see annotationKey
-		return hasOrigin || value == nil
+		hasReplicaID := len(k.name) > 8 // see annotationKey
+		return hasReplicaID || value == nil
 	case bucketOutput:
 		return value == nil // Each evicted run deletes its output.
 	}

@@ -89,9 +89,9 @@ func (h *DB) load(tx *bolt.Tx) error {
 	h.before = h.number
 	h.aged.reached = cmp.Or(readTime(tx, keyAged), readTime(tx, keyAlive))
 	h.aged.readAt = time.Now()
-	// A new file, or a copy of another node's file, gets a new origin.
-	if origin, node, _ := strings.Cut(string(meta.Get(keyOrigin)), " "); origin != "" && node == w.cfg.Node {
-		h.origin = origin
+	// A new file, or a copy of another node's file, gets a new replica ID.
+	if replicaID, node, _ := strings.Cut(string(meta.Get(keyReplicaID)), " "); replicaID != "" && node == w.cfg.Node {
+		h.replicaID = replicaID
 	}
 	if err := h.replayStarted(started, committed); err != nil {
 		return err

@@ -20,7 +20,7 @@ func TestInferredRecords(t *testing.T) {
 		runner, observer := NewMemory(), NewMemory()
 		others := []*DB{NewMemory(), NewMemory()}
 		var sent []Batch
-		send := func(h *DB) { sent = append(sent, h.Replica.Batch(h.origin, 0, 10_000)) }
+		send := func(h *DB) { sent = append(sent, h.Replica.Batch(h.replicaID, 0, 10_000)) }
 		runner.AddStarted(started)
 		send(runner)
 		ended := started

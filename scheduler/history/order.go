@@ -49,12 +49,12 @@ func (b *recordSet) setOrder(k *record[Run], live bool) {
 		return
 	}
 	now := b.now()
-	own := live && k.origin == ""
+	own := live && k.replicaID == ""
 	limit := now.Add(aheadLimit)
 	if own {
 		limit = now.Add(ownAheadLimit)
 	}
-	hasHigherNumber := k.origin == newest.origin && k.number > newest.number
+	hasHigherNumber := k.replicaID == newest.replicaID && k.number > newest.number
 	justEnded := live && now.Sub(run.FinishedAt) < aheadLimit
 	later := own || hasHigherNumber || justEnded
 	isNewLoss := live && run.Outcome == Lost // a loss may be recorded late

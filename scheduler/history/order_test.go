@@ -22,8 +22,8 @@ func TestRunsOfAFastClockDoNotHideLaterOnes(t *testing.T) {
 		}
 	}
 	share := func(to *DB) {
-		origin, _ := leader.Origin()
-		to.Replica.Merge(leader.Replica.Batch(origin, to.Replica.Marks()[origin], 1<<30))
+		replicaID, _ := leader.ReplicaID()
+		to.Replica.Merge(leader.Replica.Batch(replicaID, to.Replica.Marks()[replicaID], 1<<30))
 	}
 	for i := range DefaultLimits().RunsPerJob {
 		must(t, leader.AddRun(Run{ID: strconv.Itoa(i), Job: "j", Outcome: Success, FinishedAt: now.AddDate(0, 1, i)}))
@@ -94,7 +94,7 @@ func TestNewestRunAfterWrongClocks(t *testing.T) {
 				check("on a writer", h)
 				reader := o.open(t)
 				for _, from := range []*DB{h, nodes[1-i]} {
-					reader.Replica.Merge(from.Replica.Batch(from.origin, 0, 1<<20))
+					reader.Replica.Merge(from.Replica.Batch(from.replicaID, 0, 1<<20))
 				}
 				check("on a new node", reader)
 			}

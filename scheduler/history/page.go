@@ -2,23 +2,23 @@ package history
 
 import "slices"
 
-// Page returns as many of an origin's newest changes in a range as fit into about limit bytes of JSON. If the range
+// Page returns as many of a replica's newest changes in a range as fit into about limit bytes of JSON. If the range
 // extends beyond the newest change, active runs have priority for three quarters of the limit. Otherwise the batch
 // covers at least the last number of the range, so that the reader makes progress.
 //
 // An entry that exceeds entryLimit bytes loses the end of long texts and its first output lines. An annotation that
-// exceeds entryLimit is never shared. Batch.Floor covers this store's other omitted changes: entries that are still
-// larger than the page, and all but the newest few thousand entries. Page calls AwaitStored for this store's own
+// exceeds entryLimit is never shared. Batch.Floor covers this replica's other omitted changes: entries that are still
+// larger than the page, and all but the newest few thousand entries. Page calls AwaitStored for this replica's own
 // changes.
 //
-// For another origin, the range must come from Relayable.
-func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
-	if origin == r.origin {
+// For another replica, the range must come from Relayable.
+func (r *Replica) Page(replicaID string, of Range, limit, entryLimit int) Batch {
+	if replicaID == r.replicaID {
 		defer r.AwaitStored()
 	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	b, from := r.newBatch(origin, of.After)
+	b, from := r.newBatch(replicaID, of.After)
 	b.Whole = of.Upto > b.Upto
 	b.Upto = min(of.Upto, b.Upto)
 	all, floor := r.newest(from, of.After)
@@ -99,18 +99,18 @@ func (r *Replica) outgoingWithin(e Entry, limit int) (Entry, int) {
 	return e, size
 }
 
-// newest returns an origin's newest changes, back to the number after if they are still stored. origin is "" for this
-// store, whose changes up to floor may be absent; mu is held.
-func (r *Replica) newest(origin string, after uint64) (entries []Entry, floor uint64) {
-	if origin != "" {
-		return tail(r.search(origin, after, r.marks[origin].Upto), recentKept), 0
+// newest returns a replica's newest changes, back to the number after if they are still stored. replicaID is "" for
+// this replica, whose changes up to floor may be absent; mu is held.
+func (r *Replica) newest(replicaID string, after uint64) (entries []Entry, floor uint64) {
+	if replicaID != "" {
+		return tail(r.search(replicaID, after, r.marks[replicaID].Upto), recentKept), 0
 	}
 	if after >= r.before || len(r.recent) >= recentKept/2 {
 		return r.recent, r.before
 	}
 	entries = r.search("", after, r.number)
-	eachOldest(r.records, r.annotations, func(origin string, number uint64, _ Record) {
-		if origin == "" {
+	eachOldest(r.records, r.annotations, func(replicaID string, number uint64, _ Record) {
+		if replicaID == "" {
 			floor = max(floor, number-1)
 		}
 	})

@@ -21,7 +21,7 @@ type Span struct {
 }
 
 // Pause keeps a job from firing until the job is resumed or the pause expires. A pause is not part of the
-// configuration. It survives restarts if the store has a file.
+// configuration. It survives restarts if the DB has a file.
 type Pause struct {
 	Job   string    `json:"job"`
 	Since time.Time `json:"since"`

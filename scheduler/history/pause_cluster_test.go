@@ -33,10 +33,10 @@ func TestNewerPauseOutranksDecisionsThatItsNodeMissed(t *testing.T) {
 	away.Pauses.Merge(others.Pauses.Cluster())
 	others.Pauses.Merge(away.Pauses.Cluster())
 	for _, c := range []struct {
-		store *DB
-		job   string
+		db  *DB
+		job string
 	}{{away, "everywhere"}, {others, "everywhere"}, {away, "here"}} {
-		p, ok := c.store.Pause(c.job)
+		p, ok := c.db.Pause(c.job)
 		require.True(t, ok, "job %q should be paused", c.job)
 		assert.WithinDuration(t, minute(3), p.Since, 0, "start of the pause of job %q", c.job)
 	}

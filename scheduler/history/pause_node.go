@@ -102,7 +102,7 @@ func (h *DB) pauseAnnotations(job string) []Annotation {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	isAfter := func(reset, k *record[Annotation]) bool {
-		if reset.origin == k.origin {
+		if reset.replicaID == k.replicaID {
 			return reset.number > k.number
 		}
 		return isNewerValue(reset, k, h.now())

@@ -85,7 +85,7 @@ func TestPauseOfManyJobs(t *testing.T) {
 }
 
 func TestPrunePauses(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, h *DB, reopen func() *DB) {
+	eachDB(t, DefaultLimits(), func(t *testing.T, h *DB, reopen func() *DB) {
 		old := epoch.Add(-pauseKept - time.Hour)
 		for _, p := range []Pause{
 			{Job: "configured", Since: old, Until: old.Add(time.Hour)},

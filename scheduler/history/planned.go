@@ -142,7 +142,7 @@ func (s Planned) Set(p PlannedPeriod) (PlannedPeriod, error) {
 
 // Merge applies the decisions of another node, and reports whether anything has changed.
 func (s Planned) Merge(decisions []PlannedPeriod) (changed bool) {
-	_ = s.pauses.change(func() { changed = s.add(decisions[:min(len(decisions), plannedKept)]...) }) // A closed store ignores them.
+	_ = s.pauses.change(func() { changed = s.add(decisions[:min(len(decisions), plannedKept)]...) }) // A closed DB ignores them.
 	return changed
 }
 

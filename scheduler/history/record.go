@@ -194,18 +194,18 @@ func (h *DB) Trimmed() map[string]time.Time {
 }
 
 // eachOldest visits the oldest record of each list from which records may have been evicted; mu is held.
-func eachOldest(b *recordSet, n annotations, visit func(origin string, number uint64, r Record)) {
+func eachOldest(b *recordSet, n annotations, visit func(replicaID string, number uint64, r Record)) {
 	for _, r := range b.both() {
 		for k := range r.runs.oldestOfFull {
-			visit(k.origin, k.number, Record{Run: &k.value})
+			visit(k.replicaID, k.number, Record{Run: &k.value})
 		}
 		for k := range r.missed.oldestOfFull {
-			visit(k.origin, k.number, Record{Missed: &k.value})
+			visit(k.replicaID, k.number, Record{Missed: &k.value})
 		}
 	}
 	for _, index := range n.indexes {
 		for k := range index.oldestOfFull {
-			visit(k.origin, k.number, Record{Annotation: &k.value})
+			visit(k.replicaID, k.number, Record{Annotation: &k.value})
 		}
 	}
 }

@@ -59,9 +59,9 @@ func supersedesRun(later, earlier *Run) bool {
 
 func (b *recordSet) both() [2]*recordIndexes { return [2]*recordIndexes{&b.own, &b.others} }
 
-// recordsOf returns the indexes for a value of record.origin.
-func (b *recordSet) recordsOf(origin string) *recordIndexes {
-	if origin == "" {
+// recordsOf returns the indexes for a value of record.replicaID.
+func (b *recordSet) recordsOf(replicaID string) *recordIndexes {
+	if replicaID == "" {
 		return &b.own
 	}
 	return &b.others
@@ -82,13 +82,13 @@ func (b *recordSet) keepRun(k *record[Run], output []Line) {
 
 // indexRun adds an ended run to its list. The run replaces an earlier failure that listOfLastFailure has kept.
 func (b *recordSet) indexRun(k *record[Run]) {
-	if k.origin != "" && !k.value.HostJob {
+	if k.replicaID != "" && !k.value.HostJob {
 		b.others.runs.remove(hostList(k.value.Job, k.value.Node), func(kept *record[Run]) bool {
 			return !kept.value.HostJob && compareEnds(kept, k) < 0 && replacesFailure(&k.value, &kept.value)
 		})
 	}
 	b.rememberOrphan(&k.value)
-	b.recordsOf(k.origin).runs.add(runList(k), k)
+	b.recordsOf(k.replicaID).runs.add(runList(k), k)
 }
 
 func (b *recordSet) evictRun(k *record[Run]) {
@@ -99,10 +99,10 @@ func (b *recordSet) evictRun(k *record[Run]) {
 
 // keepMissed stores a missed firing of any node, and removes the records in the same list that it replaces.
 func (b *recordSet) keepMissed(k *record[Missed]) {
-	b.recordsOf(k.origin).missed.remove(missedList(k), func(known *record[Missed]) bool { return k.value.replaces(&known.value) })
+	b.recordsOf(k.replicaID).missed.remove(missedList(k), func(known *record[Missed]) bool { return k.value.replaces(&known.value) })
 	k.arrival = b.nextArrival()
 	b.keep(missedKey(k), Record{Missed: &k.value})
-	b.recordsOf(k.origin).missed.add(missedList(k), k)
+	b.recordsOf(k.replicaID).missed.add(missedList(k), k)
 }
 
 // hasSuccess reports whether the job of a run of this node has a success on record.
@@ -122,7 +122,7 @@ func (b *recordSet) hasMissed(job string, match func(*Missed) bool) bool {
 	return slices.ContainsFunc(b.own.missed.of(job), found) || slices.ContainsFunc(b.others.missed.of(job), found)
 }
 
-// mergeRun merges an ended or running run of another store, and reports whether it was kept.
+// mergeRun merges an ended or running run of another replica, and reports whether it was kept.
 func (b *recordSet) mergeRun(k *record[Run], output []Line) bool {
 	if b.outdated(k) {
 		return false
@@ -150,9 +150,9 @@ func (b *recordSet) outdated(k *record[Run]) bool {
 			continue
 		}
 		// This node will record the end of its own run, and that record is better than any guess.
-		runsHere := known.origin == "" && known.value.Outcome == ""
+		runsHere := known.replicaID == "" && known.value.Outcome == ""
 		// An agent that adopts a run shares its start under a new number.
-		renumbered := k.origin == known.origin && k.number > known.number && !known.value.replaces(&k.value)
+		renumbered := k.replicaID == known.replicaID && k.number > known.number && !known.value.replaces(&k.value)
 		isBetter := k.value.replaces(&known.value) || renumbered
 		if runsHere || !isBetter {
 			return true
@@ -173,7 +173,7 @@ func (b *recordSet) dropOthers(run *Run) {
 	}
 }
 
-// mergeMissed merges a missed firing of another store, and reports whether it was kept. This node's own record of the
+// mergeMissed merges a missed firing of another replica, and reports whether it was kept. This node's own record of the
 // firing remains for queries about this node. Queries about the cluster choose between the two records.
 func (b *recordSet) mergeMissed(k *record[Missed]) bool {
 	x := &k.value
@@ -248,10 +248,10 @@ func (b *recordSet) allRuns(job, host string) iter.Seq[*record[Run]] {
 	}
 }
 
-// activeRuns returns an origin's runs in progress, sorted by ID. origin is "" for this store.
-func (b *recordSet) activeRuns(origin string) (runs []*record[Run]) {
-	for _, k := range b.recordsOf(origin).started.byID {
-		if k.origin == origin {
+// activeRuns returns a replica's runs in progress, sorted by ID. replicaID is "" for this replica.
+func (b *recordSet) activeRuns(replicaID string) (runs []*record[Run]) {
+	for _, k := range b.recordsOf(replicaID).started.byID {
+		if k.replicaID == replicaID {
 			runs = append(runs, k)
 		}
 	}
@@ -264,9 +264,9 @@ func (b *recordSet) loadRun(name string, data []byte) error {
 	if err := k.decode(name, data); err != nil {
 		return err
 	}
-	b.repairDates(k.origin, runKey(k), Record{Run: &k.value})
+	b.repairDates(k.replicaID, runKey(k), Record{Run: &k.value})
 	switch {
-	case k.origin == "":
+	case k.replicaID == "":
 		b.number = max(b.number, k.number)
 	case k.value.Outcome == "":
 		b.others.started.add(k)
@@ -282,10 +282,10 @@ func (b *recordSet) loadMissed(name string, data []byte) error {
 	if err := k.decode(name, data); err != nil {
 		return err
 	}
-	b.repairDates(k.origin, missedKey(k), Record{Missed: &k.value})
-	if k.origin == "" {
+	b.repairDates(k.replicaID, missedKey(k), Record{Missed: &k.value})
+	if k.replicaID == "" {
 		b.number = max(b.number, k.number)
 	}
-	b.recordsOf(k.origin).missed.add(missedList(k), k)
+	b.recordsOf(k.replicaID).missed.add(missedList(k), k)
 	return nil
 }

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// Request asks all nodes for the changes of an origin that is gone. A node that answers is called a relay. Any relay
+// Request asks all nodes for the changes of a replica that is gone. A node that answers is called a relay. Any relay
 // may lack records that another relay has, so an answer never closes a hole, and each relay sends all of its records,
 // newest first.
 type Request struct {
-	Origin  string  `json:"origin"`
-	Missing []Range `json:"lacks"` // newest first
-	// Relayed maps the origin of each relay to the number above which the relay has answered. It must not be changed.
+	ReplicaID string  `json:"origin"`
+	Missing   []Range `json:"lacks"` // newest first
+	// Relayed maps the replica ID of each relay to the number above which the relay has answered. It must not be changed.
 	Relayed map[string]uint64 `json:"relayed,omitempty"`
 	// Settled is set once a relay that had read all changes has answered in full. Runs still in progress are then lost.
 	Settled bool `json:"-"`
@@ -30,15 +30,15 @@ func (q Request) next(relay string) (Range, bool) {
 	return Range{}, false
 }
 
-// Request returns what this store has to ask for if an origin is gone.
-func (r *Replica) Request(origin string) Request {
+// Request returns what this replica has to ask for if another replica is gone.
+func (r *Replica) Request(replicaID string) Request {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return r.marks[origin].request(origin)
+	return r.marks[replicaID].request(replicaID)
 }
 
-func (w watermark) request(origin string) Request {
-	q := Request{Origin: origin, Relayed: w.Relayed, Settled: w.Settled}
+func (w watermark) request(replicaID string) Request {
+	q := Request{ReplicaID: replicaID, Relayed: w.Relayed, Settled: w.Settled}
 	for _, h := range slices.Backward(w.Holes) {
 		if h.open() {
 			q.Missing = append(q.Missing, h.Range)
@@ -47,19 +47,19 @@ func (w watermark) request(origin string) Request {
 	return q
 }
 
-// Relayable returns the range that this store has to relay next. It returns false if no range is left, if this store
-// has not read any page of the origin, or if this store does not know of the origin's last page yet.
+// Relayable returns the range that this replica has to relay next. It returns false if no range is left, if this
+// replica has not read any page of the requested replica, or if it does not know of that replica's last page yet.
 func (r *Replica) Relayable(q Request) (Range, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	of, ok := q.next(r.origin)
-	return of, ok && r.marks[q.Origin].Paged && of.Upto <= r.marks[q.Origin].Upto
+	of, ok := q.next(r.replicaID)
+	return of, ok && r.marks[q.ReplicaID].Paged && of.Upto <= r.marks[q.ReplicaID].Upto
 }
 
 // afterRelay returns the watermark after a relayed batch is merged. The batch may answer a different node's request.
 // settles reports whether Batch.Running is final. Until then, the end of a run may still arrive.
 func (w watermark) afterRelay(b *Batch) (_ watermark, settles bool) {
-	of, ok := w.request(b.Origin).next(b.Relay)
+	of, ok := w.request(b.ReplicaID).next(b.Relay)
 	done, begun := w.Relayed[b.Relay]
 	alreadyAnswered := begun && done <= b.After
 	if !ok || b.Upto < of.Upto || alreadyAnswered {
@@ -69,7 +69,7 @@ func (w watermark) afterRelay(b *Batch) (_ watermark, settles bool) {
 	maps.Copy(relayed, w.Relayed)
 	relayed[b.Relay] = b.After
 	w.Relayed = relayed
-	_, more := w.request(b.Origin).next(b.Relay)
+	_, more := w.request(b.ReplicaID).next(b.Relay)
 	settles = b.Whole && !more
 	w.Settled = w.Settled || settles
 	return w, settles

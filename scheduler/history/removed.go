@@ -160,7 +160,7 @@ func (h *DB) forgetJobsOfHosts(now time.Time) {
 	}
 	for _, k := range gone {
 		job, node := k.value.Job, k.value.Node
-		hasOwnRecords := k.origin == "" && len(h.records.own.runs.of(job)) > 0
+		hasOwnRecords := k.replicaID == "" && len(h.records.own.runs.of(job)) > 0
 		if inherited[HostJob{node, job}] || hasOwnRecords { // Without the annotation, the records would count as a job.
 			continue
 		}

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// Entry is one change to the records of a store, as the nodes of a cluster exchange it.
+// Entry is one change to the records of a replica, as the nodes of a cluster exchange it.
 type Entry struct {
-	Number uint64 `json:"n"` // grows from entry to entry of one store
+	Number uint64 `json:"n"` // grows from entry to entry of one replica
 	// Run is a run in progress, without an Outcome, or one that has ended.
 	Run    *Run    `json:"run,omitempty"`
 	Missed *Missed `json:"missed,omitempty"`
@@ -41,27 +41,27 @@ func (e Entry) Job() string {
 
 func byNumber(a, b Entry) int { return cmp.Compare(a.Number, b.Number) }
 
-// Batch contains the changes of one store whose numbers are in (After, Upto]. It omits changes that were superseded or
-// were too old to be kept.
+// Batch contains the changes of one replica whose numbers are in (After, Upto]. It omits changes that were superseded
+// or were too old to be kept.
 type Batch struct {
-	Origin  string  `json:"origin"` // names the store
-	Node    string  `json:"node"`   // the node to which the store belongs
-	After   uint64  `json:"after"`
-	Upto    uint64  `json:"upto"`
-	Entries []Entry `json:"entries,omitempty"`
-	// Whole is set if Running lists the IDs of all of the store's runs in progress.
+	ReplicaID string  `json:"origin"` // the replica that made the changes
+	Node      string  `json:"node"`   // the node to which the replica belongs
+	After     uint64  `json:"after"`
+	Upto      uint64  `json:"upto"`
+	Entries   []Entry `json:"entries,omitempty"`
+	// Whole is set if Running lists the IDs of all of the replica's runs in progress.
 	Whole   bool     `json:"whole,omitempty"`
 	Running []string `json:"running,omitempty"`
 
 	// Floor is set by Page: records with numbers up to it may have been left out.
 	Floor uint64 `json:"floor,omitempty"`
-	// Received is set in a forwarded batch. It is when the newest change first reached a node other than its origin.
+	// Received is set in a forwarded batch. It is when the newest change first reached a node other than its source.
 	Received time.Time `json:"received,omitzero"`
 	// Paged is set by the reader of a page. The reader may never get the changes before the page; see Replica.Missing.
 	Paged bool `json:"-"`
 	// Asked is set with Paged if the batch answers a request, and so had room for any record.
 	Asked bool `json:"-"`
-	// Relay is set with Paged if a different store has forwarded the batch. It is the origin of the forwarding store.
+	// Relay is set with Paged if a different replica has forwarded the batch. It is the ID of the forwarding replica.
 	Relay string `json:"-"`
 }
 
@@ -72,12 +72,12 @@ type Replica struct {
 	annotations annotations
 	alarms      *Alarms
 	sweep       func()               // drops what is too old
-	marks       map[string]watermark // by origin
+	marks       map[string]watermark // by replica ID
 
 	marksLeft int // by the last DropOldMarks
 }
 
-// watermark records how far this store has received the changes of one origin.
+// watermark records how far this replica has received the changes of another replica.
 type watermark struct {
 	Node  string    `json:"node"`
 	Upto  uint64    `json:"upto"`
@@ -92,7 +92,7 @@ type watermark struct {
 }
 
 // OnChange registers a function that is called after every change to the shared records. The function must not block or
-// call the store. If it is nil, the store does not keep a list of its newest changes.
+// call the DB. If it is nil, the DB does not keep a list of its newest changes.
 func (r *Replica) OnChange(changed func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -102,15 +102,15 @@ func (r *Replica) OnChange(changed func()) {
 	}
 }
 
-// NodeOf returns the node to which another store belongs, or "" if the node is unknown.
-func (r *Replica) NodeOf(origin string) string {
+// NodeOf returns the node to which another replica belongs, or "" if the node is unknown.
+func (r *Replica) NodeOf(replicaID string) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return r.marks[origin].Node
+	return r.marks[replicaID].Node
 }
 
 // Resume makes the numbering of changes continue after number. This is needed if the file was restored from an older
-// copy, because other nodes have then already received higher numbers from this store.
+// copy, because other nodes have then already received higher numbers from this replica.
 func (r *Replica) Resume(number uint64) {
 	_ = r.change(func() {
 		if number > r.number {
@@ -120,80 +120,80 @@ func (r *Replica) Resume(number uint64) {
 	})
 }
 
-// Marks returns, per origin, the number up to which this store has its changes.
+// Marks returns, by replica ID, the number up to which this DB has the changes of each replica.
 func (r *Replica) Marks() map[string]uint64 {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	marks := map[string]uint64{r.origin: r.number}
-	for origin, k := range r.marks {
-		marks[origin] = k.Upto
+	marks := map[string]uint64{r.replicaID: r.number}
+	for replicaID, k := range r.marks {
+		marks[replicaID] = k.Upto
 	}
 	return marks
 }
 
-// Mark returns the entry of Marks for one origin.
-func (r *Replica) Mark(origin string) uint64 {
+// Mark returns the entry of Marks for one replica.
+func (r *Replica) Mark(replicaID string) uint64 {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if origin == r.origin {
+	if replicaID == r.replicaID {
 		return r.number
 	}
-	return r.marks[origin].Upto
+	return r.marks[replicaID].Upto
 }
 
-// MarksKept is how many origins DropOldMarks leaves, besides the members' origins.
+// MarksKept is how many replicas DropOldMarks leaves, besides the members' replicas.
 const MarksKept = 512
 
-// DropOldMarks deletes the watermarks of the origins that have been silent longest, and returns those origins. Their
+// DropOldMarks deletes the watermarks of the replicas that have been silent longest, and returns their IDs. Their
 // records are kept. The limit is needed because nodes exchange all their watermarks, and a node without a data
-// directory gets a new origin at each start. The newest origin of each member is exempt, or that member would keep
-// sending its history again. members is called only if a further origin has appeared, and must not call the DB.
-func (r *Replica) DropOldMarks(members func() []string) (origins []string) {
+// directory gets a new replica ID at each start. The newest replica of each member is exempt, or that member would keep
+// sending its history again. members is called only if a further replica has appeared, and must not call the DB.
+func (r *Replica) DropOldMarks(members func() []string) (replicaIDs []string) {
 	_ = r.change(func() {
 		if len(r.marks) <= max(MarksKept, r.marksLeft) {
 			return
 		}
-		origins = slices.SortedFunc(maps.Keys(r.marks), func(a, b string) int {
+		replicaIDs = slices.SortedFunc(maps.Keys(r.marks), func(a, b string) int {
 			return cmp.Or(r.marks[b].Received.Compare(r.marks[a].Received), cmp.Compare(a, b))
 		})
 		unseen := make(map[string]bool)
 		for _, name := range members() {
 			unseen[name] = true
 		}
-		origins = slices.DeleteFunc(origins, func(origin string) bool {
-			node := r.marks[origin].Node
+		replicaIDs = slices.DeleteFunc(replicaIDs, func(replicaID string) bool {
+			node := r.marks[replicaID].Node
 			isNewestOfMember := unseen[node]
 			delete(unseen, node)
 			return isNewestOfMember
 		})
-		origins = origins[min(len(origins), MarksKept):]
-		for _, origin := range origins {
-			delete(r.marks, origin)
-			r.writer.delete(clusterKey(kindWatermark, origin))
+		replicaIDs = replicaIDs[min(len(replicaIDs), MarksKept):]
+		for _, replicaID := range replicaIDs {
+			delete(r.marks, replicaID)
+			r.writer.delete(clusterKey(kindWatermark, replicaID))
 		}
 		r.marksLeft = len(r.marks)
 	})
-	return origins
+	return replicaIDs
 }
 
-// Batch returns the changes of an origin after a number, in at most about limit bytes of JSON. If the batch is
+// Batch returns the changes of a replica after a number, in at most about limit bytes of JSON. If the batch is
 // truncated, Upto is less than the number that Marks returns.
 //
-// For this store's own changes it calls AwaitStored.
-func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
-	own := origin == r.origin
+// For this replica's own changes it calls AwaitStored.
+func (r *Replica) Batch(replicaID string, after uint64, limit int) Batch {
+	own := replicaID == r.replicaID
 	if own {
 		defer r.AwaitStored()
 	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	b, origin := r.newBatch(origin, after)
+	b, replicaID := r.newBatch(replicaID, after)
 	var entries []Entry
 	if own && after >= r.before {
 		i, _ := slices.BinarySearchFunc(r.recent, Entry{Number: after + 1}, byNumber)
 		entries = withoutEnded(r.recent[i:])
 	} else {
-		entries = r.search(origin, after, b.Upto)
+		entries = r.search(replicaID, after, b.Upto)
 		b.Whole = true
 	}
 	for i, e := range entries {
@@ -207,30 +207,30 @@ func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
 		b.Entries = append(b.Entries, e)
 	}
 	if b.Whole {
-		b.Running = r.running(origin)
+		b.Running = r.running(replicaID)
 	}
 	return b
 }
 
-// newBatch returns an empty batch up to the newest change of an origin. It also returns the origin in the form of
-// record.origin, which is "" for this store; mu is held.
-func (r *Replica) newBatch(origin string, after uint64) (Batch, string) {
-	if origin == r.origin {
-		return Batch{Origin: origin, After: after, Upto: r.number}, ""
+// newBatch returns an empty batch up to the newest change of a replica. It also returns the ID in the form of
+// record.replicaID, which is "" for this replica; mu is held.
+func (r *Replica) newBatch(replicaID string, after uint64) (Batch, string) {
+	if replicaID == r.replicaID {
+		return Batch{ReplicaID: replicaID, After: after, Upto: r.number}, ""
 	}
-	known := r.marks[origin]
-	return Batch{Origin: origin, Node: known.Node, After: after, Upto: known.Upto, Received: known.Received}, origin
+	known := r.marks[replicaID]
+	return Batch{ReplicaID: replicaID, Node: known.Node, After: after, Upto: known.Upto, Received: known.Received}, replicaID
 }
 
-// running returns Batch.Running for an origin, which is "" for this store; mu is held.
-func (r *Replica) running(origin string) (ids []string) {
-	for _, k := range r.records.activeRuns(origin) {
+// running returns Batch.Running for a replica. replicaID is "" for this replica; mu is held.
+func (r *Replica) running(replicaID string) (ids []string) {
+	for _, k := range r.records.activeRuns(replicaID) {
 		ids = append(ids, k.value.ID)
 	}
-	if origin != "" { // This store's own batches are frequent, and need not search the runs of all hosts.
+	if replicaID != "" { // This replica's own batches are frequent, and need not search the runs of all hosts.
 		// Include the runs that LoseRuns has marked. That change is not replicated, so the receiver has to mark them
 		// itself.
-		for k := range r.records.others.runs.from(origin) {
+		for k := range r.records.others.runs.from(replicaID) {
 			if k.value.endUnknown() {
 				ids = append(ids, k.value.ID)
 			}
@@ -258,35 +258,35 @@ func withoutEnded(entries []Entry) []Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Run != nil && e.Run.Outcome == "" && ended[e.Run.ID] })
 }
 
-// search returns an origin's retained changes in (after, upto]. origin is "" for this store. Changes above the origin's
-// watermark may be incomplete; mu is held.
-func (r *Replica) search(origin string, after, upto uint64) (entries []Entry) {
+// search returns a replica's retained changes in (after, upto]. replicaID is "" for this replica. Changes above the
+// replica's watermark may be incomplete; mu is held.
+func (r *Replica) search(replicaID string, after, upto uint64) (entries []Entry) {
 	add := func(from string, e Entry) {
-		if from == origin && e.Number > after && e.Number <= upto {
+		if from == replicaID && e.Number > after && e.Number <= upto {
 			entries = append(entries, e)
 		}
 	}
-	of := r.records.recordsOf(origin)
+	of := r.records.recordsOf(replicaID)
 	for _, k := range of.started.byID {
-		add(k.origin, Entry{Number: k.number, Run: &k.value})
+		add(k.replicaID, Entry{Number: k.number, Run: &k.value})
 	}
-	for k := range of.runs.from(origin) {
-		add(k.origin, Entry{Number: k.number, Run: &k.value})
+	for k := range of.runs.from(replicaID) {
+		add(k.replicaID, Entry{Number: k.number, Run: &k.value})
 	}
-	if origin == "" { // Finding the corrections takes time in proportion to the runs of all origins.
+	if replicaID == "" { // Finding the corrections takes time in proportion to the runs of all replicas.
 		for _, e := range r.records.corrections() {
 			add("", e)
 		}
 	}
-	for k := range of.missed.from(origin) {
-		add(k.origin, Entry{Number: k.number, Missed: &k.value})
+	for k := range of.missed.from(replicaID) {
+		add(k.replicaID, Entry{Number: k.number, Missed: &k.value})
 	}
 	for _, a := range r.alarms.byKey {
-		add(a.Origin, Entry{Number: a.Number, Alarm: &a.Alarm})
+		add(a.ReplicaID, Entry{Number: a.Number, Alarm: &a.Alarm})
 	}
 	for _, index := range r.annotations.indexes {
-		for k := range index.from(origin) {
-			add(k.origin, Entry{Number: k.number, Annotation: &k.value})
+		for k := range index.from(replicaID) {
+			add(k.replicaID, Entry{Number: k.number, Annotation: &k.value})
 		}
 	}
 	slices.SortFunc(entries, byNumber)

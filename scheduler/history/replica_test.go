@@ -12,8 +12,10 @@ import (
 // Node c has one more change of the dead node a than b has, and is the first to mark its run as lost.
 func TestRelayedBatchKeepsRunsUntilTheyAreMarkedLost(t *testing.T) {
 	a, b, c := NewMemory(), NewMemory(), NewMemory()
-	origin, _ := a.Origin()
-	fetch := func(to, from *DB) { to.Replica.Merge(from.Replica.Batch(origin, to.Replica.Marks()[origin], 1<<20)) }
+	replicaID, _ := a.ReplicaID()
+	fetch := func(to, from *DB) {
+		to.Replica.Merge(from.Replica.Batch(replicaID, to.Replica.Marks()[replicaID], 1<<20))
+	}
 	all := func(*Run, string) bool { return true }
 	must(t, a.AddStarted(Run{ID: "open", Job: "j", Node: "a", StartedAt: time.Now()}))
 	fetch(b, a)
@@ -29,8 +31,8 @@ func TestRelayedBatchKeepsRunsUntilTheyAreMarkedLost(t *testing.T) {
 // Node b asks two nodes at once. The answer of d has the start of a run, and that of c has the same run as lost.
 func TestSlowRelayedBatchKeepsRunsUntilTheyAreMarkedLost(t *testing.T) {
 	a, b, c, d := NewMemory(), NewMemory(), NewMemory(), NewMemory()
-	origin, _ := a.Origin()
-	fetchAll := func(to, from *DB) { to.Replica.Merge(from.Replica.Batch(origin, 0, 1<<20)) }
+	replicaID, _ := a.ReplicaID()
+	fetchAll := func(to, from *DB) { to.Replica.Merge(from.Replica.Batch(replicaID, 0, 1<<20)) }
 	all := func(*Run, string) bool { return true }
 	must(t, a.AddStarted(Run{ID: "open", Job: "j", Node: "a", StartedAt: time.Now()}))
 	fetchAll(c, a)
@@ -48,7 +50,7 @@ func TestSlowRelayedBatchKeepsRunsUntilTheyAreMarkedLost(t *testing.T) {
 func TestEachRelayAnswersOnce(t *testing.T) {
 	lost, complete, partial, reader := NewMemory(), NewMemory(), NewMemory(), NewMemory()
 	read := func(after uint64, readers ...*DB) {
-		page := lost.Replica.Page(lost.origin, Range{after, math.MaxUint64}, 1<<20, 1<<20)
+		page := lost.Replica.Page(lost.replicaID, Range{after, math.MaxUint64}, 1<<20, 1<<20)
 		page.Paged = true
 		for _, h := range readers {
 			h.Replica.Merge(page)
@@ -61,22 +63,22 @@ func TestEachRelayAnswersOnce(t *testing.T) {
 		must(t, lost.AddRun(Run{ID: strconv.Itoa(i), Job: "j", Outcome: Success, FinishedAt: time.Now()}))
 	}
 	read(0, complete)
-	last := Batch{Origin: lost.origin, After: lost.number, Upto: lost.number, Paged: true}
+	last := Batch{ReplicaID: lost.replicaID, After: lost.number, Upto: lost.number, Paged: true}
 	for _, h := range []*DB{partial, reader} {
 		h.Replica.Merge(last)
 	}
 	for _, relay := range []*DB{complete, partial} {
 		answers := 0
-		for of, ok := relay.Replica.Relayable(reader.Replica.Request(lost.origin)); ok && answers < 10; answers++ {
-			b := relay.Replica.Page(lost.origin, of, 1000, 1000)
-			b.Paged, b.Asked, b.Relay = true, true, relay.origin
+		for of, ok := relay.Replica.Relayable(reader.Replica.Request(lost.replicaID)); ok && answers < 10; answers++ {
+			b := relay.Replica.Page(lost.replicaID, of, 1000, 1000)
+			b.Paged, b.Asked, b.Relay = true, true, relay.replicaID
 			reader.Replica.Merge(b)
-			of, ok = relay.Replica.Relayable(reader.Replica.Request(lost.origin))
+			of, ok = relay.Replica.Relayable(reader.Replica.Request(lost.replicaID))
 		}
 		assert.NotZero(t, answers, "answers of the relay")
 		assert.Less(t, answers, 10, "answers of the relay")
 		assert.Len(t, reader.ClusterRuns("j", 9), 5, "finished runs")
 		assert.Empty(t, reader.ClusterStarted(), "runs in progress")
-		assert.True(t, reader.Replica.Request(lost.origin).Settled, "the request should be settled")
+		assert.True(t, reader.Replica.Request(lost.replicaID).Settled, "the request should be settled")
 	}
 }

@@ -61,14 +61,14 @@ func TestRestartKeepsRemoteRecords(t *testing.T) {
 		}
 		return nil
 	}))
-	marks := here.Replica.Marks()[there.origin]
+	marks := here.Replica.Marks()[there.replicaID]
 	must(t, here.Close())
 	here = openNode(t, path, "a")
 	defer here.Close()
 	if got := sharedView(here, jobs); got != want {
 		t.Errorf("after a restart it knows %s\ninstead of %s", got, want)
 	}
-	if got := here.Replica.Marks()[there.origin]; got != marks {
+	if got := here.Replica.Marks()[there.replicaID]; got != marks {
 		t.Errorf("after a restart it asks for changes after %d instead of %d", got, marks)
 	}
 	if p, paused := here.Pause("j"); !paused || p.Note != "no space" {
@@ -118,7 +118,7 @@ func TestCopiedDirectory(t *testing.T) {
 	copyFile(t, a, filepath.Join(dir, "b"))
 	b := openNode(t, filepath.Join(dir, "b"), "b")
 	defer b.Close()
-	if a.origin == b.origin {
+	if a.replicaID == b.replicaID {
 		t.Fatal("both nodes number their changes under one name")
 	}
 	must(t, a.AddRun(finished("j", 1)))

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// sharedView is what a store knows about the whole cluster.
+// sharedView is what a DB knows about the whole cluster.
 func sharedView(m *DB, jobs []string) string {
 	view := ""
 	for _, job := range jobs {
@@ -32,13 +32,13 @@ func sharedView(m *DB, jobs []string) string {
 	return view
 }
 
-// catchUp makes a store fetch everything that it lacks from another one, in small batches.
+// catchUp makes a replica fetch everything that it lacks from another one, in small batches.
 func catchUp(t interface{ Fatalf(string, ...any) }, m, from *DB) {
-	for origin, upto := range from.Replica.Marks() {
-		for m.Replica.Marks()[origin] < upto {
-			b := from.Replica.Batch(origin, m.Replica.Marks()[origin], 1000)
+	for replicaID, upto := range from.Replica.Marks() {
+		for m.Replica.Marks()[replicaID] < upto {
+			b := from.Replica.Batch(replicaID, m.Replica.Marks()[replicaID], 1000)
 			if _, missing := m.Replica.Merge(b); missing || b.Upto <= b.After {
-				t.Fatalf("a store that asks for what it lacks gets %+v", b)
+				t.Fatalf("a replica that asks for what it lacks gets %+v", b)
 			}
 		}
 	}
@@ -97,8 +97,8 @@ func TestMergeInAnyOrder(t *testing.T) {
 					node.AddMissed(Missed{Job: job, Firing: firing, At: at, Code: "late", Node: name, Once: job == "backup"})
 				}
 			case "send":
-				origin, newest := node.Origin()
-				b := node.Replica.Batch(origin, rapid.Uint64Range(0, newest).Draw(t, "after"), rapid.SampledFrom([]int{500, 100_000}).Draw(t, "limit"))
+				replicaID, newest := node.ReplicaID()
+				b := node.Replica.Batch(replicaID, rapid.Uint64Range(0, newest).Draw(t, "after"), rapid.SampledFrom([]int{500, 100_000}).Draw(t, "limit"))
 				b.Node = name
 				sent = append(sent, b)
 			case "deliver": // to a node that goes on
@@ -166,8 +166,8 @@ func TestProblemSurvivesReplayedAndLaterRecords(t *testing.T) {
 		others.Replica.OnChange(func() {})
 		theirs := Alarm{Check: "c", Problem: problem, Notified: true}
 		others.Alarms.Set(theirs)
-		origin, _ := others.Origin()
-		replayed := others.Replica.Batch(origin, 0, 100_000)
+		replicaID, _ := others.ReplicaID()
+		replayed := others.Replica.Batch(replicaID, 0, 100_000)
 		theirs.Resolved = problem != ""
 		others.Alarms.Set(theirs)
 

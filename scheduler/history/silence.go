@@ -193,7 +193,7 @@ func (s Silences) Set(decision Silence) (Silence, error) {
 // Merge applies the decisions of another node, and reports whether anything has changed.
 func (s Silences) Merge(decisions []Silence) (changed bool) {
 	before := s.values.Get(silencesValue)
-	_ = s.update(func(list []Silence) []Silence { // a closed store ignores the decisions
+	_ = s.update(func(list []Silence) []Silence { // a closed DB ignores the decisions
 		for _, decision := range decisions[:min(len(decisions), silencesKept)] {
 			list = withSilence(list, decision)
 		}

@@ -20,8 +20,8 @@ func TestReplacedSilenceDoesNotReturn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			now := began
-			newStore := func() Silences { return NewMemoryWith(DefaultLimits(), func() time.Time { return now }).Silences() }
-			here, away := newStore(), newStore()
+			newSilences := func() Silences { return NewMemoryWith(DefaultLimits(), func() time.Time { return now }).Silences() }
+			here, away := newSilences(), newSilences()
 			_, err := away.Set(Silence{Match: "j", Since: began, Until: began.Add(48 * time.Hour)})
 			testutil.Must(t, err)
 			here.Merge(away.All())
@@ -44,15 +44,15 @@ func TestReplacedSilenceDoesNotReturn(t *testing.T) {
 }
 
 func TestEndedSilencesDoNotDisplaceActiveSilences(t *testing.T) {
-	store, until := NewMemory().Silences(), time.Now().Add(time.Hour)
-	store.Merge([]Silence{{Match: "active", Until: until}})
+	db, until := NewMemory().Silences(), time.Now().Add(time.Hour)
+	db.Merge([]Silence{{Match: "active", Until: until}})
 	var ended []Silence
 	for i := range silencesKept {
 		ended = append(ended, Silence{Match: fmt.Sprint(i), Revision: 1, KeepUntil: until})
 	}
-	store.Merge(ended)
-	if len(store.All()) != silencesKept || len(store.Active()) != 1 {
-		t.Errorf("%d decisions, active: %+v", len(store.All()), store.Active())
+	db.Merge(ended)
+	if len(db.All()) != silencesKept || len(db.Active()) != 1 {
+		t.Errorf("%d decisions, active: %+v", len(db.All()), db.Active())
 	}
 }
 

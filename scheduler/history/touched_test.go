@@ -41,7 +41,7 @@ func TestChangedJobsNameTheirNode(t *testing.T) {
 		h := NewMemory()
 		h.TakeChangedJobs()
 		c.entry.Number = 1
-		h.Replica.Merge(Batch{Origin: "other", Node: "web1", Upto: 1, Entries: []Entry{c.entry}})
+		h.Replica.Merge(Batch{ReplicaID: "other", Node: "web1", Upto: 1, Entries: []Entry{c.entry}})
 		assert.Equal(t, c.want, h.TakeChangedJobs(), name)
 	}
 }

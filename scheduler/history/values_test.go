@@ -30,7 +30,7 @@ func handOver(t *testing.T, h *DB) *DB {
 }
 
 func TestValues(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
+	eachDB(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		s.Values.Set("\x00\xff", []byte{0, 0xff, '"'})
 		s.Values.Set("replaced", []byte("first"))
 		s.Values.Set("removed", []byte("x"))
@@ -46,7 +46,7 @@ func TestValues(t *testing.T) {
 			s = handOver(t, s)
 		}
 		wantValues(t, s, want)
-		if origin, number := s.Origin(); s.Values.Legacy() != nil || len(s.Replica.Batch(origin, 0, 1000).Entries) > 0 {
+		if replicaID, number := s.ReplicaID(); s.Values.Legacy() != nil || len(s.Replica.Batch(replicaID, 0, 1000).Entries) > 0 {
 			t.Errorf("legacy %+v, or values are among the changes up to %d", s.Values.Legacy(), number)
 		}
 	})
@@ -54,7 +54,7 @@ func TestValues(t *testing.T) {
 
 // Each change after the first backend has a time.
 func TestUseBackend(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
+	eachDB(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		at := func(hour int) time.Time { return epoch.Add(time.Duration(hour) * time.Hour) }
 		for hour, want := range []Backend{{}, {Name: "gossip"}, {Name: "gossip"}, {"etcd", at(3)}, {"etcd", at(3)}, {"", at(5)}, {"etcd", at(6)}} {
 			if got := s.Values.UseBackend(want.Name, at(hour)); got.Name != want.Name || !got.Since.Equal(want.Since) {

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// receiver is a store with a file, which receives the runs of another node. It needs a synctest bubble.
+// receiver is a DB with a file, which receives the runs of another node. It needs a synctest bubble.
 type receiver struct {
 	*DB
 	t      *testing.T
@@ -28,8 +28,8 @@ func newReceiver(t *testing.T) receiver {
 // receive passes on the start and the end of a run, a second apart.
 func (r receiver) receive(n int) {
 	send := func() {
-		origin, _ := r.sender.Origin()
-		r.Replica.Merge(r.sender.Replica.Batch(origin, r.Replica.Marks()[origin], 1<<20))
+		replicaID, _ := r.sender.ReplicaID()
+		r.Replica.Merge(r.sender.Replica.Batch(replicaID, r.Replica.Marks()[replicaID], 1<<20))
 		<-time.After(time.Second)
 		synctest.Wait()
 	}
@@ -46,8 +46,8 @@ func (r receiver) wantAfterCrash(log []byte, runs int) {
 	r.t.Helper()
 	next := recoverFrom(r.t, r.disk.database(), log)
 	defer next.Close()
-	origin, _ := r.sender.Origin()
-	mark := next.Replica.Marks()[origin]
+	replicaID, _ := r.sender.ReplicaID()
+	mark := next.Replica.Marks()[replicaID]
 	assert.Len(r.t, next.Records(), runs, "recovered runs")
 	assert.Equal(r.t, uint64(2*runs), mark, "number of the last recovered change")
 	assert.Empty(r.t, next.ClusterStarted(), "runs in progress")

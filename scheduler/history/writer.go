@@ -171,7 +171,7 @@ func (e markedError) Unwrap() error { return e.error }
 // store writes the changes so far in the cheapest way that satisfies a request. If the database cannot be written it
 // uses the log, and the other way round.
 func (w *writer) store(r *request) error {
-	_, number := w.memory.Origin()
+	_, number := w.memory.ReplicaID()
 	<-w.appended()
 	commitsFirst := w.needsCommit(r)
 	if commitsFirst && w.commit(w.take()) == nil {
@@ -288,7 +288,7 @@ func (w *writer) take() *batch {
 	if b.rewrite {
 		b.changes = h.snapshot()
 	}
-	b.origin = h.origin + " " + w.cfg.Node
+	b.replicaID = h.replicaID + " " + w.cfg.Node
 	b.progress = w.progress(h.now())
 	b.header = header{format: formatInUse, walSequence: w.wal.last, walReserved: w.reserved}
 	if w.wal.file != nil {

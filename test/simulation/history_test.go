@@ -28,7 +28,7 @@ func (n *node) addHistory() {
 	limits := history.Limits{RunsPerJob: allRecords, Runs: allRecords, MissedPerJob: allRecords, Missed: allRecords}
 	n.disk.history = history.NewMemoryWith(limits, func() time.Time { return n.now().UTC() })
 	n.disk.history.Replica.OnChange(func() {})
-	n.disk.origin, _ = n.disk.history.Origin()
+	n.disk.replicaID, _ = n.disk.history.ReplicaID()
 	n.disks = append(n.disks, n.disk)
 }
 
@@ -158,12 +158,12 @@ func (w *world) merge(to, from *disk) {
 	has, offered := to.history.Replica.Marks(), from.history.Replica.Marks()
 	gone := make(map[string]bool)
 	for _, d := range w.disks {
-		if offered[d.origin] > has[d.origin] {
-			to.history.Replica.Merge(from.history.Replica.Batch(d.origin, has[d.origin], 1<<30))
+		if offered[d.replicaID] > has[d.replicaID] {
+			to.history.Replica.Merge(from.history.Replica.Batch(d.replicaID, has[d.replicaID], 1<<30))
 		}
-		gone[d.origin] = w.isGone(d.holder)
+		gone[d.replicaID] = w.isGone(d.holder)
 	}
-	to.history.Replica.LoseRuns(func(_ *history.Run, origin string) bool { return gone[origin] })
+	to.history.Replica.LoseRuns(func(_ *history.Run, replicaID string) bool { return gone[replicaID] })
 }
 
 func (w *world) isGone(h core.Holder) bool { return w.lostDisk[h] || w.holders[h].dead }

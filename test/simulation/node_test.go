@@ -47,8 +47,8 @@ type disk struct {
 	cells           map[string]register.Cell
 	delayed         map[string]Time // by key; nil unless there is an outage
 
-	history *history.DB // nil in a scenario without records
-	origin  string      // of that history
+	history   *history.DB // nil in a scenario without records
+	replicaID string      // of that history
 }
 
 // agent is one start of the agent on a node.

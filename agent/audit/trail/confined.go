@@ -19,7 +19,7 @@ const maxConfinedSets = 512 << 10
 // ofConfined reports whether an annotation of this package is from a confined worker. Voters mark those with HostJob.
 func ofConfined(n *history.Annotation) bool { return n.HostJob }
 
-// idIn returns the ID of a set or an origin in an annotation. Those of a confined worker equal no other node's.
+// idIn returns the ID of a set or a replica in an annotation. Those of a confined worker equal no other node's.
 func idIn(n *history.Annotation, id string) string {
 	if ofConfined(n) {
 		return n.Node + "\x00" + id
@@ -31,7 +31,7 @@ func idIn(n *history.Annotation, id string) string {
 func confineLoad(l *audit.Load, n *history.Annotation) {
 	l.Confined = true
 	l.Set = idIn(n, l.Set)
-	l.Origin = idIn(n, l.Origin)
+	l.ReplicaID = idIn(n, l.ReplicaID)
 	if l.Event == audit.Removed || l.Event == audit.Returned {
 		l.Event = ""
 	}

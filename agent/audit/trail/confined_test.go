@@ -49,17 +49,17 @@ func packSet(tb testing.TB, set audit.Set) []byte {
 	return packed.Bytes()
 }
 
-// recordStart records that a node starts with an hourly job. All nodes use the same origin.
+// recordStart records that a node starts with an hourly job. All nodes use the same replica ID.
 func (s Annotator) recordStart(t *testing.T, node string, at time.Time, set, backend string, jobs ...string) {
 	hourly := audit.Definition{Schedule: schedule.Saved{Text: "@every 1h"}, Zone: "UTC", Backend: backend, Deadline: time.Minute}
 	s.annotateAs(node, setKind, at, SetPart{Set: set, Data: packSet(t, audit.Set{{Definition: hourly, Jobs: jobs}})})
-	s.annotateAs(node, loadKind, at, audit.Load{Origin: "origin", Set: set, Event: audit.Started})
+	s.annotateAs(node, loadKind, at, audit.Load{ReplicaID: "origin", Set: set, Event: audit.Started})
 }
 
 func TestLoadsOfAConfinedWorkerAffectOnlyItself(t *testing.T) {
 	s := &Schedules{Annotator: newAnnotator(t)}
 	s.recordStart(t, "b", lastDay(1), "set", "gossip", "backup")
-	s.annotateAs("b", loadKind, lastDay(20), audit.Load{Origin: "origin", Set: "set"})
+	s.annotateAs("b", loadKind, lastDay(20), audit.Load{ReplicaID: "origin", Set: "set"})
 	auditBackup := func() (api.JobAudit, []string) {
 		period := audit.Period{From: lastDay(3), To: lastDay(10)}
 		timeline, now, err := s.timeline(audit.Period{To: period.To}, false) // with all earlier loads

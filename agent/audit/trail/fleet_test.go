@@ -49,7 +49,7 @@ func newFleet(tb testing.TB, hosts, minutes int) (auditor *Auditor, runs int64) 
 				records.Keep(annotationRecord(node, setKind, firing.Add(-time.Second), SetPart{Set: "set", Data: packSet(tb, set)}))
 			}
 			if minute%60 == 0 {
-				records.Keep(annotationRecord(node, loadKind, firing.Add(-time.Second), audit.Load{Origin: node, Set: "set"}))
+				records.Keep(annotationRecord(node, loadKind, firing.Add(-time.Second), audit.Load{ReplicaID: node, Set: "set"}))
 			}
 			for interval, n := range hostJobs {
 				for i := 0; i < n && minute%interval == 0; i++ {

@@ -122,6 +122,6 @@ func (s *Schedules) write(event string, now time.Time) {
 
 // load returns the present load of this node; mu is held.
 func (s *Schedules) load(event string, now time.Time) audit.Load {
-	origin, _ := s.History.Origin()
-	return audit.Load{Node: s.Node(), At: now, Origin: origin, Set: s.id, Event: event, NoVote: s.noVote}
+	replicaID, _ := s.History.ReplicaID()
+	return audit.Load{Node: s.Node(), At: now, ReplicaID: replicaID, Set: s.id, Event: event, NoVote: s.noVote}
 }

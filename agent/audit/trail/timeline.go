@@ -82,7 +82,7 @@ func (s *Schedules) loadsSince(from time.Time, removals []audit.Load) ([]audit.L
 
 // repeats reports whether a load only says that the agent of an earlier load is still running.
 func repeats(l, earlier audit.Load) bool {
-	unchanged := l.Set == earlier.Set && l.Origin == earlier.Origin && l.NoVote == earlier.NoVote && l.Confined == earlier.Confined
+	unchanged := l.Set == earlier.Set && l.ReplicaID == earlier.ReplicaID && l.NoVote == earlier.NoVote && l.Confined == earlier.Confined
 	return unchanged && l.Event == "" && earlier.Event != audit.Stopped
 }
 

@@ -123,7 +123,7 @@ func TestGapsBetweenPages(t *testing.T) {
 	now := epoch
 	clock := func() time.Time { return now }
 	writer, a := history.NewMemoryWith(history.DefaultLimits(), clock), open(t, Config{Now: clock})
-	origin, _ := writer.Origin()
+	replicaID, _ := writer.ReplicaID()
 	unwritten := t.TempDir()
 	check(t, open(t, Config{Dir: unwritten, Now: clock}).Close())
 	write := func(from, to int) {
@@ -135,7 +135,7 @@ func TestGapsBetweenPages(t *testing.T) {
 	// read merges a page with the last n changes, or a whole one. The page is a minute old.
 	read := func(n int) (gaps []string) {
 		now = now.Add(time.Minute)
-		page := writer.Replica.Page(origin, history.Range{Upto: math.MaxUint64}, 1<<20, 1<<20)
+		page := writer.Replica.Page(replicaID, history.Range{Upto: math.MaxUint64}, 1<<20, 1<<20)
 		page.Node, page.Paged, page.After = "node-a", true, 0
 		if n > 0 {
 			page.Entries = page.Entries[len(page.Entries)-n:]
@@ -165,10 +165,10 @@ func TestGapsBetweenPages(t *testing.T) {
 		}
 	}
 	// The writer keeps 50 runs of the job, so it has none of those to give.
-	older := writer.Replica.Page(origin, a.cfg.Recent.Replica.Missing(origin)[0], 1<<20, 1<<20)
+	older := writer.Replica.Page(replicaID, a.cfg.Recent.Replica.Missing(replicaID)[0], 1<<20, 1<<20)
 	older.Paged, older.Asked = true, true
 	a.cfg.Recent.Replica.Merge(older)
-	if len(a.cfg.Recent.Replica.Missing(origin)) > 0 {
+	if len(a.cfg.Recent.Replica.Missing(replicaID)) > 0 {
 		t.Error("it still asks for records that are gone")
 	}
 	wantRecords(t, all(t, a, Query{}), slices.Concat(runs("a", 0, 21, history.Success), runs("a", 50, 101, history.Success))...)

@@ -32,7 +32,7 @@ const maxRunning = 50_000
 
 // fetchExcerpt takes the place of fetch on a confined worker.
 func (r *Replicator) fetchExcerpt(ctx context.Context, p *peer) error {
-	replica := r.cfg.Store.Replica
+	replica := r.cfg.History.Replica
 	for {
 		query := &ExcerptQuery{From: p.positions, Running: truncate(replica.Starts(), maxRunning)}
 		out, err := r.ask(ctx, p.process, message{Changes: r.noChanges(), Excerpt: query})
@@ -47,7 +47,7 @@ func (r *Replicator) fetchExcerpt(ctx context.Context, p *peer) error {
 		p.acked.Store(out.Has)
 		replica.Resume(out.Has)
 		if !out.More {
-			r.markSynced(out.Node, out.Origin)
+			r.markSynced(out.Node, out.ReplicaID)
 			p.known.Store(true)
 			return nil
 		}
@@ -55,12 +55,12 @@ func (r *Replicator) fetchExcerpt(ctx context.Context, p *peer) error {
 }
 
 func (r *Replicator) mergeExcerpt(records []history.Essential) {
-	replica := r.cfg.Store.Replica
+	replica := r.cfg.History.Replica
 	for _, e := range records {
-		// Job states identify a run by its origin, so the scheduler must be able to look up the origin's node.
+		// Job states identify a run by its replica ID, so the scheduler must be able to look up the replica's node.
 		namesOwnNode := e.Run != nil && e.Run.Node != "" && !e.Run.Inferred
-		if namesOwnNode && replica.NodeOf(e.Origin) == "" {
-			replica.Merge(history.Batch{Origin: e.Origin, Node: e.Run.Node, Upto: 1})
+		if namesOwnNode && replica.NodeOf(e.ReplicaID) == "" {
+			replica.Merge(history.Batch{ReplicaID: e.ReplicaID, Node: e.Run.Node, Upto: 1})
 		}
 	}
 	if news := replica.MergeEssentials(records); len(news) > 0 {
@@ -72,15 +72,15 @@ func (r *Replicator) mergeExcerpt(records []history.Essential) {
 func (r *Replicator) serveExcerpt(process string, m *message, out *reply) {
 	r.follow(process, m.Excerpt.From) // This comes first, so that any later record triggers a reminder.
 	if m.Changes != nil && out.Has >= m.Changes.Upto {
-		r.markSynced(m.Changes.Node, m.Changes.Origin)
+		r.markSynced(m.Changes.Node, m.Changes.ReplicaID)
 	}
 
-	replica := r.cfg.Store.Replica
+	replica := r.cfg.History.Replica
 	over := truncate(replica.EndsOf(m.Excerpt.Running), maxRunning)
 	found := replica.Excerpt(m.Excerpt.From)
 	out.Pauses = r.pauses.within(maxState)
-	out.Silences = silencesBeside(out.Pauses, r.cfg.Store, maxState)
-	out.Planned = plannedWithin(r.cfg.Store, maxState)
+	out.Silences = silencesBeside(out.Pauses, r.cfg.History, maxState)
+	out.Planned = plannedWithin(r.cfg.History, maxState)
 	out.Excerpt.From = maps.Clone(m.Excerpt.From)
 
 	space := max(maxBody-maxRunning-size(out), minChanges)
@@ -163,12 +163,12 @@ func (r *Replicator) remindAll() {
 
 // remindOfOwnChanges is remindFollowers for the changes of this node after a number. It returns the newest number.
 func (r *Replicator) remindOfOwnChanges(after uint64) uint64 {
-	origin, newest := r.cfg.Store.Origin()
+	replicaID, newest := r.cfg.History.ReplicaID()
 	r.mu.Lock()
 	hasFollowers := len(r.followers) > 0
 	r.mu.Unlock()
 	if newest > after && hasFollowers {
-		r.remindFollowers(r.cfg.Store.Replica.Batch(origin, after, math.MaxInt).Entries)
+		r.remindFollowers(r.cfg.History.Replica.Batch(replicaID, after, math.MaxInt).Entries)
 	}
 	return newest
 }

@@ -15,14 +15,14 @@ import (
 // A confined worker can write any number of lost runs, and a relay lists those as running.
 func TestManyLostRunsFitIntoAMessage(t *testing.T) {
 	const runs = 27_000
-	b := history.Batch{Origin: "web1", Node: "web1", Upto: runs}
+	b := history.Batch{ReplicaID: "web1", Node: "web1", Upto: runs}
 	for i := range uint64(runs) {
 		run := &history.Run{ID: fmt.Sprintf("%032x", i), Job: strconv.FormatUint(i%2000, 10), Outcome: history.Lost, StartedAt: time.Now()}
 		run.FinishedAt = run.StartedAt
 		b.Entries = append(b.Entries, history.Entry{Number: i + 1, Run: run})
 	}
-	r := &Replicator{cfg: Config{Store: history.NewMemory(), Node: func() string { return "a" }}, log: hclog.NewNullLogger()}
-	r.cfg.Store.Replica.Merge(b)
+	r := &Replicator{cfg: Config{History: history.NewMemory(), Node: func() string { return "a" }}, log: hclog.NewNullLogger()}
+	r.cfg.History.Replica.Merge(b)
 	if _, data, err := r.batch("web1", runs-1, maxBody); err != nil || len(data) > maxBody {
 		t.Errorf("%d bytes, %v", len(data), err)
 	}

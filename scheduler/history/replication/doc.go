@@ -2,7 +2,7 @@
 // with [Replicator]. It reaches the other nodes through a [Network] with the gossip backend, and through a
 // [Board] with a lease backend.
 //
-// Every node writes only its own records, into its own store, and numbers the changes. A change is sent to all
+// Every node writes only its own records, into its own replica, and numbers the changes. A change is sent to all
 // other nodes at once. Changes lost in transit or made while a node was down are requested by number: when two
 // nodes connect, when a change arrives whose predecessor is missing, and once per compareEvery with one node
 // in turn. Any node can supply the records of any other node, so the history of a node that has left

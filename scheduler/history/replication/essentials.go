@@ -105,9 +105,9 @@ func (r *Replicator) mergeEssentials(packed []byte) error {
 		return errMalformed
 	}
 	list = slices.DeleteFunc(list, func(e history.Essential) bool {
-		return !election.Printable(e.Origin, maxName) || malformedEntry(e.Entry)
+		return !election.Printable(e.ReplicaID, maxName) || malformedEntry(e.Entry)
 	})
-	if news := r.cfg.Store.Replica.MergeEssentials(list); len(news) > 0 {
+	if news := r.cfg.History.Replica.MergeEssentials(list); len(news) > 0 {
 		r.cfg.OnRemoteRecords(news)
 	}
 	return nil

@@ -31,15 +31,15 @@ func TestEssentialsSurviveRollouts(t *testing.T) {
 				pod := start("first")
 				record := func(job string, outcome history.Outcome) {
 					wait(time.Millisecond)
-					pod.store.AddRun(history.Run{ID: rand.Text(), Job: job, Node: pod.name, StartedAt: time.Now(), FinishedAt: time.Now(),
+					pod.db.AddRun(history.Run{ID: rand.Text(), Job: job, Node: pod.name, StartedAt: time.Now(), FinishedAt: time.Now(),
 						Outcome: outcome, Output: []history.Line{{Stream: "stderr", Text: "disk full"}}})
 				}
 				for _, job := range jobs {
 					record(job, history.Success)
 				}
 				record(jobs[0], history.Failure)
-				pod.store.AddMissed(history.Missed{Job: jobs[1], Firing: time.Now(), At: time.Now(), Node: pod.name, Once: true})
-				pod.store.Alarms.Set(history.Alarm{Job: jobs[0], Check: "lateAfter", Problem: "p"})
+				pod.db.AddMissed(history.Missed{Job: jobs[1], Firing: time.Now(), At: time.Now(), Node: pod.name, Once: true})
+				pod.db.Alarms.Set(history.Alarm{Job: jobs[0], Check: "lateAfter", Problem: "p"})
 				for range 1000 {
 					record("frequent", history.Success)
 				}
@@ -53,15 +53,15 @@ func TestEssentialsSurviveRollouts(t *testing.T) {
 				}
 
 				for _, job := range jobs {
-					if runs := pod.store.ClusterRuns(job, 2); len(runs) == 0 || runs[0].Outcome != history.Success {
+					if runs := pod.db.ClusterRuns(job, 2); len(runs) == 0 || runs[0].Outcome != history.Success {
 						t.Fatalf("the last success of %s is lost: %v", job, runs)
 					}
 				}
-				last := pod.store.ClusterRuns(jobs[0], 1)[0]
-				if output, _ := pod.store.Output(last.Job, last.ID); last.Outcome != history.Failure || len(output) != 1 {
+				last := pod.db.ClusterRuns(jobs[0], 1)[0]
+				if output, _ := pod.db.Output(last.Job, last.ID); last.Outcome != history.Failure || len(output) != 1 {
 					t.Errorf("the failure is lost: %v, %v", last, output)
 				}
-				if len(pod.store.ClusterMissed(jobs[1], 1)) != 1 || !pod.store.Alarms.Get(jobs[0], "lateAfter", "").Open() {
+				if len(pod.db.ClusterMissed(jobs[1], 1)) != 1 || !pod.db.Alarms.Get(jobs[0], "lateAfter", "").Open() {
 					t.Error("the miss or the alarm is lost")
 				}
 			})

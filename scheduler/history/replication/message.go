@@ -13,7 +13,7 @@ import (
 type message struct {
 	// Changes are new records of the sender.
 	Changes *history.Batch `json:"changes,omitempty"`
-	// Marks says up to which number the sender has the changes of each origin. The reply contains the later changes.
+	// Marks says up to which number the sender has the changes of each replica. The reply contains the later changes.
 	Marks  map[string]uint64      `json:"marks,omitempty"`
 	Pauses []history.ClusterPause `json:"pauses,omitempty"`
 	// Room limits the changes in the reply to Marks. Versions before 0.8 neither send nor read it.
@@ -31,18 +31,18 @@ type message struct {
 	// Excerpt takes the place of Marks for a confined worker. Fetch tells such a worker to send an ExcerptQuery.
 	Excerpt *ExcerptQuery `json:"excerpt,omitempty"`
 	Fetch   bool          `json:"fetch,omitempty"`
-	// Missing lists the changes that the writer of this page has missed, by origin. Older answers such requests from the
-	// pages of other nodes.
+	// Missing lists the changes that the writer of this page has missed, by replica ID. Older answers such requests from
+	// the pages of other nodes.
 	Missing map[string][]history.Range `json:"missed,omitempty"`
 	Older   []history.Batch            `json:"older,omitempty"`
-	// Former has the origins that the writer of this page had before it lost its data, newest first. Their pages are
+	// Former has the replica IDs that the writer of this page had before it lost its data, newest first. Their pages are
 	// gone, but a state may still name them.
 	Former []string `json:"former,omitempty"`
 	// FormerUpto is the number of the last change on the page of Former[0], so that a reader can detect missed changes.
 	FormerUpto uint64 `json:"formerUpto,omitempty"`
-	// Orphans asks for the changes of former origins of other nodes. All nodes answer in Older.
+	// Orphans asks for the changes of former replicas of other nodes. All nodes answer in Older.
 	Orphans []history.Request `json:"orphans,omitempty"`
-	// Essentials are records of any origin for a new node; see pack.
+	// Essentials are records of any replica for a new node; see pack.
 	Essentials []byte `json:"essentials,omitempty"`
 }
 
@@ -54,8 +54,8 @@ type outputOf struct {
 
 // reply answers a message.
 type reply struct {
-	Origin string `json:"origin"`
-	Node   string `json:"node"`
+	ReplicaID string `json:"origin"`
+	Node      string `json:"node"`
 	// Has is the number up to which the replying node has the sender's changes.
 	Has     uint64                 `json:"has"`
 	Changes []history.Batch        `json:"changes,omitempty"`
@@ -82,9 +82,9 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 	if err := json.Unmarshal(body, &m); err != nil {
 		return nil, errors.New("malformed message")
 	}
-	store := r.cfg.Store
-	origin, _ := store.Origin()
-	out := reply{Origin: origin, Node: r.cfg.Node()}
+	db := r.cfg.History
+	replicaID, _ := db.ReplicaID()
+	out := reply{ReplicaID: replicaID, Node: r.cfg.Node()}
 	r.storeSeen(process, m.Seen)
 	if m.Changes != nil {
 		missing, err := r.merge(m.Changes)
@@ -94,7 +94,7 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 		if missing && len(m.Changes.Entries) > 0 {
 			r.Met(process) // asks for what is missing
 		}
-		out.Has = store.Replica.Mark(m.Changes.Origin)
+		out.Has = db.Replica.Mark(m.Changes.ReplicaID)
 		r.checkOverflow(process, m.Changes, out.Has)
 	}
 	if m.Excerpt != nil {
@@ -130,15 +130,15 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 
 // missingChanges returns the changes that a node with the given marks is missing, in about room bytes.
 func (r *Replicator) missingChanges(marks map[string]uint64, room int) (batches []history.Batch, more bool) {
-	for origin, upto := range r.cfg.Store.Replica.Marks() {
-		if marks[origin] >= upto {
+	for replicaID, upto := range r.cfg.History.Replica.Marks() {
+		if marks[replicaID] >= upto {
 			continue
 		}
 		if room <= 0 {
 			return batches, true
 		}
-		b, body, _ := r.batch(origin, marks[origin], room) // Serve reports encoding errors
-		if len(body) > room && len(batches) > 0 {          // only the first batch may exceed the room
+		b, body, _ := r.batch(replicaID, marks[replicaID], room) // Serve reports encoding errors
+		if len(body) > room && len(batches) > 0 {                // only the first batch may exceed the room
 			return batches, true
 		}
 		batches = append(batches, b)
@@ -153,7 +153,7 @@ func (r *Replicator) merge(b *history.Batch) (missing bool, err error) {
 	if !wellFormed(b) {
 		return false, errMalformed
 	}
-	news, missing := r.cfg.Store.Replica.Merge(*b)
+	news, missing := r.cfg.History.Replica.Merge(*b)
 	if len(news) > 0 {
 		r.cfg.OnRemoteRecords(news)
 		r.remindFollowers(news)
@@ -171,7 +171,7 @@ var errMalformed = errors.New("the records are malformed")
 
 // wellFormed reports whether the names and texts of a batch are within these limits.
 func wellFormed(b *history.Batch) bool {
-	return election.Printable(b.Origin, maxName) && election.Printable(b.Node, maxName) && !slices.ContainsFunc(b.Entries, malformedEntry)
+	return election.Printable(b.ReplicaID, maxName) && election.Printable(b.Node, maxName) && !slices.ContainsFunc(b.Entries, malformedEntry)
 }
 
 // malformedEntry reports whether an entry violates these limits. Nodes reject any message that contains such an entry.

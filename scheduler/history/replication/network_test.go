@@ -29,9 +29,9 @@ type network struct {
 // node is one process with its records.
 type node struct {
 	*Replicator
-	name  string
-	store *history.DB
-	net   *network
+	name string
+	db   *history.DB
+	net  *network
 
 	// Guarded by net.mu.
 	down    bool
@@ -50,8 +50,8 @@ func newNetwork(t *testing.T, names ...string) *network {
 
 // start adds a node and notifies all others.
 func (net *network) start(t *testing.T, name string) *node {
-	n := &node{name: name, store: history.NewMemory(), net: net}
-	cfg := configOf(name, n.store)
+	n := &node{name: name, db: history.NewMemory(), net: net}
+	cfg := configOf(name, n.db)
 	cfg.OnRemoteRecords = func(news []history.Entry) {
 		net.mu.Lock()
 		defer net.mu.Unlock()
@@ -149,8 +149,8 @@ func (n *node) Ask(ctx context.Context, process string, body json.RawMessage) (j
 // run records a run on a node.
 func (n *node) run(id string) {
 	at := time.Now()
-	n.store.AddStarted(history.Run{ID: id, Job: "j", Node: n.name, Firing: at, StartedAt: at})
-	n.store.AddRun(history.Run{ID: id, Job: "j", Node: n.name, Firing: at, StartedAt: at, FinishedAt: at, Outcome: history.Failure,
+	n.db.AddStarted(history.Run{ID: id, Job: "j", Node: n.name, Firing: at, StartedAt: at})
+	n.db.AddRun(history.Run{ID: id, Job: "j", Node: n.name, Firing: at, StartedAt: at, FinishedAt: at, Outcome: history.Failure,
 		Output: []history.Line{{Stream: "stderr", Text: "output of " + id}}})
 }
 
@@ -160,14 +160,14 @@ func (n *node) knows(t *testing.T, want ...string) {
 	wait(time.Second)
 	synctest.Wait()
 	var got []string
-	for _, r := range n.store.ClusterRuns("j", 50) {
+	for _, r := range n.db.ClusterRuns("j", 50) {
 		got = append(got, r.ID)
 	}
 	slices.Sort(got)
 	if !slices.Equal(got, want) {
 		t.Errorf("%s knows the runs %v, want %v", n.name, got, want)
 	}
-	if running := n.store.ClusterStarted(); len(running) > 0 {
+	if running := n.db.ClusterStarted(); len(running) > 0 {
 		t.Errorf("%s knows of running jobs: %+v", n.name, running)
 	}
 }
@@ -187,9 +187,9 @@ func names(prefix string, n int) []string {
 func wait(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // nothing else moves that clock
 
 // configOf returns the configuration of a node whose callbacks do nothing.
-func configOf(name string, store *history.DB) Config {
+func configOf(name string, db *history.DB) Config {
 	return Config{
-		Node: func() string { return name }, Store: store, Logger: hclog.NewNullLogger(), Output: store.Output,
+		Node: func() string { return name }, History: db, Logger: hclog.NewNullLogger(), Output: db.Output,
 		OnRemoteRecords: func([]history.Entry) {},
 		Seen:            func() *history.Seen { return new(history.Seen) },
 		Answer:          func(string, json.RawMessage) (json.RawMessage, error) { return nil, nil },

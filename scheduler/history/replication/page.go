@@ -30,7 +30,7 @@ func (r *Replicator) Post(b Board) {
 
 // Shows reports whether a page of this node has the newest decision on the job or pattern of a pause.
 func (r *Replicator) Shows(page []byte, pause history.Pause) bool {
-	return slices.ContainsFunc(r.cfg.Store.Pauses.Cluster(), func(p history.ClusterPause) bool {
+	return slices.ContainsFunc(r.cfg.History.Pauses.Cluster(), func(p history.ClusterPause) bool {
 		if p.Job != pause.Job || p.Pattern != pause.Pattern {
 			return false
 		}
@@ -48,12 +48,12 @@ func (r *Replicator) Received(page []byte) error {
 	if json.Unmarshal(page, &m) != nil || m.Changes == nil {
 		return errors.New("malformed page")
 	}
-	_, metBefore := r.synced.Load(m.Changes.Origin)
+	_, metBefore := r.synced.Load(m.Changes.ReplicaID)
 	for i, b := range append(m.Older, *m.Changes) {
 		b.Paged = true
 		b.Asked = i < len(m.Older)
-		if b.Origin != m.Changes.Origin {
-			b.Relay = m.Changes.Origin
+		if b.ReplicaID != m.Changes.ReplicaID {
+			b.Relay = m.Changes.ReplicaID
 		}
 		if _, err := r.merge(&b); err != nil {
 			return err
@@ -65,7 +65,7 @@ func (r *Replicator) Received(page []byte) error {
 	r.mergeSilences(m.Silences)
 	r.mergePlanned(m.Planned)
 	r.storeSeen(m.Changes.Node, m.Seen)
-	r.markSynced(m.Changes.Node, m.Changes.Origin)
+	r.markSynced(m.Changes.Node, m.Changes.ReplicaID)
 	r.page.updateBacklog(&m)
 	if _, readAll := r.page.target(); readAll && !metBefore { // The writer of the page has started after this node.
 		r.page.essentials.offer()
@@ -74,25 +74,25 @@ func (r *Replicator) Received(page []byte) error {
 	return r.mergeEssentials(m.Essentials)
 }
 
-// registerFormer registers the former origins that a page lists. If the page is from a predecessor with this node's
-// name, this node will list those origins and the predecessor's origin in its own pages.
+// registerFormer registers the former replicas that a page lists. If the page is from a predecessor with this node's
+// name, this node will list those replicas and the predecessor's replica in its own pages.
 func (r *Replicator) registerFormer(page *message) {
 	former, upto, node := page.Former, page.FormerUpto, page.Changes.Node
-	if own, _ := r.cfg.Store.Origin(); node == r.cfg.Node() && page.Changes.Origin != own {
-		former = slices.Insert(former, 0, page.Changes.Origin)
+	if own, _ := r.cfg.History.ReplicaID(); node == r.cfg.Node() && page.Changes.ReplicaID != own {
+		former = slices.Insert(former, 0, page.Changes.ReplicaID)
 		upto = page.Changes.Upto
 	}
 	former = former[:min(len(former), formerKept)]
-	for i, origin := range former {
-		b := history.Batch{Origin: origin, Node: node, Upto: 1}
-		if i == 0 && upto > 0 { // If this node has read pages of the origin, any changes that it missed form a gap.
+	for i, replicaID := range former {
+		b := history.Batch{ReplicaID: replicaID, Node: node, Upto: 1}
+		if i == 0 && upto > 0 { // If this node has read pages of the replica, any changes that it missed form a gap.
 			b.Upto = upto
-			b.Paged = r.cfg.Store.Replica.NodeOf(origin) != ""
+			b.Paged = r.cfg.History.Replica.NodeOf(replicaID) != ""
 			if b.Paged {
 				b.After = upto
 			}
 		}
-		_, _ = r.merge(&b) // A malformed origin is ignored.
+		_, _ = r.merge(&b) // A malformed replica ID is ignored.
 	}
 	if node == r.cfg.Node() {
 		r.page.setFormer(former, upto)

@@ -60,17 +60,17 @@ func TestPages(t *testing.T) {
 		writer.run(all[30])
 		synctest.Wait()
 		reader.receive(t, <-b.pages)
-		writer.store.AddStarted(history.Run{ID: "long", Job: "k", Node: "writer", StartedAt: time.Now()})
+		writer.db.AddStarted(history.Run{ID: "long", Job: "k", Node: "writer", StartedAt: time.Now()})
 		wait(2 * postGap)
 		synctest.Wait()
 		reader.receive(t, <-b.pages)
-		if known := len(reader.store.ClusterRuns("j", 50)); known == 0 || known >= 31 {
+		if known := len(reader.db.ClusterRuns("j", 50)); known == 0 || known >= 31 {
 			t.Errorf("the reader knows %d runs from the pages with news", known)
 		}
-		if running := reader.store.ClusterStarted(); len(running) != 1 {
+		if running := reader.db.ClusterStarted(); len(running) != 1 {
 			t.Errorf("the reader knows of the running jobs %+v", running)
 		}
-		writer.store.DropStarted("long")
+		writer.db.DropStarted("long")
 		wait(2 * postGap)
 		synctest.Wait()
 		reader.receive(t, <-b.pages)
@@ -79,7 +79,7 @@ func TestPages(t *testing.T) {
 		whole := <-b.pages
 		reader.receive(t, whole)
 		reader.knows(t, all[:31]...)
-		if lines, err := reader.store.Output("j", all[0]); err != nil || len(lines) != 1 {
+		if lines, err := reader.db.Output("j", all[0]); err != nil || len(lines) != 1 {
 			t.Errorf("the output of a failed run: %v, %v", lines, err)
 		}
 
@@ -135,7 +135,7 @@ func TestPagesOfAQuietNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		writer := newNetwork(t, "writer").nodes[0]
 		for _, id := range names("old", 1000) {
-			writer.store.AddRun(history.Run{ID: id, Job: id, Node: "writer", FinishedAt: time.Now(), Outcome: history.Success})
+			writer.db.AddRun(history.Run{ID: id, Job: id, Node: "writer", FinishedAt: time.Now(), Outcome: history.Success})
 		}
 		var written atomic.Int64
 		writer.post(boardFunc(func(page []byte) { written.Add(int64(len(page))) }))
@@ -150,22 +150,22 @@ func TestPagesOfAQuietNode(t *testing.T) {
 }
 
 // A node loses its data twice. Runs of its first journal count as lost only if that can be told from a silent node.
-func TestPageNamesTheFormerOriginsOfItsNode(t *testing.T) {
+func TestPageNamesTheFormerReplicasOfItsNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, first := board{make(chan []byte, 1)}, ""
 		for life := range 3 {
 			n := newNetwork(t, "a").nodes[0]
 			n.Connect(nil)
 			if life == 0 {
-				first, _ = n.store.Origin()
+				first, _ = n.db.ReplicaID()
 			} else {
 				n.receive(t, <-b.pages)
 			}
 			n.post(b)
 			wait(time.Second)
 			n.Stop(t.Context())
-			if node := n.store.Replica.NodeOf(first); life > 0 && node != "a" {
-				t.Errorf("after %d losses, the first origin belongs to %q", life, node)
+			if node := n.db.Replica.NodeOf(first); life > 0 && node != "a" {
+				t.Errorf("after %d losses, the first replica belongs to %q", life, node)
 			}
 			n.Post(nil)
 		}
@@ -173,7 +173,7 @@ func TestPageNamesTheFormerOriginsOfItsNode(t *testing.T) {
 }
 
 // A node loses its data, and replaces its page before one of two readers has seen the last version.
-func TestReaderKnowsThatItMissedThePageOfAFormerOrigin(t *testing.T) {
+func TestReaderKnowsThatItMissedThePageOfAFormerReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, old, next := board{make(chan []byte, 1)}, newNetwork(t, "a").nodes[0], newNetwork(t, "a").nodes[0]
 		away, present := newNetwork(t, "away").nodes[0], newNetwork(t, "present").nodes[0]
@@ -192,8 +192,8 @@ func TestReaderKnowsThatItMissedThePageOfAFormerOrigin(t *testing.T) {
 		old.Post(nil)
 		next.post(b)
 		read(away, present)
-		origin, _ := old.store.Origin()
-		if a, p := away.store.Replica.Missing(origin), present.store.Replica.Missing(origin); len(a) != 1 || len(p) != 0 {
+		replicaID, _ := old.db.ReplicaID()
+		if a, p := away.db.Replica.Missing(replicaID), present.db.Replica.Missing(replicaID); len(a) != 1 || len(p) != 0 {
 			t.Errorf("the readers lack %v and %v", a, p)
 		}
 	})

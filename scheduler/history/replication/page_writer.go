@@ -50,7 +50,7 @@ type pageWriter struct {
 	former      []string   // see message
 	formerUpto  uint64
 	read        bool               // the pages of the other nodes were read
-	backlogs    map[string]backlog // by the origin of the other node
+	backlogs    map[string]backlog // by the replica ID of the other node
 	orphans     map[string]orphan  // by node
 }
 
@@ -63,7 +63,7 @@ type backlog struct {
 
 // wanted is a range of changes that a peer needs from this node.
 type wanted struct {
-	origin string // "" for this node's own changes
+	replicaID string // "" for this node's own changes
 	history.Range
 }
 
@@ -99,10 +99,10 @@ func (w *pageWriter) begin() {
 	}
 }
 
-func (w *pageWriter) setFormer(origins []string, upto uint64) {
+func (w *pageWriter) setFormer(replicaIDs []string, upto uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.former, w.formerUpto = origins, upto
+	w.former, w.formerUpto = replicaIDs, upto
 }
 
 // hurry requests a page, and cuts the delay after the previous page down to postGap.
@@ -142,7 +142,7 @@ func (w *pageWriter) wholeDue() bool {
 func (w *pageWriter) publish(whole bool) time.Duration {
 	w.mu.Lock()
 	b, upto, former, formerUpto := w.board, w.upto, w.former, w.formerUpto
-	if !w.read { // A predecessor's page must be read before it is replaced, because it lists the former origins.
+	if !w.read { // A predecessor's page must be read before it is replaced, because it lists the former replicas.
 		w.mu.Unlock()
 		return 0
 	}
@@ -160,14 +160,14 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 
 	news := history.Range{After: upto, Upto: math.MaxUint64}
 	m := message{Pauses: w.pauses.within(b.PageLimit()), Former: former, FormerUpto: formerUpto}
-	m.Silences = silencesBeside(m.Pauses, w.cfg.Store, b.PageLimit())
-	m.Planned = plannedWithin(w.cfg.Store, b.PageLimit())
+	m.Silences = silencesBeside(m.Pauses, w.cfg.History, b.PageLimit())
+	m.Planned = plannedWithin(w.cfg.History, b.PageLimit())
 	if whole {
 		news.After = 0
 	}
 	essentialsRoom := min(wholePage, b.PageLimit()-size(m)) / essentialsShare
 	packed, essentialsStored := w.essentials.next(essentialsRoom, func() []history.Essential {
-		return w.cfg.Store.Replica.Essentials(w.cfg.Jobs(), b.PageLimit()/4)
+		return w.cfg.History.Replica.Essentials(w.cfg.Jobs(), b.PageLimit()/4)
 	})
 	m.Essentials = packed
 	space := min(wholePage, b.PageLimit()-size(m))
@@ -236,42 +236,42 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 
 // part returns the newest changes in a range. See history.Replica.Page for the limits.
 func (w *pageWriter) part(of wanted, limit, entryLimit int) history.Batch {
-	own, _ := w.cfg.Store.Origin()
-	return shareable(w.cfg.Store.Replica.Page(cmp.Or(of.origin, own), of.Range, limit, entryLimit), w.cfg.Node())
+	own, _ := w.cfg.History.ReplicaID()
+	return shareable(w.cfg.History.Replica.Page(cmp.Or(of.replicaID, own), of.Range, limit, entryLimit), w.cfg.Node())
 }
 
 // pendingRanges returns the changes that this node needs and the changes that peers have requested, newest first; mu is held.
 func (w *pageWriter) pendingRanges() (missing map[string][]history.Range, asked []wanted) {
 	missing = make(map[string][]history.Range)
-	for origin, d := range w.backlogs {
+	for replicaID, d := range w.backlogs {
 		if time.Since(d.at) > backlogKept {
-			delete(w.backlogs, origin)
+			delete(w.backlogs, replicaID)
 			continue
 		}
 		asked = append(asked, d.requested...)
 		if len(d.missing) > 0 {
-			missing[origin] = d.missing
+			missing[replicaID] = d.missing
 		}
 	}
 	slices.SortFunc(asked, func(a, b wanted) int {
-		return cmp.Or(cmp.Compare(b.origin, a.origin), cmp.Compare(b.Upto, a.Upto), cmp.Compare(a.After, b.After))
+		return cmp.Or(cmp.Compare(b.replicaID, a.replicaID), cmp.Compare(b.Upto, a.Upto), cmp.Compare(a.After, b.After))
 	})
-	return missing, slices.CompactFunc(asked, func(a, b wanted) bool { return a.origin == b.origin && a.Upto == b.Upto })
+	return missing, slices.CompactFunc(asked, func(a, b wanted) bool { return a.replicaID == b.replicaID && a.Upto == b.Upto })
 }
 
 // updateBacklog records which changes this node and the writer of a page need from each other. The two nodes write pages in
 // turn until nothing is missing.
 func (w *pageWriter) updateBacklog(page *message) {
-	own, _ := w.cfg.Store.Origin()
-	origin := page.Changes.Origin
-	d := backlog{w.cfg.Store.Replica.Missing(origin), w.relayable(page), time.Now()}
+	own, _ := w.cfg.History.ReplicaID()
+	replicaID := page.Changes.ReplicaID
+	d := backlog{w.cfg.History.Replica.Missing(replicaID), w.relayable(page), time.Now()}
 	for _, of := range page.Missing[own] {
 		d.requested = append(d.requested, wanted{Range: of})
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if len(d.missing)+len(d.requested)+len(w.backlogs[origin].missing) > 0 {
+	if len(d.missing)+len(d.requested)+len(w.backlogs[replicaID].missing) > 0 {
 		notify.Send(w.changed)
 	}
-	w.backlogs[origin] = d
+	w.backlogs[replicaID] = d
 }

@@ -12,7 +12,7 @@ import (
 
 // pauses chooses the cluster pauses that a message has room for, and merges those of other nodes.
 type pauses struct {
-	store    *history.Pauses
+	local    *history.Pauses
 	onNews   func([]history.ClusterPause)
 	changed  chan struct{} // asks for a message
 	outdated sync.Map      // job or pattern → when another node last sent a pause that has ended
@@ -27,16 +27,16 @@ func (s *pauses) prune(jobs func() []string) {
 	}
 	if names := jobs(); names != nil {
 		s.pruned = time.Now()
-		s.store.Prune(names)
+		s.local.Prune(names)
 		s.outdated.Clear()
 	}
 }
 
 // within returns the cluster pauses that fit into three quarters of limit bytes. Active pauses come first and recent
-// resumes second, each group newest first. The store also keeps old ended pauses. Those decided over an hour ago come
+// resumes second, each group newest first. The DB also keeps old ended pauses. Those decided over an hour ago come
 // last, and are added only until a quarter of the limit is used.
 func (s *pauses) within(limit int) []history.ClusterPause {
-	all := slices.DeleteFunc(s.store.Cluster(), malformedPause)
+	all := slices.DeleteFunc(s.local.Cluster(), malformedPause)
 	now := time.Now()
 	slices.SortStableFunc(all, func(a, b history.ClusterPause) int { return a.Since.Compare(b.Since) })
 	var active, recent, ended []history.ClusterPause
@@ -66,7 +66,7 @@ func (s *pauses) merge(theirs []history.ClusterPause) {
 	if len(theirs) == 0 || slices.ContainsFunc(theirs, malformedPause) {
 		return
 	}
-	if news := s.store.Merge(theirs); len(news) > 0 {
+	if news := s.local.Merge(theirs); len(news) > 0 {
 		s.onNews(news)
 	}
 	active := make(map[string]bool)
@@ -74,7 +74,7 @@ func (s *pauses) merge(theirs []history.ClusterPause) {
 	for _, p := range theirs {
 		active[p.Job] = !p.Over && p.Active(now)
 	}
-	for _, p := range s.store.Cluster() {
+	for _, p := range s.local.Cluster() {
 		ended := p.Over || !p.Active(now)
 		if active[p.Job] && ended && !s.outdatedElsewhere(p.Job) {
 			s.outdated.Store(p.Job, now)
@@ -98,7 +98,7 @@ func (s *pauses) decide(p history.ClusterPause, owns func(job string) bool, limi
 	if owns != nil && !s.withinShare(p, owns, limit/8) {
 		return p, fmt.Errorf("%w for a token that is limited to some jobs", history.ErrTooManyPauses)
 	}
-	return s.store.SetEverywhere(p.Pause, p.Over)
+	return s.local.SetEverywhere(p.Pause, p.Over)
 }
 
 // hasRoomFor reports whether all active pauses and the new pause fit into half of limit bytes. Otherwise a new node
@@ -117,7 +117,7 @@ func (s *pauses) hasRoomFor(p history.ClusterPause, limit int) bool {
 // withinShare reports whether the decisions on a client's jobs, including p, fit into share bytes. Recent decisions on
 // patterns count even if they have ended, because a client can invent any number of patterns.
 func (s *pauses) withinShare(p history.ClusterPause, owns func(job string) bool, share int) bool {
-	endsPause := slices.ContainsFunc(s.store.Cluster(), func(q history.ClusterPause) bool { return sameSubject(p, q) && inForce(q) })
+	endsPause := slices.ContainsFunc(s.local.Cluster(), func(q history.ClusterPause) bool { return sameSubject(p, q) && inForce(q) })
 	if p.Over && (endsPause || !p.Pattern) {
 		return true
 	}
@@ -132,7 +132,7 @@ func (s *pauses) withinShare(p history.ClusterPause, owns func(job string) bool,
 // replaces.
 func (s *pauses) sizeWith(p history.ClusterPause, counts func(history.ClusterPause) bool) int {
 	list := []history.ClusterPause{p}
-	for _, q := range s.store.Cluster() {
+	for _, q := range s.local.Cluster() {
 		if counts(q) && !sameSubject(p, q) {
 			q.Pause = q.Shortened()
 			list = append(list, q)

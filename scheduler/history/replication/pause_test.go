@@ -23,7 +23,7 @@ func TestPatternsDoNotDisplaceOtherPauses(t *testing.T) {
 		"resumes of a limited token": {mine, true, "other"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &pauses{store: history.NewMemory().Pauses}
+			s := &pauses{local: history.NewMemory().Pauses}
 			decide := func(job string, over bool, owns func(string) bool) error {
 				p := history.Pause{Job: job, Pattern: strings.Contains(job, "*"), Since: time.Now()}
 				_, err := s.decide(history.ClusterPause{Pause: p, Over: over}, owns, limit)

@@ -104,7 +104,7 @@ func (r *Replicator) exchange(p *peer) {
 // busyGap: the starts need the CPU, and a run that has ended meanwhile is sent once, not twice.
 func (r *Replicator) throttle(pause time.Duration, hurry <-chan struct{}) {
 	for began := time.Now(); ; {
-		_, before := r.cfg.Store.Origin()
+		_, before := r.cfg.History.ReplicaID()
 		select {
 		case <-r.ctx.Done():
 			return
@@ -112,7 +112,7 @@ func (r *Replicator) throttle(pause time.Duration, hurry <-chan struct{}) {
 			return
 		case <-time.After(pause):
 		}
-		if _, now := r.cfg.Store.Origin(); now-before < busyChanges || time.Since(began) >= busyGap {
+		if _, now := r.cfg.History.ReplicaID(); now-before < busyChanges || time.Since(began) >= busyGap {
 			return
 		}
 	}
@@ -132,7 +132,7 @@ func (r *Replicator) update(ctx context.Context, p *peer, other Peer) error {
 			return err
 		}
 	}
-	_, newest := r.cfg.Store.Origin() // later changes wait for the next message
+	_, newest := r.cfg.History.ReplicaID() // later changes wait for the next message
 	for range pushBurst {
 		if p.acked.Load() >= newest {
 			return nil
@@ -178,7 +178,7 @@ func (r *Replicator) awaitTurn(ctx context.Context) (release func()) {
 
 // fetchBatch sends one request of fetch, and reports whether the peer has more changes.
 func (r *Replicator) fetchBatch(ctx context.Context, p *peer) (more bool, err error) {
-	replica := r.cfg.Store.Replica
+	replica := r.cfg.History.Replica
 	pauses, silences, planned, seen := r.state()
 	began := time.Now()
 	out, err := r.ask(ctx, p.process, message{
@@ -201,7 +201,7 @@ func (r *Replicator) fetchBatch(ctx context.Context, p *peer) (more bool, err er
 	p.acked.Store(out.Has)
 	replica.Resume(out.Has)
 	if !out.More {
-		r.markSynced(out.Node, out.Origin)
+		r.markSynced(out.Node, out.ReplicaID)
 		p.known.Store(true)
 		r.cfg.Compared(out.Node)
 	}
@@ -210,19 +210,19 @@ func (r *Replicator) fetchBatch(ctx context.Context, p *peer) (more bool, err er
 
 // noChanges returns an empty batch of this node, which asks for reply.Has.
 func (r *Replicator) noChanges() *history.Batch {
-	origin, number := r.cfg.Store.Origin()
-	return &history.Batch{Origin: origin, Node: r.cfg.Node(), After: number, Upto: number}
+	replicaID, number := r.cfg.History.ReplicaID()
+	return &history.Batch{ReplicaID: replicaID, Node: r.cfg.Node(), After: number, Upto: number}
 }
 
 // changes returns a message with this node's changes after a number, in about room bytes. There must be at least one
 // such change.
 func (r *Replicator) changes(after uint64, room int) (body json.RawMessage, upto uint64, err error) {
-	origin, _ := r.cfg.Store.Origin()
+	replicaID, _ := r.cfg.History.ReplicaID()
 	c := &r.cached
 	c.Lock()
 	defer c.Unlock()
 	if c.body == nil || c.after != after || c.room != room {
-		b, data, err := r.batch(origin, after, room)
+		b, data, err := r.batch(replicaID, after, room)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -236,7 +236,7 @@ func (r *Replicator) changes(after uint64, room int) (body json.RawMessage, upto
 
 // Flush waits until the reachable nodes have all changes of this node, or until ctx is done.
 func (r *Replicator) Flush(ctx context.Context) {
-	_, newest := r.cfg.Store.Origin()
+	_, newest := r.cfg.History.ReplicaID()
 	behind := func(other Peer) bool {
 		p := r.peer(other.Process)
 		p.notify()

@@ -54,16 +54,16 @@ func (r *Replicator) Plan(ctx context.Context, period history.PlannedPeriod, own
 func (r *Replicator) decidePeriod(period history.PlannedPeriod, owns func(pattern string) bool) (shared SharedPeriod, err error) {
 	r.silencing.Lock()
 	defer r.silencing.Unlock()
-	store := r.cfg.Store.Planned()
+	db := r.cfg.History.Planned()
 	if !period.IsOver(time.Now()) {
 		isReplaced := func(p history.PlannedPeriod) bool { return p.SameSubject(period) && p.From.Equal(period.From) }
 		stored := period
 		stored.At, stored.KeepUntil, stored.Revision = period.From, period.Until, uint64(max(0, period.From.UnixMilli())) // for their size
-		if err := checkPlannedLimits(append(slices.DeleteFunc(store.Open(), isReplaced), stored), owns, r.stateLimit()); err != nil {
+		if err := checkPlannedLimits(append(slices.DeleteFunc(db.Open(), isReplaced), stored), owns, r.stateLimit()); err != nil {
 			return shared, err
 		}
 	}
-	shared.Decision, shared.DiskError = store.Set(period)
+	shared.Decision, shared.DiskError = db.Set(period)
 	return shared, nil
 }
 
@@ -83,14 +83,14 @@ func checkPlannedLimits(open []history.PlannedPeriod, owns func(pattern string) 
 }
 
 // plannedWithin returns the decisions for a message of limit bytes.
-func plannedWithin(store *history.DB, limit int) []history.PlannedPeriod {
-	return truncate(store.Planned().All(), limit/decisionsShare)
+func plannedWithin(db *history.DB, limit int) []history.PlannedPeriod {
+	return truncate(db.Planned().All(), limit/decisionsShare)
 }
 
 // mergePlanned applies the decisions of another node, and passes any change on as mergeSilences does.
 func (r *Replicator) mergePlanned(theirs []history.PlannedPeriod) {
 	theirs = slices.DeleteFunc(theirs, malformedPeriod)
-	if len(theirs) > 0 && r.cfg.Store.Planned().Merge(theirs) {
+	if len(theirs) > 0 && r.cfg.History.Planned().Merge(theirs) {
 		r.plannedChanged()
 	}
 }

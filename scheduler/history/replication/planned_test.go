@@ -38,6 +38,6 @@ func TestAcceptedPeriodsSurviveTheLossOfAllPods(t *testing.T) {
 		next.post(next)
 		next.receive(t, *pod.page.Load())
 		next.receive(t, outdated)
-		assert.Len(t, next.store.Planned().Open(), accepted-1, "periods on the new pod")
+		assert.Len(t, next.db.Planned().Open(), accepted-1, "periods on the new pod")
 	})
 }

@@ -78,10 +78,10 @@ func (all pollers) wipe(t *testing.T, i int) {
 // outcomes returns the runs of a node by ID, including those in progress.
 func (p *poller) outcomes() map[string]history.Outcome {
 	all := make(map[string]history.Outcome)
-	for _, r := range p.store.Records() {
+	for _, r := range p.db.Records() {
 		all[r.Run.ID] = r.Run.Outcome
 	}
-	for _, r := range p.store.ClusterStarted() {
+	for _, r := range p.db.ClusterStarted() {
 		all[r.ID] = "running"
 	}
 	return all
@@ -108,11 +108,11 @@ func playPages(t *testing.T, seed uint64) {
 	start := func(p *poller) history.Run {
 		started++
 		r := history.Run{ID: fmt.Sprintf("%028d", started), Job: fmt.Sprint("j", started), Node: p.name, StartedAt: time.Now()}
-		p.store.AddStarted(r)
+		p.db.AddStarted(r)
 		return r
 	}
 	for _, job := range names("paused", []int{0, 50, 90}[seed%3]) {
-		all[0].store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now()}, false)
+		all[0].db.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now()}, false)
 	}
 	for _, p := range all {
 		start(p)
@@ -134,7 +134,7 @@ func playPages(t *testing.T, seed uint64) {
 				r.Outcome, r.FailReason = history.Failure, strings.Repeat("<", random.IntN(300))
 				r.Output = slices.Repeat([]history.Line{{Stream: "stderr", Text: "failed"}}, random.IntN(100))
 			}
-			p.store.AddRun(r)
+			p.db.AddRun(r)
 			over[r.ID] = true
 		}
 		all[random.IntN(len(all))].away = random.IntN(2) == 0
@@ -165,8 +165,8 @@ func playPages(t *testing.T, seed uint64) {
 				}
 			}
 		}
-		for _, r := range p.store.ClusterStarted() {
-			if !slices.ContainsFunc(all, func(q *poller) bool { return q.name == r.Node && len(q.store.Running(r.Job)) > 0 }) {
+		for _, r := range p.db.ClusterStarted() {
+			if !slices.ContainsFunc(all, func(q *poller) bool { return q.name == r.Node && len(q.db.Running(r.Job)) > 0 }) {
 				t.Fatalf("run %s stays in progress on %s", r.ID, p.name)
 			}
 		}
@@ -182,9 +182,9 @@ func TestReadersCatchUpOnSmallPages(t *testing.T) {
 			run := func(p *poller) {
 				runs++
 				r := history.Run{ID: fmt.Sprint(runs), Job: fmt.Sprint("j", runs%jobs), Node: p.name, StartedAt: time.Now()}
-				p.store.AddStarted(r)
+				p.db.AddStarted(r)
 				r.FinishedAt, r.Outcome = r.StartedAt, history.Success
-				p.store.AddRun(r)
+				p.db.AddRun(r)
 			}
 			go func() {
 				for at := time.Duration(0); at < load; at += time.Second / 2 {
@@ -200,7 +200,7 @@ func TestReadersCatchUpOnSmallPages(t *testing.T) {
 				all.poll(t, every, d)
 			}
 			for _, p := range all {
-				if known := len(p.store.Records()); known != runs {
+				if known := len(p.db.Records()); known != runs {
 					t.Errorf("reading every %v, %s has %d of %d records", every, p.name, known, runs)
 				}
 			}
@@ -223,17 +223,17 @@ func TestLastRecordsOfALostDiskAreRelayed(t *testing.T) {
 				}
 				for range 600 {
 					writes += all.poll(t, time.Second/10, time.Second/10)
-					if runs := all[2].store.ClusterRuns("long", 1); len(runs) > 0 && runs[0].Outcome != want {
+					if runs := all[2].db.ClusterRuns("long", 1); len(runs) > 0 && runs[0].Outcome != want {
 						t.Fatalf("the run is shown as %s", runs[0].Outcome)
 					}
 				}
 				return writes
 			}
 			long, ids := history.Run{ID: "long", Job: "long", Node: all[0].name, StartedAt: time.Now()}, names("", 40)
-			all[0].store.AddStarted(long)
+			all[0].db.AddStarted(long)
 			pass(3)
 			long.FinishedAt, long.Outcome = time.Now(), history.Success
-			all[0].store.AddRun(long)
+			all[0].db.AddRun(long)
 			for _, id := range ids { // more than one page has room for
 				all[0].run(id)
 			}
@@ -248,7 +248,7 @@ func TestLastRecordsOfALostDiskAreRelayed(t *testing.T) {
 			if witness {
 				all[2].knows(t, ids...)
 			}
-			if runs, writes := all[2].store.ClusterRuns("long", 1), pass(3); len(runs) != 1 || writes > 0 {
+			if runs, writes := all[2].db.ClusterRuns("long", 1), pass(3); len(runs) != 1 || writes > 0 {
 				t.Errorf("with a witness %t: runs %+v, and then %d more pages", witness, runs, writes)
 			}
 		})
@@ -263,7 +263,7 @@ func TestRelayFromTwoNodes(t *testing.T) {
 		for i, id := range ids {
 			all[0].run(id)
 			if i >= 10 && i < 35 {
-				all[0].store.AddStarted(history.Run{ID: "long" + id, Job: "long", Node: all[0].name, StartedAt: time.Now()})
+				all[0].db.AddStarted(history.Run{ID: "long" + id, Job: "long", Node: all[0].name, StartedAt: time.Now()})
 			}
 			all.poll(t, time.Second/2, time.Second)
 			all[2].away = true
@@ -284,18 +284,18 @@ func TestBusyWriterAnswers(t *testing.T) {
 		all := newPollers(t, 2)
 		for i, id := range names("", 120+3*200) {
 			r := history.Run{ID: fmt.Sprintf("%028d", i), Job: id, Node: all[0].name, StartedAt: time.Now()}
-			all[0].store.AddStarted(r)
+			all[0].db.AddStarted(r)
 			if i < 120 {
 				continue
 			}
 			r.FinishedAt, r.Outcome = time.Now(), history.Success
-			all[0].store.AddRun(r)
+			all[0].db.AddRun(r)
 			if i%3 == 0 {
 				all[1].away = i < 180
 				all.poll(t, time.Second/4, time.Second/4)
 			}
 		}
-		if n := len(all[1].store.ClusterStarted()); n != 120 {
+		if n := len(all[1].db.ClusterStarted()); n != 120 {
 			t.Errorf("the reader knows %d of the first runs", n)
 		}
 	})
@@ -312,7 +312,7 @@ func TestIncompleteRelayDoesNotHideRecords(t *testing.T) {
 		for _, id := range ids {
 			all[0].run(id)
 		}
-		all[0].store.AddRun(history.Run{ID: "other", Job: "other", Node: all[0].name, FinishedAt: time.Now(), Outcome: history.Success})
+		all[0].db.AddRun(history.Run{ID: "other", Job: "other", Node: all[0].name, FinishedAt: time.Now(), Outcome: history.Success})
 		all.poll(t, time.Second, time.Minute)
 		all.wipe(t, 0)
 		for _, id := range names("new", 50) {
@@ -334,7 +334,7 @@ func TestIncompleteRelayDoesNotHideRecords(t *testing.T) {
 	})
 }
 
-// gapSink keeps the gaps of a store by their IDs.
+// gapSink keeps the gaps of a DB by their IDs.
 type gapSink map[string]history.Gap
 
 func (gapSink) Keep(history.Record)    {}
@@ -354,18 +354,18 @@ func TestAnnotationArrivesOrLeavesAGap(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				all, gaps, ids := newPollers(t, 2), gapSink{}, names("", 30)
 				writer, reader := all[0], all[1]
-				reader.store.Feed(gaps)
+				reader.db.Feed(gaps)
 				for _, job := range names("paused", pauses) {
-					writer.store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now()}, false)
+					writer.db.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now()}, false)
 				}
 				all.poll(t, time.Second, 20*time.Second)
 				for _, id := range ids {
 					writer.run(id)
 				}
-				writer.store.AddAnnotation(history.Annotation{Kind: "action", At: time.Now(), Data: fmt.Appendf(nil, `"%0*d"`, bytes, 0)})
+				writer.db.AddAnnotation(history.Annotation{Kind: "action", At: time.Now(), Data: fmt.Appendf(nil, `"%0*d"`, bytes, 0)})
 				all.poll(t, time.Second, 2*time.Minute)
 				reader.knows(t, ids...)
-				arrived := len(reader.store.Annotations("action", "")) == 1
+				arrived := len(reader.db.Annotations("action", "")) == 1
 				what := fmt.Sprintf("an annotation of %d bytes beside %d pauses", bytes, pauses)
 				assert.Equal(t, !arrived, len(gaps) > 0, "%s should either arrive or leave a gap; gaps: %v", what, gaps)
 				if pauses < 100 || bytes < 2000 {

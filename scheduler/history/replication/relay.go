@@ -16,38 +16,38 @@ import (
 // before it marks runs as lost.
 const orphanWait = 2 * time.Minute
 
-// orphan is this node's request for the missing changes of a former origin.
+// orphan is this node's request for the missing changes of a former replica.
 type orphan struct {
 	history.Request
-	missedLast bool      // the missing changes include the origin's last page
+	missedLast bool      // the missing changes include the replica's last page
 	since      time.Time // when the request last changed
 }
 
 // isActive reports whether the request is still repeated.
 func (o orphan) isActive() bool { return len(o.Missing) > 0 && time.Since(o.since) < orphanWait }
 
-// awaits reports whether the ends of the runs of an origin may still arrive.
-func (o orphan) awaits(origin string) bool {
+// awaits reports whether the ends of the runs of a replica may still arrive.
+func (o orphan) awaits(replicaID string) bool {
 	lacksEnds := o.missedLast && !o.Settled
-	return o.Origin == origin && lacksEnds && o.isActive()
+	return o.ReplicaID == replicaID && lacksEnds && o.isActive()
 }
 
 // updateOrphans updates the requests after a page was merged. It asks for a write if a request has changed.
 func (w *pageWriter) updateOrphans(page *message) {
 	node := page.Changes.Node
 	own := w.cfg.Node()
-	replica := w.cfg.Store.Replica
+	replica := w.cfg.History.Replica
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(page.Former) == 0 || node == own {
 		delete(w.orphans, node)
-	} else if origin := page.Former[0]; w.orphans[node].Origin != origin {
+	} else if replicaID := page.Former[0]; w.orphans[node].ReplicaID != replicaID {
 		last := func(r history.Range) bool { return r.Upto == page.FormerUpto }
-		missedLast := slices.ContainsFunc(replica.Missing(origin), last)
-		w.orphans[node] = orphan{history.Request{Origin: origin}, missedLast, time.Now()}
+		missedLast := slices.ContainsFunc(replica.Missing(replicaID), last)
+		w.orphans[node] = orphan{history.Request{ReplicaID: replicaID}, missedLast, time.Now()}
 	}
 	for node, o := range w.orphans {
-		if q := replica.Request(o.Origin); time.Since(o.since) > goneAfter {
+		if q := replica.Request(o.ReplicaID); time.Since(o.since) > goneAfter {
 			delete(w.orphans, node)
 		} else if !slices.Equal(q.Missing, o.Missing) || !maps.Equal(q.Relayed, o.Relayed) {
 			w.orphans[node] = orphan{q, o.missedLast, time.Now()}
@@ -74,8 +74,8 @@ func (w *pageWriter) repeatRequests() {
 // relayable returns the next range that this node can relay for each request in page.Orphans.
 func (w *pageWriter) relayable(page *message) (parts []wanted) {
 	for _, q := range page.Orphans {
-		if part, ok := w.cfg.Store.Replica.Relayable(q); ok {
-			parts = append(parts, wanted{q.Origin, part})
+		if part, ok := w.cfg.History.Replica.Relayable(q); ok {
+			parts = append(parts, wanted{q.ReplicaID, part})
 		}
 	}
 	return parts

@@ -55,9 +55,9 @@ type Network interface {
 
 // Config is what a Replicator needs. Overflowed and Distant are needed only with confined workers.
 type Config struct {
-	Node   func() string // the name of this node; a reload can change it
-	Store  *history.DB   // has the records of this node and of all others
-	Logger hclog.Logger
+	Node    func() string // the name of this node; a reload can change it
+	History *history.DB   // has the records of this node and of all others
+	Logger  hclog.Logger
 	// Output returns the last output lines of a run of any node, if this node stores them.
 	Output func(job, run string) ([]history.Line, error)
 	// OnRemoteRecords is called with what other nodes have recorded. It must not block.
@@ -73,13 +73,13 @@ type Config struct {
 	Compared func(node string)
 	// Overflowed is called instead of Compared for a confined worker that may have evicted records before sending them.
 	Overflowed func(node string)
-	// Members returns the names of the other nodes that are known to belong to the cluster. It must not call Store.
+	// Members returns the names of the other nodes that are known to belong to the cluster. It must not call History.
 	Members func() []string
 	// Removed reports whether a node is no longer a member, so that its runs are lost.
 	Removed func(node string) bool
 	// GivenUpAfter returns a shorter silence than a day after which a run counts as lost, or 0. It may be nil.
 	GivenUpAfter func(*history.Run) time.Duration
-	// Distant returns the origins of the running nodes whose records arrive only through other nodes, by node name.
+	// Distant returns the replica IDs of the running nodes whose records arrive only through other nodes, by node name.
 	Distant func() map[string]string
 	// Paused is called with new decisions on cluster-wide pauses, and with nil after a planned period has changed.
 	Paused func(news []history.ClusterPause)
@@ -98,7 +98,7 @@ type Replicator struct {
 	changed chan struct{} // this node has recorded something
 	began   time.Time
 	turn    chan struct{} // holds a value while a batch of a backlog is fetched; see awaitTurn
-	synced  sync.Map      // origin → when its records were last complete
+	synced  sync.Map      // replica ID → when its records were last complete
 	pauses  *pauses
 	page    *pageWriter
 
@@ -113,7 +113,7 @@ type Replicator struct {
 
 	// cached is the newest message with changes. Without it, each change would be encoded once per peer.
 	cached struct {
-		sync.Mutex  // separate from mu, because the store may wait for its disk
+		sync.Mutex  // separate from mu, because the DB may wait for its disk
 		after, upto uint64
 		room        int
 		body        json.RawMessage
@@ -128,7 +128,7 @@ func New(cfg Config) *Replicator {
 		followers: map[string]map[*peer]bool{},
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
-	r.pauses = &pauses{store: cfg.Store.Pauses, onNews: r.pausesArrived, changed: r.changed}
+	r.pauses = &pauses{local: cfg.History.Pauses, onNews: r.pausesArrived, changed: r.changed}
 	r.page = &pageWriter{cfg: &r.cfg, pauses: r.pauses, changed: r.changed, urgent: make(chan struct{}, 1),
 		backlogs: map[string]backlog{}, orphans: map[string]orphan{}}
 	r.done.Go(r.run)
@@ -152,14 +152,14 @@ func (r *Replicator) Connect(n Network) {
 	r.listen()
 }
 
-// listen follows the changes of the store while there is a way to send them; mu is held.
+// listen follows the changes of the DB while there is a way to send them; mu is held.
 func (r *Replicator) listen() {
 	var changed func()
 	if board, _ := r.page.target(); r.network != nil || board != nil {
 		changed = func() { notify.Send(r.changed) }
 		changed()
 	}
-	r.cfg.Store.Replica.OnChange(changed)
+	r.cfg.History.Replica.OnChange(changed)
 }
 
 // Met schedules a comparison of records with a process, for example because a connection to it was made.
@@ -210,28 +210,28 @@ func canWait(voters []Peer, compared time.Time) bool {
 	return isBystander && time.Since(compared) < bystanderCompareEvery
 }
 
-// goneAfter is how long a store must be silent before its runs count as lost. Nodes such as pods get a
+// goneAfter is how long a replica must be silent before its runs count as lost. Nodes such as pods get a
 // new name at each start, so no successor replaces them.
 const goneAfter = 24 * time.Hour
 
-// markSynced records that all of a node's changes have been merged. Active runs of its earlier stores are then
+// markSynced records that all of a node's changes have been merged. Active runs of its earlier replicas are then
 // lost: a node without a data directory forgets its runs when it restarts.
-func (r *Replicator) markSynced(node, origin string) {
-	replica := r.cfg.Store.Replica
-	r.synced.Store(origin, time.Now())
+func (r *Replicator) markSynced(node, replicaID string) {
+	replica := r.cfg.History.Replica
+	r.synced.Store(replicaID, time.Now())
 	// Dropping marks during a fetch could make the fetch endless.
 	for _, old := range replica.DropOldMarks(r.cfg.Members) {
 		r.synced.Delete(old)
 	}
 	orphan := r.page.orphansByNode()[node]
-	r.announceLost(replica.LoseRunsOn(node, func(_ *history.Run, runOrigin string) bool {
-		return runOrigin != origin && !orphan.awaits(runOrigin)
+	r.announceLost(replica.LoseRunsOn(node, func(_ *history.Run, runReplicaID string) bool {
+		return runReplicaID != replicaID && !orphan.awaits(runReplicaID)
 	}))
-	own, _ := r.cfg.Store.Origin()
-	r.announceLost(replica.LoseRunsOn(r.cfg.Node(), func(_ *history.Run, runOrigin string) bool { return runOrigin != own }))
+	own, _ := r.cfg.History.ReplicaID()
+	r.announceLost(replica.LoseRunsOn(r.cfg.Node(), func(_ *history.Run, runReplicaID string) bool { return runReplicaID != own }))
 }
 
-// announceLost passes on the runs of other stores that this node has recorded as lost.
+// announceLost passes on the runs of other replicas that this node has recorded as lost.
 func (r *Replicator) announceLost(lost []history.Run) {
 	if len(lost) == 0 {
 		return
@@ -247,13 +247,13 @@ func (r *Replicator) announceLost(lost []history.Run) {
 // expire marks the active runs of permanently departed nodes as lost, and also the runs that the cluster has given up.
 func (r *Replicator) expire() {
 	if r.cfg.Distant != nil {
-		for node, origin := range r.cfg.Distant() {
-			r.markSynced(node, origin)
+		for node, replicaID := range r.cfg.Distant() {
+			r.markSynced(node, replicaID)
 		}
 	}
-	removed := make(map[string]bool)                // The callbacks must not be called under the store's lock.
+	removed := make(map[string]bool)                // The callbacks must not be called under the DB's lock.
 	silenceLimits := make(map[string]time.Duration) // by run ID
-	for _, run := range r.cfg.Store.ClusterStarted() {
+	for _, run := range r.cfg.History.ClusterStarted() {
 		if r.cfg.GivenUpAfter != nil {
 			silenceLimits[run.ID] = r.cfg.GivenUpAfter(&run)
 		}
@@ -262,12 +262,12 @@ func (r *Replicator) expire() {
 		}
 	}
 	orphans := r.page.orphansByNode()
-	lost := r.cfg.Store.Replica.LoseRuns(func(run *history.Run, origin string) bool {
-		if o := orphans[run.Node]; o.Origin == origin {
-			return !o.awaits(origin)
+	lost := r.cfg.History.Replica.LoseRuns(func(run *history.Run, replicaID string) bool {
+		if o := orphans[run.Node]; o.ReplicaID == replicaID {
+			return !o.awaits(replicaID)
 		}
 		last := r.began
-		if at, ok := r.synced.Load(origin); ok {
+		if at, ok := r.synced.Load(replicaID); ok {
 			last = at.(time.Time)
 		}
 		return removed[run.Node] || time.Since(last) > cmp.Or(silenceLimits[run.ID], goneAfter)
@@ -287,7 +287,7 @@ func (r *Replicator) Synced() bool {
 }
 
 // Shared returns the number of this node's newest change that the Board has stored. Without a Board, it returns the
-// newest change that the given number of other voters have confirmed. See history.DB.Origin for the numbers.
+// newest change that the given number of other voters have confirmed. See history.DB.ReplicaID for the numbers.
 func (r *Replicator) Shared(peers int) uint64 {
 	if upto, posted := r.page.stored(); posted {
 		return upto

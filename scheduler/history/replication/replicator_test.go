@@ -36,7 +36,7 @@ func TestCatchUp(t *testing.T) {
 		require.Len(t, output, 1, "output of a run whose node is gone")
 		assert.Equal(t, "output of 2", output[0].Text, "output of a run whose node is gone")
 
-		b.store.AddRun(history.Run{ID: "4", Job: "k", Node: "former", FinishedAt: time.Now(), Outcome: history.Success, Output: []history.Line{{Text: "x"}}})
+		b.db.AddRun(history.Run{ID: "4", Job: "k", Node: "former", FinishedAt: time.Now(), Outcome: history.Success, Output: []history.Line{{Text: "x"}}})
 		if lines, err := c.Output(t.Context(), history.Run{ID: "4", Job: "k", Node: "former", Outcome: history.Success}); err != nil || len(lines) != 1 {
 			t.Errorf("the output of a run whose node has another name now: %v, %v", lines, err)
 		}
@@ -60,7 +60,7 @@ func TestPauseWhileAway(t *testing.T) {
 		net.set(c, false)
 		wait(time.Second)
 		for _, n := range []*node{b, c} {
-			if p, paused := n.store.Pause("j"); !paused || !p.Everywhere {
+			if p, paused := n.db.Pause("j"); !paused || !p.Everywhere {
 				t.Errorf("%s has the pause %+v", n.name, p)
 			}
 		}
@@ -100,13 +100,13 @@ func TestShared(t *testing.T) {
 		a, slow := net.nodes[0], net.nodes[2]
 		a.run("first")
 		wait(time.Second)
-		_, first := a.store.Origin()
+		_, first := a.db.ReplicaID()
 		net.mu.Lock()
 		slow.answers = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
 		net.mu.Unlock()
 		a.run("second")
 		wait(time.Minute)
-		_, second := a.store.Origin()
+		_, second := a.db.ReplicaID()
 		if got := []uint64{a.Shared(1), a.Shared(2), a.Shared(3)}; !slices.Equal(got, []uint64{second, first, 0}) || a.Shared(0) < second {
 			t.Errorf("one to three peers have %v, and this node %d; want %d, %d, 0", got, a.Shared(0), second, first)
 		}
@@ -190,9 +190,9 @@ func TestLostWithItsProcess(t *testing.T) {
 		net := newNetwork(t, "a", "b", "c")
 		a, b := net.nodes[0], net.nodes[1]
 		a.knows(t)
-		a.store.AddStarted(history.Run{ID: "1", Job: "j", Node: "a", StartedAt: time.Now()})
+		a.db.AddStarted(history.Run{ID: "1", Job: "j", Node: "a", StartedAt: time.Now()})
 		wait(time.Second)
-		if running := b.store.ClusterStarted(); len(running) != 1 {
+		if running := b.db.ClusterStarted(); len(running) != 1 {
 			t.Fatalf("b knows of the running jobs %+v", running)
 		}
 		net.set(a, true)
@@ -202,7 +202,7 @@ func TestLostWithItsProcess(t *testing.T) {
 		net.start(t, "a")
 		for _, n := range net.nodes[1:3] {
 			n.knows(t, "1")
-			if r := n.store.ClusterRuns("j", 1)[0]; r.Outcome != history.Lost {
+			if r := n.db.ClusterRuns("j", 1)[0]; r.Outcome != history.Lost {
 				t.Errorf("%s has the run %+v", n.name, r)
 			}
 		}
@@ -216,16 +216,16 @@ func TestRunsOfADepartedNodeAreLost(t *testing.T) {
 		net := newNetwork(t, "pod-1", "b")
 		pod, b := net.nodes[0], net.nodes[1]
 		pod.knows(t)
-		pod.store.AddStarted(history.Run{ID: "1", Job: "j", Node: "pod-1", StartedAt: time.Now()})
+		pod.db.AddStarted(history.Run{ID: "1", Job: "j", Node: "pod-1", StartedAt: time.Now()})
 		wait(time.Second)
 		net.set(pod, true)
 		wait(goneAfter / 2)
-		if running := b.store.ClusterStarted(); len(running) != 1 {
+		if running := b.db.ClusterStarted(); len(running) != 1 {
 			t.Errorf("after half a day b knows of the running jobs %+v", running)
 		}
 		wait(goneAfter)
 		b.knows(t, "1")
-		if r := b.store.ClusterRuns("j", 1)[0]; r.Outcome != history.Lost {
+		if r := b.db.ClusterRuns("j", 1)[0]; r.Outcome != history.Lost {
 			t.Errorf("b has the run %+v", r)
 		}
 	})
@@ -238,8 +238,8 @@ func TestRestoredCopy(t *testing.T) {
 		a, b := net.nodes[0], net.nodes[1]
 		a.run("1")
 		b.knows(t, "1")
-		origin, number := a.store.Origin()
-		b.store.Replica.Merge(history.Batch{Origin: origin, Node: "a", After: number, Upto: number + 1000}) // what the copy lacks
+		replicaID, number := a.db.ReplicaID()
+		b.db.Replica.Merge(history.Batch{ReplicaID: replicaID, Node: "a", After: number, Upto: number + 1000}) // what the copy lacks
 		net.set(b, true)
 		wait(time.Minute)
 		net.set(b, false)
@@ -258,12 +258,12 @@ func TestOnlyPrintableNamesAreAccepted(t *testing.T) {
 	}
 }
 
-// A node without a data directory is a new origin after each start.
-func TestOldOriginsAreForgotten(t *testing.T) {
+// A node without a data directory has a new replica ID after each start.
+func TestOldReplicasAreForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := newNetwork(t, "a", "b")
-		for i, origin := range names("origin", history.MarksKept+100) {
-			net.nodes[i%2].store.Replica.Merge(history.Batch{Origin: origin, Node: origin, Upto: 1})
+		for i, replicaID := range names("origin", history.MarksKept+100) {
+			net.nodes[i%2].db.Replica.Merge(history.Batch{ReplicaID: replicaID, Node: replicaID, Upto: 1})
 			wait(time.Millisecond)
 		}
 		for _, n := range net.nodes {
@@ -273,12 +273,12 @@ func TestOldOriginsAreForgotten(t *testing.T) {
 		wait(3 * compareEvery)
 		for _, n := range net.nodes {
 			n.knows(t, "a", "b")
-			for i, origin := range names("origin", history.MarksKept+100) {
-				switch node := n.store.Replica.NodeOf(origin); {
+			for i, replicaID := range names("origin", history.MarksKept+100) {
+				switch node := n.db.Replica.NodeOf(replicaID); {
 				case i < 100:
-					require.Empty(t, node, "%s should have forgotten %s", n.name, origin)
+					require.Empty(t, node, "%s should have forgotten %s", n.name, replicaID)
 				case i > 102:
-					require.NotEmpty(t, node, "%s should remember %s", n.name, origin)
+					require.NotEmpty(t, node, "%s should remember %s", n.name, replicaID)
 				}
 			}
 		}
@@ -288,19 +288,19 @@ func TestOldOriginsAreForgotten(t *testing.T) {
 // A node forgets the old pauses of a job that it no longer has, although another node keeps sending them.
 func TestPausesOfRemovedJobsAreDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		other, store := newNetwork(t, "other").nodes[0], history.NewMemory()
-		cfg := configOf("a", store)
+		other, db := newNetwork(t, "other").nodes[0], history.NewMemory()
+		cfg := configOf("a", db)
 		cfg.Jobs = func() []string { return []string{"kept"} }
 		l := New(cfg)
 		defer l.Stop(t.Context())
 		for _, job := range []string{"kept", "removed"} {
-			p, _ := other.store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now().AddDate(0, -2, 0)}, true)
-			store.Pauses.Merge([]history.ClusterPause{p})
+			p, _ := other.db.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now().AddDate(0, -2, 0)}, true)
+			db.Pauses.Merge([]history.ClusterPause{p})
 		}
 		wait(2 * compareEvery)
 		other.post(boardFunc(func(page []byte) { l.Received(page) }))
 		wait(time.Second)
-		if left := store.Pauses.Cluster(); len(left) != 1 || left[0].Job != "kept" {
+		if left := db.Pauses.Cluster(); len(left) != 1 || left[0].Job != "kept" {
 			t.Errorf("the node has %+v", left)
 		}
 	})

@@ -71,14 +71,14 @@ func (r *Replicator) tellAll(ctx context.Context, m message, isApplied func(repl
 func (r *Replicator) decideSilence(decision history.Silence, owns func(pattern string) bool) (shared SharedSilence, err error) {
 	r.silencing.Lock()
 	defer r.silencing.Unlock()
-	store := r.cfg.Store.Silences()
+	db := r.cfg.History.Silences()
 	if !decision.Until.IsZero() {
-		others := slices.DeleteFunc(store.Active(), decision.SameSubject)
+		others := slices.DeleteFunc(db.Active(), decision.SameSubject)
 		if err := checkSilenceLimits(append(others, decision), owns, r.stateLimit()); err != nil {
 			return shared, err
 		}
 	}
-	shared.Decision, shared.DiskError = store.Set(decision)
+	shared.Decision, shared.DiskError = db.Set(decision)
 	return shared, nil
 }
 
@@ -100,8 +100,8 @@ func checkSilenceLimits(active []history.Silence, owns func(pattern string) bool
 
 // silencesBeside returns the decisions for a message of limit bytes that also contains pauses. Together they take at
 // most three quarters of the message. Pauses take precedence, because a lost pause would start jobs.
-func silencesBeside(pauses []history.ClusterPause, store *history.DB, limit int) []history.Silence {
-	all := store.Silences().All()
+func silencesBeside(pauses []history.ClusterPause, db *history.DB, limit int) []history.Silence {
+	all := db.Silences().All()
 	if len(all) == 0 {
 		return nil
 	}
@@ -112,7 +112,7 @@ func silencesBeside(pauses []history.ClusterPause, store *history.DB, limit int)
 // the page of the other node, and to the confined workers.
 func (r *Replicator) mergeSilences(theirs []history.Silence) {
 	theirs = slices.DeleteFunc(theirs, malformedSilence)
-	if len(theirs) == 0 || !r.cfg.Store.Silences().Merge(theirs) {
+	if len(theirs) == 0 || !r.cfg.History.Silences().Merge(theirs) {
 		return
 	}
 	r.page.hurry()

@@ -47,9 +47,9 @@ func TestAcceptedSilencesSurviveTheLossOfAllPods(t *testing.T) {
 			pod = next
 		}
 		want := ofTeam + ofOperator - 1
-		before := len(pod.store.Silences().Active())
+		before := len(pod.db.Silences().Active())
 		pod.receive(t, outdated)
-		if after := len(pod.store.Silences().Active()); before != want || after != want {
+		if after := len(pod.db.Silences().Active()); before != want || after != want {
 			t.Errorf("%d silences, and %d after the outdated page; want %d", before, after, want)
 		}
 	})

@@ -83,8 +83,8 @@ const rangeSize = 36 // bytes of a history.Range
 
 // newestRanges shortens the lists in a map to about limit bytes in all. Each keeps its first range.
 func newestRanges(missing map[string][]history.Range, limit int) map[string][]history.Range {
-	for origin, all := range missing {
-		missing[origin] = all[:min(len(all), max(1, limit/rangeSize/len(missing)))]
+	for replicaID, all := range missing {
+		missing[replicaID] = all[:min(len(all), max(1, limit/rangeSize/len(missing)))]
 	}
 	return missing
 }
@@ -92,8 +92,8 @@ func newestRanges(missing map[string][]history.Range, limit int) map[string][]hi
 // state returns what nodes compare besides their records, within maxState.
 func (r *Replicator) state() ([]history.ClusterPause, []history.Silence, []history.PlannedPeriod, *history.Seen) {
 	pauses := r.pauses.within(maxState)
-	silences := silencesBeside(pauses, r.cfg.Store, maxState)
-	planned := plannedWithin(r.cfg.Store, maxState)
+	silences := silencesBeside(pauses, r.cfg.History, maxState)
+	planned := plannedWithin(r.cfg.History, maxState)
 	return pauses, silences, planned, shortened(r.cfg.Seen(), maxState-size(pauses)-size(silences)-size(planned))
 }
 
@@ -105,11 +105,11 @@ func (r *Replicator) stateLimit() int {
 	return maxState
 }
 
-// batch returns an origin's changes and their encoding. The encoding exceeds room bytes only if the batch has at most
+// batch returns a replica's changes and their encoding. The encoding exceeds room bytes only if the batch has at most
 // one entry.
-func (r *Replicator) batch(origin string, after uint64, room int) (history.Batch, []byte, error) {
+func (r *Replicator) batch(replicaID string, after uint64, room int) (history.Batch, []byte, error) {
 	b, data, err := encodeWithin(room, room, func(limit int) (history.Batch, bool) {
-		b := shareable(r.cfg.Store.Replica.Batch(origin, after, limit), r.cfg.Node())
+		b := shareable(r.cfg.History.Replica.Batch(replicaID, after, limit), r.cfg.Node())
 		if len(b.Running) > maxListed {
 			b.Whole = false // The list would make each message too large.
 			b.Running = nil

@@ -17,13 +17,13 @@ import (
 
 func (n *node) addResumed(count int) {
 	for _, job := range names("resumed-", count) {
-		n.store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now().Add(-2 * time.Hour), By: "operator"}, true)
+		n.db.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now().Add(-2 * time.Hour), By: "operator"}, true)
 	}
 }
 
 func (n *node) addActive(count int) {
 	for i := range count {
-		n.store.AddStarted(history.Run{ID: fmt.Sprintf("%032d", i), Job: fmt.Sprint("long-", i), Node: n.name, StartedAt: time.Now()})
+		n.db.AddStarted(history.Run{ID: fmt.Sprintf("%032d", i), Job: fmt.Sprint("long-", i), Node: n.name, StartedAt: time.Now()})
 	}
 }
 
@@ -41,7 +41,7 @@ func TestMessagesFit(t *testing.T) {
 		},
 		"escaped output": func(n *node) {
 			for _, id := range names("binary-", 15) {
-				n.store.AddRun(history.Run{ID: id, Job: id, FinishedAt: time.Now(), Outcome: history.Failure,
+				n.db.AddRun(history.Run{ID: id, Job: id, FinishedAt: time.Now(), Outcome: history.Failure,
 					Output: []history.Line{{Text: strings.Repeat("\x00", 16_000)}}})
 			}
 		},
@@ -77,11 +77,11 @@ func TestPagesFit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
-				writer.store.Pauses.SetEverywhere(history.Pause{Job: "paused", Since: time.Now().Add(-24 * time.Hour)}, false)
+				writer.db.Pauses.SetEverywhere(history.Pause{Job: "paused", Since: time.Now().Add(-24 * time.Hour)}, false)
 				fill(writer)
-				writer.store.AddRun(history.Run{ID: "1", Job: "j", FinishedAt: time.Now(), Outcome: history.Failure,
+				writer.db.AddRun(history.Run{ID: "1", Job: "j", FinishedAt: time.Now(), Outcome: history.Failure,
 					Output: slices.Repeat([]history.Line{{Text: strings.Repeat("x", 100)}}, history.OutputLines)})
-				writer.store.AddStarted(history.Run{ID: "newest", Job: "k", Node: "writer"})
+				writer.db.AddStarted(history.Run{ID: "newest", Job: "k", Node: "writer"})
 				b := smallBoard{board{make(chan []byte, 1)}}
 				writer.post(b)
 				wait(time.Second)
@@ -89,10 +89,10 @@ func TestPagesFit(t *testing.T) {
 					t.Fatal("no page was published")
 				}
 				reader.receive(t, <-b.pages)
-				_, paused := reader.store.Pause("paused")
+				_, paused := reader.db.Pause("paused")
 				assert.True(t, paused, "the pause should arrive")
-				assert.Len(t, reader.store.ClusterRuns("j", 1), 1, "finished runs")
-				assert.Len(t, reader.store.Running("k"), 1, "runs in progress")
+				assert.Len(t, reader.db.ClusterRuns("j", 1), 1, "finished runs")
+				assert.Len(t, reader.db.Running("k"), 1, "runs in progress")
 			})
 		})
 	}
@@ -126,7 +126,7 @@ func TestPausesBeyondAPageAreRefused(t *testing.T) {
 		}
 		reader.receive(t, <-b.pages)
 		for _, job := range append(accepted, "other-1") {
-			if _, paused := reader.store.Pause(job); !paused {
+			if _, paused := reader.db.Pause(job); !paused {
 				t.Errorf("%s is not paused", job)
 			}
 		}
@@ -147,15 +147,15 @@ func TestReturningNodeLearnsOfOldResumes(t *testing.T) {
 		stayed, returned := newNetwork(t, "stayed").nodes[0], newNetwork(t, "returned").nodes[0]
 		jobs := names("resumed-", 50)
 		for _, job := range jobs {
-			p, _ := stayed.store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now().Add(-3 * time.Hour)}, false)
-			returned.store.Pauses.Merge([]history.ClusterPause{p})
+			p, _ := stayed.db.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now().Add(-3 * time.Hour)}, false)
+			returned.db.Pauses.Merge([]history.ClusterPause{p})
 		}
 		stayed.addResumed(len(jobs))
 		stayed.post(directBoard{12 << 10, returned})
 		returned.post(directBoard{12 << 10, stayed})
 		wait(5 * time.Second)
 		for _, job := range jobs {
-			if _, paused := returned.store.Pause(job); paused {
+			if _, paused := returned.db.Pause(job); paused {
 				t.Errorf("%s is still paused", job)
 			}
 		}
@@ -172,7 +172,7 @@ func TestActiveRunsBeyondAShortPageFollow(t *testing.T) {
 		writer.addActive(60)
 		writer.run("1")
 		wait(2 * time.Minute)
-		if known := len(reader.store.ClusterStarted()); known != 60 {
+		if known := len(reader.db.ClusterStarted()); known != 60 {
 			t.Errorf("%d of 60 active runs are known", known)
 		}
 	})
@@ -186,9 +186,9 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 		return func(n *node) {
 			r := history.Run{ID: "odd", Job: "odd", Node: n.name, StartedAt: now}
 			change(&r)
-			n.store.AddStarted(r)
+			n.db.AddStarted(r)
 			r.FinishedAt, r.Outcome = now, history.Failure
-			n.store.AddRun(r)
+			n.db.AddRun(r)
 		}
 	}
 	seen := func(s history.Seen) func(*node) {
@@ -200,7 +200,7 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 	}
 	pause := func(p history.Pause) func(*node) {
 		p.Since = now.Add(time.Minute)
-		return func(n *node) { n.store.Pauses.SetEverywhere(p, false) }
+		return func(n *node) { n.db.Pauses.SetEverywhere(p, false) }
 	}
 	hasRun := func(db *history.DB) bool { return len(db.ClusterRuns("odd", 1)) == 1 }
 	for name, c := range map[string]struct {
@@ -220,11 +220,11 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 		"job name": {run(func(r *history.Run) { r.Job = "caf\xe9\n" }), nil},
 		"limits":   {run(func(r *history.Run) { r.Uses = []history.Limit{{Name: huge}} }), nil},
 		"miss": {
-			func(n *node) { n.store.AddMissed(history.Missed{Job: "odd", Firing: now, At: now, Reason: huge}) },
+			func(n *node) { n.db.AddMissed(history.Missed{Job: "odd", Firing: now, At: now, Reason: huge}) },
 			func(db *history.DB) bool { return len(db.ClusterMissed("odd", 1)) == 1 },
 		},
 		"alarm": {
-			func(n *node) { n.store.Alarms.Set(history.Alarm{Check: "odd", Problem: huge}) },
+			func(n *node) { n.db.Alarms.Set(history.Alarm{Check: "odd", Problem: huge}) },
 			func(db *history.DB) bool { return db.Alarms.Get("", "odd", "").Problem != "" },
 		},
 		"pause": {
@@ -239,7 +239,7 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					net := newNetwork(t, "a")
 					a := net.nodes[0]
-					a.store.Pauses.SetEverywhere(history.Pause{Job: "paused", Since: now}, false)
+					a.db.Pauses.SetEverywhere(history.Pause{Job: "paused", Since: now}, false)
 					a.run("1")
 					c.add(a)
 					a.run("2")
@@ -254,10 +254,10 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 					wait(compareEvery)
 					a.run("3")
 					b.knows(t, "1", "2", "3")
-					_, paused := b.store.Pause("paused")
+					_, paused := b.db.Pause("paused")
 					assert.True(t, paused, "the other pause should arrive")
 					if c.arrived != nil {
-						assert.True(t, c.arrived(b.store), "the record should arrive")
+						assert.True(t, c.arrived(b.db), "the record should arrive")
 					}
 				})
 			})
@@ -272,12 +272,12 @@ func TestBacklogCrossesSlowLinkInSmallBatches(t *testing.T) {
 		net.perByte = time.Second / 32_000
 		a := net.start(t, "a")
 		for _, job := range names("job", jobs) {
-			a.store.AddRun(history.Run{ID: job, Job: job, Node: "a", StartedAt: time.Now(), FinishedAt: time.Now(), Outcome: history.Success})
+			a.db.AddRun(history.Run{ID: job, Job: job, Node: "a", StartedAt: time.Now(), FinishedAt: time.Now(), Outcome: history.Success})
 		}
 		b := net.start(t, "b")
 		wait(time.Minute)
 		for _, job := range names("job", jobs) {
-			if len(b.store.ClusterRuns(job, 1)) == 0 {
+			if len(b.db.ClusterRuns(job, 1)) == 0 {
 				t.Fatalf("the run of %s has not arrived", job)
 			}
 		}

@@ -18,7 +18,7 @@ import (
 // epoch is an instant on a whole second, as firings are.
 var epoch = time.Date(2031, time.March, 1, 12, 0, 0, 0, time.UTC)
 
-// opener opens one store; reopen closes it and opens the same again.
+// opener opens one DB; reopen closes it and opens the same again.
 type opener struct {
 	limits Limits
 	now    func() time.Time
@@ -39,8 +39,8 @@ func (o *opener) open(t *testing.T) *DB {
 	return f
 }
 
-// eachStore runs a test with and without a file. Without one, reopen does nothing.
-func eachStore(t *testing.T, limits Limits, test func(t *testing.T, s *DB, reopen func() *DB)) {
+// eachDB runs a test with and without a file. Without one, reopen does nothing.
+func eachDB(t *testing.T, limits Limits, test func(t *testing.T, s *DB, reopen func() *DB)) {
 	now := func() time.Time { return epoch.Add(time.Hour) }
 	t.Run("memory", func(t *testing.T) {
 		s := NewMemoryWith(limits, now)
@@ -118,7 +118,7 @@ func equalRuns(a, b Run) bool {
 }
 
 func TestRuns(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
+	eachDB(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		if _, ok := s.LastRun("j"); ok || len(s.Runs("j")) != 0 {
 			t.Error("runs of a job that never ran")
 		}
@@ -152,7 +152,7 @@ func TestRuns(t *testing.T) {
 }
 
 func TestReturnedRunsAreCopies(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, _ func() *DB) {
+	eachDB(t, DefaultLimits(), func(t *testing.T, s *DB, _ func() *DB) {
 		must(t, s.AddRun(finished("j", 0)))
 		s.Runs("j")[0].ID = "changed"
 		if r, _ := s.LastRun("j"); r.ID != "j-0" {
@@ -164,7 +164,7 @@ func TestReturnedRunsAreCopies(t *testing.T) {
 func TestMissedFirings(t *testing.T) {
 	limits := DefaultLimits()
 	limits.MissedPerJob = 5
-	eachStore(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
+	eachDB(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
 		for i := range 8 {
 			s.AddMissed(Missed{Job: "j", Firing: epoch.Add(time.Duration(i) * time.Second), At: epoch.Add(30 * time.Second), Code: "no-quorum", Reason: "2 of 3 nodes are away"})
 		}
@@ -189,7 +189,7 @@ func TestMissedFirings(t *testing.T) {
 func TestBusyJobsMakeRoom(t *testing.T) {
 	limits := DefaultLimits()
 	limits.RunsPerJob, limits.Runs = 10, 20
-	eachStore(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
+	eachDB(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
 		must(t, s.AddRun(finished("monthly", 0)))
 		for i := range 100 {
 			must(t, s.AddRun(finished("busy", i)))
@@ -221,7 +221,7 @@ func TestBusyJobsMakeRoom(t *testing.T) {
 func TestManyNamesAreBounded(t *testing.T) {
 	limits := DefaultLimits()
 	limits.Runs = 100
-	eachStore(t, limits, func(t *testing.T, s *DB, _ func() *DB) {
+	eachDB(t, limits, func(t *testing.T, s *DB, _ func() *DB) {
 		for i := range 1000 {
 			must(t, s.AddRun(finished(fmt.Sprint("line:", i), 0)))
 		}
@@ -238,7 +238,7 @@ func TestManyNamesAreBounded(t *testing.T) {
 func TestOutput(t *testing.T) {
 	limits := DefaultLimits()
 	limits.RunsPerJob, limits.Output = 3, 4096
-	eachStore(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
+	eachDB(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
 		for i := range 4 {
 			r := finished("j", i)
 			for n := range 150 {
@@ -299,7 +299,7 @@ func TestOutputInMemoryIsBounded(t *testing.T) {
 }
 
 func TestPauses(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
+	eachDB(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		for _, p := range []Pause{
 			{Job: "b", Since: epoch, Until: epoch.Add(time.Hour), Note: "upgrade", By: "ops"},
 			{Job: "a", Since: epoch},
@@ -348,7 +348,7 @@ func TestPauses(t *testing.T) {
 }
 
 func TestStartedRunsThatEnd(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
+	eachDB(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		for i := range 3 {
 			must(t, s.AddStarted(finished("j", i)))
 		}
@@ -366,8 +366,8 @@ func TestStartedRunsThatEnd(t *testing.T) {
 	})
 }
 
-func TestClosedStore(t *testing.T) {
-	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, _ func() *DB) {
+func TestClosedDB(t *testing.T) {
+	eachDB(t, DefaultLimits(), func(t *testing.T, s *DB, _ func() *DB) {
 		must(t, s.AddRun(finished("j", 0)))
 		must(t, s.Close())
 		must(t, s.Close())
@@ -392,7 +392,7 @@ func TestClosedStore(t *testing.T) {
 func TestConcurrentUse(t *testing.T) {
 	limits := DefaultLimits()
 	limits.Runs = 60
-	eachStore(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
+	eachDB(t, limits, func(t *testing.T, s *DB, reopen func() *DB) {
 		var wg sync.WaitGroup
 		for w := range 4 {
 			wg.Go(func() {
