@@ -123,7 +123,7 @@ func (c *candidate) assignment() assignmentStatus {
 	switch {
 	case c.ranInAnotherState():
 		return assignedElsewhere
-	case w.isScheduledFirstAttempt() || w.Origin == Backfilled:
+	case w.isScheduledFirstAttempt() || w.Kind == Backfilled:
 		return c.assignmentOf(w.Job, c.round.Firing)
 	}
 	return assignedHere

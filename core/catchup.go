@@ -1,7 +1,7 @@
 package core
 
 // A job with "onMissed: run-once" or "run-all" catches up on firings that could not start in time. Their work
-// has the origin CatchUp. Catch-up runs start one at a time, oldest first, and the concurrency policy neither
+// has the kind CatchUp. Catch-up runs start one at a time, oldest first, and the concurrency policy neither
 // skips nor replaces them.
 
 // mustCatchUp reports whether a firing must join the job's catch-up queue instead of starting normally.
@@ -20,7 +20,7 @@ func (p *planner) mustCatchUp(j *Job, firing Time, olderWaits, newerWaits bool) 
 // markAsCatchUp puts a firing in the job's catch-up queue. If it was due while the agent was down,
 // CatchUpDelay applies.
 func (p *planner) markAsCatchUp(w *Work, j *Job, firing Time) {
-	w.Origin = CatchUp
+	w.Kind = CatchUp
 	if firing <= p.downUntil() && j.CatchUpDelay > 0 {
 		w.NotBefore = p.in.Agent.Started + j.CatchUpDelay
 	}
@@ -32,7 +32,7 @@ func (c *candidate) catchUpIfDelayed() {
 	if c.job == nil || !c.job.catchesUp() || !c.decides(w.Job) {
 		return
 	}
-	if w.Origin != Scheduled || w.isRetry() || w.Replacing {
+	if w.Kind != Scheduled || w.isRetry() || w.Replacing {
 		return
 	}
 	olderWaits := c.activity.catchingUp || w.wasOvertaken() || c.olderFiringIsInBacklog()
@@ -44,7 +44,7 @@ func (c *candidate) catchUpIfDelayed() {
 
 // isCatchingUp reports whether w is unfinished catch-up work that newer firings must wait for.
 func (p *planner) isCatchingUp(r *Round, w *Work) bool {
-	if w.Origin != CatchUp {
+	if w.Kind != CatchUp {
 		return false
 	}
 	return w.Phase == Waiting || w.Phase == Granted && p.isAlive(r, w)

@@ -198,7 +198,7 @@ type packedWork struct {
 func (w *Work) pack() packedWork {
 	packed := packedWork{
 		holder: w.Holder, instant: w.NotBefore, settled: w.Phase == Settled,
-		catchUp: w.Origin == CatchUp, manual: w.Origin == Manual, repeated: w.Origin == Repeated, backfilled: w.Origin == Backfilled,
+		catchUp: w.Kind == CatchUp, manual: w.Kind == Manual, repeated: w.Kind == Repeated, backfilled: w.Kind == Backfilled,
 	}
 	if w.WasGranted && w.Phase == Ended {
 		packed.instant = w.EndedAt
@@ -225,17 +225,17 @@ func (w *Work) unpack(packed packedWork) {
 	}
 	switch {
 	case packed.catchUp:
-		w.Origin = CatchUp
+		w.Kind = CatchUp
 	case packed.manual:
-		w.Origin = Manual
+		w.Kind = Manual
 	case packed.repeated:
-		w.Origin = Repeated
+		w.Kind = Repeated
 	case packed.backfilled:
-		w.Origin = Backfilled
+		w.Kind = Backfilled
 	case w.Request != 0:
-		w.Origin = Requested
+		w.Kind = Requested
 	default:
-		w.Origin = Scheduled
+		w.Kind = Scheduled
 	}
 }
 

@@ -24,12 +24,12 @@ func TestFormatIsThatOfTheRelease(t *testing.T) {
 		Progress: Progress{Timetable: 2, Since: 3, Decided: 4, Next: 5},
 		Backlog:  Backlog{Firings: Spans{{6, 7}}, Schedule: "text"},
 		Rounds: Rounds{{Firing: 8, Work: []Work{
-			{Job: "key", Attempt: 1, Origin: CatchUp, NotBefore: 9, NotAfter: 10, Replacing: true},
-			{Job: "b", Attempt: 1, Phase: Granted, Origin: Manual, Request: 11, Asked: 12, Holder: 13, Token: 14, WasGranted: true, NoRetry: true},
-			{Job: "c", Attempt: 2, Phase: Ended, Origin: Requested, Request: 11, RetryDelays: 15, Holder: 13, Token: 14000, WasGranted: true,
+			{Job: "key", Attempt: 1, Kind: CatchUp, NotBefore: 9, NotAfter: 10, Replacing: true},
+			{Job: "b", Attempt: 1, Phase: Granted, Kind: Manual, Request: 11, Asked: 12, Holder: 13, Token: 14, WasGranted: true, NoRetry: true},
+			{Job: "c", Attempt: 2, Phase: Ended, Kind: Requested, Request: 11, RetryDelays: 15, Holder: 13, Token: 14000, WasGranted: true,
 				Result: Lost, Cause: NoTrace, EndedAt: 16},
-			{Job: "d", Attempt: 1, Phase: Settled, Origin: Repeated, Request: 11, WasGranted: true, Result: Succeeded},
-			{Job: "e", Attempt: 1, Origin: Backfilled, Request: 11, BeforeJoining: true, AfterSum: AfterSum([]string{"c", "d"})},
+			{Job: "d", Attempt: 1, Phase: Settled, Kind: Repeated, Request: 11, WasGranted: true, Result: Succeeded},
+			{Job: "e", Attempt: 1, Kind: Backfilled, Request: 11, BeforeJoining: true, AfterSum: AfterSum([]string{"c", "d"})},
 		}}},
 		Outbox: Outbox{{Run: Run{"key", "b", 17, 18, 3}, First: 19, Count: 20, Asked: 21, Ended: 22, Result: Blocked, Cause: JobMissing, Holder: 23, Final: true}},
 		Token:  24, Receipts: []Receipt{{25, 26, 27}}, NeverStarted: Spans{{28, 29}}, LastFailure: Marks{{"b", 30}}, QueuePosition: Marks{{"c", 31}},
@@ -72,7 +72,7 @@ func TestStatesSurviveEncoding(t *testing.T) {
 // makeConsistent takes random work through the transitions that lead to its phase.
 func makeConsistent(w *Work) {
 	drawn := *w
-	w.Origin %= Requested + 1
+	w.Kind %= Requested + 1
 	w.Request |= 1
 	if w.isScheduled() {
 		w.Request = 0

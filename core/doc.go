@@ -117,7 +117,7 @@
 //   - Fallback: the time in which a node plans a chain in memory, because it has no majority.
 //   - Backlog: the firings that are due and have no round yet.
 //   - Round: the work of all jobs of a chain for one firing.
-//   - Work: the current attempt of one job in a round. It has a [Phase] and an [Origin].
+//   - Work: the current attempt of one job in a round. It has a [Phase] and a [WorkKind].
 //   - Catch-up: missed firings that run late, one at a time, because of the onMissed setting.
 //   - Owner: the node that should run a job, according to the election. See [Role].
 //   - Outvoted: a node is outvoted while the cluster is controlled by nodes whose job definitions may differ

@@ -16,7 +16,7 @@ const minLag Time = 100
 
 // startsInTurn reports whether the rules in this file apply to the work.
 func (c *candidate) startsInTurn() bool {
-	isFiring := c.work.Origin == Scheduled && !c.work.isRetry() && !c.job.isStep()
+	isFiring := c.work.Kind == Scheduled && !c.work.isRetry() && !c.job.isStep()
 	return isFiring && c.chain.NeedsNoMajority && c.job.Concurrency != Allow
 }
 
@@ -61,7 +61,7 @@ func (c *candidate) turnOf(firing Time) (turn Time) {
 	}
 
 	for r, w := range c.state.Rounds.all() {
-		isOlderFiring := w.Job == c.work.Job && r.Firing < firing && w.Origin == Scheduled && !w.isRetry()
+		isOlderFiring := w.Job == c.work.Job && r.Firing < firing && w.Kind == Scheduled && !w.isRetry()
 		isAhead := c.isRunning(r, w) || w.Phase == Waiting && w.Replacing
 		if !isOlderFiring || !isAhead || w.NotBefore == 0 {
 			continue
@@ -80,7 +80,7 @@ func (s State) oldestDelayed() (oldest Time) {
 	if !s.Backlog.isEmpty() {
 		return 0
 	}
-	hasBegun := func(w Work) bool { return !w.IsWaitingFirstAttempt() || w.Origin != Scheduled || w.Replacing }
+	hasBegun := func(w Work) bool { return !w.IsWaitingFirstAttempt() || w.Kind != Scheduled || w.Replacing }
 	for _, r := range slices.Backward(s.Rounds) {
 		if slices.ContainsFunc(r.Work, hasBegun) {
 			break

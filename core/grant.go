@@ -62,7 +62,7 @@ func (c *candidate) decide(result *pass) {
 		c.wakeAfter(w.NotAfter)
 	}
 	if c.mustWait() {
-		if w.Origin == CatchUp {
+		if w.Kind == CatchUp {
 			c.activity.olderCatchUpWaits = true
 		}
 		return
@@ -101,13 +101,13 @@ func (p *planner) grant(r *Round, w *Work, j *Job) {
 	p.state.Token = p.nextToken(r, w)
 	w.GrantTo(p.in.Agent.Holder, p.state.Token)
 	p.out.Starts = append(p.out.Starts, Start{
-		Entry:  Entry{Run: p.chain.run(r, w), Asked: w.Asked, Token: w.Token, Uses: j.Uses, ContactLimit: j.ContactLimit},
-		Origin: w.Origin, NotAfter: w.NotAfter, Sources: p.chain.sourcesOf(r, w, j.Sources, p.in.Facts),
+		Entry: Entry{Run: p.chain.run(r, w), Asked: w.Asked, Token: w.Token, Uses: j.Uses, ContactLimit: j.ContactLimit},
+		Kind:  w.Kind, NotAfter: w.NotAfter, Sources: p.chain.sourcesOf(r, w, j.Sources, p.in.Facts),
 	})
 	if j.needsSlots() {
 		p.out.Tickets = append(p.out.Tickets, p.ticket(r, w, j))
 	}
-	if !w.isRetry() && w.Origin != Manual {
+	if !w.isRetry() && w.Kind != Manual {
 		p.state.QueuePosition.setWithin(p.chain, w.Job, 0)
 	}
 }

@@ -64,7 +64,7 @@ func (p *planner) returnGrant(r *Round, w *Work) {
 		w.NotBefore = p.in.Now // The other nodes must notice a new grant; see foreignGrant.
 	}
 	stillRequested := slices.ContainsFunc(p.in.Requests, func(q Request) bool { return q.ID == w.Request })
-	if w.Origin == Manual && !stillRequested {
+	if w.Kind == Manual && !stillRequested {
 		w.end(Cancelled, Resolved)
 	}
 }

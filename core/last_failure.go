@@ -76,7 +76,7 @@ func (p *planner) updateLastFailure(r *Round, w *Work) {
 	if w.Result == Cancelled && j.Concurrency == Replace {
 		return // Another lane or version 0.4 may have replaced the run without setting its Cause.
 	}
-	if mayBeCheck := j.Retry.Polls && r.Firing == 0 && w.Origin == Manual && w.Result == Failed; mayBeCheck {
+	if mayBeCheck := j.Retry.Polls && r.Firing == 0 && w.Kind == Manual && w.Result == Failed; mayBeCheck {
 		return // Only the record can tell.
 	}
 	at := w.EndedAt

@@ -145,7 +145,7 @@ func (l *Loop) act(t *trackedChain) {
 			// The next plan releases the unused grant, and decides again. A manual start gets its answer then.
 			put(&t.unusedGrants, start.Run, true)
 			t.changed = true
-			if start.Origin == Manual {
+			if start.Kind == Manual {
 				d.Answers = slices.DeleteFunc(d.Answers, func(a Answer) bool { return a.ID == start.Request })
 			}
 		case l.startedInOtherLane(t, start):
@@ -185,7 +185,7 @@ func (l *Loop) mayUseGrant(t *trackedChain, s Start) bool {
 		return false
 	case len(s.Uses) > 0 && !l.slotsFor(s.Uses).held.cover(s.Run, s.Uses), l.hasStaleSlots(s):
 		return false
-	case s.Origin == Manual && t.request(s.Request) == nil: // It was withdrawn.
+	case s.Kind == Manual && t.request(s.Request) == nil: // It was withdrawn.
 		return false
 	case s.Attempt > 1 && t.chain.lane() == Shared && l.borrowed(t.chain.name())[Mark{s.Job, s.Firing}]:
 		return false

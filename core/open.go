@@ -9,16 +9,16 @@ func (p *planner) openNextRound() bool {
 	if p.state.Backlog.isEmpty() || !ownsFirstJob {
 		return false
 	}
-	firing, origin := p.nextFiringToOpen()
+	firing, kind := p.nextFiringToOpen()
 	if firing == 0 {
 		return false
 	}
-	p.openRound(firing, origin)
+	p.openRound(firing, kind)
 	return true
 }
 
 // nextFiringToOpen returns the firing of the backlog whose turn it is, or 0 if all have to wait.
-func (p *planner) nextFiringToOpen() (Time, Origin) {
+func (p *planner) nextFiringToOpen() (Time, WorkKind) {
 	backlog, policy := &p.state.Backlog, p.chain.backlogPolicy()
 	oldest := backlog.oldest()
 	onTime := backlog.Firings.oldestFrom(p.chain.Timetable, p.in.Now-policy.Deadline)
@@ -74,7 +74,7 @@ func (p *planner) roundsBeforeBacklog() (waits, catchesUp bool) {
 }
 
 // openRound moves a firing from the backlog into a round with work for each job, unless a request has opened that round.
-func (p *planner) openRound(firing Time, origin Origin) {
+func (p *planner) openRound(firing Time, kind WorkKind) {
 	p.state.Backlog.Firings.cut(p.chain.Timetable, firing, firing)
 	if p.state.Rounds.At(firing) != nil {
 		return
@@ -93,7 +93,7 @@ func (p *planner) openRound(firing Time, origin Origin) {
 			Job: j.Name, Attempt: 1, NotAfter: j.latestStart(firing),
 			AfterSum: AfterSum(j.After), BeforeJoining: firing <= joined[j.Name],
 		}
-		if origin == CatchUp && j.catchesUp() {
+		if kind == CatchUp && j.catchesUp() {
 			p.markAsCatchUp(&w, j, firing)
 		}
 		round.Work = append(round.Work, w)

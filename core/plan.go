@@ -35,7 +35,7 @@ type Decision struct {
 // Start is a grant to this node.
 type Start struct {
 	Entry
-	Origin   Origin
+	Kind     WorkKind
 	NotAfter Time // as in Work
 	Sources  []Source
 }

@@ -39,14 +39,14 @@ func TestPlanReturnsForContradictoryStates(t *testing.T) {
 	halfHours := rapid.Map(rapid.Int64Range(0, 20), func(n int64) Time { return Time(n) * hour / 2 })
 	instant := rapid.OneOf(halfHours, halfHours, halfHours, rapid.SampledFrom([]Time{0, 1, latestInstant}))
 	states := rapid.MakeCustom[State](rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{
-		reflect.TypeFor[Time]():   instant.AsAny(),
-		reflect.TypeFor[string](): rapid.SampledFrom([]string{"j", "step", "removed"}).AsAny(),
-		reflect.TypeFor[int]():    rapid.IntRange(1, 3).AsAny(),
-		reflect.TypeFor[uint64](): rapid.Uint64Range(0, 3).AsAny(),
-		reflect.TypeFor[Holder](): rapid.SampledFrom([]Holder{0, 1, 2}).AsAny(),
-		reflect.TypeFor[Phase]():  rapid.SampledFrom([]Phase{Waiting, Granted, Ended, Settled}).AsAny(),
-		reflect.TypeFor[Origin](): rapid.SampledFrom([]Origin{Scheduled, CatchUp, Manual, Repeated, Backfilled}).AsAny(),
-		reflect.TypeFor[Result](): rapid.SampledFrom([]Result{0, 0, Succeeded, Failed, Lost, Missed}).AsAny(),
+		reflect.TypeFor[Time]():     instant.AsAny(),
+		reflect.TypeFor[string]():   rapid.SampledFrom([]string{"j", "step", "removed"}).AsAny(),
+		reflect.TypeFor[int]():      rapid.IntRange(1, 3).AsAny(),
+		reflect.TypeFor[uint64]():   rapid.Uint64Range(0, 3).AsAny(),
+		reflect.TypeFor[Holder]():   rapid.SampledFrom([]Holder{0, 1, 2}).AsAny(),
+		reflect.TypeFor[Phase]():    rapid.SampledFrom([]Phase{Waiting, Granted, Ended, Settled}).AsAny(),
+		reflect.TypeFor[WorkKind](): rapid.SampledFrom([]WorkKind{Scheduled, CatchUp, Manual, Repeated, Backfilled}).AsAny(),
+		reflect.TypeFor[Result]():   rapid.SampledFrom([]Result{0, 0, Succeeded, Failed, Lost, Missed}).AsAny(),
 	}})
 
 	rapid.Check(t, func(t *rapid.T) {

@@ -227,7 +227,7 @@ func (p *planner) boot(q Request) *Work {
 			w.end(Cancelled, Resolved)
 		}
 	}
-	r := p.state.Rounds.Insert(Round{Work: []Work{{Job: q.Job, Attempt: 1, Origin: Requested, Request: q.ID, Asked: p.in.Now}}})
+	r := p.state.Rounds.Insert(Round{Work: []Work{{Job: q.Job, Attempt: 1, Kind: Requested, Request: q.ID, Asked: p.in.Now}}})
 	p.state.Rounds.endOtherRetries(r, &r.Work[0], Superseded)
 	return &r.Work[0]
 }

@@ -16,14 +16,14 @@ func (p *planner) addRequestedWork(q Request) *Round {
 		asked = max(asked, w.Asked+1) // Asked orders the repeats, so it must increase even if clocks differ.
 	}
 
-	origins := p.chain.requestedJobs(q)
+	kinds := p.chain.requestedJobs(q)
 	r := p.requestedRound(q)
 	joined := p.state.Membership.Joined.byJob()
 	for _, j := range p.chain.Jobs {
-		if origin, requested := origins[j.Name]; requested {
+		if kind, requested := kinds[j.Name]; requested {
 			p.replaceWork(r, Work{
-				Job: j.Name, Attempt: 1, Origin: origin, Request: q.ID, Asked: asked,
-				AfterSum: AfterSum(j.After), BeforeJoining: origin == Backfilled && q.Firing <= joined[j.Name],
+				Job: j.Name, Attempt: 1, Kind: kind, Request: q.ID, Asked: asked,
+				AfterSum: AfterSum(j.After), BeforeJoining: kind == Backfilled && q.Firing <= joined[j.Name],
 			})
 		}
 	}
@@ -37,36 +37,36 @@ func (p *planner) workToRepeat(q Request) (work []*Work) {
 	if r == nil {
 		return nil
 	}
-	origins := p.chain.requestedJobs(q)
+	kinds := p.chain.requestedJobs(q)
 	for i := range r.Work {
-		if _, requested := origins[r.Work[i].Job]; requested {
+		if _, requested := kinds[r.Work[i].Job]; requested {
 			work = append(work, &r.Work[i])
 		}
 	}
 	return work
 }
 
-// requestedJobs returns the jobs for which a request adds work, with the origin of that work.
-func (c *Chain) requestedJobs(q Request) map[string]Origin {
+// requestedJobs returns the jobs for which a request adds work, with the kind of that work.
+func (c *Chain) requestedJobs(q Request) map[string]WorkKind {
 	usual := Requested
 	if q.Action == Backfill && !q.Again {
 		usual = Backfilled
 	}
-	origins := map[string]Origin{q.Job: usual}
+	kinds := map[string]WorkKind{q.Job: usual}
 	isRequested := func(job string) bool {
-		_, ok := origins[job]
+		_, ok := kinds[job]
 		return ok
 	}
 	for _, j := range c.Jobs {
 		switch {
 		case j.Disabled:
 		case q.Action != StartJob && slices.ContainsFunc(j.After, isRequested):
-			origins[j.Name] = usual
+			kinds[j.Name] = usual
 		case q.Again && !j.Approval && slices.Contains(q.With, j.Name):
-			origins[j.Name] = Repeated
+			kinds[j.Name] = Repeated
 		}
 	}
-	return origins
+	return kinds
 }
 
 // replaceWork puts work into a round. If the job already has work in the round, the outcome of that work is
@@ -116,7 +116,7 @@ func (p *planner) restoredRound(q Request) Round {
 
 	r := Round{Firing: q.Firing}
 	for _, j := range p.chain.Jobs {
-		w := Work{Job: j.Name, Attempt: 1, Origin: Requested, Request: q.ID}
+		w := Work{Job: j.Name, Attempt: 1, Kind: Requested, Request: q.ID}
 		switch {
 		case q.Ended[j.Name] != 0:
 			w.Phase, w.Result = Settled, q.Ended[j.Name]

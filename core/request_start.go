@@ -32,7 +32,7 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 	if !leftToOwner {
 		// Grant the work in the same write, so that the Forbid policy sees the job as running. A manual run is
 		// retried only in a chain with several jobs, where steps may depend on it.
-		w.Origin = Manual
+		w.Kind = Manual
 		w.NoRetry = q.NoRetry || q.Action == StartJob || len(p.chain.Jobs) == 1
 		p.grant(r, w, j)
 	}
@@ -58,7 +58,7 @@ func (p *planner) replaceForRequest(q Request, j *Job) Reply {
 // renewGrant grants a manual start again if an earlier write has applied its request, but that grant was not used.
 func (p *planner) renewGrant(q Request) Reply {
 	for r, w := range p.state.Rounds.all() {
-		if w.Request != q.ID || w.Origin != Manual || w.Phase != Waiting {
+		if w.Request != q.ID || w.Kind != Manual || w.Phase != Waiting {
 			continue
 		}
 		j := p.chain.job(w.Job)

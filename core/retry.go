@@ -51,11 +51,11 @@ func isRetried(r *Round, w *Work, j *Job, result Result) bool {
 func nextAttempt(r *Round, failed *Work, j *Job) Work {
 	delay := j.Retry.delay(failed.Job, r.Firing, failed.Attempt)
 	next := Work{
-		Job: failed.Job, Origin: failed.Origin, Request: failed.Request, Asked: failed.Asked,
+		Job: failed.Job, Kind: failed.Kind, Request: failed.Request, Asked: failed.Asked,
 		Attempt: failed.Attempt + 1, NotBefore: failed.EndedAt + delay,
 	}
 	if !failed.isScheduled() {
-		next.Origin = Requested
+		next.Kind = Requested
 	}
 	// A step's retry can still run after data loss if its delay ends after the fence. A first job's retry
 	// cannot, because a newer firing could have cancelled it in the lost state.

@@ -37,7 +37,7 @@ const (
 	// othersWork covers the first attempts that another node is responsible for. Rules that depend on pauses
 	// and records are left to that node.
 	othersWork
-	// repeats are the first attempts with the origin Repeated. A person has asked for them, so few rules apply.
+	// repeats are the first attempts of the kind Repeated. A person has asked for them, so few rules apply.
 	repeats
 	retries
 
@@ -49,7 +49,7 @@ func (c *candidate) scope() scope {
 	switch {
 	case c.work.isRetry():
 		return retries
-	case c.work.Origin == Repeated:
+	case c.work.Kind == Repeated:
 		return repeats
 	case c.job == nil || !c.decides(c.work.Job):
 		return othersWork
@@ -234,7 +234,7 @@ func stepFailedLastTime(c *candidate) verdict {
 
 // onlyNewestCatchesUp implements "onMissed: run-once". Of several firings that wait to be caught up, only the newest runs.
 func onlyNewestCatchesUp(c *candidate) verdict {
-	if c.work.Origin != CatchUp || c.job.OnMissed != RunOnce {
+	if c.work.Kind != CatchUp || c.job.OnMissed != RunOnce {
 		return undecided
 	}
 	newerRoundMayBeOver := c.work.wasOvertaken() || c.chain.firstJobsQueueDifferently()
@@ -246,7 +246,7 @@ func onlyNewestCatchesUp(c *candidate) verdict {
 
 // jobFailedLastTime implements onlyIfLastSucceeded for a first job. Catch-up work first waits for the run before it.
 func jobFailedLastTime(c *candidate) verdict {
-	awaitsResult := c.work.Origin == CatchUp && c.activity.isBusy()
+	awaitsResult := c.work.Kind == CatchUp && c.activity.isBusy()
 	if !awaitsResult && c.isHaltedByFailure(c.job) {
 		return skipped(LastFailed)
 	}
@@ -256,7 +256,7 @@ func jobFailedLastTime(c *candidate) verdict {
 // forbidOverlap implements "concurrencyPolicy: Forbid": a firing is skipped while the job runs on a node that is alive,
 // or waits for a slot.
 func forbidOverlap(c *candidate) verdict {
-	if c.job.Concurrency != Forbid || c.work.Origin == CatchUp || waitsForDelayedRun(c) {
+	if c.job.Concurrency != Forbid || c.work.Kind == CatchUp || waitsForDelayedRun(c) {
 		return undecided
 	}
 	if c.activity.isRunning() || c.activity.olderIsQueued {
@@ -268,7 +268,7 @@ func forbidOverlap(c *candidate) verdict {
 // replaceIsNotPossible implements the limits of "concurrencyPolicy: Replace". A node can't cancel a run on
 // another node, and a firing that has not started is itself replaced by a newer one.
 func replaceIsNotPossible(c *candidate) verdict {
-	if c.job.Concurrency != Replace || c.work.Origin == CatchUp || waitsForDelayedRun(c) {
+	if c.job.Concurrency != Replace || c.work.Kind == CatchUp || waitsForDelayedRun(c) {
 		return undecided
 	}
 	if c.activity.runsElsewhere && !c.work.Replacing {

@@ -73,13 +73,13 @@ func waitsForOlderFiring(c *candidate) bool {
 	if c.activity.olderIsQueued {
 		return true
 	}
-	queues := c.work.Origin == CatchUp || c.job.needsSlots()
+	queues := c.work.Kind == CatchUp || c.job.needsSlots()
 	return queues && c.work.isScheduledFirstAttempt() && c.olderFiringIsInBacklog()
 }
 
 // waitsForEndOfPause implements "the retries, steps and backlog of a paused job wait until it is resumed".
 func waitsForEndOfPause(c *candidate) bool {
-	return c.work.Origin != Repeated && c.isPaused(c.job.Name, c.in.Now)
+	return c.work.Kind != Repeated && c.isPaused(c.job.Name, c.in.Now)
 }
 
 // waitsForManualStart lets a manual start of a job with Replace go first. Otherwise, the manual start would
@@ -105,7 +105,7 @@ func waitsForItsTurn(c *candidate) bool {
 // takesTurns reports whether the work must wait for the same job's earlier rounds, regardless of the
 // concurrency policy.
 func (c *candidate) takesTurns() bool {
-	return c.work.Origin == CatchUp || c.job.isStep() && c.work.Origin != Repeated
+	return c.work.Kind == CatchUp || c.job.isStep() && c.work.Kind != Repeated
 }
 
 // cancelsRunsAndWaits implements "concurrencyPolicy: Replace": the firing cancels the runs on this node, and starts

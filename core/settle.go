@@ -43,12 +43,12 @@ func (p *planner) endRunOfGoneHolder(r *Round, w *Work) {
 // backfill covers only one firing, so it ends only the retry in its own round; see replaceWork. In a chain
 // with steps, retries in other rounds are never affected.
 func (p *planner) resolveRetries(r *Round, ended *Work) {
-	isBackfill := ended.Origin == Manual && r.Firing != 0
+	isBackfill := ended.Kind == Manual && r.Firing != 0
 	if !ended.WasGranted || isBackfill || len(p.chain.Jobs) != 1 {
 		return
 	}
 	cancelledByUser := ended.Result == Cancelled && ended.Cause != Superseded
-	repaired := ended.Result == Succeeded && ended.Origin == Manual
+	repaired := ended.Result == Succeeded && ended.Kind == Manual
 	if cancelledByUser || repaired {
 		p.state.Rounds.endOtherRetries(r, ended, Resolved)
 	}

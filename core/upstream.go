@@ -32,7 +32,7 @@ func (u *upstream) require(step *Job, result Result) {
 // dependencies. For a removed job, j is nil.
 func (c *Chain) upstreamOf(r *Round, step *Work, j *Job) upstream {
 	u := upstream{settled: true}
-	if j == nil || step.isRetry() || step.Origin == Repeated {
+	if j == nil || step.isRetry() || step.Kind == Repeated {
 		return u
 	}
 	if step.wasEdited(j) {
@@ -115,7 +115,7 @@ func (c *Chain) queueLength(rounds Rounds, j *Job) (n int) {
 // isOutOfReach reports whether a step requires the success of a job that has not started yet. No single plan
 // can then start the step.
 func (c *Chain) isOutOfReach(r *Round, step *Work) bool {
-	if !step.IsWaitingFirstAttempt() || step.Origin == Repeated {
+	if !step.IsWaitingFirstAttempt() || step.Kind == Repeated {
 		return false
 	}
 	j := c.jobOf(r, step)

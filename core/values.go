@@ -90,7 +90,7 @@ func (w *Work) mayHaveRunUnseen() bool {
 
 // isRestoredResult reports whether w represents a run from before its round was reopened; see Request.Ended.
 func (w *Work) isRestoredResult() bool {
-	return w.Origin == Requested && !w.WasGranted && !w.isRetry() && w.Result.isOfProcess() && w.Cause == 0
+	return w.Kind == Requested && !w.WasGranted && !w.isRetry() && w.Result.isOfProcess() && w.Cause == 0
 }
 
 func (r *Record) isEndOf(attempt AttemptID) bool { return r.attemptID() == attempt && r.Result != 0 }
@@ -172,5 +172,5 @@ func (p *planner) lacksValues(q Request) bool {
 	if r == nil {
 		r = new(p.restoredRound(q))
 	}
-	return len(notArrived(p.chain.sourcesOf(r, &Work{Origin: Manual}, q.Sources, p.in.Facts))) > 0
+	return len(notArrived(p.chain.sourcesOf(r, &Work{Kind: Manual}, q.Sources, p.in.Facts))) > 0
 }

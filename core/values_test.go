@@ -20,7 +20,7 @@ func TestReopenedRoundIgnoresTheValuesOfAnOlderRepeat(t *testing.T) {
 			c.repeat.ID, c.repeat.Firing = "repeat", hour
 			c.repeat.Asked, c.repeat.Attempt = 2*hour, 1
 			facts := JobFacts{Ended: []Record{first, c.repeat}}
-			got := hourly("load", 1).sourceOf(&Round{Firing: hour}, &Work{Origin: Manual}, "load", facts)
+			got := hourly("load", 1).sourceOf(&Round{Firing: hour}, &Work{Kind: Manual}, "load", facts)
 			assert.Equal(t, c.want, got, "source")
 		})
 	}

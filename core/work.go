@@ -14,7 +14,7 @@ type Work struct {
 	Attempt int // from 1
 	Phase   Phase
 
-	Origin  Origin
+	Kind    WorkKind
 	Request uint64 // the ID of the request that added it; 0 if the schedule did
 	Asked   Time   // when that request was applied
 
@@ -59,12 +59,12 @@ const (
 	Settled              // its outcome is in the outbox or the history; kept for dependent steps
 )
 
-// Origin says why a Work was created.
-type Origin uint8
+// WorkKind says why a Work was created.
+type WorkKind uint8
 
 const (
 	// Scheduled work is for a firing that became due.
-	Scheduled Origin = iota
+	Scheduled WorkKind = iota
 	// CatchUp work is for a late firing that onMissed has queued behind older firings.
 	CatchUp
 	// Manual work is the job that a person has started. It runs on the node that received the request,
@@ -81,9 +81,9 @@ const (
 )
 
 // isScheduled reports whether the work comes from the schedule rather than from a request.
-func (w *Work) isScheduled() bool { return w.Origin == Scheduled || w.Origin == CatchUp }
+func (w *Work) isScheduled() bool { return w.Kind == Scheduled || w.Kind == CatchUp }
 
-func (w *Work) isStartedByPerson() bool { return w.Origin == Manual || w.Origin == Repeated }
+func (w *Work) isStartedByPerson() bool { return w.Kind == Manual || w.Kind == Repeated }
 
 func (w *Work) isRetry() bool { return w.Attempt > 1 }
 

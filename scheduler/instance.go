@@ -255,7 +255,7 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 // instance yet.
 func (s *supervisor) cancelSuccessor(replaced *instance, cause cancelError) {
 	for _, r := range s.loop.State(replaced.run.Chain).Rounds {
-		if w := r.Of(replaced.tracked.name); w != nil && w.IsWaitingFirstAttempt() && w.Origin != core.CatchUp {
+		if w := r.Of(replaced.tracked.name); w != nil && w.IsWaitingFirstAttempt() && w.Kind != core.CatchUp {
 			s.unwanted[w.Job] = cancellation{r.Firing, cause}
 		}
 	}

@@ -39,13 +39,13 @@ func (s *supervisor) granted(g core.Start) {
 	e, job, inst := s.plan.byName[g.Job], s.plan.jobFor(g.Run), s.asked[g.Request]
 	if e == nil || e.chain == nil || !e.job.Enabled || e.job.Excluded { // a reload changed the job during the write
 		s.loop.Ended(g.Run, core.Missed, millis(s.now()))
-		if g.Origin != core.Manual {
+		if g.Kind != core.Manual {
 			s.outcomes.miss(s.plan.recorded(g.Job), outcome.DecisionOn(g.Run).With(DecidedMissed, CodeRemoved, removedText))
 		}
 		return
 	}
 	v := s.reasonFor(e, g)
-	if g.Origin == core.Manual {
+	if g.Kind == core.Manual {
 		s.answered(inst)
 		// Keep the instances in the order of their grants, which Replace relies on.
 		own := &inst.tracked.instances
@@ -53,12 +53,12 @@ func (s *supervisor) granted(g core.Start) {
 	} else {
 		inst = s.add(e, job, history.Run{ID: newRunID(s.now()), Trigger: string(v.Trigger)})
 	}
-	if c, found := s.unwanted[g.Job]; found && c.firing == g.Firing && g.Origin != core.Manual {
+	if c, found := s.unwanted[g.Job]; found && c.firing == g.Firing && g.Kind != core.Manual {
 		inst.cancel(c.cause)
 	}
 	delete(s.unwanted, g.Job)
 	r := &inst.record
-	r.Firing, r.Attempt, r.Uses, r.Owed = timeOf(g.Firing), g.Attempt, job.Uses, g.Origin == core.CatchUp
+	r.Firing, r.Attempt, r.Uses, r.Owed = timeOf(g.Firing), g.Attempt, job.Uses, g.Kind == core.CatchUp
 	inst.run, inst.until = g.Run, g.NotAfter
 	inst.limit = g.ContactLimit
 	if g.Firing != 0 {
@@ -78,7 +78,7 @@ func (s *supervisor) granted(g core.Start) {
 	if len(e.instances) > 1 && job.ConcurrencyPolicy == jobspec.Allow {
 		e.logOverlap(s.log)
 	}
-	if g.Origin != core.Manual || g.Firing != 0 {
+	if g.Kind != core.Manual || g.Firing != 0 {
 		s.outcomes.addDecision(e, v)
 	}
 	s.enqueue(inst)
@@ -93,17 +93,17 @@ func (s *supervisor) reasonFor(e *trackedJob, g core.Start) Decided {
 	missedIt := g.Firing+lengthOf(e.chain.splay) <= millis(s.started) || g.Firing <= e.passed
 	switch {
 	case g.Attempt > 1:
-	case g.Firing == 0 && g.Origin != core.Manual:
+	case g.Firing == 0 && g.Kind != core.Manual:
 		v.Trigger = TriggerReboot
-	case g.Origin == core.Manual || g.Request != 0 && !e.job.IsStep():
+	case g.Kind == core.Manual || g.Request != 0 && !e.job.IsStep():
 		v = v.With(DecidedRun, CodeManual, "it was started manually")
 		v.Trigger = TriggerManual
 	case e.job.IsStep():
 		v = v.With(DecidedRun, CodeAfter, "the jobs before it have ended")
 		v.Trigger = TriggerAfter
-	case e.job.UsesLimits() && (g.Origin != core.CatchUp || at.After(s.started)):
+	case e.job.UsesLimits() && (g.Kind != core.CatchUp || at.After(s.started)):
 		v = v.With(DecidedRun, CodeSlot, "a slot is available for each of its limits")
-	case g.Origin == core.CatchUp:
+	case g.Kind == core.CatchUp:
 		v = v.With(DecidedRun, CodeOwed, "it could not run when it was due")
 		fallthrough
 	case missedIt:

@@ -481,12 +481,12 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 		} else if r != nil {
 			repeats[e.name], w.Attempt = r.Repeat, r.Attempt
 			if r.Owed && !job.IsStep() {
-				w.Origin = core.CatchUp
+				w.Kind = core.CatchUp
 			}
 			w.NoRetry = r.Trigger == string(TriggerManual) && len(c.members) == 1
 		}
 		if at == 0 && r != nil { // a boot is a request
-			w.Origin, w.Request = core.Requested, 1
+			w.Kind, w.Request = core.Requested, 1
 			repeats[e.name] = timing.Later(r.StartedAt, r.FinishedAt)
 		}
 		_, owes := slices.BinarySearch(owed[e.name], at)
@@ -496,7 +496,7 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 			continue
 		case r == nil && owes:
 			if !job.IsStep() {
-				w.Origin = core.CatchUp
+				w.Kind = core.CatchUp
 			}
 		case r == nil && w.Asked == 0 && len(runs[e.name]) >= history.DefaultLimits().RunsPerJob && millis(runs[e.name][0].Firing) > at:
 			w.Result, w.Phase = core.Lost, core.Settled // it may have had a record

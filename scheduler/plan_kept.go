@@ -28,7 +28,7 @@ func (p *jobTable) openWork(key string) (open map[core.Run]*jobspec.Job) {
 			if r.Firing == 0 || !inProgress {
 				continue
 			}
-			if w.Origin == core.CatchUp && w.IsWaitingFirstAttempt() { // like the backlog, it uses the new definition
+			if w.Kind == core.CatchUp && w.IsWaitingFirstAttempt() { // like the backlog, it uses the new definition
 				continue
 			}
 			if c := p.byName[w.Job].chain; c == nil || c.name != core.Name(key) { // the job has left this chain

@@ -24,7 +24,7 @@ func (s *supervisor) supplyValues(inst *instance, g core.Start) {
 	}
 	var values history.RunValues
 	var inheritErr error
-	if g.Origin == core.Manual {
+	if g.Kind == core.Manual {
 		values = *inst.record.RecordedValues()
 		s.rememberForPolls(inst, g)
 	} else if g.Firing != 0 && g.Asked != 0 && len(inst.job.Parameters) > 0 {

@@ -86,7 +86,7 @@ func (c *Chain) obstacleOfBacklog() string {
 			if w == nil || w.Request != 0 || w.Phase == core.Settled {
 				continue
 			}
-			if w.Origin == core.CatchUp || w.IsWaitingFirstAttempt() {
+			if w.Kind == core.CatchUp || w.IsWaitingFirstAttempt() {
 				return j.Name + " has not ended in the round of " + timeText(round.Firing)
 			}
 		}

@@ -168,7 +168,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 			}
 			if _, known := w.claimed[c]; !known && x.Holder == a.disk.holder {
 				w.claimed[c] = w.away[a.index]
-				isManual := x.Origin == core.Manual && x.Attempt == 1
+				isManual := x.Kind == core.Manual && x.Attempt == 1
 				w.check(a.roles[x.Job] == core.Owner || isManual || a.mayTakeRetry(&x), "granted by another than the owner", c)
 			}
 		}
