@@ -31,7 +31,7 @@ func (d delegate) LocalState(bool) []byte {
 // MergeRemoteState receives a peer's full state. It accepts only the answer to a push/pull that this node has started,
 // because only that answer proves that the configured host is reachable and is the author of the state.
 func (d delegate) MergeRemoteState(received []byte, _ bool) {
-	stream, payload := d.m.transport.origin(received)
+	stream, payload := d.m.transport.untag(received)
 	if stream == nil || stream.fetch == nil || len(payload) == 0 {
 		return
 	}
@@ -41,7 +41,7 @@ func (d delegate) MergeRemoteState(received []byte, _ bool) {
 // NotifyMsg receives a user message: an announcement in a packet, a digest on a stream that the peer has opened, or a
 // delta on a stream that a link has opened.
 func (d delegate) NotifyMsg(received []byte) {
-	switch stream, payload := d.m.transport.origin(received); {
+	switch stream, payload := d.m.transport.untag(received); {
 	case stream == nil:
 		d.handleAnnouncement(payload)
 	case stream.fetch == nil:

@@ -61,7 +61,7 @@ func (s *session) limits() timeouts {
 // untilPing returns the time until the next multiple of an interval. Most of an idle node's CPU time goes into waking
 // up, so all sessions send their pings at the same moment, at which memberlist's tickers fire too.
 func (m *Manager) untilPing(interval time.Duration) time.Duration {
-	return interval - time.Since(m.tickOrigin)%interval
+	return interval - time.Since(m.tickStart)%interval
 }
 
 // untilDuplexPing returns the pause before a voter's next ping to a confined worker. On the worker, it returns the idle limit.

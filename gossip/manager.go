@@ -60,9 +60,9 @@ type Manager struct {
 	ctx     context.Context // ends all goroutines and sessions
 	cancel  context.CancelCauseFunc
 
-	transport  *transport
-	members    *memberlist.Memberlist
-	tickOrigin time.Time // when memberlist started its tickers; see untilPing
+	transport *transport
+	members   *memberlist.Memberlist
+	tickStart time.Time // when memberlist started its tickers; see untilPing
 }
 
 // The reasons for which the manager ends a session.

@@ -49,7 +49,7 @@ func (m *Manager) startMembers() (err error) {
 		m.cfg.configureMemberlist(c)
 	}
 	m.members, err = memberlist.Create(c)
-	m.tickOrigin = time.Now()
+	m.tickStart = time.Now()
 	m.announcer.members = m.members
 	return err
 }

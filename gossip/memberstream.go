@@ -33,7 +33,7 @@ const tagLen = 32
 //
 // memberlist does not tell its delegate where a payload came from, so any member could send a state in the name of
 // another. Each stream therefore has a random tag, which it appends to the payload while memberlist reads it. The
-// delegate passes the payload to transport.origin to find the stream, and with it the authenticated peer. Tags are
+// delegate passes the payload to transport.untag to find the stream, and with it the authenticated peer. Tags are
 // never sent, so a peer cannot use the tag of a different stream.
 type memberStream struct {
 	*muxStream
@@ -61,9 +61,9 @@ func (t *transport) newStream(stream *muxStream, opener bool, f *fetch) *memberS
 	return s
 }
 
-// origin splits what the delegate has received into the stream on which it arrived and the peer's payload. The stream
+// untag splits what the delegate has received into the stream on which it arrived and the peer's payload. The stream
 // is nil for a packet, and for a state that a peer has pushed on its own initiative.
-func (t *transport) origin(received []byte) (*memberStream, []byte) {
+func (t *transport) untag(received []byte) (*memberStream, []byte) {
 	if end := len(received) - tagLen; end >= 0 {
 		if s, ok := t.tagged.Load(string(received[end:])); ok {
 			return s.(*memberStream), received[:end]

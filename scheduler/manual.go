@@ -37,18 +37,18 @@ var (
 	ErrMayHaveRun = fmt.Errorf("%w, or it is too old to tell", ErrRan)
 )
 
-// originKey is the context key of WithOrigin.
-type originKey struct{}
+// requesterKey is the context key of WithRequester.
+type requesterKey struct{}
 
-// WithOrigin returns a context for StartJob and StartFiring that identifies the requester, for the run's
+// WithRequester returns a context for StartJob and StartFiring that identifies the requester, for the run's
 // record.
-func WithOrigin(ctx context.Context, by string) context.Context {
-	return context.WithValue(ctx, originKey{}, by)
+func WithRequester(ctx context.Context, by string) context.Context {
+	return context.WithValue(ctx, requesterKey{}, by)
 }
 
-// Origin returns what WithOrigin has added, "" if there is nothing.
-func Origin(ctx context.Context) string {
-	by, _ := ctx.Value(originKey{}).(string)
+// Requester returns what WithRequester has added, "" if there is nothing.
+func Requester(ctx context.Context) string {
+	by, _ := ctx.Value(requesterKey{}).(string)
 	return by
 }
 

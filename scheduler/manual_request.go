@@ -82,7 +82,7 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request, secrets []stri
 	if len(q.With) > 0 && (e.job.UsesLimits() || e.job.ConcurrencyPolicy == jobspec.Replace) { // let the owner start this job, so that its wait does not block the others
 		q.With = append(slices.Clip(q.With), q.Job)
 	}
-	record := history.Run{ID: newRunID(s.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
+	record := history.Run{ID: newRunID(s.now()), By: Requester(ctx), Backfill: q.Action == core.Backfill && !q.Again}
 	record.Values = recordedParameters(parameters, secrets)
 	if q.Action == core.Backfill && e.chained() {
 		past := s.plan.pastRound(e.chain, at)

@@ -46,7 +46,7 @@ func (l *loader) applied(all *node) []*file {
 	if b == nil {
 		return nil
 	}
-	l.origin.bundle, l.cfg.Version = b, b.Version
+	l.inputs.bundle, l.cfg.Version = b, b.Version
 	return l.files.bundle(b)
 }
 

@@ -58,7 +58,7 @@ type Config struct {
 	// Explanation holds the origin of each value; nil unless Sources.Explain.
 	Explanation *Explanation
 
-	origin      origin
+	inputs      inputFiles
 	lookups     lookups
 	overrides   map[string][]Setting // what crontabs.overrides sets, by job name
 	lackingFile []*jobspec.Job       // disabled because of a file, not of an account; see Sources.Starting

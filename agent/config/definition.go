@@ -86,8 +86,8 @@ func newPortableLoader(sources Sources) *loader {
 	return l
 }
 
-// origin holds the files from which a Config was loaded. Their text is far smaller than the Settings of their jobs.
-type origin struct {
+// inputFiles holds the files from which a Config was loaded. Their text is far smaller than the Settings of their jobs.
+type inputFiles struct {
 	inline  []Inline
 	names   []string          // of the files that were not included
 	texts   map[string][]byte // by absolute path, also of includes and except files
@@ -99,17 +99,17 @@ type origin struct {
 // these are the jobs of the Bundle, and otherwise all but those of this machine's crontabs.
 func (c *Config) Definitions() ([]Definition, Diagnostics) {
 	switch {
-	case c.origin.bundle != nil:
-		return c.origin.bundle.Define(Sources{})
+	case c.inputs.bundle != nil:
+		return c.inputs.bundle.Define(Sources{})
 	case c.Apply != nil:
 		return nil, nil
 	}
-	l := c.origin.replay()
+	l := c.inputs.replay()
 	return l.define(l.roots())
 }
 
 // replay returns a loader that reads the host's files as they were.
-func (o origin) replay() *loader {
+func (o inputFiles) replay() *loader {
 	l := newPortableLoader(Sources{Inline: o.inline, Files: o.names})
 	l.disk.replay = true
 	l.disk.texts = o.texts
@@ -127,10 +127,10 @@ func (c *Config) Definition(name string) (Definition, bool) {
 	if job.Crontab != nil {
 		return entryDefinition(job, c.overrides[name]), true
 	}
-	l := c.origin.replay()
+	l := c.inputs.replay()
 	var files []*file
 	if job.Version != 0 {
-		files = l.files.bundle(c.origin.bundle)
+		files = l.files.bundle(c.inputs.bundle)
 	} else {
 		files = l.roots()
 	}

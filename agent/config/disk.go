@@ -14,7 +14,7 @@ import (
 type disk struct {
 	out       *collector
 	portable  bool              // nothing is looked up on this machine
-	texts     map[string][]byte // see origin.texts
+	texts     map[string][]byte // see inputFiles.texts
 	replay    bool              // texts replace the files
 	watched   map[string]bool   // becomes Config.Files
 	reading   func(path string) // Sources.Reading
@@ -132,7 +132,7 @@ func (d *disk) resolve(n *node, key string) error {
 // DeletedFiles returns the top-level configuration files and the file of signers that no longer exist. It needs
 // Sources.Retain.
 func (c *Config) DeletedFiles() []string {
-	paths := slices.Clone(c.origin.names)
+	paths := slices.Clone(c.inputs.names)
 	if c.Apply != nil {
 		paths = append(paths, c.Apply.Signers)
 	}

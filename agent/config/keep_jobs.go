@@ -19,7 +19,7 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out.lookups = old.lookups
 	out.StartingDeadline = old.StartingDeadline
 	out.lackingFile = old.lackingFile
-	out.origin = old.origin
+	out.inputs = old.inputs
 	out.overrides = old.overrides
 
 	files := slices.Concat(c.Files, old.Files)

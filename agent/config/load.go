@@ -102,7 +102,7 @@ func (l *loader) roots() (files []*file) {
 	}
 	for _, f := range files[len(l.sources.Inline):] {
 		if f != nil {
-			l.origin.names = append(l.origin.names, f.src.name)
+			l.inputs.names = append(l.inputs.names, f.src.name)
 		}
 	}
 	return files
@@ -115,7 +115,7 @@ type loader struct {
 	files     *fileReader
 	jobs      *jobReader
 	cfg       *Config // the result so far
-	origin    origin
+	inputs    inputFiles
 	clusterAt pos // of the key cluster
 }
 
@@ -137,7 +137,7 @@ func newLoader(sources Sources) *loader {
 	d.decode(nil, jobKeys, "", &jobs.defaultJob)
 	d.decode(nil, retryKeys, "", &jobs.defaultJob.Retry)
 	files := &fileReader{collector: out, disk: disk, crontab: jobs.parseCrontab, files: map[string]*file{}}
-	return &loader{decoder: d, sources: sources, files: files, jobs: jobs, cfg: cfg, origin: origin{inline: sources.Inline, texts: disk.texts}}
+	return &loader{decoder: d, sources: sources, files: files, jobs: jobs, cfg: cfg, inputs: inputFiles{inline: sources.Inline, texts: disk.texts}}
 }
 
 // gather returns the jobs and the other top-level keys of all files, those of the applied Bundle last, and the
@@ -217,7 +217,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.readRole()
 	l.warnOfClusterReports(all)
 	applies := cfg.Apply != nil || l.sources.GetsApply
-	l.jobs.lacksVersion = applies && l.origin.bundle == nil
+	l.jobs.lacksVersion = applies && l.inputs.bundle == nil
 	l.jobs.read(jobs)
 	cfg.Web = readWeb(l.decoder, all.get("web"), l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
 	l.leaderJobs()
@@ -239,8 +239,8 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.JobSetID = jobSetID(cfg.Jobs)
 	cfg.AppliedID = cfg.appliedID()
 	if l.sources.Retain {
-		cfg.origin = l.origin
-		cfg.origin.project = textOr(l.files.project, "")
+		cfg.inputs = l.inputs
+		cfg.inputs.project = textOr(l.files.project, "")
 	}
 	if l.sources.Explain {
 		cfg.Explanation = explain(cfg, jobs, all)

@@ -30,7 +30,7 @@ func (b *Bundle) Project() string {
 }
 
 // Project returns that of the applied Bundle, or "". It needs Sources.Retain.
-func (c *Config) Project() string { return c.origin.project }
+func (c *Config) Project() string { return c.inputs.project }
 
 // CheckProject returns an ErrProject unless the next files name the current project, or that is "".
 func CheckProject(current string, next *Bundle) error {

@@ -48,13 +48,13 @@ func (l actionLog) keep(r *http.Request, a api.Action, err error) {
 }
 
 // logRequest logs an accepted request to start, cancel, pause or resume a job, or to reload the
-// configuration (job is "" then), with its origin and address.
+// configuration (job is "" then), with its requester and address.
 func (l actionLog) logRequest(r *http.Request, job string) {
 	pairs := []any{"action", path.Base(r.URL.Path)}
 	if job != "" {
 		pairs = append(pairs, "job", job)
 	}
-	pairs = append(pairs, "via", origin(r))
+	pairs = append(pairs, "via", requesterOf(r))
 	if clusterScope(r) {
 		pairs = append(pairs, "scope", api.ScopeCluster)
 	}
@@ -105,9 +105,9 @@ func byActor(r *http.Request, a api.Action) api.Action {
 // actorContext is the context key of withActor.
 type actorContext struct{}
 
-// withActor returns a context that says who has sent a request, for Actor and scheduler.Origin.
+// withActor returns a context that says who has sent a request, for Actor and scheduler.Requester.
 func withActor(ctx context.Context, r *http.Request) context.Context {
-	return context.WithValue(scheduler.WithOrigin(ctx, origin(r)), actorContext{}, byActor(r, api.Action{}))
+	return context.WithValue(scheduler.WithRequester(ctx, requesterOf(r)), actorContext{}, byActor(r, api.Action{}))
 }
 
 // Actor returns an action that says only who has asked for a reload. It is empty if that was no request.

@@ -54,7 +54,7 @@ func (h *applyRoutes) apply(w response, r *http.Request) error {
 	case errors.Is(err, apply.ErrInvalid), errors.Is(err, config.ErrProject):
 		return badRequest(err.Error())
 	case errors.Is(err, apply.ErrUntrusted):
-		h.log.Warn("rejected a version", "via", origin(r), "from", clientOf(r), "error", err)
+		h.log.Warn("rejected a version", "via", requesterOf(r), "from", clientOf(r), "error", err)
 		return &statusError{status: http.StatusForbidden, text: err.Error()}
 	case errors.Is(err, apply.ErrConflict), errors.Is(err, apply.ErrDisabled), errors.Is(err, apply.ErrWorker):
 		return conflict(err.Error())

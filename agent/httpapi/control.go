@@ -69,7 +69,7 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 	if node == api.OwnerNode {
 		node = h.ownerOf(job.Job)
 	}
-	q.By, q.Only = origin(r), tokenOf(r).jobs
+	q.By, q.Only = requesterOf(r), tokenOf(r).jobs
 	asked := time.Now()
 	ctx, cancel := context.WithTimeout(r.Context(), startLimit)
 	defer cancel()
@@ -238,7 +238,7 @@ func (h *controlRoutes) cancel(w response, r *http.Request) error {
 		return h.respondStart(w, r, answer, err)
 	}
 	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Target: h.local.Name()}
-	err := h.dispatcher.CancelJob(r.Context(), name, origin(r))
+	err := h.dispatcher.CancelJob(r.Context(), name, requesterOf(r))
 	h.actions.keep(r, action, jobError(name, err))
 	return h.actions.respondEmpty(w, r, name, err)
 }

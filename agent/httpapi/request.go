@@ -76,8 +76,8 @@ func clientKind(r *http.Request) string {
 	return "HTTP API"
 }
 
-// origin names the kind of client and the token or user of a request, for the log and the history.
-func origin(r *http.Request) string {
+// requesterOf names the kind of client and the token or user of a request, for the log and the history.
+func requesterOf(r *http.Request) string {
 	t := tokenOf(r)
 	switch {
 	case t.user != nil:

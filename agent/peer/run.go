@@ -111,7 +111,7 @@ func (q RunRequest) cancel(ctx context.Context, d *scheduler.Dispatcher) api.Sta
 
 // Start starts the job on this node, and waits for up to watch to see whether that fails.
 func (q RunRequest) Start(ctx context.Context, d *scheduler.Dispatcher, watch time.Duration) (api.Start, error) {
-	ctx = scheduler.WithParameters(scheduler.WithOrigin(ctx, q.By), q.Parameters)
+	ctx = scheduler.WithParameters(scheduler.WithRequester(ctx, q.By), q.Parameters)
 	switch {
 	case q.NewRound:
 		return StartResult(d.Chains.StartRound(ctx, q.Job, q.Firing, watch))

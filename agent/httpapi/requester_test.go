@@ -11,17 +11,17 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-func TestOrigin(t *testing.T) {
+func TestRequesterOf(t *testing.T) {
 	for want, header := range map[string]http.Header{
 		"HTTP API":     {"User-Agent": {"curl/8.0"}},
 		"web UI":       {"Origin": {"http://127.0.0.1:8080"}},
 		"command line": {"User-Agent": {api.CommandLine + "1.0"}},
 	} {
 		r := &http.Request{Header: header, URL: &url.URL{}}
-		if got := origin(r); got != want {
+		if got := requesterOf(r); got != want {
 			t.Errorf("%v: %s, want %s", header, got, want)
 		}
 		r = r.WithContext(context.WithValue(t.Context(), tokenContext{}, &token{name: "ops"}))
-		assert.Equal(t, want+" with token 'ops'", origin(r), "origin with a token and the headers %v", header)
+		assert.Equal(t, want+" with token 'ops'", requesterOf(r), "requester with a token and the headers %v", header)
 	}
 }
