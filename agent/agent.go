@@ -133,7 +133,7 @@ func (a *Agent) installFirst(cfg *config.Config, diags config.Diagnostics) {
 	status := inspect.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags}
 	if diags.HasErrors() {
 		status.Failure = diags.Errors()
-		logProblems(a.log, status.Failure)
+		logDiagnostics(a.log, status.Failure)
 		a.log.Error("starting without the current version of the applied jobs, which cannot be loaded", "in-effect", cfg.Version)
 	}
 	a.loaded.Store(&status)

@@ -16,15 +16,15 @@ func logSettings(opts Options, cfg *config.Config) config.Logging {
 	return out
 }
 
-// logProblems logs every problem of a configuration in a line of its own.
-func logProblems(log hclog.Logger, err error) {
+// logDiagnostics logs every error and warning of a configuration in a line of its own.
+func logDiagnostics(log hclog.Logger, err error) {
 	var diags config.Diagnostics
 	if !errors.As(err, &diags) {
 		log.Error("configuration", "error", err)
 		return
 	}
 	for _, d := range diags {
-		log.Error("configuration", problemPairs("error", d)...)
+		log.Error("configuration", diagnosticPairs("error", d)...)
 	}
 }
 
@@ -40,14 +40,14 @@ func logWarnings(log hclog.Logger, diags config.Diagnostics) {
 	for _, d := range diags {
 		switch d.Severity {
 		case config.Warning:
-			log.Warn("configuration", problemPairs("warning", d)...)
+			log.Warn("configuration", diagnosticPairs("warning", d)...)
 		case config.Note:
 			n := alike[d.Message]
 			delete(alike, d.Message)
 			if n == 0 {
 				continue
 			}
-			pairs := problemPairs("note", d)
+			pairs := diagnosticPairs("note", d)
 			if n > 1 {
 				pairs = append(pairs, "more", n-1)
 			}
@@ -56,8 +56,8 @@ func logWarnings(log hclog.Logger, diags config.Diagnostics) {
 	}
 }
 
-// problemPairs converts a diagnostic to key-value pairs for logging.
-func problemPairs(what string, d config.Diagnostic) []any {
+// diagnosticPairs converts a diagnostic to key-value pairs for logging.
+func diagnosticPairs(what string, d config.Diagnostic) []any {
 	pairs := []any{"at", d.Position()}
 	for _, p := range []struct{ key, value string }{{"job", d.Job}, {"key", d.Key}, {what, d.Message}, {"hint", d.Hint}} {
 		if p.value != "" {

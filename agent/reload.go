@@ -62,7 +62,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		status.SettingsLoaded = a.config.Load() != old
 		repeated := trigger == TriggerCheck && before.Failure != nil && before.Failure.Error() == status.Failure.Error()
 		if !repeated {
-			logProblems(a.log, status.Failure)
+			logDiagnostics(a.log, status.Failure)
 			a.log.Error("reload failed: "+health.AfterFailedReload(status.SettingsLoaded), "trigger", trigger)
 		}
 	} else {

@@ -71,7 +71,7 @@ func (w *hookWatcher) announce(job *jobspec.Job, node string, rounds []scheduler
 				before = history.Alarm{Job: job.Name, Check: check, Node: node}
 			}
 		}
-		after, send := w.transition(before, &problem{id: id}, now)
+		after, send := w.transition(before, &detectedProblem{id: id}, now)
 		if send {
 			notify = append(notify, w.send(job, after, report.Alarm{Check: report.Approval, Node: node, Round: round.At}, "")...)
 		} else if after.Notified && now.Sub(after.At) >= approvalRefresh {

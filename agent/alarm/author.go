@@ -27,8 +27,8 @@ type alarmKey struct{ job, check, node string }
 
 func keyOf(r history.Alarm) alarmKey { return alarmKey{r.Job, r.Check, r.Node} }
 
-// problem is a condition that must be reported.
-type problem struct {
+// detectedProblem identifies the problem that a check has found. A nil *detectedProblem means that there is none.
+type detectedProblem struct {
 	id string // the same on all nodes, and for as long as the problem lasts
 }
 
@@ -67,7 +67,7 @@ func (a *author) conflictsWithAuthor(r history.Alarm, now time.Time) bool {
 }
 
 // reverse opens a record for the current problem, or resolves the record if current is nil.
-func (a *author) reverse(r history.Alarm, current *problem, now time.Time) history.Alarm {
+func (a *author) reverse(r history.Alarm, current *detectedProblem, now time.Time) history.Alarm {
 	if agrees, _ := a.authorOf(r); !agrees && r.By != "" {
 		a.overrides[keyOf(r)] = override{r.By, current != nil, now}
 	}

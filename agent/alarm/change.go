@@ -47,9 +47,9 @@ func (w *problemWatcher) addMessage(c problemChange, now time.Time) (r history.A
 // changedRecord returns the record after a change. ok is false if this process must not change the record. mu is held.
 func (w *problemWatcher) changedRecord(c problemChange, now time.Time) (r history.Alarm, ok bool) {
 	r = c.record
-	var current *problem
+	var current *detectedProblem
 	if p := c.problem; p != nil {
-		current = &problem{id: fmt.Sprint("revision ", r.Revision+1, " ", p.RunID)}
+		current = &detectedProblem{id: fmt.Sprint("revision ", r.Revision+1, " ", p.RunID)}
 		r.Subject = history.AlarmSubject{Kind: p.Kind, Code: p.Code, Job: p.Job, Node: p.Node, Cause: shortened(p.Cause)}
 		if r.Open() {
 			r.Resolved = true // so that a reminder reopens the record with a new ID

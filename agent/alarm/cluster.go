@@ -87,10 +87,10 @@ func (w *hookWatcher) evaluateCluster(now time.Time, cluster health.ClusterHealt
 		} else if key.check == health.CodeCertificate {
 			reason = "the certificate of the CA no longer expires soon on node " + w.cfg.Node()
 		}
-		var current *problem
+		var current *detectedProblem
 		if found.problem != nil {
 			// The ID is equal on nodes with the same record.
-			current = &problem{id: fmt.Sprint("revision ", before.Revision+1)}
+			current = &detectedProblem{id: fmt.Sprint("revision ", before.Revision+1)}
 			reason = found.problem.Reason
 			if !before.Open() && before.Job == legacyClusterJob {
 				before = w.cfg.History.Alarms.Get(clusterJob, key.check, key.node)

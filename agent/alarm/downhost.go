@@ -108,7 +108,7 @@ func (w *hookWatcher) checkDownJob(j *downJob, node string, downSince, now time.
 		}
 		clock := history.Alarm{Since: timing.Later(record.Since, j.floor), Schedule: j.timesSum}
 		check := w.checksOf(&j.watchedJob, &health.Limits{Records: map[string]history.Alarm{name: clock}}, now)[0]
-		current := problemOf(&check)
+		current := detectedProblemOf(&check)
 		w.observe(record, current != nil)
 		if current == nil {
 			continue

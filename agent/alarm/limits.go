@@ -89,18 +89,18 @@ func (w *hookWatcher) endedRuns(job, node string) []*history.Run {
 	return slices.DeleteFunc(w.cfg.History.RecentRunRefs(job, limit), func(r *history.Run) bool { return r.Node != node && r.Inferred })
 }
 
-// problemOf returns the problem of a failing check, or nil.
-func problemOf(c *health.LimitCheck) *problem {
+// detectedProblemOf returns the problem of a failing check, or nil.
+func detectedProblemOf(c *health.LimitCheck) *detectedProblem {
 	if c.State != health.Failing {
 		return nil
 	}
-	return &problem{id: c.ProblemID}
+	return &detectedProblem{id: c.ProblemID}
 }
 
 // applyCheck stores the result of a check. It returns the functions that report a new or resolved problem. mu is held.
 func (w *hookWatcher) applyCheck(j *watchedJob, c *health.LimitCheck, node string, reports bool, now time.Time) []func() {
 	before := c.Before
-	current := problemOf(c)
+	current := detectedProblemOf(c)
 	j.late[c.Name] = current != nil
 	w.observe(before, current != nil)
 	// The majority leaves the recovery to a drifted node that reported the problem.

@@ -21,11 +21,11 @@ func at(minutes int) time.Time { return epoch.Add(time.Duration(minutes) * time.
 
 // The transitions of a record, and which process reports them.
 func TestTransition(t *testing.T) {
-	wrong := &problem{id: "x"}
+	wrong := &detectedProblem{id: "x"}
 	for _, test := range []struct {
 		name   string
 		before history.Alarm
-		wrong  *problem
+		wrong  *detectedProblem
 		notify bool
 		over   bool
 	}{

@@ -55,7 +55,7 @@ func (w *hookWatcher) stateOf(r history.Alarm, failing bool, now time.Time) alar
 
 // transition returns the updated record and whether this process must send a report now. If so, the caller must
 // call send. mu is held.
-func (w *hookWatcher) transition(r history.Alarm, current *problem, now time.Time) (after history.Alarm, notify bool) {
+func (w *hookWatcher) transition(r history.Alarm, current *detectedProblem, now time.Time) (after history.Alarm, notify bool) {
 	switch w.stateOf(r, current != nil, now) {
 	case upToDate, inDelivery, conflicting:
 		return r, false

@@ -137,7 +137,7 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 			r.settings, r.assigned = mappingOf(pos{}, lastEntries(r.settings.members(), r.assigned)...), nil
 		}
 		if inherited += len(r.variables.entries); inherited > crontabMaxInherited && kind != configCrontab {
-			return nil, problems(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them")
+			return nil, syntaxDiagnostics(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them")
 		}
 		r.entry(text, at)
 	}

@@ -25,10 +25,10 @@ func parseHCL(src *source) (*node, Diagnostics) {
 	// As in YAML, lines end in LF: a shell would take the CR of a heredoc for a part of the command.
 	src.text = bytes.ReplaceAll(unixLines(src.text), []byte("\r\n"), []byte("\n"))
 	if len(src.text) > maxHCLSize {
-		return nil, problems(pos{src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
+		return nil, syntaxDiagnostics(pos{src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
 	}
 	if i := looksLikeYAML().FindSubmatchIndex(src.text); i != nil {
-		return nil, problems(src.position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
+		return nil, syntaxDiagnostics(src.position(i[2]), "this is not HCL", "if it is YAML, rename it to end in .yaml")
 	}
 	ends, ps := splitHCL(src, hclPartSize)
 	if ps == nil {

@@ -49,7 +49,7 @@ func splitHCL(src *source, partSize int) (ends []int, _ Diagnostics) {
 
 func (s *hclSplitter) exceeded(at int, hint, format string, limit int) {
 	if s.problem == nil {
-		s.problem = problems(s.src.position(at), fmt.Sprintf(format, limit), hint)
+		s.problem = syntaxDiagnostics(s.src.position(at), fmt.Sprintf(format, limit), hint)
 	}
 }
 
@@ -80,7 +80,7 @@ func (s *hclSplitter) token() {
 		}
 	case c == '[', c == '{', c == '(':
 		if s.depth++; s.depth > maxDepth {
-			s.problem = problems(s.src.position(start), tooDeep, "")
+			s.problem = syntaxDiagnostics(s.src.position(start), tooDeep, "")
 		}
 	case c == ']', c == '}', c == ')':
 		if s.depth = max(s.depth-1, 0); c == '}' && s.depth == 1 && s.inJobs && s.src.text[start-1] != '{' {

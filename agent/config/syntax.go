@@ -76,7 +76,7 @@ func foreignFormat(src *source) Diagnostics {
 			continue
 		}
 		if at := f.mark().FindSubmatchIndex(head); at != nil && (f.all == nil || f.all().Match(head)) {
-			return problems(src.position(at[2]), "this is "+f.name+", not a yacron2 configuration", f.hint)
+			return syntaxDiagnostics(src.position(at[2]), "this is "+f.name+", not a yacron2 configuration", f.hint)
 		}
 	}
 	return nil
@@ -87,8 +87,8 @@ func syntaxError(at pos, message, hint string) Diagnostic {
 	return Diagnostic{Severity: Error, Message: message, Hint: hint, at: at}
 }
 
-// problems returns a list of one syntax error.
-func problems(at pos, message, hint string) Diagnostics {
+// syntaxDiagnostics returns a list of one syntax error.
+func syntaxDiagnostics(at pos, message, hint string) Diagnostics {
 	return Diagnostics{syntaxError(at, message, hint)}
 }
 
@@ -98,7 +98,7 @@ func checkText(src *source) Diagnostics {
 	for i := 0; i < len(text) && !valid; {
 		r, size := utf8.DecodeRune(text[i:])
 		if r == utf8.RuneError && size == 1 {
-			return problems(src.position(i), fmt.Sprintf("byte %#x is not UTF-8", text[i]), "save the file as UTF-8")
+			return syntaxDiagnostics(src.position(i), fmt.Sprintf("byte %#x is not UTF-8", text[i]), "save the file as UTF-8")
 		}
 		i += size
 	}
@@ -107,10 +107,10 @@ func checkText(src *source) Diagnostics {
 		switch {
 		case c == '\n', c == ',', c == ':', c == '[', c == '{', c == ' ' && i > 0 && text[i-1] == '-':
 			if values++; values > maxValues {
-				return problems(src.position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", maxValues), "split it")
+				return syntaxDiagnostics(src.position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets in total", maxValues), "split it")
 			}
 		case c < ' ' && c != '\r' && c != '\t', c == 0x7f:
-			return problems(src.position(i), fmt.Sprintf("control character %#x", c), "remove it")
+			return syntaxDiagnostics(src.position(i), fmt.Sprintf("control character %#x", c), "remove it")
 		}
 	}
 	return nil
