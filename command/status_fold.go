@@ -22,9 +22,9 @@ func nodesText(c *api.Cluster) string {
 	if !isLarge(c) {
 		return strings.Join(each(all, memberSummary), ", ")
 	}
-	troubled := slices.DeleteFunc(slices.Clone(all), member.agrees)
-	counts := []string{fmt.Sprint(len(all)-len(troubled), " in agreement")}
-	for _, same := range lists.Group(troubled, func(m member) string { return m.Status }) {
+	disagreeing := slices.DeleteFunc(slices.Clone(all), member.agrees)
+	counts := []string{fmt.Sprint(len(all)-len(disagreeing), " in agreement")}
+	for _, same := range lists.Group(disagreeing, func(m member) string { return m.Status }) {
 		counts = append(counts, fmt.Sprintf("%d %s (%s)", len(same), same[0].Status, namesText(each(same, member.name), listedHosts)))
 	}
 	return count(len(all), "node") + ": " + strings.Join(counts, ", ")

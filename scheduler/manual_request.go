@@ -125,9 +125,9 @@ func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 	case forbid && q.Action == core.StartJob && time.Since(s.roles.lost) < durationOf(core.FallbackDelay):
 		// The store may be back soon. If not, reroute moves the start.
 	case onlyIfNotRun:
-		return &NotStartedError{Reason: "it is not known whether another node has run this firing: " + s.roles.store.trouble() + "; -again runs it anyway"}
+		return &NotStartedError{Reason: "it is not known whether another node has run this firing: " + s.roles.store.outageReason() + "; -again runs it anyway"}
 	case q.Firing != 0 && len(c.members) > 1 && !c.mayRunAlone():
-		return &NotStartedError{Reason: "the steps of its chain need the cluster: " + s.roles.store.trouble()}
+		return &NotStartedError{Reason: "the steps of its chain need the cluster: " + s.roles.store.outageReason()}
 	default:
 		q.Chain = s.plan.openFallback(c)
 	}
@@ -197,7 +197,7 @@ func (s *manualStarts) answer(a core.Answer) {
 	case core.StillRunning:
 		inst.refusal = s.forbidden(inst.tracked)
 	case core.Unconfirmed:
-		inst.refusal = &NotStartedError{Reason: "the cluster did not grant it: " + s.roles.store.trouble(), Code: CodeUnsettled}
+		inst.refusal = &NotStartedError{Reason: "the cluster did not grant it: " + s.roles.store.outageReason(), Code: CodeUnsettled}
 	default:
 		inst.refusal = &NotStartedError{Reason: removedText}
 	}

@@ -65,8 +65,8 @@ type storeStatus struct {
 	failedKey   string      // the key of that update
 }
 
-// trouble explains why the shared store cannot be used.
-func (s *storeStatus) trouble() string { return cmp.Or(s.failure, errNoAnswer).Error() }
+// outageReason explains why the shared store cannot be used.
+func (s *storeStatus) outageReason() string { return cmp.Or(s.failure, errNoAnswer).Error() }
 
 // FailingWrites returns an error if no write of a shared state has succeeded for at least the given duration,
 // although the backend reports a majority.
@@ -77,7 +77,7 @@ func (d *Dispatcher) FailingWrites(least time.Duration) error {
 		return nil
 	}
 	return fmt.Errorf("node %s cannot write the states of the jobs, so its Leader jobs do not run: %s; check for a slow network, disk or store",
-		d.node(), d.stores.trouble())
+		d.node(), d.stores.outageReason())
 }
 
 // watchStall notices that the shared store has stopped or resumed answering. It returns when to call it again.

@@ -76,7 +76,7 @@ func (t *ticker) pass(e *trackedJob, v Decided) {
 	case e.role == core.Owner && !t.roles.store.stalled:
 		return
 	case why.Action == election.Run && (!t.roles.reachable || t.roles.store.stalled):
-		why = election.Decision{Code: CodeUnsettled, Reason: t.roles.store.trouble()}
+		why = election.Decision{Code: CodeUnsettled, Reason: t.roles.store.outageReason()}
 	case why.Action == election.Run:
 		why = election.Decision{Code: election.CodeNotOwner, Reason: "nodes with a different job set run this job"}
 	}

@@ -23,7 +23,7 @@ const (
 // Away is roster.Node.Away.
 type Away func(node string, status election.Status) bool
 
-// ClusterProblem is a current cluster problem, as seen by this node.
+// ClusterProblem is a current trouble of the kind that onTrouble reports, as seen by this node.
 type ClusterProblem struct {
 	Check string
 	// Node is the affected node; "" for the whole cluster.

@@ -17,8 +17,8 @@
 //	check.go                       which problems are open, resolved or unknown
 //
 // The commands and the dashboard show [Verdict.Health]. /problems, the metrics and onProblem report the failing checks of
-// the same verdict. Problems of nodes have the kind "trouble". cluster.go derives
-// them from the election's view, trouble.go from what a node reports, and advice.go words them for the commands.
+// the same verdict. A problem of a node or of the cluster is called a trouble. cluster.go derives troubles from the
+// election's view, trouble.go derives them from what a node reports, and advice.go words them for the commands.
 //
 // A host that decides its own firings evaluates its own timeline, and sends the result to the other nodes as a
 // [JobReport]. The reports are part of the timeline from which each node evaluates the job as a whole.
