@@ -33,7 +33,7 @@ jobs:
   - {name: everywhere, command: "true", schedule: "@every 1s", clusterPolicy: EveryNode}
 `
 
-// awaitAudit audits until the accounts, by job, are as wanted. No audit may raise an alarm.
+// awaitAudit audits until the accounts, by job, are as wanted. No audit may have a finding.
 func (a *testAgent) awaitAudit(what string, ok func(map[string]api.JobAudit) bool) {
 	a.t.Helper()
 	testutil.Await(a.t, what, func() bool {

@@ -36,7 +36,7 @@ type backend interface {
 	CompareClocks()
 }
 
-// backendHealth is what a backend contributes to status and alarms.
+// backendHealth is what a backend contributes to status and alerts.
 type backendHealth interface {
 	// Troubles lists the problems that need an operator.
 	Troubles() []string

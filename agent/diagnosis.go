@@ -22,11 +22,11 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// diskGrace is how long disk writes may fail before an alarm is sent. It allows for a storage snapshot or
+// diskGrace is how long disk writes may fail before an alert is sent. It allows for a storage snapshot or
 // failover.
 const diskGrace = time.Minute
 
-// diagnosis collects the problems of this node and of its cluster, for alarms and the HTTP API.
+// diagnosis collects the problems of this node and of its cluster, for alerts and the HTTP API.
 type diagnosis struct {
 	*base
 	coordination *coordination

@@ -134,7 +134,7 @@ func (p *planner) recordTimeWithoutJob(upTo Time) {
 	removed := p.state.Progress.Decided
 	loaded := sooner(p.chain.LoadedBeforeRestart, p.chain.Loaded)
 	loaded = max(removed, min(loaded, upTo))
-	p.recordUnplanned(max(removed, p.state.Fence.UpTo), loaded, skipped(Changed)) // Fenced firings would raise an alarm.
+	p.recordUnplanned(max(removed, p.state.Fence.UpTo), loaded, skipped(Changed)) // Fenced firings would cause an alert.
 	p.recordUnplanned(loaded, upTo, missed(JobMissing))
 }
 
@@ -177,7 +177,7 @@ func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
 			p.recordEachOf(job, due.cut(t, pause.First, pause.Last), skipped(Paused))
 		}
 		// A firing that is assigned to a different chain has usually been recorded there, but that write may
-		// have failed. Record it as skipped, which raises no alarm.
+		// have failed. Record it as skipped, which does not cause an alert.
 		for _, a := range p.state.Assignments {
 			if job == p.chain.name() && a.Chain != p.chain.Key {
 				p.recordEachOf(job, due.cut(t, a.First, a.Last), skipped(Changed))

@@ -32,7 +32,7 @@ type ClusterProblem struct {
 	// Grace is how long the problem must last before it is reported.
 	Grace time.Duration
 	// Inhibited is set if this problem of Node is part of a cluster-wide problem with the same Check. The node's
-	// problem does not raise a new alarm while the cluster-wide alarm is open.
+	// problem does not open a new alert while the cluster-wide alert is open.
 	Inhibited bool
 }
 

@@ -32,7 +32,7 @@ func VerdictOfEntry(job *api.Job, chained bool) Verdict {
 // upgradeGrace allows for an upgrade of all nodes from a version before 0.3.
 const upgradeGrace = time.Hour
 
-// allowForLegacyPeers delays the alarm for a missing quorum during an upgrade from a version before 0.3. While the node
+// allowForLegacyPeers delays the alert for a missing quorum during an upgrade from a version before 0.3. While the node
 // with the deciding vote restarts, neither version has a majority.
 func allowForLegacyPeers(problem *ClusterProblem, view *election.View) {
 	upgrading := slices.ContainsFunc(view.Peers(), func(p election.Peer) bool { return p.Older })

@@ -68,12 +68,14 @@ func (t Tester) hooksToTest(job *jobspec.Job, node string) []report.Hook {
 	return nil
 }
 
-// isAlarm reports whether the reporting node of the cluster sends a hook, not the owner of the job.
-func isAlarm(hook report.Hook) bool { return hook == report.OnLate || hook == report.OnApproval }
+// isSentByReportingNode reports whether the reporting node of the cluster sends a hook, not the owner of the job.
+func isSentByReportingNode(hook report.Hook) bool {
+	return hook == report.OnLate || hook == report.OnApproval
+}
 
 // maySendLater reports whether this node can become the sender of a hook, so that its sample is worth something.
 func maySendLater(job *jobspec.Job, hook report.Hook) bool {
-	return job == nil || !job.Excluded || isAlarm(hook)
+	return job == nil || !job.Excluded || isSentByReportingNode(hook)
 }
 
 // sendersOf returns the nodes that would send a hook now.
@@ -86,7 +88,7 @@ func (t Tester) sendersOf(job *jobspec.Job, hook report.Hook) []string {
 	case view == nil, job.Local:
 	case !view.ElectLeader(), job.ClusterPolicy == election.EveryNode:
 		return hostsOf(job, view)
-	case isAlarm(hook):
+	case isSentByReportingNode(hook):
 		if !view.IsAvailableLeader() {
 			sender = view.AvailableLeader()
 		}

@@ -82,7 +82,8 @@ type Report struct {
 // Approval is the Alarm.Check of a round that waits for an approval.
 const Approval = "approval"
 
-// Alarm describes an exceeded job limit or a cluster problem, the recovery from either, or a waiting round.
+// Alarm is the state of the history.Alarm that a report announces: a problem, its recovery, or a round that waits for
+// an approval.
 type Alarm struct {
 	Check    string // such as lateAfter, or no-quorum; for OnProblem, the key of the problem
 	Node     string // the affected node; "" for the whole cluster

@@ -25,7 +25,7 @@ func (w *world) check() {
 	w.checkOrder(processes)
 	w.checkCalm(processes)
 	w.checkReports(processes)
-	w.checkAlarms()
+	w.checkAlerts()
 	w.checkIDs()
 	if w.mixed {
 		w.checkOverdue(processes)

@@ -166,7 +166,7 @@ func (w *world) addEdition(name string, j job) {
 	w.editions = append(w.editions, e)
 }
 
-// giveUp removes the job whose alarm has been open all the time, or only its sla. That must end the alarm.
+// giveUp removes the job whose alert has been open all the time, or only its sla. That must resolve the alert.
 func (w *world) giveUp() {
 	j := maps.Clone(w.editions[0]["broken"])
 	maps.Copy(j, pick(w, job{"sla": nil}, job{"absent": true}))

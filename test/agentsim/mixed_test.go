@@ -257,7 +257,7 @@ func (n *node) checkStep(at time.Time, step api.Step, runs []*process, why api.W
 	}
 }
 
-// checkOverdue checks the alarms of mixed jobs against their processes.
+// checkOverdue checks the alerts of mixed jobs against their processes.
 func (w *world) checkOverdue(processes []*process) {
 	for _, a := range w.received("onLate") {
 		from := a.at.Add(-slaLimit * time.Second)

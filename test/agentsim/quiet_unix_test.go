@@ -127,7 +127,7 @@ func playHealthyJobs(t *testing.T, s setup, from, to time.Duration) {
 				w.t.Errorf("%s: %s has sent %q", r.at.UTC().Format(time.ANSIC), r.from, summaries(r.Problems))
 			}
 		}
-		w.expectAlarmForHangingJob()
+		w.expectAlertForHangingJob()
 	})
 }
 
@@ -163,8 +163,8 @@ func (n *node) reboot() {
 	sleep(time.Minute)
 }
 
-// expectAlarmForHangingJob shows that the agents would have reported a problem.
-func (w *world) expectAlarmForHangingJob() {
+// expectAlertForHangingJob shows that the agents would have reported a problem.
+func (w *world) expectAlertForHangingJob() {
 	before := len(w.received("onProblem"))
 	sleep(35 * time.Minute)
 	sent := w.received("onProblem")[before:]

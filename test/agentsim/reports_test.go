@@ -131,17 +131,17 @@ func (w *world) checkIDs() {
 	}
 }
 
-// checkAlarms checks that each problem has a recovery, and that none begins without faults.
-func (w *world) checkAlarms() {
-	alarms := w.received("onLate", "onTrouble")
-	for i, a := range alarms {
+// checkAlerts checks that each problem has a recovery, and that none begins without faults.
+func (w *world) checkAlerts() {
+	alerts := w.received("onLate", "onTrouble")
+	for i, a := range alerts {
 		switch {
 		case a.Recovered, w.volatile && a.Trouble == "no-data-dir", w.mayHalt(a.Job):
 		case a.at.After(w.began.Add(calmFrom)) && w.always(a.Job, "uses", nil):
 			w.broken("false alarm", a)
 		case a.Job != "broken" && !w.always(a.Job, "absent", nil): // a restart may have followed its removal
 		case !w.hit(a.from, a.at, time.Now(), wipe) && w.always(a.Job, "uses", nil) &&
-			!slices.ContainsFunc(alarms[i+1:], func(b report) bool { return b.Job == a.Job && b.Trouble == a.Trouble }):
+			!slices.ContainsFunc(alerts[i+1:], func(b report) bool { return b.Job == a.Job && b.Trouble == a.Trouble }):
 			w.broken("no recovery", a)
 		}
 	}

@@ -122,7 +122,7 @@ func (p planner) burst(length time.Duration) []step {
 
 // usualFaults draws from a shuffled deck, so that a short run has different kinds. Faults can overlap.
 func (p planner) usualFaults(length time.Duration) []step {
-	if !p.setup.single() && length > judge.QuorumAlarm && p.IntN(6) == 0 {
+	if !p.setup.single() && length > judge.QuorumAlertDelay && p.IntN(6) == 0 {
 		return []step{p.longOutage()}
 	}
 	var steps []step
@@ -203,7 +203,7 @@ func (p planner) shuffledDeck(deck []step) []step {
 
 // longOutage takes the quorum away until onTrouble must have reported it.
 func (p planner) longOutage() step {
-	s := step{fault: judge.StoreDown, nodes: p.setup.Nodes, length: judge.QuorumAlarm + time.Second}
+	s := step{fault: judge.StoreDown, nodes: p.setup.Nodes, length: judge.QuorumAlertDelay + time.Second}
 	if p.setup.gossip() {
 		nodes := p.setup.Trusted(p.shuffled())
 		s.fault, s.nodes = judge.Kill, nodes[:len(nodes)/2+1]

@@ -34,7 +34,7 @@ func TestDrained(t *testing.T) {
 	p.Gone(banner("standby"))
 }
 
-// The second node of a cluster waits without a vote. Both nodes say so, and neither raises an alarm.
+// The second node of a cluster waits without a vote. Both nodes say so, and neither shows an error.
 func TestNoVote(t *testing.T) {
 	t.Parallel()
 	browser.Require(t)

@@ -190,7 +190,7 @@ func TestScreenshots(t *testing.T) {
 		}
 	})
 	g.open(t)
-	alarms(t, c)
+	visitWarnings(t, c)
 }
 
 // visitViews visits every view in a theme.
@@ -223,8 +223,8 @@ func visitViews(t *testing.T, n *testcluster.Node, theme string) {
 	small.Close()
 }
 
-// alarms visits the warnings for an invalid configuration, a lost member and a lost quorum.
-func alarms(t *testing.T, c *testcluster.Cluster) {
+// visitWarnings visits the warnings for an invalid configuration, a lost member and a lost quorum.
+func visitWarnings(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	n := c.Nodes[0]
 	pages := map[string]*browser.Page{}

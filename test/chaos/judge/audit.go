@@ -7,8 +7,8 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// auditFails checks that each node's own audit judges firings, raises no alarm, and counts no more runs than
-// there were. The other rules say whether an alarm is false.
+// auditFails checks that each node's own audit judges firings, has no findings, and counts no more runs than
+// there were. The other rules say whether a finding is true.
 func auditFails(e *Evidence) Verdict {
 	var v Verdict
 	for _, node := range e.Setup.Nodes {

@@ -55,7 +55,7 @@ func repeatedReport(e *Evidence) Verdict {
 	var v Verdict
 	reports := filter(e.Reports, func(m Report) bool {
 		earlyMiss := m.Hook == onMiss && !m.Firing.After(e.From)
-		return !m.isAlarm() && !earlyMiss
+		return !m.isHookAlert() && !earlyMiss
 	})
 	for i, m := range reports {
 		v.Cases++

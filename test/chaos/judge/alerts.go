@@ -5,24 +5,24 @@ import (
 	"time"
 )
 
-// alarmDelay is the time within which a problem is reported.
-const alarmDelay = 10 * time.Second
+// alertDelay is the time within which a problem is reported.
+const alertDelay = 10 * time.Second
 
-// QuorumAlarm is the length of an outage of the quorum that must be reported.
-const QuorumAlarm = 45 * time.Second
+// QuorumAlertDelay is the length of an outage of the quorum that must be reported.
+const QuorumAlertDelay = 45 * time.Second
 
-func (e *Evidence) alarms() []Report { return filter(e.Reports, Report.isAlarm) }
+func (e *Evidence) hookAlerts() []Report { return filter(e.Reports, Report.isHookAlert) }
 
-func (m Report) isAlarm() bool { return m.Hook == onLate || m.Hook == onTrouble }
+func (m Report) isHookAlert() bool { return m.Hook == onLate || m.Hook == onTrouble }
 
-// subject names the job or the cluster problem that an alarm is about.
+// subject names the job or the cluster problem that an alert is about.
 func (m Report) subject() string { return m.Job + m.Trouble }
 
 // falseAlarm checks that onLate and onTrouble report only problems and recoveries that exist. A node that is
 // cut off reports what it sees.
 func falseAlarm(e *Evidence) Verdict {
 	var v Verdict
-	for _, m := range e.alarms() {
+	for _, m := range e.hookAlerts() {
 		v.Cases++
 		hasCause := e.lateHasCause
 		if m.Hook == onTrouble {
@@ -36,18 +36,18 @@ func falseAlarm(e *Evidence) Verdict {
 	return v
 }
 
-// repeatsOtherNode reports whether an alarm repeats the recent message of another node, which may have been cut off.
+// repeatsOtherNode reports whether an alert repeats the recent message of another node, which may have been cut off.
 func (e *Evidence) repeatsOtherNode(m Report) bool {
 	return slices.ContainsFunc(e.Reports, func(first Report) bool {
 		sameMessage := first.ID == m.ID && first.Reason == m.Reason
-		recent := first.At.Before(m.At) && first.At.After(m.At.Add(-alarmDelay))
+		recent := first.At.Before(m.At) && first.At.After(m.At.Add(-alertDelay))
 		return sameMessage && recent && first.Sender != m.Sender
 	})
 }
 
 // troubleHasCause reports whether a message to onTrouble may be true.
 func (e *Evidence) troubleHasCause(m Report) bool {
-	seen := m.At.Add(-alarmDelay)
+	seen := m.At.Add(-alertDelay)
 	if m.Recovered {
 		return m.Trouble != "no-quorum" || !e.withoutQuorum(m.Sender, seen, m.At)
 	}
@@ -62,7 +62,7 @@ func (e *Evidence) lateHasCause(m Report) bool {
 		return slices.ContainsFunc(successes, func(r Run) bool { return !r.End.After(m.At) })
 	}
 
-	seen := m.At.Add(-alarmDelay)
+	seen := m.At.Add(-alertDelay)
 	successAnnounced := slices.ContainsFunc(successes, func(r Run) bool {
 		meetsSLA := within(r.End, m.At.Add(slack-j.MaxSinceSuccess), seen)
 		return meetsSLA && !e.hit(r.Node, r.Start, m.At, silences...)
@@ -86,17 +86,17 @@ func (e *Evidence) withoutQuorum(node string, from, to time.Time) bool {
 // fault can cause one more from each node that had not heard of the first.
 func repeatedAlarm(e *Evidence) Verdict {
 	var v Verdict
-	alarms := e.alarms()
-	for i, m := range alarms {
+	alerts := e.hookAlerts()
+	for i, m := range alerts {
 		v.Cases++
-		same := filter(alarms[:i], func(p Report) bool { return p.subject() == m.subject() && p.Recovered == m.Recovered })
+		same := filter(alerts[:i], func(p Report) bool { return p.subject() == m.subject() && p.Recovered == m.Recovered })
 		if len(same) == 0 {
 			continue
 		}
 		last := same[len(same)-1]
 		own := filter(same, func(p Report) bool { return p.Sender == m.Sender })
-		faults := e.faults(anyNode, same[0].At.Add(-QuorumAlarm), m.At, outages...)
-		if !e.hit(anyNode, last.At.Add(-QuorumAlarm), m.At, outages...) || len(own) > len(faults) {
+		faults := e.faults(anyNode, same[0].At.Add(-QuorumAlertDelay), m.At, outages...)
+		if !e.hit(anyNode, last.At.Add(-QuorumAlertDelay), m.At, outages...) || len(own) > len(faults) {
 			v.add(m.Job, time.Time{}, m.Sender, m.At,
 				"sent %s %s (recovered: %t) at %s, as %s had at %s", m.Hook, m.Trouble, m.Recovered, m.At, last.Sender, last.At)
 		}
@@ -108,16 +108,16 @@ func repeatedAlarm(e *Evidence) Verdict {
 // problem is followed by its recovery.
 func missingAlarm(e *Evidence) Verdict {
 	var v Verdict
-	alarms := e.alarms()
+	alerts := e.hookAlerts()
 	for _, j := range e.Jobs {
-		if j.Broken && !slices.ContainsFunc(alarms, func(m Report) bool { return m.Job == j.Name && !m.Recovered }) {
+		if j.Broken && !slices.ContainsFunc(alerts, func(m Report) bool { return m.Job == j.Name && !m.Recovered }) {
 			v.add(j.Name, time.Time{}, "", e.To, "has failed for longer than its sla allows, but there was no onLate")
 		}
 	}
 
-	for _, f := range filter(e.Faults, e.needsQuorumAlarm) {
+	for _, f := range filter(e.Faults, e.needsQuorumAlert) {
 		v.Cases++
-		reported := slices.ContainsFunc(alarms, func(m Report) bool {
+		reported := slices.ContainsFunc(alerts, func(m Report) bool {
 			return m.Trouble == "no-quorum" && !m.Recovered && m.At.Before(f.To.Add(slack))
 		})
 		if !reported {
@@ -125,9 +125,9 @@ func missingAlarm(e *Evidence) Verdict {
 		}
 	}
 
-	for i, m := range alarms {
+	for i, m := range alerts {
 		v.Cases++
-		followedUp := slices.ContainsFunc(alarms[i+1:], func(p Report) bool { return p.subject() == m.subject() })
+		followedUp := slices.ContainsFunc(alerts[i+1:], func(p Report) bool { return p.subject() == m.subject() })
 		if !m.Recovered && !followedUp && !e.wipedAfter(m.Sender, m.At) {
 			v.add(m.Job, time.Time{}, m.Sender, m.At, "sent %s %s at %s, but no node reported the recovery", m.Hook, m.Trouble, m.At)
 		}
@@ -135,13 +135,13 @@ func missingAlarm(e *Evidence) Verdict {
 	return v
 }
 
-// needsQuorumAlarm reports whether a running voter had no quorum for QuorumAlarm from the beginning of a fault.
-func (e *Evidence) needsQuorumAlarm(f Fault) bool {
-	end := f.From.Add(QuorumAlarm)
+// needsQuorumAlert reports whether a running voter had no quorum for QuorumAlertDelay from the beginning of a fault.
+func (e *Evidence) needsQuorumAlert(f Fault) bool {
+	end := f.From.Add(QuorumAlertDelay)
 	if f.To.Before(end) {
 		return false
 	}
 	return slices.ContainsFunc(e.voters(f.From, end), func(n string) bool {
-		return e.withoutQuorum(n, f.From, end) && !e.hit(n, f.From.Add(-alarmDelay), end, halts...)
+		return e.withoutQuorum(n, f.From, end) && !e.hit(n, f.From.Add(-alertDelay), end, halts...)
 	})
 }
