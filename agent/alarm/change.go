@@ -7,9 +7,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// problemChange is an alert with the record that does not reflect it yet.
+// problemChange is an observation together with a record that does not reflect the observation yet.
 type problemChange struct {
-	alert
+	observation
 	record history.Alarm
 }
 

@@ -13,27 +13,27 @@ import (
 // relapseWindow is how soon after its recovery a problem must return for its next recovery to be held back.
 const relapseWindow = time.Hour
 
-// dueChanges returns the alerts for which this node has to send a message, by route. mu is held.
+// dueChanges returns the changes for which this node has to send a message, by route. mu is held.
 func (w *problemWatcher) dueChanges(isSender bool, now time.Time) map[string][]problemChange {
 	changes := make(map[string][]problemChange)
 	add := func(c problemChange) {
 		route := w.settings.destination(c.record)
 		changes[route] = append(changes[route], c)
 	}
-	for key, a := range w.alerts {
-		if a.problem != nil {
-			c := problemChange{a, w.currentRecord(a.problem)}
+	for key, o := range w.observations {
+		if o.problem != nil {
+			c := problemChange{o, w.currentRecord(o.problem)}
 			w.observe(c.record, true)
 			switch {
-			case !isSender, !w.canEvaluate(a.problem):
-			case a.problem.Silenced:
+			case !isSender, !w.canEvaluate(o.problem):
+			case o.problem.Silenced:
 				w.markSilenced(c.record)
 			case w.problemIsDue(c, now):
 				add(c)
 			}
 		}
-		for _, route := range a.routes {
-			c := problemChange{a, w.problemRecord(key, route)}
+		for _, route := range o.routes {
+			c := problemChange{o, w.problemRecord(key, route)}
 			w.observe(c.record, false)
 			if c.record.Open() && w.resolutionIsDue(c, isSender, now) {
 				add(c)
@@ -137,7 +137,7 @@ func (w *problemWatcher) postpone(changes []problemChange, now time.Time) {
 		isNew := c.problem != nil && !c.record.Open()
 		if isNew && now.Sub(c.since) > c.problem.Grace+gatherTime {
 			c.postponed = true
-			w.alerts[c.problem.Key] = c.alert
+			w.observations[c.problem.Key] = c.observation
 		}
 	}
 }

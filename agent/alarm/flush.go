@@ -23,14 +23,14 @@ func (w *problemWatcher) finalNotices(list health.List, now time.Time) []Notice 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.role = role
-	w.updateAlerts(list, now)
+	w.updateObservations(list, now)
 	folded := w.loadFolds()
-	for _, a := range w.alerts {
-		if a.problem == nil || !w.isDueAtExit(*a.problem) {
+	for _, o := range w.observations {
+		if o.problem == nil || !w.isDueAtExit(*o.problem) {
 			continue
 		}
-		if r := w.currentRecord(a.problem); !r.Open() {
-			w.record(folded, problemChange{a, r}, now)
+		if r := w.currentRecord(o.problem); !r.Open() {
+			w.record(folded, problemChange{o, r}, now)
 		}
 	}
 	w.recordFolds(folded, true, now)

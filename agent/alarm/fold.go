@@ -213,7 +213,7 @@ func (w *problemWatcher) unfold(f *fold, now time.Time) {
 		own := member
 		own.Fold = history.AlarmFold{}
 		own.Resolved = true // so that the message is not a reminder
-		w.recordChange(problemChange{alert{problem: &p}, own}, now)
+		w.recordChange(problemChange{observation{problem: &p}, own}, now)
 		w.moveOut(f, member)
 	}
 }
@@ -225,7 +225,7 @@ func (w *problemWatcher) needsOwnAlert(p *health.Problem, now time.Time) bool {
 	if settings.Fold && !p.OfVoter || matchesAny(settings.Except, p.Job) {
 		return false
 	}
-	if a, isKnown := w.alerts[p.Key]; isKnown {
+	if a, isKnown := w.observations[p.Key]; isKnown {
 		return a.problem != nil
 	}
 	return now.Sub(w.began) >= startGrace // The host does not answer, so its problem persists.

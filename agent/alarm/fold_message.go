@@ -22,22 +22,22 @@ func (w *problemWatcher) continueAlert(s *series, f *fold, isSender bool, now ti
 	case !f.record.Open():
 	case len(f.open) > 0:
 		if isSender && w.updateIsDue(f) {
-			w.addFoldMessage(f, alert{problem: new(w.foldedProblem(s, f))}, now)
+			w.addFoldMessage(f, observation{problem: new(w.foldedProblem(s, f))}, now)
 		}
 	case f.record.Fold.Replaced:
 		if isSender && w.successorsAreNotified(f) {
-			w.addFoldMessage(f, alert{ending: health.EndReplaced}, now)
+			w.addFoldMessage(f, observation{ending: health.EndReplaced}, now)
 		}
 	case isSender || f.record.By == w.cfg.Process:
-		w.addFoldMessage(f, alert{ending: f.ending}, now)
+		w.addFoldMessage(f, observation{ending: f.ending}, now)
 		w.route(w.settings.destination(f.record)).sent = now
 	}
 }
 
 // addFoldMessage adds a message to the record of an alert. Updates and news have their own pauses, so they do not delay
 // the next list of their route. mu is held.
-func (w *problemWatcher) addFoldMessage(f *fold, a alert, now time.Time) {
-	c := problemChange{a, f.record}
+func (w *problemWatcher) addFoldMessage(f *fold, o observation, now time.Time) {
+	c := problemChange{o, f.record}
 	c.record.Fold.Messages = f.messages() + 1
 	c.record.Fold.SentAt = w.cfg.Clock.Now().UTC()
 	w.addMessage(c, now)

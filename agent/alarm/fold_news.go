@@ -185,7 +185,7 @@ func (w *problemWatcher) openNews(all folds, s *series, n news, now time.Time) {
 
 	f := w.unusedFold(all, s)
 	for _, m := range members {
-		r, _ := w.changedRecord(problemChange{alert{problem: &m.problem}, m.record}, now) // There is no conflict.
+		r, _ := w.changedRecord(problemChange{observation{problem: &m.problem}, m.record}, now) // There is no conflict.
 		w.addMember(f, r, &m.problem)
 		w.moveOut(m.alert, m.record)
 		if m.alert.record.Fold.Replaced { // A host that alternates between two errors has no further news.
@@ -202,7 +202,7 @@ func (w *problemWatcher) openAlert(s *series, f *fold, errors []string, errorAle
 		Errors: strings.Join(errors[:min(len(errors), rememberedErrors)], " "),
 		Fewest: len(hostsIn(s.alerts...)), ErrorAlerts: errorAlerts,
 	}
-	w.addFoldMessage(f, alert{problem: new(w.foldedProblem(s, f))}, now)
+	w.addFoldMessage(f, observation{problem: new(w.foldedProblem(s, f))}, now)
 }
 
 // commonErrors returns the errors of some members, the most common error first.

@@ -49,12 +49,12 @@ type problemWatcher struct {
 // problemState is what a problemWatcher remembers between two lists. Every node with onProblem keeps this state, so that
 // the delays do not restart when a different node becomes the sender.
 type problemState struct {
-	alerts    map[string]alert       // by key
-	suspended map[string]time.Time   // see suspendedAlerts
-	routes    map[string]*routeState // by name
-	transfers map[messageID]*transfer
-	steady    steadyState
-	inherited progress // from the previous process
+	observations map[string]observation // by key
+	suspended    map[string]time.Time   // see suspendedProblems
+	routes       map[string]*routeState // by name
+	transfers    map[messageID]*transfer
+	steady       steadyState
+	inherited    progress // from the previous process
 }
 
 // routeState is what a problemWatcher remembers about the messages of one route.
@@ -135,7 +135,7 @@ func (w *problemWatcher) dueNotices(list health.List, position int, now time.Tim
 	if current == before.inputs && w.cfg.Clock.Now().Before(before.until) {
 		return nil, false
 	}
-	w.updateAlerts(list, now)
+	w.updateObservations(list, now)
 	changes := w.dueChanges(position == 0, now)
 	folded := w.loadFolds()
 	w.keepNewErrors(folded, changes)

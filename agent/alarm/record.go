@@ -69,7 +69,7 @@ func (w *problemWatcher) problemOf(r history.Alarm) health.Problem {
 		return w.foldedProblem(all.seriesOf(id), w.foldOf(all, id))
 	}
 	recorded := recordedProblem(r)
-	if listed := w.alerts[recorded.Key].problem; listed != nil && r.Open() {
+	if listed := w.observations[recorded.Key].problem; listed != nil && r.Open() {
 		return *listed
 	}
 	return recorded

@@ -70,7 +70,7 @@ func (w *problemWatcher) saveProgress(now time.Time) {
 	if now.Sub(w.began) < shortUptime {
 		p.ShortUptimes = min(w.inherited.ShortUptimes+1, loopLength)
 	}
-	for key, s := range w.alerts {
+	for key, s := range w.observations {
 		if s.problem != nil && w.settings.sends(s.problem) && !w.currentRecord(s.problem).Open() {
 			p.Waited[key] = min(now.Sub(s.since), delayOf(s.problem))
 		}

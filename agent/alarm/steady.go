@@ -47,25 +47,25 @@ func (w *problemWatcher) inputsOf(list health.List, position int) inputs {
 	return in
 }
 
-// steadyUntil returns when the next reminder can be due, or the zero time if any alert is still pending. mu is held.
+// steadyUntil returns when the next reminder can be due, or the zero time if any change is still pending. mu is held.
 func (w *problemWatcher) steadyUntil(now time.Time) time.Time {
 	if now.Sub(w.began) < shortUptime || len(w.suspended) > 0 {
 		return time.Time{}
 	}
 	isUnsettled := func(r *history.Alarm) bool {
 		id, ok := recordIDOf(r)
-		mayBeResolved := r.Open() && w.alerts[id.key].problem == nil && !id.isFold()
+		mayBeResolved := r.Open() && w.observations[id.key].problem == nil && !id.isFold()
 		return ok && (mayBeResolved || !r.Notified)
 	}
 	if len(w.cfg.History.Alarms.Select(isUnsettled)) > 0 {
 		return time.Time{}
 	}
 	settings, until := w.settings, w.cfg.Clock.Now().Add(maxSteady)
-	for _, a := range w.alerts {
-		if a.problem == nil || !settings.sends(a.problem) {
+	for _, o := range w.observations {
+		if o.problem == nil || !settings.sends(o.problem) {
 			continue
 		}
-		record := w.currentRecord(a.problem)
+		record := w.currentRecord(o.problem)
 		if !record.Open() || !record.SuspendedAt.IsZero() {
 			return time.Time{}
 		}
