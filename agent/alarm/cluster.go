@@ -33,45 +33,45 @@ var recoveryTexts = map[string]string{
 	health.CodeCertificate: "the certificates of node %s no longer expire soon",
 }
 
-type conditionKey struct{ check, node string }
+type clusterCheck struct{ check, node string }
 
-// condition records since when this node has observed a cluster problem, or its resolution.
-type condition struct {
+// clusterObservation records since when this node has observed a cluster problem, or its resolution.
+type clusterObservation struct {
 	problem *health.ClusterProblem // nil if the problem is resolved
 	since   time.Time
 }
 
 // evaluateCluster returns the functions that report new and resolved cluster problems. mu is held.
 func (w *hookWatcher) evaluateCluster(now time.Time, cluster health.ClusterHealth, reports bool) (notify []func()) {
-	records := make(map[conditionKey]history.Alarm)
+	records := make(map[clusterCheck]history.Alarm)
 	for _, a := range slices.Concat(w.cfg.History.Alarms.Of(legacyClusterJob), w.cfg.History.Alarms.Of(clusterJob)) {
 		if recoveryTexts[a.Check] != "" && (a.Open() || !a.Notified) {
-			records[conditionKey{a.Check, a.Node}] = a
+			records[clusterCheck{a.Check, a.Node}] = a
 		}
 	}
-	if records[conditionKey{check: health.CodeConflict}].Open() && !w.role.Leads {
+	if records[clusterCheck{check: health.CodeConflict}].Open() && !w.role.Leads {
 		cluster.Unknown = append(cluster.Unknown, health.CodeNoQuorum) // a node with different jobs does not see the conflict
 	}
-	conditions := make(map[conditionKey]condition)
+	observations := make(map[clusterCheck]clusterObservation)
 	for key := range records {
 		if !slices.Contains(cluster.Unknown, key.check) {
-			conditions[key] = condition{nil, now}
+			observations[key] = clusterObservation{nil, now}
 		}
 	}
 	for _, p := range cluster.Problems {
-		key := conditionKey{p.Check, p.Node}
+		key := clusterCheck{p.Check, p.Node}
 		if p.Inhibited {
 			p.Grace = inhibitedGrace
-			if records[conditionKey{check: p.Check}].Open() && !records[key].Open() {
+			if records[clusterCheck{check: p.Check}].Open() && !records[key].Open() {
 				continue
 			}
 		}
-		conditions[key] = condition{&p, now}
+		observations[key] = clusterObservation{&p, now}
 	}
-	for key, found := range conditions {
-		if old, ok := w.conditions[key]; ok && (old.problem == nil) == (found.problem == nil) {
+	for key, found := range observations {
+		if old, ok := w.clusterObservations[key]; ok && (old.problem == nil) == (found.problem == nil) {
 			found.since = old.since
-			conditions[key] = found
+			observations[key] = found
 		}
 		before, ok := records[key]
 		if !ok {
@@ -100,17 +100,17 @@ func (w *hookWatcher) evaluateCluster(now time.Time, cluster health.ClusterHealt
 			notify = append(notify, w.send(nil, after, report.Alarm{Check: key.check, Node: key.node}, reason)...)
 		}
 	}
-	for key := range w.conditions {
-		if _, ok := conditions[key]; !ok {
+	for key := range w.clusterObservations {
+		if _, ok := observations[key]; !ok {
 			w.observe(history.Alarm{Job: clusterJob, Check: key.check, Node: key.node}, false)
 		}
 	}
-	w.conditions = conditions
+	w.clusterObservations = observations
 	return notify
 }
 
-// due reports whether it is this node's turn to act on a condition. mu is held.
-func (w *hookWatcher) due(r history.Alarm, c condition, reports bool, now time.Time) bool {
+// due reports whether it is this node's turn to report what it has observed. mu is held.
+func (w *hookWatcher) due(r history.Alarm, c clusterObservation, reports bool, now time.Time) bool {
 	lasted := now.Sub(c.since)
 	rankDelay := w.role.wait()
 	switch {

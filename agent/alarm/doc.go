@@ -35,8 +35,8 @@
 //   - A group that sees another group with a majority leaves the reports to that group. Without a majority,
 //     the groups report in the order of their names.
 //   - The end of a problem is reported by the group that reported its start, unless that process is gone.
-//   - If two processes disagree, each overrides the other's record only once, unless the condition that it observes changes.
-//     This limits the number of messages when they cannot see each other.
+//   - If two processes disagree, each overrides the other's record only once, unless the result of its own check
+//     changes. This limits the number of messages when they cannot see each other.
 //
 // author.go implements the last two rules for both parts.
 package alarm

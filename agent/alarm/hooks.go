@@ -36,8 +36,8 @@ type hookWatcher struct {
 	stoppedSince map[string]time.Time    // when each lease node with an open problem was first seen stopped
 	inheritedAs  string                  // the name of this node for which inheritRecords has acted
 
-	conditions map[conditionKey]condition
-	sending    map[alarmKey]sending
+	clusterObservations map[clusterCheck]clusterObservation
+	sending             map[alarmKey]sending
 }
 
 func newHookWatcher(p *process, withholdsHeartbeat func() bool) *hookWatcher {

@@ -24,9 +24,9 @@ type sending struct {
 type alarmState int
 
 const (
-	upToDate    alarmState = iota // the record matches the condition, and its message was sent
+	upToDate    alarmState = iota // the record matches the check, and its message was sent
 	inDelivery                    // a running process is still sending the record's message
-	orphaned                      // the record matches the condition, but its process ended before sending the message
+	orphaned                      // the record matches the check, but its process ended before sending the message
 	conflicting                   // the record differs, and belongs to a process that sees the cluster differently
 	outdated                      // the record differs, and this process may reverse it
 )
