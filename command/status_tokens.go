@@ -18,7 +18,7 @@ func (s *overall) noteTokens(ctx context.Context, client *api.Client, problems [
 	}
 	invitations, _ := client.Invitations(ctx) // Only an admin may list them, and status must work for everyone.
 	for _, i := range invitations {
-		if left := i.Expires.Sub(now); i.Reusable && left > 0 && left <= health.TokenNotice {
+		if left := i.Expires.Sub(now); i.Reusable && left > 0 && left <= health.TokenWarningPeriod {
 			s.Notes = append(s.Notes, fmt.Sprintf("the reusable token for %s expires in %s; to replace it: yacron2 cluster invite %s -ttl 30d %s",
 				i.Name, leftText(left), invitationOptions(i), shellJoin(i.Name)))
 			key := health.ExpiringToken(i.Name, i.Expires.Time, now).Key

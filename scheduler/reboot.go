@@ -41,9 +41,9 @@ type reboots struct {
 // pendingReboot is an @reboot job that is waiting for the cluster to choose a node. It stores only the job's
 // name, so it stays pending if the job is briefly removed, and it runs with the latest definition.
 type pendingReboot struct {
-	name   string
-	asking bool // a call of Claim or MarkRebootRan is in progress
-	notice string
+	name       string
+	asking     bool // a call of Claim or MarkRebootRan is in progress
+	lastReason string
 }
 
 const unconfirmedBootText = "the agent stopped before the cluster's store had confirmed its start; another node may have run it"
@@ -246,8 +246,8 @@ func (r *reboots) inBackground(f func()) {
 
 // waits notes why an @reboot job stays pending, once per reason.
 func (r *reboots) waits(e *trackedJob, p *pendingReboot, v Decided) {
-	if p.notice != v.Reason {
-		p.notice = v.Reason
+	if p.lastReason != v.Reason {
+		p.lastReason = v.Reason
 		r.outcomes.addDecision(e, v)
 	}
 }

@@ -16,25 +16,26 @@ import (
 // limit of a shell reporter, which must not be repeated.
 const takeoverDelay = time.Minute + listInterval
 
-// Notice is the message that a problem has begun, is still open or is over.
-type Notice struct {
+// Notification is the message that a problem has begun, is still open or is over.
+type Notification struct {
 	Alarm report.Alarm
 	// Problem contains only what its record stores if the problem is over.
 	Problem  health.Problem
-	Route    string // the name of the route whose receivers get the notice; "" for onProblem.report
+	Route    string // the name of the route whose receivers get the notification; "" for onProblem.report
 	Reminder bool
 	Ending   health.Ending
 	// StillSilenced is set for a recovery if a silence would cover the problem again.
 	StillSilenced bool
-	// List is equal for the notices that were first sent together. Repeating them as one list preserves its report ID.
+	// List is equal for the notifications that were first sent together. Repeating them as one list preserves its
+	// report ID.
 	List    int64
 	Tracker report.Tracker
-	// Done must be called once every receiver has accepted the notice, no longer needs it, or was given up.
+	// Done must be called once every receiver has accepted the notification, no longer needs it, or was given up.
 	Done func()
 }
 
-// IsReplaced reports whether the notice resolves a folded alert whose problem continues in newer alerts.
-func (n *Notice) IsReplaced() bool { return n.Ending == health.EndReplaced }
+// IsReplaced reports whether the notification resolves a folded alert whose problem continues in newer alerts.
+func (n *Notification) IsReplaced() bool { return n.Ending == health.EndReplaced }
 
 // messageID identifies a message on all nodes.
 type messageID struct {
@@ -105,7 +106,7 @@ func isNotified(r history.Alarm) bool {
 
 // startTransfers returns the undelivered messages that this node should start to send now. position is this node's
 // index in the order of senders. mu is held.
-func (w *problemWatcher) startTransfers(position int, now time.Time) (notices []Notice) {
+func (w *problemWatcher) startTransfers(position int, now time.Time) (notifications []Notification) {
 	current := make(map[messageID]*transfer)
 	for _, r := range w.cfg.History.Alarms.Select(hasUnsentMessages) {
 		messages := w.deliverableMessages(r)
@@ -127,7 +128,7 @@ func (w *problemWatcher) startTransfers(position int, now time.Time) (notices []
 			case t.state == watching && due:
 				t.state = trying
 				t.tried = make(map[string]bool)
-				notices = append(notices, Notice{
+				notifications = append(notifications, Notification{
 					Alarm:   report.Alarm{Check: about.Key, Problem: m.Problem, Resolved: m.Resolved},
 					Route:   w.settings.destination(r),
 					Problem: about, Reminder: m.Reminder, Ending: m.Ending, List: m.List, Tracker: t, Done: t.done,
@@ -139,7 +140,7 @@ func (w *problemWatcher) startTransfers(position int, now time.Time) (notices []
 		}
 	}
 	w.transfers = current
-	return notices
+	return notifications
 }
 
 // transferIsDue reports whether it is this node's turn to send a message. mu is held.
@@ -257,8 +258,8 @@ func (t *transfer) finishReceiver(receiver string, timedOut bool) {
 	w.storeUnsent(r, messages)
 }
 
-// done implements Notice.Done. If this node has not delivered the message to any receiver, the message stays in the
-// record for the sending node, which may have more receivers.
+// done implements Notification.Done. If this node has not delivered the message to any receiver, the message stays in
+// the record for the sending node, which may have more receivers.
 func (t *transfer) done() {
 	t.watcher.mu.Lock()
 	defer t.watcher.mu.Unlock()

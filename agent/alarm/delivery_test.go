@@ -20,9 +20,9 @@ func TestNodesTakeTurnsWhenTheSenderCannotDeliver(t *testing.T) {
 	w.nodes[0].slow, w.nodes[1].slow = true, true
 	w.fail("x")
 	w.expect(80*time.Second, "a +x")
-	first := w.notices[0]
+	first := w.notifications[0]
 	w.expect(time.Minute, "b +x", "c +x")
-	last := w.notices[0]
+	last := w.notifications[0]
 	assert.Equal(t, first.Alarm, last.Alarm, "c should send the same alarm as a")
 	assert.Equal(t, first.List, last.List, "c should send the same list as a")
 	assert.False(t, first.Tracker.Needs("chat"), "a should stop trying after c has delivered the message")
@@ -39,9 +39,9 @@ func TestReceiverThatHasAcceptedGetsNoDuplicate(t *testing.T) {
 	if !a.watcher.problems.hasUnnotifiedProblem() {
 		t.Error("the problem counts as reported before any receiver has accepted it")
 	}
-	w.notices[0].Tracker.Accepted("mail")
+	w.notifications[0].Tracker.Accepted("mail")
 	w.expect(2*time.Minute, "b +x")
-	tracker := w.notices[0].Tracker
+	tracker := w.notifications[0].Tracker
 	assert.False(t, tracker.Needs("mail"), "b should skip the receiver that has accepted the message")
 	assert.True(t, tracker.Needs("chat"), "b should send to the receiver that has not accepted the message")
 	assert.False(t, a.watcher.problems.hasUnnotifiedProblem(), "the problem should count as reported: %+v", a.db.Alarms.Select(isProblem))
@@ -56,11 +56,11 @@ func TestCommandThatTimedOutWithholdsTheHeartbeat(t *testing.T) {
 	sender.slow = true
 	w.fail("x")
 	w.expect(time.Minute, "b +x")
-	w.notices[0].Tracker.TimedOut("shell")
-	w.notices[0].Done()
+	w.notifications[0].Tracker.TimedOut("shell")
+	w.notifications[0].Done()
 	w.beats = nil
 	w.expect(5 * time.Minute)
-	if repeated := w.notices[0].Tracker.Needs("shell"); repeated || len(w.beats) > 0 {
+	if repeated := w.notifications[0].Tracker.Needs("shell"); repeated || len(w.beats) > 0 {
 		t.Errorf("repeated: %t; heartbeats at %v", repeated, w.beats)
 	}
 	sender.slow, sender.pending = false, nil
@@ -77,8 +77,8 @@ func TestPartlyAcceptedMailDoesNotWithholdTheHeartbeat(t *testing.T) {
 	a.slow = true
 	w.fail("x")
 	w.expect(time.Minute, "a +x")
-	w.notices[0].Tracker.PartlyAccepted()
-	if a.watcher.problems.hasUnnotifiedProblem() || !w.notices[0].Tracker.Needs("mail") {
+	w.notifications[0].Tracker.PartlyAccepted()
+	if a.watcher.problems.hasUnnotifiedProblem() || !w.notifications[0].Tracker.Needs("mail") {
 		t.Errorf("the record is %+v", a.db.Alarms.Select(isProblem))
 	}
 }
@@ -88,10 +88,10 @@ func TestRecoveryReplacesARefusedProblem(t *testing.T) {
 	w.nodes[0].slow = true
 	w.fail("x")
 	w.expect(time.Minute, "a +x")
-	refused := w.notices[0].Tracker
+	refused := w.notifications[0].Tracker
 	w.list.Problems = nil
 	w.expect(time.Minute, "a -x")
-	w.notices[0].Tracker.Accepted("chat")
+	w.notifications[0].Tracker.Accepted("chat")
 	assert.True(t, refused.Superseded(), "the recovery should supersede the problem: %+v", w.nodes[0].db.Alarms.Select(isProblem))
 	assert.False(t, refused.Needs("chat"), "a receiver that has accepted the recovery should not get the problem")
 	assert.True(t, refused.Needs("mail"), "a receiver that has not accepted the recovery should still get the problem")

@@ -13,12 +13,12 @@ func (w *problemWatcher) flush(ctx context.Context) bool {
 	if !w.isEnabled() || w.began.IsZero() || w.sender() != "" {
 		return false
 	}
-	notices := w.finalNotices(w.cfg.Problems(ctx), time.Now())
-	w.cfg.ReportProblems(notices)
-	return len(notices) > 0
+	notifications := w.finalNotifications(w.cfg.Problems(ctx), time.Now())
+	w.cfg.ReportProblems(notifications)
+	return len(notifications) > 0
 }
 
-func (w *problemWatcher) finalNotices(list health.List, now time.Time) []Notice {
+func (w *problemWatcher) finalNotifications(list health.List, now time.Time) []Notification {
 	role := w.cfg.Role()
 	w.mu.Lock()
 	defer w.mu.Unlock()

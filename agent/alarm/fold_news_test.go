@@ -86,7 +86,7 @@ func TestChangedErrorReplacesTheAlert(t *testing.T) {
 	w.failWith("corrupt", "h1", "h2")
 	w.expect(30*time.Second, "a +x", "a -x")
 	assert.Equal(t, first, w.newest().Key, "key of the resolved alert")
-	assert.Equal(t, health.EndReplaced, w.notices[0].Ending, "ending")
+	assert.Equal(t, health.EndReplaced, w.notifications[0].Ending, "ending")
 
 	for _, line := range []string{"harmless", "corrupt"} {
 		w.failWith(line, "h1", "h2")

@@ -50,7 +50,7 @@ func (w *problemWorld) silenceHosts(hosts ...string) {
 	}
 }
 
-func (w *problemWorld) newest() *health.Problem { return &w.notices[0].Problem }
+func (w *problemWorld) newest() *health.Problem { return &w.notifications[0].Problem }
 
 func TestOneJobOnManyHostsIsOneAlert(t *testing.T) {
 	w := newFoldWorld(t, ProblemSettings{})
@@ -177,7 +177,7 @@ func TestOutageIsOneAlertAndItsMissesAreOneForEachRoute(t *testing.T) {
 	w.addOnHosts(api.ConditionMissed, api.Down, "dump-b", "no agent was running", "h2")
 	w.addOnHosts(api.ConditionMissed, api.Down, "x", "no agent was running", "h1", "h2")
 	w.expect(30*time.Second, "a +x +@db")
-	assert.Equal(t, "Jobs missed firings during an outage of 2 hosts", w.notices[1].Problem.Title(), "title for the route")
+	assert.Equal(t, "Jobs missed firings during an outage of 2 hosts", w.notifications[1].Problem.Title(), "title for the route")
 }
 
 func TestRunsThatAnOutageHasInterruptedAreOneAlert(t *testing.T) {
@@ -285,7 +285,7 @@ func TestTurningTheOptionOffOpensTheAlertOfEachHost(t *testing.T) {
 	w.nodes[0].slow = false
 	w.expect(30*time.Second, "a -x")
 	assert.Equal(t, folded, w.newest().Key, "key of the resolved alert")
-	assert.Equal(t, "A newer alert has replaced the alert about job x", w.newest().EndTitle(w.notices[0].Ending), "title")
+	assert.Equal(t, "A newer alert has replaced the alert about job x", w.newest().EndTitle(w.notifications[0].Ending), "title")
 }
 
 func TestTurningTheOptionOffOpensNoAlertForARecoveredHost(t *testing.T) {

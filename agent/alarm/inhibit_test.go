@@ -50,7 +50,7 @@ func TestSilenceInhibitsAQueuedMessage(t *testing.T) {
 			w.expect(3 * time.Minute)
 		},
 		"one receiver had accepted": func(w *problemWorld) {
-			w.notices[0].Tracker.Accepted("mail")
+			w.notifications[0].Tracker.Accepted("mail")
 			w.list.Problems = nil
 			w.expect(3*time.Minute, "a -x")
 		},
@@ -67,10 +67,10 @@ func TestSilenceInhibitsAQueuedMessage(t *testing.T) {
 			w.expect(time.Minute, "a +x")
 			a.slow, a.pending = false, nil
 			w.setSilenced(true)
-			if w.notices[0].Tracker.Needs("chat") || a.watcher.problems.hasUnnotifiedProblem() {
+			if w.notifications[0].Tracker.Needs("chat") || a.watcher.problems.hasUnnotifiedProblem() {
 				t.Error("the silenced message is still retried, or withholds the heartbeat")
 			}
-			w.notices[0].Done()
+			w.notifications[0].Done()
 			w.expect(3 * time.Minute)
 			then(w)
 		})

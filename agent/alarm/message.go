@@ -18,7 +18,7 @@ type message struct {
 	Observed    time.Duration `json:"d,omitempty"`
 	LastSuccess time.Time     `json:"s,omitzero"`
 
-	// The remaining fields are for onProblem; see Notice. Version 0.5 ignores them.
+	// The remaining fields are for onProblem; see Notification. Version 0.5 ignores them.
 	Reminder bool          `json:"m,omitempty"`
 	Ending   health.Ending `json:"e,omitempty"`
 	List     int64         `json:"l,omitempty"`

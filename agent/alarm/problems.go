@@ -107,19 +107,19 @@ func (w *problemWatcher) setRole(role Role) {
 // evaluate sends the differences between a list and the records, once they are due.
 func (w *problemWatcher) evaluate(list health.List, now time.Time) {
 	position := slices.Index(w.senders(), w.cfg.Node())
-	notices, takenOver := w.dueNotices(list, position, now)
+	notifications, takenOver := w.dueNotifications(list, position, now)
 	if takenOver {
 		w.yieldSending(now)
 	}
-	if len(notices) > 0 {
+	if len(notifications) > 0 {
 		w.cfg.History.AwaitStored() // otherwise a crash could leave a problem without its recovery
-		w.cfg.ReportProblems(notices)
+		w.cfg.ReportProblems(notifications)
 	}
 }
 
-// dueNotices processes a list of problems, and returns the messages to send now and the result of wasTakenOver.
+// dueNotifications processes a list of problems, and returns the messages to send now and the result of wasTakenOver.
 // position is this node's index in the order of senders.
-func (w *problemWatcher) dueNotices(list health.List, position int, now time.Time) (notices []Notice, takenOver bool) {
+func (w *problemWatcher) dueNotifications(list health.List, position int, now time.Time) (notifications []Notification, takenOver bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.settings == nil { // after a reload

@@ -14,11 +14,11 @@ import (
 // problemWorld is a world of three nodes that all see the same list of problems.
 type problemWorld struct {
 	*world
-	list      health.List
-	onProblem ProblemSettings
-	silenced  bool     // a silence covers all problems
-	lists     []string // as sent: the node, then each job with + (new), * (reminder) or - (resolved), and @route
-	notices   []Notice // the newest list
+	list          health.List
+	onProblem     ProblemSettings
+	silenced      bool           // a silence covers all problems
+	lists         []string       // as sent: the node, then each job with + (new), * (reminder) or - (resolved), and @route
+	notifications []Notification // the newest list
 }
 
 // newProblemWorld gives onProblem to the nodes with these names.
@@ -43,9 +43,9 @@ func (w *problemWorld) enable(m *member) {
 		}
 		return senders
 	}
-	m.watcher.cfg.ReportProblems = func(notices []Notice) {
+	m.watcher.cfg.ReportProblems = func(notifications []Notification) {
 		line := m.name()
-		for _, n := range notices {
+		for _, n := range notifications {
 			sign := "+"
 			if n.Alarm.Resolved {
 				sign = "-"
@@ -63,7 +63,7 @@ func (w *problemWorld) enable(m *member) {
 			})
 		}
 		w.lists = append(w.lists, line)
-		w.notices = notices
+		w.notifications = notifications
 	}
 	m.watcher.cfg.Silenced = func(*health.Problem) bool { return w.silenced }
 	m.watcher.cfg.SenderChanged = func() {}

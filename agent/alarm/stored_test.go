@@ -43,9 +43,9 @@ func TestOnProblemWaitsForTheDisk(t *testing.T) {
 		w.enable(m)
 		var stored []history.Alarm
 		send := m.watcher.cfg.ReportProblems
-		m.watcher.cfg.ReportProblems = func(notices []Notice) {
+		m.watcher.cfg.ReportProblems = func(notifications []Notification) {
 			stored = openAfterCrash()
-			send(notices)
+			send(notifications)
 		}
 		w.fail("x")
 		w.expect(2*time.Minute, "a +x")

@@ -54,7 +54,7 @@ type Config struct {
 	// Silenced reports whether a silence covers a problem now. The problem need not be in the current list.
 	Silenced func(*health.Problem) bool
 	// ReportProblems sends the messages of onProblem without blocking.
-	ReportProblems func([]Notice)
+	ReportProblems func([]Notification)
 	// ProblemSenders returns the result of SendsProblemsSince on the other nodes that have onProblem, by name.
 	ProblemSenders func() map[string]time.Time
 	// SenderChanged is called after the result of SendsProblemsSince has changed on this node.

@@ -47,8 +47,8 @@ func watchProblems(db *history.DB) *alarm.Watcher {
 			list.Add(report.Confine("web1").Troubles...)
 			return list
 		},
-		ReportProblems: func(notices []alarm.Notice) {
-			for _, n := range notices {
+		ReportProblems: func(notifications []alarm.Notification) {
+			for _, n := range notifications {
 				n.Done()
 			}
 		},

@@ -13,10 +13,10 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// dateFileNotice is how long before the end of its last year a file of dates is reported.
-	dateFileNotice = 30 * day
-	// TokenNotice is how long before and after its end a reusable token is reported.
-	TokenNotice = 7 * day
+	// dateFileWarningPeriod is how long before the end of its last year a file of dates is reported.
+	dateFileWarningPeriod = 30 * day
+	// TokenWarningPeriod is how long before and after its end a reusable token is reported.
+	TokenWarningPeriod = 7 * day
 )
 
 // IsWarning reports whether a trouble stops no job, and so does not affect the exit code of "yacron2 status".
@@ -27,7 +27,7 @@ func IsWarning(code string) bool {
 // DateFileEnds reports whether a file of dates needs another year. The last date of a file with recurring dates is in 2099.
 func DateFileEnds(last, now time.Time) bool {
 	end := time.Date(last.Year()+1, time.January, 1, 0, 0, 0, 0, time.UTC)
-	return end.Sub(now) <= dateFileNotice
+	return end.Sub(now) <= dateFileWarningPeriod
 }
 
 // EndingDateFile returns the problem of a file in except. node is "" unless the jobs belong to one host.
@@ -42,7 +42,7 @@ func EndingDateFile(node, file string, last time.Time, jobs []string) Problem {
 // TokenExpires reports whether the end of a reusable token is worth a message. A token that was issued for up to 14 days is
 // meant to expire.
 func TokenExpires(issued, expires, now time.Time) bool {
-	return expires.Sub(issued) > 2*TokenNotice && expires.Sub(now).Abs() <= TokenNotice
+	return expires.Sub(issued) > 2*TokenWarningPeriod && expires.Sub(now).Abs() <= TokenWarningPeriod
 }
 
 // ExpiringToken returns the problem of a reusable token. name is the pattern of the hosts that it admits.

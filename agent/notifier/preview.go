@@ -23,9 +23,9 @@ func Preview(ctx context.Context, cfg *config.Config, e scheduler.Event) (previe
 	}
 	sender.finished(e)
 	if becomesProblem(cfg.OnProblem, e.Run) {
-		notice := noticeOfFailure(e.Run)
-		notice.Route = ProblemSettings(cfg).RouteOf(e.Run.Job)
-		sender.preview(cfg.OnProblem.Receivers(notice.Route), sender.aboutProblem(notice, e.Job))
+		notification := notificationOfFailure(e.Run)
+		notification.Route = ProblemSettings(cfg).RouteOf(e.Run.Job)
+		sender.preview(cfg.OnProblem.Receivers(notification.Route), sender.aboutProblem(notification, e.Job))
 	}
 	_ = reporter.Stop(ctx) // nothing was queued
 	return previews
@@ -36,7 +36,7 @@ func becomesProblem(section *config.OnProblem, r *history.Run) bool {
 	return section != nil && r.Outcome == history.Failure && !history.MatchAny(section.Except, r.Job)
 }
 
-func noticeOfFailure(r *history.Run) (n alarm.Notice) {
+func notificationOfFailure(r *history.Run) (n alarm.Notification) {
 	n.Problem.Kind = api.ConditionFailing
 	n.Problem.Job = r.Job
 	n.Problem.Node = r.Node

@@ -22,15 +22,15 @@ func ProblemSettings(cfg *config.Config) *alarm.ProblemSettings {
 }
 
 // Problems sends the messages of onProblem. Each route gets separate lists of new problems, reminders and recoveries.
-func (r Sender) Problems(notices []alarm.Notice) {
+func (r Sender) Problems(notifications []alarm.Notification) {
 	cfg := r.Config()
 	jobs := make(map[string]*jobspec.Job, len(cfg.Jobs))
 	for _, job := range cfg.Jobs {
 		jobs[job.Name] = job
 	}
-	for _, list := range listsOf(notices) {
+	for _, list := range listsOf(notifications) {
 		hooks := cfg.OnProblem.Receivers(list[0].Route)
-		if hooks == nil { // A reload has removed the receivers. The notices remain undelivered.
+		if hooks == nil { // A reload has removed the receivers. The notifications remain undelivered.
 			continue
 		}
 		var reports []*report.Report
@@ -47,13 +47,13 @@ func (r Sender) Problems(notices []alarm.Notice) {
 	}
 }
 
-// onlyResolves reports whether a notice is no news to people, and only serves to resolve a PagerDuty alert.
-func onlyResolves(n alarm.Notice) bool { return n.Alarm.Resolved && n.Problem.IsEvent() }
+// onlyResolves reports whether a notification is no news to people, and only serves to resolve a PagerDuty alert.
+func onlyResolves(n alarm.Notification) bool { return n.Alarm.Resolved && n.Problem.IsEvent() }
 
-// listsOf divides notices into lists whose members are alike. The notices of one problem keep their order.
-func listsOf(notices []alarm.Notice) (lists [][]alarm.Notice) {
-	earliest := make(map[string]int) // by problem: the first list that its next notice may join
-	for _, n := range notices {
+// listsOf divides notifications into lists whose members are alike. The notifications of one problem keep their order.
+func listsOf(notifications []alarm.Notification) (lists [][]alarm.Notification) {
+	earliest := make(map[string]int) // by problem: the first list that its next notification may join
+	for _, n := range notifications {
 		i := earliest[n.Problem.Key]
 		for i < len(lists) && !alike(lists[i][0], n) {
 			i++
@@ -67,14 +67,14 @@ func listsOf(notices []alarm.Notice) (lists [][]alarm.Notice) {
 	return lists
 }
 
-func alike(a, b alarm.Notice) bool {
+func alike(a, b alarm.Notification) bool {
 	sameType := a.Alarm.Resolved == b.Alarm.Resolved && a.Reminder == b.Reminder && onlyResolves(a) == onlyResolves(b) && a.IsReplaced() == b.IsReplaced()
 	return sameType && a.Route == b.Route && a.List == b.List
 }
 
-// aboutProblem returns the report of a notice. job is this node's job with the name in the notice, or nil. The caller must
+// aboutProblem returns the report of a notification. job is this node's definition of the job, or nil. The caller must
 // release the receipt.
-func (r Sender) aboutProblem(n alarm.Notice, job *jobspec.Job) *report.Report {
+func (r Sender) aboutProblem(n alarm.Notification, job *jobspec.Job) *report.Report {
 	p := n.Problem
 	out := &report.Report{
 		Hook: report.OnProblem, Job: p.Job, Node: r.Node(), RanOn: p.Node, RunID: p.RunID, URL: r.problemLink(n),
@@ -97,7 +97,7 @@ func (r Sender) aboutProblem(n alarm.Notice, job *jobspec.Job) *report.Report {
 	return out
 }
 
-func (r Sender) problemLink(n alarm.Notice) string {
+func (r Sender) problemLink(n alarm.Notification) string {
 	switch p := n.Problem; {
 	case p.Job == "":
 		return r.link("nodes")
@@ -108,7 +108,7 @@ func (r Sender) problemLink(n alarm.Notice) string {
 	}
 }
 
-func problemTitle(n alarm.Notice) string {
+func problemTitle(n alarm.Notification) string {
 	switch {
 	case n.Alarm.Resolved:
 		return n.Problem.EndTitle(n.Ending)

@@ -32,7 +32,7 @@ func bodiesOf(t *testing.T, template string, send func(Sender, *report.Hooks)) [
 	return server.Bodies()
 }
 
-// untracked is the Tracker of a notice that no other node sends.
+// untracked is the Tracker of a notification that no other node sends.
 type untracked struct{}
 
 func (untracked) Needs(string) bool { return true }
@@ -43,8 +43,8 @@ func (untracked) Superseded() bool  { return false }
 
 func TestProblemCannotForgeLines(t *testing.T) {
 	const forged = "x\x1b[2J\a\n\nforged\rforged\u2028forged"
-	notice := func(key, job string) alarm.Notice {
-		n := alarm.Notice{Tracker: untracked{}, Done: func() {}}
+	notification := func(key, job string) alarm.Notification {
+		n := alarm.Notification{Tracker: untracked{}, Done: func() {}}
 		n.Problem.OpenProblem = api.OpenProblem{
 			Key: key, Code: forged, Job: job, Jobs: []string{forged}, Node: forged, Cause: forged, Repair: forged,
 			FirstLines: []string{forged}, LastLines: []string{forged},
@@ -52,7 +52,7 @@ func TestProblemCannotForgeLines(t *testing.T) {
 		return n
 	}
 	got := bodiesOf(t, "{{ default_text }}{{ fail_reason }}", func(s Sender, _ *report.Hooks) {
-		s.Problems([]alarm.Notice{notice("1", forged), notice("2", "")})
+		s.Problems([]alarm.Notification{notification("1", forged), notification("2", "")})
 	})
 	require.Len(t, got, 1, "messages")
 	for _, forbidden := range []string{"\nforged", "\x1b", "\a", "\r", "\u2028"} {
@@ -61,22 +61,22 @@ func TestProblemCannotForgeLines(t *testing.T) {
 }
 
 func TestProblemQuotesBothEndsOfTheErrorOutput(t *testing.T) {
-	n := alarm.Notice{Tracker: untracked{}, Done: func() {}}
+	n := alarm.Notification{Tracker: untracked{}, Done: func() {}}
 	n.Problem.OpenProblem = api.OpenProblem{Job: "j", Cause: "exit code 1", FirstLines: []string{"boom", "…"}, LastLines: []string{"at main"}}
 	got := bodiesOf(t, "{{ problem_text }};{{ problems[0].first_lines }};{{ problems[0].last_lines }};{{ stderr }}", func(s Sender, _ *report.Hooks) {
-		s.Problems([]alarm.Notice{n})
+		s.Problems([]alarm.Notification{n})
 	})
 	assert.Equal(t, []string{"Cause: exit code 1\n| boom\n| …\n| at main;boom\n…;at main;at main"}, got, "messages")
 }
 
 func TestListOfProblemsQuotesTheLineThatExplainsEachFailure(t *testing.T) {
-	notice := func(job string, lines ...string) alarm.Notice {
-		n := alarm.Notice{Tracker: untracked{}, Done: func() {}}
+	notification := func(job string, lines ...string) alarm.Notification {
+		n := alarm.Notification{Tracker: untracked{}, Done: func() {}}
 		n.Problem.OpenProblem = api.OpenProblem{Key: job, Job: job, Cause: "exit code 1", LastLines: lines}
 		return n
 	}
 	got := bodiesOf(t, "{{ fail_reason }};{{ problems[0].error_line }}", func(s Sender, _ *report.Hooks) {
-		s.Problems([]alarm.Notice{notice("a", "ERROR:  division by zero", "LINE 3: net / 0"), notice("b")})
+		s.Problems([]alarm.Notification{notification("a", "ERROR:  division by zero", "LINE 3: net / 0"), notification("b")})
 	})
 	require.Len(t, got, 1, "messages")
 	assert.Contains(t, got[0], "exit code 1; output: ERROR: division by zero\n", "the line of the problem")
@@ -84,11 +84,11 @@ func TestListOfProblemsQuotesTheLineThatExplainsEachFailure(t *testing.T) {
 }
 
 func TestEndOfAnEventOnlyResolvesItsAlert(t *testing.T) {
-	n := alarm.Notice{Alarm: report.Alarm{Resolved: true}, Tracker: untracked{}, Done: func() {}}
+	n := alarm.Notification{Alarm: report.Alarm{Resolved: true}, Tracker: untracked{}, Done: func() {}}
 	n.Problem.Code = api.CodeMemberRemoved
 	got := bodiesOf(t, "chat", func(s Sender, hooks *report.Hooks) {
 		hooks.PagerDuty = &report.PagerDuty{IntegrationKey: report.Secret{Value: "key"}, URL: hooks.Webhook.URL.Value}
-		s.Problems([]alarm.Notice{n})
+		s.Problems([]alarm.Notification{n})
 	})
 	if len(got) != 1 || !strings.Contains(got[0], `"resolve"`) {
 		t.Errorf("got %q", got)
@@ -98,13 +98,13 @@ func TestEndOfAnEventOnlyResolvesItsAlert(t *testing.T) {
 // The previous sender has left the beginning of y unsent, which must not arrive after its end.
 func TestListsKeepTheOrderOfEachProblem(t *testing.T) {
 	var done atomic.Int32
-	notice := func(job string, over bool) alarm.Notice {
-		n := alarm.Notice{Alarm: report.Alarm{Check: job, Resolved: over}, Ending: "succeeded", Tracker: untracked{}, Done: func() { done.Add(1) }}
+	notification := func(job string, over bool) alarm.Notification {
+		n := alarm.Notification{Alarm: report.Alarm{Check: job, Resolved: over}, Ending: "succeeded", Tracker: untracked{}, Done: func() { done.Add(1) }}
 		n.Problem.OpenProblem = api.OpenProblem{Key: job, Kind: api.ConditionFailing, Job: job, Node: "web1"}
 		return n
 	}
 	got := bodiesOf(t, "{{ problem_title }} ({{ name }})", func(s Sender, _ *report.Hooks) {
-		s.Problems([]alarm.Notice{notice("x", true), notice("y", false), notice("y", true), notice("z", false)})
+		s.Problems([]alarm.Notification{notification("x", true), notification("y", false), notification("y", true), notification("z", false)})
 	})
 	want := []string{"Job x no longer fails on web1 (x)", "2 problems: Job y failed on web1; Job z failed on web1 (y, z)", "Job y no longer fails on web1 (y)"}
 	if !slices.Equal(got, want) || done.Load() != 4 {

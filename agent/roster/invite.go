@@ -219,7 +219,7 @@ func (n *Node) Invitations() ([]Invitation, error) {
 	return s.Roster.open(n.cfg.Now()), nil
 }
 
-// expiredKept is how long the roster keeps a reusable invitation after its end, as health.TokenNotice requires.
+// expiredKept is how long the roster keeps a reusable invitation after its end, as health.TokenWarningPeriod requires.
 const expiredKept = 7 * 24 * time.Hour
 
 // ReusableInvitations returns the reusable invitations that this node knows, including recently expired ones.

@@ -75,8 +75,8 @@ func slackMessage(m *message) (httpRequest, error) {
 	if m.node != "" {
 		blocks = append(blocks, object{"type": "context", "elements": []object{plain("Node: "+m.node, maxSlackText)}})
 	}
-	notice := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(m.subject)
-	return httpRequest{url: m.secrets[0], body: encode(object{"text": notice, "blocks": blocks})}, nil
+	escapedSubject := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(m.subject)
+	return httpRequest{url: m.secrets[0], body: encode(object{"text": escapedSubject, "blocks": blocks})}, nil
 }
 
 // discordMessage shows the subject in bold and the body as code. Mentions are disabled.

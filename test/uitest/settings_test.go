@@ -91,14 +91,14 @@ func TestSettings(t *testing.T) {
 	p.SeeText(row("busy"), "done")
 }
 
-// watchNotices records the notifications that a page shows.
-const watchNotices = `window.yacron2TestNotices = [];
+// watchNotifications records the notifications that a page shows.
+const watchNotifications = `window.yacron2TestNotices = [];
 window.Notification = class extends Notification {
 	constructor(title, options) { super(title, options); window.yacron2TestNotices.push(title + ': ' + options.body); }
 };`
 
 // With desktop notifications enabled, each permanent failure is shown once.
-func TestNotices(t *testing.T) {
+func TestDesktopNotifications(t *testing.T) {
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "broken", Schedule: never, Command: "exit 9"},
@@ -106,7 +106,7 @@ func TestNotices(t *testing.T) {
 		testcluster.Job{Name: "again", Schedule: never, Command: "exit 4"})
 	p := browser.Open(t, browser.Options{})
 	p.Permit("notifications", true)
-	p.Inject(watchNotices)
+	p.Inject(watchNotifications)
 	p.Visit(n.API() + "/")
 	press(p, "broken", "run-button")
 	p.SeeText(row("broken"), "failed")
