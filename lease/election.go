@@ -167,7 +167,7 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 	})
 	switch {
 	case err == nil:
-		m.tenure.begin(&m.cfg, renewed, now)
+		m.holdState.begin(&m.cfg, renewed, now)
 		m.responded(now)                            // like a read, a renewal proves that this process holds the record
 		m.stale = m.stale || m.snapshot.Full != nil // keep reading a full store, to learn when it has space again
 		m.publish()
@@ -298,7 +298,7 @@ func (m *Manager) acquire(ctx context.Context) error {
 	m.cfg.count("acquired")
 	m.health.tried = m.clock()
 	m.health.err = nil
-	m.tenure.begin(&m.cfg, hold, sent)
+	m.holdState.begin(&m.cfg, hold, sent)
 	m.responded(sent)
 	m.snapshot.Record.Holder = m.cfg.Identity.NodeName
 	m.snapshot.Record.Own = true

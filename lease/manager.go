@@ -58,7 +58,7 @@ type Manager struct {
 	expiry       *time.Timer   // fires at expires
 
 	releasing bool // hold is being given up; a request to free it may have succeeded
-	tenure
+	holdState
 	health writeHealth
 
 	observation

@@ -2,8 +2,8 @@ package lease
 
 import "time"
 
-// tenure is this process's hold on the record, with its deadlines.
-type tenure struct {
+// holdState is this process's hold on the record, with its deadlines.
+type holdState struct {
 	hold     *Hold         // nil: none
 	renewed  time.Duration // when the newest successful renewal was sent
 	next     time.Duration // when the next renewal is due
@@ -11,7 +11,7 @@ type tenure struct {
 }
 
 // begin records a hold or a renewal that was requested at sent.
-func (x *tenure) begin(c *Config, hold Hold, sent time.Duration) {
+func (x *holdState) begin(c *Config, hold Hold, sent time.Duration) {
 	t := c.Timing
 	x.hold = &hold
 	x.renewed = sent
@@ -29,7 +29,7 @@ func (x *tenure) begin(c *Config, hold Hold, sent time.Duration) {
 }
 
 // leadsUntil returns when this process must stop leading unless it renews its hold.
-func (x *tenure) leadsUntil() time.Duration { return x.renewed + x.hold.Duration - ClockMargin }
+func (x *holdState) leadsUntil() time.Duration { return x.renewed + x.hold.Duration - ClockMargin }
 
 // observation is the record as this process last read it. Timestamps written by other machines are not trusted.
 type observation struct {
