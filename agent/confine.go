@@ -32,8 +32,8 @@ func (b *base) distribution() election.Distribution {
 	return ""
 }
 
-// distantOrigins implements replication.Config.Distant for a view, which may be nil.
-func distantOrigins(view *election.View) map[string]string {
+// indirectReplicaIDs implements replication.Config.Indirect for a view, which may be nil.
+func indirectReplicaIDs(view *election.View) map[string]string {
 	if view == nil {
 		return nil
 	}

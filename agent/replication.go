@@ -34,7 +34,7 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 		Logger:     b.logs.Root,
 		Compared:   c.storage.archive.CatchUp,
 		Overflowed: c.storage.archive.CatchUpConfined,
-		Distant:    func() map[string]string { return distantOrigins(c.view()) },
+		Indirect:   func() map[string]string { return indirectReplicaIDs(c.view()) },
 		Members:    func() []string { return peerNames(c.view()) },
 		Jobs:       func() []string { return jobNames(b.config.Load()) },
 		Output: func(job, id string) ([]history.Line, error) {

@@ -54,9 +54,9 @@ func (v *View) Admitting(admits func(name string, tags []string) bool) *View {
 	return &narrowed
 }
 
-// Distant is a worker that this node does not connect to directly, because either that worker or this node is
+// IndirectWorker is a worker that this node does not connect to directly, because either that worker or this node is
 // confined.
-type Distant struct {
+type IndirectWorker struct {
 	Name     string   `json:"name"`
 	Tags     []string `json:"tags,omitempty"`
 	Confined bool     `json:"confined,omitempty"`
@@ -65,9 +65,9 @@ type Distant struct {
 // ConfinedHost returns Peer.Host for a confined worker, which has no address.
 func ConfinedHost(name string) string { return name + " (confined)" }
 
-// IndirectPeers returns a row for each distant worker, built from the reports of the given peers that are
+// IndirectPeers returns a row for each indirect worker, built from the reports of the given peers that are
 // voters.
-func IndirectPeers(workers []Distant, peers []Peer) []Peer {
+func IndirectPeers(workers []IndirectWorker, peers []Peer) []Peer {
 	if len(workers) == 0 {
 		return nil
 	}
@@ -98,7 +98,7 @@ func IndirectPeers(workers []Distant, peers []Peer) []Peer {
 	return rows
 }
 
-// addTestimony adds what one voter reports to the row of a distant worker.
+// addTestimony adds what one voter reports to the row of an indirect worker.
 func (p *Peer) addTestimony(voter *Peer, m Member) {
 	if !p.Status.Fresh() {
 		p.Status = StatusSyncing

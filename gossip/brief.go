@@ -23,7 +23,7 @@ import (
 type brief struct {
 	Scope
 	// Rivals are the other workers of the Pool. They are sent only to versions before 0.9; see poolList.
-	Rivals []election.Distant `json:"rivals,omitempty"`
+	Rivals []election.IndirectWorker `json:"rivals,omitempty"`
 	// RosterHint changes when the worker has to ask the voter for the member list again.
 	RosterHint string `json:"roster_hint"`
 	// Shortlisted is set if the poolList has only the workers that matter. Removed is then Scope.RemovedHolders.
@@ -156,7 +156,7 @@ func (b *briefer) listOf(key poolKey) *poolList {
 }
 
 // omits reports whether a worker is left out of shortlists. Ordinary workers are few, and are always listed.
-func (b *briefer) omits(w election.Distant) bool { return w.Confined && !b.listed[w.Name] }
+func (b *briefer) omits(w election.IndirectWorker) bool { return w.Confined && !b.listed[w.Name] }
 
 func checksum(data []byte) string {
 	sum := sha256.Sum256(data)
@@ -342,16 +342,16 @@ func (all briefs) permit(key string) bool {
 	return len(all) == 0
 }
 
-// distantWorkers returns the workers that this node knows only from the reports of voters. t.mu is held.
-func (t *table) distantWorkers() []election.Distant {
+// indirectWorkers returns the workers that this node knows only from the reports of voters. t.mu is held.
+func (t *table) indirectWorkers() []election.IndirectWorker {
 	if !t.own.Confined {
-		return t.own.distant
+		return t.own.indirect
 	}
 	known := make(map[string]bool)
 	for _, r := range t.rows { // During a change of roles, a voter can be listed as a rival.
 		known[r.peer.NodeName] = true
 	}
-	var rivals []election.Distant
+	var rivals []election.IndirectWorker
 	for _, r := range t.rows {
 		if r.brief == nil || !r.peer.Status.Fresh() {
 			continue
@@ -363,7 +363,7 @@ func (t *table) distantWorkers() []election.Distant {
 			}
 		}
 	}
-	slices.SortFunc(rivals, func(a, b election.Distant) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(rivals, func(a, b election.IndirectWorker) int { return strings.Compare(a.Name, b.Name) })
 	return rivals
 }
 

@@ -66,16 +66,16 @@ func (c *Config) withConfinedHosts(hosts []string, p *Pinned) ([]string, *Pinned
 	return hosts, &extended
 }
 
-// distantFrom returns all confined workers if node is an ordinary worker, which has no sessions with them. Otherwise it
-// returns nil. p may be nil.
-func (p *Pinned) distantFrom(node string) (distant []election.Distant) {
+// indirectWorkersOf returns all confined workers if node is an ordinary worker, which has no sessions with them.
+// Otherwise it returns nil. p may be nil.
+func (p *Pinned) indirectWorkersOf(node string) (indirect []election.IndirectWorker) {
 	if !p.isWorker(node) || p.isConfined(node) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Confined)) {
-		distant = append(distant, election.Distant{Name: name, Tags: p.Confined[name], Confined: true})
+		indirect = append(indirect, election.IndirectWorker{Name: name, Tags: p.Confined[name], Confined: true})
 	}
-	return distant
+	return indirect
 }
 
 // dialledPeers counts the peers that are not confined workers. Only they form a full mesh, so only they slow down the

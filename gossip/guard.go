@@ -52,7 +52,7 @@ type Scope struct {
 
 // Pool lists the workers that may run one of the jobs of a confined worker, including that worker. A Pool is never
 // changed. A voter prepares its part of the briefings once for all workers that share the same pointer.
-type Pool struct{ Workers []election.Distant }
+type Pool struct{ Workers []election.IndirectWorker }
 
 func (s Scope) hasKey(key string) bool {
 	_, found := slices.BinarySearch(s.Keys, key)

@@ -46,7 +46,7 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 				notify.Send(l.want) // The job sets of workers are compared differently.
 			}
 		}
-		s.distant = pinned.distantFrom(m.cfg.NodeName)
+		s.indirect = pinned.indirectWorkersOf(m.cfg.NodeName)
 		s.Worker, s.ConfiguredSize, s.Barred = worker, m.size(), m.barred()
 	})
 	if !m.running {

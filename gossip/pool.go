@@ -40,8 +40,8 @@ type poolChanges struct {
 var emptyPoolList = &poolList{sum: "empty"}
 
 // newPoolList combines some workers with the reports of the workers that this voter reaches.
-func newPoolList(workers []election.Distant, reachable map[string]wireMember) *poolList {
-	entries := lists.Map(workers, func(w election.Distant) poolEntry {
+func newPoolList(workers []election.IndirectWorker, reachable map[string]wireMember) *poolList {
+	entries := lists.Map(workers, func(w election.IndirectWorker) poolEntry {
 		member, found := reachable[w.Name]
 		if !found {
 			member = wireMember{NodeName: w.Name, Tags: strings.Join(w.Tags, " ")}
@@ -102,14 +102,14 @@ func (p *poolList) updated(changes json.RawMessage) (*poolList, error) {
 }
 
 // rivalsOf returns the other workers in the list, and the reports of those that the voter reaches.
-func (p *poolList) rivalsOf(worker string) (rivals []election.Distant, reachable []wireMember) {
+func (p *poolList) rivalsOf(worker string) (rivals []election.IndirectWorker, reachable []wireMember) {
 	rivals = slices.Grow(rivals, len(p.entries))
 	reachable = slices.Grow(reachable, len(p.entries))
 	for _, e := range p.entries {
 		if e.NodeName == worker {
 			continue
 		}
-		rivals = append(rivals, election.Distant{Name: e.NodeName, Tags: strings.Fields(e.Tags), Confined: e.Confined})
+		rivals = append(rivals, election.IndirectWorker{Name: e.NodeName, Tags: strings.Fields(e.Tags), Confined: e.Confined})
 		if e.InstanceID != "" {
 			reachable = append(reachable, e.wireMember)
 		}

@@ -14,10 +14,10 @@ import (
 )
 
 // poolOf returns a pool of workers, and the reports of all of them.
-func poolOf(members []wireMember) (pool []election.Distant, reachable map[string]wireMember) {
+func poolOf(members []wireMember) (pool []election.IndirectWorker, reachable map[string]wireMember) {
 	reachable = make(map[string]wireMember)
 	for _, m := range members {
-		pool = append(pool, election.Distant{Name: m.NodeName, Tags: []string{"web"}, Confined: true})
+		pool = append(pool, election.IndirectWorker{Name: m.NodeName, Tags: []string{"web"}, Confined: true})
 		reachable[m.NodeName] = m
 	}
 	return pool, reachable
@@ -97,7 +97,7 @@ func TestLegacyAnswer(t *testing.T) {
 	require.NoError(t, json.Unmarshal(answer.State, &state))
 	assert.Equal(t, members, state.Members[1:], "members besides the voter")
 	require.Len(t, answer.Brief.Rivals, len(members)-1, "rivals")
-	assert.Equal(t, election.Distant{Name: "web0001", Tags: []string{"web"}, Confined: true}, answer.Brief.Rivals[0], "first rival")
+	assert.Equal(t, election.IndirectWorker{Name: "web0001", Tags: []string{"web"}, Confined: true}, answer.Brief.Rivals[0], "first rival")
 
 	assert.Contains(t, answerAmong(largestMembers(300)).Error, "upgrade it", "answer that version 0.8 would reject")
 }

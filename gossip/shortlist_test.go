@@ -57,7 +57,7 @@ func TestShortlistWaitsForTheFirstCandidatesToSwitch(t *testing.T) {
 
 func TestOnlyCurrentVersionsGetAShortlist(t *testing.T) {
 	workers, _ := poolOf(webServers(3))
-	workers = append(workers, election.Distant{Name: "ordinary"})
+	workers = append(workers, election.IndirectWorker{Name: "ordinary"})
 	scope := Scope{Pool: &Pool{workers}, Contest: new(Contest), RemovedHolders: []string{"gone"}}
 	b := newBriefer(wireState{NodeName: "a"}, new(Pinned))
 	b.listed = map[string]bool{"web0001": true}

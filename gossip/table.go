@@ -37,8 +37,8 @@ type table struct {
 type ownState struct {
 	election.State
 	driftAfter int
-	appliedID  string             // see JobSet
-	distant    []election.Distant // the confined workers, if this node is an ordinary worker
+	appliedID  string                    // see JobSet
+	indirect   []election.IndirectWorker // the confined workers, if this node is an ordinary worker
 }
 
 // reportsKept is how many versions a peer may fall behind and still get a delta. The table keeps one more version for
@@ -122,7 +122,7 @@ func (t *table) compute() {
 		s.Peers[i], r.shownSkew = r.peer, r.peer.Skew
 		s.Peers[i].CertificateExpires, s.Peers[i].CertificateRenewAt = r.certExpiry.At, r.certExpiry.RenewAt
 	}
-	s.Peers = append(s.Peers, election.IndirectPeers(t.distantWorkers(), s.Peers)...)
+	s.Peers = append(s.Peers, election.IndirectPeers(t.indirectWorkers(), s.Peers)...)
 	s.Shortlisted, s.RemovedHolders = t.shortlists()
 	v := election.NewView(s)
 	t.viewNow.Store(v)

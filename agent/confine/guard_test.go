@@ -82,7 +82,7 @@ func (v *voter) change(edit func()) {
 func TestScope(t *testing.T) {
 	v := newVoter(t)
 	web1 := v.Scope("web1")
-	pool := lists.Map(web1.Pool.Workers, func(d election.Distant) string { return d.Name })
+	pool := lists.Map(web1.Pool.Workers, func(d election.IndirectWorker) string { return d.Name })
 	if !slices.Equal(web1.Keys, []string{"sitemap"}) || !slices.Equal(pool, []string{"db", "web1", "web2"}) {
 		t.Errorf("web1 has %+v", web1)
 	}
@@ -190,7 +190,7 @@ func TestWorkersWithTheSameJobsShareTheirPool(t *testing.T) {
 func TestPoolHasAWorkerThatStillRunsTheJob(t *testing.T) {
 	v := newVoter(t)
 	v.change(func() { v.holdings = map[string][]string{"mail": {"sitemap"}} })
-	names := lists.Map(v.Scope("web1").Pool.Workers, func(d election.Distant) string { return d.Name })
+	names := lists.Map(v.Scope("web1").Pool.Workers, func(d election.IndirectWorker) string { return d.Name })
 	assert.Equal(t, []string{"db", "web1", "web2", "mail"}, names, "pool of web1")
 }
 

@@ -61,7 +61,7 @@ func newPool(members []Member, set *big.Int) *gossip.Pool {
 	pool := new(gossip.Pool)
 	for i, m := range members[:set.BitLen()] {
 		if set.Bit(i) == 1 {
-			pool.Workers = append(pool.Workers, election.Distant{Name: m.Name, Tags: m.Tags, Confined: m.Confined})
+			pool.Workers = append(pool.Workers, election.IndirectWorker{Name: m.Name, Tags: m.Tags, Confined: m.Confined})
 		}
 	}
 	return pool

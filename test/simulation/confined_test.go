@@ -57,14 +57,14 @@ func (n *node) tags() []string {
 	return []string{workerTag}
 }
 
-// isDistant reports whether this node's roster rules out a connection with another node.
-func (n *node) isDistant(o *node) bool {
+// isIndirect reports whether this node's roster rules out a connection with another node.
+func (n *node) isIndirect(o *node) bool {
 	eitherConfined := n.isConfined() || o.isConfined()
 	return eitherConfined && n != o && n.isWorker(n.name) && n.isWorker(o.name)
 }
 
 // connectsTo reports whether two nodes both accept a connection between them.
-func (n *node) connectsTo(o *node) bool { return !n.isDistant(o) && !o.isDistant(n) }
+func (n *node) connectsTo(o *node) bool { return !n.isIndirect(o) && !o.isIndirect(n) }
 
 // addConfinement completes the state of an election with confined workers, as package gossip does.
 func (a *agent) addConfinement(s *election.State) {
@@ -72,18 +72,18 @@ func (a *agent) addConfinement(s *election.State) {
 	s.Tags = a.tags()
 
 	var direct []election.Peer
-	var distant []election.Distant
+	var indirect []election.IndirectWorker
 	for _, p := range s.Peers {
 		o := a.nodeNamed(p.NodeName)
 		p.Confined = o.isConfined()
 		p.Tags = o.tags()
-		if a.isDistant(o) {
-			distant = append(distant, election.Distant{Name: o.name, Tags: p.Tags, Confined: p.Confined})
+		if a.isIndirect(o) {
+			indirect = append(indirect, election.IndirectWorker{Name: o.name, Tags: p.Tags, Confined: p.Confined})
 		} else {
 			direct = append(direct, p)
 		}
 	}
-	s.Peers = slices.Concat(direct, election.IndirectPeers(distant, direct))
+	s.Peers = slices.Concat(direct, election.IndirectPeers(indirect, direct))
 }
 
 // readableBy is register.Config.Confined.

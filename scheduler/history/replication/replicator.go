@@ -53,7 +53,7 @@ type Network interface {
 	Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error)
 }
 
-// Config is what a Replicator needs. Overflowed and Distant are needed only with confined workers.
+// Config is what a Replicator needs. Overflowed and Indirect are needed only with confined workers.
 type Config struct {
 	Node    func() string // the name of this node; a reload can change it
 	History *history.DB   // has the records of this node and of all others
@@ -79,8 +79,8 @@ type Config struct {
 	Removed func(node string) bool
 	// GivenUpAfter returns a shorter silence than a day after which a run counts as lost, or 0. It may be nil.
 	GivenUpAfter func(*history.Run) time.Duration
-	// Distant returns the replica IDs of the running nodes whose records arrive only through other nodes, by node name.
-	Distant func() map[string]string
+	// Indirect returns the replica IDs of the running nodes whose records arrive only through other nodes, by node name.
+	Indirect func() map[string]string
 	// Paused is called with new decisions on cluster-wide pauses, and with nil after a planned period has changed.
 	Paused func(news []history.ClusterPause)
 	// Jobs returns the names of this node's jobs, or nil until they are loaded. The old pauses of other jobs are dropped.
@@ -246,8 +246,8 @@ func (r *Replicator) announceLost(lost []history.Run) {
 
 // expire marks the active runs of permanently departed nodes as lost, and also the runs that the cluster has given up.
 func (r *Replicator) expire() {
-	if r.cfg.Distant != nil {
-		for node, replicaID := range r.cfg.Distant() {
+	if r.cfg.Indirect != nil {
+		for node, replicaID := range r.cfg.Indirect() {
 			r.markSynced(node, replicaID)
 		}
 	}
