@@ -36,7 +36,7 @@ type State struct {
 	// Confined says that this node is a worker which the others do not trust. It connects only to voters, and
 	// jobs can select it only by tag, not by name.
 	Confined bool
-	// Shortlisted is set if this node is a confined worker that knows only some of its rivals; see View.Shortlist.
+	// Shortlisted is set if this node is a confined worker that knows only some of its pool peers; see View.Shortlist.
 	// RemovedHolders then names the nodes that were removed while they had a run of one of its jobs.
 	Shortlisted    bool
 	RemovedHolders []string

@@ -22,8 +22,8 @@ import (
 // brief is the information that a voter sends to a confined worker in addition to the voter's state.
 type brief struct {
 	Scope
-	// Rivals are the other workers of the Pool. They are sent only to versions before 0.9; see poolList.
-	Rivals []election.IndirectWorker `json:"rivals,omitempty"`
+	// PoolPeers are the other workers of the Pool. They are sent only to versions before 0.9; see poolList.
+	PoolPeers []election.IndirectWorker `json:"rivals,omitempty"`
 	// RosterHint changes when the worker has to ask the voter for the member list again.
 	RosterHint string `json:"roster_hint"`
 	// Shortlisted is set if the poolList has only the workers that matter. Removed is then Scope.RemovedHolders.
@@ -254,8 +254,8 @@ func (l *link) withBrief(s state, poolChanges json.RawMessage) (state, error) {
 	l.pool = pool
 
 	s.brief = new(*l.lastState.Brief)
-	rivals, reachable := pool.rivalsOf(l.m.cfg.NodeName)
-	s.brief.Rivals = slices.Concat(s.brief.Rivals, rivals)
+	poolPeers, reachable := pool.peersOf(l.m.cfg.NodeName)
+	s.brief.PoolPeers = slices.Concat(s.brief.PoolPeers, poolPeers)
 	s.report.Members = append(s.report.Members, validMembers(reachable)...)
 	return s, nil
 }
@@ -348,23 +348,23 @@ func (t *table) indirectWorkers() []election.IndirectWorker {
 		return t.own.indirect
 	}
 	known := make(map[string]bool)
-	for _, r := range t.rows { // During a change of roles, a voter can be listed as a rival.
+	for _, r := range t.rows { // During a change of roles, a voter can be listed as a pool peer.
 		known[r.peer.NodeName] = true
 	}
-	var rivals []election.IndirectWorker
+	var poolPeers []election.IndirectWorker
 	for _, r := range t.rows {
 		if r.brief == nil || !r.peer.Status.Fresh() {
 			continue
 		}
-		for _, rival := range r.brief.Rivals {
-			if !known[rival.Name] {
-				known[rival.Name] = true
-				rivals = append(rivals, rival)
+		for _, peer := range r.brief.PoolPeers {
+			if !known[peer.Name] {
+				known[peer.Name] = true
+				poolPeers = append(poolPeers, peer)
 			}
 		}
 	}
-	slices.SortFunc(rivals, func(a, b election.IndirectWorker) int { return strings.Compare(a.Name, b.Name) })
-	return rivals
+	slices.SortFunc(poolPeers, func(a, b election.IndirectWorker) int { return strings.Compare(a.Name, b.Name) })
+	return poolPeers
 }
 
 // shortlists reports whether all reachable voters send this confined worker only a shortlist. It also returns the

@@ -30,10 +30,10 @@ func decodeJobSet(sent string) (string, election.Legacy) {
 }
 
 // legacyAnswer returns the answer to a request of typeState for a confined worker before version 0.9. Such a worker
-// expects its rivals in the state and in the brief.
+// expects its pool peers in the state and in the brief.
 func (b briefing) legacyAnswer(worker string) *response {
-	rivals, reachable := b.pool.rivalsOf(worker)
-	b.brief.Rivals = rivals
+	poolPeers, reachable := b.pool.peersOf(worker)
+	b.brief.PoolPeers = poolPeers
 	b.state.Members = slices.Concat(b.state.Members, reachable)
 	state, err := b.state.encode()
 	if err != nil || len(state) > smallStateBytes {

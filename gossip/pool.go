@@ -101,18 +101,18 @@ func (p *poolList) updated(changes json.RawMessage) (*poolList, error) {
 	return &poolList{entries: entries, sum: c.To}, nil
 }
 
-// rivalsOf returns the other workers in the list, and the reports of those that the voter reaches.
-func (p *poolList) rivalsOf(worker string) (rivals []election.IndirectWorker, reachable []wireMember) {
-	rivals = slices.Grow(rivals, len(p.entries))
+// peersOf returns the other workers in the list, and the reports of those that the voter reaches.
+func (p *poolList) peersOf(worker string) (poolPeers []election.IndirectWorker, reachable []wireMember) {
+	poolPeers = slices.Grow(poolPeers, len(p.entries))
 	reachable = slices.Grow(reachable, len(p.entries))
 	for _, e := range p.entries {
 		if e.NodeName == worker {
 			continue
 		}
-		rivals = append(rivals, election.IndirectWorker{Name: e.NodeName, Tags: strings.Fields(e.Tags), Confined: e.Confined})
+		poolPeers = append(poolPeers, election.IndirectWorker{Name: e.NodeName, Tags: strings.Fields(e.Tags), Confined: e.Confined})
 		if e.InstanceID != "" {
 			reachable = append(reachable, e.wireMember)
 		}
 	}
-	return rivals, reachable
+	return poolPeers, reachable
 }

@@ -96,8 +96,8 @@ func TestLegacyAnswer(t *testing.T) {
 	var state wireState
 	require.NoError(t, json.Unmarshal(answer.State, &state))
 	assert.Equal(t, members, state.Members[1:], "members besides the voter")
-	require.Len(t, answer.Brief.Rivals, len(members)-1, "rivals")
-	assert.Equal(t, election.IndirectWorker{Name: "web0001", Tags: []string{"web"}, Confined: true}, answer.Brief.Rivals[0], "first rival")
+	require.Len(t, answer.Brief.PoolPeers, len(members)-1, "pool peers")
+	assert.Equal(t, election.IndirectWorker{Name: "web0001", Tags: []string{"web"}, Confined: true}, answer.Brief.PoolPeers[0], "first pool peer")
 
 	assert.Contains(t, answerAmong(largestMembers(300)).Error, "upgrade it", "answer that version 0.8 would reject")
 }
@@ -127,7 +127,7 @@ func TestConfinedWorkersDoNotSlowDownVoters(t *testing.T) {
 	assert.Same(t, before, m.View(), "the change of a confined worker should wait for publishConfinedRows")
 }
 
-// The voter may have been downgraded to a version that sends the rivals with its state.
+// The voter may have been downgraded to a version that sends the pool peers with its state.
 func TestWorkerForgetsThePoolOfARestartedVoter(t *testing.T) {
 	m, err := New(newTestCluster(t).pinned()[0].config)
 	require.NoError(t, err)

@@ -20,8 +20,8 @@ type Contest struct {
 }
 
 // shortlistLinger is how long a worker stays on the shortlist after it has ceased to matter. A worker counts the voters
-// that list each rival, and hears of a change from one voter after the other. It may also still run the previous version
-// of the jobs.
+// that list each pool peer, and hears of a change from one voter after the other. It may also still run the previous
+// version of the jobs.
 const shortlistLinger = time.Minute
 
 // switchTime is how long after this voter has loaded different jobs it assumes that the first candidates will follow.

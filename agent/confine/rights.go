@@ -172,6 +172,6 @@ func ScopeOf(keys []string) gossip.Scope {
 
 func (s *sender) hasScopeOf(other *sender) bool {
 	a, b := s.scope, other.scope
-	sameRivals := a.Pool == b.Pool && a.Contest == b.Contest && slices.Equal(a.RemovedHolders, b.RemovedHolders)
-	return sameRivals && slices.Equal(a.Keys, b.Keys)
+	samePoolPeers := a.Pool == b.Pool && a.Contest == b.Contest && slices.Equal(a.RemovedHolders, b.RemovedHolders)
+	return samePoolPeers && slices.Equal(a.Keys, b.Keys)
 }

@@ -26,8 +26,8 @@ func playLongPool(t *testing.T, jobs []object, script func(*pool)) {
 	})
 }
 
-// rivals returns the other workers that a confined worker knows.
-func (n *node) rivals() (names []string) {
+// poolPeers returns the other workers that a confined worker knows.
+func (n *node) poolPeers() (names []string) {
 	for _, p := range get[api.Cluster](n, "/cluster").Peers {
 		if p.Worker {
 			names = append(names, string(p.NodeName))
@@ -47,7 +47,7 @@ func TestJobsPassBeyondTheShortlist(t *testing.T) {
 		{"name": "prefer", "schedule": every(5), "command": "0", "clusterPolicy": prefer},
 	}
 	playLongPool(t, jobs, func(p *pool) {
-		require.Equal(p.t, []string{"d", "e", "f"}, p.workers[5].rivals(), "rivals of the last worker")
+		require.Equal(p.t, []string{"d", "e", "f"}, p.workers[5].poolPeers(), "pool peers of the last worker")
 		from := time.Now()
 		sleepUntilSecond(2 * time.Second)
 		for _, n := range p.workers[:4] {
@@ -92,7 +92,7 @@ func TestForbidSeesARunOutsideTheShortlist(t *testing.T) {
 		for i, n := range holders {
 			assert.Equal(p.t, []string{n.name}, p.startersSince(fmt.Sprint("job-", i), from), "nodes that have started job %d", i)
 		}
-		assert.Equal(p.t, []string{"e", "f", "g", "h", "i"}, p.workers[0].rivals(), "rivals of the owner")
+		assert.Equal(p.t, []string{"e", "f", "g", "h", "i"}, p.workers[0].poolPeers(), "pool peers of the owner")
 	})
 }
 
@@ -146,7 +146,7 @@ func TestRetriesVisitWorkersBeyondTheFirstCandidates(t *testing.T) {
 func TestApplyCostsABystanderTheSameInALargerPool(t *testing.T) {
 	testutil.Costly(t)
 	const jobs = `jobs: [{name: sitemap, schedule: manual, command: '0', nodes: [web]}, {name: other, schedule: manual, command: '%d'}]`
-	costsAmong := func(workers int) (bytes int64, rivals int) {
+	costsAmong := func(workers int) (bytes int64, poolPeers int) {
 		playAppliedPool(t, workers, func(p *pool) {
 			p.voters[0].applyJobs(fmt.Sprintf(jobs, 1))
 			sleep(90 * time.Second)
@@ -156,12 +156,12 @@ func TestApplyCostsABystanderTheSameInALargerPool(t *testing.T) {
 			sleep(30 * time.Second)
 			bytes = bystander.bytesRead.Load() - before
 			sleep(time.Minute)
-			rivals = len(bystander.rivals())
+			poolPeers = len(bystander.poolPeers())
 		})
-		return bytes, rivals
+		return bytes, poolPeers
 	}
-	fewBytes, fewRivals := costsAmong(4)
-	manyBytes, manyRivals := costsAmong(16)
+	fewBytes, fewPeers := costsAmong(4)
+	manyBytes, manyPeers := costsAmong(16)
 	assert.Less(t, manyBytes, fewBytes*5/4, "bytes that a bystander receives")
-	assert.Equal(t, fewRivals, manyRivals, "rivals in the view of a bystander")
+	assert.Equal(t, fewPeers, manyPeers, "pool peers in the view of a bystander")
 }
