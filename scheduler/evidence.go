@@ -84,7 +84,7 @@ func (r pastRound) recordShowsNoStart(job *jobspec.Job) bool {
 	}
 	return r.HasSkip(job.Name, r.at, func(s Skip) bool {
 		mayHaveRunInOtherChain := s.Code == CodeRemoved
-		return !mayHaveRunInOtherChain && r.isFirstPass(s.Repeat)
+		return !mayHaveRunInOtherChain && r.isFirstPass(s.RepeatedAt)
 	})
 }
 
@@ -112,7 +112,7 @@ func (r pastRound) results() (ended map[string]core.Result, sources map[string]c
 	for _, job := range jobs {
 		result := recorded[job.Name]
 		if result.Result != 0 && job.IsSource && !result.LacksEnd { // A job that has started may have values.
-			sources[job.Name] = millis(result.Repeat)
+			sources[job.Name] = millis(result.RepeatedAt)
 		}
 		if final := cmp.Or(result.Result, r.presumedResult(job)); final != 0 {
 			ended[job.Name] = final
@@ -138,14 +138,14 @@ func (r pastRound) mayDecideAgain(gate *jobspec.Job) (allowed bool, replaces tim
 	ended, _ := r.results()
 	for _, before := range gate.After {
 		if run := r.Newest(before, r.at); run != nil {
-			replaces = timing.Later(replaces, run.Repeat)
+			replaces = timing.Later(replaces, run.RepeatedAt)
 		}
 	}
 	if ended[gate.Name] == core.Succeeded || ended[gate.Name] == core.Blocked {
 		return false, replaces
 	}
-	if decision := r.Newest(gate.Name, r.at); decision != nil && !decision.Repeat.Before(replaces) {
-		return true, decision.Repeat
+	if decision := r.Newest(gate.Name, r.at); decision != nil && !decision.RepeatedAt.Before(replaces) {
+		return true, decision.RepeatedAt
 	}
 	if r.WasFenced(gate.Name, r.at) {
 		return r.mayHaveWaitedAt(gate, ended), replaces

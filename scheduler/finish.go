@@ -37,7 +37,7 @@ func (s *supervisor) finish(inst *instance) {
 	event.Run, event.Result, event.Environ, event.Chained = record, &result, environ, inst.tracked.chained()
 	if record == nil {
 		s.outcomes.logHistoryError(inst.job, s.history.DropStarted(inst.record.ID))
-		s.outcomes.replacedHere(inst.run, millis(inst.record.Repeat))
+		s.outcomes.replacedHere(inst.run, millis(inst.record.RepeatedAt))
 	} else {
 		event.Kind, ending = RunFinished, outcome.ResultOf(record.Outcome)
 		if inst.noRetry.Load() || inst.pollWasReplaced(result) || isFinalAttempt(inst.job, record, event.Chained) {

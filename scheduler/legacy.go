@@ -421,7 +421,7 @@ func (u *upgrade) resume(round, recorded core.Round, fence core.Time, certain bo
 		if w.Phase == core.Settled || e == nil || max(round.Firing, w.Asked) > fence {
 			continue
 		}
-		if known := recorded.Of(w.Job); known != nil && r != nil && cmp.Or(cmp.Compare(millis(r.Repeat), w.Asked), r.Attempt-w.Attempt) >= 0 {
+		if known := recorded.Of(w.Job); known != nil && r != nil && cmp.Or(cmp.Compare(millis(r.RepeatedAt), w.Asked), r.Attempt-w.Attempt) >= 0 {
 			*w = *known
 		}
 		switch {
@@ -476,10 +476,10 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 			repeats[e.name] = timing.Later(repeats[e.name], repeats[name])
 		}
 		r := u.newest(e.name, timeOf(at))
-		if r != nil && r.Repeat.Before(repeats[e.name]) {
+		if r != nil && r.RepeatedAt.Before(repeats[e.name]) {
 			r = nil
 		} else if r != nil {
-			repeats[e.name], w.Attempt = r.Repeat, r.Attempt
+			repeats[e.name], w.Attempt = r.RepeatedAt, r.Attempt
 			if r.Owed && !job.IsStep() {
 				w.Kind = core.CatchUp
 			}

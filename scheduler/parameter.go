@@ -75,7 +75,7 @@ func (s *manualStarts) parametersFor(ctx context.Context, e *trackedJob, q core.
 func (p *jobTable) valuesToRepeat(e *trackedJob, at time.Time) *history.RunValues {
 	last := p.lastStart(e, at)
 	newest := p.history.Attempt(e.name, at, p.scope(e.job))
-	startIsUnrecorded := newest != nil && newest.Inferred && !newest.Repeat.IsZero() && (last == nil || newest.Repeat.After(last.Repeat))
+	startIsUnrecorded := newest != nil && newest.Inferred && !newest.RepeatedAt.IsZero() && (last == nil || newest.RepeatedAt.After(last.RepeatedAt))
 	switch {
 	case startIsUnrecorded, last == nil && beganManualRound(e.job, at):
 		return &history.RunValues{Unknown: []string{history.AllUnknown}}

@@ -84,7 +84,7 @@ func (s *recorder) addDetailsOfCause(e *trackedJob, in *outcome.Input) {
 func (s *recorder) addCostOfLoss(e *trackedJob, in *outcome.Input) {
 	shown := s.inspector.show(e.chain)
 	lost := in.Known.Attempt
-	in.WasRepeated = shown.Step(e.name, lost.Firing).Repeat.After(lost.Repeat)
+	in.WasRepeated = shown.Step(e.name, lost.Firing).RepeatedAt.After(lost.RepeatedAt)
 	for _, next := range e.chain.members {
 		if slices.Contains(next.job.After, e.name) && shown.Step(next.name, lost.Firing).State == StepBlocked {
 			in.BlockedStep = next.name

@@ -80,7 +80,7 @@ func (s *supervisor) rememberForPolls(inst *instance, g core.Start) {
 func (s *supervisor) inheritValues(inst *instance, g core.Start) (history.RunValues, error) {
 	e, job := inst.tracked, inst.job
 	last := s.plan.lastStart(e, inst.record.Firing)
-	continuesStart := last != nil && last.Repeat.Equal(inst.record.Repeat)
+	continuesStart := last != nil && last.RepeatedAt.Equal(inst.record.RepeatedAt)
 	var earlier history.RunValues
 	switch {
 	case job.Poll != nil && g.Attempt > 1 && !continuesStart:

@@ -99,7 +99,7 @@ func (t *Timeline) firingsOf(d Definition, own *firingIndex, records func(job st
 	for before := range strings.SplitSeq(d.After, "\n") {
 		for _, r := range records(before) {
 			// A round without a majority is kept in memory only.
-			if r.Kind <= Lost && !r.Last.IsZero() && r.Repeat.IsZero() && r.AloneSince.IsZero() {
+			if r.Kind <= Lost && !r.Last.IsZero() && r.RepeatedAt.IsZero() && r.AloneSince.IsZero() {
 				due = append(due, r.Last.Unix())
 			}
 		}

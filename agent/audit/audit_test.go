@@ -70,7 +70,7 @@ func (w *world) run(job string, minute float64, node string) *Record {
 // backfill adds a run of tick that was requested without -again.
 func (w *world) backfill(minute, asked float64) {
 	r := w.run("tick", minute, "a")
-	r.Manual, r.Backfill, r.Repeat = true, true, at(asked)
+	r.Manual, r.Backfill, r.RepeatedAt = true, true, at(asked)
 }
 
 // remove removes the records of tick from one minute to another.
@@ -168,10 +168,10 @@ func TestAudit(t *testing.T) {
 		{"a backfill of a missed firing, and again", "20 map[ran:20]", func(w *world) {
 			w.records["tick"][6].Kind = Missed
 			w.backfill(7, 9)
-			w.run("tick", 7, "b").Repeat = at(10)
+			w.run("tick", 7, "b").RepeatedAt = at(10)
 		}},
 		{"a retry", "20 map[ran:20]", func(w *world) { w.run("tick", 7, "b").Attempt = 2 }},
-		{"again", "20 map[ran:20]", func(w *world) { w.run("tick", 7, "b").Repeat = at(9) }},
+		{"again", "20 map[ran:20]", func(w *world) { w.run("tick", 7, "b").RepeatedAt = at(9) }},
 		{"an inferred record of the same run", "20 map[ran:20]", func(w *world) { w.run("tick", 7, "a").Inferred = true }},
 		{"a run that ends during the audit", "20 map[ran:20]", func(w *world) { w.records["tick"] = append(w.records["tick"], w.records["tick"][6]) }},
 		{"PreferLeader on both sides", "20 map[ran:20]", func(w *world) {
@@ -239,7 +239,7 @@ func TestAudit(t *testing.T) {
 			w.load(5.5, "", every(2), "a", "b", "c")
 			w.progress.Since = at(8.5)
 			w.remove(6, 9)
-			w.run("tick", 6, "a").Repeat = at(15)
+			w.run("tick", 6, "a").RepeatedAt = at(15)
 		}},
 		{"a reload just before a stop", "13 map[ran:13]", func(w *world) {
 			w.load(5.5, "", every(2), "a", "b", "c")

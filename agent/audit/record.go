@@ -31,7 +31,7 @@ type Record struct {
 	Node        string
 	HostJob     bool      // as in history.Run
 	Cause       string    // of Skipped and Missed
-	Repeat      time.Time // as in history.Run
+	RepeatedAt  time.Time // as in history.Run
 
 	// The rest is set for runs.
 	ID         string
@@ -46,7 +46,7 @@ type Record struct {
 // RunRecord returns the record of a run, which may be in progress.
 func RunRecord(r *history.Run) Record {
 	out := Record{
-		Job: r.Job, First: r.Firing, Last: r.Firing, Written: r.StartedAt, Node: r.Node, ID: r.ID, Attempt: r.Attempt, Repeat: r.Repeat, AloneSince: r.AloneSince,
+		Job: r.Job, First: r.Firing, Last: r.Firing, Written: r.StartedAt, Node: r.Node, ID: r.ID, Attempt: r.Attempt, RepeatedAt: r.RepeatedAt, AloneSince: r.AloneSince,
 		HostJob: r.HostJob, Inferred: r.Inferred, Backfill: r.Backfill, Manual: r.Trigger == string(scheduler.TriggerManual), Poll: r.IsPoll(),
 	}
 	switch {
@@ -72,7 +72,7 @@ func MissedRecord(m *history.Missed) Record {
 }
 
 // scheduled reports whether the schedule has caused a record, and not a request.
-func (r *Record) scheduled() bool { return r.Repeat.IsZero() && !r.Manual && !r.Last.IsZero() }
+func (r *Record) scheduled() bool { return r.RepeatedAt.IsZero() && !r.Manual && !r.Last.IsZero() }
 
 // firingIndex has the records of a job by firing.
 type firingIndex struct {
@@ -103,11 +103,11 @@ func newFiringIndex(records []Record, perNode bool) *firingIndex {
 	records = slices.DeleteFunc(records, func(r Record) bool { return r.Last.IsZero() })
 	for i, r := range records {
 		if r.Backfill {
-			records[i].Repeat = time.Time{} // it repeats nothing, but takes the place of the scheduled run
+			records[i].RepeatedAt = time.Time{} // it repeats nothing, but takes the place of the scheduled run
 		}
 	}
 	slices.SortFunc(records, func(a, b Record) int {
-		return cmp.Or(a.First.Compare(b.First), a.Repeat.Compare(b.Repeat), cmp.Compare(a.Attempt, b.Attempt), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Kind, b.Kind))
+		return cmp.Or(a.First.Compare(b.First), a.RepeatedAt.Compare(b.RepeatedAt), cmp.Compare(a.Attempt, b.Attempt), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Kind, b.Kind))
 	})
 	b := &firingIndex{late: make(map[int64]int64)}
 	var runs []Record
@@ -157,7 +157,7 @@ func (b *firingIndex) firing(runs []Record, perNode bool) entry {
 		}
 		ids := []string{r.ID}
 		for _, other := range runs[i+1:] {
-			if other.Attempt != r.Attempt || !other.Repeat.Equal(r.Repeat) {
+			if other.Attempt != r.Attempt || !other.RepeatedAt.Equal(r.RepeatedAt) {
 				break
 			}
 			if r.doubles(&other) && (!perNode || r.Node == other.Node) && !slices.Contains(ids, other.ID) {
@@ -180,7 +180,7 @@ func (r *Record) doubles(other *Record) bool {
 // identity returns the fields by which the history recognises the records of one run.
 func (r *Record) identity() *history.Run {
 	return &history.Run{
-		ID: r.ID, Node: r.Node, HostJob: r.HostJob, Firing: r.Last, Repeat: r.Repeat, Attempt: r.Attempt,
+		ID: r.ID, Node: r.Node, HostJob: r.HostJob, Firing: r.Last, RepeatedAt: r.RepeatedAt, Attempt: r.Attempt,
 		StartedAt: r.Written, Inferred: r.Inferred,
 	}
 }

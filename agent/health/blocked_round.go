@@ -53,7 +53,7 @@ func (p *Prerequisite) explains(blocked *scheduler.Skip) bool {
 		return false
 	}
 	stopsOrRepairs := func(run *history.Run) bool {
-		return run.Firing.Equal(round) && (!succeeded(run) || run.Repeat.After(blocked.Repeat))
+		return run.Firing.Equal(round) && (!succeeded(run) || run.RepeatedAt.After(blocked.RepeatedAt))
 	}
 	return slices.ContainsFunc(p.Runs, stopsOrRepairs) ||
 		slices.ContainsFunc(p.Running, func(run history.Run) bool { return run.Firing.Equal(round) }) ||

@@ -215,7 +215,7 @@ func (e *evaluator) endOfUpstream(upstream Upstream, round time.Time) time.Time 
 		return upstream.EndedAt
 	}
 	for run := range e.Firings.allRuns {
-		if run.Firing.Equal(round) && run.Repeat.Equal(e.Firings.Progress.Requested) && run.Attempt == 1 {
+		if run.Firing.Equal(round) && run.RepeatedAt.Equal(e.Firings.Progress.Requested) && run.Attempt == 1 {
 			return run.StartedAt
 		}
 	}

@@ -32,7 +32,7 @@ func isRetried(r *history.Run, runs []*history.Run) bool {
 		return true
 	}
 	isRetry := func(next *history.Run) bool {
-		return next.Firing.Equal(r.Firing) && next.Repeat.Equal(r.Repeat) && next.Attempt > r.Attempt
+		return next.Firing.Equal(r.Firing) && next.RepeatedAt.Equal(r.RepeatedAt) && next.Attempt > r.Attempt
 	}
 	return r.Outcome == history.Lost && !r.Firing.IsZero() && slices.ContainsFunc(runs, isRetry)
 }

@@ -203,7 +203,7 @@ func (s *script) addRun(event string, period history.Span, node string, options 
 	run := &history.Run{
 		Job: cmp.Or(options["job"], "j"), Node: node, StartedAt: period.First, FinishedAt: period.Last, EntryID: s.status.Job.EntryID,
 		Firing:   cmp.Or(s.time(options["backfill"]), s.time(options["firing"]), period.First),
-		Backfill: options["backfill"] != "", RetryAt: s.time(options["retry"]), Repeat: s.time(options["repeat"]),
+		Backfill: options["backfill"] != "", RetryAt: s.time(options["retry"]), RepeatedAt: s.time(options["repeat"]),
 	}
 	run.ID = fmt.Sprint(run.Job, node, period.First.Unix())
 	if _, isManual := options["manual"]; isManual {

@@ -58,7 +58,7 @@ func TestRecordsOfOneGrantShareAnID(t *testing.T) {
 	seen := map[string]bool{id(history.Run{ID: "inferred", Inferred: true, Holder: 1, Firing: at.UTC()}): true}
 	for i, r := range []history.Run{
 		{Holder: 1, Firing: at}, // the same run, unlike the others
-		{Holder: 2, Firing: at}, {Holder: 1, Firing: at, Attempt: 2}, {Holder: 1, Firing: at, Repeat: at}, {Holder: 1, Firing: at.Add(time.Second)},
+		{Holder: 2, Firing: at}, {Holder: 1, Firing: at, Attempt: 2}, {Holder: 1, Firing: at, RepeatedAt: at}, {Holder: 1, Firing: at.Add(time.Second)},
 		{Holder: 1}, {Holder: 1}, {Firing: at}, {Firing: at},
 	} {
 		r.ID = strconv.Itoa(i)

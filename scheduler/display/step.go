@@ -39,8 +39,8 @@ type Step struct {
 	Presumed bool
 	// NotInRound is set if the round began without the job.
 	NotInRound bool
-	// Repeat is the newest history.Run.Repeat of this job and those before it.
-	Repeat time.Time
+	// RepeatedAt is the newest history.Run.RepeatedAt of this job and those before it.
+	RepeatedAt time.Time
 
 	job *Definition // as it applies to the round
 }
@@ -91,7 +91,7 @@ func (q *inquiry) readState() {
 	q.work = round.Of(q.job.Name)
 	if q.work != nil {
 		q.result = q.work.Result
-		q.Repeat = q.work.Asked.UTC()
+		q.RepeatedAt = q.work.Asked.UTC()
 		return
 	}
 	if o := q.chain.Records.Unpublished(q.job.Name, q.at, time.Time{}); o != nil {
@@ -103,7 +103,7 @@ func (q *inquiry) readJobsBefore() {
 	for _, name := range q.job.After {
 		before := q.chain.Step(name, q.at)
 		if q.work == nil {
-			q.Repeat = timing.Later(q.Repeat, before.Repeat)
+			q.RepeatedAt = timing.Later(q.RepeatedAt, before.RepeatedAt)
 		}
 		if before.Run != nil {
 			q.ready = timing.Later(q.ready, before.Run.FinishedAt)
@@ -129,9 +129,9 @@ func (q *inquiry) isStoppedBy(before *Step) bool {
 func (q *inquiry) readRun() {
 	newest := q.chain.Records.Newest(q.job.Name, q.at)
 	isScheduled := q.work != nil && q.work.Request == 0
-	if newest != nil && (isScheduled || !newest.Repeat.Before(q.Repeat)) {
+	if newest != nil && (isScheduled || !newest.RepeatedAt.Before(q.RepeatedAt)) {
 		q.Run = newest
-		q.Repeat = newest.Repeat
+		q.RepeatedAt = newest.RepeatedAt
 	}
 }
 

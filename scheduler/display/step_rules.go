@@ -98,9 +98,9 @@ func wasStoppedByJobBefore(q *inquiry) bool {
 	if q.result == core.Succeeded || q.result == core.Failed {
 		return false // It has run, whatever this node knows of the jobs before it.
 	}
-	recordedAsBlocked := q.chain.Records.WasBlocked(q.job.Name, q.at, q.Repeat)
+	recordedAsBlocked := q.chain.Records.WasBlocked(q.job.Name, q.at, q.RepeatedAt)
 	switch before := q.obstacle; {
-	case !recordedAsBlocked && q.result == 0 && q.Repeat.IsZero() && q.chain.Records.WasFenced(q.job.Name, q.at):
+	case !recordedAsBlocked && q.result == 0 && q.RepeatedAt.IsZero() && q.chain.Records.WasFenced(q.job.Name, q.at):
 		return false // Its own record takes precedence over what follows from the jobs before it.
 	case before != nil && before.State != Skipped:
 		q.Presumed = q.result == 0 && !recordedAsBlocked

@@ -58,7 +58,7 @@ func (r *Run) CancelledByUser() bool {
 }
 
 // IsBackfill reports whether a user asked for a past firing to be run or repeated.
-func (r *Run) IsBackfill() bool { return !r.Firing.IsZero() && (r.Backfill || !r.Repeat.IsZero()) }
+func (r *Run) IsBackfill() bool { return !r.Firing.IsZero() && (r.Backfill || !r.RepeatedAt.IsZero()) }
 
 // Cause explains why the run did not succeed, and returns "" for a success. The text is derived from FailReason, whose
 // format is stable, so Cause also works for the records of older versions.

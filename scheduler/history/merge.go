@@ -56,7 +56,7 @@ func (r *Run) Same(other *Run) bool {
 	if !r.isPlaceholder() && !other.isPlaceholder() {
 		return false
 	}
-	sameAttempt := r.Firing.Equal(other.Firing) && r.Repeat.Equal(other.Repeat) && r.Attempt == other.Attempt
+	sameAttempt := r.Firing.Equal(other.Firing) && r.RepeatedAt.Equal(other.RepeatedAt) && r.Attempt == other.Attempt
 	nodeIsUnknown := (r.Node == "" || other.Node == "") && r.HostJob == other.HostJob
 	return sameAttempt && (r.Node == other.Node || nodeIsUnknown)
 }

@@ -72,7 +72,7 @@ func TestInferredRecordLeavesOtherRuns(t *testing.T) {
 	for name, change := range map[string]func(*Run){
 		"firing":  func(r *Run) { r.Firing = r.Firing.Add(time.Minute) },
 		"attempt": func(r *Run) { r.Attempt++ },
-		"repeat":  func(r *Run) { r.Repeat = epoch },
+		"repeat":  func(r *Run) { r.RepeatedAt = epoch },
 		"node":    func(r *Run) { r.Node = "b" },
 	} {
 		here, there := NewMemory(), NewMemory()

@@ -113,7 +113,7 @@ func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int, node st
 	defer h.mu.RUnlock()
 	for k := range h.records.allRuns(job, node) {
 		r := &k.value
-		sameAttempt := r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt
+		sameAttempt := r.Firing.Equal(firing) && r.RepeatedAt.Equal(repeat) && r.Attempt == attempt
 		if !sameAttempt {
 			continue
 		}

@@ -96,9 +96,9 @@ type Run struct {
 	// the run as if it had ended no earlier than that time.
 	Order int64 `json:"order,omitempty"`
 
-	// Repeat is when a user asked to repeat the round of a chain, starting at this job or at an earlier step. It is
-	// zero for other runs. Runs of the round with an earlier Repeat no longer count.
-	Repeat time.Time `json:"repeat,omitzero"`
+	// RepeatedAt is when a user asked to repeat the round of a chain, starting at this job or at an earlier step. It is
+	// zero for other runs. Runs of the round with an earlier RepeatedAt no longer count.
+	RepeatedAt time.Time `json:"repeat,omitzero"`
 	// Backfill is set if a user requested the firing on the condition that it has not run yet.
 	Backfill bool `json:"backfill,omitempty"`
 
@@ -175,7 +175,7 @@ func compareRuns(a, b *Run) int {
 
 // AttemptID identifies the run among the attempts of its firing.
 func (r *Run) AttemptID() core.AttemptID {
-	return core.AttemptID{Asked: core.TimeOf(r.Repeat), Number: r.Attempt}
+	return core.AttemptID{Asked: core.TimeOf(r.RepeatedAt), Number: r.Attempt}
 }
 
 // CompareAttempts orders the runs of one firing. An attempt that started sorts after a record that calls the same
@@ -190,7 +190,7 @@ func (r *Run) Grant() string {
 	if r.Holder == 0 || r.Firing.IsZero() {
 		return ""
 	}
-	return fmt.Sprint(r.Holder, r.Firing.UnixMilli(), r.Repeat.UnixMilli(), r.Attempt)
+	return fmt.Sprint(r.Holder, r.Firing.UnixMilli(), r.RepeatedAt.UnixMilli(), r.Attempt)
 }
 
 // markLost turns a run in progress into a lost run.

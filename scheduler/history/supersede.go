@@ -10,7 +10,7 @@ import (
 func LatestLast(runs []*Run) []*Run {
 	repeats := false
 	for i := range runs {
-		repeats = repeats || !runs[i].Repeat.IsZero()
+		repeats = repeats || !runs[i].RepeatedAt.IsZero()
 		if !repeats && runs[i].endWitnessed() && !runs[i].IsDroppedRetry() { // Nearly all runs take this shortcut, which keeps long job lists fast.
 			continue
 		}
@@ -28,8 +28,8 @@ func LatestLast(runs []*Run) []*Run {
 
 // supersedes reports whether r counts as later than other, regardless of when the runs ended.
 func (r *Run) supersedes(other *Run) bool {
-	if r.Firing.Equal(other.Firing) && !r.Repeat.Equal(other.Repeat) {
-		return r.Repeat.After(other.Repeat)
+	if r.Firing.Equal(other.Firing) && !r.RepeatedAt.Equal(other.RepeatedAt) {
+		return r.RepeatedAt.After(other.RepeatedAt)
 	}
 	if other.IsDroppedRetry() && !other.Firing.IsZero() && r.Firing.After(other.Firing) {
 		return true // A quick run can end before the retry that it has displaced is recorded.

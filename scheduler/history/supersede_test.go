@@ -9,7 +9,7 @@ import (
 
 func TestLatestLast(t *testing.T) {
 	at := func(seconds int64) time.Time { return time.Unix(seconds, 0) }
-	repair := Run{ID: "repair", Outcome: Success, Firing: at(1), Repeat: at(5), StartedAt: at(5), FinishedAt: at(6)}
+	repair := Run{ID: "repair", Outcome: Success, Firing: at(1), RepeatedAt: at(5), StartedAt: at(5), FinishedAt: at(6)}
 	for name, c := range map[string]struct {
 		late Run
 		want string

@@ -16,14 +16,14 @@ const TombstoneKind = "dropped-run"
 
 // Tombstone is the Annotation.Data of a tombstone.
 type Tombstone struct {
-	Firing  time.Time `json:"firing,omitzero"`
-	Repeat  time.Time `json:"repeat,omitzero"`
-	Attempt int       `json:"attempt"`
+	Firing     time.Time `json:"firing,omitzero"`
+	RepeatedAt time.Time `json:"repeat,omitzero"`
+	Attempt    int       `json:"attempt"`
 }
 
 // addTombstone adds an annotation which says that a run of this node has ended without a record; mu is held.
 func (h *DB) addTombstone(run *Run) {
-	data, _ := json.Marshal(Tombstone{run.Firing, run.Repeat, run.Attempt}) // Encoding times and a number cannot fail.
+	data, _ := json.Marshal(Tombstone{run.Firing, run.RepeatedAt, run.Attempt}) // Encoding times and a number cannot fail.
 	k := &record[Annotation]{number: h.nextNumber(), value: Annotation{
 		ID: run.ID, Kind: TombstoneKind, Job: run.Job, Node: run.Node, HostJob: run.HostJob, At: cmp.Or(run.StartedAt, h.now()), Data: data,
 	}}
@@ -43,7 +43,7 @@ func (n *Annotation) disproves(other Record) bool {
 	if json.Unmarshal(n.Data, &t) != nil {
 		return false
 	}
-	run := &Run{ID: n.ID, Node: n.Node, HostJob: n.HostJob, Firing: t.Firing, Repeat: t.Repeat, Attempt: t.Attempt}
+	run := &Run{ID: n.ID, Node: n.Node, HostJob: n.HostJob, Firing: t.Firing, RepeatedAt: t.RepeatedAt, Attempt: t.Attempt}
 	if isLoss {
 		return run.Same(other.Run)
 	}

@@ -136,9 +136,9 @@ func (in *Input) droppedWork() string {
 // earliestEnd estimates the unknown end time of a run: as early as possible, but after the runs of earlier firings.
 // Using the current time instead could hide a newer failure or an overdue job.
 func (in *Input) earliestEnd(run *history.Run) time.Time {
-	end := timing.Later(run.Firing, timing.Later(run.Repeat, run.StartedAt))
+	end := timing.Later(run.Firing, timing.Later(run.RepeatedAt, run.StartedAt))
 	for _, other := range in.Known.Recent {
-		isEarlier := !other.Firing.IsZero() && other.Firing.Before(run.Firing) && other.Repeat.Equal(run.Repeat)
+		isEarlier := !other.Firing.IsZero() && other.Firing.Before(run.Firing) && other.RepeatedAt.Equal(run.RepeatedAt)
 		if isEarlier && other.Outcome != history.Lost {
 			end = timing.Later(end, other.FinishedAt.Add(time.Millisecond))
 		}

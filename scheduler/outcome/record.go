@@ -48,7 +48,7 @@ func (in *Input) newRun(trigger Trigger) *history.Run {
 	}
 	return &history.Run{
 		ID: in.NewID, Job: in.Job.Name, HostJob: in.Job.HostJob, EntryID: in.Job.EntryID, Trigger: string(trigger),
-		Firing: in.Firing.UTC(), Repeat: repeat, Attempt: in.Attempt,
+		Firing: in.Firing.UTC(), RepeatedAt: repeat, Attempt: in.Attempt,
 	}
 }
 

@@ -91,7 +91,7 @@ func recordAbandoned(in *Input) Record {
 	v := in.decision()
 	run := in.newRun(v.Trigger)
 	if newest := in.Known.Newest; newest != nil && newest.Outcome == history.Cancelled {
-		if newest.Attempt == run.Attempt && newest.Repeat.Equal(run.Repeat) {
+		if newest.Attempt == run.Attempt && newest.RepeatedAt.Equal(run.RepeatedAt) {
 			return Record{} // An earlier owner has recorded it.
 		}
 	}
@@ -106,7 +106,7 @@ func recordAbandoned(in *Input) Record {
 	record := Record{Record: history.Record{Run: run}, Report: true}
 	if in.isRetry() {
 		// The last attempt's record may not have arrived. An earlier repeat's record may show a success.
-		if last := in.Known.Newest; last != nil && !last.Repeat.Before(run.Repeat) {
+		if last := in.Known.Newest; last != nil && !last.RepeatedAt.Before(run.RepeatedAt) {
 			record.Failed = last
 		}
 		record.Decision = new(v.With(DecidedAbandoned, codeOfAbandonedRetry(in.Cause), run.FailReason))

@@ -17,10 +17,10 @@ const SkipKind = history.SkipKind
 
 // Skip is the data of an annotation of SkipKind.
 type Skip struct {
-	First  time.Time `json:"first,omitzero"`  // the oldest firing, if there are several
-	Count  int64     `json:"count,omitzero"`  // the number of firings, if there are several; 0 if unknown
-	Repeat time.Time `json:"repeat,omitzero"` // as in history.Run
-	Code   string    `json:"code"`
+	First      time.Time `json:"first,omitzero"`  // the oldest firing, if there are several
+	Count      int64     `json:"count,omitzero"`  // the number of firings, if there are several; 0 if unknown
+	RepeatedAt time.Time `json:"repeat,omitzero"` // as in history.Run
+	Code       string    `json:"code"`
 	// Blocked is set if an upstream job did not succeed. That job may have left the chain since.
 	Blocked bool `json:"blocked,omitzero"`
 
@@ -69,7 +69,7 @@ func skipRecord(job Job, by Agent, o core.Outcome, code string) Record {
 	if o.Firing == 0 || o.Attempt != 1 {
 		return Record{}
 	}
-	skip := Skip{Code: code, Repeat: o.Asked.UTC(), Blocked: o.Result == core.Blocked}
+	skip := Skip{Code: code, RepeatedAt: o.Asked.UTC(), Blocked: o.Result == core.Blocked}
 	if o.First != o.Firing {
 		skip.First = o.First.UTC()
 		skip.Count = o.Count

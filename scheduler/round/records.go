@@ -111,7 +111,7 @@ func (r *Records) HasSkip(job string, at time.Time, matches func(outcome.Skip) b
 
 // WasBlocked reports whether an earlier job has blocked a step in a round, in the repeat that began at since or later.
 func (r *Records) WasBlocked(job string, at, since time.Time) bool {
-	return r.HasSkip(job, at, func(s outcome.Skip) bool { return s.Blocked && !s.Repeat.Before(since) })
+	return r.HasSkip(job, at, func(s outcome.Skip) bool { return s.Blocked && !s.RepeatedAt.Before(since) })
 }
 
 // Unpublished returns the job's final outcome in a round from the outbox, or nil. It ignores repeats before since.

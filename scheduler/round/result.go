@@ -14,7 +14,7 @@ import (
 // Result is the latest result of a job in a round.
 type Result struct {
 	core.Result           // 0 if no record shows it
-	Repeat      time.Time // as in history.Run
+	RepeatedAt  time.Time // as in history.Run
 	// LacksEnd is set if only the start of a run is on record. The run then counts as missed.
 	LacksEnd bool
 }
@@ -25,7 +25,7 @@ func (r *Records) Results(jobs []*jobspec.Job, at time.Time) map[string]Result {
 	for _, job := range jobs {
 		var since time.Time // A repeat of a job voids the earlier results of the steps after it.
 		for _, before := range job.After {
-			since = timing.Later(since, results[before].Repeat)
+			since = timing.Later(since, results[before].RepeatedAt)
 		}
 		results[job.Name] = r.resultSince(job, at, since)
 	}
@@ -36,14 +36,14 @@ func (r *Records) Results(jobs []*jobspec.Job, at time.Time) map[string]Result {
 func (r *Records) resultSince(job *jobspec.Job, at, since time.Time) Result {
 	run := r.Newest(job.Name, at)
 	if run != nil { // Outcomes leave the outbox in any order, so the history may show a newer repeat than the outbox.
-		since = timing.Later(since, run.Repeat)
+		since = timing.Later(since, run.RepeatedAt)
 	}
-	result := Result{Repeat: since}
-	isSkipped := func(s outcome.Skip) bool { return s.Code != outcome.CodeReplaced && !s.Repeat.Before(since) }
+	result := Result{RepeatedAt: since}
+	isSkipped := func(s outcome.Skip) bool { return s.Code != outcome.CodeReplaced && !s.RepeatedAt.Before(since) }
 	switch o := r.Unpublished(job.Name, at, since); {
 	case o != nil:
-		result = Result{Result: o.Result, Repeat: o.Asked.UTC()}
-	case run != nil && !run.Repeat.Before(since):
+		result = Result{Result: o.Result, RepeatedAt: o.Asked.UTC()}
+	case run != nil && !run.RepeatedAt.Before(since):
 		result.Result = r.resultOfRun(job, run)
 	case r.WasBlocked(job.Name, at, since):
 		result.Result = core.Blocked

@@ -45,8 +45,8 @@ func TestTranscripts(t *testing.T) {
 		for _, job := range chain {
 			result := results[job.Name]
 			line := job.Name + ": " + resultNames[result.Result]
-			if !result.Repeat.IsZero() {
-				line += fmt.Sprint(" in repeat ", result.Repeat.Sub(firing).Minutes())
+			if !result.RepeatedAt.IsZero() {
+				line += fmt.Sprint(" in repeat ", result.RepeatedAt.Sub(firing).Minutes())
 			}
 			if result.LacksEnd {
 				line += ", without the record of its end"
@@ -72,9 +72,9 @@ func add(t *testing.T, db *history.DB, records *round.Records, words []string) {
 	require.NoError(t, err)
 	run := history.Run{ID: strings.Join(words, " "), Job: job, Firing: firing, Attempt: attempt, StartedAt: firing, FinishedAt: firing, Outcome: history.Outcome(what)}
 	if repeat > 0 {
-		run.Repeat = firing.Add(time.Duration(repeat) * time.Minute)
+		run.RepeatedAt = firing.Add(time.Duration(repeat) * time.Minute)
 	}
-	o := core.Outcome{Run: core.Run{Job: job, Firing: core.TimeOf(firing), Attempt: attempt}, Asked: core.TimeOf(run.Repeat), Final: true}
+	o := core.Outcome{Run: core.Run{Job: job, Firing: core.TimeOf(firing), Attempt: attempt}, Asked: core.TimeOf(run.RepeatedAt), Final: true}
 	o.First, o.Result = o.Firing, outcome.ResultOf(run.Outcome)
 	switch {
 	case place == "outbox":
@@ -84,7 +84,7 @@ func add(t *testing.T, db *history.DB, records *round.Records, words []string) {
 	case what == "missed":
 		db.AddMissed(history.Missed{Job: job, Firing: firing, At: firing, Code: "down"})
 	case what == "skipped", what == "blocked":
-		data := fmt.Sprintf(`{"code":"upstream","blocked":%t,"repeat":%q}`, what == "blocked", run.Repeat.Format(time.RFC3339))
+		data := fmt.Sprintf(`{"code":"upstream","blocked":%t,"repeat":%q}`, what == "blocked", run.RepeatedAt.Format(time.RFC3339))
 		require.NoError(t, db.AddAnnotation(history.Annotation{ID: run.ID, Kind: outcome.SkipKind, Job: job, At: firing, Data: []byte(data)}))
 	case what == "running":
 		run.Outcome = ""

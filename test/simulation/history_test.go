@@ -52,7 +52,7 @@ func (a *agent) recordStart(p *process) {
 		return
 	}
 	p.stored = history.Run{
-		ID: a.newRunID(), Job: p.Job, Node: a.name, Firing: p.Firing.UTC(), Repeat: p.Asked.UTC(), Attempt: p.Attempt,
+		ID: a.newRunID(), Job: p.Job, Node: a.name, Firing: p.Firing.UTC(), RepeatedAt: p.Asked.UTC(), Attempt: p.Attempt,
 		StartedAt: a.now().UTC(), AloneSince: p.record.AloneSince.UTC(),
 	}
 	a.byRunID[p.stored.ID] = p

@@ -111,7 +111,7 @@ func (in *inquiry) endsSearch(r history.Record, d depth) bool {
 		return false
 	}
 	record := recordOf(r)
-	scheduledLater := record.Repeat.IsZero() && !record.First.Before(in.period.To)
+	scheduledLater := record.RepeatedAt.IsZero() && !record.First.Before(in.period.To)
 	return scheduledLater || record.Manual
 }
 
@@ -124,5 +124,5 @@ func recordOf(r history.Record) audit.Record {
 	}
 	var skip scheduler.Skip
 	_ = json.Unmarshal(r.Annotation.Data, &skip) // without its data, the annotation still accounts for one firing
-	return audit.Record{Job: r.Annotation.Job, Kind: audit.Skipped, First: cmp.Or(skip.First, r.Annotation.At), Last: r.Annotation.At, Node: r.Annotation.Node, HostJob: r.Annotation.HostJob, Cause: skip.Code, Repeat: skip.Repeat}
+	return audit.Record{Job: r.Annotation.Job, Kind: audit.Skipped, First: cmp.Or(skip.First, r.Annotation.At), Last: r.Annotation.At, Node: r.Annotation.Node, HostJob: r.Annotation.HostJob, Cause: skip.Code, RepeatedAt: skip.RepeatedAt}
 }
