@@ -4,16 +4,16 @@ import "cmp"
 
 // AttemptID identifies an attempt of a job within a round.
 type AttemptID struct {
-	Asked  Time // as in Work; 0 unless a person has started or repeated the round
-	Number int  // from 1
+	RequestedAt Time // as in Work; 0 unless a person has started or repeated the round
+	Number      int  // from 1
 }
 
 // Compare orders the attempts of a job in a round. Every attempt of a repeat is newer than all attempts before that
 // repeat. The times of the runs play no part, because the clocks of nodes differ.
 func (a AttemptID) Compare(b AttemptID) int {
-	return cmp.Or(cmp.Compare(a.Asked, b.Asked), cmp.Compare(a.Number, b.Number))
+	return cmp.Or(cmp.Compare(a.RequestedAt, b.RequestedAt), cmp.Compare(a.Number, b.Number))
 }
 
-func (r *Record) attemptID() AttemptID { return AttemptID{r.Asked, r.Attempt} }
+func (r *Record) attemptID() AttemptID { return AttemptID{r.RequestedAt, r.Attempt} }
 
-func (w *Work) attemptID() AttemptID { return AttemptID{w.Asked, w.Attempt} }
+func (w *Work) attemptID() AttemptID { return AttemptID{w.RequestedAt, w.Attempt} }

@@ -172,7 +172,7 @@ func (c *coder) work(w *Work) {
 	number(c, &w.RetryDelays)
 	number(c, &packed.holder)
 	c.token(&w.Token)
-	c.times(&w.Asked, &packed.instant, &w.NotAfter)
+	c.times(&w.RequestedAt, &packed.instant, &w.NotAfter)
 	number(c, &w.Result)
 	number(c, &w.Cause)
 	hasAfterSum := w.AfterSum != 0
@@ -241,7 +241,7 @@ func (w *Work) unpack(packed packedWork) {
 
 func (c *coder) outcome(o *Outcome) {
 	c.run(&o.Run)
-	c.times(&o.First, &o.Asked)
+	c.times(&o.First, &o.RequestedAt)
 	number(c, &o.Count)
 	number(c, &o.Result)
 	number(c, &o.Cause)
@@ -255,7 +255,7 @@ func (c *coder) outcome(o *Outcome) {
 
 func (c *coder) receipt(r *Receipt) {
 	number(c, &r.ID)
-	c.times(&r.At, &r.Asked)
+	c.times(&r.At, &r.RequestedAt)
 }
 
 func (c *coder) assignment(a *Assignment) {

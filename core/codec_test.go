@@ -5,12 +5,15 @@ import (
 	"compress/flate"
 	"encoding/base64"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
@@ -25,13 +28,13 @@ func TestFormatIsThatOfTheRelease(t *testing.T) {
 		Backlog:  Backlog{Firings: Spans{{6, 7}}, Schedule: "text"},
 		Rounds: Rounds{{Firing: 8, Work: []Work{
 			{Job: "key", Attempt: 1, Kind: CatchUp, NotBefore: 9, NotAfter: 10, Replacing: true},
-			{Job: "b", Attempt: 1, Phase: Granted, Kind: Manual, Request: 11, Asked: 12, Holder: 13, Token: 14, WasGranted: true, NoRetry: true},
+			{Job: "b", Attempt: 1, Phase: Granted, Kind: Manual, Request: 11, RequestedAt: 12, Holder: 13, Token: 14, WasGranted: true, NoRetry: true},
 			{Job: "c", Attempt: 2, Phase: Ended, Kind: Requested, Request: 11, RetryDelays: 15, Holder: 13, Token: 14000, WasGranted: true,
 				Result: Lost, Cause: NoTrace, EndedAt: 16},
 			{Job: "d", Attempt: 1, Phase: Settled, Kind: Repeated, Request: 11, WasGranted: true, Result: Succeeded},
 			{Job: "e", Attempt: 1, Kind: Backfilled, Request: 11, BeforeJoining: true, AfterSum: AfterSum([]string{"c", "d"})},
 		}}},
-		Outbox: Outbox{{Run: Run{"key", "b", 17, 18, 3}, First: 19, Count: 20, Asked: 21, Ended: 22, Result: Blocked, Cause: JobMissing, Holder: 23, Final: true}},
+		Outbox: Outbox{{Run: Run{"key", "b", 17, 18, 3}, First: 19, Count: 20, RequestedAt: 21, Ended: 22, Result: Blocked, Cause: JobMissing, Holder: 23, Final: true}},
 		Token:  24, Receipts: []Receipt{{25, 26, 27}}, NeverStarted: Spans{{28, 29}}, LastFailure: Marks{{"b", 30}}, QueuePosition: Marks{{"c", 31}},
 		Membership:  Membership{FirstJobs: []string{"b", "key"}, Joined: Marks{{"b", 32}}, Left: Marks{{"f", 33}}},
 		Assignments: Assignments{{Span{34, 35}, noChain}},
@@ -45,6 +48,17 @@ func TestFormatIsThatOfTheRelease(t *testing.T) {
 	if got := s.Encode("key"); !bytes.Equal(got, released) {
 		t.Errorf("encoded as %x", got)
 	}
+}
+
+// Different versions read the journal and the requests of a handover, so the JSON names must not change.
+func TestRenamedFieldsKeepTheirJSONNames(t *testing.T) {
+	var entry Entry
+	require.NoError(t, json.Unmarshal([]byte(`{"Asked": 1}`), &entry))
+	assert.Equal(t, Entry{RequestedAt: 1}, entry, "journal entry")
+
+	var request Request
+	require.NoError(t, json.Unmarshal([]byte(`{"EndedAsked": {"j": 2}, "Once": true, "Passed": true}`), &request))
+	assert.Equal(t, Request{EndedRequestedAt: map[string]Time{"j": 2}, NoRetry: true, PassedOver: true}, request, "request")
 }
 
 func TestStatesSurviveEncoding(t *testing.T) {

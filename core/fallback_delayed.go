@@ -53,7 +53,7 @@ func (c *candidate) turnOf(firing Time) (turn Time) {
 	facts := c.in.Facts[c.work.Job]
 	for _, run := range facts.Running {
 		isAlive := run.Contact != NoContact || facts.RunsHere
-		isScheduled := run.Firing != 0 && run.Asked == 0 && run.Attempt == 1
+		isScheduled := run.Firing != 0 && run.RequestedAt == 0 && run.Attempt == 1
 		isInOtherLane := c.state.Rounds.At(run.Firing) == nil
 		if lag := run.Started - run.Firing; isAlive && isScheduled && isInOtherLane && lag >= minLag {
 			turn = firing + lag

@@ -78,7 +78,7 @@ func (c *candidate) isRetriedAlone() bool {
 		return false
 	}
 	twin := r.Of(c.work.Job)
-	return twin != nil && twin.isRetry() && twin.Phase != Settled && twin.Asked == c.work.Asked
+	return twin != nil && twin.isRetry() && twin.Phase != Settled && twin.RequestedAt == c.work.RequestedAt
 }
 
 // skipAttemptsMadeAlone moves a waiting retry of the shared state past the attempts that ran in the Alone
@@ -103,7 +103,7 @@ func (p *planner) skipAttemptsMadeAlone(r *Round, w *Work) {
 func newestAloneAttempt(records []Record, round *Round, w *Work) (newest *Record) {
 	attempt := w.Attempt
 	for i, r := range records {
-		sameWork := r.Firing != 0 && r.Firing == round.Firing && r.Asked == w.Asked
+		sameWork := r.Firing != 0 && r.Firing == round.Firing && r.RequestedAt == w.RequestedAt
 		if sameWork && r.AloneSince != 0 && r.Attempt >= attempt {
 			newest, attempt = &records[i], r.Attempt
 		}

@@ -32,7 +32,7 @@ func (s State) fenced(upTo Time) State {
 	s.Clocks.dropGapBehind(s.Fence.UpTo)
 	for i := range s.Outbox {
 		o := &s.Outbox[i]
-		if o.Holder == 0 && max(o.First, o.Asked) <= upTo {
+		if o.Holder == 0 && max(o.First, o.RequestedAt) <= upTo {
 			o.Result, o.Cause = Unknown, Fenced
 		}
 	}

@@ -101,7 +101,7 @@ func (p *planner) grant(r *Round, w *Work, j *Job) {
 	p.state.Token = p.nextToken(r, w)
 	w.GrantTo(p.in.Agent.Holder, p.state.Token)
 	p.out.Starts = append(p.out.Starts, Start{
-		Entry: Entry{Run: p.chain.run(r, w), Asked: w.Asked, Token: w.Token, Uses: j.Uses, ContactLimit: j.ContactLimit},
+		Entry: Entry{Run: p.chain.run(r, w), RequestedAt: w.RequestedAt, Token: w.Token, Uses: j.Uses, ContactLimit: j.ContactLimit},
 		Kind:  w.Kind, NotAfter: w.NotAfter, Sources: p.chain.sourcesOf(r, w, j.Sources, p.in.Facts),
 	})
 	if j.needsSlots() {
@@ -142,7 +142,7 @@ func (p *planner) lacksSlots(run Run, j *Job) bool {
 // ticket returns a request for the slots that w needs.
 func (p *planner) ticket(r *Round, w *Work, j *Job) Ticket {
 	position := cmp.Or(p.state.QueuePosition.Of(w.Job), r.Firing)
-	due := max(position, w.Asked, w.NotBefore)
+	due := max(position, w.RequestedAt, w.NotBefore)
 	if p.chain.movesRetry(r, w) { // The nodes keep their order while they wait for a slot.
 		delay, _ := p.retryDelayHere(r, w)
 		due += delay

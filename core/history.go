@@ -26,18 +26,18 @@ type JobFacts struct {
 
 // Record is a run in the history.
 type Record struct {
-	ID             string
-	Firing, Asked  Time // as in Round and Work
-	Attempt        int
-	Node           string
-	Started, Ended Time   // Started is 0 if no start is known
-	Result         Result // 0 while it is running
-	Manual         bool   // a person has started it
-	RetryFollows   bool   // the run's node expected another attempt
-	NoRetry        bool   // as in Entry
-	IsCheck        bool   // a manual poll without a firing has said "not yet"
-	Request        uint64 // as in Work
-	Inferred       bool   // another node has written the record from an outcome, so its times are estimates
+	ID                  string
+	Firing, RequestedAt Time // as in Round and Work
+	Attempt             int
+	Node                string
+	Started, Ended      Time   // Started is 0 if no start is known
+	Result              Result // 0 while it is running
+	Manual              bool   // a person has started it
+	RetryFollows        bool   // the run's node expected another attempt
+	NoRetry             bool   // as in Entry
+	IsCheck             bool   // a manual poll without a firing has said "not yet"
+	Request             uint64 // as in Work
+	Inferred            bool   // another node has written the record from an outcome, so its times are estimates
 
 	// AloneSince is 0 unless the run started in the Alone lane. If it is set, the run's node has decided all
 	// firings in the interval (AloneSince, Firing]. One record therefore also covers skipped firings, and
@@ -223,7 +223,7 @@ func (p *planner) retryResolvedAt(job string, firing Time) (at Time) {
 	requestsMayGoElsewhere := p.chain.lane() == Alone || p.chain.Timetable.isNever()
 	for r := range facts.all {
 		if requestsMayGoElsewhere && r.Firing == firing {
-			at = max(at, r.Asked)
+			at = max(at, r.RequestedAt)
 		}
 	}
 	if len(p.chain.Jobs) > 1 || len(facts.Ended) == 0 {

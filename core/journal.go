@@ -7,14 +7,14 @@ import "slices"
 type Holder uint64
 
 // Entry is a run in the journal of its node. The entry exists from just before the process starts until the
-// end of the run is stored in the state. The field names are part of the stored format.
+// end of the run is stored in the state. The JSON field names are part of the stored format.
 type Entry struct {
 	Run
-	Asked   Time     // as in Work
-	Token   uint64   // the fencing token, which never decreases within a chain
-	Uses    []string // the shared limits in which the run holds a slot
-	Result  Result   // 0 while its process may exist
-	EndedAt Time
+	RequestedAt Time     `json:"Asked"` // as in Work
+	Token       uint64   // the fencing token, which never decreases within a chain
+	Uses        []string // the shared limits in which the run holds a slot
+	Result      Result   // 0 while its process may exist
+	EndedAt     Time
 	// NoRetry is set if the run failed in a way that makes a retry pointless, or if a person has cancelled the run.
 	NoRetry bool `json:",omitempty"`
 	// ContactLimit is from the definition with which the run has started.

@@ -55,7 +55,7 @@ func lastTellingRun(ended []Record, j *Job) (last *Record) {
 			// A loss may be recorded long after its run, when a later run has already succeeded.
 			outdated := r.Started < successStarted
 			if r.Started == 0 {
-				outdated = max(r.Firing, r.Asked) < successFiring
+				outdated = max(r.Firing, r.RequestedAt) < successFiring
 			}
 			if outdated {
 				continue

@@ -119,7 +119,7 @@ func (l *Loop) kill(run Run) {
 // whose grants may only have been lost with the store's data, because no other node would finish their work.
 func (l *Loop) givenUpRuns(t *trackedChain, s *State) (runs []Run) {
 	for run, e := range t.journal {
-		grantMayBeLost := max(run.Firing, e.Asked) <= s.Fence.UpTo
+		grantMayBeLost := max(run.Firing, e.RequestedAt) <= s.Fence.UpTo
 		if l.contactTimers[run] != nil && !grantMayBeLost {
 			runs = append(runs, run)
 		}

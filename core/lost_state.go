@@ -19,7 +19,7 @@ func (p *planner) lastFiringOfLostState() (last Time) {
 	}
 	for _, job := range p.storedFirstJobs() {
 		for r := range p.in.Facts[job].all {
-			wasScheduled := r.Asked == 0 && r.AloneSince == 0
+			wasScheduled := r.RequestedAt == 0 && r.AloneSince == 0
 			isOlderThanState := r.Firing <= min(s.Progress.Since, s.Fence.UpTo)
 			if wasScheduled && isOlderThanState && s.NeverStarted.Has(r.Firing) {
 				last = max(last, r.Firing)

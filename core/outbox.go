@@ -9,14 +9,14 @@ type Outbox []Outcome
 // Unknown.
 type Outcome struct {
 	Run
-	First  Time  // the oldest of the firings; Run.Firing is the newest
-	Count  int64 // the number of firings; 0 if their timetable is unknown
-	Asked  Time  // as in Work
-	Ended  Time  // the end time of a retry; omitted for first attempts to save space
-	Result Result
-	Cause  Cause
-	Holder Holder // 0 if it was never granted
-	Final  bool   // no retry follows
+	First       Time  // the oldest of the firings; Run.Firing is the newest
+	Count       int64 // the number of firings; 0 if their timetable is unknown
+	RequestedAt Time  // as in Work
+	Ended       Time  // the end time of a retry; omitted for first attempts to save space
+	Result      Result
+	Cause       Cause
+	Holder      Holder // 0 if it was never granted
+	Final       bool   // no retry follows
 }
 
 // Result says how an attempt ended, including the cases in which it never started. The numeric values are part
@@ -83,7 +83,7 @@ func (o Outcome) isReportedByOwner() bool {
 // addOutcome puts the outcome of ended work into the outbox.
 func (p *planner) addOutcome(r *Round, w *Work, final bool) {
 	o := Outcome{
-		Run: p.chain.run(r, w), First: r.Firing, Count: 1, Asked: w.Asked,
+		Run: p.chain.run(r, w), First: r.Firing, Count: 1, RequestedAt: w.RequestedAt,
 		Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: final,
 	}
 	if w.isRetry() {

@@ -137,7 +137,7 @@ func TestFiringsOfAHandoverAllStart(t *testing.T) {
 
 func TestBootEndsTheRetryOfTheLastOne(t *testing.T) {
 	chain := &Chain{Key: "j", Jobs: []*Job{{Name: "j"}}, Timetable: Never, MaxWaiting: 1000}
-	s := State{Rounds: []Round{{Work: []Work{{Job: "j", Kind: Requested, Request: 1, Asked: 1, Attempt: 2, NotBefore: hour}}}}}
+	s := State{Rounds: []Round{{Work: []Work{{Job: "j", Kind: Requested, Request: 1, RequestedAt: 1, Attempt: 2, NotBefore: hour}}}}}
 	in := owner(2 * hour)
 	in.Requests = []Request{{ID: 2, Action: Boot, Job: "j"}}
 	if starts := Plan(chain, s, in).Starts; len(starts) != 1 || starts[0].Request != 2 {

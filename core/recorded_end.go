@@ -25,7 +25,7 @@ func (f JobFacts) provenEnd(run Run, now Time) (record *Record, from Time) {
 
 // isOf reports whether the record is about the given attempt. Versions before 0.9 do not record requests.
 func (r *Record) isOf(run Run) bool {
-	isScheduled := r.Firing != 0 && r.Asked == 0
+	isScheduled := r.Firing != 0 && r.RequestedAt == 0
 	isIdentified := isScheduled || r.Request != 0
 	return isIdentified && r.Firing == run.Firing && r.Request == run.Request && r.Attempt == run.Attempt
 }

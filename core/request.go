@@ -31,7 +31,7 @@ const (
 	CancelRetries
 )
 
-// Request is an action on a chain. The field names must not change, because an in-place upgrade passes
+// Request is an action on a chain. The JSON field names must not change, because an in-place upgrade passes
 // requests to the next version as JSON.
 type Request struct {
 	ID         uint64 // random, not 0
@@ -46,7 +46,7 @@ type Request struct {
 	// Again allows starting a firing that may have run already, or deciding an approval that is no longer
 	// pending.
 	Again bool
-	// Replaces is used with Again, and holds the Work.Asked of the decision that the user wants to override. A
+	// Replaces is used with Again, and holds the Work.RequestedAt of the decision that the user wants to override. A
 	// newer decision is not overridden.
 	Replaces Time
 	// With lists additional jobs to repeat in a Backfill with Again. Their owners start them. A step that
@@ -58,9 +58,9 @@ type Request struct {
 	// Ended holds the results of the other jobs in the round of Firing, in case the state no longer has that
 	// round.
 	Ended map[string]Result
-	// EndedAsked holds the Work.Asked of the results in Ended, for the jobs that are sources. A source is absent if
-	// its result is only presumed from the lack of a record, or of the record of its end.
-	EndedAsked map[string]Time `json:",omitempty"`
+	// EndedRequestedAt holds the Work.RequestedAt of the results in Ended, for the jobs that are sources. A source is
+	// absent if its result is only presumed from the lack of a record, or of the record of its end.
+	EndedRequestedAt map[string]Time `json:"EndedAsked,omitempty"`
 	// Sources lists the sources of Job whose values the user has not supplied.
 	Sources []string `json:",omitempty"`
 	// PassedOver is set if the history records that the job did not start in the round of Firing. It is used
@@ -75,9 +75,9 @@ func (q Request) isDecision() bool { return q.Action == Approve || q.Action == R
 // Receipt proves that a request was applied. It prevents a node whose write was not confirmed from applying
 // the request twice.
 type Receipt struct {
-	ID    uint64
-	At    Time
-	Asked Time // the Work.Asked of the work that the request added or decided
+	ID          uint64
+	At          Time
+	RequestedAt Time // the Work.RequestedAt of the work that the request added or decided
 }
 
 // Reply says what became of a request.
@@ -99,9 +99,9 @@ const (
 
 // Answer is the reply to a request.
 type Answer struct {
-	ID    uint64
-	Reply Reply
-	Asked Time // the Work.Asked of the work that the request added or decided
+	ID          uint64
+	Reply       Reply
+	RequestedAt Time // the Work.RequestedAt of the work that the request added or decided
 }
 
 // handleRequest applies a request at most once, even if the request is passed to several plans.
@@ -109,17 +109,17 @@ func (p *planner) handleRequest(q Request) {
 	if q.Action == StartJob {
 		p.forgetUnusedStart(q)
 	}
-	if asked, applied := p.wasApplied(q); applied {
+	if requestedAt, applied := p.wasApplied(q); applied {
 		reply := p.renewGrant(q)
-		p.out.Answers = append(p.out.Answers, Answer{ID: q.ID, Reply: reply, Asked: asked})
+		p.out.Answers = append(p.out.Answers, Answer{ID: q.ID, Reply: reply, RequestedAt: requestedAt})
 		return
 	}
 	w, reply := p.applyRequest(q)
 	switch reply {
 	case stillWaiting:
 	case Accepted:
-		p.state.Receipts = append(p.state.Receipts, Receipt{ID: q.ID, At: p.in.Now, Asked: w.Asked})
-		p.out.Answers = append(p.out.Answers, Answer{ID: q.ID, Reply: reply, Asked: w.Asked})
+		p.state.Receipts = append(p.state.Receipts, Receipt{ID: q.ID, At: p.in.Now, RequestedAt: w.RequestedAt})
+		p.out.Answers = append(p.out.Answers, Answer{ID: q.ID, Reply: reply, RequestedAt: w.RequestedAt})
 	default:
 		p.out.Answers = append(p.out.Answers, Answer{ID: q.ID, Reply: reply})
 	}
@@ -138,17 +138,17 @@ func (p *planner) forgetUnusedStart(q Request) {
 	}
 }
 
-// wasApplied reports whether an earlier write has applied a request, and returns the Work.Asked of the
+// wasApplied reports whether an earlier write has applied a request, and returns the Work.RequestedAt of the
 // affected work.
-func (p *planner) wasApplied(q Request) (asked Time, applied bool) {
+func (p *planner) wasApplied(q Request) (requestedAt Time, applied bool) {
 	for _, receipt := range p.state.Receipts {
 		if receipt.ID == q.ID {
-			return receipt.Asked, true
+			return receipt.RequestedAt, true
 		}
 	}
 	for _, w := range p.state.Rounds.all() { // A clock jump may have expired the receipt.
 		if w.Request == q.ID && w.Job == q.Job {
-			return w.Asked, true
+			return w.RequestedAt, true
 		}
 	}
 	return 0, false
@@ -227,7 +227,7 @@ func (p *planner) boot(q Request) *Work {
 			w.end(Cancelled, Resolved)
 		}
 	}
-	r := p.state.Rounds.Insert(Round{Work: []Work{{Job: q.Job, Attempt: 1, Kind: Requested, Request: q.ID, Asked: p.in.Now}}})
+	r := p.state.Rounds.Insert(Round{Work: []Work{{Job: q.Job, Attempt: 1, Kind: Requested, Request: q.ID, RequestedAt: p.in.Now}}})
 	p.state.Rounds.endOtherRetries(r, &r.Work[0], Superseded)
 	return &r.Work[0]
 }

@@ -38,7 +38,7 @@ func (p *planner) approvalToDecide(q Request, j *Job) (*Work, Reply) {
 		return w, Accepted
 	}
 
-	decisionStands := w != nil && (w.Result == Succeeded || w.Asked > q.Replaces)
+	decisionStands := w != nil && (w.Result == Succeeded || w.RequestedAt > q.Replaces)
 	if !q.Again || decisionStands {
 		return nil, NotWaiting
 	}

@@ -8,12 +8,12 @@ import (
 // addRequestedWork adds work for the requested jobs and their dependent steps to the firing's round, and
 // returns the round. If any of these jobs is still running in that round, it changes nothing and returns nil.
 func (p *planner) addRequestedWork(q Request) *Round {
-	asked := p.in.Now
+	requestedAt := p.in.Now
 	for _, w := range p.workToRepeat(q) {
 		if p.isRunning(p.state.Rounds.At(q.Firing), w) {
 			return nil
 		}
-		asked = max(asked, w.Asked+1) // Asked orders the repeats, so it must increase even if clocks differ.
+		requestedAt = max(requestedAt, w.RequestedAt+1) // This time orders the repeats, so it must increase even if clocks differ.
 	}
 
 	kinds := p.chain.requestedJobs(q)
@@ -22,7 +22,7 @@ func (p *planner) addRequestedWork(q Request) *Round {
 	for _, j := range p.chain.Jobs {
 		if kind, requested := kinds[j.Name]; requested {
 			p.replaceWork(r, Work{
-				Job: j.Name, Attempt: 1, Kind: kind, Request: q.ID, Asked: asked,
+				Job: j.Name, Attempt: 1, Kind: kind, Request: q.ID, RequestedAt: requestedAt,
 				AfterSum: AfterSum(j.After), BeforeJoining: kind == Backfilled && q.Firing <= joined[j.Name],
 			})
 		}
@@ -120,13 +120,13 @@ func (p *planner) restoredRound(q Request) Round {
 		switch {
 		case q.Ended[j.Name] != 0:
 			w.Phase, w.Result = Settled, q.Ended[j.Name]
-			asked, isRecorded := q.EndedAsked[j.Name]
-			w.Asked = asked
+			requestedAt, isRecorded := q.EndedRequestedAt[j.Name]
+			w.RequestedAt = requestedAt
 			if j.IsSource && !isRecorded && w.Result.provesNoStart() {
 				w.Cause = NoTrace
 			}
 		case q.Action == StartRound && !j.Disabled:
-			w.Asked, w.AfterSum = p.in.Now, AfterSum(j.After)
+			w.RequestedAt, w.AfterSum = p.in.Now, AfterSum(j.After)
 			if !j.isStep() {
 				w.NotBefore = p.in.Now + RequestLimit // Its own request is probably on the way.
 			}

@@ -51,7 +51,7 @@ func isRetried(r *Round, w *Work, j *Job, result Result) bool {
 func nextAttempt(r *Round, failed *Work, j *Job) Work {
 	delay := j.Retry.delay(failed.Job, r.Firing, failed.Attempt)
 	next := Work{
-		Job: failed.Job, Kind: failed.Kind, Request: failed.Request, Asked: failed.Asked,
+		Job: failed.Job, Kind: failed.Kind, Request: failed.Request, RequestedAt: failed.RequestedAt,
 		Attempt: failed.Attempt + 1, NotBefore: failed.EndedAt + delay,
 	}
 	if !failed.isScheduled() {

@@ -31,7 +31,7 @@ func (r *Round) IsOver() bool {
 }
 
 // earliestGrant returns the earliest time at which w could have been granted.
-func (r *Round) earliestGrant(w *Work) Time { return max(r.Firing, w.Asked) + w.RetryDelays }
+func (r *Round) earliestGrant(w *Work) Time { return max(r.Firing, w.RequestedAt) + w.RetryDelays }
 
 // Rounds are the open rounds of a chain, in the order of their firings.
 type Rounds []Round

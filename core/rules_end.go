@@ -127,7 +127,7 @@ func (c *candidate) dropped() verdict {
 // retryWasResolved implements "a manual run that succeeds ends the pending retry" for runs in another lane. Within one
 // state, resolveRetries does that.
 func retryWasResolved(c *candidate) verdict {
-	if c.retryResolvedAt(c.work.Job, c.round.Firing) > max(c.round.Firing, c.work.Asked) {
+	if c.retryResolvedAt(c.work.Job, c.round.Firing) > max(c.round.Firing, c.work.RequestedAt) {
 		return cancelled(Resolved)
 	}
 	return undecided

@@ -99,7 +99,7 @@ func (p *planner) hasNewerFiring(r *Round) bool {
 func (p *planner) holderExpectsAnotherPoll(r *Round, w *Work) bool {
 	announced := false
 	for record := range p.in.Facts[w.Job].all {
-		if record.Firing == r.Firing && record.Asked == w.Asked && record.Attempt > w.Attempt {
+		if record.Firing == r.Firing && record.RequestedAt == w.RequestedAt && record.Attempt > w.Attempt {
 			return false // The node has gone on polling without a majority.
 		}
 		if record.RetryFollows && record.isOf(p.chain.run(r, w)) {

@@ -168,7 +168,7 @@ func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
 		}
 		for r := range p.in.Facts[job].all {
 			from := r.Firing
-			if r.Asked == 0 && r.AloneSince == 0 {
+			if r.RequestedAt == 0 && r.AloneSince == 0 {
 				from = 0 // The state that scheduled this run has also decided the earlier firings.
 			}
 			due.cut(t, from, r.Firing)

@@ -192,12 +192,12 @@ func (w *world) parseRequest(args []string) Request {
 		if !isResult {
 			continue
 		}
-		result, asked, isRecorded := strings.Cut(text, "@")
+		result, requestedAt, isRecorded := strings.Cut(text, "@")
 		put(&q.Ended, job, results[result])
-		if isRecorded && asked != "" {
-			put(&q.EndedAsked, job, w.parseTime(asked))
+		if isRecorded && requestedAt != "" {
+			put(&q.EndedRequestedAt, job, w.parseTime(requestedAt))
 		} else if isRecorded {
-			put(&q.EndedAsked, job, 0)
+			put(&q.EndedRequestedAt, job, 0)
 		}
 	}
 	return q

@@ -261,7 +261,7 @@ func (n *node) start(s Start) {
 	n.print(n, "start", text)
 	j := n.loaded[s.Job]
 	r := &testRun{
-		Record: Record{Firing: s.Firing, Asked: s.Asked, Attempt: s.Attempt, Started: n.now, Manual: s.Kind == Manual, Node: n.name, Request: s.Request},
+		Record: Record{Firing: s.Firing, RequestedAt: s.RequestedAt, Attempt: s.Attempt, Started: n.now, Manual: s.Kind == Manual, Node: n.name, Request: s.Request},
 		run:    s.Run, node: n, endsAt: n.uptime + j.takes, result: Succeeded,
 	}
 	r.ID = "run of " + formatTime(n.now) + " on " + n.name

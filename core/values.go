@@ -56,7 +56,7 @@ func (c *Chain) sourceOf(r *Round, step *Work, job string, facts JobFacts) Sourc
 		return Source{Job: job, Status: NeverKnown}
 	case w.isRestoredResult():
 		wanted = func(record *Record) bool {
-			return isFinal(record) && record.Result == w.Result && record.Asked >= w.Asked
+			return isFinal(record) && record.Result == w.Result && record.RequestedAt >= w.RequestedAt
 		}
 	case w.isRetry() || w.WasGranted && w.Result.isOfProcess():
 		wanted = func(record *Record) bool { return record.isEndOf(w.attemptID()) && record.Result != Lost }
@@ -66,7 +66,7 @@ func (c *Chain) sourceOf(r *Round, step *Work, job string, facts JobFacts) Sourc
 
 	last := c.newestRecord(facts, r.Firing, wanted)
 	if last != nil && last.isDroppedRetry() {
-		last = c.newestRecord(facts, r.Firing, func(record *Record) bool { return record.isEndOf(AttemptID{last.Asked, last.Attempt - 1}) })
+		last = c.newestRecord(facts, r.Firing, func(record *Record) bool { return record.isEndOf(AttemptID{last.RequestedAt, last.Attempt - 1}) })
 	}
 	switch {
 	case last != nil && last.Result == Lost:
@@ -133,10 +133,10 @@ func (c *Chain) sourcesOf(r *Round, w *Work, jobs []string, facts map[string]Job
 // an earlier attempt, because that record has the values of the start.
 func (c *Chain) awaitedRecords(r *Round, w *Work, j *Job, facts map[string]JobFacts) []string {
 	jobs := notArrived(c.sourcesOf(r, w, j.Sources, facts))
-	if !j.Retry.Polls || !j.HasParameters || !w.isRetry() || w.Asked == 0 || r.Firing == 0 {
+	if !j.Retry.Polls || !j.HasParameters || !w.isRetry() || w.RequestedAt == 0 || r.Firing == 0 {
 		return jobs
 	}
-	hasStarted := func(record *Record) bool { return record.Asked == w.Asked && record.Started != 0 }
+	hasStarted := func(record *Record) bool { return record.RequestedAt == w.RequestedAt && record.Started != 0 }
 	if c.newestRecord(facts[j.Name], r.Firing, hasStarted) == nil {
 		jobs = append(jobs, j.Name)
 	}

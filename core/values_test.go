@@ -18,7 +18,7 @@ func TestReopenedRoundIgnoresTheValuesOfAnOlderRepeat(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.repeat.ID, c.repeat.Firing = "repeat", hour
-			c.repeat.Asked, c.repeat.Attempt = 2*hour, 1
+			c.repeat.RequestedAt, c.repeat.Attempt = 2*hour, 1
 			facts := JobFacts{Ended: []Record{first, c.repeat}}
 			got := hourly("load", 1).sourceOf(&Round{Firing: hour}, &Work{Kind: Manual}, "load", facts)
 			assert.Equal(t, c.want, got, "source")

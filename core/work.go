@@ -14,9 +14,9 @@ type Work struct {
 	Attempt int // from 1
 	Phase   Phase
 
-	Kind    WorkKind
-	Request uint64 // the ID of the request that added it; 0 if the schedule did
-	Asked   Time   // when that request was applied
+	Kind        WorkKind
+	Request     uint64 // the ID of the request that added it; 0 if the schedule did
+	RequestedAt Time   // when that request was applied
 
 	// The work may start from NotBefore to NotAfter. 0 means that there is no limit. For a delayed firing,
 	// NotBefore is when it got its turn; see fallback_delayed.go.

@@ -46,11 +46,11 @@ func (a *Approval) text() string {
 	return text
 }
 
-// Awaited is a round that waits for a decision on an approval.
+// Awaited is a round that waits for a decision on an approval. Its JSON form is sent to other nodes.
 type Awaited struct {
-	At    time.Time // the round's firing time
-	Asked time.Time // when a user started or repeated the round; zero for a scheduled round
-	Local bool      // the round exists only on this node
+	At          time.Time // the round's firing time
+	RequestedAt time.Time `json:"Asked"` // when a user started or repeated the round; zero for a scheduled round
+	Local       bool      // the round exists only on this node
 }
 
 // Decide approves or rejects a waiting approval step, and returns the firing time of its round. If several

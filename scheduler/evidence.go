@@ -90,21 +90,22 @@ func (r pastRound) recordShowsNoStart(job *jobspec.Job) bool {
 
 // isFirstPass reports whether work requested at the given time was part of the round's original execution
 // rather than a repeat. The zero time denotes scheduled work.
-func (r pastRound) isFirstPass(asked time.Time) bool {
-	if asked.IsZero() {
+func (r pastRound) isFirstPass(requestedAt time.Time) bool {
+	if requestedAt.IsZero() {
 		return true
 	}
 	return slices.ContainsFunc(r.chain.firsts, func(e *trackedJob) bool {
-		run := r.history.RecordOf(e.name, r.at, asked, 1, r.Scope)
-		isNewRound := !firesAt(e.job, r.at) && asked.Sub(r.at) < roundSearch
+		run := r.history.RecordOf(e.name, r.at, requestedAt, 1, r.Scope)
+		isNewRound := !firesAt(e.job, r.at) && requestedAt.Sub(r.at) < roundSearch
 		return run != nil && (run.Backfill || isNewRound)
 	})
 }
 
 // describeIn adds the results of the round to a request that may reopen it.
-func (r pastRound) describeIn(q *core.Request) { q.Ended, q.EndedAsked = r.results() }
+func (r pastRound) describeIn(q *core.Request) { q.Ended, q.EndedRequestedAt = r.results() }
 
-// results returns core.Request.Ended and EndedAsked. Only a job with evidence of a success lets the steps after it run.
+// results returns core.Request.Ended and EndedRequestedAt. Only a job with evidence of a success lets the steps after
+// it run.
 func (r pastRound) results() (ended map[string]core.Result, sources map[string]core.Time) {
 	ended, sources = make(map[string]core.Result, len(r.chain.members)), make(map[string]core.Time)
 	jobs := lists.Map(r.chain.members, func(e *trackedJob) *jobspec.Job { return e.job })

@@ -60,7 +60,7 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 
 func recordOf(run *history.Run) core.Record {
 	return core.Record{
-		ID: run.ID, Firing: millis(run.Firing), Asked: millis(run.RepeatedAt), Attempt: run.Attempt,
+		ID: run.ID, Firing: millis(run.Firing), RequestedAt: millis(run.RepeatedAt), Attempt: run.Attempt,
 		Started: millis(run.StartedAt), Ended: millis(run.FinishedAt), Result: outcome.ResultOf(run.Outcome),
 		Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
 		Node: run.Node, Request: run.Request, SeenToEnd: run.SeenToEnd, IsCheck: run.IsCheck(),

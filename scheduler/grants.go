@@ -12,11 +12,11 @@ import (
 // Grant is a run of another node that the cluster's state shows as in progress. A node that has started after the run may
 // have no record of the run.
 type Grant struct {
-	Firing  time.Time // zero for a start that is not tied to a firing
-	Asked   time.Time // when a user asked for the run; zero if it was scheduled
-	Attempt int
-	Node    string // empty if the name is not known
-	Silent  bool   // the node does not answer
+	Firing      time.Time // zero for a start that is not tied to a firing
+	RequestedAt time.Time // when a user asked for the run; zero if it was scheduled
+	Attempt     int
+	Node        string // empty if the name is not known
+	Silent      bool   // the node does not answer
 	// LostAt is when lostAfter makes the cluster give the run up, if its node stays silent. It is zero otherwise.
 	LostAt time.Time
 }
@@ -34,7 +34,7 @@ func (r *clusterView) grantsOfOtherNodes(open *openRounds) map[string][]Grant {
 			}
 			run := core.Run{Chain: sharedLane.Key(open.chain.name), Job: w.Job, Firing: round.Firing, Request: w.Request, Attempt: w.Attempt}
 			grants[w.Job] = append(grants[w.Job], Grant{
-				Firing: timeOf(round.Firing), Asked: timeOf(w.Asked), Attempt: w.Attempt,
+				Firing: timeOf(round.Firing), RequestedAt: timeOf(w.RequestedAt), Attempt: w.Attempt,
 				Node: r.nodeOf(w.Holder), Silent: r.Presence(w.Holder) != core.Alive,
 				LostAt: timeOf(r.loop.GivenUpAt(run, w.Holder)),
 			})

@@ -205,7 +205,7 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 func (s *supervisor) endUnadopted() {
 	for _, j := range s.left {
 		if j.Ending() == history.Replaced {
-			s.outcomes.replacedHere(j.Run, j.Asked)
+			s.outcomes.replacedHere(j.Run, j.RequestedAt)
 		}
 		s.loop.Ended(j.Run, j.resultFor(core.Lost), millis(s.now()))
 	}

@@ -137,7 +137,7 @@ func (v *inspector) awaiting(open *openRounds, e *trackedJob) (list []Awaited) {
 		}
 		key := open.runOf(e.name, round.Firing).Chain
 		if job := v.loop.Reached(key, round.Firing, e.name); job != nil && job.Approval {
-			list = append(list, Awaited{At: timeOf(round.Firing), Asked: timeOf(w.Asked), Local: core.LaneOf(key) != sharedLane})
+			list = append(list, Awaited{At: timeOf(round.Firing), RequestedAt: timeOf(w.RequestedAt), Local: core.LaneOf(key) != sharedLane})
 		}
 	}
 	return list

@@ -65,7 +65,7 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 		return "", nil
 	}
 	entry := core.Entry{
-		Run: inst.run, Asked: millis(inst.record.RepeatedAt), Uses: limitNames(inst.record.Uses),
+		Run: inst.run, RequestedAt: millis(inst.record.RepeatedAt), Uses: limitNames(inst.record.Uses),
 		Result: result, EndedAt: at, NoRetry: inst.noRetry.Load(), ContactLimit: inst.limit,
 	}
 	stored := history.JournalRun{ID: inst.record.ID, Cancellation: inst.cancelled(), Left: inst.leftRunning, Termination: inst.termination}

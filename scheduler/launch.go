@@ -62,7 +62,7 @@ func (s *supervisor) granted(g core.Start) {
 	inst.run, inst.until = g.Run, g.NotAfter
 	inst.limit = g.ContactLimit
 	if g.Firing != 0 {
-		r.RepeatedAt = timeOf(g.Asked)
+		r.RepeatedAt = timeOf(g.RequestedAt)
 	}
 	switch core.LaneOf(g.Chain) {
 	case sharedLane:

@@ -329,7 +329,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 		round := u.round(c, at, owed, runs)
 		for i := range round.Work {
 			if w := &round.Work[i]; !certain && w.Phase != core.Settled && !mayHaveStarted(u.plan.byName[w.Job].job, &round, w, fence) {
-				w.Asked = max(w.Asked, fence+1) // it can't have started, so the fence does not apply
+				w.RequestedAt = max(w.RequestedAt, fence+1) // it can't have started, so the fence does not apply
 			}
 		}
 		if !round.IsOver() {
@@ -418,10 +418,10 @@ func (u *upgrade) resume(round, recorded core.Round, fence core.Time, certain bo
 	for i := range round.Work {
 		w := &round.Work[i]
 		e, r := u.plan.configured(w.Job), u.newest(w.Job, timeOf(round.Firing))
-		if w.Phase == core.Settled || e == nil || max(round.Firing, w.Asked) > fence {
+		if w.Phase == core.Settled || e == nil || max(round.Firing, w.RequestedAt) > fence {
 			continue
 		}
-		if known := recorded.Of(w.Job); known != nil && r != nil && cmp.Or(cmp.Compare(millis(r.RepeatedAt), w.Asked), r.Attempt-w.Attempt) >= 0 {
+		if known := recorded.Of(w.Job); known != nil && r != nil && cmp.Or(cmp.Compare(millis(r.RepeatedAt), w.RequestedAt), r.Attempt-w.Attempt) >= 0 {
 			*w = *known
 		}
 		switch {
@@ -429,7 +429,7 @@ func (u *upgrade) resume(round, recorded core.Round, fence core.Time, certain bo
 		case mayHaveStarted(e.job, &round, w, fence), millis(u.history.RunsSince(w.Job)) >= round.Firing: // its record may be gone
 			w.Phase, w.Result, w.Cause = core.Ended, core.Unknown, core.Fenced
 		case !certain:
-			w.Asked = fence + 1
+			w.RequestedAt = fence + 1
 		}
 	}
 	return round
@@ -490,7 +490,7 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 			repeats[e.name] = timing.Later(r.StartedAt, r.FinishedAt)
 		}
 		_, owes := slices.BinarySearch(owed[e.name], at)
-		w.Asked = millis(repeats[e.name])
+		w.RequestedAt = millis(repeats[e.name])
 		switch {
 		case job.SwitchedOff():
 			continue
@@ -498,7 +498,7 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 			if !job.IsStep() {
 				w.Kind = core.CatchUp
 			}
-		case r == nil && w.Asked == 0 && len(runs[e.name]) >= history.DefaultLimits().RunsPerJob && millis(runs[e.name][0].Firing) > at:
+		case r == nil && w.RequestedAt == 0 && len(runs[e.name]) >= history.DefaultLimits().RunsPerJob && millis(runs[e.name][0].Firing) > at:
 			w.Result, w.Phase = core.Lost, core.Settled // it may have had a record
 		case r == nil && !job.IsStep():
 			w.Result, w.Phase = core.Missed, core.Settled

@@ -66,7 +66,7 @@ func (d *Dispatcher) Progress(job string) *Progress {
 			}
 			add(r.Firing, r.Firing)
 			if p.OldestReady.IsZero() && (w.Phase == core.Granted || d.loop.Reached(key, r.Firing, job) != nil) {
-				p.OldestReady, p.Requested = timeOf(r.Firing), timeOf(w.Asked)
+				p.OldestReady, p.Requested = timeOf(r.Firing), timeOf(w.RequestedAt)
 			}
 		}
 		for _, o := range s.Outbox {

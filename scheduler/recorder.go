@@ -73,9 +73,9 @@ func (s *recorder) miss(e *trackedJob, v Decided) {
 }
 
 // replacedHere stores an annotation saying that a local run was replaced by a newer run.
-func (s *recorder) replacedHere(run core.Run, asked core.Time) {
+func (s *recorder) replacedHere(run core.Run, requestedAt core.Time) {
 	e := s.plan.recorded(run.Job)
-	s.write(e, outcome.Replaced(s.describeJob(e), s.describeAgent(), run, asked))
+	s.write(e, outcome.Replaced(s.describeJob(e), s.describeAgent(), run, requestedAt))
 }
 
 // write adds a record to the history and to the job's decisions, and reports it.

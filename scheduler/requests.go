@@ -59,7 +59,7 @@ func (r *requests) answer(a core.Answer) {
 	}
 	delete(r.decisions, a.ID)
 	v.reply = a.Reply
-	v.record.RepeatedAt = timeOf(a.Asked)
+	v.record.RepeatedAt = timeOf(a.RequestedAt)
 	if a.Reply == core.Accepted && v.tracked != nil {
 		r.outcomes.endWithoutProcess(v.tracked, &v.record)
 	}

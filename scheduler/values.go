@@ -27,7 +27,7 @@ func (s *supervisor) supplyValues(inst *instance, g core.Start) {
 	if g.Kind == core.Manual {
 		values = *inst.record.RecordedValues()
 		s.rememberForPolls(inst, g)
-	} else if g.Firing != 0 && g.Asked != 0 && len(inst.job.Parameters) > 0 {
+	} else if g.Firing != 0 && g.RequestedAt != 0 && len(inst.job.Parameters) > 0 {
 		values, inheritErr = s.inheritValues(inst, g)
 	}
 
@@ -60,7 +60,7 @@ func (inst *instance) defaults() (defaults map[string]string) {
 }
 
 // roundStart identifies a manual start in a round. Its fields are as in core.Start.
-type roundStart struct{ firing, asked core.Time }
+type roundStart struct{ firing, requestedAt core.Time }
 
 // rememberForPolls keeps the values of a manual start that its record cannot carry, for the further polls on this node.
 func (s *supervisor) rememberForPolls(inst *instance, g core.Start) {
@@ -72,7 +72,7 @@ func (s *supervisor) rememberForPolls(inst *instance, g core.Start) {
 	if e.unrecorded == nil {
 		e.unrecorded = make(map[roundStart][]jobspec.EnvVar)
 	}
-	e.unrecorded[roundStart{g.Firing, g.Asked}] = inst.parameters
+	e.unrecorded[roundStart{g.Firing, g.RequestedAt}] = inst.parameters
 }
 
 // inheritValues gives a job the values that a user has set for it in a round. The job is a poll, a step of a repeated round, or
@@ -92,7 +92,7 @@ func (s *supervisor) inheritValues(inst *instance, g core.Start) (history.RunVal
 	}
 
 	values := history.RunValues{Set: make(map[string]string)}
-	remembered := e.unrecorded[roundStart{g.Firing, g.Asked}]
+	remembered := e.unrecorded[roundStart{g.Firing, g.RequestedAt}]
 	var missing []string
 	for _, p := range job.Parameters {
 		value, isSet := earlier.Set[p.Name]

@@ -83,5 +83,5 @@ func (w *hookWatcher) announce(job *jobspec.Job, node string, rounds []scheduler
 
 // roundID identifies the wait of a round on all nodes. A repeated round gets a new ID.
 func roundID(round scheduler.Awaited) string {
-	return fmt.Sprint(instant(round.At), " ", cmp.Or(round.Asked, round.At).UnixMilli())
+	return fmt.Sprint(instant(round.At), " ", cmp.Or(round.RequestedAt, round.At).UnixMilli())
 }

@@ -25,7 +25,7 @@ func TestWaitingRoundsAreReportedOnce(t *testing.T) {
 		clear(w.excused)
 		var ids []string
 		for _, day := range w.random.Perm(12) {
-			round := scheduler.Awaited{At: epoch.AddDate(0, 0, -day/2), Asked: w.now} // each is repeated once
+			round := scheduler.Awaited{At: epoch.AddDate(0, 0, -day/2), RequestedAt: w.now} // each is repeated once
 			w.awaiting = slices.DeleteFunc(w.awaiting[len(w.awaiting)/3:], func(a scheduler.Awaited) bool { return a.At.Equal(round.At) })
 			w.awaiting, ids = append(w.awaiting, round), append(ids, roundID(round))
 			victim, at := w.nodes[w.random.IntN(2)], w.random.IntN(30)

@@ -35,7 +35,7 @@ func (e *evaluator) addInterrupted() {
 		}
 		run := api.RunningRun{
 			Node: cmp.Or(grant.Node, "unknown"), Firing: api.At(grant.Firing), Attempt: grant.Attempt,
-			StartedAt: api.At(cmp.Or(grant.Asked, grant.Firing)), Unreachable: grant.Silent,
+			StartedAt: api.At(cmp.Or(grant.RequestedAt, grant.Firing)), Unreachable: grant.Silent,
 		}
 		e.results.Unrecorded = append(e.results.Unrecorded, run)
 		if grant.Silent {
@@ -51,7 +51,7 @@ const storeWait = 15 * time.Second
 // has not seen all the run's processes end, so no other node may continue the work.
 func (e *evaluator) isStillGranted(run *history.Run) bool {
 	isOfRun := func(g scheduler.Grant) bool {
-		return g.Firing.Equal(run.Firing) && g.Attempt == run.Attempt && g.Node == run.Node && !run.FinishedAt.Before(g.Asked)
+		return g.Firing.Equal(run.Firing) && g.Attempt == run.Attempt && g.Node == run.Node && !run.FinishedAt.Before(g.RequestedAt)
 	}
 	if run.SeenToEnd || run.Inferred || !slices.ContainsFunc(e.Status.Grants, isOfRun) {
 		return false
@@ -78,7 +78,7 @@ func (e *evaluator) hasRecordOf(grant scheduler.Grant) bool {
 	}
 	hasEnded := func(run *history.Run) bool {
 		isSameAttempt := run.Firing.Equal(grant.Firing) && run.Attempt == grant.Attempt
-		return isSameAttempt && run.Node == grant.Node && !run.FinishedAt.Before(grant.Asked)
+		return isSameAttempt && run.Node == grant.Node && !run.FinishedAt.Before(grant.RequestedAt)
 	}
 	return slices.ContainsFunc(e.Entry.RunningOn, isRunning) || slices.ContainsFunc(e.Runs, hasEnded)
 }

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
@@ -93,6 +96,13 @@ func TestHealthDefinitionReachesOtherNodes(t *testing.T) {
 			t.Errorf("other nodes see %s as %v, want %v: add it to Summary", field.Name, got, want)
 		}
 	}
+}
+
+// Nodes of different versions read each other's summaries.
+func TestAwaitedRoundKeepsItsJSONNames(t *testing.T) {
+	data, err := json.Marshal(scheduler.Awaited{At: time.Unix(0, 0).UTC(), RequestedAt: time.Unix(1, 0).UTC(), Local: true})
+	require.NoError(t, err)
+	assert.JSONEq(t, `{"At": "1970-01-01T00:00:00Z", "Asked": "1970-01-01T00:00:01Z", "Local": true}`, string(data))
 }
 
 // published returns a job as the other nodes see it.

@@ -91,7 +91,7 @@ func (q *inquiry) readState() {
 	q.work = round.Of(q.job.Name)
 	if q.work != nil {
 		q.result = q.work.Result
-		q.RepeatedAt = q.work.Asked.UTC()
+		q.RepeatedAt = q.work.RequestedAt.UTC()
 		return
 	}
 	if o := q.chain.Records.Unpublished(q.job.Name, q.at, time.Time{}); o != nil {

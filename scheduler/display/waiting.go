@@ -128,7 +128,7 @@ func (c *Chain) ranInFallback(firing core.Time, w *core.Work) bool {
 		return false
 	}
 	last := c.Records.Recent.Attempt(w.Job, firing.UTC(), c.Node.Name)
-	return last != nil && !last.AloneSince.IsZero() && last.Attempt >= w.Attempt && last.AttemptID().Asked == w.Asked
+	return last != nil && !last.AloneSince.IsZero() && last.Attempt >= w.Attempt && last.AttemptID().RequestedAt == w.RequestedAt
 }
 
 // CountWaiting returns how many retries of a job wait, and in how many rounds with several jobs it has not started.

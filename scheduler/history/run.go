@@ -175,7 +175,7 @@ func compareRuns(a, b *Run) int {
 
 // AttemptID identifies the run among the attempts of its firing.
 func (r *Run) AttemptID() core.AttemptID {
-	return core.AttemptID{Asked: core.TimeOf(r.RepeatedAt), Number: r.Attempt}
+	return core.AttemptID{RequestedAt: core.TimeOf(r.RepeatedAt), Number: r.Attempt}
 }
 
 // CompareAttempts orders the runs of one firing. An attempt that started sorts after a record that calls the same

@@ -22,7 +22,7 @@ func LookUp(h *history.DB, o core.Outcome, node, scope string) Known {
 		node = ""
 	}
 	known := Known{
-		Attempt: h.RecordOf(o.Job, o.Firing.UTC(), o.Asked.UTC(), o.Attempt, node),
+		Attempt: h.RecordOf(o.Job, o.Firing.UTC(), o.RequestedAt.UTC(), o.Attempt, node),
 		Newest:  h.Attempt(o.Job, o.Firing.UTC(), scope),
 	}
 	switch {

@@ -44,7 +44,7 @@ func Miss(job Job, by Agent, v Decided) Record {
 func (in *Input) newRun(trigger Trigger) *history.Run {
 	var repeat time.Time
 	if in.Firing != 0 {
-		repeat = in.Asked.UTC()
+		repeat = in.RequestedAt.UTC()
 	}
 	return &history.Run{
 		ID: in.NewID, Job: in.Job.Name, HostJob: in.Job.HostJob, EntryID: in.Job.EntryID, Trigger: string(trigger),

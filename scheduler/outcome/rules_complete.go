@@ -75,7 +75,7 @@ func AwaitsRecord(o core.Outcome, by Agent) bool {
 func endIsRecorded(p pending) bool {
 	switch known := p.Known.Attempt; {
 	case known == nil:
-		return p.HolderIsLegacy || (p.Asked == 0 && p.Known.hasDroppedRunOf(p.Firing.UTC()))
+		return p.HolderIsLegacy || (p.RequestedAt == 0 && p.Known.hasDroppedRunOf(p.Firing.UTC()))
 	case known.Outcome == history.Lost:
 		return p.Result == core.Lost
 	default:

@@ -58,7 +58,7 @@ func annotateReplaced(in *Input) Record {
 	if known := in.Known.Attempt; known != nil && known.Outcome != "" {
 		return Record{}
 	}
-	return Replaced(in.Job, in.Agent, in.Run, in.Asked)
+	return Replaced(in.Job, in.Agent, in.Run, in.RequestedAt)
 }
 
 // isForOtherNodes implements "each node that matches an EveryNode job records its own firings".

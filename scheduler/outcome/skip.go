@@ -58,9 +58,9 @@ func ReadSkips(scope string, annotations []history.Annotation) (skips []Skip) {
 	return skips
 }
 
-// Replaced returns the annotation that takes the place of the record of a replaced run. asked is as in core.Work.
-func Replaced(job Job, by Agent, run core.Run, asked core.Time) Record {
-	return skipRecord(job, by, core.Outcome{Run: run, First: run.Firing, Asked: asked}, CodeReplaced)
+// Replaced returns the annotation that takes the place of the record of a replaced run. requestedAt is as in core.Work.
+func Replaced(job Job, by Agent, run core.Run, requestedAt core.Time) Record {
+	return skipRecord(job, by, core.Outcome{Run: run, First: run.Firing, RequestedAt: requestedAt}, CodeReplaced)
 }
 
 // skipRecord returns the annotation for a skip. Work without a firing does not get an annotation. Neither does a retry,
@@ -69,7 +69,7 @@ func skipRecord(job Job, by Agent, o core.Outcome, code string) Record {
 	if o.Firing == 0 || o.Attempt != 1 {
 		return Record{}
 	}
-	skip := Skip{Code: code, RepeatedAt: o.Asked.UTC(), Blocked: o.Result == core.Blocked}
+	skip := Skip{Code: code, RepeatedAt: o.RequestedAt.UTC(), Blocked: o.Result == core.Blocked}
 	if o.First != o.Firing {
 		skip.First = o.First.UTC()
 		skip.Count = o.Count

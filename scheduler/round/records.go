@@ -117,7 +117,7 @@ func (r *Records) WasBlocked(job string, at, since time.Time) bool {
 // Unpublished returns the job's final outcome in a round from the outbox, or nil. It ignores repeats before since.
 func (r *Records) Unpublished(job string, at, since time.Time) *core.Outcome {
 	for i, o := range slices.Backward(r.Outbox) {
-		if o.Job == job && o.Firing == core.TimeOf(at) && o.Final && o.Asked >= core.TimeOf(since) {
+		if o.Job == job && o.Firing == core.TimeOf(at) && o.Final && o.RequestedAt >= core.TimeOf(since) {
 			return &r.Outbox[i]
 		}
 	}

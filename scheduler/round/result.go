@@ -42,7 +42,7 @@ func (r *Records) resultSince(job *jobspec.Job, at, since time.Time) Result {
 	isSkipped := func(s outcome.Skip) bool { return s.Code != outcome.CodeReplaced && !s.RepeatedAt.Before(since) }
 	switch o := r.Unpublished(job.Name, at, since); {
 	case o != nil:
-		result = Result{Result: o.Result, RepeatedAt: o.Asked.UTC()}
+		result = Result{Result: o.Result, RepeatedAt: o.RequestedAt.UTC()}
 	case run != nil && !run.RepeatedAt.Before(since):
 		result.Result = r.resultOfRun(job, run)
 	case r.WasBlocked(job.Name, at, since):

@@ -74,7 +74,7 @@ func add(t *testing.T, db *history.DB, records *round.Records, words []string) {
 	if repeat > 0 {
 		run.RepeatedAt = firing.Add(time.Duration(repeat) * time.Minute)
 	}
-	o := core.Outcome{Run: core.Run{Job: job, Firing: core.TimeOf(firing), Attempt: attempt}, Asked: core.TimeOf(run.RepeatedAt), Final: true}
+	o := core.Outcome{Run: core.Run{Job: job, Firing: core.TimeOf(firing), Attempt: attempt}, RequestedAt: core.TimeOf(run.RepeatedAt), Final: true}
 	o.First, o.Result = o.Firing, outcome.ResultOf(run.Outcome)
 	switch {
 	case place == "outbox":

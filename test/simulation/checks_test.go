@@ -101,10 +101,10 @@ func (w *world) absent(run core.Run, h core.Holder, long Time) bool {
 	return asked && (w.lostDisk[h] || w.away[w.holders[h].index]-before >= long-5*electEvery)
 }
 
-// fenced reports whether a state that had the round may have been lost. For asked, see core.Work.
-func (w *world) fenced(r core.Run, asked Time) bool {
+// fenced reports whether a state that had the round may have been lost. For requestedAt, see core.Work.
+func (w *world) fenced(r core.Run, requestedAt Time) bool {
 	if q := w.requests[r.Request]; q != nil {
-		return min(q.At, cmp.Or(asked, q.At)) <= w.fence[r.Chain]
+		return min(q.At, cmp.Or(requestedAt, q.At)) <= w.fence[r.Chain]
 	}
 	return r.Firing <= w.fence[r.Chain]
 }

@@ -52,7 +52,7 @@ func (a *agent) recordStart(p *process) {
 		return
 	}
 	p.stored = history.Run{
-		ID: a.newRunID(), Job: p.Job, Node: a.name, Firing: p.Firing.UTC(), RepeatedAt: p.Asked.UTC(), Attempt: p.Attempt,
+		ID: a.newRunID(), Job: p.Job, Node: a.name, Firing: p.Firing.UTC(), RepeatedAt: p.RequestedAt.UTC(), Attempt: p.Attempt,
 		StartedAt: a.now().UTC(), AloneSince: p.record.AloneSince.UTC(),
 	}
 	a.byRunID[p.stored.ID] = p
@@ -65,7 +65,7 @@ func (a *agent) recordEnd(p *process, result core.Result) {
 	}
 	if result == core.Cancelled {
 		a.disk.history.DropStarted(p.stored.ID)
-		a.write(outcome.Replaced(a.describeJob(p.Job), a.asAuthor(), p.Run, p.Asked))
+		a.write(outcome.Replaced(a.describeJob(p.Job), a.asAuthor(), p.Run, p.RequestedAt))
 		return
 	}
 	p.stored.Outcome = map[core.Result]history.Outcome{core.Succeeded: history.Success, core.Failed: history.Failure, core.Lost: history.Lost}[result]

@@ -323,7 +323,7 @@ type process struct {
 func (a *agent) start(e core.Start) {
 	p := &process{Entry: e.Entry, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
 	p.record = core.Record{
-		Firing: e.Firing, Asked: e.Asked, Request: e.Request, Attempt: e.Attempt,
+		Firing: e.Firing, RequestedAt: e.RequestedAt, Request: e.Request, Attempt: e.Attempt,
 		Started: a.now(), Manual: e.Kind == core.Manual, Node: a.name,
 	}
 	if core.LaneOf(e.Chain) == core.Alone {

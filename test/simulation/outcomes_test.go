@@ -44,7 +44,7 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 			}
 			w.checkOutcome(run, o)
 			// One outcome for several firings is fenced as a whole.
-			fenced := w.fenced(run, o.Asked) || o.Count > 1 && o.First <= w.fence[run.Chain]
+			fenced := w.fenced(run, o.RequestedAt) || o.Count > 1 && o.First <= w.fence[run.Chain]
 			unsure := fenced && (old.Result == core.Unknown || o.Result == core.Unknown || old.Result == core.Lost || o.Result == core.Lost)
 			w.check(!known || old.Result == o.Result || unsure, "two outcomes", []core.Outcome{old, o})
 			if !known || old.Result == core.Unknown {
@@ -106,7 +106,7 @@ func (w *world) finish() {
 		o, known := w.outcomes[p.Run]
 		w.check(!known || o.Holder != 0 || o.Result == core.Unknown, "false record", o)
 		// A lost state takes its manual starts and retries with it. The firing still has an outcome.
-		lost := w.fenced(p.Run, p.Asked) || w.vanished(p.Chain)
+		lost := w.fenced(p.Run, p.RequestedAt) || w.vanished(p.Chain)
 		w.check(w.delivered[p.Run] || p.plan.at > calmTo || lost, "attempt without outcome", p.Run)
 	}
 	for i := range w.chains {

@@ -40,7 +40,7 @@ func (w *world) retryPipeline() {
 // describeValues completes a request with the results of the sources, as far as this node has their records.
 func (n *node) describeValues(q *core.Request) {
 	q.Sources = n.jobs[q.Job].Sources
-	q.EndedAsked = make(map[string]Time)
+	q.EndedRequestedAt = make(map[string]Time)
 	var repeated Time // A repeat voids the earlier results of the steps after it.
 	for _, j := range n.chainOf[q.Job].jobs {
 		if !j.IsSource {
@@ -49,8 +49,8 @@ func (n *node) describeValues(q *core.Request) {
 		q.Ended[j.Name] = core.Missed
 		for _, p := range n.processes {
 			isKnown := p.Job == j.Name && p.Firing == q.Firing && p.arrived[n.index].end != 0
-			if isKnown && p.Asked >= repeated {
-				q.Ended[j.Name], q.EndedAsked[j.Name], repeated = p.result, p.Asked, p.Asked
+			if isKnown && p.RequestedAt >= repeated {
+				q.Ended[j.Name], q.EndedRequestedAt[j.Name], repeated = p.result, p.RequestedAt, p.RequestedAt
 			}
 		}
 	}
@@ -95,7 +95,7 @@ func (w *world) wasReopenedWithout(e core.Start, source core.Source, earlier *pr
 	}
 	hadTheRecord := func(q *request) bool {
 		return slices.ContainsFunc(w.recent[source.Job], func(p *process) bool {
-			return recordID(p) == source.Record && p.Asked == q.EndedAsked[source.Job] && p.result == q.Ended[source.Job]
+			return recordID(p) == source.Record && p.RequestedAt == q.EndedRequestedAt[source.Job] && p.result == q.Ended[source.Job]
 		})
 	}
 	for _, q := range w.requests {
