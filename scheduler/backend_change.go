@@ -36,10 +36,10 @@ func (p *jobTable) continueOnNewBackend(c *jobChain, role core.Role, s *core.Sta
 	return changed
 }
 
-// knownRuns returns the job's runs within its scope: first the finished runs, oldest first, and then the runs
+// knownRuns returns the job's runs that pass its node filter: first the finished runs, oldest first, and then the runs
 // in progress.
 func (p *jobTable) knownRuns(job *jobspec.Job) []history.Run {
-	h, node := p.history, p.scope(job)
+	h, node := p.history, p.nodeFilter(job)
 	if node == "" {
 		return append(h.ClusterRuns(job.Name, history.DefaultLimits().RunsPerJob), h.Running(job.Name)...)
 	}
@@ -54,7 +54,7 @@ func (p *jobTable) newestFiring(job *jobspec.Job, upTo core.Time) (at time.Time)
 		}
 	}
 	for _, m := range p.history.ClusterMissed(job.Name, 1) {
-		if node := p.scope(job); (node == "" || m.Node == node) && firesAt(job, m.Firing) && millis(m.Firing) <= upTo {
+		if node := p.nodeFilter(job); (node == "" || m.Node == node) && firesAt(job, m.Firing) && millis(m.Firing) <= upTo {
 			at = timing.Later(at, m.Firing)
 		}
 	}

@@ -99,7 +99,7 @@ func (cs Chains) Unfinished(job string) (at time.Time, cause string) {
 
 // succeededUpTo returns the newest firing that a successful run of a job without steps has made up for.
 func (p *jobTable) succeededUpTo(e *trackedJob) (upTo time.Time) {
-	p.history.VisitRuns(e.name, p.scope(e.job), func(r *history.Run) {
+	p.history.VisitRuns(e.name, p.nodeFilter(e.job), func(r *history.Run) {
 		if r.Outcome == history.Success {
 			upTo = timing.Later(upTo, cmp.Or(r.Firing, r.StartedAt))
 		}

@@ -79,7 +79,7 @@ func (d *Dispatcher) Decisions(name string) []Decided {
 // result of Decisions, the annotations persist across restarts and include skips by the job's owner.
 func (d *Dispatcher) Skips(name string, annotations []history.Annotation) []Decided {
 	d.mu.Lock()
-	node := d.plan.scope(d.plan.recorded(name).lastJob)
+	node := d.plan.nodeFilter(d.plan.recorded(name).lastJob)
 	d.mu.Unlock()
 	return SkipsOn(node, annotations)
 }

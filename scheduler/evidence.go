@@ -34,7 +34,7 @@ func (p *jobTable) pastRound(c *jobChain, at time.Time) pastRound {
 func (p *jobTable) recordsOf(c *jobChain) *round.Records {
 	records := &round.Records{Recent: p.history, Outbox: p.loop.State(c.key()).Outbox}
 	if c.lane != sharedLane {
-		records.Recent, records.Scope = p.history.Host(p.node()), p.node()
+		records.Recent, records.NodeFilter = p.history.Host(p.node()), p.node()
 	}
 	return records
 }
@@ -95,7 +95,7 @@ func (r pastRound) isFirstPass(requestedAt time.Time) bool {
 		return true
 	}
 	return slices.ContainsFunc(r.chain.firsts, func(e *trackedJob) bool {
-		run := r.history.RecordOf(e.name, r.at, requestedAt, 1, r.Scope)
+		run := r.history.RecordOf(e.name, r.at, requestedAt, 1, r.NodeFilter)
 		isNewRound := !firesAt(e.job, r.at) && requestedAt.Sub(r.at) < roundSearch
 		return run != nil && (run.Backfill || isNewRound)
 	})

@@ -29,7 +29,7 @@ func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
 // factsOfRemovedJob includes the records as Kept, because the steps of open rounds may still take values from the job.
 func (r *roles) factsOfRemovedJob(l core.Lane, job string) core.JobFacts {
 	facts := core.JobFacts{Pauses: r.Pauses(job), ShutOut: r.shutOut.byJob[job]}
-	r.history.VisitRuns(job, r.plan.scopeOfLane(l), func(run *history.Run) { facts.Kept = append(facts.Kept, recordOf(run)) })
+	r.history.VisitRuns(job, r.plan.nodeFilterOfLane(l), func(run *history.Run) { facts.Kept = append(facts.Kept, recordOf(run)) })
 	return facts
 }
 
@@ -38,7 +38,7 @@ func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 	for _, inst := range e.instances {
 		facts.RunsHere = facts.RunsHere || inst.request == nil
 	}
-	r.history.VisitRuns(e.name, r.plan.scope(e.lastJob), func(run *history.Run) {
+	r.history.VisitRuns(e.name, r.plan.nodeFilter(e.lastJob), func(run *history.Run) {
 		record := recordOf(run)
 		if run.Outcome != "" {
 			record.NoRetry = isFinalAttempt(e.lastJob, run, e.chained())

@@ -169,7 +169,7 @@ func (u *upgrade) newest(job string, at time.Time) *history.Run {
 	case e == nil:
 		return nil
 	case !at.IsZero():
-		return u.history.Attempt(job, at, u.plan.scope(e.lastJob))
+		return u.history.Attempt(job, at, u.plan.nodeFilter(e.lastJob))
 	}
 	for _, r := range slices.Backward(u.plan.knownRuns(e.lastJob)) {
 		if r.Firing.IsZero() && r.Trigger != string(TriggerManual) {

@@ -74,7 +74,7 @@ func (s *manualStarts) parametersFor(ctx context.Context, e *trackedJob, q core.
 // valuesToRepeat returns the values with which a job was last started in a round.
 func (p *jobTable) valuesToRepeat(e *trackedJob, at time.Time) *history.RunValues {
 	last := p.lastStart(e, at)
-	newest := p.history.Attempt(e.name, at, p.scope(e.job))
+	newest := p.history.Attempt(e.name, at, p.nodeFilter(e.job))
 	startIsUnrecorded := newest != nil && newest.Inferred && !newest.RepeatedAt.IsZero() && (last == nil || newest.RepeatedAt.After(last.RepeatedAt))
 	switch {
 	case startIsUnrecorded, last == nil && beganManualRound(e.job, at):

@@ -163,17 +163,17 @@ func (p *jobTable) shares(job *jobspec.Job) bool {
 	return p.elect && job.ClusterPolicy != election.EveryNode
 }
 
-// scope returns the node whose records are relevant for the job: this node for a job that runs on every node,
+// nodeFilter returns the node whose records are relevant for the job: this node for a job that runs on every node,
 // and "" (all nodes) for a shared job.
-func (p *jobTable) scope(job *jobspec.Job) string {
+func (p *jobTable) nodeFilter(job *jobspec.Job) string {
 	if p.shares(job) {
 		return ""
 	}
 	return p.node()
 }
 
-// scopeOfLane is scope for the jobs in a lane.
-func (p *jobTable) scopeOfLane(l core.Lane) string {
+// nodeFilterOfLane is nodeFilter for the jobs in a lane.
+func (p *jobTable) nodeFilterOfLane(l core.Lane) string {
 	if l == localLane {
 		return p.node()
 	}

@@ -49,7 +49,7 @@ func (s *supervisor) pollDeadline(inst *instance, now time.Time) time.Time {
 		return now.Add(poll.For)
 	}
 	deadline := poll.Deadline(own.Attempt, now)
-	s.history.VisitRuns(inst.job.Name, s.plan.scope(inst.job), func(r *history.Run) {
+	s.history.VisitRuns(inst.job.Name, s.plan.nodeFilter(inst.job), func(r *history.Run) {
 		isEarlierPoll := r.Firing.Equal(own.Firing) && r.RepeatedAt.Equal(own.RepeatedAt) && r.Attempt < own.Attempt
 		if isEarlierPoll && !r.PollUntil.IsZero() && !r.StartedAt.IsZero() {
 			deadline = r.PollUntil

@@ -16,7 +16,7 @@ const longChain = 100
 func (s *recorder) input(e *trackedJob, o core.Outcome) *outcome.Input {
 	in := &outcome.Input{
 		Outcome: o, Job: s.describeJob(e), Agent: s.describeAgent(), NewID: newRunID(s.now()),
-		Known:      outcome.LookUp(s.history, o, s.node(), s.plan.scope(e.lastJob)),
+		Known:      outcome.LookUp(s.history, o, s.node(), s.plan.nodeFilter(e.lastJob)),
 		HolderNode: s.roles.nodeOf(o.Holder), HolderAnswers: s.roles.heard[o.Holder] != "", HolderIsLegacy: o.Holder == legacyHolder,
 	}
 	if in.WasGivenUp() && o.Firing == 0 {
@@ -39,7 +39,7 @@ func (s *recorder) describeAgent() outcome.Agent {
 func (s *recorder) describeJob(e *trackedJob) outcome.Job {
 	job := e.lastJob
 	described := outcome.Job{
-		Name: e.name, Scope: s.plan.scope(job), HostJob: job.Local, EntryID: job.EntryID,
+		Name: e.name, NodeFilter: s.plan.nodeFilter(job), HostJob: job.Local, EntryID: job.EntryID,
 		Enabled: job.Enabled, DisabledReason: job.DisabledReason, Retired: e.retired, Nodes: job.Nodes, Excluded: job.Excluded,
 		After: job.After, Replaces: job.ConcurrencyPolicy == jobspec.Replace, RunsOnce: job.OnMissed == jobspec.MissedRunOnce,
 		Queues: queuesFirings(job), QueuedUntil: e.queued,

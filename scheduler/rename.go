@@ -24,7 +24,7 @@ func formerNames(jobs []*jobspec.Job) map[string]string {
 
 // addRunsOfFormerName adds the runs that are recorded under a job's former name.
 func (r *roles) addRunsOfFormerName(facts *core.JobFacts, job *jobspec.Job) {
-	r.history.VisitRuns(job.RenamedFrom, r.plan.scope(job), func(run *history.Run) {
+	r.history.VisitRuns(job.RenamedFrom, r.plan.nodeFilter(job), func(run *history.Run) {
 		record := recordOf(run)
 		if run.Outcome != "" {
 			facts.EndedUnderFormerName = append(facts.EndedUnderFormerName, record)

@@ -174,7 +174,7 @@ func (s *supervisor) valueFrom(g core.Start, job, name string) (passedValue, err
 		return passedValue{}, fmt.Errorf("%w, because this round began without a job named %s", errNotRecorded, job)
 	}
 	e := s.plan.recorded(job)
-	record := s.plan.runWithID(e, s.plan.scopeOfLane(core.LaneOf(g.Chain)), g.Sources[i].Record)
+	record := s.plan.runWithID(e, s.plan.nodeFilterOfLane(core.LaneOf(g.Chain)), g.Sources[i].Record)
 	if record == nil {
 		return passedValue{}, fmt.Errorf("the record of %s has not reached this node within ten minutes", job)
 	}

@@ -33,7 +33,7 @@ func (p *jobTable) keep(e *trackedJob, runs ...*history.Run) {
 	isNeeded := func(r *history.Run) bool { return open.At(millis(r.Firing)) != nil }
 	maps.DeleteFunc(e.kept, func(_ string, k keptRun) bool { return now.After(k.until) && !isNeeded(k.Run) })
 
-	scope := p.scope(e.lastJob)
+	nodeFilter := p.nodeFilter(e.lastJob)
 	add := func(r *history.Run) {
 		isResult := r.Outcome != "" && !r.IsPoll() && !r.Firing.IsZero()
 		known := e.kept[r.ID].Run
@@ -46,11 +46,11 @@ func (p *jobTable) keep(e *trackedJob, runs ...*history.Run) {
 		}
 	}
 	for _, r := range runs {
-		if history.InScope(scope, r.Node, r.HostJob) {
+		if history.PassesNodeFilter(nodeFilter, r.Node, r.HostJob) {
 			add(r)
 		}
 	}
-	p.history.VisitRuns(e.name, scope, func(r *history.Run) {
+	p.history.VisitRuns(e.name, nodeFilter, func(r *history.Run) {
 		if isNeeded(r) {
 			add(r)
 		}
@@ -58,16 +58,16 @@ func (p *jobTable) keep(e *trackedJob, runs ...*history.Run) {
 }
 
 // visitRuns is like history.DB.VisitRuns, and also visits the kept runs.
-func (p *jobTable) visitRuns(e *trackedJob, scope string, visit func(*history.Run)) {
+func (p *jobTable) visitRuns(e *trackedJob, nodeFilter string, visit func(*history.Run)) {
 	for _, k := range e.kept {
 		visit(k.Run)
 	}
-	p.history.VisitRuns(e.name, scope, visit)
+	p.history.VisitRuns(e.name, nodeFilter, visit)
 }
 
 // runWithID returns a job's ended run as its own node has recorded it, or nil.
-func (p *jobTable) runWithID(e *trackedJob, scope, id string) (found *history.Run) {
-	p.visitRuns(e, scope, func(r *history.Run) {
+func (p *jobTable) runWithID(e *trackedJob, nodeFilter, id string) (found *history.Run) {
+	p.visitRuns(e, nodeFilter, func(r *history.Run) {
 		if r.ID == id && r.Outcome != "" && !r.Inferred {
 			found = new(*r)
 		}
@@ -78,7 +78,7 @@ func (p *jobTable) runWithID(e *trackedJob, scope, id string) (found *history.Ru
 // lastStart returns the newest record of a job in a round that has the values of a start, or nil. That includes a manual
 // start that was cancelled while it waited.
 func (p *jobTable) lastStart(e *trackedJob, at time.Time) (last *history.Run) {
-	p.visitRuns(e, p.scope(e.lastJob), func(r *history.Run) {
+	p.visitRuns(e, p.nodeFilter(e.lastJob), func(r *history.Run) {
 		isRequest := r.Trigger == string(TriggerManual) && r.Attempt == 1 && !r.Inferred
 		if !r.Firing.Equal(at) || r.StartedAt.IsZero() && !isRequest {
 			return

@@ -97,12 +97,12 @@ type Upstream struct {
 
 // Details holds the parts of a timeline that are costly to collect, and that most jobs never need.
 type Details struct {
-	// These have the scope of Firings.
+	// These cover the same nodes as Firings.
 	Pauses []history.Span
 	Skips  []scheduler.Skip
 	Misses []history.Missed
 
-	SkipsOfAllHosts []scheduler.Skip  // has the scope of Timeline.Runs
+	SkipsOfAllHosts []scheduler.Skip  // covers the same nodes as Timeline.Runs
 	Drains          map[string]Drains // by node; nil without a cluster
 	// SlotsBusy has the BusyPeriods of the shared limits that the job uses.
 	SlotsBusy []history.Span

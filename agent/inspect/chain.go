@@ -52,10 +52,10 @@ func (s *snapshot) chainOf(job *scheduler.JobStatus) (chain []health.ChainJob) {
 	return chain
 }
 
-// roundRecordsOf returns the records that show a job's rounds, and their scope; see history.InScope. If each host has its own
-// rounds, these are the records of this host, or of the host that owns the job.
+// roundRecordsOf returns the records that show a job's rounds, and their scope; see history.PassesNodeFilter. If each
+// host has its own rounds, these are the records of this host, or of the host that owns the job.
 func (s *snapshot) roundRecordsOf(job *scheduler.JobStatus) (records History, scope string) {
-	records, scope = s.scopeOf(job.Job)
+	records, scope = s.followedRecords(job.Job)
 	if job.Host != "" {
 		records, scope = s.cfg.History.Host(job.Host), job.Host
 	}

@@ -114,17 +114,18 @@ func nodesWithProblems(t *health.Timeline) (nodes []string) {
 	return sortedSet(nodes)
 }
 
-// scopeOf returns the records of the firings that this node follows, and their scope; see history.InScope.
-func (s *snapshot) scopeOf(job *jobspec.Job) (records History, scope string) {
+// followedRecords returns the records of the firings that this node follows, and their node filter; see
+// history.PassesNodeFilter.
+func (s *snapshot) followedRecords(job *jobspec.Job) (records History, nodeFilter string) {
 	if s.perHost(job) {
 		return s.cfg.History.Host(s.runs.Node), s.runs.Node
 	}
 	return s.cfg.History, ""
 }
 
-// endedRuns returns all ended runs of a job that the history has in a scope, oldest first.
-func endedRuns(records History, job, scope string) []*history.Run {
-	if scope != "" {
+// endedRuns returns all ended runs of a job that pass a node filter, oldest first.
+func endedRuns(records History, job, nodeFilter string) []*history.Run {
+	if nodeFilter != "" {
 		return records.RecentRunRefs(job, math.MaxInt)
 	}
 	return records.ClusterRunRefs(job, math.MaxInt)
@@ -137,14 +138,14 @@ func (s *snapshot) firings(status *scheduler.JobStatus) *health.Firings {
 	if progress == nil {
 		return nil
 	}
-	records, scope := s.scopeOf(job)
+	records, nodeFilter := s.followedRecords(job)
 	f := &health.Firings{Progress: progress, AgentStarted: s.startedAt, JobsLoaded: s.cfg.Loaded().LoadedAt, JustStarted: s.justStarted()}
 	f.Lateness = health.LatenessOf(job)
 	f.Running = withPredecessors(records, status).Running(job.Name) // These are read first, so that a run that ends now is in one of the lists.
-	f.Ended = endedRuns(withPredecessors(s.cfg.History, status), job.Name, scope)
+	f.Ended = endedRuns(withPredecessors(s.cfg.History, status), job.Name, nodeFilter)
 	s.markForeignTimes(f.Ended)
 	if round := progress.OldestReady; !round.IsZero() {
-		f.Upstream = lists.Map(job.After, func(before string) health.Upstream { return s.upstream(before, scope, round) })
+		f.Upstream = lists.Map(job.After, func(before string) health.Upstream { return s.upstream(before, nodeFilter, round) })
 	}
 	return f
 }
@@ -161,28 +162,28 @@ func (s *snapshot) markForeignTimes(runs []*history.Run) {
 	}
 }
 
-func (s *snapshot) upstream(job, scope string, round time.Time) health.Upstream {
-	for _, run := range slices.Backward(endedRuns(s.cfg.History, job, scope)) {
+func (s *snapshot) upstream(job, nodeFilter string, round time.Time) health.Upstream {
+	for _, run := range slices.Backward(endedRuns(s.cfg.History, job, nodeFilter)) {
 		if run.Firing.Equal(round) {
 			return health.Upstream{EndedAt: run.FinishedAt}
 		}
 	}
-	return health.Upstream{Running: len(s.cfg.History.Running(job)) > 0 && s.cfg.History.Ran(job, round, scope)}
+	return health.Upstream{Running: len(s.cfg.History.Running(job)) > 0 && s.cfg.History.Ran(job, round, nodeFilter)}
 }
 
 func (s *snapshot) details(t *health.Timeline) *health.Details {
 	job, all := t.Status.Job, s.cfg.History
-	records, scope := s.scopeOf(job)
-	runner := cmp.Or(scope, job.Decide(s.elect, s.view).Owner)
+	records, nodeFilter := s.followedRecords(job)
+	runner := cmp.Or(nodeFilter, job.Decide(s.elect, s.view).Owner)
 	details := &health.Details{
 		Pauses:    append(all.Pauses.Periods(job.Name), all.NodePausePeriods(job.Name, runner, s.runs.Node)...),
-		Skips:     outcome.ReadSkips(scope, records.Annotations(scheduler.SkipKind, job.Name)),
+		Skips:     outcome.ReadSkips(nodeFilter, records.Annotations(scheduler.SkipKind, job.Name)),
 		Misses:    records.ClusterMissed(job.Name, ShownMissed),
 		Drains:    s.drains(),
 		SlotsBusy: s.slotsBusy(job, runner),
 	}
 	details.SkipsOfAllHosts = details.Skips
-	if host := s.runs.HostOf(*t.Status); !s.runs.alone && host != scope {
+	if host := s.runs.HostOf(*t.Status); !s.runs.alone && host != nodeFilter {
 		details.SkipsOfAllHosts = outcome.ReadSkips(host, s.runs.Of(*t.Status).Annotations(scheduler.SkipKind, job.Name))
 	}
 	return details
@@ -202,13 +203,13 @@ func (s *snapshot) findDrains() map[string]health.Drains {
 
 // longestSuccess reads the longest successful run of a job from the archive.
 func (s *snapshot) longestSuccess(job *jobspec.Job) time.Duration {
-	_, scope := s.scopeOf(job)
+	_, nodeFilter := s.followedRecords(job)
 	if s.runs.alone { // The runs may have earlier names of this host.
-		scope = ""
+		nodeFilter = ""
 	}
-	longest := s.runTimes.longest(job.Name, scope, s.now)
+	longest := s.runTimes.longest(job.Name, nodeFilter, s.now)
 	if job.RenamedFrom != "" {
-		longest = max(longest, s.runTimes.longest(job.RenamedFrom, scope, s.now))
+		longest = max(longest, s.runTimes.longest(job.RenamedFrom, nodeFilter, s.now))
 	}
 	return longest
 }

@@ -35,13 +35,13 @@ func (h *DB) Polls(job string) []*Run { return h.polls(job, "") }
 // Polls returns the node's recent polls of a job.
 func (h Host) Polls(job string) []*Run { return h.polls(job, h.node) }
 
-func (h *DB) polls(job, scope string) []*Run {
+func (h *DB) polls(job, nodeFilter string) []*Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	list, others := pollList(job), h.records.others.runs
-	all := slices.Concat(h.records.own.runs.of(list), others.of(list), others.of(hostList(list, scope)))
+	all := slices.Concat(h.records.own.runs.of(list), others.of(list), others.of(hostList(list, nodeFilter)))
 	all = slices.DeleteFunc(all, func(k *record[Run]) bool {
-		return scope != "" && !h.ranOn(k, scope)
+		return nodeFilter != "" && !h.ranOn(k, nodeFilter)
 	})
 	slices.SortFunc(all, compareEnds)
 	return refs(all)

@@ -4,10 +4,10 @@ import (
 	"slices"
 )
 
-// InScope reports whether a node's record counts in a scope, which is a node name or "" for the cluster. A host's own
-// job does not count for the cluster, even if it has the name of a shared job.
-func InScope(scope, node string, hostJob bool) bool {
-	return node == scope || scope == "" && !hostJob
+// PassesNodeFilter reports whether a node's record passes a filter, which is a node name or "" for the cluster. A
+// host's own job does not count for the cluster, even if it has the name of a shared job.
+func PassesNodeFilter(nodeFilter, node string, hostJob bool) bool {
+	return node == nodeFilter || nodeFilter == "" && !hostJob
 }
 
 // VisitRuns calls visit for the recent runs and polls of a job without copying them: first for the ended runs, oldest first, and
@@ -19,7 +19,7 @@ func (h *DB) VisitRuns(job, node string, visit func(*Run)) {
 	merged := func(own, others []*record[Run]) []*record[Run] {
 		all := slices.Clip(own)
 		for _, k := range others {
-			if InScope(node, k.value.Node, k.value.HostJob) {
+			if PassesNodeFilter(node, k.value.Node, k.value.HostJob) {
 				all = append(all, k)
 			}
 		}

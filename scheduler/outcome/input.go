@@ -50,10 +50,10 @@ type Job struct {
 	Name string
 	// Chain is the name of the job's chain, or "" if the job is no longer configured.
 	Chain string
-	// Scope is "" if one node runs the job for the cluster, and otherwise the name of this node.
-	Scope   string
-	HostJob bool   // as in history.Run
-	EntryID string // as in history.Run
+	// NodeFilter is "" if one node runs the job for the cluster, and otherwise the name of this node.
+	NodeFilter string
+	HostJob    bool   // as in history.Run
+	EntryID    string // as in history.Run
 
 	Enabled        bool
 	DisabledReason string // why this machine cannot run the job

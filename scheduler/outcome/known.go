@@ -16,14 +16,15 @@ type Known struct {
 	Recent []history.Run
 }
 
-// LookUp collects the records that relate to an outcome. node is the name of this node, and scope is Job.Scope.
-func LookUp(h *history.DB, o core.Outcome, node, scope string) Known {
+// LookUp collects the records that relate to an outcome. node is the name of this node, and nodeFilter is
+// Job.NodeFilter.
+func LookUp(h *history.DB, o core.Outcome, node, nodeFilter string) Known {
 	if core.LaneOf(o.Chain) == core.Shared {
 		node = ""
 	}
 	known := Known{
 		Attempt: h.RecordOf(o.Job, o.Firing.UTC(), o.RequestedAt.UTC(), o.Attempt, node),
-		Newest:  h.Attempt(o.Job, o.Firing.UTC(), scope),
+		Newest:  h.Attempt(o.Job, o.Firing.UTC(), nodeFilter),
 	}
 	switch {
 	case known.Attempt != nil && known.Attempt.Certainty() >= history.ResultAgreed:

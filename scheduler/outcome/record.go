@@ -23,7 +23,7 @@ type Record struct {
 func Miss(job Job, by Agent, v Decided) Record {
 	m := &history.Missed{
 		Job: job.Name, Firing: v.Firing, At: by.Now, Code: v.Code, Reason: v.Reason,
-		Node: by.Node, HostJob: job.HostJob, EntryID: job.EntryID, Once: job.Scope == "",
+		Node: by.Node, HostJob: job.HostJob, EntryID: job.EntryID, Once: job.NodeFilter == "",
 	}
 	if !v.First.Equal(v.Firing) {
 		m.First = v.First

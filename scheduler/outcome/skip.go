@@ -47,11 +47,11 @@ var skipTexts = map[string]string{
 	CodeRemoved:          "when it was due, it or a job before it was removed, disabled or in another chain",
 }
 
-// ReadSkips decodes the annotations of SkipKind in a scope; see history.InScope.
-func ReadSkips(scope string, annotations []history.Annotation) (skips []Skip) {
+// ReadSkips decodes the annotations of SkipKind that pass a node filter; see history.PassesNodeFilter.
+func ReadSkips(nodeFilter string, annotations []history.Annotation) (skips []Skip) {
 	for _, n := range annotations {
 		skip := Skip{Firing: n.At, Node: n.Node}
-		if history.InScope(scope, n.Node, n.HostJob) && json.Unmarshal(n.Data, &skip) == nil {
+		if history.PassesNodeFilter(nodeFilter, n.Node, n.HostJob) && json.Unmarshal(n.Data, &skip) == nil {
 			skips = append(skips, skip)
 		}
 	}
@@ -77,7 +77,7 @@ func skipRecord(job Job, by Agent, o core.Outcome, code string) Record {
 	data, _ := json.Marshal(skip) // Encoding a Skip cannot fail.
 
 	// All nodes that write this annotation give it the same ID.
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s%q%q", data, job.Name, job.Scope))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s%q%q", data, job.Name, job.NodeFilter))
 	return Record{Record: history.Record{Annotation: &history.Annotation{
 		ID: fmt.Sprintf("%012x%x", o.Firing, sum[:8]), Kind: SkipKind, At: o.Firing.UTC(), Data: data,
 		Job: job.Name, Node: by.Node, HostJob: job.HostJob,

@@ -27,17 +27,17 @@ type History interface {
 
 // Records holds everything that a node knows about the rounds of one chain. It is not safe for concurrent use.
 type Records struct {
-	Recent History
-	Scope  string           // see history.InScope
-	Older  []history.Record // records that Recent may have dropped
-	Outbox core.Outbox      // outcomes that Recent may not have yet
+	Recent     History
+	NodeFilter string           // see history.PassesNodeFilter
+	Older      []history.Record // records that Recent may have dropped
+	Outbox     core.Outbox      // outcomes that Recent may not have yet
 
 	skips map[string][]outcome.Skip
 }
 
 // Newest returns the newest attempt of a job in a round, which may be running, or nil.
 func (r *Records) Newest(job string, at time.Time) *history.Run {
-	newest := r.Recent.Attempt(job, at, r.Scope)
+	newest := r.Recent.Attempt(job, at, r.NodeFilter)
 	for _, run := range r.olderRuns(job, at) {
 		if newest == nil || history.CompareAttempts(run, newest) > 0 {
 			newest = run
@@ -49,7 +49,7 @@ func (r *Records) Newest(job string, at time.Time) *history.Run {
 func (r *Records) olderRuns(job string, at time.Time) (runs []*history.Run) {
 	for _, record := range r.Older {
 		run := record.Run
-		if run != nil && run.Job == job && run.Firing.Equal(at) && history.InScope(r.Scope, run.Node, run.HostJob) {
+		if run != nil && run.Job == job && run.Firing.Equal(at) && history.PassesNodeFilter(r.NodeFilter, run.Node, run.HostJob) {
 			runs = append(runs, run)
 		}
 	}
@@ -58,7 +58,7 @@ func (r *Records) olderRuns(job string, at time.Time) (runs []*history.Run) {
 
 // Ran reports whether a job has a run in a round.
 func (r *Records) Ran(job string, at time.Time) bool {
-	return r.Recent.Ran(job, at, r.Scope) || len(r.olderRuns(job, at)) > 0
+	return r.Recent.Ran(job, at, r.NodeFilter) || len(r.olderRuns(job, at)) > 0
 }
 
 // MayLackRuns reports whether the recent history may have dropped a job's runs in a round.
@@ -69,13 +69,13 @@ func (r *Records) MayLackRuns(job string, at time.Time) bool {
 // Misses returns the recent missed firings of a job, oldest first.
 func (r *Records) Misses(job string) []history.Missed {
 	misses := r.Recent.ClusterMissed(job, history.DefaultLimits().MissedPerJob)
-	return slices.DeleteFunc(misses, func(m history.Missed) bool { return r.Scope == "" && m.HostJob })
+	return slices.DeleteFunc(misses, func(m history.Missed) bool { return r.NodeFilter == "" && m.HostJob })
 }
 
 // Miss returns the record that a job has missed a round, or nil.
 func (r *Records) Miss(job string, at time.Time) *history.Missed {
 	for _, record := range r.Older {
-		if m := record.Missed; m != nil && m.Job == job && m.Covers(at) && history.InScope(r.Scope, m.Node, m.HostJob) {
+		if m := record.Missed; m != nil && m.Job == job && m.Covers(at) && history.PassesNodeFilter(r.NodeFilter, m.Node, m.HostJob) {
 			return m
 		}
 	}
@@ -99,7 +99,7 @@ func (r *Records) Skips(job string) []outcome.Skip {
 		r.skips = make(map[string][]outcome.Skip)
 	}
 	if _, known := r.skips[job]; !known {
-		r.skips[job] = outcome.ReadSkips(r.Scope, r.Recent.Annotations(outcome.SkipKind, job))
+		r.skips[job] = outcome.ReadSkips(r.NodeFilter, r.Recent.Annotations(outcome.SkipKind, job))
 	}
 	return r.skips[job]
 }
