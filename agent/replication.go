@@ -61,7 +61,7 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 		Seen: func() *history.Seen {
 			return &history.Seen{
 				Volatile: !b.durable(), SendsProblems: c.alarms.SendsProblemsSince(),
-				Until: time.Now(), Current: true, Legacy: records.Values.Legacy(),
+				Until: time.Now(), Current: true, Legacy: records.LocalKV.Legacy(),
 			}
 		},
 		Paused: func(news []history.ClusterPause) {

@@ -74,7 +74,7 @@ func (a *Agent) wireNode(cfg *config.Config) (err error) {
 func (a *Agent) wireCluster() {
 	const drainedValue = "drained" // its key in the history
 	members := a.membership.roster
-	values := a.history.Values
+	values := a.history.LocalKV
 	a.drains = drain.New(drain.Config{
 		Settings: a.membership.settings, Node: a.node, View: a.coordination.View,
 		AwaitRuns: a.dispatcher.AwaitRuns, AskVoter: a.confirmDrain, Logger: a.logger("cluster"),

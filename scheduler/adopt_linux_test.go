@@ -200,7 +200,7 @@ func TestNextAgentContinuesLostAfter(t *testing.T) {
 				if c.lastContact != nil {
 					value, err := json.Marshal(c.lastContact)
 					require.NoError(t, err)
-					h.history.Values.Set(lastContactValue, value)
+					h.history.LocalKV.Set(lastContactValue, value)
 				}
 
 				next := newHarness(t, me, h.history.DB)

@@ -51,7 +51,7 @@ func (c *contact) maintain() {
 	})
 }
 
-// lastContactValue is the key in history.DB.Values for the run.Moment of the last contact.
+// lastContactValue is the key in history.LocalKV for the run.Moment of the last contact.
 const lastContactValue = "last contact"
 
 // recordContact handles the acknowledgement of a message that was sent at the given uptime. It saves the time for the
@@ -60,14 +60,14 @@ func (c *contact) recordContact(sent core.Time) {
 	now := c.clock.reading()
 	if c.loop.InContact(sent, now) {
 		value, _ := json.Marshal(run.Ago(durationOf(now.Uptime - sent))) // cannot fail for numbers and text
-		c.history.Values.Set(lastContactValue, value)
+		c.history.LocalKV.Set(lastContactValue, value)
 	}
 }
 
 // restore passes the last contact of the previous agent to the loop, if the machine has not rebooted since.
 func (c *contact) restore() {
 	var last run.Moment
-	_ = json.Unmarshal(c.history.Values.Get(lastContactValue), &last) // there is usually none
+	_ = json.Unmarshal(c.history.LocalKV.Get(lastContactValue), &last) // there is usually none
 	if age, known := last.Age(); known {
 		c.loop.InheritContact(lengthOf(age), c.clock.reading())
 	}

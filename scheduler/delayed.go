@@ -11,7 +11,7 @@ import (
 // This file keeps a reload or the end of an agent from losing the PreferLeader firings that wait for the shared store. A
 // stopping agent starts them first. After a crash or an upgrade in place, the next agent starts them.
 
-// delayedValue is the key in history.DB.Values for core.Chain.DelayedAfter. The value exists only during an outage.
+// delayedValue is the key in history.LocalKV for core.Chain.DelayedAfter. The value exists only during an outage.
 const delayedValue = "delayed firings"
 
 // keepDelayed saves from when on each chain's firings may be delayed, or deletes these times after an outage.
@@ -37,7 +37,7 @@ func (p *jobTable) keepDelayed(inOutage bool) {
 // restoreDelayed loads the times that the previous agent saved with keepDelayed.
 func (p *jobTable) restoreDelayed() {
 	var all map[string]scheduleTime
-	_ = json.Unmarshal(p.history.Values.Get(delayedValue), &all) // there is usually none
+	_ = json.Unmarshal(p.history.LocalKV.Get(delayedValue), &all) // there is usually none
 	for _, c := range p.chains {
 		if saved := all[c.name]; saved.Sum == c.table.Sum {
 			c.delayedAfter = min(saved.Since, c.loaded)

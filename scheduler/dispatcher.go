@@ -164,7 +164,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		cfg.Shared = func(int) uint64 { return math.MaxUint64 }
 	}
 	if cfg.Legacy == nil {
-		cfg.Legacy = cfg.History.Values.Legacy
+		cfg.Legacy = cfg.History.LocalKV.Legacy
 	}
 	if cfg.Lacks == nil {
 		cfg.Lacks = func(string) bool { return false }

@@ -150,7 +150,7 @@ func (s *supervisor) remove(inst *instance) {
 		}
 	}
 	if inst.record.Trigger == string(TriggerManual) {
-		s.history.Values.Set(askedPrefix+inst.record.ID, nil)
+		s.history.LocalKV.Set(askedPrefix+inst.record.ID, nil)
 	}
 	delete(s.byRun, inst.run)
 	close(inst.done)

@@ -29,7 +29,7 @@ import (
 // it twice after a crash.
 const journalWait = 5 * time.Second
 
-// askedPrefix is the key prefix in history.DB.Values for manual starts that were accepted but are not in the
+// askedPrefix is the key prefix in history.LocalKV for manual starts that were accepted but are not in the
 // journal yet.
 const askedPrefix = "asked "
 
@@ -79,7 +79,7 @@ func (s *supervisor) rewrite(inst *instance, result core.Result, at core.Time) {
 		return
 	}
 	if name, value := inst.journalValue(result, at); name != "" {
-		s.history.Values.Set(name, value)
+		s.history.LocalKV.Set(name, value)
 	}
 }
 
@@ -98,7 +98,7 @@ func (s *supervisor) journalTermination(inst *instance, t run.Termination) {
 // forget removes runs from the journal.
 func (s *supervisor) forget(runs []core.Run) {
 	for _, r := range runs {
-		s.history.Values.Set(journalName(r), nil)
+		s.history.LocalKV.Set(journalName(r), nil)
 	}
 }
 
@@ -116,7 +116,7 @@ func (s *supervisor) promise(inst *instance) {
 
 func (s *supervisor) keepAsked(inst *instance) {
 	value, _ := json.Marshal(inst.record) // cannot fail for times, numbers and text
-	s.history.Values.Set(askedPrefix+inst.record.ID, value)
+	s.history.LocalKV.Set(askedPrefix+inst.record.ID, value)
 }
 
 // dropAsked records a manual start as cancelled if an earlier agent accepted it but it was never granted.
@@ -131,7 +131,7 @@ func (s *supervisor) dropAsked(r history.Run, reason string) {
 // load returns what the previous agent has left: the states of the local lane, and the journal.
 func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 	h := s.history
-	states = h.Values.All()
+	states = h.LocalKV.All()
 	running := make(map[string]bool)
 	for _, r := range h.Started() {
 		running[r.ID] = true
@@ -145,7 +145,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 			if !running[r.ID] && !slices.ContainsFunc(h.Runs(r.Job), func(known history.Run) bool { return known.ID == r.ID }) {
 				s.dropAsked(*r, "cancelled: the agent ended while it was waiting")
 			}
-			h.Values.Set(name, nil)
+			h.LocalKV.Set(name, nil)
 		}
 		var j journaled
 		if !strings.HasPrefix(name, history.JournalPrefix) || json.Unmarshal(text, &j) != nil {
@@ -164,7 +164,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		case j.Ending() == history.Replaced: // A replaced run has no record; endUnadopted writes an annotation instead.
 			s.left[j.ID] = j
 		default: // the loop will treat the run as lost
-			h.Values.Set(name, nil)
+			h.LocalKV.Set(name, nil)
 			continue
 		}
 		journal = append(journal, j.Entry)

@@ -76,7 +76,7 @@ func TestRunIsOnDiskBeforeItStarts(t *testing.T) {
 				reason = "it was granted to node b, and there is no record of a start"
 			}
 			equal(t, "runs", h.history.of("j"), []string{"lost 1 " + reason})
-			for name := range h.history.Values.All() {
+			for name := range h.history.LocalKV.All() {
 				if strings.HasPrefix(name, history.JournalPrefix) {
 					t.Errorf("the journal still has %q", name)
 				}
@@ -106,7 +106,7 @@ func TestTerminationIsOnDiskWhenBeforeSignalReturns(t *testing.T) {
 				require.NoError(t, os.CopyFS(afterCrash, os.DirFS(filepath.Dir(path))))
 
 				isJournaled := false
-				for _, value := range openHistory(t, filepath.Join(afterCrash, "history.db")).Values.All() {
+				for _, value := range openHistory(t, filepath.Join(afterCrash, "history.db")).LocalKV.All() {
 					isJournaled = isJournaled || strings.Contains(string(value), `"timed_out":true`)
 				}
 				assert.Equal(t, c.isJournaled, isJournaled, "whether the next agent finds the termination")

@@ -59,8 +59,8 @@ func (u *upgrade) review() time.Duration {
 	now := time.Now()
 	u.usable = trueSince(u.usable, !u.plan.elect || u.roles.reachable, now)
 	u.leading = trueSince(u.leading, u.roles.leads, now)
-	if !u.usable.IsZero() && now.Sub(u.usable) > legacyKept && u.history.Values.Legacy() != nil {
-		u.history.Values.DropLegacy()
+	if !u.usable.IsZero() && now.Sub(u.usable) > legacyKept && u.history.LocalKV.Legacy() != nil {
+		u.history.LocalKV.DropLegacy()
 	}
 	for key := range u.watching {
 		s := u.loop.State(key)
@@ -262,7 +262,7 @@ func (u *upgrade) heldRounds(open *openRounds, job string) (rounds core.Spans) {
 
 // legacy returns the old version's saved progress for the chain's lane, or nil if it is unknown.
 func (u *upgrade) legacy(c *jobChain) *history.Legacy {
-	old := u.history.Values.Legacy()
+	old := u.history.LocalKV.Legacy()
 	if c.lane == sharedLane {
 		old = u.clusterProgress()
 	}

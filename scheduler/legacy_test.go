@@ -67,7 +67,7 @@ func TestUpgradeOfASingleAgent(t *testing.T) {
 		end := stillRunning(t, db)
 		text, err := json.Marshal(old)
 		must(t, err)
-		db.Values.Set("legacy", text) // as history.OpenFile does
+		db.LocalKV.Set("legacy", text) // as history.OpenFile does
 		for _, want := range []map[string][]string{
 			{"backlog": {"02:00/1", "03:00/1"}, "ready": {"03:00/1"}, "retry now": {"03:00/2"}},
 			{"retry later": {"03:00/2"}, "send": {"03:00/1"}, "next": {"03:00/1"}}, // after a restart
@@ -87,7 +87,7 @@ func TestUpgradeOfASingleAgent(t *testing.T) {
 			}
 			h.stop()
 		}
-		if db.Values.Legacy() != nil {
+		if db.LocalKV.Legacy() != nil {
 			t.Error("the progress of the old version is still kept")
 		}
 	})
@@ -217,7 +217,7 @@ func TestImportedRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 		jobs, old := oldWork(h.t, h.history.DB)
 		text, err := json.Marshal(old)
 		must(h.t, err)
-		h.history.Values.Set("legacy", text)
+		h.history.LocalKV.Set("legacy", text)
 		h.Apply(Plan{Node: "a"})
 		h.begin(false, nil, jobs...)
 		wait(5 * time.Minute)

@@ -93,8 +93,8 @@ func (d *Dispatcher) restore() {
 			states[key] = state.Encode(key)
 		}
 	}
-	d.stores.disk = store.NewLocal(states, d.history.Values.Set)
-	d.stores.diskFence = millis(d.history.Values.Fence())
+	d.stores.disk = store.NewLocal(states, d.history.LocalKV.Set)
+	d.stores.diskFence = millis(d.history.LocalKV.Fence())
 	for key, value := range states {
 		d.loop.Observe(key, value)
 	}

@@ -98,7 +98,7 @@ func (p *jobTable) load(plan Plan) {
 	p.elect = plan.Elect
 	p.jobSet = plan.JobSet
 	p.incomplete = plan.Incomplete
-	p.backend = p.history.Values.UseBackend(plan.Backend, now)
+	p.backend = p.history.LocalKV.UseBackend(plan.Backend, now)
 	p.lacking = make(map[string]bool)
 	p.unstoredKept, p.delayedKept = false, false
 

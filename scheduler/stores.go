@@ -38,7 +38,7 @@ type stores struct {
 
 	*storeStatus
 	disk, memory *store.Local
-	diskFence    core.Time // see history.Values.Fence
+	diskFence    core.Time // see history.LocalKV.Fence
 
 	updates  int // the number of updates of the shared store in progress
 	granting int // how many of these updates could grant work

@@ -12,7 +12,7 @@ import (
 // which it loaded the schedule, so that the missed firings can still be recorded after a restart; see
 // core.Chain.LoadedBeforeRestart.
 
-// unstoredValue is the key in history.DB.Values for the schedules that are not in the shared state yet.
+// unstoredValue is the key in history.LocalKV for the schedules that are not in the shared state yet.
 const unstoredValue = "unstored schedules"
 
 // scheduleTime is a saved time that applies only as long as a chain has the same timetable.
@@ -26,9 +26,9 @@ func (p *jobTable) saveScheduleTimes(name string, all map[string]scheduleTime) {
 	switch {
 	case len(all) > 0:
 		value, _ := json.Marshal(all) // cannot fail for numbers and text
-		p.history.Values.Set(name, value)
-	case p.history.Values.Get(name) != nil:
-		p.history.Values.Set(name, nil)
+		p.history.LocalKV.Set(name, value)
+	case p.history.LocalKV.Get(name) != nil:
+		p.history.LocalKV.Set(name, nil)
 	}
 }
 
@@ -57,7 +57,7 @@ func (p *jobTable) keepUnstored(decided bool) {
 // before a backend change, and times so old that the clock was probably not set.
 func (p *jobTable) restoreUnstored() {
 	var all map[string]scheduleTime
-	_ = json.Unmarshal(p.history.Values.Get(unstoredValue), &all) // there is usually none
+	_ = json.Unmarshal(p.history.LocalKV.Get(unstoredValue), &all) // there is usually none
 	oldest := max(millis(p.backend.Since), millis(p.now().Add(-history.DefaultLimits().Age)))
 	for _, c := range p.chains {
 		if u := all[c.name]; c.lane == sharedLane && u.Sum == c.table.Sum && u.Since >= oldest {

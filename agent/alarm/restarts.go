@@ -20,7 +20,7 @@ const (
 	// loopGroup is the shortest time between two lists in a restart loop, in which each process may lose a run.
 	loopGroup = time.Minute
 
-	progressName = "onProblem" // in history.Values
+	progressName = "onProblem" // in history.LocalKV
 )
 
 // progress is the state that a process stores for the next process on the same node. It contains no timestamps, so a
@@ -46,7 +46,7 @@ func (w *problemWatcher) needsEarlyList(now time.Time) bool {
 // inheritProgress reads the progress of the previous process, and counts this one as short-lived for now. mu is held.
 func (w *problemWatcher) inheritProgress(now time.Time) {
 	inherited := &w.inherited
-	_ = json.Unmarshal(w.cfg.History.Values.Get(progressName), inherited) // without stored progress, the delays start again
+	_ = json.Unmarshal(w.cfg.History.LocalKV.Get(progressName), inherited) // without stored progress, the delays start again
 	w.storeProgress(progress{ShortUptimes: min(inherited.ShortUptimes+1, loopLength), Waited: inherited.Waited})
 	if !w.inRestartLoop(now) {
 		return
@@ -80,7 +80,7 @@ func (w *problemWatcher) saveProgress(now time.Time) {
 
 func (w *problemWatcher) storeProgress(p progress) {
 	data, _ := json.Marshal(p) // it contains only strings and numbers
-	if !bytes.Equal(data, w.cfg.History.Values.Get(progressName)) {
-		w.cfg.History.Values.Set(progressName, data)
+	if !bytes.Equal(data, w.cfg.History.LocalKV.Get(progressName)) {
+		w.cfg.History.LocalKV.Set(progressName, data)
 	}
 }

@@ -74,7 +74,7 @@ func (b *batch) followedBy(later *batch) *batch {
 
 // snapshot returns all stored values that are in memory; mu is held.
 func (h *DB) snapshot() map[key]any {
-	all := map[key]any{clusterKey(kindBackend, ""): h.Values.backend}
+	all := map[key]any{clusterKey(kindBackend, ""): h.LocalKV.backend}
 	for _, r := range h.records.both() {
 		for k := range r.runs.all {
 			all[runKey(k)] = &k.value
@@ -98,7 +98,7 @@ func (h *DB) snapshot() map[key]any {
 	}
 	addAll(all, key{bucketPauses, ""}, h.Pauses.own)
 	addAll(all, key{bucketEndedPauses, ""}, h.Pauses.ended)
-	addAll(all, key{bucketValues, ""}, h.Values.byName)
+	addAll(all, key{bucketValues, ""}, h.LocalKV.byName)
 	addAll(all, key{bucketUnreported, ""}, h.unreported)
 	addAll(all, clusterKey(kindPause, ""), h.Pauses.cluster)
 	addAll(all, clusterKey(kindAlarm, ""), h.Alarms.byKey)

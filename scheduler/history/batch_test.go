@@ -23,8 +23,8 @@ func TestSnapshotIsComplete(t *testing.T) {
 	}
 	catchUp(t, here, there)
 	here.Pauses.Merge([]ClusterPause{{Pause: Pause{Job: "*", Pattern: true}}})
-	here.Values.Set("state", []byte{1})
-	here.Values.UseBackend("etcd", epoch)
+	here.LocalKV.Set("state", []byte{1})
+	here.LocalKV.UseBackend("etcd", epoch)
 	must(t, here.Pauses.Set(Pause{Job: "local"}))
 
 	content := func() map[key]string {

@@ -177,7 +177,7 @@ func startingRunsSurviveACrash(t *testing.T, sync, failed bool) {
 	running := next.Started()
 	require.Equal(t, []string{id("alive")}, ids(running), "runs in progress")
 	assert.Equal(t, sleep.PID(), running[0].Process.PID, "process ID")
-	if got := string(next.Values.All()["grant"]); got != "value" {
+	if got := string(next.LocalKV.All()["grant"]); got != "value" {
 		t.Errorf("value: %q", got)
 	}
 	ended := next.Runs("j")
@@ -222,7 +222,7 @@ func TestOutdatedLogIsIgnored(t *testing.T) {
 	outdated, err := os.ReadFile(walPath(path))
 	must(t, err)
 	must(t, f.DropStarted("replaced"))
-	f.Values.Set("journal", nil)
+	f.LocalKV.Set("journal", nil)
 	for i := range DefaultLimits().RunsPerJob {
 		must(t, f.AddRun(finished("j", 1+i)))
 	}
@@ -235,7 +235,7 @@ func TestOutdatedLogIsIgnored(t *testing.T) {
 	last, _ := next.LastRun("j")
 	assert.Equal(t, finished("j", DefaultLimits().RunsPerJob).ID, last.ID, "last run")
 	assert.Empty(t, next.Runs("long"), "runs from the outdated log")
-	assert.Empty(t, next.Values.All(), "values from the outdated log")
+	assert.Empty(t, next.LocalKV.All(), "values from the outdated log")
 }
 
 // Version 0.3 leaves such results if it crashes while it starts many jobs.

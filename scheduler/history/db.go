@@ -42,7 +42,7 @@ func DefaultLimits() Limits {
 type DB struct {
 	Alarms  *Alarms
 	Pauses  *Pauses
-	Values  *Values
+	LocalKV *LocalKV
 	Replica *Replica
 
 	*changes
@@ -68,7 +68,7 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 	h := &DB{
 		Alarms:  &Alarms{changes: c, limit: limits.Runs, byKey: make(map[string]*storedAlarm)},
 		Pauses:  &Pauses{changes: c, own: make(map[string]Pause), ended: make(map[string][]Span), cluster: make(map[string]ClusterPause)},
-		Values:  &Values{changes: c, byName: make(map[string][]byte)},
+		LocalKV: &LocalKV{changes: c, byName: make(map[string][]byte)},
 		changes: c, limits: limits, records: newRecordSet(c, annotations, limits), annotations: annotations,
 		starting: make(map[string]*Run), unreported: make(map[string]any),
 	}
@@ -84,7 +84,7 @@ func (h *DB) ReplicaID() (id string, number uint64) {
 	return h.replicaID, h.number
 }
 
-// Starting is a run whose process is about to start. If Name is not empty, Value is stored as by Values.Set.
+// Starting is a run whose process is about to start. If Name is not empty, Value is stored as by LocalKV.Set.
 type Starting struct {
 	Run
 	Name  string `json:"value_name,omitempty"`
@@ -104,7 +104,7 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 		for i := range runs {
 			s := &runs[i]
 			if s.Name != "" {
-				h.Values.set(s.Name, s.Value)
+				h.LocalKV.set(s.Name, s.Value)
 			}
 			if h.writer == nil {
 				continue

@@ -135,7 +135,7 @@ func TestNewHolderOfANameCanBePaused(t *testing.T) {
 
 func TestUpgradeKeepsTheRecordsUnderAReusedName(t *testing.T) {
 	m := newMachine("")
-	m.Values.Set(machineEntriesValue, []byte(`[{"id":"q","command":"ax1","exact":"ax1","kind":"a","former":["p"]},
+	m.LocalKV.Set(machineEntriesValue, []byte(`[{"id":"q","command":"ax1","exact":"ax1","kind":"a","former":["p"]},
 		{"id":"p","command":"bx1","exact":"bx1","kind":"b"}]`))
 	failure := m.runOf("p", Failure)
 	m.install("q=ax1 p=bx1")

@@ -15,7 +15,7 @@ import (
 // while the agent is stopped.
 
 const (
-	// These name the stored entries in Values. Older versions keep a value without reading it.
+	// These name the stored entries in LocalKV. Older versions keep a value without reading it.
 	entriesValue         = "entries"
 	machineEntriesValue  = "machine entries"
 	vanishedEntriesValue = "vanished machine entries"
@@ -80,7 +80,7 @@ func (h *DB) SetEntries(configured, ofMachine []CrontabEntry) {
 }
 
 func (h *DB) storedEntries(value string) (entries []CrontabEntry) {
-	_ = json.Unmarshal(h.Values.Get(value), &entries) // Without a stored list, all entries count as new.
+	_ = json.Unmarshal(h.LocalKV.Get(value), &entries) // Without a stored list, all entries count as new.
 	return entries
 }
 
@@ -90,10 +90,10 @@ func (h *DB) storeEntries(value string, entries []CrontabEntry) (changed bool) {
 	if len(entries) > 0 {
 		data, _ = json.Marshal(entries) // never fails
 	}
-	if bytes.Equal(data, h.Values.Get(value)) {
+	if bytes.Equal(data, h.LocalKV.Get(value)) {
 		return false
 	}
-	h.Values.Set(value, data)
+	h.LocalKV.Set(value, data)
 	return true
 }
 

@@ -12,7 +12,7 @@ const fenceName = "fence"
 
 // Fence returns the time up to which an earlier agent may have started jobs whose grants are missing from the values,
 // because the disk was full or the log was damaged. It returns the zero time if no grant was ever lost.
-func (v *Values) Fence() time.Time {
+func (v *LocalKV) Fence() time.Time {
 	at, _ := time.Parse(time.RFC3339Nano, string(v.Get(fenceName)))
 	return at
 }
@@ -32,10 +32,10 @@ func (w *writer) fenceLostGrants(log *recoveredWAL, storedUntil time.Time) {
 	if until.After(now) {
 		until = now
 	}
-	if !until.After(w.memory.Values.Fence()) {
+	if !until.After(w.memory.LocalKV.Fence()) {
 		return
 	}
-	w.memory.Values.set(fenceName, until.UTC().AppendFormat(nil, time.RFC3339Nano))
+	w.memory.LocalKV.set(fenceName, until.UTC().AppendFormat(nil, time.RFC3339Nano))
 	w.cfg.Logger.Warn("the starts of a period are not on disk: its firings are recorded as \"may have run\", and are not caught up",
 		"from", storedUntil, "until", until.UTC())
 }

@@ -43,7 +43,7 @@ func fillDatabase(t *testing.T, h *DB, size int) {
 	t.Helper()
 	synctest.Wait()
 	h.writer.db.MaxSize = 1
-	h.Values.Set("ballast", make([]byte, size))
+	h.LocalKV.Set("ballast", make([]byte, size))
 	if h.commit(t.Context()) == nil {
 		t.Fatal("the database is not full")
 	}
@@ -83,7 +83,7 @@ func TestMarkerFencesGrantsBeyondTheReserve(t *testing.T) {
 		for _, wantWarnings := range []int{1, 0} {
 			next, warnings := openLogged(t, copied)
 			must(t, next.Close())
-			if fence := next.Values.Fence(); !fence.Equal(lastStart) || strings.Count(warnings.String(), "may have run") != wantWarnings {
+			if fence := next.LocalKV.Fence(); !fence.Equal(lastStart) || strings.Count(warnings.String(), "may have run") != wantWarnings {
 				t.Errorf("fence %v, want %v and %d warnings: %s", fence, lastStart, wantWarnings, warnings)
 			}
 		}
@@ -102,8 +102,8 @@ func TestFenceEndsAtTheStartOfTheAgent(t *testing.T) {
 		m, err := openMarker(path)
 		must(t, err)
 		must(t, m.advance(time.Now().Add(time.Hour)))
-		if h, _ := openLogged(t, path); !h.Values.Fence().Equal(time.Now()) {
-			t.Errorf("fence %v at %v", h.Values.Fence(), time.Now())
+		if h, _ := openLogged(t, path); !h.LocalKV.Fence().Equal(time.Now()) {
+			t.Errorf("fence %v at %v", h.LocalKV.Fence(), time.Now())
 		}
 	})
 }
@@ -124,8 +124,8 @@ func TestAdviceForADiskThatRefusesTheMarker(t *testing.T) {
 
 		must(t, os.Remove(markerPath))
 		must(t, os.WriteFile(markerPath, nil, 0o600))
-		if next, _ := openLogged(t, path); !next.Values.Fence().Equal(time.Now()) {
-			t.Errorf("fence %v after following the advice", next.Values.Fence())
+		if next, _ := openLogged(t, path); !next.LocalKV.Fence().Equal(time.Now()) {
+			t.Errorf("fence %v after following the advice", next.LocalKV.Fence())
 		}
 	})
 }
@@ -166,8 +166,8 @@ func TestDamagedLogIsFenced(t *testing.T) {
 				if c.endIsKnown {
 					want = want.Add(-downtime)
 				}
-				if !next.Values.Fence().Equal(want) || !strings.Contains(warnings.String(), "log is damaged") {
-					t.Errorf("fence %v, want %v: %s", next.Values.Fence(), want, warnings)
+				if !next.LocalKV.Fence().Equal(want) || !strings.Contains(warnings.String(), "log is damaged") {
+					t.Errorf("fence %v, want %v: %s", next.LocalKV.Fence(), want, warnings)
 				}
 				if _, paused := next.Pause("j"); paused != c.endIsKnown {
 					t.Errorf("paused: %v", paused)

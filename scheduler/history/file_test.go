@@ -341,7 +341,7 @@ func TestFailedWritesAreRetried(t *testing.T) {
 		f, err := OpenFile(cfg)
 		must(t, err)
 		must(t, f.AddRun(finished("j", 0)))
-		f.Values.Set("removed", []byte("x"))
+		f.LocalKV.Set("removed", []byte("x"))
 		must(t, f.commit(t.Context()))
 
 		// Simulate a full disk: MaxSize is below the current file size.
@@ -351,8 +351,8 @@ func TestFailedWritesAreRetried(t *testing.T) {
 			r.FailReason = strings.Repeat("x", 10_000)
 			must(t, f.AddRun(r)) // continues in memory
 		}
-		f.Values.Set("kept", []byte{0, 0xff})
-		f.Values.Set("removed", nil)
+		f.LocalKV.Set("kept", []byte{0, 0xff})
+		f.LocalKV.Set("removed", nil)
 		if err := f.commit(t.Context()); err == nil {
 			t.Error("written, though there is no room")
 		}
@@ -460,9 +460,9 @@ func TestOpenReturnsFreePages(t *testing.T) {
 		return info.Size()
 	}
 	large := size(func(h *DB) error {
-		h.Values.Set("large", make([]byte, 3<<20))
+		h.LocalKV.Set("large", make([]byte, 3<<20))
 		err := errors.Join(h.AddAnnotation(Annotation{Kind: "action", At: time.Now()}), h.commit(t.Context()))
-		h.Values.Set("large", nil)
+		h.LocalKV.Set("large", nil)
 		return err
 	})
 	small := size(func(h *DB) error {

@@ -66,7 +66,7 @@ func TestLogsOfVersion05AreRecovered(t *testing.T) {
 		h := openPath(t, filepath.Join(dir, "history.db"))
 		assert.Len(t, h.Runs("own"), 1, "own runs")
 		assert.Len(t, h.ClusterRuns("j", 9), 1, "copied runs")
-		assert.Equal(t, "x", string(h.Values.Get("grant")), "stored value")
+		assert.Equal(t, "x", string(h.LocalKV.Get("grant")), "stored value")
 		must(t, h.Close())
 	}
 }

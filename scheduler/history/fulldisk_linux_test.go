@@ -57,7 +57,7 @@ func TestAgentThatCouldWriteNothingIsNotRepeated(t *testing.T) {
 	if _, number := repaired.ReplicaID(); number < shared {
 		t.Errorf("new records follow the number %d, but peers have seen up to %d", number, shared)
 	}
-	if repaired.Values.Fence().IsZero() {
+	if repaired.LocalKV.Fence().IsZero() {
 		t.Error("the lost grants are not fenced")
 	}
 }

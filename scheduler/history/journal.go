@@ -47,7 +47,7 @@ func (l *LeftRunning) endedWithMachine(boot string) bool {
 
 // journalRuns returns the runs in the journal, by their IDs. An orderly reboot counts as a cancellation of the runs that
 // were left running. mu is held.
-func (v *Values) journalRuns(boot string) map[string]JournalRun {
+func (v *LocalKV) journalRuns(boot string) map[string]JournalRun {
 	runs := make(map[string]JournalRun)
 	for name, value := range v.byName {
 		var entry JournalRun

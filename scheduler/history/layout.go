@@ -32,7 +32,7 @@ const (
 	bucketPauses      = "pauses"     // by job
 	bucketUnreported  = "unreported" // runs by ID and missed firings by ReportKey
 	bucketCluster     = "cluster"    // by kind and name
-	bucketValues      = "values"     // see Values.Set
+	bucketValues      = "values"     // see LocalKV.Set
 	bucketAnnotations = "notes"      // by replica ID and number
 
 	bucketEndedPauses = "ended pauses" // by job

@@ -44,7 +44,7 @@ type Seen struct {
 	Until   time.Time `json:"until"`
 	Owed    []Owed    `json:"owed,omitempty"`
 	Current bool      `json:"current,omitempty"`
-	Legacy  *Legacy   `json:"legacy,omitempty"` // Values.Legacy of the node
+	Legacy  *Legacy   `json:"legacy,omitempty"` // LocalKV.Legacy of the node
 }
 
 // Old returns the progress of an old version that the node knows of, or nil.
@@ -97,7 +97,7 @@ func importLegacy(tx *bolt.Tx) error {
 }
 
 // Legacy returns the progress of an old version that used the file, or nil. It must not be changed.
-func (v *Values) Legacy() *Legacy {
+func (v *LocalKV) Legacy() *Legacy {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if text := v.byName[legacyName]; v.legacy == nil && text != nil {
@@ -107,7 +107,7 @@ func (v *Values) Legacy() *Legacy {
 }
 
 // DropLegacy deletes the progress of the old version, after the scheduler has adopted it.
-func (v *Values) DropLegacy() {
+func (v *LocalKV) DropLegacy() {
 	_ = v.change(func() {
 		v.legacy = nil
 		v.set(legacyName, nil)

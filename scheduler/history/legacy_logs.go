@@ -81,8 +81,8 @@ func (h *DB) replayStarted(started map[string]Run, committed uint64) error {
 		if json.Unmarshal(line, &logged) != nil || logged.Change != 0 && logged.Change <= committed {
 			continue
 		}
-		if _, known := h.Values.byName[logged.Name]; logged.Name != "" && !known {
-			h.Values.set(logged.Name, logged.Value)
+		if _, known := h.LocalKV.byName[logged.Name]; logged.Name != "" && !known {
+			h.LocalKV.set(logged.Name, logged.Value)
 		}
 		run := logged.Run
 		hasSameID := func(k *record[Run]) bool { return k.value.ID == run.ID }

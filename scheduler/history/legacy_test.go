@@ -48,14 +48,14 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 	f := openNode(t, path, "a")
 	must(t, f.AddRun(finished("j", 0)))
 	for round := range 3 {
-		f.Values.Set("state", []byte("outdated"))
+		f.LocalKV.Set("state", []byte("outdated"))
 		must(t, f.Close())
 		until := epoch.Add(time.Duration(round) * time.Hour)
 		useAsOldVersion(t, path, until)
 		for range 2 {
 			f = openNode(t, path, "a")
-			assert.Equal(t, oldLegacy(until), f.Values.Legacy(), "upgrade %d: progress of the old version", round)
-			assert.Nil(t, f.Values.All()["state"], "upgrade %d: outdated state", round)
+			assert.Equal(t, oldLegacy(until), f.LocalKV.Legacy(), "upgrade %d: progress of the old version", round)
+			assert.Nil(t, f.LocalKV.All()["state"], "upgrade %d: outdated state", round)
 			assert.Len(t, f.Runs("j"), 1, "upgrade %d: runs", round)
 			must(t, f.Close())
 		}
@@ -63,10 +63,10 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 		if round == 0 {
 			continue // the downgrade comes before the import has ended
 		}
-		f.Values.DropLegacy()
-		f.Values.Set("state", []byte("new"))
+		f.LocalKV.DropLegacy()
+		f.LocalKV.Set("state", []byte("new"))
 		for range 2 {
-			if got := f.Values.Legacy(); got != nil {
+			if got := f.LocalKV.Legacy(); got != nil {
 				t.Errorf("after DropLegacy: %+v", got)
 			}
 			wantValues(t, f, map[string]string{"state": "new"})

@@ -40,7 +40,7 @@ func (h *DB) decoders(started map[string]Run) map[string]decoder {
 		kindMissed:    h.records.loadMissed,
 		kindWatermark: into(h.Replica.marks),
 		kindAlarm:     into(h.Alarms.byKey),
-		kindBackend:   func(_ string, data []byte) error { return json.Unmarshal(data, &h.Values.backend) },
+		kindBackend:   func(_ string, data []byte) error { return json.Unmarshal(data, &h.LocalKV.backend) },
 		kindPause: func(_ string, data []byte) error {
 			var p ClusterPause
 			err := json.Unmarshal(data, &p)
@@ -53,7 +53,7 @@ func (h *DB) decoders(started map[string]Run) map[string]decoder {
 		bucketMissed:      h.records.loadMissed,
 		bucketAnnotations: h.annotations.load,
 		bucketPauses:      into(h.Pauses.own),
-		bucketValues:      into(h.Values.byName),
+		bucketValues:      into(h.LocalKV.byName),
 		bucketStarted:     into(started),
 		bucketEndedPauses: into(h.Pauses.ended),
 		bucketUnreported:  h.loadUnreported,
@@ -107,7 +107,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 	log := h.writer.cfg.Logger
 	lost := 0
 	processes := sync.OnceValue(run.Find)
-	journal := h.Values.journalRuns(h.writer.cfg.Boot)
+	journal := h.LocalKV.journalRuns(h.writer.cfg.Boot)
 	for _, id := range slices.Sorted(maps.Keys(started)) {
 		run := started[id]
 		if run.Outcome != "" { // version 0.3 stored results here while it started many jobs

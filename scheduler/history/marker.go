@@ -14,7 +14,7 @@ import (
 
 // marker stores the time up to which jobs may have started without a stored grant. Jobs keep starting when neither the log
 // nor the database can be written, because one of them may be the job that frees the disk. The next agent turns the
-// marker into a fence, so that it does not repeat these starts; see Values.Fence.
+// marker into a fence, so that it does not repeat these starts; see LocalKV.Fence.
 //
 // The marker is an empty file, such as history.db.marker-1767225600000, whose name ends with the time in Unix
 // milliseconds. Renaming a file is atomic and needs no data block, so it works on a full disk. A cleared marker has the

@@ -71,7 +71,7 @@ func (p PlannedPeriod) compare(q PlannedPeriod) int {
 func (p PlannedPeriod) relevantUntil() time.Time { return timing.Later(p.Until, p.KeepUntil) }
 
 const (
-	// plannedValue names the list of decisions in Values. Older versions keep the value without reading it.
+	// plannedValue names the list of decisions in LocalKV. Older versions keep the value without reading it.
 	plannedValue = "planned periods"
 	// plannedKept is the maximum length of that list.
 	plannedKept = 500
@@ -80,15 +80,15 @@ const (
 // Planned stores the decisions of all nodes on planned periods.
 type Planned struct {
 	pauses *Pauses
-	values *Values
+	kv     *LocalKV
 }
 
 // Planned returns the part of the DB that stores planned periods.
-func (h *DB) Planned() Planned { return Planned{h.Pauses, h.Values} }
+func (h *DB) Planned() Planned { return Planned{h.Pauses, h.LocalKV} }
 
-// load must be called once, after the Values have been read.
+// load must be called once, after LocalKV has been read.
 func (s Planned) load() {
-	_ = json.Unmarshal(s.values.byName[plannedValue], &s.pauses.planned) // Other nodes replace a damaged list.
+	_ = json.Unmarshal(s.kv.byName[plannedValue], &s.pauses.planned) // Other nodes replace a damaged list.
 }
 
 // All returns the decisions that other nodes need: first the periods that are not over, then the periods that were cut
@@ -137,7 +137,7 @@ func (s Planned) Set(p PlannedPeriod) (PlannedPeriod, error) {
 		}
 		s.add(p)
 	})
-	return p, cmp.Or(err, s.values.flush(context.Background()))
+	return p, cmp.Or(err, s.kv.flush(context.Background()))
 }
 
 // Merge applies the decisions of another node, and reports whether anything has changed.
@@ -171,7 +171,7 @@ func (s Planned) add(decisions ...PlannedPeriod) (changed bool) {
 		return false
 	}
 	data, _ := json.Marshal(list) // never fails
-	s.values.set(plannedValue, data)
+	s.kv.set(plannedValue, data)
 	s.pauses.planned = list
 	s.pauses.touch(AllNodes, AllJobs)
 	return true

@@ -35,7 +35,7 @@ func TestGrantSurvivesAPowerCut(t *testing.T) {
 			grant := Starting{Run{ID: "1", Job: "j"}, grantsKey, []byte("granted")}
 			require.NoError(t, h.AddStarting(t.Context(), []Starting{grant}, true))
 		})
-		assert.Equal(t, "granted", string(h.Values.Get(grantsKey)), "state of the job")
+		assert.Equal(t, "granted", string(h.LocalKV.Get(grantsKey)), "state of the job")
 	})
 }
 

@@ -54,7 +54,7 @@ const (
 	// RemovedJobsKept is how long the recent records of a removed job are kept. A job with the same name then starts with a
 	// clean slate. The archive keeps its copies until they expire.
 	RemovedJobsKept = 7 * 24 * time.Hour
-	// removedValue names the entry in Values that says since when each job has been missing.
+	// removedValue names the entry in LocalKV that says since when each job has been missing.
 	removedValue = "removed jobs"
 )
 
@@ -70,7 +70,7 @@ type JobNames struct {
 // for RemovedJobsKept. With the zero JobNames, it only deletes.
 func (h *DB) ForgetRemovedJobs(jobs JobNames) {
 	missing := make(map[string]time.Time)
-	stored := h.Values.Get(removedValue)
+	stored := h.LocalKV.Get(removedValue)
 	_ = json.Unmarshal(stored, &missing) // Without the times, the periods begin again.
 	now := h.now().UTC()
 	_ = h.change(func() { // fails only after Close
@@ -82,7 +82,7 @@ func (h *DB) ForgetRemovedJobs(jobs JobNames) {
 		return
 	}
 	if data, _ := json.Marshal(missing); !slices.Equal(data, stored) {
-		h.Values.Set(removedValue, data)
+		h.LocalKV.Set(removedValue, data)
 	}
 }
 

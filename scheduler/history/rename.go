@@ -10,7 +10,7 @@ import (
 // A job with renamedFrom reads the pauses, silences and records of its former name. Nothing is moved, so the old name
 // still has them after a rollback.
 
-// renamesValue names the stored renames in Values. Older versions keep the value without reading it.
+// renamesValue names the stored renames in LocalKV. Older versions keep the value without reading it.
 const renamesValue = "renamed jobs"
 
 // rename is the former name of a job. Its JSON form is stored.
@@ -27,7 +27,7 @@ type renames struct {
 
 // SetRenames sets the former name of each job that has one, by the job's present name.
 func (h *DB) SetRenames(formerNames map[string]string) {
-	stored := h.Values.Get(renamesValue)
+	stored := h.LocalKV.Get(renamesValue)
 	if len(stored) == 0 && len(formerNames) == 0 {
 		return
 	}
@@ -43,7 +43,7 @@ func (h *DB) SetRenames(formerNames map[string]string) {
 	_ = h.change(func() { // fails only after Close
 		h.Pauses.renames = next
 		if data, _ := json.Marshal(next.byName); !bytes.Equal(data, stored) {
-			h.Values.set(renamesValue, data)
+			h.LocalKV.set(renamesValue, data)
 		}
 	})
 }

@@ -60,7 +60,7 @@ func (s Silence) replacing(older Silence) Silence {
 }
 
 const (
-	// silencesValue names the list of decisions in Values. Older versions keep the value without reading it.
+	// silencesValue names the list of decisions in LocalKV. Older versions keep the value without reading it.
 	silencesValue = "silences"
 	// silencesKept is the maximum length of that list.
 	silencesKept = 500
@@ -68,7 +68,7 @@ const (
 
 // Silences stores the decisions of all nodes on silences.
 type Silences struct {
-	values  *Values
+	kv      *LocalKV
 	entries func() entryIndex
 	renames func() renames
 	planned Planned
@@ -76,19 +76,19 @@ type Silences struct {
 
 // Silences returns the part of the DB that stores silences.
 func (h *DB) Silences() Silences {
-	return Silences{values: h.Values, entries: h.Pauses.configuredEntries, renames: h.Pauses.currentRenames, planned: h.Planned()}
+	return Silences{kv: h.LocalKV, entries: h.Pauses.configuredEntries, renames: h.Pauses.currentRenames, planned: h.Planned()}
 }
 
 // All returns the decisions that other nodes need: first the silences in effect, and then the ended silences. Each
 // group begins with its newest decision.
 func (s Silences) All() []Silence {
-	return s.relevant(decodeSilences(s.values.Get(silencesValue)))
+	return s.relevant(decodeSilences(s.kv.Get(silencesValue)))
 }
 
 // InEffect is like Active, and also returns the planned silences that are in effect. A pattern that covers a renamed
 // job only through its former name is repeated with the job's name.
 func (s Silences) InEffect() []Silence {
-	silences, now := s.Active(), s.values.now()
+	silences, now := s.Active(), s.kv.now()
 	var givenAt []time.Time
 	for i := range silences {
 		givenAt = append(givenAt, silences[i].Since)
@@ -113,7 +113,7 @@ func (s Silences) InEffect() []Silence {
 
 // Active returns the decisions whose silences are in effect, the newest first. Match has the job's present name.
 func (s Silences) Active() []Silence {
-	now := s.values.now()
+	now := s.kv.now()
 	var active []Silence
 	for _, silence := range s.All() {
 		entry := s.entries().byID[silence.EntryID]
@@ -149,7 +149,7 @@ func (s Silences) entryIDOf(decision Silence) string {
 func (s Silences) storedMatch(decision Silence) string {
 	former := s.renames().byName[decision.Match].From
 	isOfFormerName := func(known Silence) bool {
-		return known.Match == former && known.Node == decision.Node && known.Active(s.values.now())
+		return known.Match == former && known.Node == decision.Node && known.Active(s.kv.now())
 	}
 	if former != "" && slices.ContainsFunc(s.All(), isOfFormerName) {
 		return former
@@ -187,19 +187,19 @@ func (s Silences) Set(decision Silence) (Silence, error) {
 		}
 		return withSilence(list, decision)
 	})
-	return decision, cmp.Or(err, s.values.flush(context.Background()))
+	return decision, cmp.Or(err, s.kv.flush(context.Background()))
 }
 
 // Merge applies the decisions of another node, and reports whether anything has changed.
 func (s Silences) Merge(decisions []Silence) (changed bool) {
-	before := s.values.Get(silencesValue)
+	before := s.kv.Get(silencesValue)
 	_ = s.update(func(list []Silence) []Silence { // a closed DB ignores the decisions
 		for _, decision := range decisions[:min(len(decisions), silencesKept)] {
 			list = withSilence(list, decision)
 		}
 		return list
 	})
-	return !slices.Equal(before, s.values.Get(silencesValue))
+	return !slices.Equal(before, s.kv.Get(silencesValue))
 }
 
 // withSilence adds a decision to a list. Of two decisions on the same silence, the newer one takes precedence.
@@ -218,19 +218,19 @@ func withSilence(list []Silence, decision Silence) []Silence {
 
 // update replaces the stored list with the result of edit.
 func (s Silences) update(edit func([]Silence) []Silence) error {
-	return s.values.change(func() {
-		stored := s.values.byName[silencesValue]
+	return s.kv.change(func() {
+		stored := s.kv.byName[silencesValue]
 		list := edit(decodeSilences(stored))
 		data, err := json.Marshal(s.relevant(list))
 		if err == nil && !slices.Equal(data, stored) {
-			s.values.set(silencesValue, data)
+			s.kv.set(silencesValue, data)
 		}
 	})
 }
 
 // relevant returns at most silencesKept decisions that have not expired, in the order of All.
 func (s Silences) relevant(list []Silence) []Silence {
-	now := s.values.now()
+	now := s.kv.now()
 	slices.SortStableFunc(list, func(a, b Silence) int { return b.compare(a) })
 	var active, ended []Silence
 	for _, decision := range list {

@@ -27,7 +27,7 @@ func (f slowSync) Sync() error {
 // delaySync begins a sync that takes d.
 func delaySync(h *DB, d time.Duration) {
 	h.writer.wal.file.(slowSync).delays <- d
-	h.Values.Set("slow", []byte{0})
+	h.LocalKV.Set("slow", []byte{0})
 	h.writer.flushNow <- struct{}{}
 	synctest.Wait()
 }

@@ -77,7 +77,7 @@ func TestSyncIncludesTheCopies(t *testing.T) {
 	for name, cause := range map[string]func(receiver){
 		"an own change": func(r receiver) {
 			r.receive(1)
-			r.Values.Set("own", []byte("1"))
+			r.LocalKV.Set("own", []byte("1"))
 			<-time.After(2 * r.writer.cfg.WriteDelay)
 			synctest.Wait()
 		},

@@ -118,10 +118,10 @@ func grantRuns(t *testing.T, h *DB, durable func(int)) {
 func wantGrants(t *testing.T, h *DB, durable int) {
 	t.Helper()
 	defer h.Close()
-	if fence := h.Values.Fence(); !fence.IsZero() {
+	if fence := h.LocalKV.Fence(); !fence.IsZero() {
 		t.Errorf("a fence at %v, although nothing durable was lost", fence)
 	}
-	got := len(h.Values.Get(grantsKey))
+	got := len(h.LocalKV.Get(grantsKey))
 	if runs := ids(h.Runs("j")); got < durable || !slices.Equal(runs, wantIDs("j", 0, got)) {
 		t.Errorf("%d grants and the runs %v, although %d grants were durable", got, runs, durable)
 	}

@@ -79,7 +79,7 @@ func (w *writer) replay(tx *bolt.Tx) error {
 func (w *writer) openWithoutCommit() {
 	h := header{format: formatInUse, wal: w.recovered.id, walSequence: w.recovered.committed, walReserved: w.reserved}
 	// The next agent would not convert the data of an old version again if it found entries in the log.
-	startsLog := h.wal == "" && w.wal.file != nil && w.memory.Values.Legacy() == nil
+	startsLog := h.wal == "" && w.wal.file != nil && w.memory.LocalKV.Legacy() == nil
 	if startsLog {
 		h.wal, h.walSequence = w.wal.id, 0
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// jobsValue is the name of loadedJobs among the values of the history.
+// jobsValue is the name of loadedJobs in history.LocalKV.
 const jobsValue = "loaded jobs"
 
 // loadedJobs is the jobs that this node had last, so that the next agent can name the changes too.
@@ -28,12 +28,12 @@ func (s Actions) Compare(a *api.Action, old, cfg *config.Config) bool {
 		now.JobSetID = ""
 	}
 	var before loadedJobs
-	known := json.Unmarshal(s.History.Values.Get(jobsValue), &before) == nil
+	known := json.Unmarshal(s.History.LocalKV.Get(jobsValue), &before) == nil
 	now.Sums = before.Sums
 	if now.JobSetID == "" || now.JobSetID != before.JobSetID {
 		now.Sums = config.AllSums(cfg.Jobs)
 		data, _ := json.Marshal(now) // it has only text
-		s.History.Values.Set(jobsValue, data)
+		s.History.LocalKV.Set(jobsValue, data)
 	}
 	if !known {
 		return false

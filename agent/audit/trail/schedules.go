@@ -74,7 +74,7 @@ func (s *Schedules) SetVote(votes bool) {
 	}
 }
 
-// recordedValue is the name of a value of the history. Versions without these annotations remove it.
+// recordedValue is the name of an entry in history.LocalKV. Versions without these annotations remove it.
 const recordedValue = "schedules noted"
 
 // Start records the start of the agent, and then repeats the annotation until Stop.
@@ -82,9 +82,9 @@ func (s *Schedules) Start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	event := audit.Started
-	if s.History.Values.Get(recordedValue) == nil {
+	if s.History.LocalKV.Get(recordedValue) == nil {
 		event = audit.Fresh
-		s.History.Values.Set(recordedValue, []byte("true"))
+		s.History.LocalKV.Set(recordedValue, []byte("true"))
 	}
 	s.write(event, time.Now())
 	s.timer = time.AfterFunc(audit.RecordEvery, func() {

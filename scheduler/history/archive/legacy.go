@@ -9,7 +9,7 @@ import (
 // addLegacyGap records a gap since the last write if a version before 0.3 has used the data directory meanwhile. Those
 // versions have no archive.
 func (a *Archive) addLegacyGap(t *txn) {
-	old, alive := a.cfg.Recent.Values.Legacy(), t.time(keyAlive)
+	old, alive := a.cfg.Recent.LocalKV.Legacy(), t.time(keyAlive)
 	if old == nil || alive.IsZero() {
 		return
 	}

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Values holds what a node stores for itself, apart from records and pauses.
-type Values struct {
+// LocalKV is a key-value table for the data that a node keeps for itself, apart from records and pauses.
+type LocalKV struct {
 	*changes
 	byName  map[string][]byte
 	backend Backend
@@ -14,13 +14,13 @@ type Values struct {
 }
 
 // Set stores a value of the scheduler, or removes the entry if the value is empty. The value is written together with
-// all earlier records, so one sync covers the state of a local job, its grant and its run. Values are not shared with
+// all earlier records, so one sync covers the state of a local job, its grant and its run. Entries are not shared with
 // other nodes. The caller must not modify value afterwards.
-func (v *Values) Set(name string, value []byte) {
+func (v *LocalKV) Set(name string, value []byte) {
 	_ = v.change(func() { v.set(name, value) })
 }
 
-func (v *Values) set(name string, value []byte) {
+func (v *LocalKV) set(name string, value []byte) {
 	if len(value) == 0 {
 		delete(v.byName, name)
 		v.writer.delete(key{bucketValues, name})
@@ -31,14 +31,14 @@ func (v *Values) set(name string, value []byte) {
 }
 
 // Get returns what Set has stored under a name, or nil. It must not be changed.
-func (v *Values) Get(name string) []byte {
+func (v *LocalKV) Get(name string) []byte {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	return v.byName[name]
 }
 
 // All returns what Set has stored.
-func (v *Values) All() map[string][]byte {
+func (v *LocalKV) All() map[string][]byte {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	return maps.Clone(v.byName)
@@ -53,7 +53,7 @@ type Backend struct {
 }
 
 // UseBackend notes the backend that is in use from now on, and returns it.
-func (v *Values) UseBackend(name string, now time.Time) (b Backend) {
+func (v *LocalKV) UseBackend(name string, now time.Time) (b Backend) {
 	_ = v.change(func() {
 		if before := v.backend.Name; before != name {
 			v.backend.Name = name

@@ -9,7 +9,7 @@ import (
 
 func wantValues(t *testing.T, h *DB, want map[string]string) {
 	t.Helper()
-	if got := h.Values.All(); !maps.EqualFunc(got, want, func(a []byte, b string) bool { return string(a) == b }) {
+	if got := h.LocalKV.All(); !maps.EqualFunc(got, want, func(a []byte, b string) bool { return string(a) == b }) {
 		t.Errorf("values %q, want %q", got, want)
 	}
 }
@@ -29,16 +29,16 @@ func handOver(t *testing.T, h *DB) *DB {
 	return h
 }
 
-func TestValues(t *testing.T) {
+func TestLocalKV(t *testing.T) {
 	eachDB(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
-		s.Values.Set("\x00\xff", []byte{0, 0xff, '"'})
-		s.Values.Set("replaced", []byte("first"))
-		s.Values.Set("removed", []byte("x"))
+		s.LocalKV.Set("\x00\xff", []byte{0, 0xff, '"'})
+		s.LocalKV.Set("replaced", []byte("first"))
+		s.LocalKV.Set("removed", []byte("x"))
 		s = reopen()
-		s.Values.Set("replaced", []byte("second"))
-		s.Values.Set("removed", nil)
-		s.Values.Set("empty", []byte{})
-		clear(s.Values.All())
+		s.LocalKV.Set("replaced", []byte("second"))
+		s.LocalKV.Set("removed", nil)
+		s.LocalKV.Set("empty", []byte{})
+		clear(s.LocalKV.All())
 		want := map[string]string{"\x00\xff": "\x00\xff\"", "replaced": "second"}
 		wantValues(t, s, want)
 		s = reopen()
@@ -46,8 +46,8 @@ func TestValues(t *testing.T) {
 			s = handOver(t, s)
 		}
 		wantValues(t, s, want)
-		if replicaID, number := s.ReplicaID(); s.Values.Legacy() != nil || len(s.Replica.Batch(replicaID, 0, 1000).Entries) > 0 {
-			t.Errorf("legacy %+v, or values are among the changes up to %d", s.Values.Legacy(), number)
+		if replicaID, number := s.ReplicaID(); s.LocalKV.Legacy() != nil || len(s.Replica.Batch(replicaID, 0, 1000).Entries) > 0 {
+			t.Errorf("legacy %+v, or values are among the changes up to %d", s.LocalKV.Legacy(), number)
 		}
 	})
 }
@@ -57,7 +57,7 @@ func TestUseBackend(t *testing.T) {
 	eachDB(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		at := func(hour int) time.Time { return epoch.Add(time.Duration(hour) * time.Hour) }
 		for hour, want := range []Backend{{}, {Name: "gossip"}, {Name: "gossip"}, {"etcd", at(3)}, {"etcd", at(3)}, {"", at(5)}, {"etcd", at(6)}} {
-			if got := s.Values.UseBackend(want.Name, at(hour)); got.Name != want.Name || !got.Since.Equal(want.Since) {
+			if got := s.LocalKV.UseBackend(want.Name, at(hour)); got.Name != want.Name || !got.Since.Equal(want.Since) {
 				t.Errorf("hour %d: %+v, want %+v", hour, got, want)
 			}
 			s = reopen()
