@@ -30,8 +30,8 @@ func every(minutes int) Definition {
 // world is a cluster of a, b and c. Each has had the Leader job "tick" since minute 0.5, and a has run it each minute
 // from 1 to 20. It is asked at 20.5.
 type world struct {
-	loads    []Load
-	sets     map[string]Set
+	loads    []ConfigLoad
+	sets     map[string]ScheduleSet
 	records  map[string][]Record
 	progress *scheduler.Progress
 	gaps     []Gap
@@ -39,7 +39,7 @@ type world struct {
 }
 
 func newWorld() *world {
-	w := &world{sets: map[string]Set{}, records: map[string][]Record{}, now: 20.5}
+	w := &world{sets: map[string]ScheduleSet{}, records: map[string][]Record{}, now: 20.5}
 	w.progress = &scheduler.Progress{Shared: true, Since: at(0.5), Pending: []history.Span{{First: at(20.1), Last: at(1e6)}}}
 	w.load(0.5, Fresh, every(1), "a", "b", "c")
 	for minute := 1; minute <= 20; minute++ {
@@ -51,15 +51,15 @@ func newWorld() *world {
 // load gives nodes a definition of tick, and a step after it.
 func (w *world) load(minute float64, event string, d Definition, nodes ...string) {
 	id := fmt.Sprint(d)
-	w.sets[id] = Set{{d, []string{"tick"}}, {Definition{After: "tick", Backend: d.Backend, Leader: d.Leader}, []string{"step"}}}
+	w.sets[id] = ScheduleSet{{d, []string{"tick"}}, {Definition{After: "tick", Backend: d.Backend, Leader: d.Leader}, []string{"step"}}}
 	for _, node := range nodes {
-		w.loads = append(w.loads, Load{Node: node, ReplicaID: node, At: at(minute), Set: id, Event: event})
+		w.loads = append(w.loads, ConfigLoad{Node: node, ReplicaID: node, At: at(minute), SetID: id, Event: event})
 	}
 }
 
 // recordAbout adds what another node has recorded about a node.
 func (w *world) recordAbout(node string, minute float64, event string) {
-	w.loads = append(w.loads, Load{Node: node, At: at(minute), Event: event})
+	w.loads = append(w.loads, ConfigLoad{Node: node, At: at(minute), Event: event})
 }
 
 func (w *world) run(job string, minute float64, node string) *Record {
@@ -84,7 +84,7 @@ func (w *world) pass(kind Kind, cause string, first, last float64) {
 
 // timeline returns the timeline for an audit up to a minute.
 func (w *world) timeline(until float64) *Timeline {
-	setOf := func(id string) (Set, bool) {
+	setOf := func(id string) (ScheduleSet, bool) {
 		set, known := w.sets[id]
 		return set, known
 	}
@@ -181,9 +181,9 @@ func TestAudit(t *testing.T) {
 			w.run("tick", 7, "b")
 		}},
 		{"two nodes that got the job later", "20 map[ran:20]", func(w *world) {
-			w.loads, w.sets["empty"] = w.loads[:1], Set{}
+			w.loads, w.sets["empty"] = w.loads[:1], ScheduleSet{}
 			for _, node := range []string{"b", "c"} {
-				w.loads = append(w.loads, Load{Node: node, ReplicaID: node, At: at(0.5), Set: "empty", Event: Fresh})
+				w.loads = append(w.loads, ConfigLoad{Node: node, ReplicaID: node, At: at(0.5), SetID: "empty", Event: Fresh})
 			}
 			w.load(10.5, "", every(1), "b", "c")
 		}},
@@ -256,7 +256,7 @@ func TestAudit(t *testing.T) {
 			w.remove(9, 9)
 		}},
 		{"its schedules are unknown", "19 map[not judged:1 ran:19]", func(w *world) {
-			w.loads[2].Set = "unknown"
+			w.loads[2].SetID = "unknown"
 			w.remove(7, 7)
 		}},
 		{"a removed job", "5 map[ran:5]", func(w *world) {
@@ -418,9 +418,9 @@ func TestFiringsOfAnOutvotedJobAreNotPending(t *testing.T) {
 	w := newWorld()
 	w.loads, w.records = w.loads[:1], nil
 	w.progress.Pending[0].First = at(0.5)
-	w.sets["none"] = Set{}
+	w.sets["none"] = ScheduleSet{}
 	for _, node := range []string{"b", "c"} {
-		w.loads = append(w.loads, Load{Node: node, ReplicaID: node, At: at(0.5), Set: "none", Event: Fresh})
+		w.loads = append(w.loads, ConfigLoad{Node: node, ReplicaID: node, At: at(0.5), SetID: "none", Event: Fresh})
 	}
 	got := w.audit("tick").NotJudged
 	require.Len(t, got, 1, "periods that were not judged")

@@ -15,7 +15,7 @@ import (
 
 // newLongWorld is like newWorld, but tick is due every 20 minutes, has no records yet, and is asked after ten hours.
 func newLongWorld() *world {
-	w := &world{sets: map[string]Set{}, records: map[string][]Record{}, now: 600.5}
+	w := &world{sets: map[string]ScheduleSet{}, records: map[string][]Record{}, now: 600.5}
 	w.load(0.5, Fresh, every(20), "a")
 	w.load(w.now, "", every(20), "a")
 	return w
@@ -103,9 +103,9 @@ func TestTimelineSkipsTheSetsBetweenThePeriodAndNow(t *testing.T) {
 	w.remove(1, 1)
 	for version := range 5 {
 		id := fmt.Sprint("later ", version)
-		w.sets[id] = Set{{every(1), []string{"tick", id}}}
+		w.sets[id] = ScheduleSet{{every(1), []string{"tick", id}}}
 		for i, node := range []string{"a", "b", "c"} {
-			w.loads = append(w.loads, Load{Node: node, ReplicaID: node, At: at(float64(12 + version)).Add(time.Duration(i) * time.Second), Set: id})
+			w.loads = append(w.loads, ConfigLoad{Node: node, ReplicaID: node, At: at(float64(12 + version)).Add(time.Duration(i) * time.Second), SetID: id})
 		}
 	}
 	timeline := w.timeline(10)

@@ -40,9 +40,9 @@ func (t *Timeline) limitSegments(s *scope) {
 	s.fresh = s.fresh[max(0, len(s.fresh)-maxConfinedSegments):]
 }
 
-// addConfinedSets adds the sets that the scope of a confined worker uses, within maxConfinedJobs. It leaves out the jobs
-// whose firings the nodes share, because those belong to the scope of the cluster.
-func (t *Timeline) addConfinedSets(s *scope, setOf func(id string) (Set, bool)) {
+// addConfinedSets adds the schedule sets that the scope of a confined worker uses, within maxConfinedJobs. It leaves
+// out the jobs whose firings the nodes share, because those belong to the scope of the cluster.
+func (t *Timeline) addConfinedSets(s *scope, setOf func(id string) (ScheduleSet, bool)) {
 	quota := jobQuota{room: maxConfinedJobs, counted: make(map[string]int)}
 	for _, seg := range slices.Backward(s.segments) {
 		for _, of := range seg.sets {
@@ -61,14 +61,14 @@ func (t *Timeline) addConfinedSets(s *scope, setOf func(id string) (Set, bool)) 
 	}
 }
 
-// jobQuota counts the jobs in the sets of one confined worker.
+// jobQuota counts the jobs in the schedule sets of one confined worker.
 type jobQuota struct {
 	room    int
 	counted map[string]int // how often each job counts
 }
 
 // take returns the jobs that fit, and whether all did.
-func (q *jobQuota) take(set Set) (allowed Set, complete bool) {
+func (q *jobQuota) take(set ScheduleSet) (allowed ScheduleSet, complete bool) {
 	complete = true
 	for _, g := range set {
 		if g.Backend != "" {

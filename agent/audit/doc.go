@@ -2,7 +2,7 @@
 // no I/O. Start with [Timeline] and [Evidence], the two inputs of an audit. Package trail collects them.
 // An audit handles one [Part] of a job at a time, and keeps only a batch of its records in memory.
 //
-// Each node records which [Set] of schedules it has loaded: at its start, at each change, once an hour, and at
+// Each node records which [ScheduleSet] it has loaded: at its start, at each change, once an hour, and at
 // its stop. When a node is removed, the other nodes record the removal, and no later firings are expected from
 // it.
 //

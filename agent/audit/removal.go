@@ -1,19 +1,20 @@
 package audit
 
-// The values of Load.Event that other nodes record about Load.Node. Such a load has no set and no replica ID.
+// The values of ConfigLoad.Event that other nodes record about ConfigLoad.Node. Such a configuration load has no
+// schedule set and no replica ID.
 const (
 	Removed  = "removed"  // it is no longer a member
 	Returned = "returned" // it is a member again
 )
 
-// noJobs is the ID of the set of a removed node.
+// noJobs is the ID of the schedule set of a removed node.
 const noJobs = "no jobs"
 
-// resolveRemovals completes the loads that other nodes have recorded, from the node's own last one. Each member records
-// the same event, so only the first annotation is kept. The loads are oldest first.
-func resolveRemovals(loads []Load) []Load {
-	resolved := make([]Load, 0, len(loads))
-	lastOwn := make(map[string]Load)
+// resolveRemovals completes the configuration loads that other nodes have recorded, from the node's own last one. Each
+// member records the same event, so only the first annotation is kept. The loads are oldest first.
+func resolveRemovals(loads []ConfigLoad) []ConfigLoad {
+	resolved := make([]ConfigLoad, 0, len(loads))
+	lastOwn := make(map[string]ConfigLoad)
 	newestName := make(map[string]string) // by replica ID
 	removed := make(map[string]bool)
 	for _, l := range loads {
@@ -25,13 +26,13 @@ func resolveRemovals(loads []Load) []Load {
 				continue
 			}
 			l.ReplicaID = own.ReplicaID
-			l.Set = noJobs
+			l.SetID = noJobs
 		case Returned:
 			if !removed[l.Node] || own.Event == Stopped {
 				continue
 			}
 			l.ReplicaID = own.ReplicaID
-			l.Set = own.Set
+			l.SetID = own.SetID
 			l.NoVote = own.NoVote
 		default:
 			lastOwn[l.Node] = l

@@ -12,10 +12,10 @@ func TestJoinFormerNames(t *testing.T) {
 		"a former member of a cluster":         {"b b:start a b:stop a:fresh", "bbaba"},
 		"a deployment after leaving a cluster": {"c:start b:start a b:fresh", "ccac"},
 	} {
-		var loads []Load
+		var loads []ConfigLoad
 		for word := range strings.FieldsSeq(c.loads) {
 			replicaID, event, _ := strings.Cut(word, ":")
-			loads = append(loads, Load{ReplicaID: replicaID, Event: event})
+			loads = append(loads, ConfigLoad{ReplicaID: replicaID, Event: event})
 		}
 		JoinFormerNames(loads)
 		var got strings.Builder

@@ -7,22 +7,22 @@ import (
 	"time"
 )
 
-// RecordEvery is how often a running agent repeats its Load.
+// RecordEvery is how often a running agent repeats its ConfigLoad.
 const RecordEvery = time.Hour
 
-// Load records that a node has a set of schedules. Its JSON form is stored.
-type Load struct {
+// ConfigLoad records that a node has loaded a schedule set, or is still using it. Its JSON form is stored.
+type ConfigLoad struct {
 	Node      string    `json:"-"`
 	At        time.Time `json:"-"`
 	ReplicaID string    `json:"origin"` // identifies the node's data directory, which outlasts a change of its name
-	Set       string    `json:"set"`
+	SetID     string    `json:"set"`
 	Event     string    `json:"event,omitempty"`
 	NoVote    bool      `json:"no_vote,omitempty"` // the node runs only its own jobs, and its set does not count for the cluster
 	// Confined is set if the node is a confined worker. Its loads then have no effect on any other scope.
 	Confined bool `json:"-"`
 }
 
-// The values of Load.Event.
+// The values of ConfigLoad.Event.
 const (
 	Started = "start"
 	Fresh   = "fresh" // a start whose data directory is new, or was last used by a version without these annotations
@@ -41,16 +41,16 @@ type Timeline struct {
 	omitted     map[string]time.Time // see Omitted
 }
 
-// jobSet is a Set by job.
+// jobSet is a ScheduleSet, indexed by job name.
 type jobSet map[string]*Definition
 
 // scope is the nodes that share the firings of a job: all, or a single one.
 type scope struct {
 	node     string          // "" for all
 	names    map[string]bool // that the node has had
-	confined bool            // as in Load
+	confined bool            // as in ConfigLoad
 	segments []segment
-	starts   []int64 // of agents, and of sets: a change of other jobs can move a job to another state
+	starts   []int64 // of agents, and of schedule sets: a change of other jobs can move a job to another state
 	fresh    []span  // in which an older version may have used the data directory
 }
 
@@ -62,26 +62,26 @@ func (s *scope) excludes(r Record) bool {
 	return !s.names[r.Node]
 }
 
-// tenure is a time in which one agent had one set.
-type tenure struct {
+// agentSpan is a period in which one agent used one schedule set.
+type agentSpan struct {
 	span
 	set    string
 	noVote bool
 }
 
-// segment is a time in which the same agents were running, with the same sets.
+// segment is a time in which the same agents were running, with the same schedule sets.
 type segment struct {
 	span
 	sets []share // in the order in which they were last loaded
 }
 
-// share is how many agents have a set.
+// share is how many agents have a schedule set.
 type share struct {
 	set    string
 	agents int
 }
 
-// add counts an agent that has loaded a set after the others.
+// add counts an agent that has loaded a schedule set after the others.
 func (s *segment) add(set string) {
 	agents := 1
 	if i := slices.IndexFunc(s.sets, func(other share) bool { return other.set == set }); i >= 0 {
@@ -91,20 +91,20 @@ func (s *segment) add(set string) {
 	s.sets = append(s.sets, share{set, agents})
 }
 
-// NewTimeline returns the timeline for an audit of a period that ends at until. setOf returns a set by its ID, and false
-// if the set is missing. Of the sets that were first loaded after the period, only the newest one of each node is read. It
-// shows whether a job still has the definition that it had in the period.
-func NewTimeline(loads []Load, setOf func(id string) (Set, bool), until, now time.Time) *Timeline {
-	loads = slices.SortedStableFunc(slices.Values(loads), func(a, b Load) int { return a.At.Compare(b.At) })
+// NewTimeline returns the timeline for an audit of a period that ends at until. setOf returns a schedule set by its ID,
+// and false if the set is missing. Of the sets that were first loaded after the period, only the newest one of each
+// node is read. It shows whether a job still has the definition that it had in the period.
+func NewTimeline(loads []ConfigLoad, setOf func(id string) (ScheduleSet, bool), until, now time.Time) *Timeline {
+	loads = slices.SortedStableFunc(slices.Values(loads), func(a, b ConfigLoad) int { return a.At.Compare(b.At) })
 	t := &Timeline{
 		sets: map[string]jobSet{noJobs: {}}, definitions: make(map[Definition]*Definition), nodesOf: make(map[string][]*scope),
 		needed: neededSets(loads, until), tables: make(map[Definition]firings), cluster: &scope{}, omitted: make(map[string]time.Time),
 	}
 	for _, l := range loads {
-		if _, tried := t.sets[l.Set]; !tried && t.needed[l.Set] && !l.Confined {
-			t.sets[l.Set] = nil
-			if set, known := setOf(l.Set); known {
-				t.addSet(l.Set, set)
+		if _, tried := t.sets[l.SetID]; !tried && t.needed[l.SetID] && !l.Confined {
+			t.sets[l.SetID] = nil
+			if set, known := setOf(l.SetID); known {
+				t.addSet(l.SetID, set)
 			}
 		}
 	}
@@ -113,17 +113,17 @@ func NewTimeline(loads []Load, setOf func(id string) (Set, bool), until, now tim
 	return t
 }
 
-// neededSets returns the IDs of the sets that NewTimeline reads. The loads are oldest first.
-func neededSets(loads []Load, until time.Time) map[string]bool {
+// neededSets returns the IDs of the schedule sets that NewTimeline reads. The configuration loads are oldest first.
+func neededSets(loads []ConfigLoad, until time.Time) map[string]bool {
 	needed := map[string]bool{noJobs: true}
 	newest := make(map[string]string) // by node
 	for _, l := range loads {
 		if l.Event == Removed || l.Event == Returned {
 			continue
 		}
-		newest[l.Node] = l.Set
+		newest[l.Node] = l.SetID
 		if !l.At.After(until) {
-			needed[l.Set] = true
+			needed[l.SetID] = true
 		}
 	}
 	for _, id := range newest {
@@ -132,8 +132,9 @@ func neededSets(loads []Load, until time.Time) map[string]bool {
 	return needed
 }
 
-// addSet stores a set. Most definitions are the same in all versions of a configuration, so the sets share them.
-func (t *Timeline) addSet(id string, set Set) {
+// addSet stores a schedule set. Most definitions are the same in all versions of a configuration, so the sets share
+// them.
+func (t *Timeline) addSet(id string, set ScheduleSet) {
 	jobs := make(jobSet)
 	for _, g := range set {
 		d := t.definitions[g.Definition]
@@ -148,20 +149,20 @@ func (t *Timeline) addSet(id string, set Set) {
 	t.sets[id] = jobs
 }
 
-// readCluster fills the scope of all nodes. The loads are oldest first.
-func (t *Timeline) readCluster(loads []Load, now time.Time) {
+// readCluster fills the scope of all nodes. The configuration loads are oldest first.
+func (t *Timeline) readCluster(loads []ConfigLoad, now time.Time) {
 	byNode := loadsByNode(slices.DeleteFunc(slices.Clone(loads), isConfined))
-	var tenures []tenure
+	var agentSpans []agentSpan
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		s := &scope{names: make(map[string]bool)}
-		tenures = append(tenures, s.read(byNode[node], now)...)
+		agentSpans = append(agentSpans, s.read(byNode[node], now)...)
 		t.cluster.starts = append(t.cluster.starts, s.starts...)
 	}
-	t.cluster.segments = t.segments(slices.DeleteFunc(tenures, func(t tenure) bool { return t.noVote }))
+	t.cluster.segments = t.segments(slices.DeleteFunc(agentSpans, func(t agentSpan) bool { return t.noVote }))
 }
 
 // readNodes adds the scope of each node. Confined workers come last, so that their findings displace no others.
-func (t *Timeline) readNodes(loads []Load, setOf func(id string) (Set, bool), now time.Time) {
+func (t *Timeline) readNodes(loads []ConfigLoad, setOf func(id string) (ScheduleSet, bool), now time.Time) {
 	byNode := loadsByNode(loads)
 	var confined []*scope
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
@@ -201,12 +202,12 @@ func (t *Timeline) indexJobs(s *scope) {
 	}
 }
 
-func isConfined(l Load) bool { return l.Confined }
+func isConfined(l ConfigLoad) bool { return l.Confined }
 
-// loadsByNode groups loads, which are oldest first, by the newest name of their node.
-func loadsByNode(loads []Load) map[string][]Load {
+// loadsByNode groups configuration loads, which are oldest first, by the newest name of their node.
+func loadsByNode(loads []ConfigLoad) map[string][]ConfigLoad {
 	loads = resolveRemovals(loads)
-	newestName, byNode := make(map[string]string), make(map[string][]Load)
+	newestName, byNode := make(map[string]string), make(map[string][]ConfigLoad)
 	for _, l := range loads {
 		newestName[l.ReplicaID] = l.Node
 	}
@@ -216,8 +217,9 @@ func loadsByNode(loads []Load) map[string][]Load {
 	return byNode
 }
 
-// read takes in the loads of one node, oldest first, and returns its tenures.
-func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
+// read processes the configuration loads of one node, oldest first, and returns the periods in which it used each
+// schedule set.
+func (s *scope) read(loads []ConfigLoad, now time.Time) (agentSpans []agentSpan) {
 	for i, l := range loads {
 		s.names[l.Node] = true
 		from, to := l.At.Unix()+1, min(now.Unix(), l.At.Add(RecordEvery+time.Minute).Unix()) // it may have crashed
@@ -234,33 +236,33 @@ func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
 				to = max(to, from)
 			}
 		}
-		changedSet := i > 0 && l.Set != loads[i-1].Set && l.Event != Removed
+		changedSet := i > 0 && l.SetID != loads[i-1].SetID && l.Event != Removed
 		if l.Event == Started || l.Event == Fresh || changedSet {
 			s.starts = append(s.starts, from)
 		}
-		switch last := len(tenures) - 1; {
+		switch last := len(agentSpans) - 1; {
 		case l.Event == Stopped:
 		case l.Event == Removed:
 			if last >= 0 {
-				from = tenures[last].last + 1 // The node will not record what it has missed since it went down.
+				from = agentSpans[last].last + 1 // The node will not record what it has missed since it went down.
 			}
-			tenures = append(tenures, tenure{span: span{from, max(from, to)}, set: noJobs, noVote: true})
-		case last >= 0 && tenures[last].set == l.Set && tenures[last].noVote == l.NoVote && tenures[last].last+1 == from:
-			tenures[last].last = to
+			agentSpans = append(agentSpans, agentSpan{span: span{from, max(from, to)}, set: noJobs, noVote: true})
+		case last >= 0 && agentSpans[last].set == l.SetID && agentSpans[last].noVote == l.NoVote && agentSpans[last].last+1 == from:
+			agentSpans[last].last = to
 		default:
-			tenures = append(tenures, tenure{span{from, to}, l.Set, l.NoVote})
+			agentSpans = append(agentSpans, agentSpan{span{from, to}, l.SetID, l.NoVote})
 		}
 	}
-	return tenures
+	return agentSpans
 }
 
-// segments divides the time from the first to the last tenure. A segment has no sets if no agent was running, or if its sets
-// are not needed. The definitions from before such a segment stay in force.
-func (t *Timeline) segments(tenures []tenure) []segment {
-	tenures = slices.DeleteFunc(tenures, func(one tenure) bool { return !t.needed[one.set] })
-	slices.SortStableFunc(tenures, func(a, b tenure) int { return cmp.Compare(a.first, b.first) })
+// segments divides the time from the first to the last agentSpan. A segment has no sets if no agent was running, or if
+// its sets are not needed. The definitions from before such a segment stay in force.
+func (t *Timeline) segments(agentSpans []agentSpan) []segment {
+	agentSpans = slices.DeleteFunc(agentSpans, func(one agentSpan) bool { return !t.needed[one.set] })
+	slices.SortStableFunc(agentSpans, func(a, b agentSpan) int { return cmp.Compare(a.first, b.first) })
 	var edges instants
-	for _, t := range tenures {
+	for _, t := range agentSpans {
 		edges = append(edges, t.first, t.last+1)
 	}
 	edges = sorted(edges)
@@ -268,7 +270,7 @@ func (t *Timeline) segments(tenures []tenure) []segment {
 	for i := range list {
 		list[i].span = span{edges[i], edges[i+1] - 1}
 	}
-	for _, t := range tenures {
+	for _, t := range agentSpans {
 		for i, _ := slices.BinarySearch(edges, t.first); i < len(list) && list[i].last <= t.last; i++ {
 			list[i].add(t.set)
 		}
@@ -284,7 +286,7 @@ func (t *Timeline) Began() time.Time {
 	return time.Unix(t.cluster.segments[0].first, 0)
 }
 
-// Unknown returns the periods in which no set of any running agent is known.
+// Unknown returns the periods in which no schedule set of any running agent is known.
 func (t *Timeline) Unknown() (periods []Period) {
 	for _, s := range t.cluster.segments {
 		if len(s.sets) > 0 && !slices.ContainsFunc(s.sets, func(of share) bool { return t.sets[of.set] != nil }) {

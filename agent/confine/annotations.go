@@ -86,7 +86,7 @@ func aboutItself[T any](s *sender, n *history.Annotation, _ *T) bool {
 }
 
 // aboutOwnLoad keeps the worker's schedules from counting for the cluster or for another host.
-func (s *sender) aboutOwnLoad(n *history.Annotation, load *audit.Load) bool {
+func (s *sender) aboutOwnLoad(n *history.Annotation, load *audit.ConfigLoad) bool {
 	load.NoVote = true
 	return load.ReplicaID == s.claimedReplicaID() && aboutItself(s, n, load)
 }

@@ -229,14 +229,14 @@ func TestSchedulesOfAWorkerDoNotStallTheAudit(t *testing.T) {
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
 	yearly := audit.Definition{Schedule: schedule.Saved{Text: "@yearly"}, Zone: "UTC", Deadline: time.Minute}
-	testutil.Must(t, json.NewEncoder(z).Encode(audit.Set{{Definition: yearly, Jobs: names}}))
+	testutil.Must(t, json.NewEncoder(z).Encode(audit.ScheduleSet{{Definition: yearly, Jobs: names}}))
 	testutil.Must(t, z.Close())
 	// An agent stores a set with the time of its first load. The audit does not look for the set on an earlier day.
 	for i, part := range slices.Collect(slices.Chunk(packed.Bytes(), 8<<10)) {
 		annotation("schedules", start, map[string]any{"set": "large", "index": i, "data": part})
 	}
 	for n := range 1000 {
-		annotation("load", start.Add(time.Duration(n)*10*time.Second), audit.Load{ReplicaID: web1ReplicaID, Set: []string{"large", "other"}[n%2]})
+		annotation("load", start.Add(time.Duration(n)*10*time.Second), audit.ConfigLoad{ReplicaID: web1ReplicaID, SetID: []string{"large", "other"}[n%2]})
 	}
 	kept, err := v.submit(entries...)
 	testutil.Must(t, err)

@@ -54,8 +54,8 @@ func TestWorkerCannotUseTheHistoryOfAnotherNode(t *testing.T) {
 	_, err := v.Report("web1", election.Report{InstanceID: "1", Members: []election.Member{{InstanceID: "1", Holder: 0xdb}}})
 	assert.ErrorIs(t, err, gossip.ErrImpostor, "report with the journal of db")
 
-	assert.Nil(t, v.submitAnnotation(t, "load", "", audit.Load{ReplicaID: dbReplicaID}), "load with the replica ID of db")
-	own := v.submitAnnotation(t, "load", "", audit.Load{ReplicaID: web1ReplicaID})
+	assert.Nil(t, v.submitAnnotation(t, "load", "", audit.ConfigLoad{ReplicaID: dbReplicaID}), "load with the replica ID of db")
+	own := v.submitAnnotation(t, "load", "", audit.ConfigLoad{ReplicaID: web1ReplicaID})
 	assert.Contains(t, string(own), `"no_vote":true`, "the worker's own load should not count for the cluster")
 }
 

@@ -270,7 +270,7 @@ var annotationKinds = map[string]*annotationRule{
 	history.HostJobKind:    allowAnnotationIf((*sender).aboutOwnJob),
 	history.NodePauseKind:  allowAnnotationIf((*sender).aboutOwnPause),
 	history.SelfReportKind: allowAnnotationIf((*sender).aboutOwnProblems),
-	"schedules":            allowAnnotationIf(aboutItself[trail.SetPart]),
+	"schedules":            allowAnnotationIf(aboutItself[trail.ScheduleSetPart]),
 	"action":               allowAnnotationIf(aboutItself[api.Action]),
 	"load":                 allowAnnotationIf((*sender).aboutOwnLoad),
 	"member":               nil,

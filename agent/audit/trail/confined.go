@@ -13,13 +13,14 @@ import (
 // Voters check the form of a confined worker's annotations, but cannot know whether they are true. This file limits
 // their effect to the worker itself.
 
-// maxConfinedSets is how many bytes of JSON an audit unpacks for all sets of one confined worker.
+// maxConfinedSets is how many bytes of JSON an audit unpacks for all schedule sets of one confined worker.
 const maxConfinedSets = 512 << 10
 
 // ofConfined reports whether an annotation of this package is from a confined worker. Voters mark those with HostJob.
 func ofConfined(n *history.Annotation) bool { return n.HostJob }
 
-// idIn returns the ID of a set or a replica in an annotation. Those of a confined worker equal no other node's.
+// idIn returns the ID of a schedule set or a replica in an annotation. Those of a confined worker equal no other
+// node's.
 func idIn(n *history.Annotation, id string) string {
 	if ofConfined(n) {
 		return n.Node + "\x00" + id
@@ -27,10 +28,10 @@ func idIn(n *history.Annotation, id string) string {
 	return id
 }
 
-// confineLoad corrects the load in an annotation of a confined worker.
-func confineLoad(l *audit.Load, n *history.Annotation) {
+// confineLoad corrects the configuration load in an annotation of a confined worker.
+func confineLoad(l *audit.ConfigLoad, n *history.Annotation) {
 	l.Confined = true
-	l.Set = idIn(n, l.Set)
+	l.SetID = idIn(n, l.SetID)
 	l.ReplicaID = idIn(n, l.ReplicaID)
 	if l.Event == audit.Removed || l.Event == audit.Returned {
 		l.Event = ""

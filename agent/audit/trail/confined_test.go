@@ -40,7 +40,7 @@ func (s Annotator) annotateAs(node, kind string, at time.Time, value any) {
 	s.annotate(history.Annotation{Kind: kind, At: at, HostJob: node == confinedWorker}, value)
 }
 
-func packSet(tb testing.TB, set audit.Set) []byte {
+func packSet(tb testing.TB, set audit.ScheduleSet) []byte {
 	tb.Helper()
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
@@ -52,14 +52,14 @@ func packSet(tb testing.TB, set audit.Set) []byte {
 // recordStart records that a node starts with an hourly job. All nodes use the same replica ID.
 func (s Annotator) recordStart(t *testing.T, node string, at time.Time, set, backend string, jobs ...string) {
 	hourly := audit.Definition{Schedule: schedule.Saved{Text: "@every 1h"}, Zone: "UTC", Backend: backend, Deadline: time.Minute}
-	s.annotateAs(node, setKind, at, SetPart{Set: set, Data: packSet(t, audit.Set{{Definition: hourly, Jobs: jobs}})})
-	s.annotateAs(node, loadKind, at, audit.Load{ReplicaID: "origin", Set: set, Event: audit.Started})
+	s.annotateAs(node, setKind, at, ScheduleSetPart{SetID: set, Data: packSet(t, audit.ScheduleSet{{Definition: hourly, Jobs: jobs}})})
+	s.annotateAs(node, loadKind, at, audit.ConfigLoad{ReplicaID: "origin", SetID: set, Event: audit.Started})
 }
 
 func TestLoadsOfAConfinedWorkerAffectOnlyItself(t *testing.T) {
 	s := &Schedules{Annotator: newAnnotator(t)}
 	s.recordStart(t, "b", lastDay(1), "set", "gossip", "backup")
-	s.annotateAs("b", loadKind, lastDay(20), audit.Load{ReplicaID: "origin", Set: "set"})
+	s.annotateAs("b", loadKind, lastDay(20), audit.ConfigLoad{ReplicaID: "origin", SetID: "set"})
 	auditBackup := func() (api.JobAudit, []string) {
 		period := audit.Period{From: lastDay(3), To: lastDay(10)}
 		timeline, now, err := s.timeline(audit.Period{To: period.To}, false) // with all earlier loads

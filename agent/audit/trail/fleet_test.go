@@ -32,7 +32,7 @@ func newFleet(tb testing.TB, hosts, minutes int) (auditor *Auditor, runs int64) 
 	recent := history.NewMemory()
 	records := archive.Open(archive.Config{Dir: tb.TempDir(), Recent: recent, Now: func() time.Time { return hour(-24) }})
 	tb.Cleanup(func() { require.NoError(tb, records.Close()) })
-	var set audit.Set
+	var set audit.ScheduleSet
 	for interval, n := range hostJobs {
 		group := audit.Group{Definition: audit.Definition{Schedule: schedule.Saved{Text: fmt.Sprintf("@every %dm", interval)}, Zone: "UTC", Deadline: time.Minute}}
 		for i := range n {
@@ -46,10 +46,10 @@ func newFleet(tb testing.TB, hosts, minutes int) (auditor *Auditor, runs int64) 
 		for host := range hosts {
 			node := fmt.Sprint("web", host)
 			if minute == 0 {
-				records.Keep(annotationRecord(node, setKind, firing.Add(-time.Second), SetPart{Set: "set", Data: packSet(tb, set)}))
+				records.Keep(annotationRecord(node, setKind, firing.Add(-time.Second), ScheduleSetPart{SetID: "set", Data: packSet(tb, set)}))
 			}
 			if minute%60 == 0 {
-				records.Keep(annotationRecord(node, loadKind, firing.Add(-time.Second), audit.Load{ReplicaID: node, Set: "set"}))
+				records.Keep(annotationRecord(node, loadKind, firing.Add(-time.Second), audit.ConfigLoad{ReplicaID: node, SetID: "set"}))
 			}
 			for interval, n := range hostJobs {
 				for i := 0; i < n && minute%interval == 0; i++ {

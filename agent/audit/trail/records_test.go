@@ -42,8 +42,10 @@ func oldPeriod(t *testing.T, more ...history.Record) *inquiry {
 		records.Keep(r)
 	}
 	hourly := audit.Definition{Schedule: schedule.Saved{Text: "@every 1h"}, Zone: "UTC", Leader: true, Deadline: time.Minute}
-	setOf := func(string) (audit.Set, bool) { return audit.Set{{Definition: hourly, Jobs: []string{"sync"}}}, true }
-	loads := []audit.Load{{Node: "a", At: hour(0), Set: "set"}, {Node: "a", At: hour(500), Set: "set"}}
+	setOf := func(string) (audit.ScheduleSet, bool) {
+		return audit.ScheduleSet{{Definition: hourly, Jobs: []string{"sync"}}}, true
+	}
+	loads := []audit.ConfigLoad{{Node: "a", At: hour(0), SetID: "set"}, {Node: "a", At: hour(500), SetID: "set"}}
 	annotator := Annotator{Node: func() string { return "a" }, History: recent, Archive: records}
 	in := &inquiry{
 		Auditor:  &Auditor{Schedules: &Schedules{Annotator: annotator}, View: func() *election.View { return nil }},

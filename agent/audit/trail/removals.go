@@ -87,14 +87,14 @@ func (s *Schedules) ViewChanged(view *election.View) {
 }
 
 // removals returns the removals and returns that any node has recorded.
-func (s *Schedules) removals() (loads []audit.Load, err error) {
+func (s *Schedules) removals() (loads []audit.ConfigLoad, err error) {
 	for r, err := range s.Archive.All(archive.Query{Kind: memberKind}) {
 		if err != nil {
 			return nil, err
 		}
 		var change memberChange
 		if !ofConfined(r.Annotation) && json.Unmarshal(r.Annotation.Data, &change) == nil {
-			loads = append(loads, audit.Load{Node: change.Node, At: r.Annotation.At, Event: change.Event})
+			loads = append(loads, audit.ConfigLoad{Node: change.Node, At: r.Annotation.At, Event: change.Event})
 		}
 	}
 	return loads, nil

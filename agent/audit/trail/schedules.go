@@ -18,18 +18,19 @@ import (
 
 // The kinds of the annotations on schedules.
 const (
-	loadKind = "load"      // has an audit.Load
-	setKind  = "schedules" // has a SetPart
+	loadKind = "load"      // has an audit.ConfigLoad
+	setKind  = "schedules" // has a ScheduleSetPart
 )
 
-// SetPart is a part of an audit.Set in compressed JSON. Nodes with the same set write the same annotations.
-type SetPart struct {
-	Set   string `json:"set"`
+// ScheduleSetPart is a part of an audit.ScheduleSet in compressed JSON. Nodes with the same set write the same
+// annotations.
+type ScheduleSetPart struct {
+	SetID string `json:"set"`
 	Index int    `json:"index"`
 	Data  []byte `json:"data"`
 }
 
-// partSize is the length of SetPart.Data in bytes. With base64, a part fits into an annotation.
+// partSize is the length of ScheduleSetPart.Data in bytes. With base64, a part fits into an annotation.
 const partSize = 8 << 10
 
 // Schedules records which schedules this node has, as package audit describes.
@@ -50,7 +51,7 @@ func (s *Schedules) Apply(jobs []*jobspec.Job, backend string) {
 	now := time.Now()
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
-	_ = json.NewEncoder(z).Encode(audit.SetOf(jobs, backend)) // text and numbers, into memory
+	_ = json.NewEncoder(z).Encode(audit.ScheduleSetOf(jobs, backend)) // text and numbers, into memory
 	_ = z.Close()
 	sum := sha256.Sum256(packed.Bytes())
 	s.mu.Lock()
@@ -109,19 +110,20 @@ func (s *Schedules) Stop(context.Context) error {
 	return nil
 }
 
-// write stores a load. It also stores the set once a day, so that pruning leaves a copy; mu is held.
+// write stores a configuration load. It also stores the schedule set once a day, so that pruning leaves a copy; mu is
+// held.
 func (s *Schedules) write(event string, now time.Time) {
 	if day := now.Truncate(24 * time.Hour); !day.Equal(s.day) {
 		s.day = day
 		for i, part := range slices.Collect(slices.Chunk(s.packed, partSize)) {
-			s.annotate(history.Annotation{ID: fmt.Sprintf("%012x%s%d", day.UnixMilli(), s.id, i), Kind: setKind, At: now}, SetPart{s.id, i, part})
+			s.annotate(history.Annotation{ID: fmt.Sprintf("%012x%s%d", day.UnixMilli(), s.id, i), Kind: setKind, At: now}, ScheduleSetPart{s.id, i, part})
 		}
 	}
-	s.annotate(history.Annotation{Kind: loadKind, At: now, Standing: true}, s.load(event, now))
+	s.annotate(history.Annotation{Kind: loadKind, At: now, Standing: true}, s.currentLoad(event, now))
 }
 
-// load returns the present load of this node; mu is held.
-func (s *Schedules) load(event string, now time.Time) audit.Load {
+// currentLoad describes the configuration that this node has now; mu is held.
+func (s *Schedules) currentLoad(event string, now time.Time) audit.ConfigLoad {
 	replicaID, _ := s.History.ReplicaID()
-	return audit.Load{Node: s.Node(), At: now, ReplicaID: replicaID, Set: s.id, Event: event, NoVote: s.noVote}
+	return audit.ConfigLoad{Node: s.Node(), At: now, ReplicaID: replicaID, SetID: s.id, Event: event, NoVote: s.noVote}
 }

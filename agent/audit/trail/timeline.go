@@ -21,7 +21,7 @@ const maxSet = 256 << 20
 func (s *Schedules) timeline(period audit.Period, isSingle bool) (_ *audit.Timeline, now time.Time, err error) {
 	s.mu.Lock()
 	now = time.Now()
-	current, packed := s.load("", now), s.packed
+	current, packed := s.currentLoad("", now), s.packed
 	s.mu.Unlock()
 
 	removals, err := s.removals()
@@ -37,16 +37,17 @@ func (s *Schedules) timeline(period audit.Period, isSingle bool) (_ *audit.Timel
 	if err != nil {
 		return nil, now, err
 	}
-	sets.parts[current.Set] = map[int][]byte{0: packed}
+	sets.parts[current.SetID] = map[int][]byte{0: packed}
 	if isSingle {
 		audit.JoinFormerNames(loads)
 	}
 	return audit.NewTimeline(append(loads, removals...), sets.take, period.To, now), now, nil
 }
 
-// loadsSince returns the loads of all nodes after a time, and those that say what each node had at that time. The loads are
-// newest first. Hourly repetitions are omitted, except for a node with removals, which they could follow.
-func (s *Schedules) loadsSince(from time.Time, removals []audit.Load) ([]audit.Load, error) {
+// loadsSince returns the configuration loads of all nodes after a time, and those that say what each node had at that
+// time. The loads are newest first. Hourly repetitions are omitted, except for a node with removals, which they could
+// follow.
+func (s *Schedules) loadsSince(from time.Time, removals []audit.ConfigLoad) ([]audit.ConfigLoad, error) {
 	wasRemoved := make(map[string]bool)
 	for _, l := range removals {
 		wasRemoved[l.Node] = true
@@ -55,9 +56,9 @@ func (s *Schedules) loadsSince(from time.Time, removals []audit.Load) ([]audit.L
 	if err != nil {
 		return nil, err
 	}
-	var all []audit.Load
+	var all []audit.ConfigLoad
 	for source, subset := range subsets {
-		var loads []audit.Load
+		var loads []audit.ConfigLoad
 		for r, err := range s.Archive.Read(subset, time.Time{}, time.Time{}) {
 			if err != nil {
 				return nil, err
@@ -76,20 +77,20 @@ func (s *Schedules) loadsSince(from time.Time, removals []audit.Load) ([]audit.L
 		}
 		all = append(all, loads...)
 	}
-	slices.SortStableFunc(all, func(a, b audit.Load) int { return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.Node, b.Node)) })
+	slices.SortStableFunc(all, func(a, b audit.ConfigLoad) int { return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.Node, b.Node)) })
 	return all, nil
 }
 
-// repeats reports whether a load only says that the agent of an earlier load is still running.
-func repeats(l, earlier audit.Load) bool {
-	unchanged := l.Set == earlier.Set && l.ReplicaID == earlier.ReplicaID && l.NoVote == earlier.NoVote && l.Confined == earlier.Confined
+// repeats reports whether a configuration load only says that the agent of an earlier load is still running.
+func repeats(l, earlier audit.ConfigLoad) bool {
+	unchanged := l.SetID == earlier.SetID && l.ReplicaID == earlier.ReplicaID && l.NoVote == earlier.NoVote && l.Confined == earlier.Confined
 	return unchanged && l.Event == "" && earlier.Event != audit.Stopped
 }
 
 // loadIn decodes the configuration load that an annotation records, and reports whether the annotation could be
 // decoded.
-func loadIn(n *history.Annotation) (audit.Load, bool) {
-	l := audit.Load{Node: n.Node, At: n.At}
+func loadIn(n *history.Annotation) (audit.ConfigLoad, bool) {
+	l := audit.ConfigLoad{Node: n.Node, At: n.At}
 	err := json.Unmarshal(n.Data, &l)
 	if ofConfined(n) {
 		confineLoad(&l, n)
@@ -97,20 +98,20 @@ func loadIn(n *history.Annotation) (audit.Load, bool) {
 	return l, err == nil
 }
 
-// packedSets holds sets in their stored form until a timeline needs them.
+// packedSets holds schedule sets in their stored form until a timeline needs them.
 type packedSets struct {
 	parts    map[string]map[int][]byte // by ID and index
 	confined map[string]string         // the confined worker that a set belongs to, by ID
 	unpacked map[string]int            // bytes, by confined worker
 }
 
-// packedSetsOf reads the sets of some loads, which are newest first.
-func (s *Schedules) packedSetsOf(loads []audit.Load) (*packedSets, error) {
+// packedSetsOf reads the schedule sets that the configuration loads refer to. The loads are newest first.
+func (s *Schedules) packedSetsOf(loads []audit.ConfigLoad) (*packedSets, error) {
 	sets := &packedSets{parts: make(map[string]map[int][]byte), confined: make(map[string]string), unpacked: make(map[string]int)}
 	for _, l := range loads {
-		sets.parts[l.Set] = make(map[int][]byte)
+		sets.parts[l.SetID] = make(map[int][]byte)
 		if l.Confined {
-			sets.confined[l.Set] = l.Node
+			sets.confined[l.SetID] = l.Node
 		}
 	}
 	// A node stores its set on each day on which it records a load.
@@ -119,19 +120,19 @@ func (s *Schedules) packedSetsOf(loads []audit.Load) (*packedSets, error) {
 		if err != nil {
 			return nil, err
 		}
-		var p SetPart
+		var p ScheduleSetPart
 		if json.Unmarshal(r.Annotation.Data, &p) != nil {
 			continue
 		}
-		if parts, used := sets.parts[idIn(r.Annotation, p.Set)]; used {
+		if parts, used := sets.parts[idIn(r.Annotation, p.SetID)]; used {
 			parts[p.Index] = p.Data
 		}
 	}
 	return sets, nil
 }
 
-// take unpacks a set, and forgets its stored form. It fails if the set is incomplete, damaged or too large.
-func (p *packedSets) take(id string) (set audit.Set, ok bool) {
+// take unpacks a schedule set, and forgets its stored form. It fails if the set is incomplete, damaged or too large.
+func (p *packedSets) take(id string) (set audit.ScheduleSet, ok bool) {
 	worker, isConfined := p.confined[id]
 	limit := maxSet
 	if isConfined {
@@ -143,7 +144,7 @@ func (p *packedSets) take(id string) (set audit.Set, ok bool) {
 	return set, err == nil && json.Unmarshal(data, &set) == nil
 }
 
-// unpack joins the parts of a set, and returns up to limit bytes of its JSON.
+// unpack joins the parts of a schedule set, and returns up to limit bytes of its JSON.
 func unpack(parts map[int][]byte, limit int) ([]byte, error) {
 	var packed bytes.Buffer
 	for i := range len(parts) {

@@ -23,13 +23,13 @@ func TestTimelineReadsOnlyTheSchedulesOfItsPeriod(t *testing.T) {
 func TestLoadsSince(t *testing.T) {
 	s := &Schedules{Annotator: newAnnotator(t)}
 	for n, event := range []string{audit.Started, "", audit.Stopped, audit.Started, "", "", "", ""} {
-		s.annotateAs("b", loadKind, lastDay(n), audit.Load{Set: "set", Event: event})
+		s.annotateAs("b", loadKind, lastDay(n), audit.ConfigLoad{SetID: "set", Event: event})
 	}
-	hoursSince := func(removals ...audit.Load) []float64 {
+	hoursSince := func(removals ...audit.ConfigLoad) []float64 {
 		loads, err := s.loadsSince(lastDay(3), removals)
 		require.NoError(t, err)
-		return lists.Map(loads, func(l audit.Load) float64 { return l.At.Sub(lastDay(0)).Hours() })
+		return lists.Map(loads, func(l audit.ConfigLoad) float64 { return l.At.Sub(lastDay(0)).Hours() })
 	}
 	assert.Equal(t, []float64{7, 3, 2, 1}, hoursSince(), "loads without repetitions, back to the one before the stop")
-	assert.Equal(t, []float64{7, 6, 5, 4, 3, 2, 1}, hoursSince(audit.Load{Node: "b"}), "loads of a node that was removed")
+	assert.Equal(t, []float64{7, 6, 5, 4, 3, 2, 1}, hoursSince(audit.ConfigLoad{Node: "b"}), "loads of a node that was removed")
 }

@@ -30,12 +30,13 @@ type Group struct {
 	Jobs []string `json:"jobs"`
 }
 
-// Set has the jobs of a configuration that have firings.
-type Set []Group
+// ScheduleSet lists the jobs of a configuration that have firings, grouped by their definitions.
+type ScheduleSet []Group
 
-// SetOf returns the set of a node. backend is "" without election. The order of the jobs makes no difference.
-func SetOf(jobs []*jobspec.Job, backend string) Set {
-	set, index := Set{}, make(map[Definition]int)
+// ScheduleSetOf returns the schedule set of a node. backend is "" without election. The order of the jobs makes no
+// difference.
+func ScheduleSetOf(jobs []*jobspec.Job, backend string) ScheduleSet {
+	set, index := ScheduleSet{}, make(map[Definition]int)
 	saved := make(map[[2]string]schedule.Saved) // many jobs share one
 	splays := jobspec.Splays(jobs)
 	for _, j := range slices.SortedFunc(slices.Values(jobs), func(a, b *jobspec.Job) int { return strings.Compare(a.Name, b.Name) }) {
