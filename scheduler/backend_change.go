@@ -95,7 +95,7 @@ func (s *recorder) pendingFirings(c *jobChain, state *core.State, job string) (p
 		}
 		// The copy of the state may show a grant that was never stored.
 		run := core.Run{Chain: c.key(), Job: job, Firing: r.Firing, Attempt: 1}
-		grantIsUnused := w.Phase == core.Granted && w.Holder == s.me && !s.plan.recorded(job).hasInstance(run)
+		grantIsUnused := w.Phase == core.Granted && w.Holder == s.me && !s.plan.recorded(job).hasActiveRun(run)
 		if w.Phase == core.Waiting || grantIsUnused {
 			pending = append(pending, core.Span{First: r.Firing, Last: r.Firing})
 		}

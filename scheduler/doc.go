@@ -34,7 +34,7 @@
 //     stopping, and which runs in other states Replace cancels (launch.go).
 //   - Whether a manual start is valid, and which store records it (manual_request.go).
 //   - Whether a job in a finished round is known not to have run (evidence.go).
-//   - That cancelling a run also cancels the firing that waits to replace it (instance.go).
+//   - That cancelling a run also cancels the firing that waits to replace it (active_run.go).
 //   - Which firings are missed without being tracked in any state, because no node matches an EveryNode job or
 //     the node leaves its backend (tick.go, backend_change.go).
 //   - The first state after a change of the backend or an upgrade (backend_change.go, legacy.go).

@@ -109,16 +109,16 @@ func mergeVariables(env []string) []string {
 	return merged
 }
 
-// environment returns the full environment of an instance, layered in this order: inherited variables, account
+// environment returns the full environment of a run, layered in this order: inherited variables, account
 // variables and PWD, configured variables, and variables set by the agent.
-func (inst *instance) environment(host runHost, started time.Time) []string {
-	job, r := inst.job, &inst.record
+func (active *activeRun) environment(host runHost, started time.Time) []string {
+	job, r := active.job, &active.record
 	inherited := host.environ
 	implied := append(accountVariables(job.RunAs), directoryVariables(job.WorkingDirectory)...)
 	if job.Crontab != nil {
 		inherited, implied = nil, nil
 	}
-	configured := slices.Concat(implied, job.Environment, inst.received, inst.parameters)
+	configured := slices.Concat(implied, job.Environment, active.received, active.parameters)
 	env := make([]string, 0, len(inherited)+len(configured)+len(ownNames))
 	env = withoutVariables(append(env, inherited...), job.WithheldEnv)
 	for _, v := range configured {
@@ -127,7 +127,7 @@ func (inst *instance) environment(host runHost, started time.Time) []string {
 	env = append(env, "YACRON2_JOB_NAME="+job.Name, "YACRON2_ATTEMPT="+strconv.Itoa(r.Attempt),
 		run.IDVariable+"="+r.ID, "YACRON2_NODE="+host.node)
 	date := cmp.Or(r.Firing, started).In(cmp.Or(job.Location, time.UTC)).Format(time.DateOnly)
-	env = append(env, "YACRON2_DATE="+date, valuefile.Variable+"="+cmp.Or(r.OutputFile, inst.unreadFile, valuefile.Unavailable))
+	env = append(env, "YACRON2_DATE="+date, valuefile.Variable+"="+cmp.Or(r.OutputFile, active.unreadFile, valuefile.Unavailable))
 	if !r.Firing.IsZero() {
 		env = append(env, "YACRON2_FIRING="+r.Firing.Format(time.RFC3339))
 	}
@@ -141,11 +141,11 @@ func (inst *instance) environment(host runHost, started time.Time) []string {
 }
 
 // reportedEnvironment returns Event.Environ.
-func (inst *instance) reportedEnvironment(host runHost) []string {
-	if !hasRunReports(inst.job) || len(inst.job.Environment) == 0 {
+func (active *activeRun) reportedEnvironment(host runHost) []string {
+	if !hasRunReports(active.job) || len(active.job.Environment) == 0 {
 		return nil
 	}
-	return inst.environment(host, inst.record.StartedAt)
+	return active.environment(host, active.record.StartedAt)
 }
 
 // setsVariable reports whether the configuration of a job gives a value to a variable.

@@ -25,32 +25,32 @@ func TestEnvironment(t *testing.T) {
 		"INVOCATION_ID=1", "JOURNAL_STREAM=8:1",
 		"YACRON2_FIRING=old", "YACRON2_OUTPUT=/old", "YACRON2_FENCING_TOKEN=9", "YACRON2_HTTP_TOKEN=kept"})
 	for name, c := range map[string]struct {
-		job  jobspec.Job
-		inst *instance
-		want []string
+		job    jobspec.Job
+		active *activeRun
+		want   []string
 	}{
-		"manual": {jobspec.Job{Name: "j"}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"manual": {jobspec.Job{Name: "j"}, &activeRun{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b", "YACRON2_DATE=2031-02-05", "YACRON2_OUTPUT=" + valuefile.Unavailable}},
 		"everything": {jobspec.Job{Name: "j", RunAs: &jobspec.RunAs{UID: &uid, Login: "joe", Home: "/home/joe", Shell: "/bin/zsh"},
 			Environment: []jobspec.EnvVar{{Key: "B", Value: "5"}, {Key: "C", Value: "x=y"}, {Key: "HOME", Value: "/srv"}, {Key: "YACRON2_NODE", Value: "forged"}}},
-			&instance{record: history.Run{ID: "r1", Attempt: 3, Token: 12, Firing: at}}, []string{
+			&activeRun{record: history.Run{ID: "r1", Attempt: 3, Token: 12, Firing: at}}, []string{
 				"A=3", "B=5", "HOME=/srv", "LOGNAME=joe", "SHELL=/bin/zsh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "USER=joe",
 				"C=x=y", "YACRON2_NODE=b", "YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=3", "YACRON2_RUN_ID=r1",
 				"YACRON2_DATE=2031-02-03", "YACRON2_OUTPUT=" + valuefile.Unavailable, "YACRON2_FIRING=2031-02-03T04:05:06Z", "YACRON2_FENCING_TOKEN=12"}},
-		"no account": {jobspec.Job{Name: "j", RunAs: &jobspec.RunAs{UID: &uid}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"no account": {jobspec.Job{Name: "j", RunAs: &jobspec.RunAs{UID: &uid}}, &activeRun{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"A=3", "B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b", "YACRON2_DATE=2031-02-05", "YACRON2_OUTPUT=" + valuefile.Unavailable}},
-		"secrets of the agent": {jobspec.Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"secrets of the agent": {jobspec.Job{Name: "j", WithheldEnv: []string{"A", "YACRON2_HTTP_TOKEN"}}, &activeRun{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"B=2", "HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b", "YACRON2_DATE=2031-02-05", "YACRON2_OUTPUT=" + valuefile.Unavailable}},
-		"a secret that the job lists": {jobspec.Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []jobspec.EnvVar{{Key: "A", Value: "9"}}}, &instance{record: history.Run{ID: "r1", Attempt: 1}}, []string{
+		"a secret that the job lists": {jobspec.Job{Name: "j", WithheldEnv: []string{"A", "B"}, Environment: []jobspec.EnvVar{{Key: "A", Value: "9"}}}, &activeRun{record: history.Run{ID: "r1", Attempt: 1}}, []string{
 			"HOME=/root", "LOGNAME=root", "SHELL=/bin/sh", "HOSTNAME=box", "YACRON2_HTTP_TOKEN=kept", "A=9",
 			"YACRON2_JOB_NAME=j", "YACRON2_ATTEMPT=1", "YACRON2_RUN_ID=r1", "YACRON2_NODE=b", "YACRON2_DATE=2031-02-05", "YACRON2_OUTPUT=" + valuefile.Unavailable}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.inst.job = &c.job
-			got := c.inst.environment(h.runs.runHost(), at.AddDate(0, 0, 2))
+			c.active.job = &c.job
+			got := c.active.environment(h.runs.runHost(), at.AddDate(0, 0, 2))
 			equal(t, "environment", got, c.want)
 		})
 	}

@@ -35,8 +35,8 @@ func (r *roles) factsOfRemovedJob(l core.Lane, job string) core.JobFacts {
 
 func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 	facts := core.JobFacts{Pauses: r.Pauses(e.name), ShutOut: r.shutOut.byJob[e.name]}
-	for _, inst := range e.instances {
-		facts.RunsHere = facts.RunsHere || inst.request == nil
+	for _, active := range e.activeRuns {
+		facts.RunsHere = facts.RunsHere || active.request == nil
 	}
 	r.history.VisitRuns(e.name, r.plan.nodeFilter(e.lastJob), func(run *history.Run) {
 		record := recordOf(run)

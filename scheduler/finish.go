@@ -14,79 +14,79 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// finish waits for the end of an instance, records it, and tells the loop. mu is not held.
-func (s *supervisor) finish(inst *instance) {
-	if s.handedOver(inst) {
+// finish waits for the end of a run, records it, and tells the loop. mu is not held.
+func (s *supervisor) finish(active *activeRun) {
+	if s.handedOver(active) {
 		return
 	}
 	var result run.Result
-	if inst.process != nil { // else it was cancelled before it started
-		<-inst.process.Done()
-		result = inst.process.Result()
+	if active.process != nil { // else it was cancelled before it started
+		<-active.process.Done()
+		result = active.process.Result()
 	}
-	record := inst.outcome(result, s.now())
-	inst.collectValues(record)
-	inst.output.Finish(record == nil || record.Outcome == history.Success || record.Code == history.NotReady && record.IsPoll())
-	environ := inst.reportedEnvironment(s.runHost())
+	record := active.outcome(result, s.now())
+	active.collectValues(record)
+	active.output.Finish(record == nil || record.Outcome == history.Success || record.Code == history.NotReady && record.IsPoll())
+	environ := active.reportedEnvironment(s.runHost())
 	if s.cfg.BeforeEnd != nil {
-		s.cfg.BeforeEnd(inst.job.Name)
+		s.cfg.BeforeEnd(active.job.Name)
 	}
 
 	s.mu.Lock()
-	event, ending := inst.event(RunReplaced, s.now()), core.Cancelled
-	event.Run, event.Result, event.Environ, event.Chained = record, &result, environ, inst.tracked.chained()
+	event, ending := active.event(RunReplaced, s.now()), core.Cancelled
+	event.Run, event.Result, event.Environ, event.Chained = record, &result, environ, active.tracked.chained()
 	if record == nil {
-		s.outcomes.logHistoryError(inst.job, s.history.DropStarted(inst.record.ID))
-		s.outcomes.replacedHere(inst.run, millis(inst.record.RepeatedAt))
+		s.outcomes.logHistoryError(active.job, s.history.DropStarted(active.record.ID))
+		s.outcomes.replacedHere(active.run, millis(active.record.RepeatedAt))
 	} else {
 		event.Kind, ending = RunFinished, outcome.ResultOf(record.Outcome)
-		if inst.noRetry.Load() || inst.pollWasReplaced(result) || isFinalAttempt(inst.job, record, event.Chained) {
-			s.preventRetry(inst)
+		if active.noRetry.Load() || active.pollWasReplaced(result) || isFinalAttempt(active.job, record, event.Chained) {
+			s.preventRetry(active)
 		} else {
-			record.RetryAt = timeOf(s.loop.NextAttempt(inst.run, ending, millis(event.At)))
+			record.RetryAt = timeOf(s.loop.NextAttempt(active.run, ending, millis(event.At)))
 		}
-		concludePoll(inst.job, record)
-		record.Outlived = s.outlived(inst)
-		record.Unreported = notifiesOutcome(inst.job, record)
+		concludePoll(active.job, record)
+		record.Outlived = s.outlived(active)
+		record.Unreported = notifiesOutcome(active.job, record)
 		event.RetryAt, event.Permanent = record.RetryAt, record.Outcome == history.Failure && record.RetryAt.IsZero()
-		s.outcomes.logHistoryError(inst.job, s.history.AddRun(*record))
-		if inst.job.IsSource {
-			s.plan.keep(inst.tracked)
+		s.outcomes.logHistoryError(active.job, s.history.AddRun(*record))
+		if active.job.IsSource {
+			s.plan.keep(active.tracked)
 		}
 	}
-	if inst.process != nil && inst.tracked.job != nil {
-		s.logs.keep(inst.tracked, inst.record.ID, inst.process.Log())
+	if active.process != nil && active.tracked.job != nil {
+		s.logs.keep(active.tracked, active.record.ID, active.process.Log())
 	}
-	s.ended(inst, ending, event.At)
-	s.remove(inst)
+	s.ended(active, ending, event.At)
+	s.remove(active)
 	s.events.add(event)
 	s.mu.Unlock()
-	inst.logEnd(s.log, record)
+	active.logEnd(s.log, record)
 }
 
 // ended tells the journal and the loop how a run has ended.
-func (s *supervisor) ended(inst *instance, result core.Result, at time.Time) {
-	if inst.run.Chain != "" {
-		s.rewrite(inst, result, millis(at))
-		s.loop.Ended(inst.run, result, millis(at))
+func (s *supervisor) ended(active *activeRun, result core.Result, at time.Time) {
+	if active.run.Chain != "" {
+		s.rewrite(active, result, millis(at))
+		s.loop.Ended(active.run, result, millis(at))
 	}
 }
 
-// outcome builds the history record of a finished instance. It returns nil for a replaced run, which gets no
+// outcome builds the history record of a finished run. It returns nil for a replaced run, which gets no
 // record. mu is not held.
-func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
-	cancelled := inst.cancelled()
+func (active *activeRun) outcome(result run.Result, now time.Time) *history.Run {
+	cancelled := active.cancelled()
 	if cancelled.Code == history.Replaced {
-		if !result.TimedOut && !inst.pollWasReplaced(result) {
+		if !result.TimedOut && !active.pollWasReplaced(result) {
 			return nil
 		}
 		cancelled = history.Cancellation{} // A run that had already timed out is still recorded.
 	}
-	reason := failReason(inst.job.FailsWhen, inst.job.WithoutKeptOutput(result))
-	record := new(inst.record)
+	reason := failReason(active.job.FailsWhen, active.job.WithoutKeptOutput(result))
+	record := new(active.record)
 	record.Token, record.Uses, record.Process, record.Local = 0, nil, nil, false
 	record.OutputFile = ""
-	if inst.process == nil {
+	if active.process == nil {
 		record.FinishedAt = now
 	} else {
 		if code := result.ExitCode; code != run.ExitUnknown {
@@ -98,24 +98,24 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		record.FinishedAt = record.StartedAt.Add(result.Duration())
 		record.Notes = slices.Concat(result.Notes, record.Notes) // an adopted run already has notes from its start
 		record.UserCPU, record.SystemCPU, record.MaxRSS = result.UserCPU, result.SystemCPU, result.MaxRSS
-		record.Output, record.Lines = history.LastLines(inst.process.Log()), new(inst.process.Log().Lines())
-		if cause := causeOf(inst.job, result); cause != "" && cause != reason {
+		record.Output, record.Lines = history.LastLines(active.process.Log()), new(active.process.Log().Lines())
+		if cause := causeOf(active.job, result); cause != "" && cause != reason {
 			record.Notes = append([]string{cause}, record.Notes...)
 		}
 	}
-	record.Notes = append(record.Notes, inst.parameterNotes()...)
+	record.Notes = append(record.Notes, active.parameterNotes()...)
 	record.Code = cancelled.Code
-	record.SeenToEnd = record.Holder != 0 && inst.sawEnd(result)
+	record.SeenToEnd = record.Holder != 0 && active.sawEnd(result)
 	switch {
 	case cancelled.Code == history.OutOfContact:
 		record.Outcome, record.FailReason = history.Lost, cancelled.Text
-	case cancelled.Code == history.Shutdown && inst.failsAtShutdown():
+	case cancelled.Code == history.Shutdown && active.failsAtShutdown():
 		record.Outcome, record.FailReason = history.Failure, history.InterruptedText
 	case cancelled.Code != "":
 		record.Outcome, record.FailReason = history.Cancelled, cancelled.Text
-	case inst.pollWasReplaced(result):
+	case active.pollWasReplaced(result):
 		record.Outcome, record.Code, record.FailReason = history.Failure, history.NotReady, outcome.PollReplacedText
-	case isNotReady(inst.job, result):
+	case isNotReady(active.job, result):
 		record.Outcome, record.Code = history.Failure, history.NotReady
 		record.FailReason = notReadyText(record.Attempt, result.ExitCode)
 	case reason != "" && result.OutOfMemory:
@@ -138,12 +138,12 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 }
 
 // sawEnd reports whether this agent has seen that the run is over; see history.Run.SeenToEnd. mu is not held.
-func (inst *instance) sawEnd(result run.Result) bool {
-	wasEndedByAgent := inst.ctx.Err() != nil || result.TimedOut
-	if inst.process == nil || !wasEndedByAgent {
+func (active *activeRun) sawEnd(result run.Result) bool {
+	wasEndedByAgent := active.ctx.Err() != nil || result.TimedOut
+	if active.process == nil || !wasEndedByAgent {
 		return true
 	}
-	return result.AllEnded && !inst.inheritedCancel
+	return result.AllEnded && !active.inheritedCancel
 }
 
 // notStartedNote precedes the reason why a command was not started.
@@ -195,10 +195,10 @@ func failReason(fails jobspec.FailsWhen, result run.Result) string {
 	return ""
 }
 
-// logEnd logs an ended instance, without any of its output. mu is not held.
-func (inst *instance) logEnd(log hclog.Logger, record *history.Run) {
+// logEnd logs an ended run, without any of its output. mu is not held.
+func (active *activeRun) logEnd(log hclog.Logger, record *history.Run) {
 	if record == nil {
-		log.Info("job replaced", "job", inst.job.Name, "run", inst.record.ID)
+		log.Info("job replaced", "job", active.job.Name, "run", active.record.ID)
 		return
 	}
 	args := []any{"job", record.Job, "run", record.ID, "outcome", record.Outcome}

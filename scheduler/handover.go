@@ -64,10 +64,10 @@ func (d *Dispatcher) Suspend(ctx context.Context) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	h := &Handover{At: at, Booted: d.reboots.booted, Reboots: slices.Sorted(maps.Keys(d.reboots.pending))}
-	for _, inst := range d.runs.asked {
-		h.Runs = append(h.Runs, HandedRun{Record: inst.record, Request: inst.request, Parameters: inst.parameters})
-		d.loop.Withdraw(*inst.request)
-		d.runs.dismiss(inst, &WaitingError{"the agent is being upgraded, and will start the job after the upgrade"})
+	for _, active := range d.runs.asked {
+		h.Runs = append(h.Runs, HandedRun{Record: active.record, Request: active.request, Parameters: active.parameters})
+		d.loop.Withdraw(*active.request)
+		d.runs.dismiss(active, &WaitingError{"the agent is being upgraded, and will start the job after the upgrade"})
 	}
 	d.runs.outgoing = h
 	d.hasSuccessor = true
@@ -83,35 +83,35 @@ func (d *Dispatcher) HandOver() *Handover {
 	return d.runs.outgoing
 }
 
-// handedOver waits until an instance has ended or was passed to the next agent, and reports whether it was
+// handedOver waits until a run has ended or was passed to the next agent, and reports whether it was
 // passed on. mu is not held.
-func (s *supervisor) handedOver(inst *instance) bool {
-	if inst.process == nil {
+func (s *supervisor) handedOver(active *activeRun) bool {
+	if active.process == nil {
 		return false
 	}
 	select {
-	case <-inst.process.Done():
+	case <-active.process.Done():
 		return false
 	case <-s.leave:
-		return s.leaveIfService(inst)
+		return s.leaveIfService(active)
 	case <-s.detach:
 	}
-	process, ok := inst.process.(*run.Process)
+	process, ok := active.process.(*run.Process)
 	if !ok {
 		return false
 	}
-	r := HandedRun{Record: inst.record, Parameters: inst.parameters, Process: process.Detach()}
+	r := HandedRun{Record: active.record, Parameters: active.parameters, Process: process.Detach()}
 	if r.Process == nil {
 		return false
 	}
-	inst.output.Close()
+	active.output.Close()
 	r.Record.Process = &r.Process.Identity
-	cancelled := inst.cancelled()
+	cancelled := active.cancelled()
 	r.Cancelled, r.CancelCode = cancelled.Text, cancelled.Code
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.outgoing.Runs = append(s.outgoing.Runs, r)
-	s.remove(inst)
+	s.remove(active)
 	return true
 }
 
@@ -134,11 +134,11 @@ func (d *Dispatcher) Resume(h *Handover) {
 			d.log.Info("a job of an earlier agent is still running", "job", r.Job, "run", r.ID, "pid", r.Process.PID, "started", r.StartedAt)
 		}
 	}
-	var unread []*instance
+	var unread []*activeRun
 	slices.SortFunc(runs, func(a, b HandedRun) int { return a.Record.StartedAt.Compare(b.Record.StartedAt) })
 	for _, r := range runs {
-		if inst := d.runs.adopt(r); r.Process == nil {
-			unread = append(unread, inst)
+		if active := d.runs.adopt(r); r.Process == nil {
+			unread = append(unread, active)
 		}
 	}
 	d.runs.passRunsToSuccessors()
@@ -147,8 +147,8 @@ func (d *Dispatcher) Resume(h *Handover) {
 	// No agent is reading the output pipes of these runs. Wait until the pipes are open, because buffered
 	// output is lost if the process exits first.
 	d.mu.unlocked(func() {
-		for _, inst := range unread {
-			<-inst.begun
+		for _, active := range unread {
+			<-active.begun
 		}
 	})
 }
@@ -158,7 +158,7 @@ func (d *Dispatcher) Resume(h *Handover) {
 var UnknownHooks = new(report.Hooks)
 
 // adopt takes over a process of an earlier agent.
-func (s *supervisor) adopt(r HandedRun) *instance {
+func (s *supervisor) adopt(r HandedRun) *activeRun {
 	name := r.Record.Job
 	e := s.plan.byName[name]
 	if e == nil { // the job was removed since
@@ -166,39 +166,39 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 		e.lastJob.OnFailure, e.lastJob.OnSuccess = UnknownHooks, UnknownHooks
 		s.plan.byName[name] = e
 	}
-	inst := s.add(e, e.lastJob, r.Record)
+	active := s.add(e, e.lastJob, r.Record)
 	entry := s.left[r.Record.ID]
 	delete(s.left, r.Record.ID)
-	inst.parameters = r.Parameters
-	inst.run, inst.bootSum = entry.Run, entry.BootSum
-	inst.limit, inst.termination = entry.ContactLimit, entry.Termination
-	inst.noRetry.Store(entry.NoRetry)
-	s.reclaim(inst, entry.Left)
-	if inst.run.Chain == "" { // no state tracks the run, but it may hold slots
-		inst.run = core.Run{Chain: fallbackLane.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
-		s.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})
+	active.parameters = r.Parameters
+	active.run, active.bootSum = entry.Run, entry.BootSum
+	active.limit, active.termination = entry.ContactLimit, entry.Termination
+	active.noRetry.Store(entry.NoRetry)
+	s.reclaim(active, entry.Left)
+	if active.run.Chain == "" { // no state tracks the run, but it may hold slots
+		active.run = core.Run{Chain: fallbackLane.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
+		s.loop.Adopt(core.Entry{Run: active.run, Uses: limitNames(r.Record.Uses)})
 	}
-	s.byRun[inst.run] = inst
+	s.byRun[active.run] = active
 	if cancelled := (history.Cancellation{Text: r.Cancelled, Code: r.CancelCode}); cancelled.Text != "" {
-		inst.inheritedCancel = true
-		inst.cancel(cancelError{Text: cancelled.Text, Code: cancelled.Ending()})
+		active.inheritedCancel = true
+		active.cancel(cancelError{Text: cancelled.Text, Code: cancelled.Ending()})
 	}
-	if inst.cancelled().Ending() == history.OutOfContact { // A second killTimeout could last until the retry has started.
-		s.kill(inst)
+	if active.cancelled().Ending() == history.OutOfContact { // A second killTimeout could last until the retry has started.
+		s.kill(active)
 	}
 	s.workers.Go(func() {
-		inst.output = s.cfg.Output.Resume(name, r.Record.ID)
+		active.output = s.cfg.Output.Resume(name, r.Record.ID)
 		if r.Process != nil {
-			inst.startedWith = environOf(&r.Process.Identity, entry.Termination)
-			s.attach(inst, run.Resume(s.specOf(inst, s.now()), r.Process), r.Record.StartedAt)
+			active.startedWith = environOf(&r.Process.Identity, entry.Termination)
+			s.attach(active, run.Resume(s.specOf(active, s.now()), r.Process), r.Record.StartedAt)
 		} else {
-			inst.startedWith = environOf(r.Record.Process, entry.Termination)
-			s.attach(inst, run.Adopt(s.specOf(inst, s.now()), *r.Record.Process, entry.Termination), r.Record.StartedAt)
+			active.startedWith = environOf(r.Record.Process, entry.Termination)
+			s.attach(active, run.Adopt(s.specOf(active, s.now()), *r.Record.Process, entry.Termination), r.Record.StartedAt)
 		}
-		close(inst.begun)
-		s.finish(inst)
+		close(active.begun)
+		s.finish(active)
 	})
-	return inst
+	return active
 }
 
 // endUnadopted ends the runs in the journal that could not be adopted.

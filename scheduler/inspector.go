@@ -87,11 +87,11 @@ func (v *inspector) describeJob(e *trackedJob) *display.Job {
 	default:
 		job.Pauses = v.roles.Pauses(e.name)
 	}
-	for _, inst := range e.instances {
-		job.Starting = append(job.Starting, inst.record.Firing)
+	for _, active := range e.activeRuns {
+		job.Starting = append(job.Starting, active.record.Firing)
 	}
 	wanted := v.loop.Wants(e.chain.key())
-	if i := slices.IndexFunc(wanted, func(t core.Ticket) bool { return t.Job == e.name && !e.hasInstance(t.Run) }); i >= 0 {
+	if i := slices.IndexFunc(wanted, func(t core.Ticket) bool { return t.Job == e.name && !e.hasActiveRun(t.Run) }); i >= 0 {
 		job.WantsSlotFor = new(wanted[i].Run)
 	}
 	if e.job.UsesLimits() && !e.job.UsesSharedLimits() {
@@ -146,8 +146,8 @@ func (v *inspector) awaiting(open *openRounds, e *trackedJob) (list []Awaited) {
 // manualStartWaits reports whether a manual start of the firing is pending on this node, or is waiting for a
 // slot on another live node.
 func (v *inspector) manualStartWaits(open *openRounds, e *trackedJob, at time.Time) bool {
-	waitsHere := func(i *instance) bool { return i.request != nil && i.record.Firing.Equal(at) }
-	if slices.ContainsFunc(e.instances, waitsHere) {
+	waitsHere := func(i *activeRun) bool { return i.request != nil && i.record.Firing.Equal(at) }
+	if slices.ContainsFunc(e.activeRuns, waitsHere) {
 		return true
 	}
 	applied := open.runOf(e.name, millis(at)).Request

@@ -23,10 +23,10 @@ func retriesInterrupted(j *jobspec.Job, l core.Lane) bool {
 	return j.Retry.Interrupted && !(l == localLane && j.Schedule.Reboot())
 }
 
-// failsAtShutdown reports whether the instance counts as a failed attempt if the agent cancels it at shutdown.
-func (inst *instance) failsAtShutdown() bool {
-	isManual := inst.record.Trigger == string(TriggerManual) && inst.record.PollUntil.IsZero()
-	return retriesInterrupted(inst.job, core.LaneOf(inst.run.Chain)) && !isManual && !inst.noRetry.Load()
+// failsAtShutdown reports whether the run counts as a failed attempt if the agent cancels it at shutdown.
+func (active *activeRun) failsAtShutdown() bool {
+	isManual := active.record.Trigger == string(TriggerManual) && active.record.PollUntil.IsZero()
+	return retriesInterrupted(active.job, core.LaneOf(active.run.Chain)) && !isManual && !active.noRetry.Load()
 }
 
 // RetryFollowsInterruption reports whether retry.interrupted allows another attempt after an interrupted run.
@@ -52,35 +52,35 @@ func isFinalAttempt(j *jobspec.Job, r *history.Run, chained bool) bool {
 // interrupt ends the runs that the loop has interrupted.
 func (s *supervisor) interrupt(list []core.Interruption) {
 	for _, i := range list {
-		inst := s.byRun[i.Run]
-		if inst == nil {
+		active := s.byRun[i.Run]
+		if active == nil {
 			continue
 		}
-		if inst.ctx.Err() == nil {
-			s.log.Warn("ending a run with lostAfter, because this node has been out of contact", "job", i.Job, "run", inst.record.ID)
-			s.stop(inst, errOutOfContact)
+		if active.ctx.Err() == nil {
+			s.log.Warn("ending a run with lostAfter, because this node has been out of contact", "job", i.Job, "run", active.record.ID)
+			s.stop(active, errOutOfContact)
 		}
 		if i.Kill {
-			s.kill(inst)
+			s.kill(active)
 		}
 	}
 }
 
-// kill sends SIGKILL to a cancelled instance, as soon as it has a process.
-func (s *supervisor) kill(inst *instance) {
+// kill sends SIGKILL to a cancelled run, as soon as it has a process.
+func (s *supervisor) kill(active *activeRun) {
 	s.workers.Go(func() {
-		<-inst.begun
-		if inst.process != nil {
-			inst.process.Kill()
+		<-active.begun
+		if active.process != nil {
+			active.process.Kill()
 		}
 	})
 }
 
-// preventRetry marks an instance as the last attempt.
-func (s *supervisor) preventRetry(inst *instance) {
-	inst.noRetry.Store(true)
-	if inst.run.Chain != "" {
-		s.loop.PreventRetry(inst.run)
+// preventRetry marks a run as the last attempt.
+func (s *supervisor) preventRetry(active *activeRun) {
+	active.noRetry.Store(true)
+	if active.run.Chain != "" {
+		s.loop.PreventRetry(active.run)
 		s.wakeLoop()
 	}
 }

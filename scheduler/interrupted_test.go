@@ -83,8 +83,8 @@ func TestRetriesDoNotDependOnTheWordingOfRecords(t *testing.T) {
 
 func TestTimeoutProvesTheEndOnlyIfAllProcessesHaveEnded(t *testing.T) {
 	for _, allEnded := range []bool{false, true} {
-		inst := &instance{job: testJob(t, "j", everyHour), record: history.Run{Holder: 1}, process: new(fakeProcess), ctx: t.Context()}
-		record := inst.outcome(run.Result{ExitCode: run.ExitTimeout, TimedOut: true, AllEnded: allEnded}, time.Now())
+		active := &activeRun{job: testJob(t, "j", everyHour), record: history.Run{Holder: 1}, process: new(fakeProcess), ctx: t.Context()}
+		record := active.outcome(run.Result{ExitCode: run.ExitTimeout, TimedOut: true, AllEnded: allEnded}, time.Now())
 		assert.Equal(t, allEnded, record.SeenToEnd, "whether the record proves the end")
 	}
 }

@@ -38,7 +38,7 @@ type journaled struct {
 	core.Entry
 	history.JournalRun
 	BootSum uint32 `json:",omitempty"`
-	// FailsAtShutdown is the result of instance.failsAtShutdown.
+	// FailsAtShutdown is the result of activeRun.failsAtShutdown.
 	FailsAtShutdown bool `json:",omitempty"`
 }
 
@@ -60,36 +60,36 @@ func journalName(r core.Run) string {
 
 // journalValue returns the name and the value of a run in the journal. Runs in the fallback lane are not
 // journaled, because that lane's states are lost when the agent exits.
-func (inst *instance) journalValue(result core.Result, at core.Time) (name string, value []byte) {
-	if core.LaneOf(inst.run.Chain) == fallbackLane {
+func (active *activeRun) journalValue(result core.Result, at core.Time) (name string, value []byte) {
+	if core.LaneOf(active.run.Chain) == fallbackLane {
 		return "", nil
 	}
 	entry := core.Entry{
-		Run: inst.run, RequestedAt: millis(inst.record.RepeatedAt), Uses: limitNames(inst.record.Uses),
-		Result: result, EndedAt: at, NoRetry: inst.noRetry.Load(), ContactLimit: inst.limit,
+		Run: active.run, RequestedAt: millis(active.record.RepeatedAt), Uses: limitNames(active.record.Uses),
+		Result: result, EndedAt: at, NoRetry: active.noRetry.Load(), ContactLimit: active.limit,
 	}
-	stored := history.JournalRun{ID: inst.record.ID, Cancellation: inst.cancelled(), Left: inst.leftRunning, Termination: inst.termination}
-	value, _ = json.Marshal(journaled{entry, stored, inst.bootSum, inst.failsAtShutdown()}) // cannot fail for numbers and text
-	return journalName(inst.run), value
+	stored := history.JournalRun{ID: active.record.ID, Cancellation: active.cancelled(), Left: active.leftRunning, Termination: active.termination}
+	value, _ = json.Marshal(journaled{entry, stored, active.bootSum, active.failsAtShutdown()}) // cannot fail for numbers and text
+	return journalName(active.run), value
 }
 
 // rewrite updates a run in the journal, if it was granted.
-func (s *supervisor) rewrite(inst *instance, result core.Result, at core.Time) {
-	if inst.run.Chain == "" {
+func (s *supervisor) rewrite(active *activeRun, result core.Result, at core.Time) {
+	if active.run.Chain == "" {
 		return
 	}
-	if name, value := inst.journalValue(result, at); name != "" {
+	if name, value := active.journalValue(result, at); name != "" {
 		s.history.LocalKV.Set(name, value)
 	}
 }
 
 // journalTermination journals that a run is about to be signalled, and waits for the write. If this agent dies before
 // all the run's processes have ended, the next agent ends the remaining processes. mu is not held.
-func (s *supervisor) journalTermination(inst *instance, t run.Termination) {
+func (s *supervisor) journalTermination(active *activeRun, t run.Termination) {
 	s.mu.Lock()
-	if s.byRun[inst.run] == inst { // The entry of a run that has ended meanwhile must keep its result.
-		inst.termination = &t
-		s.rewrite(inst, 0, 0)
+	if s.byRun[active.run] == active { // The entry of a run that has ended meanwhile must keep its result.
+		active.termination = &t
+		s.rewrite(active, 0, 0)
 	}
 	s.mu.Unlock()
 	s.history.AwaitWAL()
@@ -104,19 +104,19 @@ func (s *supervisor) forget(runs []core.Run) {
 
 // promise persists a manual start when its caller stops waiting for the grant, so that the start is recorded
 // even if the agent crashes. It releases mu temporarily.
-func (s *supervisor) promise(inst *instance) {
-	inst.awaited = false
-	if inst.request != nil {
-		s.keepAsked(inst)
+func (s *supervisor) promise(active *activeRun) {
+	active.awaited = false
+	if active.request != nil {
+		s.keepAsked(active)
 		ctx, cancel := context.WithTimeout(context.Background(), manualSlotWait)
 		defer cancel()
 		s.mu.unlocked(func() { _ = s.history.AddStarting(ctx, nil, true) }) // the history logs a failure
 	}
 }
 
-func (s *supervisor) keepAsked(inst *instance) {
-	value, _ := json.Marshal(inst.record) // cannot fail for times, numbers and text
-	s.history.LocalKV.Set(askedPrefix+inst.record.ID, value)
+func (s *supervisor) keepAsked(active *activeRun) {
+	value, _ := json.Marshal(active.record) // cannot fail for times, numbers and text
+	s.history.LocalKV.Set(askedPrefix+active.record.ID, value)
 }
 
 // dropAsked records a manual start as cancelled if an earlier agent accepted it but it was never granted.
@@ -172,16 +172,16 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 	return states, journal
 }
 
-// enqueue queues a granted instance for the journal, and then for the launchers.
-func (s *supervisor) enqueue(inst *instance) {
-	s.byRun[inst.run] = inst
-	s.unsynced = append(s.unsynced, inst)
+// enqueue queues a granted run for the journal, and then for the launchers.
+func (s *supervisor) enqueue(active *activeRun) {
+	s.byRun[active.run] = active
+	s.unsynced = append(s.unsynced, active)
 	if len(s.unsynced) == 1 {
 		s.spawn(s.sync)
 	}
 }
 
-// sync writes the queued instances to the journal in batches, and passes each batch to the launchers. It
+// sync writes the queued runs to the journal in batches, and passes each batch to the launchers. It
 // unlocks mu meanwhile.
 func (s *supervisor) sync() {
 	for len(s.unsynced) > 0 {
@@ -197,14 +197,14 @@ func (s *supervisor) sync() {
 }
 
 // journalGrants writes granted runs to the journal. mu is not held.
-func (s *supervisor) journalGrants(batch []*instance) {
+func (s *supervisor) journalGrants(batch []*activeRun) {
 	now := s.now()
-	sync := slices.ContainsFunc(batch, func(inst *instance) bool { return core.LaneOf(inst.run.Chain) == localLane })
+	sync := slices.ContainsFunc(batch, func(active *activeRun) bool { return core.LaneOf(active.run.Chain) == localLane })
 	runs := make([]history.Starting, len(batch))
-	for i, inst := range batch {
-		runs[i].Run = inst.record
+	for i, active := range batch {
+		runs[i].Run = active.record
 		runs[i].StartedAt = now
-		runs[i].Name, runs[i].Value = inst.journalValue(0, 0)
+		runs[i].Name, runs[i].Value = active.journalValue(0, 0)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), journalWait)
 	defer cancel()

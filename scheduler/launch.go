@@ -18,25 +18,25 @@ func (s *supervisor) startGranted(starts []core.Start) {
 	for _, start := range starts {
 		s.granted(start)
 	}
-	slices.SortStableFunc(s.unsynced[queued:], func(a, b *instance) int { return a.tracked.index - b.tracked.index })
+	slices.SortStableFunc(s.unsynced[queued:], func(a, b *activeRun) int { return a.tracked.index - b.tracked.index })
 }
 
 // cancelReplaced cancels the runs that newer ones replace. A crontab entry that has only taken the name of a different
 // entry waits for the end of that entry's run.
 func (s *supervisor) cancelReplaced(runs []core.Run) {
 	for _, run := range runs {
-		if inst := s.byRun[run]; inst != nil && inst.ctx.Err() == nil && !s.isOfOtherEntry(inst, run.Job) {
-			inst.tracked.logOverlap(s.log)
-			s.stop(inst, errReplaced)
+		if active := s.byRun[run]; active != nil && active.ctx.Err() == nil && !s.isOfOtherEntry(active, run.Job) {
+			active.tracked.logOverlap(s.log)
+			s.stop(active, errReplaced)
 		}
 	}
 }
 
 const removedText = "the job was changed, disabled or removed"
 
-// granted turns a grant into an instance.
+// granted turns a grant into an active run.
 func (s *supervisor) granted(g core.Start) {
-	e, job, inst := s.plan.byName[g.Job], s.plan.jobFor(g.Run), s.asked[g.Request]
+	e, job, active := s.plan.byName[g.Job], s.plan.jobFor(g.Run), s.asked[g.Request]
 	if e == nil || e.chain == nil || !e.job.Enabled || e.job.Excluded { // a reload changed the job during the write
 		s.loop.Ended(g.Run, core.Missed, millis(s.now()))
 		if g.Kind != core.Manual {
@@ -46,21 +46,21 @@ func (s *supervisor) granted(g core.Start) {
 	}
 	v := s.reasonFor(e, g)
 	if g.Kind == core.Manual {
-		s.answered(inst)
-		// Keep the instances in the order of their grants, which Replace relies on.
-		own := &inst.tracked.instances
-		*own = append(slices.DeleteFunc(*own, func(other *instance) bool { return other == inst }), inst)
+		s.answered(active)
+		// Keep the runs in the order of their grants, which Replace relies on.
+		own := &active.tracked.activeRuns
+		*own = append(slices.DeleteFunc(*own, func(other *activeRun) bool { return other == active }), active)
 	} else {
-		inst = s.add(e, job, history.Run{ID: newRunID(s.now()), Trigger: string(v.Trigger)})
+		active = s.add(e, job, history.Run{ID: newRunID(s.now()), Trigger: string(v.Trigger)})
 	}
 	if c, found := s.unwanted[g.Job]; found && c.firing == g.Firing && g.Kind != core.Manual {
-		inst.cancel(c.cause)
+		active.cancel(c.cause)
 	}
 	delete(s.unwanted, g.Job)
-	r := &inst.record
+	r := &active.record
 	r.Firing, r.Attempt, r.Uses, r.Owed = timeOf(g.Firing), g.Attempt, job.Uses, g.Kind == core.CatchUp
-	inst.run, inst.until = g.Run, g.NotAfter
-	inst.limit = g.ContactLimit
+	active.run, active.until = g.Run, g.NotAfter
+	active.limit = g.ContactLimit
 	if g.Firing != 0 {
 		r.RepeatedAt = timeOf(g.RequestedAt)
 	}
@@ -73,15 +73,15 @@ func (s *supervisor) granted(g core.Start) {
 	case fallbackLane:
 		r.AloneSince = timeOf(e.chain.fallback.AloneSince(s.loop, g))
 	}
-	s.markAsPoll(inst)
-	s.supplyValues(inst, g)
-	if len(e.instances) > 1 && job.ConcurrencyPolicy == jobspec.Allow {
+	s.markAsPoll(active)
+	s.supplyValues(active, g)
+	if len(e.activeRuns) > 1 && job.ConcurrencyPolicy == jobspec.Allow {
 		e.logOverlap(s.log)
 	}
 	if g.Kind != core.Manual || g.Firing != 0 {
 		s.outcomes.addDecision(e, v)
 	}
-	s.enqueue(inst)
+	s.enqueue(active)
 }
 
 // reasonFor returns the decision to record for a grant, which explains why the job runs.
@@ -115,18 +115,18 @@ func (s *supervisor) reasonFor(e *trackedJob, g core.Start) Decided {
 	return v
 }
 
-// launchQueued is the body of a launcher goroutine. It starts the queued instances in order until the queue is
+// launchQueued is the body of a launcher goroutine. It starts the queued runs in order until the queue is
 // empty. It releases mu temporarily.
 func (s *supervisor) launchQueued() {
 	for len(s.queue) > 0 {
-		inst := s.queue[0]
+		active := s.queue[0]
 		s.queue[0], s.queue = nil, s.queue[1:]
-		if s.refuse(inst) {
+		if s.refuse(active) {
 			continue
 		}
-		var replaced []*instance // older runs that this state does not track
-		for _, old := range inst.tracked.instances[:slices.Index(inst.tracked.instances, inst)] {
-			if inst.job.ConcurrencyPolicy == jobspec.Replace && old.request == nil && !s.isOfOtherEntry(old, inst.job.Name) {
+		var replaced []*activeRun // older runs that this state does not track
+		for _, old := range active.tracked.activeRuns[:slices.Index(active.tracked.activeRuns, active)] {
+			if active.job.ConcurrencyPolicy == jobspec.Replace && old.request == nil && !s.isOfOtherEntry(old, active.job.Name) {
 				s.stop(old, errReplaced)
 				replaced = append(replaced, old)
 			}
@@ -136,9 +136,9 @@ func (s *supervisor) launchQueued() {
 				for _, old := range replaced {
 					s.mu.unlocked(func() { <-old.done })
 				}
-				s.start(inst, false)
+				s.start(active, false)
 			})
-		} else if !s.start(inst, true) {
+		} else if !s.start(active, true) {
 			return
 		}
 	}
@@ -146,53 +146,53 @@ func (s *supervisor) launchQueued() {
 }
 
 // refuse records a granted firing as missed if it must no longer start, and reports whether it did.
-func (s *supervisor) refuse(inst *instance) bool {
-	v := outcome.DecisionOn(inst.run)
+func (s *supervisor) refuse(active *activeRun) bool {
+	v := outcome.DecisionOn(active.run)
 	switch now := s.now(); {
-	case s.phase == phaseStopped && (inst.run.Attempt > 1 || inst.run.Request != 0):
-		inst.cancel(errShutdown)
+	case s.phase == phaseStopped && (active.run.Attempt > 1 || active.run.Request != 0):
+		active.cancel(errShutdown)
 		return false
 	case s.phase == phaseStopped:
 		v = v.With(DecidedMissed, election.CodeStopping, "the agent stopped before it could start")
-	case inst.run.Attempt == 1 && inst.run.Request == 0 && (inst.tracked.job == nil || !inst.tracked.job.Enabled):
+	case active.run.Attempt == 1 && active.run.Request == 0 && (active.tracked.job == nil || !active.tracked.job.Enabled):
 		v = v.With(DecidedMissed, CodeRemoved, removedText)
-	case inst.until != 0 && millis(now) > inst.until:
-		v = v.With(DecidedMissed, CodeLate, outcome.TooLate(now.Sub(v.Firing), inst.job.StartingDeadline))
-		if s.outcomes.roles.mayRunUnseen(inst.tracked.chain) {
+	case active.until != 0 && millis(now) > active.until:
+		v = v.With(DecidedMissed, CodeLate, outcome.TooLate(now.Sub(v.Firing), active.job.StartingDeadline))
+		if s.outcomes.roles.mayRunUnseen(active.tracked.chain) {
 			v.Reason += outcome.OutOfReachText
 		}
 	default:
 		return false
 	}
-	s.outcomes.logHistoryError(inst.job, s.history.DropStarted(inst.record.ID))
-	s.outcomes.miss(inst.tracked, v)
-	s.ended(inst, core.Missed, s.now())
-	close(inst.begun)
-	s.remove(inst)
+	s.outcomes.logHistoryError(active.job, s.history.DropStarted(active.record.ID))
+	s.outcomes.miss(active.tracked, v)
+	s.ended(active, core.Missed, s.now())
+	close(active.begun)
+	s.remove(active)
 	return true
 }
 
-// start starts the instance's process, unless the instance was cancelled before. It reports whether the
+// start starts the run's process, unless the run was cancelled before. It reports whether the
 // calling goroutine is still a launcher; markSlow replaces a launcher whose start is slow. It unlocks mu
 // meanwhile.
-func (s *supervisor) start(inst *instance, launcher bool) bool {
-	if inst.ctx.Err() != nil {
-		close(inst.begun)
-		s.workers.Go(func() { s.finish(inst) })
+func (s *supervisor) start(active *activeRun, launcher bool) bool {
+	if active.ctx.Err() != nil {
+		close(active.begun)
+		s.workers.Go(func() { s.finish(active) })
 		return launcher
 	}
-	inst.output = s.cfg.Output.Create(inst.record.Job, inst.record.ID)
-	launcher = s.startWatched(inst, launcher)
-	s.workers.Go(func() { s.finish(inst) })
+	active.output = s.cfg.Output.Create(active.record.Job, active.record.ID)
+	launcher = s.startWatched(active, launcher)
+	s.workers.Go(func() { s.finish(active) })
 	return launcher
 }
 
 // recordStart records the start of a process, which may have failed. mu is not held.
-func (s *supervisor) recordStart(inst *instance, process Process, at time.Time) {
-	defer close(inst.begun)
-	r := inst.record
+func (s *supervisor) recordStart(active *activeRun, process Process, at time.Time) {
+	defer close(active.begun)
+	r := active.record
 	r.StartedAt = at
-	e := inst.event(RunStarted, at)
+	e := active.event(RunStarted, at)
 	e.PID = process.GivenPID() // it may be gone already
 	select {
 	case <-process.Done():
@@ -202,19 +202,19 @@ func (s *supervisor) recordStart(inst *instance, process Process, at time.Time) 
 	default:
 	}
 	if e.Kind == RunStarted {
-		r.Process, r.Notes = processIdentity(process), inst.parameterNotes() // a crash loses the parameters
-		s.outcomes.logHistoryError(inst.job, s.history.AddStarted(r))
-		s.log.Info("job started", "job", r.Job, "run", r.ID, "trigger", inst.loggedTrigger(), "attempt", r.Attempt, "pid", e.PID)
+		r.Process, r.Notes = processIdentity(process), active.parameterNotes() // a crash loses the parameters
+		s.outcomes.logHistoryError(active.job, s.history.AddStarted(r))
+		s.log.Info("job started", "job", r.Job, "run", r.ID, "trigger", active.loggedTrigger(), "attempt", r.Attempt, "pid", e.PID)
 	}
-	s.attach(inst, process, r.StartedAt)
+	s.attach(active, process, r.StartedAt)
 	s.events.add(e)
 }
 
-// attach sets the process of an instance, so that cancelling the instance also cancels the process. mu is not
+// attach sets the process of a run, so that cancelling the run also cancels the process. mu is not
 // held.
-func (s *supervisor) attach(inst *instance, process Process, started time.Time) {
-	context.AfterFunc(inst.ctx, process.Cancel)
+func (s *supervisor) attach(active *activeRun, process Process, started time.Time) {
+	context.AfterFunc(active.ctx, process.Cancel)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	inst.process, inst.record.StartedAt = process, started
+	active.process, active.record.StartedAt = process, started
 }

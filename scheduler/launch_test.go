@@ -59,7 +59,7 @@ func TestReplacedRunsLeaveNoRecord(t *testing.T) {
 	})
 }
 
-// An instance that waits for the end of the one it replaces is itself replaced.
+// A run that waits for the end of the one it replaces is itself replaced.
 func TestReplaceTwiceWhileWaiting(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(_ string, n int) behaviour {
@@ -169,7 +169,7 @@ func TestCancel(t *testing.T) {
 		wait(10 * time.Minute)
 		equal(t, "starts", h.runner.of("j"), []string{"01:00:00", "01:00:00"})
 
-		// Instances outlive their job's place in the configuration, and can be ended.
+		// Active runs outlive their job's place in the configuration, and can be ended.
 		must(t, h.StartJob(ctx, "j"))
 		h.Apply(Plan{})
 		if _, ok := h.Job("j"); ok || !h.IsRunning("j") {

@@ -90,7 +90,7 @@ func (d *Dispatcher) AwaitRuns(ctx context.Context) error {
 	}
 	runs := maps.Clone(d.runs.byRun)
 	err := d.mu.await(ctx, func() bool {
-		maps.DeleteFunc(runs, func(run core.Run, inst *instance) bool { return d.runs.byRun[run] != inst })
+		maps.DeleteFunc(runs, func(run core.Run, active *activeRun) bool { return d.runs.byRun[run] != active })
 		return len(runs) == 0
 	})
 	if d.hasSuccessor {

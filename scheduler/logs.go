@@ -55,7 +55,7 @@ func (f *finishedLogs) drop(e *trackedJob) {
 	}
 }
 
-// Logs returns the output and the run ID of the job's newest running instance or, if none is running, of its
+// Logs returns the output and the run ID of the job's newest active run or, if none is running, of its
 // last finished run. The result ok is false if there is neither.
 func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 	d.mu.Lock()
@@ -64,9 +64,9 @@ func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 	if e == nil {
 		return nil, "", false
 	}
-	for i := len(e.instances) - 1; i >= 0; i-- {
-		if inst := e.instances[i]; inst.process != nil {
-			return inst.process.Log(), inst.record.ID, true
+	for i := len(e.activeRuns) - 1; i >= 0; i-- {
+		if active := e.activeRuns[i]; active.process != nil {
+			return active.process.Log(), active.record.ID, true
 		}
 	}
 	last := d.runs.logs.get(e)
@@ -85,13 +85,13 @@ func (d *Dispatcher) RunLog(name, id string) (log *run.Log, pending bool) {
 	if e == nil {
 		return nil, false
 	}
-	for _, inst := range e.instances {
+	for _, active := range e.activeRuns {
 		switch {
-		case inst.record.ID != id:
-		case inst.process == nil:
+		case active.record.ID != id:
+		case active.process == nil:
 			return nil, true
 		default:
-			return inst.process.Log(), false
+			return active.process.Log(), false
 		}
 	}
 	if last := d.runs.logs.get(e); last.run == id {

@@ -74,7 +74,7 @@ const manualSlotWait = time.Second
 // StartJob starts the job now, regardless of schedule and election, and returns the ID of the run. It then
 // watches the process for up to the duration watch, because a shell reports a missing program only by its exit
 // code. The error is ErrUnknownJob, ErrDisabled, ErrStopping, a *WaitingError or a *NotStartedError. With
-// concurrencyPolicy Replace, the old instances must end first. If ctx ends during that wait, StartJob returns
+// concurrencyPolicy Replace, the old runs must end first. If ctx ends during that wait, StartJob returns
 // the run ID and the context's error, and the job still starts.
 func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Duration) (runID string, err error) {
 	d.mu.Lock()
@@ -104,50 +104,50 @@ func (cs Chains) StartRound(ctx context.Context, name string, at time.Time, watc
 // start submits a request, and waits as StartJob describes. mu is not held.
 func (s *manualStarts) start(ctx context.Context, q core.Request, watch time.Duration) (runID string, err error) {
 	s.mu.Lock()
-	inst, err := s.admit(ctx, q, s.prepareValues(ctx, q))
+	active, err := s.admit(ctx, q, s.prepareValues(ctx, q))
 	if err == nil {
-		runID, inst.awaited = inst.record.ID, true
+		runID, active.awaited = active.record.ID, true
 	}
 	s.mu.Unlock()
 	if err != nil {
 		return "", err
 	}
-	if err := s.awaitBegin(ctx, inst); err != nil {
+	if err := s.awaitBegin(ctx, active); err != nil {
 		return runID, err
 	}
-	if _, waits := errors.AsType[*WaitingError](inst.refusal); waits && !errors.Is(inst.refusal, errLeftToOwner) {
-		return runID, inst.refusal
-	} else if inst.refusal != nil {
-		return "", inst.refusal
+	if _, waits := errors.AsType[*WaitingError](active.refusal); waits && !errors.Is(active.refusal, errLeftToOwner) {
+		return runID, active.refusal
+	} else if active.refusal != nil {
+		return "", active.refusal
 	}
-	if inst.process != nil && watch > 0 {
+	if active.process != nil && watch > 0 {
 		select {
-		case <-inst.done:
+		case <-active.done:
 		case <-time.After(watch):
 		case <-ctx.Done():
 		}
 	}
-	return runID, inst.notStarted()
+	return runID, active.notStarted()
 }
 
 // awaitBegin waits until a manual start has created its process or has been refused. After an error, the start
 // goes on without its caller. mu is not held.
-func (s *manualStarts) awaitBegin(ctx context.Context, inst *instance) error {
+func (s *manualStarts) awaitBegin(ctx context.Context, active *activeRun) error {
 	for {
 		var impatient <-chan time.Time
-		if inst.job.UsesLimits() {
+		if active.job.UsesLimits() {
 			impatient = time.After(manualSlotWait)
 		}
 		select {
-		case <-inst.begun:
+		case <-active.begun:
 			return nil
 		case <-ctx.Done():
 			s.mu.Lock()
-			s.runs.promise(inst)
+			s.runs.promise(active)
 			s.mu.Unlock()
 			return ctx.Err()
 		case <-impatient:
-			if err := s.leaveIfQueued(inst); err != nil {
+			if err := s.leaveIfQueued(active); err != nil {
 				return err
 			}
 		}
@@ -155,36 +155,36 @@ func (s *manualStarts) awaitBegin(ctx context.Context, inst *instance) error {
 }
 
 // leaveIfQueued returns a *WaitingError if a manual start waits for a slot. mu is not held.
-func (s *manualStarts) leaveIfQueued(inst *instance) error {
+func (s *manualStarts) leaveIfQueued(active *activeRun) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	reason := s.inspector.slotWait(inst.tracked)
-	if reason == "" || inst.refusal != nil {
+	reason := s.inspector.slotWait(active.tracked)
+	if reason == "" || active.refusal != nil {
 		return nil
 	}
-	s.runs.promise(inst)
+	s.runs.promise(active)
 	return &WaitingError{reason}
 }
 
-// notStarted returns a *NotStartedError if the instance's command is known not to have started.
-func (inst *instance) notStarted() error {
-	if inst.process == nil {
-		return &NotStartedError{Reason: cmp.Or(inst.cancelled().Text, history.ReplacedText)}
+// notStarted returns a *NotStartedError if the run's command is known not to have started.
+func (active *activeRun) notStarted() error {
+	if active.process == nil {
+		return &NotStartedError{Reason: cmp.Or(active.cancelled().Text, history.ReplacedText)}
 	}
 	select {
-	case <-inst.process.Done():
+	case <-active.process.Done():
 	default:
 		return nil
 	}
-	result := inst.process.Result()
-	line := strings.ReplaceAll(strings.TrimSpace(inst.job.Command.Line), ">&", "")
+	result := active.process.Result()
+	line := strings.ReplaceAll(strings.TrimSpace(active.job.Command.Line), ">&", "")
 	switch code := result.ExitCode; {
 	case result.StartError != "":
 		return &NotStartedError{Reason: result.StartError}
 	case strings.ContainsAny(line, ";&|\n(`"): // other commands on the line may have run
-	case inst.job.Command.Argv == nil && (code == run.ExitNotExecutable || code == run.ExitNotFound):
+	case active.job.Command.Argv == nil && (code == run.ExitNotExecutable || code == run.ExitNotFound):
 		reason := fmt.Sprintf("the shell could not run its command (exit code %d)", code)
-		if lines := history.LastLines(inst.process.Log()); len(lines) > 0 {
+		if lines := history.LastLines(active.process.Log()); len(lines) > 0 {
 			reason += ": " + lines[len(lines)-1].Text
 		}
 		return &NotStartedError{Reason: reason}

@@ -45,7 +45,7 @@ func (p *jobTable) startable(name string) error {
 }
 
 // admit checks a manual start, and submits it. secrets is the result of prepareValues.
-func (s *manualStarts) admit(ctx context.Context, q core.Request, secrets []string) (*instance, error) {
+func (s *manualStarts) admit(ctx context.Context, q core.Request, secrets []string) (*activeRun, error) {
 	if err := s.plan.startable(q.Job); err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request, secrets []stri
 		return nil, ErrRan
 	case q.Again && s.inspector.manualStartWaits(s.plan.openRounds(e.chain), e, at):
 		return nil, &NotStartedError{Reason: "a start for this firing is waiting already"}
-	case e.job.ConcurrencyPolicy == jobspec.Forbid && (len(e.instances) > 0 || s.roles.runsUnseenOn(e.name, sharedLane) != ""):
+	case e.job.ConcurrencyPolicy == jobspec.Forbid && (len(e.activeRuns) > 0 || s.roles.runsUnseenOn(e.name, sharedLane) != ""):
 		return nil, s.forbidden(e)
 	}
 	if q.Action == core.Backfill && !q.Again {
@@ -134,18 +134,18 @@ func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 	return nil
 }
 
-// ask returns the instance of a manual start, and submits its request.
-func (s *manualStarts) ask(e *trackedJob, q core.Request, record history.Run, parameters []jobspec.EnvVar) *instance {
+// ask returns the active run of a manual start, and submits its request.
+func (s *manualStarts) ask(e *trackedJob, q core.Request, record history.Run, parameters []jobspec.EnvVar) *activeRun {
 	record.Trigger, record.Attempt, record.Firing = string(TriggerManual), 1, timeOf(q.Firing)
-	inst := s.runs.add(e, e.job, record)
-	inst.parameters = parameters
-	s.submit(inst, q)
-	return inst
+	active := s.runs.add(e, e.job, record)
+	active.parameters = parameters
+	s.submit(active, q)
+	return active
 }
 
-func (s *manualStarts) submit(inst *instance, q core.Request) {
+func (s *manualStarts) submit(active *activeRun, q core.Request) {
 	q = s.requests.submit(q)
-	inst.request, s.runs.asked[q.ID] = &q, inst
+	active.request, s.runs.asked[q.ID] = &q, active
 }
 
 // connectWait is how long an agent that has taken over manual starts may need to reach the shared store.
@@ -154,8 +154,8 @@ const connectWait = 5 * time.Second
 // reroute moves waiting manual starts to the fallback lane when the shared store stops responding. It refuses
 // starts whose firing another node might run in the meantime.
 func (s *manualStarts) reroute() {
-	for _, inst := range slices.Collect(maps.Values(s.runs.asked)) {
-		q, e := *inst.request, inst.tracked
+	for _, active := range slices.Collect(maps.Values(s.runs.asked)) {
+		q, e := *active.request, active.tracked
 		reliesOnHistory := q.PassedOver && !q.Again
 		sharesRound := q.Action == core.StartRound && e.chain != nil && len(e.chain.firsts) > 1
 		mayRunElsewhere := core.LaneOf(q.Chain) == sharedLane && (reliesOnHistory || sharesRound)
@@ -167,46 +167,46 @@ func (s *manualStarts) reroute() {
 		if e.job == nil || q.Action != core.StartJob || s.route(&q, e) != nil {
 			continue
 		}
-		if former := inst.request.Chain; q.Chain != former && core.LaneOf(former) != fallbackLane {
-			s.loop.Withdraw(*inst.request)
-			s.runs.answered(inst)
-			s.submit(inst, q)
+		if former := active.request.Chain; q.Chain != former && core.LaneOf(former) != fallbackLane {
+			s.loop.Withdraw(*active.request)
+			s.runs.answered(active)
+			s.submit(active, q)
 		}
 	}
 }
 
 // answer delivers the answer to a manual start that did not result in a grant.
 func (s *manualStarts) answer(a core.Answer) {
-	inst := s.runs.asked[a.ID]
-	if inst == nil {
+	active := s.runs.asked[a.ID]
+	if active == nil {
 		return
 	}
-	if a.Reply == core.Accepted && slices.Contains(inst.request.With, inst.tracked.name) {
-		s.runs.dismiss(inst, errLeftToOwner)
+	if a.Reply == core.Accepted && slices.Contains(active.request.With, active.tracked.name) {
+		s.runs.dismiss(active, errLeftToOwner)
 		return
 	}
 	switch a.Reply {
 	case core.HasRun:
-		inst.refusal = ErrRan
+		active.refusal = ErrRan
 	case core.MayHaveRun:
-		inst.refusal = ErrMayHaveRun
+		active.refusal = ErrMayHaveRun
 	case core.NotReached:
-		inst.refusal = &NotStartedError{Reason: "a job before it has not ended, or an approval before it was not given; -again runs it anyway"}
+		active.refusal = &NotStartedError{Reason: "a job before it has not ended, or an approval before it was not given; -again runs it anyway"}
 	case core.NoValues:
-		inst.refusal = unreceivedError(inst.job, inst.parameters)
+		active.refusal = unreceivedError(active.job, active.parameters)
 	case core.StillRunning:
-		inst.refusal = s.forbidden(inst.tracked)
+		active.refusal = s.forbidden(active.tracked)
 	case core.Unconfirmed:
-		inst.refusal = &NotStartedError{Reason: "the cluster did not grant it: " + s.roles.store.outageReason(), Code: CodeUnsettled}
+		active.refusal = &NotStartedError{Reason: "the cluster did not grant it: " + s.roles.store.outageReason(), Code: CodeUnsettled}
 	default:
-		inst.refusal = &NotStartedError{Reason: removedText}
+		active.refusal = &NotStartedError{Reason: removedText}
 	}
-	s.log.Info("manual start refused", "job", inst.tracked.name, "run", inst.record.ID, "reason", inst.refusal)
-	if !inst.awaited { // the caller is no longer waiting, so record the refusal
-		s.runs.stop(inst, cancelError{Text: inst.refusal.Error(), Code: history.Dropped})
+	s.log.Info("manual start refused", "job", active.tracked.name, "run", active.record.ID, "reason", active.refusal)
+	if !active.awaited { // the caller is no longer waiting, so record the refusal
+		s.runs.stop(active, cancelError{Text: active.refusal.Error(), Code: history.Dropped})
 		return
 	}
-	s.runs.dismiss(inst, inst.refusal)
+	s.runs.dismiss(active, active.refusal)
 }
 
 var errLeftToOwner = &WaitingError{"its owner starts it as soon as it may run"}

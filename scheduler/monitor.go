@@ -54,7 +54,7 @@ type tasks struct {
 	ctx     context.Context // ends with Stop
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
-	busy    int // the instances and claims that Drain waits for
+	busy    int // the runs and claims that Drain waits for
 }
 
 // spawn calls f in a new goroutine, with mu held.

@@ -70,7 +70,7 @@ func (r *openRounds) runOf(job string, firing core.Time) core.Run {
 
 // hasRun reports whether a run of a job for a firing is known, or is about to start here.
 func (p *jobTable) hasRun(e *trackedJob, at time.Time) bool {
-	startsHere := slices.ContainsFunc(e.instances, func(i *instance) bool { return i.record.Firing.Equal(at) })
+	startsHere := slices.ContainsFunc(e.activeRuns, func(i *activeRun) bool { return i.record.Firing.Equal(at) })
 	return startsHere || p.history.Ran(e.name, at, p.nodeFilter(e.job))
 }
 

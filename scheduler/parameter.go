@@ -42,7 +42,7 @@ func (s *manualStarts) prepareValues(ctx context.Context, q core.Request) (secre
 	if !hasParameters {
 		return nil
 	}
-	s.mu.unlocked(func() { secrets = (&instance{job: job}).secrets(nil) })
+	s.mu.unlocked(func() { secrets = (&activeRun{job: job}).secrets(nil) })
 	return secrets
 }
 
@@ -168,12 +168,12 @@ func parameterValues(j *jobspec.Job, values map[string]string, inRound bool) (se
 
 // parameterNotes returns the values that were set for a run, as its record shows them. Secrets are masked
 // regardless of Job.MaskSecrets, because every node and every reader can see the record. mu is not held.
-func (inst *instance) parameterNotes() (notes []string) {
-	if len(inst.parameters) == 0 {
+func (active *activeRun) parameterNotes() (notes []string) {
+	if len(active.parameters) == 0 {
 		return nil
 	}
-	secrets := inst.secrets(nil)
-	for _, v := range inst.parameters {
+	secrets := active.secrets(nil)
+	for _, v := range active.parameters {
 		notes = append(notes, history.ParameterNote+maskedVariable(v, secrets))
 	}
 	return notes

@@ -25,8 +25,8 @@ func TestRecordHasNoSecretParameter(t *testing.T) {
 			job := &jobspec.Job{MaskSecrets: false, Parameters: []jobspec.Parameter{c.parameter}}
 			set, err := parameterValues(job, map[string]string{c.parameter.Name: c.value}, false)
 			must(t, err)
-			inst := instance{job: job, parameters: set}
-			equal(t, "notes", inst.parameterNotes(), []string{"started with " + c.parameter.Name + "=" + c.want})
+			active := activeRun{job: job, parameters: set}
+			equal(t, "notes", active.parameterNotes(), []string{"started with " + c.parameter.Name + "=" + c.want})
 			_, isCarried := recordedParameters(set, nil).Set[c.parameter.Name]
 			assert.Equal(t, c.want == c.value, isCarried, "the record should carry only a value without a secret")
 		})

@@ -62,7 +62,7 @@ func (d *Dispatcher) buildStarting(logs *finishedLogs) {
 	d.runs = &supervisor{
 		self: d.self, tasks: d.tasks, cfg: &d.cfg, history: d.history, events: d.events, loop: d.loop,
 		plan: d.plan, outcomes: d.outcomes, logs: logs,
-		byRun: make(map[core.Run]*instance), asked: make(map[uint64]*instance),
+		byRun: make(map[core.Run]*activeRun), asked: make(map[uint64]*activeRun),
 		unwanted: make(map[string]cancellation), left: make(map[string]journaled),
 		width: max(4, runtime.GOMAXPROCS(0)), patience: slowStart, detach: make(chan struct{}), leave: make(chan struct{}),
 	}

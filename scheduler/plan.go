@@ -57,7 +57,7 @@ type jobTable struct {
 	renamed map[string]*trackedJob
 }
 
-// Apply puts a plan into effect, before or after Start; running instances keep the
+// Apply puts a plan into effect, before or after Start; active runs keep the
 // job they were started with.
 func (d *Dispatcher) Apply(plan Plan) {
 	d.pass() // what is due starts under the old plan
@@ -220,11 +220,11 @@ func (p *jobTable) replaceJobs(jobs []*jobspec.Job) {
 	}
 }
 
-// remove forgets a job that is no longer configured, as soon as it has no instances.
+// remove forgets a job that is no longer configured, as soon as it has no active runs.
 func (p *jobTable) remove(e *trackedJob) {
 	e.job, e.chain, e.retired = nil, nil, false
 	p.logs.drop(e)
-	if len(e.instances) == 0 {
+	if len(e.activeRuns) == 0 {
 		delete(p.byName, e.name)
 	}
 }

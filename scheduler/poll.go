@@ -26,30 +26,30 @@ func notReadyText(attempt, exitCode int) string {
 	return fmt.Sprintf("not ready after %d attempts (exit code %d)", attempt, exitCode)
 }
 
-// markAsPoll sets PollUntil for a granted instance that may be followed by another poll. The record of the start thus
+// markAsPoll sets PollUntil for a granted run that may be followed by another poll. The record of the start thus
 // shows that a loss of the run is no problem. The first poll at or after the deadline is the last.
-func (s *supervisor) markAsPoll(inst *instance) {
-	if inst.job.Poll == nil {
+func (s *supervisor) markAsPoll(active *activeRun) {
+	if active.job.Poll == nil {
 		return
 	}
 	now := s.now()
-	deadline := s.pollDeadline(inst, now)
+	deadline := s.pollDeadline(active, now)
 	if !now.Before(deadline) {
-		s.preventRetry(inst)
-	} else if s.loop.NextAttempt(inst.run, core.Failed, millis(now)) != 0 {
-		inst.record.PollUntil = deadline
+		s.preventRetry(active)
+	} else if s.loop.NextAttempt(active.run, core.Failed, millis(now)) != 0 {
+		active.record.PollUntil = deadline
 	}
 }
 
-// pollDeadline returns when the polling of a granted instance ends. Each poll takes the deadline from the record of
+// pollDeadline returns when the polling of a granted run ends. Each poll takes the deadline from the record of
 // the poll before it, and estimates it if this node has no such record.
-func (s *supervisor) pollDeadline(inst *instance, now time.Time) time.Time {
-	poll, own := inst.job.Poll, &inst.record
+func (s *supervisor) pollDeadline(active *activeRun, now time.Time) time.Time {
+	poll, own := active.job.Poll, &active.record
 	if own.Attempt == 1 {
 		return now.Add(poll.For)
 	}
 	deadline := poll.Deadline(own.Attempt, now)
-	s.history.VisitRuns(inst.job.Name, s.plan.nodeFilter(inst.job), func(r *history.Run) {
+	s.history.VisitRuns(active.job.Name, s.plan.nodeFilter(active.job), func(r *history.Run) {
 		isEarlierPoll := r.Firing.Equal(own.Firing) && r.RepeatedAt.Equal(own.RepeatedAt) && r.Attempt < own.Attempt
 		if isEarlierPoll && !r.PollUntil.IsZero() && !r.StartedAt.IsZero() {
 			deadline = r.PollUntil
@@ -72,18 +72,18 @@ func concludePoll(j *jobspec.Job, r *history.Run) {
 
 // pollWasReplaced reports whether a newer run has ended the polling of a round. Unlike other replaced runs, such a poll
 // is recorded as a failure, because its round never got what it was waiting for.
-func (inst *instance) pollWasReplaced(result run.Result) bool {
-	hasFoundIt := inst.process != nil && result.ExitCode == 0
-	isReplaced := inst.cancelled().Code == history.Replaced && !result.TimedOut
-	return isReplaced && inst.job.Poll != nil && !inst.record.Firing.IsZero() && !hasFoundIt
+func (active *activeRun) pollWasReplaced(result run.Result) bool {
+	hasFoundIt := active.process != nil && result.ExitCode == 0
+	isReplaced := active.cancelled().Code == history.Replaced && !result.TimedOut
+	return isReplaced && active.job.Poll != nil && !active.record.Firing.IsZero() && !hasFoundIt
 }
 
 // loggedTrigger returns the trigger for the log, which does not call a poll a retry.
-func (inst *instance) loggedTrigger() string {
-	if inst.job.Poll != nil && inst.record.Trigger == string(TriggerRetry) {
+func (active *activeRun) loggedTrigger() string {
+	if active.job.Poll != nil && active.record.Trigger == string(TriggerRetry) {
 		return "poll"
 	}
-	return inst.record.Trigger
+	return active.record.Trigger
 }
 
 // endsPolling is isFinalAttempt for a job that polls.

@@ -142,7 +142,7 @@ func TestProcessCancelled(t *testing.T) {
 
 func TestProcessReplaced(t *testing.T) {
 	a := newAgent(t)
-	// A second instance at the same time would find the directory there.
+	// A second run at the same time would find the directory there.
 	a.Apply(Plan{Jobs: []*jobspec.Job{a.shell(t, "j", never,
 		`mkdir lock || echo overlap >> out; trap 'rmdir lock; exit 0' TERM; echo up >> out; while :; do sleep 0.05; done`,
 		concurrency(jobspec.Replace))}})

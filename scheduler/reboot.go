@@ -77,19 +77,21 @@ func bootSumOf(j *jobspec.Job) uint32 {
 	return crc32.ChecksumIEEE(fmt.Append(nil, file, j.Command))
 }
 
-// adopted matches the instances that an earlier agent started to @reboot jobs, by crontab entry if possible
+// adopted matches the active runs that an earlier agent started to @reboot jobs, by crontab entry if possible
 // and otherwise by name.
-func (r *reboots) adopted() map[*trackedJob]*instance {
-	left, found := slices.Collect(maps.Values(r.runs.byRun)), make(map[*trackedJob]*instance)
+func (r *reboots) adopted() map[*trackedJob]*activeRun {
+	left, found := slices.Collect(maps.Values(r.runs.byRun)), make(map[*trackedJob]*activeRun)
 	jobs := slices.DeleteFunc(slices.Clone(r.plan.jobs), func(e *trackedJob) bool { return !e.job.Enabled || !e.job.Schedule.Reboot() })
-	sameName := func(e *trackedJob, inst *instance) bool { return e == inst.tracked }
-	sameSum := func(e *trackedJob, inst *instance) bool { return inst.bootSum != 0 && inst.bootSum == bootSumOf(e.job) }
-	sameBoth := func(e *trackedJob, inst *instance) bool { return sameName(e, inst) && sameSum(e, inst) }
-	for _, matches := range []func(*trackedJob, *instance) bool{sameBoth, sameSum, sameName} {
-		left = slices.DeleteFunc(left, func(inst *instance) bool {
+	sameName := func(e *trackedJob, active *activeRun) bool { return e == active.tracked }
+	sameSum := func(e *trackedJob, active *activeRun) bool {
+		return active.bootSum != 0 && active.bootSum == bootSumOf(e.job)
+	}
+	sameBoth := func(e *trackedJob, active *activeRun) bool { return sameName(e, active) && sameSum(e, active) }
+	for _, matches := range []func(*trackedJob, *activeRun) bool{sameBoth, sameSum, sameName} {
+		left = slices.DeleteFunc(left, func(active *activeRun) bool {
 			for _, e := range jobs {
-				if found[e] == nil && matches(e, inst) {
-					found[e] = inst
+				if found[e] == nil && matches(e, active) {
+					found[e] = active
 					return true
 				}
 			}
@@ -113,7 +115,7 @@ func (r *reboots) boot() {
 			r.pending[job.Name] = &pendingReboot{name: job.Name}
 			r.log.Info("@reboot job deferred until the cluster has an owner for it", "job", job.Name)
 		case adopted[e] != nil && (job.ConcurrencyPolicy != jobspec.Replace || adopted[e].tracked != e):
-			// An @reboot job is often a service, so a second instance would run alongside the first forever.
+			// An @reboot job is often a service, so a second process would run alongside the first forever.
 			r.outcomes.addDecision(e, atBoot.With(DecidedRetired, CodeRunning, "the instance that an earlier agent started is still running"))
 		case pause != nil:
 			r.outcomes.addDecision(e, atBoot.With(DecidedSkipped, CodePaused, PauseText(*pause)))

@@ -144,7 +144,7 @@ func TestRetries(t *testing.T) {
 			equal(t, "starts", h.runner.of("j"), []string{"01:00:00", "01:00:05"})
 		})
 	})
-	t.Run("a cancelled older instance ends them as well", func(t *testing.T) {
+	t.Run("a cancelled older run ends them as well", func(t *testing.T) {
 		bubble(t, func(t *testing.T, h *harness) {
 			h.runner.behave = func(_ string, n int) behaviour {
 				if n == 1 {

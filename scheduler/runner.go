@@ -54,19 +54,19 @@ func (s *supervisor) runHost() runHost {
 }
 
 // specOf describes a run that this agent supervises. mu is not held.
-func (s *supervisor) specOf(inst *instance, now time.Time) run.Spec {
-	spec := inst.spec(s.runHost(), now)
-	spec.BeforeSignal = func(t run.Termination) { s.journalTermination(inst, t) }
+func (s *supervisor) specOf(active *activeRun, now time.Time) run.Spec {
+	spec := active.spec(s.runHost(), now)
+	spec.BeforeSignal = func(t run.Termination) { s.journalTermination(active, t) }
 	return spec
 }
 
-// spec describes the run of an instance. It reads files, so mu is not held.
-func (inst *instance) spec(host runHost, now time.Time) run.Spec {
-	job := inst.job
+// spec describes the process of a run. It reads files, so mu is not held.
+func (active *activeRun) spec(host runHost, now time.Time) run.Spec {
+	job := active.job
 	spec := run.Spec{
 		JobName: job.Name,
 		Argv:    argv(job),
-		Env:     inst.environment(host, now),
+		Env:     active.environment(host, now),
 		Dir:     job.WorkingDirectory,
 		Cred:    credential(job.RunAs),
 		Nice:    job.Nice,
@@ -90,11 +90,11 @@ func (inst *instance) spec(host runHost, now time.Time) run.Spec {
 		Stderr: host.stderr,
 		Logger: host.log,
 	}
-	if inst.output != nil {
-		spec.Recorder = inst.output
+	if active.output != nil {
+		spec.Recorder = active.output
 	}
 	if job.MaskSecrets {
-		spec.Secrets = func() []string { return inst.secrets(host.environ) }
+		spec.Secrets = func() []string { return active.secrets(host.environ) }
 	}
 	if c := job.Crontab; c != nil {
 		spec.Input, spec.MergeStderr = c.Input, true
@@ -102,7 +102,7 @@ func (inst *instance) spec(host runHost, now time.Time) run.Spec {
 		spec.Session, spec.Refusal = c.Session, c.Refusal(now)
 	}
 	readFileVariables(job, &spec)
-	spec.Refusal = cmp.Or(inst.valueError, spec.Refusal)
+	spec.Refusal = cmp.Or(active.valueError, spec.Refusal)
 	return spec
 }
 

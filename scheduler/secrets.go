@@ -58,14 +58,14 @@ func readFileVariables(j *jobspec.Job, spec *run.Spec) {
 
 // secrets returns the values to mask in the output of a run: the secrets of the job's reports and variables. The
 // variables that the agent sets, such as the fencing token, are not secret. It reads files.
-func (inst *instance) secrets(inherited []string) (values []string) {
-	job := inst.job
+func (active *activeRun) secrets(inherited []string) (values []string) {
+	job := active.job
 	if job.Crontab == nil {
-		for _, pair := range slices.Concat(inherited, inst.startedWith) {
+		for _, pair := range slices.Concat(inherited, active.startedWith) {
 			values = append(values, classifyVariable(job, pair).Secrets()...)
 		}
 	}
-	for _, v := range slices.Concat(job.Environment, inst.received, inst.parameters) {
+	for _, v := range slices.Concat(job.Environment, active.received, active.parameters) {
 		values = append(values, v.Secrets()...)
 	}
 	for _, hooks := range []*report.Hooks{job.OnFailure, job.OnPermanentFailure, job.OnSuccess, job.OnMiss, job.OnLate, {Healthchecks: job.Healthchecks}} {

@@ -79,12 +79,12 @@ func TestVariableFollowsNoLinkOfAnotherAccount(t *testing.T) {
 }
 
 func TestSecretsOfVariables(t *testing.T) {
-	inst := instance{job: &jobspec.Job{MaskSecrets: true, Environment: []jobspec.EnvVar{
+	active := activeRun{job: &jobspec.Job{MaskSecrets: true, Environment: []jobspec.EnvVar{
 		{Key: "SORT_KEY", Value: "shown", Secrecy: jobspec.SecretNever},
 		{Key: "CASSANDRA_KEYSPACE", Value: "shown"},
 		{Key: "LICENCE", Value: "two", Secrecy: jobspec.SecretAlways},
 		{Key: "DATABASE_URL", Value: "postgres://app:three@db"},
 	}}}
-	got := inst.secrets([]string{"PWD=/shown", "SORT_KEY=shown", "MYSQL_PWD=one"})
+	got := active.secrets([]string{"PWD=/shown", "SORT_KEY=shown", "MYSQL_PWD=one"})
 	assert.Equal(t, []string{"one", "two", "three"}, got, "secrets")
 }

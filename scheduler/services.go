@@ -17,14 +17,14 @@ type Services struct {
 	Boot     string   // see history.LeftRunning
 }
 
-// includes reports whether the instance is a service. The receiver may be nil.
-func (s *Services) includes(inst *instance) bool {
-	job := inst.job
+// includes reports whether the run is a service. The receiver may be nil.
+func (s *Services) includes(active *activeRun) bool {
+	job := active.job
 	switch {
 	case s == nil:
 		return false
 	case job.OnFailure == UnknownHooks: // The adopted run's entry has been edited or removed.
-		return inst.bootSum != 0
+		return active.bootSum != 0
 	case job.Crontab == nil:
 		return false
 	}
@@ -32,7 +32,7 @@ func (s *Services) includes(inst *instance) bool {
 }
 
 // LeaveServices stops watching the services, whose processes continue. A service that cannot outlive the agent remains
-// a running instance, which the caller must cancel. LeaveServices is called at most once, after Quiesce.
+// an active run, which the caller must cancel. LeaveServices is called at most once, after Quiesce.
 func (d *Dispatcher) LeaveServices(services Services) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -60,9 +60,9 @@ func (d *Dispatcher) AwaitJobs(ctx context.Context, waitingFor func(jobs []strin
 }
 
 func (s *supervisor) awaitedJobs() (names []string) {
-	for _, inst := range s.byRun {
-		if !s.services.includes(inst) {
-			names = append(names, inst.job.Name)
+	for _, active := range s.byRun {
+		if !s.services.includes(active) {
+			names = append(names, active.job.Name)
 		}
 	}
 	slices.Sort(names)
@@ -70,8 +70,8 @@ func (s *supervisor) awaitedJobs() (names []string) {
 }
 
 func (s *supervisor) servicesNotLeft() (count int) {
-	for _, inst := range s.byRun {
-		if inst.cannotBeLeft {
+	for _, active := range s.byRun {
+		if active.cannotBeLeft {
 			count++
 		}
 	}
@@ -83,43 +83,43 @@ type leaver interface {
 	Leave() (readers []run.Identity, ok bool)
 }
 
-// leaveIfService reports whether it has left the instance's process running. mu is not held.
-func (s *supervisor) leaveIfService(inst *instance) (left bool) {
-	if !s.services.includes(inst) {
+// leaveIfService reports whether it has left the run's process running. mu is not held.
+func (s *supervisor) leaveIfService(active *activeRun) (left bool) {
+	if !s.services.includes(active) {
 		return false
 	}
 	var readers []run.Identity
-	if process, ok := inst.process.(leaver); ok && inst.ctx.Err() == nil {
+	if process, ok := active.process.(leaver); ok && active.ctx.Err() == nil {
 		readers, left = process.Leave()
 	}
 	if left {
-		inst.output.Close()
-		s.log.Info("leaving a service running", "job", inst.job.Name, "run", inst.record.ID, "pid", inst.process.GivenPID())
+		active.output.Close()
+		s.log.Info("leaving a service running", "job", active.job.Name, "run", active.record.ID, "pid", active.process.GivenPID())
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !left {
-		inst.cannotBeLeft = inst.process.PID() != 0 // Otherwise the run has a result, which is worth the wait.
+		active.cannotBeLeft = active.process.PID() != 0 // Otherwise the run has a result, which is worth the wait.
 		s.mu.announce()
 		return false
 	}
-	inst.leftRunning = &history.LeftRunning{Boot: s.services.Boot, Readers: readers}
-	s.rewrite(inst, 0, 0)
+	active.leftRunning = &history.LeftRunning{Boot: s.services.Boot, Readers: readers}
+	s.rewrite(active, 0, 0)
 	if !s.durable { // No agent will adopt the run, and other nodes must not declare it lost.
-		s.outcomes.logHistoryError(inst.job, s.history.DropStarted(inst.record.ID))
+		s.outcomes.logHistoryError(active.job, s.history.DropStarted(active.record.ID))
 	}
-	s.remove(inst)
+	s.remove(active)
 	return true
 }
 
-// reclaim undoes leaveIfService for an adopted instance. left is nil if the previous agent has not left the run.
-func (s *supervisor) reclaim(inst *instance, left *history.LeftRunning) {
+// reclaim undoes leaveIfService for an adopted run. left is nil if the previous agent has not left the run.
+func (s *supervisor) reclaim(active *activeRun, left *history.LeftRunning) {
 	if left == nil {
 		return
 	}
 	for _, reader := range left.Readers {
 		reader.Kill()
 	}
-	s.rewrite(inst, 0, 0) // From now on, a power failure loses the run again.
+	s.rewrite(active, 0, 0) // From now on, a power failure loses the run again.
 }

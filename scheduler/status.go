@@ -12,22 +12,22 @@ import (
 
 // JobStatus is the current state of a job.
 type JobStatus struct {
-	Job       *jobspec.Job
-	Chained   bool // it is part of a chain
-	Running   bool
-	Instances int       // running, or about to start
-	PIDs      []int     // of instances whose process exists, oldest first
-	NextAt    time.Time // the next firing, even while the job is running; zero if there is none
-	LastRun   *history.Run
-	Retry     *RetryStatus
-	Owed      *OwedStatus // the firings that must still run, or nil
-	Awaiting  []Awaited   // the rounds that wait for its approval
-	Waiting   string      // describes the slot that the job is waiting for, if any
-	WaitsFor  []string    // the unreachable nodes whose runs block the job or its chain
-	Grants    []Grant
-	Pause     *history.Pause // the active pause, or nil
-	Late      []string       // the SLA limits that are exceeded
-	Blocked   bool           // Job.OnlyIfLastSucceeded prevents the job from starting
+	Job        *jobspec.Job
+	Chained    bool // it is part of a chain
+	Running    bool
+	ActiveRuns int       // running, or about to start
+	PIDs       []int     // of runs whose process exists, oldest first
+	NextAt     time.Time // the next firing, even while the job is running; zero if there is none
+	LastRun    *history.Run
+	Retry      *RetryStatus
+	Owed       *OwedStatus // the firings that must still run, or nil
+	Awaiting   []Awaited   // the rounds that wait for its approval
+	Waiting    string      // describes the slot that the job is waiting for, if any
+	WaitsFor   []string    // the unreachable nodes whose runs block the job or its chain
+	Grants     []Grant
+	Pause      *history.Pause // the active pause, or nil
+	Late       []string       // the SLA limits that are exceeded
+	Blocked    bool           // Job.OnlyIfLastSucceeded prevents the job from starting
 
 	// StateError says why the stored state of its chain cannot be read or written, which stops that chain.
 	StateError string
@@ -153,7 +153,7 @@ func (s *JobStatus) addWaitingWork(shown *display.Chain) {
 func (v *inspector) status(open *openRounds, e *trackedJob) JobStatus {
 	s := JobStatus{
 		Job: e.job, Chain: e.chain.name, Chained: e.chained(),
-		Running: len(e.instances) > 0, Instances: len(e.instances), PIDs: e.processIDs(),
+		Running: len(e.activeRuns) > 0, ActiveRuns: len(e.activeRuns), PIDs: e.processIDs(),
 		NextAt: e.next, Delay: e.chain.splay,
 		Awaiting: v.awaiting(open, e), Pause: v.roles.pauseOf(e.name), Blocked: v.roles.haltedByFailure(e, &open.State),
 	}

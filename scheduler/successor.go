@@ -24,49 +24,49 @@ func crontabEntries(jobs []*jobspec.Job) (configured, ofMachine []history.Cronta
 	return configured, ofMachine
 }
 
-// passRunsToSuccessors moves the instances of renamed jobs and crontab entries to the jobs with the new names.
+// passRunsToSuccessors moves the active runs of renamed jobs and crontab entries to the jobs with the new names.
 func (s *supervisor) passRunsToSuccessors() {
-	for _, inst := range s.byRun {
-		from, to := inst.tracked, s.plan.configured(s.history.PresentName(&inst.record))
-		if to == nil || to == from || inst.record.StartedAt.IsZero() {
+	for _, active := range s.byRun {
+		from, to := active.tracked, s.plan.configured(s.history.PresentName(&active.record))
+		if to == nil || to == from || active.record.StartedAt.IsZero() {
 			continue
 		}
-		from.instances = slices.DeleteFunc(from.instances, func(other *instance) bool { return other == inst })
+		from.activeRuns = slices.DeleteFunc(from.activeRuns, func(other *activeRun) bool { return other == active })
 		if from.job == nil {
 			s.plan.remove(from)
 		}
-		inst.tracked, to.instances = to, slices.Insert(to.instances, 0, inst)
+		active.tracked, to.activeRuns = to, slices.Insert(to.activeRuns, 0, active)
 	}
 }
 
-// isOfOtherEntry reports whether an instance was started for a different crontab entry than the one that now has a name.
-func (s *supervisor) isOfOtherEntry(inst *instance, name string) bool {
+// isOfOtherEntry reports whether a run was started for a different crontab entry than the one that now has a name.
+func (s *supervisor) isOfOtherEntry(active *activeRun, name string) bool {
 	e := s.plan.configured(name)
-	if e == nil || e.job.Entry == nil || inst.record.StartedAt.IsZero() {
+	if e == nil || e.job.Entry == nil || active.record.StartedAt.IsZero() {
 		return false
 	}
-	return s.history.PresentName(&inst.record) != name
+	return s.history.PresentName(&active.record) != name
 }
 
-// outlived returns history.Run.Outlived for an instance that has ended.
-func (s *supervisor) outlived(inst *instance) history.Outlived {
-	e := inst.tracked
+// outlived returns history.Run.Outlived for a run that has ended.
+func (s *supervisor) outlived(active *activeRun) history.Outlived {
+	e := active.tracked
 	switch {
-	case e.job == nil, e.retired, s.isOfOtherEntry(inst, e.name):
+	case e.job == nil, e.retired, s.isOfOtherEntry(active, e.name):
 		return history.JobRemoved
-	case e.name != inst.record.Job:
+	case e.name != active.record.Job:
 		return history.JobRenamed
 	}
 	return ""
 }
 
-// instancesNamed returns the instances of a job, and the instances that began under its name.
-func (s *supervisor) instancesNamed(name string) []*instance {
-	instances := slices.Clone(s.plan.recorded(name).instances)
-	for _, inst := range s.byRun {
-		if inst.record.Job == name && inst.tracked.name != name {
-			instances = append(instances, inst)
+// activeRunsNamed returns the active runs of a job, and the active runs that began under its name.
+func (s *supervisor) activeRunsNamed(name string) []*activeRun {
+	activeRuns := slices.Clone(s.plan.recorded(name).activeRuns)
+	for _, active := range s.byRun {
+		if active.record.Job == name && active.tracked.name != name {
+			activeRuns = append(activeRuns, active)
 		}
 	}
-	return instances
+	return activeRuns
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// trackedJob is the state of one job name. After the job is removed, it is kept until the last instance has
+// trackedJob is the state of one job name. After the job is removed, it is kept until the last active run has
 // finished.
 type trackedJob struct {
 	name    string
@@ -34,8 +34,8 @@ type trackedJob struct {
 	kept       map[string]keptRun              // by ID; see values_kept.go
 	unrecorded map[roundStart][]jobspec.EnvVar // see rememberForPolls
 
-	instances []*instance
-	decided   decisionRing
+	activeRuns []*activeRun
+	decided    decisionRing
 }
 
 var undecided = new(election.Decision)
@@ -45,18 +45,18 @@ func (e *trackedJob) chained() bool {
 	return e.chain != nil && (len(e.chain.members) > 1 || e.job.DAG != "")
 }
 
-// hasInstance reports whether a run of the job is in the journal of this agent.
-func (e *trackedJob) hasInstance(run core.Run) bool {
-	return slices.ContainsFunc(e.instances, func(inst *instance) bool { return inst.run == run })
+// hasActiveRun reports whether a run of the job is in the journal of this agent.
+func (e *trackedJob) hasActiveRun(run core.Run) bool {
+	return slices.ContainsFunc(e.activeRuns, func(active *activeRun) bool { return active.run == run })
 }
 
 // processIDs returns JobStatus.PIDs.
 func (e *trackedJob) processIDs() (pids []int) {
-	for _, inst := range e.instances {
-		if inst.process == nil {
+	for _, active := range e.activeRuns {
+		if active.process == nil {
 			continue
 		}
-		if pid := inst.process.PID(); pid != 0 {
+		if pid := active.process.PID(); pid != 0 {
 			pids = append(pids, pid)
 		}
 	}
@@ -64,5 +64,5 @@ func (e *trackedJob) processIDs() (pids []int) {
 }
 
 func (e *trackedJob) logOverlap(log hclog.Logger) {
-	log.Warn("job is still running", "job", e.name, "instances", len(e.instances), "concurrencyPolicy", e.lastJob.ConcurrencyPolicy)
+	log.Warn("job is still running", "job", e.name, "instances", len(e.activeRuns), "concurrencyPolicy", e.lastJob.ConcurrencyPolicy)
 }

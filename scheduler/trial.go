@@ -36,29 +36,29 @@ type Trial struct {
 // Run runs the job until it ends or ctx cancels it, and returns a RunFinished event as if no retries were
 // left. The error is a *jobspec.ParameterError.
 func (t Trial) Run(ctx context.Context) (Event, error) {
-	inst, err := t.instance(ctx)
+	active, err := t.newActiveRun(ctx)
 	if err != nil {
 		return Event{}, err
 	}
-	inst.record.OutputFile = inst.createValueFile(t.host())
-	inst.process = run.Start(t.spec(inst))
-	stop := context.AfterFunc(ctx, inst.process.Cancel)
+	active.record.OutputFile = active.createValueFile(t.host())
+	active.process = run.Start(t.spec(active))
+	stop := context.AfterFunc(ctx, active.process.Cancel)
 	defer stop()
-	<-inst.process.Done()
+	<-active.process.Done()
 
-	result := inst.process.Result()
+	result := active.process.Result()
 	if !t.Job.CaptureStdout {
 		result.Stdout = run.Stream{}
 	}
 	if !t.Job.CaptureStderr {
 		result.Stderr = run.Stream{}
 	}
-	event := inst.event(RunFinished, time.Now())
-	event.Run = inst.outcome(result, event.At)
-	inst.collectValues(event.Run)
+	event := active.event(RunFinished, time.Now())
+	event.Run = active.outcome(result, event.At)
+	active.collectValues(event.Run)
 	event.Result = &result
 	event.Permanent = event.Run.Outcome == history.Failure
-	event.Environ = inst.reportedEnvironment(t.host())
+	event.Environ = active.reportedEnvironment(t.host())
 	return event, nil
 }
 
@@ -66,13 +66,13 @@ func (t Trial) Run(ctx context.Context) (Event, error) {
 func (t Trial) Environment(ctx context.Context) ([]string, error) {
 	t.Job = new(*t.Job)
 	t.Job.MaskSecrets = true // maskSecrets: false applies to the job's output only
-	inst, err := t.instance(ctx)
+	active, err := t.newActiveRun(ctx)
 	if err != nil {
 		return nil, err
 	}
-	inst.record.OutputFile = inst.createValueFile(t.host())
-	defer inst.collectValues(nil)
-	spec := t.spec(inst)
+	active.record.OutputFile = active.createValueFile(t.host())
+	defer active.collectValues(nil)
+	spec := t.spec(active)
 	if spec.Refusal != "" {
 		return nil, errors.New(spec.Refusal)
 	}
@@ -90,18 +90,18 @@ func (t Trial) host() runHost {
 	return runHost{node: t.Node, environ: environ, stdout: t.Stdout, stderr: t.Stderr}
 }
 
-func (t Trial) instance(ctx context.Context) (*instance, error) {
+func (t Trial) newActiveRun(ctx context.Context) (*activeRun, error) {
 	parameters, err := parameterValues(t.Job, t.Parameters, false)
 	if err != nil {
 		return nil, err
 	}
 	record := history.Run{ID: newRunID(time.Now()), Job: t.Job.Name, Node: t.Node, Trigger: string(TriggerManual), Firing: t.Firing, Attempt: 1}
-	return &instance{job: t.Job, record: record, parameters: parameters, startedWith: t.Sources, ctx: ctx}, nil
+	return &activeRun{job: t.Job, record: record, parameters: parameters, startedWith: t.Sources, ctx: ctx}, nil
 }
 
 // spec captures both streams, because programs behave differently on a terminal than under a service.
-func (t Trial) spec(inst *instance) run.Spec {
-	spec := inst.spec(t.host(), time.Now())
+func (t Trial) spec(active *activeRun) run.Spec {
+	spec := active.spec(t.host(), time.Now())
 	spec.Dir = cmp.Or(spec.Dir, t.Dir)
 	spec.CaptureStdout = true
 	spec.CaptureStderr = true

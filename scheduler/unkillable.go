@@ -17,9 +17,9 @@ type UnkillableRun struct {
 func (d *Dispatcher) Unkillable() (runs []UnkillableRun) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, inst := range d.runs.byRun {
-		if process, ok := inst.process.(*run.Process); ok && process.Unkillable() {
-			runs = append(runs, UnkillableRun{inst.record.Job, process.GivenPID()})
+	for _, active := range d.runs.byRun {
+		if process, ok := active.process.(*run.Process); ok && process.Unkillable() {
+			runs = append(runs, UnkillableRun{active.record.Job, process.GivenPID()})
 		}
 	}
 	slices.SortFunc(runs, func(a, b UnkillableRun) int { return cmp.Or(cmp.Compare(a.Job, b.Job), cmp.Compare(a.PID, b.PID)) })

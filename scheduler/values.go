@@ -15,39 +15,39 @@ import (
 
 // This file gives a granted run the values of its parameters. Package core has decided which records count.
 
-// supplyValues completes the parameters and the record of a granted instance. If a value is unknown or invalid, the
-// instance fails without starting.
-func (s *supervisor) supplyValues(inst *instance, g core.Start) {
-	inRound := g.Firing != 0 && inst.tracked.chained()
-	if len(inst.job.Parameters) == 0 && !inRound {
+// supplyValues completes the parameters and the record of a granted run. If a value is unknown or invalid, the
+// run fails without starting.
+func (s *supervisor) supplyValues(active *activeRun, g core.Start) {
+	inRound := g.Firing != 0 && active.tracked.chained()
+	if len(active.job.Parameters) == 0 && !inRound {
 		return
 	}
 	var values history.RunValues
 	var inheritErr error
 	if g.Kind == core.Manual {
-		values = *inst.record.RecordedValues()
-		s.rememberForPolls(inst, g)
-	} else if g.Firing != 0 && g.RequestedAt != 0 && len(inst.job.Parameters) > 0 {
-		values, inheritErr = s.inheritValues(inst, g)
+		values = *active.record.RecordedValues()
+		s.rememberForPolls(active, g)
+	} else if g.Firing != 0 && g.RequestedAt != 0 && len(active.job.Parameters) > 0 {
+		values, inheritErr = s.inheritValues(active, g)
 	}
 
-	receiveErr := s.receiveValues(inst, g, &values)
+	receiveErr := s.receiveValues(active, g, &values)
 	if inRound {
-		values.Defaults = inst.defaults()
-		values.Collected, values.Uncollected = inst.job.IsSource, !inst.job.IsSource
+		values.Defaults = active.defaults()
+		values.Collected, values.Uncollected = active.job.IsSource, !active.job.IsSource
 	}
-	inst.record.Values = values.Fitted()
+	active.record.Values = values.Fitted()
 	if err := cmp.Or(inheritErr, receiveErr); err != nil {
-		inst.valueError = err.Error()
-		inst.record.PollUntil = time.Time{}
-		s.preventRetry(inst)
+		active.valueError = err.Error()
+		active.record.PollUntil = time.Time{}
+		s.preventRetry(active)
 	}
 }
 
 // defaults returns history.RunValues.Defaults.
-func (inst *instance) defaults() (defaults map[string]string) {
-	for _, p := range inst.job.Parameters {
-		hasValue := slices.ContainsFunc(slices.Concat(inst.parameters, inst.received), func(v jobspec.EnvVar) bool { return v.Key == p.Name })
+func (active *activeRun) defaults() (defaults map[string]string) {
+	for _, p := range active.job.Parameters {
+		hasValue := slices.ContainsFunc(slices.Concat(active.parameters, active.received), func(v jobspec.EnvVar) bool { return v.Key == p.Name })
 		if hasValue || p.Default == "" || p.Secret() {
 			continue
 		}
@@ -63,31 +63,31 @@ func (inst *instance) defaults() (defaults map[string]string) {
 type roundStart struct{ firing, requestedAt core.Time }
 
 // rememberForPolls keeps the values of a manual start that its record cannot carry, for the further polls on this node.
-func (s *supervisor) rememberForPolls(inst *instance, g core.Start) {
-	e, open := inst.tracked, s.loop.Rounds(g.Chain)
+func (s *supervisor) rememberForPolls(active *activeRun, g core.Start) {
+	e, open := active.tracked, s.loop.Rounds(g.Chain)
 	maps.DeleteFunc(e.unrecorded, func(start roundStart, _ []jobspec.EnvVar) bool { return open.At(start.firing) == nil })
-	if inst.job.Poll == nil || g.Firing == 0 || len(inst.record.RecordedValues().Unknown) == 0 {
+	if active.job.Poll == nil || g.Firing == 0 || len(active.record.RecordedValues().Unknown) == 0 {
 		return
 	}
 	if e.unrecorded == nil {
 		e.unrecorded = make(map[roundStart][]jobspec.EnvVar)
 	}
-	e.unrecorded[roundStart{g.Firing, g.RequestedAt}] = inst.parameters
+	e.unrecorded[roundStart{g.Firing, g.RequestedAt}] = active.parameters
 }
 
 // inheritValues gives a job the values that a user has set for it in a round. The job is a poll, a step of a repeated round, or
 // a first job whose own start did not happen.
-func (s *supervisor) inheritValues(inst *instance, g core.Start) (history.RunValues, error) {
-	e, job := inst.tracked, inst.job
-	last := s.plan.lastStart(e, inst.record.Firing)
-	continuesStart := last != nil && last.RepeatedAt.Equal(inst.record.RepeatedAt)
+func (s *supervisor) inheritValues(active *activeRun, g core.Start) (history.RunValues, error) {
+	e, job := active.tracked, active.job
+	last := s.plan.lastStart(e, active.record.Firing)
+	continuesStart := last != nil && last.RepeatedAt.Equal(active.record.RepeatedAt)
 	var earlier history.RunValues
 	switch {
 	case job.Poll != nil && g.Attempt > 1 && !continuesStart:
 		earlier.Unknown = []string{history.AllUnknown}
 	case last != nil:
 		earlier = *last.RecordedValues()
-	case beganManualRound(job, inst.record.Firing): // Only the lost request of this first job had its values.
+	case beganManualRound(job, active.record.Firing): // Only the lost request of this first job had its values.
 		earlier.Unknown = []string{history.AllUnknown}
 	}
 
@@ -100,11 +100,11 @@ func (s *supervisor) inheritValues(inst *instance, g core.Start) (history.RunVal
 		switch {
 		case p.From != "" && !continuesStart: // The source has run again.
 		case isSet:
-			inst.parameters = append(inst.parameters, p.Variable(value))
+			active.parameters = append(active.parameters, p.Variable(value))
 			values.Set[p.Name] = value
 		case !needsValueAgain(&p, &earlier):
 		case i >= 0:
-			inst.parameters = append(inst.parameters, remembered[i])
+			active.parameters = append(active.parameters, remembered[i])
 			values.Unknown = append(values.Unknown, p.Name)
 		default:
 			missing = append(missing, p.Name)
@@ -122,11 +122,11 @@ func (s *supervisor) inheritValues(inst *instance, g core.Start) (history.RunVal
 
 // receiveValues sets the parameters that come from earlier jobs, and checks that no required parameter lacks a value. It
 // adds the result to values.
-func (s *supervisor) receiveValues(inst *instance, g core.Start, values *history.RunValues) error {
+func (s *supervisor) receiveValues(active *activeRun, g core.Start, values *history.RunValues) error {
 	values.Received = make(map[string]string)
-	for _, p := range inst.job.Parameters {
-		if i := slices.IndexFunc(inst.parameters, func(v jobspec.EnvVar) bool { return v.Key == p.Name }); i >= 0 {
-			if err := p.Check(inst.parameters[i].Value); err != nil { // The job may have changed since the value was set.
+	for _, p := range active.job.Parameters {
+		if i := slices.IndexFunc(active.parameters, func(v jobspec.EnvVar) bool { return v.Key == p.Name }); i >= 0 {
+			if err := p.Check(active.parameters[i].Value); err != nil { // The job may have changed since the value was set.
 				values.Missing = p.Name
 				return err
 			}
@@ -144,7 +144,7 @@ func (s *supervisor) receiveValues(inst *instance, g core.Start, values *history
 				values.BadSource = p.From
 				return fmt.Errorf("the value from %s is not valid: %w; %s", p.From, err, howToRepeat(p.From))
 			}
-			inst.received = append(inst.received, p.Variable(value.text))
+			active.received = append(active.received, p.Variable(value.text))
 			values.Received[p.Name] = value.text
 		case p.Required && p.From != "":
 			values.BadSource = p.From

@@ -22,7 +22,7 @@ const startHangsText = "an earlier start of this job still hangs: is its program
 
 // pendingStart is a call of Runner.Start.
 type pendingStart struct {
-	inst     *instance
+	active   *activeRun
 	since    time.Time
 	abort    chan error    // see run.Spec
 	returned chan struct{} // closed when the call has returned
@@ -44,15 +44,15 @@ func (p *pendingStart) over() bool {
 func (s *supervisor) hangs(job string) bool {
 	s.pending = slices.DeleteFunc(s.pending, (*pendingStart).over)
 	return slices.ContainsFunc(s.pending, func(p *pendingStart) bool {
-		return p.inst.job.Name == job && time.Since(p.since) >= hungStart
+		return p.active.job.Name == job && time.Since(p.since) >= hungStart
 	})
 }
 
-// startWatched starts the process of an instance and records the start. It reports whether the calling
+// startWatched starts the process of a run and records the start. It reports whether the calling
 // goroutine is still a launcher; markSlow replaces a launcher whose start is slow. It releases mu temporarily.
-func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
-	p := &pendingStart{inst: inst, since: time.Now(), abort: make(chan error, 1), returned: make(chan struct{}), launcher: launcher}
-	blocked := s.hangs(inst.job.Name)
+func (s *supervisor) startWatched(active *activeRun, launcher bool) bool {
+	p := &pendingStart{active: active, since: time.Now(), abort: make(chan error, 1), returned: make(chan struct{}), launcher: launcher}
+	blocked := s.hangs(active.job.Name)
 	watchdog := time.AfterFunc(s.patience, func() {
 		s.markSlow(p)
 		p.abort <- p.awaitAbort(s.detach)
@@ -61,20 +61,20 @@ func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
 
 	var process Process
 	s.mu.unlocked(func() {
-		if path := inst.createValueFile(s.runHost()); path != "" {
+		if path := active.createValueFile(s.runHost()); path != "" {
 			s.mu.Lock()
-			inst.record.OutputFile = path
+			active.record.OutputFile = path
 			s.mu.Unlock()
 		}
 		at := s.now()
-		spec := s.specOf(inst, at)
+		spec := s.specOf(active, at)
 		spec.Abort = p.abort
 		if blocked {
 			spec.Refusal = startHangsText
 		}
 		process = s.cfg.Runner.Start(spec)
 		close(p.returned)
-		s.recordStart(inst, process, at)
+		s.recordStart(active, process, at)
 	})
 	p.process = process
 	return p.launcher
@@ -98,7 +98,7 @@ func (s *supervisor) markSlow(p *pendingStart) {
 // awaitAbort waits for a reason to abort a slow start. It returns nil if the start returns first. mu is not held.
 func (p *pendingStart) awaitAbort(handover <-chan struct{}) error {
 	var timeout, handoverLimit <-chan time.Time
-	if limit := p.inst.job.ExecutionTimeout; limit > 0 {
+	if limit := p.active.job.ExecutionTimeout; limit > 0 {
 		timeout = time.After(limit - time.Since(p.since))
 	}
 	for {
@@ -107,7 +107,7 @@ func (p *pendingStart) awaitAbort(handover <-chan struct{}) error {
 			return nil
 		case <-timeout:
 			return context.DeadlineExceeded
-		case <-p.inst.ctx.Done():
+		case <-p.active.ctx.Done():
 			return context.Canceled
 		case <-handoverLimit:
 			return context.Canceled

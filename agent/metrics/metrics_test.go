@@ -93,7 +93,7 @@ func TestMetricsOfJobsAsWritten(t *testing.T) {
 	m.Jobs = func() []scheduler.JobStatus {
 		return []scheduler.JobStatus{
 			{Job: quiet, NextAt: at, Pause: &history.Pause{}},
-			{Job: odd, Instances: 2, NextAt: at, LastRun: last},
+			{Job: odd, ActiveRuns: 2, NextAt: at, LastRun: last},
 		}
 	}
 	text, err := m.Scrape(exposition.Text)

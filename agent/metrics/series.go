@@ -211,7 +211,7 @@ func addState(p exposition.Page, j *scheduler.JobStatus, limits []alarm.Check) {
 		"cluster_policy", j.Job.PolicyName(), "job_name", name, "schedule", j.Job.ScheduleText)
 	p.Gauge("yacron2_job_enabled", "Whether a job is enabled.", boolValue(j.Job.Enabled), label...)
 	p.Gauge("yacron2_job_paused", "Whether a job is paused on this node.", boolValue(j.Pause != nil), label...)
-	p.Gauge("yacron2_job_running", "Running instances of a job.", float64(j.Instances), label...)
+	p.Gauge("yacron2_job_running", "Running instances of a job.", float64(j.ActiveRuns), label...)
 	if j.Job.Enabled {
 		addTime(p, "yacron2_job_next_run_timestamp_seconds", "When a job is due next, in Unix time.", j.NextAt, label)
 	}

@@ -92,7 +92,7 @@ type Job struct {
 	// Pauses has the periods in which a first job was paused on each node that may have run it.
 	Pauses []core.Span
 
-	// Starting has the firings of its instances on this node, which may have no record yet.
+	// Starting has the firings of its active runs on this node, which may have no record yet.
 	Starting []time.Time
 	// WantsSlotFor is its next work that asks for slots on this node, or nil.
 	WantsSlotFor *core.Run

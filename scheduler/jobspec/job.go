@@ -11,7 +11,7 @@ import (
 )
 
 // Job is one job of the effective configuration: everything merged, validated and
-// resolved. A Job is immutable once loaded; a running instance keeps the Job it was
+// resolved. A Job is immutable once loaded; an active run keeps the Job it was
 // started with.
 type Job struct {
 	Name    string // unique, printable, 1 to 128 characters

@@ -41,7 +41,7 @@ const (
 	CodeUnclaimed        = "unclaimed"         // another node should have run it, but no node claimed it
 	CodeFenced           = "fenced"            // it may have run under a state that was lost
 	CodeSuperseded       = "superseded"        // a newer firing of the job was due as well
-	CodeRunning          = "running"           // an instance runs, and the job forbids another
+	CodeRunning          = "running"           // a run is in progress, and the job forbids another
 	CodeRunningElsewhere = "running-elsewhere" // a run is still active on another node
 	CodeReplaced         = "replaced"          // replaced by a newer run before it started
 	CodeAlreadyClaimed   = "already-claimed"   // the clock was set back to before a firing that was already claimed

@@ -17,7 +17,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// supervisor starts and tracks the instances of all jobs.
+// supervisor starts and tracks the active runs of all jobs.
 type supervisor struct {
 	*self
 	*tasks
@@ -28,14 +28,14 @@ type supervisor struct {
 	plan     *jobTable
 	outcomes *recorder
 
-	byRun    map[core.Run]*instance  // the instances in the journal
-	asked    map[uint64]*instance    // manual starts that wait for their grant, by request
+	byRun    map[core.Run]*activeRun // the runs in the journal
+	asked    map[uint64]*activeRun   // manual starts that wait for their grant, by request
 	unwanted map[string]cancellation // cancellations to apply to each job's next grant
 
 	left map[string]journaled // the runs in the journal that a previous agent started, by ID, until they are adopted
 
-	unsynced  []*instance     // instances waiting to be written to the journal; see sync
-	queue     []*instance     // instances waiting for a launcher
+	unsynced  []*activeRun    // runs waiting to be written to the journal; see sync
+	queue     []*activeRun    // runs waiting for a launcher
 	launchers int             // the number of launcher goroutines, which are started on demand
 	width     int             // the maximum number of launchers
 	patience  time.Duration   // how long a launcher waits for one start
@@ -55,15 +55,15 @@ type cancellation struct {
 	cause  cancelError
 }
 
-// instance is one run of a job, from its request or grant until its end is recorded.
-type instance struct {
+// activeRun is one run of a job, from its request or grant until its end is recorded.
+type activeRun struct {
 	tracked     *trackedJob
 	job         *jobspec.Job     // the definition at the time of the start
 	record      history.Run      // the fields that the records of its start and its end have in common
 	bootSum     uint32           // see bootSumOf; for an adopted process, the sum of its original job
 	parameters  []jobspec.EnvVar // set by a user
 	received    []jobspec.EnvVar // from earlier jobs
-	valueError  string           // why the instance fails without starting, or ""
+	valueError  string           // why the run fails without starting, or ""
 	unreadFile  string           // replaces record.OutputFile if no step reads the values
 	startedWith []string         // the environment of an adopted process or of a Trial, used to find secrets to mask
 
@@ -87,12 +87,12 @@ type instance struct {
 	inheritedCancel bool
 	termination     *run.Termination // see journalTermination
 
-	// cancel ends the instance early. The first cause is recorded as the reason.
+	// cancel ends the run early. The first cause is recorded as the reason.
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 }
 
-// cancelError is the cause with which an instance is cancelled.
+// cancelError is the cause with which a run is cancelled.
 type cancelError history.Cancellation
 
 func (e cancelError) Error() string { return e.Text }
@@ -103,9 +103,9 @@ var (
 	errOutOfContact = cancelError{Text: history.OutOfContactText, Code: history.OutOfContact}
 )
 
-// cancelled returns why the instance is being ended, or the zero value.
-func (inst *instance) cancelled() history.Cancellation {
-	cause := context.Cause(inst.ctx)
+// cancelled returns why the run is being ended, or the zero value.
+func (active *activeRun) cancelled() history.Cancellation {
+	cause := context.Cause(active.ctx)
 	if cause == nil {
 		return history.Cancellation{}
 	}
@@ -115,115 +115,115 @@ func (inst *instance) cancelled() history.Cancellation {
 	return history.Cancellation{Text: cause.Error(), Code: history.Requested} // A Trial uses the context of its caller.
 }
 
-// event returns an event about the instance.
-func (inst *instance) event(kind EventKind, at time.Time) Event {
-	r := &inst.record
-	return Event{Kind: kind, At: at, Job: inst.job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: r.Attempt, By: r.By}
+// event returns an event about the run.
+func (active *activeRun) event(kind EventKind, at time.Time) Event {
+	r := &active.record
+	return Event{Kind: kind, At: at, Job: active.job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: r.Attempt, By: r.By}
 }
 
-// add returns a new instance, which counts as running until remove.
-func (s *supervisor) add(e *trackedJob, job *jobspec.Job, record history.Run) *instance {
+// add returns a new active run, which counts as running until remove.
+func (s *supervisor) add(e *trackedJob, job *jobspec.Job, record history.Run) *activeRun {
 	record.Job, record.Node, record.Version = e.name, s.node(), job.Version
 	record.HostJob = job.Local
 	if record.EntryID == "" { // an adopted run keeps the entry for which it was started
 		record.EntryID = job.EntryID
 	}
-	inst := &instance{tracked: e, job: job, record: record, bootSum: bootSumOf(job), begun: make(chan struct{}), done: make(chan struct{})}
-	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
-	e.instances = append(e.instances, inst)
+	active := &activeRun{tracked: e, job: job, record: record, bootSum: bootSumOf(job), begun: make(chan struct{}), done: make(chan struct{})}
+	active.ctx, active.cancel = context.WithCancelCause(context.Background())
+	e.activeRuns = append(e.activeRuns, active)
 	s.busy++
-	return inst
+	return active
 }
 
-// remove ends an instance.
-func (s *supervisor) remove(inst *instance) {
-	e := inst.tracked
-	e.instances = slices.DeleteFunc(e.instances, func(other *instance) bool { return other == inst })
+// remove ends an active run.
+func (s *supervisor) remove(active *activeRun) {
+	e := active.tracked
+	e.activeRuns = slices.DeleteFunc(e.activeRuns, func(other *activeRun) bool { return other == active })
 	if e.job == nil && s.plan.byName[e.name] == e {
 		s.plan.remove(e)
 	}
 	if e.chain != nil {
 		for _, key := range e.chain.keys() {
-			if key != inst.run.Chain { // work in other lanes may be waiting for this run
+			if key != active.run.Chain { // work in other lanes may be waiting for this run
 				s.loop.Touch(key)
 			}
 		}
 	}
-	if inst.record.Trigger == string(TriggerManual) {
-		s.history.LocalKV.Set(askedPrefix+inst.record.ID, nil)
+	if active.record.Trigger == string(TriggerManual) {
+		s.history.LocalKV.Set(askedPrefix+active.record.ID, nil)
 	}
-	delete(s.byRun, inst.run)
-	close(inst.done)
+	delete(s.byRun, active.run)
+	close(active.done)
 	s.busy--
 	s.mu.announce()
 	s.wakeLoop()
 }
 
-// stop cancels an instance.
-func (s *supervisor) stop(inst *instance, cause cancelError) {
-	inst.cancel(cause)
-	s.rewrite(inst, 0, 0) // persist the cancellation, so that exit code 0 is not a success after a crash
-	if q := inst.request; q != nil {
-		inst.record.Firing, inst.record.Backfill = time.Time{}, false // that firing can still run
+// stop cancels a run.
+func (s *supervisor) stop(active *activeRun, cause cancelError) {
+	active.cancel(cause)
+	s.rewrite(active, 0, 0) // persist the cancellation, so that exit code 0 is not a success after a crash
+	if q := active.request; q != nil {
+		active.record.Firing, active.record.Backfill = time.Time{}, false // that firing can still run
 		s.loop.Withdraw(*q)
-		s.answered(inst)
-		close(inst.begun)
-		s.workers.Go(func() { s.finish(inst) })
+		s.answered(active)
+		close(active.begun)
+		s.workers.Go(func() { s.finish(active) })
 	}
 }
 
 // cancelWaiting cancels the manual starts that have no grant yet.
 func (s *supervisor) cancelWaiting() {
-	for _, inst := range s.asked {
-		s.stop(inst, errShutdown)
+	for _, active := range s.asked {
+		s.stop(active, errShutdown)
 	}
 }
 
-// cancelAll cancels every instance. During shutdown, it also prevents further starts, because nothing would
+// cancelAll cancels every active run. During shutdown, it also prevents further starts, because nothing would
 // cancel those runs.
 func (s *supervisor) cancelAll() {
 	if s.phase == phaseQuiesced {
 		s.phase = phaseStopped
 	}
 	for _, e := range s.plan.byName {
-		for _, inst := range e.instances {
-			s.stop(inst, errShutdown)
+		for _, active := range e.activeRuns {
+			s.stop(active, errShutdown)
 		}
 	}
 }
 
-// CancelAll cancels every running instance and returns at once; see Drain.
+// CancelAll cancels every active run and returns at once; see Drain.
 func (d *Dispatcher) CancelAll() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.runs.cancelAll()
 }
 
-// CancelJob cancels every instance of the job and its retries, and waits for their end. This includes a job
+// CancelJob cancels every active run of the job and its retries, and waits for their end. This includes a job
 // that is no longer configured. The via argument is recorded as the source of the cancellation. The error is
 // ErrUnknownJob, ErrNotRunning, or the context's error.
 func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	instances := d.runs.instancesNamed(name)
+	activeRuns := d.runs.activeRunsNamed(name)
 	switch {
-	case len(instances) == 0 && d.plan.byName[name] == nil:
+	case len(activeRuns) == 0 && d.plan.byName[name] == nil:
 		return ErrUnknownJob
-	case len(instances) == 0:
+	case len(activeRuns) == 0:
 		return ErrNotRunning
 	}
 	cause := cancelError{Text: "cancelled via " + via, Code: history.Requested}
-	for _, inst := range instances {
-		if inst.cancelled().Ending() == history.Replaced {
-			d.runs.cancelSuccessor(inst, cause)
+	for _, active := range activeRuns {
+		if active.cancelled().Ending() == history.Replaced {
+			d.runs.cancelSuccessor(active, cause)
 		}
-		if inst.job.Retry.Interrupted {
-			d.runs.preventRetry(inst)
+		if active.job.Retry.Interrupted {
+			d.runs.preventRetry(active)
 		}
-		d.runs.stop(inst, cause)
+		d.runs.stop(active, cause)
 	}
 	return d.mu.await(ctx, func() bool {
-		return !slices.ContainsFunc(instances, func(inst *instance) bool { return slices.Contains(inst.tracked.instances, inst) })
+		return !slices.ContainsFunc(activeRuns, func(active *activeRun) bool { return slices.Contains(active.tracked.activeRuns, active) })
 	})
 }
 
@@ -251,9 +251,9 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 	return err
 }
 
-// cancelSuccessor cancels the firing that waits for the end of a replaced instance. That firing has no
-// instance yet.
-func (s *supervisor) cancelSuccessor(replaced *instance, cause cancelError) {
+// cancelSuccessor cancels the firing that waits for the end of a replaced run. That firing has no
+// active run yet.
+func (s *supervisor) cancelSuccessor(replaced *activeRun, cause cancelError) {
 	for _, r := range s.loop.State(replaced.run.Chain).Rounds {
 		if w := r.Of(replaced.tracked.name); w != nil && w.IsWaitingFirstAttempt() && w.Kind != core.CatchUp {
 			s.unwanted[w.Job] = cancellation{r.Firing, cause}
@@ -261,12 +261,12 @@ func (s *supervisor) cancelSuccessor(replaced *instance, cause cancelError) {
 	}
 }
 
-// IsRunning reports whether an instance of the job runs here, or is about to start.
+// IsRunning reports whether the job is running here, or is about to start.
 func (d *Dispatcher) IsRunning(name string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	e := d.plan.byName[name]
-	return e != nil && len(e.instances) > 0
+	return e != nil && len(e.activeRuns) > 0
 }
 
 // newRunID returns a run ID that is unique across all nodes. It consists of 12 hex digits of time, so that IDs
@@ -287,16 +287,16 @@ func IsRunID(id string) bool {
 // runIDSize is in bytes.
 const runIDSize = 16
 
-// answered notes that an instance no longer waits for its request.
-func (s *supervisor) answered(inst *instance) {
-	delete(s.asked, inst.request.ID)
-	inst.request = nil
+// answered notes that a run no longer waits for its request.
+func (s *supervisor) answered(active *activeRun) {
+	delete(s.asked, active.request.ID)
+	active.request = nil
 }
 
 // dismiss ends a manual start that has no grant, without a record.
-func (s *supervisor) dismiss(inst *instance, why error) {
-	inst.refusal = why
-	s.answered(inst)
-	close(inst.begun)
-	s.remove(inst)
+func (s *supervisor) dismiss(active *activeRun, why error) {
+	active.refusal = why
+	s.answered(active)
+	close(active.begun)
+	s.remove(active)
 }
