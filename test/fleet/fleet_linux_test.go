@@ -47,7 +47,7 @@ func tagOf(worker int) string {
 	return []string{"web", "web", "web", "db", "batch"}[worker/rackCount%5]
 }
 
-func nameOf(worker int) string { return fmt.Sprintf("host%04d", worker) }
+func nameOf(worker int) string { return fmt.Sprintf("%s%04d", tagOf(worker), worker) }
 
 // newFleet starts the voters, and prepares the files of the workers.
 func newFleet(b *testing.B, workers int) *fleet {
@@ -127,7 +127,7 @@ func (f *fleet) join() {
 	for i := range f.size() {
 		tag := tagOf(i)
 		if tokens[tag] == "" {
-			tokens[tag] = f.voters[0].MustCommand("cluster", "invite", "-confined", "-reusable", "-tags", tag, "-max", strconv.Itoa(f.size()), "host*")
+			tokens[tag] = f.voters[0].MustCommand("cluster", "invite", "-confined", "-reusable", "-tags", tag, "-max", strconv.Itoa(f.size()), tag+"*")
 		}
 		f.write(tokenFile(filepath.Join(f.dir, nameOf(i))), strings.TrimSpace(tokens[tag]))
 	}
