@@ -38,6 +38,21 @@ type Chains struct {
 	requests  *requests
 	manual    *manualStarts
 	upgrade   *upgrade
+
+	sees func(job string) bool // see VisibleTo; nil sees all jobs
+}
+
+// VisibleTo returns Chains whose Round omits the runs under a job's former name, unless sees accepts that name or is nil.
+func (cs Chains) VisibleTo(sees func(job string) bool) Chains {
+	cs.sees = sees
+	return cs
+}
+
+func (cs Chains) visibleFormerName(job string) string {
+	if former := cs.plan.formerName(job); cs.sees == nil || cs.sees(former) {
+		return former
+	}
+	return ""
 }
 
 // Round returns one round of the named DAG or of the named job's chain, or the newest round if at is zero. An
@@ -52,7 +67,7 @@ func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c
 	}
 	open := cs.plan.openRounds(e.chain)
 	shown := cs.inspector.showRounds(open)
-	shown.Records.Older = archived
+	shown.Records.Older, shown.Records.FormerName = archived, cs.visibleFormerName
 
 	c = Chain{First: e.chain.members[0].name, At: at.UTC(), Rounds: shown.Rounds(at.UTC(), e.job.RetainRounds)}
 	if at.IsZero() && len(c.Rounds) > 0 {

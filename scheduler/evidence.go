@@ -32,7 +32,7 @@ func (p *jobTable) pastRound(c *jobChain, at time.Time) pastRound {
 
 // recordsOf returns the recent records of a chain.
 func (p *jobTable) recordsOf(c *jobChain) *round.Records {
-	records := &round.Records{Recent: p.history, Outbox: p.loop.State(c.key()).Outbox}
+	records := &round.Records{Recent: p.history, Outbox: p.loop.State(c.key()).Outbox, FormerName: p.formerName}
 	if c.lane != sharedLane {
 		records.Recent, records.NodeFilter = p.history.Host(p.node()), p.node()
 	}

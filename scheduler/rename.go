@@ -22,6 +22,14 @@ func formerNames(jobs []*jobspec.Job) map[string]string {
 	return names
 }
 
+// formerName returns the renamedFrom of a job, or "".
+func (p *jobTable) formerName(job string) string {
+	if e := p.configured(job); e != nil {
+		return e.job.RenamedFrom
+	}
+	return ""
+}
+
 // addRunsOfFormerName adds the runs that are recorded under a job's former name.
 func (r *roles) addRunsOfFormerName(facts *core.JobFacts, job *jobspec.Job) {
 	r.history.VisitRuns(job.RenamedFrom, r.plan.nodeFilter(job), func(run *history.Run) {

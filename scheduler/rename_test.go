@@ -99,3 +99,17 @@ func TestBackfillDoesNotRepeatARenamedStep(t *testing.T) {
 		assert.ErrorIs(t, err, ErrRan)
 	})
 }
+
+func TestRoundShowsTheRunOfAFormerNameOnlyToThoseWhoSeeThatName(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.begin(false, nil, linked(testJob(t, "load", everyHour), testJob(t, "mail", everyHour, after("load")))...)
+		wait(90 * time.Minute)
+		h.Dispatcher.Apply(Plan{Jobs: linked(testJob(t, "load", everyHour), testJob(t, "send", everyHour, after("load"), renamedFrom("mail")))})
+		wait(time.Minute)
+
+		whole, _ := h.Dispatcher.Chains.Round("send", oneOClock)
+		assert.NotNil(t, whole.Steps[1].Run, "run of the renamed step")
+		limited, _ := h.Dispatcher.Chains.VisibleTo(func(job string) bool { return job != "mail" }).Round("send", oneOClock)
+		assert.Nil(t, limited.Steps[1].Run, "run of the renamed step for a limited token")
+	})
+}

@@ -21,14 +21,15 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	c, _ := h.dispatcher.Chains.Round(jobName(r), at)
+	chains := h.dispatcher.Chains.VisibleTo(tokenOf(r).filter())
+	c, _ := chains.Round(jobName(r), at)
 	h.dropPresumed(c)
 	if archived && !c.At.IsZero() && slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return s.State == "" }) {
 		records, err := h.archive.RecordsOfRound(r.Context(), each(c.Steps, func(s scheduler.Step) string { return s.Job.Name }), c.At)
 		if err != nil {
 			return err
 		}
-		c, _ = h.dispatcher.Chains.Round(jobName(r), c.At, records...)
+		c, _ = chains.Round(jobName(r), c.At, records...)
 		h.dropPresumed(c)
 	}
 	if c.Steps = visibleSteps(r, c); len(c.Steps) == 0 {

@@ -31,12 +31,32 @@ type Records struct {
 	NodeFilter string           // see history.PassesNodeFilter
 	Older      []history.Record // records that Recent may have dropped
 	Outbox     core.Outbox      // outcomes that Recent may not have yet
+	// FormerName returns a job's renamedFrom, or "". It may be nil.
+	FormerName func(job string) string
 
 	skips map[string][]outcome.Skip
 }
 
-// Newest returns the newest attempt of a job in a round, which may be running, or nil.
+// Newest returns the newest attempt of a job in a round, which may be running, or nil. If the job was renamed after the
+// round, the attempt has the former name.
 func (r *Records) Newest(job string, at time.Time) *history.Run {
+	for _, name := range r.Names(job) {
+		if newest := r.newestUnder(name, at); newest != nil {
+			return newest
+		}
+	}
+	return nil
+}
+
+// Names returns the name of a job, and then its former name if it has one.
+func (r *Records) Names(job string) []string {
+	if r.FormerName == nil || r.FormerName(job) == "" {
+		return []string{job}
+	}
+	return []string{job, r.FormerName(job)}
+}
+
+func (r *Records) newestUnder(job string, at time.Time) *history.Run {
 	newest := r.Recent.Attempt(job, at, r.NodeFilter)
 	for _, run := range r.olderRuns(job, at) {
 		if newest == nil || history.CompareAttempts(run, newest) > 0 {

@@ -32,11 +32,11 @@ var (
 //	recent|older|outbox JOB WHAT [REPEAT/ATTEMPT]
 //
 // WHAT is an outcome of a run, "running", "missed", "skipped" or "blocked". REPEAT counts the repeats of the round from 0.
-// The line "evict JOB" fills the job's recent history with later runs.
+// The line "evict JOB" fills the job's recent history with later runs. Each job has the former name old-JOB.
 func TestTranscripts(t *testing.T) {
 	datadriven.RunTest(t, "testdata/results", func(t *testing.T, d *datadriven.TestData) string {
 		db := history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return firing.AddDate(0, 0, 1) })
-		records := &round.Records{Recent: db}
+		records := &round.Records{Recent: db, FormerName: func(job string) string { return "old-" + job }}
 		for line := range strings.Lines(d.Input) {
 			add(t, db, records, append(strings.Fields(line), "0/1"))
 		}
