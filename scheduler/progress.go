@@ -22,6 +22,7 @@ type Progress struct {
 	// HeldUntil is set if the clock shows a time whose firings have already been decided. No firing starts until then.
 	HeldUntil time.Time
 
+	Open []time.Time // the open rounds in which the job has not ended
 	// OldestReady is the oldest open round in which the job is running or has no unfinished dependencies. It
 	// is zero if there is none. Requested is when a user asked for that work, or zero if it was scheduled.
 	OldestReady, Requested time.Time
@@ -65,6 +66,7 @@ func (d *Dispatcher) Progress(job string) *Progress {
 				continue
 			}
 			add(r.Firing, r.Firing)
+			p.Open = append(p.Open, timeOf(r.Firing))
 			if p.OldestReady.IsZero() && (w.Phase == core.Granted || d.loop.Reached(key, r.Firing, job) != nil) {
 				p.OldestReady, p.Requested = timeOf(r.Firing), timeOf(w.RequestedAt)
 			}

@@ -2,10 +2,12 @@ package health
 
 import (
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // The problem of the job that has stopped a round stands in for the blocked steps. That problem ends early if the job is
@@ -20,45 +22,108 @@ type Prerequisite struct {
 	Skips   []scheduler.Skip
 }
 
-// addBlockedRound adds the job's newest skip to its missed firings, if the job was blocked and no earlier job explains why.
+// blockedRound is a round in which the evaluated step did not start because of the jobs before it.
+type blockedRound struct {
+	history.Missed
+	repeatedAt time.Time // as in history.Run
+}
+
+// NewestSkip combines the skips of a job in one round for Timeline.NewestSkip. It returns nil if there are none. If a repair
+// skips a blocked step because a renamed job is not part of the round, the step still counts as blocked.
+func NewestSkip(ofRound []scheduler.Skip) *scheduler.Skip {
+	if len(ofRound) == 0 {
+		return nil
+	}
+	newest := slices.MaxFunc(ofRound, func(a, b scheduler.Skip) int { return a.RepeatedAt.Compare(b.RepeatedAt) })
+	wasBlocked := slices.ContainsFunc(ofRound, func(s scheduler.Skip) bool { return s.Blocked })
+	newest.Blocked = wasBlocked && newest.Code == scheduler.CodeUpstream
+	return &newest
+}
+
+// addBlockedRound adds the newest blocked round to the job's missed firings, unless the round is over or has a different
+// explanation.
 func (e *evaluator) addBlockedRound() {
-	skip := e.NewestSkip
-	if skip == nil || !skip.Blocked {
+	round := e.newestBlockedRound()
+	if round == nil {
 		return
 	}
 	isRepair := func(run *history.Run) bool {
-		return succeeded(run) && !run.Firing.Before(skip.Firing) && e.replaces(skip.Node, run)
+		return succeeded(run) && !run.Firing.Before(round.Firing) && e.replaces(round.Node, run)
 	}
-	if slices.ContainsFunc(e.Runs, isRepair) {
+	isOpenAgain := e.Firings != nil && slices.ContainsFunc(e.Firings.Progress.Open, round.Firing.Equal)
+	if isOpenAgain || slices.ContainsFunc(e.Runs, isRepair) {
 		return
 	}
 	if e.Prerequisites == nil {
 		e.needs = NeedsPrerequisites
 		return
 	}
-	if slices.ContainsFunc(e.Prerequisites, func(p Prerequisite) bool { return p.explains(skip) }) {
+	if round.isExplainedBy(e.Prerequisites) {
 		return
 	}
-	miss := history.Missed{
-		Job: e.Entry.Name, Node: skip.Node, Firing: skip.Firing, At: skip.Firing, Code: skip.Code, Reason: "a job before it did not succeed",
-	}
-	e.Misses = append(slices.Clone(e.Misses), miss)
+	e.Misses = append(slices.Clone(e.Misses), round.Missed)
 	slices.SortStableFunc(e.Misses, func(a, b history.Missed) int { return a.Firing.Compare(b.Firing) })
 }
 
-// explains reports whether the rules for this job still see what has blocked a step, or whether a repair has continued the round.
-func (p *Prerequisite) explains(blocked *scheduler.Skip) bool {
-	round := blocked.Firing
-	if precedesRecent(round, p.Runs) {
-		return false
+// newestBlockedRound returns nil if the job's newest round without a run had a different cause. Renaming the first job of a
+// chain closes its open rounds, so the steps that were waiting in those rounds count as blocked too.
+func (e *evaluator) newestBlockedRound() (round *blockedRound) {
+	var newest time.Time
+	if skip := e.NewestSkip; skip != nil {
+		newest = skip.Firing
+		if skip.Blocked {
+			miss := history.Missed{Job: e.Entry.Name, Node: skip.Node, Firing: skip.Firing, At: skip.Firing, Reason: outcome.BlockedText}
+			round = &blockedRound{miss, skip.RepeatedAt}
+		}
 	}
-	stopsOrRepairs := func(run *history.Run) bool {
-		return run.Firing.Equal(round) && (!succeeded(run) || run.RepeatedAt.After(blocked.RepeatedAt))
+	if n := len(e.Misses); n > 0 && len(e.Definition.After) > 0 {
+		if m := e.Misses[n-1]; m.Reason == outcome.MovedText && m.Firing.After(newest) {
+			round = &blockedRound{Missed: m}
+		}
 	}
-	return slices.ContainsFunc(p.Runs, stopsOrRepairs) ||
-		slices.ContainsFunc(p.Running, func(run history.Run) bool { return run.Firing.Equal(round) }) ||
-		slices.ContainsFunc(p.Misses, func(m history.Missed) bool { return m.Covers(round) }) ||
-		slices.ContainsFunc(p.Skips, func(s scheduler.Skip) bool { return s.Covers(round) })
+	if round != nil {
+		round.Code = scheduler.CodeUpstream
+	}
+	return round
+}
+
+// isExplainedBy reports whether the rules for one of the earlier jobs still see why the round has stopped, or whether a
+// repair has let all of those jobs succeed, so that the step is about to start.
+func (r *blockedRound) isExplainedBy(before []Prerequisite) bool {
+	allSucceeded, wasRepaired := true, false
+	for _, p := range before {
+		if precedesRecent(r.Firing, p.Runs) {
+			allSucceeded = false
+			continue
+		}
+		switch run := p.newestRun(r.Firing); {
+		case run != nil && succeeded(run):
+			wasRepaired = wasRepaired || run.RepeatedAt.After(r.repeatedAt)
+		case run != nil, p.hasRecordWithoutRun(r.Firing):
+			return true
+		default:
+			allSucceeded = false
+		}
+	}
+	return allSucceeded && wasRepaired
+}
+
+// newestRun returns the job's latest attempt in a round, which may be in progress, or nil.
+func (p *Prerequisite) newestRun(round time.Time) *history.Run {
+	if i := slices.IndexFunc(p.Running, func(run history.Run) bool { return run.Firing.Equal(round) }); i >= 0 {
+		return &p.Running[i]
+	}
+	for _, run := range slices.Backward(p.Runs) {
+		if run.Firing.Equal(round) {
+			return run
+		}
+	}
+	return nil
+}
+
+func (p *Prerequisite) hasRecordWithoutRun(round time.Time) bool {
+	wasMissed := slices.ContainsFunc(p.Misses, func(m history.Missed) bool { return m.Covers(round) })
+	return wasMissed || slices.ContainsFunc(p.Skips, func(s scheduler.Skip) bool { return s.Covers(round) })
 }
 
 // firstUndone returns the jobs at which a blocked round must continue: the earliest jobs before the step that have not
@@ -80,6 +145,9 @@ func (e *evaluator) firstUndone(m *history.Missed) (first []ChainJob) {
 			continue
 		}
 		undone := slices.DeleteFunc(slices.Clone(job.After), func(name string) bool { return isDone[name] })
+		if len(undone) == 0 && job.Approval { // A blocked approval asks again only after a repeat of the jobs before it.
+			undone = job.After
+		}
 		for _, name := range undone {
 			isNeeded[name] = true
 		}

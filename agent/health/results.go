@@ -161,7 +161,7 @@ func (e *evaluator) addRun(before []*history.Run, run *history.Run, later []*his
 			found.JustLost = append(found.JustLost, apirecord.Run(*run))
 		}
 	}
-	resolvedBy, rest := e.resolution(stop{run.Node, run.Firing, run.FinishedAt, run.Values}, later)
+	resolvedBy, rest := e.resolution(stop{run.Node, run.Firing, run.FinishedAt, run.Values, run.RetryAt.IsZero()}, later)
 	if resolvedBy != nil {
 		addIfJustLost(resolvedBy.FinishedAt)
 		return

@@ -18,9 +18,10 @@ import (
 // ChainJob is a job in the chain of the evaluated job.
 type ChainJob struct {
 	Definition
-	Name    string
-	Sources []string       // the jobs from which it takes values
-	Runs    []*history.Run // its recent ended runs
+	Name       string
+	Sources    []string       // the jobs from which it takes values
+	Runs       []*history.Run // its recent ended runs
+	WasSkipped bool           // its recent records include a skip, as they do after it was blocked
 }
 
 // stop is a failure or a miss of the evaluated job.
@@ -29,6 +30,13 @@ type stop struct {
 	firing time.Time
 	at     time.Time          // the end of the run, or the firing
 	values *history.RunValues // nil if there are none
+	// isFinal is set for a run that no retry follows. Each step that the run has blocked then has a record of that.
+	isFinal bool
+}
+
+// joinedLater reports whether a step was added to the chain, or renamed, after the round had stopped.
+func (s stop) joinedLater(step *ChainJob) bool {
+	return s.isFinal && !step.WasSkipped && len(step.Runs) == 0
 }
 
 // Remainder is the work that is left in a stopped round after its job has succeeded outside of the round.
@@ -113,9 +121,10 @@ func (e *evaluator) remainder(s stop, repairedAt time.Time) (rest Remainder) {
 		for _, name := range job.After {
 			readyAt = timing.Later(readyAt, reachedAt[name])
 		}
+		isLater := !readyAt.IsZero()
 		succeededAt := e.firstSuccess(s, &job, readyAt)
-		isDone[job.Name] = job.SwitchedOff || !succeededAt.IsZero()
-		if isLater := !readyAt.IsZero(); !isLater {
+		isDone[job.Name] = job.SwitchedOff || !succeededAt.IsZero() || isLater && s.joinedLater(&job)
+		if !isLater {
 			continue
 		}
 		reachedAt[job.Name] = timing.Later(readyAt, succeededAt)

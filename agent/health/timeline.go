@@ -55,7 +55,7 @@ type Timeline struct {
 	Details *Details   // collected on request; see Verdict.Needs
 	Chain   []ChainJob // in the order of their dependencies; collected on request
 	Limits  *Limits
-	// Prerequisites is collected on request, in the scope of NewestSkip.
+	// Prerequisites is collected on request, about the same host as NewestSkip.
 	Prerequisites []Prerequisite
 }
 

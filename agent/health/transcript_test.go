@@ -19,9 +19,11 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -58,14 +60,16 @@ type script struct {
 	status scheduler.JobStatus
 	places []health.Place
 
-	runs     []*history.Run // of all jobs, including the runs in progress
-	misses   []history.Missed
-	blocked  map[string][]scheduler.Skip // by job
-	progress scheduler.Progress
-	upstream []health.Upstream
-	started  time.Time
-	details  health.Details
-	archived time.Duration
+	runs    []*history.Run // of all jobs, including the runs in progress
+	misses  []history.Missed
+	blocked map[string][]scheduler.Skip // by job
+	// wasPresent has the jobs of the first configuration. A failure of j has blocked the steps among them.
+	wasPresent map[string]bool
+	progress   scheduler.Progress
+	upstream   []health.Upstream
+	started    time.Time
+	details    health.Details
+	archived   time.Duration
 
 	silences []api.Silence
 	limits   health.Limits
@@ -82,6 +86,7 @@ func newScript(t *testing.T, d *datadriven.TestData) *script {
 		s.places = append(s.places, health.Place{Name: "b", Confined: d.HasArg("confined")})
 	}
 	s.load(d.Input)
+	s.wasPresent = lists.Set(lists.Map(s.config.Jobs, func(job *jobspec.Job) string { return job.Name }))
 	return s
 }
 
@@ -137,10 +142,14 @@ func (s *script) apply(words []string) {
 		s.misses = append(s.misses, history.Missed{Job: cmp.Or(options["job"], "j"), Firing: period.First, At: period.First, Node: node, Code: cmp.Or(options["code"], "down"), Reason: "no agent was running"})
 	case "skipped":
 		s.details.Skips = append(s.details.Skips, scheduler.Skip{Firing: period.First, Code: options["code"]})
-		s.blocked["j"] = nil
-	case "blocked":
+	case "blocked", "passed-over":
 		job := cmp.Or(options["job"], "j")
-		s.blocked[job] = append(s.blocked[job], scheduler.Skip{Firing: period.First, Node: node, Code: scheduler.CodeUpstream, Blocked: true})
+		skip := scheduler.Skip{Firing: period.First, Node: node, Code: scheduler.CodeUpstream, Blocked: event == "blocked", RepeatedAt: s.time(options["repeat"])}
+		s.blocked[job] = append(s.blocked[job], skip)
+	case "reopened":
+		s.progress.Open = []time.Time{period.First}
+	case "moved":
+		s.misses = append(s.misses, history.Missed{Job: "j", Firing: period.First, At: period.First, Node: node, Code: scheduler.CodeRemoved, Reason: outcome.MovedText})
 	case "fifty-manual-successes":
 		for i := range 50 {
 			at := period.First.Add(time.Duration(i) * time.Second)
@@ -255,9 +264,8 @@ func (s *script) timeline() health.Timeline {
 			Lateness: health.LatenessOf(s.status.Job), Progress: &s.progress, Upstream: s.upstream, AgentStarted: s.started, JobsLoaded: s.started,
 		},
 	}
-	if skips := s.blocked["j"]; len(skips) > 0 {
-		t.NewestSkip = &skips[len(skips)-1]
-	}
+	skips := s.blocked["j"]
+	t.NewestSkip = health.NewestSkip(slices.DeleteFunc(slices.Clone(skips), func(skip scheduler.Skip) bool { return skip.Firing.Before(skips[len(skips)-1].Firing) }))
 	for i := range t.Grants {
 		t.Grants[i].Silent = bIsSilent
 	}
@@ -310,7 +318,7 @@ func (s *script) chain() (chain []health.ChainJob) {
 				add(before)
 			}
 		}
-		link := health.ChainJob{Definition: health.DefinitionOf(job), Name: job.Name, Sources: job.Sources()}
+		link := health.ChainJob{Definition: health.DefinitionOf(job), Name: job.Name, Sources: job.Sources(), WasSkipped: s.wasPresent[job.Name]}
 		link.Runs = slices.DeleteFunc(slices.Clone(s.runs), func(r *history.Run) bool { return r.Job != job.Name })
 		chain = append(chain, link)
 	}

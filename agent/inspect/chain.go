@@ -35,7 +35,10 @@ func (s *snapshot) chainOf(job *scheduler.JobStatus) (chain []health.ChainJob) {
 		}
 		records := s.runs.Of(*status)
 		records.History = WithFormerName(records.History, j)
-		chain = append(chain, health.ChainJob{Definition: health.DefinitionOf(j), Name: name, Sources: j.Sources(), Runs: records.Recent(name, math.MaxInt)})
+		chain = append(chain, health.ChainJob{
+			Definition: health.DefinitionOf(j), Name: name, Sources: j.Sources(),
+			Runs: records.Recent(name, math.MaxInt), WasSkipped: len(records.Annotations(scheduler.SkipKind, name)) > 0,
+		})
 	}
 	later := []string{job.Job.Name}
 	for i := 0; i < len(later); i++ {
@@ -52,26 +55,25 @@ func (s *snapshot) chainOf(job *scheduler.JobStatus) (chain []health.ChainJob) {
 	return chain
 }
 
-// roundRecordsOf returns the records that show a job's rounds, and their scope; see history.PassesNodeFilter. If each
+// roundRecordsOf returns the records that show a job's rounds, and their node filter; see history.PassesNodeFilter. If each
 // host has its own rounds, these are the records of this host, or of the host that owns the job.
-func (s *snapshot) roundRecordsOf(job *scheduler.JobStatus) (records History, scope string) {
-	records, scope = s.followedRecords(job.Job)
+func (s *snapshot) roundRecordsOf(job *scheduler.JobStatus) (records History, nodeFilter string) {
+	records, nodeFilter = s.followedRecords(job.Job)
 	if job.Host != "" {
-		records, scope = s.cfg.History.Host(job.Host), job.Host
+		records, nodeFilter = s.cfg.History.Host(job.Host), job.Host
 	}
-	return withPredecessors(records, job), scope
+	return withPredecessors(records, job), nodeFilter
 }
 
-// newestSkip returns health.Timeline.NewestSkip.
+// newestSkip returns health.Timeline.NewestSkip. It decodes only the skips of the newest round.
 func (s *snapshot) newestSkip(job *scheduler.JobStatus) *scheduler.Skip {
-	records, scope := s.roundRecordsOf(job)
-	notes := records.Annotations(scheduler.SkipKind, job.Job.Name)
-	for i := range slices.Backward(notes) {
-		if skips := outcome.ReadSkips(scope, notes[i:i+1]); len(skips) > 0 {
-			return &skips[0]
-		}
+	records, nodeFilter := s.roundRecordsOf(job)
+	all := records.Annotations(scheduler.SkipKind, job.Job.Name)
+	var ofRound []scheduler.Skip
+	for i := len(all) - 1; i >= 0 && (ofRound == nil || all[i].At.Equal(ofRound[0].Firing)); i-- {
+		ofRound = append(ofRound, outcome.ReadSkips(nodeFilter, all[i:i+1])...)
 	}
-	return nil
+	return health.NewestSkip(ofRound)
 }
 
 // prerequisitesOf returns health.Timeline.Prerequisites. The result is not nil.
@@ -82,12 +84,12 @@ func (s *snapshot) prerequisitesOf(step *scheduler.JobStatus) []health.Prerequis
 		if !exists {
 			continue
 		}
-		records, scope := s.roundRecordsOf(&job)
+		records, nodeFilter := s.roundRecordsOf(&job)
 		all = append(all, health.Prerequisite{
 			Running: records.Running(name), // These are read first, so that a run that ends now is in one of the lists.
 			Runs:    records.ClusterRunRefs(name, math.MaxInt),
 			Misses:  records.ClusterMissed(name, ShownMissed),
-			Skips:   outcome.ReadSkips(scope, records.Annotations(scheduler.SkipKind, name)),
+			Skips:   outcome.ReadSkips(nodeFilter, records.Annotations(scheduler.SkipKind, name)),
 		})
 	}
 	return all

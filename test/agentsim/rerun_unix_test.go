@@ -106,6 +106,33 @@ var repairCases = []struct {
 		s.define(scheduledJob("j", atMinute3), stepAfter("renamed", "j"), stepAfter("last", "renamed"))
 		return []string{"renamed@3", "last@3"}
 	}},
+	{"join with two failures, one of them renamed", func(s *repairShop) []string {
+		s.define(scheduledJob("j", atMinute3), stepAfter("left", "j"), stepAfter("right", "j"), stepAfter("last", "left", "right"))
+		s.broken.Store("left", true)
+		s.failAtMinute3("right")
+		s.define(scheduledJob("j", atMinute3), stepAfter("renamed", "j"), stepAfter("right", "j"), stepAfter("last", "renamed", "right"))
+		s.followAllAdvice()
+		return []string{"renamed@3", "last@3"}
+	}},
+	{"failed step renamed with renamedFrom", func(s *repairShop) []string {
+		s.define(scheduledJob("j", atMinute3), stepAfter("middle", "j"), stepAfter("last", "middle"))
+		s.failAtMinute3("middle")
+		s.define(scheduledJob("j", atMinute3), edited(stepAfter("renamed", "j"), object{"renamedFrom": "middle"}), stepAfter("last", "renamed"))
+		return []string{"renamed@3", "last@3"}
+	}},
+	{"failed first job renamed with renamedFrom", func(s *repairShop) []string {
+		s.define(scheduledJob("j", atMinute3), stepAfter("last", "j"))
+		s.failAtMinute3("j")
+		s.define(edited(scheduledJob("renamed", atMinute3), object{"renamedFrom": "j"}), stepAfter("last", "renamed"))
+		return []string{"renamed@3", "last@3"}
+	}},
+	{"first job renamed while it waits for a retry", func(s *repairShop) []string {
+		retry := object{"onFailure": object{"retry": object{"maximumRetries": 1, "initialDelay": 600, "maximumDelay": 600}}}
+		s.define(edited(scheduledJob("j", atMinute3), retry), stepAfter("last", "j"))
+		s.failAtMinute3("j")
+		s.define(scheduledJob("renamed", atMinute3), stepAfter("last", "renamed"))
+		return []string{"renamed@3", "last@3"}
+	}},
 	{"failed first job renamed", func(s *repairShop) []string {
 		s.define(scheduledJob("j", atMinute3), stepAfter("last", "j"))
 		s.failAtMinute3("j")
