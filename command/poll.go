@@ -57,9 +57,14 @@ func (n pollNamer) renameRuns(ctx context.Context, job string, runs []api.Run) {
 }
 
 func (n pollNamer) renameRecords(ctx context.Context, records []api.RunRecord) {
+	polled := make(map[string]bool) // A removed job has no definition, but the list may have its earlier polls.
+	for _, r := range records {
+		polled[r.Job] = polled[r.Job] || isPoll(r.Run)
+	}
 	for _, r := range records {
 		if r.Run != nil {
-			r.Run.Trigger = n.trigger(ctx, r.Job, r.Run.Node, r.Run.Trigger)
+			wasDropped := polled[r.Job] && r.Run.StartedAt.IsZero()
+			r.Run.Trigger = pollTrigger(n.trigger(ctx, r.Job, r.Run.Node, r.Run.Trigger), wasDropped)
 		}
 	}
 }
