@@ -9,7 +9,8 @@ import (
 
 // A bystander is a confined worker that is not on the shortlist: it neither owns a job, nor is a candidate for a job, nor has a
 // run of a Leader or PreferLeader job. No failover waits for a bystander, and most workers of a large fleet are bystanders, so
-// their links send few pings and skip most scheduled exchanges. Changes are still announced at once.
+// their links send few pings, skip most scheduled exchanges, and always have the longer timeouts. Changes are still
+// announced at once.
 //
 // Each voter decides for its own link, and tells the worker in the brief. Versions before 0.10 never treat a link this way.
 const (
@@ -17,6 +18,9 @@ const (
 	bystanderIdleLimit = 25 * time.Second // as confinedIdleLimit
 	// bystanderPollEvery is how often the link of a bystander checks for changes whose announcement was lost.
 	bystanderPollEvery = 4 * time.Minute
+	// bystanderRepeatAfter is how long a beat of the store may stay unconfirmed before it is sent again. More frequent
+	// repetitions to a whole fleet would delay the confirmations further.
+	bystanderRepeatAfter = 10 * time.Second
 )
 
 // setBystander records whether the confined worker at either end of the link is a bystander. A worker that starts to

@@ -82,6 +82,8 @@ func (p *Pinned) indirectWorkersOf(node string) (indirect []election.IndirectWor
 // exchanges between voters.
 func (m *Manager) dialledPeers() int { return len(m.registry.dialledLinks()) }
 
+func (m *Manager) confinedPeers() int { return len(m.links()) - m.dialledPeers() }
+
 // pacedPeers returns the number of peers that determines the pace of the link's exchanges.
 func (l *link) pacedPeers() int {
 	if l.toConfined() {
@@ -90,8 +92,11 @@ func (l *link) pacedPeers() int {
 	return l.m.dialledPeers()
 }
 
-// confinedViewGap is the least time between two views that the rows of confined workers cause, per confined worker.
-const confinedViewGap = 500 * time.Microsecond
+// These delays are per confined worker, because a view and a beat of the store each cost time for every worker.
+const (
+	confinedViewGap = 500 * time.Microsecond // between two views that the rows of confined workers cause
+	confinedBeatGap = 250 * time.Microsecond // before a beat
+)
 
 // publishConfinedRows updates the view after the rows of confined workers have changed, until ctx ends. A view costs
 // time in proportion to the number of rows, so one view covers many changes if many workers connect at once.
@@ -103,8 +108,7 @@ func (m *Manager) publishConfinedRows(ctx context.Context) {
 		case <-m.table.confinedChanged:
 		}
 		m.table.refresh()
-		confined := len(m.links()) - m.dialledPeers()
-		_ = timing.Sleep(ctx, time.Duration(confined)*confinedViewGap)
+		_ = timing.Sleep(ctx, time.Duration(m.confinedPeers())*confinedViewGap)
 	}
 }
 

@@ -173,6 +173,8 @@ func (l *link) newSession(conn *tls.Conn, theirs hello) (*session, error) {
 			_ = tcp.SetKeepAlive(false) // The kernel's probes would double the traffic of an idle bystander.
 		}
 		c.duplex = true
+		c.bystander = l.bystander.Load
+		c.patient = func(now time.Time) bool { return l.bystander.Load() || l.outages.patient(now) }
 		c.keepAlive = l.untilDuplexPing
 		c.checkpoint = l.checkpoint
 		c.onPacket = func(string, []byte) { notify.Send(l.want) } // Without memberlist, each packet is an announcement.

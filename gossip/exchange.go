@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/yamux"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
 )
@@ -25,7 +27,8 @@ func (l *link) exchange() error {
 	for attempt := 1; ; attempt++ {
 		err := l.tryExchange()
 		mayRepeat := l.duplex() && !s.over() && attempt < exchangeAttempts
-		if !mayRepeat || !isTimeout(err) {
+		readTooLate := errors.Is(err, yamux.ErrConnectionReset) // The peer resets a stream whose answer nobody reads.
+		if !mayRepeat || !isTimeout(err) && !readTooLate {
 			return err
 		}
 		l.m.table.fail(l.row, failureOf(err), l.round != nil)

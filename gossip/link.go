@@ -170,9 +170,9 @@ func backoff(n int, longest time.Duration, random float64) time.Duration {
 func (l *link) replaceSession(next *session, reason error) {
 	old := l.session
 	l.session, l.stale, l.known = next, false, state{}
-	l.bystander.Store(false)
 	if next != nil && next.instance != l.instance() {
 		l.pool = emptyPoolList // The new process may have a version that sends no changes.
+		l.bystander.Store(false)
 	}
 	if next != nil {
 		l.bind(next.instance, pki.ExpiryOf(next.chain[0]))

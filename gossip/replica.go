@@ -267,7 +267,8 @@ func sameSet(list, sorted []string) bool {
 }
 
 func (r *Replica) beatWithin(d time.Duration) {
-	r.beatAt = min(r.beatAt, r.now.Uptime+millis(d+perExtraPeers(r.m.dialledPeers(), max(d, beatLater/4))))
+	d += perExtraPeers(r.m.dialledPeers(), max(d, beatLater/4)) + time.Duration(r.m.confinedPeers())*confinedBeatGap
+	r.beatAt = min(r.beatAt, r.now.Uptime+millis(d))
 }
 
 // survey records whether a majority would answer a request now. It returns whether a majority is connected, regardless

@@ -52,6 +52,7 @@ type sessionConfig struct {
 	keepAlive  func() time.Duration // until the next ping
 	timeouts   timeouts
 	patient    func(now time.Time) bool // whether the longer timeouts apply
+	bystander  func() bool              // see link.setBystander; nil unless duplex is set
 	log        hclog.Logger
 
 	exchangeTimeout  time.Duration // Config.ConnectTimeout

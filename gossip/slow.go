@@ -162,10 +162,12 @@ func (w *speedWatch) advertise(slow bool, latest probe) {
 }
 
 // observeExchange doubts this node's link after a slow exchange with a voter. The node then knows that it is slow
-// before it is given the jobs of a different slow node.
+// before it is given the jobs of a different slow node. Bystanders do not measure, because the probes of a whole
+// fleet would keep overloaded voters slow.
 func (l *link) observeExchange(took time.Duration) {
-	ownsNoJobs := l.known.brief != nil && len(l.known.brief.Keys) == 0
-	if took > lateRoundTrip && !l.m.isWorker(l.name) && !ownsNoJobs {
+	b := l.known.brief
+	needsNoSpeed := b != nil && (len(b.Keys) == 0 || b.Bystander)
+	if took > lateRoundTrip && !l.m.isWorker(l.name) && !needsNoSpeed {
 		l.m.speed.doubt()
 	}
 }

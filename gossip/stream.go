@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"encoding/binary"
 	"math"
+	"reflect"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -43,6 +44,10 @@ type outlet struct {
 	beat       *register.Beat // the last queued beat, if it was quiet
 	version    uint64         // of the members in the newest message that was queued
 
+	bystander func() bool    // as in sessionConfig
+	offer     *register.Beat // the last queued beat, if it was not quiet
+	offeredAt time.Time
+
 	// busy is set while a large beat is on its way. The register repeats a beat until the peer confirms it, so on a slow
 	// link the repetitions would pile up and delay that confirmation.
 	busy atomic.Bool
@@ -54,13 +59,14 @@ type outlet struct {
 // send queues a message. It returns false if the message contains nothing new or the queue is full.
 func (o *outlet) send(m register.Message) bool {
 	if m.Members.Version != o.version {
+		o.offer = nil
 		o.beat = nil // The next change of members waits for a beat under the new list, even an unchanged beat.
 	}
 	if a, b := o.beat, m.Beat; a != nil && b != nil && quiet(b) && a.Process == b.Process && a.Upto == b.Upto &&
 		a.SeenProcess == b.SeenProcess && a.SeenUpto == b.SeenUpto && slices.Equal(a.Configured, b.Configured) {
 		m.Beat = nil
 	}
-	if isLarge(m.Beat) && o.busy.Load() {
+	if isLarge(m.Beat) && o.busy.Load() || o.isEarlyRepeat(m.Beat) {
 		m.Beat = nil
 	}
 	if len(m.Requests) >= manyKeys && o.clogged.Load() {
@@ -78,12 +84,18 @@ func (o *outlet) send(m register.Message) bool {
 	o.queue <- new(m) // This is the only sender.
 	o.version = m.Members.Version
 	if m.Beat != nil {
-		o.beat = m.Beat
+		o.beat, o.offer = m.Beat, nil
 		if !quiet(m.Beat) {
-			o.beat = nil
+			o.beat, o.offer, o.offeredAt = nil, m.Beat, time.Now()
 		}
 	}
 	return true
+}
+
+// isEarlyRepeat reports whether the link of a bystander has recently carried the same beat. b may be nil.
+func (o *outlet) isEarlyRepeat(b *register.Beat) bool {
+	isRecent := o.offer != nil && time.Since(o.offeredAt) < bystanderRepeatAfter
+	return b != nil && isRecent && o.bystander != nil && o.bystander() && reflect.DeepEqual(b, o.offer)
 }
 
 // awaitDelivery clears busy after the data that was written has arrived, and the peer has had as long again to answer.
@@ -130,7 +142,7 @@ func (m *Manager) sendStates(s *session) {
 		return
 	}
 	defer stream.Close()
-	r, o := m.replica, &outlet{instance: s.instance, checkpoint: s.checkpoint, queue: make(chan *register.Message, outletQueue)}
+	r, o := m.replica, &outlet{instance: s.instance, checkpoint: s.checkpoint, bystander: s.bystander, queue: make(chan *register.Message, outletQueue)}
 	r.do(s.ctx, func() {
 		if r.m == m && !s.over() {
 			r.outlets[s.host] = o

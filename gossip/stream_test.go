@@ -2,6 +2,10 @@ package gossip
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/yacron2/yacron2/core/register"
 )
@@ -42,4 +46,21 @@ func TestCloggedStreamDropsOnlyLargeBatches(t *testing.T) {
 	if !o.send(register.Message{Requests: make([]register.Request, 1)}) {
 		t.Error("a single request was dropped")
 	}
+}
+
+func TestUnconfirmedBeatIsRepeatedRarelyToABystander(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		isBystander := true
+		o := &outlet{queue: make(chan *register.Message, outletQueue), bystander: func() bool { return isBystander }}
+		offer := func(upto uint64) bool {
+			return o.send(register.Message{Beat: &register.Beat{Upto: upto, Copies: []register.Copy{{Key: "job"}}}})
+		}
+		assert.True(t, offer(1), "the first beat should be sent")
+		assert.False(t, offer(1), "an early repetition should be dropped")
+		assert.True(t, offer(2), "a different beat should be sent")
+		<-time.After(bystanderRepeatAfter)
+		assert.True(t, offer(2), "a late repetition should be sent")
+		isBystander = false
+		assert.True(t, offer(2), "a candidate should get every repetition")
+	})
 }
