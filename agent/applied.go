@@ -76,7 +76,7 @@ type applyAdapter struct {
 func (a applyAdapter) dependencies() apply.Config {
 	return apply.Config{
 		DataDir: a.dataInUse, Logger: a.logger("apply"), Settings: a.settings, Name: a.node, Current: a.config.Load,
-		ClusterID: a.clusterID, Cluster: a.cluster, Ask: a.peers.Apply,
+		ClusterID: a.clusterID, Cluster: a.cluster, NoVote: a.noVote, Ask: a.peers.Apply,
 		Try:    a.try,
 		Reload: func(ctx context.Context) error { return a.reload(ctx, TriggerApply) },
 	}
@@ -100,16 +100,20 @@ func (a applyAdapter) clusterID() string {
 	return a.members.ID()
 }
 
+func (a applyAdapter) noVote() bool {
+	view := a.view()
+	return a.config.Load().Cluster != nil && (a.members.LacksVote() || view != nil && view.Worker())
+}
+
 // cluster lists the nodes that take part in an apply: the gossip peers, and members on version 0.3 that have
 // no session with this node.
 func (a applyAdapter) cluster() (c apply.Cluster) {
 	if a.config.Load().Cluster == nil {
 		return c
 	}
-	status := a.members.Status()
-	c.Needed, c.NoVote = 1, status.NoVote != ""
+	c.Needed = 1
 	if view := a.view(); view != nil {
-		c.Needed, c.NoVote = view.VotersNeeded(), c.NoVote || view.Worker()
+		c.Needed = view.VotersNeeded()
 		for _, p := range view.Peers() {
 			takesPart := !p.Indirect && !a.members.Away(p.NodeName, p.Status)
 			if p.Status != election.StatusSelf && p.Status != election.StatusConflict && takesPart {
@@ -120,7 +124,7 @@ func (a applyAdapter) cluster() (c apply.Cluster) {
 			}
 		}
 	}
-	for _, m := range status.Members {
+	for _, m := range a.members.Status().Members {
 		if a.members.Outside(m.Name) {
 			c.Peers = append(c.Peers, apply.Peer{Name: m.Name, Vote: m.Vote, Reachable: true, Assumed: true})
 		}

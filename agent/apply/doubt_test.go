@@ -20,8 +20,9 @@ type doubtingWorker struct {
 
 func newDoubtingWorker(t *testing.T) *doubtingWorker {
 	w := &doubtingWorker{testNode: newTestNode(t, t.TempDir(), newKey())}
+	w.cfg.NoVote = func() bool { return true }
 	w.cfg.Cluster = func() Cluster {
-		return Cluster{NoVote: true, Needed: 1, Peers: []Peer{{Name: "b", Vote: true, Reachable: w.connected.Load()}}}
+		return Cluster{Needed: 1, Peers: []Peer{{Name: "b", Vote: true, Reachable: w.connected.Load()}}}
 	}
 	w.cfg.Ask = func(context.Context, string, Request) (Reply, error) {
 		w.requests.Add(1)

@@ -94,7 +94,7 @@ func (n *Node) learn(h head) {
 
 // readHead returns the head that a majority has.
 func (n *Node) readHead(ctx context.Context) (head, error) {
-	if n.cfg.Cluster().NoVote {
+	if n.cfg.NoVote() {
 		return n.askVoters(ctx, Request{Update: true})
 	}
 	value, err := n.setting().Read(ctx)
@@ -126,7 +126,7 @@ func (n *Node) awaitHead(ctx context.Context, connect, limit time.Duration) (h h
 // resulting head. If s is nil, updateHead writes the head again, so that no earlier write can take effect later. A node
 // without a vote forwards the request to a voter.
 func (n *Node) updateHead(ctx context.Context, s *bundle.Signed) (head, error) {
-	if n.cfg.Cluster().NoVote {
+	if n.cfg.NoVote() {
 		q := Request{Update: true}
 		if s != nil {
 			q.Commit = s.Hash

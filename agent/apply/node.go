@@ -29,6 +29,8 @@ type Config struct {
 	// ClusterID returns the ID that comes from the cluster's CA or member list, or "" on a single agent.
 	ClusterID func() string
 	Cluster   func() Cluster
+	// NoVote reports whether this node lacks a vote, and therefore cannot change the agreed version.
+	NoVote func() bool
 	// Ask passes a request to Node.Answer of another node.
 	Ask func(ctx context.Context, node string, q Request) (Reply, error)
 
@@ -42,8 +44,7 @@ type Config struct {
 // Cluster is what a node knows of the others. It is the zero value on a single agent.
 type Cluster struct {
 	Peers  []Peer
-	Needed int  // the number of voting peers that this node needs for a majority
-	NoVote bool // this node has no vote, so it cannot change the agreed version
+	Needed int // the number of voting peers that this node needs for a majority
 }
 
 // Peer is another node.

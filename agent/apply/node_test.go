@@ -51,6 +51,7 @@ func newTestNode(t *testing.T, dataDir string, key ssh.Signer) *testNode {
 	n.Node = New(Config{
 		DataDir: dataDir, Logger: hclog.NewNullLogger(), Settings: settings, Name: func() string { return "a" }, Current: n.config.Load,
 		ClusterID: func() string { return "" },
+		NoVote:    func() bool { return false },
 		Cluster:   func() Cluster { return Cluster{Peers: []Peer{{Name: "b", Reachable: n.offered != nil}}} },
 		Ask: func(_ context.Context, _ string, q Request) (Reply, error) {
 			if q.Offset < 0 {

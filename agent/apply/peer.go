@@ -60,7 +60,7 @@ func (n *Node) Answer(q Request) (r Reply, err error) {
 	ctx, cancel := context.WithTimeout(n.ctx, answerLimit)
 	defer cancel()
 	switch {
-	case q.Update && (!n.enabled() || n.cfg.Cluster().NoVote):
+	case q.Update && (!n.enabled() || n.cfg.NoVote()):
 		return r, errNoMajority
 	case !n.enabled():
 		return Reply{Disabled: true, Error: legacyDisabled}, nil

@@ -28,6 +28,18 @@ type MemberStatus struct {
 	Foreign bool   // an agent of a different cluster answers at the member's address
 }
 
+// LacksVote reports whether Status would set NoVote. It is much cheaper than Status in a large cluster.
+func (n *Node) LacksVote() bool {
+	s := n.state.Load()
+	if !s.IsMember() {
+		return s.seat().Barred != ""
+	}
+	return s.duplicateAddress != "" || s.own().isBetweenRoles()
+}
+
+// isBetweenRoles reports whether a member is waiting for its vote, or is giving it up.
+func (m Member) isBetweenRoles() bool { return !m.Vote && !m.Worker || m.Leaving }
+
 // Status returns the state of the members according to the latest exchanges.
 func (n *Node) Status() (out Status) {
 	s := n.state.Load()
@@ -87,8 +99,7 @@ func (n *Node) Status() (out Status) {
 		if m.Vote && status.Note == "" && missingFromStore {
 			status.Note = "is getting its vote"
 		}
-		awaitsVote := !m.Vote && !m.Worker
-		if m.Key == s.self && (awaitsVote || m.Leaving) {
+		if m.Key == s.self && m.isBetweenRoles() {
 			out.NoVote = "this node " + status.Note
 		}
 		out.Members = append(out.Members, status)
