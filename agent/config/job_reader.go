@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
@@ -32,7 +31,6 @@ type jobReader struct {
 	withheld     map[string]bool // see withheldJobs
 
 	schedules      *scheduleCache
-	intervals      map[string]time.Duration // by canonical schedule, see shortestInterval
 	excepted       exceptions
 	envFiles       memo[string, envFile]
 	entries        [32]entry // of jobBuilder.all, reused for each job

@@ -40,7 +40,7 @@ func (jr *jobReader) noteLongPoll(r *rawJob) {
 	if j.Poll == nil || !hasFirings {
 		return
 	}
-	interval := jr.shortestInterval(j.Schedule)
+	interval := shortestInterval(j.Schedule)
 	if j.Poll.For < interval {
 		return
 	}

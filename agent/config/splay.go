@@ -1,6 +1,7 @@
 package config
 
 import (
+	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -28,8 +29,8 @@ func (b *jobBuilder) splay() {
 	case j.Schedule == nil: // that was reported
 	case !j.Schedule.Timed():
 		refuse("splay delays scheduled starts, and "+quote(j.ScheduleText)+" has no scheduled starts", "remove splay")
-	case j.Splay > b.shortestInterval(j.Schedule): // Each delay is below Splay.
-		interval := timetext.FormatDuration(b.shortestInterval(j.Schedule))
+	case j.Splay > shortestInterval(j.Schedule): // Each delay is below Splay.
+		interval := timetext.FormatDuration(shortestInterval(j.Schedule))
 		b.fail(b.all.get("splay").pos, "splay", "splay must not be longer than the shortest interval of the schedule, which is "+interval,
 			"set a shorter splay for this job")
 	}
@@ -41,12 +42,16 @@ const (
 	intervalFirings = 20_000
 )
 
+// shortestIntervals has the results of shortestInterval by canonical schedule. A search can take 20 ms, and an apply loads
+// each schedule at least twice.
+var shortestIntervals sync.Map
+
 // shortestInterval returns the least time between two firings. It ignores excepted dates, changes of the clock and
 // the present date, so that a valid file stays valid.
-func (jr *jobReader) shortestInterval(s *schedule.Schedule) time.Duration {
+func shortestInterval(s *schedule.Schedule) time.Duration {
 	s = s.Plain()
-	if known, ok := jr.intervals[s.Canonical()]; ok {
-		return known
+	if known, ok := shortestIntervals.Load(s.Canonical()); ok {
+		return known.(time.Duration)
 	}
 	shortest := forever
 	at := s.Next(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC), time.UTC)
@@ -58,9 +63,6 @@ func (jr *jobReader) shortestInterval(s *schedule.Schedule) time.Duration {
 		}
 		at = next
 	}
-	if jr.intervals == nil {
-		jr.intervals = make(map[string]time.Duration)
-	}
-	jr.intervals[s.Canonical()] = shortest
+	shortestIntervals.Store(s.Canonical(), shortest)
 	return shortest
 }
