@@ -106,7 +106,7 @@ func (f *fleet) launch(r *rack, task string) {
 	self, err := os.Executable()
 	require.NoError(f.b, err)
 	cmd := exec.Command("nice", append([]string{"-n", "3", self}, r.hosts...)...)
-	cmd.Env = append(cmd.Environ(), rackVariable+"="+task)
+	cmd.Env = append(cmd.Environ(), rackVariable+"="+task, "GOGC=300") // Real workers have their own processors for collecting garbage.
 	cmd.SysProcAttr = testcluster.ProcessAttributes()
 	process, err := testcluster.Launch(cmd, f.rackLog(), nil)
 	require.NoError(f.b, err)

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The benchmark measures the traffic of two workers. Both run their own jobs. The second worker also belongs to the pool of a
+// The benchmark measures the traffic of two bystanders. Both run their own jobs. The second worker also belongs to the pool of a
 // Leader job that runs every minute.
-const plainHost, pooledHost = "batch0020", "web0010"
+const plainHost, pooledHost = "batch0045", "web0010"
 
 // meteredHosts has the source address from which each of those workers connects.
 var meteredHosts = map[string]string{plainHost: "127.0.0.20", pooledHost: "127.0.0.10"}
