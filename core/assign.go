@@ -17,7 +17,8 @@ import (
 // it, even if the node's job definitions or its view of the cluster are outdated.
 type Assignments []Assignment
 
-// Assignment names the only chain in which a job may start for the firings in a span.
+// Assignment reserves a job's firings in a span of time for one chain. No other chain may start the job for those
+// firings.
 type Assignment struct {
 	Span
 	Chain string

@@ -39,7 +39,8 @@ type ClockRepair struct {
 	RecordedAsMissed Span
 }
 
-// Position is a saved copy of Progress.Decided and Progress.Next. Next is 0 once the timetable has changed.
+// Position records how far a schedule had been processed before a rewind, so that the rewind can be undone. Its fields
+// correspond to those of Progress. Next is reset to 0 when the timetable changes.
 type Position struct{ Decided, Next Time }
 
 const (

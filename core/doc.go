@@ -52,47 +52,61 @@
 //
 // # Why a run with lostAfter ends before it is given up
 //
-// Let L be lostAfter and K be killTimeout. Both sides measure elapsed time, so their clocks need not agree.
+// The job setting lostAfter limits how long a run continues on a node that is out of contact with the cluster. That
+// node ends the run, and the other nodes later give the run up, which means that they record it as lost.
 //
-//  1. The run's node R asks for an acknowledgement every few seconds. The run continues for L after R sent the
-//     latest message that a majority acknowledged, and is killed K later. At first, the time counts from when R
-//     planned the grant. An acknowledgement that arrives after L has passed does not save the run.
-//  2. Each voter notes the time before it acknowledges a message. An observer O that has seen the grant waits until
-//     R has been absent for L + K + lossMargin. O then asks the voters for their notes, and proceeds only if no member
-//     of some majority has acknowledged a message of R in that whole period.
+// Let L be lostAfter, and let K be killTimeout, the time between SIGTERM and SIGKILL. Let R be the node of the run, and
+// let O be a different node that has seen the grant. R and O both measure elapsed time, so their clocks need not agree.
+//
+//  1. Every few seconds, R sends a message that asks the voters for an acknowledgement. R counts L from the time at
+//     which it sent the latest message that a majority has acknowledged. Until there is such a message, R counts from
+//     the time at which it planned the grant. When L has passed, R sends SIGTERM, and K later it sends SIGKILL. An
+//     acknowledgement that arrives after L has passed does not save the run.
+//  2. Before a voter acknowledges a message from R, it records the current time. After O has seen the grant, O waits
+//     until R has been absent for a period of L + K + lossMargin, where lossMargin is a constant safety margin. O then
+//     asks the voters how long ago they last acknowledged a message from R. O proceeds only if there is a majority in
+//     which no voter has acknowledged a message from R during that whole period.
 //  3. O records the run as lost.
 //
-// Any two majorities share a voter. So each message that was acknowledged by the end of O's period was sent before
-// the period began, and the grant was planned before that too. R has therefore sent SIGKILL at least lossMargin
-// before step 3. One-way links do not change this. If R's messages arrive and the answers do not, R ends the run
-// while O still waits. If only O cannot hear R, the shared voter contradicts O. A voter that has restarted
-// vouches only for the time since its start.
+// Any two majorities share a voter. So if a majority acknowledged a message by the end of O's period, one of those
+// voters also belongs to the majority of step 2, and R must have sent the message before the period began. R also
+// planned the grant before the period began. R has therefore sent SIGKILL at least lossMargin before step 3.
 //
-// If one voter still hears R, then O never sees a long absence, although R has no majority and ends the run. R's own
-// record of the run then takes the place of step 2, provided that R saw all the run's processes end. The record is
-// written after that end, so no waiting is needed for safety.
+// The argument also holds if a link works in only one direction. If R's messages arrive but the answers do not, R ends
+// the run while O is still waiting. If O is the only node that cannot hear R, the shared voter reports a recent
+// acknowledgement, and O does not proceed. A voter that has restarted does not know what it acknowledged earlier, so it
+// confirms an absence only for the time since its start.
 //
-// A new agent on R continues from the last contact of the previous agent, which is measured by the time since the
-// machine booted. The new agent always has ten seconds to make contact, and kills a run that has been given up.
+// Suppose that R has no majority, but that one voter still hears R. R then ends the run, but O never sees a long
+// absence. In this case O relies on R's own record of the run instead of step 2, provided that R saw all the run's
+// processes end. R writes the record after the processes have ended, so safety does not require O to wait.
+//
+// If the agent on R is restarted, the new agent counts L from the last contact that the previous agent made with a
+// majority. The time of that contact is saved as the time since the machine booted. The new agent always has at least
+// ten seconds to make contact before it ends the run. If it finds that the run has been given up, it kills the run.
 //
 // On a lease backend, the store takes the place of the majority, and the messages are heartbeats. The argument
 // assumes that an agent supervises the run, and that R and O use the same L and K.
 //
 // # What the history tells the core
 //
-// The history is replicated without consensus, so a node's [JobFacts] may be late or incomplete. The guarantee
-// that no Leader firing runs twice depends only on the states, as long as the job does not move to a different
-// store. The one exception is a backfill of a job whose round has finished, which relies on the record that
-// the job did not start in that round; see [Request].PassedOver. The core reads the following from the
-// history:
+// The history is replicated without consensus, so a node's [JobFacts] may be late or incomplete. The guarantee that no
+// firing of a Leader job runs twice depends only on the states, as long as the job does not move to a different store.
+//
+// The one exception is a backfill, which is a user's request to run a job for a past firing. If the round of that
+// firing has finished, the backfill relies on the history's record that the job did not start in that round; see
+// [Request].PassedOver.
+//
+// The core reads the following from the history. Each item also says what happens if the information arrives late.
 //
 //   - Pauses. If a pause is replicated late, a firing that should have been skipped runs.
 //   - Firings that were decided in another lane, or in a state that was lost. If their records arrive late, a
 //     PreferLeader firing or retry runs again. After a state is lost, the [Fence] prevents a Leader firing
 //     from running again, so the only effect is a less precise record.
-//   - Firings that ran while their job was not part of this state, and that therefore need no outcome in it.
-//     If their records arrive late, these firings get an outcome in addition to the record of the run.
-//   - Runs in progress that the state does not show, such as those under a former name. If their records arrive late, Forbid allows one overlap.
+//   - Firings that ran while their job was not part of this state. The state does not need an outcome for such a
+//     firing. If the record of the run arrives late, the firing gets an outcome anyway, in addition to that record.
+//   - Runs in progress that the state does not show, such as runs under a former name of the job. If the record of such
+//     a run arrives late, one new run may overlap with it, even if the job's concurrency policy is Forbid.
 //   - The end of a run whose holder is gone. Without this record, the run counts as lost.
 //   - The end of a run whose holder has no majority. Until this record arrives, the run counts as running.
 //   - The newest result, for onlyIfLastSucceeded. The state tracks the failures of its own runs, so a late
@@ -101,7 +115,8 @@
 //     the missed firings that follow these runs are not recorded.
 //   - The nodes on which earlier attempts have failed. If their records arrive late, a retry that moves to a
 //     different node starts slightly later.
-//   - The values that a step receives. The state says which attempt counts, and the step waits for its record.
+//   - The values that a step receives from an earlier job. The state says which attempt of that job provides the
+//     values, and the step waits until the record of that attempt arrives.
 //   - A manual run in another lane. If its record arrives late, a retry runs that was no longer needed.
 //
 // # Glossary
@@ -111,17 +126,20 @@
 //   - First job: a job that starts its chain on a schedule. Step: a job with "after".
 //   - Source: an earlier job from which a step receives values.
 //   - Timetable: a schedule with its checksum.
-//   - Splay: a fixed delay between the time of a firing and when it becomes due.
+//   - Splay: a fixed delay before each firing of a chain is processed. The firing keeps its scheduled time.
+//   - Leader job, PreferLeader job: a job for which the cluster chooses one node. A Leader job starts only with a
+//     majority. A PreferLeader job also starts without one, at the risk that a firing runs twice.
+//   - Voter: a node that counts toward a majority.
 //   - State: what the nodes agree on about a chain. Copy: a state as one node last saw it.
 //   - Lane: the place where a state is kept, which is the cluster's store, this node's disk, or memory.
-//   - Fallback: the time in which a node plans a chain in memory, because it has no majority.
+//   - Fallback: a period in which a node has no majority, and therefore plans a chain with a state in its own memory.
 //   - Backlog: the firings that are due and have no round yet.
 //   - Round: the work of all jobs of a chain for one firing.
 //   - Work: the current attempt of one job in a round. It has a [Phase] and a [WorkKind].
 //   - Catch-up: missed firings that run late, one at a time, because of the onMissed setting.
 //   - Owner: the node that should run a job, according to the election. See [Role].
-//   - Outvoted: a node is outvoted while the cluster is controlled by nodes whose job definitions may differ
-//     from its own.
+//   - Outvoted: a node is outvoted while it is outside a majority that has different job definitions. On a lease
+//     backend, a node is outvoted while a different node holds the lease, because that node's definitions may differ.
 //   - Grant: an entry in a state that permits one node to start one attempt of a job.
 //   - Journal: a node's own list of the grants that it has used. Holder: the identity of a journal.
 //   - Presence: whether a holder is alive, silent or gone.

@@ -2,15 +2,16 @@ package core
 
 import "cmp"
 
-// Fallback tracks when this node schedules a chain by itself, in the Alone lane. It implements "PreferLeader
-// jobs need no majority".
+// Fallback tracks the period in which this node schedules a chain by itself, because it cannot use the shared store. It
+// implements the rule "PreferLeader jobs need no majority".
 //
-// While the node that should run a PreferLeader chain cannot use the shared store, it plans the chain in a
-// second state, in memory. The second state continues from the node's last copy of the shared state. When the
-// store is available again, all firings of the outage look undecided in the shared state, so
-// dropDecidedElsewhere removes the firings that were handled in memory. This node finds those firings in its
-// Fallback. Other nodes learn of them from Record.AloneSince, and run them again if the records have not
-// arrived.
+// During such an outage, the node that should run a PreferLeader chain plans the chain in a second state, which it
+// keeps in memory, in the Alone lane. The second state continues from the node's last copy of the shared state.
+//
+// When the store is available again, all firings of the outage look undecided in the shared state, so
+// dropDecidedElsewhere removes the firings that were handled in memory. This node finds those firings in its Fallback.
+// Other nodes find them in the history, through Record.AloneSince. If the records have not reached a node yet, that
+// node runs the firings again.
 //
 // The zero value means that the chain has never used the Alone lane.
 type Fallback struct {

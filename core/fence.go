@@ -1,14 +1,17 @@
 package core
 
-// Fence prevents duplicate runs when a store may have lost writes. Such a write may have granted work that the
-// surviving state shows as waiting, or does not show at all. Work that could have been granted at or before
-// the time of the fence therefore never starts. Such work gets the outcome Unknown, which users see as a
-// missed firing with the code "fenced".
+// Fence holds the time up to which a store may have lost writes, and prevents duplicate runs after such a loss. A lost
+// write may have granted work that the surviving state shows as waiting, or does not show at all. Work that could have
+// been granted at or before the time of the fence therefore never starts. Such work gets the outcome Unknown, which
+// users see as a missed firing with the code "fenced".
 //
-// The store passes a fence to Loop.Change. The gossip store sets a fence after "cluster recover", and when too
-// few nodes still hold a state to overlap with every possible majority. A lease store sets a fence if its
-// states were deleted. The scheduler sets a fence after the backend has changed, and for local states whose
-// grants were lost to a full disk or a damaged log.
+// The store passes the time of the fence to Loop.Change. A fence is set in these cases:
+//
+//   - The gossip store sets a fence after "cluster recover". It also sets one when so few nodes still hold a state that
+//     the other nodes could form a majority, because that majority may have accepted a newer write.
+//   - A lease store sets a fence if its states were deleted.
+//   - The scheduler sets a fence after the backend has changed, and for local states whose grants were lost because of
+//     a full disk or a damaged log.
 type Fence struct {
 	// UpTo is the latest time at which a lost write could have happened.
 	UpTo Time

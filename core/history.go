@@ -54,7 +54,8 @@ type Record struct {
 	FormerState bool
 }
 
-// Contact says how current the records of another node are.
+// Contact says whether this node hears from the node of a run in progress, and can therefore expect to receive the
+// record of the run's end.
 type Contact uint8
 
 // The kinds of contact.

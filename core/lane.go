@@ -2,8 +2,11 @@ package core
 
 import "strings"
 
-// Lane selects the store of a state. It is the prefix of the state's key. A chain gets new firings in one lane at a
-// time, and its open rounds end in the lane in which they began.
+// Lane says where a state is kept: in the cluster's store, on this node's disk, or in memory. The value of a Lane is
+// the prefix of the state's key.
+//
+// A chain can move to a different lane, for example during a Fallback. Only one lane at a time receives the chain's new
+// firings, and a round that is already open finishes in the lane in which it began.
 type Lane string
 
 const (

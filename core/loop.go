@@ -40,7 +40,8 @@ type Clock struct {
 	Uptime Time // the agent's monotonic uptime, including time while the machine was suspended
 }
 
-// Effects are the actions that a Loop asks its caller to perform. They must be carried out in this order.
+// Effects are the actions that a Loop asks its caller to perform. The caller must carry them out in the order of the
+// fields, except that it may deliver Answers after Start.
 type Effects struct {
 	Answers   []Answer
 	Publish   []Outcome // add to the history if missing, then call Loop.Delivered

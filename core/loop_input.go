@@ -148,7 +148,8 @@ func (l *Loop) hearNewHolders(t *trackedChain, s *State) {
 	}
 }
 
-// OtherLanes is what this node has seen of a chain outside of the lane that is being planned.
+// OtherLanes holds what this node knows about a chain's states in other lanes. A chain can have a state in each lane,
+// and one call of Plan works on only one of those states.
 type OtherLanes struct {
 	// Decided lists the periods whose firings were decided in another lane.
 	Decided []Span

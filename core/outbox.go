@@ -4,9 +4,9 @@ package core
 // the decisions that caused them. So if a node dies before it writes a record, the next owner writes it.
 type Outbox []Outcome
 
-// Outcome says how an attempt ended, or why several firings of a job did not start. Each attempt has exactly
-// one. An outcome is final, except that the record from the node that ran the job can later correct Lost and
-// Unknown.
+// Outcome says how an attempt ended, or why several firings of a job did not start. Each attempt has exactly one
+// outcome. An outcome is final unless its result is Lost or Unknown. In those two cases, the record from the node that
+// ran the job can correct the result later.
 type Outcome struct {
 	Run
 	First       Time  // the oldest of the firings; Run.Firing is the newest

@@ -32,7 +32,7 @@ type Decision struct {
 	Wake Time
 }
 
-// Start is a grant to this node.
+// Start describes a run that has been granted to this node. The agent starts the run once the grant has been stored.
 type Start struct {
 	Entry
 	Kind     WorkKind

@@ -21,7 +21,7 @@ type Ticket struct {
 // Its holder may be using any slot until it writes its tickets again.
 func (t Ticket) standsForLostTickets() bool { return len(t.Uses) == 0 }
 
-// Claim identifies a ticket.
+// Claim identifies a Ticket by its run and by the holder that asks for the slots.
 type Claim struct {
 	Run
 	Holder Holder
@@ -29,7 +29,8 @@ type Claim struct {
 
 func (t Ticket) claim() Claim { return Claim{t.Run, t.Holder} }
 
-// Queue is the state of all shared limits.
+// Queue lists the tickets that hold slots or are waiting for slots. One Queue is the stored state of all limits that
+// the nodes share.
 type Queue []Ticket
 
 // Slots maps each run of a node to the limits in which the run holds a slot.

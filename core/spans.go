@@ -22,9 +22,11 @@ func firingsBetween(t Schedule, after, upTo Time) Span { return Span{t.Next(afte
 // count returns the number of firings in the span. Both ends of the span must be firings.
 func (s Span) count(t Schedule) int64 { return 1 + t.Count(s.First, s.Last) }
 
-// Spans are in order and do not overlap. When used as a set of firings, each span contains its two endpoints
-// and all firings of the timetable between them. A span with First equal to Last therefore denotes the same
-// firing under any timetable.
+// Spans is a sorted list of spans that do not overlap.
+//
+// Spans can also represent a set of firings. Each span then stands for the firings at its two endpoints, and for all
+// firings that the timetable has between them. A span whose First equals its Last stands for a single firing, so its
+// meaning does not depend on the timetable.
 type Spans []Span
 
 // Has reports whether an instant is in one of the spans.

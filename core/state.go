@@ -72,7 +72,8 @@ func (s *State) prune(delivered map[Outcome]bool, now Time) {
 	s.Receipts = slices.DeleteFunc(s.Receipts, func(r Receipt) bool { return r.At < now-receiptsKept })
 }
 
-// Mark associates a time with a job.
+// Mark pairs the name of a job with a time, such as one of the job's firings. Each field that holds marks says what the
+// time means.
 type Mark struct {
 	Job string
 	At  Time

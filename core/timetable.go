@@ -39,8 +39,8 @@ type Schedule interface {
 	Count(after, upTo Time) int64
 }
 
-// Portable is a Schedule that can be stored as text. A node that has never loaded the schedule can then take
-// over its backlog, as in a rolling update.
+// Portable is a Schedule that can be stored as text. The text is stored with a chain's backlog, so that a node can take
+// over the backlog even if it has never loaded the schedule, as happens in a rolling update.
 type Portable interface {
 	Schedule
 	// Plain returns the same schedule without the "except" setting, so that no dates are excluded.
