@@ -9,7 +9,8 @@ import (
 // ClockSkew is how far the clocks of two nodes may be apart.
 const ClockSkew = 2 * time.Second
 
-// Firing identifies the run that a node claims.
+// Firing identifies the run of an @reboot job in a claim. A claim is a node's request to the cluster for permission to
+// start that run.
 type Firing struct {
 	Job string
 	// At is the zero time, which denotes the job's @reboot run under the current job-set ID.
@@ -19,7 +20,7 @@ type Firing struct {
 // Reboot reports whether f is the @reboot one-shot of its job.
 func (f Firing) Reboot() bool { return f.At.IsZero() }
 
-// Outcome is the result of one claim.
+// Outcome says whether a node's claim to run an @reboot job was granted, was denied, or is still pending.
 type Outcome int
 
 // The outcomes of a claim.
@@ -54,7 +55,7 @@ type Verdict struct {
 // CodeUnanswered means that too few voters have answered.
 const CodeUnanswered = "unanswered"
 
-// Refusal is the stable code of the reason why a voter refused.
+// Refusal is a stable code that says why a voter refused to vote for a claim to run an @reboot job.
 type Refusal string
 
 // The refusals of a voter. Only the last two are final.

@@ -54,8 +54,8 @@ func (v *View) Admitting(admits func(name string, tags []string) bool) *View {
 	return &narrowed
 }
 
-// IndirectWorker is a worker that this node does not connect to directly, because either that worker or this node is
-// confined.
+// IndirectWorker is a worker that this node knows only from the reports of voters, because either that worker or this
+// node is confined. A confined worker is a worker that the other nodes do not trust, and it connects only to voters.
 type IndirectWorker struct {
 	Name     string   `json:"name"`
 	Tags     []string `json:"tags,omitempty"`

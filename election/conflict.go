@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// Conflicts are the differences between nodes that pause Leader jobs. The lists are sorted.
+// Conflicts lists the problems that pause Leader jobs: duplicate node names, and peers that declare a different cluster
+// size or different election settings. Names, Sizes and Policies are sorted.
 type Conflicts struct {
 	Names    []string // node names that two or more processes use
 	Sizes    []int    // differing cluster sizes declared by peers with the same jobs

@@ -13,8 +13,12 @@
 // # Terms
 //
 //   - N is the cluster size, and the quorum is its strict majority, N/2 + 1.
-//   - A mutual peer agrees with this node, and reports that this node agrees with it.
-//   - A bridge is a node that this node cannot reach, but that enough mutual peers agree with to form a quorum.
+//   - A node agrees with a peer if the peer answered their latest exchange and has the same job-set ID, which is a
+//     fingerprint of the job definitions.
+//   - A peer is mutual if this node agrees with the peer, and the peer reports that it agrees with this node. Both must
+//     also have the same cluster size and election settings.
+//   - A bridge is a node that this node cannot reach, but that is known to have a quorum. This node knows that because
+//     enough of its mutual peers report the bridge as one of their own mutual peers.
 //   - An eligible node is a bridge, or a mutual peer that has a quorum. This node vouches for the eligible
 //     nodes by listing them in its report.
 //   - A contender is an unreachable node that might consider itself the owner of a job.
@@ -37,8 +41,9 @@
 // has merged the records of enough peers. The records are kept in memory, so the cluster counts as rebooted
 // once every process that held them has exited.
 //
-// The claimant first sends a trial ballot with Probe set, and asks for real votes only if a majority would
-// grant them. A vote cast before the cluster is ready would block the eventual leader. It keeps a [Tally], and
-// casts its own vote last. It abandons a pending one-shot only if the job ran elsewhere; records of votes for
-// the claimant itself do not count.
+// The process that asks for the votes is called the claimant. The claimant first sends a trial [Ballot] with Probe set,
+// which the voters answer without recording a vote. It asks for real votes only if a majority would grant them, because
+// a vote that was cast before the cluster is ready would block the node that eventually becomes the leader. The
+// claimant counts the answers in a [Tally], and casts its own vote last. It abandons a pending one-shot only if the job
+// ran elsewhere. A record of a vote for the claimant itself does not count as evidence of such a run.
 package election

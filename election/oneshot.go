@@ -18,8 +18,8 @@ type oneShot struct {
 	granted bool   // this node cast the vote itself, so the record is final
 }
 
-// OneShots are the @reboot records of one process, by job-set id. Call SetJobSet on the zero value first. They are
-// not safe for concurrent use.
+// OneShots holds one process's records of the @reboot jobs that have run or have received a vote, grouped by job-set
+// ID. Call SetJobSet before any other method. A OneShots is not safe for concurrent use.
 type OneShots struct {
 	ids  []string // latest first; ids[0] is the current one
 	sets map[string]map[string]oneShot

@@ -36,7 +36,8 @@ func (s Status) Fresh() bool {
 	return false
 }
 
-// Member is one entry of a members list: what a node reports about itself and its peers.
+// Member describes one node in Report.Members. That list has an entry for the reporting node itself, and entries for
+// its peers.
 type Member struct {
 	NodeName   string
 	InstanceID string

@@ -19,8 +19,9 @@ const maxUnreadyShown = 5
 // Lacks maps each job that a node cannot start to what is missing on the node, such as an account.
 type Lacks map[string]string
 
-// Readiness is a compact form of a node's Lacks that is used to choose owners. It is zero for nodes older than
-// version 0.5.
+// Readiness says which jobs a node cannot start, so that the election can prefer other nodes as their owners. It is a
+// compact form of the node's Lacks, with hashes instead of job names and without the reasons. Nodes older than version
+// 0.5 do not report it, so their Readiness is the zero value.
 type Readiness struct {
 	Reported  bool
 	Unready   string // digests of the names of jobs, separated by spaces

@@ -9,7 +9,8 @@ import (
 // a confined worker about a shortlist of each job's candidates. A node that is missing from a view can only make a
 // worker claim a job too early, and never makes it leave a job to nobody. The store decides between such claims.
 
-// Ranking lists the workers that may run a job, in the order in which they would own it if all were healthy.
+// Ranking lists the workers that may run a job, in order of preference for owning the job. The order assumes that every
+// worker is healthy.
 type Ranking struct {
 	Job     string
 	Workers []string
