@@ -1,7 +1,11 @@
-// Package gossip lets the agents of one cluster elect a leader and agree on the states of their jobs, without a database.
-// It runs hashicorp/memberlist over mutual TLS 1.3, with a fixed list of peers. memberlist's delegate state carries each
-// node's job-set ID, its instance ID, and the nodes that it sees, agrees with and vouches for. Package election computes
-// the leader from these states. The size of the cluster comes from the list of peers, so a failure never lowers the quorum.
+// Package gossip lets the agents of one cluster elect a leader and agree on the states of their jobs, without a
+// database. It runs hashicorp/memberlist over mutual TLS 1.3, with a configured list of peers. The size of the cluster
+// comes from that list, so a failure never lowers the quorum.
+//
+// Each node also has a state of its own, which memberlist carries to the peers as application data, through its
+// Delegate interface. A node's state contains its job-set ID, which is a fingerprint of its job definitions, and its
+// instance ID. The state also lists the nodes that the node sees, those that have the same jobs, and those that it
+// considers eligible to lead. Package election computes the leader from the states of the nodes.
 //
 // A [Manager] is one node. Start reading with manager.go, delegate.go and link.go.
 //
@@ -10,10 +14,13 @@
 //   - Instance: one process of an agent, identified by a random ID.
 //   - Session: one authenticated connection, which yamux divides into streams.
 //   - Link: the goroutine that keeps this node's outgoing session to one configured peer open.
-//   - Bound: a configured host is bound to the instance that last answered this node's connection to that host.
+//   - Bound: when this node connects to a configured host, it remembers which instance answered. The host is then
+//     bound to that instance, until a different instance answers there.
 //   - Exchange: one request for a peer's state. A round is a scheduled exchange with every peer.
 //   - Row: what this node knows about one peer. The table of rows produces the view, an election.View.
-//   - Beat: a message in which a node of the store lists its new values. See register.Beat.
+//   - Store: the key-value store that the nodes replicate among themselves, and that holds the states of the jobs.
+//   - Beat: a message in which a node tells a peer which values have changed in its copy of the store. See
+//     register.Beat.
 //   - One-shot: the single run of an @reboot job in the cluster.
 //
 // # How a change spreads
@@ -38,9 +45,10 @@
 //
 // # Connections
 //
-// One listener accepts TLS connections whose client certificate is signed by the cluster's CA. ALPN distinguishes sessions
-// from plain HTTPS for GET /peer. With [Pinned], a list of public keys replaces the CA, and a third protocol maintains
-// that list. An outgoing session requires a certificate for the configured host. A session has these layers:
+// One listener accepts TLS connections whose client certificate is signed by the cluster's CA. The client chooses one
+// of two protocols with ALPN: a session, or plain HTTPS for GET /peer. With [Pinned], a list of public keys replaces
+// the CA, and the listener offers a third protocol, with which the nodes maintain that list. When this node opens a
+// session, the peer must present a certificate for the configured host. A session has these layers:
 //
 //	TLS record layer
 //	  hello            u16 length, JSON: protocol range, instance ID. The accepting end sends first.
@@ -58,8 +66,9 @@
 // # Store
 //
 // A Manager is a store.Store. Package register defines the protocol, and the process's one [Replica] drives it: the
-// Replica handles all waiting events, syncs the disk once, and then replies. The members of the store are node names. A
-// message is accepted only on a session whose certificate names the configured host to which the sender is bound.
+// Replica handles all waiting events, syncs the disk once, and then replies. The store identifies its members by their
+// node names. A node accepts a message of the store only if a configured host is bound to the sending instance, and the
+// certificate of the session belongs to that host.
 //
 // A peer counts as available from its first beat on a stream. Streams are reliable, so a beat is sent only if the beat
 // or the list of members has changed, and an idle store sends nothing.
@@ -69,9 +78,9 @@
 //
 // # Workers
 //
-// With [Pinned], members can be workers, which packages election and register exclude from all majorities. Each node takes
-// the roles from its own member list. Ordinary workers have the same sessions as voters, so a change of roles does not
-// close any.
+// With [Pinned], a member is either a voter or a worker. A worker has no vote, so packages election and register do not
+// count it toward any majority. Each node looks up these roles in its own member list. A worker that is not confined
+// has the same sessions as a voter, so no session is closed when a member changes between the two roles.
 //
 // A confined worker does not listen. It opens one session to each voter, and the links at both ends share that session.
 // The worker's key identifies it, so the voter need not dial back. memberlist does not run over these sessions, because it
@@ -138,9 +147,9 @@
 //
 //	workers.go                roles, and comparing the jobs of workers
 //	confined.go               the session of a confined worker
-//	guard.go                  the [Guard] that checks all its input, and its rate limit
-//	brief.go                  the part of a voter's state that it receives
-//	pool.go                   the other workers that it must know, and their changes
-//	shortlist.go              which of those workers matter at the moment
+//	guard.go                  the [Guard] that checks all input from a confined worker, and the rate limit on that input
+//	brief.go                  the part of a voter's state that a confined worker receives
+//	pool.go                   the other workers that a confined worker must know, and changes to that list
+//	shortlist.go              which of those workers currently affect who owns a job
 //	bystander.go              fewer pings and polls for the other workers
 package gossip

@@ -36,7 +36,8 @@ type Guard interface {
 	Scope(worker string) Scope
 }
 
-// Scope is the part of the cluster that concerns a confined worker.
+// Scope says what a confined worker may access: the keys of the store that it may read or write, and the other workers
+// that a voter may tell it about.
 type Scope struct {
 	// Keys are the sorted store keys that the worker may write: the names of its Leader and PreferLeader jobs.
 	Keys []string `json:"keys,omitempty"`
@@ -50,8 +51,9 @@ type Scope struct {
 	RemovedHolders []string `json:"-"`
 }
 
-// Pool lists the workers that may run one of the jobs of a confined worker, including that worker. A Pool is never
-// changed. A voter prepares its part of the briefings once for all workers that share the same pointer.
+// Pool lists the workers that may run at least one of a confined worker's jobs, including the confined worker itself. A
+// Pool must not be modified. Confined workers with equal pools should share one *Pool, because a voter then prepares
+// its report on the pool's workers only once for all of them.
 type Pool struct{ Workers []election.IndirectWorker }
 
 func (s Scope) hasKey(key string) bool {

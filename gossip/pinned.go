@@ -26,7 +26,8 @@ type Pinned struct {
 	Store register.Members
 }
 
-// Roster knows the members' keys, and has its own protocol on the listener. Only Serve may block.
+// Roster knows the public keys of the members. It also serves a separate protocol on the Manager's listener, with which
+// nodes join the cluster and exchange their member lists. Serve is the only method that may block.
 type Roster interface {
 	// NameOf returns the member to which the key of a certificate currently belongs, or "" if there is none.
 	NameOf(leaf *x509.Certificate) string

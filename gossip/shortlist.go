@@ -13,7 +13,9 @@ import (
 // voter therefore lists only the workers that matter at the moment. Workers before version 0.10 get the whole Pool,
 // because they take a node that is not listed for a removed one.
 
-// Contest says which confined workers matter to the other workers. It is never changed.
+// Contest describes which workers compete for each job, and which workers have runs. A voter computes its shortlist
+// from the Contest. The shortlist contains the confined workers that currently affect who owns a job or that have a
+// run, and that the other workers must therefore know about. A Contest must not be modified.
 type Contest struct {
 	Rankings []election.Ranking
 	Holders  []string // the workers that have a run of a Leader or PreferLeader job
