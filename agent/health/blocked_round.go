@@ -14,7 +14,8 @@ import (
 // removed or renamed, or if many manual runs push its failure out of the recent records. The first blocked step then counts as
 // missed, because its work is still undone.
 
-// Prerequisite holds the recent records of a job that the evaluated job directly follows, oldest first.
+// Prerequisite holds the recent records, oldest first, of one of the jobs that the evaluated job lists in its "after"
+// setting.
 type Prerequisite struct {
 	Runs    []*history.Run // the ended runs
 	Running []history.Run

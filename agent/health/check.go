@@ -18,7 +18,8 @@ const (
 	Unknown
 )
 
-// Check is the state of one possible problem. A check that is not listed is passing, unless an unknown check covers it.
+// Check is the state of one possible problem. Passing checks are usually omitted. An omitted check counts as passing,
+// unless the Key of a check in the state Unknown matches it.
 type Check struct {
 	// Key is the key of the problem. An unknown check may have only the first parts of a key, and then applies to all
 	// problems whose keys begin with these parts.
@@ -38,7 +39,7 @@ func UnknownOnHost(job, host string) (checks []Check) {
 	return checks
 }
 
-// JobChecks is the part of a List that follows from the verdict on one job.
+// JobChecks holds the checks from the verdict on one job. List.AddJob adds them to the list of all problems.
 type JobChecks struct {
 	Checks []Check
 	status jobStatus

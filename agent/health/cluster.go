@@ -20,7 +20,8 @@ const (
 	conflictGrace = 4 * time.Second // allows for a reload of all nodes at once
 )
 
-// Away is roster.Node.Away.
+// Away reports whether a node is an absent worker that will be removed automatically if it stays absent. Such an
+// absence is not a problem. The method roster.Node.Away implements this function.
 type Away func(node string, status election.Status) bool
 
 // ClusterProblem is a current trouble of the kind that onTrouble reports, as seen by this node.

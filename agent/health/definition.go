@@ -8,8 +8,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// Definition holds the keys of a job that the rules read on every node. A host publishes these keys for its own jobs
-// in hostjobs.Summary, so that the voters reach the same verdict as the host.
+// Definition holds the settings of a job that every node needs to evaluate the job's health. A host publishes these
+// settings for its own jobs in hostjobs.Summary, so that the cluster's voting nodes reach the same verdict as the
+// host.
 type Definition struct {
 	Schedule *schedule.Schedule
 	Location *time.Location
@@ -52,7 +53,8 @@ func (d *Definition) firesAt(at time.Time) bool {
 // timeLimit returns the longest time that the user expects one attempt to take, or 0.
 func (d *Definition) timeLimit() time.Duration { return max(d.ExecutionTimeout, d.SLA.MaxRuntime) }
 
-// Lateness holds the keys that let a firing start late. Only a node that follows the job's firings needs them.
+// Lateness holds the settings of a job that allow a firing to start late. Only a node that follows the job's firings,
+// as described at Firings, needs these settings.
 type Lateness struct {
 	StartingDeadline time.Duration
 	SlotWait         time.Duration // how long a firing may wait for a slot; 0 if the user has set no such limit

@@ -7,7 +7,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// Dispute says that a node's jobs are outvoted: too few nodes share them, so they do not run as it has them.
+// Dispute describes a disagreement about the job definitions in which a node is outvoted: too few voters have the
+// same job set as that node, so the cluster does not use that node's definitions.
 type Dispute struct {
 	// Winners are the nodes whose jobs run instead, and JobSet is the ID of these if it is known. There are no
 	// winners if no job set has a majority.

@@ -1,25 +1,34 @@
 // Package health decides whether jobs and nodes are healthy. It uses no clock, lock, goroutine or I/O.
 //
-// Start with [Evaluate]. It takes a job's [Policy], its [Timeline] and the time, and returns a [Verdict] with the job's
-// checks. Package inspect collects the timelines, and the transcripts in testdata specify the rules.
+// Start with [Evaluate]. It takes a job's settings ([Policy]), what the node knows about the job ([Timeline]) and the
+// current time. It applies a set of rules, and returns a [Verdict] whose checks say which problems the job has.
+// Package inspect collects the timelines. The test transcripts in testdata specify the rules by example. The
+// following files contain the rules:
 //
-//	results.go, misses.go          which failed runs and missed firings still count
-//	stopped_round.go, rerun.go     when a round of a chain is done, and which command repairs a firing
-//	service.go                     how a process that is kept alive recovers
-//	deadline.go, grace.go          whether the job has succeeded in time
-//	suspensions.go, slots.go       the time that does not count: pauses, drains and waits behind healthy jobs
-//	longrun.go, interrupted.go     whether a run hangs, or its node does not answer
-//	failing_host.go                whether retries on other hosts hide a host on which jobs fail
-//	unaccounted.go                 whether a firing has no record
-//	sla*.go                        the limits of the job's sla
-//	verdict.go                     the conditions that follow, with their causes and advice
-//	blocked.go                     which steps of a chain an earlier job blocks
-//	check.go                       which problems are open, resolved or unknown
+//	results.go, misses.go        decide which failed runs and missed firings are still a problem
+//	stopped_round.go             decides whether a round of a chain that stopped at a job has been completed since
+//	rerun.go                     chooses the command that runs a failed or missed firing again
+//	service.go                   decides when a job that keeps a process running has recovered
+//	deadline.go, grace.go        decide whether the job has succeeded in time
+//	suspensions.go               finds the pauses and drains, which do not count against that deadline
+//	slots.go                     finds the waits for a slot that a healthy job holds, which do not count either
+//	longrun.go, interrupted.go   find runs that hang, and runs whose node does not answer
+//	failing_host.go              finds hosts on which jobs keep failing although retries on other hosts succeed
+//	unaccounted.go               finds firings that should have a record but do not
+//	sla*.go                      check the limits in the job's sla setting
+//	verdict.go                   turns the findings into conditions for users, each with its cause and advice
+//	blocked.go                   decides which steps of a chain are blocked by an earlier job
+//	check.go                     decides which problems are open, resolved or unknown
 //
-// The commands and the dashboard show [Verdict.Health]. /problems, the metrics and onProblem report the failing checks of
-// the same verdict. A problem of a node or of the cluster is called a trouble. cluster.go derives troubles from the
-// election's view, trouble.go derives them from what a node reports, and advice.go words them for the commands.
+// The commands and the dashboard show [Verdict.Health]. The /problems endpoint, the metrics and onProblem report the
+// failing checks of the same verdict.
 //
-// A host that decides its own firings evaluates its own timeline, and sends the result to the other nodes as a
-// [JobReport]. The reports are part of the timeline from which each node evaluates the job as a whole.
+// A problem of a node or of the cluster is called a trouble. cluster.go derives troubles from this node's view of the
+// election, and trouble.go derives them from what a node reports. advice.go contains the descriptions and the advice
+// that the commands print for troubles.
+//
+// Usually one node runs a job for the whole cluster. For an EveryNode job, or if there is no election, each host
+// instead decides its own firings: it schedules and runs the job independently of the other hosts. Such a host
+// evaluates its own timeline, and sends the result to the other nodes as a [JobReport]. Each node includes these
+// reports in the timeline from which it evaluates the job as a whole.
 package health

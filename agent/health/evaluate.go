@@ -25,7 +25,7 @@ type Verdict struct {
 	conditions []condition
 }
 
-// Need names a part of a timeline that is collected on request.
+// Need names a part of a Timeline that the caller collects only when Evaluate asks for it in Verdict.Needs.
 type Need int
 
 // The needs.

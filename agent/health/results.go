@@ -10,8 +10,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Results holds what the rules have concluded from a timeline. If each host decides its own firings, Latest and Misses
-// have an element for each affected host, the newest first.
+// Results holds what Evaluate has concluded from a timeline, such as which failures and missed firings are still a
+// problem. If each host runs the job independently (Policy.PerHost), the fields Latest and Misses have an element for
+// each affected host, the newest first.
 type Results struct {
 	Latest       []api.Run            // the unsuccessful runs that no later run has replaced
 	FailedAgain  []string             // the IDs of the runs in Latest that follow a permanent failure, with no success in between

@@ -12,7 +12,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// SelfReport is what only a node itself can know, and tells the others. Its JSON form is stored.
+// SelfReport contains the facts about a node that only the node itself can know. Each node sends its report to the
+// other nodes. The JSON form of the report is stored.
 type SelfReport struct {
 	// Tags let a node that has restarted find the jobs of a host that is down.
 	Tags     []string             `json:"tags,omitempty"`
@@ -46,7 +47,8 @@ type JobReport struct {
 	Missed      *api.Missed `json:"missed,omitempty"`       // the newest miss, unless a run has succeeded since
 }
 
-// FiringReport is the result of the rules about the firings that a node follows.
+// FiringReport says whether the firings of a job are on time, for example whether a firing has no record or a run is
+// taking too long. It covers the firings that one node follows, as described at Firings.
 type FiringReport struct {
 	Unaccounted time.Time    `json:"unaccounted,omitzero"` // a firing that has neither a record nor a reason to wait
 	HeldUntil   time.Time    `json:"held_until,omitzero"`  // see scheduler.Progress

@@ -8,7 +8,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Limits is the part of a timeline that the limits of an sla need. It covers the cluster or one host.
+// Limits is the part of a Timeline that is needed to check a job against its sla setting. It describes the job either
+// in the whole cluster or on one host.
 type Limits struct {
 	// Ended lists the recent runs, oldest first. It is read only if HasNewRuns is set, because State summarises the runs.
 	Ended      []*history.Run

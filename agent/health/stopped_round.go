@@ -39,7 +39,8 @@ func (s stop) joinedLater(step *ChainJob) bool {
 	return s.isFinal && !step.WasSkipped && len(step.Runs) == 0
 }
 
-// Remainder is the work that is left in a stopped round after its job has succeeded outside of the round.
+// Remainder is the work that is left in a round that stopped because the evaluated job failed or was missed. It
+// applies once that job has succeeded outside of the round, because such a run does not start the later steps.
 type Remainder struct {
 	Steps []string // the later steps with a command that have not succeeded
 	// Next lists the steps at which the round can continue. It is empty if the job must be repeated within the round.

@@ -25,7 +25,9 @@ type Policy struct {
 	Exempt   bool          // the job matches health.except on the evaluating node, or on the host that owns the job
 }
 
-// Timeline is what a node knows about a job, on all hosts or on one. Evaluate skips the rules whose part is nil.
+// Timeline is what a node knows about a job, either on all hosts or on one host. If Entry, Firings or Limits is nil,
+// Evaluate skips the rules that need that field. The fields that are collected on request may be nil until
+// Verdict.Needs asks for them.
 type Timeline struct {
 	// Clock converts the recorded times to the present setting of the clock. The records keep their original times,
 	// because firings are computed from them.
@@ -59,8 +61,9 @@ type Timeline struct {
 	Prerequisites []Prerequisite
 }
 
-// Firings describes the firings that a node follows. If each host decides its own firings, these are the firings of this
-// host. Otherwise they are the cluster's.
+// Firings describes the firings of a job that this node follows, which means that the node tracks their progress and
+// checks that they run on time. If each host runs the job independently (Policy.PerHost), these are the firings of
+// this host. Otherwise they are the firings of the whole cluster.
 type Firings struct {
 	Lateness
 	Progress *scheduler.Progress
@@ -89,7 +92,8 @@ func (f *Firings) allRuns(yield func(*history.Run) bool) {
 	}
 }
 
-// Upstream is the run of a job before a step. Both fields are zero if the run has no record.
+// Upstream describes the run, in one round, of a job that a step depends on. Both fields are zero if the run has no
+// record.
 type Upstream struct {
 	EndedAt time.Time
 	Running bool
