@@ -39,7 +39,8 @@ type Alarm struct {
 	Fold AlarmFold `json:"fold,omitzero"`
 }
 
-// AlarmFold links the record of one host's problem to the record of the alert that reports several such problems.
+// AlarmFold is the part of an Alarm that supports onProblem.fold, which reports the same problem on several hosts as
+// a single alert. That alert has its own Alarm, and the AlarmFold of each affected host refers to the alert.
 type AlarmFold struct {
 	// Into is the key of the alert. It is empty in the alert's own record.
 	Into string `json:"into,omitempty"`

@@ -12,7 +12,8 @@ import (
 // the timeout, such as "1m30s".
 const TimeoutNote = "ended by its executionTimeout of "
 
-// Ending says why a run did not end with a result of its own. The values are stored, and sent to other nodes.
+// Ending says why a run did not simply succeed or fail, for example because a user cancelled it or its exit code is
+// unknown. The values are stored, and sent to other nodes.
 type Ending string
 
 // The endings. A run that has simply succeeded or failed has none.

@@ -36,9 +36,9 @@ func DefaultLimits() Limits {
 	}
 }
 
-// DB stores runs, missed firings and annotations, and has a part for each other kind of data. All methods are safe for
-// concurrent use, and wait for the disk only if their comment says so. After Close, changes return ErrClosed or have
-// no effect.
+// DB stores runs, missed firings and annotations. Its exported fields give access to the other kinds of data, such as
+// alarms and pauses. All methods are safe for concurrent use, and wait for the disk only if their comment says so.
+// After Close, methods that change the DB return ErrClosed or have no effect.
 type DB struct {
 	Alarms  *Alarms
 	Pauses  *Pauses
@@ -84,7 +84,8 @@ func (h *DB) ReplicaID() (id string, number uint64) {
 	return h.replicaID, h.number
 }
 
-// Starting is a run whose process is about to start. If Name is not empty, Value is stored as by LocalKV.Set.
+// Starting is a run whose process is about to start. If Name is not empty, AddStarting also stores Value under that
+// name in the LocalKV. The scheduler uses this to write its journal entry together with the run.
 type Starting struct {
 	Run
 	Name  string `json:"value_name,omitempty"`

@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// Dump is the content of an in-memory DB, which is handed to the next agent. Other versions read its JSON form.
+// Dump is the content of a DB that has no file. During an in-place upgrade, the agent passes the Dump to the agent
+// that replaces it, so other versions read its JSON form.
 type Dump struct {
 	ReplicaID string   `json:"origin"`
 	Number    uint64   `json:"number"`

@@ -107,7 +107,8 @@ func (s *Pauses) moveClusterPauses() {
 	}
 }
 
-// EntryRecords holds the recent records of one entry under all names that it has had, oldest first. They must not be changed.
+// EntryRecords holds the recent records of one crontab entry, oldest first, including the records under its earlier
+// names. The records must not be changed.
 type EntryRecords struct {
 	Runs   []*Run
 	Missed []Missed

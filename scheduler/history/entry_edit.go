@@ -2,7 +2,8 @@ package history
 
 import "slices"
 
-// CrontabEdit describes the effects of an edit that the user may not expect.
+// CrontabEdit describes the side effects of editing a crontab that may surprise the user, such as the loss of a
+// pause.
 type CrontabEdit struct {
 	// LostPauses lists the pauses of the machine's entries that have no successor.
 	LostPauses []Pause
@@ -12,7 +13,8 @@ type CrontabEdit struct {
 	Guesses []Inheritance
 }
 
-// Inheritance says what a crontab entry has taken over from its predecessor.
+// Inheritance says whether a crontab entry has taken over a pause, a failure or a run in progress from its
+// predecessor, which is the entry that it replaced when the crontab was edited.
 type Inheritance struct {
 	Job                 string
 	Pause, Failure, Run bool

@@ -12,7 +12,8 @@ import (
 // maxVanished limits the removed entries that are remembered.
 const maxVanished = 1000
 
-// Lineage holds the earlier names of an entry of the machine's crontabs, or of a job with renamedFrom.
+// Lineage holds the earlier names of a job. A job can have earlier names if it has the renamedFrom setting, or if it
+// is an entry in one of the machine's crontabs, where an edit can change its name.
 type Lineage struct {
 	FormerNames []string `json:"former_names,omitempty"`
 	// FirstName identifies the entry's problems, so that an alert stays open when the entry is renamed. It may be "".

@@ -6,7 +6,8 @@ import "cmp"
 // numbers would have gaps and each host would need a watermark. Instead, the worker follows the order in which the
 // records have arrived in a voter's replica.
 
-// Excerpt has the shared records of some jobs.
+// Excerpt contains the records of selected shared jobs, that is, of jobs that do not belong to a single host. A
+// confined worker, which the cluster does not trust, receives excerpts instead of the whole history.
 type Excerpt struct {
 	ByJob map[string][]Essential // each list has the runs in progress first
 	Next  uint64                 // the position at which the next excerpt of these jobs begins

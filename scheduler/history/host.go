@@ -82,7 +82,9 @@ func (c *changes) ranOn(k *record[Run], node string) bool {
 	return k.value.Node == node || c.isOwnOf(k.replicaID, node) && !k.value.Inferred
 }
 
-// Host is a DB whose queries about the cluster return the records of one node, including those of its own jobs.
+// Host is a view of a DB that is restricted to one node. Queries that would cover the whole cluster, such as
+// ClusterRuns, return only the records of that node. They also find the records of jobs that belong to that node
+// alone.
 type Host struct {
 	*DB
 	node string

@@ -11,7 +11,8 @@ import (
 // JournalPrefix begins the names of the values in which the scheduler keeps its journal of granted runs.
 const JournalPrefix = "run "
 
-// Cancellation says why a run is being ended. It is zero for a run that is not. The field names are stored.
+// Cancellation says why a run is being cancelled. The zero value means that the run is not being cancelled. The field
+// names are stored.
 type Cancellation struct {
 	Text string `json:"Cancelled,omitempty"` // becomes Run.FailReason
 	Code Ending `json:"CancelCode,omitempty"`
@@ -25,8 +26,9 @@ func (c Cancellation) Ending() Ending {
 	return cmp.Or(c.Code, EndingInText(c.Text), Requested)
 }
 
-// JournalRun is the part of a journal value that the history reads after a crash, so that the history and the scheduler
-// record the same outcome for the run.
+// JournalRun is part of an entry in the journal, the list of granted runs that the scheduler keeps in the LocalKV.
+// The history reads this part after a crash, so that the history and the scheduler record the same outcome for the
+// run.
 type JournalRun struct {
 	ID string
 	Cancellation

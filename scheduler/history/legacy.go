@@ -31,7 +31,8 @@ type Owed struct {
 	Spans    []Span `json:"spans"`    // in order
 }
 
-// Seen is what a node tells the others about itself.
+// Seen is the information about itself that a node sends to the other nodes during replication: some of its settings,
+// and the scheduling progress that is needed for compatibility with versions before 0.3.
 type Seen struct {
 	// Volatile is set if the node has no data directory.
 	Volatile bool `json:"volatile,omitempty"`

@@ -22,8 +22,9 @@ const (
 	PlannedSilence PeriodKind = "silence"
 )
 
-// PlannedPeriod is the newest decision on a pause or a silence that begins at a later time. It applies on all nodes. Its
-// subject and From identify it.
+// PlannedPeriod is a pause or a silence that a user has scheduled to begin at a later time. It applies on all nodes.
+// A period is identified by From and by what it pauses or silences; see SameSubject. If the period is changed or
+// withdrawn, the newest decision takes precedence.
 type PlannedPeriod struct {
 	Kind PeriodKind `json:"kind"`
 	// Match and Pattern are Pause.Job and Pause.Pattern. For a silence, Match and Node are as in Silence.

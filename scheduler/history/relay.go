@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// Request asks all nodes for the changes of a replica that is gone. A node that answers is called a relay. Any relay
-// may lack records that another relay has, so an answer never closes a hole, and each relay sends all of its records,
-// newest first.
+// Request asks all nodes for the missing changes of a replica that is gone, and so can no longer send them itself. A
+// node that answers is called a relay. Each relay sends all the requested records that it has, newest first. Any
+// relay may lack records that a different relay has, so the ranges still count as missing after an answer.
 type Request struct {
 	ReplicaID string  `json:"origin"`
 	Missing   []Range `json:"lacks"` // newest first

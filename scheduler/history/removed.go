@@ -12,7 +12,8 @@ import (
 
 // This file deals with the records of jobs that are no longer configured.
 
-// Outlived says what has become of a job while one of its runs was in progress. The values are stored.
+// Outlived says whether a run's job was renamed or removed while the run was in progress. It is empty if neither
+// happened. The values are stored.
 type Outlived string
 
 // The values of Outlived.
@@ -58,7 +59,8 @@ const (
 	removedValue = "removed jobs"
 )
 
-// JobNames describes this node's configuration for ForgetRemovedJobs.
+// JobNames lists the jobs in this node's configuration, so that ForgetRemovedJobs can tell which jobs have been
+// removed.
 type JobNames struct {
 	Configured []string
 	// Complete is set if no job is missing from Configured because of an error. Agreed is set if the cluster has the same

@@ -126,7 +126,8 @@ type Run struct {
 	Output []Line `json:"-"`
 }
 
-// Limit is a number of slots that jobs share in the whole cluster, or on each node.
+// Limit restricts how many runs of the jobs that use it may be in progress at the same time, either in the whole
+// cluster or on each node. Each run takes one of its slots.
 type Limit struct {
 	Name  string `json:"name"`
 	Slots int    `json:"slots"` // how many runs may use it at a time, at least 1

@@ -12,8 +12,9 @@ import (
 	"github.com/yacron2/yacron2/internal/wallclock"
 )
 
-// Silence is the newest decision on whether the problems of some jobs or of a host are silenced. Match and Node
-// identify the silence. Package health decides which problems it covers.
+// Silence records a user's decision to silence the problems of some jobs or of a host, or to end such a silence.
+// Match and Node identify the silence, and the newest decision takes precedence. Package health decides which
+// problems a silence covers.
 type Silence struct {
 	Match string    `json:"match,omitempty"`
 	Node  string    `json:"node,omitempty"`

@@ -14,7 +14,8 @@ import (
 // TombstoneKind is the Annotation.Kind of a tombstone.
 const TombstoneKind = "dropped-run"
 
-// Tombstone is the Annotation.Data of a tombstone.
+// Tombstone identifies the firing and the attempt of a run that has ended without a record, for example because a
+// newer run replaced it. It is stored as the Data of an Annotation whose kind is TombstoneKind.
 type Tombstone struct {
 	Firing     time.Time `json:"firing,omitzero"`
 	RepeatedAt time.Time `json:"repeat,omitzero"`
