@@ -9,8 +9,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Grant is a run of another node that the cluster's state shows as in progress. A node that has started after the run may
-// have no record of the run.
+// Grant describes a run that is in progress on a different node, according to the cluster's state. If this node was
+// started after the run began, its history may not contain a record of the run.
 type Grant struct {
 	Firing      time.Time // zero for a start that is not tied to a firing
 	RequestedAt time.Time // when a user asked for the run; zero if it was scheduled

@@ -32,7 +32,7 @@ type Handover struct {
 	Runs []HandedRun `json:"runs,omitempty"`
 }
 
-// HandedRun is a run that has not ended.
+// HandedRun is a run that has not ended yet, and that a Dispatcher passes to its successor in a Handover.
 type HandedRun struct {
 	Record     history.Run      `json:"record"`
 	Process    *run.Handover    `json:"process,omitempty"` // nil for a manual start that is waiting for its grant

@@ -63,7 +63,8 @@ type NotStartedError struct {
 
 func (e *NotStartedError) Error() string { return "the job did not start: " + e.Reason }
 
-// WaitingError says that a manual start waits for a shared limit, or for the next agent. The job starts later.
+// WaitingError reports that a manual start was accepted, but that the job will start later. The start is waiting for
+// a free slot of a limit, for the new agent after an in-place upgrade, or for the node that owns the job.
 type WaitingError struct{ Reason string }
 
 func (e *WaitingError) Error() string { return e.Reason }

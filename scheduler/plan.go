@@ -11,7 +11,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/jobspec"
 )
 
-// Plan is a configuration as the Dispatcher sees it.
+// Plan is the part of the configuration that the Dispatcher needs: the jobs, and a few settings of the cluster.
+// Dispatcher.Apply puts a Plan into effect.
 type Plan struct {
 	Jobs  []*jobspec.Job // in configuration order, names unique
 	Elect bool           // election is configured

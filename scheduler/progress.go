@@ -7,7 +7,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// Progress says which firings of a job must have a record by now, according to this node's copy of its state.
+// Progress says which firings of a job should have a record in the history by now. It is derived from this node's
+// copy of the state of the job's chain.
 type Progress struct {
 	Shared bool // the state is in the cluster's store
 	// Since is when the current schedule took effect. Every later firing either has an outcome or is pending.

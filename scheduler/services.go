@@ -11,7 +11,8 @@ import (
 // People start servers from the machine's crontabs, and cron does not wait for them when it stops. Neither does the
 // agent, if the entry is declared to be a service. The run stays in the journal, from which the next agent adopts it.
 
-// Services describes the runs that a stopping agent does not wait for.
+// Services says which entries of the machine's crontabs are services, which keep a process running instead of
+// finishing a task. A stopping agent does not wait for their runs to end.
 type Services struct {
 	Patterns []string // the names of the entries that are services in addition to the @reboot entries
 	Boot     string   // see history.LeftRunning

@@ -10,9 +10,11 @@ import (
 type (
 	// Trigger says why a run was started.
 	Trigger = outcome.Trigger
-	// Decided is the outcome of one firing, or of several in a row with the same outcome.
+	// Decided describes what happened to a firing, for example that it was run, skipped or missed. One value can cover
+	// several consecutive firings with the same outcome.
 	Decided = outcome.Decided
-	// Skip is the data of an annotation of SkipKind.
+	// Skip says which firings of a job were skipped, and why. The history stores it as the data of an annotation whose
+	// kind is SkipKind.
 	Skip = outcome.Skip
 	// StepState is the state of a job in one round of its chain.
 	StepState = display.State
