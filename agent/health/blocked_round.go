@@ -7,7 +7,6 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // The problem of the job that has stopped a round stands in for the blocked steps. That problem ends early if the job is
@@ -73,12 +72,12 @@ func (e *evaluator) newestBlockedRound() (round *blockedRound) {
 	if skip := e.NewestSkip; skip != nil {
 		newest = skip.Firing
 		if skip.Blocked {
-			miss := history.Missed{Job: e.Entry.Name, Node: skip.Node, Firing: skip.Firing, At: skip.Firing, Reason: outcome.BlockedText}
+			miss := history.Missed{Job: e.Entry.Name, Node: skip.Node, Firing: skip.Firing, At: skip.Firing, Reason: scheduler.BlockedText}
 			round = &blockedRound{miss, skip.RepeatedAt}
 		}
 	}
 	if n := len(e.Misses); n > 0 && len(e.Definition.After) > 0 {
-		if m := e.Misses[n-1]; m.Reason == outcome.MovedText && m.Firing.After(newest) {
+		if m := e.Misses[n-1]; m.Reason == scheduler.MovedText && m.Firing.After(newest) {
 			round = &blockedRound{Missed: m}
 		}
 	}

@@ -23,7 +23,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/jobspec"
-	"github.com/yacron2/yacron2/scheduler/outcome"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
@@ -149,7 +148,7 @@ func (s *script) apply(words []string) {
 	case "reopened":
 		s.progress.Open = []time.Time{period.First}
 	case "moved":
-		s.misses = append(s.misses, history.Missed{Job: "j", Firing: period.First, At: period.First, Node: node, Code: scheduler.CodeRemoved, Reason: outcome.MovedText})
+		s.misses = append(s.misses, history.Missed{Job: "j", Firing: period.First, At: period.First, Node: node, Code: scheduler.CodeRemoved, Reason: scheduler.MovedText})
 	case "fifty-manual-successes":
 		for i := range 50 {
 			at := period.First.Add(time.Duration(i) * time.Second)
