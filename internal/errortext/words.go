@@ -43,7 +43,7 @@ func (all words) isCode(i int) bool {
 	}
 	const longestCode = len("0x80070005")
 	hasLabel := isAmong(codeLabels, before.text) && len(w.text) <= longestCode
-	isAfterProgram := isNumber(w.text) && len(w.text) <= 3 && w.gap == ": (" // curl: (28)
+	isAfterProgram := isNumber(w.text) && len(w.text) <= 3 && w.gap == ": ("                    // curl: (28)
 	followsPrefix := consistsOf(before.text, capitals) && w.gap == "-"                          // ORA-01555
 	beginsWithPrefix := consistsOf(withoutDigits(w.text), capitals) && !beginsWithDigit(w.text) // TS2304
 	isVendorCode := (followsPrefix || beginsWithPrefix) && strings.HasPrefix(after.gap, ": ")
