@@ -14,8 +14,8 @@ import (
 //
 // Each voter decides for its own link, and tells the worker in the brief. Versions before 0.10 never treat a link this way.
 const (
-	bystanderPingEvery = 20 * time.Second
-	bystanderIdleLimit = 25 * time.Second // as confinedIdleLimit
+	bystanderPingEvery = 15 * time.Second
+	bystanderIdleLimit = 20 * time.Second // as confinedIdleLimit
 	// bystanderPollEvery is how often the link of a bystander checks for changes whose announcement was lost.
 	bystanderPollEvery = 4 * time.Minute
 	// bystanderRepeatAfter is how long a beat of the store may stay unconfirmed before it is sent again. More frequent

@@ -16,7 +16,9 @@ import (
 
 // In the pool of playLongPool, the workers g, h and i are bystanders.
 
-func manualPoolJob() []object { return []object{{"name": "leader", "schedule": "manual", "command": "0"}} }
+func manualPoolJob() []object {
+	return []object{{"name": "leader", "schedule": "manual", "command": "0"}}
+}
 
 // unplug cuts a worker off without closing its connections.
 func (p *pool) unplug(worker *node) (heal func()) { return p.net.cut([]*node{worker}, p.voters) }
@@ -35,7 +37,7 @@ func TestBystanderIsCheckedAsSoonAsItBecomesACandidate(t *testing.T) {
 	testutil.Costly(t)
 	playLongPool(t, manualPoolJob(), func(p *pool) {
 		next := p.workers[3]
-		for _, second := range []time.Duration{1, 8, 15} { // One of these rounds begins just after a ping.
+		for _, second := range []time.Duration{1, 6, 11} { // One of these rounds begins just after a ping.
 			sleepUntilSecond(second * time.Second)
 			heal := p.unplug(next)
 			for _, n := range p.workers[:3] {
