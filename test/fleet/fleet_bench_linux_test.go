@@ -16,7 +16,7 @@ import (
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 )
 
-// BenchmarkFleet takes about 15 minutes for each of the numbers of workers in YACRON2_FLEET.
+// BenchmarkFleet runs once for each number of workers in YACRON2_FLEET. With 1,000 workers it takes about 17 minutes.
 func BenchmarkFleet(b *testing.B) {
 	for size := range strings.SplitSeq(cmp.Or(os.Getenv("YACRON2_FLEET"), "1000"), ",") {
 		workers, err := strconv.Atoi(size)
