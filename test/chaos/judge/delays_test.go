@@ -49,7 +49,7 @@ func TestPreferLeaderRepeatsOnlyIfTheNodesHaveNotMet(t *testing.T) {
 	}
 }
 
-func TestForbidSkipsWhileANodeThatIsCutOffMayHoldAGrant(t *testing.T) {
+func TestForbidSkipsWhileANodeThatIsCutOffOrFrozenMayHoldAGrant(t *testing.T) {
 	for name, c := range map[string]struct {
 		cut, recorded float64
 		mayBeSkipped  bool
@@ -58,8 +58,10 @@ func TestForbidSkipsWhileANodeThatIsCutOffMayHoldAGrant(t *testing.T) {
 		"a cut before the firing":       {55, 131, false},
 		"a record before the cut's end": {60.1, 70, false},
 	} {
-		w := healthy().erase("forbid").miss("forbid", "").fault(Cut, c.cut, 130, "c")
-		w.Shown["forbid"].Missed[0].At.Time = at(c.recorded)
-		assert.Equal(t, c.mayBeSkipped, w.mayBeForbidden(w.job("forbid"), at(120)), "whether the next firing may be skipped after %s", name)
+		for _, w := range []*world{healthy().fault(Cut, c.cut, 130, "c"), healthy().fault(Freeze, c.cut, 130, "c")} {
+			w.erase("forbid").miss("forbid", "")
+			w.Shown["forbid"].Missed[0].At.Time = at(c.recorded)
+			assert.Equal(t, c.mayBeSkipped, w.mayBeForbidden(w.job("forbid"), at(120)), "whether the next firing may be skipped after %s (%s)", name, w.lastFault().Kind)
+		}
 	}
 }

@@ -73,11 +73,12 @@ func (e *Evidence) unusedGrants(j Job, before time.Time) (grants []Run) {
 			add(s.Node, s.Firing.Time)
 		}
 	}
-	// A node that is cut off while it writes a grant gives the grant back when it returns. The firing is missed only then.
+	// A node that is cut off or frozen while it writes a grant gives the grant back when it returns. The firing is missed
+	// only then.
 	for _, m := range e.Shown[j.Name].Missed {
 		for _, node := range e.Setup.Nodes {
-			heldUntilReturn := func(cut Fault) bool { return !cut.From.Before(m.Firing.Time) && m.At.After(cut.Undoing) }
-			if slices.ContainsFunc(e.faults(node, m.Firing.Time, m.Firing.Add(slack), Cut), heldUntilReturn) {
+			heldUntilReturn := func(f Fault) bool { return !f.From.Before(m.Firing.Time) && m.At.After(f.Undoing) }
+			if slices.ContainsFunc(e.faults(node, m.Firing.Time, m.Firing.Add(slack), Cut, Freeze), heldUntilReturn) {
 				add(node, m.Firing.Time)
 			}
 		}
