@@ -296,7 +296,7 @@ bin/etcd: tools/etcd/go.mod tools/etcd/go.sum
 
 .PHONY: upgrades
 upgrades: ## Upgrade a cluster on each backend from the previous version, with faults for CHAOS_TIME
-	$(MAKE) chaos CHAOS_SETUP='gossip3+upgrade etcd+upgrade consul+upgrade kubernetes+upgrade'
+	$(MAKE) chaos CHAOS_SETUP='gossip3+upgrade gossip3+confined+upgrade etcd+upgrade consul+upgrade kubernetes+upgrade'
 
 .PHONY: netns
 netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
