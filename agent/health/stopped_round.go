@@ -123,6 +123,9 @@ func (e *evaluator) remainder(s stop, repairedAt time.Time) (rest Remainder) {
 			readyAt = timing.Later(readyAt, reachedAt[name])
 		}
 		isLater := !readyAt.IsZero()
+		if isLater && job.RunsAfterFailure && job.succeededAfter(s) { // The failure has not stopped this step.
+			readyAt = s.at
+		}
 		succeededAt := e.firstSuccess(s, &job, readyAt)
 		isDone[job.Name] = job.SwitchedOff || !succeededAt.IsZero() || isLater && s.joinedLater(&job)
 		if !isLater {
@@ -142,6 +145,13 @@ func (e *evaluator) remainder(s stop, repairedAt time.Time) (rest Remainder) {
 		rest.Next = nil
 	}
 	return rest
+}
+
+// succeededAfter reports whether the job has succeeded in the round of a stop, and after that stop.
+func (j *ChainJob) succeededAfter(s stop) bool {
+	return slices.ContainsFunc(j.Runs, func(run *history.Run) bool {
+		return succeeded(run) && run.Firing.Equal(s.firing) && run.FinishedAt.After(s.at)
+	})
 }
 
 // firstSuccess returns when a job first succeeded after both a stop and readyAt, or the zero time. readyAt is zero for a job
