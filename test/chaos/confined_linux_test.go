@@ -23,7 +23,7 @@ func (s *setup) addConfined() {
 }
 
 // pinToConfined gives jobs of each kind to the confined workers, and their tag to the kinds that they must not get.
-func pinToConfined(jobs []job) []job {
+func (s setup) pinToConfined(jobs []job) []job {
 	type spec = judge.Job
 	jobs = append(jobs,
 		job{Job: spec{Name: "web-tick", Period: 2 * time.Second}},
@@ -33,6 +33,9 @@ func pinToConfined(jobs []job) []job {
 		job{Job: spec{Name: "mixed-first", Period: 6 * time.Second}},
 		job{Job: spec{Name: "mixed-step", After: []string{"mixed-first"}}},
 	)
+	if s.upgrade { // In version 0.9, this PreferLeader job stays with a worker that has lost its majority.
+		named(jobs, "web-fetch").Policy = judge.Leader
+	}
 	pin := func(selector string, nodes []string, names ...string) {
 		for _, name := range names {
 			j := named(jobs, name)

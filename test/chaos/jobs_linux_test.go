@@ -106,7 +106,7 @@ func workload(s setup) []job {
 		jobs = append(jobs, needyJob())
 	}
 	if s.Confined != nil {
-		jobs = pinToConfined(jobs)
+		jobs = s.pinToConfined(jobs)
 	}
 	if !s.single() && !s.upgrade {
 		jobs = append(jobs, poolJobs(s)...)
