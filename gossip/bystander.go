@@ -16,7 +16,8 @@ import (
 const (
 	bystanderPingEvery = 15 * time.Second
 	bystanderIdleLimit = 20 * time.Second // as confinedIdleLimit
-	// bystanderPollEvery is how often the link of a bystander checks for changes whose announcement was lost.
+	// bystanderPollEvery is the least time between two checks for changes whose announcement was lost. The first round
+	// after that time makes the check.
 	bystanderPollEvery = 4 * time.Minute
 	// bystanderRepeatAfter is how long a beat of the store may stay unconfirmed before it is sent again. More frequent
 	// repetitions to a whole fleet would delay the confirmations further.

@@ -83,15 +83,16 @@ func TestStartOfAWorkerDoesNotWakeTheOthers(t *testing.T) {
 		p.voters[0].applyJobs(inventoryJobs)
 		restarted, bystander := p.workers[0], p.workers[1]
 		sleep(time.Minute)
+		const window = 9 * time.Minute // two cycles of a bystander's polls
 		receivedDuring := func(restarts int) int64 {
 			began, before := time.Now(), bystander.bytesRead.Load()
 			for i := range time.Duration(restarts) {
 				restarted.shutDown()
 				restarted.start()
-				sleep(time.Until(began.Add((i + 1) * time.Minute / time.Duration(restarts))))
+				sleep(time.Until(began.Add((i + 1) * window / time.Duration(restarts))))
 			}
 			return bystander.bytesRead.Load() - before
 		}
-		assert.Less(p.t, receivedDuring(12), receivedDuring(2)*5/4, "bytes that a different worker receives in a minute")
+		assert.Less(p.t, receivedDuring(24), receivedDuring(2)*5/4, "bytes that a different worker receives")
 	})
 }
