@@ -306,6 +306,9 @@ func (r *simRun) heal(t *testing.T) {
 	} else if _, err := grant(leader.m, election.Firing{Job: "last", At: time.Now().UTC()}); err != nil {
 		r.fail("after all faults, a write fails: %v", err)
 	}
+	if r.Slow > 0 { // The heartbeats conflict on a slow store, and each conflict can cost a node one lease duration.
+		<-time.After(time.Duration(r.Nodes) * simTTL)
+	}
 	for _, n := range r.nodes {
 		if _, reachable := n.m.Heard(); !reachable {
 			r.fail("after all faults, %s cannot write", n.store.who.NodeName)
