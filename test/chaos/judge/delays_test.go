@@ -65,3 +65,18 @@ func TestForbidSkipsWhileANodeThatIsCutOffOrFrozenMayHoldAGrant(t *testing.T) {
 		}
 	}
 }
+
+func TestConfinedWorkersMayRepeatAFiringOnlyWithoutAnyVoter(t *testing.T) {
+	for name, c := range map[string]struct {
+		stopped   []string
+		mayRepeat bool
+	}{
+		"all voters": {[]string{"a", "b", "c"}, true},
+		"two voters": {[]string{"a", "b"}, false},
+	} {
+		w := healthy().fault(Stop, 50, 70, c.stopped...)
+		w.Setup.Confined = []string{"w1", "w2"}
+		first, second := Run{Node: "w1", Firing: at(60), Start: at(60)}, Run{Node: "w2", Firing: at(60), Start: at(60.1)}
+		assert.Equal(t, c.mayRepeat, w.mayRepeat(first, second), "whether the firing may run twice after %s have stopped", name)
+	}
+}

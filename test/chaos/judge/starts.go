@@ -67,7 +67,9 @@ func preferLeaderTwice(e *Evidence) Verdict {
 func (e *Evidence) mayRepeat(first, second Run) bool {
 	from, to := first.Firing, second.Start
 	connecting := from.Before(e.From)
-	partitioned := e.unsettled(anyNode, from, to, partitions...)
+	hasConfinedNode := e.Setup.IsConfined(first.Node) || e.Setup.IsConfined(second.Node)
+	withoutVoters := len(e.healthy(e.voters(from, to), from, to)) == 0 // A confined worker connects only to the voters.
+	partitioned := e.unsettled(anyNode, from, to, partitions...) || hasConfinedNode && withoutVoters
 	withoutData := e.unsettled(anyNode, from, to, Wipe) && (e.Setup.Joins || !e.quorate(from, to))
 	withoutSpace := e.unsettled(anyNode, from, to, DiskFull) && !e.quorate(from, to)
 	unannounced := e.hit(first.Node, from, first.Start.Add(slack), crashes...)
