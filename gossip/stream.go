@@ -41,12 +41,10 @@ type outlet struct {
 	checkpoint *checkpoint // of the session
 	instance   string
 	queue      chan *register.Message
-	beat       *register.Beat // the last queued beat, if it was quiet
+	bystander  func() bool    // as in sessionConfig
+	beat       *register.Beat // the last queued beat
+	beatAt     time.Time      // when beat was queued
 	version    uint64         // of the members in the newest message that was queued
-
-	bystander func() bool    // as in sessionConfig
-	offer     *register.Beat // the last queued beat, if it was not quiet
-	offeredAt time.Time
 
 	// busy is set while a large beat is on its way. The register repeats a beat until the peer confirms it, so on a slow
 	// link the repetitions would pile up and delay that confirmation.
@@ -59,14 +57,12 @@ type outlet struct {
 // send queues a message. It returns false if the message contains nothing new or the queue is full.
 func (o *outlet) send(m register.Message) bool {
 	if m.Members.Version != o.version {
-		o.offer = nil
 		o.beat = nil // The next change of members waits for a beat under the new list, even an unchanged beat.
 	}
-	if a, b := o.beat, m.Beat; a != nil && b != nil && quiet(b) && a.Process == b.Process && a.Upto == b.Upto &&
-		a.SeenProcess == b.SeenProcess && a.SeenUpto == b.SeenUpto && slices.Equal(a.Configured, b.Configured) {
+	if o.isNeedlessRepeat(m.Beat) {
 		m.Beat = nil
 	}
-	if isLarge(m.Beat) && o.busy.Load() || o.isEarlyRepeat(m.Beat) {
+	if isLarge(m.Beat) && o.busy.Load() {
 		m.Beat = nil
 	}
 	if len(m.Requests) >= manyKeys && o.clogged.Load() {
@@ -84,18 +80,24 @@ func (o *outlet) send(m register.Message) bool {
 	o.queue <- new(m) // This is the only sender.
 	o.version = m.Members.Version
 	if m.Beat != nil {
-		o.beat, o.offer = m.Beat, nil
-		if !quiet(m.Beat) {
-			o.beat, o.offer, o.offeredAt = nil, m.Beat, time.Now()
-		}
+		o.beat, o.beatAt = m.Beat, time.Now()
 	}
 	return true
 }
 
-// isEarlyRepeat reports whether the link of a bystander has recently carried the same beat. b may be nil.
-func (o *outlet) isEarlyRepeat(b *register.Beat) bool {
-	isRecent := o.offer != nil && time.Since(o.offeredAt) < bystanderRepeatAfter
-	return b != nil && isRecent && o.bystander != nil && o.bystander() && reflect.DeepEqual(b, o.offer)
+// isNeedlessRepeat reports whether b, which may be nil, repeats the previous beat and need not be sent. A quiet beat is never
+// repeated. Any other beat is repeated until the peer confirms it, but only rarely on the link of a bystander.
+func (o *outlet) isNeedlessRepeat(b *register.Beat) bool {
+	a := o.beat
+	if a == nil || b == nil {
+		return false
+	}
+	if quiet(a) && quiet(b) {
+		sameProgress := a.Process == b.Process && a.Upto == b.Upto && a.SeenProcess == b.SeenProcess && a.SeenUpto == b.SeenUpto
+		return sameProgress && slices.Equal(a.Configured, b.Configured)
+	}
+	isBystander := o.bystander != nil && o.bystander()
+	return isBystander && time.Since(o.beatAt) < bystanderRepeatAfter && reflect.DeepEqual(a, b)
 }
 
 // awaitDelivery clears busy after the data that was written has arrived, and the peer has had as long again to answer.
