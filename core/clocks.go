@@ -40,7 +40,7 @@ type ClockRepair struct {
 }
 
 // Position records how far a schedule had been processed before a rewind, so that the rewind can be undone. Its fields
-// correspond to those of Progress. Next is reset to 0 when the timetable changes.
+// correspond to Progress.Decided and Progress.Next. Next is reset to 0 when the timetable changes.
 type Position struct{ Decided, Next Time }
 
 const (

@@ -27,7 +27,7 @@ type alarmKey struct{ job, check, node string }
 
 func keyOf(r history.Alarm) alarmKey { return alarmKey{r.Job, r.Check, r.Node} }
 
-// detectedProblem identifies the problem that a check has found. A nil *detectedProblem means that there is none.
+// detectedProblem identifies the problem that a check has found. A nil pointer means that the check has passed.
 type detectedProblem struct {
 	id string // the same on all nodes, and for as long as the problem lasts
 }

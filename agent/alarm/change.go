@@ -30,7 +30,8 @@ func (w *problemWatcher) recordChange(c problemChange, now time.Time) {
 	}
 }
 
-// addMessage adds the message about a change to its record. The results are those of changedRecord. mu is held.
+// addMessage adds the message about a change to its record. It returns the changed record, and false if this
+// process must not change the record. mu is held.
 func (w *problemWatcher) addMessage(c problemChange, now time.Time) (r history.Alarm, ok bool) {
 	r, ok = w.changedRecord(c, now)
 	if !ok {

@@ -75,8 +75,8 @@ func (s *sender) aboutOwnPause(n *history.Annotation, p *history.Pause) bool {
 	return !s.isForeign(n.Job) && s.hasRoomFor(n.Job)
 }
 
-// aboutItself marks an annotation as that of one host. It then has a list of its own, and its readers trust it no
-// further.
+// aboutItself marks an annotation as belonging to one host. The history then keeps the annotation in that host's list,
+// and readers apply it only to that host.
 func aboutItself[T any](s *sender, n *history.Annotation, _ *T) bool {
 	n.HostJob = true
 	if now, reliable := s.clock(); reliable && wallclock.InFuture(n.At, now) {

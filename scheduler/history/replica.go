@@ -65,7 +65,7 @@ type Batch struct {
 	Relay string `json:"-"`
 }
 
-// Replica exchanges the runs, missed firings, annotations and alarms of a DB with those of other nodes.
+// Replica exchanges the runs, missed firings, annotations and alarms of a DB with other nodes.
 type Replica struct {
 	*changes
 	records     *recordSet

@@ -19,8 +19,8 @@ const maxConfinedSets = 512 << 10
 // ofConfined reports whether an annotation of this package is from a confined worker. Voters mark those with HostJob.
 func ofConfined(n *history.Annotation) bool { return n.HostJob }
 
-// idIn returns the ID of a schedule set or a replica in an annotation. Those of a confined worker equal no other
-// node's.
+// idIn returns the ID of a schedule set or a replica in an annotation. The IDs of a confined worker never equal
+// the IDs of a different node.
 func idIn(n *history.Annotation, id string) string {
 	if ofConfined(n) {
 		return n.Node + "\x00" + id
