@@ -16,13 +16,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler/valuefile"
 )
 
-// ownNames are the variables that the agent sets for its jobs. If the agent was itself started as a job,
-// the values that it inherited do not apply to its own jobs.
-var ownNames = []string{
-	"YACRON2_JOB_NAME", "YACRON2_FIRING", "YACRON2_ATTEMPT", run.IDVariable, "YACRON2_NODE", "YACRON2_FENCING_TOKEN",
-	"YACRON2_DATE", valuefile.Variable,
-}
-
 // cronShell is the value that cron gives to SHELL.
 const cronShell = "/bin/sh"
 
@@ -36,10 +29,11 @@ func usableShell(shell string) string {
 }
 
 // inheritedEnvironment returns what every job inherits. It adds HOSTNAME if that is missing. It also adds
-// HOME, LOGNAME and SHELL, which systemd does not set for a service without a user.
+// HOME, LOGNAME and SHELL, which systemd does not set for a service without a user. If the agent was itself started as a job,
+// the variables of that run do not apply to the agent's own jobs.
 func inheritedEnvironment(environ []string) []string {
 	env := slices.DeleteFunc(slices.Clone(environ), func(pair string) bool { return strings.Index(pair, "=") <= 0 })
-	env = mergeVariables(withoutVariables(env, slices.Concat(ownNames, run.ServiceVariables(env))))
+	env = mergeVariables(withoutVariables(env, slices.Concat(jobspec.AgentVariables, run.ServiceVariables(env))))
 	missing := func(name string) bool {
 		return !slices.ContainsFunc(env, func(pair string) bool { return variableName(pair) == name })
 	}
@@ -119,7 +113,7 @@ func (active *activeRun) environment(host runHost, started time.Time) []string {
 		inherited, implied = nil, nil
 	}
 	configured := slices.Concat(implied, job.Environment, active.received, active.parameters)
-	env := make([]string, 0, len(inherited)+len(configured)+len(ownNames))
+	env := make([]string, 0, len(inherited)+len(configured)+len(jobspec.AgentVariables))
 	env = withoutVariables(append(env, inherited...), job.WithheldEnv)
 	for _, v := range configured {
 		env = append(env, v.Key+"="+v.Value)

@@ -74,9 +74,9 @@ func (active *activeRun) secrets(inherited []string) (values []string) {
 	return values
 }
 
-// environOf returns the environment of an adopted run without the variables in ownNames, or nothing if the
+// environOf returns the environment of an adopted run without jobspec.AgentVariables, or nothing if the
 // system does not expose it. It is needed to mask secrets, because a crash loses the run's parameters and the
 // configuration may have changed.
 func environOf(id *run.Identity, t *run.Termination) []string {
-	return withoutVariables(id.Environ(t), ownNames)
+	return withoutVariables(id.Environ(t), jobspec.AgentVariables)
 }

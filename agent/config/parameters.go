@@ -9,12 +9,6 @@ import (
 // maxVariable is the length of NAME=value, in bytes, at which Linux refuses to start a program.
 const maxVariable = 128 << 10
 
-// agentVariables are the variables that the agent sets for a run, after the job's own variables.
-var agentVariables = []string{
-	"YACRON2_JOB_NAME", "YACRON2_NODE", "YACRON2_RUN_ID", "YACRON2_FIRING", "YACRON2_DATE", "YACRON2_OUTPUT",
-	"YACRON2_ATTEMPT", "YACRON2_FENCING_TOKEN",
-}
-
 // parameters reads the variables that a user or an earlier job can set.
 func (b *jobBuilder) parameters() {
 	items := b.all.get("parameters").elements()
@@ -65,7 +59,7 @@ func (b *jobBuilder) parameters() {
 		} else {
 			b.noteInvalidEmptyValue(&p, name.pos)
 		}
-		if slices.Contains(agentVariables, p.Name) {
+		if slices.Contains(jobspec.AgentVariables, p.Name) {
 			b.note(name.pos, "parameters.name", "the agent sets "+p.Name+" itself, and its value takes precedence over the default, -set and from",
 				"rename the parameter")
 		}

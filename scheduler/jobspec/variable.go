@@ -16,6 +16,12 @@ type EnvVar struct {
 	Secrecy    Secrecy `json:",omitempty"`
 }
 
+// AgentVariables are the variables that the agent sets for a run, after the job's own variables.
+var AgentVariables = []string{
+	"YACRON2_JOB_NAME", "YACRON2_NODE", "YACRON2_RUN_ID", "YACRON2_FIRING", "YACRON2_DATE", "YACRON2_OUTPUT",
+	"YACRON2_ATTEMPT", "YACRON2_FENCING_TOKEN",
+}
+
 var variableName = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // IsVariableName reports whether a name is a portable name of a shell variable.
