@@ -52,7 +52,7 @@ func (c *Chain) sourceOf(r *Round, step *Work, job string, facts JobFacts) Sourc
 		}
 	case w.Phase != Settled:
 		return Source{Job: job, Status: NotArrived}
-	case w.Result == Lost || w.Result == Unknown || w.WasGranted && w.Cause == Superseded:
+	case w.wasLostOrReplaced():
 		return Source{Job: job, Status: NeverKnown}
 	case w.isRestoredResult():
 		wanted = func(record *Record) bool {
@@ -85,7 +85,15 @@ func (c *Chain) hasFormerJob(r *Round) bool {
 // mayHaveRunUnseen reports whether the job may have run although w says that it did not: the result was only presumed
 // when the round was reopened, or a different lane has started the job.
 func (w *Work) mayHaveRunUnseen() bool {
-	return w.Result.provesNoStart() && w.Cause == NoTrace || w.Result == Skipped && w.WasGranted
+	isPresumed := w.Result.provesNoStart() && w.Cause == NoTrace
+	startedInOtherLane := w.Result == Skipped && w.WasGranted
+	return isPresumed || startedInOtherLane
+}
+
+// wasLostOrReplaced reports whether the last attempt has ended without a result of its own.
+func (w *Work) wasLostOrReplaced() bool {
+	wasReplaced := w.WasGranted && w.Cause == Superseded
+	return w.Result == Lost || w.Result == Unknown || wasReplaced
 }
 
 // isRestoredResult reports whether w represents a run from before its round was reopened; see Request.Ended.
@@ -133,7 +141,9 @@ func (c *Chain) sourcesOf(r *Round, w *Work, jobs []string, facts map[string]Job
 // an earlier attempt, because that record has the values of the start.
 func (c *Chain) awaitedRecords(r *Round, w *Work, j *Job, facts map[string]JobFacts) []string {
 	jobs := notArrived(c.sourcesOf(r, w, j.Sources, facts))
-	if !j.Retry.Polls || !j.HasParameters || !w.isRetry() || w.RequestedAt == 0 || r.Firing == 0 {
+	isLaterPoll := j.Retry.Polls && w.isRetry()
+	mayHaveSetValues := j.HasParameters && w.RequestedAt != 0
+	if !isLaterPoll || !mayHaveSetValues || r.Firing == 0 {
 		return jobs
 	}
 	hasStarted := func(record *Record) bool { return record.RequestedAt == w.RequestedAt && record.Started != 0 }

@@ -36,7 +36,8 @@ func (s *manualStarts) prepareValues(ctx context.Context, q core.Request) (secre
 	}
 	job := e.job
 	hasParameters := len(job.Parameters) > 0
-	if q.Action == core.Backfill && (hasParameters || q.Again && e.chained()) {
+	repeatsStep := q.Again && e.chained()
+	if q.Action == core.Backfill && (hasParameters || repeatsStep) {
 		s.runs.recallRound(ctx, q.Job, timeOf(q.Firing))
 	}
 	if !hasParameters {
@@ -75,7 +76,8 @@ func (s *manualStarts) parametersFor(ctx context.Context, e *trackedJob, q core.
 func (p *jobTable) valuesToRepeat(e *trackedJob, at time.Time) *history.RunValues {
 	last := p.lastStart(e, at)
 	newest := p.history.Attempt(e.name, at, p.nodeFilter(e.job))
-	startIsUnrecorded := newest != nil && newest.Inferred && !newest.RepeatedAt.IsZero() && (last == nil || newest.RepeatedAt.After(last.RepeatedAt))
+	isInferredRepeat := newest != nil && newest.Inferred && !newest.RepeatedAt.IsZero()
+	startIsUnrecorded := isInferredRepeat && (last == nil || newest.RepeatedAt.After(last.RepeatedAt))
 	switch {
 	case startIsUnrecorded, last == nil && beganManualRound(e.job, at):
 		return &history.RunValues{Unknown: []string{history.AllUnknown}}
