@@ -110,10 +110,15 @@ func TestSlowStore(t *testing.T) {
 			})
 			w.after(154*time.Second, func() {
 				starts, troubles := w.startsSince(time.Minute), w.received("onTrouble")
-				stoppedAndReported := len(starts) == 0 && len(troubles) > 0
-				keptRunning := len(starts) == 10
-				if all && !stoppedAndReported || !all && !keptRunning {
-					w.broken("starts and reports", all, starts, troubles)
+				wantStarts := 10
+				if all {
+					wantStarts = 0
+				}
+				if len(starts) != wantStarts {
+					w.broken("starts", all, starts)
+				}
+				if all && len(troubles) == 0 {
+					w.broken("the slow store was not reported")
 				}
 			})
 			w.after(205*time.Second, func() {
