@@ -78,3 +78,22 @@ func TestProbationRestartsAfterABadProbe(t *testing.T) {
 		assert.Equal(t, firstProbation, p.timeToRecover(), "probation after a probe of %v", bad)
 	}
 }
+
+func TestWhichNodesMeasureTheirLinkAfterASlowExchange(t *testing.T) {
+	withJobs := Scope{Keys: []string{"backup"}}
+	for name, tt := range map[string]struct {
+		brief    *brief
+		measures bool
+	}{
+		"a node that is not confined":    {nil, true},
+		"a candidate":                    {&brief{Scope: withJobs}, true},
+		"a confined worker without jobs": {&brief{}, false},
+		"a bystander":                    {&brief{Scope: withJobs, Bystander: true}, false},
+	} {
+		doubted := make(chan struct{}, 1)
+		l := &link{m: &Manager{creds: new(credentials), speed: &speedWatch{doubted: doubted}}}
+		l.known.brief = tt.brief
+		l.observeExchange(lateProbe)
+		assert.Equal(t, tt.measures, len(doubted) > 0, name)
+	}
+}
