@@ -151,14 +151,20 @@ func TestOutputCrossesSlowLink(t *testing.T) {
 }
 
 // BenchmarkIdleTraffic measures the IP bytes of the leader and of a confined worker, with and without 500 jobs for the
-// voters. No job is due.
+// voters. No job is due. The worker owns a Leader job, except in the case "bystander".
 func BenchmarkIdleTraffic(b *testing.B) {
-	const window = 2 * time.Minute
-	for _, count := range []int{0, 500} {
-		b.Run(fmt.Sprintf("jobs=%d", count), func(b *testing.B) {
-			c := startWithWorker(b, func(testcluster.Journal) []testcluster.Job {
-				jobs := []testcluster.Job{onWorker(workerJob, "@yearly", "true")}
-				for i := range count {
+	const window = 4 * time.Minute // as long as the interval between the polls of a bystander
+	for _, tt := range []struct {
+		name      string
+		ownsJob   bool
+		otherJobs int
+	}{{"jobs=0", true, 0}, {"jobs=500", true, 500}, {"bystander", false, 500}} {
+		b.Run(tt.name, func(b *testing.B) {
+			c := startWithWorker(b, func(testcluster.Journal) (jobs []testcluster.Job) {
+				if tt.ownsJob {
+					jobs = append(jobs, onWorker(workerJob, "@yearly", "true"))
+				}
+				for i := range tt.otherJobs {
 					jobs = append(jobs, testcluster.Job{Name: fmt.Sprint("report-", i), Schedule: "@yearly", Command: "true"})
 				}
 				return jobs
