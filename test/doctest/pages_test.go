@@ -102,7 +102,9 @@ func TestBackends(t *testing.T) {
 			c := buildCluster(t, testcluster.Binary(t), readClusterWithJobs(t))
 			start(c.machines)
 			otherStore := func(b block) bool { return stores[b.heading] != nil && b.heading != heading }
-			c.follow(workstation, slices.DeleteFunc(readBlocks(t, "backends.md"), otherStore)...)
+			blocks := slices.DeleteFunc(readBlocks(t, "backends.md"), otherStore)
+			replaceText(blocks, "backend etcd", "backend "+strings.ToLower(heading))
+			c.follow(workstation, blocks...)
 			c.awaitAgreement(strings.ToLower(heading))
 			c.awaitFiring()
 		})
