@@ -77,7 +77,7 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 	case node == "":
 		err = unavailable("no node owns job " + quoteName(q.Job) + " now")
 	case node != h.local.Name():
-		answer, err = h.peers.Run(ctx, node, q)
+		answer, err = h.peers.Run(r.Context(), node, q) // It has its own time limits.
 		if err != nil && !errors.Is(err, scheduler.ErrRan) {
 			err = cmp.Or(h.local.checkConnected(node), unavailable(err.Error()))
 		}

@@ -38,14 +38,27 @@ type RunRequest struct {
 // Run asks another node to start or cancel a job. If that node refuses because the firing has run, the error is that
 // of the scheduler, as for a start on this node.
 func (c *Client) Run(ctx context.Context, node string, q RunRequest) (api.Start, error) {
+	if err := c.checkAnswers(ctx, node); err != nil {
+		return api.Start{}, err
+	}
 	out, err := c.ask(ctx, node, request{Run: &q})
 	if err != nil {
-		return api.Start{}, err
+		return api.Start{}, fmt.Errorf("node %s has not answered (%w), but may still carry out the request: check the job's runs before you try again", node, err)
 	}
 	if out.Start == nil {
 		return api.Start{}, unsupported(node, "remote starts")
 	}
 	return *out.Start, decodeFailure(*out.Start)
+}
+
+// checkAnswers sends a request that changes nothing. A stalled node reads its requests when it recovers, so a start that
+// was sent to it would run after the user has seen an error and tried again.
+func (c *Client) checkAnswers(ctx context.Context, node string) error {
+	_, err := c.ask(ctx, node, request{Starts: true})
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("node %s does not answer, so the request was not sent", node)
+	}
+	return err
 }
 
 // RefusesStarts asks whether another node has web.remoteStart off. A node before version 0.5 does not tell, and counts
