@@ -93,11 +93,13 @@ func (w *world) expectOneStart(job string, firing time.Time) {
 func TestUnstableNodeIsOneProblem(t *testing.T) {
 	testutil.Long(t, "a cluster takes seconds")
 	term := newTerminal(t)
-	jobs := []object{{"name": "idle", "schedule": "@yearly", "command": "0"}}
+	onVoters := []object{{"name": "idle", "schedule": "@yearly", "command": "0"}}
+	onVictim := []object{{"name": "idle", "schedule": "@yearly", "command": "0", "nodes": []string{ownTag}}}
 	voter, worker := places[1], places[3]
 	mayBeAway := worker
 	mayBeAway.removeAfter = 24 * time.Hour
 	timeOut := func(n *node) { n.flap(6, 18*time.Second, 20*time.Second) }
+	timeOutBystander := func(n *node) { n.flap(6, 25*time.Second, 20*time.Second) }
 	restart := func(n *node) {
 		for range 6 {
 			n.shutDown()
@@ -107,16 +109,18 @@ func TestUnstableNodeIsOneProblem(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		place    place
+		jobs     []object
 		fault    func(*node)
 		reported bool
 	}{
-		"the leader":                {voter, timeOut, true},
-		"a confined worker":         {worker, timeOut, true},
-		"a worker that may be away": {mayBeAway, timeOut, false},
-		"restarts":                  {voter, restart, false},
+		"the leader":                {voter, onVoters, timeOut, true},
+		"a confined worker":         {worker, onVictim, timeOut, true},
+		"a bystander":               {worker, onVoters, timeOutBystander, true},
+		"a worker that may be away": {mayBeAway, onVictim, timeOut, false},
+		"restarts":                  {voter, onVoters, restart, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			playJobs(t, c.place, jobs, func(f *fleet) {
+			playJobs(t, c.place, c.jobs, func(f *fleet) {
 				c.fault(f.victim)
 				sleep(8 * time.Minute)
 				status := term.run(f.spare, "yacron2 status")
