@@ -77,13 +77,18 @@ func (e *Evidence) unusedGrants(j Job, before time.Time) (grants []Run) {
 	// only then.
 	for _, m := range e.Shown[j.Name].Missed {
 		for _, node := range e.Setup.Nodes {
-			heldUntilReturn := func(f Fault) bool { return !f.From.Before(m.Firing.Time) && m.At.After(f.Undoing) }
-			if slices.ContainsFunc(e.faults(node, m.Firing.Time, m.Firing.Add(slack), Cut, Freeze), heldUntilReturn) {
+			if e.mayHaveHeldGrant(node, m, Cut, Freeze) {
 				add(node, m.Firing.Time)
 			}
 		}
 	}
 	return grants
+}
+
+// mayHaveHeldGrant reports whether a fault hit a node just after a firing, and the miss was recorded only after that fault.
+func (e *Evidence) mayHaveHeldGrant(node string, m api.Missed, kinds ...Kind) bool {
+	heldUntilReturn := func(f Fault) bool { return !f.From.Before(m.Firing.Time) && m.At.After(f.Undoing) }
+	return slices.ContainsFunc(e.faults(node, m.Firing.Time, m.Firing.Add(slack), kinds...), heldUntilReturn)
 }
 
 // covers reports whether a record of missed firings includes a firing.

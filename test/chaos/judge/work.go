@@ -96,7 +96,10 @@ func (e *Evidence) anyNodeCouldRun(j Job, firing time.Time) bool {
 	ownerWokeBeforeFailover := slices.ContainsFunc(e.missed(j, firing, anyNode), func(m api.Missed) bool {
 		return m.Code == "superseded" && e.hit(m.Node, firing, m.At.Time, Freeze)
 	})
-	return !lost && !killedAtStart && !ownerWokeBeforeFailover
+	frozeWithGrant := slices.ContainsFunc(e.missed(j, firing, anyNode), func(m api.Missed) bool {
+		return m.Code == "late" && e.mayHaveHeldGrant(m.Node, m, Freeze)
+	})
+	return !lost && !killedAtStart && !ownerWokeBeforeFailover && !frozeWithGrant
 }
 
 // notRunOnNode checks the firings of EveryNode jobs on each node that is up.

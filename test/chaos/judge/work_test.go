@@ -88,6 +88,26 @@ func TestPreferLeaderJobWithALeaderStepIsJudgedLikeALeaderJob(t *testing.T) {
 	}
 }
 
+func TestPreferLeaderFiringWaitsOnlyForANodeThatFrozeWithItsGrant(t *testing.T) {
+	for name, c := range map[string]struct {
+		change    func(*world)
+		mustStart bool
+	}{
+		"a freeze just after the firing": {func(w *world) { w.fault(Freeze, 60.1, 79, "b") }, false},
+		"a freeze before the firing":     {func(w *world) { w.fault(Freeze, 59.9, 79, "b") }, true},
+		"a freeze of a different node":   {func(w *world) { w.fault(Freeze, 60.1, 79, "a") }, true},
+		"a cut just after the firing":    {func(w *world) { w.cut(60.1, 79, "b") }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := healthy().erase("prefer").miss("prefer", "") // Node b records the miss at second 80.
+			w.Shown["prefer"].Missed[0].Code = "late"
+			w.Final = map[string]map[string]Records{"b": w.Shown}
+			c.change(w)
+			assert.Equal(t, c.mustStart, len(notRunAnywhere(&w.Evidence).Findings) > 0, "whether the firing must start")
+		})
+	}
+}
+
 func TestRetryMustStartWhileAMinorityIsDown(t *testing.T) {
 	for name, c := range map[string]struct {
 		change    func(*world)
