@@ -248,7 +248,7 @@ figures: ## Like bench, but faster: the benchmarks that mostly wait run side by 
 		$(MAKE) -s -j --output-sync $(WAITING:%=waiting/%); } | $(GO) run ./tools/benchtable -$(TABLE)
 
 $(WAITING:%=waiting/%): waiting/%:
-	@$(GOBENCH) -bench '$*' $(if $(filter Versions/% DiskWrites BytesPerRun Quiet%,$*),./test/e2e,./test/backends)
+	@$(GOBENCH) -bench '$*' $(if $(filter PowerCut Versions/% DiskWrites BytesPerRun Quiet%,$*),./test/e2e,./test/backends)
 
 bin/supercronic: tools/supercronic/go.mod tools/supercronic/go.sum
 	cd tools/supercronic && $(GO) build -o ../../bin/supercronic github.com/aptible/supercronic
