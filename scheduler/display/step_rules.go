@@ -22,6 +22,7 @@ func stepRules() []func(*inquiry) bool {
 	return []func(*inquiry) bool{
 		hasOpenWork,
 		hasRecordedRun,
+		hasUnconfirmedDecision,
 		wasStoppedByJobBefore,
 		hasResultInState,
 		isSwitchedOff,
@@ -92,6 +93,17 @@ func hasRecordedRun(q *inquiry) bool {
 		return q.is(Skipped, run.FailReason)
 	}
 	return q.is(Failed, cmp.Or(run.Cause(), string(run.Outcome)))
+}
+
+// hasUnconfirmedDecision is for a node that cannot use the cluster's store. Its copy of the state may include a decision that
+// it has failed to write to a majority. Such a decision may never take effect.
+func hasUnconfirmedDecision(q *inquiry) bool {
+	isDecided := q.job.Approval && (q.result == core.Succeeded || q.result == core.Failed)
+	copyIsUnreliable := q.chain.Shared && (q.chain.Node.CutOff || q.chain.Node.Stalled)
+	if isDecided && copyIsUnreliable {
+		return q.is(Waiting, "this node cannot confirm the decision: ask another node")
+	}
+	return false
 }
 
 func wasStoppedByJobBefore(q *inquiry) bool {
