@@ -213,6 +213,9 @@ func (s *State) distribution() Distribution {
 // wrong.
 func (v *View) Stopping() bool { return v.state.Stopping }
 
+// Slow reports whether this node's grants come too late, so that other nodes take its jobs over. v may be nil.
+func (v *View) Slow() bool { return v != nil && v.state.Slow }
+
 // Peers returns the peer rows in configured order, with the workers; none on a lease backend.
 func (v *View) Peers() []Peer { return v.state.Peers }
 

@@ -73,6 +73,15 @@ func (d *Dispatcher) startRescheduled(next Plan) {
 	})
 }
 
+// startBeforeHandover starts the delayed firings of a node that is about to lose its jobs because it is slow. The node's
+// failed writes may have stored grants for those firings, and the next owner would then take them for started.
+func (d *Dispatcher) startBeforeHandover() {
+	d.endWait(func(*jobChain) bool { return true })
+	for _, c := range d.plan.chains {
+		c.stopsWaiting = false
+	}
+}
+
 // startDelayed ends the wait for the shared store, because the agent is about to stop. Firings that have to start in
 // turn keep their chain in the fallback lane until finishDelayed releases it.
 func (d *Dispatcher) startDelayed() {

@@ -79,6 +79,9 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	if step := d.clock.read(now); step != 0 {
 		d.clockStepped(step, now)
 	}
+	if becomesSlow := view.Slow() && !d.roles.view.Slow(); becomesSlow && d.isDelaying() {
+		d.startBeforeHandover()
+	}
 	sleep = min(d.stores.watchStall(), d.roles.update(view, heard, reachable, synced))
 	d.loop.Hears(d.roles.heard, reachable, d.clock.reading())
 	sleep = min(sleep, d.upgrade.review())

@@ -162,6 +162,31 @@ func TestJobsMoveOnceWhileALinkIsSlow(t *testing.T) {
 	}
 }
 
+// A grant that a slow node has stored blocks the next owner, so the slow node must start that firing without a majority.
+func TestPreferLeaderJobMissesNothingWhenItLeavesASlowNode(t *testing.T) {
+	testutil.Costly(t)
+	jobs := []object{sharedJob("prefer", object{"clusterPolicy": prefer, "schedule": every(1)})}
+	for _, p := range places[1:4] {
+		t.Run(p.name, func(t *testing.T) {
+			playJobs(t, p, jobs, func(f *fleet) {
+				from := time.Now()
+				defer f.congest(lateLink, f.victim)()
+				sleep(time.Minute)
+
+				processes := f.processesOf("prefer")
+				var missed []string
+				for firing := from; time.Since(firing) > sharedPeriod; firing = firing.Add(time.Second) {
+					if !slices.ContainsFunc(processes, func(p *process) bool { return p.firing.Equal(firing) }) {
+						missed = append(missed, clock(firing))
+					}
+				}
+				assert.Empty(f.t, missed, "missed firings")
+				assert.NotContains(f.t, f.startersSince("prefer", from.Add(40*time.Second)), f.victim.name, "nodes that ran the job after the handover")
+			})
+		})
+	}
+}
+
 // A slow voter stores its grant on its own disk, and cannot release it. No other node can tell that the run has not
 // started, so Forbid skips the job.
 func TestForbidJobWhoseGrantStaysWithASlowNodeIsReported(t *testing.T) {
