@@ -103,11 +103,12 @@ func TestRetriesOutliveTheirNode(t *testing.T) {
 	a, b := c.Nodes[0], c.Nodes[1]
 	c.Start()
 	awaitVotes(c, a.NodeName)
-	// A pause holds each retry back, and Forbid skips newer firings while an attempt runs.
+	// A pause holds each retry back. A newer firing would end the retries, so the job fires only once a minute.
 	mustSucceed(t, a, "job", "pause", "-all")
 	hold, wait := untilGone(t)
+	soon := fmt.Sprintf("%d * * * * * *", time.Now().Add(4*time.Second).Second())
 	for _, n := range c.Nodes {
-		n.WriteJobs(testcluster.Job{Name: "flaky", Policy: "Leader", Command: c.Journal.Write() + "; " + wait + "; exit 1",
+		n.WriteJobs(testcluster.Job{Name: "flaky", Policy: "Leader", Schedule: soon, Command: c.Journal.Write() + "; " + wait + "; exit 1",
 			More: "concurrencyPolicy: Forbid\nonFailure:\n  retry: {maximumRetries: 2, initialDelay: 0, maximumDelay: 1, backoffMultiplier: 1}\n"})
 		if _, err := n.Client.Reload(t.Context()); err != nil {
 			t.Fatal(err)
