@@ -90,18 +90,21 @@ func (r *Roster) promote(name string, jobSets map[string]string) error {
 // Demote makes a member a worker, and waits a few seconds until it has lost its vote. force allows a demotion that
 // leaves only one voter. See Invite for the errors.
 func (n *Node) Demote(ctx context.Context, name string, force bool) error {
-	if _, err := n.voter(); err != nil {
+	self, err := n.voter()
+	if err != nil {
 		return err
 	}
 	reached := n.pollMembers(ctx)
-	err := n.change(ctx, func(r *Roster) error {
+	err = n.change(ctx, func(r *Roster) error {
 		if err := n.checkWorkersKnown(r); err != nil {
 			return err
 		}
 		return r.demote(name, force, n.cfg.Cluster().Store, reached)
 	})
-	// A node that demotes itself may learn from a member that an unconfirmed attempt has succeeded.
-	if err != nil && !n.IsWorker(name) {
+	// A node that demotes itself may learn from a member that an unconfirmed attempt has succeeded. For other
+	// members, this node's copy of the roster proves nothing, because the copy may predate a promotion.
+	hasDemotedItself := name == self.Name && n.IsWorker(name)
+	if err != nil && !hasDemotedItself {
 		return err
 	}
 	awaitRole(ctx, func() bool { return n.IsWorker(name) })

@@ -91,6 +91,16 @@ func TestRecoveryIsRefusedWhileASurvivorReachesTheVoters(t *testing.T) {
 	}
 }
 
+// The node's copy of the roster may predate a promotion of the worker.
+func TestUnconfirmedDemotionFailsAlthoughTheCopyListsAWorker(t *testing.T) {
+	t.Parallel()
+	a, _, _ := voterWithWorkers(t)
+	a.cfg.Settings.SetAlone(false) // Updates now fail, because there is no store.
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	wantError(t, a.Demote(ctx, "w", false), "the change was not confirmed")
+}
+
 func TestWorkerFollowsARecoveryOnlyWithoutItsVoters(t *testing.T) {
 	for name, test := range map[string]struct {
 		survivors  []string
