@@ -29,6 +29,7 @@ func TestJobOfManyHostsHasOneRow(t *testing.T) {
 
 	for _, n := range c.Nodes[1:5] {
 		command(t, n, "job", "run", "ship-logs", "-node", n.NodeName)
+		p.SeeText(hostsRow("ship-logs"), n.NodeName) // The row lists the hosts in the order in which their failures arrive.
 	}
 	p.SeeText(hostsRow("ship-logs"), "Failing on 4 of 6 hosts: h2, h3, h4, h5", "no route")
 	p.SeeText(headline, "1 job needs attention")
