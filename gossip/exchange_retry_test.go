@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
@@ -41,8 +40,8 @@ func TestSessionOfAConfinedWorkerOutlastsASlowRequest(t *testing.T) {
 		return func() bool { return voter.View().Peers()[0].Status == want }
 	}
 	testutil.Await(t, "the worker agrees", hasStatus(election.StatusAgreed))
+	testutil.Await(t, "the session accepts requests", func() bool { return voter.registry.route(worker.InstanceID()) != nil })
 	session := voter.registry.route(worker.InstanceID())
-	require.NotNil(t, session, "session")
 
 	worker.table.mu.Lock() // The worker now answers pings, but no request.
 	resume := sync.OnceFunc(worker.table.mu.Unlock)
