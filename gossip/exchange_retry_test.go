@@ -40,6 +40,7 @@ func TestSessionOfAConfinedWorkerOutlastsASlowRequest(t *testing.T) {
 		return func() bool { return voter.View().Peers()[0].Status == want }
 	}
 	testutil.Await(t, "the worker agrees", hasStatus(election.StatusAgreed))
+	testutil.Await(t, "the worker has finished its first exchange", func() bool { return worker.View().Peers()[0].Status == election.StatusAgreed })
 	testutil.Await(t, "the session accepts requests", func() bool { return voter.registry.route(worker.InstanceID()) != nil })
 	session := voter.registry.route(worker.InstanceID())
 
