@@ -3,6 +3,8 @@ package judge
 import (
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 // problemStays checks that each problem ends after the faults. That of a job may last until the job succeeds.
@@ -19,7 +21,8 @@ func problemStays(e *Evidence) Verdict {
 }
 
 // hasRecovered reports whether the newest finished run of a job began after the faults, and succeeded. A failure on
-// another node at about the same time may have been recorded last, so such a success does not count.
+// another node at about the same time may have been recorded last, so such a success does not count. Neither does a
+// success if the records show that an overlapping run failed later.
 func (e *Evidence) hasRecovered(job string) bool {
 	finished := filter(e.runsOf(job), func(r Run) bool { return !r.End.IsZero() })
 	if len(finished) == 0 {
@@ -27,7 +30,18 @@ func (e *Evidence) hasRecovered(job string) bool {
 	}
 	last := finished[len(finished)-1]
 	mayEndLater := func(r Run) bool { return !r.succeeded() && r.Node != last.Node && r.End.Add(slack).After(last.End) }
-	return last.succeeded() && last.Start.After(e.Healed) && !slices.ContainsFunc(finished, mayEndLater)
+	return last.succeeded() && last.Start.After(e.Healed) && !slices.ContainsFunc(finished, mayEndLater) && !e.overlapsLaterFailure(last)
+}
+
+// overlapsLaterFailure reports whether a failed run began before a run's recorded end, and has ended after it. An agent
+// notices the end of a process some time after the process has written to the journal.
+func (e *Evidence) overlapsLaterFailure(run Run) bool {
+	records := e.Shown[run.Job].Runs
+	i := slices.IndexFunc(records, func(s api.Run) bool { return s.ID == run.ID })
+	return i >= 0 && slices.ContainsFunc(records, func(s api.Run) bool {
+		ended := records[i].FinishedAt.Time
+		return s.Outcome == api.OutcomeFailure && s.StartedAt.Before(ended) && s.FinishedAt.After(ended)
+	})
 }
 
 // wrongRoute checks that each problem and each recovery is sent only to the route of its job.
