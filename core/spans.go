@@ -24,7 +24,7 @@ func (s Span) count(t Schedule) int64 { return 1 + t.Count(s.First, s.Last) }
 
 // Spans is a sorted list of spans that do not overlap.
 //
-// Spans can also represent a set of firings. Each span then contains the firings at its two endpoints, and for all
+// Spans can also represent a set of firings. Each span then contains the firings at its two endpoints, and all
 // firings that the timetable has between them. A span whose First equals its Last contains a single firing, so its
 // meaning does not depend on the timetable.
 type Spans []Span

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// playRemoteStart runs a script with a function that starts a job on a confined worker through a voter. The worker is a
-// bystander, so its connections outlast a short outage.
+// playRemoteStart runs a script with a function that starts a job on a confined worker through a voter. The worker has no
+// Leader job, so its connections have the longer timeouts and outlast a short outage.
 func playRemoteStart(t *testing.T, script func(p *pool, start func() error)) {
 	job := object{"name": "pay", "schedule": "manual", "command": "0", "clusterPolicy": "EveryNode", "nodes": []string{poolTag}}
 	playPool(t, 1, []object{job}, func(p *pool) {
