@@ -33,9 +33,6 @@ func (s setup) pinToConfined(jobs []job) []job {
 		job{Job: spec{Name: "mixed-first", Period: 6 * time.Second}},
 		job{Job: spec{Name: "mixed-step", After: []string{"mixed-first"}}},
 	)
-	if s.upgrade { // In version 0.9, this PreferLeader job stays with a worker that has lost its majority.
-		named(jobs, "web-fetch").Policy = judge.Leader
-	}
 	pin := func(selector string, nodes []string, names ...string) {
 		for _, name := range names {
 			j := named(jobs, name)

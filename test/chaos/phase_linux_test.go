@@ -119,8 +119,6 @@ func (p planner) longFaults(judged time.Duration) (first, second phase) {
 	}
 	failover := p.setup.Failover
 	switch {
-	case p.setup.Confined != nil && p.setup.upgrade: // In version 0.9, a worker on a slow link keeps its jobs.
-		return lasting(failover, p.cutToOneVoter()), lasting(failover, p.cutToOneVoter())
 	case p.setup.Confined != nil:
 		return lasting(failover, p.cutToOneVoter()), lasting(failover+judge.SlowLinkDelay, slowWorker()...)
 	case p.setup.clock:

@@ -84,9 +84,9 @@ printf '%s\n' 'Package: yacron2' 'Version: 0.2.0' "Architecture: $(dpkg --print-
 dpkg-deb --build -Znone deb released.deb
 `
 
-// packPrevious is like packRelease for the previous release, 0.9.0, which has its own target for that.
+// packPrevious is like packRelease for the previous release, 0.10.0, which has its own target for that.
 const packPrevious = `
-git archive 250da9e3 | tar -xC "$0"
+git archive 5ed716c5 | tar -xC "$0"
 cd "$0"
 make release SOURCE_DATE_EPOCH="$(date +%s)" TARGET="linux/$(go env GOARCH)" SKIP=archive,sbom,image,vuln
 mv dist/*.deb released.deb

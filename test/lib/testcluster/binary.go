@@ -33,7 +33,7 @@ var (
 	version060 = &program{pkg: "github.com/yacron2/yacron2", commit: "998aeafa", static: true}
 	version070 = &program{pkg: "github.com/yacron2/yacron2", commit: "a6b83405", static: true}
 	version080 = &program{pkg: "github.com/yacron2/yacron2", commit: "3e91a6ba", static: true}
-	previous   = &program{pkg: "github.com/yacron2/yacron2", commit: "250da9e3", static: true}
+	previous   = &program{pkg: "github.com/yacron2/yacron2", commit: "5ed716c5", static: true}
 	static     = &program{pkg: "github.com/yacron2/yacron2", static: true}
 )
 
@@ -87,7 +87,7 @@ func BinaryOf070(tb testing.TB) string { return version070.get(tb) }
 func BinaryOf080(tb testing.TB) string { return version080.get(tb) }
 
 // PreviousVersion is the newest release, which is the only one to which a downgrade is supported.
-const PreviousVersion = "0.9.0"
+const PreviousVersion = "0.10.0"
 
 // PreviousBinary returns the path of the agent of PreviousVersion. It is built from
 // the repository's history unless YACRON2_PREVIOUS_BINARY names it.
