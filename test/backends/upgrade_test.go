@@ -33,41 +33,20 @@ var downgradeSteps = []restart{
 	{node: 0, what: "all are upgraded again"},
 }
 
-func TestUpgradeFrom020(t *testing.T) {
-	t.Parallel()
-	testutil.Long(t, "it builds version 0.2.0")
-	old := release{binary: testcluster.BinaryOf020(t), forgetsMisses: true}
-	onEach(t, false, func(t *testing.T, build builder) { old.follow(t, build, upgradeSteps) })
-}
-
-func TestUpgradeFrom030(t *testing.T) {
-	t.Parallel()
-	testutil.Long(t, "it builds version 0.3.0")
-	old := release{binary: testcluster.BinaryOf030(t)}
-	onEach(t, false, func(t *testing.T, build builder) { old.follow(t, build, upgradeSteps) })
-}
-
 func TestUpgradeAndDowngrade(t *testing.T) {
 	t.Parallel()
 	testutil.Long(t, "it builds the previous version")
-	old := release{binary: testcluster.PreviousBinary(t)}
-	onEach(t, false, func(t *testing.T, build builder) { old.follow(t, build, slices.Concat(upgradeSteps, downgradeSteps)) })
+	onEach(t, false, upgradeAndDowngrade)
 }
 
-// release is an older version.
-type release struct {
-	binary        string
-	forgetsMisses bool // it does not record all that it misses after a crash of any leader
-}
-
-// follow starts two nodes of the release and restarts them. No firing may run twice, and each needs a run or a record.
-func (r release) follow(t *testing.T, build builder, steps []restart) {
+// upgradeAndDowngrade starts two nodes of the previous release and restarts them. No firing may run twice, and each
+// needs a run or a record.
+func upgradeAndDowngrade(t *testing.T, build builder) {
+	previous := testcluster.PreviousBinary(t)
 	f := build(t, steady, hasty).durable(2)
-	isOld := map[*testcluster.Node]bool{}
 	start := func(n *testcluster.Node, old bool) {
-		isOld[n] = old
 		if old {
-			n.UseBinary(r.binary)
+			n.UseBinary(previous)
 		} else {
 			n.UseBinary("")
 		}
@@ -77,7 +56,7 @@ func (r release) follow(t *testing.T, build builder, steps []restart) {
 	f.awaitRuns(t, leaderJob, f.AwaitLeader(f.Nodes[0]))
 	start(f.Nodes[1], true)
 	from := testcluster.NextSecond()
-	for _, step := range steps {
+	for _, step := range slices.Concat(upgradeSteps, downgradeSteps) {
 		f.AwaitLeader()
 		t.Logf("%s: %s", time.Now().Format(time.TimeOnly), step.what)
 		n := f.Nodes[step.node]
@@ -92,10 +71,7 @@ func (r release) follow(t *testing.T, build builder, steps []restart) {
 		f.awaitRuns(t, catchUpJob, leader)
 		// The history keeps 50 records, so they are checked after each step.
 		to := time.Now().Truncate(time.Second)
-		mayForget := r.forgetsMisses && step.crash && isOld[leader]
-		if !mayForget {
-			f.awaitAccounted(t, leaderJob, from, to)
-		}
+		f.awaitAccounted(t, leaderJob, from, to)
 		f.awaitAccounted(t, catchUpJob, from, to)
 		from = to
 	}

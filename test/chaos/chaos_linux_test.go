@@ -17,7 +17,6 @@ import (
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
-	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 8)) }
@@ -56,36 +55,6 @@ func TestChaos(t *testing.T) {
 			}
 		})
 	}
-}
-
-// TestRelease020Fails shows that the checker finds a real defect. That version orders pauses and resumes by a
-// counter, so an older resume undoes the newer pause of a node that did not hear of it. Each step waits for
-// the one before it, and the pause outlasts the test, so the result does not depend on timing.
-func TestRelease020Fails(t *testing.T) {
-	testutil.Long(t, "it builds version 0.2.0")
-	s, err := parseSetup("gossip3+upgrade")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.oldKeys = true
-	r := newRun(t, s, testcluster.BinaryOf020(t))
-	a, b := r.cluster.Node("a"), r.cluster.Node("b")
-	job := pausedJobs[1] // it runs on every node, so also on the one that accepts the pause
-	pause := judge.Request{Action: judge.Pause, Job: job, Length: time.Hour}
-
-	heal := r.cut(step{nodes: []string{a.NodeName}, reset: true})
-	r.must(r.send(b, pause))
-	r.must(r.send(b, judge.Request{Action: judge.Resume, Job: job}))
-	r.must(r.send(a, pause))
-	heal()
-
-	testcluster.Eventually(t, "the checker finds a run in the pause", func() error {
-		findings := judge.Judge(r.snapshot())
-		if !slices.ContainsFunc(findings, func(f judge.Finding) bool { return f.Rule == "ran-in-pause" && f.Node == a.NodeName }) {
-			return fmt.Errorf("the findings are %v", findings)
-		}
-		return nil
-	})
 }
 
 // check makes one run, and keeps its evidence if it fails.

@@ -175,10 +175,7 @@ func (r *run) collectProblems(n *testcluster.Node) {
 	ctx, cancel := context.WithTimeout(r.ctx, 10*time.Second)
 	defer cancel()
 	open, err := n.Client.Problems(ctx)
-	switch {
-	case api.StatusOf(err) == http.StatusNotFound: // a version before 0.5
-		return
-	case err != nil:
+	if err != nil {
 		open = []api.OpenProblem{{Kind: api.KindTrouble, Cause: "it does not list its problems: " + err.Error()}}
 	}
 	r.withEvidence(func(e *judge.Evidence) {

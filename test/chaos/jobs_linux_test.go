@@ -92,14 +92,12 @@ func workload(s setup) []job {
 	if s.hasWorkers() {
 		jobs = pinToWorkers(jobs)
 	}
-	if !s.oldKeys {
-		jobs = append(jobs, job{Job: spec{Name: "hopeless", Period: 10 * second, Retries: 2, FinalCode: 2}, fails: "a"})
-	}
-	if !s.oldKeys && !s.Deploys { // The delay depends on the name of the host.
+	jobs = append(jobs, job{Job: spec{Name: "hopeless", Period: 10 * second, Retries: 2, FinalCode: 2}, fails: "a"})
+	if !s.Deploys { // The delay depends on the name of the host.
 		jobs = append(jobs, job{Job: spec{Name: splayedJob, Period: 6 * second, Policy: judge.EveryNode, Splay: 4 * second, Deadline: 9 * second}})
 	}
 	// Only its host reports the lost runs of a Local job, so that needs its disk.
-	if !s.oldKeys && !s.single() && !s.losesDisks() && !s.Volatile {
+	if !s.single() && !s.losesDisks() && !s.Volatile {
 		jobs = append(jobs, job{Job: spec{Name: "local", Period: 4 * second, Policy: judge.EveryNode, Local: true, Nodes: []string{"b"}}})
 	}
 	if s.gossip() {

@@ -25,7 +25,6 @@ type setup struct {
 	clock        bool // the wall clock of one node at a time is wrong
 	burst        bool // many jobs are due at once
 	upgrade      bool // its nodes begin on the previous version
-	oldKeys      bool // its jobs have only the keys of version 0.2
 	packets      bool // its nodes are in network namespaces, where packets are dropped; it needs root
 	soak         bool // one cluster runs many jobs for the whole time, and its resource usage must not grow
 }

@@ -69,15 +69,11 @@ func TestCertificates(t *testing.T) {
 }
 
 func TestUpgrade(t *testing.T) {
-	testutil.Long(t, "it builds the first release")
+	testutil.Long(t, "it builds the previous release")
 	t.Parallel()
-	c := buildByHand(t, testcluster.ReleasedBinary(t))
+	c := buildByHand(t, testcluster.PreviousBinary(t))
 	c.unpackArchive(workstation)
-	upgrade := readSection(t, "cluster-maintenance.md", "Upgrade one node at a time")
-	// The first release cannot upgrade in place. TestClusterPath sends the signal.
-	replaceText(upgrade, "kill --kill-who=main -s USR2", "restart")
-	replaceText(upgrade, "sleep 5", "")
-	c.follow(workstation, slices.DeleteFunc(upgrade, func(b block) bool { return b.language == "console" })...)
+	c.follow(workstation, readSection(t, "cluster-maintenance.md", "Upgrade one node at a time")...)
 	c.awaitAgreement("gossip")
 	c.awaitFiring()
 	for _, node := range nodes {
@@ -139,7 +135,7 @@ type cluster struct {
 
 func setsUp(b block) bool { return b.heading == "Set up the nodes" }
 
-// buildByHand follows the beginning of certificates.md, which also works with the released versions.
+// buildByHand follows the beginning of certificates.md.
 func buildByHand(t *testing.T, binary string) cluster {
 	return buildCluster(t, binary, slices.DeleteFunc(readBlocks(t, "certificates.md"), func(b block) bool { return !setsUp(b) }))
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -94,49 +93,25 @@ func TestArchiveReachesNewNodesAndReturnsFromSnapshot(t *testing.T) {
 	}
 }
 
-func TestArchiveTakesOverFromReleasesAndOutlastsADowngrade(t *testing.T) {
-	testutil.Long(t, "it builds the released versions")
+func TestArchiveOutlastsADowngrade(t *testing.T) {
+	testutil.Long(t, "it builds the previous version")
 	t.Parallel()
-	for name, binary := range map[string]func(testing.TB) string{
-		"0.1.0": testcluster.ReleasedBinary, "0.2.0": testcluster.BinaryOf020, "0.3.0": testcluster.BinaryOf030,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c := archiveCluster(t, "yacron-a")
-			n := c.Nodes[0]
-			start := func(binary string) {
-				n.Prepare = nil
-				if binary != "" {
-					n.Prepare = func(cmd *exec.Cmd) { cmd.Path = binary }
-				}
-				n.Start()
-			}
-			start(binary(t))
-			runOften(t, c, n, 30)
-			n.Stop()
+	c := archiveCluster(t, "yacron-a")
+	n := c.Nodes[0]
+	n.Start()
+	runOften(t, c, n, moreThanRecent)
+	awaitListed(t, n, moreThanRecent)
+	n.Stop()
 
-			start("")
-			testutil.Await(t, "the start of the migration", func() bool {
-				_, err := os.Stat(filepath.Join(n.DataDir, "archive.db"))
-				return err == nil
-			})
-			n.Kill()
-			start("")
-			awaitListed(t, n, 30)
-			runOften(t, c, n, 30)
-			awaitListed(t, n, 60)
-			n.Stop()
+	n.UseBinary(testcluster.PreviousBinary(t))
+	n.Start()
+	runOften(t, c, n, 5)
+	awaitListed(t, n, moreThanRecent+5)
+	n.Stop()
 
-			start(testcluster.PreviousBinary(t))
-			runOften(t, c, n, 5)
-			if runs, err := n.Client.Runs(t.Context(), "often"); err != nil || len(runs.Runs) != 50 {
-				t.Fatalf("the previous version has %d runs: %v", len(runs.Runs), err)
-			}
-			n.Stop()
-			start("")
-			if _, notes := awaitListed(t, n, 65); strings.Contains(notes, "may be missing") {
-				t.Errorf("the downgrade has left a gap: %q", notes)
-			}
-		})
+	n.UseBinary("")
+	n.Start()
+	if _, notes := awaitListed(t, n, moreThanRecent+5); strings.Contains(notes, "may be missing") {
+		t.Errorf("the downgrade has left a gap: %q", notes)
 	}
 }

@@ -134,25 +134,3 @@ func TestConfinedWorkerFindsTheSurvivor(t *testing.T) {
 	joinIfNeeded(t, web, inviteWebHosts(b), "still a member")
 	awaitRunOn(t, c, "named", web)
 }
-
-func TestVersion040AndConfinedWorkers(t *testing.T) {
-	t.Parallel()
-	c := newWebCluster(t, "a", "b", "web1")
-	a, b, web := c.Nodes[0], c.Nodes[1], c.Nodes[2]
-	b.UseBinary(testcluster.BinaryOf040(t))
-	addWorker(a, b)
-	testcluster.Eventually(t, "b takes part", a.SeesPeer(b, "agreed"))
-	isRefused(t, a, "b runs version 0.4.0", "cluster", "invite", "-confined", "web1")
-	b.Stop()
-	b.UseBinary(testcluster.Binary(t))
-	b.Start()
-	testcluster.Eventually(t, "b is upgraded", b.SeesPeer(a, "agreed"))
-	token := inviteWebHosts(a)
-
-	b.Stop() // Its member list has no confined worker yet.
-	joinIfNeeded(t, web, token, "Joined")
-	b.UseBinary(testcluster.BinaryOf040(t))
-	b.Start()
-	awaitAnswer(t, a, "/cluster", "does not support confined workers")
-	testutil.Must(t, a.SeesPeer(b, "unreachable", "untrusted")())
-}

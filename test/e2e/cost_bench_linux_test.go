@@ -20,16 +20,12 @@ import (
 
 // These benchmarks count the CPU time and the bytes of agents, which depend little on the machine's other work.
 
-// recentVersions returns a cluster of each release since 0.3.0, and of this version. They are not started.
+// recentVersions returns a cluster of the previous release, and one of this version. They are not started.
 func recentVersions(b *testing.B, o testcluster.Options) (versions []*version) {
 	add := func(name, binary string) {
 		o.Binary = binary
 		versions = append(versions, &version{testcluster.New(b, o), name, make(map[string][]float64)})
 	}
-	add("0.3.0", testcluster.BinaryOf030(b))
-	add("0.4.0", testcluster.BinaryOf040(b))
-	add("0.5.0", testcluster.BinaryOf050(b))
-	add("0.6.0", testcluster.BinaryOf060(b))
 	add(testcluster.PreviousVersion, testcluster.PreviousBinary(b))
 	add("current", testcluster.Binary(b))
 	return versions
@@ -147,7 +143,7 @@ func BenchmarkAuditDay(b *testing.B) {
 	})
 	end := time.Now().Add(-time.Hour)
 
-	// The oldest version writes the data, which all of them can read.
+	// The previous release writes the data, which both versions can read.
 	first := versions[0].Nodes[0]
 	first.Start()
 	first.AwaitAPI()

@@ -8,17 +8,16 @@ import (
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
-// A run keeps its output and its exit code while an older version hands it over to this one, and this one to the
-// previous version.
+// A run keeps its output and its exit code while the previous version hands it over to this one, and back.
 func TestUpgradeAndDowngradeInPlace(t *testing.T) {
-	testutil.Long(t, "builds older versions")
+	testutil.Long(t, "builds the previous version")
 	t.Parallel()
 	s := newStage(t)
 	a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "long", Schedule: manualOnly, More: captured,
 		Command: s.script("echo before; touch started; await end; rm started end; echo after; exit 7")})
 	link := s.installAs(a.Node)
 	previous := testcluster.PreviousBinary(t)
-	install(t, link, testcluster.BinaryOf030(t))
+	install(t, link, previous)
 	a.begin()
 	for i, binary := range []string{testcluster.Binary(t), previous, testcluster.Binary(t)} {
 		a.launch("long")

@@ -300,9 +300,6 @@ func TestUpgradeInPlaceIsRefused(t *testing.T) {
 		{testcluster.Binary(t), "surprise: 1\n", "more.yaml:1"},
 		{testcluster.Binary(t), fmt.Sprintf("dataDir: %s\napply: {signers: signers, cluster: c}\n", t.TempDir()), "restart the agent"},
 	}
-	if !testing.Short() {
-		cases = append(cases, refusal{testcluster.ReleasedBinary(t), "", "restart the agent instead"})
-	}
 	for i, c := range cases {
 		install(t, link, c.program)
 		a.WriteFile("more.yaml", c.config)

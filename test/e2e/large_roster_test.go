@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/test/lib/testcluster"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // joinWithoutAgent makes a host that never starts its agent join as a confined worker.
@@ -30,16 +30,17 @@ func joinWithoutAgent(c *testcluster.Cluster, binary, name, token string) error 
 	return nil
 }
 
-func TestClusterGrowsBeyond256WithWorkersOf080(t *testing.T) {
-	version080, current := testcluster.BinaryOf080(t), testcluster.Binary(t)
+func TestClusterGrowsBeyond256(t *testing.T) {
+	testutil.Long(t, "builds the previous version")
+	previous, current := testcluster.PreviousBinary(t), testcluster.Binary(t)
 	c := testcluster.New(t, testcluster.Options{
 		Names: []string{"a", "b", "c", "web1", "web2", "web3"}, Joined: true,
 		Jobs: func(j testcluster.Journal) []testcluster.Job { return []testcluster.Job{namedJob(j, "web")} },
 	})
 	voters, workers := c.Nodes[:3], c.Nodes[3:]
 	oldVoter, oldWorker := voters[2], workers[1]
-	oldVoter.UseBinary(version080)
-	oldWorker.UseBinary(version080)
+	oldVoter.UseBinary(previous)
+	oldWorker.UseBinary(previous)
 	testcluster.Form(voters...)
 	token := strings.TrimSpace(inviteWebHosts(voters[0], "-max", "1000"))
 	for _, n := range workers {
@@ -60,16 +61,10 @@ func TestClusterGrowsBeyond256WithWorkersOf080(t *testing.T) {
 	}
 	passJobAlong()
 
-	for member := len(c.Nodes) + 1; member <= 256; member++ {
+	for member := len(c.Nodes) + 1; member <= 257; member++ {
 		require.NoError(t, joinWithoutAgent(c, current, fmt.Sprint("web", member), token))
 	}
-	assert.ErrorContains(t, joinWithoutAgent(c, current, "web257", token), "upgrade, start or remove c (version 0.8.0)")
-
-	oldVoter.Stop()
-	oldVoter.UseBinary(current)
-	oldVoter.Start()
-	testcluster.Eventually(t, "the 257th member joins", func() error { return joinWithoutAgent(c, current, "web257", token) })
-	require.NoError(t, joinWithoutAgent(c, version080, "web258", token))
+	require.NoError(t, joinWithoutAgent(c, previous, "web258", token))
 	passJobAlong()
 	mustNotRunTwice(t, c, "named")
 }

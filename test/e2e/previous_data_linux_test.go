@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -69,29 +70,16 @@ func stopWithAnyCode(n *testcluster.Node) {
 func TestDataOfThePreviousVersionOpens(t *testing.T) {
 	testutil.Long(t, "builds the previous version")
 	t.Parallel()
-	stop, kill := (*testcluster.Node).Stop, (*testcluster.Node).Kill
-	for name, c := range map[string]struct {
-		binary func(testing.TB) string
-		end    func(*testcluster.Node)
-	}{
-		"stop":           {testcluster.PreviousBinary, stop},
-		"crash":          {testcluster.PreviousBinary, kill},
-		"stop of 0.8.0":  {testcluster.BinaryOf080, stop},
-		"crash of 0.8.0": {testcluster.BinaryOf080, kill},
-		"stop of 0.7.0":  {testcluster.BinaryOf070, stop},
-		"crash of 0.7.0": {testcluster.BinaryOf070, kill},
-		"stop of 0.6.0":  {testcluster.BinaryOf060, stop},
-		"crash of 0.6.0": {testcluster.BinaryOf060, kill},
-	} {
+	for name, end := range map[string]func(*testcluster.Node){"stop": (*testcluster.Node).Stop, "crash": (*testcluster.Node).Kill} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			a := newCatchingUp(t)
-			a.UseBinary(c.binary(t))
+			a.UseBinary(testcluster.PreviousBinary(t))
 			a.begin()
 			runs := a.awaitRuns("tick", 3)
 			mustSucceed(t, a.Node, "job", "pause", "paused") // This also waits until the runs are stored.
 			paused := testcluster.NextSecond()
-			c.end(a.Node)
+			end(a.Node)
 			down := testcluster.NextSecond()
 			testcluster.SleepUntil(down.Add(time.Second))
 
@@ -124,8 +112,8 @@ func TestDowngradeRepeatsNoFiring(t *testing.T) {
 		"stop on a full disk":       {run: runOnFullDisk, end: stop},
 		"crash on a full disk":      {run: runOnFullDisk, end: kill},
 		"start on a full disk":      {run: startOnFullDisk, end: kill},
-		"stop without the reserve":  {run: upgradeOnFullDisk, end: stopWithAnyCode},
-		"crash without the reserve": {run: upgradeOnFullDisk, end: kill},
+		"stop without the reserve":  {run: startWithoutReserve, end: stopWithAnyCode},
+		"crash without the reserve": {run: startWithoutReserve, end: kill},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -174,15 +162,18 @@ func startOnFullDisk(t *testing.T, a *alone) (free func()) {
 	disk := beginOnNewDisk(t, a)
 	a.Stop()
 	free = testutil.FillDisk(t, disk)
-	a.UseBinary("")
 	a.restart()
 	return free
 }
 
-// upgradeOnFullDisk leaves the agent with only the marker, because version 0.6.0 reserves no space for the log.
-func upgradeOnFullDisk(t *testing.T, a *alone) (free func()) {
-	a.UseBinary(testcluster.BinaryOf060(t))
-	free = startOnFullDisk(t, a)
+// startWithoutReserve is startOnFullDisk with a log that has no reserved space, as versions before 0.7 leave it. The
+// agent can then write only the marker.
+func startWithoutReserve(t *testing.T, a *alone) (free func()) {
+	disk := beginOnNewDisk(t, a)
+	a.Stop()
+	testutil.Must(t, os.Truncate(filepath.Join(a.DataDir, "history.db.wal"), 0))
+	free = testutil.FillDisk(t, disk)
+	a.restart()
 	testcluster.Eventually(t, "a failed commit", a.Logged("failed to write history"))
 	return free
 }

@@ -7,12 +7,10 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/test/lib/testcluster"
-	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
-// A job leaves a node without its secret once all nodes are upgraded, and returns when the file appears.
-func TestReadinessDuringAnUpgrade(t *testing.T) {
-	testutil.Long(t, "builds version 0.4.0")
+// A job leaves a node without its secret, and returns when the file appears.
+func TestJobLeavesANodeThatIsNotReady(t *testing.T) {
 	t.Parallel()
 	const jobs = `jobs: [{name: export, schedule: "* * * * * * *", command: %q, nodes: [a, b], environment: [{key: DB, fromFile: %q}]}]`
 	c := testcluster.New(t, testcluster.Options{Names: []string{"a", "b", "c"}, Durable: true})
@@ -21,18 +19,9 @@ func TestReadinessDuringAnUpgrade(t *testing.T) {
 		n.WriteFile("export.yaml", fmt.Sprintf(jobs, c.Journal.Write(), filepath.Join(secrets, n.NodeName)))
 	}
 	write(t, filepath.Join(secrets, "b"), "test value", 0o600)
-	last := c.Node("c")
-	last.UseBinary(testcluster.BinaryOf040(t))
 	c.Start()
 	c.AwaitAgreement("a")
-	for _, n := range c.Others(c.Node("a")) {
-		testcluster.Eventually(t, "the owner of version 0.4", says(n, "why export", "a owns the job"))
-	}
-
-	last.Stop()
-	last.UseBinary("")
-	last.Start()
-	testcluster.Eventually(t, "what the node lacks", says(last, "why export", "a is not ready: variable DB"))
+	testcluster.Eventually(t, "what the node lacks", says(c.Node("c"), "why export", "a is not ready: variable DB"))
 	testcluster.Eventually(t, "a run on the ready node", c.Journal.RanOn("export", "b", time.Now()))
 
 	write(t, filepath.Join(secrets, "a"), "test value", 0o600)

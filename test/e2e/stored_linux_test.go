@@ -5,22 +5,17 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
-// The tests of this file let a released version store data, and the current one continue with it.
+// The tests of this file let the previous release store data, and the current one continue with it.
 
-// inheritance is a cluster or a single agent in which version 0.2.0 has left work of every kind.
+// inheritance is a cluster or a single agent in which the previous release has left work of every kind.
 type inheritance struct {
 	*testcluster.Cluster
 	t     *testing.T
@@ -34,8 +29,7 @@ type inheritance struct {
 	history                     map[string]api.Runs
 	before                      testcluster.Entries // what the old version has run
 
-	killing, killed time.Time // before and after the old agent was killed
-	rebooted        bool      // all nodes of a cluster were down at once
+	rebooted bool // all nodes of a cluster were down at once
 }
 
 // frozenJobs are paused on all nodes, which keeps their work pending for as long as the upgrade takes.
@@ -57,7 +51,7 @@ func newInheritance(t *testing.T, names ...string) *inheritance {
 			n.WriteFile("join.yaml", fmt.Sprintf("jobs: [{name: join, after: [left, right], command: %q}]\n", record))
 		}
 	}
-	useVersion(testcluster.BinaryOf020(t), c.Nodes...)
+	useVersion(testcluster.PreviousBinary(t), c.Nodes...)
 	configure("true")
 	h.start()
 	awaitTicks(t, h.Cluster)
@@ -256,8 +250,7 @@ func (h *inheritance) mustContinue() {
 func (h *inheritance) mustNotRepeat() {
 	h.t.Helper()
 	ran := slices.DeleteFunc(h.Entries(), func(e testcluster.Entry) bool { return e.Job == "local" && e.Node != h.first.NodeName })
-	twice := slices.DeleteFunc(slices.Clone(ran), h.mayBeUnsaved).Duplicates()
-	if slices.ContainsFunc(twice, h.isNew) {
+	if twice := ran.Duplicates(); len(twice) > 0 {
 		h.t.Errorf("ran twice: %v", twice)
 	}
 	if guarded := ran.Of("guarded"); len(guarded) != len(h.before.Of("guarded")) {
@@ -265,35 +258,14 @@ func (h *inheritance) mustNotRepeat() {
 	}
 }
 
-func (h *inheritance) isNew(e testcluster.Entry) bool { return !slices.Contains(h.before, e) }
-
-// end stops an old node. It kills the one that runs "long", so that the job outlives it. What the node has run
-// since h.before is not checked: after a failover, 0.2.0 can ignore onlyIfLastSucceeded.
+// end stops an old node. It kills the one that runs "long", so that the job outlives it.
 func (h *inheritance) end(n *testcluster.Node) {
 	h.t.Helper()
 	if n == h.first {
-		h.kill(n)
+		n.Kill()
 	} else {
 		n.Stop()
 	}
-	h.before = slices.DeleteFunc(h.Entries(), func(e testcluster.Entry) bool { return h.isNew(e) && e.Node != n.NodeName })
-}
-
-// kill kills an old agent. That may lose the records of its last starts, which the upgrade then repeats.
-func (h *inheritance) kill(n *testcluster.Node) {
-	h.t.Helper()
-	h.killing = time.Now()
-	awaitStored(h.t, n, "long") // a slow disk could lose older ones too
-	n.Kill()
-	h.killed = time.Now()
-}
-
-// mayBeUnsaved reports whether a run began between a second before the last flush and the kill.
-// Its ID begins with the time.
-func (h *inheritance) mayBeUnsaved(e testcluster.Entry) bool {
-	ms, err := strconv.ParseInt(e.RunID[:min(12, len(e.RunID))], 16, 64)
-	began := time.UnixMilli(ms)
-	return err == nil && e.Node == h.first.NodeName && began.After(h.killing.Add(-time.Second)) && !began.After(h.killed)
 }
 
 // drain stops the first node, and lets "long" end when no other job can start any more.
@@ -309,17 +281,16 @@ func (h *inheritance) drain() {
 	h.first.AwaitExit()
 }
 
-// A single agent takes over from 0.2.0. Then rounds and a backlog pass to the previous version and back, and
-// version by version down to 0.3.0, from which this version takes them over too.
+// A single agent takes over from the previous release. Then rounds and a backlog pass to that release and back.
 func TestStoredWorkOfASingleAgent(t *testing.T) {
-	testutil.Long(t, "builds the released version")
+	testutil.Long(t, "builds the previous version")
 	t.Parallel()
 	for _, signal := range []string{"SIGTERM", "SIGKILL"} {
 		t.Run(signal, func(t *testing.T) {
 			t.Parallel()
 			h := newInheritance(t, "yacron-a")
 			if signal == "SIGKILL" {
-				h.kill(h.first)
+				h.first.Kill()
 			} else {
 				h.drain()
 			}
@@ -328,8 +299,7 @@ func TestStoredWorkOfASingleAgent(t *testing.T) {
 			h.mustBeKept()
 			h.mustContinue()
 
-			previous := testcluster.PreviousBinary(t)
-			for _, binary := range []string{previous, "", previous, testcluster.BinaryOf080(t), testcluster.BinaryOf070(t), testcluster.BinaryOf060(t), testcluster.BinaryOf050(t), testcluster.BinaryOf040(t), testcluster.BinaryOf030(t), ""} {
+			for _, binary := range []string{testcluster.PreviousBinary(t), ""} {
 				write(t, h.broken, "", 0o600)
 				waiting, failing := h.round("prepare"), h.round("dump")
 				h.awaitAttempt("check", failing, 1)
@@ -356,9 +326,9 @@ func TestStoredWorkOfASingleAgent(t *testing.T) {
 	}
 }
 
-// Three nodes take over from 0.2.0.
+// Three nodes take over from the previous release.
 func TestStoredWorkOfACluster(t *testing.T) {
-	testutil.Long(t, "builds the released version")
+	testutil.Long(t, "builds the previous version")
 	t.Parallel()
 	for name, steps := range map[string][][]int{"leader first": {{0}, {1}, {2}}, "leader last": {{2}, {1}, {0}}, "all at once": {{0, 1, 2}}} {
 		t.Run(name, func(t *testing.T) {
@@ -378,95 +348,6 @@ func TestStoredWorkOfACluster(t *testing.T) {
 			h.AwaitAgreement("yacron-a")
 			h.mustBeKept()
 			h.mustContinue()
-		})
-	}
-}
-
-// prepareDowngradeAfterCrash checks that version 0.5.0 refuses the data of a crashed agent, because it cannot read
-// the newest grants. It then starts and stops this version, as the upgrade guide says.
-func prepareDowngradeAfterCrash(t *testing.T, a *alone) {
-	t.Helper()
-	useVersion(testcluster.BinaryOf050(t), a.Node)
-	a.Start()
-	a.Await()
-	if a.ExitCode() == 0 || !strings.Contains(a.Log(), "start yacron2 0.7 or later with free disk space and stop it cleanly") {
-		t.Errorf("version 0.5.0 has exited with %d, and must refuse the data with advice", a.ExitCode())
-	}
-	useVersion("", a.Node)
-	a.restart()
-	a.Stop()
-}
-
-// Version 0.1.0 stores runs, missed firings and local pauses.
-func TestStoredDataOf010(t *testing.T) {
-	testutil.Long(t, "builds the released version")
-	t.Parallel()
-	for signal, end := range map[string]func(*testcluster.Node){"SIGTERM": (*testcluster.Node).Stop, "SIGKILL": (*testcluster.Node).Kill} {
-		t.Run(signal, func(t *testing.T) {
-			t.Parallel()
-			hold, wait := untilGone(t)
-			a := newAlone(t, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
-				return []testcluster.Job{
-					{Name: "tick", Command: j.Write(), More: "startingDeadline: 0.9\n"},
-					{Name: "paused", Command: j.Write()},
-					{Name: "fails", Schedule: manualOnly, Command: "echo why; exit 3", More: captured},
-					{Name: "long", Schedule: manualOnly, Command: j.Write() + "; " + wait},
-				}
-			}})
-			old, j := testcluster.ReleasedBinary(t), a.cluster.Journal
-			useVersion(old, a.Node)
-			a.begin()
-			ran := a.awaitRuns("tick", 1)[0].Firing.Time
-			failed := a.run("fails")
-			a.Pause()
-			testcluster.SleepUntil(testcluster.NextSecond().Add(2 * time.Second))
-			a.Resume()
-			var missed []api.Missed
-			testcluster.Eventually(t, "a missed firing", func() error {
-				runs, err := a.Client.Runs(t.Context(), "tick")
-				missed = runs.Missed
-				return errors.Join(err, testcluster.Expect("there is one", len(missed) > 0, true))
-			})
-			a.launch("long")
-			testcluster.Eventually(t, "the start", j.RanOn("long", a.cluster.Entries()[0].Node, time.Time{}))
-			mustSucceed(t, a.Node, "job", "pause", "paused")
-			paused := testcluster.NextSecond()
-			if signal == "SIGTERM" {
-				remove(t, hold)
-			}
-
-			for _, binary := range []string{"", testcluster.PreviousBinary(t), ""} {
-				end(a.Node)
-				if signal == "SIGKILL" && binary != "" {
-					prepareDowngradeAfterCrash(t, a)
-				}
-				useVersion(binary, a.Node)
-				a.restart()
-				remove(t, hold)
-				testcluster.Eventually(t, "a firing", j.RanOn("tick", a.cluster.Entries()[0].Node, testcluster.NextSecond()))
-				if err := errors.Join(hasRecords(t, a.Client, "tick", api.Runs{Missed: missed[:1]}), hasRecords(t, a.Client, "fails", api.Runs{Runs: []api.Run{failed}})); err != nil {
-					t.Error(err)
-				}
-				if out := a.output("fails"); !slices.Equal(out, []string{"why"}) {
-					t.Errorf("the output: %q", out)
-				}
-				outcomes := []string{"success"}
-				if signal != "SIGTERM" {
-					outcomes = append(outcomes, "lost")
-				}
-				long := a.awaitRuns("long", 1)
-				require.Len(t, long, 1, "runs of long")
-				assert.Contains(t, outcomes, long[0].Outcome, "outcome of %+v", long[0])
-				if binary == "" {
-					if _, err := a.Client.StartFiring(t.Context(), "tick", ran, false); err == nil {
-						t.Error("a firing that has run was started again")
-					}
-				}
-			}
-			entries := a.cluster.Entries()
-			if wrong := append(entries.Duplicates(), entries.Of("paused").Between(paused, time.Now())...); len(wrong) > 0 {
-				t.Errorf("ran twice, or during the pause: %v", wrong)
-			}
 		})
 	}
 }

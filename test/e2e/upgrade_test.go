@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"os/exec"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/lib/netcluster"
 	"github.com/yacron2/yacron2/test/lib/testcluster"
 	"github.com/yacron2/yacron2/test/lib/testutil"
@@ -18,21 +16,6 @@ import (
 
 // upgradeOrders are the orders in which the nodes of a cluster get another version.
 var upgradeOrders = map[string][]int{"leader first": {0, 1, 2}, "leader last": {2, 1, 0}}
-
-// A cluster of 0.1.0 or 0.2.0 is upgraded node by node. The versions do not agree, so the majority changes sides.
-func TestUpgrade(t *testing.T) {
-	testutil.Long(t, "builds the released versions")
-	t.Parallel()
-	for version, binary := range map[string]func(testing.TB) string{"0.1.0": testcluster.ReleasedBinary, "0.2.0": testcluster.BinaryOf020} {
-		for name, order := range upgradeOrders {
-			t.Run(version+" "+name, func(t *testing.T) {
-				t.Parallel()
-				c := startVersion(t, binary(t))
-				changeVersion(t, c, "", order, func() string { return awaitSides(t, c) })
-			})
-		}
-	}
-}
 
 // A cluster of the previous version is upgraded node by node, and downgraded again. All nodes agree after each step.
 func TestUpgradeAndDowngrade(t *testing.T) {
@@ -43,25 +26,8 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 			t.Parallel()
 			previous := testcluster.PreviousBinary(t)
 			c := startVersion(t, previous)
-			awaitLeader := func() string { return awaitCommonLeader(c) }
-			changeVersion(t, c, "", order, awaitLeader)
-			changeVersion(t, c, previous, order, awaitLeader)
-		})
-	}
-}
-
-// An upgrade can skip versions.
-func TestUpgradeSkipsVersions(t *testing.T) {
-	testutil.Long(t, "builds older versions")
-	t.Parallel()
-	for name, binary := range map[string]func(testing.TB) string{
-		"0.3.0": testcluster.BinaryOf030, "0.4.0": testcluster.BinaryOf040, "0.5.0": testcluster.BinaryOf050, "0.6.0": testcluster.BinaryOf060,
-		"0.7.0": testcluster.BinaryOf070, "0.8.0": testcluster.BinaryOf080,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c := startVersion(t, binary(t))
-			changeVersion(t, c, "", upgradeOrders["leader first"], func() string { return awaitCommonLeader(c) })
+			changeVersion(t, c, "", order)
+			changeVersion(t, c, previous, order)
 		})
 	}
 }
@@ -83,7 +49,7 @@ func startVersion(t *testing.T, binary string) *testcluster.Cluster {
 
 // changeVersion restarts one node after the other with a binary. No Leader firing may run twice, and each needs a run
 // or a record. Afterwards, all nodes must know all runs, including the old ones.
-func changeVersion(t *testing.T, c *testcluster.Cluster, binary string, order []int, awaitLeader func() string) {
+func changeVersion(t *testing.T, c *testcluster.Cluster, binary string, order []int) {
 	from := time.Now().Truncate(everyThree).Add(everyThree)
 	w := netcluster.NewWatch(c, time.Second/2, leaderJob)
 	defer w.Stop()
@@ -95,8 +61,8 @@ func changeVersion(t *testing.T, c *testcluster.Cluster, binary string, order []
 		c.Nodes[i].Stop()
 		useVersion(binary, c.Nodes[i])
 		c.Nodes[i].Start()
-		leader := awaitLeader()
-		testcluster.Eventually(t, "a firing on the side with the majority", c.Journal.RanOn(leaderJob, leader, time.Now()))
+		leader := awaitCommonLeader(c)
+		testcluster.Eventually(t, "a firing on the leader", c.Journal.RanOn(leaderJob, leader, time.Now()))
 	}
 	to := time.Now().Truncate(everyThree)
 	var report netcluster.Report
@@ -117,36 +83,6 @@ func changeVersion(t *testing.T, c *testcluster.Cluster, binary string, order []
 		t.Errorf("the restart of the last node, from %v on, has cost a firing: %v", settled, report.Lost)
 	}
 	mustNotRunTwice(t, c, leaderJob)
-}
-
-// awaitSides waits until the nodes of different versions see each other as drifted, and those of one version agree.
-// It returns the leader of the side with the majority.
-func awaitSides(t *testing.T, c *testcluster.Cluster) (leader string) {
-	t.Helper()
-	for _, n := range slices.Backward(c.Nodes) {
-		for _, other := range c.Nodes {
-			switch isOld := other.Prepare != nil; {
-			case other == n:
-			case isOld == (n.Prepare != nil):
-				testcluster.Eventually(t, "agreement within a version", n.SeesPeer(other, api.PeerAgreed))
-				leader = n.NodeName
-			case isOld:
-				testcluster.Eventually(t, "drift from the old version", n.SeesPeer(other, api.PeerDrifted))
-				if out, _, _ := n.Command("members"); !strings.Contains(out, "is being upgraded") || strings.Contains(out, "different jobs") {
-					t.Errorf("members on %s:\n%s", n.NodeName, out)
-				}
-				testcluster.Eventually(t, "the loop of the upgrade guide goes on", func() error {
-					if out, _, code := n.Command("leader"); code != 0 {
-						return errors.New(out)
-					}
-					return nil
-				})
-			default:
-				testcluster.Eventually(t, "drift from the new version", n.SeesPeer(other, api.PeerDrifted))
-			}
-		}
-	}
-	return leader
 }
 
 func mustKnowAllRuns(t *testing.T, c *testcluster.Cluster) {

@@ -22,10 +22,10 @@ func (v *version) add(unit string, value float64) { v.samples[unit] = append(v.s
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// BenchmarkVersions compares this version with 0.2.0, and reports medians. The clusters take turns or run at the same
-// time, because the speed of a shared machine changes from minute to minute.
+// BenchmarkVersions compares this version with the previous release, and reports medians. The clusters take turns or run
+// at the same time, because the speed of a shared machine changes from minute to minute.
 func BenchmarkVersions(b *testing.B) {
-	names, binaries := []string{"0.2.0", "current"}, []string{testcluster.BinaryOf020(b), testcluster.StaticBinary(b)}
+	names, binaries := []string{testcluster.PreviousVersion, "current"}, []string{testcluster.PreviousBinary(b), testcluster.StaticBinary(b)}
 	compare := func(name string, jobs func(turn int, j testcluster.Journal) []testcluster.Job, measure func(*testing.B, []*version)) {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {

@@ -112,27 +112,3 @@ func TestWorkerAgreesByAppliedVersion(t *testing.T) {
 	a.MustCommand("cluster", "promote", "w")
 	testcluster.Eventually(t, "a voter needs the file", says(a, "members", "until it can load all jobs that a voter needs"))
 }
-
-// Version 0.3 stays connected without a vote, and is never in a cluster with workers.
-func TestWorkersAndVersion030(t *testing.T) {
-	t.Parallel()
-	for old := range 2 {
-		c := newJoined(t, "a", "b", "w")
-		a, b, w := c.Nodes[0], c.Nodes[1], c.Nodes[2]
-		c.Nodes[old].UseBinary(testcluster.BinaryOf030(t))
-		testcluster.Form(a)
-		b.Join(a.Invite(b))
-		b.Start()
-		testcluster.Eventually(t, "the records arrive", says(b, "actions", "invite"))
-		if c.Nodes[old] == b {
-			isRefused(t, a, "upgrade it first", "cluster", "invite", "-worker", "w")
-			isRefused(t, a, "upgrade it first", "cluster", "demote", "b")
-		}
-		c.Nodes[old].Stop()
-		c.Nodes[old].UseBinary(testcluster.Binary(t))
-		c.Nodes[old].Start()
-		testcluster.Eventually(t, "gossip connects the nodes", b.Sees(1, 1, "a"))
-		addWorker(a, w)
-		testcluster.Eventually(t, "the worker is connected", w.Sees(1, 1, "a"))
-	}
-}

@@ -70,21 +70,7 @@ func TestUpgradeAndRestartKeepJobs(t *testing.T) {
 	}
 }
 
-// packRelease packs the program, unit, settings and scripts of version 0.2.0 as released.deb in the directory $0.
-const packRelease = `
-git archive e72164a1 | tar -xC "$0"
-cd "$0"
-umask 022
-mkdir -p deb/DEBIAN deb/etc/yacron2.d
-CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags '-s -w' -o deb/usr/bin/yacron2 .
-install -D -m 644 -t deb/usr/lib/systemd/system example/systemd/yacron2.service
-install -D -m 644 -t deb/usr/share/yacron2 internal/release/debian/agent.yaml
-install -t deb/DEBIAN internal/release/debian/{postinst,prerm,postrm}
-printf '%s\n' 'Package: yacron2' 'Version: 0.2.0' "Architecture: $(dpkg --print-architecture)" >deb/DEBIAN/control
-dpkg-deb --build -Znone deb released.deb
-`
-
-// packPrevious is like packRelease for the previous release, 0.10.0, which has its own target for that.
+// packPrevious packs the previous release as released.deb in the directory $0.
 const packPrevious = `
 git archive 5ed716c5 | tar -xC "$0"
 cd "$0"
@@ -92,16 +78,16 @@ make release SOURCE_DATE_EPOCH="$(date +%s)" TARGET="linux/$(go env GOARCH)" SKI
 mv dist/*.deb released.deb
 `
 
-// bootReleased returns a machine that runs heldJob with an older package, which a script builds from the repository's
+// bootReleased returns a machine that runs heldJob with the previous release, which it builds from the repository's
 // history.
-func bootReleased(t *testing.T, script string) *machine {
+func bootReleased(t *testing.T) *machine {
 	t.Helper()
 	m := boot(t)
 	tree := t.TempDir()
-	pack := exec.Command("bash", "-eo", "pipefail", "-c", script, tree)
+	pack := exec.Command("bash", "-eo", "pipefail", "-c", packPrevious, tree)
 	pack.Dir = sourceTree
 	if text, err := pack.CombinedOutput(); err != nil {
-		t.Fatalf("build an older version, for which the repository's history is needed: %v\n%s", err, text)
+		t.Fatalf("build the previous release, for which the repository's history is needed: %v\n%s", err, text)
 	}
 	m.copy(filepath.Join(tree, "released.deb"), "/root/released.deb")
 	m.run("dpkg --install /root/released.deb")
@@ -110,24 +96,10 @@ func bootReleased(t *testing.T, script string) *machine {
 	return m
 }
 
-// Version 0.2.0 cannot hand jobs over. It waits for them and exits cleanly, also under the new unit.
-func TestUpgradeFrom020(t *testing.T) {
-	t.Parallel()
-	m := bootReleased(t, packRelease)
-	job := m.await("grep . /run/starts")
-	m.run("dpkg --install /root/yacron2.deb")
-	m.await("systemctl is-active yacron2 | grep deactivating")
-	m.run("kill -0 " + job + "; touch /run/release")
-	m.await(runsInstalled)
-	m.awaitTicks()
-	m.expect("journalctl -u yacron2 | grep -c 'job failed: job=held .*exit_code=7'", "1")
-	m.expect("journalctl -u yacron2 | grep -c 'Failed with result'", "0")
-}
-
 // A job continues through an upgrade from the previous version, and through the downgrade to it.
 func TestUpgradeAndDowngrade(t *testing.T) {
 	t.Parallel()
-	m := bootReleased(t, packPrevious)
+	m := bootReleased(t)
 	job := m.await("grep . /run/starts")
 	for _, deb := range []string{"/root/yacron2.deb", "/root/released.deb"} {
 		m.run("dpkg --install " + deb)

@@ -2,9 +2,11 @@ package testcluster
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -22,20 +24,27 @@ type program struct {
 }
 
 var (
-	agent = &program{pkg: "github.com/yacron2/yacron2"}
-	demo  = &program{pkg: "github.com/yacron2/yacron2/tools/demo"}
+	agent  = &program{pkg: "github.com/yacron2/yacron2"}
+	demo   = &program{pkg: "github.com/yacron2/yacron2/tools/demo"}
+	static = &program{pkg: "github.com/yacron2/yacron2", static: true}
 
-	released   = &program{pkg: "github.com/yacron2/yacron2", commit: "18c2ff9", static: true}
-	version020 = &program{pkg: "github.com/yacron2/yacron2", commit: "e72164a1", static: true}
-	version030 = &program{pkg: "github.com/yacron2/yacron2", commit: "61eac013", static: true}
-	version040 = &program{pkg: "github.com/yacron2/yacron2", commit: "4948c7d9", static: true}
-	version050 = &program{pkg: "github.com/yacron2/yacron2", commit: "8c36d9a4", static: true}
-	version060 = &program{pkg: "github.com/yacron2/yacron2", commit: "998aeafa", static: true}
-	version070 = &program{pkg: "github.com/yacron2/yacron2", commit: "a6b83405", static: true}
-	version080 = &program{pkg: "github.com/yacron2/yacron2", commit: "3e91a6ba", static: true}
-	previous   = &program{pkg: "github.com/yacron2/yacron2", commit: "5ed716c5", static: true}
-	static     = &program{pkg: "github.com/yacron2/yacron2", static: true}
+	releases = map[string]*program{
+		"0.1.0":  releasedAt("18c2ff9"),
+		"0.2.0":  releasedAt("e72164a1"),
+		"0.3.0":  releasedAt("61eac013"),
+		"0.4.0":  releasedAt("4948c7d9"),
+		"0.5.0":  releasedAt("8c36d9a4"),
+		"0.6.0":  releasedAt("998aeafa"),
+		"0.7.0":  releasedAt("a6b83405"),
+		"0.8.0":  releasedAt("3e91a6ba"),
+		"0.9.0":  releasedAt("250da9e3"),
+		"0.10.0": releasedAt("5ed716c5"),
+	}
 )
+
+func releasedAt(commit string) *program {
+	return &program{pkg: agent.pkg, commit: commit, static: true}
+}
 
 // Binary returns the path of the agent. It is built from the working tree unless YACRON2_E2E_BINARY
 // names another one, such as a release candidate.
@@ -61,32 +70,17 @@ func clientBinary(tb testing.TB) string {
 // DemoBinary returns the path of the program behind "make demo".
 func DemoBinary(tb testing.TB) string { return demo.get(tb) }
 
-// ReleasedBinary returns the path of the agent of version 0.1.0, from which clusters are
-// upgraded node by node. It is built from the repository's history.
-func ReleasedBinary(tb testing.TB) string { return released.get(tb) }
+// ReleaseBinary returns the path of the agent of a release, such as "0.9.0". It is built from the repository's history.
+func ReleaseBinary(tb testing.TB, version string) string {
+	tb.Helper()
+	p, ok := releases[version]
+	if !ok {
+		tb.Fatalf("the commit of version %s is unknown", version)
+	}
+	return p.get(tb)
+}
 
-// BinaryOf020 is ReleasedBinary for version 0.2.0.
-func BinaryOf020(tb testing.TB) string { return version020.get(tb) }
-
-// BinaryOf030 is ReleasedBinary for version 0.3.0.
-func BinaryOf030(tb testing.TB) string { return version030.get(tb) }
-
-// BinaryOf040 is ReleasedBinary for version 0.4.0.
-func BinaryOf040(tb testing.TB) string { return version040.get(tb) }
-
-// BinaryOf050 is ReleasedBinary for version 0.5.0.
-func BinaryOf050(tb testing.TB) string { return version050.get(tb) }
-
-// BinaryOf060 is ReleasedBinary for version 0.6.0.
-func BinaryOf060(tb testing.TB) string { return version060.get(tb) }
-
-// BinaryOf070 is ReleasedBinary for version 0.7.0.
-func BinaryOf070(tb testing.TB) string { return version070.get(tb) }
-
-// BinaryOf080 is ReleasedBinary for version 0.8.0.
-func BinaryOf080(tb testing.TB) string { return version080.get(tb) }
-
-// PreviousVersion is the newest release, which is the only one to which a downgrade is supported.
+// PreviousVersion is the newest release. Only it can share a cluster with this version, and be downgraded to.
 const PreviousVersion = "0.10.0"
 
 // PreviousBinary returns the path of the agent of PreviousVersion. It is built from
@@ -95,15 +89,15 @@ func PreviousBinary(tb testing.TB) string {
 	if given := os.Getenv("YACRON2_PREVIOUS_BINARY"); given != "" {
 		return given
 	}
-	return previous.get(tb)
+	return ReleaseBinary(tb, PreviousVersion)
 }
 
-// StaticBinary returns the path of this source tree's agent, built with the options of ReleasedBinary.
+// StaticBinary returns the path of this source tree's agent, built with the options of ReleaseBinary.
 func StaticBinary(tb testing.TB) string { return static.get(tb) }
 
 // removeBinaries deletes all programs that were built.
 func removeBinaries() error {
-	for _, p := range []*program{agent, demo, released, version020, version030, version040, version050, version060, version070, version080, previous, static} {
+	for _, p := range slices.AppendSeq([]*program{agent, demo, static}, maps.Values(releases)) {
 		if p.dir == "" {
 			continue
 		}

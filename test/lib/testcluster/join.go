@@ -28,11 +28,7 @@ func (n *Node) MustCommand(args ...string) string {
 // Init makes the node the first of a new cluster, without the seconds in which the command looks for an existing cluster.
 func (n *Node) Init(options ...string) {
 	n.tb.Helper()
-	args := n.SetupArgs("init", options...)
-	if strings.Contains(n.MustCommand("help", "cluster", "init"), "-force") { // Versions before 0.8 do not wait.
-		args = append(args, "-force")
-	}
-	n.MustCommand(args...)
+	n.MustCommand(append(n.SetupArgs("init", options...), "-force")...)
 }
 
 // Invite returns a token for another node.
