@@ -28,7 +28,8 @@ func TestClusterInit(t *testing.T) {
 		}
 	}
 	initWith := func(options ...string) result {
-		return run(t, nil, append([]string{"cluster", "init", "-force", "-config-dir", dir, "-name", `a "1"`, "-advertise", "a.example.org", "-listen", address}, options...)...)
+		return run(t, nil, append([]string{"cluster", "init", "-force", "-config-dir", dir, "-listen", address},
+			withDefaults(options, "-name", `a "1"`, "-advertise", "a.example.org")...)...)
 	}
 	write("cluster: {backend: etcd}")
 	initWith("-data-dir", data).expect(t, exitFailed, nil, []string{"already has a cluster section"})

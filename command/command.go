@@ -131,6 +131,9 @@ func (c *command) parse(args []string) error {
 		}
 		c.args, args = append(c.args, rest[:n]...), rest[n:]
 	}
+	if err := c.flags.checkRepeats(); err != nil {
+		return err
+	}
 	most := 1
 	switch c.takes {
 	case argNone:

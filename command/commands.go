@@ -31,6 +31,9 @@ func commands(env Env) (list []*command) {
 		if section == sectionCluster {
 			c.clientFlags()
 		}
+		if name != "agent" { // Unit files and images override an option by appending it.
+			c.flags.forbidRepeats()
+		}
 		for _, parent := range list {
 			if word, ok := strings.CutPrefix(name, parent.name+" "); ok && !strings.Contains(word, " ") {
 				parent.text += fmt.Sprintf("\n  %-10s %s", word, c.synopsis)

@@ -92,6 +92,8 @@ func (c *command) explain(err error) *failure {
 		return failf("%s: permission denied", unreachable.Address).withHint("only the agent's account and group may open its socket: try sudo")
 	case unreachable != nil:
 		return failf("%v", unreachable).withHint("is it running? set -address or %s if the agent listens elsewhere; the agent serves an API only if web.listen is set", envAddress)
+	case errors.Is(err, errNotEnded):
+		return failf("%v", err).withHint("the cancellation continues, and kills the run after its killTimeout: %s shows the run", shellJoin("yacron2", "why", c.job))
 	case errors.Is(err, api.ErrNotAgent):
 		return failf("%v", err).withHint("set -address or %s to a yacron2 agent", envAddress)
 	case response == nil:

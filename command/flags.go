@@ -40,9 +40,58 @@ func (f flagSet) toggle(name, usage string, set func(bool)) {
 	})
 }
 
+// repeatable is the value of an option whose occurrences add up.
+type repeatable func(string) error
+
+func (r repeatable) Set(value string) error { return r(value) }
+
+func (repeatable) String() string { return "" }
+
+// repeatable adds an option that may be repeated, and calls add for each occurrence.
+func (f flagSet) repeatable(name, usage string, add func(string) error) {
+	f.Var(repeatable(add), name, usage)
+}
+
+// single wraps the value of an option that may be given only once, and counts its occurrences.
+type single struct {
+	flag.Value
+	count int
+}
+
+func (s *single) Set(value string) error {
+	s.count++
+	return s.Value.Set(value)
+}
+
+// IsBoolFlag tells package flag whether the option takes no value.
+func (s *single) IsBoolFlag() bool {
+	value, ok := s.Value.(interface{ IsBoolFlag() bool })
+	return ok && value.IsBoolFlag()
+}
+
+// forbidRepeats makes checkRepeats refuse a second occurrence of all options that do not add up. Package flag would
+// silently keep the last value.
+func (f flagSet) forbidRepeats() {
+	f.VisitAll(func(option *flag.Flag) {
+		if _, addsUp := option.Value.(repeatable); !addsUp {
+			option.Value = &single{Value: option.Value}
+		}
+	})
+}
+
+// checkRepeats returns a usage error if an option was repeated although it does not add up.
+func (f flagSet) checkRepeats() (err error) {
+	f.Visit(func(option *flag.Flag) {
+		if value, ok := option.Value.(*single); ok && value.count > 1 {
+			err = usagef("-%s may be given only once", option.Name)
+		}
+	})
+	return err
+}
+
 // list adds an option that may be repeated.
 func (f flagSet) list(list *[]string, name, usage string) {
-	f.Func(name, usage, func(value string) error {
+	f.repeatable(name, usage, func(value string) error {
 		*list = append(*list, value)
 		return nil
 	})
@@ -50,7 +99,7 @@ func (f flagSet) list(list *[]string, name, usage string) {
 
 // commas adds an option that may be repeated, and calls add for each of its comma-separated values.
 func (f flagSet) commas(name, usage string, add func(string) error) {
-	f.Func(name, usage, func(values string) error {
+	f.repeatable(name, usage, func(values string) error {
 		for value := range strings.SplitSeq(values, ",") {
 			if err := add(value); err != nil {
 				return err
@@ -63,13 +112,16 @@ func (f flagSet) commas(name, usage string, add func(string) error) {
 // parameters adds the option -set, and returns the values of parameters that it collects.
 func (f flagSet) parameters(usage string) map[string]string {
 	set := map[string]string{}
-	f.Func("set", usage, func(text string) error {
+	f.repeatable("set", usage, func(text string) error {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok && jobspec.IsVariableName(name) {
 			return errors.New("expected NAME=VALUE: add the value of " + name)
 		}
 		if !ok || name == "" {
 			return errors.New("expected NAME=VALUE")
+		}
+		if _, isSet := set[name]; isSet {
+			return errors.New(name + " may be set only once")
 		}
 		set[name] = value
 		return nil

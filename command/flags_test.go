@@ -1,11 +1,16 @@
 package command
 
 import (
+	"cmp"
 	"flag"
 	"os"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -37,4 +42,25 @@ func TestDrainDeadline(t *testing.T) {
 	})}
 	run(t, env, "node", "drain", "-deadline=7d").expect(t, exitOK, []string{"Drained a.", "yacron2 silence -for 2h -node a"}, nil)
 	run(t, env, "node", "drain", "-deadline=0").expect(t, exitMisuse, nil, []string{"must be positive"})
+}
+
+// No command except "agent" silently keeps only the last value of an option.
+func TestRepeatedOptionsAddUpOrAreRefused(t *testing.T) {
+	// Each option accepts one of these values.
+	samples := []string{"true", "1", "1h", "2026-03-01", "127.0.0.1"}
+	for _, c := range commands(Env{Getenv: os.Getenv, Now: time.Now}) {
+		c.flags.VisitAll(func(f *flag.Flag) {
+			if _, addsUp := f.Value.(repeatable); addsUp || c.name == "agent" {
+				return
+			}
+			i := slices.IndexFunc(samples, func(value string) bool { return f.Value.Set(value) == nil })
+			require.GreaterOrEqual(t, i, 0, "%s -%s should accept one of the sample values", c.name, f.Name)
+			option := "-" + f.Name + "=" + samples[i]
+			run(t, nil, append(strings.Fields(c.name), option, option)...).
+				expect(t, cmp.Or(map[string]int{detailedExitcode: exitFailed}[f.Name], exitMisuse), nil, []string{"-" + f.Name + " may be given only once"})
+		})
+	}
+	run(t, nil, "run", "-node", "a", "j", "--node", "b").expect(t, exitMisuse, nil, []string{"-node may be given only once"})
+	run(t, nil, "run", "j", "-set", "A=1", "-set", "A=2").expect(t, exitMisuse, nil, []string{"A may be set only once"})
+	run(t, nil, "agent", "-log-level=info", "-log-level=loud").expect(t, exitMisuse, nil, []string{`unknown log level "loud"`})
 }

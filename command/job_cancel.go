@@ -3,8 +3,11 @@ package command
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lists"
@@ -13,10 +16,17 @@ import (
 const cancelHelp = `
 
 The command waits for the runs to end. They get SIGTERM, then SIGKILL after
-killTimeout. Pending retries are dropped too. After a minute, the command
-returns and the cancellation continues in the background.
+killTimeout. Pending retries are dropped too. If a run has not ended after a
+minute, the command fails, and the cancellation continues in the background.
 
-Exit codes: 0 cancelled, 1 nothing to cancel or the request failed, 2 invalid usage.`
+Exit codes: 0 the runs have ended, 1 nothing to cancel, a run has not ended or
+the request failed, 2 invalid usage.`
+
+// cancelWait is how long the command waits for the runs to end.
+const cancelWait = time.Minute
+
+// errNotEnded means that a cancelled run is not known to have ended.
+var errNotEnded = errors.New("the run has not ended yet")
 
 func cancelCommand(c *command) action {
 	c.describe("Cancel a job where it runs", "[options] JOB", `
@@ -66,21 +76,14 @@ func (c *command) cancelWhereRunning(ctx context.Context) error {
 	case len(hostsOf(c.namesakes(ctx, ""))) > 1:
 		return failf("%s is not running on any node", c.job)
 	}
-	if c.cancelOnOwner(ctx) {
-		return nil
+	// A start that waits on the owner for a slot is not a run yet, so the connected node does not list it.
+	cluster, _ := c.client.Cluster(ctx) // the next request reports an error
+	if owner := c.ownerIn(ctx, &cluster); owner != "" && owner != cluster.NodeName {
+		if err := c.cancelOn(ctx, owner); err == nil || errors.Is(err, errNotEnded) {
+			return err
+		}
 	}
 	return c.cancelOnChosen(ctx, "") // The run may have only just started.
-}
-
-// cancelOnOwner reports whether another node owns the job and had something to cancel. A start that waits there for a
-// slot is not a run yet, so the connected node does not list it.
-func (c *command) cancelOnOwner(ctx context.Context) bool {
-	cluster, _ := c.client.Cluster(ctx) // the next request reports an error
-	owner := c.ownerIn(ctx, &cluster)
-	if owner == "" || owner == cluster.NodeName {
-		return false
-	}
-	return c.cancelOn(ctx, owner) == nil
 }
 
 // cancelOnChosen cancels the job on the node that chooseNode selects.
@@ -97,7 +100,9 @@ func (c *command) cancelOnChosen(ctx context.Context, node string) error {
 
 // cancelHere cancels the job on the connected node. If it is not running there, the error says what else to try.
 func (c *command) cancelHere(ctx context.Context) error {
-	err := c.confirm("Cancelled", c.client.Cancel(ctx, c.job))
+	waiting, stop := context.WithTimeoutCause(ctx, cancelWait, errNotEnded)
+	defer stop()
+	err := c.confirm("Cancelled", c.client.Cancel(waiting, c.job))
 	if api.StatusOf(err) != http.StatusConflict {
 		return err
 	}
@@ -122,9 +127,11 @@ func (c *command) cancelOnAll(ctx context.Context) error {
 	if len(nodes) == 0 {
 		return cmp.Or[error](err, failf("%s is not running on any node", c.job))
 	}
+	errs := make([]error, len(nodes))
+	lists.Parallel(nodes, func(i int, node string) { errs[i] = c.endRunsOn(ctx, node) })
 	code := exitOK
-	for _, node := range nodes {
-		code = max(code, c.report(c.cancelOn(ctx, node)))
+	for i, node := range nodes {
+		code = max(code, c.report(c.confirmCancelled(node, errs[i])))
 	}
 	return exitCode(code)
 }
@@ -153,15 +160,61 @@ func (c *command) runningAnywhere(ctx context.Context) ([]string, error) {
 }
 
 func (c *command) cancelOn(ctx context.Context, node string) error {
+	return c.confirmCancelled(node, c.endRunsOn(ctx, node))
+}
+
+// confirmCancelled prints that the runs on a node have ended, unless there is an error.
+func (c *command) confirmCancelled(node string, err error) error {
+	if err == nil {
+		c.printf("Cancelled %s on %s.\n", plain(c.job), plain(node))
+	}
+	return err
+}
+
+// endRunsOn cancels the job's runs on a node, and waits for their end. The agent itself waits only a few seconds.
+func (c *command) endRunsOn(ctx context.Context, node string) error {
+	deadline := c.Now().Add(cancelWait)
+	cancelled, _ := c.runIDsOn(ctx, node) // the next request reports an error
 	done, err := c.client.CancelOn(ctx, c.job, node)
 	switch {
 	case err != nil:
 		return err
 	case done.State == api.StartFailed:
 		return failf("%s: %s", node, done.Reason)
-	case done.State == api.StartWaiting:
-		c.warnf("it has not ended yet: %s", done.Reason)
+	case done.State != api.StartWaiting:
+		return nil
 	}
-	c.printf("Cancelled %s on %s.\n", plain(c.job), plain(node))
-	return nil
+	node = cmp.Or(done.Node, node) // The request may have named the owner.
+	ctx, stop := context.WithTimeout(ctx, deadline.Sub(c.Now()))
+	defer stop()
+	for pause := retryPause(0); c.Now().Before(deadline) && pause.sleep(ctx) == nil; {
+		switch running, err := c.runIDsOn(ctx, node); {
+		case err != nil: // The agent may be restarting.
+		case len(cancelled) == 0: // The connected node had not heard of the run yet.
+			cancelled = running
+		case !slices.ContainsFunc(running, func(id string) bool { return slices.Contains(cancelled, id) }):
+			return nil
+		}
+	}
+	return fmt.Errorf("%s: %w", node, errNotEnded)
+}
+
+// runIDsOn returns the job's runs in progress on a node, even if the job has been removed or the node does not answer.
+func (c *command) runIDsOn(ctx context.Context, node string) (ids []string, err error) {
+	job, err := c.client.AllNodes().OnNode(node).Job(ctx, c.job)
+	if err != nil && api.StatusOf(err) != http.StatusNotFound {
+		return nil, err
+	}
+	removed, err := c.client.RemovedRuns(ctx)
+	for _, r := range removed {
+		if r.Job == c.job {
+			job.RunningOn = append(job.RunningOn, r.RunningRun)
+		}
+	}
+	for _, r := range job.RunningOn {
+		if r.Node == node {
+			ids = append(ids, r.ID)
+		}
+	}
+	return ids, err
 }

@@ -17,27 +17,38 @@ Lists the jobs in configuration order, with their current runs and latest
 results on all nodes. With -format=json, prints the response of GET /jobs, which
 covers other nodes only with -cluster or -node.`)
 	node := c.flags.String("node", "", "List only the jobs that this `NODE` may run: its own jobs, and the shared jobs that select it.")
-	match := c.flags.String("match", "", "List only the jobs that match this `PATTERN`, such as backup-*.")
+	var patterns []string
+	c.flags.list(&patterns, "match", "List only the jobs that match this `PATTERN`, such as backup-*. Can be repeated.")
 	c.clusterFlag()
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		if *node != "" && c.cluster == nil {
 			c.cluster = new(true)
 		}
-		q := api.JobQuery{Match: *match, Host: *node}
+		q := api.JobQuery{Host: *node}
+		if len(patterns) == 1 { // The agent accepts only one pattern.
+			q.Match = patterns[0]
+		}
 		jobs, err := queryScoped(c, func(a *api.Client) ([]api.Job, error) { return queryJobs(ctx, a, q) })
+		jobs = slices.DeleteFunc(jobs, func(j api.Job) bool { return !matchesAny(patterns, j.Name) })
 		if err == nil && *node != "" {
 			jobs, err = c.mayRunOn(ctx, *node, jobs)
 		}
 		return c.show(append([]api.Job{}, jobs...), err, func() {
-			if len(jobs) == 0 && q != (api.JobQuery{}) {
+			if len(jobs) == 0 && (len(patterns) > 0 || *node != "") {
 				c.printf("No job matches.\n")
 			} else {
 				printJobs(c.Env, jobs)
 			}
-			printRemovedRuns(c.Env, removedRuns(ctx, c.client, q), math.MaxInt)
+			removed := slices.DeleteFunc(removedRuns(ctx, c.client, q), func(r api.RemovedRun) bool { return !matchesAny(patterns, r.Job) })
+			printRemovedRuns(c.Env, removed, math.MaxInt)
 		})
 	}
+}
+
+// matchesAny reports whether the -match options select a job. No pattern, or an empty one, selects all jobs.
+func matchesAny(patterns []string, job string) bool {
+	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(pattern string) bool { return pattern == "" || history.Match(pattern, job) })
 }
 
 // queryJobs is api.Client.QueryJobs, but also filters the answer of an agent that ignores the query.
@@ -68,22 +79,33 @@ func (c *command) findHost(ctx context.Context, node string) (*health.Host, erro
 		return nil, err
 	case !cluster.Enabled || cluster.Lease != nil:
 		return nil, nil
-	case node == cluster.NodeName:
-		return &health.Host{Name: node, Tags: cluster.Tags, Worker: cluster.Worker, Confined: cluster.Confined}, nil
-	case cluster.Confined:
+	case cluster.Confined && node != cluster.NodeName:
 		return nil, failf(confinedHint)
 	}
-	for _, p := range cluster.Peers {
-		if string(p.NodeName) == node {
-			return &health.Host{Name: node, Tags: p.Tags, Worker: p.Worker, Confined: p.Confined, NoSharedJobs: p.NoSharedJobs}, nil
-		}
-	}
-	for _, m := range cluster.Roster {
-		if m.Name == node {
-			return &health.Host{Name: node, Tags: m.Tags, Worker: !m.Vote, Confined: m.Confined}, nil
+	for _, host := range knownHosts(&cluster) {
+		if host.Name == node {
+			return &host, nil
 		}
 	}
 	return nil, failf("no node has the name %q", node).withHint("yacron2 members lists the nodes")
+}
+
+// knownHosts returns the connected node, and the other nodes whose names it knows.
+func knownHosts(cluster *api.Cluster) []health.Host {
+	hosts := []health.Host{{Name: cluster.NodeName, Tags: cluster.Tags, Worker: cluster.Worker, Confined: cluster.Confined}}
+	listed := map[string]bool{"": true, cluster.NodeName: true}
+	add := func(host health.Host) {
+		if !listed[host.Name] {
+			listed[host.Name], hosts = true, append(hosts, host)
+		}
+	}
+	for _, p := range cluster.Peers {
+		add(health.Host{Name: string(p.NodeName), Tags: p.Tags, Worker: p.Worker, Confined: p.Confined, NoSharedJobs: p.NoSharedJobs})
+	}
+	for _, m := range cluster.Roster {
+		add(health.Host{Name: m.Name, Tags: m.Tags, Worker: !m.Vote, Confined: m.Confined})
+	}
+	return hosts
 }
 
 // getsSharedJob reports whether a host may run a shared job.

@@ -24,6 +24,7 @@ func TestJobListSelectsJobs(t *testing.T) {
 		"-node yacron-b":         "on-voters on-each withheld",
 		"-match on-*":            "on-voters on-web on-each",
 		"-match o*n -node web02": "own@web02",
+		"-match *web -match w*":  "on-web withheld",
 		"-match none":            "",
 	} {
 		jobs := runJSON[[]api.Job](t, env, "job list "+options, exitOK)

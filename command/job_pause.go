@@ -1,8 +1,10 @@
 package command
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
@@ -19,7 +21,7 @@ const maxPause = 30 * 24 * time.Hour
 
 // pauseTarget holds the options that select the jobs and nodes of a pause.
 type pauseTarget struct {
-	match      string // pattern of job names; "": the job in the arguments
+	patterns   []string // of job names; none: the job in the arguments
 	everywhere bool
 	node       string // "": the connected one
 	direct     bool   // everywhere is the default
@@ -29,10 +31,10 @@ func pauseFlags(flags flagSet, direct bool) *pauseTarget {
 	t := &pauseTarget{direct: direct}
 	flags.toggle("all", "All jobs, on all nodes of the cluster.", func(all bool) {
 		if all {
-			t.match = "*"
+			t.patterns = append(t.patterns, "*")
 		}
 	})
-	flags.StringVar(&t.match, "match", "", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text.")
+	flags.list(&t.patterns, "match", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text. Can be repeated.")
 	flags.toggle("cluster", "Apply to all nodes, including those that are down and return later."+textIf(direct, " This is the default."), func(on bool) { t.everywhere = on })
 	flags.StringVar(&t.node, "node", "", "Apply to this `NODE` only."+textIf(!direct, " Needed if several hosts have their own job of that name."))
 	return t
@@ -46,9 +48,9 @@ func (t *pauseTarget) locate(ctx context.Context, c *command) (err error) {
 	switch {
 	case t.direct && t.node == "" && c.flags.given("node"): // An unset shell variable must not widen the change.
 		return usagef("-node is empty")
-	case t.node != "" && (t.everywhere || t.match != ""):
+	case t.node != "" && (t.everywhere || len(t.patterns) > 0):
 		return usagef("-node cannot be combined with -cluster, -all or -match")
-	case t.match != "":
+	case len(t.patterns) > 0:
 	case !t.everywhere:
 		t.node, err = c.chooseNodeStrictly(ctx, t.node)
 	default: // the pause covers all jobs of that name, so any host that has one will do
@@ -68,17 +70,39 @@ func (t *pauseTarget) warnOtherNodes(ctx context.Context, c *command) {
 	}
 }
 
-// describe names the selected jobs. Either the options or the arguments must select them.
-func (t *pauseTarget) describe(c *command) (string, error) {
-	switch {
-	case t.match == "" && c.job == "":
-		return "", usagef("specify a job, -all or -match")
-	case t.match == "":
-		return plain(c.job), nil
-	case len(c.args) > 0:
-		return "", usagef("a job name cannot be combined with -all or -match")
+// forEach returns an action that calls change for each pattern, or with the pattern "" for the job in the arguments.
+// jobs describes the selection.
+func (t *pauseTarget) forEach(c *command, change func(ctx context.Context, pattern, jobs string) error) action {
+	return func(ctx context.Context) error {
+		switch {
+		case slices.Contains(t.patterns, ""):
+			return usagef("-match is empty")
+		case len(t.patterns) == 0 && c.job == "":
+			return usagef("specify a job, -all or -match")
+		case len(t.patterns) == 0:
+			return change(ctx, "", plain(c.job))
+		case len(c.args) > 0:
+			return usagef("a job name cannot be combined with -all or -match")
+		}
+		stdout, code := c.Stdout, exitOK
+		printsList, results := c.format == formatJSON && len(t.patterns) > 1, []json.RawMessage{}
+		for _, pattern := range lists.Distinct(t.patterns) {
+			var result bytes.Buffer
+			if printsList {
+				c.Stdout = &result
+			}
+			if code = max(code, c.report(change(ctx, pattern, plain(matchText(pattern))))); code == exitMisuse {
+				return exitCode(code)
+			}
+			if result.Len() > 0 {
+				results = append(results, result.Bytes())
+			}
+		}
+		if c.Stdout = stdout; printsList {
+			return cmp.Or[error](c.json(results, "  "), exitCode(code))
+		}
+		return exitCode(code)
 	}
-	return plain(matchText(t.match)), nil
 }
 
 // matchText names the jobs that a pattern selects.
@@ -90,12 +114,12 @@ func matchText(pattern string) string {
 }
 
 // planned returns the planned pause of the selected jobs that begins at a time.
-func (t *pauseTarget) planned(c *command, from time.Time) (api.PlannedPeriod, error) {
+func (t *pauseTarget) planned(c *command, pattern string, from time.Time) (api.PlannedPeriod, error) {
 	if c.flags.given("node") || c.flags.given("cluster") && !t.everywhere {
 		return api.PlannedPeriod{}, usagef("a planned pause applies to all nodes, so -from cannot be limited to one node").
 			withHint("to take a node out of service, use yacron2 node drain; to stop its alerts, use yacron2 silence -node")
 	}
-	return api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job, Match: t.match, From: api.At(from)}, nil
+	return api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job, Match: pattern, From: api.At(from)}, nil
 }
 
 func pauseCommand(c *command) action {
@@ -126,7 +150,11 @@ the planned pauses that begin within a week.
 
 const pauseExitCodes = `
 
-Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`
+If the pause has reached no node that can run the job, the command fails, and
+says whether the pause will still take effect.
+
+Exit codes: 0 paused, 1 the request failed or has reached no node that can run
+the job, 2 invalid usage.`
 
 // pauseAction adds the remaining options of a command that pauses jobs, and returns its action.
 func pauseAction(c *command, target *pauseTarget) action {
@@ -134,18 +162,14 @@ func pauseAction(c *command, target *pauseTarget) action {
 	note := c.flags.String("note", "", "`TEXT` that explains the pause, shown by job show and why.")
 	by := c.flags.String("by", "", "`NAME` to record as the author of the pause, $USER by default.")
 	c.formatFlag()
-	return func(ctx context.Context) error {
-		jobs, err := target.describe(c)
-		if err != nil {
-			return err
-		}
+	return target.forEach(c, func(ctx context.Context, pattern, jobs string) error {
 		length, err := period.duration(c.Now())
 		if err != nil {
 			return err
 		}
 		author := cmp.Or(*by, c.Getenv("USER"))
 		if period.isPlanned() {
-			planned, err := target.planned(c, *period.from)
+			planned, err := target.planned(c, pattern, *period.from)
 			if err != nil {
 				return err
 			}
@@ -158,8 +182,8 @@ func pauseAction(c *command, target *pauseTarget) action {
 		request := api.PauseRequest{Seconds: new(length.Seconds()), Note: *note, By: author}
 		var result api.ClusterPause
 		switch {
-		case target.match != "":
-			result, err = c.client.PauseMatching(ctx, target.match, request)
+		case pattern != "":
+			result, err = c.client.PauseMatching(ctx, pattern, request)
 		case target.everywhere:
 			result, err = c.client.PauseAll(ctx, c.job, request)
 		default:
@@ -168,22 +192,26 @@ func pauseAction(c *command, target *pauseTarget) action {
 				defer target.warnOtherNodes(ctx, c)
 				defer warnNotStored(c.Env, pause.Warning)
 			}
-			return c.show(pause, err, func() {
+			if err := c.show(pause, err, func() {
 				c.printf("Paused %s %s until %s.\n", plain(c.job), c.placeText(target.node), instantText(pause.Until))
 				c.explainPause(ctx, target.node)
-			})
+			}); err != nil {
+				return err
+			}
+			return c.checkNodeCanRun(ctx, target.node)
 		}
 		defer warnNotStored(c.Env, result.Warning)
-		return c.show(result, err, func() {
+		err = c.show(result, err, func() {
 			c.printf("Paused %s %s until %s.\n", jobs, reachText(result.Unreached), instantText(result.Pause.Until))
-			if target.match == "" {
+			if pattern == "" {
 				c.explainPause(ctx, "")
 			} else {
-				c.explainPausedSteps(ctx, target.match)
+				c.explainPausedSteps(ctx, pattern)
 			}
 			warnUnreached(c.Env, result.Unreached)
 		})
-	}
+		return cmp.Or(err, c.checkReach(ctx, pattern, result.Unreached))
+	})
 }
 
 // explainPause says if a job still runs despite its pause, and what a pause does to a step of a chain.
@@ -249,18 +277,15 @@ the other pauses of these jobs, which remain.
 A planned pause that has begun ends like any other pause on all nodes. To
 withdraw a later one, give its start with -from.
 
-Exit codes: 0 resumed, 1 the request failed, or there was no pause to end on a
-single node or with -from, 2 invalid usage.`
+Exit codes: 0 resumed, 1 the request failed or has reached no node that can run
+the job, or there was no pause to end on a single node or with -from, 2 invalid
+usage.`
 
 func resumeAction(c *command, target *pauseTarget) action {
 	from := withdrawFlag(c.flags, api.PlannedPause)
-	return func(ctx context.Context) error {
-		jobs, err := target.describe(c)
-		if err != nil {
-			return err
-		}
+	return target.forEach(c, func(ctx context.Context, pattern, jobs string) error {
 		if !from.IsZero() {
-			planned, err := target.planned(c, *from)
+			planned, err := target.planned(c, pattern, *from)
 			if err != nil {
 				return err
 			}
@@ -269,15 +294,19 @@ func resumeAction(c *command, target *pauseTarget) action {
 		switch err := target.locate(ctx, c); {
 		case err != nil:
 			return err
-		case target.match != "":
-			return c.resumeMatching(ctx, target.match, jobs)
+		case pattern != "":
+			return c.resumeMatching(ctx, pattern, jobs)
 		case target.everywhere:
 			return c.resumeEverywhere(ctx)
 		case target.node != "":
-			return c.show(nil, c.client.Resume(ctx, c.job), func() { c.printf("Resumed %s %s.\n", jobs, c.placeText(target.node)) })
+			if err := c.client.Resume(ctx, c.job); err != nil {
+				return err
+			}
+			c.printf("Resumed %s %s.\n", jobs, c.placeText(target.node))
+			return c.checkNodeCanRun(ctx, target.node)
 		}
 		return c.resumeHere(ctx)
-	}
+	})
 }
 
 // resumeMatching ends the pause of a pattern. jobs describes the pattern.
@@ -290,7 +319,7 @@ func (c *command) resumeMatching(ctx context.Context, pattern, jobs string) erro
 	warnUnreached(c.Env, result.Unreached)
 	warnNotStored(c.Env, result.Warning)
 	c.noteLaterPeriods(ctx, api.PlannedPeriod{Kind: api.PlannedPause, Match: pattern})
-	return err
+	return cmp.Or(err, c.checkReach(ctx, pattern, result.Unreached))
 }
 
 // resumeEverywhere ends the pauses of a job on all nodes, and names the pauses that remain.
@@ -309,7 +338,7 @@ func (c *command) resumeEverywhere(ctx context.Context) error {
 		c.warnf("%s is still paused %s", c.job, pause)
 	}
 	c.noteLaterPeriods(ctx, api.PlannedPeriod{Kind: api.PlannedPause, Job: c.job})
-	return nil
+	return c.checkReach(ctx, "", result.Unreached)
 }
 
 // pausesOfJob returns the pauses of all jobs that have the name in the arguments. It returns none after an error.
@@ -384,6 +413,6 @@ func warnNotStored(e Env, warning string) {
 // warnUnreached says which nodes have not yet received the change of a pause or a silence.
 func warnUnreached(e Env, nodes []string) {
 	if len(nodes) > 0 {
-		e.warnf("not in effect yet on %s: nodes apply the change when they reconnect, if their version supports it", strings.Join(nodes, ", "))
+		e.warnf("not in effect yet on %s: nodes apply the change when they reconnect", strings.Join(nodes, ", "))
 	}
 }

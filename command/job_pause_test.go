@@ -118,3 +118,67 @@ func TestPausedJobsShow(t *testing.T) {
 	}, nil)
 	run(t, env, "job", "show", "feed").expect(t, exitOK, []string{"Paused    until it is resumed\n"}, nil)
 }
+
+func TestPatternsAddUp(t *testing.T) {
+	env := runningAgent(t, `
+jobs:
+  - {name: export-a, command: exit 0, schedule: manual}
+  - {name: billing-a, command: exit 0, schedule: manual}
+  - {name: other, command: exit 0, schedule: manual}
+`)
+	paused := func() (names []string) {
+		for _, job := range runJSON[[]api.Job](t, env, "job list", exitOK) {
+			if job.Paused != nil {
+				names = append(names, job.Name)
+			}
+		}
+		return names
+	}
+	assert.Len(t, runJSON[[]api.ClusterPause](t, env, "pause -match export-* -match billing-*", exitOK), 2, "results")
+	assert.Equal(t, []string{"export-a", "billing-a"}, paused(), "paused jobs")
+	run(t, env, "resume", "-match", "export-*", "-match", "billing-*").expect(t, exitOK, []string{"match export-*", "match billing-*"}, nil)
+	assert.Empty(t, paused(), "paused jobs after resume")
+	run(t, env, "pause", "-match", "typo-*", "-match", "o*").expect(t, exitFailed, []string{"match o*"}, []string{"no job matches 'typo-*'"})
+	assert.Equal(t, []string{"other"}, paused(), "paused jobs after a misspelled pattern")
+	run(t, env, "pause", "other", "-match", "").expect(t, exitMisuse, nil, []string{"-match is empty"})
+}
+
+func TestPauseFailsIfItReachesNoNodeOfTheJob(t *testing.T) {
+	gossip := api.Cluster{Enabled: true, NodeName: "a", Quorum: 2, Peers: []api.Peer{
+		{NodeName: "b"}, {NodeName: "c"}, {NodeName: "w", Worker: true, Tags: []string{"web"}},
+	}}
+	lease := api.Cluster{Enabled: true, NodeName: "a", Quorum: 1, Lease: &api.Lease{}}
+	holder := lease
+	holder.IsLeader = true
+	leader := api.Job{Name: "j", ClusterPolicy: "Leader"}
+	onWeb := api.Job{Name: "j", ClusterPolicy: "Leader", Nodes: []string{"web"}}
+	for name, c := range map[string]struct {
+		cluster   api.Cluster
+		jobs      []api.Job
+		unreached string
+		code      int
+	}{
+		"a majority":             {gossip, []api.Job{leader}, "c w", exitOK},
+		"a minority":             {gossip, []api.Job{leader}, "b c", exitFailed},
+		"a minority, EveryNode":  {gossip, []api.Job{{Name: "j", ClusterPolicy: "EveryNode"}}, "b c", exitOK},
+		"the tagged node":        {gossip, []api.Job{onWeb}, "c", exitOK},
+		"not the tagged node":    {gossip, []api.Job{onWeb}, "w", exitFailed},
+		"not the host":           {gossip, []api.Job{{Name: "j", Host: "w"}}, "w", exitFailed},
+		"one of two hosts":       {gossip, []api.Job{{Name: "j", Host: "w"}, {Name: "j", Host: "b"}}, "w", exitOK},
+		"only a follower":        {lease, []api.Job{leader}, "b", exitFailed},
+		"only the lease's owner": {holder, []api.Job{leader}, "b", exitOK},
+	} {
+		t.Run(name, func(t *testing.T) {
+			result := api.ClusterPause{Pause: &api.Pause{}, Unreached: strings.Fields(c.unreached)}
+			env := map[string]string{envAddress: serve(t, map[string]any{
+				"/cluster": c.cluster, "/jobs": c.jobs, "/jobs/j": c.jobs[0],
+				"/jobs/j/pause": result, "/jobs/j/resume": result, "/pause": result, "/resume": result, "/planned/withdraw": result,
+			})}
+			for _, line := range []string{"pause j", "pause j -format=json", "resume j", "pause -all", "resume -match j*", "resume j -from 2026-04-01"} {
+				r := run(t, env, strings.Fields(line)...)
+				assert.Equal(t, c.code, r.code, "exit code of %s\n%s", line, r.err)
+				assert.Equal(t, c.code == exitFailed, strings.Contains(r.err, "can run j\nhint: it will still take effect"), "whether %s explains a failure\n%s", line, r.err)
+			}
+		})
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -117,14 +118,48 @@ func TestJobHistory(t *testing.T) {
 	run(t, nil, "job", "history", "-n=0", "a").expect(t, exitMisuse, nil, []string{"-n=0: must be a number above 0"})
 }
 
-// With -node, the agent waits only a few seconds for a job to end.
-func TestJobCancelOfSlowJob(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_ = json.NewEncoder(w).Encode(api.Start{State: api.StartWaiting, Node: "b", Reason: "termination requested"})
-	}))
-	t.Cleanup(server.Close)
-	run(t, nil, "job", "cancel", "slow", "-node=b", "-address", server.URL).
-		expect(t, exitOK, []string{"Cancelled slow on b.\n"}, []string{"warning: it has not ended yet: termination requested\n"})
+// With -node, the agent waits only a few seconds for a job to end, so the command watches the run.
+func TestCancelWaitsForTheEnd(t *testing.T) {
+	for name, c := range map[string]struct {
+		runs []string // the run on node b in each answer; the last one repeats
+		code int
+	}{
+		"ends":              {[]string{"1", "1", "1", ""}, exitOK},
+		"is followed":       {[]string{"1", "1", "2"}, exitOK},
+		"is known too late": {[]string{"", "1", ""}, exitOK},
+		"does not end":      {[]string{"1"}, exitFailed},
+		"is never known":    {[]string{""}, exitFailed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var answers atomic.Int64
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				w.Header().Set(api.HeaderScope, api.ScopeCluster)
+				job := api.Job{RunningOn: []api.RunningRun{{ID: "other", Node: "c"}}}
+				switch {
+				case r.Method == http.MethodPost:
+					_ = json.NewEncoder(w).Encode(api.Start{State: api.StartWaiting, Node: "b"})
+					return
+				case r.URL.Path != "/jobs/slow":
+					_, _ = io.WriteString(w, "[]")
+					return
+				case r.URL.Query().Has("scope"):
+					if id := c.runs[min(int(answers.Add(1)), len(c.runs))-1]; id != "" {
+						job.RunningOn = append(job.RunningOn, api.RunningRun{ID: id, Node: "b"})
+					}
+				}
+				_ = json.NewEncoder(w).Encode(job)
+			}))
+			t.Cleanup(server.Close)
+			now := func() time.Time { return noon.Add(time.Duration(answers.Load()) * cancelWait / 5) }
+			r := runWithClock(now, nil, "cancel", "slow", "-node=b", "-address", server.URL)
+			if c.code == exitOK {
+				r.expect(t, exitOK, []string{"Cancelled slow on b.\n"}, nil)
+				assert.Len(t, c.runs, int(answers.Load()), "answers that the command has read")
+			} else {
+				r.expect(t, exitFailed, nil, []string{"error: b: the run has not ended yet\nhint: the cancellation continues"})
+			}
+		})
+	}
 }
 
 func TestJobCancelFindsTheNodes(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,6 +59,16 @@ func runWithClock(now func() time.Time, env map[string]string, args ...string) r
 		Terminal:   func(io.Writer) bool { return env["TERM"] != "" },
 	})
 	return result{code, out.String(), err.String()}
+}
+
+// withDefaults adds the pairs of an option and its value whose options are not in args.
+func withDefaults(args []string, defaults ...string) []string {
+	for pair := range slices.Chunk(defaults, 2) {
+		if !slices.Contains(args, pair[0]) {
+			args = append(args, pair...)
+		}
+	}
+	return args
 }
 
 // expect checks the exit code, and that the two outputs have each of the texts.

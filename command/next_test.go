@@ -140,7 +140,7 @@ func TestNextRejectsInvalidSchedule(t *testing.T) {
 		`schedule:1:3: error: the schedule "0 61 * * *" cannot be read: hour "61": out of range`, "1 | 0 61 * * *", "  |   ^",
 	})
 	run(t, nil, "next", "-schedule=@daily", "-timezone=Europe/Berln").expect(t, exitFailed, nil, []string{`unknown time zone "Europe/Berln"`, "hint: did you mean Europe/Berlin?"})
-	run(t, nil, "next", "-schedule=@daily", "-schedule=@hourly").expect(t, exitFailed, nil, []string{"schedule is given twice"})
+	run(t, nil, "next", "-schedule=@daily", "-schedule=@hourly").expect(t, exitMisuse, nil, []string{"-schedule may be given only once"})
 	run(t, nil, "next", "-timezone=Asia/Tokyo").expect(t, exitMisuse, nil, []string{"require -schedule"})
 	run(t, nil, "next", "-schedule=@daily", "-job=hourly").expect(t, exitMisuse, nil, []string{"-job and -schedule are mutually exclusive"})
 	bad := configDir(t, map[string]string{"jobs.yaml": badJobs})

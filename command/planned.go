@@ -66,8 +66,7 @@ func (c *command) planPeriod(ctx context.Context, period api.PlannedPeriod) erro
 	if err != nil {
 		return c.explainPlanningError(ctx, err, &period)
 	}
-	defer c.warnOfPlanning(result)
-	return c.show(result, nil, func() {
+	err = c.show(result, nil, func() {
 		p := cmp.Or(result.Period, &period)
 		c.printf("Planned a %s from %s until %s.\n", plain(periodSubject(p)), instantText(p.From), instantText(p.Until))
 		if local := localPeriodText(p, c.Now().Location()); local != "" {
@@ -75,6 +74,7 @@ func (c *command) planPeriod(ctx context.Context, period api.PlannedPeriod) erro
 		}
 		c.printf("To withdraw it: %s\n", plain(withdrawLine(p)))
 	})
+	return cmp.Or(err, c.checkPlanning(ctx, &period, result))
 }
 
 // localPeriodText returns the times of a period in a zone, or "" if they are the same as in UTC.
@@ -106,8 +106,7 @@ func (c *command) withdrawPeriod(ctx context.Context, period api.PlannedPeriod) 
 	result, err := c.client.WithdrawPeriod(ctx, period)
 	if err == nil {
 		c.printf("Withdrew the %s from %s.\n", plain(periodSubject(&period)), instantText(period.From))
-		c.warnOfPlanning(result)
-		return nil
+		return c.checkPlanning(ctx, &period, result)
 	}
 	if api.StatusOf(err) != http.StatusNotFound {
 		return queryError(err, nil)
@@ -124,9 +123,14 @@ func (c *command) withdrawPeriod(ctx context.Context, period api.PlannedPeriod) 
 	return f
 }
 
-func (c *command) warnOfPlanning(result api.PlannedResult) {
+// checkPlanning prints the warnings about the change of a period. For a pause, it returns the result of checkReach.
+func (c *command) checkPlanning(ctx context.Context, period *api.PlannedPeriod, result api.PlannedResult) error {
 	warnNotStored(c.Env, result.Warning)
 	warnUnreached(c.Env, result.Unreached)
+	if period.Kind != api.PlannedPause {
+		return nil
+	}
+	return c.checkReach(ctx, period.Match, result.Unreached)
 }
 
 // laterPeriods returns the planned periods that have not begun. An older agent or a proxy may refuse the route, and the

@@ -40,8 +40,8 @@ func createCA(t *testing.T) string {
 
 func createCert(t *testing.T, dir string, args ...string) result {
 	t.Helper()
-	return run(t, nil, append([]string{"tls", "cert", "create", "-dir", dir,
-		"-ca", filepath.Join(dir, "ca.pem"), "-key", filepath.Join(dir, "ca-key.pem")}, args...)...)
+	return run(t, nil, append([]string{"tls", "cert", "create", "-dir", dir},
+		withDefaults(args, "-ca", filepath.Join(dir, "ca.pem"), "-key", filepath.Join(dir, "ca-key.pem"))...)...)
 }
 
 func TestTLSCreate(t *testing.T) {

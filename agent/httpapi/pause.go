@@ -193,7 +193,7 @@ func (h *pauseRoutes) changeAllNodes(r *http.Request, p history.Pause, over bool
 // checkCanChangeAllNodes returns an error if a pause or a silence from this node would not apply correctly elsewhere.
 func (n localNode) checkCanChangeAllNodes() error {
 	if reason := n.CutOff(); reason != "" {
-		return conflict("no other node can be reached: " + reason)
+		return conflict("nothing was changed, because no other node can be reached: " + reason)
 	}
 	if n.View().WrongClock() {
 		return conflict("the clock of this node differs from those of the other nodes, so the change would apply at the wrong time: ask another node, or synchronize the clock")

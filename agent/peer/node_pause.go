@@ -3,6 +3,7 @@ package peer
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -23,11 +24,14 @@ type pauseResult struct {
 // PauseOn pauses a job on one other node, or resumes it there if over is true. refusal is why that node has not done
 // so, and err why it could not be asked. After a *history.NotStoredError, the change is in effect.
 func (c *Client) PauseOn(ctx context.Context, node string, pause history.Pause, over bool) (refusal string, err error) {
+	if err := c.checkAnswers(ctx, node); err != nil {
+		return "", fmt.Errorf("%w; the change will not take effect", err)
+	}
 	ctx, cancel := context.WithTimeout(ctx, runTimeout+time.Second)
 	defer cancel()
 	out, err := c.ask(ctx, node, request{Pause: &nodePause{pause, over}})
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("node %s has not answered (%w), but the change may still take effect", node, err)
 	}
 	if out.Pause == nil {
 		return "", unsupported(node, "pauses from other nodes")

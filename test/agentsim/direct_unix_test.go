@@ -101,7 +101,7 @@ func TestLongCommandsNameTheShortOnes(t *testing.T) {
 		f.setOnlyJob(object{"schedule": notDue, "command": "0", "nodes": []string{ownTag}})
 		sleep(time.Minute)
 		term.expect(f.spare, "job run j", 1, "yacron2 run j starts")
-		term.expect(f.spare, "job pause j", 0, "yacron2 pause j pauses")
+		term.expect(f.spare, "job pause j", 1, "may not run j", "yacron2 pause j pauses")
 		sleep(5 * time.Second)
 		term.expect(f.victim, "job resume j", 1, "yacron2 resume j ends")
 	})
@@ -115,5 +115,36 @@ func TestResumeNamesThePauseOfAnUnreachableNode(t *testing.T) {
 		defer f.cutOff()()
 		sleep(time.Minute)
 		term.expect(f.spare, "resume j", 0, "on the nodes that were reached", "j is still paused on "+f.victim.name+" until")
+	})
+}
+
+func TestCancelWaitsForARunOnAnotherNode(t *testing.T) {
+	withTerminal(t, "voter confined", func(f *fleet, term *terminal) {
+		keys := object{"name": stubborn, "schedule": notDue, "command": lastsAnHour, "killTimeout": 30}
+		if f.name == "confined" {
+			keys["clusterPolicy"] = localPolicy
+		}
+		f.defineOnVictim(keys)
+		term.expect(f.spare, "run "+stubborn, 0)
+		sleep(5 * time.Second)
+		term.pause = 3 * time.Second
+		term.expect(f.spare, "cancel "+stubborn, 0, "Cancelled "+stubborn+" on "+f.victim.name)
+		term.pause = 0
+		term.expect(f.victim, "job history "+stubborn, 0, "1 cancelled")
+	})
+}
+
+func TestPauseFailsIfTheJobsNodeIsCutOff(t *testing.T) {
+	withTerminal(t, "voter worker", func(f *fleet, term *terminal) {
+		f.defineOnVictim(object{"schedule": notDue})
+		reconnect := f.cutOff()
+		sleep(time.Minute)
+		term.expect(f.spare, "pause j -node "+f.victim.name, 1, "will not take effect")
+		term.expect(f.spare, "pause j", 1, "has not reached any node that can run j", "will still take effect")
+		term.expect(f.spare, "pause first", 0, "not in effect yet on "+f.victim.name)
+		term.expect(f.victim, "resume first", 1, "has not reached any node that can run first")
+		reconnect()
+		sleep(time.Minute)
+		term.expect(f.victim, "why j", 0, "does not run (paused)")
 	})
 }

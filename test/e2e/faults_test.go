@@ -219,7 +219,7 @@ func TestNewerPauseOutlastsOlderResume(t *testing.T) {
 	mustSucceed(t, others[0], "job", "resume", "-cluster", "job")
 	stopAll(others...)
 	startAll(away)
-	mustSucceed(t, away, "job", "pause", "-cluster", "job")
+	isRefused(t, away, "will still take effect", "pause", "job") // it reaches no majority
 	paused := testcluster.NextSecond()
 	startAll(others...)
 	c.AwaitAgreement("yacron-a")
@@ -287,7 +287,7 @@ func TestPauseEndsWhileItsNodeIsDown(t *testing.T) {
 	c.Nodes[2].Stop()
 	awaitTicks(t, c)
 	last := time.Now()
-	mustSucceed(t, c.Nodes[0], "job", "resume", "-cluster", "job")
+	isRefused(t, c.Nodes[0], "will still take effect", "resume", "job")
 	resumed := testcluster.NextSecond()
 	c.Nodes[2].Start()
 	awaitRun(t, c, "job", resumed)
