@@ -30,6 +30,8 @@ func (w *world) command(name string, args []string) {
 		w.define(w.parseJob(args[0], args[1:]))
 	case "remove":
 		w.jobs = slices.DeleteFunc(w.jobs, func(j *testJob) bool { return j.Name == args[0] })
+	case "cpu-slots":
+		w.cpuSlots = w.parseNumber(args[0])
 	case "load":
 		for _, n := range w.named(args) {
 			n.load()

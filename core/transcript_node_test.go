@@ -85,7 +85,7 @@ func (n *node) load() {
 		}
 		n.chains[first.Name] = c
 	}
-	n.loop.Configure(slices.Collect(maps.Values(n.chains)), map[string]int{"db": 1, NodeLimit("cpu"): 1}, n.clock())
+	n.loop.Configure(slices.Collect(maps.Values(n.chains)), map[string]int{"db": 1, NodeLimit("cpu"): n.cpuSlots}, n.clock())
 }
 
 func (n *node) setCutOff(cutOff bool) {

@@ -22,6 +22,7 @@ type world struct {
 	nodes       []*node
 	owners      []string
 	jobs        []*testJob // in the files, which the nodes may not have loaded yet
+	cpuSlots    int        // the size of the limit cpu in the files
 	pauses      map[string][]Span
 	runs        []*testRun
 
@@ -57,7 +58,7 @@ type testRun struct {
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, now: midnight + hour/2, owners: []string{"a"}, pauses: make(map[string][]Span), store: make(map[string][]byte)}
+	w := &world{t: t, now: midnight + hour/2, owners: []string{"a"}, cpuSlots: 1, pauses: make(map[string][]Span), store: make(map[string][]byte)}
 	w.acknowledged = make(map[Holder]Time)
 	w.addNode("a")
 	w.addNode("b")

@@ -54,6 +54,17 @@ func TestPlannedPauseAppliesOnlyDuringItsPeriod(t *testing.T) {
 	assert.ElementsMatch(t, []string{"20m0s to 30m0s", "40m0s to 50m0s"}, periods, "periods whose firings are not caught up")
 }
 
+// Each new decision removes the periods that no longer matter. The firings of a past pause must still not be caught up.
+func TestPastPlannedPauseOutlastsTheNextDecision(t *testing.T) {
+	m := newMachine("")
+	m.plan(t, pauseOfBackup, 20, 30)
+	m.clock = minute(35)
+	m.plan(t, pauseOfAll, 40, 50)
+	periods := m.Pauses.Periods("backup")
+	require.Len(t, periods, 1, "periods whose firings are not caught up")
+	assert.WithinDuration(t, minute(20), periods[0].First, time.Millisecond, "start of the period")
+}
+
 func TestResumeEndsOnlyPlannedPausesThatHaveBegun(t *testing.T) {
 	m := newMachine("")
 	m.plan(t, pauseOfAll, 20, 30)

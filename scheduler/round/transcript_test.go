@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/yacron2/yacron2/core"
@@ -55,6 +56,22 @@ func TestTranscripts(t *testing.T) {
 		}
 		return strings.Join(lines, "\n")
 	})
+}
+
+func TestRepeatOfAnyDependencyVoidsTheResultOfAJoin(t *testing.T) {
+	jobs := []*jobspec.Job{
+		{Name: "left", Enabled: true}, {Name: "right", Enabled: true}, {Name: "join", Enabled: true, After: []string{"left", "right"}},
+	}
+	for _, repeated := range []string{"left", "right"} {
+		db := history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return firing.AddDate(0, 0, 1) })
+		records := &round.Records{Recent: db, FormerName: func(string) string { return "" }}
+		for _, job := range jobs {
+			add(t, db, records, []string{"recent", job.Name, "success", "0/1"})
+		}
+		add(t, db, records, []string{"recent", repeated, "success", "1/1"})
+		want := round.Result{RepeatedAt: firing.Add(time.Minute)}
+		assert.Equal(t, want, records.Results(jobs, firing)["join"], "result of the join after a repeat of %s", repeated)
+	}
 }
 
 func add(t *testing.T, db *history.DB, records *round.Records, words []string) {
