@@ -103,13 +103,13 @@ func TestRetriesOutliveTheirNode(t *testing.T) {
 	a, b := c.Nodes[0], c.Nodes[1]
 	c.Start()
 	awaitVotes(c, a.NodeName)
-	// A pause holds each retry back. A newer firing would end the retries, so the job fires only once a minute.
-	mustSucceed(t, a, "job", "pause", "-all")
+	// A pause holds each retry back. A newer firing would end the retries, so the job fires only once. It catches up if the
+	// nodes do not agree in time.
 	hold, wait := untilGone(t)
-	soon := fmt.Sprintf("%d * * * * * *", time.Now().Add(4*time.Second).Second())
+	soon := time.Now().UTC().Add(4 * time.Second).Format("5 4 15 * * * *")
 	for _, n := range c.Nodes {
 		n.WriteJobs(testcluster.Job{Name: "flaky", Policy: "Leader", Schedule: soon, Command: c.Journal.Write() + "; " + wait + "; exit 1",
-			More: "concurrencyPolicy: Forbid\nonFailure:\n  retry: {maximumRetries: 2, initialDelay: 0, maximumDelay: 1, backoffMultiplier: 1}\n"})
+			More: "concurrencyPolicy: Forbid\nonMissed: run-once\nonFailure:\n  retry: {maximumRetries: 2, initialDelay: 0, maximumDelay: 1, backoffMultiplier: 1}\n"})
 		if _, err := n.Client.Reload(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +118,9 @@ func TestRetriesOutliveTheirNode(t *testing.T) {
 		t.Helper()
 		c.AwaitAgreement(owner.NodeName)
 		write(t, hold, "", 0o600)
-		mustSucceed(t, b, "job", "resume", "-all")
+		if number > 1 {
+			mustSucceed(t, b, "job", "resume", "-all")
+		}
 		testutil.Await(t, fmt.Sprint("attempt ", number), func() bool { return len(c.Entries()) >= number })
 		ran := c.Entries()
 		require.Len(t, ran, number, "attempts")
