@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/test/lib/simnet"
+	"github.com/yacron2/yacron2/test/lib/testutil"
 )
 
 // distrustfulGuard is an openGuard that confines every client.
@@ -21,10 +22,10 @@ type distrustfulGuard struct{ openGuard }
 
 func (distrustfulGuard) Trusts(string) bool { return false }
 
-// voterAndConfined starts the voter a and the confined worker b on a simulated link. Only the voter's requests have a
-// short timeout.
-func voterAndConfined(t *testing.T, requestTimeout time.Duration, latency func() time.Duration) (voter, worker *testNode) {
-	nodes := newTestCluster(t).pinned("a")
+// voterAndConfined starts the voter a and the confined worker b on a simulated link; see simnet.End for pass. Only the
+// voter's requests have a short timeout.
+func voterAndConfined(t *testing.T, pass func() bool) (voter, worker *testNode) {
+	nodes := newEmptyCluster(t).pinned("a")
 	voter, worker = nodes[0], nodes[1]
 	for _, n := range nodes[:2] {
 		p := n.config.Pinned
@@ -33,7 +34,7 @@ func voterAndConfined(t *testing.T, requestTimeout time.Duration, latency func()
 	}
 	voter.config.Peers, voter.config.Pinned.Names = []string{}, nil
 	voter.config.Guard = distrustfulGuard{}
-	voter.config.timeouts.request = requestTimeout
+	voter.config.timeouts.request = time.Second
 	worker.config.Peers, worker.config.Pinned.Names = []string{"a" + testPort}, map[string]string{"a" + testPort: "a"}
 	worker.config.InstanceID = BindInstanceID(NewInstanceID(), "b")
 
@@ -50,7 +51,7 @@ func voterAndConfined(t *testing.T, requestTimeout time.Duration, latency func()
 		return listener
 	}
 	listener := start(voter)
-	end := simnet.End{Address: simulatedAddress, Alive: t.Context(), Latency: latency, Pass: func() bool { return true }}
+	end := simnet.End{Address: simulatedAddress, Alive: t.Context(), Latency: func() time.Duration { return 0 }, Pass: pass}
 	worker.config.Dial = func(context.Context, string, string) (net.Conn, error) { return listener.Connect(end, end), nil }
 	start(worker)
 	return voter, worker
@@ -61,24 +62,32 @@ func TestSessionOfAConfinedWorkerOutlastsASlowRequest(t *testing.T) {
 }
 
 func testSessionOutlastsASlowRequest(t *testing.T) {
-	const requestTimeout = time.Second
-	var latency atomic.Int64
-	voter, worker := voterAndConfined(t, requestTimeout, func() time.Duration { return time.Duration(latency.Load()) })
-	statusAfter := func(d time.Duration) election.Status {
-		<-time.After(d)
-		synctest.Wait()
-		return voter.View().Peers()[0].Status
+	var stalled atomic.Bool
+	resume := make(chan struct{})
+	voter, worker := voterAndConfined(t, func() bool {
+		if stalled.Load() {
+			select {
+			case <-resume:
+			case <-t.Context().Done():
+			}
+		}
+		return true
+	})
+	hasStatus := func(want election.Status) func() bool {
+		return func() bool { return voter.View().Peers()[0].Status == want }
 	}
-	require.Equal(t, election.StatusAgreed, statusAfter(5*time.Second), "status of the worker at first")
+	testutil.Await(t, "the worker agrees", hasStatus(election.StatusAgreed))
+	synctest.Wait()
 	session := voter.registry.route(worker.InstanceID())
 	require.NotNil(t, session, "session")
 
-	latency.Store(int64(requestTimeout * 3 / 5)) // A round trip now takes longer than the timeout.
+	stalled.Store(true)
 	notify.Send(voter.links()[0].want)
-	require.Equal(t, election.StatusUnreachable, statusAfter(requestTimeout*11/10), "status of the worker after the timeout")
+	testutil.Await(t, "the worker counts as unreachable", hasStatus(election.StatusUnreachable))
 
-	latency.Store(0)
-	assert.Equal(t, election.StatusAgreed, statusAfter(5*time.Second), "status of the worker in the end")
+	close(resume)
+	testutil.Await(t, "the worker agrees again", hasStatus(election.StatusAgreed))
+	synctest.Wait()
 	assert.Same(t, session, voter.registry.route(worker.InstanceID()), "session after the slow request")
 	assert.Len(t, voter.Timeouts()["b"], 1, "recorded timeouts")
 }
